@@ -436,8 +436,12 @@ class OtherTest(WithBroker):
                                         "-o", "json").stdout)
         self.assertGreaterEqual(paced["seconds"], 0.19)
         self.assertLessEqual(paced["latency_ms"]["p50"], paced["latency_ms"]["max"])
+        single = json.loads(self.run_cli("bench", "produce", "speed", "-n", "20", "--one-at-a-time",
+                                         "-o", "json").stdout)
+        # The waits don't overlap, and half of them take at least the median.
+        self.assertGreaterEqual(single["seconds"] * 1000, 9 * single["latency_ms"]["p50"])
         read = json.loads(self.run_cli("bench", "consume", "speed", "-o", "json").stdout)
-        self.assertEqual(read["records"], 2200)
+        self.assertEqual(read["records"], 2220)
         self.run_cli("bench", "produce", "not-there", code=3)
 
     def test_completion(self):

@@ -169,6 +169,11 @@ absl::Status BenchProduceRun::SendOne(int64_t index, MonotonicTime due) {
   }
   size_t at = static_cast<size_t>(index) * 61 % (block_.size() - size_ + 1);
   record.value = std::string_view(block_).substr(at, size_);
+  if (command_.one_at_a_time) {
+    CATAMARAN_RETURN_IF_ERROR(producer_->SendFuture(record).get().status());
+    measurement_->Add(due, absl::OkStatus());
+    return absl::OkStatus();
+  }
   if (!command_.rate.has_value() && index % kSampleEvery != 0) return producer_->Send(record);
   return producer_->Send(
       record, [measurement = measurement_.get(), due](const absl::StatusOr<client::Delivery>& to) {
@@ -228,7 +233,7 @@ absl::StatusOr<ExitCode> BenchProduceRun::Run() {
   throughput.bytes = throughput.records * command_.size + key_bytes_;
   LatencyHistogram latency = measurement_->histogram();
   console_->Show(BenchReport(throughput, &latency));
-  if (!command_.rate.has_value()) {
+  if (!command_.rate.has_value() && !command_.one_at_a_time) {
     console_->Note(
         "This latency includes waiting in a full queue. --rate N measures it at a steady rate.");
   }

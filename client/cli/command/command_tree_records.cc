@@ -269,6 +269,8 @@ void CommandTree::AddBench() {
             "rate: use a number of records per second, such as 5000",
             "Records per second. Latency is then measured from the time at which a record was due. "
             "Default: as fast as possible");
+  app->add_flag("--one-at-a-time", produce->one_at_a_time,
+                "Send each record only after the one before it is acknowledged");
   AddCount(app, "--keys", &produce->keys, 0, kCountMax,
            "Number of different keys. Default: 0, which means records without a key");
   AddParsed(

@@ -320,6 +320,7 @@ struct BenchProduce {
   int64_t size = 100;
   int64_t keys = 0;             // 0: records without a key
   std::optional<int64_t> rate;  // records per second; absent: no limit
+  bool one_at_a_time = false;
   std::optional<int32_t> partition;
   SendOptions send;
 };
