@@ -21,3 +21,5 @@ if(TARGET catamaran_metadata)
 endif()
 # The comparison with Kafka itself (kafka/compare.py) needs Java and an idle machine.
 catamaran_check(NAME kafka_compare_test COMMAND python3 tests/bench/kafka/compare_test.py LABELS lint)
+catamaran_binary(NAME cost_floor SOURCES cost/floor.cc DEPS catamaran_base)
+catamaran_check(NAME cost_measure_test COMMAND python3 tests/bench/cost/measure_test.py LABELS lint)

@@ -124,7 +124,8 @@ class Comparison:
         self.shape = systems.Shape(options.brokers, options.partitions, options.size)
         self.systems: list[System] = [
             systems.Kafka(self.shape, directory / "kafka", options.port),
-            systems.Catamaran(self.shape, directory / "catamaran", options.build),
+            systems.Catamaran(self.shape, directory / "catamaran", str(options.build / "broker/catamarand"),
+                              str(options.build / "client/cli/catamaran")),
         ]
         self.rates: dict[tuple[str, str], float] = {}  # records per second that a system last wrote in a class
         self.runs: dict[tuple[str, str, str], list[Run]] = collections.defaultdict(list)

@@ -8,6 +8,7 @@ import pathlib
 import re
 import subprocess
 import time
+from typing import Any
 
 import machine
 
@@ -96,24 +97,28 @@ class System(abc.ABC):
 class Catamaran(System):
     name = "Catamaran"
 
-    def __init__(self, shape: Shape, directory: pathlib.Path, build: pathlib.Path) -> None:
+    def __init__(self, shape: Shape, directory: pathlib.Path, broker_program: str, program: str) -> None:
         super().__init__(shape, directory)
-        self.broker_program = str(build / "broker/catamarand")
-        self.program = str(build / "client/cli/catamaran")
+        self.broker_program = broker_program
+        self.program = program
 
     def start(self) -> None:
         self.version = machine.run([self.broker_program, "--version"]).split()[-1]
         self.launch([self.program, "dev", "start", "--nodes", str(self.shape.brokers), "--base-port", "0",
                      "--data", str(self.directory), "--catamarand", self.broker_program])
 
+    def status(self) -> Any:
+        """The process id and the addresses of each broker."""
+        return json.loads(machine.run([self.program, "dev", "status", "--data", str(self.directory),
+                                       "--output", "json"]))["brokers"]
+
     def is_ready(self) -> bool:
         try:
-            status = json.loads(machine.run([self.program, "dev", "status", "--data", str(self.directory),
-                                             "--output", "json"]))
+            status = self.status()
         except machine.Failure:
             return False
-        self.brokers = [broker["pid"] for broker in status["brokers"]]
-        self.addresses = ",".join(broker["client_address"] for broker in status["brokers"])
+        self.brokers = [broker["pid"] for broker in status]
+        self.addresses = ",".join(broker["client_address"] for broker in status)
         return True
 
     def run(self, *arguments: str, seconds_max: float = 120) -> str:

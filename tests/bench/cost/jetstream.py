@@ -1,0 +1,94 @@
+"""Three NATS JetStream servers on this machine, and the least client that can write to them."""
+
+import contextlib
+import json
+import pathlib
+import socket
+import statistics
+import tempfile
+import time
+from collections.abc import Iterator
+from typing import Any
+
+import machine
+
+SERVERS = 3
+STREAM = "cost"
+READY_SECONDS_MAX = 60
+ANSWER_SECONDS_MAX = 2
+
+
+class Connection:
+    """One request at a time on the caller's thread, so that the client adds only microseconds."""
+
+    def __init__(self, port: int) -> None:
+        self.socket = socket.create_connection(("127.0.0.1", port), ANSWER_SECONDS_MAX)
+        self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        self.input = self.socket.makefile("rb")
+        self.socket.sendall(b'CONNECT {"verbose":false}\r\nSUB answers 1\r\n')
+
+    def close(self) -> None:
+        self.input.close()
+        self.socket.close()
+
+    def request(self, subject: str, payload: bytes) -> bytes:
+        self.socket.sendall(b"PUB %b answers %d\r\n%b\r\n" % (subject.encode(), len(payload), payload))
+        while not (line := self.input.readline()).startswith(b"MSG "):
+            if line.startswith(b"PING"):
+                self.socket.sendall(b"PONG\r\n")
+            elif not line or line.startswith(b"-ERR"):
+                raise ConnectionError(f"nats-server closed the connection: {line!r}")
+        return self.input.read(int(line.split()[-1]) + 2)
+
+    def median_ms(self, records: int, size: int, rate: int | None = None) -> float:
+        """Stores one record at a time. With a rate, latency counts from the time at which a record was due."""
+        record = bytes(size)
+        latencies = []
+        began = time.monotonic()
+        for index in range(records):
+            due = time.monotonic() if rate is None else began + index / rate
+            if (left := due - time.monotonic()) > 0:
+                time.sleep(left)
+            answer = self.request(STREAM, record)
+            latencies.append(time.monotonic() - due)
+            if b'"error"' in answer:
+                raise machine.Failure(f"JetStream rejected a record: {answer!r}")
+        return statistics.median(latencies) * 1000
+
+
+def free_ports(count: int) -> list[int]:
+    with contextlib.ExitStack() as stack:
+        return [stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(count)]
+
+
+def create_stream(port: int) -> int:
+    """Retries until the servers have found each other. Returns the number of the server that leads the stream."""
+    settings = json.dumps({"name": STREAM, "subjects": [STREAM], "storage": "file", "num_replicas": SERVERS})
+    deadline = time.monotonic() + READY_SECONDS_MAX
+    answer: Any = None
+    while time.monotonic() < deadline:
+        time.sleep(0.2)
+        try:
+            with contextlib.closing(Connection(port)) as connection:
+                answer = json.loads(connection.request(f"$JS.API.STREAM.CREATE.{STREAM}", settings.encode()))
+            if leader := answer.get("cluster", {}).get("leader"):
+                return int(leader)
+        except OSError as error:
+            answer = error
+    raise machine.Failure(f"JetStream created no stream within {READY_SECONDS_MAX} s. Last answer: {answer}")
+
+
+@contextlib.contextmanager
+def running(program: str, data: pathlib.Path) -> Iterator[Connection]:
+    """A connection to the leader of a new stream in files, which has a replica on each server."""
+    ports = free_ports(2 * SERVERS)
+    routes = [f"nats://127.0.0.1:{port}" for port in ports[SERVERS:]]
+    with contextlib.ExitStack() as stack:
+        directory = stack.enter_context(tempfile.TemporaryDirectory(prefix="cost-", dir=data))
+        log = stack.enter_context(open(f"{directory}/log", "wb"))
+        for number in range(SERVERS):
+            stack.callback(machine.stop, machine.start(
+                [program, "--name", str(number), "--addr", "127.0.0.1", "--port", str(ports[number]), "--jetstream",
+                 "--store_dir", f"{directory}/{number}", "--cluster_name", "cost", "--cluster", routes[number],
+                 "--routes", ",".join(routes)], log))
+        yield stack.enter_context(contextlib.closing(Connection(ports[create_stream(ports[0])])))
