@@ -19,8 +19,8 @@ if(CATAMARAN_TESTS AND NOT CATAMARAN_SANITIZE)
 endif()
 catamaran_library(
   NAME catamaran_replication
-  SOURCES peer/frames.cc peer/hub.cc
-  DEPS catamaran_replica)
+  SOURCES peer/frames.cc peer/handshake.cc peer/hub.cc peer/shard_links.cc
+  DEPS catamaran_metadata catamaran_raft_driver catamaran_replica)
 set(group_sources
     coordinator/group/assignor.cc coordinator/group/coordinator.cc coordinator/group/group.cc coordinator/group/loading.cc coordinator/group/members.cc
     coordinator/group/offsets.cc coordinator/group/planted_bugs.cc coordinator/group/records.cc coordinator/group/targets.cc coordinator/group/types.cc)
@@ -73,17 +73,19 @@ catamaran_library(
 catamaran_library(
   NAME catamaran_broker_rpc
   SOURCES front/admission.cc front/grpc/callers.cc front/grpc/message_codec.cc
-          front/grpc/message_sizes.cc front/grpc/poller_tick.cc front/grpc/remote_channels.cc front/grpc/server.cc
+          front/grpc/message_sizes.cc front/grpc/remote_channels.cc front/grpc/server.cc
           front/grpc/services.cc front/grpc/status.cc
   DEPS catamaran_broker_node catamaran_broker_control catamaran_broker_quorum catamaran_internal_proto
-       gRPC::grpc++_reflection
+       catamaran_grpc_pollers gRPC::grpc++_reflection
   GRPC)
+catamaran_library(NAME catamaran_grpc_pollers SOURCES runtime/grpc_pollers.cc GRPC)
+catamaran_library(NAME catamaran_listen SOURCES runtime/host_port.cc runtime/listen.cc DEPS catamaran_net)
 # Connections between nodes.
 catamaran_library(
   NAME catamaran_peer_transport
-  SOURCES peer/peer_call.cc peer/peer_link.cc peer/peer_part.cc peer/peer_poller.cc peer/peer_server.cc
-          peer/peer_transport.cc
-  DEPS catamaran_base catamaran_internal_proto
+  SOURCES peer/grpc/grpc_links.cc peer/grpc/peer_call.cc peer/grpc/peer_link.cc peer/grpc/peer_part.cc
+          peer/peer_port.cc peer/peer_transport.cc peer/tcp_connection.cc
+  DEPS catamaran_grpc_pollers catamaran_listen catamaran_internal_proto
   GRPC)
 
 # ---- control plane, configuration, HTTP, main ----
@@ -109,12 +111,12 @@ catamaran_library(
   NAME catamaran_broker_config
   SOURCES config/config.cc config/config_keys.cc config/config_peers.cc config/config_reference.cc config/config_toml.cc
           config/live_settings.cc
-  DEPS catamaran_metadata)
+  DEPS catamaran_listen catamaran_metadata)
 catamaran_library(
   NAME catamaran_broker_process
-  SOURCES observe/deletion_log.cc runtime/heartbeat.cc front/http/http.cc front/http/http_loop.cc observe/in_sync_gate.cc runtime/listen.cc runtime/logging.cc
+  SOURCES observe/deletion_log.cc runtime/heartbeat.cc front/http/http.cc front/http/http_loop.cc observe/in_sync_gate.cc runtime/logging.cc
           observe/metrics_export.cc process/service_manager.cc process/stop_signals.cc process/version.cc
-  DEPS catamaran_broker_metrics catamaran_metadata cpp-httplib prometheus-cpp::core spdlog::spdlog)
+  DEPS catamaran_broker_metrics catamaran_listen catamaran_metadata cpp-httplib prometheus-cpp::core spdlog::spdlog)
 set_source_files_properties(process/version.cc PROPERTIES
                             COMPILE_DEFINITIONS CATAMARAN_VERSION="${PROJECT_VERSION}")
 catamaran_library(

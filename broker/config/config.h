@@ -16,6 +16,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "broker/runtime/host_port.h"
 
 namespace catamaran::broker {
 
@@ -129,13 +130,6 @@ std::string ConfigReference();                        // the tables of docs/conf
 std::string SampleConfig();                           // a file with every key explained
 std::string HelpText();
 
-struct HostPort {
-  std::string host;  // without brackets
-  int port = 0;
-};
-// "127.0.0.1:7400", "[::1]:7400", "example.org:7400"; port 0 to 65535.
-absl::StatusOr<HostPort> ParseHostPort(std::string_view text);
-std::string JoinHostPort(const HostPort& address);
 // Whether `host` means all addresses of a machine, as 0.0.0.0 and :: do. A server can listen on it,
 // but other machines can't connect to it.
 bool IsWildcard(const std::string& host);

@@ -33,7 +33,7 @@ enum class Kind : uint8_t {
 constexpr size_t kRefusalBytesMax = 1'000;
 constexpr size_t kEpochBytes = 12;
 // To copy fewer bytes costs less than a part of their own.
-constexpr size_t kSharedBytesMin = 16 << 10;
+constexpr size_t kSharedBytesMin = 1 << 10;
 
 class Writer {
  public:

@@ -17,8 +17,7 @@ namespace catamaran::broker {
 
 inline constexpr uint16_t kReplicationVersion = 3;
 
-// The first frame of a connection, from the side that made it: a broker that wants to follow
-// another one.
+// The first frame of a link to a whole broker (handshake.h), from the follower.
 struct Hello {
   uint16_t version = kReplicationVersion;
   ClusterId cluster;

@@ -1,117 +1,103 @@
 #include "broker/peer/peer_transport.h"
 
+#include <list>
 #include <map>
 #include <utility>
-#include <vector>
 
-#include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "base/mutex.h"
-#include "broker/peer/peer_call.h"
-#include "broker/peer/peer_link.h"
-#include "broker/peer/peer_poller.h"
-#include "broker/peer/peer_server.h"
-#include "grpc/grpc.h"
+#include "base/error.h"
+#include "base/text.h"
+#include "broker/peer/peer_port.h"
+#include "broker/peer/tcp_connection.h"
+#include "broker/runtime/listen.h"
 
 namespace catamaran::broker {
 namespace {
 
-class PeerTransportImpl final : public PeerTransport {
+class PeerTransport final : public Transport {
  public:
-  explicit PeerTransportImpl(const PeerTransportOptions& options)
-      : options_(options),
-        poller_("peer-connect", std::make_unique<grpc::CompletionQueue>(),
-                [this] { links_.CancelDue(SystemClock().Now()); }) {}
+  explicit PeerTransport(const PeerTransportOptions& options)
+      : grpc_(std::make_shared<GrpcLinks>(options, &loop_)) {}
 
-  ~PeerTransportImpl() override {
-    std::vector<std::shared_ptr<PeerServer>> servers;
-    {
-      MutexLock lock(&mu_);
-      CATAMARAN_CHECK(listening_.empty(), "a listener outlives its transport");
-      servers.swap(stopped_);
-    }
-    links_.End(SystemClock().Now() + options_.shutdown_grace);
-    for (const auto& server : servers) server->CancelAll();
-  }
-
-  absl::StatusOr<std::unique_ptr<PeerListener>> ListenForPeers(const std::string& endpoint,
-                                                               Executor* executor,
-                                                               Acceptor acceptor) override {
-    std::vector<std::shared_ptr<PeerServer>> ended;  // their threads are joined without the lock
-    MutexLock lock(&mu_);
-    std::erase_if(stopped_, [&](const std::shared_ptr<PeerServer>& server) {
-      if (!server->ended()) return false;
-      ended.push_back(server);
-      return true;
-    });
-    if (listening_.contains(endpoint)) {
-      return absl::AlreadyExistsError(absl::StrCat("another listener already uses ", endpoint));
-    }
-    auto server = PeerServer::Start(options_, endpoint, executor, std::move(acceptor), &links_);
-    if (!server.ok()) return server.status();
-    std::string name = endpoint;
-    if (const size_t colon = name.rfind(':'); colon != std::string::npos) {
-      name = absl::StrCat(name.substr(0, colon), ":", (*server)->port());
-    }
-    listening_[name] = *server;
-    return std::make_unique<ListenerImpl>(this, std::move(name), *std::move(server));
+  ~PeerTransport() override {
+    CATAMARAN_CHECK(open_.empty(), "a listener outlives its transport");
+    grpc_->End();
+    for (PeerPort& port : ports_) port.EndCalls();
   }
 
   absl::StatusOr<std::unique_ptr<Listener>> Listen(const std::string& endpoint, Executor* executor,
                                                    Acceptor acceptor) override {
-    return ListenForPeers(endpoint, executor, std::move(acceptor));
+    CATAMARAN_ASSIGN_OR_RETURN(PeerEndpoint at, ParsePeerEndpoint(endpoint));
+    bool listens = false;
+    loop_.Call([&] {
+      PeerPort* const port = OpenPort(&at.address);
+      listens = port != nullptr &&
+                port->AddListener(at.channel, &EventLoop::Of(executor), std::move(acceptor));
+    });
+    if (listens) return std::make_unique<ChannelListener>(this, at);
+    return absl::AlreadyExistsError(
+        Cat("Can't listen for peers on ", endpoint,
+            ": another process uses this address, or it isn't an address of this machine. Stop "
+            "the other process, or use another address."));
   }
 
   std::unique_ptr<Connection> Connect(const std::string& endpoint, Executor* executor,
                                       ConnectionEvents events) override {
-    auto call =
-        std::make_unique<ConnectingCall>(MakePeerChannel(options_, endpoint), poller_.queue());
-    auto link = std::make_shared<PeerLink>(
-        LimitsOf(options_), endpoint, std::move(call),
-        [this](const std::shared_ptr<PeerLink>& ended) { links_.Remove(ended); });
-    link->Attach(executor);
-    link->SetEvents(std::move(events));
-    links_.Add(link);
-    link->Start();
-    return std::make_unique<PeerConnection>(std::move(link));
+    FallBack by_grpc = [grpc = grpc_, endpoint, executor](ConnectionEvents same) {
+      return grpc->Connect(endpoint, executor, std::move(same));
+    };
+    if (grpc_->options().connects_by_grpc) return by_grpc(std::move(events));
+    return ConnectByTcp(EventLoop::Of(executor), grpc_->options(), endpoint, std::move(by_grpc),
+                        std::move(events));
   }
 
  private:
-  class ListenerImpl final : public PeerListener {
+  class ChannelListener final : public Listener {
    public:
-    ListenerImpl(PeerTransportImpl* transport, std::string name, std::shared_ptr<PeerServer> server)
-        : transport_(transport), name_(std::move(name)), server_(std::move(server)) {}
-    ~ListenerImpl() override {
-      server_->StopAccepting();
-      MutexLock lock(&transport_->mu_);
-      transport_->listening_.erase(name_);
-      transport_->stopped_.push_back(std::move(server_));
+    ChannelListener(PeerTransport* transport, const PeerEndpoint& at)
+        : transport_(transport), address_(JoinHostPort(at.address)), channel_(at.channel) {}
+    ~ChannelListener() override {
+      transport_->loop_.Call([this] { transport_->StopListening(address_, channel_); });
     }
-    int port() const override { return server_->port(); }
-    std::string endpoint() const override { return name_; }
+    std::string endpoint() const override {
+      return channel_.empty() ? address_ : Cat(address_, "/", channel_);
+    }
 
    private:
-    PeerTransportImpl* const transport_;
-    const std::string name_;
-    std::shared_ptr<PeerServer> server_;
+    PeerTransport* const transport_;
+    const std::string address_;
+    const std::string channel_;
   };
 
-  const PeerTransportOptions options_;
-  PeerLinks links_;
-  Mutex mu_;
-  std::map<std::string, std::shared_ptr<PeerServer>> listening_ ABSL_GUARDED_BY(mu_);
-  // Their connections may live on; joined at the next Listen or at the end.
-  std::vector<std::shared_ptr<PeerServer>> stopped_ ABSL_GUARDED_BY(mu_);
-  PeerPoller poller_;  // last: its thread uses the above
+  // Replaces port 0 by the one that the system chose. Null: it can't be opened.
+  PeerPort* OpenPort(HostPort* address) {
+    if (const auto it = open_.find(JoinHostPort(*address)); it != open_.end()) return it->second;
+    auto sockets = ListenOnEach(address->host, address->port, "the port for other brokers");
+    if (!sockets.ok()) return nullptr;
+    address->port = LocalPortOf(sockets->front());
+    ports_.emplace_back(loop_, grpc_.get(), *std::move(sockets));
+    return open_[JoinHostPort(*address)] = &ports_.back();
+  }
+
+  void StopListening(const std::string& address, const std::string& channel) {
+    PeerPort* const port = open_.at(address);
+    port->RemoveListener(channel);
+    if (port->has_listeners()) return;
+    port->Close();
+    open_.erase(address);
+  }
+
+  const std::shared_ptr<GrpcLinks> grpc_;
+  // The loop's.
+  std::list<PeerPort> ports_;  // closed ones, too: their connections can live on
+  std::map<std::string, PeerPort*> open_;
+  EventLoop loop_{"peer-accept", SystemClock()};  // last: its tasks use the other members
 };
 
 }  // namespace
 
-std::unique_ptr<PeerTransport> MakePeerTransport(const PeerTransportOptions& options) {
-  // Keeps the library up for the rest of the process: its last shutdown waits up to 10 seconds for
-  // a thread of its own that polls for a blocked write.
-  [[maybe_unused]] static const bool initialized = (grpc_init(), true);
-  return std::make_unique<PeerTransportImpl>(options);
+std::unique_ptr<Transport> MakePeerTransport(const PeerTransportOptions& options) {
+  return std::make_unique<PeerTransport>(options);
 }
 
 }  // namespace catamaran::broker

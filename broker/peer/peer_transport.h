@@ -1,14 +1,17 @@
-// The real Transport between nodes: each Connection is one gRPC stream on a TCP connection of its
-// own, so bulk data of one never queues before another's heartbeats.
+// The real Transport between brokers. Each Connection is a TCP connection on its owner's event
+// loop, so executors must be EventLoops (base/net/event_loop.h).
 //
-// Endpoints are "host:port". Plaintext, and the other side isn't authenticated: who reaches the
-// port can speak as a peer. Listen on loopback unless the network between the nodes is trusted.
+// An endpoint is "host:port", or "host:port/channel" for one of several listeners on that port.
+// Without a channel, a connection to or from version 0.1.0 is a gRPC stream (broker/peer/grpc).
+//
+// Plaintext, and the other side isn't authenticated: whoever reaches the port can speak as a peer.
 #pragma once
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
-#include <string>
+#include <vector>
 
 #include "base/transport.h"
 
@@ -18,50 +21,46 @@ class Service;
 
 namespace catamaran::broker {
 
+// In flight on one connection, so that empty messages are bounded, too.
+inline constexpr size_t kPeerMessagesMax = 64 * 1024;
+
 struct PeerTransportOptions {
   // One message; larger ones are kRequestTooLarge, and from a peer break the connection. The same
   // on all nodes. 1 byte to 1 GiB, effectively at most send_bytes_max.
   size_t message_bytes_max = kConnectionSendBytesMaxDefault;
-  // In flight on one connection: sent and not taken by the other side's owner. Besides 65,536
-  // messages, so that empty ones are bounded too.
+  // In flight on one connection.
   size_t send_bytes_max = kConnectionSendBytesMaxDefault;
+  // Accepted connections of one listener at a time; more are refused. Also the connections of a
+  // port that haven't said yet what they want.
+  int32_t connections_max = 1'000;
+  // Both sides give a connection up that isn't open after this. It is above the time that a lost
+  // SYN takes to be sent again.
+  Duration connect_timeout = std::chrono::seconds(5);
+  // After Close, what was sent before has so long to be taken by the other side.
+  Duration close_linger = std::chrono::seconds(30);
+
+  // ---- for gRPC ----
+  // Connects as version 0.1.0 does.
+  bool connects_by_grpc = false;
   // Arrived on one connection and not yet taken by its owner; past it the connection isn't read.
   size_t receive_bytes_max = kConnectionSendBytesMaxDefault;
-  // Accepted connections of one listener at a time; more are refused. gRPC itself doesn't bound
-  // TCP connections without a stream, but closes them after 30 seconds.
-  int32_t connections_max = 1'000;
-  // Connect gives up after this. It is above the time that a lost SYN takes to be sent again.
-  Duration connect_timeout = std::chrono::seconds(5);
   // A silent connection is asked whether it lives, by both sides; without an answer it's broken.
   // Not a failure detector: heartbeats of the owner notice sooner. At least 1 second each.
   Duration keepalive_interval = std::chrono::seconds(20);
   Duration keepalive_timeout = std::chrono::seconds(10);
-  // After Close, what was sent before has so long to be taken by the other side.
-  Duration close_linger = std::chrono::seconds(30);
   // The destructor of the transport waits no longer than this for connections that linger.
   Duration shutdown_grace = std::chrono::seconds(1);
-  // Other gRPC services that listeners offer on the same port, asked at each Listen. They must
-  // outlive the transport. Empty: none.
+  // Other services on a port, asked for at its first gRPC connection. They must outlive the
+  // transport. Empty: none.
   std::function<std::vector<grpc::Service*>()> services;
 };
 
-class PeerListener : public Listener {
- public:
-  virtual int port() const = 0;
-};
-
-// Polls on threads of its own: one for the connections it makes, and one per listener for those
-// that were accepted there. All connections and listeners must be gone at its end, which blocks for
-// `shutdown_grace`; for the keepalive's time too where the network swallows a write under way.
-class PeerTransport : public Transport {
- public:
-  // As Listen; port 0 takes a free one. absl::AlreadyExistsError also when another process has the
-  // port or the host isn't this machine's. Blocking, briefly.
-  virtual absl::StatusOr<std::unique_ptr<PeerListener>> ListenForPeers(const std::string& endpoint,
-                                                                       Executor* executor,
-                                                                       Acceptor acceptor) = 0;
-};
-
-std::unique_ptr<PeerTransport> MakePeerTransport(const PeerTransportOptions& options = {});
+// Has one thread, which accepts connections and hands them to the listeners' loops. Listen() and
+// the destructor of a listener wait for it, briefly. A port is open while it has a listener; port 0
+// takes a free one. absl::AlreadyExistsError also if another process has the port.
+//
+// All connections and listeners must be gone at its end. With gRPC streams, that blocks for
+// `shutdown_grace`, and for the keepalive's time where the network swallows a write.
+std::unique_ptr<Transport> MakePeerTransport(const PeerTransportOptions& options = {});
 
 }  // namespace catamaran::broker

@@ -12,7 +12,7 @@ constexpr size_t kFrameBytesMax = kBatchBytesLimit + (4u << 20);
 
 }  // namespace
 
-std::unique_ptr<PeerTransport> MakeReplicationTransport(
+std::unique_ptr<Transport> MakeReplicationTransport(
     std::function<std::vector<grpc::Service*>()> services) {
   PeerTransportOptions options;
   options.services = std::move(services);

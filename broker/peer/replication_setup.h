@@ -12,9 +12,9 @@
 
 namespace catamaran::broker {
 
-// For batches: with connections and pollers of its own, so that they never delay the quorum.
+// For batches: with connections of its own, so that they never delay the quorum.
 // `services`: see PeerTransportOptions.
-std::unique_ptr<PeerTransport> MakeReplicationTransport(
+std::unique_ptr<Transport> MakeReplicationTransport(
     std::function<std::vector<grpc::Service*>()> services);
 
 // "host:port" to listen on. Port 0 if the configuration requires no port and the default one is

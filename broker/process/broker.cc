@@ -46,8 +46,7 @@ Broker::Broker(BrokerSeams seams, BrokerOptions options, Random random)
       metadata_{random_.Fork(), MetadataOptions(std::move(options.metadata))},
       registration_(&metadata_, seams_.steps, seams_.clock, seams_.log),
       quorum_watch_(WatchOptions()),
-      hub_(std::make_unique<ReplicationHub>(HubOptions(), seams_.replication, seams_.clock,
-                                            seams_.replication_transport)),
+      hub_(std::make_unique<ReplicationHub>(HubOptions())),
       node_(MakeNode(options.node)),
       topics_(&metadata_, options.node.topic_defaults),
       cluster_(&metadata_, ClusterOptions(std::move(options.cluster))),
@@ -89,21 +88,12 @@ metadata::MetadataServiceOptions Broker::MetadataOptions(metadata::MetadataServi
 
 ReplicationHubOptions Broker::HubOptions() {
   ReplicationHubOptions options;
-  options.self = self();
+  options.shards = seams_.shards;
+  options.clock = seams_.clock;
+  options.transport = seams_.replication_transport;
+  options.image = [this] { return metadata_.image(); };
   options.warn = [log = seams_.log](const std::string& text) {
     log(LogLevel::kWarning, "replication", text, {});
-  };
-  options.endpoint_of = [this](BrokerId broker) -> std::string {
-    const metadata::ImageRef image = metadata_.image();
-    const auto known = image->brokers().find(broker);
-    if (known == image->brokers().end()) return "";
-    const auto endpoint = known->second.endpoints.find(kReplicationEndpoint);
-    return endpoint == known->second.endpoints.end() ? "" : endpoint->second;
-  };
-  options.epoch_of = [this](BrokerId broker) -> int64_t {
-    const metadata::ImageRef image = metadata_.image();
-    const auto known = image->brokers().find(broker);
-    return known == image->brokers().end() ? 0 : known->second.epoch;
   };
   return options;
 }
@@ -209,8 +199,9 @@ void Broker::EndStart(absl::Status status) {
 
 void Broker::ListenForFollowers() {
   Enter(BrokerPhase::kListening);
-  seams_.replication->Post([this] {
-    auto listening = hub_->Listen(replication_endpoint_, &node_->replicas());
+  std::vector<PeerSink*> sinks;
+  for (const auto& shard : node_->replicas().shards()) sinks.push_back(shard.get());
+  hub_->Listen(replication_endpoint_, sinks, [this](absl::StatusOr<std::string> listening) {
     seams_.steps->Post([this, listening = std::move(listening)] { LoadMetadata(listening); });
   });
 }
@@ -296,10 +287,9 @@ void Broker::ForgetFormer() {
 }
 
 void Broker::TellEpoch() {
-  seams_.replication->Post([this, cluster = seams_.directory->identity().cluster] {
-    hub_->Register(cluster, epoch());
-    seams_.steps->Post([this] { OpenLogs(); });
-  });
+  const storage::DirectoryIdentity& identity = seams_.directory->identity();
+  hub_->Register({identity.cluster, self(), identity.directory, epoch()},
+                 [this] { seams_.steps->Post([this] { OpenLogs(); }); });
 }
 
 void Broker::OpenLogs() {
@@ -383,8 +373,7 @@ void Broker::StopMetadata() {
 }
 
 void Broker::StopReplication() {
-  seams_.replication->Post([this] {
-    hub_->Stop();
+  hub_->Stop([this] {
     // Calls that ended after the node's stop can have posted more to the group coordinators, which
     // would ask the shards.
     node_->groups().Stop(

@@ -22,6 +22,7 @@
 #include "broker/node/node.h"
 #include "broker/observe/serving_state.h"
 #include "broker/peer/hub.h"
+#include "broker/peer/route.h"
 #include "broker/process/front.h"
 #include "broker/process/quorum_watch.h"
 #include "broker/process/registration.h"
@@ -30,10 +31,8 @@
 
 namespace catamaran::broker {
 
-// Names of endpoints in a broker's registration: for followers, and for the calls that other
-// brokers forward. Brokers of version 0.1.0 have no such listener, and take calls as clients'
-// ones.
-inline constexpr char kReplicationEndpoint[] = "replication";
+// The name of the endpoint in a broker's registration for the calls that other brokers forward.
+// Brokers of version 0.1.0 have no such listener, and take calls as clients' ones.
 inline constexpr char kCallsEndpoint[] = "calls";
 
 enum class BrokerPhase : uint8_t {
@@ -59,9 +58,8 @@ struct BrokerSeams {
   // if another executor hangs, and the front can block it.
   Executor* steps = nullptr;
   Executor* metadata = nullptr;
-  Executor* replication = nullptr;  // the links to other brokers
-  std::vector<Executor*> shards;    // at least one
-  Executor* groups = nullptr;       // null: a shard
+  std::vector<Executor*> shards;  // at least one
+  Executor* groups = nullptr;     // null: a shard
   Transport* quorum_transport = nullptr;
   Transport* replication_transport = nullptr;
   RemoteCalls* remote_calls = nullptr;

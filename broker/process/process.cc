@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/file_system.h"
 #include "base/latched_file_system.h"
+#include "base/net/event_loop.h"
 #include "base/random.h"
 #include "base/text.h"
 #include "base/thread_executor.h"
@@ -122,12 +123,11 @@ class BrokerProcessImpl final : public BrokerProcess, private Front {
   std::unique_ptr<storage::SyncService> sync_;
   std::unique_ptr<Executor> steps_executor_;
   std::unique_ptr<Executor> metadata_executor_;
-  std::unique_ptr<Executor> replication_executor_;
   std::unique_ptr<Executor> group_executor_;
   std::vector<std::unique_ptr<Executor>> shards_;
-  std::unique_ptr<PeerTransport> quorum_transport_;
+  std::unique_ptr<Transport> quorum_transport_;
   std::vector<std::unique_ptr<grpc::Service>> services_for_brokers_;
-  std::unique_ptr<PeerTransport> replication_transport_;
+  std::unique_ptr<Transport> replication_transport_;
   std::unique_ptr<RemoteChannels> remote_calls_;
   LeadershipLog leadership_log_{&SystemClock(), &counters_};
   std::unique_ptr<Broker> broker_;
@@ -147,7 +147,6 @@ BrokerProcessImpl::~BrokerProcessImpl() {
   rpc_.reset();
   shards_.clear();
   group_executor_.reset();
-  replication_executor_.reset();
   steps_executor_.reset();
   broker_.reset();
 }
@@ -197,7 +196,7 @@ void BrokerProcessImpl::MakeDisk() {
 std::vector<Executor*> BrokerProcessImpl::MakeExecutors() {
   steps_executor_ = MakeThreadExecutor("steps", SystemClock());
   const auto make = [this](const std::string& name) {
-    std::unique_ptr<Executor> executor = MakeThreadExecutor(name, SystemClock());
+    std::unique_ptr<Executor> executor = std::make_unique<EventLoop>(name, SystemClock());
     heartbeats_.Watch(name, executor.get());
     return executor;
   };
@@ -209,7 +208,6 @@ std::vector<Executor*> BrokerProcessImpl::MakeExecutors() {
     shards_.push_back(make(Cat("shard-", i)));
     shards.push_back(shards_.back().get());
   }
-  replication_executor_ = make("replication");
   group_executor_ = make("groups");
   return shards;
 }
@@ -261,7 +259,6 @@ BrokerSeams BrokerProcessImpl::MakeSeams() {
   seams.shards = MakeExecutors();
   seams.steps = steps_executor_.get();
   seams.metadata = metadata_executor_.get();
-  seams.replication = replication_executor_.get();
   seams.groups = group_executor_.get();
   seams.quorum_transport = quorum_transport_.get();
   seams.replication_transport = replication_transport_.get();
@@ -321,6 +318,7 @@ void BrokerProcessImpl::DescribeSelf(const std::string& replication,
   command->endpoints["peer"] = peer_address();
   command->endpoints[kReplicationEndpoint] =
       AdvertisedReplication(config_, peer_address(), replication);
+  command->endpoints[ShardsEndpoint(shards_.size())] = command->endpoints[kReplicationEndpoint];
   command->endpoints[kCallsEndpoint] = command->endpoints[kReplicationEndpoint];
   command->endpoints["http"] =
       JoinHostPort({AdvertisedHost(http_address_.host), http_address_.port});
@@ -370,7 +368,6 @@ RpcParts BrokerProcessImpl::MakeRpcParts() {
 }
 
 absl::Status BrokerProcessImpl::StartRpc() {
-  SetUpGrpc();
   // Checked here, since gRPC's error doesn't contain the cause.
   const HostPort listen = *ParseHostPort(config_.listen_client);
   CATAMARAN_RETURN_IF_ERROR(CheckListenable(listen.host, listen.port, "listen.client"));
@@ -423,6 +420,7 @@ void BrokerProcessImpl::Shutdown(MonotonicTime deadline, Task done) {
 // ---- the process ----
 
 absl::Status BrokerProcessImpl::Run() {
+  SetUpGrpc();
   CATAMARAN_RETURN_IF_ERROR(OpenDirectory());
   const HostPort peer = PeerListenAddress(config_);
   CATAMARAN_RETURN_IF_ERROR(CheckListenable(peer.host, peer.port, "listen.peer"));

@@ -9,12 +9,13 @@
 #include <memory>
 
 #include "base/error.h"
+#include "base/net/accept.h"
 #include "base/text.h"
 
 namespace catamaran::broker {
 namespace {
 
-constexpr int kBacklog = 128;
+constexpr int kBacklog = SOMAXCONN;
 
 absl::Status Refused(const std::string& host, int port, std::string_view setting, int error) {
   const std::string address = Cat(host, ":", port);
@@ -80,11 +81,9 @@ Descriptor ListenOnAll(int port) {
 
 }  // namespace
 
-Descriptor::~Descriptor() {
-  if (fd_ >= 0) close(fd_);
-}
-
-absl::StatusOr<Descriptor> ListenOn(const std::string& host, int port, std::string_view setting) {
+absl::StatusOr<std::vector<Descriptor>> ListenOnEach(const std::string& host, int port,
+                                                     std::string_view setting) {
+  std::vector<Descriptor> sockets;
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   hints.ai_flags = AI_PASSIVE;
@@ -93,13 +92,25 @@ absl::StatusOr<Descriptor> ListenOn(const std::string& host, int port, std::stri
   if (getaddrinfo(host.c_str(), Cat(port).c_str(), &hints, &found) == 0) {
     std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> addresses(found, &freeaddrinfo);
     for (const addrinfo* it = addresses.get(); it != nullptr; it = it->ai_next) {
+      // The port has the same place in an IPv6 address.
+      reinterpret_cast<sockaddr_in*>(it->ai_addr)->sin_port = htons(static_cast<uint16_t>(port));
       Descriptor socket =
           IsAny(it->ai_addr) ? ListenOnAll(port) : Listen(it->ai_addr, it->ai_addrlen);
-      if (socket.get() >= 0) return socket;
-      if (error != EADDRINUSE) error = errno;
+      if (socket.get() >= 0) {
+        port = LocalPortOf(socket);
+        sockets.push_back(std::move(socket));
+      } else if (error != EADDRINUSE) {
+        error = errno;
+      }
     }
   }
-  return Refused(host, port, setting, error);
+  if (sockets.empty()) return Refused(host, port, setting, error);
+  return sockets;
+}
+
+absl::StatusOr<Descriptor> ListenOn(const std::string& host, int port, std::string_view setting) {
+  CATAMARAN_ASSIGN_OR_RETURN(std::vector<Descriptor> sockets, ListenOnEach(host, port, setting));
+  return std::move(sockets.front());
 }
 
 absl::Status CheckListenable(const std::string& host, int port, std::string_view setting) {

@@ -49,8 +49,7 @@ bool ReadGreeting(WireReader* in, Greeting* greeting) {
   greeting->version = static_cast<uint32_t>(in->Within(0, UINT32_MAX));
   if (in->ok() && greeting->version != kProtocolVersion) return false;
   const uint8_t lane = in->Byte();
-  if (lane < static_cast<uint8_t>(Lane::kControl) ||
-      lane > static_cast<uint8_t>(Lane::kDiscovery)) {
+  if (lane < static_cast<uint8_t>(Lane::kControl) || lane > static_cast<uint8_t>(Lane::kBatches)) {
     in->Fail();
   }
   greeting->lane = static_cast<Lane>(lane);

@@ -28,6 +28,7 @@ enum class Lane : uint8_t {
   kBulk = 2,       // appends
   kSnapshot = 3,   // chunks
   kDiscovery = 4,  // to any node at an endpoint: finds the cluster, asks to join
+  kBatches = 5,    // the application's, on a port of its own: only the handshake is as here
 };
 
 // Why a connection was refused. Sent, never renumber.

@@ -5,16 +5,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "raft/driver/greeting.h"
 #include "raft/driver/peer_network.h"
 
 namespace catamaran::raft {
-namespace {
-
-std::string Describe(const ReplicaId& id) {
-  return absl::StrCat("node ", id.node.value(), " with directory ", id.directory.uuid.ToString());
-}
-
-}  // namespace
 
 Greeting PeerNetwork::MakeGreeting(Lane lane, const ReplicaId& to) {
   Greeting greeting;
@@ -64,40 +58,17 @@ std::optional<Refusal> PeerNetwork::CheckWelcome(Link& link, const Greeting& gre
   if ((!discovery && greeting.from != link.to()) || greeting.to != config_.self) {
     return MakeRefusal(
         RefusalReason::kWrongAddressee,
-        absl::StrCat(Describe(link.to()), " was expected, not ", Describe(greeting.from), "."));
+        absl::StrCat(NameOfPeer(link.to()), " was expected, not ", NameOfPeer(greeting.from), "."));
   }
   return std::nullopt;
 }
 
 std::optional<Refusal> PeerNetwork::CheckHello(const Greeting& hello) const {
-  if (hello.version != kProtocolVersion) {
-    return MakeRefusal(RefusalReason::kUnsupportedVersion,
-                       absl::StrCat("This node speaks version ", kProtocolVersion, ", not ",
-                                    hello.version, ". Upgrade the older one."));
-  }
-  if (hello.from.node == config_.self.node) {
-    return MakeRefusal(
-        RefusalReason::kWrongSender,
-        absl::StrCat(
-            "Both sides are node ", config_.self.node.value(),
-            ". Set a different node id for each node, and don't copy directories between them."));
+  if (auto refusal = CheckGreeting(hello, config_.cluster, config_.self)) return refusal;
+  if (hello.lane == Lane::kBatches) {
+    return MakeRefusal(RefusalReason::kWrongAddressee, "This port is for the metadata quorum.");
   }
   const bool discovery = hello.lane == Lane::kDiscovery;
-  const bool open = discovery && (hello.cluster.uuid.is_nil() || config_.cluster.uuid.is_nil());
-  if (hello.cluster != config_.cluster && !open) {
-    return MakeRefusal(RefusalReason::kWrongCluster,
-                       absl::StrCat("This node is in cluster ", config_.cluster.uuid.ToString(),
-                                    ", not in ", hello.cluster.uuid.ToString(),
-                                    ". Check the seeds of the node that connected."));
-  }
-  const bool other_node = hello.to.node != kNoBroker && hello.to.node != config_.self.node;
-  const bool other_directory =
-      !hello.to.directory.uuid.is_nil() && hello.to.directory != config_.self.directory;
-  if (other_node || other_directory) {
-    return MakeRefusal(
-        RefusalReason::kWrongAddressee,
-        absl::StrCat("This is ", Describe(config_.self), ", not ", Describe(hello.to), "."));
-  }
   if (!discovery && (!ready_ || config_.cluster.uuid.is_nil())) {
     return MakeRefusal(RefusalReason::kNotReady, "This node isn't part of a cluster yet.");
   }
@@ -120,7 +91,7 @@ TellStart PeerNetwork::OnAskStart(const AskStart& ask) const {
 Refusal PeerNetwork::MakeCopyRefusal(const Greeting& greeting) const {
   Refusal refusal = MakeRefusal(
       RefusalReason::kOldStart,
-      absl::StrCat(Describe(greeting.from),
+      absl::StrCat(NameOfPeer(greeting.from),
                    " is an older copy of that directory: it lacks what the node has confirmed "
                    "since. The node has to join again as a new replica."));
   refusal.start_counter_seen = starts_.at(greeting.from);
@@ -137,7 +108,7 @@ std::optional<Refusal> PeerNetwork::CheckStart(const Greeting& greeting) const {
         RefusalReason::kOldStart,
         why != shut_out_.end()
             ? why->second
-            : absl::StrCat(Describe(greeting.from),
+            : absl::StrCat(NameOfPeer(greeting.from),
                            " was excluded: it had lost what it had confirmed, or the quorum was "
                            "recovered without it. The node has to join again as a new replica."));
     refusal.start_counter_seen = seen;
@@ -149,7 +120,7 @@ std::optional<Refusal> PeerNetwork::CheckStart(const Greeting& greeting) const {
   Refusal refusal = MakeRefusal(
       RefusalReason::kTwin,
       absl::StrCat("Another process is running with a copy of the directory of ",
-                   Describe(greeting.from), ". Start one of them with an empty directory."));
+                   NameOfPeer(greeting.from), ". Start one of them with an empty directory."));
   refusal.start_counter_seen = seen;
   return refusal;
 }

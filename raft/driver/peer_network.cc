@@ -89,6 +89,11 @@ bool PeerNetwork::Connected(const ReplicaId& id) const {
   return link != links_.end() && link->second->up();
 }
 
+bool PeerNetwork::AllLinksUp() const {
+  return !seeking_ && std::all_of(links_.begin(), links_.end(),
+                                  [](const auto& entry) { return entry.second->up(); });
+}
+
 std::string PeerNetwork::NextEndpoint(Link& link) {
   if (!link.fixed_endpoint().empty()) return link.fixed_endpoint();
   std::vector<std::string> all = EndpointsOf(link.to());

@@ -101,6 +101,7 @@ class PeerNetwork : public LinkOwner {
   std::vector<std::string> EndpointsOf(const ReplicaId& id) const;
   std::vector<PeerHint> hints() const;
   bool Connected(const ReplicaId& id) const;
+  bool AllLinksUp() const;
   const std::string& last_refusal() const { return last_refusal_; }
   LinkStats stats() const;
   // The endpoints where others reach this node. A port 0 is replaced by the actual port.

@@ -64,7 +64,9 @@ void RaftNode::Impl::Tick() {
     SampleLag(now);
     MaintainQuorum(now);
   }
-  options_.executor->PostAt(now + kNetworkTick, [this, alive = alive_] {
+  const bool calm = state_ == NodeState::kRunning && core_->leader() &&
+                    core_->membership().learners.empty() && network_->AllLinksUp();
+  options_.executor->PostAt(now + (calm ? kCalmNetworkTick : kNetworkTick), [this, alive = alive_] {
     if (*alive) Tick();
   });
 }

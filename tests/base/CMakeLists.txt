@@ -9,5 +9,5 @@ catamaran_test(
   DEPS catamaran_base catamaran_sim)
 catamaran_test(
   NAME base_runtime_test
-  SOURCES executor_contract_test.cc transport_contract_test.cc
-  DEPS catamaran_base catamaran_sim)
+  SOURCES executor_contract_test.cc frame_stream_test.cc transport_contract_test.cc
+  DEPS catamaran_net catamaran_sim)

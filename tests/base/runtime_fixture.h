@@ -1,4 +1,4 @@
-// The two runtimes that contract tests run on: real threads, and the simulated world.
+// The runtimes that contract tests run on: real threads, event loops, and the simulated world.
 #pragma once
 
 #include <chrono>
@@ -8,6 +8,7 @@
 
 #include "base/loopback_transport.h"
 #include "base/mutex.h"
+#include "base/net/event_loop.h"
 #include "base/thread_executor.h"
 #include "base/transport.h"
 #include "tests/sim/sim_executor.h"
@@ -68,6 +69,13 @@ class ThreadRuntime : public Runtime {
   bool Await(Gate& gate, int count) override { return gate.WaitFor(count); }
 };
 
+class LoopRuntime : public ThreadRuntime {
+ public:
+  std::unique_ptr<Executor> MakeExecutor(const std::string& name) override {
+    return std::make_unique<EventLoop>(name, clock());
+  }
+};
+
 class SimRuntime : public Runtime {
  public:
   Clock& clock() override { return node_.clock(); }
@@ -96,6 +104,7 @@ struct RuntimeChoice {
 
 inline const RuntimeChoice kRuntimes[] = {
     {"Threads", [] { return std::make_unique<ThreadRuntime>(); }},
+    {"EventLoops", [] { return std::make_unique<LoopRuntime>(); }},
     {"Simulated", [] { return std::make_unique<SimRuntime>(); }},
 };
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -40,12 +41,14 @@ class ImageTest : public ::testing::Test {
 
   // A new run of the broker that doesn't serve yet.
   void Restart(int32_t id, DirectoryId directory = TestDirectory(),
-               int32_t feature_level_max = kFeatureLevel) {
+               int32_t feature_level_max = kFeatureLevel,
+               const std::map<std::string, std::string>& endpoints = {}) {
     metadata::RegisterBrokerCommand command;
     command.broker = BrokerId(id);
     command.directory = directory;
     command.incarnation = IncarnationId{random_.NextUuid()};
     command.address = "localhost:7400";
+    command.endpoints = endpoints;
     command.cluster = TestCluster();
     command.feature_level_max = feature_level_max;
     Run(command);

@@ -108,7 +108,7 @@ class PeerTransportTest : public ::testing::Test {
         return servers_.back()->Events();
       };
       auto listener =
-          server_transport_->ListenForPeers(endpoint, server_executor_.get(), std::move(acceptor));
+          server_transport_->Listen(endpoint, server_executor_.get(), std::move(acceptor));
       ASSERT_TRUE(listener.ok()) << listener.status();
       listener_ = *std::move(listener);
     });
@@ -142,13 +142,13 @@ class PeerTransportTest : public ::testing::Test {
   PeerTransportOptions options_;
   PeerTransportOptions server_options_;
   const std::string endpoint_ = FreeEndpoint();
-  std::unique_ptr<PeerTransport> client_transport_;
-  std::unique_ptr<PeerTransport> server_transport_;
-  std::unique_ptr<Executor> client_executor_ = MakeThreadExecutor("client", SystemClock());
-  std::unique_ptr<Executor> server_executor_ = MakeThreadExecutor("server", SystemClock());
+  std::unique_ptr<Transport> client_transport_;
+  std::unique_ptr<Transport> server_transport_;
+  std::unique_ptr<Executor> client_executor_ = std::make_unique<EventLoop>("client", SystemClock());
+  std::unique_ptr<Executor> server_executor_ = std::make_unique<EventLoop>("server", SystemClock());
   Gate accepted_;
   std::function<void(PeerSide&)> on_accept_;
-  std::unique_ptr<PeerListener> listener_;          // the server executor's
+  std::unique_ptr<Listener> listener_;              // the server executor's
   std::vector<std::unique_ptr<PeerSide>> servers_;  // the server executor's
   std::vector<std::unique_ptr<PeerSide>> clients_;  // the test's
 };

@@ -1,5 +1,5 @@
 // Parts of a connection between peers are exactly protobuf's, however they're cut into slices.
-#include "broker/peer/peer_part.h"
+#include "broker/peer/grpc/peer_part.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,5 @@
-// Connections between nodes over gRPC: limits, flow control, closing, and what breaks them.
+// Connections between nodes over TCP and over gRPC: limits, flow control, closing, and what breaks
+// them.
 #include "broker/peer/peer_transport.h"
 
 #include <gmock/gmock.h>
@@ -24,7 +25,19 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 using ::testing::HasSubstr;
 
-TEST_F(PeerTransportTest, CarriesLargeMessagesWhole) {
+class BothWiresTest : public PeerTransportTest, public ::testing::WithParamInterface<bool> {
+ protected:
+  BothWiresTest() { options_.connects_by_grpc = GetParam(); }
+};
+INSTANTIATE_TEST_SUITE_P(Peers, BothWiresTest, ::testing::Bool(),
+                         [](const auto& by_grpc) { return by_grpc.param ? "Grpc" : "Tcp"; });
+
+class GrpcWireTest : public PeerTransportTest {
+ protected:
+  GrpcWireTest() { options_.connects_by_grpc = true; }
+};
+
+TEST_P(BothWiresTest, CarriesLargeMessagesWhole) {
   Start();
   auto [client, server] = ConnectBoth();
   Random random(3);
@@ -39,24 +52,23 @@ TEST_F(PeerTransportTest, CarriesLargeMessagesWhole) {
   EXPECT_TRUE(server->received == sent);
 }
 
-TEST_F(PeerTransportTest, APortOfZeroIsAFreeOne) {
+TEST_P(BothWiresTest, APortOfZeroIsAFreeOne) {
   Start();
   RunOn(*server_executor_, [this] { listener_.reset(); });
   Listen(OwnLoopbackHost() + ":0");
-  ASSERT_GT(listener_->port(), 0);
-  PeerSide& client = Connect(absl::StrCat(OwnLoopbackHost(), ":", listener_->port()));
+  PeerSide& client = Connect(listener_->endpoint());
   EXPECT_TRUE(SendFrom(client, "x").ok());
   EXPECT_TRUE(accepted_.WaitFor(1));
 }
 
-TEST_F(PeerTransportTest, APortInUseIsRefusedToOtherProcessesToo) {
+TEST_P(BothWiresTest, APortInUseIsRefusedToOtherProcessesToo) {
   Start();
   auto other = MakePeerTransport();
   absl::Status status = other->Listen(endpoint_, server_executor_.get(), Acceptor()).status();
   EXPECT_TRUE(absl::IsAlreadyExists(status)) << status;
 }
 
-TEST_F(PeerTransportTest, AConnectionThatNobodyAnswersIsGivenUp) {
+TEST_P(BothWiresTest, AConnectionThatNobodyAnswersIsGivenUp) {
   options_.connect_timeout = seconds(1);
   Start();
   const std::string silent = FreeEndpoint();
@@ -68,7 +80,7 @@ TEST_F(PeerTransportTest, AConnectionThatNobodyAnswersIsGivenUp) {
   close(fd);
 }
 
-TEST_F(PeerTransportTest, MoreConnectionsThanAllowedAreRefusedWithTheReason) {
+TEST_P(BothWiresTest, MoreConnectionsThanAllowedAreRefusedWithTheReason) {
   server_options_.connections_max = 2;
   Start();
   auto [first, first_server] = ConnectBoth();
@@ -87,7 +99,7 @@ TEST_F(PeerTransportTest, MoreConnectionsThanAllowedAreRefusedWithTheReason) {
   EXPECT_EQ(accepted_.count(), 3);
 }
 
-TEST_F(PeerTransportTest, AMessageBeyondTheOtherSidesLimitBreaksTheConnection) {
+TEST_P(BothWiresTest, AMessageBeyondTheOtherSidesLimitBreaksTheConnection) {
   server_options_.message_bytes_max = 1'000;
   Start();
   auto [client, server] = ConnectBoth();
@@ -101,7 +113,7 @@ TEST_F(PeerTransportTest, AMessageBeyondTheOtherSidesLimitBreaksTheConnection) {
 
 // The other side's owner doesn't take anything: the sender is refused at its limit, and told when
 // there's room, without a message being lost.
-TEST_F(PeerTransportTest, ASlowOwnerHoldsUpTheSenderAndNothingElse) {
+TEST_F(GrpcWireTest, ASlowOwnerHoldsUpTheSenderAndNothingElse) {
   options_.send_bytes_max = 1 << 20;
   server_options_.receive_bytes_max = 100'000;  // reading pauses long before the sender stops
   Start();
@@ -129,7 +141,7 @@ TEST_F(PeerTransportTest, ASlowOwnerHoldsUpTheSenderAndNothingElse) {
 }
 
 // Room is counted back to the last byte, although credit goes in steps.
-TEST_F(PeerTransportTest, AMessageOfTheWholeLimitFindsRoom) {
+TEST_P(BothWiresTest, AMessageOfTheWholeLimitFindsRoom) {
   options_.send_bytes_max = 100'000;
   Start();
   auto [client, server] = ConnectBoth();
@@ -141,7 +153,7 @@ TEST_F(PeerTransportTest, AMessageOfTheWholeLimitFindsRoom) {
   ASSERT_TRUE(server->messages.WaitFor(2));
 }
 
-TEST_F(PeerTransportTest, EmptyMessagesAreBoundedToo) {
+TEST_P(BothWiresTest, EmptyMessagesAreBoundedToo) {
   Start();
   auto [client, server] = ConnectBoth();
   server->keep = false;
@@ -163,7 +175,7 @@ TEST_F(PeerTransportTest, EmptyMessagesAreBoundedToo) {
 
 // The acceptor has sent several messages before the connection is read and written: none of them
 // may wait in gRPC's buffer for one that never follows.
-TEST_F(PeerTransportTest, AnAcceptorMaySendAtOnce) {
+TEST_P(BothWiresTest, AnAcceptorMaySendAtOnce) {
   on_accept_ = [](PeerSide& side) {
     for (int i = 0; i < 3; ++i) EXPECT_TRUE(side.connection->Send(Buffer::Copy("hello")).ok());
   };
@@ -174,7 +186,7 @@ TEST_F(PeerTransportTest, AnAcceptorMaySendAtOnce) {
   }
 }
 
-TEST_F(PeerTransportTest, NoEventComesAfterClose) {
+TEST_P(BothWiresTest, NoEventComesAfterClose) {
   Start();
   auto [client, server] = ConnectBoth();
   client->on_message = [side = client](const Buffer&) {
@@ -194,7 +206,7 @@ TEST_F(PeerTransportTest, NoEventComesAfterClose) {
   EXPECT_EQ(client->messages.count(), 11);
 }
 
-TEST_F(PeerTransportTest, MayBeDestroyedWithinItsEvents) {
+TEST_P(BothWiresTest, MayBeDestroyedWithinItsEvents) {
   options_.send_bytes_max = 1'000;
   Start();
   auto [in_message, server] = ConnectBoth();
@@ -214,15 +226,17 @@ TEST_F(PeerTransportTest, MayBeDestroyedWithinItsEvents) {
     side->connection.reset();
     side->expects_events = false;
   };
-  while (SendFrom(*in_writable, std::string(400, 'x')).ok()) {
-  }
+  RunOn(*client_executor_, [side = in_writable] {
+    while (side->connection->Send(Buffer::Copy(std::string(400, 'x'))).ok()) {
+    }
+  });
   ASSERT_TRUE(other_server->closed.WaitFor(1));
   RunOn(*client_executor_, [] {});
   EXPECT_EQ(in_writable->writable.count(), 1);
 }
 
 // Both directions are full when the server closes: what it had sent arrives nevertheless.
-TEST_F(PeerTransportTest, WhatWasSentBeforeCloseArrivesAgainstTraffic) {
+TEST_P(BothWiresTest, WhatWasSentBeforeCloseArrivesAgainstTraffic) {
   Start();
   auto [client, server] = ConnectBoth();
   server->keep = false;
@@ -244,7 +258,7 @@ TEST_F(PeerTransportTest, WhatWasSentBeforeCloseArrivesAgainstTraffic) {
   EXPECT_THAT(std::string(client->why.message()), HasSubstr("the other side closed"));
 }
 
-TEST_F(PeerTransportTest, ConnectionsOutliveTheirListenerAndThePortIsFree) {
+TEST_P(BothWiresTest, ConnectionsOutliveTheirListenerAndThePortIsFree) {
   Start();
   auto [client, server] = ConnectBoth();
   RunOn(*server_executor_, [this] { listener_.reset(); });
@@ -260,7 +274,7 @@ TEST_F(PeerTransportTest, ConnectionsOutliveTheirListenerAndThePortIsFree) {
 }
 
 // The network drops everything: nobody is told, but keepalive asks.
-TEST_F(PeerTransportTest, HalfOpenConnectionsAreFoundByBothSides) {
+TEST_F(GrpcWireTest, HalfOpenConnectionsAreFoundByBothSides) {
   for (PeerTransportOptions* options : {&options_, &server_options_}) {
     options->keepalive_interval = seconds(1);
     options->keepalive_timeout = seconds(1);
@@ -280,7 +294,7 @@ TEST_F(PeerTransportTest, HalfOpenConnectionsAreFoundByBothSides) {
 
 // The same network at the end of the process: what can't go out holds up the destructor no longer
 // than the grace and the keepalive.
-TEST_F(PeerTransportTest, TheTransportEndsThoughPeersDoNotAnswer) {
+TEST_P(BothWiresTest, TheTransportEndsThoughPeersDoNotAnswer) {
   options_.keepalive_interval = seconds(1);
   options_.keepalive_timeout = seconds(1);
   Start();
@@ -323,7 +337,7 @@ class ForeignPeer {
       stream_;
 };
 
-TEST_F(PeerTransportTest, BreaksConnectionsThatBreakTheProtocol) {
+TEST_F(GrpcWireTest, BreaksConnectionsThatBreakTheProtocol) {
   Start();
   auto [client, server] = ConnectBoth();
   internal::v1::ConnectRequest credit, unknown, message;
@@ -345,7 +359,7 @@ TEST_F(PeerTransportTest, BreaksConnectionsThatBreakTheProtocol) {
   ASSERT_TRUE(server->messages.WaitFor(1));
 }
 
-TEST_F(PeerTransportTest, SpeaksWhatTheProtoSays) {
+TEST_F(GrpcWireTest, SpeaksWhatTheProtoSays) {
   Start();
   ForeignPeer peer(endpoint_);
   internal::v1::ConnectRequest request;
@@ -371,7 +385,7 @@ TEST_F(PeerTransportTest, SpeaksWhatTheProtoSays) {
 // One connection is kept full of 1 MiB messages; a message of 100 bytes goes to and fro on another
 // between the same two executors. Alone that takes 0.2 ms; with a shared HTTP/2 connection it would
 // queue behind up to 16 MiB. The bound leaves room for a loaded machine.
-TEST_F(PeerTransportTest, BulkDataDoesNotDelayAnotherConnection) {
+TEST_P(BothWiresTest, BulkDataDoesNotDelayAnotherConnection) {
   constexpr int kRoundTrips = 300;
   // An idle machine takes a few milliseconds. Behind the bulk data each would wait for seconds.
   constexpr Duration kP99Max = milliseconds(500);
@@ -389,23 +403,24 @@ TEST_F(PeerTransportTest, BulkDataDoesNotDelayAnotherConnection) {
   };
   std::vector<Duration> times;
   MonotonicTime sent;
+  Gate measured;
+  PeerSide* const bulk_side = bulk_server;
   const auto ping = [&, side = control] {
     sent = SystemClock().Now();
     EXPECT_TRUE(side->connection->Send(Buffer::FromString(std::string(100, 'c'))).ok());
   };
   control->on_message = [&](const Buffer&) {
     times.push_back(SystemClock().Now() - sent);
-    if (times.size() < kRoundTrips) ping();
+    if (times.size() < kRoundTrips || bulk_side->messages.count() <= 32) return ping();
+    measured.Add();
   };
   RunOn(*client_executor_, bulk->on_writable);
   ASSERT_TRUE(bulk_server->messages.WaitFor(16));
   RunOn(*client_executor_, ping);
-  ASSERT_TRUE(control->messages.WaitFor(kRoundTrips));
-  const int bulk_messages = bulk_server->messages.count();
+  ASSERT_TRUE(measured.WaitFor(1));
   RunOn(*client_executor_, [side = bulk] { side->on_writable = nullptr; });
   std::sort(times.begin(), times.end());
   EXPECT_LT(times[times.size() * 99 / 100], kP99Max);
-  EXPECT_GT(bulk_messages, 32) << "the other connection wasn't busy";
 }
 
 }  // namespace

@@ -35,7 +35,6 @@ struct SimBroker::Life {
   std::unique_ptr<Executor> rpc;
   std::unique_ptr<Executor> steps;
   std::unique_ptr<Executor> meta;
-  std::unique_ptr<Executor> replication;
   std::unique_ptr<Executor> groups;
   std::vector<std::unique_ptr<Executor>> shards;
   std::unique_ptr<IoPool> pool;
@@ -123,9 +122,11 @@ void SimBroker::MakeMachine() {
   life.rpc = node_.MakeExecutor("rpc");
   life.steps = node_.MakeExecutor("steps");
   life.meta = node_.MakeExecutor("meta");
-  life.replication = node_.MakeExecutor("replication");
   life.groups = node_.MakeExecutor("groups");
-  for (int i = 0; i < plan_.shards; ++i) {
+  // The brokers of a cluster can differ in their shards, and a broker can get others at a start.
+  const int64_t shards =
+      plan_.brokers > 1 && random_.OneIn(3) ? random_.Between(1, 3) : plan_.shards;
+  for (int i = 0; i < shards; ++i) {
     life.shards.push_back(node_.MakeExecutor(absl::StrCat("shard", i)));
   }
   life.pool = node_.MakeIoPool();
@@ -157,6 +158,10 @@ void SimBroker::MakeBroker() {
                             metadata::RegisterBrokerCommand* command) {
     command->address = BrokerAddress(id_.value());
     command->endpoints[broker::kReplicationEndpoint] = replication;
+    // Without it, followers use one link for the whole broker, as to version 0.1.0.
+    if (plan_.brokers > 1 && !random_.OneIn(4)) {
+      command->endpoints[broker::ShardsEndpoint(life_->shards.size())] = replication;
+    }
     command->rack = BrokerRack(id_.value());
   };
   life.broker = std::make_unique<broker::Broker>(Seams(), std::move(options), random_.Fork());
@@ -180,7 +185,6 @@ broker::BrokerSeams SimBroker::Seams() {
   seams.sync = life.sync.get();
   seams.steps = life.steps.get();
   seams.metadata = life.meta.get();
-  seams.replication = life.replication.get();
   seams.groups = life.groups.get();
   for (const auto& shard : life.shards) seams.shards.push_back(shard.get());
   seams.quorum_transport = life.transport.get();

@@ -40,7 +40,9 @@ ARROWS = {
     "broker/runtime": BASE,
     "broker/config": ["broker/runtime", *METADATA, "storage", "raft/store", "raft/driver", *BASE],
     "broker/replica/core": ["metadata/image", "storage", *BASE],
-    "broker/peer": ["broker/runtime", "broker/config", "broker/replica/core", *METADATA, "proto", *BASE],
+    "broker/peer": [
+        "broker/runtime", "broker/config", "broker/replica/core", *METADATA, "raft/driver", "proto", *BASE
+    ],
     "broker/replica/driver": [*REPLICA, *METADATA, "storage", *BASE],
     "broker/coordinator/group": ["metadata/image", "proto", *BASE],
     "broker/coordinator": [*REPLICA, *GROUPS, *METADATA, "storage", "proto", *BASE],
@@ -51,7 +53,8 @@ ARROWS = {
         "client", "client/member", "proto", *BASE
     ],
     "broker/front/grpc": [
-        "broker/methods", "broker/metrics", "broker/service", "broker/front", "broker/front/api", "proto", *BASE
+        "broker/methods", "broker/metrics", "broker/service", "broker/front", "broker/front/api", "broker/runtime",
+        "proto", *BASE
     ],
     "broker/front/http": ["broker/runtime", *BASE],
     "broker/node": ["broker/front/api", "broker/service", *REPLICA, *GROUPS, *METADATA, "storage", *BASE],
@@ -84,7 +87,8 @@ LIBRARIES = [
     (r"CLI/", ["broker", "client/cli", "client/examples"]),
     (r"nlohmann/", ["broker", "client/cli", "client/examples"]),
     (r"grpcpp/|grpc\+\+/|grpc/", [
-        "broker", "broker/peer", "broker/front/grpc", "client/rpc", "client/driver", "client/cli", "client/examples"
+        "broker", "broker/peer", "broker/front/grpc", "broker/runtime", "client/rpc", "client/driver", "client/cli",
+        "client/examples"
     ]),
     (r"zstd|lz4|snappy|zlib\.h", ["base/batch"]),
 ]
@@ -151,10 +155,11 @@ EXCEPTIONS = [
     ExceptionRow("no-clock", "base/clock.cc", "it is the clock that everything else uses"),
     ExceptionRow("no-std-mutex", "base/mutex.h", "it is the mutex that everything else uses"),
     ExceptionRow("no-std-thread", "base/io_thread_pool.cc", "its threads run the jobs that may block"),
-    ExceptionRow("no-std-thread", "base/thread_executor.cc", "its thread is the shard"),
+    ExceptionRow("no-std-thread", "base/net/resolver.cc", "its threads wait for name servers"),
+    ExceptionRow("no-std-thread", "base/task_loop.cc", "its thread is the executor"),
+    ExceptionRow("no-std-thread", "base/task_loop.h", "its thread is the executor"),
     ExceptionRow("no-std-thread", "broker/front/http/http_loop.cc", "one thread that waits for no client"),
-    ExceptionRow("no-std-thread", "broker/peer/peer_poller.cc", "its thread polls the completion queue"),
-    ExceptionRow("no-std-thread", "broker/peer/peer_poller.h", "its thread polls the completion queue"),
+    ExceptionRow("no-std-thread", "broker/runtime/grpc_pollers.cc", "its threads poll the completion queue"),
     ExceptionRow("no-std-thread", "client/rpc/rpc_client.cc", "its thread polls the completion queue"),
     ExceptionRow("no-std-thread", "client/rpc/rpc_client.h", "its thread polls the completion queue"),
     ExceptionRow("no-std-thread", "tests/base/executor_contract_test.cc", "it posts from several threads at once"),

@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "broker/front/admission.h"
-#include "broker/front/grpc/poller_tick.h"
 #include "broker/front/grpc/services.h"
+#include "broker/runtime/grpc_pollers.h"
 #include "grpcpp/ext/proto_server_reflection_plugin.h"
 #include "grpcpp/grpcpp.h"
 #include "grpcpp/health_check_service_interface.h"
@@ -45,6 +45,7 @@ class RpcServerImpl final : public RpcServer {
   ~RpcServerImpl() override { Shutdown(Duration(0)); }
 
   absl::Status Listen(const RpcOptions& options, const RpcParts& parts) {
+    StartGrpcPollers();
     grpc::EnableDefaultHealthCheckService(true);
     if (options.reflection) grpc::reflection::InitProtoReflectionServerBuilderPlugin();
     services_ = MakeServices(Share(parts, Listener::kClients));
@@ -114,7 +115,6 @@ class RpcServerImpl final : public RpcServer {
     builder->SetSyncServerOption(grpc::ServerBuilder::SyncServerOption::MAX_POLLERS, 1);
   }
 
-  PollerTick tick_;
   std::vector<std::unique_ptr<grpc::Service>> services_;
   std::unique_ptr<grpc::Server> server_;  // after the services: it ends first
   int port_ = 0;

@@ -34,6 +34,8 @@ struct ReplicaConfig {
   Duration replica_lag_max = std::chrono::seconds(10);
   // For copies to replicas that are being added; null: as fast as it goes.
   std::shared_ptr<CopyThrottle> throttle;
+  // Brokers have racks, so readers might wait at a follower for the high watermark (KIP-392).
+  bool followers_serve_readers = true;
 };
 
 // The bounds of a partition as a reader sees them.

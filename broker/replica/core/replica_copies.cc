@@ -298,8 +298,11 @@ void ReplicaCore::MaybeTell(Copying* copying, const Times& now) {
                     copying->log_start < wanted_log_start_ ||
                     copying->sync_before < std::min(in_sync_.promised_synced(), copying->next);
   if (!sync && !news) return;
-  if (!sync && now.mono < copying->told + kTellFollowersAfter) {
-    WakeBy(copying->told + kTellFollowersAfter);
+  const bool awaited = config_.followers_serve_readers || copying->log_start < wanted_log_start_;
+  const MonotonicTime due =
+      copying->told + (awaited ? kTellFollowersAfter : kTellUnreadFollowersAfter);
+  if (!sync && now.mono < due) {
+    WakeBy(due);
     return;
   }
   SendToFollower(copying->to, MakeCopies(copying, now));

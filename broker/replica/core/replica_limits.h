@@ -34,6 +34,8 @@ inline constexpr int64_t kCatchUpWindowBytes = 128 << 10;
 inline constexpr int64_t kCatchUpBytesPerSecond = 16 << 20;
 // A follower is told of a new high watermark with the next batches, or after this.
 inline constexpr Duration kTellFollowersAfter = std::chrono::milliseconds(5);
+// The same where no reader can wait for it. Such a message costs nearly as much as a small batch.
+inline constexpr Duration kTellUnreadFollowersAfter = std::chrono::milliseconds(100);
 // How soon a follower asks again, and how soon copies that found no room try again.
 inline constexpr Duration kFollowAgainAfter = std::chrono::milliseconds(50);
 inline constexpr Duration kFollowAgainAfterDamage = std::chrono::seconds(1);

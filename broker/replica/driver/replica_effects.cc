@@ -41,7 +41,7 @@ void ReplicaShard::Drain(const ReplicaRef& replica) {
       CountScrub(replica->core, out);
     }
     if (!out.messages.empty() && seams_.peers != nullptr) {
-      seams_.peers->Send(std::move(out.messages));
+      seams_.peers->Send(slot_.index, replica->key, std::move(out.messages));
     }
     if (out.proposal.has_value()) StartProposal(replica, *std::move(out.proposal));
     if (out.cuts_below_high_watermark > 0) {

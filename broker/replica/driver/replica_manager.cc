@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/batch/batch.h"
 #include "base/check.h"
 #include "base/error.h"
 
@@ -52,50 +51,19 @@ ReplicaManager::ReplicaManager(std::vector<Executor*> shards, NodeSeams seams,
       options_(options),
       space_(std::make_shared<SpaceBudget>(options.free_bytes_min)) {
   CATAMARAN_CHECK(!shards.empty(), "a node needs a shard");
-  const size_t count = shards.size();
+  const auto count = static_cast<uint32_t>(shards.size());
   ScrubPace scrub = options.scrub;
   scrub.bytes_per_second /= static_cast<int64_t>(count);
   const auto throttle = std::make_shared<CopyThrottle>();
-  for (size_t i = 0; i < count; ++i) {
-    auto owns = [i, count](std::string_view topic, PartitionIndex partition) {
-      return ShardIndex(topic, partition, count) == i;
-    };
+  for (uint32_t i = 0; i < count; ++i) {
     shards_.push_back(std::make_shared<ReplicaShard>(
-        shards[i], seams_, catalog, owns, space_, throttle,
+        shards[i], seams_, catalog, ShardSlot{i, count}, space_, throttle,
         options.read_bytes_max / static_cast<int64_t>(count), options.replica_lag_max, scrub));
   }
 }
 
 ReplicaManager::~ReplicaManager() {
   if (space_watch_ != nullptr) space_watch_->stopped = true;
-}
-
-size_t ReplicaManager::ShardIndex(std::string_view topic, PartitionIndex partition, size_t shards) {
-  return (static_cast<uint32_t>(Murmur2(topic)) + static_cast<uint32_t>(partition.value())) %
-         shards;
-}
-
-void ReplicaManager::OnPeerMessages(const PeerOrigin& from, std::vector<PeerMessage> messages) {
-  const metadata::ImageRef image = seams_.metadata->image();
-  std::vector<std::vector<PeerMessage>> by_shard(shards_.size());
-  for (PeerMessage& message : messages) {
-    // For a topic that is deleted, or not known here yet, any shard gives the right answer.
-    const metadata::TopicRef topic = image->FindTopic(message.partition.topic);
-    const size_t shard =
-        topic == nullptr ? 0 : ShardIndex(topic->name, message.partition.partition, shards_.size());
-    by_shard[shard].push_back(std::move(message));
-  }
-  for (size_t i = 0; i < shards_.size(); ++i) {
-    if (!by_shard[i].empty()) shards_[i]->OnPeerMessages(from, std::move(by_shard[i]));
-  }
-}
-
-void ReplicaManager::OnPeerReady(BrokerId leader) {
-  for (const auto& shard : shards_) shard->OnPeerReady(leader);
-}
-
-void ReplicaManager::OnPeerLost(BrokerId peer, bool was_leader) {
-  for (const auto& shard : shards_) shard->OnPeerLost(peer, was_leader);
 }
 
 void ReplicaManager::Start(absl::AnyInvocable<void(absl::Status)> ready) {

@@ -30,12 +30,12 @@ struct ReplicaManagerOptions {
 };
 
 // Thread-safe.
-class ReplicaManager final : public PeerSink {
+class ReplicaManager {
  public:
   ReplicaManager(std::vector<Executor*> shards, NodeSeams seams,
                  std::shared_ptr<TopicCatalog> catalog, ReplicaManagerOptions options);
   // Destroy it only after Stop() has ended, or when the executors no longer run anything.
-  ~ReplicaManager() override;
+  ~ReplicaManager();
 
   // Lists the data directory on the pool, opens the existing logs, then calls `ready` once, on some
   // shard. Requests can arrive earlier: they wait for their log.
@@ -62,11 +62,6 @@ class ReplicaManager final : public PeerSink {
     ShardOf(topic, partition).DeleteRecords({topic.topic->id, partition}, std::move(command));
   }
 
-  // From other brokers' replicas, for the shards that own the partitions.
-  void OnPeerMessages(const PeerOrigin& from, std::vector<PeerMessage> messages) override;
-  void OnPeerReady(BrokerId leader) override;
-  void OnPeerLost(BrokerId peer, bool was_leader) override;
-
   // Identifies a read for CancelReads; never 0.
   uint64_t NextReadToken() { return next_token_.fetch_add(1, std::memory_order_relaxed); }
   // Whether produce requests are rejected because only the reserved disk space is left.
@@ -84,11 +79,8 @@ class ReplicaManager final : public PeerSink {
  private:
   struct SpaceWatch;
   ReplicaShard& ShardOf(const CatalogTopic& topic, PartitionIndex partition) {
-    return *shards_[ShardIndex(topic.topic->name, partition, shards_.size())];
+    return *shards_[ShardKey(topic.topic->name, partition) % shards_.size()];
   }
-  // By name, not by id: a recreated topic has the same directories as before, and one shard must
-  // close the old logs and open the new ones.
-  static size_t ShardIndex(std::string_view topic, PartitionIndex partition, size_t shards);
 
   const NodeSeams seams_;
   const ReplicaManagerOptions options_;

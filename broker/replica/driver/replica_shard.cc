@@ -19,6 +19,15 @@ absl::Status ShuttingDown() {
                    "pause: another broker then leads the partition, or this one is back.");
 }
 
+// An idle replica is in no cache of the processor, and to look at it is mostly to wait for memory.
+template <class Object>
+void Prefetch(const Object& object) {
+  constexpr size_t kCacheLineBytes = 64;
+  for (size_t at = 0; at < sizeof(object); at += kCacheLineBytes) {
+    __builtin_prefetch(reinterpret_cast<const char*>(&object) + at);
+  }
+}
+
 absl::Status StorageFull() {
   return MakeError(Reason::kStorageFull,
                    "The broker's free disk space is down to storage.free_bytes_reserve. The "
@@ -29,15 +38,14 @@ absl::Status StorageFull() {
 }  // namespace
 
 ReplicaShard::ReplicaShard(Executor* executor, NodeSeams seams,
-                           std::shared_ptr<TopicCatalog> catalog,
-                           std::function<bool(std::string_view, PartitionIndex)> owns,
+                           std::shared_ptr<TopicCatalog> catalog, ShardSlot slot,
                            std::shared_ptr<SpaceBudget> space,
                            std::shared_ptr<CopyThrottle> throttle, int64_t read_bytes_max,
                            Duration replica_lag_max, ScrubPace scrub)
     : executor_(executor),
       seams_(std::move(seams)),
       catalog_(std::move(catalog)),
-      owns_(std::move(owns)),
+      slot_(slot),
       space_(std::move(space)),
       throttle_(std::move(throttle)),
       replica_lag_max_(replica_lag_max),
@@ -131,7 +139,7 @@ absl::StatusOr<ReplicaShard::ReplicaRef> ReplicaShard::FindOrCreate(TopicPartiti
   if (stopping_) return ShuttingDown();
   CATAMARAN_ASSIGN_OR_RETURN(CatalogTopicRef topic, catalog_->FindById(partition.topic));
   // The caller didn't know the topic's name yet.
-  if (!owns_(topic->topic->name, partition.partition)) {
+  if (!slot_.Owns(ShardKey(topic->topic->name, partition.partition))) {
     return MakeError(Reason::kLeaderUnknown,
                      "The topic was just created, and this broker isn't ready to serve it. Retry "
                      "after a short pause.");
@@ -166,6 +174,7 @@ ReplicaShard::ReplicaRef ReplicaShard::Create(const CatalogTopic& topic, Partiti
   auto replica = std::make_shared<Replica>(
       catalog_->self(), storage::LogIdentity{PartitionName(topic.topic->name, partition), id},
       ConfigOf(topic, state), kSessionsPerCore * ++cores_made_);
+  replica->key = ShardKey(topic.topic->name, partition);
   bool inserted = replicas_.emplace(id, replica).second;
   CATAMARAN_CHECK(inserted, replica->core.identity().directory);
   replica->core.SetPartition(state, catalog_->CheckLeader(topic, partition), Now());
@@ -177,6 +186,12 @@ ReplicaConfig ReplicaShard::ConfigOf(const CatalogTopic& topic,
   ReplicaConfig config = ToReplicaConfig(topic, state);
   config.replica_lag_max = replica_lag_max_;
   config.throttle = throttle_;
+  const metadata::ImageRef image = seams_.metadata->image();
+  config.followers_serve_readers =
+      std::any_of(state.replicas.begin(), state.replicas.end(), [&image](BrokerId id) {
+        const auto broker = image->brokers().find(id);
+        return broker != image->brokers().end() && !broker->second.rack.empty();
+      });
   return config;
 }
 
@@ -301,7 +316,7 @@ void ReplicaShard::ApplyTopic(const CatalogTopic& topic) {
       CloseReplica(replica, /*remove=*/true, catalog_->CheckLeader(topic, index));
     } else if (it != replicas_.end()) {
       Update(it->second, topic);
-    } else if (owns_(now.name, index)) {
+    } else if (slot_.Owns(ShardKey(now.name, index))) {
       MaybeOpen(topic, index);
     }
   }
@@ -445,14 +460,15 @@ void ReplicaShard::OnMaintenanceStep() {
   size_t count = (replicas_.size() + kMaintenanceStepsPerRound - 1) / kMaintenanceStepsPerRound;
   Times now = Now();
   if (replicas_.empty()) compaction_lag_ms_ = compaction_lag_next_ms_ = 0;
+  auto it = replicas_.upper_bound(maintenance_after_);
   for (size_t i = 0; i < count; ++i) {
-    auto it = replicas_.upper_bound(maintenance_after_);
     if (it == replicas_.end()) {
       it = replicas_.begin();
       compaction_lag_ms_ = std::exchange(compaction_lag_next_ms_, 0);
     }
     maintenance_after_ = it->first;
-    ReplicaRef replica = it->second;
+    const ReplicaRef replica = (it++)->second;  // a rebuild replaces its entry
+    if (it != replicas_.end()) Prefetch(*it->second);
     if (replica->core.needs_rebuild()) {
       Rebuild(replica);
       continue;

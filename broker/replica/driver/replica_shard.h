@@ -18,7 +18,7 @@
 #include "base/file_system.h"
 #include "base/ids.h"
 #include "broker/metrics/metrics.h"
-#include "broker/peer/hub.h"
+#include "broker/peer/peer_sink.h"
 #include "broker/replica/core/replica_core.h"
 #include "broker/replica/driver/read_window.h"
 #include "broker/replica/driver/space_budget.h"
@@ -81,12 +81,12 @@ inline constexpr Duration kDeadlineResolution = std::chrono::milliseconds(1);
 
 // Owned by shared_ptr: submitted tasks have a reference. Methods marked "any thread" post to the
 // executor; all others run on it.
-class ReplicaShard : public std::enable_shared_from_this<ReplicaShard> {
+class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<ReplicaShard> {
  public:
   ReplicaShard(Executor* executor, NodeSeams seams, std::shared_ptr<TopicCatalog> catalog,
-               std::function<bool(std::string_view topic, PartitionIndex)> owns,
-               std::shared_ptr<SpaceBudget> space, std::shared_ptr<CopyThrottle> throttle,
-               int64_t read_bytes_max, Duration replica_lag_max, ScrubPace scrub);
+               ShardSlot slot, std::shared_ptr<SpaceBudget> space,
+               std::shared_ptr<CopyThrottle> throttle, int64_t read_bytes_max,
+               Duration replica_lag_max, ScrubPace scrub);
 
   // Any thread.
   void Produce(TopicPartitionId partition, ProduceCommand command);
@@ -104,9 +104,9 @@ class ReplicaShard : public std::enable_shared_from_this<ReplicaShard> {
   void Stop(absl::AnyInvocable<void(bool clean)> done);
 
   // Messages from other brokers' replicas (PeerSink), for partitions that this shard owns.
-  void OnPeerMessages(PeerOrigin from, std::vector<PeerMessage> messages);
-  void OnPeerReady(BrokerId leader);
-  void OnPeerLost(BrokerId peer, bool was_leader);
+  void OnPeerMessages(PeerOrigin from, std::vector<PeerMessage> messages) override;
+  void OnPeerReady(PeerOrigin leader) override;
+  void OnPeerLost(PeerOrigin peer) override;
 
   // On the executor: for tests, the simulation and metrics.
   void ForEachReplica(const std::function<void(const ReplicaCore&)>& visit) const;
@@ -121,6 +121,7 @@ class ReplicaShard : public std::enable_shared_from_this<ReplicaShard> {
             uint64_t first_session)
         : core(self, std::move(identity), config, first_session) {}
     ReplicaCore core;
+    uint32_t key = 0;                // ShardKey()
     bool armed = false;              // is in armed_
     bool opening_at_start = false;   // counted in opening_at_start_
     bool discard_local_log = false;  // its directory is damaged and is deleted first
@@ -198,7 +199,7 @@ class ReplicaShard : public std::enable_shared_from_this<ReplicaShard> {
   Executor* const executor_;
   const NodeSeams seams_;
   const std::shared_ptr<TopicCatalog> catalog_;
-  const std::function<bool(std::string_view, PartitionIndex)> owns_;
+  const ShardSlot slot_;
   const std::shared_ptr<SpaceBudget> space_;
   const std::shared_ptr<CopyThrottle> throttle_;
   const Duration replica_lag_max_;

@@ -65,7 +65,7 @@ void ReplicaShard::SweepDirectories(const metadata::ImageRef& image) {
   for (const auto& [id, replica] : replicas_) opened.insert(replica->core.identity().directory);
   for (const std::string& directory : *directories_) {
     const auto [topic, partition] = NamedAfter(directory);
-    if (!owns_(topic, partition) || opened.contains(directory)) continue;
+    if (!slot_.Owns(ShardKey(topic, partition)) || opened.contains(directory)) continue;
     Sweep(directory, image);
   }
 }

@@ -132,6 +132,7 @@ void ReplicaShard::Deliver(const PeerOrigin& from, PeerMessage message) {
                             !std::holds_alternative<RepairAnswer>(message.body);
     if (seams_.peers == nullptr || !of_session) return;
     seams_.peers->Send(
+        slot_.index, from.lane.index,
         {{from.broker, !from.is_follower, {message.partition, SessionEnd{session}}}});
     return;
   }
@@ -139,19 +140,21 @@ void ReplicaShard::Deliver(const PeerOrigin& from, PeerMessage message) {
   Drain(replica);
 }
 
-void ReplicaShard::OnPeerReady(BrokerId leader) {
+void ReplicaShard::OnPeerReady(PeerOrigin leader) {
   executor_->Post([self = shared_from_this(), leader] {
     for (const auto& [id, replica] : self->replicas_) {
-      replica->core.OnPeerReady(leader, self->Now());
+      if (!leader.lane.Owns(replica->key)) continue;
+      replica->core.OnPeerReady(leader.broker, self->Now());
       if (replica->core.has_output()) self->Drain(replica);
     }
   });
 }
 
-void ReplicaShard::OnPeerLost(BrokerId peer, bool was_leader) {
-  executor_->Post([self = shared_from_this(), peer, was_leader] {
+void ReplicaShard::OnPeerLost(PeerOrigin peer) {
+  executor_->Post([self = shared_from_this(), peer] {
     for (const auto& [id, replica] : self->replicas_) {
-      replica->core.OnPeerLost(peer, was_leader, self->Now());
+      if (!peer.lane.Owns(replica->key)) continue;
+      replica->core.OnPeerLost(peer.broker, !peer.is_follower, self->Now());
       if (replica->core.has_output()) self->Drain(replica);
       self->Arm(replica);
     }

@@ -157,11 +157,11 @@ class Pair {
                                        session, now_);
   }
 
-  // Time goes by: steps of 100 ms, each with a turn of maintenance.
-  void Run(int steps) {
+  // Time goes by: steps, each with a turn of maintenance.
+  void Run(int steps, Duration step = milliseconds(100)) {
     for (int i = 0; i < steps; ++i) {
-      now_.mono = now_.mono + milliseconds(100);
-      now_.wall = now_.wall + 100;
+      now_.mono = now_.mono + step;
+      now_.wall = now_.wall + step / milliseconds(1);
       DeliverAll();
       for (auto& [id, node] : nodes_) {
         node.core->Tick(now_);

@@ -55,6 +55,21 @@ TEST(ReplicaCompactionTest, ALateFollowerDoesNotBringBackWhatWasDeleted) {
   EXPECT_EQ(pair.ValuesOf(kFirst).at("other"), "2");
 }
 
+TEST(ReplicaTellTest, AFollowerWithoutReadersLearnsTheHighWatermarkLater) {
+  for (const bool readers : {true, false}) {
+    Pair pair;
+    ReplicaConfig config;
+    config.followers_serve_readers = readers;
+    pair.Configure(config);
+    pair.Admit();
+    pair.Produce("k", "v", [](const absl::StatusOr<ProduceOutcome>&) {});
+    pair.Run(2, kTellFollowersAfter);
+    EXPECT_EQ(pair.core(kSecond).view().high_watermark, Offset(readers ? 1 : 0));
+    pair.Run(1, kTellUnreadFollowersAfter);
+    EXPECT_EQ(pair.core(kSecond).view().high_watermark, Offset(1));
+  }
+}
+
 TEST(ReplicaCompactionTest, DeletionsStayWithoutAConfirmedClock) {
   Pair pair;
   pair.ConfirmClock(false);

@@ -11,8 +11,8 @@
 
 #include "base/mutex.h"
 #include "base/transport.h"
-#include "broker/peer/peer_part.h"
-#include "broker/peer/peer_poller.h"
+#include "broker/peer/grpc/peer_part.h"
+#include "broker/peer/peer_transport.h"
 #include "grpcpp/support/byte_buffer.h"
 
 namespace catamaran::broker {
@@ -24,23 +24,29 @@ struct PeerLinkLimits {
   Duration close_linger{0};      // what was sent before Close has so long to go out
 };
 
+// Done runs on a thread of gRPC, and doesn't block.
+class PeerOperation {
+ public:
+  virtual ~PeerOperation() = default;
+  virtual void Done(bool ok) = 0;
+};
+
 // The gRPC call under a link, of either side. Its operations don't block and end on a poller.
 class PeerCall {
  public:
   virtual ~PeerCall() = default;
-  virtual void Start(PeerOperation* done) = 0;  // the connecting side's first operation
   virtual void Read(grpc::ByteBuffer* bytes, PeerOperation* done) = 0;
   virtual void Write(const grpc::ByteBuffer& bytes, bool more_follows, PeerOperation* done) = 0;
   // Once, when no other operation is outstanding: ends the call (accepting side) or waits for its
   // end (connecting side).
-  virtual void Finish(const std::string& refusal, PeerOperation* done) = 0;
+  virtual void End(const std::string& refusal, PeerOperation* done) = 0;
   virtual void Cancel() = 0;  // any thread; what is outstanding fails soon
   virtual bool accepting() const = 0;
-  virtual std::string WhyBroken() const = 0;  // after Finish
+  virtual std::string WhyBroken() const = 0;  // after End
 };
 
 // The owner's calls come from the executor of its events; everything else from any thread. At most
-// one read and one write are outstanding, and each holds a reference to the link; Finish is the
+// one read and one write are outstanding, and each holds a reference to the link; End is the
 // last operation of all. No lock is held while a part is written, so a slow write of one side
 // delays neither the other's events nor Send.
 class PeerLink : public std::enable_shared_from_this<PeerLink> {
@@ -57,10 +63,9 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   absl::Status Send(PayloadPart message);
   void Close();
 
-  void Start();                         // the connecting side: makes the connection, then opens
   void Open();                          // the call stands: reads begin, what waits goes out
   void Refuse(std::string refusal);     // instead of Open: the call ends with this answer
-  void CancelIfDue(MonotonicTime now);  // the poller's tick: ends what lingers too long
+  void CancelIfDue(MonotonicTime now);  // ends what lingers too long
   void LingerAtMost(MonotonicTime deadline);
 
  private:
@@ -82,7 +87,6 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
     std::shared_ptr<PeerLink> link_;
   };
 
-  void OnStarted(bool ok);
   void OnRead(bool ok);
   void OnWritten(bool ok);
   void OnFinished(bool ok);
@@ -110,7 +114,6 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   const PeerLinkLimits limits_;
   const std::string peer_;  // for errors
   const std::function<void(const std::shared_ptr<PeerLink>&)> on_ended_;
-  Operation start_{&PeerLink::OnStarted};
   Operation read_{&PeerLink::OnRead};
   Operation write_{&PeerLink::OnWritten};
   Operation finish_{&PeerLink::OnFinished};
@@ -125,7 +128,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   // Reset when the call has ended; used outside of the lock only by who started an operation.
   std::unique_ptr<PeerCall> call_ ABSL_GUARDED_BY(mu_);
   Executor* executor_ ABSL_GUARDED_BY(mu_) = nullptr;  // null once the owner closed
-  bool open_ ABSL_GUARDED_BY(mu_) = false;             // started, with success or not
+  bool open_ ABSL_GUARDED_BY(mu_) = false;
   bool reading_ ABSL_GUARDED_BY(mu_) = false;
   bool writing_ ABSL_GUARDED_BY(mu_) = false;
   bool has_written_ ABSL_GUARDED_BY(mu_) = false;
@@ -158,7 +161,8 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
 // The owner's handle.
 class PeerConnection final : public Connection {
  public:
-  explicit PeerConnection(std::shared_ptr<PeerLink> link) : link_(std::move(link)) {}
+  explicit PeerConnection(std::shared_ptr<PeerLink> link, std::shared_ptr<void> place = nullptr)
+      : link_(std::move(link)), place_(std::move(place)) {}
   ~PeerConnection() override { link_->Close(); }
   absl::Status Send(Buffer message) override { return link_->Send({std::move(message)}); }
   absl::Status SendParts(const std::vector<Buffer>& parts) override {
@@ -169,6 +173,7 @@ class PeerConnection final : public Connection {
 
  private:
   const std::shared_ptr<PeerLink> link_;
+  const std::shared_ptr<void> place_;  // among the connections of its listener
 };
 
 }  // namespace catamaran::broker

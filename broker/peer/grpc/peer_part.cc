@@ -1,4 +1,4 @@
-#include "broker/peer/peer_part.h"
+#include "broker/peer/grpc/peer_part.h"
 
 #include <optional>
 #include <string>

@@ -1,4 +1,4 @@
-#include "broker/peer/peer_call.h"
+#include "broker/peer/grpc/peer_call.h"
 
 #include <algorithm>
 #include <chrono>
@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "base/check.h"
 #include "grpcpp/ext/health_check_service_server_builder_option.h"
 
 namespace catamaran::broker {
@@ -46,12 +45,6 @@ int ReceiveBytesMax(const PeerTransportOptions& options) {
   return static_cast<int>(options.message_bytes_max + kPeerPartOverheadBytesMax);
 }
 
-grpc::WriteOptions Hint(bool more_follows) {
-  grpc::WriteOptions options;
-  if (more_follows) options.set_buffer_hint();
-  return options;
-}
-
 }  // namespace
 
 PeerLinkLimits LimitsOf(const PeerTransportOptions& options) {
@@ -88,11 +81,10 @@ void ConfigurePeerServer(const PeerTransportOptions& options, grpc::ServerBuilde
                                                                    : kCallsPerTcpConnectionMax);
   builder->AddChannelArgument(GRPC_ARG_MAX_CONNECTION_IDLE_MS, kIdleConnectionMs);
   builder->AddChannelArgument(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS, kHandshakeMs);
-  builder->AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);  // a second listener must fail
   builder->SetMaxReceiveMessageSize(ReceiveBytesMax(options));
   builder->AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);  // peers send as is
   builder->SetMaxSendMessageSize(-1);
-  // Peers don't use it, and it would be served by gRPC's callback pollers.
+  // Peers don't use it.
   builder->SetOption(std::make_unique<grpc::HealthCheckServiceServerBuilderOption>(nullptr));
   // The public server's reflection is a plugin of the whole process, with threads of its own.
   builder->SetSyncServerOption(grpc::ServerBuilder::SyncServerOption::NUM_CQS, 1);
@@ -100,11 +92,20 @@ void ConfigurePeerServer(const PeerTransportOptions& options, grpc::ServerBuilde
   builder->SetSyncServerOption(grpc::ServerBuilder::SyncServerOption::MAX_POLLERS, 1);
 }
 
-ConnectingCall::ConnectingCall(std::shared_ptr<grpc::Channel> channel, grpc::CompletionQueue* queue)
-    : stub_(std::move(channel)), stream_(stub_.PrepareCall(&context_, kConnectMethod, queue)) {}
+ConnectingCall::ConnectingCall(std::shared_ptr<grpc::Channel> channel) : stub_(std::move(channel)) {
+  stub_.PrepareBidiStreamingCall(&context_, kConnectMethod, grpc::StubOptions(), this);
+  AddHold();  // until End(): operations also start outside of the reactions
+  StartCall();
+}
 
-void ConnectingCall::Write(const grpc::ByteBuffer& bytes, bool more_follows, PeerOperation* done) {
-  stream_->Write(bytes, Hint(more_follows), done);
+void ConnectingCall::End(const std::string&, PeerOperation* done) {
+  ended_ = done;
+  RemoveHold();
+}
+
+void ConnectingCall::OnDone(const grpc::Status& status) {
+  status_ = status;
+  ended_->Done(true);
 }
 
 std::string ConnectingCall::WhyBroken() const {
@@ -112,18 +113,9 @@ std::string ConnectingCall::WhyBroken() const {
                       : absl::StrCat("no connection, or it broke: ", status_.error_message());
 }
 
-void AcceptedCall::Start(PeerOperation*) {
-  CATAMARAN_CHECK(false, "only the connecting side starts a call");
-}
-
-void AcceptedCall::Write(const grpc::ByteBuffer& bytes, bool more_follows, PeerOperation* done) {
-  stream_.Write(bytes, Hint(more_follows), done);
-}
-
-void AcceptedCall::Finish(const std::string& refusal, PeerOperation* done) {
-  stream_.Finish(
-      refusal.empty() ? grpc::Status() : grpc::Status(grpc::StatusCode::UNAVAILABLE, refusal),
-      done);
+void AcceptedCall::End(const std::string& refusal, PeerOperation* done) {
+  ended_ = done;
+  Finish(refusal.empty() ? grpc::Status() : grpc::Status(grpc::StatusCode::UNAVAILABLE, refusal));
 }
 
 }  // namespace catamaran::broker

@@ -1,4 +1,4 @@
-#include "broker/peer/peer_link.h"
+#include "broker/peer/grpc/peer_link.h"
 
 #include <algorithm>
 #include <utility>
@@ -10,8 +10,6 @@
 namespace catamaran::broker {
 namespace {
 
-// Bytes bound what waits; this bounds what empty messages could pile up. Both ways.
-constexpr size_t kMessagesMax = 64 * 1024;
 // Credit goes back in steps of this part of the limits: few enough parts, and a sender at its limit
 // never runs dry.
 constexpr size_t kCreditSteps = 8;
@@ -59,7 +57,7 @@ absl::Status PeerLink::Send(PayloadPart message) {
   absl::Status status;
   {
     MutexLock lock(&mu_);
-    if (sent_bytes_ + size > limits_.send_bytes_max || sent_messages_ >= kMessagesMax) {
+    if (sent_bytes_ + size > limits_.send_bytes_max || sent_messages_ >= kPeerMessagesMax) {
       refused_ = true;
       request_credit_ = true;
       status = MakeError(Reason::kOverloaded,
@@ -88,31 +86,12 @@ void PeerLink::Close() {
     incoming_bytes_ = 0;
     closing_ = true;
     linger_until_ = SystemClock().Now() + limits_.close_linger;
-    // Nobody knows of this connection yet, and nothing was sent: it needn't be made.
-    if (!open_ && outgoing_.empty() && call_ != nullptr) call_->Cancel();
   }
   MaybeWrite();
   MaybeRead();
 }
 
 // ---- the call ----
-
-void PeerLink::Start() {
-  PeerCall* call = nullptr;
-  {
-    MutexLock lock(&mu_);
-    call = call_.get();
-  }
-  call->Start(start_.Begin(shared_from_this()));
-}
-
-void PeerLink::OnStarted(bool ok) {
-  if (!ok) {
-    MutexLock lock(&mu_);
-    over_ = true;
-  }
-  Open();
-}
 
 void PeerLink::Open() {
   {
@@ -158,7 +137,7 @@ void PeerLink::MaybeRead() {
 
 bool PeerLink::Stuck() const {
   return executor_ != nullptr &&
-         (incoming_bytes_ >= limits_.receive_bytes_max || incoming_.size() >= kMessagesMax);
+         (incoming_bytes_ >= limits_.receive_bytes_max || incoming_.size() >= kPeerMessagesMax);
 }
 
 void PeerLink::OnRead(bool ok) {
@@ -208,7 +187,8 @@ absl::Status PeerLink::ReceiveCredit(const CreditPart& credit) {
   }
   sent_bytes_ -= credit.bytes;
   sent_messages_ -= credit.messages;
-  if (refused_ && sent_bytes_ <= limits_.send_bytes_max / 2 && sent_messages_ <= kMessagesMax / 2) {
+  if (refused_ && sent_bytes_ <= limits_.send_bytes_max / 2 &&
+      sent_messages_ <= kPeerMessagesMax / 2) {
     refused_ = false;
     writable_due_ = true;
     Schedule();
@@ -283,7 +263,7 @@ void PeerLink::MaybeFinish() {
     call = call_.get();
     refusal = refusal_;
   }
-  call->Finish(refusal, finish_.Begin(shared_from_this()));
+  call->End(refusal, finish_.Begin(shared_from_this()));
 }
 
 void PeerLink::OnFinished(bool) {
@@ -359,7 +339,7 @@ void PeerLink::DeliverRest() {
     MutexLock lock(&mu_);
     if (taken_.messages > 0 &&
         (credit_requested_ || taken_.bytes >= limits_.send_bytes_max / kCreditSteps ||
-         taken_.messages >= kMessagesMax / kCreditSteps)) {
+         taken_.messages >= kPeerMessagesMax / kCreditSteps)) {
       give_credit_ = true;
     }
     if (incoming_.empty()) credit_requested_ = false;

@@ -1,0 +1,55 @@
+// A TCP connection that carries frames: a length (32 bits, big-endian) and so many bytes.
+//
+// Use it on its loop only. The loop owns the stream, and the stream owns its receiver, until the
+// connection has ended. Others keep a weak_ptr, so no socket outlives its loop.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/buffer.h"
+#include "base/net/descriptor.h"
+#include "base/net/event_loop.h"
+
+namespace catamaran {
+
+// What one connection reads or writes before the loop turns to others.
+inline constexpr int kFramesPerTurnMax = 64;
+inline constexpr size_t kBytesPerTurnMax = 1 << 20;
+
+// Never called within a call of the stream, nor after its Close() or Detach().
+class FrameReceiver {
+ public:
+  virtual ~FrameReceiver() = default;
+  // Asked for each frame, before it takes memory. A larger frame breaks the connection.
+  virtual size_t FrameBytesMax() const = 0;
+  virtual void OnFrame(Buffer frame) = 0;
+  // The kernel has taken bytes that were queued.
+  virtual void OnSent() {}
+  // The last call: the other side closed the connection, or it broke.
+  virtual void OnClosed(const std::string& why) = 0;
+};
+
+class FrameStream {
+ public:
+  // `connection` must be non-blocking.
+  static std::shared_ptr<FrameStream> Start(EventLoop& loop, Descriptor connection,
+                                            std::shared_ptr<FrameReceiver> receiver);
+  virtual ~FrameStream() = default;
+
+  // Queues one frame, without copying its parts. The frames of one task leave together. The caller
+  // bounds the queue.
+  virtual void Send(const std::vector<Buffer>& parts) = 0;
+  virtual size_t queued_bytes() const = 0;  // without the lengths
+  virtual size_t queued_frames() const = 0;
+
+  // What is queued has `linger` to reach the other side. What arrives meanwhile is dropped.
+  virtual void Close(Duration linger) = 0;
+  // Ends the stream and returns its connection, for another loop. Call it within OnFrame. Returns
+  // none if the other side has sent more than this frame.
+  virtual Descriptor Detach() = 0;
+};
+
+}  // namespace catamaran

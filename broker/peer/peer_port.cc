@@ -1,0 +1,119 @@
+#include "broker/peer/peer_port.h"
+
+#include <utility>
+
+#include "base/net/frame_stream.h"
+#include "broker/peer/opening.h"
+#include "broker/peer/tcp_connection.h"
+
+namespace catamaran::broker {
+
+struct PeerPort::Channel {
+  EventLoop* executor = nullptr;
+  Acceptor acceptor;                                        // the executor's
+  bool listens = true;                                      // the executor's
+  std::shared_ptr<void> places = std::make_shared<bool>();  // each connection has a copy
+};
+
+// A connection until its opening has arrived.
+class PeerPort::Stranger final : public FrameReceiver {
+ public:
+  Stranger(PeerPort* port, std::shared_ptr<void> place) : port_(port), place_(std::move(place)) {}
+
+  void Await(const std::shared_ptr<FrameStream>& stream, MonotonicTime deadline) {
+    stream_ = stream.get();
+    timeout_ = port_->loop_.PostAt(deadline, [stream] { stream->Close(Duration(0)); });
+  }
+
+ private:
+  size_t FrameBytesMax() const override { return kOpeningBytesMax; }
+  void OnClosed(const std::string&) override { port_->loop_.Cancel(timeout_); }
+  void OnFrame(Buffer frame) override {
+    port_->loop_.Cancel(timeout_);
+    const std::optional<Opening> opening = ParseOpening(frame.view());
+    if (!opening.has_value()) return stream_->Close(Duration(0));
+    const absl::StatusOr<std::shared_ptr<Channel>> admitted = port_->Admit(opening->text);
+    if (!admitted.ok()) {
+      stream_->Send({EncodeOpening({std::string(admitted.status().message())})});
+      return stream_->Close(Duration(0));
+    }
+    Descriptor socket = stream_->Detach();
+    if (socket.get() < 0) return;
+    const std::shared_ptr<Channel>& to = *admitted;
+    to->executor->Post(
+        [to, place = to->places, options = &port_->options_, socket = std::move(socket)]() mutable {
+          if (to->listens)
+            AcceptByTcp(*to->executor, *options, std::move(socket), place, to->acceptor);
+        });
+  }
+
+  PeerPort* const port_;
+  const std::shared_ptr<void> place_;
+  FrameStream* stream_ = nullptr;  // owns this object
+  TimerId timeout_ = kNoTimer;
+};
+
+PeerPort::PeerPort(EventLoop& loop, GrpcLinks* grpc_links, std::vector<Descriptor> sockets)
+    : loop_(loop), grpc_links_(grpc_links), options_(grpc_links->options()) {
+  for (Descriptor& socket : sockets) {
+    accepting_.emplace_back(loop, std::move(socket),
+                            [this](Descriptor accepted) { OnAccepted(std::move(accepted)); });
+  }
+}
+
+bool PeerPort::AddListener(const std::string& channel, EventLoop* executor, Acceptor acceptor) {
+  auto listener = std::make_shared<Channel>(Channel{executor, std::move(acceptor)});
+  return channels_.emplace(channel, std::move(listener)).second;
+}
+
+void PeerPort::RemoveListener(const std::string& channel) {
+  channels_.extract(channel).mapped()->listens = false;
+}
+
+void PeerPort::OnAccepted(Descriptor socket) {
+  if (strangers_.use_count() > options_.connections_max) return;
+  const MonotonicTime deadline = loop_.Now() + options_.connect_timeout;
+  PeekFirstByte(loop_, std::move(socket), deadline,
+                [this, deadline, place = strangers_](Descriptor unread, char first) {
+                  if (accepting_.empty()) return;
+                  if (first == kFirstByteOfHttp2) return ServeByGrpc(std::move(unread));
+                  const auto stranger = std::make_shared<Stranger>(this, place);
+                  stranger->Await(FrameStream::Start(loop_, std::move(unread), stranger), deadline);
+                });
+}
+
+absl::StatusOr<std::shared_ptr<PeerPort::Channel>> PeerPort::Admit(
+    const std::string& channel) const {
+  const auto it = channels_.find(channel);
+  if (it == channels_.end()) return absl::UnavailableError("no listener at this address");
+  if (it->second->places.use_count() > options_.connections_max) {
+    return absl::UnavailableError(Cat("this listener has its ", options_.connections_max,
+                                      " connections already. Close some, or raise the limit"));
+  }
+  return it->second;
+}
+
+void PeerPort::ServeByGrpc(Descriptor socket) {
+  if (grpc_ == nullptr) {
+    grpc_ = GrpcPort::Start(grpc_links_, [this](const std::shared_ptr<PeerLink>& link) {
+      loop_.Post([this, link] { HandOver(link); });
+    });
+  }
+  grpc_->Serve(std::move(socket));
+}
+
+// A task that never runs closes the connection, too.
+void PeerPort::HandOver(const std::shared_ptr<PeerLink>& link) {
+  const absl::StatusOr<std::shared_ptr<Channel>> admitted = Admit("");
+  if (!admitted.ok()) return link->Refuse(std::string(admitted.status().message()));
+  const std::shared_ptr<Channel>& to = *admitted;
+  link->Attach(to->executor);
+  // The first task of this link, so that the acceptor runs before the first event.
+  to->executor->Post(
+      [to, link, connection = std::make_unique<PeerConnection>(link, to->places)]() mutable {
+        if (to->listens) link->SetEvents(to->acceptor(std::move(connection)));
+      });
+  link->Open();
+}
+
+}  // namespace catamaran::broker

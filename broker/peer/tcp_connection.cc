@@ -1,0 +1,214 @@
+#include "broker/peer/tcp_connection.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "base/error.h"
+#include "base/net/dial.h"
+#include "base/net/frame_stream.h"
+#include "broker/peer/opening.h"
+
+namespace catamaran::broker {
+namespace {
+
+//   opening --answered--> open --broke, or closed--> ended
+//      |  `--no opening--> replaced (by the other way)
+//      `--refused, or no answer in time--> ended
+//
+// Closed while it's opening, it goes on until the messages that wait are sent.
+class TcpSide final : public FrameReceiver, public std::enable_shared_from_this<TcpSide> {
+ public:
+  TcpSide(EventLoop& loop, const PeerTransportOptions& options, std::string peer)
+      : loop_(loop),
+        message_bytes_max_(std::min(options.message_bytes_max, options.send_bytes_max)),
+        send_bytes_max_(options.send_bytes_max),
+        linger_(options.close_linger),
+        peer_(std::move(peer)) {}
+
+  void SetEvents(ConnectionEvents events) {
+    if (!closed_) events_ = std::make_shared<ConnectionEvents>(std::move(events));
+  }
+
+  void Connect(MonotonicTime deadline, FallBack fall_back) {
+    const auto self = shared_from_this();
+    const absl::StatusOr<PeerEndpoint> to = ParsePeerEndpoint(peer_);
+    if (!to.ok()) return loop_.Post([self] { self->Fail("that isn't a valid address"); });
+    if (to->channel.empty()) fall_back_ = std::move(fall_back);
+    Dial(loop_, to->address.host, to->address.port, deadline,
+         [self, deadline, channel = to->channel](absl::StatusOr<Descriptor> socket) {
+           if (!socket.ok()) return self->Fail(std::string(socket.status().message()));
+           self->SendOpening(*std::move(socket), channel);
+           self->timeout_ =
+               self->loop_.PostAt(deadline, [self] { self->Fail("no answer in time"); });
+         });
+  }
+  void Accept(Descriptor socket) {
+    SendOpening(std::move(socket), "");
+    open_ = true;
+  }
+
+  absl::Status Send(const std::vector<Buffer>& parts) {
+    if (closed_) {
+      return MakeError(Reason::kShuttingDown,
+                       Cat("The connection to ", peer_, " is closed. Open a new one."));
+    }
+    if (replacement_ != nullptr) return replacement_->SendParts(parts);
+    size_t size = 0;
+    for (const Buffer& part : parts) size += part.size();
+    if (size > message_bytes_max_) {
+      return MakeError(Reason::kRequestTooLarge,
+                       Cat("A message of ", size, " bytes exceeds the ", message_bytes_max_,
+                           " that a connection accepts. Split it."));
+    }
+    const std::shared_ptr<FrameStream> stream = open_ ? stream_.lock() : nullptr;
+    const size_t bytes = stream != nullptr ? stream->queued_bytes() : waiting_bytes_;
+    const size_t count = stream != nullptr ? stream->queued_frames() : waiting_.size();
+    if (bytes + size > send_bytes_max_ || count >= kPeerMessagesMax) {
+      refused_ = true;
+      return MakeError(Reason::kOverloaded,
+                       Cat("The connection to ", peer_, " has ", bytes,
+                           " bytes in flight. Send again when it is writable."));
+    }
+    if (stream != nullptr) {
+      stream->Send(parts);
+    } else {
+      waiting_.push_back(parts);
+      waiting_bytes_ += size;
+    }
+    return absl::OkStatus();
+  }
+
+  void Close() {
+    closed_ = true;
+    events_ = nullptr;
+    replacement_ = nullptr;
+    if (open_) CloseStream(linger_);
+  }
+
+ private:
+  void SendOpening(Descriptor socket, const std::string& text) {
+    const auto stream = FrameStream::Start(loop_, std::move(socket), shared_from_this());
+    stream->Send({EncodeOpening({text})});
+    stream_ = stream;
+  }
+  void CloseStream(Duration linger) {
+    if (const auto stream = std::exchange(stream_, {}).lock()) stream->Close(linger);
+  }
+
+  size_t FrameBytesMax() const override { return open_ ? message_bytes_max_ : kOpeningBytesMax; }
+  void OnFrame(Buffer frame) override {
+    if (!open_) return OnAnswer(ParseOpening(frame.view()));
+    Tell(&ConnectionEvents::on_message, std::move(frame));
+  }
+  void OnSent() override {
+    if (!open_ || !refused_) return;
+    const auto stream = stream_.lock();
+    if (stream->queued_bytes() > send_bytes_max_ / 2) return;
+    if (stream->queued_frames() > kPeerMessagesMax / 2) return;
+    refused_ = false;
+    Tell(&ConnectionEvents::on_writable);
+  }
+  void OnClosed(const std::string& why) override { open_ ? Fail(why) : OnAnswer(std::nullopt); }
+
+  void OnAnswer(const std::optional<Opening>& answer) {
+    loop_.Cancel(timeout_);
+    if (!answer.has_value()) return Replace();
+    if (!answer->text.empty()) return Fail(answer->text);
+    if (answer->version != kOpeningVersion) return Fail("the other side speaks another version");
+    open_ = true;
+    for (const auto& parts : std::exchange(waiting_, {})) stream_.lock()->Send(parts);
+    if (closed_) Close();
+  }
+
+  void Replace() {
+    CloseStream(Duration(0));
+    ConnectionEvents events;  // they end with the replacement, which this object owns
+    events.on_message = [this](Buffer bytes) { Tell(&ConnectionEvents::on_message, bytes); };
+    events.on_writable = [this] { Tell(&ConnectionEvents::on_writable); };
+    events.on_closed = [this](absl::Status why) { Tell(&ConnectionEvents::on_closed, why); };
+    if (fall_back_) replacement_ = fall_back_(std::move(events));
+    if (replacement_ == nullptr) return Fail("the other side doesn't answer as a broker does");
+    // They fit: both connections have the same limits.
+    for (const auto& parts : std::exchange(waiting_, {})) (void)replacement_->SendParts(parts);
+    if (closed_) Close();
+    if (refused_) Tell(&ConnectionEvents::on_writable);
+  }
+
+  void Fail(const std::string& why) {
+    CloseStream(Duration(0));
+    closed_ = true;
+    Tell(&ConnectionEvents::on_closed,
+         absl::UnavailableError(Cat("Connection to ", peer_, ": ", why)));
+    events_ = nullptr;
+  }
+
+  // The owner can close or destroy the connection within the event.
+  template <class Event, class... Arguments>
+  void Tell(Event ConnectionEvents::*event, Arguments... arguments) {
+    const std::shared_ptr<ConnectionEvents> events = events_;
+    if (events != nullptr && *events.*event) (*events.*event)(std::move(arguments)...);
+  }
+
+  EventLoop& loop_;
+  const size_t message_bytes_max_;
+  const size_t send_bytes_max_;
+  const Duration linger_;
+  const std::string peer_;
+
+  std::shared_ptr<ConnectionEvents> events_;  // null once closed
+  std::weak_ptr<FrameStream> stream_;
+  bool open_ = false;
+  bool closed_ = false;
+  bool refused_ = false;  // a Send was, and on_writable hasn't run since
+
+  // While it's opening.
+  TimerId timeout_ = kNoTimer;
+  std::vector<std::vector<Buffer>> waiting_;
+  size_t waiting_bytes_ = 0;
+  FallBack fall_back_;
+  std::unique_ptr<Connection> replacement_;
+};
+
+// The owner's handle.
+class TcpConnection final : public Connection {
+ public:
+  TcpConnection(std::shared_ptr<TcpSide> side, std::shared_ptr<void> place)
+      : side_(std::move(side)), place_(std::move(place)) {}
+  ~TcpConnection() override { side_->Close(); }
+  absl::Status Send(Buffer message) override { return side_->Send({std::move(message)}); }
+  absl::Status SendParts(const std::vector<Buffer>& parts) override { return side_->Send(parts); }
+  void Close() override { side_->Close(); }
+
+ private:
+  const std::shared_ptr<TcpSide> side_;
+  const std::shared_ptr<void> place_;
+};
+
+}  // namespace
+
+absl::StatusOr<PeerEndpoint> ParsePeerEndpoint(std::string_view text) {
+  const size_t slash = text.find('/');
+  PeerEndpoint endpoint;
+  CATAMARAN_ASSIGN_OR_RETURN(endpoint.address, ParseHostPort(text.substr(0, slash)));
+  if (slash != std::string_view::npos) endpoint.channel = text.substr(slash + 1);
+  return endpoint;
+}
+
+std::unique_ptr<Connection> ConnectByTcp(EventLoop& loop, const PeerTransportOptions& options,
+                                         const std::string& endpoint, FallBack fall_back,
+                                         ConnectionEvents events) {
+  auto side = std::make_shared<TcpSide>(loop, options, endpoint);
+  side->SetEvents(std::move(events));
+  side->Connect(loop.Now() + options.connect_timeout, std::move(fall_back));
+  return std::make_unique<TcpConnection>(std::move(side), nullptr);
+}
+
+void AcceptByTcp(EventLoop& loop, const PeerTransportOptions& options, Descriptor socket,
+                 std::shared_ptr<void> place, Acceptor& acceptor) {
+  const auto side = std::make_shared<TcpSide>(loop, options, "the broker that connected");
+  side->Accept(std::move(socket));
+  side->SetEvents(acceptor(std::make_unique<TcpConnection>(side, std::move(place))));
+}
+
+}  // namespace catamaran::broker

@@ -1,0 +1,191 @@
+// The links of a follower and a leader with any numbers of shards, on the simulated network.
+#include "broker/peer/hub.h"
+
+#include <gmock/gmock.h>
+
+#include <deque>
+#include <set>
+
+#include "broker/peer/route.h"
+#include "tests/broker/image_fixture.h"
+#include "tests/sim/sim_network.h"
+
+namespace catamaran::broker {
+namespace {
+
+using std::chrono::seconds;
+using ::testing::Contains;
+using ::testing::HasSubstr;
+
+constexpr BrokerId kLeader{1};
+constexpr BrokerId kFollower{2};
+constexpr int32_t kPartitions = 12;
+
+uint32_t KeyOf(int32_t partition) { return ShardKey("t", PartitionIndex(partition)); }
+
+// As a follower, it asks for each partition when replicas would. As a leader, it answers.
+struct Replicas : PeerSink {
+  void Ask(ShardSlot lane) {
+    executor->Post([this, lane] {
+      for (int32_t i = 0; i < kPartitions; ++i) {
+        if (!slot.Owns(KeyOf(i)) || !lane.Owns(KeyOf(i))) continue;
+        sessions.erase(i);
+        hub->Send(slot.index, KeyOf(i),
+                  {{kLeader, true, {{topic, PartitionIndex(i)}, SessionEnd{}}}});
+      }
+    });
+  }
+  void OnPeerReady(PeerOrigin leader) override { Ask(leader.lane); }
+  void OnPeerLost(PeerOrigin peer) override {
+    peer.is_follower ? sessions.clear() : Ask(peer.lane);
+  }
+  void OnPeerMessages(PeerOrigin from, std::vector<PeerMessage> messages) override {
+    EXPECT_TRUE(executor->IsCurrent());
+    for (const PeerMessage& message : messages) {
+      const int32_t partition = message.partition.partition.value();
+      EXPECT_TRUE(slot.Owns(KeyOf(partition)));
+      sessions.insert(partition);
+      if (from.is_follower)
+        hub->Send(slot.index, KeyOf(partition), {{from.broker, false, message}});
+    }
+  }
+
+  std::unique_ptr<Executor> executor;
+  ShardSlot slot;
+  TopicId topic;
+  ReplicationHub* hub = nullptr;
+  std::set<int32_t> sessions;
+};
+
+class HubTest : public ImageTest {
+ protected:
+  struct Process {
+    size_t sessions() const {
+      size_t count = 0;
+      for (const Replicas& shard : shards) count += shard.sessions.size();
+      return count;
+    }
+    void Follow() {
+      for (Replicas& shard : shards) shard.Ask(ShardSlot());
+    }
+    metadata::ImageRef frozen;  // null: it has the newest metadata
+    std::unique_ptr<Transport> transport;
+    std::deque<Replicas> shards;
+    std::unique_ptr<ReplicationHub> hub;
+  };
+
+  HubTest() {
+    Brokers(2);
+    Topic("t", kPartitions, {1, 2});
+  }
+
+  Process& Start(BrokerId id, uint32_t shards, bool registers_shards = true,
+                 DirectoryId directory = TestDirectory()) {
+    const std::string host = Cat("n", id.value());
+    std::map<std::string, std::string> endpoints = {{kReplicationEndpoint, host + ":r"}};
+    if (registers_shards) endpoints[ShardsEndpoint(shards)] = host + ":r";
+    Fence(id.value());
+    Restart(id.value(), TestDirectory(), kFeatureLevel, endpoints);
+    Process& process = processes_.emplace_back();
+    process.transport = network_.MakeTransport(host);
+    ReplicationHubOptions options;
+    options.clock = &node_.clock();
+    options.transport = process.transport.get();
+    options.image = [this, &process] { return process.frozen ? process.frozen : image_; };
+    options.warn = [this](const std::string& text) { warnings_.push_back(text); };
+    std::vector<PeerSink*> sinks;
+    for (uint32_t i = 0; i < shards; ++i) {
+      Replicas& shard = process.shards.emplace_back();
+      shard.executor = node_.MakeExecutor("shard");
+      shard.slot = {i, shards};
+      shard.topic = image_->FindTopic("t")->id;
+      options.shards.push_back(shard.executor.get());
+      sinks.push_back(&shard);
+    }
+    process.hub = std::make_unique<ReplicationHub>(options);
+    for (Replicas& shard : process.shards) shard.hub = process.hub.get();
+    process.hub->Listen(host + ":r", sinks, [](const auto& at) { EXPECT_TRUE(at.ok()); });
+    process.hub->Register({TestCluster(), id, directory, EpochOf(id.value())}, [] {});
+    Settle();
+    return process;
+  }
+  void Stop(Process& process) {
+    process.hub->Stop([] {});
+    Settle();
+  }
+  void Settle() { world_.RunFor(seconds(10)); }
+
+  sim::World world_{7};
+  sim::SimNetwork network_{world_};
+  sim::SimNode node_{world_, "all"};
+  std::vector<std::string> warnings_;
+  std::deque<Process> processes_;
+};
+
+TEST_F(HubTest, EachPartitionFindsItsShardWhateverTheLeaderRestartsWith) {
+  for (uint32_t follower_shards : {1, 2, 3}) {
+    Process& follower = Start(kFollower, follower_shards);
+    follower.Follow();
+    for (bool registers_shards : {false, true, false}) {
+      for (uint32_t leader_shards : {2, 1, 3, 4}) {
+        Process& leader = Start(kLeader, leader_shards, registers_shards);
+        EXPECT_EQ(leader.sessions(), kPartitions);
+        EXPECT_EQ(follower.sessions(), kPartitions);
+        Stop(leader);
+        EXPECT_EQ(follower.sessions(), 0u);
+      }
+    }
+    Stop(follower);
+  }
+}
+
+TEST_F(HubTest, ALinkToOneShardEndsTheLinkToTheWholeBrokerOnBothSides) {
+  Process& follower = Start(kFollower, 2);
+  Stop(Start(kLeader, 2, /*registers_shards=*/false));
+  follower.frozen = image_;
+  Process& leader = Start(kLeader, 2);
+  follower.Follow();
+  Settle();
+  ASSERT_EQ(leader.sessions(), kPartitions);
+  follower.frozen = nullptr;
+  follower.shards[1].Ask(ShardSlot());
+  Settle();
+  EXPECT_EQ(leader.sessions(), kPartitions);
+  EXPECT_EQ(follower.sessions(), kPartitions);
+}
+
+TEST_F(HubTest, ACutInOneDirectionEndsTheSessionsOfBothSides) {
+  Process& leader = Start(kLeader, 2);
+  Process& follower = Start(kFollower, 3);
+  follower.Follow();
+  Settle();
+  for (const auto& [from, to] : {std::pair("n1", "n2"), std::pair("n2", "n1")}) {
+    network_.Cut(from, to);
+    Settle();
+    EXPECT_EQ(leader.sessions() + follower.sessions(), 0u);
+    network_.HealAll();
+    Settle();
+    EXPECT_EQ(leader.sessions() + follower.sessions(), 2u * kPartitions);
+  }
+}
+
+TEST_F(HubTest, AFollowerWithAnotherDirectoryIsRefused) {
+  Process& leader = Start(kLeader, 2);
+  Start(kFollower, 2, true, DirectoryId{Uuid::FromRandom(5, 6)}).Follow();
+  Settle();
+  EXPECT_EQ(leader.sessions(), 0u);
+  EXPECT_THAT(warnings_, Contains(HasSubstr("registered with another data directory")));
+}
+
+TEST_F(HubTest, AnEarlierProcessOfAFollowerIsRefused) {
+  Process& leader = Start(kLeader, 2);
+  Process& follower = Start(kFollower, 2);
+  Restart(kFollower.value());
+  follower.Follow();
+  Settle();
+  EXPECT_EQ(leader.sessions(), 0u);
+  EXPECT_THAT(warnings_, Contains(HasSubstr("Broker 2 was restarted since")));
+}
+
+}  // namespace
+}  // namespace catamaran::broker
