@@ -22,8 +22,6 @@ constexpr uint64_t kBlockSeed = 42;
 // Without a rate, the latency is that of a full queue. Measuring every record would only slow down
 // the run.
 constexpr int64_t kSampleEvery = 16;
-// A shorter wait would take longer than requested.
-constexpr Duration kShortestWait = std::chrono::microseconds(60);
 
 double Seconds(Duration duration) { return static_cast<double>(duration.count()) / 1e9; }
 
@@ -188,7 +186,7 @@ MonotonicTime BenchProduceRun::WaitUntilDue(int64_t index) {
   while (!Interrupted()) {
     Duration left = due - SystemClock().Now();
     if (left <= Duration(0)) break;
-    if (left >= kShortestWait) WaitInterruptible(std::min(left, kTick));
+    WaitInterruptible(std::min(left, kTick));
   }
   return due;
 }
