@@ -101,7 +101,9 @@ struct ProducerStats {
   size_t buffered_bytes = 0;  // now
 };
 
-// Thread-safe. Owns one executor thread and one network thread.
+// Thread-safe. Owns one thread, which serves the network and runs the callbacks. While the buffer
+// has at most 32 KiB, Send and TrySend might encode a batch and write it to the socket on the
+// caller's thread. That write never waits for the network.
 class Producer {
  public:
   // Connects in the background. If no broker can be reached, the deliveries fail. Errors:

@@ -7,14 +7,20 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/mutex.h"
-#include "base/thread_executor.h"
 #include "client/core/options.h"
 #include "client/core/producer_core.h"
-#include "client/driver/wake_timer.h"
+#include "client/driver/shared_timer.h"
 #include "client/rpc/rpc_client.h"
 
 namespace catamaran::client {
 namespace {
+
+// Send runs the core itself only while the buffer has at most this many bytes. That bounds what the
+// caller's thread compresses and copies, and leaves bulk traffic to the executor.
+constexpr size_t kCallerBytesMax = 32u << 10;
+// A record that follows such a run within this time belongs to a burst. The executor takes it, so
+// that the rest of the burst can join its request.
+constexpr Duration kBurstGapMax = std::chrono::microseconds(50);
 
 absl::Status ClosedError() {
   return MakeError(Reason::kCancelled, "The producer is closed. Create another one to send more.");
@@ -34,8 +40,9 @@ absl::Status StillOnTheirWay() {
 
 }  // namespace
 
-// Threads: user threads call Send, Flush and Close, and use only members that mu_ guards. The
-// executor owns the core, and rpc_ posts its answers there.
+// Threads: user threads call Send, Flush and Close. The executor reads the answers from the
+// network, runs the core, and calls the callbacks while it holds no lock. With little traffic, Send
+// runs the core too, so a record reaches the socket without a change of thread.
 class Producer::Impl {
  public:
   Impl(const ClientOptions& client, ProducerOptions options, uint64_t seed);
@@ -47,73 +54,94 @@ class Producer::Impl {
   ProducerStats stats() const;
 
  private:
+  // Returns whether the core has work to do.
+  absl::StatusOr<bool> Accept(const ProducerRecord& record, TimestampMs wall,
+                              DeliveryCallback* callback, bool wait)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  bool CallerCanStep() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void StepOnCaller();
+  // Runs the core and sends its requests. Finished batches are added to completed_.
+  void Step() ABSL_EXCLUSIVE_LOCKS_REQUIRED(core_mu_);
+  void StartCalls(core::ProducerCore::Output* output) ABSL_EXCLUSIVE_LOCKS_REQUIRED(core_mu_);
   void PumpSoon() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // Runs on the executor.
+
+  // These run on the executor.
+  template <class Handler, class Answer>
+  void OnAnswer(Handler handler, core::CorrelationId correlation, Answer answer);
   void Pump();
-  void Carry(core::ProducerCore::Output output);
-  void Deliver(std::vector<core::CompletedBatch>* completed);
+  void Deliver(core::CompletedBatch* batch);
+  void Settle(const std::vector<core::CompletedBatch>& completed, uint64_t settled_before);
 
   Clock& clock_ = SystemClock();
   const Duration block_max_;
+  rpc::RpcClient rpc_;  // calls are started while core_mu_ is held
+  Executor* const executor_;
+  BatchCallback on_batch_;  // used only on the executor's thread
 
-  // Used only on the executor's thread.
-  core::ProducerCore core_;
-  BatchCallback on_batch_;
-  WakeTimer timer_;
+  Mutex core_mu_;  // taken before mu_
+  core::ProducerCore core_ ABSL_GUARDED_BY(core_mu_);
+  SharedTimer timer_ ABSL_GUARDED_BY(core_mu_);
+  // Batches whose callbacks haven't run yet. They still count for the buffer's limit.
+  std::vector<core::CompletedBatch> completed_ ABSL_GUARDED_BY(core_mu_);
 
   mutable Mutex mu_;
   CondVar space_;    // buffer space was freed
   CondVar settled_;  // settled_before_ has changed, or a close has finished
   core::RecordAccumulator accumulator_ ABSL_GUARDED_BY(mu_);
   bool pump_posted_ ABSL_GUARDED_BY(mu_) = false;
+  // From when on Send can run the core. kNever: a Send is running it.
+  MonotonicTime caller_steps_from_ ABSL_GUARDED_BY(mu_);
   bool closed_ ABSL_GUARDED_BY(mu_) = false;
   bool abandon_ ABSL_GUARDED_BY(mu_) = false;
-  int space_waiters_ ABSL_GUARDED_BY(mu_) = 0;
   int flushes_ ABSL_GUARDED_BY(mu_) = 0;
   uint64_t settled_before_ ABSL_GUARDED_BY(mu_) = 0;  // records with lower numbers are done
   absl::Status first_failure_ ABSL_GUARDED_BY(mu_);   // since the last Flush
   ProducerStats stats_ ABSL_GUARDED_BY(mu_);
-
-  std::unique_ptr<Executor> executor_owner_;
-  // Not accessed through the owner: a task that runs while the executor is being destroyed still
-  // needs it.
-  Executor* const executor_;
-  std::unique_ptr<rpc::RpcClient> rpc_;
 };
 
 Producer::Impl::Impl(const ClientOptions& client, ProducerOptions options, uint64_t seed)
     : block_max_(options.block_max),
-      core_(core::MakeProducerCoreOptions(client, options), Random(seed)),
+      rpc_(client, clock_, "producer"),
+      executor_(rpc_.executor()),
       on_batch_(std::move(options.on_batch)),
-      accumulator_(core::MakeAccumulatorOptions(options), Random(seed + 1)),
-      executor_owner_(MakeThreadExecutor("producer", clock_)),
-      executor_(executor_owner_.get()),
-      rpc_(std::make_unique<rpc::RpcClient>(client, clock_, executor_)) {
-  rpc_->set_append_done([this](core::CorrelationId correlation, core::AppendAnswer answer) {
-    core_.OnAppend(correlation, std::move(answer), clock_.Now());
-    Pump();
+      core_(core::MakeProducerCoreOptions(client, options), Random(seed)),
+      timer_(executor_, [this] { Pump(); }),
+      accumulator_(core::MakeAccumulatorOptions(options), Random(seed + 1)) {
+  rpc_.set_append_done([this](core::CorrelationId correlation, core::AppendAnswer answer) {
+    OnAnswer(&core::ProducerCore::OnAppend, correlation, std::move(answer));
   });
 }
 
 Producer::Impl::~Impl() {
   (void)Close(Duration(0));
-  rpc_->Stop();
-  executor_owner_.reset();
+  rpc_.Stop();
 }
 
 absl::Status Producer::Impl::Send(const ProducerRecord& record, DeliveryCallback callback,
                                   bool wait) {
   const TimestampMs wall = record.timestamp == kNoTimestamp ? clock_.WallNow() : record.timestamp;
+  {
+    MutexLock lock(&mu_);
+    CATAMARAN_ASSIGN_OR_RETURN(const bool has_work, Accept(record, wall, &callback, wait));
+    if (!has_work) return absl::OkStatus();
+    if (!CallerCanStep()) {
+      PumpSoon();
+      return absl::OkStatus();
+    }
+    caller_steps_from_ = kNever;
+  }
+  StepOnCaller();
+  return absl::OkStatus();
+}
+
+absl::StatusOr<bool> Producer::Impl::Accept(const ProducerRecord& record, TimestampMs wall,
+                                            DeliveryCallback* callback, bool wait) {
   MonotonicTime give_up = kNever;
-  MutexLock lock(&mu_);
   for (;;) {
     if (closed_) return ClosedError();
     core::RecordAccumulator::Accepted accepted = accumulator_.Append(
-        record, wall, [&] { return clock_.Now(); }, &callback);
-    if (accepted.status.ok()) {
-      if (accepted.wake) PumpSoon();
-      return absl::OkStatus();
-    }
+        record, wall, [&] { return clock_.Now(); }, callback);
+    if (accepted.status.ok()) return accepted.wake;
     if (!wait || ReasonOf(accepted.status) != Reason::kOverloaded || executor_->IsCurrent()) {
       return accepted.status;
     }
@@ -121,23 +149,29 @@ absl::Status Producer::Impl::Send(const ProducerRecord& record, DeliveryCallback
     if (give_up == kNever) give_up = now + block_max_;
     const Duration rest = give_up - now;
     if (rest <= Duration(0)) return accepted.status;
-    ++space_waiters_;
     space_.WaitFor(&mu_, rest);
-    --space_waiters_;
   }
 }
 
-void Producer::Impl::PumpSoon() {
-  if (std::exchange(pump_posted_, true)) return;
-  executor_->Post([this] { Pump(); });
+bool Producer::Impl::CallerCanStep() const {
+  return !pump_posted_ && accumulator_.buffered_bytes() <= kCallerBytesMax &&
+         !executor_->IsCurrent() && clock_.Now() >= caller_steps_from_;
 }
 
-void Producer::Impl::Pump() {
+void Producer::Impl::StepOnCaller() {
+  MutexLock core_lock(&core_mu_);
+  Step();
+  MutexLock lock(&mu_);
+  caller_steps_from_ = clock_.Now() + kBurstGapMax;
+  if (!completed_.empty()) PumpSoon();
+}
+
+void Producer::Impl::Step() {
   const MonotonicTime now = clock_.Now();
   bool abandon = false;
   {
     MutexLock lock(&mu_);
-    pump_posted_ = false;
+    if (executor_->IsCurrent()) pump_posted_ = false;
     abandon = abandon_;
     core_.SetFlushing(flushes_ > 0);
     if (abandon) {
@@ -151,84 +185,110 @@ void Producer::Impl::Pump() {
     output.appends.clear();
     output.init_producer_ids.clear();
   }
-  Carry(std::move(output));
-}
-
-void Producer::Impl::Carry(core::ProducerCore::Output output) {
-  for (const std::string& address : output.resets) rpc_->Reset(address);
-  for (const core::SendMetadata& send : output.metadata) {
-    rpc_->GetMetadata(send, [this, correlation = send.correlation](auto answer) {
-      core_.OnMetadata(correlation, std::move(answer), clock_.Now());
-      Pump();
-    });
-  }
-  for (const core::SendWatch& send : output.watches) {
-    rpc_->Watch(send, [this, correlation = send.correlation](const auto& update) {
-      core_.OnWatch(correlation, update, clock_.Now());
-      Pump();
-    });
-  }
-  for (const core::SendInitProducerId& send : output.init_producer_ids) {
-    rpc_->InitProducerId(send, [this, correlation = send.correlation](auto answer) {
-      core_.OnInitProducerId(correlation, std::move(answer), clock_.Now());
-      Pump();
-    });
-  }
-  for (core::SendAppend& send : output.appends) rpc_->Append(std::move(send));
-  timer_.Set(executor_, output.wake_at, [this] { Pump(); });
-  if (!output.completed.empty()) Deliver(&output.completed);
-
+  StartCalls(&output);
+  timer_.Set(output.wake_at, now);
+  for (core::CompletedBatch& batch : output.completed) completed_.push_back(std::move(batch));
+  if (output.appends.empty()) return;
   MutexLock lock(&mu_);
   stats_.batches_sent = core_.stats().batches_sent;
   stats_.batches_retried = core_.stats().batches_retried;
   stats_.batch_bytes_sent = core_.stats().batch_bytes_sent;
-  if (flushes_ > 0) {
-    settled_before_ = std::min(accumulator_.oldest_record(), core_.oldest_record());
-    settled_.SignalAll();
-  }
 }
 
-void Producer::Impl::Deliver(std::vector<core::CompletedBatch>* completed) {
-  size_t bytes = 0;
-  for (core::CompletedBatch& batch : *completed) {
-    bytes += batch.accounted_bytes;
-    for (core::RecordCallback& record : batch.callbacks) {
-      if (!batch.status.ok()) {
-        record.callback(batch.status);
-        continue;
-      }
-      Delivery delivery;
-      delivery.partition = batch.partition;
-      if (batch.base_offset.value() >= 0) delivery.offset = batch.base_offset + record.index;
-      delivery.timestamp =
-          batch.log_append_time.value() >= 0 ? batch.log_append_time : record.timestamp;
-      record.callback(delivery);
-    }
-    if (on_batch_) {
-      BatchDelivery delivery;
-      delivery.topic = batch.topic;
-      delivery.partition = batch.partition;
-      delivery.status = batch.status;
-      delivery.base_offset = batch.base_offset;
-      delivery.record_count = batch.record_count;
-      delivery.batch_bytes = batch.batch_bytes;
-      delivery.latency = batch.latency;
-      on_batch_(delivery);
-    }
+void Producer::Impl::StartCalls(core::ProducerCore::Output* output) {
+  for (const std::string& address : output->resets) rpc_.Reset(address);
+  for (const core::SendMetadata& send : output->metadata) {
+    rpc_.GetMetadata(send, [this, correlation = send.correlation](auto answer) {
+      OnAnswer(&core::ProducerCore::OnMetadata, correlation, std::move(answer));
+    });
   }
-  MutexLock lock(&mu_);
-  accumulator_.Release(bytes);
-  for (const core::CompletedBatch& batch : *completed) {
-    const auto records = static_cast<uint64_t>(batch.record_count);
-    if (batch.status.ok()) {
-      stats_.records_delivered += records;
+  for (const core::SendWatch& send : output->watches) {
+    rpc_.Watch(send, [this, correlation = send.correlation](auto update) {
+      OnAnswer(&core::ProducerCore::OnWatch, correlation, std::move(update));
+    });
+  }
+  for (const core::SendInitProducerId& send : output->init_producer_ids) {
+    rpc_.InitProducerId(send, [this, correlation = send.correlation](auto answer) {
+      OnAnswer(&core::ProducerCore::OnInitProducerId, correlation, std::move(answer));
+    });
+  }
+  for (core::SendAppend& send : output->appends) rpc_.Append(std::move(send));
+}
+
+void Producer::Impl::PumpSoon() {
+  if (std::exchange(pump_posted_, true)) return;
+  executor_->Post([this] { Pump(); });
+}
+
+template <class Handler, class Answer>
+void Producer::Impl::OnAnswer(Handler handler, core::CorrelationId correlation, Answer answer) {
+  {
+    MutexLock core_lock(&core_mu_);
+    (core_.*handler)(correlation, std::move(answer), clock_.Now());
+  }
+  Pump();
+}
+
+void Producer::Impl::Pump() {
+  std::vector<core::CompletedBatch> completed;
+  uint64_t settled_before = 0;
+  {
+    MutexLock core_lock(&core_mu_);
+    Step();
+    if (completed_.empty()) return;
+    completed.swap(completed_);
+    MutexLock lock(&mu_);
+    settled_before = std::min(accumulator_.oldest_record(), core_.oldest_record());
+  }
+  for (core::CompletedBatch& batch : completed) Deliver(&batch);
+  Settle(completed, settled_before);
+}
+
+void Producer::Impl::Deliver(core::CompletedBatch* batch) {
+  for (core::RecordCallback& record : batch->callbacks) {
+    if (!batch->status.ok()) {
+      record.callback(batch->status);
       continue;
     }
-    stats_.records_failed += records;
-    if (OutcomeOf(batch.status) == Outcome::kUnknown) stats_.records_unknown += records;
-    if (first_failure_.ok()) first_failure_ = batch.status;
+    Delivery delivery;
+    delivery.partition = batch->partition;
+    if (batch->base_offset.value() >= 0) delivery.offset = batch->base_offset + record.index;
+    delivery.timestamp =
+        batch->log_append_time.value() >= 0 ? batch->log_append_time : record.timestamp;
+    record.callback(delivery);
   }
-  if (space_waiters_ > 0) space_.SignalAll();
+  if (!on_batch_) return;
+  BatchDelivery delivery;
+  delivery.topic = batch->topic;
+  delivery.partition = batch->partition;
+  delivery.status = batch->status;
+  delivery.base_offset = batch->base_offset;
+  delivery.record_count = batch->record_count;
+  delivery.batch_bytes = batch->batch_bytes;
+  delivery.latency = batch->latency;
+  on_batch_(delivery);
+}
+
+void Producer::Impl::Settle(const std::vector<core::CompletedBatch>& completed,
+                            uint64_t settled_before) {
+  {
+    MutexLock lock(&mu_);
+    settled_before_ = settled_before;
+    for (const core::CompletedBatch& batch : completed) {
+      accumulator_.Release(batch.accounted_bytes);
+      const auto records = static_cast<uint64_t>(batch.record_count);
+      if (batch.status.ok()) {
+        stats_.records_delivered += records;
+        continue;
+      }
+      stats_.records_failed += records;
+      if (OutcomeOf(batch.status) == Outcome::kUnknown) stats_.records_unknown += records;
+      if (first_failure_.ok()) first_failure_ = batch.status;
+    }
+  }
+  // Without the lock, which a woken thread needs first.
+  space_.SignalAll();
+  settled_.SignalAll();
 }
 
 absl::Status Producer::Impl::Flush(Duration timeout) {
@@ -237,7 +297,7 @@ absl::Status Producer::Impl::Flush(Duration timeout) {
   MutexLock lock(&mu_);
   const uint64_t target = accumulator_.records_accepted();
   ++flushes_;
-  PumpSoon();
+  if (abandon_ || accumulator_.oldest_record() < target) PumpSoon();
   while (settled_before_ < target) {
     if (timeout == kForever) {
       settled_.Wait(&mu_);

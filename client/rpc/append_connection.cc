@@ -28,10 +28,10 @@ AppendConnection::AppendConnection(RpcClient* client, std::string address)
     : client_(client), address_(std::move(address)), peer_(client->PeerAt(address_)) {}
 
 void AppendConnection::Start(const std::shared_ptr<AppendConnection>& self) {
-  stream_ = Stub(peer_->channel).PrepareCall(&context_, kMethod, &client_->queue_);
+  stream_ = Stub(peer_->channel).PrepareCall(&context_, kMethod, client_->network_.queue());
   MutexLock lock(&mu_);
   if (!client_->Register(self)) {
-    closed_ = true;
+    ended_ = true;
     return;
   }
   operations_ = 1;
@@ -47,17 +47,22 @@ void AppendConnection::Start(const std::shared_ptr<AppendConnection>& self) {
 
 bool AppendConnection::closed() const {
   MutexLock lock(&mu_);
-  return closed_ || finishing_;
+  return ended_;
 }
 
 void AppendConnection::Append(core::SendAppend send) {
-  MutexLock lock(&mu_);
-  if (closed_ || finishing_) {
-    Answer(send.correlation, Unsent());
-    return;
+  {
+    MutexLock lock(&mu_);
+    if (ended_) {
+      Answer(send.correlation, Unsent());
+      return;
+    }
+    waiting_.push_back(std::move(send));
   }
-  waiting_.push_back(std::move(send));
-  MaybeWrite();
+  client_->network_.StartAndProceed([this] {
+    MutexLock lock(&mu_);
+    MaybeWrite();
+  });
 }
 
 void AppendConnection::Close() {
@@ -89,22 +94,29 @@ void AppendConnection::OnStarted(bool ok) {
   mu_.Lock();
   if (ok) {
     ready_ = true;
-    StartRead();
+    MaybeRead();
   } else {
-    BeginFinish();
+    ended_ = true;
+    MaybeAwaitStatus();
   }
   EndOperation();
 }
 
-void AppendConnection::StartRead() {
+// Reads only while a message is expected. A read right after an answer makes gRPC 1.51 send a
+// WINDOW_UPDATE in a packet of its own, which wakes the broker. If the next request is written
+// first, the update travels with it.
+void AppendConnection::MaybeRead() {
+  if (reading_ || (granted_ && outstanding_.empty())) return;
+  reading_ = true;
   ++operations_;
   stream_->Read(&response_, static_cast<Tag*>(&read_));
 }
 
 void AppendConnection::OnRead(bool ok) {
   mu_.Lock();
+  MaybeAwaitStatus();
   if (!ok) {
-    BeginFinish();
+    ended_ = true;
     EndOperation();
     return;
   }
@@ -118,13 +130,14 @@ void AppendConnection::OnRead(bool ok) {
     if (!silent_) Answer(correlation, FromResults(response_.results()));
   }
   response_.Clear();
-  StartRead();
+  reading_ = false;
   MaybeWrite();
+  MaybeRead();
   EndOperation();
 }
 
 void AppendConnection::MaybeWrite() {
-  if (!ready_ || !granted_ || writing_ || finishing_ || waiting_.empty()) return;
+  if (!ready_ || !granted_ || writing_ || ended_ || waiting_.empty()) return;
   const int64_t bytes = BytesOf(waiting_.front());
   // A request that is larger than all credits is sent alone, as the broker allows.
   if (outstanding_bytes_ > 0 && outstanding_bytes_ + bytes > credit_bytes_) return;
@@ -135,6 +148,7 @@ void AppendConnection::MaybeWrite() {
   writing_ = true;
   ++operations_;
   stream_->Write(EncodeAppendStreamRequest(send), static_cast<Tag*>(&written_));
+  MaybeRead();
 }
 
 void AppendConnection::OnWritten(bool ok) {
@@ -144,14 +158,18 @@ void AppendConnection::OnWritten(bool ok) {
   EndOperation();
 }
 
-void AppendConnection::BeginFinish() {
-  if (std::exchange(finishing_, true)) return;
+// Waits for the status from the first message on, since an idle stream has no read that would fail
+// at its end. gRPC reports a broker's status only after the messages before it were read. If the
+// connection breaks, it can drop unread answers, and their requests have an unknown outcome.
+void AppendConnection::MaybeAwaitStatus() {
+  if (std::exchange(status_awaited_, true)) return;
   ++operations_;
   stream_->Finish(&status_, static_cast<Tag*>(&finished_));
 }
 
 void AppendConnection::OnFinished(bool) {
   mu_.Lock();
+  ended_ = true;
   EndOperation();
 }
 
@@ -160,8 +178,7 @@ void AppendConnection::EndOperation() {
     mu_.Unlock();
     return;
   }
-  CATAMARAN_CHECK(finishing_, "a stream without operations has ended");
-  closed_ = true;
+  CATAMARAN_CHECK(ended_, "a stream without operations has ended");
   absl::Status status = FromGrpcStatus(status_, address_);
   if (status.ok()) status = absl::UnavailableError(absl::StrCat(address_, " closed the stream"));
   // The error doesn't say which of several requests it concerns, and others might have been stored.

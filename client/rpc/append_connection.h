@@ -54,9 +54,9 @@ class AppendConnection final : public ActiveCall {
   void OnRead(bool ok);
   void OnWritten(bool ok);
   void OnFinished(bool ok);
-  void StartRead() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void MaybeRead() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void MaybeWrite() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void BeginFinish() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void MaybeAwaitStatus() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Called when an operation has completed. Ends the connection after the last one. Releases the
   // lock.
   void EndOperation() ABSL_UNLOCK_FUNCTION(mu_);
@@ -77,10 +77,11 @@ class AppendConnection final : public ActiveCall {
   bool ready_ ABSL_GUARDED_BY(mu_) = false;    // the stream is open
   bool granted_ ABSL_GUARDED_BY(mu_) = false;  // the broker's first message has arrived
   bool writing_ ABSL_GUARDED_BY(mu_) = false;
-  bool finishing_ ABSL_GUARDED_BY(mu_) = false;
+  bool reading_ ABSL_GUARDED_BY(mu_) = false;  // stays true after a failed read
+  bool status_awaited_ ABSL_GUARDED_BY(mu_) = false;
+  bool ended_ ABSL_GUARDED_BY(mu_) = false;   // the stream takes no more requests
   bool silent_ ABSL_GUARDED_BY(mu_) = false;  // Close() was called: answers are no longer needed
-  bool closed_ ABSL_GUARDED_BY(mu_) = false;
-  int operations_ ABSL_GUARDED_BY(mu_) = 0;  // on the completion queue
+  int operations_ ABSL_GUARDED_BY(mu_) = 0;   // on the completion queue
   int64_t credit_bytes_ ABSL_GUARDED_BY(mu_) = 0;
   int64_t outstanding_bytes_ ABSL_GUARDED_BY(mu_) = 0;
   std::deque<core::SendAppend> waiting_ ABSL_GUARDED_BY(mu_);

@@ -1,7 +1,5 @@
 #include "client/rpc/rpc_client.h"
 
-#include <pthread.h>
-
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>
@@ -60,6 +58,7 @@ std::shared_ptr<grpc::Channel> MakeChannel(const ClientOptions& options,
   // Each client has its own connection. The cores handle retries.
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
+  arguments.SetInt(GRPC_ARG_ENABLE_CHANNELZ, 0);
   arguments.SetUserAgentPrefix(options.client_id);
   return grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(), arguments);
 }
@@ -108,7 +107,8 @@ class RpcClient::WatchCall final : public ActiveCall {
   void Start(const core::SendWatch& send) {
     v1::WatchMetadataRequest request;
     request.set_from_revision(send.from.value());
-    reader_ = peer_->cluster->PrepareAsyncWatchMetadata(&context_, request, &client_->queue_);
+    reader_ =
+        peer_->cluster->PrepareAsyncWatchMetadata(&context_, request, client_->network_.queue());
     reader_->StartCall(static_cast<Tag*>(this));
   }
   void Cancel() override { context_.TryCancel(); }
@@ -147,13 +147,14 @@ class RpcClient::WatchCall final : public ActiveCall {
   bool finishing_ = false;
 };
 
+RpcClient::RpcClient(const ClientOptions& options, Clock& clock, std::string thread_name)
+    : options_(options),
+      clock_(clock),
+      network_(std::move(thread_name), clock),
+      executor_(&network_) {}
+
 RpcClient::RpcClient(const ClientOptions& options, Clock& clock, Executor* executor)
-    : options_(options), clock_(clock), executor_(executor) {
-  thread_ = std::thread([this] {
-    pthread_setname_np(pthread_self(), "client-net");
-    Run();
-  });
-}
+    : options_(options), clock_(clock), network_("client-net", clock), executor_(executor) {}
 
 RpcClient::~RpcClient() { Stop(); }
 
@@ -172,14 +173,7 @@ void RpcClient::Stop() {
     MutexLock lock(&mu_);
     while (!calls_.empty()) no_calls_.Wait(&mu_);
   }
-  queue_.Shutdown();
-  thread_.join();
-}
-
-void RpcClient::Run() {
-  void* tag = nullptr;
-  bool ok = false;
-  while (queue_.Next(&tag, &ok)) static_cast<Tag*>(tag)->Proceed(ok);
+  network_.Shutdown();
 }
 
 // A channel without a connection would first try the address to which the name resolved before, for
@@ -243,7 +237,8 @@ void RpcClient::GetMetadata(const core::SendMetadata& send, Done<core::MetadataA
   StartUnary<v1::GetMetadataResponse, core::MetadataAnswer>(
       send.address, send.timeout,
       [&](Peer* peer, grpc::ClientContext* context) {
-        return peer->cluster->PrepareAsyncGetMetadata(context, ToProto(send.request), &queue_);
+        return peer->cluster->PrepareAsyncGetMetadata(context, ToProto(send.request),
+                                                      network_.queue());
       },
       [](v1::GetMetadataResponse* response) { return FromProto(*response); }, std::move(done));
 }
@@ -260,7 +255,7 @@ void RpcClient::InitProducerId(const core::SendInitProducerId& send,
   StartUnary<v1::InitProducerIdResponse, core::ProducerIdentity>(
       send.address, send.timeout,
       [&](Peer* peer, grpc::ClientContext* context) {
-        return peer->producer->PrepareAsyncInitProducerId(context, ToProto(send), &queue_);
+        return peer->producer->PrepareAsyncInitProducerId(context, ToProto(send), network_.queue());
       },
       [](v1::InitProducerIdResponse* response) { return FromProto(*response); }, std::move(done));
 }
@@ -270,7 +265,7 @@ void RpcClient::FetchBatches(const core::SendFetch& send,
   StartUnary<v1::FetchBatchesResponse, std::vector<core::FetchResult>>(
       send.address, send.timeout,
       [&](Peer* peer, grpc::ClientContext* context) {
-        return peer->batch->PrepareAsyncFetchBatches(context, ToProto(send), &queue_);
+        return peer->batch->PrepareAsyncFetchBatches(context, ToProto(send), network_.queue());
       },
       [](v1::FetchBatchesResponse* response) {
         return absl::StatusOr<std::vector<core::FetchResult>>(TakeFromProto(response));
@@ -283,7 +278,7 @@ void RpcClient::ListOffsets(const core::SendListOffsets& send,
   StartUnary<v1::ListOffsetsResponse, std::vector<core::OffsetFound>>(
       send.address, send.timeout,
       [&](Peer* peer, grpc::ClientContext* context) {
-        return peer->batch->PrepareAsyncListOffsets(context, ToProto(send), &queue_);
+        return peer->batch->PrepareAsyncListOffsets(context, ToProto(send), network_.queue());
       },
       [](v1::ListOffsetsResponse* response) {
         return absl::StatusOr<std::vector<core::OffsetFound>>(FromProto(*response));
@@ -299,7 +294,7 @@ void RpcClient::GroupHeartbeat(const std::string& address, const MemberName& mem
         v1::GroupHeartbeatRequest request = ToProto(send);
         request.set_group(member.group);
         request.set_member_id(member.member_id);
-        return peer->groups->PrepareAsyncGroupHeartbeat(context, request, &queue_);
+        return peer->groups->PrepareAsyncGroupHeartbeat(context, request, network_.queue());
       },
       [](v1::GroupHeartbeatResponse* response) { return FromProto(*response); }, std::move(done));
 }
@@ -312,7 +307,7 @@ void RpcClient::CommitOffsets(const std::string& address, const MemberName& memb
         v1::CommitOffsetsRequest request = ToProto(send);
         request.set_group(member.group);
         request.set_member_id(member.member_id);
-        return peer->groups->PrepareAsyncCommitOffsets(context, request, &queue_);
+        return peer->groups->PrepareAsyncCommitOffsets(context, request, network_.queue());
       },
       [](v1::CommitOffsetsResponse* response) {
         return absl::StatusOr<std::vector<absl::Status>>(FromProto(*response));
@@ -328,7 +323,7 @@ void RpcClient::FetchOffsets(const std::string& address, const MemberName& membe
       [&](Peer* peer, grpc::ClientContext* context) {
         v1::FetchOffsetsRequest request = ToProto(send);
         request.set_group(member.group);
-        return peer->groups->PrepareAsyncFetchOffsets(context, request, &queue_);
+        return peer->groups->PrepareAsyncFetchOffsets(context, request, network_.queue());
       },
       [](v1::FetchOffsetsResponse* response) { return FromProto(*response); }, std::move(done));
 }

@@ -11,7 +11,6 @@
 #include <memory>
 #include <set>
 #include <string>
-#include <thread>
 
 #include "base/executor.h"
 #include "base/mutex.h"
@@ -22,17 +21,11 @@
 #include "client/client_options.h"
 #include "client/core/messages.h"
 #include "client/member/member_messages.h"
+#include "client/rpc/queue_executor.h"
 
 namespace catamaran::client::rpc {
 
 class AppendConnection;
-
-// An operation on the completion queue. Proceed runs on the queue's thread and must not block.
-class Tag {
- public:
-  virtual ~Tag() = default;
-  virtual void Proceed(bool ok) = 0;
-};
 
 // A call that can be canceled.
 class ActiveCall : public Tag {
@@ -43,10 +36,13 @@ class ActiveCall : public Tag {
 std::shared_ptr<grpc::Channel> MakeChannel(const ClientOptions& options,
                                            const std::string& address);
 
-// Calls are made from the executor's thread, and answers are posted there. Stop it before the
-// executor is destroyed, and destroy it afterwards.
+// Calls are made by one thread at a time, and answers are posted to the executor.
 class RpcClient {
  public:
+  // The executor is the thread of the completion queue, which gets this name.
+  RpcClient(const ClientOptions& options, Clock& clock, std::string thread_name);
+  // With another executor, the network is served while that one is busy. Stop this client before
+  // the executor is destroyed, and destroy it afterwards.
   RpcClient(const ClientOptions& options, Clock& clock, Executor* executor);
   ~RpcClient();
   RpcClient(const RpcClient&) = delete;
@@ -55,6 +51,8 @@ class RpcClient {
   // Cancels all calls, waits until they have ended, and joins the thread. Later calls are dropped.
   // Must not be called from the executor's thread. Idempotent.
   void Stop();
+
+  Executor* executor() const { return executor_; }
 
   template <class Answer>
   using Done = absl::AnyInvocable<void(absl::StatusOr<Answer>)>;
@@ -112,13 +110,12 @@ class RpcClient {
   template <class Response, class Answer, class Start, class Convert>
   void StartUnary(const std::string& address, Duration timeout, Start start, Convert convert,
                   Done<Answer> done);
-  void Run();
 
   const ClientOptions options_;
   Clock& clock_;
+  QueueExecutor network_;
   Executor* const executor_;
   AppendDone append_done_;
-  grpc::CompletionQueue queue_;
 
   Mutex mu_;
   CondVar no_calls_;
@@ -127,11 +124,9 @@ class RpcClient {
   // Keeps calls alive until their last operation has completed.
   std::map<ActiveCall*, std::shared_ptr<ActiveCall>> calls_ ABSL_GUARDED_BY(mu_);
 
-  // Used only on the executor's thread.
+  // Used only by the thread that makes a call.
   std::map<std::string, std::shared_ptr<AppendConnection>> connections_;
   std::weak_ptr<ActiveCall> watch_;
-
-  std::thread thread_;  // last: it uses all of the above
 };
 
 }  // namespace catamaran::client::rpc

@@ -20,7 +20,7 @@ if(TARGET catamarand)
 endif()
 catamaran_test(
   NAME client_rpc_test
-  SOURCES rpc_test.cc
+  SOURCES append_connection_test.cc executor_test.cc rpc_test.cc
   DEPS catamaran_client
   GRPC)
 catamaran_test(

@@ -169,6 +169,52 @@ TEST_F(ClientBrokerTest, CallbacksComeOnceEachInOrder) {
   for (size_t i = 0; i < offsets.size(); ++i) EXPECT_EQ(offsets[i], static_cast<int64_t>(i));
 }
 
+// Senders run the core themselves, beside each other and beside the producer's thread.
+TEST_F(ClientBrokerTest, FlushWaitsForCallbacksWhichNeverRunOnASender) {
+  constexpr size_t kSenders = 4;
+  constexpr size_t kRecords = 100;
+  auto producer = MakeProducer();
+  auto send_all = [&](const Executor* thread, const std::string& key) {
+    std::vector<Offset> offsets;
+    auto delivered = [&](const absl::StatusOr<Delivery>& delivery) {
+      ASSERT_TRUE(delivery.ok()) << delivery.status();
+      EXPECT_FALSE(thread->IsCurrent());
+      offsets.push_back(delivery->offset);
+    };
+    for (size_t sent = 1; sent <= kRecords; ++sent) {
+      EXPECT_TRUE(producer->Send(RecordOf(key, "v"), delivered).ok());
+      if (sent % 3 == 0) continue;
+      EXPECT_TRUE(producer->Flush().ok());
+      EXPECT_EQ(offsets.size(), sent);
+    }
+    EXPECT_TRUE(std::is_sorted(offsets.begin(), offsets.end()));
+  };
+  std::vector<std::promise<void>> done(kSenders);
+  std::vector<std::unique_ptr<Executor>> threads;
+  for (size_t i = 0; i < kSenders; ++i) {
+    Executor* thread = threads.emplace_back(MakeThreadExecutor("sender", SystemClock())).get();
+    thread->Post([&, thread, i] {
+      send_all(thread, absl::StrCat(i));
+      done[i].set_value();
+    });
+  }
+  for (std::promise<void>& sender : done) sender.get_future().wait();
+  EXPECT_EQ(producer->stats().records_delivered, kSenders * kRecords);
+  EXPECT_EQ(producer->stats().buffered_bytes, 0u);
+}
+
+TEST_F(ClientBrokerTest, ACallbackCanSend) {
+  std::promise<std::future<absl::StatusOr<Delivery>>> second;
+  auto producer = MakeProducer();
+  auto send_second = [&](const absl::StatusOr<Delivery>&) {
+    second.set_value(producer->SendFuture(RecordOf("k", "second")));
+  };
+  ASSERT_TRUE(producer->Send(RecordOf("k", "first"), send_second).ok());
+  const absl::StatusOr<Delivery> delivery = second.get_future().get().get();
+  ASSERT_TRUE(delivery.ok()) << delivery.status();
+  EXPECT_EQ(delivery->offset, Offset(1));
+}
+
 // One after the other, with none left between them.
 TEST_F(ClientBrokerTest, ClientsComeAndGo) {
   admin.reset();
@@ -343,6 +389,19 @@ TEST_F(ClientBrokerTest, AKilledBrokerLosesNothingAcknowledgedAndDuplicatesNothi
   EXPECT_TRUE(more->empty()) << "stored twice";
   EXPECT_EQ(values.size(), acknowledged.size());
   EXPECT_EQ(std::set<std::string>(values.begin(), values.end()), acknowledged);
+}
+
+// A request on the former stream would have an unknown outcome, and couldn't be retried.
+TEST_F(ClientBrokerTest, AnIdleProducerNoticesTheEndOfItsStream) {
+  ProducerOptions options;
+  options.idempotent = false;
+  auto producer = MakeProducer(std::move(options));
+  ASSERT_TRUE(producer->SendFuture(RecordOf("k", "before")).get().ok());
+  broker->Kill();
+  ASSERT_TRUE(broker->Restart().ok());
+  ASSERT_TRUE(MakeProducer()->SendFuture(RecordOf("k", "from another producer")).get().ok());
+  const absl::StatusOr<Delivery> delivery = producer->SendFuture(RecordOf("k", "after")).get();
+  EXPECT_TRUE(delivery.ok()) << delivery.status();
 }
 
 TEST(ClientWithoutBroker, SaysSoSoon) {

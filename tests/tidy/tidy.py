@@ -160,8 +160,6 @@ EXCEPTIONS = [
     ExceptionRow("no-std-thread", "base/task_loop.h", "its thread is the executor"),
     ExceptionRow("no-std-thread", "broker/front/http/http_loop.cc", "one thread that waits for no client"),
     ExceptionRow("no-std-thread", "broker/runtime/grpc_pollers.cc", "its threads poll the completion queue"),
-    ExceptionRow("no-std-thread", "client/rpc/rpc_client.cc", "its thread polls the completion queue"),
-    ExceptionRow("no-std-thread", "client/rpc/rpc_client.h", "its thread polls the completion queue"),
     ExceptionRow("no-std-thread", "tests/base/executor_contract_test.cc", "it posts from several threads at once"),
     ExceptionRow("no-std-thread", "tests/broker/rpc_stream_test.cc", "gRPC's blocking client needs threads"),
     ExceptionRow("no-std-thread", "tests/broker/rpc_test.cc", "gRPC's blocking client needs threads"),
