@@ -1,7 +1,8 @@
 // The least that a replicated write costs on this machine. A client sends a batch to a leader. The
 // leader sends it to two followers and appends it to a file, without a sync. The followers append
 // it and answer, and then the leader answers. Each server is a process with one thread and one
-// epoll loop, on plain TCP. Prints what the three servers use together for a batch, as JSON.
+// epoll loop, on plain TCP. The client has one thread, which waits until each record is due.
+// Prints what the three servers together and the client use for a batch, as a line of JSON each.
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
 #include <poll.h>
@@ -11,6 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <string>
@@ -22,6 +24,7 @@ namespace catamaran {
 namespace {
 
 constexpr size_t kAnswerBytes = 8;
+constexpr size_t kRecordBytes = 1024;
 constexpr int64_t kArgumentMax = 100'000'000;
 
 struct Load {
@@ -116,25 +119,34 @@ void WaitUntil(MonotonicTime due) {
   ppoll(nullptr, 0, &time, nullptr);
 }
 
+void PrintUsage(const char* name, int who, const Load& load) {
+  rusage used{};
+  getrusage(who, &used);
+  const int64_t microseconds = (used.ru_utime.tv_sec + used.ru_stime.tv_sec) * 1'000'000 +
+                               used.ru_utime.tv_usec + used.ru_stime.tv_usec;
+  const auto batches = static_cast<double>(load.batches);
+  std::printf("{\"of\": \"%s\", \"processor_us\": %.1f, \"context_switches\": %.2f}\n", name,
+              static_cast<double>(microseconds) / batches,
+              static_cast<double>(used.ru_nvcsw + used.ru_nivcsw) / batches);
+}
+
 void Measure(const Load& load) {
   const int leader = StartServer(load, {StartServer(load, {}), StartServer(load, {})});
   const std::string batch(load.batch_bytes, 'x');
   std::string answer(kAnswerBytes, ' ');
+  const auto records = static_cast<int64_t>(std::max<size_t>(1, load.batch_bytes / kRecordBytes));
+  const Duration interval = Duration(std::chrono::seconds(1)) / load.rate / records;
   const MonotonicTime start = SystemClock().Now();
   for (int64_t i = 0; i < load.batches; ++i) {
-    WaitUntil(start + Duration(std::chrono::seconds(i)) / load.rate);
+    for (int64_t record = 0; record < records; ++record) {
+      WaitUntil(start + interval * (i * records + record));
+    }
     Write(leader, batch);
     Receive(leader, &answer);
   }
   while (wait(nullptr) > 0) continue;
-  rusage used{};
-  getrusage(RUSAGE_CHILDREN, &used);
-  const int64_t microseconds = (used.ru_utime.tv_sec + used.ru_stime.tv_sec) * 1'000'000 +
-                               used.ru_utime.tv_usec + used.ru_stime.tv_usec;
-  const auto batches = static_cast<double>(load.batches);
-  std::printf("{\"processor_us\": %.1f, \"context_switches\": %.2f}\n",
-              static_cast<double>(microseconds) / batches,
-              static_cast<double>(used.ru_nvcsw + used.ru_nivcsw) / batches);
+  PrintUsage("servers", RUSAGE_CHILDREN, load);
+  PrintUsage("client", RUSAGE_SELF, load);
 }
 
 // 0: the word isn't a valid count.

@@ -13,7 +13,7 @@ acks=all.
                     answers make smaller batches, so the row also has their number and the whole load. The reference
                     is floor.cc, with as many batches and bytes as the build got.
   producer          The same for `catamaran bench produce`, including the thread that generates the records. A
-                    baseline's producer writes to the build's brokers.
+                    baseline's producer writes to the build's brokers. The reference is the client of floor.cc.
   latency           One partition gets 500 records a second, and then each record as soon as the one before is
                     acknowledged. For the latter, the build's producer also writes to a baseline's brokers. The
                     reference is a JetStream stream with three replicas, written at its leader.
@@ -73,9 +73,11 @@ def measure(options: argparse.Namespace) -> None:
     print("", line(head), line(["---"] * len(head)), sep="\n", flush=True)
     for row in options.rows:
         build, *baseline = [ROWS[row](settings, programs) for programs in options.programs]
-        reference = {}
+        reference: rows.Figures = {}
         if row == "small":
-            reference = rows.floor(settings, str(options.build / FLOOR), build[rows.BATCH_RATE])
+            reference, _ = rows.floor(settings, str(options.build / FLOOR), build[rows.BATCH_RATE])
+        elif row == "producer":
+            _, reference = rows.floor(settings, str(options.build / FLOOR), build[rows.PRODUCER_RATE])
         elif row == "latency" and options.nats_server:
             reference = rows.latency_of_jetstream(settings, options.nats_server)
         print(*table_lines(build, [*baseline, reference]), sep="\n", flush=True)
@@ -103,7 +105,7 @@ def parse_arguments() -> argparse.Namespace:
         parser.error(f'--seconds: "{options.seconds:g}" isn\'t a valid length: use 1 to {SECONDS_MAX}')
     options.programs = [cluster.find_programs(folder) or parser.error(f"{folder} has no catamarand and catamaran")
                         for folder in (options.build, options.baseline) if folder]
-    if "small" in options.rows and not (options.build / FLOOR).exists():
+    if {"small", "producer"} & set(options.rows) and not (options.build / FLOOR).exists():
         parser.error(f"{options.build} has no {FLOOR}. Build the target cost_floor first")
     if not options.data.is_dir():
         parser.error(f"--data: {options.data} isn't a directory")

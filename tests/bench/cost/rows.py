@@ -24,6 +24,8 @@ BATCH_TIME = "brokers' processor time per small batch, us"
 BATCH_SWITCHES = "brokers' context switches per small batch"
 BATCH_RATE = "small batches a second"
 PRODUCER_TIME = "producer's processor time per small batch, us"
+PRODUCER_SWITCHES = "producer's context switches per small batch"
+PRODUCER_RATE = "producer's batches a second"
 ONE_AT_A_TIME = "one record at a time, median, ms"
 PACED = f"{PACED_RATE} records a second, median, ms"
 
@@ -88,20 +90,24 @@ def small(settings: Settings, programs: Programs) -> Figures:
             **thread_figures(settings, run.brokers, run.batches, "batch")}
 
 
-def floor(settings: Settings, program: str, batch_rate: float) -> Figures:
-    """As many batches and bytes as the brokers got: a processor that wakes more often needs less time for each."""
+def floor(settings: Settings, program: str, batch_rate: float) -> tuple[Figures, Figures]:
+    """The floor of the brokers and that of the producer.
+
+    It gets as many batches and bytes as the build: a processor that wakes more often needs less time for each."""
     size = RECORD_BYTES * SMALL_RATE / batch_rate
-    result = json.loads(machine.run([program, str(settings.data), str(round(batch_rate)),
-                                     str(round(batch_rate * settings.seconds)), str(round(size))], seconds_max=600))
-    return {BATCH_TIME: result["processor_us"], BATCH_SWITCHES: result["context_switches"]}
+    output = machine.run([program, str(settings.data), str(round(batch_rate)),
+                          str(round(batch_rate * settings.seconds)), str(round(size))], seconds_max=600)
+    servers, client = map(json.loads, output.splitlines())
+    return ({BATCH_TIME: servers["processor_us"], BATCH_SWITCHES: servers["context_switches"]},
+            {PRODUCER_TIME: client["processor_us"], PRODUCER_SWITCHES: client["context_switches"]})
 
 
 def producer(settings: Settings, programs: Programs) -> Figures:
     with cluster.running(settings.build, settings.data) as brokers:
         run = send_small_batches(brokers, programs.client, settings.seconds)
     return {PRODUCER_TIME: run.producer.seconds / run.batches * 1e6,
-            "producer's context switches per small batch": run.producer.switches / run.batches,
-            "producer's batches a second": run.batches / run.seconds,
+            PRODUCER_SWITCHES: run.producer.switches / run.batches,
+            PRODUCER_RATE: run.batches / run.seconds,
             "producer's load, % of a core": run.producer.seconds / run.seconds * 100,
             **thread_figures(settings, run.producer, run.batches, "batch")}
 
