@@ -70,13 +70,15 @@ catamaran_library(
   SOURCES front/api/quorum_api.cc
   DEPS catamaran_raft_driver catamaran_proto
   GRPC)
+catamaran_library(NAME catamaran_admission SOURCES front/admission.cc DEPS catamaran_broker_metrics)
+add_subdirectory(front/kafka)
 catamaran_library(
   NAME catamaran_broker_rpc
-  SOURCES front/admission.cc front/grpc/callers.cc front/grpc/message_codec.cc
+  SOURCES front/grpc/callers.cc front/grpc/message_codec.cc
           front/grpc/message_sizes.cc front/grpc/remote_channels.cc front/grpc/server.cc
           front/grpc/services.cc front/grpc/status.cc
   DEPS catamaran_broker_node catamaran_broker_control catamaran_broker_quorum catamaran_internal_proto
-       catamaran_grpc_pollers gRPC::grpc++_reflection
+       catamaran_admission catamaran_grpc_pollers gRPC::grpc++_reflection
   GRPC)
 catamaran_library(NAME catamaran_grpc_pollers SOURCES runtime/grpc_pollers.cc GRPC)
 catamaran_library(NAME catamaran_listen SOURCES runtime/host_port.cc runtime/listen.cc DEPS catamaran_net)
@@ -128,7 +130,7 @@ catamaran_binary(
   NAME catamarand
   SOURCES process/accept.cc process/displaced.cc observe/fencing_log.cc process/grpc_setup.cc observe/leadership_log.cc process/live_appliers.cc main.cc observe/partition_metrics.cc
           observe/probes.cc process/process.cc observe/process_gauges.cc process/process_options.cc config/quorum_setup.cc process/restart.cc
-          peer/replication_setup.cc
+          process/kafka_front.cc peer/replication_setup.cc
   DEPS catamaran_broker_parts catamaran_broker_config catamaran_broker_process catamaran_broker_recover catamaran_broker_rpc
-       catamaran_peer_transport catamaran_raft_rocks jemalloc
+       catamaran_kafka catamaran_peer_transport catamaran_raft_rocks jemalloc
   GRPC)

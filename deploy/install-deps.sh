@@ -11,7 +11,7 @@ set -euo pipefail
 readonly INSTALL_ATTEMPTS=3
 
 readonly BUILD_PACKAGES=(
-  ca-certificates ccache cmake dpkg-dev g++ help2man mold ninja-build pkg-config
+  ca-certificates ccache cmake dpkg-dev g++ help2man mold ninja-build pkg-config python3
   libabsl-dev libgrpc++-dev libprotobuf-dev libre2-dev protobuf-compiler protobuf-compiler-grpc
   liblz4-dev libsnappy-dev libzstd-dev zlib1g-dev
   libcli11-dev libfmt-dev libspdlog-dev libtomlplusplus-dev nlohmann-json3-dev
@@ -20,7 +20,7 @@ readonly BUILD_PACKAGES=(
 readonly TEST_PACKAGES=(
   clang-14 clang-format-14 libclang-rt-14-dev llvm-14
   libbenchmark-dev libgmock-dev libgtest-dev
-  curl iproute2 procps prometheus python3 python3-grpcio python3-yaml shellcheck
+  curl iproute2 procps prometheus python3-grpcio python3-yaml shellcheck
 )
 readonly PACKAGING_PACKAGES=(debootstrap lintian python3-venv)
 # Debian's packages start their services. The tests start them themselves, so no service is left running.

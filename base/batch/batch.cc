@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "base/batch/filter.h"
 #include "base/batch/record_parser.h"
 #include "base/check.h"
 #include "base/crc32c.h"
@@ -131,7 +132,12 @@ void PatchLogAppendTime(std::string* batch, TimestampMs now) {
   const auto attributes = LoadBigEndian<int16_t>(batch->data() + kAttributesAt);
   StoreBigEndian<int16_t>(batch->data() + kAttributesAt,
                           static_cast<int16_t>(attributes | kLogAppendTimeBit));
-  StoreBigEndian<int64_t>(batch->data() + kMaxTimestampAt, now.value());
+  PatchMaxTimestamp(batch, now);
+}
+
+void PatchMaxTimestamp(std::string* batch, TimestampMs max_timestamp) {
+  CATAMARAN_CHECK(batch->size() >= kBatchHeaderBytes, "a whole batch is needed");
+  StoreBigEndian<int64_t>(batch->data() + kMaxTimestampAt, max_timestamp.value());
   RecomputeCrc(batch);
 }
 

@@ -64,4 +64,7 @@ std::string MakeEmptiedBatch(const BatchHeader& header);
 inline constexpr int64_t kGapOffsetsMax = INT32_MAX;
 std::string MakeGapBatch(Offset from, Offset next, LeaderEpoch epoch);
 
+// Also computes the CRC again.
+void PatchMaxTimestamp(std::string* batch, TimestampMs max_timestamp);
+
 }  // namespace catamaran

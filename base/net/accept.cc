@@ -6,6 +6,7 @@
 #include <chrono>
 
 #include "base/net/socket.h"
+#include "base/text.h"
 
 namespace catamaran {
 namespace {
@@ -77,6 +78,18 @@ void PeekFirstByte(EventLoop& loop, Descriptor connection, MonotonicTime deadlin
                                  arrived(Unwatch(peek->socket), peek->byte);
                                }
                              });
+}
+
+std::string PeerAddressOf(const Descriptor& socket) {
+  asio::ip::tcp::endpoint peer;
+  auto size = static_cast<socklen_t>(peer.capacity());
+  getpeername(socket.get(), peer.data(), &size);
+  asio::ip::address host = peer.address();
+  if (host.is_v6() && host.to_v6().is_v4_mapped()) {
+    host = asio::ip::make_address_v4(asio::ip::v4_mapped, host.to_v6());
+  }
+  return host.is_v4() ? Cat("ipv4:", host.to_string(), ":", peer.port())
+                      : Cat("ipv6:[", host.to_string(), "]:", peer.port());
 }
 
 int LocalPortOf(const Descriptor& socket) {

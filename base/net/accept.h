@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <string>
 
 #include "absl/functional/any_invocable.h"
 #include "base/net/descriptor.h"
@@ -29,5 +30,7 @@ void PeekFirstByte(EventLoop& loop, Descriptor connection, MonotonicTime deadlin
                    absl::AnyInvocable<void(Descriptor, char)> arrived);
 
 int LocalPortOf(const Descriptor& socket);
+// As gRPC writes it: "ipv4:127.0.0.1:53412" or "ipv6:[::1]:53412".
+std::string PeerAddressOf(const Descriptor& socket);
 
 }  // namespace catamaran

@@ -82,8 +82,8 @@ class SendQueue {
   size_t written_ = 0;  // of the first frame, with its length
 };
 
-// Invariant: while the socket is open, one read waits or one task will continue to read. That keeps
-// the stream alive.
+// Invariant: while the socket is open and not paused, one read waits or one task will continue to
+// read. That keeps the stream alive.
 class SocketStream final : public FrameStream, public std::enable_shared_from_this<SocketStream> {
  public:
   SocketStream(EventLoop& loop, Descriptor connection, std::shared_ptr<FrameReceiver> receiver)
@@ -103,11 +103,17 @@ class SocketStream final : public FrameStream, public std::enable_shared_from_th
     if (std::exchange(receiver_, nullptr) == nullptr) return;
     linger_ = loop_.PostAt(loop_.Now() + linger, [self = shared_from_this()] { self->End(""); });
     if (!awaits_room_) Write();
+    Resume();
+    if (linger == Duration(0)) End("");
+  }
+
+  void Resume() override {
+    if (std::exchange(paused_, false)) loop_.Post([self = shared_from_this()] { self->Deliver(); });
   }
 
   Descriptor Detach() override {
+    if (begin_ != end_ || queue_.frames() > 0) return Descriptor();
     receiver_ = nullptr;
-    if (begin_ != end_) CloseSocket(socket_);
     return Unwatch(socket_);
   }
 
@@ -140,9 +146,11 @@ class SocketStream final : public FrameStream, public std::enable_shared_from_th
       }
       if (frame_ == nullptr) {
         if (end_ - begin_ < kLengthBytes) return ReadAhead();
-        if (!BeginFrame()) return;
+        paused_ = !receiver->TakesFrame();
+        if (paused_ || !BeginFrame()) return;
       }
       if (const size_t missing = frame_size_ - frame_filled_; missing > 0) {
+        receiver->OnPart(frame_filled_);
         return Read(frame_.get() + frame_filled_, std::min(missing, kBytesPerTurnMax),
                     &frame_filled_);
       }
@@ -211,6 +219,7 @@ class SocketStream final : public FrameStream, public std::enable_shared_from_th
   std::shared_ptr<char[]> frame_;  // the one that is arriving
   size_t frame_size_ = 0;
   size_t frame_filled_ = 0;
+  bool paused_ = false;
 
   SendQueue queue_;
   bool write_posted_ = false;

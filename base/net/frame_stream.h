@@ -1,7 +1,7 @@
 // A TCP connection that carries frames: a length (32 bits, big-endian) and so many bytes.
 //
 // Use it on its loop only. The loop owns the stream, and the stream owns its receiver, until the
-// connection has ended. Others keep a weak_ptr, so no socket outlives its loop.
+// connection has ended. No other reference must outlive the loop.
 #pragma once
 
 #include <cstddef>
@@ -25,6 +25,11 @@ class FrameReceiver {
   virtual ~FrameReceiver() = default;
   // Asked for each frame, before it takes memory. A larger frame breaks the connection.
   virtual size_t FrameBytesMax() const = 0;
+  // False: the stream stops reading before the next frame, until Resume(). The loop doesn't own it
+  // meanwhile.
+  virtual bool TakesFrame() const { return true; }
+  // So many bytes of a frame have arrived, and more are missing.
+  virtual void OnPart(size_t /*bytes*/) {}
   virtual void OnFrame(Buffer frame) = 0;
   // The kernel has taken bytes that were queued.
   virtual void OnSent() {}
@@ -45,10 +50,13 @@ class FrameStream {
   virtual size_t queued_bytes() const = 0;  // without the lengths
   virtual size_t queued_frames() const = 0;
 
+  // TakesFrame() might be true again.
+  virtual void Resume() = 0;
+
   // What is queued has `linger` to reach the other side. What arrives meanwhile is dropped.
   virtual void Close(Duration linger) = 0;
   // Ends the stream and returns its connection, for another loop. Call it within OnFrame. Returns
-  // none if the other side has sent more than this frame.
+  // none, and changes nothing, if more than this frame has arrived or frames are queued.
   virtual Descriptor Detach() = 0;
 };
 

@@ -45,6 +45,10 @@ struct BrokerConfig {
   std::string advertised_client;       // empty: derived from listen_client
   std::string advertised_peer;         // empty: derived from listen_peer
   std::string advertised_replication;  // empty: derived from both
+  std::string listen_kafka;            // empty: off
+  std::string advertised_kafka;        // empty: derived from listen_kafka
+  // kafka
+  bool kafka_auto_create_topics = true;
   // log
   std::string log_level;
   std::string log_format;

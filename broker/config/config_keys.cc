@@ -107,6 +107,10 @@ constexpr ConfigKey kKeys[] = {
          "Like listen.peer, it has no encryption and no authentication. Empty: the address of "
          "listen.peer, with its port plus 1 or a free port. Port 0: any free port.",
          &Config::listen_replication),
+    Text("listen", "kafka", kString, "", "",
+         "Address and port for clients that use Kafka's protocol, such as 127.0.0.1:9092. Set it "
+         "on all brokers or on none. Empty: off. Port 0: any free port.",
+         &Config::listen_kafka),
     Text("advertised", "client", kString, "", "",
          "HOST:PORT at which clients connect to this broker. Empty: listen.client, or this "
          "machine's name if that is a wildcard address. Port 0: the port that the broker listens "
@@ -122,12 +126,21 @@ constexpr ConfigKey kKeys[] = {
          "the host of advertised.peer, with the port of listen.replication. Port 0: the port that "
          "the broker listens on.",
          &Config::advertised_replication),
+    Text("advertised", "kafka", kString, "", "",
+         "HOST:PORT at which Kafka clients connect to this broker. Empty: listen.kafka, or the "
+         "host of advertised.client if that is a wildcard address. Port 0: the port that the "
+         "broker listens on.",
+         &Config::advertised_kafka),
+    Flag("kafka", "auto_create_topics", "true",
+         "Creates a topic with the default settings when a Kafka client uses it and allows that.",
+         &Config::kafka_auto_create_topics),
     Text("log", "level", kEnum, "info", "debug|info|warning|error",
          "Lowest severity that is logged.", &Config::log_level),
     Text("log", "format", kEnum, "text", "text|json",
          "Format of the log, which has one line per event on standard error.", &Config::log_format),
     Number("limits", "request_bytes", kBytes, "16MiB", 9 * kMiB, 64 * kMiB,
-           "Maximum size of a gRPC message, sent or received. It must be higher than the largest "
+           "Maximum size of a gRPC message, sent or received, and of a Kafka request. It must be "
+           "higher than the largest "
            "batch (8 MiB).",
            &Config::request_bytes),
     Number("limits", "connection_inflight_bytes", kBytes, "64MiB", kMiB, 4 * kGiB,
@@ -267,10 +280,7 @@ absl::Status CheckText(const ConfigKey& key, std::string_view text) {
       return Invalid(key, text, Cat("use one of ", listed, "."));
     }
   }
-  const bool may_be_empty =
-      key.text == &Config::advertised_client || key.text == &Config::advertised_peer ||
-      key.text == &Config::advertised_replication || key.text == &Config::listen_peer ||
-      key.text == &Config::listen_replication;
+  const bool may_be_empty = key.section == "listen" || key.section == "advertised";
   const bool is_address = key.type == kAddress || (may_be_empty && !text.empty());
   if (is_address && !ParseHostPort(text).ok()) {
     return Invalid(key, text, "use HOST:PORT, such as 127.0.0.1:7400 or [::]:7400.");

@@ -50,6 +50,14 @@ HostPort AdvertisedClient(const BrokerConfig& config, const HostPort& listening)
   return address;
 }
 
+HostPort AdvertisedKafka(const BrokerConfig& config, const HostPort& listening) {
+  HostPort address = listening;
+  if (!config.advertised_kafka.empty()) address = *ParseHostPort(config.advertised_kafka);
+  if (IsWildcard(address.host)) address.host = AdvertisedClient(config, listening).host;
+  if (address.port == 0) address.port = listening.port;
+  return address;
+}
+
 raft::RaftNodeOptions MakeQuorumOptions(const BrokerConfig& config,
                                         storage::DataDirectory* directory) {
   raft::RaftNodeOptions options;

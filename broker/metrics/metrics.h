@@ -68,6 +68,9 @@ namespace catamaran::broker {
   X(kRpcRefusedOverload, "rpc_refused_overload_total", "",                                         \
     "Requests and stream messages that were rejected because a limit was reached")                 \
   X(kConnections, "rpc_connections_total", "", "Streams that clients opened")                      \
+  X(kKafkaRequests, "kafka_requests_total", "", "Requests of clients that use Kafka's protocol")   \
+  X(kKafkaDisconnects, "kafka_disconnects_total", "",                                              \
+    "Connections of Kafka clients that the broker closed because of an error or a limit")          \
   X(kQuorumLeaderChanges, "quorum_leader_changes_total", "",                                       \
     "Changes of the metadata quorum's leader that this broker noticed")
 
@@ -86,6 +89,7 @@ inline constexpr size_t kCounterCount = 0
 #define CATAMARAN_BROKER_GAUGES(X)                                                                \
   X(kInflightBytes, "rpc_inflight_bytes", "Bytes of requests in progress")                        \
   X(kInflight, "rpc_inflight", "Requests and stream messages in progress")                        \
+  X(kKafkaConnections, "kafka_connections", "Open connections of Kafka clients")                  \
   X(kOpenStreams, "rpc_open_streams", "Open streams of clients")                                  \
   X(kParkedFetches, "fetch_parked", "Reads that are waiting for new records")                     \
   X(kPartitions, "partitions", "Partitions that this broker leads")                               \

@@ -71,6 +71,7 @@ class BrokerNode {
   OffsetsApi& offsets_api() { return offsets_api_; }
   GroupApi& group_api() { return group_api_; }
   ClockApi& clock_api() { return clock_api_; }
+  Groups& group_service() { return group_service_; }
   GroupCoordinators& groups() { return *groups_; }
   const GroupMetrics& group_metrics() const { return *group_metrics_; }
   ReplicaManager& replicas() { return replicas_; }

@@ -38,7 +38,7 @@ class PeerPort::Stranger final : public FrameReceiver {
       return stream_->Close(Duration(0));
     }
     Descriptor socket = stream_->Detach();
-    if (socket.get() < 0) return;
+    if (socket.get() < 0) return stream_->Close(Duration(0));
     const std::shared_ptr<Channel>& to = *admitted;
     to->executor->Post(
         [to, place = to->places, options = &port_->options_, socket = std::move(socket)]() mutable {

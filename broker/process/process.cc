@@ -34,6 +34,7 @@
 #include "broker/process/broker.h"
 #include "broker/process/displaced.h"
 #include "broker/process/grpc_setup.h"
+#include "broker/process/kafka_front.h"
 #include "broker/process/live_appliers.h"
 #include "broker/process/process_options.h"
 #include "broker/process/version.h"
@@ -133,6 +134,7 @@ class BrokerProcessImpl final : public BrokerProcess, private Front {
   std::unique_ptr<Broker> broker_;
   std::unique_ptr<MetricsExport> metrics_;
   std::unique_ptr<RpcServer> rpc_;
+  KafkaFront kafka_;
   std::unique_ptr<LiveSettings> live_settings_;  // used on the metadata executor
   std::unique_ptr<HttpServer> http_;
 };
@@ -322,6 +324,7 @@ void BrokerProcessImpl::DescribeSelf(const std::string& replication,
   command->endpoints[kCallsEndpoint] = command->endpoints[kReplicationEndpoint];
   command->endpoints["http"] =
       JoinHostPort({AdvertisedHost(http_address_.host), http_address_.port});
+  kafka_.Describe(command);
   command->rack = config_.node_rack;
   command->accepts_loss = config_.data_accept_loss;
 }
@@ -357,6 +360,7 @@ ProbeSources BrokerProcessImpl::MakeProbeSources() const {
 
 absl::Status BrokerProcessImpl::Listen() {
   CATAMARAN_RETURN_IF_ERROR(StartRpc());
+  CATAMARAN_RETURN_IF_ERROR(kafka_.Listen(&config_, broker_.get(), admission_));
   return StartHttp();
 }
 
@@ -413,6 +417,7 @@ void BrokerProcessImpl::Open() {
 // for their answers.
 void BrokerProcessImpl::Shutdown(MonotonicTime deadline, Task done) {
   remote_calls_->Shutdown(RpcGrace(deadline));
+  kafka_.Stop();
   rpc_->Shutdown(RpcGrace(deadline));
   done();
 }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/batch/filter.h"
 #include "base/error.h"
 
 namespace catamaran::broker {
@@ -32,11 +33,11 @@ absl::Status CheckShape(const CallContext& call, const AppendRequest& request) {
     return MakeError(Reason::kInvalidArgument, "The request has no batches. Add at least one.",
                      {{"field", "batches"}});
   }
-  if (count > kPartitionsPerRequestMax) {
+  if (count > request.batches_max) {
     return MakeError(Reason::kInvalidArgument,
                      absl::StrCat("The request has ", count, " batches. The limit is ",
-                                  kPartitionsPerRequestMax, "."),
-                     {{"field", "batches"}, {"limit", absl::StrCat(kPartitionsPerRequestMax)}});
+                                  request.batches_max, "."),
+                     {{"field", "batches"}, {"limit", absl::StrCat(request.batches_max)}});
   }
   // Another broker sends several of one partition, in their order, once their producer is known
   // there.
@@ -55,6 +56,15 @@ absl::Status CheckShape(const CallContext& call, const AppendRequest& request) {
   return absl::OkStatus();
 }
 
+// False if `refusal` is about something else.
+bool CorrectMaxTimestamp(const absl::Status& refusal, std::string* batch) {
+  if (ReasonOf(refusal) != Reason::kInvalidTimestamp) return false;
+  const int64_t expected = NumberIn(refusal, "expected");
+  if (expected < 0 && NumberIn(refusal, "max_timestamp") < 0) return false;
+  PatchMaxTimestamp(batch, TimestampMs(expected));
+  return true;
+}
+
 void CheckAndDispatch(const ServiceContext& context, const Caller& caller, AppendRequest& request,
                       Reply<AppendAnswer> reply) {
   const MonotonicTime arrived = context.clock->Now();
@@ -65,6 +75,10 @@ void CheckAndDispatch(const ServiceContext& context, const Caller& caller, Appen
         FindLedPartition(context, caller, Operation::kWrite, batch.partition);
     absl::Status status = partition.status();
     if (status.ok()) status = ValidateBatch(batch.bytes, partition->topic->config, context);
+    if (!status.ok() && request.corrects_max_timestamps &&
+        CorrectMaxTimestamp(status, &batch.bytes)) {
+      status = ValidateBatch(batch.bytes, partition->topic->config, context);
+    }
     if (!status.ok()) {
       CountAppend(*context.counters, status, 0, Duration(0));
       gather->Set(i, status);
@@ -87,10 +101,12 @@ void Append(const ServiceContext& context, const CallContext& call, AppendReques
     return;
   }
   bool quick = true;
+  size_t bytes = 0;
   for (const AppendRequest::Batch& batch : request.batches) {
     quick = quick && IsQuickToValidate(batch.bytes);
+    bytes += batch.bytes.size();
   }
-  if (quick) {
+  if (quick && bytes <= request.checked_here_bytes_max) {
     CheckAndDispatch(context, call.caller, request, std::move(reply));
     dispatched();
     return;

@@ -28,6 +28,11 @@ struct AppendRequest {
   };
   std::vector<Batch> batches;
   AckPolicy policy;
+  size_t batches_max = kPartitionsPerRequestMax;
+  // If the batches together are larger, they are validated on the pool.
+  size_t checked_here_bytes_max = SIZE_MAX;
+  // Instead of rejecting a wrong one. Some of Kafka's clients send -1, or round it.
+  bool corrects_max_timestamps = false;
 };
 // One for each batch, in order.
 using AppendAnswer = std::vector<absl::StatusOr<ProduceOutcome>>;

@@ -1,5 +1,6 @@
 #include "broker/service/offsets.h"
 
+#include <numeric>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -16,6 +17,22 @@ FoundOffset ToFound(const OffsetAnswer& answer, bool by_time, bool earliest, boo
   const PartitionView& view = answer.view;
   const Offset end = read_committed ? view.last_stable : view.high_watermark;
   return {earliest ? view.log_start : end, TimestampMs(-1), view.leader_epoch};
+}
+
+// Halves the times from `best` to `latest`, after which there is no record. Looking for a time
+// after all records reads nothing.
+void SearchYoungest(const ServiceContext& context, const Caller& caller, OffsetQuery query,
+                    FoundOffset best, int64_t latest, Reply<FoundOffset> reply) {
+  if (best.timestamp.value() >= latest) return reply(best);
+  const int64_t middle = std::midpoint(latest, best.timestamp.value());  // rounds towards `latest`
+  query.at_or_after = TimestampMs(middle);
+  FindOffset(context, caller, query,
+             [=, &context, reply = std::move(reply)](absl::StatusOr<FoundOffset> found) mutable {
+               if (!found.ok()) return reply(found.status());
+               const bool exists = found->offset.value() >= 0;
+               SearchYoungest(context, caller, query, exists ? *found : best,
+                              exists ? latest : middle - 1, std::move(reply));
+             });
 }
 
 }  // namespace
@@ -41,6 +58,33 @@ void FindOffset(const ServiceContext& context, const Caller& caller, const Offse
                    reply = std::move(reply)](const absl::StatusOr<OffsetAnswer>& answer) mutable {
     if (!answer.ok()) return reply(answer.status());
     reply(ToFound(*answer, by_time, earliest, committed));
+  };
+  context.replicas->ListOffset(*partition->topic, partition->partition, std::move(command));
+}
+
+void FindYoungest(const ServiceContext& context, const Caller& caller, const OffsetQuery& query,
+                  Reply<FoundOffset> reply) {
+  SearchYoungest(context, caller, query, FoundOffset(), INT64_MAX, std::move(reply));
+}
+
+void FindEndOfEpoch(const ServiceContext& context, const Caller& caller,
+                    const PartitionAddress& address, LeaderEpoch epoch, Reply<FoundOffset> reply) {
+  const absl::StatusOr<FoundPartition> partition =
+      FindLedPartition(context, caller, Operation::kDescribe, address);
+  if (!partition.ok()) return reply(partition.status());
+  OffsetCommand command;
+  command.wants_end = true;
+  command.end_of = epoch;
+  command.expected_epoch = partition->expected_epoch;
+  command.reply = [epoch,
+                   reply = std::move(reply)](const absl::StatusOr<OffsetAnswer>& answer) mutable {
+    if (!answer.ok()) return reply(answer.status());
+    const LeaderEpoch current = answer->view.leader_epoch;
+    if (epoch.value() < 0 || epoch > current) return reply(FoundOffset());
+    // The log doesn't know an epoch without records, or one whose records were deleted.
+    const storage::EpochStart& end = answer->end_of_epoch;
+    const bool as_asked = epoch == current || end.epoch == kNoLeaderEpoch;
+    reply(FoundOffset{.offset = end.start_offset, .leader_epoch = as_asked ? epoch : end.epoch});
   };
   context.replicas->ListOffset(*partition->topic, partition->partition, std::move(command));
 }

@@ -27,6 +27,15 @@ struct FoundOffset {
 void FindOffset(const ServiceContext& context, const Caller& caller, const OffsetQuery& query,
                 Reply<FoundOffset> reply);
 
+// The first record with the highest timestamp. Ignores the time of `query`.
+void FindYoungest(const ServiceContext& context, const Caller& caller, const OffsetQuery& query,
+                  Reply<FoundOffset> reply);
+// Where the records of `epoch` and of all earlier ones end, and the last of these epochs (KIP-320).
+// A reader that is past this offset has read records that were lost. All -1 for an epoch that the
+// partition hasn't had.
+void FindEndOfEpoch(const ServiceContext& context, const Caller& caller,
+                    const PartitionAddress& address, LeaderEpoch epoch, Reply<FoundOffset> reply);
+
 struct DeleteRecordsRequest {
   std::string_view topic;  // its name
   PartitionIndex partition{0};

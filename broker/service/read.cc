@@ -187,11 +187,11 @@ absl::Status CheckShape(const ReadRequest& request) {
                      absl::StrCat("`", field, "` is ", value, ". Use 0 to ", limit, "."),
                      {{"field", field}, {"limit", absl::StrCat(limit)}});
   };
-  if (request.partitions.empty() || request.partitions.size() > kPartitionsPerRequestMax) {
+  if (request.partitions.empty() || request.partitions.size() > request.partitions_max) {
     return MakeError(Reason::kInvalidArgument,
                      absl::StrCat("The request has ", request.partitions.size(),
-                                  " partitions. Use 1 to ", kPartitionsPerRequestMax, "."),
-                     {{"field", "partitions"}, {"limit", absl::StrCat(kPartitionsPerRequestMax)}});
+                                  " partitions. Use 1 to ", request.partitions_max, "."),
+                     {{"field", "partitions"}, {"limit", absl::StrCat(request.partitions_max)}});
   }
   const int64_t wait_ms = request.wait_max / std::chrono::milliseconds(1);
   if (wait_ms < 0 || wait_ms > kFetchWaitMsMax) {

@@ -26,6 +26,7 @@ struct ReadRequest {
   Duration wait_max{0};
   bool read_committed = true;
   std::string rack;  // of the reader, can be empty
+  size_t partitions_max = kPartitionsPerRequestMax;
 };
 
 struct PartitionRead {

@@ -56,6 +56,11 @@ ARROWS = {
         "broker/methods", "broker/metrics", "broker/service", "broker/front", "broker/front/api", "broker/runtime",
         "proto", *BASE
     ],
+    "broker/front/kafka/wire": ["base"],
+    "broker/front/kafka": [
+        "broker/front/kafka/wire", "broker/config", "broker/methods", "broker/runtime", "broker/service",
+        "broker/front", "broker/front/api", *REPLICA, *GROUPS, *METADATA, "proto", *BASE
+    ],
     "broker/front/http": ["broker/runtime", *BASE],
     "broker/node": ["broker/front/api", "broker/service", *REPLICA, *GROUPS, *METADATA, "storage", *BASE],
     "broker/observe": [
@@ -65,7 +70,8 @@ ARROWS = {
     "broker": [
         "broker/config", "broker/disks", "broker/front", "broker/front/api", "broker/front/grpc", "broker/front/http",
         "broker/methods", "broker/node", "broker/observe", "broker/runtime", "broker/service", *REPLICA, *GROUPS,
-        *METADATA, "storage", "raft/core", "raft/store", "raft/driver", "raft/recovery", "proto", *BASE
+        "broker/front/kafka", *METADATA, "storage", "raft/core", "raft/store", "raft/driver", "raft/recovery", "proto",
+        *BASE
     ],
     "client": BASE,
     "client/member": ["client", *BASE],
@@ -236,7 +242,8 @@ def check_includes(root, path, text):
         target = folder_of(name)
         if re.match(QUOTED_LIBRARIES, name):
             continue
-        if target == "proto":
+        schema = root / target / "schemas" / (pathlib.Path(name).stem + ".schema")
+        if target == "proto" or schema.is_file():  # generated
             pass
         elif "/" not in name or not (root / name).is_file():
             if not any(re.match(pattern, name) for pattern, _ in LIBRARIES):

@@ -118,6 +118,7 @@ struct ReadCommand {
 struct OffsetAnswer {
   PartitionView view;
   std::optional<storage::OffsetAndTimestamp> found;
+  storage::EpochStart end_of_epoch = {};  // see PartitionLog::EndOfEpoch
 };
 using OffsetReply = absl::AnyInvocable<void(absl::StatusOr<OffsetAnswer>)>;
 
@@ -128,6 +129,7 @@ struct OffsetCommand {
   // The high watermark counts, otherwise the log start: a new leader that doesn't know yet which of
   // them all in sync hold refuses (kLeaderUnknown).
   bool wants_end = false;
+  LeaderEpoch end_of = kNoLeaderEpoch;  // without a time: for OffsetAnswer::end_of_epoch
   std::optional<LeaderEpoch> expected_epoch;
   OffsetReply reply;
 };

@@ -251,8 +251,11 @@ void ReplicaCore::ServeOffset(OffsetCommand command) {
     return;
   }
   if (!command.at_or_after.has_value()) {
-    Answer([reply = std::move(command.reply),
-            answer = OffsetAnswer{view(), std::nullopt}]() mutable { reply(std::move(answer)); });
+    Answer(
+        [reply = std::move(command.reply),
+         answer = OffsetAnswer{view(), std::nullopt, log_->EndOfEpoch(command.end_of)}]() mutable {
+          reply(std::move(answer));
+        });
     return;
   }
   ++reads_in_flight_;

@@ -1,0 +1,99 @@
+#include "broker/front/kafka/apis.h"
+
+#include <algorithm>
+
+#include "base/error.h"
+#include "base/text.h"
+#include "broker/front/kafka/metadata.h"
+#include "broker/front/kafka/records/records.h"
+#include "broker/front/kafka/wire/codec.h"
+
+namespace catamaran::broker::kafka {
+namespace {
+
+ApiVersionsResponse Advertised(ErrorCode error) {
+  ApiVersionsResponse response{.error_code = error};
+  for (const Handler& handler : Handlers()) {
+    const Api& api = handler.api;
+    // As Kafka does: librdkafka compresses only if Produce has version 0, and never sends that.
+    const int16_t min = api.key == ProduceRequest::kApi.key ? int16_t{0} : api.version_min;
+    response.api_keys.push_back({api.key, min, api.version_max});
+  }
+  return response;
+}
+
+void ServeApiVersions(const Call&, ApiVersionsRequest, Respond<ApiVersionsResponse> respond) {
+  respond(Advertised(ErrorCode::kNone));
+}
+
+// In version 0, which every client reads. The client then asks again with a version of the list.
+void RefuseApiVersions(const Call&, Handler::Answer answer) {
+  answer([](Wire& out) { Advertised(ErrorCode::kUnsupportedVersion).Transfer(out); });
+}
+
+std::vector<Handler> MakeHandlers() {
+  std::vector<Handler> all = {
+      Row(ServeApiVersions, Operation::kDescribe, Resource::kCluster),
+      Row(ServeMetadata, Operation::kDescribe, Resource::kTopic),
+  };
+  AddRecordHandlers(&all);
+  std::sort(all.begin(), all.end(),
+            [](const Handler& a, const Handler& b) { return a.api.key < b.api.key; });
+  return all;
+}
+
+absl::Status Unreadable(const std::string& why) { return MakeError(Reason::kInvalidArgument, why); }
+
+}  // namespace
+
+const std::vector<Handler>& Handlers() {
+  static const auto* const all = new std::vector<Handler>(MakeHandlers());
+  return *all;
+}
+
+absl::StatusOr<ParsedRequest> ParseRequest(const Buffer& frame) {
+  ParsedRequest request{.bytes = frame.size()};
+  int16_t key = 0;
+  std::optional<std::string> client_id;
+  WireReader header(frame, 0, /*flexible=*/false);
+  header.Field("request_api_key", key);
+  header.Field("request_api_version", request.version);
+  header.Field("correlation_id", request.correlation_id);
+  header.Field("client_id", client_id, /*nullable=*/true);
+  CATAMARAN_RETURN_IF_ERROR(header.status());
+  request.client_id = std::move(client_id).value_or("");
+
+  const auto handler = std::find_if(Handlers().begin(), Handlers().end(),
+                                    [key](const Handler& each) { return each.api.key == key; });
+  if (handler == Handlers().end()) return Unreadable(Cat("API ", key, " isn't supported."));
+  request.handler = &*handler;
+  const Api& api = handler->api;
+  if (request.version < api.version_min || request.version > api.version_max) {
+    if (key != ApiVersionsRequest::kApi.key) {
+      return Unreadable(Cat("Version ", request.version, " of ", api.name, " isn't supported. Use ",
+                            api.version_min, " to ", api.version_max, "."));
+    }
+    request.version = 0;
+    request.run = RefuseApiVersions;
+    return request;
+  }
+  WireReader body(header.rest(), request.version, request.version >= api.flexible_from);
+  body.EndStruct({});  // of the header
+  request.run = handler->read(body);
+  CATAMARAN_RETURN_IF_ERROR(body.status());
+  request.decoded_bytes = body.decoded_bytes();
+  return request;
+}
+
+std::vector<Buffer> EncodeResponse(const ParsedRequest& request, Handler::Transfer response) {
+  const Api& api = request.handler->api;
+  WireWriter out(request.version, request.version >= api.flexible_from);
+  int32_t correlation_id = request.correlation_id;
+  out.Field("correlation_id", correlation_id);
+  // A client reads this header before it knows the broker's versions, so it never has tags.
+  if (api.key != ApiVersionsRequest::kApi.key) out.EndStruct({});
+  response(out);
+  return out.Finish();
+}
+
+}  // namespace catamaran::broker::kafka

@@ -1,0 +1,34 @@
+// What a connection remembers from one request to the next.
+#pragma once
+
+#include <algorithm>
+#include <optional>
+
+#include "broker/front/kafka/records/fetch_session.h"
+#include "broker/front/kafka/records/first_batches.h"
+
+namespace catamaran::broker::kafka {
+
+class Conversation {
+ public:
+  FetchSession fetch_session;
+  FirstBatches first_batches;
+
+  void NoteBatchFor(size_t shard) {
+    streak_ = shard == shard_ ? std::min(streak_ + 1, kStreak) : 1;
+    shard_ = shard;
+  }
+  // The shard that got all recent batches. There, a produce request wakes no other thread.
+  std::optional<size_t> favorite_shard() const {
+    return streak_ == kStreak ? std::optional(shard_) : std::nullopt;
+  }
+
+ private:
+  // So that a connection moves rarely, compared with what moving saves.
+  static constexpr int kStreak = 32;
+
+  size_t shard_ = 0;
+  int streak_ = 0;
+};
+
+}  // namespace catamaran::broker::kafka

@@ -1,0 +1,118 @@
+// What serves one API of Kafka's protocol: `void Serve(const Call&, Request, Respond<Response>)`.
+// It's called on the connection's shard and never blocks. It responds exactly once, on any thread.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "base/executor.h"
+#include "broker/front/kafka/wire/wire.h"
+#include "broker/methods/methods.h"
+#include "broker/service/call.h"
+
+namespace catamaran::metadata {
+class MetadataService;
+}  // namespace catamaran::metadata
+
+namespace catamaran::broker {
+struct ApiHandlers;
+struct BrokerConfig;
+class Groups;
+struct ServiceContext;
+}  // namespace catamaran::broker
+
+namespace catamaran::broker::kafka {
+
+// Everything must outlive the calls.
+struct Context {
+  BrokerId self = kNoBroker;
+  const ServiceContext* service = nullptr;
+  metadata::MetadataService* metadata = nullptr;
+  Groups* groups = nullptr;
+  const ApiHandlers* api = nullptr;  // for administration that has no service of its own
+  const BrokerConfig* config = nullptr;
+};
+
+class Conversation;
+
+// A request's place among those of its connection. Thread-safe.
+class Turn {
+ public:
+  virtual ~Turn() = default;
+  // A produce request behind this one can begin, though this one has no response yet.
+  virtual void LetNextBegin() = 0;
+  // Each of these takes the place of the response.
+  virtual void EndWithoutResponse() = 0;
+  virtual void Disconnect(const std::string& why) = 0;
+};
+
+// One request. Copy it to use it after the handler has returned.
+struct Call : CallContext {
+  const Context* context = nullptr;
+  int16_t version = 0;
+  std::string client_id;
+  std::shared_ptr<Turn> turn;
+  std::shared_ptr<Executor> executor;          // the connection's shard
+  std::shared_ptr<Conversation> conversation;  // use it on `executor`
+};
+
+template <class Response>
+using Respond = absl::AnyInvocable<void(Response)>;
+
+// A callback for any thread, which continues with `then` on the connection's shard.
+template <class Value>
+Respond<Value> OnShard(const Call& call, Respond<Value> then) {
+  return [shard = call.executor, then = std::move(then)](Value value) mutable {
+    if (shard->IsCurrent()) return then(std::move(value));
+    shard->Post(
+        [then = std::move(then), value = std::move(value)]() mutable { then(std::move(value)); });
+  };
+}
+
+// A row of the table of APIs, without the types of its messages.
+struct Handler {
+  using Transfer = absl::FunctionRef<void(Wire&)>;
+  using Answer = absl::AnyInvocable<void(Transfer response)>;
+  using Run = absl::AnyInvocable<void(const Call&, Answer)>;
+
+  Api api;
+  Operation operation;  // as in broker/methods/methods.h
+  Resource resource;
+  std::function<Run(Wire& request)> read;
+};
+
+template <class Request>
+Handler Row(void (*serve)(const Call&, Request, Respond<typename Request::Response>),
+            Operation operation, Resource resource) {
+  auto read = [serve](Wire& in) -> Handler::Run {
+    Request request;
+    request.Transfer(in);
+    return [serve, request = std::move(request)](const Call& call, Handler::Answer answer) mutable {
+      serve(call, std::move(request),
+            [answer = std::move(answer)](typename Request::Response response) mutable {
+              answer([&response](Wire& out) { response.Transfer(out); });
+            });
+    };
+  };
+  return {Request::kApi, operation, resource, std::move(read)};
+}
+
+// A response that is sent when the last copy of this pointer is gone. Size its lists first. Then
+// callbacks on any threads can each fill in their own entry.
+template <class Response>
+std::shared_ptr<Response> Gather(Respond<Response> respond) {
+  struct Gathering {
+    explicit Gathering(Respond<Response> to) : send(std::move(to)) {}
+    ~Gathering() { send(std::move(response)); }
+    Respond<Response> send;
+    Response response;
+  };
+  const auto gathering = std::make_shared<Gathering>(std::move(respond));
+  return {gathering, &gathering->response};
+}
+
+}  // namespace catamaran::broker::kafka

@@ -1,0 +1,14 @@
+// Metadata: brokers, topics and their leaders. Creates topics on first use where the client asks.
+#pragma once
+
+#include "broker/front/kafka/handler.h"
+#include "broker/front/kafka/wire/discovery.h"
+
+namespace catamaran::broker::kafka {
+
+// By one request. Further topics are reported without a leader, and the client asks again.
+inline constexpr size_t kTopicsCreatedMax = 100;
+
+void ServeMetadata(const Call& call, MetadataRequest request, Respond<MetadataResponse> respond);
+
+}  // namespace catamaran::broker::kafka

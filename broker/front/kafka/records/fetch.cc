@@ -1,0 +1,112 @@
+// Fetch.
+#include <algorithm>
+#include <chrono>
+
+#include "base/error.h"
+#include "broker/front/kafka/conversation.h"
+#include "broker/front/kafka/records/records.h"
+#include "broker/service/read.h"
+
+namespace catamaran::broker::kafka {
+namespace {
+
+constexpr int16_t kFetchByTopicIdFrom = 13;
+constexpr int16_t kFetchStorageErrorFrom = 6;
+// A session with more partitions that don't exist isn't kept, so that it takes no more memory than
+// the cluster's partitions justify.
+constexpr size_t kUnknownPartitionsKeptMax = 100;
+
+using Entries = std::vector<FetchSession::Entry*>;
+using Reads = absl::StatusOr<std::vector<PartitionRead>>;
+
+ReadRequest ToRead(const Call& call, const FetchRequest& request, const Entries& entries) {
+  ReadRequest read;
+  read.partitions_max = kPartitionsMax;
+  read.bytes_min = std::max(request.min_bytes, 0);
+  read.bytes_max = std::max(request.max_bytes, 1);
+  read.wait_max = std::chrono::milliseconds(std::clamp(request.max_wait_ms, 0, kFetchWaitMsMax));
+  read.read_committed = request.isolation_level == 1;
+  read.rack = request.rack_id;
+  read.partitions.reserve(entries.size());
+  for (const FetchSession::Entry* entry : entries) {
+    const FetchRequest::Partition& asked = entry->second.asked;
+    const absl::StatusOr<TopicId> topic = call.version >= kFetchByTopicIdFrom
+                                              ? TopicId{entry->first.topic_id}
+                                              : IdOfTopic(call, entry->first.topic);
+    read.partitions.push_back(
+        {{topic, PartitionIndex(asked.partition), LeaderEpoch(asked.current_leader_epoch)},
+         Offset(asked.fetch_offset),
+         std::max(asked.partition_max_bytes, 1),
+         LeaderEpoch(asked.last_fetched_epoch)});
+  }
+  return read;
+}
+
+ErrorCode CodeOfFetch(const absl::Status& status, int16_t version) {
+  if (version >= kFetchByTopicIdFrom && ReasonOf(status) == Reason::kUnknownTopic) {
+    return ErrorCode::kUnknownTopicId;
+  }
+  const ErrorCode code = CodeForReader(status);
+  const bool unknown = code == ErrorCode::kKafkaStorageError && version < kFetchStorageErrorFrom;
+  return unknown ? ErrorCode::kNotLeaderOrFollower : code;
+}
+
+FetchResponse::Partition ToFetched(int32_t index, PartitionRead read, int16_t version) {
+  FetchResponse::Partition out{.partition_index = index, .high_watermark = -1};
+  out.aborted_transactions.emplace();  // there are no transactions
+  out.records = Records();
+  if (!read.status.ok()) {
+    out.diverging_epoch = {static_cast<int32_t>(NumberIn(read.status, "diverged_epoch")),
+                           NumberIn(read.status, "diverged_at")};
+    if (out.diverging_epoch.epoch < 0) {
+      out.error_code = CodeOfFetch(read.status, version);
+      return out;
+    }
+  }
+  const PartitionView& view = read.outcome.view;
+  out.high_watermark = view.high_watermark.value();
+  out.last_stable_offset = view.last_stable.value();
+  out.log_start_offset = view.log_start.value();
+  out.preferred_read_replica = read.preferred.value();
+  if (read.preferred == kNoBroker) out.records->parts = std::move(read.outcome.data.batches_runs);
+  return out;
+}
+
+FetchResponse ToFetchResponse(const Call& call, const Entries& entries, Reads reads) {
+  FetchSession& session = call.conversation->fetch_session;
+  FetchResponse response;
+  size_t unknown = 0;
+  for (size_t i = 0; i < entries.size(); ++i) {
+    const FetchSession::Key& key = entries[i]->first;
+    PartitionRead read = reads.ok() ? std::move((*reads)[i]) : PartitionRead{reads.status()};
+    if (!reads.ok() || absl::IsNotFound(read.status)) ++unknown;
+    FetchResponse::Partition result = ToFetched(key.partition, std::move(read), call.version);
+    if (!session.Tell(entries[i], result)) continue;
+    auto& topics = response.responses;
+    if (topics.empty() || topics.back().topic != key.topic ||
+        topics.back().topic_id != key.topic_id) {
+      topics.push_back({key.topic, key.topic_id});
+    }
+    topics.back().partitions.push_back(std::move(result));
+  }
+  if (session.id() == 0 || unknown > kUnknownPartitionsKeptMax) session.Close();
+  response.session_id = session.id();
+  return response;
+}
+
+}  // namespace
+
+void ServeFetch(const Call& call, FetchRequest request, Respond<FetchResponse> respond) {
+  FetchSession& session = call.conversation->fetch_session;
+  const ErrorCode error = session.Update(request, call.version >= kFetchByTopicIdFrom);
+  Entries entries = session.InTurn();
+  if (entries.empty()) return respond({.error_code = error, .session_id = session.id()});
+  ReadRequest read = ToRead(call, request, entries);
+  Read(*call.context->service, call, std::move(read),
+       OnShard<Reads>(call, [call, entries = std::move(entries),
+                             respond = std::move(respond)](Reads reads) mutable {
+         respond(ToFetchResponse(call, entries, std::move(reads)));
+       }));
+}
+
+}  // namespace catamaran::broker::kafka

@@ -1,0 +1,32 @@
+#include "broker/front/kafka/records/records.h"
+
+#include "base/error.h"
+#include "broker/front/kafka/translate.h"
+
+namespace catamaran::broker::kafka {
+
+void AddRecordHandlers(std::vector<Handler>* handlers) {
+  handlers->insert(handlers->end(),
+                   {
+                       Row(ServeProduce, Operation::kWrite, Resource::kTopic),
+                       Row(ServeInitProducerId, Operation::kWrite, Resource::kCluster),
+                       Row(ServeFetch, Operation::kRead, Resource::kTopic),
+                       Row(ServeListOffsets, Operation::kDescribe, Resource::kTopic),
+                       Row(ServeOffsetForLeaderEpoch, Operation::kDescribe, Resource::kTopic),
+                   });
+}
+
+absl::StatusOr<TopicId> IdOfTopic(const Call& call, std::string_view name) {
+  const metadata::TopicRef topic =
+      FindTopic(*call.context->metadata->image(), call.caller, Operation::kDescribe, name);
+  if (topic == nullptr) return MakeError(Reason::kUnknownTopic, "The topic doesn't exist.");
+  return topic->id;
+}
+
+ErrorCode CodeForReader(const absl::Status& status) {
+  const ErrorCode code = CodeOf(status);
+  const bool is_busy = code == ErrorCode::kRequestTimedOut || code == ErrorCode::kPolicyViolation;
+  return is_busy ? ErrorCode::kNotLeaderOrFollower : code;
+}
+
+}  // namespace catamaran::broker::kafka

@@ -1,0 +1,211 @@
+#include "broker/front/kafka/session.h"
+
+#include <chrono>
+#include <utility>
+
+#include "base/error.h"
+#include "broker/front/kafka/conversation.h"
+#include "broker/front/kafka/session_home.h"
+
+namespace catamaran::broker::kafka {
+namespace {
+
+// Kafka's connections.max.idle.ms, which its clients stay below.
+constexpr Duration kIdleMax = std::chrono::minutes(10);
+constexpr Duration kSilenceInRequestMax = std::chrono::seconds(30);
+constexpr Duration kAdmitAgainAfter = std::chrono::milliseconds(20);
+constexpr Duration kLinger = std::chrono::seconds(1);
+// No request begins while more than this waits for the client. Larger answers count in Admission.
+constexpr size_t kUnsentBytesMax = 16 << 10;
+
+}  // namespace
+
+class Session::Request final : public Turn, public std::enable_shared_from_this<Request> {
+ public:
+  Request(Session& session, ParsedRequest request)
+      : parsed(std::move(request)), home_(session.home_), session_(session.weak_from_this()) {}
+
+  void Answer(std::vector<Buffer> parts) {
+    InSession([this, parts = std::move(parts)](Session&) mutable { answer = std::move(parts); });
+  }
+  void EndWithoutResponse() override { Answer({}); }
+  void LetNextBegin() override {
+    InSession([this](Session&) { lets_next_begin = true; });
+  }
+  void Disconnect(const std::string& why) override {
+    InSession([why](Session& session) { session.Disconnect(why); });
+  }
+
+  bool is_produce() const { return parsed.handler->api.key == ProduceRequest::kApi.key; }
+
+  ParsedRequest parsed;
+  Admission::Ticket ticket;
+  std::shared_ptr<CallCancellation> cancellation;
+  bool lets_next_begin = false;
+  std::optional<std::vector<Buffer>> answer;
+
+ private:
+  template <class Change>
+  void InSession(Change change) {
+    home_->Post([self = shared_from_this(), change = std::move(change)]() mutable {
+      const std::shared_ptr<Session> session = self->session_.lock();
+      if (session == nullptr) return;
+      change(*session);
+      session->Advance();
+    });
+  }
+
+  const std::shared_ptr<SessionHome> home_;
+  const std::weak_ptr<Session> session_;
+};
+
+Session::Session(std::shared_ptr<SessionHome> home, Client client)
+    : home_(std::move(home)), client_(std::move(client)), active_at_(home_->Now()) {}
+
+void Session::Attach(std::shared_ptr<FrameStream> stream) {
+  stream_ = std::move(stream);
+  home_->Add(shared_from_this());
+}
+
+// ---- the connection ----
+
+size_t Session::FrameBytesMax() const { return home_->parts().admission->message_bytes_max(); }
+
+void Session::OnPart(size_t bytes) {
+  active_at_ = home_->Now();
+  in_frame_ = true;
+  home_->Hold(this, bytes);
+}
+
+void Session::OnFrame(Buffer frame) {
+  active_at_ = home_->Now();
+  in_frame_ = false;
+  if (MaybeMove(frame)) return;
+  absl::StatusOr<ParsedRequest> parsed = ParseRequest(frame);
+  if (!parsed.ok()) return Disconnect(std::string(parsed.status().message()));
+  const size_t memory = parsed->bytes + parsed->decoded_bytes;
+  waiting_ = std::make_shared<Request>(*this, *std::move(parsed));
+  Advance();
+  if (waiting_ != nullptr) home_->Hold(this, memory);
+}
+
+bool Session::MaybeMove(const Buffer& frame) {
+  const size_t shard = client_.conversation->favorite_shard().value_or(home_->shard());
+  if (shard == home_->shard() || !running_.empty()) return false;
+  Descriptor socket = stream_->Detach();
+  if (socket.get() < 0) return false;
+  stream_ = nullptr;
+  home_->parts().move(shard, std::move(socket), client_, frame);
+  home_->Remove(this);
+  return true;
+}
+
+void Session::OnSent() {
+  active_at_ = home_->Now();
+  if (waiting_ != nullptr) Advance();
+}
+
+// A request that has arrived still runs: a producer with acks=0 closes right after its last one.
+void Session::OnClosed(const std::string&) {
+  stream_ = nullptr;
+  if (waiting_ != nullptr && !waiting_->is_produce()) waiting_ = nullptr;
+  for (const auto& request : running_) {
+    if (request->cancellation != nullptr) request->cancellation->Cancel();
+  }
+  Advance();
+}
+
+void Session::Disconnect(const std::string& why) {
+  if (stream_ != nullptr) {
+    if (!why.empty()) home_->Report(client_.caller, why);
+    stream_->Close(in_frame_ ? Duration(0) : kLinger);  // half a request can be large
+  }
+  waiting_ = nullptr;
+  OnClosed(why);
+}
+
+void Session::CheckSilence(MonotonicTime now) {
+  if (in_frame_ && now - active_at_ > kSilenceInRequestMax) {
+    Disconnect("The client stopped in the middle of a request.");
+  } else if (running_.empty() && now - active_at_ > kIdleMax) {
+    Disconnect("");
+  }
+}
+
+void Session::GiveUp() {
+  home_->Post([self = shared_from_this()] {
+    self->Disconnect("The client doesn't read its answers, and the broker needs their memory.");
+  });
+}
+
+// ---- requests ----
+
+void Session::Advance() {
+  while (!running_.empty() && running_.front()->answer.has_value()) {
+    const std::shared_ptr<Request> request = std::move(running_.front());
+    running_.pop_front();
+    request->ticket = Admission::Ticket();
+    if (stream_ != nullptr && !request->answer->empty()) SendAnswer(*std::move(request->answer));
+  }
+  if (MayBegin()) Begin();
+  if (stream_ == nullptr && waiting_ == nullptr) home_->Remove(this);
+}
+
+void Session::SendAnswer(std::vector<Buffer> parts) {
+  size_t bytes = 0;
+  for (const Buffer& part : parts) bytes += part.size();
+  if (bytes > kUnsentBytesMax) {
+    absl::StatusOr<StreamCredit> credit = home_->parts().admission->AdmitAnswer(
+        client_.caller.address, static_cast<int64_t>(bytes), weak_from_this());
+    if (!credit.ok()) return Disconnect(std::string(credit.status().message()));
+    parts.push_back(Buffer::Wrap("", *std::move(credit)));  // ends when the answer has left
+  }
+  stream_->Send(parts);
+}
+
+bool Session::MayBegin() const {
+  if (waiting_ == nullptr || awaits_admission_) return false;
+  if (stream_ != nullptr && stream_->queued_bytes() > kUnsentBytesMax) return false;
+  if (running_.empty()) return true;
+  return waiting_->is_produce() && running_.back()->lets_next_begin &&
+         running_.size() < kOverlappingRequestsMax;
+}
+
+void Session::Begin() {
+  const SessionParts& parts = home_->parts();
+  ParsedRequest& parsed = waiting_->parsed;
+  absl::StatusOr<Admission::Ticket> ticket = parts.admission->AdmitCall(
+      client_.caller.address,
+      {static_cast<int64_t>(parsed.bytes), static_cast<int64_t>(parsed.decoded_bytes)});
+  if (!ticket.ok()) {
+    // This broker is starting, or was removed. The client turns to another one.
+    if (ReasonOf(ticket.status()) != Reason::kOverloaded) return Disconnect("");
+    awaits_admission_ = true;
+    home_->PostAt(home_->Now() + kAdmitAgainAfter, [self = shared_from_this()] {
+      self->awaits_admission_ = false;
+      self->Advance();
+    });
+    return;
+  }
+  const std::shared_ptr<Request> request = running_.emplace_back(std::move(waiting_));
+  request->ticket = *std::move(ticket);
+  if (!request->is_produce()) request->cancellation = std::make_shared<CallCancellation>();
+  home_->Hold(this, 0);
+  parts.counters->Add(Counter::kKafkaRequests);
+
+  Call call;
+  call.caller = client_.caller;
+  call.cancellation = request->cancellation;
+  call.context = parts.context;
+  call.version = parsed.version;
+  call.client_id = std::move(parsed.client_id);
+  call.executor = home_;
+  call.conversation = client_.conversation;
+  call.turn = request;
+  std::exchange(parsed.run, nullptr)(call, [request](Handler::Transfer response) {
+    request->Answer(EncodeResponse(request->parsed, response));
+  });
+  if (stream_ != nullptr) stream_->Resume();
+}
+
+}  // namespace catamaran::broker::kafka

@@ -1,0 +1,68 @@
+// One connection of a client: runs its requests, and answers them in their order.
+//
+// A request begins when the one before it is answered, as in Kafka. Produce requests overlap: the
+// next one begins as soon as the batches are on their way to their partitions.
+#pragma once
+
+#include <deque>
+#include <memory>
+#include <string>
+
+#include "base/net/frame_stream.h"
+#include "broker/front/admission.h"
+#include "broker/front/kafka/apis.h"
+
+namespace catamaran::broker::kafka {
+
+inline constexpr size_t kOverlappingRequestsMax = 64;
+
+class SessionHome;
+
+// What stays when a connection moves to another shard.
+struct Client {
+  Caller caller;
+  std::shared_ptr<Conversation> conversation;
+};
+
+// Use it on its home's executor.
+class Session final : public FrameReceiver,
+                      public Admission::Untaken,
+                      public std::enable_shared_from_this<Session> {
+ public:
+  Session(std::shared_ptr<SessionHome> home, Client client);
+
+  void Attach(std::shared_ptr<FrameStream> stream);
+  // Closes the connection. If `why` isn't empty, logs it and counts it.
+  void Disconnect(const std::string& why);
+  // Closes the connection if it has been silent for too long.
+  void CheckSilence(MonotonicTime now);
+
+  size_t FrameBytesMax() const override;
+  bool TakesFrame() const override { return waiting_ == nullptr; }
+  void OnPart(size_t bytes) override;
+  void OnFrame(Buffer frame) override;
+  void OnSent() override;
+  void OnClosed(const std::string& why) override;
+
+  void GiveUp() override;
+
+ private:
+  class Request;
+
+  bool MaybeMove(const Buffer& frame);
+  void Advance();
+  void SendAnswer(std::vector<Buffer> parts);
+  bool MayBegin() const;
+  void Begin();
+
+  const std::shared_ptr<SessionHome> home_;
+  const Client client_;
+  std::shared_ptr<FrameStream> stream_;           // null: the connection has ended
+  std::shared_ptr<Request> waiting_;              // has arrived, and hasn't begun
+  std::deque<std::shared_ptr<Request>> running_;  // have begun, and aren't answered
+  bool awaits_admission_ = false;                 // a timer is set
+  bool in_frame_ = false;                         // a part of a request has arrived
+  MonotonicTime active_at_;
+};
+
+}  // namespace catamaran::broker::kafka

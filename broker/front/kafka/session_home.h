@@ -1,0 +1,75 @@
+// The sessions of one shard, and the memory of their requests that haven't begun.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "base/mutex.h"
+#include "broker/front/kafka/session.h"
+
+namespace catamaran::broker::kafka {
+
+// The same for all shards. Each function can be called on any of them.
+struct SessionParts {
+  const Context* context = nullptr;
+  Clock* clock = nullptr;
+  Counters* counters = nullptr;
+  std::shared_ptr<Admission> admission;
+  std::function<void(const std::string&)> warn;
+  // For each shard. Past it, the connection that has held memory for longest is closed.
+  size_t held_bytes_max = 0;
+  // Continues a connection on another shard, with a request that has arrived.
+  std::function<void(size_t shard, Descriptor, Client, Buffer request)> move;
+};
+
+// As an Executor, it's the shard until Stop(), and drops tasks afterwards: a handler can respond
+// while the process is taken apart. Call the other methods on the shard.
+class SessionHome final : public Executor, public std::enable_shared_from_this<SessionHome> {
+ public:
+  SessionHome(SessionParts parts, size_t shard, Executor* executor)
+      : parts_(std::move(parts)), shard_(shard), executor_(executor) {}
+
+  void Post(Task task) override;
+  TimerId PostAt(MonotonicTime when, Task task) override;
+  bool Cancel(TimerId timer) override;
+  bool IsCurrent() const override;
+
+  // Closes all connections.
+  void Stop();
+
+  const SessionParts& parts() const { return parts_; }
+  size_t shard() const { return shard_; }
+  MonotonicTime Now() const { return parts_.clock->Now(); }
+
+  // For sessions.
+  void Add(std::shared_ptr<Session> session);
+  void Remove(Session* session);
+  void Hold(Session* session, size_t bytes);  // from now on; can disconnect any session
+  void Report(const Caller& caller, const std::string& why);
+
+ private:
+  struct Held {
+    size_t bytes = 0;
+    uint64_t since = 0;
+  };
+
+  Executor* executor() const;  // null after Stop()
+  std::vector<std::shared_ptr<Session>> All() const;
+  void CheckSilenceLater();
+
+  const SessionParts parts_;
+  const size_t shard_;
+  mutable Mutex mu_;
+  Executor* executor_ ABSL_GUARDED_BY(mu_);
+
+  std::map<Session*, std::shared_ptr<Session>> sessions_;
+  std::map<Session*, Held> held_;
+  size_t held_bytes_ = 0;  // Invariant: their sum, at most held_bytes_max
+  uint64_t last_held_ = 0;
+  bool checks_silence_ = false;  // a timer is set
+  MonotonicTime report_from_;
+};
+
+}  // namespace catamaran::broker::kafka

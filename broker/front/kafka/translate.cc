@@ -1,0 +1,95 @@
+#include "broker/front/kafka/translate.h"
+
+#include "absl/strings/escaping.h"
+#include "base/error.h"
+#include "base/text.h"
+
+namespace catamaran::broker::kafka {
+
+ErrorCode CodeOf(const absl::Status& status) {
+  if (status.ok()) return ErrorCode::kNone;
+  switch (ReasonOf(status)) {
+    case Reason::kInvalidArgument:
+    case Reason::kUnknownBroker:
+    case Reason::kNotSupported:
+      return ErrorCode::kInvalidRequest;
+    case Reason::kInvalidTopicName:
+      return ErrorCode::kInvalidTopic;
+    case Reason::kInvalidConfig:
+      return ErrorCode::kInvalidConfig;
+    case Reason::kInvalidRecord:
+      return ErrorCode::kInvalidRecord;
+    case Reason::kInvalidTimestamp:
+      return ErrorCode::kInvalidTimestamp;
+    case Reason::kCorruptBatch:
+      return ErrorCode::kCorruptMessage;
+    case Reason::kUnsupportedCompression:
+      return ErrorCode::kUnsupportedCompressionType;
+    case Reason::kRecordTooLarge:
+    case Reason::kRequestTooLarge:
+      return ErrorCode::kMessageTooLarge;
+    case Reason::kUnknownTopic:
+    case Reason::kUnknownPartition:
+    case Reason::kTopicIdMismatch:
+      return ErrorCode::kUnknownTopicOrPartition;
+    case Reason::kTopicExists:
+      return ErrorCode::kTopicAlreadyExists;
+    case Reason::kReassignmentInProgress:
+      return ErrorCode::kReassignmentInProgress;
+    case Reason::kLeaderUnknown:
+      if (NumberIn(status, "request_epoch") >= 0) return ErrorCode::kUnknownLeaderEpoch;
+      return ErrorCode::kNotLeaderOrFollower;
+    case Reason::kNotLeader:
+    case Reason::kShuttingDown:
+      return ErrorCode::kNotLeaderOrFollower;
+    case Reason::kFencedEpoch:
+      return ErrorCode::kFencedLeaderEpoch;
+    case Reason::kProducerFenced:
+      return ErrorCode::kInvalidProducerEpoch;
+    case Reason::kUnknownProducer:
+      return ErrorCode::kUnknownProducerId;
+    case Reason::kOutOfOrderSequence:
+      return ErrorCode::kOutOfOrderSequenceNumber;
+    case Reason::kOffsetOutOfRange:
+      return ErrorCode::kOffsetOutOfRange;
+    case Reason::kNotEnoughReplicas:
+      return ErrorCode::kNotEnoughReplicas;
+    case Reason::kReplicationUnavailable:
+      return ErrorCode::kInvalidReplicationFactor;
+    case Reason::kLimitExceeded:
+    case Reason::kTopicInUse:
+    case Reason::kUnsupportedVersion:
+      return ErrorCode::kPolicyViolation;
+    case Reason::kStorageFull:
+    case Reason::kStorageFailed:
+    case Reason::kCorruptLog:
+      return ErrorCode::kKafkaStorageError;
+    default:  // Kafka's code for an unknown outcome. UNKNOWN_SERVER_ERROR would end Streams.
+      return ErrorCode::kRequestTimedOut;
+  }
+}
+
+std::optional<std::string> MessageOf(const absl::Status& status) {
+  if (status.ok()) return std::nullopt;
+  return Shown(FromAbsl(status.message()));
+}
+
+std::optional<HostPort> AddressOf(const metadata::MetadataImage& image, BrokerId broker) {
+  const auto known = image.brokers().find(broker);
+  if (known == image.brokers().end() || known->second.fenced) return std::nullopt;
+  const auto endpoint = known->second.endpoints.find(kKafkaEndpoint);
+  if (endpoint == known->second.endpoints.end()) return std::nullopt;
+  absl::StatusOr<HostPort> address = ParseHostPort(endpoint->second);
+  if (!address.ok()) return std::nullopt;
+  return *std::move(address);
+}
+
+BrokerId ControllerFor(const metadata::MetadataImage& image, BrokerId self) {
+  return AddressOf(image, image.controller()).has_value() ? image.controller() : self;
+}
+
+std::string ClusterIdOf(const metadata::MetadataImage& image) {
+  return absl::WebSafeBase64Escape(ToAbsl(image.cluster_id().uuid.ToBytes()));
+}
+
+}  // namespace catamaran::broker::kafka

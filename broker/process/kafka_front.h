@@ -1,0 +1,30 @@
+// Puts the listener for Kafka's protocol together, from a broker and its configuration.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "broker/config/config.h"
+#include "broker/front/kafka/server.h"
+#include "broker/process/broker.h"
+
+namespace catamaran::broker {
+
+// Must outlive the broker's executors.
+class KafkaFront {
+ public:
+  // Does nothing unless listen.kafka is set.
+  absl::Status Listen(const BrokerConfig* config, Broker* broker,
+                      std::shared_ptr<Admission> admission);
+  void Describe(metadata::RegisterBrokerCommand* command) const;
+  void Stop();
+
+ private:
+  ApiHandlers api_;
+  kafka::Context context_;
+  std::optional<kafka::Server> server_;
+  std::string advertised_;
+};
+
+}  // namespace catamaran::broker
