@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
 # Installs the missing Debian 12 packages that Catamaran needs. If none is missing, it ends quickly.
 #
-#   deploy/install-deps.sh [build|test|packages]
+#   deploy/install-deps.sh [build|test|packages|kafka]
 # build (default): packages to compile the broker, the client library and the command line, and to pack them.
 # test: also the packages that tests/run.sh needs.
 # packages: also what the tests of the packages need.
+# kafka: also Java and Maven, for the tests with Kafka's own programs.
 # CATAMARAN_SKIP_DEPS=1 skips the installation, for systems whose packages have other names.
 set -euo pipefail
 
@@ -20,9 +21,10 @@ readonly BUILD_PACKAGES=(
 readonly TEST_PACKAGES=(
   clang-14 clang-format-14 libclang-rt-14-dev llvm-14
   libbenchmark-dev libgmock-dev libgtest-dev
-  curl iproute2 procps prometheus python3-grpcio python3-yaml shellcheck
+  curl iproute2 kcat procps prometheus python3-grpcio python3-venv python3-yaml shellcheck
 )
 readonly PACKAGING_PACKAGES=(debootstrap lintian python3-venv)
+readonly KAFKA_PACKAGES=(default-jdk-headless maven)
 # Debian's packages start their services. The tests start them themselves, so no service is left running.
 readonly SERVICES=(prometheus)
 readonly SERVICE_POLICY=/usr/sbin/policy-rc.d
@@ -84,12 +86,13 @@ main() {
       command -v npm >/dev/null || wanted+=(nodejs npm)
       ;;
     packages) wanted=("${BUILD_PACKAGES[@]}" "${PACKAGING_PACKAGES[@]}") ;;
+    kafka) wanted=("${BUILD_PACKAGES[@]}" "${KAFKA_PACKAGES[@]}") ;;
     -h | --help)
       sed -n '2,/^set /{/^#/s/^# \{0,1\}//p}' "${BASH_SOURCE[0]}"
       return 0
       ;;
     *)
-      say "unknown set '$1'; the sets are: build, test"
+      say "unknown set '$1'; the sets are: build, test, packages, kafka"
       return 2
       ;;
   esac

@@ -65,7 +65,10 @@ build() {
   cmake --build --preset "$1" --parallel "$jobs"
 }
 
-stage_deps() { bash deploy/install-deps.sh test; }
+stage_deps() {
+  bash deploy/install-deps.sh test
+  tests/kafka/fetch.sh python
+}
 
 stage_lint() {
   configure release

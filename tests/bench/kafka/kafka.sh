@@ -8,8 +8,9 @@
 # `start` writes DIR/brokers when all brokers accept connections: a line "ADDRESS PROCESS-ID" for each. They use the
 # ports from PORT on, two per broker. Every node is a broker and a controller, as in a small cluster of Catamaran.
 #
-# KAFKA_VERSION  release to fetch and run: 4.4.0
-# KAFKA_HEAP     heap of each Java process: 1g, which is the default of Kafka's own start script
+# KAFKA_VERSION      release to fetch and run: 4.4.0
+# KAFKA_HEAP         heap of each Java process: 1g, which is the default of Kafka's own start script
+# KAFKA_REQUEST_LOG  `debug` adds every request to DIR/broker-N/log: off
 set -euo pipefail
 
 here=$(cd -P "$(dirname "${BASH_SOURCE[0]}")" && pwd)

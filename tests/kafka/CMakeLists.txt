@@ -1,0 +1,16 @@
+if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/wire/CMakeLists.txt)
+  add_subdirectory(wire)
+endif()
+if(NOT TARGET catamaran OR NOT TARGET catamarand)
+  return()
+endif()
+
+catamaran_check(NAME kafka_python_clients TIMEOUT 600 LABELS kafka COMMAND tests/kafka/fetch.sh python)
+set_tests_properties(kafka_python_clients PROPERTIES FIXTURES_SETUP kafka_python_clients)
+
+# kafka_check(name file.py [argument ...]): a test of harness.py, which can import confluent_kafka and kafka.
+function(kafka_check name file)
+  catamaran_check(NAME ${name} TIMEOUT 600 LABELS kafka
+    COMMAND ${PROJECT_SOURCE_DIR}/build/kafka/venv/bin/python tests/kafka/${file} --build ${PROJECT_BINARY_DIR} ${ARGN})
+  set_tests_properties(${name} PROPERTIES FIXTURES_REQUIRED kafka_python_clients)
+endfunction()
