@@ -121,6 +121,7 @@ class RaftNode::Impl : public PeerEvents {
   void MaybeJoin(MonotonicTime now);
   void FindLeader(MonotonicTime now);
   void MaintainQuorum(MonotonicTime now);
+  Duration SilenceOf(const MemberStatus& member) const;
   std::optional<MembershipChange> ReplaceWiped() const;
   std::optional<MembershipChange> MendEndpoints() const;
   void SampleLag(MonotonicTime now);
@@ -172,6 +173,7 @@ class RaftNode::Impl : public PeerEvents {
   MonotonicTime greet_at_;
   MonotonicTime care_at_;
   Membership told_members_;
+  std::map<ReplicaId, MonotonicTime> member_since_;  // when each of them first appeared there
   std::deque<std::pair<MonotonicTime, LogIndex>> lag_samples_;  // times and log ends, both rise
 };
 

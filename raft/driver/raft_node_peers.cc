@@ -75,6 +75,10 @@ void RaftNode::Impl::TellMembers() {
   if (core_->membership() == told_members_) return;
   const Membership before = std::exchange(told_members_, core_->membership());
   network_->SetMembers(told_members_);
+  std::erase_if(member_since_, [this](const auto& entry) {
+    return FindMember(told_members_, entry.first) == nullptr;
+  });
+  for (const ReplicaId& id : AllIds(told_members_)) member_since_.emplace(id, Now());
   // Each voter learns the number of this node's start, even if they have no other messages for each
   // other. So all voters reject an older copy of the directory.
   for (const Member& voter : told_members_.voters) {
@@ -253,20 +257,29 @@ void RaftNode::Impl::MaintainQuorum(MonotonicTime now) {
   SchedulePump();
 }
 
+// If this leader has never heard the member, its silence begins when it could first have answered:
+// at the election, or when it was added, whichever is later.
+Duration RaftNode::Impl::SilenceOf(const MemberStatus& member) const {
+  if (member.silent_for) return *member.silent_for;
+  const auto added = member_since_.find(member.id);
+  if (added == member_since_.end() || !core_->leader_since()) return Duration(0);
+  return Now() - std::max(added->second, *core_->leader_since());
+}
+
 // Replaces a member whose directory was wiped, and whose node is back with a new one. When the new
 // replica has caught up, the old one is removed, since it can't come back. If it was a voter, the
 // new replica becomes one.
 std::optional<MembershipChange> RaftNode::Impl::ReplaceWiped() const {
   const std::vector<MemberStatus> statuses = core_->MemberStatuses();
-  const Duration led_for = Now() - core_->leader_since().value_or(Now());
   for (const MemberStatus& back : statuses) {
     if (!back.caught_up || network_->IsShutOut(back.id)) continue;
     for (const MemberStatus& old : statuses) {
       if (old.id.node != back.id.node || old.id == back.id) continue;
-      // A member without any contact might have been added a moment ago.
-      const bool superseded = old.silent_for.value_or(Duration(0)) >= kSupersededSilence &&
-                              options_.is_superseded && options_.is_superseded(old.id, back.id);
-      if (!superseded && old.silent_for.value_or(led_for) < options_.keeper.dead_after) continue;
+      const bool superseded = options_.is_superseded && options_.is_superseded(old.id, back.id);
+      const Duration silence = SilenceOf(old);
+      const bool gone =
+          silence >= options_.keeper.dead_after || (superseded && silence >= kSupersededSilence);
+      if (!gone) continue;
       if (options_.may_replace && !options_.may_replace(old.id)) continue;
       MembershipChange change{RemoveMember{old.id}};
       if (old.voter && !back.voter) change.push_back(PromoteLearner{back.id});

@@ -75,6 +75,7 @@ void DriverGroup::Boot(SimReplica& replica) {
   options.core = core;
   options.keeper = keeper;
   options.automatic_quorum = automatic_quorum;
+  options.is_superseded = is_superseded;
   options.random_seed = world.random().Next();
   // A store that was cut off before it had anything counts as none: it has promised nothing.
   options.open_store = [&replica]() -> absl::StatusOr<std::unique_ptr<LogStore>> {

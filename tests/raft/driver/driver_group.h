@@ -118,6 +118,7 @@ class DriverGroup {
   Config core;
   QuorumKeeperConfig keeper;
   bool automatic_quorum = false;
+  std::function<bool(const ReplicaId& old, const ReplicaId& by)> is_superseded;
   bool keeps_starts = true;  // else as version 0.1.0
   int acknowledged = 0, rejected = 0, unknown = 0, reads = 0;
 

@@ -286,6 +286,53 @@ TEST(DriverSim, AWipedDirectoryNeverVotesUnderItsOldName) {
   ASSERT_TRUE(group.Await([&] { return group.Converged(); }));
 }
 
+// None of these leaders hears the old directory, and none leads for `dead_after`.
+TEST(DriverSim, ASupersededDirectoryIsReplacedAlthoughLeadersChange) {
+  DriverGroup group(6);
+  std::optional<ReplicaId> registered;
+  group.automatic_quorum = true;
+  group.is_superseded = [&](const ReplicaId&, const ReplicaId& by) { return by == registered; };
+  group.AddFounders(3);
+  group.StartAll();
+  ASSERT_TRUE(group.AwaitProgress());
+  SimReplica& wiped = *group.Leader();
+  const ReplicaId old = wiped.id;
+  group.Kill(wiped);
+  group.Wipe(wiped);
+  group.Start(wiped);
+  registered = wiped.id;
+  for (int i = 0; i < 5; ++i) {
+    group.world.RunFor(seconds(6));
+    ASSERT_TRUE(group.AwaitProgress());
+    ASSERT_TRUE(group.Leader()->raft->TransferLeadership(std::nullopt).ok());
+  }
+  const Membership& membership = wiped.raft->core()->membership();
+  EXPECT_TRUE(IsVoter(membership, wiped.id));
+  EXPECT_TRUE(WasRemoved(membership, old));
+}
+
+// The time that the leader was in office before doesn't count as silence of the new member.
+TEST(DriverSim, ANewDirectoryIsNotRemovedBeforeItCanAnswer) {
+  DriverGroup group(6);
+  group.automatic_quorum = true;
+  group.is_superseded = [&](const ReplicaId&, const ReplicaId& by) {
+    return by == group.at(0).id || by == group.at(1).id || by == group.at(2).id;
+  };
+  group.AddFounders(3);
+  group.StartAll();
+  ASSERT_TRUE(group.AwaitProgress());
+  group.world.RunFor(2 * group.keeper.dead_after);
+  SimReplica& leader = *group.Leader();
+  const SimReplica& follower = group.at(&leader == &group.at(0) ? 1 : 0);
+  SimReplica& second = group.AddReplica(follower.node.value(), {}, {leader.host + ":raft"});
+  group.Start(second);
+  ASSERT_TRUE(group.Await([&] { return IsLearner(leader.raft->core()->membership(), second.id); }));
+  group.Isolate(second, true);
+  const auto removed = [&] { return WasRemoved(leader.raft->core()->membership(), second.id); };
+  EXPECT_FALSE(group.Await(removed, seconds(2)));
+  EXPECT_TRUE(group.Await(removed, seconds(5)));
+}
+
 // Its second directory never got to vote; neither of the two may stay in the membership for ever.
 TEST(DriverSim, ANodeThatIsWipedTwiceLeavesNothingBehind) {
   DriverGroup group(8);
