@@ -235,8 +235,10 @@ class SimNode::SimExecutor : public Executor {
 
   bool IsCurrent() const override { return queue_->running; }
 
-  // The thread is busy for so long after the running task.
-  void HoldFor(Duration time) { queue_->busy_until = world_.Now() + time; }
+  // The thread is busy for so long after the running task. The times of one task add up.
+  void HoldFor(Duration time) {
+    queue_->busy_until = std::max(queue_->busy_until, world_.Now()) + time;
+  }
 
  private:
   // A turn runs the front of the queue, so tasks keep their order while executors interleave.

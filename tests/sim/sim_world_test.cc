@@ -169,6 +169,36 @@ TEST(SimNodeTest, APausedNodeRunsNothingAndThenGoesOnInOrder) {
   EXPECT_THAT(ran, ElementsAre(0, 1, 2));
 }
 
+TEST(SimNodeTest, EachSlowWriteInPlaceHoldsItsExecutorAndNoOther) {
+  std::set<int> counts;
+  for (uint64_t seed = 1; seed <= 100; ++seed) {
+    World world(seed);
+    SimNodeOptions options;
+    options.io.spike_probability = 1;
+    SimNode node(world, "n1", options);
+    std::unique_ptr<Executor> shard = node.MakeExecutor("shard");
+    std::unique_ptr<Executor> other = node.MakeExecutor("other");
+    std::unique_ptr<IoPool> pool = node.MakeIoPool();
+    int in_place = 0;
+    int64_t task_ms = -1, timer_ms = -1, other_ms = -1;
+    const auto now_ms = [&] { return world.Now().since_start / std::chrono::milliseconds(1); };
+    shard->Post([&] {
+      shard->Post([&] { task_ms = now_ms(); });
+      shard->PostAt(node.clock().Now(), [&] { timer_ms = now_ms(); });
+      other->Post([&] { other_ms = now_ms(); });
+      for (int i = 0; i < 2; ++i) {
+        pool->SubmitQuickWrite([&] { in_place += shard->IsCurrent() ? 1 : 0; }, shard.get(), [] {});
+      }
+    });
+    ASSERT_TRUE(world.RunUntilIdle(seconds(1)));
+    ASSERT_EQ(task_ms, 200 * in_place);
+    ASSERT_EQ(timer_ms, 200 * in_place);
+    ASSERT_EQ(other_ms, 0);
+    counts.insert(in_place);
+  }
+  EXPECT_THAT(counts, ElementsAre(0, 1, 2)) << "the seed decides";
+}
+
 // Two hosts; n1 connects to n2 and each keeps what it gets.
 class SimNetworkTest : public ::testing::Test {
  protected:
