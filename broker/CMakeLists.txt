@@ -116,7 +116,8 @@ catamaran_library(
   NAME catamaran_broker_process
   SOURCES observe/deletion_log.cc runtime/heartbeat.cc front/http/http.cc front/http/http_loop.cc observe/in_sync_gate.cc runtime/logging.cc
           observe/metrics_export.cc process/service_manager.cc process/stop_signals.cc process/version.cc
-  DEPS catamaran_broker_metrics catamaran_listen catamaran_metadata cpp-httplib prometheus-cpp::core spdlog::spdlog)
+  DEPS catamaran_broker_metrics catamaran_listen catamaran_metadata catamaran_net cpp-httplib prometheus-cpp::core
+       spdlog::spdlog)
 set_source_files_properties(process/version.cc PROPERTIES
                             COMPILE_DEFINITIONS CATAMARAN_VERSION="${PROJECT_VERSION}")
 catamaran_library(

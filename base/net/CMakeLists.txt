@@ -4,5 +4,5 @@ catamaran_library(
   DEPS catamaran_base)
 if(CATAMARAN_SANITIZE MATCHES "thread")
   # The sanitizer doesn't support Asio's fences. A loop has one thread, and doesn't rely on them.
-  target_compile_definitions(catamaran_net PRIVATE ASIO_DISABLE_FENCED_BLOCK)
+  target_compile_definitions(catamaran_net PUBLIC ASIO_DISABLE_FENCED_BLOCK)
 endif()

@@ -158,7 +158,6 @@ EXCEPTIONS = [
     ExceptionRow("no-std-thread", "base/net/resolver.cc", "its threads wait for name servers"),
     ExceptionRow("no-std-thread", "base/task_loop.cc", "its thread is the executor"),
     ExceptionRow("no-std-thread", "base/task_loop.h", "its thread is the executor"),
-    ExceptionRow("no-std-thread", "broker/front/http/http_loop.cc", "one thread that waits for no client"),
     ExceptionRow("no-std-thread", "broker/runtime/grpc_pollers.cc", "its threads poll the completion queue"),
     ExceptionRow("no-std-thread", "tests/base/executor_contract_test.cc", "it posts from several threads at once"),
     ExceptionRow("no-std-thread", "tests/broker/rpc_stream_test.cc", "gRPC's blocking client needs threads"),
