@@ -61,6 +61,7 @@ catamaran_library(
           front/api/group_api.cc front/api/group_convert.cc front/api/group_lag.cc front/api/group_list.cc
           node/group_metrics.cc front/api/group_session.cc front/api/leader_append.cc front/api/leader_call.cc
           front/api/offsets_api.cc front/api/produce_api.cc front/api/produce_session.cc service/producer_ids.cc service/read_partition.cc
+          front/api/fetch_answer.cc
   DEPS catamaran_clocks catamaran_disks catamaran_group catamaran_member_core catamaran_replication catamaran_batch catamaran_metadata
        catamaran_broker_metrics catamaran_proto
   GRPC)

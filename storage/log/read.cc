@@ -40,7 +40,7 @@ struct Range {
   uint64_t ordinal = 0;
 };
 
-// Reads bytes of one segment into one block, and returns slices of it without copying.
+// Reads bytes of one segment into one block, and returns slices of it.
 class SegmentReader {
  public:
   SegmentReader(SegmentFiles& files, uint64_t segment_bytes)
@@ -65,8 +65,11 @@ class SegmentReader {
     const size_t skip = static_cast<size_t>(position - position_);
     return std::string_view(bytes_ + skip, length_ - skip);
   }
+  // Less than half of the block is copied: limits count a slice's bytes, not those that it keeps
+  // alive.
   Buffer Slice(uint64_t position, size_t length) const {
-    return Buffer::Wrap(From(position).substr(0, length), block_);
+    const std::string_view bytes = From(position).substr(0, length);
+    return bytes.size() < length_ / 2 ? Buffer::Copy(bytes) : Buffer::Wrap(bytes, block_);
   }
   SegmentFiles& files() { return files_; }
   uint64_t segment_bytes() const { return segment_bytes_; }

@@ -150,10 +150,9 @@ TEST(NodeTest, FetchBatchesWaitsForMinBytesOverPartitions) {
   const std::string batch = Batch({std::string(100, 'x')});
   request.set_min_bytes(static_cast<int32_t>(batch.size() * 2));
   request.set_max_wait_ms(30'000);
-  std::optional<absl::StatusOr<v1::FetchBatchesResponse>> answer;
+  std::optional<absl::StatusOr<FetchAnswer>> answer;
   broker.node().batch_api().FetchBatches(
-      {}, request,
-      [&](absl::StatusOr<v1::FetchBatchesResponse> response) { answer = std::move(response); });
+      {}, request, [&](absl::StatusOr<FetchAnswer> response) { answer = std::move(response); });
   auto append = [&](int partition) {
     v1::AppendBatchesRequest append_request;
     auto* entry = append_request.add_batches();
@@ -173,10 +172,12 @@ TEST(NodeTest, FetchBatchesWaitsForMinBytesOverPartitions) {
   broker.world.RunFor(std::chrono::milliseconds(10));
   ASSERT_TRUE(answer.has_value());
   ASSERT_TRUE(answer->ok()) << answer->status();
-  EXPECT_EQ((*answer)->partitions(0).batches().size(), 0u);
-  EXPECT_EQ((*answer)->partitions(1).batches().size(), batch.size());
-  EXPECT_EQ((*answer)->partitions(1).next_offset(), 1);
-  EXPECT_EQ((*answer)->partitions(3).batches().size(), batch.size());
+  v1::FetchBatchesResponse fetched;
+  ASSERT_TRUE(fetched.ParseFromString((*answer)->SerializeAsString()));
+  EXPECT_EQ(fetched.partitions(0).batches().size(), 0u);
+  EXPECT_EQ(fetched.partitions(1).batches().size(), batch.size());
+  EXPECT_EQ(fetched.partitions(1).next_offset(), 1);
+  EXPECT_EQ(fetched.partitions(3).batches().size(), batch.size());
   for (const auto& shard : broker.node().replicas().shards()) {
     shard->ForEachReplica([](const ReplicaCore& core) { EXPECT_EQ(core.parked_reads(), 0u); });
   }

@@ -6,6 +6,7 @@
 #include "broker/front/api/api_error.h"
 #include "broker/front/api/append_session.h"
 #include "broker/front/api/fetch_session.h"
+#include "broker/replica/driver/read_window.h"
 
 namespace catamaran::broker {
 
@@ -73,7 +74,7 @@ ReadRequest ToRead(const v1::FetchBatchesRequest& request, bool read_committed) 
 }  // namespace
 
 void BatchApi::FetchBatches(const CallContext& call, v1::FetchBatchesRequest request,
-                            Reply<v1::FetchBatchesResponse> reply) {
+                            Reply<FetchAnswer> reply) {
   const absl::StatusOr<bool> read_committed = IsReadCommitted(request.isolation_level());
   if (!read_committed.ok()) return reply(read_committed.status());
   ReadRequest read = ToRead(request, *read_committed);
@@ -81,16 +82,17 @@ void BatchApi::FetchBatches(const CallContext& call, v1::FetchBatchesRequest req
        [request = std::move(request),
         reply = std::move(reply)](absl::StatusOr<std::vector<PartitionRead>> answer) mutable {
          if (!answer.ok()) return reply(answer.status());
-         v1::FetchBatchesResponse response;
+         FetchAnswer response;
          for (int i = 0; i < request.partitions_size(); ++i) {
-           const PartitionRead part = std::move((*answer)[static_cast<size_t>(i)]);
-           v1::PartitionData* data = response.add_partitions();
-           data->set_topic_id(request.partitions(i).partition().topic_id());
-           data->set_partition(request.partitions(i).partition().partition());
-           ToProto(part.status, part.outcome, data);
-           if (part.preferred != kNoBroker) {
-             data->set_preferred_read_replica(part.preferred.value());
-           }
+           PartitionRead& part = (*answer)[static_cast<size_t>(i)];
+           // From here on, Admission limits the answer.
+           const std::vector<Buffer> runs = ReadWindow::TakeRuns(&part.outcome.data);
+           v1::PartitionData data;
+           data.set_topic_id(request.partitions(i).partition().topic_id());
+           data.set_partition(request.partitions(i).partition().partition());
+           ToProto(part.status, part.outcome, &data);
+           if (part.preferred != kNoBroker) data.set_preferred_read_replica(part.preferred.value());
+           response.AddPartition(data, runs);
          }
          reply(std::move(response));
        });

@@ -5,6 +5,7 @@
 
 #include "broker/front/api/api_context.h"
 #include "broker/front/api/data_convert.h"
+#include "broker/front/api/fetch_answer.h"
 #include "broker/front/api/stream.h"
 #include "broker/service/call.h"
 #include "catamaran/v1/batch_service.pb.h"
@@ -25,7 +26,7 @@ class BatchApi {
   void AppendBatches(const CallContext& call, v1::AppendBatchesRequest request,
                      Reply<v1::AppendBatchesResponse> reply);
   void FetchBatches(const CallContext& call, v1::FetchBatchesRequest request,
-                    Reply<v1::FetchBatchesResponse> reply);
+                    Reply<FetchAnswer> reply);
   void ListOffsets(const CallContext& call, v1::ListOffsetsRequest request,
                    Reply<v1::ListOffsetsResponse> reply);
 

@@ -1,6 +1,7 @@
 #include "broker/front/grpc/message_codec.h"
 
 #include <string_view>
+#include <vector>
 
 #include "base/batch/inflate.h"
 
@@ -45,6 +46,17 @@ absl::Status Inflate(size_t bytes_max, grpc::ByteBuffer* bytes) {
   return MakeError(Reason::kInvalidArgument,
                    "The request can't be decompressed, because its bytes are damaged. It was "
                    "rejected. Send it again, or send it uncompressed.");
+}
+
+grpc::ByteBuffer Encode(FetchAnswer answer) {
+  std::vector<grpc::Slice> slices;
+  for (Buffer& piece : std::move(answer).TakePieces()) {
+    auto* kept = new Buffer(std::move(piece));
+    slices.emplace_back(
+        const_cast<char*>(kept->data()), kept->size(),
+        [](void* buffer) { delete static_cast<Buffer*>(buffer); }, kept);
+  }
+  return grpc::ByteBuffer(slices.data(), slices.size());
 }
 
 }  // namespace catamaran::broker

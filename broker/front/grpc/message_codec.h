@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "broker/front/admission.h"
+#include "broker/front/api/fetch_answer.h"
 #include "broker/front/grpc/message_sizes.h"
 #include "grpcpp/grpcpp.h"
 #include "grpcpp/support/proto_buffer_reader.h"
@@ -60,5 +61,7 @@ grpc::ByteBuffer Encode(const Response& response) {
   CATAMARAN_CHECK(status.ok(), "a message of ours can be encoded");
   return bytes;
 }
+// Copies nothing: gRPC keeps each piece until it has sent it.
+grpc::ByteBuffer Encode(FetchAnswer answer);
 
 }  // namespace catamaran::broker

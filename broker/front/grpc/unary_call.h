@@ -147,7 +147,7 @@ grpc::ServerUnaryReactor* ServeUnary(const std::shared_ptr<const RpcShared>& sha
         // The credit is back before the client can know that the call has ended.
         { Admission::Ticket returned = std::move(ticket); }
         if (result.ok()) {
-          *response = Encode(*result);
+          *response = Encode(*std::move(result));
           reactor->Finish(grpc::Status::OK);
         } else {
           reactor->Finish(ToGrpcStatus(result.status()));

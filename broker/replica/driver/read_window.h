@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "storage/log/partition_log.h"
 
@@ -35,13 +36,31 @@ class ReadWindow {
   void Hold(storage::ReadResult* result) {
     const Credit credit = Take(static_cast<int64_t>(result->bytes));
     for (Buffer& run : result->batches_runs) {
-      run = Buffer::Wrap(
-          run.view(),
-          std::make_shared<std::pair<std::shared_ptr<const void>, Credit>>(run.owner(), credit));
+      run = Buffer::Wrap(run.view(), std::shared_ptr<const void>(run.data(), Held{run, credit}));
     }
+  }
+  // Moves the buffers out of `result`, and releases their credits. For a caller that counts them
+  // against another limit: a client that doesn't receive its answers must not stop the reads of
+  // others. On any thread.
+  static std::vector<Buffer> TakeRuns(storage::ReadResult* result) {
+    std::vector<Buffer> runs = std::exchange(result->batches_runs, {});
+    result->bytes = 0;
+    for (Buffer& run : runs) {
+      if (const Held* held = std::get_deleter<Held>(run.owner())) {
+        run = Buffer::Wrap(run.view(), held->run.owner());
+      }
+    }
+    return runs;
   }
 
  private:
+  // What a buffer with a credit owns. It's a deleter, since that can be found by its type.
+  struct Held {
+    Buffer run;
+    Credit credit;
+    void operator()(const void*) const {}
+  };
+
   const int64_t bytes_max_;
   const std::shared_ptr<std::atomic<int64_t>> held_ = std::make_shared<std::atomic<int64_t>>(0);
 };
