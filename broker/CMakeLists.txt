@@ -61,6 +61,7 @@ catamaran_library(
           front/api/group_api.cc front/api/group_convert.cc front/api/group_lag.cc front/api/group_list.cc
           node/group_metrics.cc front/api/group_session.cc front/api/leader_append.cc front/api/leader_call.cc
           front/api/offsets_api.cc front/api/produce_api.cc front/api/produce_session.cc service/producer_ids.cc service/read_partition.cc
+          front/api/fetch_answer.cc
   DEPS catamaran_clocks catamaran_disks catamaran_group catamaran_member_core catamaran_replication catamaran_batch catamaran_metadata
        catamaran_broker_metrics catamaran_proto
   GRPC)
@@ -118,7 +119,8 @@ catamaran_library(
   NAME catamaran_broker_process
   SOURCES observe/deletion_log.cc runtime/heartbeat.cc front/http/http.cc front/http/http_loop.cc observe/in_sync_gate.cc runtime/logging.cc
           observe/metrics_export.cc process/service_manager.cc process/stop_signals.cc process/version.cc
-  DEPS catamaran_broker_metrics catamaran_listen catamaran_metadata cpp-httplib prometheus-cpp::core spdlog::spdlog)
+  DEPS catamaran_broker_metrics catamaran_listen catamaran_metadata catamaran_net cpp-httplib prometheus-cpp::core
+       spdlog::spdlog)
 set_source_files_properties(process/version.cc PROPERTIES
                             COMPILE_DEFINITIONS CATAMARAN_VERSION="${PROJECT_VERSION}")
 catamaran_library(
