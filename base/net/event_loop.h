@@ -25,7 +25,7 @@ class EventLoop final : public TaskLoop {
   // Runs `task` on the loop and waits for it. From another thread.
   void Call(Task task);
 
-  asio::io_context& io();  // for base/net
+  asio::io_context& io();  // see socket.h
 
  private:
   struct Reactor;

@@ -1,4 +1,4 @@
-// Asio's socket, for the sources of base/net.
+// Asio's socket, for sources that use Asio themselves. No header includes this one.
 #pragma once
 
 #include <utility>

@@ -80,8 +80,9 @@ def sanitized():
 
 
 def says_something(connection):
-    """A gRPC server greets whom it accepts; a connection that is refused ends."""
+    """A gRPC server answers the preface of HTTP/2; a connection that is refused ends."""
     try:
+        connection.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
         return connection.recv(1) != b""
     except ConnectionError:
         return False

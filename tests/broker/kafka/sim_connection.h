@@ -1,0 +1,81 @@
+// A Kafka client's connection to a broker in virtual time, without a socket.
+#pragma once
+
+#include <deque>
+
+#include "broker/config/config.h"
+#include "broker/front/kafka/conversation.h"
+#include "broker/front/kafka/session_home.h"
+#include "tests/broker/sim_broker.h"
+
+namespace catamaran::broker::kafka {
+
+class SimConnection {
+ public:
+  explicit SimConnection(SimBroker* broker, const AdmissionOptions& limits = {}) : broker_(broker) {
+    admission =
+        std::make_shared<Admission>(limits, &broker->counters(), &broker->node_host.clock());
+    context_ = {.self = SimBroker::kSelf,
+                .service = &broker->node().context(),
+                .metadata = &broker->metadata(),
+                .groups = &broker->node().group_service(),
+                .config = &config};
+    home_ = std::make_shared<SessionHome>(
+        SessionParts{.context = &context_,
+                     .clock = &broker->node_host.clock(),
+                     .counters = &broker->counters(),
+                     .admission = admission,
+                     .warn = [this](const std::string& text) { warning = text; },
+                     .held_bytes_max = 1 << 20},
+        0, broker->node().context().executor);
+    session = std::make_shared<Session>(home_, Client{{}, std::make_shared<Conversation>()});
+    session->Attach(stream_);
+  }
+  ~SimConnection() { home_->Stop(); }
+
+  // Returns when the broker has read it, or has closed the connection.
+  void Send(const Buffer& frame) {
+    Await([&] { return session->TakesFrame(); });
+    if (!closed()) session->OnFrame(frame);
+  }
+  // None: the connection was closed, or nothing came in time.
+  std::optional<Buffer> Receive(Duration patience = kPatience) {
+    Await([&] { return !stream_->sent.empty(); }, patience);
+    if (stream_->sent.empty()) return std::nullopt;
+    Buffer frame = std::move(stream_->sent.front());
+    stream_->sent.pop_front();
+    return frame;
+  }
+  bool closed() const { return stream_->closed; }
+
+  BrokerConfig config;
+  std::shared_ptr<Admission> admission;
+  std::shared_ptr<Session> session;
+  std::string warning;
+
+ private:
+  static constexpr Duration kPatience = std::chrono::minutes(2);
+
+  struct Stream : FrameStream {
+    void Send(const std::vector<Buffer>& parts) override { sent.push_back(JoinParts(parts)); }
+    size_t queued_bytes() const override { return 0; }
+    size_t queued_frames() const override { return 0; }
+    void Resume() override {}
+    void Close(Duration) override { closed = true; }
+    Descriptor Detach() override { return Descriptor(); }
+
+    std::deque<Buffer> sent;
+    bool closed = false;
+  };
+
+  void Await(const std::function<bool()>& done, Duration patience = kPatience) {
+    broker_->world.RunUntil([&] { return closed() || done(); }, patience);
+  }
+
+  SimBroker* const broker_;
+  Context context_;
+  std::shared_ptr<SessionHome> home_;
+  const std::shared_ptr<Stream> stream_ = std::make_shared<Stream>();
+};
+
+}  // namespace catamaran::broker::kafka
