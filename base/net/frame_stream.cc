@@ -166,6 +166,7 @@ class SocketStream final : public FrameStream, public std::enable_shared_from_th
     begin_ += kLengthBytes;
     frame_size_ = ntohl(length);
     if (const size_t limit = receiver_->FrameBytesMax(); frame_size_ > limit) {
+      receiver_->OnTooLarge(frame_size_);
       End(Cat("the other side sent a message of ", frame_size_, " bytes; the limit is ", limit));
       return false;
     }

@@ -33,6 +33,8 @@ class FrameReceiver {
   virtual void OnFrame(Buffer frame) = 0;
   // The kernel has taken bytes that were queued.
   virtual void OnSent() {}
+  // Before the OnClosed that a frame past FrameBytesMax() causes.
+  virtual void OnTooLarge(size_t /*bytes*/) {}
   // The last call: the other side closed the connection, or it broke.
   virtual void OnClosed(const std::string& why) = 0;
 };

@@ -3,6 +3,7 @@ add_subdirectory(clocks)
 add_subdirectory(coordinator)
 add_subdirectory(disks)
 add_subdirectory(group)
+add_subdirectory(kafka)
 add_subdirectory(replica)
 catamaran_test(
   NAME replica_core_test

@@ -25,6 +25,9 @@ if(TARGET catamaran_broker_node AND TARGET catamaran_sim)
   catamaran_fuzzer(NAME request_fuzz SOURCES request_fuzz.cc
                    DEPS catamaran_broker_node catamaran_broker_control catamaran_raft_sim_store catamaran_sim
                    GRPC)
+  catamaran_fuzzer(NAME kafka_request_fuzz SOURCES kafka_request_fuzz.cc
+                   DEPS catamaran_kafka catamaran_broker_control catamaran_raft_sim_store catamaran_sim
+                   GRPC)
   catamaran_fuzzer(NAME operator_request_fuzz SOURCES operator_request_fuzz.cc
                    DEPS catamaran_broker_node catamaran_broker_control catamaran_broker_quorum
                         catamaran_raft_sim_store catamaran_sim

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/text.h"
 #include "broker/front/kafka/conversation.h"
 #include "broker/front/kafka/session_home.h"
 
@@ -103,6 +104,13 @@ bool Session::MaybeMove(const Buffer& frame) {
 void Session::OnSent() {
   active_at_ = home_->Now();
   if (waiting_ != nullptr) Advance();
+}
+
+void Session::OnTooLarge(size_t bytes) {
+  home_->Report(
+      client_.caller,
+      Cat("Its request has ", bytes, " bytes, and limits.request_bytes is ", FrameBytesMax(),
+          ". If the client uses TLS or another protocol, set security.protocol=PLAINTEXT."));
 }
 
 // A request that has arrived still runs: a producer with acks=0 closes right after its last one.

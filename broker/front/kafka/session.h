@@ -42,6 +42,7 @@ class Session final : public FrameReceiver,
   void OnPart(size_t bytes) override;
   void OnFrame(Buffer frame) override;
   void OnSent() override;
+  void OnTooLarge(size_t bytes) override;
   void OnClosed(const std::string& why) override;
 
   void GiveUp() override;

@@ -23,6 +23,9 @@ CATAMARAN = None
 MIB = 1 << 20
 INFLIGHT_MIB = 64
 TOPIC = struct.pack(">ih1s", 1, 1, b"t")  # a list of one topic
+# One record, without a producer id.
+BATCH = bytes.fromhex("000000000000000000000039ffffffff02156266bb0000000000000000000000000001"
+                      "0000000000000001ffffffffffffffffffffffffffff000000010e00000001027800")
 
 
 def request(key, version, body=b""):
@@ -47,7 +50,8 @@ class BadInputTest(unittest.TestCase):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.broker = catamarand_check.Broker(folder / "data", "--listen.kafka=127.0.0.1:0", "--threads.shards=2",
                                               f"--limits.inflight_bytes={INFLIGHT_MIB}MiB")
-        listeners = json.loads(self.cli("broker", "describe", "1", "-o", "json"))["listeners"]
+        self.addCleanup(self.broker.process.kill)
+        listeners = json.loads(self.cli("broker", "list", "-o", "json"))["brokers"][0]["listeners"]
         self.broker.ports["kafka"] = next(each["address"] for each in listeners if each["name"] == "kafka")
         self.cli("topic", "create", "t", "-p", "2", "-c", "durability=async")
         self.before = self.broker.resident_mib()
@@ -124,14 +128,12 @@ class BadInputTest(unittest.TestCase):
         self.cli("produce", "t", "--value", "x")
 
     def test_a_connection_loses_nothing_when_it_moves_between_shards(self):
-        self.cli("produce", "t", "-p", "0", "--value", "x", "--no-idempotence")
-        batch = self.ask(fetch(MIB))[49:]
         connection = self.send(b"")
-        ends = [1, 0]
+        ends = [0, 0]
         for number in range(400):
             partition = number // 100 % 2
             connection.sendall(request(0, 3, struct.pack(">hhi", -1, -1, 9000) + TOPIC +
-                                       struct.pack(">iii", 1, partition, len(batch)) + batch))
+                                       struct.pack(">iii", 1, partition, len(BATCH)) + BATCH))
             self.assertEqual(struct.unpack_from(">ihq", answer(connection), 15), (partition, 0, ends[partition]))
             ends[partition] += 1
         connection.shutdown(socket.SHUT_WR)

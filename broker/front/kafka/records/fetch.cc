@@ -68,7 +68,7 @@ FetchResponse::Partition ToFetched(int32_t index, PartitionRead read, int16_t ve
   out.last_stable_offset = view.last_stable.value();
   out.log_start_offset = view.log_start.value();
   out.preferred_read_replica = read.preferred.value();
-  if (read.preferred == kNoBroker) out.records->parts = std::move(read.outcome.data.batches_runs);
+  if (read.preferred == kNoBroker) out.records->parts = ReadWindow::TakeRuns(&read.outcome.data);
   return out;
 }
 
