@@ -23,7 +23,9 @@ catamaran_library(
   DEPS catamaran_metadata catamaran_raft_driver catamaran_replica)
 set(group_sources
     coordinator/group/assignor.cc coordinator/group/coordinator.cc coordinator/group/group.cc coordinator/group/loading.cc coordinator/group/members.cc
-    coordinator/group/offsets.cc coordinator/group/planted_bugs.cc coordinator/group/records.cc coordinator/group/targets.cc coordinator/group/types.cc)
+    coordinator/group/offsets.cc coordinator/group/planted_bugs.cc coordinator/group/records.cc coordinator/group/targets.cc coordinator/group/types.cc
+    coordinator/group/classic_group.cc coordinator/group/classic_members.cc coordinator/group/classic_storage.cc
+    coordinator/group/consumer_protocol.cc)
 catamaran_library(
   NAME catamaran_group
   SOURCES ${group_sources}

@@ -63,7 +63,7 @@ void GroupMetrics::Measure() {
         for (const auto& [name, group] : core.groups()) {
           Sample& sample = round->groups[name];
           sample.group = name;
-          sample.members = static_cast<int64_t>(group.members.size());
+          sample.members = static_cast<int64_t>(MemberCount(group));
           std::vector<ReadPosition> positions = PositionsIn(group, *image);
           if (round->positions.size() + positions.size() > kMeasuredPositionsMax) {
             sample.lag_records = sample.lag_ms = -1;

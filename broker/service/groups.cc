@@ -64,11 +64,28 @@ void Groups::AlterOffsets(const CallContext&, AlterOffsetsCommand command) {
   Submit(std::move(command));
 }
 
+void Groups::DeleteOffsets(const CallContext&, DeleteOffsetsCommand command) {
+  Submit(std::move(command));
+}
+
 void Groups::Describe(const CallContext&, DescribeGroupCommand command) {
   Submit(std::move(command));
 }
 
 void Groups::Delete(const CallContext&, DeleteGroupCommand command) { Submit(std::move(command)); }
+
+void Groups::Join(const CallContext& call, ClassicJoinCommand command) {
+  command.profile.client_host = HostOf(call.caller.address);
+  Submit(std::move(command));
+}
+
+void Groups::Sync(const CallContext&, ClassicSyncCommand command) { Submit(std::move(command)); }
+
+void Groups::Heartbeat(const CallContext&, ClassicHeartbeatCommand command) {
+  Submit(std::move(command));
+}
+
+void Groups::Leave(const CallContext&, ClassicLeaveCommand command) { Submit(std::move(command)); }
 
 void Groups::Visit(std::function<void(const GroupCoordinator&)> visit,
                    absl::AnyInvocable<void(bool all)> done) {

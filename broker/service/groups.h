@@ -32,8 +32,14 @@ class Groups {
   // and committed through the new coordinator would move the group back.
   void FetchOffsets(const CallContext& call, FetchOffsetsCommand command);
   void AlterOffsets(const CallContext& call, AlterOffsetsCommand command);
+  void DeleteOffsets(const CallContext& call, DeleteOffsetsCommand command);
   void Describe(const CallContext& call, DescribeGroupCommand command);
   void Delete(const CallContext& call, DeleteGroupCommand command);
+  // Kafka's classic protocol. Join adds the caller's host to the command.
+  void Join(const CallContext& call, ClassicJoinCommand command);
+  void Sync(const CallContext& call, ClassicSyncCommand command);
+  void Heartbeat(const CallContext& call, ClassicHeartbeatCommand command);
+  void Leave(const CallContext& call, ClassicLeaveCommand command);
   // Visits the groups of each partition that is coordinated here, then calls `done`. `all`: none of
   // these partitions is still being loaded.
   void Visit(std::function<void(const GroupCoordinator&)> visit,

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -19,6 +20,18 @@ namespace catamaran::broker {
 template <class Answer>
 using GroupReply = absl::AnyInvocable<void(absl::StatusOr<Answer>)>;
 
+// Answers that wait until the records of their decisions are stored.
+using GroupAnswers = std::vector<absl::AnyInvocable<void(const absl::Status& stored)>>;
+
+// `result` is an Answer or an error.
+template <class Answer, class Result>
+void Defer(GroupAnswers* answers, GroupReply<Answer> reply, Result result) {
+  answers->push_back(
+      [reply = std::move(reply), result = std::move(result)](const absl::Status& stored) mutable {
+        stored.ok() ? reply(std::move(result)) : reply(stored);
+      });
+}
+
 // Special values of HeartbeatCommand::member_epoch. Otherwise it's the member's own epoch.
 inline constexpr int32_t kJoinEpoch = 0;
 inline constexpr int32_t kLeaveEpoch = -1;
@@ -32,7 +45,8 @@ struct HeartbeatAnswer {
 };
 
 // Errors: kUnknownMember, kFencedMemberEpoch: the member has no partitions any more, and can join
-// again. kInvalidArgument: another member runs with the same instance id. kLimitExceeded.
+// again. kInvalidArgument: another member runs with the same instance id, or the members use
+// another protocol. kLimitExceeded.
 struct HeartbeatCommand {
   std::string group;
   std::string member_id;
@@ -42,20 +56,33 @@ struct HeartbeatCommand {
   Duration max_wait{0};
   std::string client_host;
   GroupReply<HeartbeatAnswer> reply;
+
+  GroupProtocol protocol = GroupProtocol::kGrpc;
+  std::string client_id;
+  // Kafka's members send only the fields of `subscription` that have changed.
+  struct Unchanged {
+    bool topics = false;
+    bool topic_pattern = false;
+    bool rack = false;
+    bool assignor = false;
+    bool rebalance_timeout = false;
+  };
+  Unchanged unchanged;
 };
 
 using PartitionOffsets = std::vector<std::pair<TopicPartitionId, StoredOffset>>;
 
 // Replies with one outcome per offset, in the order given: kFencedMemberEpoch if the partition
 // isn't assigned to the member. Errors of the whole request: kUnknownMember, kFencedMemberEpoch,
-// kGroupNotEmpty (sender isn't a member).
+// kGroupNotEmpty (sender isn't a member). A negative offset removes the committed one.
 struct CommitCommand {
   std::string group;
-  std::string member_id;  // empty: the sender isn't a member
-  int32_t member_epoch = 0;
+  std::string member_id;     // empty: the sender isn't a member
+  int32_t member_epoch = 0;  // of a classic member: its generation
   int64_t sequence = 0;
   PartitionOffsets offsets;  // committed_at, member_epoch and sequence are filled in
   GroupReply<std::vector<absl::Status>> reply;
+  std::string instance_id;  // of a classic member
 };
 
 struct FetchOffsetsCommand {
@@ -76,6 +103,14 @@ struct AlterOffsetsCommand {
   GroupReply<bool> reply;
 };
 
+// Replies with the partitions whose offsets stay, because members subscribe to their topics.
+// Errors: kUnknownGroup, kGroupNotEmpty (the members' topics are unknown).
+struct DeleteOffsetsCommand {
+  std::string group;
+  PartitionSet partitions;
+  GroupReply<PartitionSet> reply;
+};
+
 // Errors: kUnknownGroup, kGroupNotEmpty.
 struct DeleteGroupCommand {
   std::string group;
@@ -87,6 +122,10 @@ struct GroupSummary {
   std::string name;
   GroupPhase phase = GroupPhase::kEmpty;
   int32_t member_count = 0;
+  // Absent if the coordinator assigns. A group that never had members counts as classic, as in
+  // Kafka.
+  std::optional<ClassicPhase> classic_phase;
+  std::string protocol_type;  // empty if it never had members
 };
 
 struct MemberDescription {
@@ -97,11 +136,15 @@ struct MemberDescription {
   PartitionSet owned;
   PartitionSet target;
   Duration heard_ago{0};
+  std::string client_id;
+  // Only in a stable classic group.
+  std::string classic_metadata;
+  std::string classic_assignment;
 };
 struct GroupDescription {
   GroupSummary summary;
   MemberEpoch epoch{0};
-  AssignorKind assignor = AssignorKind::kUniform;
+  std::string assignor;
   std::vector<MemberDescription> members;  // by id
   PartitionOffsets offsets;                // by partition
 };
@@ -112,7 +155,73 @@ struct DescribeGroupCommand {
   GroupReply<GroupDescription> reply;
 };
 
-using GroupCommand = std::variant<HeartbeatCommand, CommitCommand, FetchOffsetsCommand,
-                                  AlterOffsetsCommand, DeleteGroupCommand, DescribeGroupCommand>;
+// ---- Kafka's classic protocol. Errors: kUnknownMember, kLimitExceeded, and refusal.h. ----
+
+struct ClassicJoinAnswer {
+  struct Member {
+    std::string id;
+    std::string instance_id;
+    std::string metadata;
+  };
+  std::string member_id;
+  bool must_confirm_id = false;  // it isn't a member until it joins with this id
+  int32_t generation = -1;
+  std::string protocol;
+  std::string leader;
+  bool skip_assignment = false;
+  std::vector<Member> members;  // only for the leader
+};
+
+// Waits until the next generation begins.
+struct ClassicJoinCommand {
+  std::string group;
+  std::string member_id;             // empty: it has none yet
+  std::string fresh_id;              // for that case; never used before
+  bool confirms_id = false;          // the client understands must_confirm_id
+  bool can_skip_assignment = false;  // and skip_assignment
+  std::string protocol_type;
+  ClassicProfile profile;
+  GroupReply<ClassicJoinAnswer> reply;
+};
+
+struct ClassicSender {
+  std::string member_id;
+  std::string instance_id;
+  int32_t generation = -1;
+};
+
+struct ClassicSyncAnswer {
+  std::string protocol_type;
+  std::string protocol;
+  std::string assignment;
+};
+
+// Waits until the leader has sent the assignments.
+struct ClassicSyncCommand {
+  std::string group;
+  ClassicSender sender;
+  std::optional<std::string> protocol_type;
+  std::optional<std::string> protocol;
+  std::map<std::string, std::string> assignments;  // the leader's, by member id
+  GroupReply<ClassicSyncAnswer> reply;
+};
+
+struct ClassicHeartbeatCommand {
+  std::string group;
+  ClassicSender sender;
+  GroupReply<bool> reply;
+};
+
+// Replies with one outcome per member. Either of a member's ids is enough.
+struct ClassicLeaveCommand {
+  std::string group;
+  std::vector<ClassicSender> members;
+  GroupReply<std::vector<absl::Status>> reply;
+};
+
+using GroupCommand =
+    std::variant<HeartbeatCommand, CommitCommand, FetchOffsetsCommand, AlterOffsetsCommand,
+                 DeleteOffsetsCommand, DeleteGroupCommand, DescribeGroupCommand, ClassicJoinCommand,
+                 ClassicSyncCommand, ClassicHeartbeatCommand, ClassicLeaveCommand>;
 
 }  // namespace catamaran::broker

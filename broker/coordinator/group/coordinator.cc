@@ -38,6 +38,13 @@ void GroupCoordinator::Handle(GroupCommand command, const Times& now) {
     void operator()(AlterOffsetsCommand& of) const { core.AlterOffsets(std::move(of), now); }
     void operator()(DeleteGroupCommand& of) const { core.DeleteGroup(std::move(of)); }
     void operator()(DescribeGroupCommand& of) const { core.Describe(std::move(of), now); }
+    void operator()(DeleteOffsetsCommand& of) const { core.DeleteOffsets(std::move(of)); }
+    void operator()(ClassicJoinCommand& of) const { core.ClassicJoin(std::move(of), now); }
+    void operator()(ClassicSyncCommand& of) const { core.ClassicSync(std::move(of), now); }
+    void operator()(ClassicHeartbeatCommand& of) const {
+      core.ClassicHeartbeat(std::move(of), now);
+    }
+    void operator()(ClassicLeaveCommand& of) const { core.ClassicLeave(std::move(of), now); }
   };
   std::visit(Dispatch{*this, now}, command);
 }
@@ -54,7 +61,7 @@ void GroupCoordinator::HandleClockStep(const Times& now) {
   for (auto& [name, group] : groups_) {
     const TimestampMs last = std::max(group.last_commit, group.empty_since);
     group.last_commit = std::min(group.last_commit, now.wall);
-    if (!group.members.empty()) continue;  // set when the last one leaves
+    if (MemberCount(group) > 0) continue;  // set when the last one leaves
     if (group.empty_since == kUndated) continue;
     group.empty_since = std::min(last + std::max<int64_t>(step, 0), now.wall);
     group.write_group = true;
@@ -63,7 +70,7 @@ void GroupCoordinator::HandleClockStep(const Times& now) {
 }
 
 void GroupCoordinator::NoteIdle(Group& group, const Times& now) {
-  if (now.may_age || !group.members.empty() || group.empty_since == kUndated) return;
+  if (now.may_age || MemberCount(group) > 0 || group.empty_since == kUndated) return;
   group.empty_since = kUndated;
   group.write_group = true;
   undated_ = true;
@@ -77,7 +84,7 @@ void GroupCoordinator::DateIdleGroups(const Times& now) {
   for (auto& [name, group] : groups_) {
     if (std::max(group.last_commit, group.empty_since) <= wall + kGroupClockStepMs) continue;
     group.last_commit = std::min(group.last_commit, wall);
-    if (!group.members.empty()) continue;
+    if (MemberCount(group) > 0) continue;
     group.empty_since = wall;
     group.write_group = true;
     MarkChanged(group);
@@ -126,6 +133,9 @@ void GroupCoordinator::Tick(const Times& now) {
 }
 
 void GroupCoordinator::TickGroup(Group& group, Duration unheard, const Times& now) {
+  if (group.classic.exists()) {
+    return ChangeClassic(group, now, [&](const auto& step) { group.classic.Tick(unheard, step); });
+  }
   std::vector<std::string> out;
   for (auto& [id, member] : group.members) {
     const Duration gap = std::min(unheard, now.mono - member.heard);
@@ -155,7 +165,7 @@ void GroupCoordinator::ExpireGroups(const Times& now) {
   for (const auto& [name, group] : groups_) {
     // Never while the group has members, even if they haven't committed for a long time
     // (KAFKA-13636).
-    if (!group.members.empty() && !CATAMARAN_GROUP_BUG(kExpiresLiveGroups)) continue;
+    if (MemberCount(group) > 0 && !CATAMARAN_GROUP_BUG(kExpiresLiveGroups)) continue;
     const TimestampMs last = std::max(group.last_commit, group.empty_since);
     if (WallTime(now) - last >= kept_ms) expired.push_back(name);
   }
@@ -172,6 +182,7 @@ void GroupCoordinator::Settle(Group& group, const Times& now) {
   }
   const MemberEpoch next = group.epoch + 1;
   for (auto& [id, member] : group.members) {
+    if (member.is_kafka && !(member.waiting.has_value() && member.waiting->takes_change)) continue;
     if (!Reconcile(group, member, next)) continue;
     if (group.epoch != next) ++output_.rebalances;
     group.epoch = next;
@@ -189,7 +200,8 @@ void GroupCoordinator::WriteChanges(Group& group) {
   for (auto& [id, member] : group.members) {
     if (std::exchange(member.write_member, false)) {
       write(GroupRecordType::kMember, id,
-            MemberValue{member.subscription, member.client_host, member.replaced_ids});
+            MemberValue{member.subscription, member.client_host, member.replaced_ids,
+                        member.is_kafka, member.client_id});
     }
     if (std::exchange(member.write_assignment, false)) {
       write(GroupRecordType::kAssignment, id,
@@ -227,6 +239,7 @@ GroupCoordinator::Output GroupCoordinator::TakeOutput(const Times& now) {
 
 void GroupCoordinator::Close(const absl::Status& reason) {
   for (const std::string& name : live_) {
+    Find(name)->classic.RefuseAllWaiting(reason, {.now = ticked_, .answers = &output_.answers});
     for (auto& [id, member] : Find(name)->members) {
       if (!member.waiting.has_value()) continue;
       GroupReply<HeartbeatAnswer> reply = std::move(member.waiting->reply);
@@ -240,11 +253,14 @@ void GroupCoordinator::Close(const absl::Status& reason) {
 
 void GroupCoordinator::CheckInvariants() const {
   int64_t bytes = 0;
+  int64_t classic_bytes = 0;
   for (const auto& [name, group] : groups_) {
     CheckGroup(group);
+    classic_bytes += group.classic.bytes();
     for (const auto& [partition, offset] : group.offsets) bytes += PositionBytes(offset);
   }
   CATAMARAN_CHECK(bytes == position_bytes_, "what positions take");
+  CATAMARAN_CHECK(classic_bytes == classic_bytes_, "the memory of classic members");
 }
 
 }  // namespace catamaran::broker

@@ -22,7 +22,7 @@
 #include <utility>
 #include <vector>
 
-#include "absl/functional/any_invocable.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "broker/coordinator/group/commands.h"
 #include "broker/coordinator/group/group.h"
@@ -37,6 +37,8 @@ struct GroupOptions {
   Duration offsets_retention = std::chrono::hours(24 * 7);
   // Limit for the memory of all committed offsets together: about a million without metadata.
   int64_t position_bytes_max = 128 << 20;
+  // Limit for the memory of all classic members together.
+  int64_t classic_bytes_max = 128 << 20;
 };
 
 // Heartbeats that change nothing need no record. But after this time without a record, the
@@ -45,6 +47,8 @@ struct GroupOptions {
 inline constexpr Duration kProofInterval = std::chrono::seconds(3);
 // Upper limit of the heartbeat interval.
 inline constexpr Duration kHeartbeatIntervalMax = std::chrono::seconds(5);
+// For one of Kafka's members that waits for partitions, since its heartbeats are answered at once.
+inline constexpr Duration kHeartbeatIntervalWhileMoving = std::chrono::milliseconds(500);
 // The heartbeat interval, and the time that a heartbeat can wait for a new assignment, are this
 // fraction of the session timeout. A member that waits, pauses and waits again must still be within
 // its session.
@@ -72,7 +76,7 @@ class GroupCoordinator {
  public:
   struct Output {
     std::vector<GroupLogRecord> records;  // in this order; any prefix is consistent
-    std::vector<absl::AnyInvocable<void(const absl::Status& stored)>> answers;
+    GroupAnswers answers;
     int64_t rebalances = 0;  // groups in which members' assignments changed
   };
 
@@ -94,8 +98,13 @@ class GroupCoordinator {
   void Commit(CommitCommand command, const Times& now);
   void FetchOffsets(FetchOffsetsCommand command);
   void AlterOffsets(AlterOffsetsCommand command, const Times& now);
+  void DeleteOffsets(DeleteOffsetsCommand command);
   void DeleteGroup(DeleteGroupCommand command);
   void Describe(DescribeGroupCommand command, const Times& now);
+  void ClassicJoin(ClassicJoinCommand command, const Times& now);
+  void ClassicSync(ClassicSyncCommand command, const Times& now);
+  void ClassicHeartbeat(ClassicHeartbeatCommand command, const Times& now);
+  void ClassicLeave(ClassicLeaveCommand command, const Times& now);
 
   // Topics were created or deleted, or have more partitions. Deletes the committed offsets of
   // `removed` topics.
@@ -137,6 +146,15 @@ class GroupCoordinator {
   void RemoveMember(Group& group, const std::string& member_id, const absl::Status& reason,
                     const Times& now);
 
+  // Call it before the record that removes the last member. If only a part of the records were
+  // stored, the group would otherwise seem to have been empty for a long time.
+  void WriteEmptySince(Group& group, const Times& now);
+
+  // Runs `change` on group.classic, accounts for it, and writes its records.
+  void ChangeClassic(Group& group, const Times& now,
+                     absl::FunctionRef<void(const ClassicGroup::Step&)> change);
+  void RemoveClassicMembers(Group& group, const Times& now);
+
   // kLimitExceeded if the committed offsets would need too much memory after this growth.
   absl::Status CheckRoom(int64_t growth) const;
   void Store(Group& group, const TopicPartitionId& partition, StoredOffset offset);
@@ -159,24 +177,19 @@ class GroupCoordinator {
 
   template <class Result>
   void Answer(GroupReply<Result> reply, absl::StatusOr<Result> answer) {
-    output_.answers.push_back(
-        [reply = std::move(reply), answer = std::move(answer)](const absl::Status& stored) mutable {
-          if (stored.ok()) {
-            reply(std::move(answer));
-          } else {
-            reply(stored);
-          }
-        });
+    Defer(&output_.answers, std::move(reply), std::move(answer));
   }
 
   const GroupOptions options_;
   metadata::ImageRef image_;
   std::map<std::string, Group> groups_;
   int64_t position_bytes_ = 0;                            // of all groups, after loading
+  int64_t classic_bytes_ = 0;                             // likewise
   std::set<std::string> live_;                            // groups with members
   std::set<std::string> changed_;                         // to be settled and written
   std::set<TopicId> created_;                             // topics, since the last output
   std::vector<std::pair<std::string, std::string>> due_;  // group and member that get an answer
+  OfferedIds offered_ids_;
   Output output_;
   bool needs_proof_ = false;  // an answer requires proof that this is still the coordinator
   MonotonicTime proved_;      // time of the last such proof

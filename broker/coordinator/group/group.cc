@@ -8,7 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "broker/coordinator/group/consumer_protocol.h"
 #include "broker/coordinator/group/planted_bugs.h"
+#include "broker/coordinator/group/refusal.h"
 
 namespace catamaran::broker {
 namespace {
@@ -141,6 +143,33 @@ absl::Status CheckSubscription(const Group& group, const std::string& member_id,
       {{"group", group.name}, {"max", absl::StrCat(kSubscribedTopicsPerGroupMax)}});
 }
 
+absl::Status CheckProtocol(const Group& group, GroupProtocol protocol) {
+  GroupProtocol used = GroupProtocol::kKafkaClassic;
+  const char* name = "Kafka's classic protocol";
+  if (!group.members.empty()) {
+    const bool is_kafka = group.members.begin()->second.is_kafka;
+    used = is_kafka ? GroupProtocol::kKafkaConsumer : GroupProtocol::kGrpc;
+    name = is_kafka ? "Kafka's consumer protocol" : "Catamaran's gRPC API";
+  }
+  if (MemberCount(group) == 0 || used == protocol) return absl::OkStatus();
+  return WithRefusal(Refusal::kOtherProtocol,
+                     MakeError(Reason::kInvalidArgument,
+                               absl::StrCat("The members of group '", group.name, "' use ", name,
+                                            ", so a member with another protocol can't join. Stop "
+                                            "them first, or use another group."),
+                               {{"group", group.name}}));
+}
+
+size_t MemberCount(const Group& group) { return group.members.size() + group.classic.size(); }
+
+GroupSummary SummaryOf(const Group& group) {
+  GroupSummary summary{group.name, PhaseOf(group), static_cast<int32_t>(MemberCount(group))};
+  const bool is_classic = group.classic.exists() || group.epoch == MemberEpoch(0);
+  if (is_classic) summary.classic_phase = group.classic.phase();
+  summary.protocol_type = is_classic ? group.classic.protocol_type() : kConsumerProtocolType;
+  return summary;
+}
+
 AssignorKind AssignorOf(const Group& group) {
   size_t range = 0;
   for (const auto& [id, member] : group.members) {
@@ -150,6 +179,8 @@ AssignorKind AssignorOf(const Group& group) {
 }
 
 GroupPhase PhaseOf(const Group& group) {
+  if (group.classic.phase() == ClassicPhase::kStable) return GroupPhase::kStable;
+  if (group.classic.size() > 0) return GroupPhase::kReconciling;
   if (group.members.empty()) return GroupPhase::kEmpty;
   const bool settled =
       !group.targets_stale &&
@@ -162,7 +193,8 @@ GroupPhase PhaseOf(const Group& group) {
 }
 
 bool IsGone(const Group& group) {
-  return group.members.empty() && group.offsets.empty() && group.empty_since == kNoTimestamp;
+  return group.members.empty() && !group.classic.exists() && group.offsets.empty() &&
+         group.empty_since == kNoTimestamp;
 }
 
 int64_t PositionBytes(const StoredOffset& offset) {
@@ -172,6 +204,8 @@ int64_t PositionBytes(const StoredOffset& offset) {
 }
 
 void CheckGroup(const Group& group) {
+  group.classic.CheckInvariants();
+  CATAMARAN_CHECK(group.members.empty() || !group.classic.exists(), "members of two protocols");
   size_t held = 0;
   for (const auto& [id, member] : group.members) {
     CATAMARAN_CHECK(member.joined <= member.epoch && member.epoch <= group.epoch, group.name);

@@ -17,6 +17,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
+#include "broker/coordinator/group/classic_group.h"
 #include "broker/coordinator/group/commands.h"
 #include "broker/coordinator/group/records.h"
 #include "broker/coordinator/group/types.h"
@@ -34,6 +35,8 @@ inline constexpr size_t kReplacedIdsMax = 8;
 struct GroupMember {
   std::string id;
   std::string client_host;
+  std::string client_id;
+  bool is_kafka = false;  // README.md, "Members of Kafka's consumer protocol"
   Subscription subscription;
   // The member that this one replaced, and the ones replaced by that member. They can't join again.
   std::vector<std::string> replaced_ids;
@@ -55,7 +58,8 @@ struct GroupMember {
   struct Waiting {
     GroupReply<HeartbeatAnswer> reply;
     MonotonicTime until;
-    PartitionSet owned;  // as reported in this heartbeat: later ones might overtake it
+    PartitionSet owned;         // as reported in this heartbeat: later ones might overtake it
+    bool takes_change = false;  // its answer can give one of Kafka's members a new assignment
   };
   std::optional<Waiting> waiting;  // a heartbeat without an answer yet
   bool write_member = false;       // its subscription has changed since it was stored
@@ -69,6 +73,7 @@ struct Group {
   TimestampMs last_commit{0};
   std::map<std::string, GroupMember> members;
   std::map<std::string, std::string> instances;  // from instance id to member id
+  ClassicGroup classic;                          // Invariant: exists only while `members` is empty
   std::map<TopicPartitionId, StoredOffset> offsets;
   // The member that has a partition, assigned or revoking. Never iterated. Invariant: no partition
   // has two.
@@ -119,6 +124,12 @@ bool CameLater(const Group& group, const TopicPartitionId& partition);
 absl::Status UnknownGroup(const std::string& name);
 absl::Status UnknownMember(const std::string& id);
 
+// kInvalidArgument if the group has members of another protocol.
+absl::Status CheckProtocol(const Group& group, GroupProtocol protocol);
+
+// Of any protocol.
+size_t MemberCount(const Group& group);
+GroupSummary SummaryOf(const Group& group);
 AssignorKind AssignorOf(const Group& group);
 GroupPhase PhaseOf(const Group& group);
 

@@ -17,6 +17,10 @@ void ReplayTombstone(const GroupRecordKey& key, Group& group) {
     group.offsets.erase(key.partition);
   } else if (key.type == GroupRecordType::kGroup) {
     group.empty_since = kNoTimestamp;
+  } else if (key.type == GroupRecordType::kClassicGroup) {
+    group.classic.Replay(std::nullopt);
+  } else if (key.type == GroupRecordType::kClassicMember) {
+    group.classic.Replay(key.member, std::nullopt);
   } else if (const auto it = group.members.find(key.member); it != group.members.end()) {
     GroupMember& member = it->second;
     if (key.type == GroupRecordType::kMember) {
@@ -46,6 +50,12 @@ struct ReplayValue {
     member.subscription = std::move(value.subscription);
     member.client_host = std::move(value.client_host);
     member.replaced_ids = std::move(value.replaced_ids);
+    member.is_kafka = value.is_kafka;
+    member.client_id = std::move(value.client_id);
+  }
+  void operator()(ClassicGroupValue& value) const { group.classic.Replay(std::move(value)); }
+  void operator()(ClassicMemberValue& value) const {
+    group.classic.Replay(key.member, std::move(value));
   }
   void operator()(AssignmentValue& value) const {
     group.epoch = std::max(group.epoch, value.epoch);
@@ -138,8 +148,13 @@ void GroupCoordinator::FinishGroup(Group& group, const Times& now) {
     member.session_end = now.mono + member.subscription.session_timeout + kProofInterval;
     if (CATAMARAN_GROUP_BUG(kNoSessionAfterLoad)) member.session_end = now.mono;
   }
+  group.classic.FinishLoading(now.mono, kProofInterval);
+  classic_bytes_ += group.classic.bytes();
+  if (MemberCount(group) > 0) live_.insert(group.name);
   if (group.members.empty()) return;
-  live_.insert(group.name);
+  // If there are classic members, too, a version that doesn't know them has admitted the others.
+  RemoveClassicMembers(group, now);
+  group.classic.Erase(group.name, &output_.records);
   group.targets_stale = true;
   MarkChanged(group);
 }

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "broker/coordinator/group/coordinator.h"
 #include "broker/coordinator/group/planted_bugs.h"
+#include "broker/coordinator/group/refusal.h"
 
 namespace catamaran::broker {
 namespace {
@@ -21,11 +22,13 @@ absl::Status FencedEpoch(const GroupMember& member, int32_t epoch) {
 }
 
 absl::Status InstanceTaken(const std::string& instance, const std::string& by) {
-  return MakeError(
-      Reason::kInvalidArgument,
-      absl::StrCat("Member '", by, "' now uses the instance id '", instance,
-                   "', so this member was fenced. Use a different instance id for each member."),
-      {{"instance_id", instance}, {"member_id", by}});
+  return WithRefusal(
+      Refusal::kFencedInstance,
+      MakeError(Reason::kInvalidArgument,
+                absl::StrCat(
+                    "Member '", by, "' now uses the instance id '", instance,
+                    "', so this member was fenced. Use a different instance id for each member."),
+                {{"instance_id", instance}, {"member_id", by}}));
 }
 
 bool WasReplaced(const std::string& id, const GroupMember& by) {
@@ -46,6 +49,16 @@ void Merge(const Holdings& from, Holdings& to) {
   to.insert(to.end(), from.begin(), from.end());
   std::sort(to.begin(), to.end(),
             [](const Holding& a, const Holding& b) { return a.partition < b.partition; });
+}
+
+void FillIn(const HeartbeatCommand::Unchanged& unchanged, const Subscription& from,
+            Subscription& to) {
+  to.instance_id = from.instance_id;
+  if (unchanged.topics) to.topics = from.topics;
+  if (unchanged.topic_pattern) to.topic_pattern = from.topic_pattern;
+  if (unchanged.rack) to.rack = from.rack;
+  if (unchanged.assignor) to.assignor = from.assignor;
+  if (unchanged.rebalance_timeout) to.rebalance_timeout = from.rebalance_timeout;
 }
 
 }  // namespace
@@ -79,12 +92,12 @@ void GroupCoordinator::Heartbeat(HeartbeatCommand command, const Times& now) {
   GroupMember* member = FindMember(group, command.member_id, command.member_epoch, &refusal);
   if (member == nullptr) return Answer<HeartbeatAnswer>(std::move(command.reply), refusal);
   if (command.subscription.has_value()) {
+    FillIn(command.unchanged, member->subscription, *command.subscription);
     const absl::Status fits = CheckSubscription(*group, command.member_id, *command.subscription);
     if (!fits.ok()) return Answer<HeartbeatAnswer>(std::move(command.reply), fits);
   }
   Hear(*member, now);
   if (command.subscription.has_value()) {
-    command.subscription->instance_id = member->subscription.instance_id;
     if (*command.subscription != member->subscription) {
       member->subscription = *std::move(command.subscription);
       member->write_member = true;
@@ -112,6 +125,10 @@ void GroupCoordinator::Heartbeat(HeartbeatCommand command, const Times& now) {
       std::min(command.max_wait, member->subscription.session_timeout / kHeartbeatsPerSession);
   Wait(*group, *member, std::move(command.reply), now.mono + (is_current ? wait : Duration(0)),
        now);
+  if (member->is_kafka && is_current && member->revoking.empty()) {
+    member->waiting->takes_change = true;
+    if (PartitionsOf(member->assigned) != member->target) MarkChanged(*group);
+  }
 }
 
 void GroupCoordinator::Wait(Group& group, GroupMember& member, GroupReply<HeartbeatAnswer> reply,
@@ -128,7 +145,10 @@ void GroupCoordinator::AnswerHeartbeat(GroupMember& member) {
   answer.interval =
       std::min(kHeartbeatIntervalMax, member.subscription.session_timeout / kHeartbeatsPerSession);
   PartitionSet assigned = PartitionsOf(member.assigned);
-  if (!member.said_owned || assigned != member.waiting->owned)
+  if (member.is_kafka && (assigned != member.target || !member.revoking.empty())) {
+    answer.interval = kHeartbeatIntervalWhileMoving;
+  }
+  if (member.is_kafka || !member.said_owned || assigned != member.waiting->owned)
     answer.assignment = std::move(assigned);
   GroupReply<HeartbeatAnswer> reply = std::move(member.waiting->reply);
   member.waiting.reset();
@@ -160,10 +180,18 @@ void GroupCoordinator::Join(HeartbeatCommand command, const Times& now) {
   GroupMember& member = **admitted;
   member.subscription = *std::move(command.subscription);
   member.client_host = std::move(command.client_host);
+  member.client_id = std::move(command.client_id);
+  member.is_kafka = command.protocol == GroupProtocol::kKafkaConsumer;
   member.write_member = true;
   // This can be a delayed message. So the member keeps its partitions until it knows its new epoch,
   // and it must not learn that epoch from the answer to an older heartbeat.
   RefuseWaiting(member, FencedEpoch(member, member.epoch.value()));
+  if (member.is_kafka) {
+    // It starts with nothing, and wouldn't confirm the release of partitions that it never saw.
+    Holdings former = member.revoking;
+    Merge(member.assigned, former);
+    SetHoldings(group, member, {}, std::move(former));
+  }
   BeginLife(group, member);
   member.owned = Kept(std::move(command.owned).value_or(PartitionSet()), member);
   member.said_owned = true;
@@ -172,10 +200,15 @@ void GroupCoordinator::Join(HeartbeatCommand command, const Times& now) {
   MarkChanged(group);
   Hear(member, now);
   Wait(group, member, std::move(command.reply), now.mono, now);
+  member.waiting->takes_change = true;
 }
 
 absl::StatusOr<GroupMember*> GroupCoordinator::Admit(Group& group, const HeartbeatCommand& command,
                                                      const Times& now) {
+  if (absl::Status other = CheckProtocol(group, command.protocol); !other.ok()) {
+    needs_proof_ = true;
+    return other;
+  }
   const std::string& instance = command.subscription->instance_id;
   const auto other = instance.empty() ? group.instances.end() : group.instances.find(instance);
   const bool takes_over = other != group.instances.end() && other->second != command.member_id;
@@ -192,6 +225,7 @@ absl::StatusOr<GroupMember*> GroupCoordinator::Admit(Group& group, const Heartbe
                      " members, which is the limit. Use another group, or stop members."),
         {{"group", group.name}, {"max", absl::StrCat(kMembersPerGroupMax)}});
   }
+  group.classic.Erase(group.name, &output_.records);
   GroupMember& member = group.members[command.member_id];
   member.id = command.member_id;
   if (const std::string& before = member.subscription.instance_id; !before.empty()) {
@@ -253,14 +287,7 @@ void GroupCoordinator::RemoveMember(Group& group, const std::string& member_id,
       named != group.instances.end() && named->second == member_id) {
     group.instances.erase(named);
   }
-  if (group.members.size() == 1) {
-    // Written first, since possibly only a part of the records is stored. Without it, the group
-    // would seem to have been empty for a long time.
-    group.empty_since = now.may_age ? WallTime(now) : kUndated;
-    undated_ |= !now.may_age;
-    output_.records.push_back(EncodeGroupRecord({GroupRecordType::kGroup, group.name, "", {}},
-                                                GroupValue{group.epoch, group.empty_since}));
-  }
+  if (group.members.size() == 1) WriteEmptySince(group, now);
   for (GroupRecordType type : {GroupRecordType::kMember, GroupRecordType::kAssignment}) {
     output_.records.push_back(EncodeGroupRecord({type, group.name, member_id, {}}, std::nullopt));
   }
@@ -269,6 +296,13 @@ void GroupCoordinator::RemoveMember(Group& group, const std::string& member_id,
   group.write_group = true;  // the epoch must remain after its member is gone
   group.targets_stale = true;
   MarkChanged(group);
+}
+
+void GroupCoordinator::WriteEmptySince(Group& group, const Times& now) {
+  group.empty_since = now.may_age ? WallTime(now) : kUndated;
+  undated_ |= !now.may_age;
+  output_.records.push_back(EncodeGroupRecord({GroupRecordType::kGroup, group.name, "", {}},
+                                              GroupValue{group.epoch, group.empty_since}));
 }
 
 }  // namespace catamaran::broker

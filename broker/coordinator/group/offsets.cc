@@ -13,8 +13,8 @@ namespace {
 absl::Status NotEmpty(const Group& group, const char* what_to_do) {
   return MakeError(
       Reason::kGroupNotEmpty,
-      absl::StrCat("Group '", group.name, "' has ", group.members.size(), " members: ", what_to_do),
-      {{"group", group.name}, {"members", absl::StrCat(group.members.size())}});
+      absl::StrCat("Group '", group.name, "' has ", MemberCount(group), " members: ", what_to_do),
+      {{"group", group.name}, {"members", absl::StrCat(MemberCount(group))}});
 }
 
 absl::Status NotHeld(const GroupMember& member, int32_t epoch) {
@@ -69,6 +69,7 @@ void GroupCoordinator::Store(Group& group, const TopicPartitionId& partition, St
 // be skipped.
 void GroupCoordinator::StoreStarts(Group& group, const Times& now) {
   for (const auto& [id, member] : group.members) {
+    if (member.is_kafka) continue;
     for (const TopicPartitionId& partition : member.target) {
       if (!CameLater(group, partition)) continue;
       StoredOffset start;
@@ -105,9 +106,13 @@ void GroupCoordinator::Commit(CommitCommand command, const Times& now) {
   Group* group = Find(command.group);
   GroupMember* member = nullptr;
   absl::Status refusal;
-  if (!command.member_id.empty()) {
+  needs_proof_ |= group != nullptr && group->classic.exists();
+  if (!command.member_id.empty() && group != nullptr && group->classic.exists()) {
+    refusal = group->classic.AdmitCommit(
+        {command.member_id, command.instance_id, command.member_epoch}, now.mono);
+  } else if (!command.member_id.empty()) {
     member = FindMember(group, command.member_id, command.member_epoch, &refusal);
-  } else if (group != nullptr && !group->members.empty()) {
+  } else if (group != nullptr && MemberCount(*group) > 0) {
     refusal = NotEmpty(*group, "only they can commit its offsets. Stop them, or join the group.");
   } else if (absl::StatusOr<Group*> created = FindOrCreate(command.group); created.ok()) {
     group = *created;
@@ -129,7 +134,7 @@ void GroupCoordinator::Commit(CommitCommand command, const Times& now) {
       continue;
     }
     const auto stored = group->offsets.find(partition);
-    if (member != nullptr) {
+    if (member != nullptr && !(member->is_kafka && member->epoch.value() == command.member_epoch)) {
       const Holding* holding = FindHolding(member->assigned, partition);
       if (holding == nullptr) holding = FindHolding(member->revoking, partition);
       const bool holds = holding != nullptr && holding->since != kFormerLife &&
@@ -147,6 +152,11 @@ void GroupCoordinator::Commit(CommitCommand command, const Times& now) {
         results.push_back(absl::OkStatus());
         continue;
       }
+    }
+    if (offset.offset < Offset(0)) {
+      if (stored != group->offsets.end()) Forget(*group, partition);
+      results.push_back(absl::OkStatus());
+      continue;
     }
     if (absl::Status full = CheckRoom(GrowthBy(group, partition, offset)); !full.ok()) {
       results.push_back(std::move(full));
@@ -194,7 +204,7 @@ void GroupCoordinator::FetchOffsets(FetchOffsetsCommand command) {
 void GroupCoordinator::AlterOffsets(AlterOffsetsCommand command, const Times& now) {
   needs_proof_ = true;
   Group* group = Find(command.group);
-  if (group != nullptr && !group->members.empty() && !command.fence_members) {
+  if (group != nullptr && MemberCount(*group) > 0 && !command.fence_members) {
     return Answer<bool>(
         std::move(command.reply),
         NotEmpty(*group,
@@ -217,8 +227,9 @@ void GroupCoordinator::AlterOffsets(AlterOffsetsCommand command, const Times& no
     if (!created.ok()) return Answer<bool>(std::move(command.reply), created.status());
     group = *created;
   }
-  // The members keep their partitions, but their requests are rejected until they have joined again
-  // and read the committed offsets.
+  RemoveClassicMembers(*group, now);
+  // Other members keep their partitions, but their requests are rejected until they have joined
+  // again and read the committed offsets.
   for (auto& [id, member] : group->members) {
     BeginLife(*group, member);
     RefuseWaiting(member, MakeError(Reason::kFencedMemberEpoch,
@@ -239,13 +250,42 @@ void GroupCoordinator::AlterOffsets(AlterOffsetsCommand command, const Times& no
   Answer<bool>(std::move(command.reply), true);
 }
 
+void GroupCoordinator::DeleteOffsets(DeleteOffsetsCommand command) {
+  needs_proof_ = true;
+  Group* group = Find(command.group);
+  if (group == nullptr) {
+    return Answer<PartitionSet>(std::move(command.reply), UnknownGroup(command.group));
+  }
+  std::optional<std::set<std::string>> subscribed = group->classic.Topics();
+  if (!subscribed.has_value()) {
+    return Answer<PartitionSet>(std::move(command.reply), NotEmpty(*group, "stop them first."));
+  }
+  for (const auto& [id, member] : group->members) {
+    subscribed->insert(member.subscription.topics.begin(), member.subscription.topics.end());
+  }
+  for (const auto& [pattern, topics] : group->matches) {
+    for (const metadata::TopicRef& topic : topics) subscribed->insert(topic->name);
+  }
+  PartitionSet kept;
+  for (const TopicPartitionId& partition : command.partitions) {
+    const metadata::TopicRef topic = image_->FindTopic(partition.topic);
+    if (group->holders.contains(partition) ||
+        (topic != nullptr && subscribed->contains(topic->name))) {
+      kept.push_back(partition);
+    } else if (group->offsets.contains(partition)) {
+      Forget(*group, partition);
+    }
+  }
+  Answer<PartitionSet>(std::move(command.reply), std::move(kept));
+}
+
 void GroupCoordinator::DeleteGroup(DeleteGroupCommand command) {
   needs_proof_ = true;
   const Group* group = Find(command.group);
   if (group == nullptr) {
     return Answer<bool>(std::move(command.reply), UnknownGroup(command.group));
   }
-  if (!group->members.empty()) {
+  if (MemberCount(*group) > 0) {
     return Answer<bool>(std::move(command.reply), NotEmpty(*group, "stop them first."));
   }
   if (!command.validate_only) RemoveGroup(command.group);
@@ -255,7 +295,8 @@ void GroupCoordinator::DeleteGroup(DeleteGroupCommand command) {
 void GroupCoordinator::RemoveGroup(const std::string& name) {
   Group& group = *Find(name);
   while (!group.offsets.empty()) Forget(group, group.offsets.begin()->first);
-  if (!group.members.empty()) return;
+  if (MemberCount(group) > 0) return;
+  group.classic.Erase(name, &output_.records);
   output_.records.push_back(
       EncodeGroupRecord({GroupRecordType::kGroup, name, "", {}}, std::nullopt));
   groups_.erase(name);
@@ -268,12 +309,18 @@ void GroupCoordinator::Describe(DescribeGroupCommand command, const Times& now) 
     return Answer<GroupDescription>(std::move(command.reply), UnknownGroup(command.group));
   }
   GroupDescription description;
-  description.summary = {group->name, PhaseOf(*group), static_cast<int32_t>(group->members.size())};
+  description.summary = SummaryOf(*group);
   description.epoch = group->epoch;
-  description.assignor = AssignorOf(*group);
+  description.assignor = AssignorName(AssignorOf(*group));
+  if (group->classic.exists()) {
+    description.epoch = MemberEpoch(group->classic.generation());
+    description.assignor = group->classic.protocol();
+    description.members = group->classic.Describe(*image_, now.mono);
+  }
   for (const auto& [id, member] : group->members) {
     description.members.push_back({id, member.client_host, member.subscription, member.epoch,
-                                   member.owned, member.target, now.mono - member.heard});
+                                   member.owned, member.target, now.mono - member.heard,
+                                   member.client_id});
   }
   description.offsets.assign(group->offsets.begin(), group->offsets.end());
   Answer<GroupDescription>(std::move(command.reply), std::move(description));

@@ -23,7 +23,12 @@ bool PlantGroupBug(std::string_view name);
   X(kRejoinKeepsEpoch, "rejoin_keeps_epoch")          \
   X(kNoSessionAfterLoad, "no_session_after_load")     \
   X(kExpiresLiveGroups, "expires_live_groups")        \
-  X(kWaitersForgotten, "waiters_forgotten")
+  X(kWaitersForgotten, "waiters_forgotten")           \
+  X(kAnyGeneration, "any_generation")                 \
+  X(kGenerationUnstored, "generation_unstored")       \
+  X(kRemovalUnstored, "removal_unstored")             \
+  X(kStableTooEarly, "stable_too_early")              \
+  X(kSyncsUnproven, "syncs_unproven")
 
 #if defined(CATAMARAN_GROUP_BUGS)
 

@@ -1,6 +1,7 @@
 #include "broker/coordinator/group/records.h"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <utility>
 
@@ -17,6 +18,16 @@ using internal::v1::GroupAssignmentRecord;
 using HeldList = google::protobuf::RepeatedPtrField<GroupAssignmentRecord::HeldPartitions>;
 
 constexpr size_t kTopicIdBytes = 16;
+// In the order of GroupRecordValue.
+constexpr std::array kValueTypes = {
+    GroupRecordType::kOffset,     GroupRecordType::kGroup,        GroupRecordType::kMember,
+    GroupRecordType::kAssignment, GroupRecordType::kClassicGroup, GroupRecordType::kClassicMember};
+static_assert(kValueTypes.size() == std::variant_size_v<GroupRecordValue>);
+
+bool NamesMember(GroupRecordType type) {
+  return type == GroupRecordType::kMember || type == GroupRecordType::kAssignment ||
+         type == GroupRecordType::kClassicMember;
+}
 
 int64_t ToMs(Duration duration) {
   return std::chrono::duration_cast<std::chrono::milliseconds>(duration).count();
@@ -40,7 +51,7 @@ std::string EncodeKey(const GroupRecordKey& key) {
   if (key.type == GroupRecordType::kOffset) {
     out += key.partition.topic.uuid.ToBytes();
     AppendBigEndian<int32_t>(&out, key.partition.partition.value());
-  } else if (key.type != GroupRecordType::kGroup) {
+  } else if (NamesMember(key.type)) {
     AppendName(&out, key.member);
   }
   return out;
@@ -107,6 +118,8 @@ std::string Encode(const MemberValue& value) {
   record.set_rebalance_timeout_ms(ToMs(value.subscription.rebalance_timeout));
   record.set_client_host(value.client_host);
   for (const std::string& id : value.replaced_ids) record.add_replaced_ids(id);
+  record.set_is_kafka(value.is_kafka);
+  record.set_client_id(value.client_id);
   return record.SerializeAsString();
 }
 
@@ -116,6 +129,32 @@ std::string Encode(const AssignmentValue& value) {
   record.set_epoch(value.epoch.value());
   Write(value.assigned, record.mutable_assigned());
   Write(value.revoking, record.mutable_revoking());
+  return record.SerializeAsString();
+}
+
+std::string Encode(const ClassicGroupValue& value) {
+  internal::v1::ClassicGroupRecord record;
+  record.set_generation(value.generation);
+  record.set_protocol_type(value.protocol_type);
+  record.set_protocol(value.protocol);
+  record.set_leader(value.leader);
+  record.set_stable(value.stable);
+  return record.SerializeAsString();
+}
+
+std::string Encode(const ClassicMemberValue& value) {
+  internal::v1::ClassicMemberRecord record;
+  record.set_instance_id(value.profile.instance_id);
+  record.set_client_id(value.profile.client_id);
+  record.set_client_host(value.profile.client_host);
+  record.set_session_timeout_ms(static_cast<int32_t>(ToMs(value.profile.session_timeout)));
+  record.set_rebalance_timeout_ms(static_cast<int32_t>(ToMs(value.profile.rebalance_timeout)));
+  for (const ClassicProtocol& protocol : value.profile.protocols) {
+    auto* out = record.add_protocols();
+    out->set_name(protocol.name);
+    out->set_metadata(protocol.metadata);
+  }
+  record.set_assignment(value.assignment);
   return record.SerializeAsString();
 }
 
@@ -166,6 +205,8 @@ std::optional<GroupRecordValue> ParseMember(std::string_view bytes) {
   subscription.rebalance_timeout = std::chrono::milliseconds(record.rebalance_timeout_ms());
   value.client_host = record.client_host();
   value.replaced_ids = {record.replaced_ids().begin(), record.replaced_ids().end()};
+  value.is_kafka = record.is_kafka();
+  value.client_id = record.client_id();
   return value;
 }
 
@@ -177,6 +218,29 @@ std::optional<GroupRecordValue> ParseAssignment(std::string_view bytes) {
   value.epoch = MemberEpoch(record.epoch());
   if (!Read(record.assigned(), &value.assigned)) return std::nullopt;
   if (!Read(record.revoking(), &value.revoking)) return std::nullopt;
+  return value;
+}
+
+std::optional<GroupRecordValue> ParseClassicGroup(std::string_view bytes) {
+  internal::v1::ClassicGroupRecord record;
+  if (!Parse(bytes, &record)) return std::nullopt;
+  return ClassicGroupValue{record.generation(), record.protocol_type(), record.protocol(),
+                           record.leader(), record.stable()};
+}
+
+std::optional<GroupRecordValue> ParseClassicMember(std::string_view bytes) {
+  internal::v1::ClassicMemberRecord record;
+  if (!Parse(bytes, &record) || record.protocols().empty()) return std::nullopt;
+  ClassicMemberValue value;
+  value.profile.instance_id = record.instance_id();
+  value.profile.client_id = record.client_id();
+  value.profile.client_host = record.client_host();
+  value.profile.session_timeout = std::chrono::milliseconds(record.session_timeout_ms());
+  value.profile.rebalance_timeout = std::chrono::milliseconds(record.rebalance_timeout_ms());
+  for (const auto& protocol : record.protocols()) {
+    value.profile.protocols.push_back({protocol.name(), protocol.metadata()});
+  }
+  value.assignment = record.assignment();
   return value;
 }
 
@@ -192,6 +256,10 @@ std::optional<GroupRecordValue> ParseValue(GroupRecordType type, std::string_vie
       return ParseMember(bytes);
     case GroupRecordType::kAssignment:
       return ParseAssignment(bytes);
+    case GroupRecordType::kClassicGroup:
+      return ParseClassicGroup(bytes);
+    case GroupRecordType::kClassicMember:
+      return ParseClassicMember(bytes);
   }
   return std::nullopt;
 }
@@ -208,7 +276,7 @@ GroupLogRecord EncodeGroupRecord(const GroupRecordKey& key,
                                  const std::optional<GroupRecordValue>& value) {
   GroupLogRecord record{EncodeKey(key), std::nullopt};
   if (value.has_value()) {
-    CATAMARAN_CHECK(value->index() + 1 == static_cast<size_t>(key.type), "a value of its key");
+    CATAMARAN_CHECK(kValueTypes[value->index()] == key.type, "a value of its key");
     record.value = std::visit([](const auto& of_type) { return Encode(of_type); }, *value);
   }
   return record;
@@ -219,18 +287,18 @@ absl::StatusOr<std::optional<ParsedGroupRecord>> ParseGroupRecord(
   ByteReader reader(key);
   const int8_t type = reader.ReadBigEndian<int8_t>();
   if (!reader.ok() || type < 0) return Corrupt("its key has no type");
-  if (type > static_cast<int8_t>(GroupRecordType::kAssignment)) {
-    return std::optional<ParsedGroupRecord>();
-  }
   ParsedGroupRecord parsed;
   parsed.key.type = static_cast<GroupRecordType>(type);
   if (parsed.key.type == GroupRecordType::kMark) return std::optional(std::move(parsed));
+  if (std::find(kValueTypes.begin(), kValueTypes.end(), parsed.key.type) == kValueTypes.end()) {
+    return std::optional<ParsedGroupRecord>();
+  }
   parsed.key.group = ReadName(reader);
   if (parsed.key.type == GroupRecordType::kOffset) {
     const std::optional<Uuid> topic = Uuid::FromBytes(reader.ReadBytes(kTopicIdBytes));
     const int32_t partition = reader.ReadBigEndian<int32_t>();
     if (topic.has_value()) parsed.key.partition = {TopicId{*topic}, PartitionIndex(partition)};
-  } else if (parsed.key.type != GroupRecordType::kGroup) {
+  } else if (NamesMember(parsed.key.type)) {
     parsed.key.member = ReadName(reader);
   }
   if (!reader.ok() || reader.remaining() > 0) return Corrupt("its key has another length");

@@ -21,12 +21,14 @@ enum class GroupRecordType : uint8_t {
   kGroup = 2,
   kMember = 3,
   kAssignment = 4,
+  kClassicGroup = 10,
+  kClassicMember = 11,
 };
 
 struct GroupRecordKey {
   GroupRecordType type = GroupRecordType::kMark;
   std::string group;           // all but kMark
-  std::string member;          // kMember, kAssignment
+  std::string member;          // kMember, kAssignment, kClassicMember
   TopicPartitionId partition;  // kOffset
   bool operator==(const GroupRecordKey&) const = default;
 };
@@ -40,6 +42,8 @@ struct MemberValue {
   Subscription subscription;
   std::string client_host;
   std::vector<std::string> replaced_ids;
+  bool is_kafka = false;
+  std::string client_id;
   bool operator==(const MemberValue&) const = default;
 };
 struct AssignmentValue {
@@ -49,7 +53,21 @@ struct AssignmentValue {
   Holdings revoking;
   bool operator==(const AssignmentValue&) const = default;
 };
-using GroupRecordValue = std::variant<StoredOffset, GroupValue, MemberValue, AssignmentValue>;
+struct ClassicGroupValue {
+  int32_t generation = 0;
+  std::string protocol_type;
+  std::string protocol;
+  std::string leader;
+  bool stable = false;
+  bool operator==(const ClassicGroupValue&) const = default;
+};
+struct ClassicMemberValue {
+  ClassicProfile profile;  // Invariant: has a protocol
+  std::string assignment;
+  bool operator==(const ClassicMemberValue&) const = default;
+};
+using GroupRecordValue = std::variant<StoredOffset, GroupValue, MemberValue, AssignmentValue,
+                                      ClassicGroupValue, ClassicMemberValue>;
 
 // A record as stored in the log. Without a value it's a tombstone.
 struct GroupLogRecord {

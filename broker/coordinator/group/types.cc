@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/utf8.h"
+
 namespace catamaran::broker {
 
 const Holding* FindHolding(const Holdings& holdings, const TopicPartitionId& partition) {
@@ -20,6 +22,23 @@ PartitionSet PartitionsOf(const Holdings& holdings) {
 
 bool Contains(const PartitionSet& set, const TopicPartitionId& partition) {
   return std::binary_search(set.begin(), set.end(), partition);
+}
+
+PartitionSet AsPartitionSet(std::vector<TopicPartitionId> partitions) {
+  std::sort(partitions.begin(), partitions.end());
+  partitions.erase(std::unique(partitions.begin(), partitions.end()), partitions.end());
+  partitions.shrink_to_fit();  // it might be kept for as long as a member lives
+  return partitions;
+}
+
+const char* AssignorName(AssignorKind assignor) {
+  return assignor == AssignorKind::kRange ? "range" : "uniform";
+}
+
+bool IsPrintableName(const std::string& name) {
+  const auto is_control = [](char c) { return static_cast<uint8_t>(c) < ' ' || c == '\x7f'; };
+  return !name.empty() && name.size() <= kGroupNameBytesMax && IsUtf8(name) &&
+         std::none_of(name.begin(), name.end(), is_control);
 }
 
 }  // namespace catamaran::broker

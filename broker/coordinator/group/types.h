@@ -21,6 +21,7 @@ using MemberEpoch = StrongId<MemberEpochTag, int32_t>;
 
 // In ascending order, without duplicates.
 using PartitionSet = std::vector<TopicPartitionId>;
+PartitionSet AsPartitionSet(std::vector<TopicPartitionId> partitions);
 
 // A partition that a member has, and the member's epoch when it got the partition.
 struct Holding {
@@ -37,6 +38,10 @@ bool Contains(const PartitionSet& set, const TopicPartitionId& partition);
 
 // Persisted (GroupMemberRecord.assignor): never renumber.
 enum class AssignorKind : uint8_t { kUniform = 0, kRange = 1 };
+const char* AssignorName(AssignorKind assignor);
+
+// How a member talks to the coordinator. All members of a group do it in the same way.
+enum class GroupProtocol : uint8_t { kGrpc, kKafkaConsumer, kKafkaClassic };
 
 inline constexpr Duration kSessionTimeoutDefault = std::chrono::seconds(45);
 inline constexpr Duration kRebalanceTimeoutDefault = std::chrono::seconds(300);
@@ -70,6 +75,37 @@ enum class GroupPhase : uint8_t {
   kReconciling,  // members are releasing partitions, or about to get some
   kStable,       // every member has its target assignment
 };
+
+enum class ClassicPhase : uint8_t { kEmpty, kJoining, kSyncing, kStable };
+
+// A way to assign that a classic member supports, and what it tells the leader for it.
+struct ClassicProtocol {
+  std::string name;
+  std::string metadata;
+  bool operator==(const ClassicProtocol&) const = default;
+};
+
+// What a classic member joins with.
+struct ClassicProfile {
+  std::string instance_id;
+  std::string client_id;
+  std::string client_host;
+  Duration session_timeout{0};
+  Duration rebalance_timeout{0};
+  std::vector<ClassicProtocol> protocols;  // its first choice first
+  bool operator==(const ClassicProfile&) const = default;
+};
+
+// 1 to kGroupNameBytesMax bytes of UTF-8 without control characters: what Kafka's clients can use
+// as the name of a group, an instance or a protocol.
+bool IsPrintableName(const std::string& name);
+
+// Of a classic member's protocols, and of its assignment. Both share a record.
+inline constexpr int64_t kClassicPartBytesMax = 500'000;
+static_assert(2 * kClassicPartBytesMax < 1 << 20, "a record fits into a batch");
+inline constexpr size_t kClassicProtocolsMax = 32;
+// Of all members together. The leader gets their metadata in one answer.
+inline constexpr int64_t kClassicGroupBytesMax = 32 << 20;
 
 // Fixed by the API.
 inline constexpr size_t kGroupNameBytesMax = 249;

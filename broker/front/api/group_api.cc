@@ -121,7 +121,11 @@ absl::Status TooManyOffsets(int count) {
 template <class Request, class Response>
 void GroupApi::Route(const CallContext& call, Method method, bool create, Request request,
                      Here<Request, Response> here, Reply<Response> reply) {
-  if (absl::Status status = CheckGroupName(request.group()); !status.ok()) return reply(status);
+  // Kafka's clients can give their groups other names, and operators must reach those groups, too.
+  const bool consumes = method == Method::kGroupHeartbeat || method == Method::kCommitOffsets;
+  if (consumes || !IsPrintableName(request.group())) {
+    if (absl::Status status = CheckGroupName(request.group()); !status.ok()) return reply(status);
+  }
   const std::string group = request.group();
   groups_->Locate(call, group, create,
                   [this, call, method, here, request = std::move(request),

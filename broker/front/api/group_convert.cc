@@ -155,10 +155,7 @@ PartitionSet ToPartitionSet(const metadata::MetadataImage& image, const ProtoPar
       if (set.empty() || set.back() != named_one) set.push_back(named_one);
     }
   }
-  std::sort(set.begin(), set.end());
-  set.erase(std::unique(set.begin(), set.end()), set.end());
-  set.shrink_to_fit();  // it's kept for as long as the member lives
-  return set;
+  return AsPartitionSet(std::move(set));
 }
 
 void ToProto(const PartitionSet& partitions, const metadata::MetadataImage& image,
@@ -237,7 +234,7 @@ void ToProto(const GroupDescription& description, const metadata::MetadataImage&
   out->set_group(description.summary.name);
   out->set_state(ToProto(description.summary.phase));
   out->set_group_epoch(description.epoch.value());
-  out->set_assignor(description.assignor == AssignorKind::kRange ? "range" : "uniform");
+  out->set_assignor(description.assignor);
   std::map<TopicPartitionId, const std::string*> readers;
   for (const MemberDescription& member : description.members) {
     v1::DescribeGroupResponse::Member* to = out->add_members();

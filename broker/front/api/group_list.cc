@@ -28,7 +28,7 @@ absl::Status CheckPage(const v1::ListGroupsRequest& request) {
                      {{"page_size", absl::StrCat(request.page_size())}});
   }
   const std::string& token = request.page_token();
-  if (token.empty() || (token[0] == kGroupTokenMark && CheckGroupName(token.substr(1)).ok())) {
+  if (token.empty() || (token[0] == kGroupTokenMark && IsPrintableName(token.substr(1)))) {
     return absl::OkStatus();
   }
   return MakeError(Reason::kInvalidArgument,
@@ -139,7 +139,7 @@ void GroupApi::ListHere(const v1::ListGroupsRequest& request, Reply<v1::ListGrou
           v1::ListGroupsResponse::Summary& summary = (*groups)[it->first];
           summary.set_group(it->first);
           summary.set_state(ToProto(PhaseOf(it->second)));
-          summary.set_member_count(static_cast<int32_t>(it->second.members.size()));
+          summary.set_member_count(static_cast<int32_t>(MemberCount(it->second)));
           summary.set_coordinator_broker_id(self.value());
         }
       },

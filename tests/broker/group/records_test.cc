@@ -45,6 +45,14 @@ std::vector<Example> Examples() {
                        MemberEpoch(5),
                        {{partition, MemberEpoch(2)}},
                        {{other, MemberEpoch(4)}}}},
+      {"group-classic",
+       {GroupRecordType::kClassicGroup, "hot", "", {}},
+       ClassicGroupValue{5, "consumer", "range", "m1", true}},
+      {"group-classic-member",
+       {GroupRecordType::kClassicMember, "hot", "m1", {}},
+       ClassicMemberValue{
+           {"i", "c", "h", kSessionTimeoutDefault, kRebalanceTimeoutDefault, {{"range", "\xfe"}}},
+           "\xff"}},
   };
 }
 

@@ -1,0 +1,93 @@
+// GroupCoordinator: passes the requests of Kafka's classic protocol to their ClassicGroup.
+#include <algorithm>
+#include <utility>
+
+#include "broker/coordinator/group/coordinator.h"
+#include "broker/coordinator/group/planted_bugs.h"
+#include "broker/coordinator/group/refusal.h"
+
+namespace catamaran::broker {
+
+void GroupCoordinator::ChangeClassic(Group& group, const Times& now,
+                                     absl::FunctionRef<void(const ClassicGroup::Step&)> change) {
+  ClassicGroup& classic = group.classic;
+  const int64_t bytes = classic.bytes();
+  const int32_t generation = classic.generation();
+  const int64_t room =
+      std::min(kClassicGroupBytesMax - bytes, options_.classic_bytes_max - classic_bytes_);
+  change({now.mono, std::max<int64_t>(room, 0), &output_.answers});
+  classic_bytes_ += classic.bytes() - bytes;
+  output_.rebalances += classic.generation() - generation;
+  if (MemberCount(group) > 0) {
+    live_.insert(group.name);
+  } else if (live_.erase(group.name) > 0) {
+    WriteEmptySince(group, now);
+  }
+  classic.TakeRecords(group.name, &output_.records);
+}
+
+void GroupCoordinator::RemoveClassicMembers(Group& group, const Times& now) {
+  ChangeClassic(group, now, [&](const auto& step) { group.classic.RemoveAll(step); });
+}
+
+void GroupCoordinator::ClassicJoin(ClassicJoinCommand command, const Times& now) {
+  if (command.member_id.empty() && command.confirms_id && command.profile.instance_id.empty()) {
+    offered_ids_.Add(command.fresh_id);
+    return Defer(&output_.answers, std::move(command.reply),
+                 ClassicJoinAnswer{.member_id = command.fresh_id, .must_confirm_id = true});
+  }
+  needs_proof_ = true;
+  if (offered_ids_.Take(command.member_id)) command.fresh_id = std::exchange(command.member_id, "");
+  const absl::StatusOr<Group*> found = FindOrCreate(command.group);
+  const absl::Status valid =
+      found.ok() ? CheckProtocol(**found, GroupProtocol::kKafkaClassic) : found.status();
+  if (!valid.ok()) return Defer(&output_.answers, std::move(command.reply), valid);
+  Group& group = **found;
+  ChangeClassic(group, now,
+                [&](const auto& step) { group.classic.Join(std::move(command), step); });
+  if (IsGone(group)) groups_.erase(groups_.find(group.name));  // it's new, and the join failed
+}
+
+void GroupCoordinator::ClassicSync(ClassicSyncCommand command, const Times& now) {
+  if (!CATAMARAN_GROUP_BUG(kSyncsUnproven)) needs_proof_ = true;
+  Group* group = Find(command.group);
+  if (group == nullptr) {
+    return Defer(&output_.answers, std::move(command.reply),
+                 UnknownMember(command.sender.member_id));
+  }
+  ChangeClassic(*group, now,
+                [&](const auto& step) { group->classic.Sync(std::move(command), step); });
+}
+
+void GroupCoordinator::ClassicHeartbeat(ClassicHeartbeatCommand command, const Times& now) {
+  Group* group = Find(command.group);
+  const absl::Status status = group == nullptr ? UnknownMember(command.sender.member_id)
+                                               : group->classic.Heartbeat(command.sender, now.mono);
+  if (status.ok()) return Answer<bool>(std::move(command.reply), true);
+  // A replaced coordinator must not make a member give up its partitions.
+  if (RefusalOf(status) != Refusal::kRebalancing) needs_proof_ = true;
+  Answer<bool>(std::move(command.reply), status);
+}
+
+void GroupCoordinator::ClassicLeave(ClassicLeaveCommand command, const Times& now) {
+  needs_proof_ = true;
+  std::vector<absl::Status> results(command.members.size(), UnknownMember(""));
+  Group* group = Find(command.group);
+  if (group != nullptr && group->classic.exists()) {
+    ChangeClassic(*group, now,
+                  [&](const auto& step) { results = group->classic.Leave(command.members, step); });
+  } else if (group != nullptr) {
+    // Kafka's tools remove members of every protocol with this request.
+    for (size_t i = 0; i < results.size(); ++i) {
+      std::string id = command.members[i].member_id;
+      const auto named = group->instances.find(command.members[i].instance_id);
+      if (id.empty() && named != group->instances.end()) id = named->second;
+      if (!group->members.contains(id)) continue;
+      RemoveMember(*group, id, UnknownMember(id), now);
+      results[i] = absl::OkStatus();
+    }
+  }
+  Defer(&output_.answers, std::move(command.reply), std::move(results));
+}
+
+}  // namespace catamaran::broker
