@@ -14,3 +14,5 @@ function(kafka_check name file)
     COMMAND ${PROJECT_SOURCE_DIR}/build/kafka/venv/bin/python tests/kafka/${file} --build ${PROJECT_BINARY_DIR} ${ARGN})
   set_tests_properties(${name} PROPERTIES FIXTURES_REQUIRED kafka_python_clients)
 endfunction()
+
+kafka_check(kafka_groups groups_test.py)

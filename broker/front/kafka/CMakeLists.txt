@@ -1,3 +1,4 @@
+add_subdirectory(groups)
 add_subdirectory(wire)
 catamaran_library(
   NAME catamaran_kafka_base
@@ -12,5 +13,5 @@ catamaran_library(
 catamaran_library(
   NAME catamaran_kafka
   SOURCES apis.cc server.cc session.cc session_home.cc
-  DEPS catamaran_admission catamaran_kafka_records
+  DEPS catamaran_admission catamaran_kafka_groups catamaran_kafka_records
   GRPC)

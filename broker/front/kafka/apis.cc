@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/front/kafka/groups/groups.h"
 #include "broker/front/kafka/metadata.h"
 #include "broker/front/kafka/records/records.h"
 #include "broker/front/kafka/wire/codec.h"
@@ -36,6 +37,7 @@ std::vector<Handler> MakeHandlers() {
       Row(ServeApiVersions, Operation::kDescribe, Resource::kCluster),
       Row(ServeMetadata, Operation::kDescribe, Resource::kTopic),
   };
+  AddGroupHandlers(&all);
   AddRecordHandlers(&all);
   std::sort(all.begin(), all.end(),
             [](const Handler& a, const Handler& b) { return a.api.key < b.api.key; });

@@ -1,0 +1,203 @@
+// Committed offsets: OffsetCommit, OffsetFetch, OffsetDelete.
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "base/error.h"
+#include "base/text.h"
+#include "base/utf8.h"
+#include "broker/front/kafka/groups/parts.h"
+
+namespace catamaran::broker::kafka {
+namespace {
+
+std::optional<TopicPartitionId> PartitionNamed(const metadata::MetadataImage& image,
+                                               const Caller& caller, const std::string& name,
+                                               int32_t index) {
+  const metadata::TopicRef topic = FindTopic(image, caller, Operation::kRead, name);
+  if (topic == nullptr || index < 0 || static_cast<size_t>(index) >= topic->partitions.size())
+    return std::nullopt;
+  return TopicPartitionId{topic->id, PartitionIndex(index)};
+}
+
+// Gives the response an entry for each partition of the request, and calls
+// `visit(partition, requested, error_code*)` for those that exist.
+template <class Request, class Visit>
+void MirrorPartitions(const Call& call, const Request& request,
+                      typename Request::Response* response, Visit visit) {
+  const metadata::ImageRef image = call.context->metadata->image();
+  response->topics.reserve(request.topics.size());
+  for (const auto& topic : request.topics) {
+    response->topics.push_back({topic.name});
+    auto& entries = response->topics.back().partitions;
+    entries.reserve(topic.partitions.size());  // the pointers must stay valid
+    for (const auto& each : topic.partitions) {
+      const auto id = PartitionNamed(*image, call.caller, topic.name, each.partition_index);
+      entries.push_back({each.partition_index,
+                         id.has_value() ? ErrorCode::kNone : ErrorCode::kUnknownTopicOrPartition});
+      if (id.has_value()) visit(*id, each, &entries.back().error_code);
+    }
+  }
+}
+
+// ---- committing ----
+
+ErrorCode CommitCodeOf(const absl::Status& status) {
+  if (ReasonOf(status) == Reason::kUnknownPartition) return ErrorCode::kUnknownTopicOrPartition;
+  switch (const ErrorCode code = GroupCodeOf(status)) {
+    case ErrorCode::kNonEmptyGroup:
+      return ErrorCode::kUnknownMemberId;
+    case ErrorCode::kFencedMemberEpoch:
+      return ErrorCode::kStaleMemberEpoch;
+    case ErrorCode::kGroupMaxSizeReached:
+      return ErrorCode::kInvalidCommitOffsetSize;
+    default:
+      return code;
+  }
+}
+
+void ServeOffsetCommit(const Call& call, OffsetCommitRequest request,
+                       Respond<OffsetCommitResponse> respond) {
+  // Without a generation, the sender is a tool, or a consumer that assigns partitions itself.
+  const bool is_member = request.generation_id_or_member_epoch >= 0;
+  CommitCommand command{.group = request.group_id,
+                        .member_id = is_member ? request.member_id : "",
+                        .member_epoch = request.generation_id_or_member_epoch,
+                        .instance_id = request.group_instance_id.value_or("")};
+  ErrorCode refusal = ErrorCode::kNone;
+  if (is_member && request.member_id.empty()) refusal = ErrorCode::kUnknownMemberId;
+  if (!IsPrintableName(request.group_id)) refusal = ErrorCode::kInvalidGroupId;
+  const auto response = Gather(std::move(respond));
+  std::vector<ErrorCode*> codes;  // in the order of command.offsets
+  const auto add = [&](const TopicPartitionId& id, const OffsetCommitRequest::Partition& each,
+                       ErrorCode* code) {
+    const std::string text = each.committed_metadata.value_or("");
+    *code = text.size() > kOffsetMetadataBytesMax ? ErrorCode::kOffsetMetadataTooLarge : refusal;
+    if (*code != ErrorCode::kNone) return;
+    StoredOffset offset{.offset = Offset(each.committed_offset)};
+    if (each.committed_leader_epoch >= 0)
+      offset.leader_epoch = LeaderEpoch(each.committed_leader_epoch);
+    offset.metadata = IsUtf8(text) ? text : Shown(text);  // Kafka, too, keeps only text
+    command.offsets.emplace_back(id, std::move(offset));
+    codes.push_back(code);
+  };
+  MirrorPartitions(call, request, response.get(), add);
+  if (codes.empty()) return;
+  command.reply = [response, codes](const absl::StatusOr<std::vector<absl::Status>>& stored) {
+    for (size_t i = 0; i < codes.size(); ++i)
+      *codes[i] = CommitCodeOf(stored.ok() ? (*stored)[i] : stored.status());
+  };
+  call.context->groups->Commit(call, std::move(command));
+}
+
+// ---- fetching ----
+
+// By topic and partition, so that a partition that is asked for twice is answered once.
+using NamedOffsets = std::map<std::string, std::map<int32_t, std::optional<StoredOffset>>>;
+
+std::optional<PartitionSet> PartitionsIfAllKnown(const Call& call, const NamedOffsets& asked) {
+  const metadata::ImageRef image = call.context->metadata->image();
+  PartitionSet ids;
+  for (const auto& [name, partitions] : asked) {
+    for (const auto& [index, offset] : partitions) {
+      const auto id = PartitionNamed(*image, call.caller, name, index);
+      if (!id.has_value()) return std::nullopt;
+      ids.push_back(*id);
+    }
+  }
+  return AsPartitionSet(std::move(ids));
+}
+
+template <class Topic>
+void ListOffsetsByTopic(const NamedOffsets& offsets, ErrorCode error, std::vector<Topic>* out) {
+  for (const auto& [name, partitions] : offsets) {
+    out->push_back({name});
+    for (const auto& [index, found] : partitions) {
+      const StoredOffset offset = found.value_or(StoredOffset{.offset = Offset(-1)});
+      out->back().partitions.push_back(
+          {index, offset.offset.value(), offset.leader_epoch.value(), offset.metadata, error});
+    }
+  }
+}
+
+// `Wanted` and `Found` are the request and the response, or from version 8 on one of their groups.
+template <class Wanted, class Found>
+void FetchOffsetsOfGroup(const Call& call, const Wanted& wanted, std::shared_ptr<Found> out) {
+  FetchOffsetsCommand command{wanted.group_id};
+  std::optional<NamedOffsets> asked;
+  if (wanted.topics.has_value()) {
+    asked.emplace();
+    for (const auto& topic : *wanted.topics) {
+      auto& partitions = (*asked)[topic.name];
+      for (int32_t index : topic.partition_indexes) partitions.try_emplace(index);
+    }
+    // This broker might not know a topic yet that has offsets. Then the names are looked up later.
+    command.partitions = PartitionsIfAllKnown(call, *asked);
+  }
+  command.reply = [out, asked = std::move(asked), caller = call.caller,
+                   context = call.context](absl::StatusOr<PartitionOffsets> found) mutable {
+    const bool wants_all = !asked.has_value();
+    NamedOffsets offsets = std::move(asked).value_or(NamedOffsets());
+    out->error_code = GroupCodeOf(found.status());
+    const metadata::ImageRef image = context->metadata->image();
+    for (auto& [id, offset] : std::move(found).value_or(PartitionOffsets())) {
+      const metadata::TopicRef topic = FindTopic(*image, caller, Operation::kDescribe, id.topic);
+      if (topic == nullptr || !(wants_all || offsets.contains(topic->name))) continue;
+      auto& partitions = offsets[topic->name];
+      const int32_t index = id.partition.value();
+      if (wants_all || partitions.contains(index)) partitions[index] = std::move(offset);
+    }
+    // Version 1 has errors only for partitions.
+    ListOffsetsByTopic(offsets, out->error_code, &out->topics);
+  };
+  call.context->groups->FetchOffsets(call, std::move(command));
+}
+
+void ServeOffsetFetch(const Call& call, OffsetFetchRequest request,
+                      Respond<OffsetFetchResponse> respond) {
+  const auto response = Gather(std::move(respond));
+  if (call.version < 8) return FetchOffsetsOfGroup(call, request, response);
+  response->groups.reserve(request.groups.size());  // the pointers must stay valid
+  std::set<std::string_view> seen;
+  for (const OffsetFetchRequest::Group& group : request.groups) {
+    if (!seen.insert(group.group_id).second) continue;
+    response->groups.push_back({.group_id = group.group_id, .error_code = kAskAgain});
+    if (seen.size() > kGroupsPerRequestMax) continue;
+    FetchOffsetsOfGroup(
+        call, group,
+        std::shared_ptr<OffsetFetchResponse::Group>(response, &response->groups.back()));
+  }
+}
+
+// ---- deleting ----
+
+void ServeOffsetDelete(const Call& call, OffsetDeleteRequest request,
+                       Respond<OffsetDeleteResponse> respond) {
+  const auto response = Gather(std::move(respond));
+  std::vector<TopicPartitionId> ids;
+  std::vector<ErrorCode*> codes;
+  MirrorPartitions(call, request, response.get(),
+                   [&](const TopicPartitionId& id, const auto&, ErrorCode* code) {
+                     ids.push_back(id);
+                     codes.push_back(code);
+                   });
+  DeleteOffsetsCommand command{request.group_id, AsPartitionSet(ids)};
+  command.reply = [response, ids, codes](const absl::StatusOr<PartitionSet>& kept) {
+    response->error_code = GroupCodeOf(kept.status());
+    if (!kept.ok()) return response->topics.clear();
+    for (size_t i = 0; i < ids.size(); ++i) {
+      if (Contains(*kept, ids[i])) *codes[i] = ErrorCode::kGroupSubscribedToTopic;
+    }
+  };
+  call.context->groups->DeleteOffsets(call, std::move(command));
+}
+
+}  // namespace
+
+void AddCommitHandlers(std::vector<Handler>* handlers) {
+  handlers->push_back(Row(ServeOffsetCommit, Operation::kRead, Resource::kGroup));
+  handlers->push_back(Row(ServeOffsetFetch, Operation::kDescribe, Resource::kGroup));
+  handlers->push_back(Row(ServeOffsetDelete, Operation::kDelete, Resource::kGroup));
+}
+
+}  // namespace catamaran::broker::kafka
