@@ -4,7 +4,7 @@ set(metadata_sources
     image/nearest_name.cc image/partition_codec.cc controller/partition_moves.cc image/partition_rules.cc
     controller/placement.cc controller/placement_quotas.cc controller/rebalance.cc image/replay.cc image/replay_snapshot.cc service/replicated_image.cc
     service/service_commands.cc service/service_core.cc service/service_disks.cc service/service_moves.cc service/service_refresh.cc service/service_sessions.cc controller/slow_disks.cc
-    image/topic_config.cc service/watch_hub.cc)
+    image/topic_config.cc service/watch_hub.cc image/kafka_settings.cc)
 catamaran_library(
   NAME catamaran_metadata
   SOURCES ${metadata_sources}

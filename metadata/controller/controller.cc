@@ -11,6 +11,7 @@
 #include "metadata/controller/placement.h"
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/hash.h"
+#include "metadata/image/kafka_settings.h"
 #include "metadata/image/planted_bugs.h"
 #include "metadata/image/topic_config.h"
 
@@ -191,6 +192,7 @@ absl::StatusOr<Decision> Decide(const CreateTopicCommand& command, const Metadat
     factor = static_cast<int32_t>(command.assignments[0].size());
   }
   CATAMARAN_RETURN_IF_ERROR(ValidateTopicConfigs(command.configs));
+  CATAMARAN_RETURN_IF_ERROR(CheckSettingsLevel(command.configs, image.feature_level()));
 
   Decision decision;
   do {
@@ -212,10 +214,7 @@ absl::StatusOr<Decision> Decide(const CreateTopicCommand& command, const Metadat
   if (NeedsMinInSync(configs, static_cast<size_t>(factor), limits)) {
     configs.try_emplace(kMinInSync, kMinInSyncOfThree);
   }
-  if (auto durability = limits.topic_defaults.find(kDurabilityName);
-      durability != limits.topic_defaults.end()) {
-    configs.insert(*durability);
-  }
+  SetFirstDurability(limits.topic_defaults, &configs);
   for (const auto& [name, value] : configs) {
     auto* config = decision.records.emplace_back().mutable_topic_config();
     config->set_topic_id(decision.topic.uuid.ToBytes());
@@ -312,6 +311,8 @@ absl::StatusOr<Decision> Decide(const UpdateTopicConfigCommand& command, const M
   }
   CATAMARAN_RETURN_IF_ERROR(ValidateTopicConfigs(command.set));
   CATAMARAN_RETURN_IF_ERROR(ValidateTopicConfigs(after));
+  CATAMARAN_RETURN_IF_ERROR(CheckSettingsLevel(command.set, image.feature_level()));
+  AlignDurability(topic->configs, command.set, limits.topic_defaults, &after);
 
   Decision decision;
   decision.topic = topic->id;

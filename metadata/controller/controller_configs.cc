@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "metadata/controller/controller_decide.h"
 #include "metadata/image/dynamic_config.h"
+#include "metadata/image/kafka_settings.h"
 
 namespace catamaran::metadata {
 namespace {
@@ -102,6 +103,8 @@ absl::StatusOr<Decision> Decide(const UpdateConfigCommand& command, const Metada
   // With a lower min.insync.replicas, eligible replicas might no longer be needed.
   DynamicConfigs configs = image.configs();
   configs.cluster.values = std::move(after);
+  CATAMARAN_RETURN_IF_ERROR(
+      CheckSettingsLevel(ClusterTopicDefaults(configs), image.feature_level()));
   ControllerLimits changed = limits;
   changed.topic_defaults = WithClusterDefaults(configs, limits.topic_defaults);
   ChangeAllPartitions(std::nullopt, image, changed,

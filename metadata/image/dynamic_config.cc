@@ -28,6 +28,13 @@ constexpr DynamicSetting kSettings[] = {
     {{"cluster.leader_rebalance_interval_ms", kLong, "60000", 0, kDayMs, "", true,
       "How often leadership moves back to the preferred leaders, in milliseconds. 0: never."},
      false},
+    {{"follower.replication.throttled.rate", kLong, "0", 0, INT64_MAX, "", false,
+      "Set by Kafka's reassignment tool. Has no effect: only the sender of a copy limits its "
+      "speed."},
+     true},
+    {{"leader.replication.throttled.rate", kLong, "0", 0, INT64_MAX, "", true,
+      "Set by Kafka's reassignment tool. While it is above 0, it replaces moves.bytes_per_second."},
+     true},
     {{"limits.calls", kInt, "50000", kCallLimitMin, 1'000'000, "", true,
       "Maximum number of concurrent requests and streams of a broker, for all connections "
       "together."},
@@ -53,6 +60,9 @@ constexpr DynamicSetting kSettings[] = {
       "Maximum number of partitions that are copied to other brokers at the same time. Further "
       "moves wait."},
      false},
+    {{"replica.alter.log.dirs.io.max.bytes.per.second", kLong, "0", 0, INT64_MAX, "", false,
+      "Set by Kafka's reassignment tool. Has no effect: a broker has one data directory."},
+     true},
     {{"storage.free_bytes_reserve", kLong, "67108864", 0, kTebibyte, "", true,
       "Free space to keep on the disk of a broker, in bytes. When less would be left, writes are "
       "rejected. 0: writes are rejected only when the disk is full."},

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/text.h"
+#include "metadata/image/kafka_settings.h"
 #include "metadata/image/nearest_name.h"
 
 namespace catamaran::metadata {
@@ -21,13 +22,12 @@ using enum ConfigType;
 constexpr ConfigDefinition kDefinitions[] = {
     {"cleanup.policy", kList, "delete", 0, 0, "delete|compact", true,
      "What happens to old records. delete: they are deleted by age and size. compact: the last "
-     "record of each key is kept. compact,delete: both."},
+     "record of each key is kept. compact,delete: both. Empty: all records are kept."},
     {"compression.gzip.level", kInt, "-1", -1, 9, "", false, "Compression level for gzip."},
     {"compression.lz4.level", kInt, "9", 1, 17, "", false, "Compression level for lz4."},
     {"compression.type", kString, "producer", 0, 0, "producer|uncompressed|gzip|snappy|lz4|zstd",
-     true,
-     "Compression of stored batches. Only 'producer' is supported: batches are stored as the "
-     "producer compressed them."},
+     false,
+     "Compression of stored batches. Batches are always stored as the producer compressed them."},
     {"compression.zstd.level", kInt, "3", -131072, 22, "", false, "Compression level for zstd."},
     {"delete.retention.ms", kLong, "86400000", 0, kMaxLong, "", true,
      "How long a tombstone (a record without a value) is kept after compaction has removed the "
@@ -35,16 +35,21 @@ constexpr ConfigDefinition kDefinitions[] = {
     {"durability", kString, "sync", 0, 0, "sync|async", true,
      "When records are acknowledged. sync: after they are synced to disk. async: after they are "
      "written to the page cache."},
+    {"errors.deadletterqueue.group.enable", kBool, "false", 0, 0, "", false,
+     "Whether share groups can use the topic for records that they failed to process."},
     {"file.delete.delay.ms", kLong, "60000", 0, kMaxLong, "", false,
      "Delay before the file of a removed segment is deleted, in milliseconds."},
-    {"flush.messages", kLong, kMaxLongText, 1, kMaxLong, "", false,
-     "Records between forced syncs. Use 'durability' instead."},
+    {"flush.messages", kLong, kMaxLongText, 1, kMaxLong, "", true,
+     "Kafka's way to set 'durability'. Setting it to 1 means sync, and to any other value async. "
+     "If it isn't set, or both are set together, 'durability' decides."},
     {"flush.ms", kLong, kMaxLongText, 0, kMaxLong, "", false,
      "Milliseconds between forced syncs. Use 'durability' instead."},
     {"follower.replication.throttled.replicas", kList, "", 0, 0, "", false,
      "Replicas whose fetching is throttled."},
     {"index.interval.bytes", kInt, "16384", 0, kMaxInt, "", true,
      "Bytes of log per entry of the offset and time indexes, at least 4096."},
+    {"internal.segment.bytes", kInt, "1073741824", 1, kMaxInt, "", false,
+     "Segment size in tests of Kafka. Use segment.bytes instead."},
     {"leader.replication.throttled.replicas", kList, "", 0, 0, "", false,
      "Replicas whose sending is throttled."},
     {"local.retention.bytes", kLong, "-2", -2, kMaxLong, "", false,
@@ -54,14 +59,21 @@ constexpr ConfigDefinition kDefinitions[] = {
     {"max.compaction.lag.ms", kLong, kMaxLongText, 1, kMaxLong, "", true,
      "Maximum time before a record is compacted, in milliseconds. When it is over, the log is "
      "compacted regardless of min.cleanable.dirty.ratio."},
-    {"max.message.bytes", kInt, "1048588", 0, kMaxMessageBytesLimit, "", true,
-     "Maximum size of a record batch as it is sent, in bytes."},
+    {"max.decompressed.message.bytes", kInt, "2147483639", 1, kMaxInt - 8, "", false,
+     "Maximum size after decompression, in bytes. Use limits.decompressed_bytes instead."},
+    {"max.message.bytes", kInt, "1048588", 0, kMaxInt, "", true,
+     "Maximum size of a record batch as it is sent, in bytes. Values above 8 MiB count as 8 MiB."},
     {"message.downconversion.enable", kBool, "true", 0, 0, "", false,
      "Has no effect, as in Kafka."},
+    {"message.format.version", kString, "3.0-IV1", 0, 0, "", false,
+     "Format of records, before Kafka 4.0."},
     {"message.timestamp.after.max.ms", kLong, "3600000", 0, kMaxLong, "", true,
      "How far in the future a record's timestamp can be, in milliseconds."},
     {"message.timestamp.before.max.ms", kLong, kMaxLongText, 0, kMaxLong, "", true,
      "How far in the past a record's timestamp can be, in milliseconds."},
+    {"message.timestamp.difference.max.ms", kLong, kMaxLongText, 0, kMaxLong, "", false,
+     "Limit for timestamps, before Kafka 4.0. Use message.timestamp.after.max.ms and "
+     "message.timestamp.before.max.ms instead."},
     {"message.timestamp.type", kString, "CreateTime", 0, 0, "CreateTime|LogAppendTime", true,
      "Timestamps of records. CreateTime: set by the producer. LogAppendTime: set by the broker."},
     {"min.cleanable.dirty.ratio", kDouble, "0.5", 0, 1, "", true,
@@ -74,13 +86,18 @@ constexpr ConfigDefinition kDefinitions[] = {
      "replicas uses 2."},
     {"preallocate", kBool, "false", 0, 0, "", false,
      "Reserve disk space for a whole segment when it is created."},
+    {"remote.copy.lag.bytes", kLong, "-1", -1, kMaxLong, "", false,
+     "Bytes by which copying to remote storage is delayed."},
+    {"remote.copy.lag.ms", kLong, "0", -1, kMaxLong, "", false,
+     "Milliseconds by which copying to remote storage is delayed."},
     {"remote.log.copy.disable", kBool, "false", 0, 0, "", false, "Stop copying to remote storage."},
     {"remote.log.delete.on.disable", kBool, "false", 0, 0, "", false,
      "Delete remote segments when remote storage is disabled."},
-    {"remote.storage.enable", kBool, "false", 0, 0, "", true,
-     "Keep old segments in remote storage. Only 'false' is supported."},
-    {"retention.bytes", kLong, "-1", -1, kMaxLong, "", true,
-     "Size of a partition above which its oldest segments are deleted, in bytes. -1: no limit."},
+    {"remote.storage.enable", kBool, "false", 0, 0, "", false,
+     "Keep old segments in remote storage. All segments stay on the brokers' disks."},
+    {"retention.bytes", kLong, "-1", -kMaxLong - 1, kMaxLong, "", true,
+     "Size of a partition above which its oldest segments are deleted, in bytes. -1 or less: no "
+     "limit."},
     {"retention.ms", kLong, "604800000", -1, kMaxLong, "", true,
      "A segment is deleted when its newest record is older than this, in milliseconds. -1: no "
      "limit. If records are already older when they arrive, their age counts from the time of "
@@ -105,12 +122,6 @@ absl::Status Invalid(std::string_view name, std::string_view value, std::string_
                    {{"config", std::string(name)}, {"value", shown}});
 }
 
-absl::Status NotSupported(std::string_view name, std::string_view value, std::string_view why) {
-  return MakeError(Reason::kNotSupported,
-                   Cat("'", value, "' isn't supported for setting '", name, "': ", why),
-                   {{"config", std::string(name)}, {"value", std::string(value)}});
-}
-
 // "a|b" -> "a, b"
 std::string Listed(std::string_view alternatives) {
   std::string listed;
@@ -123,6 +134,7 @@ std::string Listed(std::string_view alternatives) {
 std::vector<std::string_view> Items(const ConfigDefinition& definition, std::string_view value) {
   std::vector<std::string_view> items;
   if (definition.type != kList) return {value};
+  if (value.empty()) return items;
   for (std::string_view item : Split(value, ',')) {
     items.push_back(StripSpaces(item));
   }
@@ -161,19 +173,6 @@ absl::Status CheckAllowed(const ConfigDefinition& definition, std::string_view v
   return absl::OkStatus();
 }
 
-// Rejects values that Kafka supports and this broker doesn't.
-absl::Status CheckServed(std::string_view name, std::string_view value) {
-  if (name == "compression.type" && value != "producer") {
-    return NotSupported(name, value,
-                        "batches are stored as the producer compressed them. Use 'producer', and "
-                        "set the compression in the producer.");
-  }
-  if (name == "remote.storage.enable" && value == "true") {
-    return NotSupported(name, value, "there is no remote storage. Use 'false'.");
-  }
-  return absl::OkStatus();
-}
-
 // The effective value and its origin.
 std::pair<std::string_view, ConfigOrigin> Effective(
     const ConfigDefinition& definition, const std::map<std::string, std::string>& configs,
@@ -184,7 +183,8 @@ std::pair<std::string_view, ConfigOrigin> Effective(
         std::pair{&own, ConfigOrigin::kBroker}}) {
     // The default durability is written into each topic when it's created: all brokers must agree
     // from the start how durable an acknowledged record is.
-    if (origin != ConfigOrigin::kTopic && name == kDurabilityName) continue;
+    const bool of_durability = name == kDurabilityName || name == kFlushMessagesName;
+    if (origin != ConfigOrigin::kTopic && of_durability) continue;
     auto it = values->find(name);
     if (it != values->end() && ValidateTopicConfig(name, it->second).ok()) {
       return {it->second, origin};
@@ -242,8 +242,7 @@ absl::Status ValidateConfigValue(const ConfigDefinition& definition, std::string
 
 absl::Status ValidateTopicConfig(std::string_view name, std::string_view value) {
   CATAMARAN_RETURN_IF_ERROR(CheckTopicConfigName(name));
-  CATAMARAN_RETURN_IF_ERROR(ValidateConfigValue(*FindTopicConfigDefinition(name), value));
-  return CheckServed(name, value);
+  return ValidateConfigValue(*FindTopicConfigDefinition(name), value);
 }
 
 absl::Status ValidateTopicConfigs(const std::map<std::string, std::string>& configs) {
@@ -281,7 +280,7 @@ TopicConfig EffectiveTopicConfig(const std::map<std::string, std::string>& confi
   config.segment_bytes = number("segment.bytes");
   config.segment_ms = number("segment.ms");
   config.segment_jitter_ms = number("segment.jitter.ms");
-  config.retention_bytes = number("retention.bytes");
+  config.retention_bytes = std::max<int64_t>(number("retention.bytes"), -1);
   config.retention_ms = number("retention.ms");
   // With an entry for every small batch, the index would be too large for the checkpoint.
   config.index_interval_bytes = std::max<int64_t>(number("index.interval.bytes"), 4096);
@@ -294,8 +293,9 @@ TopicConfig EffectiveTopicConfig(const std::map<std::string, std::string>& confi
   config.min_compaction_lag_ms = number("min.compaction.lag.ms");
   config.max_compaction_lag_ms = number("max.compaction.lag.ms");
   config.preallocate = text("preallocate") == "true";
-  // A batch is stored in one segment, so the smaller limit applies.
-  config.max_message_bytes = std::min(number("max.message.bytes"), config.segment_bytes);
+  // A batch is stored in one segment and sent in one request, so the smallest limit applies.
+  config.max_message_bytes =
+      std::min({number("max.message.bytes"), config.segment_bytes, kMaxMessageBytesLimit});
   config.log_append_time = text("message.timestamp.type") == "LogAppendTime";
   config.timestamp_before_max_ms = number("message.timestamp.before.max.ms");
   config.timestamp_after_max_ms = number("message.timestamp.after.max.ms");

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "gmock/gmock.h"
 #include "metadata/image/dynamic_config.h"
+#include "metadata/image/kafka_settings.h"
 #include "tests/metadata/metadata_fixture.h"
 
 namespace catamaran::metadata {
@@ -78,7 +79,7 @@ TEST_F(ControllerConfigsTest, RefusalsNameWhatWasMeant) {
   EXPECT_THAT(message(Set({{"log.level", "loud"}}), Reason::kInvalidConfig), HasSubstr("warning"));
   EXPECT_THAT(message(SetOf(BrokerId(1), {{"limits.partitions", "5"}}), Reason::kInvalidConfig),
               HasSubstr("for the cluster"));
-  message(Set({{"topic.compression.type", "gzip"}}), Reason::kNotSupported);
+  message(Set({{"topic.compression.type", "zip"}}), Reason::kInvalidConfig);
   message(Set({{"limits.calls", "1"}}), Reason::kInvalidConfig);
   message(Set({{"topic.", "1"}}), Reason::kInvalidConfig);
   message(Set({{"", "1"}}), Reason::kInvalidConfig);
@@ -158,6 +159,27 @@ TEST_F(ControllerConfigsTest, ValuesComeFromTheNearestPlace) {
   EXPECT_EQ(find(one, started_with, "topic.retention.ms").first, "absent") << "the cluster's alone";
   EXPECT_EQ(find(kNoBroker, started_with, "topic.retention.ms"),
             Found("7", ConfigOrigin::kCluster));
+}
+
+TEST_F(ControllerConfigsTest, FlushMessagesMarksATopicAsOnceAsync) {
+  const auto topic = [this](const char* name) { return machine_.image()->FindTopic(name); };
+  ASSERT_TRUE(machine_.Run(CreateTopicCommand{.name = "old"}).ok());
+  ConfigsIn(Set({{"topic.flush.messages", "50"}}));
+  ASSERT_TRUE(machine_.Run(CreateTopicCommand{.name = "new"}).ok());
+  EXPECT_TRUE(topic("new")->was_async);
+  EXPECT_FALSE(topic("old")->was_async);
+  for (const std::string value : {"2", "1"}) {
+    ASSERT_TRUE(machine_.Run(UpdateTopicConfigCommand{"old", {{"flush.messages", value}}}).ok());
+    EXPECT_EQ(EffectiveTopicConfig(topic("old")->configs).durability_sync, value == "1");
+    EXPECT_TRUE(topic("old")->was_async);
+  }
+}
+
+TEST_F(ControllerConfigsTest, KafkasThrottleReplacesTheLimitOfMoves) {
+  ConfigsIn(Set({{"moves.bytes_per_second", "7"}}));
+  ConfigsIn(SetOf(BrokerId(2), {{"leader.replication.throttled.rate", "9"}}));
+  EXPECT_EQ(MoveBytesPerSecond(configs(), BrokerId(1)), 7);
+  EXPECT_EQ(MoveBytesPerSecond(configs(), BrokerId(2)), 9);
 }
 
 // The order of the table, and that every default is a value that may be set.

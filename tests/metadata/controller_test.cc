@@ -125,8 +125,8 @@ TEST_F(ControllerTest, RefusesMoreReplicasThanBrokers) {
   EXPECT_EQ(ReasonIn(machine_.Run(command)), Reason::kInvalidArgument);
 }
 
-TEST_F(ControllerTest, RefusesSettingsThatArentServed) {
-  for (auto [name, value, reason] : {std::tuple{"compression.type", "zstd", Reason::kNotSupported},
+TEST_F(ControllerTest, RefusesInvalidSettings) {
+  for (auto [name, value, reason] : {std::tuple{"compression.type", "zip", Reason::kInvalidConfig},
                                      {"retention.ms", "soon", Reason::kInvalidConfig},
                                      {"retention.mss", "1", Reason::kInvalidConfig}}) {
     CreateTopicCommand command = CreateTopic("a");

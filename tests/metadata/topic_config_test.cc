@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "gtest/gtest.h"
+#include "metadata/image/kafka_settings.h"
 #include "metadata/image/nearest_name.h"
 
 namespace catamaran::metadata {
@@ -112,12 +113,11 @@ TEST(TopicConfig, RefusesWrongValues) {
         {"min.cleanable.dirty.ratio", "1.5", Reason::kInvalidConfig},
         {"min.cleanable.dirty.ratio", "nan", Reason::kInvalidConfig},
         {"cleanup.policy", "delete,shrink", Reason::kInvalidConfig},
-        {"max.message.bytes", "8388609", Reason::kInvalidConfig},
+        {"max.message.bytes", "2147483648", Reason::kInvalidConfig},
         {"durability", "fsync", Reason::kInvalidConfig},
         {"durability", "sy\nnc", Reason::kInvalidConfig},
         {"nonsense", "1", Reason::kInvalidConfig},
-        {"compression.type", "gzip", Reason::kNotSupported},
-        {"remote.storage.enable", "true", Reason::kNotSupported}}) {
+        {"compression.type", "zip", Reason::kInvalidConfig}}) {
     absl::Status status = ValidateTopicConfig(name, value);
     EXPECT_EQ(ReasonOf(status), reason) << name << "=" << value << ": " << status;
   }
@@ -125,6 +125,29 @@ TEST(TopicConfig, RefusesWrongValues) {
   EXPECT_TRUE(ValidateTopicConfig("retention.ms", "-1").ok());
   EXPECT_TRUE(ValidateTopicConfig("cleanup.policy", "compact, delete").ok());
   EXPECT_TRUE(ValidateTopicConfig("follower.replication.throttled.replicas", "0:1,1:2").ok());
+}
+
+TEST(TopicConfig, WhatOlderBrokersCantReadNeedsTheFeatureLevel) {
+  const ConfigValues all = {{"cleanup.policy", ""},
+                            {"compression.type", "gzip"},
+                            {"errors.deadletterqueue.group.enable", "true"},
+                            {"max.decompressed.message.bytes", "1"},
+                            {"max.message.bytes", "8388609"},
+                            {"remote.copy.lag.bytes", "1"},
+                            {"remote.storage.enable", "true"},
+                            {"retention.bytes", "-2"}};
+  EXPECT_TRUE(ValidateTopicConfigs(all).ok());
+  EXPECT_TRUE(CheckSettingsLevel(all, 4).ok());
+  for (const auto& setting : all) {
+    EXPECT_EQ(ReasonOf(CheckSettingsLevel({setting}, 3)), Reason::kUnsupportedVersion)
+        << setting.first;
+  }
+  EXPECT_TRUE(
+      CheckSettingsLevel({{"max.message.bytes", "8388608"}, {"flush.messages", "2"}}, 3).ok());
+  const TopicConfig config = EffectiveTopicConfig(all);
+  EXPECT_EQ(config.max_message_bytes, kMaxMessageBytesLimit);
+  EXPECT_EQ(config.retention_bytes, -1);
+  EXPECT_FALSE(config.delete_old_segments || config.compact);
 }
 
 TEST(TopicConfig, CompactedTopics) {

@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "broker/clocks/clock_watch.h"
-#include "metadata/image/dynamic_config.h"
+#include "metadata/image/kafka_settings.h"
 
 namespace catamaran::broker {
 namespace {
@@ -259,9 +259,7 @@ void ReplicaShard::ApplyDelta(const metadata::ImageRef& image,
     if (topic.ok()) ApplyTopic(**topic);
   }
   if (delta.configs != nullptr) {
-    throttle_->SetRate(
-        metadata::DynamicNumber(*delta.configs, catalog_->self(), "moves.bytes_per_second")
-            .value_or(0));
+    throttle_->SetRate(metadata::MoveBytesPerSecond(*delta.configs, catalog_->self()));
     if (started_) ReapplyTopics();
   }
   const bool somebody_serves_now =

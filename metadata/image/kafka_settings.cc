@@ -1,0 +1,86 @@
+#include "metadata/image/kafka_settings.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "base/error.h"
+#include "base/text.h"
+#include "metadata/image/dynamic_config.h"
+
+namespace catamaran::metadata {
+namespace {
+
+bool NeedsKafkaSettingsLevel(std::string_view name, std::string_view value) {
+  if (name == "cleanup.policy") return value.empty();
+  if (name == "compression.type") return value != "producer";
+  if (name == "max.message.bytes") return ParseNumber<int64_t>(value) > kMaxMessageBytesLimit;
+  if (name == "remote.storage.enable") return value == "true";
+  if (name == "retention.bytes") return ParseNumber<int64_t>(value) < -1;
+  return name == "errors.deadletterqueue.group.enable" || name == "internal.segment.bytes" ||
+         name == "max.decompressed.message.bytes" || name == "message.format.version" ||
+         name == "message.timestamp.difference.max.ms" || name.starts_with("remote.copy.lag.");
+}
+
+std::string StoredDurability(const ConfigValues& configs) {
+  const auto it = configs.find(kDurabilityName);
+  return it == configs.end() ? "sync" : it->second;
+}
+
+std::optional<std::string> DurabilityByFlush(const ConfigValues& configs) {
+  const auto it = configs.find(kFlushMessagesName);
+  if (it == configs.end()) return std::nullopt;
+  return ParseNumber<int64_t>(it->second) == 1 ? "sync" : "async";
+}
+
+std::optional<std::string> AskedDurability(const ConfigValues& configs) {
+  if (configs.contains(kDurabilityName)) return StoredDurability(configs);
+  return DurabilityByFlush(configs);
+}
+
+}  // namespace
+
+absl::Status CheckSettingsLevel(const ConfigValues& configs, int32_t feature_level) {
+  if (feature_level >= kFeatureLevelOfKafkaSettings) return absl::OkStatus();
+  for (const auto& [name, value] : configs) {
+    if (!NeedsKafkaSettingsLevel(name, value)) continue;
+    return MakeError(Reason::kUnsupportedVersion,
+                     Cat("'", name, "=", value.substr(0, 100), "' needs feature level ",
+                         kFeatureLevelOfKafkaSettings, ", and the cluster uses ", feature_level,
+                         ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."),
+                     {{"feature_level", Cat(feature_level)}});
+  }
+  return absl::OkStatus();
+}
+
+void SetFirstDurability(const ConfigValues& defaults, ConfigValues* configs) {
+  std::optional<std::string> durability = AskedDurability(*configs);
+  if (!durability.has_value()) durability = AskedDurability(defaults);
+  if (durability.has_value()) (*configs)[kDurabilityName] = *durability;
+}
+
+void AlignDurability(const ConfigValues& before, const ConfigValues& set,
+                     const ConfigValues& defaults, ConfigValues* after) {
+  if (set.contains(kFlushMessagesName)) {
+    (*after)[kDurabilityName] = *AskedDurability(set);
+  } else if (set.contains(kDurabilityName) ||
+             before.contains(kDurabilityName) != after->contains(kDurabilityName)) {
+    if (DurabilityByFlush(*after) != StoredDurability(*after)) after->erase(kFlushMessagesName);
+  } else if (!after->contains(kFlushMessagesName) &&
+             DurabilityByFlush(before) == StoredDurability(before)) {
+    after->erase(kDurabilityName);
+    SetFirstDurability(defaults, after);
+  }
+}
+
+std::string FlushMessagesOf(const ConfigValues& configs) {
+  return StoredDurability(configs) == "sync" ? "1" : Cat(INT64_MAX);
+}
+
+int64_t MoveBytesPerSecond(const DynamicConfigs& configs, BrokerId broker) {
+  constexpr int64_t kRateMax = int64_t{1} << 40;  // as for moves.bytes_per_second
+  const auto throttle = DynamicNumber(configs, broker, "leader.replication.throttled.rate");
+  if (throttle > 0) return std::min(*throttle, kRateMax);
+  return DynamicNumber(configs, broker, "moves.bytes_per_second").value_or(0);
+}
+
+}  // namespace catamaran::metadata

@@ -1,0 +1,40 @@
+// Rules for the settings that exist for Kafka's clients.
+//
+// Only `durability` decides when records are acknowledged. The controller writes it when a command
+// sets flush.messages. So replay, TopicState::was_async and older versions need not know that name.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "absl/status/status.h"
+#include "metadata/image/config_values.h"
+
+namespace catamaran::metadata {
+
+inline constexpr char kFlushMessagesName[] = "flush.messages";
+
+// From this level on, topics can have all settings and values that Kafka accepts.
+inline constexpr int32_t kFeatureLevelOfKafkaSettings = 4;
+
+// kUnsupportedVersion if a broker at `feature_level` might not read one of these valid topic
+// settings. It would use the default, and so might delete records that the others keep.
+absl::Status CheckSettingsLevel(const ConfigValues& configs, int32_t feature_level);
+
+// Adds the durability to a new topic's `configs`, unless they have one. It comes from their
+// flush.messages, else from `defaults` in the same way. Adds nothing if none of these is set.
+void SetFirstDurability(const ConfigValues& defaults, ConfigValues* configs);
+
+// Keeps durability and flush.messages in step in `after`: the settings that a command, which sets
+// `set`, has made of `before`. If the command sets both, both stay as they are.
+void AlignDurability(const ConfigValues& before, const ConfigValues& set,
+                     const ConfigValues& defaults, ConfigValues* after);
+
+// A value of flush.messages that means the durability of a topic with `configs`.
+std::string FlushMessagesOf(const ConfigValues& configs);
+
+// The speed limit for the copies that `broker` sends: Kafka's throttle, else
+// moves.bytes_per_second. 0: none.
+int64_t MoveBytesPerSecond(const DynamicConfigs& configs, BrokerId broker);
+
+}  // namespace catamaran::metadata
