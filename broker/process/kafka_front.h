@@ -18,6 +18,7 @@ class KafkaFront {
   absl::Status Listen(const BrokerConfig* config, Broker* broker,
                       std::shared_ptr<Admission> admission);
   void Describe(metadata::RegisterBrokerCommand* command) const;
+  const std::string& advertised() const { return advertised_; }  // empty: off
   void Stop();
 
  private:

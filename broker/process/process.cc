@@ -73,6 +73,7 @@ class BrokerProcessImpl final : public BrokerProcess, private Front {
   bool Stop(Duration timeout) override;
   HostPort client_address() const override { return client_address_; }
   HostPort http_address() const override { return http_address_; }
+  std::string kafka_address() const override { return kafka_.advertised(); }
   std::string peer_address() const override {
     const std::vector<std::string> advertised = broker_->quorum().advertised;
     return advertised.empty() ? "" : advertised.front();
@@ -289,9 +290,7 @@ BrokerSeams BrokerProcessImpl::MakeSeams() {
 absl::Status BrokerProcessImpl::MakeBroker() {
   quorum_transport_ = MakePeerTransport();
   replication_transport_ = MakeReplicationTransport([this] {
-    RpcParts parts = MakeRpcParts();
-    parts.handlers.quorum = nullptr;  // nobody forwards these, and they would be served too long
-    services_for_brokers_ = MakeServicesForBrokers(parts);
+    services_for_brokers_ = MakeServicesForBrokers(MakeRpcParts());
     std::vector<grpc::Service*> services;
     for (const auto& service : services_for_brokers_) services.push_back(service.get());
     return services;

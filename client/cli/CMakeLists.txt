@@ -4,7 +4,7 @@ catamaran_library(
   SOURCES report/broker_report.cc report/config_report.cc console.cc record/deliveries.cc dev/dev_cluster.cc dev/dev_directory.cc doctor/doctor_checks.cc report/doctor_report.cc report/document.cc
           failure.cc report/group_report.cc report/health_report.cc record/input_notes.cc interrupts.cc report/json_reader.cc record/json_splitter.cc record/latency.cc doctor/local_ports.cc doctor/machine.cc record/offset_expression.cc report/partition_report.cc
           record/printed_positions.cc doctor/prober.cc
-          dev/process.cc report/quorum_report.cc record/record_json.cc record/record_printer.cc record/record_reader.cc record/record_template.cc report/report.cc report/restart_report.cc
+          dev/process.cc dev/port_claims.cc report/quorum_report.cc record/record_json.cc record/record_printer.cc record/record_reader.cc record/record_template.cc report/report.cc report/restart_report.cc
           standard_output.cc report/table.cc text.cc time_text.cc
   DEPS catamaran_base)
 catamaran_library(

@@ -183,7 +183,7 @@ TEST(Config, RefusesWrongValues) {
                            "[shutdown]\ntimeout_ms = \"5\"\n",
                            "node",
                            "[topic]\n\"retention.ms\" = \"long\"\n",
-                           "[topic]\n\"compression.type\" = \"gzip\"\n",
+                           "[topic]\n\"compression.type\" = \"zip\"\n",
                            "[topic]\nretention = 5\n",
                            "[node]\nrack = 2020-01-01\n",
                            "[limits]\ninflight_bytes = \"1MiB\"\n",
@@ -256,7 +256,8 @@ TEST(Config, HelpNamesEveryKeyAndFriendlyFlagsExist) {
   EXPECT_EQ(KeyOfFriendlyFlag("nothing"), "");
 }
 
-// deploy/catamaran/broker.toml; with every # before a key taken away it is what holds without it.
+// deploy/catamaran/broker.toml; with every # before a key taken away it is what holds without it,
+// except that it listens for Kafka clients.
 TEST(Config, TheSampleIsUpToDateAndTrue) {
   const std::string path = "deploy/catamaran/broker.toml";
   if (std::getenv("CATAMARAN_UPDATE_DOCS") != nullptr) {
@@ -277,7 +278,8 @@ TEST(Config, TheSampleIsUpToDateAndTrue) {
   EXPECT_GT(keys, ConfigKeys().size());
   const absl::StatusOr<LoadedConfig> sample = LoadConfig(File(active));
   ASSERT_TRUE(sample.ok()) << sample.status();
-  const absl::StatusOr<LoadedConfig> defaults = LoadConfig({});
+  const absl::StatusOr<LoadedConfig> defaults =
+      LoadConfig(File("[listen]\nkafka = \"127.0.0.1:9092\"\n"));
   for (size_t i = 0; i < ConfigKeys().size(); ++i) {
     EXPECT_EQ(sample->values[i].text, defaults->values[i].text) << defaults->values[i].key;
   }

@@ -7,6 +7,7 @@ Whatever fails, no broker is left: each test ends what its directory names.
 """
 
 import argparse
+import concurrent.futures
 import json
 import os
 import pathlib
@@ -150,6 +151,7 @@ class ThreeBrokersTest(DevTest):
         restarted = self.start()
         for before, after in zip(started["brokers"], restarted["brokers"]):
             self.assertEqual(before["client_address"], after["client_address"])
+            self.assertEqual(before["kafka_address"], after["kafka_address"])
         self.assertEqual(self.run_cli("consume", "cars", "--offset", "start:end").stdout, b"one record\n")
         self.assertIn(b"Stopped broker 3.", self.dev("stop").stdout)
         self.assertIn(b"No broker is running", self.dev("stop").stdout)
@@ -200,6 +202,29 @@ class OneBrokerTest(DevTest):
         self.assertEqual(json.loads(self.dev("status", "-o", "json", code=10).stdout)["brokers"][0]["state"], "ended")
         self.start()  # what the killed one left behind hinders nobody
         self.dev("stop")
+
+    def test_two_clusters_that_start_at_once_get_their_own_kafka_ports(self):
+        def start(directory, *words):
+            result = self.run_cli("dev", "start", "-n", "1", "--detach", "--data", str(directory), "--catamarand",
+                                  harness.CATAMARAND, "-o", "json", *words)
+            return int(json.loads(result.stdout)["brokers"][0]["kafka_address"].rsplit(":", 1)[1])
+
+        directories = [self.directory, self.root / "other"]
+        try:
+            for directory in directories:  # as an older version has left them
+                start(directory, "--base-port", "0")
+                self.run_cli("dev", "stop", "--data", str(directory))
+                cluster = json.loads((directory / "cluster.json").read_text())
+                del cluster["brokers"][0]["kafka_port"]
+                (directory / "cluster.json").write_text(json.dumps(cluster))
+            with concurrent.futures.ThreadPoolExecutor(2) as pool:
+                ports = list(pool.map(start, directories))
+            self.assertNotEqual(*ports)
+            for port in ports:
+                self.assertIn(port, range(9092, 9192))
+                socket.create_connection(("127.0.0.1", port)).close()
+        finally:
+            harness.run(NO_BROKER, "dev", "stop", "--data", str(directories[1]))
 
     def test_refusals(self):
         with socket.socket() as taken:

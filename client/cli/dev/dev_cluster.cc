@@ -46,10 +46,12 @@ bool ReadProcess(const Value& object, std::string_view name, ProcessId* out) {
 
 bool ReadBroker(const Value& value, DevBroker* broker) {
   constexpr int64_t kPortMax = 65'535;
+  const bool has_kafka = value.Find("kafka_port") != nullptr;
   return ReadNumber(value, "broker_id", kDevBrokersMax, &broker->id) &&
          ReadNumber(value, "client_port", kPortMax, &broker->client_port) &&
          ReadNumber(value, "http_port", kPortMax, &broker->http_port) &&
          ReadNumber(value, "peer_port", kPortMax, &broker->peer_port) &&
+         (!has_kafka || ReadNumber(value, "kafka_port", kPortMax, &broker->kafka_port)) &&
          ReadProcess(value, "process", &broker->process);
 }
 
@@ -77,6 +79,10 @@ bool ReadCluster(const Value& value, DevCluster* cluster) {
 
 std::string Address(int port) { return Cat(kDevHost, ":", std::to_string(port)); }
 
+std::string KafkaAddress(const DevBroker& broker) {
+  return broker.kafka_port == 0 ? "" : Address(broker.kafka_port);
+}
+
 }  // namespace
 
 std::string WriteDevCluster(const DevCluster& cluster) {
@@ -86,6 +92,7 @@ std::string WriteDevCluster(const DevCluster& cluster) {
                                {"client_port", broker.client_port},
                                {"http_port", broker.http_port},
                                {"peer_port", broker.peer_port},
+                               {"kafka_port", broker.kafka_port},
                                {"process", ProcessValue(broker.process)}}));
   }
   return WriteJsonPretty(Members({{"format", kFormat},
@@ -189,6 +196,8 @@ std::vector<std::string> BrokerFlags(const DevCluster& cluster, const std::strin
           Cat("--listen.client=", ClientAddress(broker)),
           Cat("--listen.http=", HttpAddress(broker)),
           Cat("--listen.peer=", PeerAddress(broker)),
+          Cat("--listen.kafka=", KafkaAddress(broker)),
+          "--advertised.kafka=",
           "--advertised.client=",
           "--advertised.peer=",
           "--listen.replication=",
@@ -217,7 +226,8 @@ std::vector<std::string> CatamarandCandidates(const std::string& own, const char
 Report DevReport(const std::string& directory, const DevCluster& cluster,
                  const std::vector<DevBrokerStatus>& brokers) {
   constexpr Table::Align kRight = Table::Align::kRight;
-  Table table({{"BROKER", kRight}, {"STATE"}, {"CLIENTS"}, {"HTTP"}, {"PID", kRight}, {"LOG"}});
+  Table table(
+      {{"BROKER", kRight}, {"STATE"}, {"CLIENTS"}, {"HTTP"}, {"KAFKA"}, {"PID", kRight}, {"LOG"}});
   Report report;
   Value::Array documents;
   std::string details;
@@ -226,6 +236,7 @@ Report DevReport(const std::string& directory, const DevCluster& cluster,
     const std::string id = std::to_string(broker.id);
     const std::string log = DevLogPath(directory, broker.id);
     table.AddRow({id, status.state, ClientAddress(broker), HttpAddress(broker),
+                  KafkaAddress(broker),
                   broker.process.pid > 0 ? std::to_string(broker.process.pid) : "", log});
     if (!status.detail.empty()) {
       details += Cat("Broker ", id, ": ", Printable(status.detail), "\n");
@@ -237,6 +248,7 @@ Report DevReport(const std::string& directory, const DevCluster& cluster,
                  {"client_address", ClientAddress(broker)},
                  {"http_address", HttpAddress(broker)},
                  {"peer_address", PeerAddress(broker)},
+                 {"kafka_address", KafkaAddress(broker)},
                  {"pid", broker.process.pid > 0 ? Value(broker.process.pid) : Value()},
                  {"log", log}}));
     report.names.push_back(id);

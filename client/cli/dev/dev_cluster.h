@@ -34,7 +34,8 @@ struct DevBroker {
   int client_port = 0;
   int http_port = 0;
   int peer_port = 0;
-  ProcessId process;  // pid 0: it wasn't started, or has ended
+  int kafka_port = 0;  // 0: none, since an older version started the broker
+  ProcessId process;   // pid 0: it wasn't started, or has ended
 
   bool operator==(const DevBroker&) const = default;
 };

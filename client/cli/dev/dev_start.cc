@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
+#include <set>
 #include <utility>
 
 #include "base/error.h"
@@ -26,6 +27,9 @@ constexpr int kOtherBases = 20;
 constexpr int kOtherBaseStep = 100;
 static_assert(kOtherBaseStep > kDevPortStep * kDevBrokersMax);
 static_assert(kDevBasePortDefault + kOtherBases * kOtherBaseStep <= kDevBasePortMax);
+// Kafka's usual port, and how many ports from there are tried before any free ones.
+constexpr int kKafkaPortFirst = 9092;
+constexpr int kKafkaPortsTried = 100;
 
 struct PortUse {
   int port;
@@ -37,10 +41,10 @@ std::vector<PortUse> PortsOf(const DevBroker& broker) {
           {broker.peer_port, "for other brokers"}};
 }
 
-bool AreFree(const DevBroker& broker) {
+bool ClaimPorts(const DevBroker& broker, PortClaims* claims) {
   const std::vector<PortUse> uses = PortsOf(broker);
   return std::all_of(uses.begin(), uses.end(),
-                     [](const PortUse& use) { return IsPortFree(kDevHost, use.port); });
+                     [claims](const PortUse& use) { return claims->Claim(use.port); });
 }
 
 absl::Status CheckPorts(const DevBroker& broker) {
@@ -73,7 +77,8 @@ void SetAllPortsFrom(int base, const std::vector<DevBroker*>& brokers) {
 }
 
 // Chooses ports for brokers that have none yet. `base`: the first port, or nullopt.
-absl::Status ChoosePorts(const std::vector<DevBroker*>& brokers, std::optional<int> base) {
+absl::Status ChoosePorts(const std::vector<DevBroker*>& brokers, std::optional<int> base,
+                         PortClaims* claims) {
   std::vector<int> bases;
   if (base.has_value()) bases.push_back(std::min(*base, kDevBasePortMax));
   for (int i = 0; i < kOtherBases; ++i) {
@@ -82,11 +87,39 @@ absl::Status ChoosePorts(const std::vector<DevBroker*>& brokers, std::optional<i
   for (int candidate : bases) {
     SetAllPortsFrom(candidate, brokers);
     if (std::all_of(brokers.begin(), brokers.end(),
-                    [](const DevBroker* broker) { return AreFree(*broker); })) {
+                    [claims](const DevBroker* broker) { return ClaimPorts(*broker, claims); })) {
       return absl::OkStatus();
     }
   }
   return TakeAnyPorts(brokers);
+}
+
+// A broker keeps its port if that is free. A port in use never fails the start, since Kafka itself
+// might run on this machine. `any`: leaves the usual ports to others.
+absl::Status ChooseKafkaPorts(bool any, DevCluster* cluster, PortClaims* claims) {
+  std::set<int> taken = {0};
+  for (const DevBroker& broker : cluster->brokers) {
+    const int replication_port = broker.peer_port + 1;
+    taken.insert({broker.client_port, broker.http_port, broker.peer_port, replication_port});
+  }
+  const auto take = [&](int port) { return taken.insert(port).second && claims->Claim(port); };
+  for (DevBroker& broker : cluster->brokers) {
+    if (any || !take(broker.kafka_port)) broker.kafka_port = 0;
+  }
+  for (DevBroker& broker : cluster->brokers) {
+    for (int i = 0; !any && broker.kafka_port == 0 && i < kKafkaPortsTried; ++i) {
+      if (take(kKafkaPortFirst + i)) broker.kafka_port = kKafkaPortFirst + i;
+    }
+    for (int i = 0; broker.kafka_port == 0 && i < kKafkaPortsTried; ++i) {
+      CATAMARAN_ASSIGN_OR_RETURN(const std::vector<int> ports, FindFreePorts(kDevHost, 1));
+      if (take(ports[0])) broker.kafka_port = ports[0];
+    }
+    if (broker.kafka_port == 0) {
+      return MakeFailure(absl::StatusCode::kFailedPrecondition, "PORT_TAKEN",
+                         "No free port for Kafka clients was found.");
+    }
+  }
+  return absl::OkStatus();
 }
 
 // The number of voters according to a broker's metrics; 0 if unknown.
@@ -155,10 +188,10 @@ absl::Status DevStarter::PlanBrokers() {
   } else if (!open.empty()) {
     std::optional<int> base;
     if (known > 0) base = cluster_.brokers.front().client_port;
-    CATAMARAN_RETURN_IF_ERROR(ChoosePorts(open, base));
+    CATAMARAN_RETURN_IF_ERROR(ChoosePorts(open, base, &claims_));
   }
   for (const DevBroker& broker : cluster_.brokers) CATAMARAN_RETURN_IF_ERROR(CheckPorts(broker));
-  return absl::OkStatus();
+  return ChooseKafkaPorts(command_.base_port == 0, &cluster_, &claims_);
 }
 
 absl::Status DevStarter::FindProgram() {
@@ -244,6 +277,7 @@ absl::Status DevStarter::StartAll(Console* console) {
     console->Progress(Printable(Cat("Waiting: ", Join(troubles, "; "))));
     WaitInterruptible(kLookAgainAfter);
   }
+  claims_ = PortClaims();
   AwaitVoters(console);
   if (Interrupted()) return absl::CancelledError("interrupted");
   cluster_.started = true;

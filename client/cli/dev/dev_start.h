@@ -11,6 +11,7 @@
 #include "client/cli/console.h"
 #include "client/cli/dev/dev_cluster.h"
 #include "client/cli/dev/dev_directory.h"
+#include "client/cli/dev/port_claims.h"
 #include "client/cli/dev/process.h"
 #include "client/cli/doctor/local_ports.h"
 
@@ -58,6 +59,7 @@ class DevStarter {
   Descriptor lock_;
   std::string program_;
   DevCluster cluster_;
+  PortClaims claims_;        // until the brokers listen
   std::vector<bool> ready_;  // by broker
 };
 
