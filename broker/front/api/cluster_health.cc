@@ -183,6 +183,7 @@ class Assessor {
     AssessUpgrade();
     AssessClocks();
     AssessDisks();
+    AssessKafkaListeners();
     return Finish();
   }
 
@@ -194,6 +195,7 @@ class Assessor {
   void AssessUpgrade();
   void AssessClocks();
   void AssessDisks();
+  void AssessKafkaListeners();
   void TellBrokers(Kind kind, const std::set<BrokerId>& brokers);
   void TellPartitions(Kind kind, const Gathered& gathered);
   v1::HealthFinding* Add(Kind kind, v1::HealthSeverity severity, std::string message,
@@ -447,6 +449,24 @@ void Assessor::AssessDisks() {
     if (static_cast<size_t>(finding->disks_size()) == kHealthBrokersMax) break;
     *finding->add_disks() = disks.at(id);
   }
+}
+
+void Assessor::AssessKafkaListeners() {
+  std::set<BrokerId> with;
+  std::set<BrokerId> without;
+  for (const auto& [id, broker] : inputs_.image.brokers()) {
+    if (!broker.fenced) (broker.endpoints.contains("kafka") ? with : without).insert(id);
+  }
+  if (with.empty() || without.empty()) return;
+  v1::HealthFinding* finding =
+      Add(v1::HEALTH_FINDING_KIND_UNSPECIFIED, v1::HEALTH_SEVERITY_WARNING,
+          Cat(Capital(NamesOf(without)), without.size() == 1 ? " has" : " have",
+              " no listener for Kafka clients, unlike ", NamesOf(with),
+              ". Kafka clients can't use a partition whose leader has no listener "
+              "(LEADER_NOT_AVAILABLE), or a group whose coordinator has none."),
+          "Set listen.kafka on all brokers or on none, and restart the changed ones.");
+  finding->set_count(static_cast<int64_t>(without.size()));
+  NameBrokers(without, finding);
 }
 
 v1::GetClusterHealthResponse Assessor::Finish() {
