@@ -366,6 +366,7 @@ void Broker::StopMetadata() {
     // In a task of its own, since the node is still on the stack.
     seams_.metadata->Post([this] {
       seams_.disk->Stop();
+      quorum_api_.ForgetNode();
       metadata_.DestroyNode();  // its connections and timers belong to this executor
       StopReplication();
     });

@@ -24,7 +24,8 @@ absl::Status KafkaFront::Listen(const BrokerConfig* config, Broker* broker,
               .metadata = &broker->metadata(),
               .groups = &node.group_service(),
               .api = &api_,
-              .config = config};
+              .config = config,
+              .remote_calls = node.context().remote_calls};
   kafka::SessionParts parts = {
       .context = &context_,
       .clock = node.context().clock,

@@ -15,4 +15,5 @@ function(kafka_check name file)
   set_tests_properties(${name} PROPERTIES FIXTURES_REQUIRED kafka_python_clients)
 endfunction()
 
+kafka_check(kafka_admin admin_test.py)
 kafka_check(kafka_groups groups_test.py)

@@ -104,6 +104,10 @@ std::optional<Duration> MajorityHeard(const RaftNodeStatus& status) {
   return silences[majority - 1];
 }
 
+absl::Status NodeIsGone(Reason reason) {
+  return MakeError(reason, "This broker is shutting down. Ask another broker.");
+}
+
 }  // namespace
 
 // ---- requests ----
@@ -114,6 +118,7 @@ void QuorumApi::DescribeQuorum(const CallContext&, v1::DescribeQuorumRequest req
   // was halted for a while doesn't tell of a leader that it would give up at once.
   executor_->PostAt(
       clock_->Now(), [this, stale = request.stale(), reply = std::move(reply)]() mutable {
+        if (node_ == nullptr) return reply(NodeIsGone(Reason::kShuttingDown));
         auto answer = [this](Reply<v1::DescribeQuorumResponse>* to) {
           v1::DescribeQuorumResponse response;
           *response.mutable_quorum() = View(node_->status());
@@ -263,6 +268,7 @@ absl::StatusOr<QuorumApi::Plan> QuorumApi::Check(const Ask& ask,
 // ---- changes ----
 
 void QuorumApi::Run(const Ask& ask, Done done) {
+  if (node_ == nullptr) return done(NodeIsGone(Reason::kShuttingDown));
   const RaftNodeStatus status = node_->status();
   if (absl::Status leads = CheckLeads(status); !leads.ok()) return done(leads);
   const absl::StatusOr<Plan> plan = Check(ask, status);
@@ -298,6 +304,7 @@ void QuorumApi::Change(const Ask& ask, const ReplicaId& member, Done done) {
 // The change is decided; waits until its last step is committed, too, so that who looks next sees
 // the new members, and the next change isn't refused because of this one.
 void QuorumApi::AwaitSettled(MonotonicTime until, Done done) {
+  if (node_ == nullptr) return done(NodeIsGone(Reason::kOutcomeUnknown));
   const RaftNodeStatus status = node_->status();
   const MonotonicTime now = clock_->Now();
   if (!Leads(status) || !Changes(*node_->core()) || now >= until) {
@@ -317,6 +324,7 @@ void QuorumApi::Transfer(const Ask& ask, std::optional<ReplicaId> target, Done d
 }
 
 void QuorumApi::AwaitLeader(MonotonicTime until, std::optional<ReplicaId> target, Done done) {
+  if (node_ == nullptr) return done(NodeIsGone(Reason::kOutcomeUnknown));
   const RaftNodeStatus status = node_->status();
   const MonotonicTime now = clock_->Now();
   const bool given_up = Leads(status) && !node_->core()->transferring();

@@ -58,6 +58,9 @@ class QuorumApi {
   void TransferLeadership(const CallContext& call, v1::TransferLeadershipRequest request,
                           Reply<v1::TransferLeadershipResponse> reply);
 
+  // On the executor, before the node is destroyed while calls can still arrive. They then fail.
+  void ForgetNode() { node_ = nullptr; }
+
  private:
   enum class Verb : uint8_t { kPromote, kDemote, kRemove, kTransfer };
   // What a request asks for, without its message.
@@ -99,7 +102,7 @@ class QuorumApi {
 
   Executor* const executor_;
   Clock* const clock_;
-  raft::RaftNode* const node_;
+  raft::RaftNode* node_;  // on the executor; null after ForgetNode()
   const std::function<std::string(BrokerId)> client_address_;
   const std::function<absl::Status(const raft::ReplicaId&)> may_remove_;
 };

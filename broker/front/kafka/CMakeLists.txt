@@ -1,4 +1,5 @@
 add_subdirectory(groups)
+add_subdirectory(admin)
 add_subdirectory(wire)
 catamaran_library(
   NAME catamaran_kafka_base
@@ -13,5 +14,5 @@ catamaran_library(
 catamaran_library(
   NAME catamaran_kafka
   SOURCES apis.cc server.cc session.cc session_home.cc
-  DEPS catamaran_admission catamaran_kafka_groups catamaran_kafka_records
+  DEPS catamaran_admission catamaran_kafka_admin catamaran_kafka_groups catamaran_kafka_records
   GRPC)

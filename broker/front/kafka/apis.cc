@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/front/kafka/admin/admin.h"
 #include "broker/front/kafka/groups/groups.h"
 #include "broker/front/kafka/metadata.h"
 #include "broker/front/kafka/records/records.h"
@@ -38,6 +39,7 @@ std::vector<Handler> MakeHandlers() {
       Row(ServeMetadata, Operation::kDescribe, Resource::kTopic),
   };
   AddGroupHandlers(&all);
+  AddAdminHandlers(&all);
   AddRecordHandlers(&all);
   std::sort(all.begin(), all.end(),
             [](const Handler& a, const Handler& b) { return a.api.key < b.api.key; });

@@ -22,6 +22,7 @@ namespace catamaran::broker {
 struct ApiHandlers;
 struct BrokerConfig;
 class Groups;
+class RemoteCalls;
 struct ServiceContext;
 }  // namespace catamaran::broker
 
@@ -35,6 +36,7 @@ struct Context {
   Groups* groups = nullptr;
   const ApiHandlers* api = nullptr;  // for administration that has no service of its own
   const BrokerConfig* config = nullptr;
+  RemoteCalls* remote_calls = nullptr;  // null: this broker answers by itself
 };
 
 class Conversation;

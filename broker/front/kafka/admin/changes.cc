@@ -1,0 +1,110 @@
+#include "broker/front/kafka/admin/changes.h"
+
+#include <algorithm>
+
+#include "base/error.h"
+#include "base/text.h"
+#include "broker/service/access.h"
+#include "metadata/service/metadata_service.h"
+
+namespace catamaran::broker::kafka {
+namespace {
+
+// Lives on the connection's shard, as long as one of its commands is in flight.
+class ChangeQueue : public std::enable_shared_from_this<ChangeQueue> {
+ public:
+  ChangeQueue(Call call, std::vector<MetadataChange> changes, metadata::CommandOptions options)
+      : call_(std::move(call)), options_(std::move(options)), changes_(std::move(changes)) {}
+
+  // As a task of its own: a long list of rejected changes must not hold up the shard.
+  void BeginNext() {
+    if (next_ == changes_.size()) return;
+    call_.executor->Post([self = shared_from_this(), index = next_++] { self->Begin(index); });
+  }
+
+ private:
+  void Begin(size_t index) {
+    if (call_.context->service->clock->Now() >= options_.caller_deadline) return;
+    absl::StatusOr<metadata::Command> command = changes_[index].plan();
+    if (!command.ok()) return End(index, command.status());
+    call_.context->metadata->Submit(
+        *std::move(command), options_,
+        OnShard<ChangeOutcome>(call_,
+                               [self = shared_from_this(), index](const ChangeOutcome& outcome) {
+                                 self->End(index, outcome);
+                               }));
+  }
+
+  void End(size_t index, const ChangeOutcome& outcome) {
+    if (!outcome.ok() && ReasonOf(outcome.status()) == Reason::kVersionMismatch) {
+      return call_.context->metadata->Refresh(
+          OnShard<bool>(call_, [self = shared_from_this(), index](bool) { self->Begin(index); }));
+    }
+    changes_[index].done(outcome);
+    changes_[index] = {};
+    BeginNext();
+  }
+
+  const Call call_;
+  const metadata::CommandOptions options_;
+  std::vector<MetadataChange> changes_;
+  size_t next_ = 0;
+};
+
+}  // namespace
+
+MonotonicTime AdminDeadline(const Call& call, int32_t timeout_ms) {
+  return call.context->service->clock->Now() +
+         std::chrono::milliseconds(std::clamp(timeout_ms, kAdminTimeoutMsMin, kAdminTimeoutMsMax));
+}
+
+void SubmitChanges(const Call& call, std::vector<MetadataChange> changes, int32_t timeout_ms,
+                   bool validate_only) {
+  metadata::CommandOptions options;
+  options.validate_only = validate_only;
+  options.caller_deadline = AdminDeadline(call, timeout_ms);
+  const auto queue = std::make_shared<ChangeQueue>(call, std::move(changes), std::move(options));
+  for (size_t i = 0; i < kChangesInFlightMax; ++i) queue->BeginNext();
+}
+
+ErrorCode CodeOfChange(const absl::Status& status, ErrorCode invalid) {
+  if (status.ok()) return ErrorCode::kNone;
+  switch (ReasonOf(status)) {
+    case Reason::kInvalidArgument:
+    case Reason::kUnknownBroker:
+      return invalid;
+    case Reason::kNotEnoughReplicas:
+      return invalid == ErrorCode::kInvalidReplicaAssignment ? invalid
+                                                             : ErrorCode::kInvalidReplicationFactor;
+    case Reason::kLeaderUnknown:
+    case Reason::kNotLeader:
+    case Reason::kOverloaded:
+    case Reason::kShuttingDown:  // Nothing was changed, and admin clients retry after this code.
+      return ErrorCode::kNotController;
+    default:
+      return CodeOf(status);
+  }
+}
+
+std::vector<BrokerId> ToBrokerIds(const std::vector<int32_t>& numbers) {
+  std::vector<BrokerId> brokers;
+  for (int32_t number : numbers) brokers.emplace_back(number);
+  return brokers;
+}
+
+std::vector<int32_t> ToBrokerNumbers(const metadata::BrokerList& brokers) {
+  std::vector<int32_t> numbers;
+  for (BrokerId id : brokers) numbers.push_back(id.value());
+  return numbers;
+}
+
+absl::StatusOr<metadata::TopicRef> FindNamedTopic(const Call& call, Operation operation,
+                                                  const std::string& name) {
+  CATAMARAN_RETURN_IF_ERROR(metadata::ValidateTopicName(name, /*internal=*/true));
+  metadata::TopicRef topic =
+      FindTopic(*call.context->metadata->image(), call.caller, operation, name);
+  if (topic != nullptr) return topic;
+  return MakeError(Reason::kUnknownTopic, Cat("There is no topic '", name, "'."));
+}
+
+}  // namespace catamaran::broker::kafka

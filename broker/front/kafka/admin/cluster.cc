@@ -1,0 +1,155 @@
+// DescribeCluster, DescribeQuorum and DescribeLogDirs.
+#include <set>
+
+#include "broker/config/config.h"
+#include "broker/front/api/handlers.h"
+#include "broker/front/api/remote_calls.h"
+#include "broker/front/kafka/admin/changes.h"
+#include "broker/front/kafka/admin/handlers.h"
+
+namespace catamaran::broker::kafka {
+namespace {
+
+constexpr int8_t kBrokerEndpoints = 1;
+constexpr int8_t kControllerEndpoints = 2;
+// Kafka's name for the metadata log.
+constexpr char kQuorumTopic[] = "__cluster_metadata";
+
+DescribeQuorumResponse::ReplicaState DescribeQuorumMember(const v1::QuorumMember& member,
+                                                          bool leads, int64_t now_ms) {
+  DescribeQuorumResponse::ReplicaState out{
+      .replica_id = member.node_id(),
+      .replica_directory_id = Uuid::FromString(member.directory_id()).value_or(Uuid()),
+      // Raft counts from 1, so the index of the last entry is the offset after it.
+      .log_end_offset = member.has_match_index() ? member.match_index() : -1};
+  if (!leads && !member.has_silent_ms()) return out;
+  out.last_fetch_timestamp = now_ms - member.silent_ms();
+  out.last_caught_up_timestamp = now_ms - std::max(member.lag_ms(), member.silent_ms());
+  return out;
+}
+
+DescribeQuorumResponse ToKafkaQuorum(const absl::StatusOr<v1::DescribeQuorumResponse>& answer,
+                                     int64_t now_ms) {
+  DescribeQuorumResponse response;
+  response.topics.push_back({kQuorumTopic});
+  DescribeQuorumResponse::Partition& out = response.topics[0].partitions.emplace_back();
+  out.error_code = CodeOf(answer.status());
+  out.error_message = MessageOf(answer.status());
+  if (!answer.ok()) return response;
+  const v1::Quorum& quorum = answer->quorum();
+  out.leader_id = quorum.node_id();
+  out.leader_epoch = static_cast<int32_t>(quorum.term());
+  out.high_watermark = quorum.commit_index();
+  for (const v1::QuorumMember& member : quorum.members()) {
+    const bool votes = member.membership() == v1::QUORUM_MEMBERSHIP_VOTER;
+    const bool leads = member.directory_id() == quorum.directory_id();
+    (votes ? out.current_voters : out.observers)
+        .push_back(DescribeQuorumMember(member, leads, now_ms));
+    // A node can be a member with two directories.
+    const bool listed =
+        !response.nodes.empty() && response.nodes.back().node_id == member.node_id();
+    if (!votes || listed || member.endpoints().empty()) continue;
+    const absl::StatusOr<HostPort> peer = ParseHostPort(member.endpoints(0));
+    if (!peer.ok()) continue;
+    response.nodes.push_back(
+        {member.node_id(), {{"PEER", peer->host, static_cast<uint16_t>(peer->port)}}});
+  }
+  return response;
+}
+
+DescribeLogDirsResponse::Result DescribeDataDirectory(
+    const Context& context, const DescribeLogDirsRequest& request,
+    const v1::ListReplicaSizesResponse& replicas) {
+  using Key = std::pair<std::string_view, int32_t>;
+  std::map<Key, int64_t> sizes;  // without empty replicas
+  for (const v1::ReplicaSize& size : replicas.replicas()) {
+    sizes[{size.topic(), size.partition()}] = size.size_bytes();
+  }
+  std::set<Key> asked;
+  if (request.topics.has_value()) {
+    for (const auto& topic : *request.topics) {
+      for (int32_t index : topic.partitions) asked.emplace(topic.topic, index);
+    }
+  }
+  const FreeSpace space = context.service->replicas->free_space();
+  DescribeLogDirsResponse::Result result{.log_dir = context.config->data_directory,
+                                         .total_bytes = static_cast<int64_t>(space.total_bytes),
+                                         .usable_bytes = static_cast<int64_t>(space.free_bytes)};
+  const metadata::ImageRef image = context.metadata->image();
+  for (const auto& [name, topic] : image->topics()) {
+    DescribeLogDirsResponse::Topic out{topic->name};
+    for (size_t i = 0; i < topic->partitions.size(); ++i) {
+      const Key key{topic->name, static_cast<int32_t>(i)};
+      if (!metadata::Holds(topic->partitions[i].replicas, context.self)) continue;
+      if (request.topics.has_value() && !asked.contains(key)) continue;
+      out.partitions.push_back({key.second, sizes[key]});
+    }
+    if (!out.partitions.empty()) result.topics.push_back(std::move(out));
+  }
+  return result;
+}
+
+}  // namespace
+
+void ServeDescribeCluster(const Call& call, DescribeClusterRequest request,
+                          Respond<DescribeClusterResponse> respond) {
+  DescribeClusterResponse response;
+  if (request.endpoint_type != kBrokerEndpoints) {
+    RejectEntry(request.endpoint_type == kControllerEndpoints ? ErrorCode::kMismatchedEndpointType
+                                                              : ErrorCode::kUnsupportedEndpointType,
+                "This is the address of a broker. Use it as a bootstrap server.", &response);
+    return respond(std::move(response));
+  }
+  const metadata::ImageRef image = call.context->metadata->image();
+  response.cluster_id = ClusterIdOf(*image);
+  response.controller_id = ControllerFor(*image, call.context->self).value();
+  if (request.include_cluster_authorized_operations) {
+    response.cluster_authorized_operations = kAllClusterOperations;
+  }
+  for (const auto& [id, broker] : image->brokers()) {
+    const auto endpoint = broker.endpoints.find(kKafkaEndpoint);
+    if (endpoint == broker.endpoints.end()) continue;
+    const absl::StatusOr<HostPort> address = ParseHostPort(endpoint->second);
+    if (!address.ok() || (broker.fenced && !request.include_fenced_brokers)) continue;
+    response.brokers.push_back({id.value(), address->host, address->port, {}, broker.fenced});
+    if (!broker.rack.empty()) response.brokers.back().rack = broker.rack;
+  }
+  respond(std::move(response));
+}
+
+void ServeDescribeQuorum(const Call& call, DescribeQuorumRequest request,
+                         Respond<DescribeQuorumResponse> respond) {
+  const auto& topics = request.topics;
+  if (topics.size() != 1 || topics[0].topic_name != kQuorumTopic ||
+      topics[0].partitions.size() != 1 || topics[0].partitions[0].partition_index != 0) {
+    return respond({.error_code = ErrorCode::kUnknownTopicOrPartition});
+  }
+  const Context& context = *call.context;
+  Reply<v1::DescribeQuorumResponse> reply =
+      [clock = context.service->clock, respond = std::move(respond)](const auto& answer) mutable {
+        respond(ToKafkaQuorum(answer, clock->WallNow().value()));
+      };
+  // Only the controller knows how far the members are.
+  const BrokerId controller = context.metadata->image()->controller();
+  if (controller == context.self || context.remote_calls == nullptr) {
+    return context.api->quorum->DescribeQuorum(call, {}, std::move(reply));
+  }
+  CallRemote(*context.remote_calls, controller, Method::kDescribeQuorum, call.caller,
+             v1::DescribeQuorumRequest(), AdminDeadline(call, kAdminTimeoutMsMin),
+             std::move(reply));
+}
+
+void ServeDescribeLogDirs(const Call& call, DescribeLogDirsRequest request,
+                          Respond<DescribeLogDirsResponse> respond) {
+  call.context->api->partitions->ListReplicaSizes(
+      call, {},
+      [context = call.context, request = std::move(request),
+       respond = std::move(respond)](const auto& sizes) mutable {
+        DescribeLogDirsResponse response{.error_code = CodeOf(sizes.status())};
+        if (sizes.ok())
+          response.results.push_back(DescribeDataDirectory(*context, request, *sizes));
+        respond(std::move(response));
+      });
+}
+
+}  // namespace catamaran::broker::kafka

@@ -1,0 +1,224 @@
+// DescribeConfigs, AlterConfigs and IncrementalAlterConfigs.
+#include <algorithm>
+#include <set>
+
+#include "absl/strings/str_join.h"
+#include "base/text.h"
+#include "broker/front/kafka/admin/changes.h"
+#include "broker/front/kafka/admin/handlers.h"
+#include "broker/front/kafka/admin/settings.h"
+#include "broker/service/access.h"
+#include "metadata/image/dynamic_config.h"
+
+namespace catamaran::broker::kafka {
+namespace {
+
+constexpr int8_t kTopicResource = 2;
+constexpr int8_t kBrokerResource = 4;
+
+constexpr int8_t kSetValue = 0;
+constexpr int8_t kDeleteValue = 1;
+constexpr int8_t kAppendItems = 2;
+constexpr int8_t kSubtractItems = 3;
+
+// These requests have no timeout. Clients wait for 30 seconds by default.
+constexpr int32_t kAlterConfigsTimeoutMs = 25'000;
+
+using Alteration = IncrementalAlterConfigsRequest::Resource;
+
+// Whose settings a request means: a topic's, else a broker's, else the cluster's.
+struct SettingsOwner {
+  metadata::TopicRef topic;
+  BrokerId broker = kNoBroker;
+};
+
+absl::StatusOr<SettingsOwner> FindOwner(const Call& call, Operation operation, int8_t type,
+                                        const std::string& name) {
+  SettingsOwner owner;
+  if (type == kTopicResource) {
+    CATAMARAN_ASSIGN_OR_RETURN(owner.topic, FindNamedTopic(call, operation, name));
+    return owner;
+  }
+  if (type != kBrokerResource) {
+    return MakeError(Reason::kNotSupported, "Only topics and brokers have settings.");
+  }
+  if (name.empty()) return owner;
+  owner.broker = BrokerId(ParseNumber<int32_t>(name).value_or(kNoBroker.value()));
+  // One spelling for each broker, so that a request can't repeat it.
+  if (name != Cat(owner.broker.value()) ||
+      !call.context->metadata->image()->brokers().contains(owner.broker)) {
+    return MakeError(Reason::kUnknownBroker,
+                     Cat("There is no broker '", Shown(name.substr(0, 100)), "'."));
+  }
+  return owner;
+}
+
+std::vector<ListedSetting> ListSettingsOf(const Call& call, const SettingsOwner& owner) {
+  return owner.topic != nullptr ? ListTopicSettings(*call.context, *owner.topic)
+                                : ListBrokerSettings(*call.context, owner.broker);
+}
+
+constexpr auto kResourceKey = [](const auto& resource) {
+  return std::pair(resource.resource_type, resource.resource_name);
+};
+
+DescribeConfigsResponse::Result DescribeResource(const Call& call,
+                                                 const DescribeConfigsRequest& request,
+                                                 const DescribeConfigsRequest::Resource& asked) {
+  DescribeConfigsResponse::Result result{.resource_type = asked.resource_type,
+                                         .resource_name = asked.resource_name};
+  const auto owner =
+      FindOwner(call, Operation::kDescribeConfigs, asked.resource_type, asked.resource_name);
+  SetOutcome(owner.status(), &result);
+  if (!owner.ok()) return result;
+  const auto keys = asked.configuration_keys.value_or(std::vector<std::string>());
+  for (ListedSetting& setting : ListSettingsOf(call, *owner)) {
+    if (!keys.empty() && std::find(keys.begin(), keys.end(), setting.name) == keys.end()) continue;
+    if (!request.include_synonyms) setting.synonyms = decltype(setting.synonyms)();
+    if (!request.include_documentation) setting.documentation.reset();
+    result.configs.push_back(std::move(setting));
+  }
+  return result;
+}
+
+// The value of the list `name` after `edit` has appended or subtracted items.
+absl::StatusOr<std::string> EditList(const Call& call, const SettingsOwner& owner,
+                                     const std::string& name,
+                                     const IncrementalAlterConfigsRequest::Config& edit) {
+  const metadata::ConfigDefinition* definition = FindAnyDefinition(name);
+  if (definition == nullptr || definition->type != metadata::ConfigType::kList) {
+    return MakeError(Reason::kInvalidConfig,
+                     Cat("Setting '", name, "' isn't a list. Set its whole value."));
+  }
+  CATAMARAN_ASSIGN_OR_RETURN(const std::string given, OwnValue(name, edit.value));
+  CATAMARAN_RETURN_IF_ERROR(metadata::ValidateConfigValue(*definition, given));
+  std::string list(definition->default_value);
+  for (const ListedSetting& setting : ListSettingsOf(call, owner)) {
+    if (setting.name == name || OwnBrokerSettingName(setting.name) == name) list = *setting.value;
+  }
+  std::set<std::string_view> skipped = {""};
+  if (edit.config_operation == kAppendItems) {
+    list += "," + given;
+  } else {
+    for (std::string_view item : Split(given, ',')) skipped.insert(StripSpaces(item));
+  }
+  std::vector<std::string> items;
+  for (std::string_view item : Split(list, ',')) {
+    if (skipped.insert(StripSpaces(item)).second) items.emplace_back(StripSpaces(item));
+  }
+  return absl::StrJoin(items, ",");
+}
+
+// Whether AlterConfigs keeps a setting that it doesn't name. The controller writes these into a
+// topic in the place of defaults, and the topic would be less safe or slower without them.
+bool StandsForDefault(const std::string& name, const std::string& value) {
+  return name == metadata::kDurabilityName || (name == "min.insync.replicas" && value == "2");
+}
+
+// `replaces`: the settings that `asked` doesn't name are removed.
+absl::StatusOr<metadata::Command> PlanAlteration(const Call& call, const Alteration& asked,
+                                                 bool replaces) {
+  CATAMARAN_ASSIGN_OR_RETURN(
+      const SettingsOwner owner,
+      FindOwner(call, Operation::kAlterConfigs, asked.resource_type, asked.resource_name));
+  const bool of_topic = owner.topic != nullptr;
+  const metadata::ScopedConfigs before =
+      of_topic ? metadata::ScopedConfigs{owner.topic->configs, owner.topic->version}
+               : call.context->metadata->image()->configs().Of(owner.broker);
+  metadata::UpdateConfigCommand update{.broker = owner.broker};
+  std::set<std::string> named;
+  for (const IncrementalAlterConfigsRequest::Config& edit : asked.configs) {
+    const std::string name = of_topic ? edit.name : OwnBrokerSettingName(edit.name);
+    CATAMARAN_RETURN_IF_ERROR(of_topic ? metadata::CheckTopicConfigName(name)
+                                       : metadata::CheckDynamicConfigName(owner.broker, name));
+    if (!named.insert(name).second) {
+      return MakeError(Reason::kInvalidArgument,
+                       Cat("The request names setting '", edit.name, "' twice."));
+    }
+    if (edit.config_operation == kSetValue) {
+      CATAMARAN_ASSIGN_OR_RETURN(update.set[name], OwnValue(name, edit.value));
+      CATAMARAN_RETURN_IF_ERROR(
+          metadata::ValidateConfigValue(*FindAnyDefinition(name), update.set[name]));
+    } else if (edit.config_operation == kDeleteValue) {
+      update.remove.push_back(name);
+    } else if (edit.config_operation == kAppendItems || edit.config_operation == kSubtractItems) {
+      CATAMARAN_ASSIGN_OR_RETURN(update.set[name], EditList(call, owner, name, edit));
+      update.expected_version = before.version;
+    } else {
+      return MakeError(Reason::kInvalidArgument,
+                       Cat("The operation for setting '", edit.name, "' isn't valid: use 0 to 3."));
+    }
+  }
+  if (replaces) {
+    update.expected_version = before.version;
+    for (const auto& [name, value] : before.values) {
+      if (!named.contains(name) && !StandsForDefault(name, value)) update.remove.push_back(name);
+    }
+  }
+  if (!of_topic) return update;
+  return metadata::UpdateTopicConfigCommand{owner.topic->name, std::move(update.set),
+                                            std::move(update.remove), update.expected_version};
+}
+
+template <class Response>
+void AlterResources(const Call& call, IncrementalAlterConfigsRequest request, bool replaces,
+                    Respond<Response> respond) {
+  const auto repeated = RemoveRepeats(&request.resources, kResourceKey);
+  const auto response = Gather(std::move(respond));
+  const auto shared_call = std::make_shared<const Call>(call);
+  response->responses.resize(request.resources.size());
+  std::vector<MetadataChange> changes;
+  for (size_t i = 0; i < request.resources.size(); ++i) {
+    Alteration& asked = request.resources[i];
+    auto* out = &response->responses[i];
+    *out = {kUnanswered, std::nullopt, asked.resource_type, asked.resource_name};
+    if (repeated[i]) {
+      RejectEntry(ErrorCode::kInvalidRequest, kNamedTwice, out);
+      continue;
+    }
+    auto plan = [shared_call, asked = std::move(asked), replaces] {
+      return PlanAlteration(*shared_call, asked, replaces);
+    };
+    auto done = [response, out](const ChangeOutcome& outcome) {
+      SetOutcome(outcome.status(), out);
+    };
+    changes.push_back({std::move(plan), std::move(done)});
+  }
+  SubmitChanges(call, std::move(changes), kAlterConfigsTimeoutMs, request.validate_only);
+}
+
+}  // namespace
+
+void ServeDescribeConfigs(const Call& call, DescribeConfigsRequest request,
+                          Respond<DescribeConfigsResponse> respond) {
+  // Tools ask for all topics at once, which takes too long for a shard.
+  call.context->service->RunOnPool(
+      [call, request = std::move(request), respond = std::move(respond)]() mutable {
+        RemoveRepeats(&request.resources, kResourceKey);
+        DescribeConfigsResponse response;
+        for (const DescribeConfigsRequest::Resource& asked : request.resources) {
+          response.results.push_back(DescribeResource(call, request, asked));
+        }
+        respond(std::move(response));
+      });
+}
+
+void ServeAlterConfigs(const Call& call, AlterConfigsRequest request,
+                       Respond<AlterConfigsResponse> respond) {
+  IncrementalAlterConfigsRequest edits{.validate_only = request.validate_only};
+  for (AlterConfigsRequest::Resource& resource : request.resources) {
+    edits.resources.push_back({resource.resource_type, std::move(resource.resource_name)});
+    for (AlterConfigsRequest::Config& config : resource.configs) {
+      edits.resources.back().configs.push_back(
+          {std::move(config.name), kSetValue, std::move(config.value)});
+    }
+  }
+  AlterResources(call, std::move(edits), /*replaces=*/true, std::move(respond));
+}
+
+void ServeIncrementalAlterConfigs(const Call& call, IncrementalAlterConfigsRequest request,
+                                  Respond<IncrementalAlterConfigsResponse> respond) {
+  AlterResources(call, std::move(request), /*replaces=*/false, std::move(respond));
+}
+
+}  // namespace catamaran::broker::kafka

@@ -1,0 +1,247 @@
+#include "broker/front/kafka/admin/settings.h"
+
+#include <algorithm>
+
+#include "absl/strings/ascii.h"
+#include "base/error.h"
+#include "base/text.h"
+#include "broker/config/live_settings.h"
+#include "broker/front/kafka/translate.h"
+#include "metadata/controller/placement.h"
+#include "metadata/image/dynamic_config.h"
+#include "metadata/image/kafka_settings.h"
+#include "metadata/service/metadata_service.h"
+
+namespace catamaran::broker::kafka {
+namespace {
+
+using metadata::ConfigDefinition;
+using metadata::ConfigType;
+using metadata::ConfigValues;
+
+// Kafka's numbers for the source of a value.
+constexpr int8_t kFromTopic = 1;
+constexpr int8_t kFromBroker = 2;
+constexpr int8_t kFromCluster = 3;
+constexpr int8_t kFromFile = 4;
+constexpr int8_t kFromDefault = 5;
+
+// Our name and Kafka's, for settings of brokers.
+constexpr std::pair<std::string_view, std::string_view> kBrokerSettingNames[] = {
+    {"cluster.default_partitions", "num.partitions"},
+    {"cluster.default_replication_factor", "default.replication.factor"},
+    {"topic.cleanup.policy", "log.cleanup.policy"},
+    {"topic.compression.gzip.level", "compression.gzip.level"},
+    {"topic.compression.lz4.level", "compression.lz4.level"},
+    {"topic.compression.type", "compression.type"},
+    {"topic.compression.zstd.level", "compression.zstd.level"},
+    {"topic.delete.retention.ms", "log.cleaner.delete.retention.ms"},
+    {"topic.file.delete.delay.ms", "log.segment.delete.delay.ms"},
+    {"topic.flush.messages", "log.flush.interval.messages"},
+    {"topic.flush.ms", "log.flush.interval.ms"},
+    {"topic.index.interval.bytes", "log.index.interval.bytes"},
+    {"topic.local.retention.bytes", "log.local.retention.bytes"},
+    {"topic.local.retention.ms", "log.local.retention.ms"},
+    {"topic.max.compaction.lag.ms", "log.cleaner.max.compaction.lag.ms"},
+    {"topic.max.decompressed.message.bytes", "max.decompressed.message.bytes"},
+    {"topic.max.message.bytes", "message.max.bytes"},
+    {"topic.message.timestamp.after.max.ms", "log.message.timestamp.after.max.ms"},
+    {"topic.message.timestamp.before.max.ms", "log.message.timestamp.before.max.ms"},
+    {"topic.message.timestamp.type", "log.message.timestamp.type"},
+    {"topic.min.cleanable.dirty.ratio", "log.cleaner.min.cleanable.ratio"},
+    {"topic.min.compaction.lag.ms", "log.cleaner.min.compaction.lag.ms"},
+    {"topic.min.insync.replicas", "min.insync.replicas"},
+    {"topic.preallocate", "log.preallocate"},
+    {"topic.remote.copy.lag.bytes", "log.remote.copy.lag.bytes"},
+    {"topic.remote.copy.lag.ms", "log.remote.copy.lag.ms"},
+    {"topic.retention.bytes", "log.retention.bytes"},
+    {"topic.retention.ms", "log.retention.ms"},
+    {"topic.segment.bytes", "log.segment.bytes"},
+    {"topic.segment.index.bytes", "log.index.size.max.bytes"},
+    {"topic.segment.jitter.ms", "log.roll.jitter.ms"},
+    {"topic.segment.ms", "log.roll.ms"},
+    {"topic.unclean.leader.election.enable", "unclean.leader.election.enable"},
+};
+
+// Kafka 4 rejects or hides these, so they are listed only for a topic that sets them.
+constexpr std::string_view kUnlistedSettings[] = {
+    "internal.segment.bytes", "message.downconversion.enable", "message.format.version",
+    "message.timestamp.difference.max.ms"};
+
+std::string KafkaNameOf(const std::string& name) {
+  for (const auto& [own, kafka] : kBrokerSettingNames) {
+    if (own == name) return std::string(kafka);
+  }
+  return name;
+}
+
+int8_t KafkaTypeOf(ConfigType type) {
+  switch (type) {
+    case ConfigType::kBool:
+      return 1;
+    case ConfigType::kString:
+      return 2;
+    case ConfigType::kInt:
+      return 3;
+    case ConfigType::kLong:
+      return 5;
+    case ConfigType::kDouble:
+      return 6;
+    case ConfigType::kList:
+      return 7;
+  }
+  return 0;
+}
+
+// Call it for each level that has a value, in the order of precedence.
+void AddLevel(std::string name, std::string_view value, int8_t source, ListedSetting* setting) {
+  if (setting->synonyms.empty()) {
+    setting->value = value;
+    setting->config_source = source;
+  }
+  setting->synonyms.push_back({std::move(name), std::string(value), source});
+}
+
+void MaybeAddLevel(const ConfigValues& values, const std::string& name, int8_t source,
+                   ListedSetting* setting) {
+  const auto it = values.find(name);
+  if (it != values.end()) AddLevel(KafkaNameOf(name), it->second, source, setting);
+}
+
+ListedSetting WithoutValue(std::string_view name, const ConfigDefinition& definition) {
+  return {.name = std::string(name),
+          .config_type = KafkaTypeOf(definition.type),
+          .documentation = Cat(definition.meaning, definition.has_effect ? "" : " Stored only.")};
+}
+
+// What applies to a new topic if nothing is set.
+std::string BuiltInValue(const Context& context, const metadata::MetadataImage& image,
+                         const ConfigDefinition& definition) {
+  if (definition.name == "cluster.default_replication_factor") {
+    return Cat(std::min<size_t>(image.brokers().size(), metadata::kDefaultReplicationFactorMax));
+  }
+  if (definition.name != metadata::kFlushMessagesName) return std::string(definition.default_value);
+  ConfigValues of_new_topic;
+  metadata::SetFirstDurability(
+      metadata::WithClusterDefaults(image.configs(), context.config->topic_defaults),
+      &of_new_topic);
+  return metadata::FlushMessagesOf(of_new_topic);
+}
+
+// What Kafka's tools read of a broker, and can't change here.
+void AddFixedSettings(const Context& context, const metadata::MetadataImage& image,
+                      std::vector<ListedSetting>* all) {
+  const auto add = [all](const char* name, ConfigType type, const std::string& value) {
+    all->push_back({.name = name, .read_only = true, .config_type = KafkaTypeOf(type)});
+    AddLevel(name, value, kFromFile, &all->back());
+  };
+  const BrokerConfig& config = *context.config;
+  if (const std::optional<HostPort> address = AddressOf(image, context.self)) {
+    add("advertised.listeners", ConfigType::kList, "PLAINTEXT://" + JoinHostPort(*address));
+  }
+  add("auto.create.topics.enable", ConfigType::kBool,
+      config.kafka_auto_create_topics ? "true" : "false");
+  add("broker.id", ConfigType::kInt, Cat(config.node_id));
+  if (!config.node_rack.empty()) add("broker.rack", ConfigType::kString, config.node_rack);
+  add("broker.session.timeout.ms", ConfigType::kInt, Cat(config.cluster_session_timeout_ms));
+  add("delete.topic.enable", ConfigType::kBool, "true");
+  add("listeners", ConfigType::kList, "PLAINTEXT://" + config.listen_kafka);
+  add("log.dirs", ConfigType::kList, config.data_directory);
+  add("node.id", ConfigType::kInt, Cat(config.node_id));
+  add("offsets.retention.minutes", ConfigType::kInt,
+      Cat(config.groups_offsets_retention_ms / 60'000));
+  add("process.roles", ConfigType::kList, "broker,controller");
+  add("socket.request.max.bytes", ConfigType::kInt, Cat(config.request_bytes));
+}
+
+}  // namespace
+
+std::vector<ListedSetting> ListTopicSettings(const Context& context,
+                                             const metadata::TopicState& topic) {
+  const metadata::ImageRef image = context.metadata->image();
+  const ConfigValues file = LiveValuesOf(*context.config);
+  std::vector<ListedSetting> all;
+  for (const ConfigDefinition& definition : metadata::TopicConfigDefinitions()) {
+    if (definition.name == metadata::kDurabilityName) continue;
+    ListedSetting setting = WithoutValue(definition.name, definition);
+    MaybeAddLevel(topic.configs, setting.name, kFromTopic, &setting);
+    const bool unlisted =
+        std::count(std::begin(kUnlistedSettings), std::end(kUnlistedSettings), definition.name) > 0;
+    const std::string of_broker = Cat(metadata::kTopicDefaultPrefix, definition.name);
+    if (definition.name == metadata::kFlushMessagesName) {
+      // A tool that writes back what it has read must not change the durability.
+      if (!setting.value.has_value()) {
+        AddLevel(KafkaNameOf(of_broker), metadata::FlushMessagesOf(topic.configs), kFromDefault,
+                 &setting);
+      }
+    } else if (!unlisted) {
+      MaybeAddLevel(image->configs().cluster.values, of_broker, kFromCluster, &setting);
+      MaybeAddLevel(file, of_broker, kFromFile, &setting);
+      AddLevel(KafkaNameOf(of_broker), definition.default_value, kFromDefault, &setting);
+    }
+    if (setting.value.has_value()) all.push_back(std::move(setting));
+  }
+  return all;
+}
+
+std::vector<ListedSetting> ListBrokerSettings(const Context& context, BrokerId broker) {
+  const metadata::ImageRef image = context.metadata->image();
+  const ConfigValues file = LiveValuesOf(*context.config);
+  const ConfigValues overrides =
+      broker == kNoBroker ? ConfigValues() : image->configs().Of(broker).values;
+  std::vector<ListedSetting> all;
+  const auto add = [&](const std::string& name, const ConfigDefinition& definition) {
+    ListedSetting setting = WithoutValue(KafkaNameOf(name), definition);
+    MaybeAddLevel(overrides, name, kFromBroker, &setting);
+    MaybeAddLevel(image->configs().cluster.values, name, kFromCluster, &setting);
+    if (broker == context.self) {
+      MaybeAddLevel(file, name, kFromFile, &setting);
+      // As in Kafka, a throttle has no default, nor has a setting that only topics have.
+      if (!name.ends_with(".throttled.rate") && !name.starts_with("replica.alter.") &&
+          !setting.name.starts_with(metadata::kTopicDefaultPrefix)) {
+        AddLevel(setting.name, BuiltInValue(context, *image, definition), kFromDefault, &setting);
+      }
+    }
+    if (setting.value.has_value()) all.push_back(std::move(setting));
+  };
+  for (const metadata::DynamicSetting& setting : metadata::DynamicSettings()) {
+    add(std::string(setting.definition.name), setting.definition);
+  }
+  for (const ConfigDefinition& definition : metadata::TopicConfigDefinitions()) {
+    add(Cat(metadata::kTopicDefaultPrefix, definition.name), definition);
+  }
+  if (broker == context.self) AddFixedSettings(context, *image, &all);
+  return all;
+}
+
+std::string OwnBrokerSettingName(const std::string& kafka_name) {
+  for (const auto& [own, kafka] : kBrokerSettingNames) {
+    if (kafka == kafka_name) return std::string(own);
+  }
+  return kafka_name;
+}
+
+const ConfigDefinition* FindAnyDefinition(std::string_view name) {
+  for (const metadata::DynamicSetting& setting : metadata::DynamicSettings()) {
+    if (setting.definition.name == name) return &setting.definition;
+  }
+  if (name.starts_with(metadata::kTopicDefaultPrefix))
+    name.remove_prefix(metadata::kTopicDefaultPrefix.size());
+  return metadata::FindTopicConfigDefinition(name);
+}
+
+absl::StatusOr<std::string> OwnValue(const std::string& name,
+                                     const std::optional<std::string>& value) {
+  if (!value.has_value()) {
+    return MakeError(Reason::kInvalidConfig,
+                     Cat("Setting '", Shown(name.substr(0, 100)), "' has no value."));
+  }
+  std::string own(absl::StripAsciiWhitespace(*value));
+  const ConfigDefinition* definition = FindAnyDefinition(name);
+  const ConfigType type = definition == nullptr ? ConfigType::kString : definition->type;
+  if (type == ConfigType::kString || type == ConfigType::kList) return own;
+  if (type == ConfigType::kBool) return absl::AsciiStrToLower(own);
+  return own.starts_with('+') ? own.substr(1) : own;
+}
+
+}  // namespace catamaran::broker::kafka
