@@ -4,7 +4,7 @@
 #   tests/run.sh                 all stages, in the order below
 #   tests/run.sh --quick         only: deps, build, test
 #   tests/run.sh --only STAGE    only this stage (may be repeated); deps always comes first. Only this form runs the
-#                                stage packages, which builds and tests the packages
+#                                stages packages and kafka
 #   tests/run.sh --list          names the stages
 #
 # A stage that fails doesn't stop the others; the last lines name it and the exit code is 1. When all pass,
@@ -17,6 +17,7 @@
 # CATAMARAN_SEED       draws other seeds: a number
 # CATAMARAN_SIM_SCALE  runs so many times the usual number of seeds: 1
 # CATAMARAN_FUZZ_RUNS  inputs that each fuzzer tries: 20000
+# CATAMARAN_KAFKA      the parts of the stage kafka, as tests/kafka/run.sh takes them: all
 # CATAMARAN_JOBS       parallel jobs: as many as there are processors
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -36,6 +37,7 @@ readonly STAGES=(
 # Only with --only: they need more packages, or take long.
 readonly EXTRA_STAGES=(
   "packages:Debian packages and client packages, installed outside of the checkout and used with real brokers"
+  "kafka:Kafka's clients in four languages, its tools, Connect, Streams and MirrorMaker, with real brokers"
 )
 readonly QUICK_STAGES=(deps build test)
 # ctest labels of tests that say nothing more in a sanitized tree.
@@ -167,6 +169,15 @@ stage_packages() {
   bash deploy/install-deps.sh packages
   build release
   tests/packages/run.sh build/release
+}
+
+stage_kafka() {
+  local parts
+  read -ra parts <<<"${CATAMARAN_KAFKA:-}"
+  bash deploy/install-deps.sh kafka
+  configure release
+  cmake --build --preset release --parallel "$jobs" --target catamarand catamaran
+  tests/kafka/run.sh "${parts[@]}"
 }
 
 usage() { sed -n '2,/^set /{/^#/s/^# \{0,1\}//p}' "${BASH_SOURCE[0]}"; }

@@ -1,0 +1,112 @@
+"""The driver of confluent-kafka. Its variant is the group protocol."""
+
+import confluent_kafka as client
+from confluent_kafka import admin
+
+import serve
+
+
+def only(futures):
+    (future,) = futures.values()
+    return future.result()
+
+
+def checked(result):
+    if result.error():
+        raise client.KafkaException(result.error())
+    return result
+
+
+class Driver:
+    def __init__(self, _protocol, bootstrap):
+        self.settings = {"bootstrap.servers": bootstrap}
+        self.admin = admin.AdminClient(self.settings)
+
+    def produce(self, topic, codec, *records):
+        producer = client.Producer({**self.settings, "compression.type": codec, "enable.idempotence": True,
+                                    "linger.ms": 100})
+        reports = []
+        for timestamp, key, value, headers in map(serve.parse, records):
+            producer.produce(topic, value, key, 0, timestamp=timestamp, headers=headers,
+                             on_delivery=lambda _, message: reports.append(message))
+        producer.flush()
+        return [checked(message).offset() for message in reports]
+
+    def consume(self, topic, offset, count):
+        consumer = client.Consumer({**self.settings, "group.id": "unused", "enable.auto.commit": False,
+                                    "check.crcs": True})
+        consumer.assign([client.TopicPartition(topic, 0, int(offset))])
+        records = [serve.show(each.offset(), each.timestamp()[1], each.key(), each.value(), each.headers())
+                   for each in map(checked, consumer.consume(int(count)))]
+        consumer.close()
+        return records
+
+    def offset(self, topic, time):
+        spec = {"-2": admin.OffsetSpec.earliest(), "-1": admin.OffsetSpec.latest()}.get(time)
+        spec = spec or admin.OffsetSpec.for_timestamp(int(time))
+        return [only(self.admin.list_offsets({client.TopicPartition(topic, 0): spec})).offset]
+
+    def brokers(self):
+        return [f"{node.host}:{node.port}" for node in self.admin.describe_cluster().result().nodes]
+
+    def topics(self):
+        return self.admin.list_topics().topics
+
+    def partitions(self, topic):
+        return [len(only(self.admin.describe_topics(client.TopicCollection([topic]))).partitions)]
+
+    def create(self, topic, count, name, value):
+        only(self.admin.create_topics([admin.NewTopic(topic, int(count), config={name: value})]))
+
+    def grow(self, topic, count):
+        only(self.admin.create_partitions([admin.NewPartitions(topic, int(count))]))
+
+    def get(self, topic, name):
+        return [only(self.admin.describe_configs([admin.ConfigResource("topic", topic)]))[name].value]
+
+    def set(self, topic, name, value):
+        entry = admin.ConfigEntry(name, value, incremental_operation=admin.AlterConfigOpType.SET)
+        only(self.admin.incremental_alter_configs([admin.ConfigResource("topic", topic, incremental_configs=[entry])]))
+
+    def delete_records(self, topic, offset):
+        only(self.admin.delete_records([client.TopicPartition(topic, 0, int(offset))]))
+
+    def delete(self, topic):
+        only(self.admin.delete_topics([topic]))
+
+    def groups(self):
+        listed = self.admin.list_consumer_groups().result()
+        if listed.errors:
+            raise client.KafkaException(listed.errors[0])
+        return [group.group_id for group in listed.valid]
+
+    def members(self, group):
+        return [len(only(self.admin.describe_consumer_groups([group])).members)]
+
+    def committed(self, group):
+        found = only(self.admin.list_consumer_group_offsets([client.ConsumerGroupTopicPartitions(group)]))
+        return [partition.offset for partition in found.topic_partitions]
+
+    def delete_group(self, group):
+        only(self.admin.delete_consumer_groups([group]))
+
+
+def member(protocol, bootstrap, group, topic):
+    settings = {"bootstrap.servers": bootstrap, "group.id": group, "group.protocol": protocol,
+                "auto.offset.reset": "earliest", "auto.commit.interval.ms": 100}
+    if protocol == "classic":
+        settings["heartbeat.interval.ms"] = 200
+    consumer = client.Consumer(settings)
+    consumer.subscribe([topic])
+    assigned = []
+    while serve.input_is_open():
+        if (message := consumer.poll(0.1)) is not None:
+            serve.say("record", checked(message).value().decode())
+        if (now := [each.partition for each in consumer.assignment()]) != assigned:
+            assigned = now
+            serve.say("assigned", *assigned)
+    consumer.close()
+
+
+if __name__ == "__main__":
+    serve.main(Driver, member)

@@ -1,0 +1,133 @@
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.time.Duration;
+import java.util.*;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import org.apache.kafka.clients.admin.*;
+import org.apache.kafka.clients.consumer.*;
+import org.apache.kafka.clients.producer.*;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.serialization.*;
+
+/** The driver of the Java clients (../README.md). Its variant is the group protocol. It uses only what 3.9 has. */
+public final class Driver {
+  private static final Duration POLL = Duration.ofMillis(100);
+  private static String protocol;
+  private static String bootstrap;
+
+  public static void main(String[] arguments) {
+    protocol = arguments[0];
+    bootstrap = arguments[1];
+    var input = new Scanner(System.in);
+    if (arguments.length > 2) {
+      member(arguments[2], arguments[3], CompletableFuture.runAsync(input::hasNextLine));
+      return;
+    }
+    try (var admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
+      while (input.hasNextLine()) {
+        try {
+          say("ok", run(admin, input.nextLine().split(" ")));
+        } catch (Exception error) {
+          say("error", List.of(error.toString().replace('\n', ' ')));
+        }
+      }
+    }
+  }
+
+  private static void say(String first, Collection<?> words) {
+    System.out.println(first + " " + String.join(" ", words.stream().map(String::valueOf).toList()));
+  }
+
+  @SuppressWarnings({"deprecation", "removal"})
+  private static Collection<?> run(Admin admin, String[] words) throws Exception {
+    var name = words.length > 1 ? words[1] : "";
+    var names = List.of(name);
+    var partition = new TopicPartition(name, 0);
+    var resource = new ConfigResource(ConfigResource.Type.TOPIC, name);
+    return switch (words[0]) {
+      case "produce" -> produce(name, words[2], Arrays.copyOfRange(words, 3, words.length));
+      case "consume" -> consume(partition, Long.parseLong(words[2]), Integer.parseInt(words[3]));
+      case "offset" -> List.of(admin.listOffsets(Map.of(partition, OffsetSpec.forTimestamp(Long.parseLong(words[2]))))
+          .partitionResult(partition).get().offset());
+      case "brokers" -> admin.describeCluster().nodes().get().stream().map(n -> n.host() + ":" + n.port()).toList();
+      case "topics" -> admin.listTopics().names().get();
+      case "partitions" -> List.of(admin.describeTopics(names).allTopicNames().get().get(name).partitions().size());
+      case "create" -> done(admin.createTopics(List.of(
+          new NewTopic(name, Optional.of(Integer.parseInt(words[2])), Optional.empty())
+              .configs(Map.of(words[3], words[4])))).all());
+      case "grow" -> done(
+          admin.createPartitions(Map.of(name, NewPartitions.increaseTo(Integer.parseInt(words[2])))).all());
+      case "get" -> List.of(admin.describeConfigs(List.of(resource)).all().get().get(resource).get(words[2]).value());
+      case "set" -> done(admin.incrementalAlterConfigs(Map.of(resource,
+          List.of(new AlterConfigOp(new ConfigEntry(words[2], words[3]), AlterConfigOp.OpType.SET)))).all());
+      case "delete_records" -> done(
+          admin.deleteRecords(Map.of(partition, RecordsToDelete.beforeOffset(Long.parseLong(words[2])))).all());
+      case "delete" -> done(admin.deleteTopics(names).all());
+      case "groups" -> admin.listConsumerGroups().all().get().stream().map(group -> group.groupId()).toList();
+      case "members" -> List.of(admin.describeConsumerGroups(names).all().get().get(name).members().size());
+      case "committed" -> admin.listConsumerGroupOffsets(name).partitionsToOffsetAndMetadata().get().values().stream()
+          .map(OffsetAndMetadata::offset).toList();
+      case "delete_group" -> done(admin.deleteConsumerGroups(names).all());
+      default -> throw new IllegalArgumentException("unknown command " + words[0]);
+    };
+  }
+
+  private static List<?> done(Future<Void> change) throws Exception {
+    change.get();
+    return List.of();
+  }
+
+  private static List<Long> produce(String topic, String codec, String[] records) throws Exception {
+    Map<String, Object> settings = Map.of("bootstrap.servers", bootstrap, "compression.type", codec, "linger.ms", 100);
+    var reports = new ArrayList<Future<RecordMetadata>>();
+    try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+      for (var text : records) {
+        var fields = Arrays.stream(text.split(",")).map(field -> field.equals("-") ? null : field).toList();
+        var record = new ProducerRecord<>(topic, 0, Long.valueOf(fields.get(0)), fields.get(1), fields.get(2));
+        record.headers().add("h", fields.get(3).getBytes(UTF_8));
+        reports.add(producer.send(record));
+      }
+    }
+    var offsets = new ArrayList<Long>();
+    for (var report : reports) offsets.add(report.get().offset());
+    return offsets;
+  }
+
+  private static Consumer<String, String> consumer(Map<String, Object> more) {
+    var settings = new HashMap<>(more);
+    settings.putAll(Map.of("bootstrap.servers", bootstrap, "group.protocol", protocol));
+    if (protocol.equals("classic")) settings.put("heartbeat.interval.ms", 200);
+    return new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
+  }
+
+  private static List<String> consume(TopicPartition partition, long offset, int count) {
+    var records = new ArrayList<String>();
+    try (var consumer = consumer(Map.of())) {
+      consumer.assign(List.of(partition));
+      consumer.seek(partition, offset);
+      while (records.size() < count) {
+        for (var r : consumer.poll(POLL)) {
+          records.add(r.offset() + "," + r.timestamp() + "," + Objects.toString(r.key(), "-") + ","
+              + Objects.toString(r.value(), "-") + "," + new String(r.headers().lastHeader("h").value(), UTF_8));
+        }
+      }
+    }
+    return records;
+  }
+
+  private static void member(String group, String topic, Future<?> endOfInput) {
+    try (var consumer =
+        consumer(Map.of("group.id", group, "auto.offset.reset", "earliest", "auto.commit.interval.ms", 100))) {
+      consumer.subscribe(List.of(topic));
+      List<Integer> assigned = List.of();
+      while (!endOfInput.isDone()) {
+        for (var record : consumer.poll(POLL)) say("record", List.of(record.value()));
+        var now = consumer.assignment().stream().map(TopicPartition::partition).toList();
+        if (!now.equals(assigned)) say("assigned", now);
+        assigned = now;
+      }
+    }
+  }
+}

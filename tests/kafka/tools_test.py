@@ -1,0 +1,199 @@
+"""Kafka's own command-line tools do their work on three brokers."""
+
+import base64
+import json
+import re
+import time
+
+import harness
+import programs
+from harness import eventually
+from witness import Witness
+
+GROUPS = "consumer.group.ConsumerGroupCommand"
+REASSIGN = "reassign.ReassignPartitionsCommand"
+
+
+class Tools(harness.ClusterTest):
+    BROKERS = 3
+
+    @classmethod
+    def setUpClass(cls):
+        harness.fetch("java")
+        super().setUpClass()
+        cls.witness = Witness(cls.cluster)
+        cls.jvm = cls.enterClassContext(
+            harness.Process(cls.cluster.directory, "tools", programs.java(programs.KAFKA_VERSION, "Tools")))
+
+    def setUp(self):
+        self.topic = self.id().rpartition(".")[2].replace("_", "-")
+
+    def tool(self, name, arguments="", command=(), refused=False):
+        words = [f"org.apache.kafka.tools.{name}", *command, "--bootstrap-server", self.cluster.bootstrap]
+        code, _, encoded = self.jvm.ask("\t".join(words + arguments.split())).partition(" ")
+        output = base64.b64decode(encoded).decode()
+        # Some tools print an error and end with 0.
+        failed = code != "0" or re.search(r"(?m)^Error|Exception", re.sub(r"(?m)^\[.*\] WARN .*$", "", output))
+        self.assertEqual(bool(failed), refused, f"{name} {arguments} ended with {code}:\n{output}")
+        return output
+
+    def wait_for_output(self, name, arguments, pattern):
+        harness.wait_for(lambda: f"{pattern!r} in:\n{self.tool(name, arguments)}",
+                         lambda: re.search(pattern, self.tool(name, arguments)))
+
+    def file(self, **content):
+        file = self.cluster.directory / f"{self.topic}.json"
+        file.write_text(json.dumps({"version": 1, **content}))
+        return file
+
+    def fill(self):
+        """Creates the topic with 20 records, 10 ms apart. Returns the time of the first."""
+        start = int(time.time() - 60) * 1000
+        self.witness.create(self.topic)
+        self.witness.write(self.topic, [{"value": "v" * 100, "timestamp": start + 10 * n} for n in range(20)])
+        return start
+
+    def test_topics(self):
+        topic, size = f"--topic {self.topic}", self.cluster.size
+        create = f"--create {topic} --partitions 2 --replication-factor {size} --config cleanup.policy=compact"
+        self.assertIn("Created topic", self.tool("TopicCommand", create))
+        self.witness.wait_until_known(self.topic)
+        self.assertIn("already exists", self.tool("TopicCommand", create, refused=True))
+        self.tool("TopicCommand", f"{create} --if-not-exists")
+        self.assertIn("InvalidReplicationFactor",
+                      self.tool("TopicCommand", "--create --topic wide --replication-factor 4", refused=True))
+        self.assertIn(self.topic, self.tool("TopicCommand", "--list").split())
+        described = self.tool("TopicCommand", f"--describe {topic}")
+        self.assertRegex(described, rf"PartitionCount: 2\s+ReplicationFactor: {size}\s.*cleanup.policy=compact")
+        self.assertRegex(described, rf"Partition: 1\s+Leader: \d\s+Replicas: \S+\s+Isr: (\d,?){{{size}}}\s")
+        self.assertEqual(self.tool("TopicCommand", f"--describe {topic} --under-replicated-partitions"), "")
+        self.tool("TopicCommand", f"--alter {topic} --partitions 4")
+        self.wait_for_output("TopicCommand", f"--describe {topic}", "PartitionCount: 4")
+        self.tool("TopicCommand", f"--delete {topic}")
+        eventually(lambda: self.witness.partitions(self.topic), {})
+
+    def test_configs(self):
+        self.witness.create(self.topic)
+        topic = f"--entity-type topics --entity-name {self.topic}"
+        self.tool("ConfigCommand", f"{topic} --alter --add-config retention.ms=1234567,cleanup.policy=[compact,delete]")
+        self.wait_for_output("ConfigCommand", f"{topic} --describe", "retention.ms=1234567")
+        self.tool("ConfigCommand", f"{topic} --alter --delete-config retention.ms")
+        self.wait_for_output("ConfigCommand", f"{topic} --describe --all", " retention.ms=604800000")
+        self.assertIn("cleanup.policy=compact,delete", self.tool("ConfigCommand", "--entity-type topics --describe"))
+        self.assertIn("InvalidConfiguration",
+                      self.tool("ConfigCommand", f"{topic} --alter --add-config no.such=1", refused=True))
+        self.assertIn("auto.create.topics.enable=true",
+                      self.tool("ConfigCommand", "--entity-type brokers --entity-name 1 --describe --all"))
+        self.tool("ConfigCommand", "--entity-type brokers --describe")
+
+    def test_groups(self):
+        self.fill()
+        for protocol in ("classic", "consumer"):
+            name = f"{protocol}-readers"
+            group, topic = f"--group {name}", f"--topic {self.topic}"
+            member = self.start("member", [*programs.driver("python", "confluent", protocol), self.cluster.bootstrap,
+                                           name, self.topic])
+            member.wait_for("all records", lambda: len(programs.values_of(member)) == 20)
+            self.wait_for_output(GROUPS, f"--describe {group}",
+                                 rf"{self.topic} +0 +20 +20 +0 +\S+ +/127.0.0.1 +rdkafka")
+            self.assertRegex(self.tool(GROUPS, "--list --state --type"), rf"{name} +{protocol.title()} +Stable")
+            self.assertRegex(self.tool(GROUPS, f"--describe {group} --state"), r"(range|uniform) +Stable +1")
+            self.assertIn(f"{self.topic}:0", self.tool(GROUPS, f"--describe {group} --members --verbose"))
+            self.assertIn("GroupNotEmpty", self.tool(GROUPS, f"--delete {group}", refused=True))
+            member.finish()
+            self.tool(GROUPS, f"--reset-offsets {group} {topic} --shift-by -5 --execute")
+            self.assertRegex(self.tool(GROUPS, f"--describe {group}"), rf"{self.topic} +0 +15 +20 +5 ")
+            self.tool(GROUPS, f"--delete {group}")
+            self.assertNotIn(name, self.tool(GROUPS, "--list"))
+            self.tool(GROUPS, f"--reset-offsets {group} {topic} --to-latest --execute")
+            self.assertEqual(self.witness.committed(name, self.topic), [20])
+            self.tool(GROUPS, f"--delete-offsets {group} {topic}")
+            self.assertEqual(self.witness.committed(name, self.topic), [])
+
+    def test_group_of_grpc(self):
+        self.needs_catamaran()
+        self.fill()
+        consume = ("consume", self.topic, "--group", "native", "--format", r"%o\n", "--num")
+        self.cluster.run(*consume, 8)
+        self.assertIn("native", self.tool(GROUPS, "--list").split())
+        self.assertRegex(self.tool(GROUPS, "--describe --group native"), rf"{self.topic} +0 +8 +20 +12 ")
+        self.tool(GROUPS, "--reset-offsets --group native --all-topics --to-offset 3 --execute")
+        self.assertEqual(self.cluster.run(*consume, 1), "3\n")
+
+    def test_offsets(self):
+        start = self.fill()
+        for when, offset in {"earliest": 0, "latest": 20, "max-timestamp": 19, start + 65: 7}.items():
+            self.assertEqual(self.tool("GetOffsetShell", f"--topic {self.topic} --time {when}"),
+                             f"{self.topic}:0:{offset}\n")
+
+    def test_delete_records(self):
+        self.fill()
+        file = self.file(partitions=[{"topic": self.topic, "partition": 0, "offset": 12}])
+        self.assertIn("low_watermark: 12", self.tool("DeleteRecordsCommand", f"--offset-json-file {file}"))
+        self.assertEqual([record.offset() for record in self.witness.read(self.topic)], list(range(12, 20)))
+
+    def test_reassignment(self):
+        self.needs_catamaran()
+        self.tool("TopicCommand", f"--create --topic {self.topic} --replica-assignment 1:2")
+        self.witness.wait_until_known(self.topic)
+        self.witness.write(self.topic, [{"value": "v"}] * 20)
+        file = self.file(topics=[{"topic": self.topic}])
+        proposal = self.tool(REASSIGN, f"--generate --topics-to-move-json-file {file} --broker-list 2,3")
+        file.write_text(proposal.split()[-1])
+        plan = f"--reassignment-json-file {file}"
+        self.assertIn("Successfully started", self.tool(REASSIGN, f"--execute {plan} --throttle 10000000"))
+        throttled = "leader.replication.throttled.replicas"
+        eventually(lambda: self.witness.setting(self.topic, throttled), "0:1,0:2")
+        self.wait_for_output(REASSIGN, "--list", "No partition reassignments found")
+        self.wait_for_output(REASSIGN, f"--verify {plan}", r"(?s)is completed.*Clearing broker-level throttles")
+        eventually(lambda: self.witness.setting(self.topic, throttled), "")
+        eventually(lambda: sorted(self.witness.partitions(self.topic)[0].replicas), [2, 3])
+        self.assertEqual(len(self.witness.read(self.topic)), 20)
+
+    def test_leader_election(self):
+        self.needs_catamaran()
+        self.fill()
+        replicas = self.witness.partitions(self.topic)[0].replicas[::-1]
+        file = self.file(partitions=[{"topic": self.topic, "partition": 0, "replicas": replicas}])
+        self.tool(REASSIGN, f"--execute --reassignment-json-file {file}")
+        eventually(lambda: self.witness.partitions(self.topic)[0].replicas, replicas)
+        self.assertRegex(
+            self.tool("LeaderElectionCommand", f"--election-type preferred --topic {self.topic} --partition 0"),
+            "Successfully completed|already elected")
+        eventually(lambda: self.witness.partitions(self.topic)[0].leader, replicas[0])
+
+    def test_log_directories(self):
+        self.fill()
+
+        def replicas():
+            brokers = json.loads(self.tool("LogDirsCommand", f"--describe --topic-list {self.topic}").splitlines()[-1])
+            return [(each["partition"], each["size"] > 2000)
+                    for broker in brokers["brokers"] for each in broker["logDirs"][0]["partitions"]]
+
+        eventually(replicas, [(f"{self.topic}-0", True)] * self.cluster.size)
+
+    def test_cluster(self):
+        self.assertRegex(self.tool("ClusterTool", command=["cluster-id"]), r"Cluster ID: \S{22}")
+        self.assertRegex(self.tool("MetadataQuorumCommand", "describe --status"), r"LeaderId:\s+[123]\n")
+        self.assertEqual(self.tool("BrokerApiVersionsCommand").count("Produce(0): 0 to"), self.cluster.size)
+
+    def test_performance(self):
+        self.witness.create(self.topic, 3)
+        records = f"--topic {self.topic} --num-records 20000"
+        self.tool("ProducerPerformance", f"{records} --record-size 100 --throughput -1 --command-property acks=all")
+        self.assertEqual(len(self.witness.read(self.topic)), 20000)
+        head, row = (line.split(", ") for line in
+                     self.tool("ConsumerPerformance", f"{records} --timeout 60000").splitlines() if line[:1] != "[")
+        self.assertEqual(row[head.index("data.consumed.in.nMsg")], "20000")
+
+    def test_client_compatibility(self):
+        features = ("offsets-for-times", "cluster-id", "create-topics", "describe-acls", "describe-configs",
+                    "idempotent-producer")
+        self.assertIn("SUCCESS", self.tool(
+            "ClientCompatibilityTest",
+            f"--topic {self.topic} --num-cluster-nodes {self.cluster.size} --expect-record-too-large-exception False " +
+            " ".join(f"--{feature}-supported True" for feature in features)))
+
+
+if __name__ == "__main__":
+    harness.main()
