@@ -1,0 +1,176 @@
+#!/usr/bin/env python3
+"""Measures Apache Kafka and Catamaran with the same client, Kafka's producer for Java, over Kafka's protocol.
+
+  tests/bench/kafka/same_client.py                                       everything: about 17 minutes
+  tests/bench/kafka/same_client.py --durability page-cache --only latency
+  tests/bench/kafka/same_client.py --seconds 2 --warm-up 0 --rounds 1    a trial: cold JVMs make the figures useless
+
+Needs a JDK 17 or newer, Maven, a release build and an idle machine. Only one system runs at a time, with three brokers.
+Topics have three replicas and min.insync.replicas=2. The producer uses acks=all and idempotence, and doesn't compress.
+
+  page-cache   a batch is acknowledged when all in-sync replicas have written it (durability=async; Kafka's default)
+  fsync        ... when they have synced it to disk (durability=sync; flush.messages=1 in Kafka)
+
+  write        as fast as possible, with linger.ms=5
+  latency      at --rate, with linger.ms=0: from the time at which a record is due until it's acknowledged
+
+Each run goes to standard error. The result is a Markdown table on standard output, with the medians of all rounds.
+"""
+
+import argparse
+import contextlib
+import itertools
+import json
+import os
+import pathlib
+import shutil
+import signal
+import statistics
+import sys
+import tempfile
+
+import compare
+import machine
+import systems
+
+sys.path.append(str(compare.ROOT / "tests/kafka"))
+import harness  # noqa: E402
+
+BROKERS = 3
+RECORD_OVERHEAD_BYTES = 12
+DURABILITY = {
+    "kafka": {"page-cache": {}, "fsync": {"topic.flush.messages": 1}},
+    "catamaran": {"page-cache": {"topic.durability": "async"}, "fsync": {"topic.durability": "sync"}},
+}
+BOTH = {"rate": "records/s", "brokers": "brokers' processor time, µs/record",
+        "client": "client's processor time, µs/record"}
+FIGURES = {"write": BOTH,
+           "latency": {"50": "median, µs", "99": "99th percentile, µs", "99.9": "99.9th percentile, µs", **BOTH}}
+
+
+@contextlib.contextmanager
+def running(system, directory, port):
+    """The version, the addresses and the process ids of a new cluster."""
+    if system == "catamaran":
+        with harness.Cluster(BROKERS) as cluster:
+            version = machine.run([str(harness.options.build / "broker/catamarand"), "--version"]).split()[-1]
+            yield f"Catamaran {version}", cluster.bootstrap, [each.process.popen.pid for each in cluster.brokers]
+        return
+    kafka = systems.Kafka(systems.Shape(BROKERS, partitions=0, record_bytes=0), directory / "kafka", port)
+    try:
+        kafka.start()
+        yield f"Apache Kafka {kafka.version}", kafka.addresses, kafka.brokers
+    finally:
+        kafka.stop()
+
+
+def words_of(options, system, row):
+    """What Load.java needs to know of a row."""
+    measurement, durability, size = row
+    paced = measurement == "latency"
+    return {
+        "partitions": options.partitions, "replicas": BROKERS, "record_bytes": size, "seconds": options.seconds,
+        "rate": options.rate if paced else 0,
+        "records_max": options.gigabytes * 10**9 // (BROKERS * (size + RECORD_OVERHEAD_BYTES)),
+        "topic.min.insync.replicas": 2, **DURABILITY[system][durability], "producer.acks": "all",
+        "producer.linger.ms": 0 if paced else systems.LINGER_MS,
+        **({} if paced else {"producer.batch.size": options.batch_bytes})}
+
+
+def run_once(client, directory, words):
+    """Returns when the run's records have left the disk, so that the next run has room and doesn't pay for them."""
+    before = machine.stored_bytes(directory)
+    result = json.loads(client.ask(" ".join(f"{name}={value}" for name, value in words.items())))
+    harness.wait_for("the deletion of the topic", lambda: machine.stored_bytes(directory) < before + (64 << 20))
+    os.sync()
+    return result
+
+
+def measure(options, system, rows, directory):
+    """The system's version, and the results of each row. Each system gets a client that is equally cold."""
+    results = {row: [] for row in rows}
+    with (running(system, directory, options.port) as (version, addresses, brokers),
+          harness.Process(directory, "client", [systems.KAFKA, "run", systems.HERE / "Load.java"]) as client):
+        for row in rows:
+            words = {**words_of(options, system, row), "producer.bootstrap.servers": addresses,
+                     "brokers": ",".join(map(str, brokers))}
+            warm = 0
+            while (left := round(options.warm_up - warm)) > 0:
+                warm += run_once(client, directory, {**words, "seconds": left})["seconds"]
+            for _ in range(options.rounds):
+                result = run_once(client, directory, words)
+                results[row].append(result)
+                figures = "; ".join(f"{label}: {shown(result[name])}" for name, label in FIGURES[row[0]].items())
+                compare.say(f"{system} {row[0]} {row[1]} {row[2]} B, {result['seconds']:.1f} s: {figures}")
+    return version, results
+
+
+def shown(value):
+    return f"{value:,.0f}" if value >= 100 else f"{value:.3g}"
+
+
+def table(rows, results):
+    both = len(results) == 2
+    head = ["measurement", "durability", "record", "figure", *map(str.title, results), *["Catamaran / Kafka"] * both]
+    lines = [head, ["---"] * len(head)]
+    for row in rows:
+        for name, label in FIGURES[row[0]].items():
+            medians = {system: statistics.median(run[name] for run in runs[row]) for system, runs in results.items()}
+            ratio = [f"{medians['catamaran'] / medians['kafka']:.2f}"] if both else []
+            lines.append([row[0], row[1], f"{row[2]} B", label, *map(shown, medians.values()), *ratio])
+    return "\n".join(f"| {' | '.join(line)} |" for line in lines)
+
+
+def parse_arguments():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    number, some_of = compare.number, compare.some_of
+    for name, kind, default, meaning in [
+        ("systems", some_of(tuple(DURABILITY)), "kafka,catamaran", "what runs"),
+        ("only", some_of(tuple(FIGURES)), "write,latency", "measurements"),
+        ("durability", some_of(tuple(compare.CLASSES)), "page-cache,fsync", "durability classes"),
+        ("sizes", lambda text: list(map(number(1, 100000), text.split(","))), "100,1024", "bytes of a record"),
+        ("seconds", number(1, 90), 10, "length of a run"),
+        ("warm-up", number(0, 90), 20, "seconds of the same load before the runs of each row"),
+        ("rounds", number(1, 99), 3, "runs of each row"),
+        ("gigabytes", number(1, 10000), 8, "a run ends early when its replicas together have this size"),
+        ("rate", number(1, 10**6), 5000, "records per second of `latency`"),
+        ("batch-bytes", number(1, 10**6), systems.BATCH_BYTES, "batch.size of `write`"),
+        ("partitions", number(1, 100), 3, "of the topic"),
+        ("port", number(1024, 65000), 19300, "the first of Kafka's six ports"),
+        ("build", pathlib.Path, compare.ROOT / "build/release", "build tree"),
+        ("data", pathlib.Path, "/var/tmp", "directory on the disk to measure"),
+    ]:
+        parser.add_argument(f"--{name}", type=kind, default=default, help=f"{meaning}: %(default)s")
+    options = parser.parse_args()
+    if not systems.has_programs(options.build):
+        parser.error(f"{options.build} has no catamarand and catamaran. Build them, or use --build")
+    if not options.data.is_dir() or shutil.disk_usage(options.data).free < (options.gigabytes + 2) * 10**9:
+        parser.error(f"{options.data} must be a directory with {options.gigabytes + 2} GB free")
+    return options
+
+
+def main():
+    options = parse_arguments()
+    harness.options.build = options.build.resolve()
+    for name in (signal.SIGTERM, signal.SIGHUP):
+        signal.signal(name, compare.interrupt)
+    rows = list(itertools.product(options.only, options.durability, options.sizes))
+    versions, results = {}, {}
+    try:
+        machine.run([systems.KAFKA, "fetch"], seconds_max=1800)
+        with tempfile.TemporaryDirectory(prefix="kafka-comparison-", dir=options.data.resolve(),
+                                         ignore_cleanup_errors=True) as directory:
+            tempfile.tempdir = directory  # for Catamaran's brokers
+            for system in options.systems:
+                versions[system], results[system] = measure(options, system, rows, pathlib.Path(directory))
+    except (machine.Failure, AssertionError) as failure:
+        sys.exit(f"same_client.py: {failure}")
+    except KeyboardInterrupt:
+        sys.exit(130)
+    print(f"{'; '.join(versions.values())}. {machine.describe()}.\n"
+          f"Three brokers, {options.partitions} partitions, three replicas, acks=all. Medians of {options.rounds} runs "
+          f"of at most {options.seconds} s, after a warm-up of {options.warm_up} s.\n\n{table(rows, results)}")
+
+
+if __name__ == "__main__":
+    main()
