@@ -90,6 +90,8 @@ class OneBrokerTest(GroupTest):
                                     for member in self.by_grpc(self.name)["members"]}, held)
         self.assertEqual({member.member_id: sorted(each.partition for each in member.assignment.topic_partitions)
                           for member in self.describe().members}, held)
+        table = self.cluster.run("group", "describe", self.name)
+        self.assertIn(first.memberid().removeprefix("rdkafka-")[:8], table)
         self.commit(first, 0)
         self.assert_fails(KafkaError.UNKNOWN_MEMBER_ID, self.commit, self.consumer({}), 1)
         self.assert_fails(KafkaError.NON_EMPTY_GROUP, self.admin.delete_consumer_groups([self.name])[self.name].result)

@@ -17,6 +17,7 @@ using client::GroupState;
 
 constexpr Table::Align kRight = Table::Align::kRight;
 constexpr size_t kShortIdCharacters = 8;
+constexpr size_t kUuidCharacters = 36;
 // Members send heartbeats and commit offsets every few seconds.
 constexpr Duration kSilentAfter = std::chrono::seconds(10);
 constexpr int64_t kNothingStoredAfterMs = 60'000;
@@ -34,8 +35,11 @@ std::string NameOf(const client::TopicPartition& partition) {
 
 // The instance id if there is one: member ids are long and say nothing to the user.
 std::string ShortName(const GroupMember& member) {
-  return member.instance_id.empty() ? member.member_id.substr(0, kShortIdCharacters)
-                                    : member.instance_id;
+  if (!member.instance_id.empty()) return member.instance_id;
+  // Kafka's classic members have the id CLIENT-UUID, and often the same CLIENT.
+  const std::string& id = member.member_id;
+  const size_t client = id.size() - std::min(id.size(), kUuidCharacters);
+  return id.substr(0, client + kShortIdCharacters);
 }
 
 // A partition without records has no lag, whether it has a committed offset or not.
