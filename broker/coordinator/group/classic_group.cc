@@ -369,8 +369,9 @@ void ClassicGroup::RemoveAll(const Step& step) {
 }
 
 void ClassicGroup::Tick(Duration unheard, const Step& step) {
-  if (unheard > Duration(0))
+  if (unheard > Duration(0)) {
     deadline_ = std::min(deadline_ + unheard, step.now + RebalanceTimeout());
+  }
   std::vector<ClassicSender> out;
   for (auto& [id, member] : members_) {
     if (member.joining || member.syncing) continue;

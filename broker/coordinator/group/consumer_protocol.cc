@@ -40,8 +40,9 @@ std::optional<std::vector<std::string>> ParseConsumerTopics(std::string_view met
   std::vector<std::string> topics;
   for (int32_t left = ReadTopicCount(in); left > 0 && in.ok(); --left) {
     std::string name = ReadTopic(in);
-    if (metadata::ValidateTopicName(name, /*internal=*/true).ok())
+    if (metadata::ValidateTopicName(name, /*internal=*/true).ok()) {
       topics.push_back(std::move(name));
+    }
   }
   if (!in.ok()) return std::nullopt;
   std::sort(topics.begin(), topics.end());

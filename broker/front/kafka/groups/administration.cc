@@ -98,8 +98,9 @@ ConsumerGroupDescribeResponse::Assignment ToAssignment(const PartitionSet& parti
   ConsumerGroupDescribeResponse::Assignment out;
   ListByTopic(partitions, &out.topic_partitions);
   for (auto& each : out.topic_partitions) {
-    if (const metadata::TopicRef topic = image.FindTopic(TopicId{each.topic_id}))
+    if (const metadata::TopicRef topic = image.FindTopic(TopicId{each.topic_id})) {
       each.topic_name = topic->name;
+    }
   }
   std::erase_if(out.topic_partitions, [](const auto& each) { return each.topic_name.empty(); });
   return out;

@@ -139,8 +139,9 @@ void ServeLeaveGroup(const Call& call, LeaveGroupRequest request,
   command.reply = [response, is_single](const absl::StatusOr<std::vector<absl::Status>>& left) {
     response->error_code = GroupCodeOf(left.ok() && is_single ? left->front() : left.status());
     if (!left.ok()) return response->members.clear();
-    for (size_t i = 0; i < left->size(); ++i)
+    for (size_t i = 0; i < left->size(); ++i) {
       response->members[i].error_code = GroupCodeOf((*left)[i]);
+    }
   };
   call.context->groups->Leave(call, std::move(command));
 }

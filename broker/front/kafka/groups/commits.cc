@@ -4,8 +4,6 @@
 #include <set>
 
 #include "base/error.h"
-#include "base/text.h"
-#include "base/utf8.h"
 #include "broker/front/kafka/groups/parts.h"
 
 namespace catamaran::broker::kafka {
@@ -15,8 +13,9 @@ std::optional<TopicPartitionId> PartitionNamed(const metadata::MetadataImage& im
                                                const Caller& caller, const std::string& name,
                                                int32_t index) {
   const metadata::TopicRef topic = FindTopic(image, caller, Operation::kRead, name);
-  if (topic == nullptr || index < 0 || static_cast<size_t>(index) >= topic->partitions.size())
+  if (topic == nullptr || index < 0 || static_cast<size_t>(index) >= topic->partitions.size()) {
     return std::nullopt;
+  }
   return TopicPartitionId{topic->id, PartitionIndex(index)};
 }
 
@@ -75,17 +74,19 @@ void ServeOffsetCommit(const Call& call, OffsetCommitRequest request,
     *code = text.size() > kOffsetMetadataBytesMax ? ErrorCode::kOffsetMetadataTooLarge : refusal;
     if (*code != ErrorCode::kNone) return;
     StoredOffset offset{.offset = Offset(each.committed_offset)};
-    if (each.committed_leader_epoch >= 0)
+    if (each.committed_leader_epoch >= 0) {
       offset.leader_epoch = LeaderEpoch(each.committed_leader_epoch);
-    offset.metadata = IsUtf8(text) ? text : Shown(text);  // Kafka, too, keeps only text
+    }
+    offset.metadata = text;
     command.offsets.emplace_back(id, std::move(offset));
     codes.push_back(code);
   };
   MirrorPartitions(call, request, response.get(), add);
   if (codes.empty()) return;
   command.reply = [response, codes](const absl::StatusOr<std::vector<absl::Status>>& stored) {
-    for (size_t i = 0; i < codes.size(); ++i)
+    for (size_t i = 0; i < codes.size(); ++i) {
       *codes[i] = CommitCodeOf(stored.ok() ? (*stored)[i] : stored.status());
+    }
   };
   call.context->groups->Commit(call, std::move(command));
 }

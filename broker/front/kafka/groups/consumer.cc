@@ -3,7 +3,6 @@
 #include <chrono>
 
 #include "base/text.h"
-#include "base/utf8.h"
 #include "broker/front/api/group_convert.h"
 #include "broker/front/kafka/groups/parts.h"
 
@@ -45,8 +44,9 @@ std::optional<BeatResponse> ValidateBeat(const Beat& request) {
   }
   if (const std::optional<std::string>& pattern = request.subscribed_topic_regex) {
     const absl::Status valid = CheckTopicPattern(*pattern);
-    if (!valid.ok() || !IsUtf8(*pattern))
+    if (!valid.ok()) {
       return Refused(ErrorCode::kInvalidRegularExpression, MessageOf(valid));
+    }
   }
   return std::nullopt;
 }
@@ -58,8 +58,9 @@ void SetSubscription(const Beat& request, HeartbeatCommand* command) {
           .rack = !request.rack_id.has_value(),
           .assignor = !request.server_assignor.has_value(),
           .rebalance_timeout = request.rebalance_timeout_ms < 0};
-  if (same.topics && same.topic_pattern && same.rack && same.assignor && same.rebalance_timeout)
+  if (same.topics && same.topic_pattern && same.rack && same.assignor && same.rebalance_timeout) {
     return;
+  }
   Subscription& wanted = command->subscription.emplace();
   if (!same.topics) wanted.topics = *request.subscribed_topic_names;
   // The client learns from Metadata that no topic can have such a name.
@@ -86,10 +87,12 @@ PartitionSet OwnedOf(const std::vector<Beat::TopicPartition>& topics) {
 }
 
 void ServeConsumerGroupHeartbeat(const Call& call, Beat request, Respond<BeatResponse> respond) {
-  if (request.member_id.empty() && request.member_epoch == kJoinEpoch)
+  if (request.member_id.empty() && request.member_epoch == kJoinEpoch) {
     request.member_id = NewMemberId();
-  if (std::optional<BeatResponse> refused = ValidateBeat(request))
+  }
+  if (std::optional<BeatResponse> refused = ValidateBeat(request)) {
     return respond(*std::move(refused));
+  }
   HeartbeatCommand command{.group = request.group_id,
                            .member_id = request.member_id,
                            .member_epoch = request.member_epoch,
@@ -102,8 +105,9 @@ void ServeConsumerGroupHeartbeat(const Call& call, Beat request, Respond<BeatRes
   command.reply = [id = request.member_id, epoch = request.member_epoch, is_full,
                    send =
                        std::move(respond)](const absl::StatusOr<HeartbeatAnswer>& answer) mutable {
-    if (!answer.ok())
+    if (!answer.ok()) {
       return send(Refused(GroupCodeOf(answer.status()), MessageOf(answer.status())));
+    }
     BeatResponse response{.member_id = id};
     response.member_epoch = epoch < kJoinEpoch ? epoch : answer->epoch.value();
     response.heartbeat_interval_ms =
