@@ -134,7 +134,7 @@ void Admission::Release(const Ticket& ticket) {
   Tell(waiters);
 }
 
-// One request always fits, or a limit below the message size would refuse it for ever.
+// One request always fits, or a limit below the message size would always refuse it.
 Admission::Room Admission::RoomFor(const std::string& peer, int64_t bytes) const {
   if (bytes_ > 0 && bytes_ + bytes > options_.inflight_bytes_max) return Room::kNone;
   const auto it = connections_.find(peer);

@@ -13,7 +13,7 @@
 
 namespace catamaran::broker {
 
-// Whether the caller can do that to the topic. kInvalidTopicName: nobody can write to internal
+// Whether the caller can do that to the topic. kInvalidTopicName: no caller can write to internal
 // topics or delete records there by a request, since that would change what groups have committed.
 absl::Status CheckAccess(const Caller& caller, Operation operation,
                          const metadata::TopicState& topic);

@@ -14,7 +14,7 @@
 
 namespace catamaran::broker {
 
-// Tells a handler that waits that nobody wants its answer any more (it replies all the same, soon).
+// Tells a waiting handler that its caller has left. The handler still replies, soon.
 // Thread-safe.
 class CallCancellation {
  public:
@@ -67,7 +67,7 @@ inline Caller BrokerItself() {
 }
 
 struct CallContext {
-  MonotonicTime deadline = kNever;  // nobody waits for the answer any longer
+  MonotonicTime deadline = kNever;  // when the caller stops waiting
   Caller caller;
   std::shared_ptr<CallCancellation> cancellation;  // null: the call can't be cancelled
   // Another broker has chosen this one to answer, so the call isn't forwarded again. A limit, and
@@ -75,7 +75,7 @@ struct CallContext {
   bool forwarded = false;
 };
 
-// Accounts for a message's memory until the last copy is destroyed. Null: nobody accounts for it.
+// Accounts for a message's memory until the last copy is destroyed. Null: it isn't counted.
 using StreamCredit = std::shared_ptr<const void>;
 
 template <class Response>

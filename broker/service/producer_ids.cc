@@ -89,7 +89,7 @@ absl::Status ProducerIds::Check(ProducerId id, int32_t epoch) const {
 absl::Status ProducerIds::CheckShown(ProducerId id, int32_t epoch) const {
   const metadata::ImageRef image = service_->image();
   if (id < image->next_producer_id()) return absl::OkStatus();
-  // With nobody else to give ids out, the image shows them all: a block is used only when it does.
+  // If no other broker issues ids, the image shows them all: a block is used only when it does.
   if (image->brokers().size() <= 1) return NeverGivenOut(id, epoch);
   const MonotonicTime now = clock_->Now();
   // Met so long ago, it comes on another occasion.

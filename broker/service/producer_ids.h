@@ -67,8 +67,8 @@ class ProducerIds {
   // The same for who gives up `id`.
   void NextInPlaceOf(ProducerId id, Reply reply) { Hand({id, std::move(reply)}); }
 
-  // Of an identity that a client names. kUnknownProducer when it was given to nobody: else whoever
-  // gets the id later would be fenced, or taken for somebody else's retry. kLeaderUnknown while it
+  // Of an identity that a client names. kUnknownProducer when it was never issued: else whoever
+  // gets the id later would be fenced, or taken for another one's retry. kLeaderUnknown while it
   // may be one that this broker hasn't heard of yet. Once OK, the id stays so, under any epoch.
   absl::Status Check(ProducerId id, int32_t epoch) const;
 

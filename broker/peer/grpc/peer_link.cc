@@ -170,7 +170,7 @@ void PeerLink::OnRead(bool ok) {
 absl::Status PeerLink::Receive(PeerPart part) {
   MutexLock lock(&mu_);
   if (const auto* credit = std::get_if<CreditPart>(&part)) return ReceiveCredit(*credit);
-  if (closing_) return absl::OkStatus();  // nobody takes it any more
+  if (closing_) return absl::OkStatus();  // the owner has closed
   if (std::holds_alternative<CreditRequestPart>(part)) {
     credit_requested_ = true;
   } else {
