@@ -62,10 +62,12 @@ absl::Status FromGrpcStatus(const grpc::Status& status, const std::string& addre
   }
   // gRPC's own answer if the server doesn't have the method.
   if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
-    return MakeError(Reason::kNotSupported,
-                     absl::StrCat(address,
-                                  " doesn't support this request. Check that it is a Catamaran "
-                                  "broker of this version or a newer one."));
+    return MakeError(
+        Reason::kNotSupported,
+        absl::StrCat(
+            address,
+            " doesn't support this request. Check that it is the client port of a Catamaran "
+            "broker of this version or a newer one."));
   }
   return absl::Status(CodeOf(static_cast<int>(status.error_code())),
                       absl::StrCat(address, ": ", status.error_message()));

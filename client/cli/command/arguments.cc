@@ -50,6 +50,9 @@ std::string ExplainParseError(const CLI::App& root, const CLI::ParseError& error
   std::vector<std::string> unknown = root.remaining(true);
   for (const std::string& word : unknown) {
     if (!IsFlagWord(word)) continue;
+    // What users of Kafka's tools try first.
+    if (word == "--from-beginning") return "Unknown flag --from-beginning. Use --offset start.";
+    if (word == "--bootstrap-server") return "Unknown flag --bootstrap-server. Use --brokers.";
     return Cat("Unknown flag ", Printable(word), ".", Suggestion(word, FlagsOf(app)));
   }
   std::vector<std::string> commands = CommandsOf(app);

@@ -112,7 +112,7 @@ std::string DescribeText(const BrokerDetails& details) {
       {"State", StateText(broker)},
       {"Address", broker.address}};
   for (const auto& [name, address] : broker.listeners) {
-    fields.push_back({Cat("  ", name), address});
+    if (!name.starts_with("shards-")) fields.push_back({Cat("  ", name), address});
   }
   if (!broker.rack.empty()) fields.push_back({"Rack", broker.rack});
   if (broker.directory_id.has_value()) {
