@@ -1,5 +1,5 @@
 // Messages between processes, as an interface: ordered connections with limits between named
-// endpoints. The real implementations use gRPC between brokers (broker/peer) and a loopback within
+// endpoints. The real implementations use TCP between brokers (broker/peer) and a loopback within
 // the process (base/loopback_transport.h). tests/sim/sim_network.h simulates them.
 //
 // Messages arrive complete, in the order in which they were sent, and at most once. If a connection
@@ -41,6 +41,8 @@ struct ConnectionEvents {
   // absl::UnavailableError without a Reason, so that OutcomeOf() says "unknown": the last messages
   // might have arrived. The owner then destroys the Connection.
   absl::AnyInvocable<void(absl::Status why)> on_closed;
+  // A part of a large message has arrived, so the other side is alive. Not every transport tells.
+  absl::AnyInvocable<void()> on_progress;
 };
 
 // One side of a connection. Call all methods and the destructor on the executor of its events. It
@@ -50,7 +52,7 @@ class Connection {
   virtual ~Connection() = default;
 
   // Queues a message, also while the connection is still being made. kOverloaded if more than the
-  // limit would be in flight (sent, and not yet received by the other side): wait for on_writable.
+  // limit would be in flight (sent, and not yet taken by the network): wait for on_writable.
   // kRequestTooLarge if it could never fit. kShuttingDown after Close or on_closed.
   virtual absl::Status Send(Buffer message) = 0;
 

@@ -13,6 +13,9 @@
 namespace catamaran {
 namespace {
 
+// An address that drops packets must leave time for the next one.
+constexpr Duration kNextAddressAfter = std::chrono::milliseconds(700);
+
 // Owned by the timer of its deadline.
 class Dialing : public std::enable_shared_from_this<Dialing> {
  public:
@@ -42,10 +45,16 @@ class Dialing : public std::enable_shared_from_this<Dialing> {
     if (made.get() < 0) return TryNext(std::system_category().message(errno));
     SetUpConnection(made);
     socket_ = Watch(loop_, std::move(made));
+    if (next_ < addresses_.size()) {
+      loop_.PostAt(loop_.Now() + kNextAddressAfter, [weak = weak_from_this(), tried = next_] {
+        const auto self = weak.lock();
+        if (self != nullptr && self->next_ == tried) CloseSocket(self->socket_);
+      });
+    }
     socket_.async_connect(to, [weak = weak_from_this()](const asio::error_code& error) {
       const auto self = weak.lock();
       if (self == nullptr) return;
-      if (error) return self->TryNext(error.message());
+      if (error || !self->socket_.is_open()) return self->TryNext(error.message());
       self->Finish(Unwatch(self->socket_));
     });
   }

@@ -25,10 +25,10 @@ std::unique_ptr<Transport> MakeReplicationTransport(
 absl::StatusOr<std::string> ReplicationListenEndpoint(const BrokerConfig& config) {
   HostPort listen = ReplicationListenAddress(config);
   const auto is_own = [&](const std::string& other) {
-    return listen.port != 0 && listen.port == ParseHostPort(other)->port;
+    return listen.port != 0 && !other.empty() && listen.port == ParseHostPort(other)->port;
   };
   if (config.listen_replication.empty() &&
-      (is_own(config.listen_client) || is_own(config.listen_http))) {
+      (is_own(config.listen_client) || is_own(config.listen_http) || is_own(config.listen_kafka))) {
     listen.port = 0;  // this broker listens there itself in a moment
   }
   const absl::Status free = CheckListenable(listen.host, listen.port, "listen.replication");

@@ -115,6 +115,7 @@ ConnectionEvents ShardLinks::EventsOf(const LinkRef& link) {
   const std::weak_ptr<Link> weak = link;
   ConnectionEvents events;
   events.on_message = [this, weak](const Buffer& frame) { OnFrame(weak.lock(), frame); };
+  events.on_progress = [this, weak] { weak.lock()->heard = options_.clock->Now(); };
   events.on_writable = [weak] { weak.lock()->Flush(); };
   events.on_closed = [this, weak](const absl::Status&) { Drop(weak.lock()); };
   return events;
@@ -175,6 +176,10 @@ void ShardLinks::OnBeat() {
   const MonotonicTime now = options_.clock->Now();
   for (const LinkRef& link : std::vector<LinkRef>(links_)) {
     if (link->heard < now - options_.silence_max) {
+      if (link->ready) {
+        options_.warn(Cat("the connection to broker ", link->peer.broker.value(),
+                          " fell silent and was closed. Check that broker and the network."));
+      }
       Drop(link);
     } else if (link->ready) {
       Append(link, Heartbeat{});

@@ -7,6 +7,7 @@
 
 #include <cerrno>
 #include <memory>
+#include <set>
 
 #include "base/error.h"
 #include "base/net/accept.h"
@@ -84,6 +85,8 @@ Descriptor ListenOnAll(int port) {
 absl::StatusOr<std::vector<Descriptor>> ListenOnEach(const std::string& host, int port,
                                                      std::string_view setting) {
   std::vector<Descriptor> sockets;
+  std::set<std::string> tried;
+  const bool any_port = port == 0;
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   hints.ai_flags = AI_PASSIVE;
@@ -92,6 +95,8 @@ absl::StatusOr<std::vector<Descriptor>> ListenOnEach(const std::string& host, in
   if (getaddrinfo(host.c_str(), Cat(port).c_str(), &hints, &found) == 0) {
     std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> addresses(found, &freeaddrinfo);
     for (const addrinfo* it = addresses.get(); it != nullptr; it = it->ai_next) {
+      const std::string address(reinterpret_cast<const char*>(it->ai_addr), it->ai_addrlen);
+      if (!tried.insert(address).second) continue;
       // The port has the same place in an IPv6 address.
       reinterpret_cast<sockaddr_in*>(it->ai_addr)->sin_port = htons(static_cast<uint16_t>(port));
       Descriptor socket =
@@ -104,7 +109,9 @@ absl::StatusOr<std::vector<Descriptor>> ListenOnEach(const std::string& host, in
       }
     }
   }
-  if (sockets.empty()) return Refused(host, port, setting, error);
+  // Clients of the other address would reach another program.
+  const bool shared = error == EADDRINUSE && !any_port;
+  if (sockets.empty() || shared) return Refused(host, port, setting, error);
   return sockets;
 }
 

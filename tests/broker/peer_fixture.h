@@ -31,6 +31,7 @@ class PeerSide {
       if (on_message) on_message(std::move(message));
       messages.Add();
     };
+    events.on_progress = [this] { progress.Add(); };
     events.on_writable = [this] {
       EXPECT_TRUE(expects_events);
       if (on_writable) on_writable();
@@ -56,6 +57,7 @@ class PeerSide {
   std::function<void(Buffer)> on_message;
   std::function<void()> on_writable;
   Gate messages;
+  Gate progress;
   Gate writable;
   Gate closed;
 

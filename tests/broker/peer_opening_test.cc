@@ -49,6 +49,14 @@ TEST_F(PeerTransportTest, AChannelsConnectionsGoToItsOwnLoop) {
   });
 }
 
+TEST_F(PeerTransportTest, ALargeMessageShowsProgressBeforeItIsWhole) {
+  Start();
+  auto [client, server] = ConnectBoth();
+  EXPECT_TRUE(SendFrom(*client, std::string(4 << 20, 'x')).ok());
+  EXPECT_TRUE(server->messages.WaitFor(1));
+  EXPECT_GE(server->progress.count(), 4);
+}
+
 TEST_F(PeerTransportTest, ConnectsByName) {
   Start();
   Listen("localhost:0");
