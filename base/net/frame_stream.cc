@@ -189,7 +189,7 @@ class SocketStream final : public FrameStream, public std::enable_shared_from_th
     if (!socket_.is_open()) return;
     if (queue_.frames() > 0 && !queue_.WriteTo(socket_.native_handle())) {
       shutdown(socket_.native_handle(), SHUT_RDWR);  // reads end after what has arrived
-      return;
+      queue_ = SendQueue();
     }
     if (queue_.frames() > 0) {
       awaits_room_ = true;

@@ -47,6 +47,8 @@ class Turn {
   virtual ~Turn() = default;
   // A produce request behind this one can begin, though this one has no response yet.
   virtual void LetNextBegin() = 0;
+  // On the shard, once: whether the broker has memory to send so many bytes of records.
+  virtual bool Reserve(size_t bytes) = 0;
   // Each of these takes the place of the response.
   virtual void EndWithoutResponse() = 0;
   virtual void Disconnect(const std::string& why) = 0;

@@ -111,7 +111,9 @@ void ServeMetadata(const Call& call, MetadataRequest request, Respond<MetadataRe
     if (FindAsked(call, *image, asked) != nullptr) continue;
     missing.insert(asked.topic_id.is_nil() ? asked.name.value_or("") : "");
   }
-  if (missing.empty()) return respond(DescribeAsked(call, request, {}));
+  if (request.topics.has_value() && missing.empty()) {
+    return respond(DescribeAsked(call, request, {}));
+  }
 
   const bool creates =
       request.allow_auto_topic_creation && call.context->config->kafka_auto_create_topics;
@@ -119,7 +121,7 @@ void ServeMetadata(const Call& call, MetadataRequest request, Respond<MetadataRe
       call,
       [call, request = std::move(request), respond = std::move(respond)](
           const CreationErrors& all) mutable { respond(DescribeAsked(call, request, all)); }));
-  // A topic might just have been created through another broker.
+  // A topic might just have been created or deleted through another broker.
   call.context->metadata->Refresh([errors](bool) {});
   if (creates) CreateMissing(call, missing, errors);
 }

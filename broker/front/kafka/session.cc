@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "base/varint.h"
 #include "broker/front/kafka/conversation.h"
 #include "broker/front/kafka/session_home.h"
 
@@ -29,6 +30,16 @@ class Session::Request final : public Turn, public std::enable_shared_from_this<
   void Answer(std::vector<Buffer> parts) {
     InSession([this, parts = std::move(parts)](Session&) mutable { answer = std::move(parts); });
   }
+  bool Reserve(size_t bytes) override {
+    const std::shared_ptr<Session> session = session_.lock();
+    if (bytes <= kUnsentBytesMax || session == nullptr) return true;
+    credit =
+        home_->parts()
+            .admission
+            ->AdmitAnswer(session->client_.caller.address, static_cast<int64_t>(bytes), session_)
+            .value_or(nullptr);
+    return credit != nullptr;
+  }
   void EndWithoutResponse() override { Answer({}); }
   void LetNextBegin() override {
     InSession([this](Session&) { lets_next_begin = true; });
@@ -42,6 +53,7 @@ class Session::Request final : public Turn, public std::enable_shared_from_this<
   ParsedRequest parsed;
   Admission::Ticket ticket;
   std::shared_ptr<CallCancellation> cancellation;
+  StreamCredit credit;  // for the answer
   bool lets_next_begin = false;
   std::optional<std::vector<Buffer>> answer;
 
@@ -107,6 +119,9 @@ void Session::OnSent() {
 }
 
 void Session::OnTooLarge(size_t bytes) {
+  if (bytes == LoadBigEndian<uint32_t>("PRI ")) {
+    return home_->Report(client_.caller, "It speaks gRPC. Give it the port of listen.client.");
+  }
   home_->Report(
       client_.caller,
       Cat("Its request has ", bytes, " bytes, and limits.request_bytes is ", FrameBytesMax(),
@@ -153,21 +168,21 @@ void Session::Advance() {
     const std::shared_ptr<Request> request = std::move(running_.front());
     running_.pop_front();
     request->ticket = Admission::Ticket();
-    if (stream_ != nullptr && !request->answer->empty()) SendAnswer(*std::move(request->answer));
+    if (stream_ != nullptr && !request->answer->empty()) SendAnswer(*request);
   }
   if (MayBegin()) Begin();
   if (stream_ == nullptr && waiting_ == nullptr) home_->Remove(this);
 }
 
-void Session::SendAnswer(std::vector<Buffer> parts) {
+void Session::SendAnswer(Request& request) {
+  std::vector<Buffer> parts = *std::move(request.answer);
   size_t bytes = 0;
   for (const Buffer& part : parts) bytes += part.size();
-  if (bytes > kUnsentBytesMax) {
-    absl::StatusOr<StreamCredit> credit = home_->parts().admission->AdmitAnswer(
-        client_.caller.address, static_cast<int64_t>(bytes), weak_from_this());
-    if (!credit.ok()) return Disconnect(std::string(credit.status().message()));
-    parts.push_back(Buffer::Wrap("", *std::move(credit)));  // ends when the answer has left
+  if (request.credit == nullptr && !request.Reserve(bytes)) {
+    return Disconnect("Its answer doesn't fit into limits.inflight_bytes at the moment.");
   }
+  // Ends when the answer has left.
+  if (request.credit != nullptr) parts.push_back(Buffer::Wrap("", std::move(request.credit)));
   stream_->Send(parts);
 }
 

@@ -52,7 +52,7 @@ class Session final : public FrameReceiver,
 
   bool MaybeMove(const Buffer& frame);
   void Advance();
-  void SendAnswer(std::vector<Buffer> parts);
+  void SendAnswer(Request& request);
   bool MayBegin() const;
   void Begin();
 

@@ -76,9 +76,12 @@ class BadInputTest(unittest.TestCase):
         with self.send(data) as connection:
             return answer(connection)
 
-    def await_metric(self, name, least):
+    def metric(self, name):
+        return float(self.broker.get("/metrics")[1].split(f"\ncatamaran_{name} ")[1].split()[0])
+
+    def await_metric(self, name, least, most=float("inf")):
         deadline = time.monotonic() + 60
-        while float(self.broker.get("/metrics")[1].split(f"\ncatamaran_{name} ")[1].split()[0]) < least:
+        while not least <= self.metric(name) <= most:
             self.assertLess(time.monotonic(), deadline, name)
 
     def assert_grew_less(self, mib):
@@ -113,11 +116,13 @@ class BadInputTest(unittest.TestCase):
     def test_clients_that_never_read(self):
         line = b"x" * 3999 + b"\n"
         self.cli("produce", "t", "-p", "0", stdin=line * 4000)
-        for _ in range(40):
-            self.send(fetch(15 * MIB) * 100)
-        self.await_metric("kafka_disconnects_total", 35)
+        silent = [self.send(fetch(15 * MIB) * 3) for _ in range(40)]
+        self.await_metric("rpc_refused_overload_total", 30)
         self.assert_grew_less(INFLIGHT_MIB + 320)  # and the reads that were under way
         self.assertEqual(self.cli("consume", "t", "-p", "0", "--offset", "0:1", "--timeout", "90s"), line)
+        for connection in silent:
+            connection.close()
+        self.await_metric("kafka_connections", 0, 0)
 
     def test_ten_thousand_connections(self):
         limit = resource.getrlimit(resource.RLIMIT_NOFILE)[1]

@@ -122,6 +122,27 @@ TEST_F(KafkaRecordsTest, BatchesBehindAFailedFirstOneDoNotOvertakeIt) {
   EXPECT_EQ(Produce(batch(9)).error_code, ErrorCode::kOutOfOrderSequenceNumber);
 }
 
+TEST_F(KafkaRecordsTest, NorOneThatCameBeforeItsTopic) {
+  const ProducerId id(Ask(InitProducerIdRequest{}).producer_id);
+  const auto produce = [&](int32_t sequence) {
+    return Produce(Batch({1}, {Codec::kNone, {}, id, ProducerEpoch(0), Sequence(sequence)}));
+  };
+  ASSERT_TRUE(broker_.DeleteTopic("t").ok());
+  EXPECT_EQ(produce(0).error_code, ErrorCode::kUnknownTopicOrPartition);
+  ASSERT_TRUE(broker_.CreateTopic("t").ok());
+  EXPECT_EQ(produce(1).error_code, ErrorCode::kNotLeaderOrFollower);
+  for (int32_t sequence : {0, 1}) EXPECT_EQ(produce(sequence).base_offset, sequence);
+}
+
+TEST_F(KafkaRecordsTest, AFetchWithoutMemoryGetsItsRecordsLater) {
+  Connect({.inflight_bytes_max = 100'000});
+  Produce(Batch(std::vector<int64_t>(5'000, 1)));
+  StreamCredit other = client_->admission->Account("other", 90'000);
+  EXPECT_EQ(Fetch({}).records->parts.at(0).size(), 0u);
+  other = nullptr;
+  EXPECT_GT(Fetch({}).records->parts.at(0).size(), 40'000u);
+}
+
 TEST_F(KafkaRecordsTest, WithoutAcksTheLastRequestIsStoredThoughTheClientHasLeft) {
   for (int i = 0; i < 100; ++i) Send(Producing(Batch({1}), 0, 0));
   client_->session->OnClosed("");

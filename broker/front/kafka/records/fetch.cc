@@ -16,6 +16,8 @@ constexpr int16_t kFetchStorageErrorFrom = 6;
 // the cluster's partitions justify.
 constexpr size_t kUnknownPartitionsKeptMax = 100;
 
+constexpr Duration kFetchAgainAfter = std::chrono::milliseconds(100);
+
 using Entries = std::vector<FetchSession::Entry*>;
 using Reads = absl::StatusOr<std::vector<PartitionRead>>;
 
@@ -94,6 +96,18 @@ FetchResponse ToFetchResponse(const Call& call, const Entries& entries, Reads re
   return response;
 }
 
+// Without memory for the records, the consumer gets none after a pause, and asks again.
+void AnswerFetch(const Call& call, const Entries& entries, Reads reads,
+                 Respond<FetchResponse> respond) {
+  size_t bytes = 0;
+  for (size_t i = 0; reads.ok() && i < reads->size(); ++i) bytes += (*reads)[i].outcome.data.bytes;
+  if (call.turn->Reserve(bytes)) return respond(ToFetchResponse(call, entries, std::move(reads)));
+  for (PartitionRead& read : *reads) read.outcome.data = {};
+  call.executor->PostAt(call.context->service->clock->Now() + kFetchAgainAfter,
+                        [response = ToFetchResponse(call, entries, std::move(reads)),
+                         respond = std::move(respond)]() mutable { respond(std::move(response)); });
+}
+
 }  // namespace
 
 void ServeFetch(const Call& call, FetchRequest request, Respond<FetchResponse> respond) {
@@ -105,7 +119,7 @@ void ServeFetch(const Call& call, FetchRequest request, Respond<FetchResponse> r
   Read(*call.context->service, call, std::move(read),
        OnShard<Reads>(call, [call, entries = std::move(entries),
                              respond = std::move(respond)](Reads reads) mutable {
-         respond(ToFetchResponse(call, entries, std::move(reads)));
+         AnswerFetch(call, entries, std::move(reads), std::move(respond));
        }));
 }
 

@@ -7,9 +7,6 @@
 namespace catamaran::broker::kafka {
 namespace {
 
-// Each partition has a copy of its topic's name. No topic has a longer one.
-constexpr size_t kKeptNameBytesMax = 255;
-
 int32_t NextPositive(int32_t number) { return number == INT32_MAX ? 1 : number + 1; }
 
 }  // namespace

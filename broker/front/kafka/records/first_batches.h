@@ -7,6 +7,8 @@
 #pragma once
 
 #include <map>
+#include <string>
+#include <utility>
 
 #include "base/batch/batch.h"
 #include "base/ids.h"
@@ -15,13 +17,15 @@ namespace catamaran::broker::kafka {
 
 class FirstBatches {
  public:
+  // By name, since the broker might not know the topic yet.
+  using Partition = std::pair<std::string, int32_t>;
   enum class Verdict : uint8_t {
     kKnown,   // the partition checks the order itself
     kAlone,   // append it, and call OnOutcome before the next request begins
     kBehind,  // reject it, so that the client sends it again
   };
 
-  Verdict Judge(const TopicPartitionId& partition, const BatchHeader& batch) {
+  Verdict Judge(const Partition& partition, const BatchHeader& batch) {
     if (!batch.has_producer()) return Verdict::kKnown;
     const auto it = last_.find(partition);
     if (it == last_.end()) return Verdict::kAlone;
@@ -34,8 +38,9 @@ class FirstBatches {
     return Verdict::kBehind;
   }
 
-  void OnOutcome(const TopicPartitionId& partition, const BatchHeader& batch, bool stored) {
-    if (last_.size() >= kRememberedMax) last_.clear();
+  void OnOutcome(const Partition& partition, const BatchHeader& batch, bool stored) {
+    if (!stored) ++failures_;
+    if (last_.size() >= kRememberedMax || failures_ > kFailuresMax) *this = FirstBatches();
     last_[partition] = {batch.producer_id, batch.producer_epoch,
                         AddSequence(batch.last_sequence(), 1), stored};
   }
@@ -44,6 +49,7 @@ class FirstBatches {
   // More weren't in flight. The failed batch was then stored through another broker, or given up.
   static constexpr int kBehindMax = 4;
   static constexpr size_t kRememberedMax = 100'000;
+  static constexpr size_t kFailuresMax = 10'000;  // they can name partitions that don't exist
 
   struct Last {
     ProducerId id;
@@ -52,7 +58,8 @@ class FirstBatches {
     bool stored = false;
     int behind = 0;
   };
-  std::map<TopicPartitionId, Last> last_;
+  std::map<Partition, Last> last_;
+  size_t failures_ = 0;
 };
 
 }  // namespace catamaran::broker::kafka

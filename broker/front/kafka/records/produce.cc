@@ -18,11 +18,16 @@ std::string_view BatchOf(const ProduceRequest::PartitionData& data) {
   return data.records.has_value() ? data.records->parts.front().view() : "";
 }
 
-// Whether the request names a topic or a producer id that this broker doesn't know, or not yet.
+// Whether the request names a partition or a producer id that this broker doesn't know, or not yet.
 bool IsAheadOfMetadata(const Call& call, const ProduceRequest& request) {
   const metadata::ImageRef image = call.context->metadata->image();
   for (const ProduceRequest::TopicData& topic : request.topic_data) {
-    if (FindTopic(*image, call.caller, Operation::kDescribe, topic.name) == nullptr) return true;
+    const metadata::TopicRef known =
+        FindTopic(*image, call.caller, Operation::kDescribe, topic.name);
+    if (known == nullptr) return true;
+    for (const ProduceRequest::PartitionData& data : topic.partition_data) {
+      if (data.index >= std::ssize(known->partitions)) return true;
+    }
     if (topic.partition_data.empty()) continue;
     const auto header = ParseBatchHeader(BatchOf(topic.partition_data.front()));
     if (header.ok() && header->producer_id >= image->next_producer_id()) return true;
@@ -64,13 +69,14 @@ class Producing : public std::enable_shared_from_this<Producing> {
   using Result = ProduceResponse::PartitionResponse;
   struct Sent {
     Result* result;
-    TopicPartitionId partition;
+    FirstBatches::Partition partition;
     std::optional<BatchHeader> alone;  // see FirstBatches
   };
 
   void AddTopic(const ProduceRequest& request, const ProduceRequest::TopicData& topic) {
     const absl::StatusOr<TopicId> id = IdOfTopic(call_, topic.name);
-    ErrorCode error = CodeOf(id.status());
+    ErrorCode error =
+        topic.name.size() > kKeptNameBytesMax ? ErrorCode::kInvalidTopic : ErrorCode::kNone;
     if (request.acks < -1 || request.acks > 1) error = ErrorCode::kInvalidRequiredAcks;
     if (!request.transactional_id.value_or("").empty()) {
       error = ErrorCode::kTransactionalIdAuthorizationFailed;
@@ -83,12 +89,13 @@ class Producing : public std::enable_shared_from_this<Producing> {
       results.push_back({.index = data.index, .error_code = error, .base_offset = -1});
       if (error != ErrorCode::kNone) continue;
       const PartitionIndex index(data.index);
-      results.back().error_code = AddBatch({&results.back(), {*id, index}}, BatchOf(data));
+      results.back().error_code =
+          AddBatch({&results.back(), {topic.name, data.index}}, {id, index}, BatchOf(data));
       call_.conversation->NoteBatchFor(ShardKey(topic.name, index) % shards);
     }
   }
 
-  ErrorCode AddBatch(Sent sent, std::string_view batch) {
+  ErrorCode AddBatch(Sent sent, const PartitionAddress& address, std::string_view batch) {
     const absl::StatusOr<BatchHeader> header = ParseBatchHeader(batch);
     // Clients would retry CORRUPT_MESSAGE, and an older format or a second batch would stay.
     if (!header.ok() || header->size_bytes() < batch.size()) return ErrorCode::kInvalidRecord;
@@ -98,9 +105,8 @@ class Producing : public std::enable_shared_from_this<Producing> {
     const auto verdict = call_.conversation->first_batches.Judge(sent.partition, *header);
     if (verdict == FirstBatches::Verdict::kBehind) return ErrorCode::kNotLeaderOrFollower;
     if (verdict == FirstBatches::Verdict::kAlone) sent.alone = *header;
-    append_.batches.push_back(
-        {{sent.partition.topic, sent.partition.partition}, std::string(batch)});
-    sent_.push_back(sent);
+    append_.batches.push_back({address, std::string(batch)});
+    sent_.push_back(std::move(sent));
     return ErrorCode::kNone;
   }
 
@@ -118,7 +124,7 @@ class Producing : public std::enable_shared_from_this<Producing> {
       } else if (const int64_t record = NumberIn(status, "record_index"); record >= 0) {
         sent.result->record_errors.push_back({static_cast<int32_t>(record), MessageOf(status)});
       }
-      if (sent.alone.has_value() && !absl::IsNotFound(status)) {
+      if (sent.alone.has_value()) {
         call_.conversation->first_batches.OnOutcome(sent.partition, *sent.alone, status.ok());
       }
     }

@@ -13,6 +13,8 @@ namespace catamaran::broker::kafka {
 
 // In one request or fetch session. Kafka's clients put all their partitions of a broker into one.
 inline constexpr size_t kPartitionsMax = 100'000;
+// A connection keeps a copy of the topic's name for each partition. No topic has a longer one.
+inline constexpr size_t kKeptNameBytesMax = 255;
 
 void AddRecordHandlers(std::vector<Handler>* handlers);
 
