@@ -114,8 +114,10 @@ enum class HealthFindingKind : uint8_t {
   kFilesExhausted = 19,
   kDiskSlow = 20,
   kDataOutdated = 21,
+  kKafkaListenerMissing = 22,
 };
-inline constexpr HealthFindingKind kHealthFindingKindLast = HealthFindingKind::kDataOutdated;
+inline constexpr HealthFindingKind kHealthFindingKindLast =
+    HealthFindingKind::kKafkaListenerMissing;
 
 struct PartitionHealth {
   std::string topic;

@@ -25,7 +25,7 @@ struct Decision {
 };
 
 // Errors have a Reason (base/error.h), and then nothing is changed: kInvalidTopicName,
-// kInvalidArgument, kInvalidConfig, kNotSupported, kTopicExists, kUnknownTopic, kTopicIdMismatch,
+// kInvalidArgument, kInvalidConfig, kTopicExists, kUnknownTopic, kTopicIdMismatch,
 // kVersionMismatch, kReplicationUnavailable, kNotEnoughReplicas, kLimitExceeded, kUnknownBroker,
 // kUnsupportedVersion. `random` is only used for topic ids. Everything else depends only on the
 // arguments.

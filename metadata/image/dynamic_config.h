@@ -29,8 +29,7 @@ struct DynamicSetting {
 std::span<const DynamicSetting> DynamicSettings();
 
 // kInvalidConfig: an unknown name (the message suggests the nearest one), a cluster setting for a
-// broker, or an invalid value. kNotSupported: as in ValidateTopicConfig. `broker`: kNoBroker for
-// the cluster.
+// broker, or an invalid value. `broker`: kNoBroker for the cluster.
 absl::Status ValidateDynamicConfig(BrokerId broker, std::string_view name, std::string_view value);
 absl::Status CheckDynamicConfigName(BrokerId broker, std::string_view name);
 

@@ -15,7 +15,7 @@
 
 namespace catamaran::metadata {
 
-// Maximum value of max.message.bytes, since a batch must fit into a request (limits.request_bytes).
+// A higher max.message.bytes counts as this: a batch must fit into limits.request_bytes.
 inline constexpr int64_t kMaxMessageBytesLimit = 8 << 20;
 inline constexpr int64_t kSegmentBytesMin = 64 << 10;
 inline constexpr size_t kTopicConfigValueBytesMax = 16 << 10;
@@ -80,8 +80,7 @@ std::span<const ConfigDefinition> TopicConfigDefinitions();
 const ConfigDefinition* FindTopicConfigDefinition(std::string_view name);
 
 // kInvalidConfig: an unknown name (the message suggests the nearest one), or a value of the wrong
-// type or out of range. kNotSupported: a value that Kafka supports but Catamaran doesn't
-// (compression.type other than producer, remote.storage.enable=true).
+// type or out of range.
 absl::Status ValidateTopicConfig(std::string_view name, std::string_view value);
 // Validates only the value: its type, range and characters.
 absl::Status ValidateConfigValue(const ConfigDefinition& definition, std::string_view value);

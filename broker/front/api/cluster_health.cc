@@ -459,7 +459,7 @@ void Assessor::AssessKafkaListeners() {
   }
   if (with.empty() || without.empty()) return;
   v1::HealthFinding* finding =
-      Add(v1::HEALTH_FINDING_KIND_UNSPECIFIED, v1::HEALTH_SEVERITY_WARNING,
+      Add(v1::HEALTH_FINDING_KIND_KAFKA_LISTENER_MISSING, v1::HEALTH_SEVERITY_WARNING,
           Cat(Capital(NamesOf(without)), without.size() == 1 ? " has" : " have",
               " no listener for Kafka clients, unlike ", NamesOf(with),
               ". Kafka clients can't use a partition whose leader has no listener "

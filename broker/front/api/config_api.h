@@ -22,7 +22,7 @@ class ConfigApi {
 
   void GetClusterConfig(const CallContext& call, v1::GetClusterConfigRequest request,
                         Reply<v1::GetClusterConfigResponse> reply);
-  // kInvalidConfig, kNotSupported, kInvalidArgument, kVersionMismatch, kUnsupportedVersion, and
+  // kInvalidConfig, kInvalidArgument, kVersionMismatch, kUnsupportedVersion, and
   // what MetadataService::Submit answers.
   void UpdateClusterConfig(const CallContext& call, v1::UpdateClusterConfigRequest request,
                            Reply<v1::UpdateClusterConfigResponse> reply);

@@ -210,6 +210,8 @@ std::string_view FindingKindText(HealthFindingKind kind) {
       return "disk_slow";
     case HealthFindingKind::kDataOutdated:
       return "data_outdated";
+    case HealthFindingKind::kKafkaListenerMissing:
+      return "kafka_listener_missing";
   }
   return "unknown";
 }

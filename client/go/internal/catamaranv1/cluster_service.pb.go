@@ -252,6 +252,8 @@ const (
 	HealthFindingKind_HEALTH_FINDING_KIND_DISK_SLOW HealthFindingKind = 20
 	// Brokers whose data directory the others reject: it's an older copy, or its disk has lost data.
 	HealthFindingKind_HEALTH_FINDING_KIND_DATA_OUTDATED HealthFindingKind = 21
+	// Running brokers without a listener for Kafka clients, while others have one.
+	HealthFindingKind_HEALTH_FINDING_KIND_KAFKA_LISTENER_MISSING HealthFindingKind = 22
 )
 
 // Enum value maps for HealthFindingKind.
@@ -279,6 +281,7 @@ var (
 		19: "HEALTH_FINDING_KIND_FILES_EXHAUSTED",
 		20: "HEALTH_FINDING_KIND_DISK_SLOW",
 		21: "HEALTH_FINDING_KIND_DATA_OUTDATED",
+		22: "HEALTH_FINDING_KIND_KAFKA_LISTENER_MISSING",
 	}
 	HealthFindingKind_value = map[string]int32{
 		"HEALTH_FINDING_KIND_UNSPECIFIED":                 0,
@@ -303,6 +306,7 @@ var (
 		"HEALTH_FINDING_KIND_FILES_EXHAUSTED":             19,
 		"HEALTH_FINDING_KIND_DISK_SLOW":                   20,
 		"HEALTH_FINDING_KIND_DATA_OUTDATED":               21,
+		"HEALTH_FINDING_KIND_KAFKA_LISTENER_MISSING":      22,
 	}
 )
 
@@ -2487,7 +2491,7 @@ const file_catamaran_v1_cluster_service_proto_rawDesc = "" +
 	"\x1bHEALTH_SEVERITY_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14HEALTH_SEVERITY_INFO\x10\x01\x12\x1b\n" +
 	"\x17HEALTH_SEVERITY_WARNING\x10\x02\x12\x1c\n" +
-	"\x18HEALTH_SEVERITY_CRITICAL\x10\x03*\xb0\a\n" +
+	"\x18HEALTH_SEVERITY_CRITICAL\x10\x03*\xe0\a\n" +
 	"\x11HealthFindingKind\x12#\n" +
 	"\x1fHEALTH_FINDING_KIND_UNSPECIFIED\x10\x00\x12%\n" +
 	"!HEALTH_FINDING_KIND_NO_CONTROLLER\x10\x01\x12(\n" +
@@ -2511,7 +2515,8 @@ const file_catamaran_v1_cluster_service_proto_rawDesc = "" +
 	"&HEALTH_FINDING_KIND_CLOCK_CONTRADICTED\x10\x12\x12'\n" +
 	"#HEALTH_FINDING_KIND_FILES_EXHAUSTED\x10\x13\x12!\n" +
 	"\x1dHEALTH_FINDING_KIND_DISK_SLOW\x10\x14\x12%\n" +
-	"!HEALTH_FINDING_KIND_DATA_OUTDATED\x10\x15*\xa3\x01\n" +
+	"!HEALTH_FINDING_KIND_DATA_OUTDATED\x10\x15\x12.\n" +
+	"*HEALTH_FINDING_KIND_KAFKA_LISTENER_MISSING\x10\x16*\xa3\x01\n" +
 	"\n" +
 	"ClockState\x12\x1b\n" +
 	"\x17CLOCK_STATE_UNSPECIFIED\x10\x00\x12\x18\n" +
