@@ -74,7 +74,7 @@ def words_of(options, system, row):
         "records_max": options.gigabytes * 10**9 // (BROKERS * (size + RECORD_OVERHEAD_BYTES)),
         "topic.min.insync.replicas": 2, **DURABILITY[system][durability], "producer.acks": "all",
         "producer.linger.ms": 0 if paced else systems.LINGER_MS,
-        **({} if paced else {"producer.batch.size": options.batch_bytes})}
+        "producer.batch.size": options.batch_bytes}
 
 
 def run_once(client, directory, words):
@@ -134,7 +134,7 @@ def parse_arguments():
         ("rounds", number(1, 99), 3, "runs of each row"),
         ("gigabytes", number(1, 10000), 8, "a run ends early when its replicas together have this size"),
         ("rate", number(1, 10**6), 5000, "records per second of `latency`"),
-        ("batch-bytes", number(1, 10**6), systems.BATCH_BYTES, "batch.size of `write`"),
+        ("batch-bytes", number(1, 10**6), systems.BATCH_BYTES, "batch.size of the producer"),
         ("partitions", number(1, 100), 3, "of the topic"),
         ("port", number(1024, 65000), 19300, "the first of Kafka's six ports"),
         ("build", pathlib.Path, compare.ROOT / "build/release", "build tree"),
