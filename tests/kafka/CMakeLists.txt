@@ -17,3 +17,8 @@ endfunction()
 
 kafka_check(kafka_admin admin_test.py)
 kafka_check(kafka_groups groups_test.py)
+kafka_check(kafka_kcat clients_test.py Kcat)
+kafka_check(kafka_confluent clients_test.py Confluent)
+kafka_check(kafka_confluent_kip848 clients_test.py ConfluentKip848.test_shares_a_group)
+kafka_check(kafka_kafka_python clients_test.py KafkaPython)
+kafka_check(kafka_broker_kill kill_test.py Confluent)
