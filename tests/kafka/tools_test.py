@@ -186,6 +186,11 @@ class Tools(harness.ClusterTest):
                      self.tool("ConsumerPerformance", f"{records} --timeout 60000").splitlines() if line[:1] != "[")
         self.assertEqual(row[head.index("data.consumed.in.nMsg")], "20000")
 
+    def test_a_transaction_is_refused_without_retries(self):
+        self.needs_catamaran()
+        arguments = f"--topic {self.topic} --num-records 1 --record-size 1 --throughput -1 --transactional-id t"
+        self.assertIn("TransactionalIdAuthorization", self.tool("ProducerPerformance", arguments, refused=True))
+
     def test_client_compatibility(self):
         features = ("offsets-for-times", "cluster-id", "create-topics", "describe-acls", "describe-configs",
                     "idempotent-producer")

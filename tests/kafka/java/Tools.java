@@ -13,6 +13,8 @@ import org.apache.kafka.common.utils.internals.Exit;
  */
 public final class Tools {
   public static void main(String[] arguments) {
+    // What logging prints at its start is no output of the first tool.
+    org.slf4j.LoggerFactory.getILoggerFactory();
     var answers = System.out;
     var output = new ByteArrayOutputStream();
     System.setOut(new PrintStream(output, true));
