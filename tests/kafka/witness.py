@@ -10,6 +10,8 @@ import harness
 
 CLIENT_ID = "witness"
 CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]  # by their number in a batch
+# A cluster's first group can get these, and librdkafka retries only a few times.
+COORDINATOR_NOT_READY = {"NOT_COORDINATOR", "COORDINATOR_NOT_AVAILABLE", "COORDINATOR_LOAD_IN_PROGRESS", "_WAIT_COORD"}
 
 
 def only(futures):
@@ -82,8 +84,16 @@ class Witness:
         """Commits as a consumer that is no member."""
         consumer = client.Consumer({**self._settings, "group.id": group})
         partitions = [client.TopicPartition(topic, index, offset) for index, offset in enumerate(offsets)]
-        consumer.committed(partitions, harness.WAIT_SECONDS_MAX)  # Waits until the coordinator is ready.
-        consumer.commit(offsets=partitions, asynchronous=False)
+
+        def attempt():
+            try:
+                return consumer.commit(offsets=partitions, asynchronous=False)
+            except client.KafkaException as error:
+                if error.args[0].name() not in COORDINATOR_NOT_READY:
+                    raise
+                return None
+
+        harness.wait_for(f"the coordinator of {group}", attempt)
         consumer.close()
 
     def committed(self, group, topic):
