@@ -1,6 +1,3 @@
-if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/wire/CMakeLists.txt)
-  add_subdirectory(wire)
-endif()
 if(NOT TARGET catamaran OR NOT TARGET catamarand)
   return()
 endif()
