@@ -170,13 +170,17 @@ Ctrl-C. They end with it, even when it's killed; `--detach` leaves them running 
 The directory remembers ports and data for the next start, until `dev reset`. The first broker
 listens on the port where the command line looks for one, if that is free.
 
+Kafka clients connect to the addresses under `KAFKA`. Each broker keeps its port of the last start
+if that is free, and otherwise takes the first free one from 9092. With `--base-port 0`, it takes
+any free port.
+
 ```console
 $ catamaran dev start --data ./dev &
 $ catamaran dev status --data ./dev --wait 60s
-BROKER  STATE  CLIENTS         HTTP            ...  LOG
-     1  ready  127.0.0.1:7400  127.0.0.1:7401  ...  ...dev/broker-1/log
-     2  ready  127.0.0.1:7410  127.0.0.1:7411  ...  ...dev/broker-2/log
-     3  ready  127.0.0.1:7420  127.0.0.1:7421  ...  ...dev/broker-3/log
+BROKER  STATE  CLIENTS         HTTP            KAFKA           ...  LOG
+     1  ready  127.0.0.1:7400  127.0.0.1:7401  127.0.0.1:9...  ...  ...dev/broker-1/log
+     2  ready  127.0.0.1:7410  127.0.0.1:7411  127.0.0.1:9...  ...  ...dev/broker-2/log
+     3  ready  127.0.0.1:7420  127.0.0.1:7421  127.0.0.1:9...  ...  ...dev/broker-3/log
 
 export CATAMARAN_BROKERS=127.0.0.1:7400,127.0.0.1:7410,127.0.0.1:7420
 ```
