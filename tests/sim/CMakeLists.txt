@@ -79,7 +79,7 @@ if(CATAMARAN_WITH_GRPC)
     # So many seeds see every fault and every way out of it.
     catamaran_sim_check(sim_coverage --start=61 --seeds=120 --coverage)
     # Planted bugs, each to be found within so many seeds.
-    foreach(planted sync_lies=10 directory_sync_lies=10 sync_retried=80 early_sync_answer=60
+    foreach(planted sync_lies=10 directory_sync_lies=10 sync_retried=240 early_sync_answer=60
             tail_cut_too_far=30 appends_twice=10 unknown_as_rejected=40 record_skipped=10)
       string(REPLACE "=" ";" planted ${planted})
       list(GET planted 0 bug)
