@@ -12,8 +12,8 @@ Offset EndOf(const LogOutline& log, size_t epoch) {
   return epoch + 1 < log.epochs.size() ? log.epochs[epoch + 1].start_offset : log.end;
 }
 
-// The end of the newest epoch that both have, in the log where it ends first: both have the same
-// batches before it. What one of them has of later epochs the other lacks.
+// The end of the newest epoch that both logs have, in the log where it ends first. Both have the
+// same batches before it, and they have no later epoch in common.
 std::optional<Offset> CommonEnd(const LogOutline& leader, const LogOutline& follower) {
   size_t l = leader.epochs.size();
   size_t f = follower.epochs.size();
@@ -31,11 +31,11 @@ std::optional<Offset> CommonEnd(const LogOutline& leader, const LogOutline& foll
   return std::nullopt;
 }
 
-// A log loses its front only where that was committed and deleted, which some leaders have yet to
-// do: the leader's log had the same there, unless it shows a later epoch than what follows.
+// A log's front is deleted only after it was committed, and a leader might not have deleted it yet.
+// So the leader had the same records, unless its epoch there is later than the follower's first.
 bool MayHaveHadTheSameBefore(const LogOutline& leader, const LogOutline& follower, bool held) {
   if (follower.start < leader.start || follower.start > leader.end) return false;
-  // It doesn't tell: others may have been elected meanwhile who never had what was deleted here.
+  // An empty log proves nothing: a later leader might never have had the deleted records.
   if (follower.epochs.empty()) return held || follower.start == leader.start;
   return std::none_of(
       leader.epochs.begin(), leader.epochs.end(), [&follower](const storage::EpochStart& epoch) {
@@ -52,8 +52,8 @@ Agreement Agree(const LogOutline& leader, const LogOutline& follower, bool held)
   } else if (MayHaveHadTheSameBefore(leader, follower, held)) {
     return {follower.start, false};
   }
-  // What it has yet to delete is the same as was deleted here. It isn't to begin anew: a crash in
-  // the middle would leave a log that ends too early and may lead all the same.
+  // The records that the follower has yet to delete are those that the leader deleted. It must not
+  // start over: a crash midway would leave a log that is too short but can still be elected.
   if (held && follower.start <= leader.start && follower.end >= leader.start) {
     return {leader.start, false};
   }

@@ -1,5 +1,5 @@
-// Up to where two logs of one partition are the same, told by their leader epochs alone (KIP-101,
-// KIP-279): one leader writes an epoch, in one order, and followers copy it as it is.
+// Finds where two logs of a partition diverge, from their leader epochs alone (KIP-101, KIP-279).
+// One leader writes each epoch, in one order, and followers copy it unchanged.
 #pragma once
 
 #include <vector>
@@ -9,7 +9,7 @@
 
 namespace catamaran::broker {
 
-// A log as its follower or its leader tells it to the other.
+// The summary of a leader's or a follower's log that is needed to compare them.
 struct LogOutline {
   Offset start{0};
   Offset end{0};
@@ -21,12 +21,12 @@ struct LogOutline {
 // What a follower has to do before it may copy.
 struct Agreement {
   Offset next{0};      // the first offset to copy
-  bool reset = false;  // nothing that it has is of use: it begins anew at `next`
+  bool reset = false;  // the follower's log is useless: it starts over at `next`
   bool operator==(const Agreement&) const = default;
 };
 
-// Everything at or past `next` differs, or is missing on either side. `held`: the metadata say that
-// the follower has all that is committed. Pure.
+// Everything at or past `next` differs, or is missing on either side. `held`: according to the
+// metadata, the follower has all committed records. Pure.
 Agreement Agree(const LogOutline& leader, const LogOutline& follower, bool held = false);
 
 }  // namespace catamaran::broker

@@ -1,5 +1,5 @@
-// What a partition's replica is asked and what it answers: plain values that know nothing of gRPC,
-// threads or files.
+// The requests to a partition's replica and its answers: plain values, independent of gRPC, threads
+// and files.
 #pragma once
 
 #include <atomic>
@@ -30,9 +30,9 @@ struct ReplicaConfig {
   storage::LogConfig log;
   bool sync = true;                 // durability=sync: acknowledged means fdatasync has returned
   int32_t min_insync_replicas = 1;  // at most the number of replicas
-  // A follower that hasn't caught up for so long is in sync no more.
+  // A follower that hasn't caught up for this long leaves the in-sync set.
   Duration replica_lag_max = std::chrono::seconds(10);
-  // For copies to replicas that are being added; null: as fast as it goes.
+  // Limits copying to replicas that are being added; null: no limit.
   std::shared_ptr<CopyThrottle> throttle;
   // Brokers have racks, so readers might wait at a follower for the high watermark (KIP-392).
   bool followers_serve_readers = true;
@@ -46,7 +46,7 @@ struct PartitionView {
   Offset high_watermark{0};
   Offset log_end{0};
   LeaderEpoch leader_epoch{0};
-  // False: a new leader doesn't know yet how far the high watermark was before; it was further.
+  // False: a new leader doesn't know the previous high watermark yet, which might be higher.
   bool end_known = true;
   // A compacted topic's leader: it has all tombstones from here on.
   std::optional<Offset> tombstones_from;
@@ -68,13 +68,13 @@ struct ProduceCommand {
   bool raise_to_sync = false;  // wait for the sync on a topic whose durability is async
   MonotonicTime deadline = kNever;
   std::optional<LeaderEpoch> expected_epoch;
-  // Asked when the batch is staged: its producer may give its id up while it waits. Null: ids
-  // aren't given up.
+  // Checked when the batch is staged, since its producer might replace its id while the batch
+  // waits. Null: ids are never replaced.
   const ProducerSuccessors* successors = nullptr;
   ProduceReply reply;
 };
 
-// What the reads of one request may take together. Shared between shards.
+// The bytes that all reads of one request can use together. Shared between shards.
 class ReadBudget {
  public:
   explicit ReadBudget(int64_t bytes) : left_(bytes) {}
@@ -102,13 +102,13 @@ struct ReadCommand {
   size_t bytes_max = 0;
   bool read_committed = true;
   std::optional<LeaderEpoch> expected_epoch;
-  // Of the record before `offset`, as the reader has read it. Where there's another one here
-  // (an unclean election), it gets kOffsetOutOfRange with `diverged_at`.
+  // The leader epoch of the record before `offset`, as the reader saw it. If this log has another
+  // record there (an unclean election), the read gets kOffsetOutOfRange with `diverged_at`.
   LeaderEpoch last_read_epoch = kNoLeaderEpoch;
   // While there is nothing at `offset` the read waits until then and is answered with no bytes; a
   // deadline that has passed means "answer at once".
   MonotonicTime deadline;
-  // A follower answers, too, while it's in sync and copies: the reader is near to it.
+  // Lets a follower near the reader answer, while that follower is in sync and copying.
   bool from_follower = false;
   uint64_t token = 0;                  // names it to CancelReads; 0: can't be cancelled
   std::shared_ptr<ReadBudget> budget;  // may be absent
@@ -126,8 +126,8 @@ using OffsetReply = absl::AnyInvocable<void(absl::StatusOr<OffsetAnswer>)>;
 struct OffsetCommand {
   std::optional<TimestampMs> at_or_after;  // absent: only the bounds
   bool read_committed = true;
-  // The high watermark counts, otherwise the log start: a new leader that doesn't know yet which of
-  // them all in sync hold refuses (kLeaderUnknown).
+  // True: the caller needs the high watermark; false: the log start offset. A new leader rejects
+  // the request (kLeaderUnknown) until it knows that offset for all in-sync replicas.
   bool wants_end = false;
   LeaderEpoch end_of = kNoLeaderEpoch;  // without a time: for OffsetAnswer::end_of_epoch
   std::optional<LeaderEpoch> expected_epoch;

@@ -1,5 +1,5 @@
-// How fast a broker copies partitions to the brokers that they move to (KIP-73), all of them
-// together. Followers that were replicas before aren't slowed down: others count on them.
+// Limits the total rate at which a broker copies reassigned partitions to their new brokers
+// (KIP-73). Existing followers aren't throttled, since acknowledgements depend on them.
 #pragma once
 
 #include <algorithm>
@@ -14,19 +14,19 @@ namespace catamaran::broker {
 // Thread-safe: shared between shards.
 class CopyThrottle {
  public:
-  // 0: no limit. What was sent at another rate isn't waited for any more.
+  // 0: no limit. A new rate cancels the delay that was accumulated at the old rate.
   void SetRate(int64_t bytes_per_second) {
     const int64_t before = rate_.exchange(bytes_per_second, std::memory_order_relaxed);
     if (before != bytes_per_second) free_at_.store(0, std::memory_order_relaxed);
   }
 
-  // When something more may be sent; in the past: at once.
+  // The earliest time of the next send. A time in the past means now.
   MonotonicTime FreeAt() const {
     if (rate_.load(std::memory_order_relaxed) == 0) return MonotonicTime();
     return MonotonicTime{Duration(free_at_.load(std::memory_order_relaxed))};
   }
 
-  // So much was sent. What is sent at the same time by several shards is made up for later.
+  // Records that `bytes` were sent. If shards send at the same time, later sends wait longer.
   void Charge(int64_t bytes, MonotonicTime now) {
     const int64_t rate = rate_.load(std::memory_order_relaxed);
     if (rate == 0) return;

@@ -16,12 +16,12 @@
 
 namespace catamaran::broker {
 
-// What this leader has under way to one follower.
+// The leader's state of one follower's session.
 struct Copying {
   BrokerId to = kNoBroker;
   uint64_t session = 0;
-  bool started = false;      // the follower has cut its log and waits for batches
-  bool begins_anew = false;  // it was told to cut all that it had
+  bool started = false;      // the follower has truncated its log and waits for batches
+  bool begins_anew = false;  // the follower was told to discard its whole log
   bool reading = false;      // a read from disk is in flight
   Offset next{0};            // the first offset that wasn't sent
   int64_t in_flight = 0;     // bytes. Invariant: sum of `sent`
@@ -31,20 +31,20 @@ struct Copying {
     MonotonicTime at;
   };
   std::vector<Sent> sent;  // what isn't acknowledged
-  // The shortest time that an acknowledgement took: the way there and back, and a write.
+  // The shortest time that an acknowledgement took: a network round trip and a write.
   Duration round_trip = Duration::max();
   std::shared_ptr<ReadBudget> budget;
   int64_t catch_up_window = kCatchUpWindowBytes;         // for `in_flight`, while it isn't in sync
-  int64_t behind = std::numeric_limits<int64_t>::max();  // records that weren't sent, at the last
+  int64_t behind = std::numeric_limits<int64_t>::max();  // unsent records at the last send
   Offset begin{0};                                       // where the session began
-  // What it was told last, and when.
+  // The values last sent to the follower, and when.
   Offset high_watermark{-1};
   Offset log_start{-1};
   Offset sync_before{-1};
   MonotonicTime told;
 };
 
-// How far a follower is with its leader:
+// The phases of a follower's session:
 //
 //   waiting --asked the leader--> asked --answered--> cutting --cut--> copying
 //      ^                                               cut, and lacks producers--> learning--^
@@ -58,12 +58,12 @@ struct Following {
   Agreement agreement;                    // in kCutting
   bool begins_anew = false;               // it asks again once its log is empty
   ProducerId learned_to = kNoProducerId;  // in kLearning
-  bool learned = false;                   // of all; to be made durable
+  bool learned = false;                   // has all producers; they must be made durable
   std::vector<CopiedBatches> copies;      // arrived and not staged
   Offset high_watermark{0};               // the leader's
   Offset log_start{0};
   Offset sync_before{0};
-  Offset told_end{-1};  // the last position that the leader was told
+  Offset told_end{-1};  // the last position sent to the leader
   Offset told_synced{-1};
   Offset told_log_start{-1};
 };

@@ -11,7 +11,7 @@ using metadata::Holds;
 
 namespace {
 
-// As much as counts for the high watermark: who writes and can't sync falls behind, too.
+// The offset that counts for the high watermark. A follower that can't sync falls behind, too.
 Offset Held(const FollowerState& follower, bool sync) {
   return sync ? follower.synced_end : follower.written_end;
 }
@@ -21,8 +21,8 @@ Offset Held(const FollowerState& follower, bool sync) {
 void InSync::Commit(const metadata::PartitionState& state, Offset end, MonotonicTime now) {
   const bool new_epoch = (state.leader_epoch != committed_.leader_epoch || followers_.empty()) &&
                          !CATAMARAN_REPLICA_BUG(kSessionsOutliveEpochs);
-  // In between a replica may have been removed and made anew, empty. Who is in sync was let in by
-  // this leader, and after that.
+  // In a skipped partition epoch, a replica might have been removed and recreated empty. An in-sync
+  // replica is safe: this leader added it after that.
   const bool skipped = state.partition_epoch > committed_.partition_epoch + 1;
   const std::vector<FollowerState> before = std::exchange(followers_, {});
   for (BrokerId id : state.replicas) {
@@ -37,7 +37,7 @@ void InSync::Commit(const metadata::PartitionState& state, Offset end, Monotonic
                                     [id](const FollowerState& f) { return f.broker == id; });
     const bool same = !skipped || Holds(state.in_sync_replicas, id);
     if (known != before.end() && !new_epoch && same) follower = *known;
-    // It had what was committed, perhaps not all that was written: it has time for that now.
+    // A joining follower has all committed records, maybe not all written ones: give it time.
     const bool joins = Holds(state.in_sync_replicas, id) && !Holds(committed_.in_sync_replicas, id);
     if (joins) follower.caught_up = std::max(follower.caught_up, now);
     followers_.push_back(follower);
@@ -185,9 +185,9 @@ bool InSync::MayCommit(int32_t min_in_sync) const {
          committed_.eligible_leader_replicas.empty() && committed_.last_known_eligible.empty();
 }
 
-// It reached the high watermark and the epoch's start, in a session of this epoch (P8): a replica
-// that was taken out and made anew in between has nothing to show. And it doesn't show again what
-// was deleted while it was away (P15).
+// The follower reached the high watermark and the epoch's start in a session of this epoch (P8), so
+// a replica that was removed and recreated meanwhile doesn't pass. It has also deleted the records
+// that were deleted while it was away (P15).
 bool InSync::HasCaughtUp(const FollowerState& follower, Offset log_start, Offset high_watermark,
                          bool sync) const {
   if (CATAMARAN_REPLICA_BUG(kJoinsUnseen)) return true;
@@ -200,7 +200,7 @@ bool InSync::HasCaughtUp(const FollowerState& follower, Offset log_start, Offset
 std::optional<InSyncProposal> InSync::Propose(Offset log_start, Offset high_watermark, Offset end,
                                               bool sync, int32_t min_in_sync, Duration lag_max,
                                               MonotonicTime now) {
-  // Who has all of it says nothing while nothing is written, and lags only from the next write on.
+  // A caught-up follower is silent while nothing is written. Its lag starts at the next write.
   for (FollowerState& follower : followers_) {
     const bool has_all = follower.session != 0 && Held(follower, sync) >= end;
     if (has_all) follower.caught_up = std::max(follower.caught_up, now);
@@ -220,14 +220,13 @@ std::optional<InSyncProposal> InSync::Propose(Offset log_start, Offset high_wate
       changes = true;
     }
   }
-  // With the minimum in sync nobody outside needs to be eligible: the controller takes note of that
-  // when it hears of the set, also where a lower minimum made it enough.
+  // With the minimum in sync, no other replica needs to be eligible. The controller clears them
+  // when it gets a proposal, so one is sent even if only a lower minimum made the set enough.
   const bool enough = committed_.in_sync_replicas.size() >= static_cast<size_t>(min_in_sync);
   const bool others =
       !committed_.eligible_leader_replicas.empty() || !committed_.last_known_eligible.empty();
   if (!changes) {
-    // Where the controller goes by another minimum it changes nothing: that isn't asked again and
-    // again.
+    // A controller that uses another minimum changes nothing, so don't repeat the request at once.
     if (!enough || !others || (IsAskedToForget() && now - asked_to_forget_at_ < lag_max)) {
       return std::nullopt;
     }

@@ -1,27 +1,27 @@
-// What the replicas of a partition say to each other. A follower asks, the leader answers where
-// their logs part, the follower cuts its own there, and from then on the leader sends what it
-// stores and the follower says how far it is.
+// The messages between the replicas of a partition. A follower asks where its log and the leader's
+// diverge, and truncates its log there. From then on, the leader sends the batches that it stores,
+// and the follower reports its position.
 //
 //   follower  FollowRequest  ->                    leader
 //             <-  FollowAnswer, or SessionEnd      (another epoch, no replica, not ready)
 //             ProducersRequest  ->                 only where its log lacks producers
 //             <-  ProducersAnswer
-//             FollowerPosition  ->                 once cut; then whenever it holds more
-//             <-  CopiedBatches                    batches, or only where the leader is
+//             FollowerPosition  ->                 after truncating; then whenever it has more
+//             <-  CopiedBatches                    batches, or only the leader's offsets
 //
-// Either may have found a damaged place in its log:
+// A leader or a follower that finds damage in its log asks for a repair:
 //
 //   RepairRequest  ->                              leader, or a follower in sync
 //   <-  RepairAnswer                               batches, if it has them; none: it never will,
 //                                                  since it has compacted its log
 //
-// What can't be mended is copied anew, once nobody counts on it:
+// A log that can't be repaired is copied again, once the partition doesn't depend on it:
 //
 //   follower  RebuildRequest  ->                   leader
-//             <-  RebuildAnswer                    when it's in sync no more
+//             <-  RebuildAnswer                    once the follower is out of the in-sync set
 //
-// Every message but the first names the follower's session; one of a session that is over means
-// nothing. What carries them keeps their order or breaks (base/transport.h).
+// Every message after the first names the follower's session. Messages of an ended session are
+// ignored. The transport keeps their order or breaks the connection (base/transport.h).
 #pragma once
 
 #include <cstdint>
@@ -35,7 +35,7 @@
 
 namespace catamaran::broker {
 
-// Newest epochs of a log that a request names; of older ones a follower gives up what it has.
+// A request names at most this many of the newest epochs. A follower gives up the older ones.
 inline constexpr size_t kOutlineEpochsMax = 10'000;
 
 struct FollowRequest {
@@ -52,8 +52,8 @@ struct FollowAnswer {
   bool operator==(const FollowAnswer&) const = default;
 };
 
-// A follower whose log doesn't tell of all producers (storage::PartitionLog::lacks_producers) asks
-// for those past `after`.
+// A follower whose log lacks producer state (storage::PartitionLog::lacks_producers) asks for the
+// producers past `after`.
 struct ProducersRequest {
   uint64_t session = 0;
   ProducerId after = kNoProducerId;
@@ -76,15 +76,15 @@ struct FollowerPosition {
 struct CopiedBatches {
   uint64_t session = 0;
   Offset high_watermark{0};
-  Offset log_start{0};    // where the follower's log is to begin, too
-  Offset sync_before{0};  // what lies below it is to be synced before it's acknowledged
+  Offset log_start{0};    // the follower must move its log start here, too
+  Offset sync_before{0};  // records below it must be synced before they're acknowledged
   // Of the batches, as the leader's log knows them (storage/segment/binding.h). 0 without any.
   uint32_t binding = 0;
   std::vector<Buffer> runs;  // each a concatenation of whole batches; may be none
 };
 
-// The batches from `from` on, which this replica's disk has lost. `session` is a number of the
-// asker's own, and no session.
+// Asks for the batches starting at `from`, which the sender's disk has lost. `session` is only a
+// request number that the sender chooses.
 struct RepairRequest {
   uint64_t session = 0;
   Offset from{0};
@@ -96,9 +96,9 @@ struct RepairAnswer {
   std::vector<Buffer> runs;
 };
 
-// The follower's log is damaged and is to be deleted: whatever it has said of it in this epoch
-// counts no more, and it's to leave the in-sync set. Not answered as long as anybody counts on it:
-// asked again until then.
+// The follower's log is damaged and must be deleted. Its reports in this epoch no longer count, and
+// it must leave the in-sync set. The leader doesn't answer while the partition depends on that log,
+// and the follower repeats the request until then.
 struct RebuildRequest {
   uint64_t session = 0;
   LeaderEpoch leader_epoch{0};
@@ -109,7 +109,7 @@ struct RebuildAnswer {
   bool operator==(const RebuildAnswer&) const = default;
 };
 
-// What the leader's log has in [from, to), told by its bindings (storage::ScrubResult::digest), for
+// A digest of the bindings of the leader's log in [from, to) (storage::ScrubResult::digest), for
 // followers to compare.
 struct LogDigest {
   uint64_t session = 0;
@@ -119,7 +119,7 @@ struct LogDigest {
   bool operator==(const LogDigest&) const = default;
 };
 
-// The other side has no such session (any more): ask anew, in a while.
+// The sender has no such session (any more). The follower asks again after a pause.
 struct SessionEnd {
   uint64_t session = 0;
   bool operator==(const SessionEnd&) const = default;

@@ -5,7 +5,7 @@
 namespace catamaran::broker {
 
 void PendingAcks::Insert(PendingAck waiter) {
-  if (head_ > 0 && head_ * 2 >= items_.size()) {  // amortized: as many left as stay
+  if (head_ > 0 && head_ * 2 >= items_.size()) {  // amortized: at least half were taken
     items_.erase(items_.begin(), items_.begin() + static_cast<ptrdiff_t>(head_));
     head_ = 0;
   }

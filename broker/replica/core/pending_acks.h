@@ -33,7 +33,7 @@ class PendingAcks {
 
  private:
   std::vector<PendingAck> items_;
-  size_t head_ = 0;  // those before it have left
+  size_t head_ = 0;  // items before it were taken
 };
 
 }  // namespace catamaran::broker

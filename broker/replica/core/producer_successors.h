@@ -1,6 +1,6 @@
-// Which producer ids took the place of which in this run of the broker. An id fences nothing by
-// itself, as a higher epoch of the same id does: a batch that its sender has given up and that is
-// still on its way would be stored behind those of the id that the sender got instead.
+// Records which producer ids replaced which since the broker started. Unlike a higher epoch of the
+// same id, a new id fences nothing. Without this record, an abandoned batch that is still in flight
+// could be stored after the batches of its sender's new id.
 #pragma once
 
 #include <atomic>
@@ -15,25 +15,25 @@
 
 namespace catamaran::broker {
 
-// Exchanges that are remembered; past it the oldest is forgotten, and its id with all below it is
-// refused everywhere, which its holder mends by taking a new one.
+// How many id exchanges are remembered. Beyond that, the oldest is dropped, and its id and all
+// lower ids are rejected on every partition. Such a producer recovers by getting a new id.
 inline constexpr size_t kProducerExchangesMax = 100'000;
-// An id with more successors, theirs included, is refused everywhere: nobody goes on using it.
+// An id with more direct and indirect successors is rejected everywhere: it is no longer in use.
 inline constexpr size_t kProducerSuccessorsMax = 100;
 
-// Thread-safe. Kept in memory alone: what was sent to an earlier run died with its connections, so
-// a batch that comes now under a given-up id was sent, and so given up, in this run.
+// Thread-safe. In memory only: requests to an earlier run of the broker ended with its connections,
+// so a batch that arrives under a replaced id was sent, and abandoned, in this run.
 class ProducerSuccessors {
  public:
   explicit ProducerSuccessors(size_t exchanges_max = kProducerExchangesMax)
       : exchanges_max_(exchanges_max) {}
 
-  // Before `next` is told to who gave up `id`. Each `next` is new: given once and above all ids
-  // that were given before, so that successors form trees.
+  // Call before returning `next` to the producer that gave up `id`. Each `next` must be higher than
+  // all earlier ids, so that successors form trees.
   void Add(ProducerId id, ProducerId next);
 
-  // The ids that were given for `id`, for those, and so on. A batch of `id` must not be appended to
-  // a partition that one of them has written to. nullopt: nor to any other.
+  // The direct and indirect successors of `id`. A batch of `id` must not be appended to a partition
+  // that one of them has written to. nullopt: it must not be appended to any partition.
   std::optional<std::vector<ProducerId>> Of(ProducerId id) const;
 
   // True while no id was ever given up: costs no lock.

@@ -1,4 +1,4 @@
-// ReplicaCore as a leader: followers' sessions, what they're sent, and whom to hold in sync.
+// ReplicaCore as a leader: followers' sessions, the batches sent to them, and the in-sync set.
 #include <algorithm>
 #include <utility>
 
@@ -37,7 +37,7 @@ void ReplicaCore::EndCopying(BrokerId to) {
   in_sync_.EndSession(to);
 }
 
-// To those whose session the metadata ended: who is still a replica asks anew.
+// Stops sessions that a metadata change ended. A follower that is still a replica asks again.
 void ReplicaCore::EndOldCopying() {
   const auto is_old = [this](const Copying& copying) {
     const FollowerState* follower = in_sync().Find(copying.to);
@@ -51,9 +51,9 @@ void ReplicaCore::EndOldCopying() {
   }
 }
 
-// Where the two logs part. But a log that ends before compaction here has forgotten deletions may
-// hold what was deleted: such a follower begins anew, unless it has all of it from this log as it
-// still is.
+// Finds where the two logs diverge. A follower that misses tombstones which compaction has removed
+// here might still have the deleted records. It starts over, unless it copied its whole log from
+// this log after that compaction.
 Agreement ReplicaCore::AgreeWith(BrokerId follower, const LogOutline& log) {
   const bool held = metadata::Holds(state_.in_sync_replicas, follower) ||
                     metadata::Holds(state_.eligible_leader_replicas, follower);
@@ -67,8 +67,8 @@ Agreement ReplicaCore::AgreeWith(BrokerId follower, const LogOutline& log) {
   return agreement;
 }
 
-// The metadata say that it holds all that is committed, and its log ends before: it's an older
-// copy, or its disk has lost what it had synced.
+// Whether the follower's log lacks committed records that the metadata says it has. Then it is an
+// older copy, or its disk has lost synced data.
 bool ReplicaCore::HasForgotten(BrokerId follower, const LogOutline& log) const {
   const bool held = metadata::Holds(state_.in_sync_replicas, follower) ||
                     metadata::Holds(state_.eligible_leader_replicas, follower);
@@ -77,8 +77,8 @@ bool ReplicaCore::HasForgotten(BrokerId follower, const LogOutline& log) const {
 
 void ReplicaCore::OnFollow(BrokerId from, int64_t broker_epoch, const FollowRequest& request,
                            std::shared_ptr<ReadBudget> budget, const Times& now) {
-  // Who speaks of another epoch isn't answered where the logs part: that is for its leader to say
-  // (KIP-320, invariants.md P7).
+  // A request from another epoch isn't told where the logs diverge: only the leader of that epoch
+  // can answer it (KIP-320, P7 in docs/invariants.md).
   const bool same_epoch = request.leader_epoch == epoch_ || CATAMARAN_REPLICA_BUG(kFollowsAnyEpoch);
   const bool leads = phase_ == ReplicaPhase::kServing && leading() && role_begun_ && same_epoch &&
                      log_->health().ok();
@@ -92,8 +92,8 @@ void ReplicaCore::OnFollow(BrokerId from, int64_t broker_epoch, const FollowRequ
   const Offset end = log_->end();
   EndCopying(from);
   if (HasForgotten(from, request.log)) {
-    // It mustn't lead with what it has. It asks again, and copies when nobody counts on it any
-    // more.
+    // The follower must not lead with this log. It asks again, and copies once it is neither in
+    // sync nor eligible.
     in_sync_.BeginRemoval(from, broker_epoch, request.session, end, now.mono);
     SendToFollower(from, SessionEnd{request.session});
     MaybePropose(now);
@@ -112,7 +112,7 @@ void ReplicaCore::OnFollow(BrokerId from, int64_t broker_epoch, const FollowRequ
   SendToFollower(from, FollowAnswer{request.session, agreement});
 }
 
-// They're told as of now and as far as the follower's log goes, which begins to copy there.
+// Sends the current producer state, limited to the offset where the follower starts to copy.
 void ReplicaCore::OnProducersRequest(BrokerId from, const ProducersRequest& request) {
   const Copying* copying = FindCopying(from, request.session);
   if (copying == nullptr || copying->started || phase_ != ReplicaPhase::kServing) {
@@ -131,7 +131,7 @@ void ReplicaCore::OnPosition(BrokerId from, const FollowerPosition& position, co
     SendToFollower(from, SessionEnd{position.session});
     return;
   }
-  // The first one says that it has cut its log as it was told.
+  // The first position confirms that the follower has truncated its log as told.
   if (!copying->started && copying->begins_anew) began_anew_[from] = Offset(0);
   copying->started = true;
   while (!copying->sent.empty() && copying->sent.front().end <= position.written_end) {
@@ -160,13 +160,13 @@ void ReplicaCore::CopyMore(const Times& now) {
     const auto goes_on = [&] { return i < followers_.size() && followers_[i].to == to; };
     while (goes_on() && CopyOnce(&followers_[i], now)) {
     }
-    if (!goes_on()) continue;  // its session ended: another one is in its place
+    if (!goes_on()) continue;  // the session ended: another one has this index now
     MaybeTell(&followers_[i], now);
     ++i;
   }
 }
 
-// The partition moves to it, it hasn't caught up yet, and no producer waits for it.
+// True for a reassignment's new replica that hasn't caught up and that no producer waits for.
 bool ReplicaCore::IsThrottled(BrokerId follower) const {
   const auto in_sync = static_cast<int32_t>(state_.in_sync_replicas.size());
   return config_.throttle != nullptr && in_sync >= config_.min_insync_replicas && state_.move &&
@@ -176,7 +176,7 @@ bool ReplicaCore::IsThrottled(BrokerId follower) const {
 
 namespace {
 
-// How much may be on its way to a follower that isn't in sync.
+// The bytes that can be in flight to a follower that isn't in sync.
 int64_t CatchUpWindow(const Copying& copying) {
   if (copying.round_trip == Duration::max()) return copying.catch_up_window;
   const double seconds = std::chrono::duration<double>(copying.round_trip).count();
@@ -189,7 +189,7 @@ int64_t CatchUpWindow(const Copying& copying) {
 // True when there may be more to do at once.
 bool ReplicaCore::CopyOnce(Copying* copying, const Times& now) {
   if (!copying->started || copying->reading || copying->next >= log_->end()) return false;
-  // Nobody who waits for it to come into sync is to wait longer than need be.
+  // Copy at full speed if producers wait for this follower.
   const auto in_sync = static_cast<int32_t>(state_.in_sync_replicas.size());
   const bool hurries = in_sync < config_.min_insync_replicas ||
                        metadata::Holds(state_.in_sync_replicas, copying->to);
@@ -211,7 +211,7 @@ bool ReplicaCore::CopyOnce(Copying* copying, const Times& now) {
   }
   absl::StatusOr<storage::ReadJob> job =
       log_->PlanRead(copying->next, static_cast<size_t>(reserved), log_->end());
-  if (!job.ok()) {  // retention took what comes next: the follower has to begin anew
+  if (!job.ok()) {  // retention deleted the next batch: the follower must start over
     copying->budget->GiveBack(reserved);
     SendToFollower(copying->to, SessionEnd{copying->session});
     EndCopying(copying->to);
@@ -234,7 +234,7 @@ void ReplicaCore::OnCopyRead(Output::CopyRead read, absl::StatusOr<storage::Read
   CATAMARAN_CHECK(reads_in_flight_ > 0 && !closing_job_in_flight_, identity_.directory);
   --reads_in_flight_;
   if (!result.ok()) RepairAfterRead(read.from, result.status(), now).IgnoreError();
-  // A follower that was started again numbers its sessions anew, but has another budget.
+  // A restarted follower reuses session numbers, but has another budget.
   Copying* copying = FindCopying(read.to, read.session);
   if (copying == nullptr || copying->budget != read.budget) {
     read.budget->GiveBack(read.reserved);
@@ -289,7 +289,7 @@ CopiedBatches ReplicaCore::MakeCopies(Copying* copying, const Times& now) {
   return copies;
 }
 
-// Where nothing is sent that could carry it, a little late: another batch may come along.
+// Sends new offsets without batches, after a short delay in which a batch might carry them.
 void ReplicaCore::MaybeTell(Copying* copying, const Times& now) {
   if (!copying->started) return;
   const bool sync = (config_.sync || !awaiting_sync_by_all_.empty()) &&
@@ -310,7 +310,7 @@ void ReplicaCore::MaybeTell(Copying* copying, const Times& now) {
 
 // ---- compaction ----
 
-// Who has records and has yet to copy deletions that are gone now asks anew: AgreeWith() decides.
+// Ends the sessions of nonempty followers that miss removed tombstones. AgreeWith() then decides.
 void ReplicaCore::OnDeletionsForgotten(Offset before) {
   for (auto& [follower, from] : began_anew_) from = std::max(from, before);
   while (true) {
@@ -326,8 +326,8 @@ void ReplicaCore::OnDeletionsForgotten(Offset before) {
   }
 }
 
-// One step, and 80 MiB/s at the most, so that appends come first. Each replica compacts its own
-// log. Deletions that a follower has yet to copy stay.
+// Runs one step, at 80 MiB/s at most, so that appends come first. Each replica compacts its own
+// log. Tombstones that a follower has yet to copy stay.
 void ReplicaCore::MaybeCompact(const Times& now) {
   const bool busy = maintenance_in_flight_ || phase_ != ReplicaPhase::kServing || !role_begun_;
   if (busy || log_->lacks_producers()) return;
@@ -348,7 +348,7 @@ void ReplicaCore::MaybeCompact(const Times& now) {
 
 void ReplicaCore::MaybePropose(const Times& now) {
   if (!leading() || !role_begun_) return;
-  // It was to give its damaged log up, but nobody else may lead any more.
+  // This replica was about to give up its damaged log, but no other replica can lead any more.
   if (!OthersMayLead(state_) && log_->ServeDamaged()) {
     NoteDamage();
     MaybeSync();  // nothing was synced since
@@ -366,14 +366,14 @@ void ReplicaCore::Propose(std::optional<InSyncProposal> proposal) {
   has_output_ = true;
 }
 
-// What was done shows in the metadata, which end the proposal. Otherwise the timer looks again.
+// A granted proposal ends when the metadata shows it. Otherwise, the timer checks again.
 void ReplicaCore::OnProposalAnswered(const InSyncProposal& proposal, const absl::Status& status,
                                      const Times& now) {
   if (status.ok()) return;
   WakeBy(now.mono + kProposeAgainAfter);
-  // A proposal is sent again when the quorum's leader changes, so that whatever refuses it may come
-  // after it was granted, and only the metadata say so. But what is wrong with its members the
-  // controller says only where the partition hasn't gone on.
+  // A proposal is sent again when the controller changes, so a rejection might come after it was
+  // granted, which only the metadata shows. But the controller rejects the proposed members only if
+  // the partition epoch is unchanged, so these two reasons are final.
   const Reason reason = ReasonOf(status);
   if (reason == Reason::kNotEnoughReplicas || reason == Reason::kInvalidArgument) {
     in_sync_.OnRefused(proposal);

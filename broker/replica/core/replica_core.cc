@@ -154,7 +154,7 @@ void ReplicaCore::OnOpened(absl::StatusOr<std::unique_ptr<storage::PartitionLog>
 
 void ReplicaCore::FailOpening(const absl::Status& status) {
   Reason reason = ReasonOf(status);
-  // A full disk or a missing descriptor passes: the next request tries again.
+  // A full disk or a lack of file descriptors is temporary: the next request tries again.
   bool passing = reason == Reason::kStorageFull || reason == Reason::kLimitExceeded;
   if (reason == Reason::kStorageFailed) ++failed_openings_;
   if (!refusal_.ok()) {
@@ -275,7 +275,7 @@ void ReplicaCore::SetPartition(const metadata::PartitionState& state, absl::Stat
   CATAMARAN_CHECK(state.leader_epoch >= epoch_, "leader epochs rise");
   CATAMARAN_CHECK(state.leader == self_ || !not_leading.ok(), "who doesn't lead says so");
   const bool is_replica = metadata::Holds(state.replicas, self_);
-  // Who was taken out and is in again begins anew, too.
+  // A replica that was removed and added again also starts a new role.
   const bool new_epoch =
       state.leader_epoch != epoch_ || state.leader != state_.leader || is_replica != is_replica_;
   if (new_epoch && role_begun_) EndRole(not_leading);
@@ -292,7 +292,7 @@ void ReplicaCore::SetPartition(const metadata::PartitionState& state, absl::Stat
     return;
   }
   if (!role_begun_) {
-    if (!truncating_) BeginRole(now);  // else when the log is whole again
+    if (!truncating_) BeginRole(now);  // otherwise after the truncation
   } else if (leading()) {
     in_sync_.Commit(state_, log_->end(), now.mono);
     EndOldCopying();
@@ -311,21 +311,21 @@ void ReplicaCore::BeginRole(const Times& now) {
   if (leading()) {
     log_->TrustProducers();
     in_sync_.Commit(state_, log_->end(), now.mono);
-    in_sync_.PromiseSynced(log_->synced_end());  // leaders before may have
-    // What it began to delete as a follower is as good as gone.
+    in_sync_.PromiseSynced(log_->synced_end());  // earlier leaders might have promised it
+    // Records that it started to delete as a follower count as deleted.
     inherited_start_ = deleting_to_;
     wanted_log_start_ = std::max(log_->log_start(), inherited_start_);
     leadership_start_ = log_->end();
     if (CATAMARAN_REPLICA_BUG(kLeadsToEnd)) high_watermark_ = log_->end();
     AdvanceHighWatermark(now);
     MaybePropose(now);
-    MaybeSync();  // what came as a follower of a topic that was async
+    MaybeSync();  // records that it copied while the topic was async
   } else {
     MaybeFollow(now);
   }
 }
 
-// What was staged may stay in the log or be cut by the next leader: nobody knows here.
+// The outcome of staged batches is unknown: the next leader might keep or truncate them.
 void ReplicaCore::EndRole(const absl::Status& not_leading) {
   role_begun_ = false;
   inherited_start_ = Offset(0);
@@ -386,14 +386,14 @@ void ReplicaCore::Tick(const Times& now) {
 
 void ReplicaCore::Maintain(const Times& now) {
   MaybeAskForRebuild();
-  // An error of the disk may pass; else the log is copied anew.
+  // A disk error might be temporary. If it isn't, the log is copied again.
   if (phase_ == ReplicaPhase::kFailed && is_replicated() && MayOpenAgain()) {
     refusal_ = absl::OkStatus();
     nobody_takes_over_ = false;
     in_sync_ = InSync(self_);
     Become(ReplicaPhase::kUnopened);
   }
-  // A replica of several is open all the time: the others count on it.
+  // The log of a replicated partition is always open: the other replicas depend on it.
   if (phase_ == ReplicaPhase::kUnopened && is_replica_ && is_replicated()) Open();
   if (phase_ == ReplicaPhase::kFailed && leading() && is_replicated()) {
     in_sync_.Commit(state_, Offset(0), now.mono);
@@ -409,7 +409,7 @@ void ReplicaCore::Maintain(const Times& now) {
   if (leading()) MaybePropose(now);
   turned_away_ = scrub_job_in_flight_;
   if (maintenance_in_flight_ || log_->lacks_producers()) return;
-  // What makes room comes first, but not twice in a row: checkpoints are to have their turn.
+  // Jobs that free space come first, but not twice in a row, so that checkpoints get a turn.
   if (!std::exchange(made_room_, false)) {
     const bool decides_retention = leading() && is_replicated();
     const std::optional<Offset> start =
@@ -431,8 +431,8 @@ void ReplicaCore::Maintain(const Times& now) {
   MaybeCompact(now);
 }
 
-// Machines may start with a clock that is years off and set it a moment later. False: it was set,
-// and the log can't be told yet, since what is being written is stamped by the clock as it was.
+// A machine can start with a clock that is years off and set it a moment later. Returns false if
+// the clock was set but the log can't be told yet: the write in flight has old timestamps.
 bool ReplicaCore::HandleClockStep(const Times& now) {
   const Duration passed = now.mono - looked_at_clock_.mono;
   const int64_t step = now.wall - looked_at_clock_.wall -
@@ -460,7 +460,7 @@ void ReplicaCore::OnMaintenanceDone(storage::MaintenanceJob job, const Times& no
   const bool scrubbed = std::exchange(scrub_job_in_flight_, false);
   const absl::Status status =
       scrubbed ? FinishScrubJob(std::move(job)) : log_->FinishMaintenance(std::move(job));
-  // Compaction met it and left it as it is.
+  // Compaction found damage and left it unchanged.
   if (!scrubbed && ReasonOf(status) == Reason::kCorruptLog && log_->health().ok()) {
     GiveUpIfOthersHaveIt(status);
   }
@@ -470,7 +470,7 @@ void ReplicaCore::OnMaintenanceDone(storage::MaintenanceJob job, const Times& no
     OnTruncated(status, now);
   } else if (!status.ok() && !scrubbed) {
     deletion_failed_ = deleted;
-    // Else it's tried again: others may have begun.
+    // Otherwise the deletion is retried: other replicas might have started it.
     const bool ends = !log_->health().ok() ||
                       (deleted && !is_replicated() && ReasonOf(status) != Reason::kLimitExceeded);
     if (ends) {
@@ -486,7 +486,7 @@ void ReplicaCore::OnMaintenanceDone(storage::MaintenanceJob job, const Times& no
       if (!status.ok() && follow_.phase == FollowPhase::kLearning) {
         FollowAgain(kFollowAgainAfterDamage, now);
       }
-      // Nor does it delete any more: the leader isn't to wait for that.
+      // A failed log can't delete records either, and the leader must not wait for that.
       if (copying() && !log_->health().ok()) StopCopying(follow_.session, now);
       MaybeTruncate(now);
       MaybeKeepProducers();
@@ -517,7 +517,7 @@ void ReplicaCore::Close(bool remove, const absl::Status& reason) {
   while (!followers_.empty()) EndCopying(followers_.back().to);
   follow_ = Following();
   scrub_ = nullptr;
-  if (phase_ == ReplicaPhase::kOpening) return;  // OnOpened goes on
+  if (phase_ == ReplicaPhase::kOpening) return;  // OnOpened continues the close
   if (phase_ != ReplicaPhase::kServing) {
     Become(ReplicaPhase::kClosed);
     output_.closed = has_output_ = true;
@@ -534,7 +534,7 @@ void ReplicaCore::MaybeFinishClosing() {
     MaybeSync();
     return;
   }
-  // What is appended and waits for followers stays in the log, and may yet be committed.
+  // Appended batches that wait for followers stay in the log, and might still be committed.
   FailWaiting(
       remove_ ? refusal_
               : MakeError(Reason::kOutcomeUnknown,
@@ -544,8 +544,8 @@ void ReplicaCore::MaybeFinishClosing() {
                               " had the batch. The batch might have been stored. Retry only with a "
                               "producer id and sequence number, or read the partition first."),
                           {{"partition", identity_.directory}}));
-  // After a deletion the next topic of this name has its files at the same paths: a read that came
-  // late would find those, and call the log damaged or leave its index among them.
+  // A recreated topic has its files at the same paths. A late read would find those files, and
+  // report the log as damaged or leave its index among them.
   if (reads_in_flight_ > 0) return;
   closing_job_in_flight_ = true;
   log_->SetHighWatermark(high_watermark_);

@@ -1,23 +1,23 @@
-// One replica of a partition: a core that decides. Events come in by method calls, effects go out
-// by TakeOutput(); the driver (broker/replica/driver/replica_shard.h) carries them out and reports
-// their ends as events. No threads, clock or files here. Owned by one shard.
+// The state machine of one replica of a partition. Events are method calls, and TakeOutput()
+// returns the effects. The driver (broker/replica/driver/replica_shard.h) runs them and reports
+// their completion as events. It has no threads, clock or files. Owned by one shard.
 //
-// What the metadata say of the partition makes it a leader, a follower or neither (SetPartition):
+// The partition's metadata makes the replica a leader, a follower or neither (SetPartition):
 //
 //   leader    Produce ... queue while a write is in flight; then all of them are staged together
 //             Output.write   ->  OnWriteDone   the log end moves; the batches go to the followers
 //             Output.sync    ->  OnSyncDone    the synced end moves
-//             high watermark =   what all of the maximal in-sync set hold
+//             high watermark =   the lowest log end in the maximal in-sync set
 //             (broker/replica/core/in_sync.h),
 //                                synced (durability=sync) or written (async)
 //             moving it answers producers and parked reads
-//   follower  asks its leader where their logs part, cuts its own there, and copies from then on;
-//             where its log begins later than the partition's did, it learns of producers first
+//   follower  asks its leader where their logs diverge, truncates its log there, then copies;
+//             if its log lacks the state of earlier producers, it fetches that state first
 //             (broker/replica/core/peer_messages.h)
 //
-// A produce is refused (nothing happened) while it only waits to be staged; once staged, a missed
-// deadline or a lost leadership is OUTCOME_UNKNOWN. Answers may come in any order; whoever needs an
-// order keeps it.
+// A produce that isn't staged yet is rejected without effect. Once it is staged, a missed deadline
+// or a lost leadership is OUTCOME_UNKNOWN. Answers can come in any order: a caller that needs an
+// order must restore it.
 #pragma once
 
 #include <limits>
@@ -45,11 +45,11 @@
 namespace catamaran::broker {
 
 enum class ReplicaPhase : uint8_t {
-  kUnopened,  // nothing is known of the disk; the first request opens the log
+  kUnopened,  // the disk wasn't read yet; the first request opens the log
   kOpening,   // requests wait
   kServing,
   kFailed,   // the log couldn't be opened; every request gets the reason
-  kClosing,  // takes nothing new; ends what is in flight, then closes or deletes
+  kClosing,  // rejects new requests; finishes those in flight, then closes or deletes
   kClosed,
 };
 std::string_view ReplicaPhaseName(ReplicaPhase phase);
@@ -58,8 +58,8 @@ class ReplicaCore {
  public:
   using Output = ReplicaOutput;
 
-  // `first_session`: sessions are numbered from here; above all that cores of this partition have
-  // used before in this life of the broker.
+  // `first_session`: the first session number. It must be higher than all that earlier cores of
+  // this partition have used since the broker started.
   ReplicaCore(BrokerId self, storage::LogIdentity identity, ReplicaConfig config,
               uint64_t first_session);
   ReplicaCore(const ReplicaCore&) = delete;
@@ -74,7 +74,7 @@ class ReplicaCore {
   void DeleteRecords(DeleteRecordsCommand command, const Times& now);
 
   // ---- other replicas ----
-  // As a leader. `budget` bounds what is under way to that broker, all partitions together.
+  // As a leader. `budget` limits the bytes in flight to that broker, over all partitions.
   void OnFollow(BrokerId from, int64_t broker_epoch, const FollowRequest& request,
                 std::shared_ptr<ReadBudget> budget, const Times& now);
   void OnProducersRequest(BrokerId from, const ProducersRequest& request);
@@ -85,22 +85,22 @@ class ReplicaCore {
   void OnFollowAnswer(BrokerId from, const FollowAnswer& answer, const Times& now);
   void OnProducers(BrokerId from, const ProducersAnswer& answer, const Times& now);
   void OnCopies(BrokerId from, CopiedBatches copies, const Times& now);
-  // There is no room for what came in this session: it asks its leader again in a while.
+  // There is no room for this session's batches. The follower asks its leader again after a pause.
   void StopCopying(uint64_t session, const Times& now);
   void OnLogDigest(BrokerId from, const LogDigest& digest);
   void OnRebuildAnswer(BrokerId from, const RebuildAnswer& answer);
-  // As either. `is_follower`: of this replica.
+  // In either role. `is_follower`: the sender follows this replica.
   void OnRepairRequest(BrokerId from, bool is_follower, const RepairRequest& request);
   void OnRepairAnswer(RepairAnswer answer, const Times& now);
-  // As either: that side has ended the session, which is one of the follower's. Two brokers that
-  // have followed each other may have used the same number.
+  // In either role: the peer has ended the session. The follower numbers the sessions, so two
+  // brokers that have followed each other might have used the same number.
   void OnSessionEnd(BrokerId from, bool is_follower, uint64_t session, const Times& now);
-  // The connection to a leader or of a follower broke; that to a leader is there (again).
+  // A connection to a leader or from a follower broke; a connection to a leader is up (again).
   void OnPeerLost(BrokerId peer, bool was_leader, const Times& now);
   void OnPeerReady(BrokerId peer, const Times& now);
 
-  // ---- ends of effects ----
-  // `as_of`: the time that it was read with, if not `now`.
+  // ---- completed effects ----
+  // `as_of`: the time with which the log was opened, if not `now`.
   void OnOpened(absl::StatusOr<std::unique_ptr<storage::PartitionLog>> log, const Times& now,
                 std::optional<Times> as_of = std::nullopt);
   void OnWriteDone(storage::WriteJob job, const Times& now);
@@ -113,25 +113,25 @@ class ReplicaCore {
   void OnCopyRead(Output::CopyRead read, absl::StatusOr<storage::ReadResult> result,
                   const Times& now);
   void OnReadTaskDone(Output::ReadTask task, const Times& now);
-  // OK, a refusal of the controller, or that nobody knows.
+  // `status` is OK, the controller's rejection, or an unknown outcome.
   void OnProposalAnswered(const InSyncProposal& proposal, const absl::Status& status,
                           const Times& now);
 
-  // ---- time, settings, life ----
+  // ---- time, settings, lifecycle ----
   void Open();  // if not open yet
   // Ends waits whose deadline has passed.
   void Tick(const Times& now);
   // Takes the next maintenance job that is due, if none is in flight.
   void Maintain(const Times& now);
-  // Verifies about kScrubStepBytes more of its sealed segments, and mends what is damaged. False:
-  // all were verified; the next call begins anew.
+  // Verifies about kScrubStepBytes more of the sealed segments and repairs damage. Returns false
+  // when all are verified; the next call starts over.
   bool Scrub(const Times& now);
   void SetConfig(const ReplicaConfig& config, const Times& now);
-  // What the metadata say now. Its epochs never fall. `not_leading` is what requests are told when
-  // that isn't this replica.
+  // Applies the current metadata, whose epochs never decrease. Requests get `not_leading` while
+  // this replica isn't the leader.
   void SetPartition(const metadata::PartitionState& state, absl::Status not_leading,
                     const Times& now);
-  // Something outside may let a follower come into sync now.
+  // Call after an external change that might let a follower join the in-sync set.
   void ReconsiderInSync(const Times& now) { MaybePropose(now); }
   // Refuses new requests with `reason`, ends what is in flight, then leaves the log closed cleanly
   // or, with `remove`, deletes its directory. Output.closed says when.
@@ -146,13 +146,13 @@ class ReplicaCore {
   bool leading() const { return state_.leader == self_; }
   bool following() const { return state_.leader != kNoBroker && !leading() && is_replica_; }
   const InSync& in_sync() const { return in_sync_; }
-  // Nobody leads, and it may be this replica that has the most: what it holds, if the metadata
-  // don't say so yet.
+  // This replica's log end, if the partition has no leader, this replica might have the longest
+  // log, and the metadata doesn't show that log end yet.
   std::optional<metadata::LogEnd> LogEndToTell(int64_t broker_epoch) const;
-  // Its log is damaged, and its leader said that nobody counts on it: it's to be given up and
-  // copied anew.
+  // The log is damaged, and the leader confirmed that the partition doesn't depend on it. The
+  // driver must delete the log, so that it is copied again.
   bool needs_rebuild() const;
-  // Somebody else leads, and nobody counts on what it holds.
+  // Another broker leads, and this replica isn't in sync, eligible or last known eligible.
   bool is_dispensable() const;
   // A follower that copies what its leader stores.
   bool copying() const { return follow_.phase == FollowPhase::kCopying; }
@@ -169,9 +169,9 @@ class ReplicaCore {
   size_t parked_reads() const { return parked_.size(); }
   int64_t produced_records() const { return produced_records_; }
   bool removed() const { return remove_; }  // closed, or closing, to delete the directory
-  // In kClosed: whether all that was ever shown to anybody is on disk, so that the next start may
-  // keep the leader epoch (invariants.md P11). A log that failed, or that couldn't be opened or
-  // closed, may come back shorter.
+  // In kClosed: false if every record that was ever exposed is durable, so that the next start can
+  // keep the leader epoch (P11 in docs/invariants.md). A log that failed, or that couldn't be
+  // opened or closed, might come back shorter.
   bool closed_uncleanly() const { return might_lose_tail_ && !remove_; }
 
   void CheckInvariants() const;
@@ -182,7 +182,7 @@ class ReplicaCore {
   absl::Status CheckEpoch(std::optional<LeaderEpoch> expected) const;
   absl::Status AboutToLead() const;
   absl::Status Overloaded(std::string_view what, size_t limit) const;
-  // True when the request was taken care of: refused, or kept until the log is open.
+  // True if the request was rejected, or queued until the log is open.
   template <class Command>
   bool DeferOrRefuse(Command* command);
   void Keep(ProduceCommand command);
@@ -195,15 +195,15 @@ class ReplicaCore {
   void Refuse(DeleteRecordsCommand* command, const absl::Status& status);
 
   absl::Status AdmitProduce(const ProduceCommand& command, const Times& now) const;
-  // Of the log; where others may lead with theirs, that they are about to.
+  // The log's health. If the log failed and another replica can lead, reports a coming failover.
   absl::Status CheckHealth() const;
   void MaybeStage(const Times& now);
-  // OK, or kProducerFenced when the batch's producer went on under another id on this partition,
-  // where `staged` are those of the batches that are staged with it, in front of it; its own is
-  // added.
+  // OK, or kProducerFenced if the batch's producer has continued under another id on this
+  // partition. `staged` has the producer ids of the earlier batches that are staged with this one.
+  // Adds this batch's id to it.
   absl::Status CheckSuccessors(const ProduceCommand& command,
                                absl::flat_hash_set<ProducerId>* staged) const;
-  void Settle(Waiter waiter);  // written: answer or put into a waiting room
+  void Settle(Waiter waiter);  // after the write: answers, or queues in a PendingAcks
   void ReleaseSynced(const Times& now);
   void AnswerProduce(Waiter* waiter);
   void FailProduce(Waiter* waiter, const absl::Status& status);
@@ -244,8 +244,8 @@ class ReplicaCore {
   void MaybeStageCopies(const Times& now);
   void OnCopiesWritten(const absl::Status& status, const Times& now);
   void SendPosition();
-  // By the connection that is for followers' messages, or for leaders': whoever is meant, and
-  // whatever this replica is by now.
+  // Send on the connection for followers' messages or on that for leaders' messages, regardless of
+  // the recipient's and this replica's current role.
   void SendToLeader(BrokerId leader, decltype(PeerMessage::body) body);
   void SendToFollower(BrokerId follower, decltype(PeerMessage::body) body);
 
@@ -267,8 +267,8 @@ class ReplicaCore {
   bool IsUnreadable() const;
   bool MayOpenAgain() const;
   void MaybeAskForRebuild();
-  // A read from `at` on failed so: has the damage mended, if it's that. What its reader is told.
-  // Without `anywhere` it's in the segment that holds `at`.
+  // Handles a failed read from `at`: starts a repair if the cause is damage, and returns the status
+  // for the reader. Unless `anywhere` is set, the damage is in the segment of `at`.
   absl::Status RepairAfterRead(Offset at, const absl::Status& status, const Times& now,
                                bool anywhere = false);
   void AskForBatches(const Times& now);
@@ -305,7 +305,7 @@ class ReplicaCore {
   const BrokerId self_;
   const storage::LogIdentity identity_;
   ReplicaConfig config_;
-  metadata::PartitionState state_;  // as last told; epochs only rise
+  metadata::PartitionState state_;  // the latest metadata; epochs only rise
   bool is_replica_ = false;
   absl::Status not_leading_;  // Invariant: not OK unless leading()
   LeaderEpoch epoch_{0};      // Invariant: state_.leader_epoch
@@ -314,7 +314,7 @@ class ReplicaCore {
   absl::Status refusal_;  // Invariant: not OK in kFailed, kClosing, kClosed
   bool remove_ = false;
   bool might_lose_tail_ = false;  // from the opening on, until a clean close
-  int failed_openings_ = 0;       // in a row, by errors of the disk
+  int failed_openings_ = 0;       // consecutive, caused by disk errors
 
   std::unique_ptr<storage::PartitionLog> log_;  // Invariant: set in kServing and kClosing
   Offset high_watermark_{0};                    // Invariant: only rises; <= log end; >= log start
@@ -328,48 +328,48 @@ class ReplicaCore {
   PendingAcks awaiting_high_watermark_;
   bool write_in_flight_ = false;
   int syncs_in_flight_ = 0;     // Invariant: <= kSyncsInFlightMax
-  Offset sync_requested_{0};    // end of the newest target given out
+  Offset sync_requested_{0};    // end of the newest sync target issued
   size_t reads_in_flight_ = 0;  // from disk, look-ups too. Invariant: 0 from the closing job on
   bool maintenance_in_flight_ = false;
   bool closing_job_in_flight_ = false;
   std::vector<ReadCommand> parked_;
   // Delete-records requests that wait for the log start to reach them.
   std::vector<DeleteRecordsCommand> deletions_;
-  // Where the log is to begin: first the in-sync followers', then this one's, so that no later
-  // leader shows again what was gone (P15). Invariant: only rises in an epoch once
-  // others may have heard of it.
+  // The target log start offset. In-sync followers move to it before this replica does, so that no
+  // later leader serves deleted records (P15). Invariant: only rises within an epoch once followers
+  // might have received it.
   Offset wanted_log_start_{0};
   bool made_room_ = false;        // by the last Maintain()
   bool deletion_failed_ = false;  // the next Maintain() tries again
-  bool turned_away_ = false;      // Maintain() was, by a scrub
-  Offset deleting_to_{0};         // the log start that the maintenance under way makes; 0: none
-  Offset inherited_start_{0};     // a leader's: what it was deleting to when it began to lead
+  bool turned_away_ = false;      // a scrub job blocked Maintain()
+  Offset deleting_to_{0};         // the log start that the running maintenance job sets; 0: none
+  Offset inherited_start_{0};     // `deleting_to_` when this replica became the leader
 
   InSync in_sync_;
   std::vector<Copying> followers_;  // one per follower at most
-  // Followers that copied all they have in this epoch, and from where on no deletion was forgotten
-  // since they began.
+  // Followers that copied their whole log in this epoch, each with the offset from which compaction
+  // has removed no tombstone since that follower started over.
   std::map<BrokerId, Offset> began_anew_;
   MonotonicTime compact_again_;
   Following follow_;
   uint64_t last_session_;
-  bool writing_copies_ = false;  // what write_in_flight_ writes came from a leader
-  Offset leadership_start_{0};   // as a leader: where its log ended when it began
+  bool writing_copies_ = false;  // the write in flight has batches from a leader
+  Offset leadership_start_{0};   // as a leader: the log end offset when it became the leader
   Times looked_at_clock_;
-  bool truncating_ = false;  // what maintenance_in_flight_ does: the log isn't to be touched
+  bool truncating_ = false;  // the maintenance job in flight truncates: don't touch the log
 
   std::unique_ptr<Scrubbing> scrub_;  // null: nothing is being verified
-  bool scrub_job_in_flight_ = false;  // what maintenance_in_flight_ does
+  bool scrub_job_in_flight_ = false;  // the maintenance job in flight is a scrub
   Offset scrubbed_to_{0};             // in this round
-  LostPlace lost_;                    // the last one
-  Offset damaged_before_{0};          // somewhere; nobody could mend it. 0: it isn't known to be
+  LostPlace lost_;                    // the latest damage that couldn't be repaired
+  Offset damaged_before_{0};          // unrepaired damage is somewhere below it; 0: none known
   bool met_damage_ = false;           // in this round
 
-  // Of this epoch's leader, by RebuildRequest: the first and the last time. 0: it wasn't asked.
+  // The first and the last RebuildRequest sent to this epoch's leader. 0: none was sent.
   uint64_t rebuild_first_asked_ = 0;
   uint64_t rebuild_asked_ = 0;
   bool rebuild_granted_ = false;
-  bool nobody_takes_over_ = false;  // it leads, and couldn't be opened: it's tried again
+  bool nobody_takes_over_ = false;  // no other replica can replace this leader: retry opening
 
   // Requests that came before the log was open. Invariant: empty in kServing.
   struct Waiting {

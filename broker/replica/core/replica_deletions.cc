@@ -1,5 +1,5 @@
-// ReplicaCore: records that are deleted by request. Followers in sync delete first, so that nobody
-// who leads later shows them again.
+// ReplicaCore: deletes records on request. In-sync followers delete first, so that no later leader
+// serves the records again.
 #include <algorithm>
 #include <utility>
 
@@ -45,7 +45,7 @@ void ReplicaCore::MaybeMoveLogStart() {
   TakeMaintenanceJob(*std::move(job));
 }
 
-// They wait as long as a replica that may lead later still has the records.
+// A deletion waits while a replica that can become the leader still has the records.
 void ReplicaCore::ExpireDeletions(const Times& now) {
   std::erase_if(deletions_, [&](DeleteRecordsCommand& command) {
     if (command.deadline > now.mono) {
@@ -64,8 +64,8 @@ void ReplicaCore::ExpireDeletions(const Times& now) {
   });
 }
 
-// Followers may have begun. To try again isn't harmless where all records were meant: by then there
-// are others.
+// Followers might have started to delete. Retrying a request for all records isn't harmless: by
+// then, there are newer records.
 void ReplicaCore::GiveUpDeletions() {
   for (DeleteRecordsCommand& command : std::exchange(deletions_, {})) {
     Refuse(&command,
@@ -80,7 +80,7 @@ void ReplicaCore::GiveUpDeletions() {
   }
 }
 
-// An earlier leader may have deleted here what is still there in other replicas.
+// Under an earlier leader, this replica might have deleted records that others still have.
 void ReplicaCore::AnswerDeletions() {
   Offset start = log_->log_start();
   if (leading()) start = std::min(start, in_sync_.LogStartOfAll(start));

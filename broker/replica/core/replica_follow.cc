@@ -1,4 +1,4 @@
-// ReplicaCore as a follower: finds where its leader's log and its own part, cuts there, and copies.
+// ReplicaCore as a follower: finds where its log and the leader's diverge, truncates, and copies.
 #include <algorithm>
 #include <utility>
 
@@ -13,11 +13,11 @@ namespace catamaran::broker {
 
 // ---- asking ----
 
-// Nothing may change the log between the question and the cut: no write, truncation or retention.
+// No write, truncation or retention can run between the request and the truncation that follows.
 void ReplicaCore::MaybeFollow(const Times& now) {
   if (!following() || !role_begun_ || phase_ != ReplicaPhase::kServing) return;
   if (follow_.phase != FollowPhase::kWaiting || !log_->health().ok()) return;
-  if (write_in_flight_ || maintenance_in_flight_) return;  // their ends come here again
+  if (write_in_flight_ || maintenance_in_flight_) return;  // called again when they complete
   if (now.mono < follow_.again) {
     WakeBy(follow_.again);
     return;
@@ -62,13 +62,13 @@ void ReplicaCore::OnPeerLost(BrokerId peer, bool was_leader, const Times& now) {
 }
 
 void ReplicaCore::OnPeerReady(BrokerId peer, const Times& now) {
-  // Whatever was asked before went by another connection, or by none.
+  // An earlier request used another connection, or was never sent.
   if (!following() || peer != state_.leader || truncating_) return;
   follow_ = Following();
   MaybeFollow(now);
 }
 
-// ---- cutting ----
+// ---- truncating ----
 
 void ReplicaCore::OnFollowAnswer(BrokerId from, const FollowAnswer& answer, const Times& now) {
   if (!following() || from != state_.leader || follow_.phase != FollowPhase::kAsked ||
@@ -83,8 +83,8 @@ void ReplicaCore::OnFollowAnswer(BrokerId from, const FollowAnswer& answer, cons
   MaybeTruncate(now);
 }
 
-// Reads of what goes must have ended; and syncs, or one that was asked for before would count for
-// what takes its place.
+// Waits for reads of the records to be truncated. Also waits for syncs: an earlier sync would
+// otherwise count for the records that replace them.
 void ReplicaCore::MaybeTruncate(const Times& now) {
   if (follow_.phase != FollowPhase::kCutting || truncating_ || phase_ != ReplicaPhase::kServing)
     return;
@@ -97,8 +97,8 @@ void ReplicaCore::MaybeTruncate(const Times& now) {
     OnTruncated(absl::OkStatus(), now);
     return;
   }
-  // What would go may have taken the place of older values that compaction removed: then the rest
-  // isn't enough, and all is copied again.
+  // The truncated records might have replaced older values that compaction removed. Then the
+  // remaining log is incomplete, so the whole log is copied again.
   follow_.begins_anew =
       !agreement.reset && agreement.next < high_watermark_ && log_->is_compacted();
   const Offset to = follow_.begins_anew ? log_->log_start() : agreement.next;
@@ -118,7 +118,7 @@ void ReplicaCore::MaybeTruncate(const Times& now) {
 void ReplicaCore::OnTruncated(const absl::Status& status, const Times& now) {
   sync_requested_ = std::min(sync_requested_, log_->end());
   damaged_before_ = std::min(damaged_before_, log_->end());
-  if (!role_begun_) {  // meanwhile the metadata went on
+  if (!role_begun_) {  // the metadata changed meanwhile
     if (phase_ == ReplicaPhase::kServing) BeginRole(now);
     return;
   }
@@ -141,10 +141,10 @@ void ReplicaCore::BeginCopying() {
   SendPosition();
 }
 
-// ---- learning of producers ----
+// ---- fetching producer state ----
 
-// A retry may come of a batch that retention has taken. Whoever leads must know it (invariants.md
-// X1), so this replica holds nothing, to its leader, before it does.
+// A producer might retry a batch that retention has deleted, and every leader must detect that (X1
+// in docs/invariants.md). So this replica reports no position until it has the producer state.
 void ReplicaCore::OnProducers(BrokerId from, const ProducersAnswer& answer, const Times& now) {
   if (!following() || from != state_.leader || follow_.phase != FollowPhase::kLearning ||
       answer.session != follow_.session || phase_ != ReplicaPhase::kServing) {
@@ -201,7 +201,7 @@ void ReplicaCore::MaybeStageCopies(const Times& now) {
     for (const Buffer& run : copies.runs) more += run.size();
     if (count > 0 && bytes + more > storage::kStageBytesMax) break;
     if (storage::BindingOfRuns(identity_.partition, copies.runs) != copies.binding) {
-      // Batches of another place, or damaged ones.
+      // The batches have the wrong offsets or are damaged.
       SendToLeader(state_.leader, SessionEnd{follow_.session});
       FollowAgain(kFollowAgainAfterDamage, now);
       return;
@@ -237,8 +237,8 @@ void ReplicaCore::StopCopying(uint64_t session, const Times& now) {
   FollowAgain(kFollowAgainAfterDamage, now);
 }
 
-// Tells the leader what this log holds, as far as it's durable in the way that was asked for: what
-// is to be synced is told of when it is.
+// Reports this log's position to the leader, at the requested durability: records that must be
+// synced are reported only after the sync.
 void ReplicaCore::SendPosition() {
   if (!copying() || truncating_ || phase_ != ReplicaPhase::kServing) return;
   const bool first = follow_.told_end < Offset(0);

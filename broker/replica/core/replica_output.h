@@ -1,4 +1,4 @@
-// What a replica's core has its driver do.
+// The effects that a replica's core asks its driver to run.
 #pragma once
 
 #include <cstdint>
@@ -61,14 +61,14 @@ struct ReplicaOutput {
     absl::AnyInvocable<void(const Times&)> then;
   };
   std::vector<ReadTask> read_tasks;
-  // What the scrub has verified, found damaged and mended.
+  // What the scrub has verified, found damaged and repaired.
   int64_t scrubbed_bytes = 0;
   int damages_found = 0;
   int damages_repaired = 0;
-  // Truncations that took what was taken for held by all: a recorded election may have lost it.
+  // Truncations below the high watermark: a recorded election might have lost those records.
   int cuts_below_high_watermark = 0;
-  // Ask the controller, then OnProposalAnswered. Another may follow before that, when the metadata
-  // went on.
+  // Send to the controller, then OnProposalAnswered. If the metadata changes, another proposal can
+  // follow before the answer.
   std::optional<InSyncProposal> proposal;
   // The core is kClosed now and may be dropped.
   bool closed = false;

@@ -10,16 +10,16 @@
 namespace catamaran::broker {
 namespace {
 
-// Where the log parted from one that had a record of `epoch` before `offset`, and the epoch of what
-// ends there (KIP-320); nullopt: it has that record, or had it. An epoch is written by one leader,
-// in one order, so that all that is older is the same, too.
+// Where this log diverged from one with a record of `epoch` before `offset`, and the epoch that
+// ends there (KIP-320). nullopt: this log has or had that record. One leader writes each epoch, in
+// one order, so all older records are then the same, too.
 std::optional<storage::EpochStart> FindParting(const storage::PartitionLog& log, Offset offset,
                                                LeaderEpoch epoch) {
   if (offset <= log.log_start()) return std::nullopt;
   const storage::EpochStart end = log.EndOfEpoch(epoch);
   if (end.start_offset < offset) return end;
   if (end.epoch == epoch) return std::nullopt;
-  // The record before `offset` is of another epoch here: they parted in that one at the latest.
+  // The record before `offset` has another epoch here: the logs diverged in it at the latest.
   storage::EpochStart parting{kNoLeaderEpoch, log.log_start()};
   LeaderEpoch before = kNoLeaderEpoch;
   for (const storage::EpochStart& here : log.epochs()) {
@@ -71,27 +71,27 @@ void ReplicaCore::Read(ReadCommand command, const Times& now) {
   ServeRead(std::move(command), now);
 }
 
-// Only what is held by all is shown, as far as the leader has told, and only while it does
-// (invariants.md P13). Who isn't served so goes to the leader.
+// A follower serves only records below the high watermark that the leader sent, and only while it
+// is copying (P13 in docs/invariants.md). Other reads are redirected to the leader.
 bool ReplicaCore::MayServeReaders() const {
   return phase_ == ReplicaPhase::kServing && role_begun_ && copying() && log_->health().ok() &&
          metadata::Holds(state_.in_sync_replicas, self_);
 }
 
-// To the leader.
+// Redirects parked reads to the leader.
 void ReplicaCore::RejectWaitingReads() {
   for (ReadCommand& read : std::exchange(parked_, {})) AnswerRead(&read, not_leading_, {});
 }
 
-// Else it has deleted what others in sync still have, one of which may lead next: nobody is told of
-// that start yet (invariants.md P15).
+// False while another in-sync replica, which might lead next, still has records that this one has
+// deleted. Clients don't see the new log start offset until then (P15 in docs/invariants.md).
 bool ReplicaCore::IsStartKnown() const {
   const Offset start = view().log_start;
   return !leading() || start == Offset(0) || in_sync_.AllBeginAt(start);
 }
 
-// What a follower doesn't have may well be there. And a new leader doesn't tell of an end that it
-// doesn't know yet, nor of a start that the next one may not have.
+// A record that a follower lacks might exist on the leader. A new leader reports neither an end
+// that it doesn't know yet, nor a start that the next leader might not have.
 absl::Status ReplicaCore::WhyNotReadable(Offset offset, const absl::Status& why) const {
   if (!leading()) return not_leading_;
   if (ReasonOf(why) != Reason::kOffsetOutOfRange) return why;
@@ -136,8 +136,8 @@ void ReplicaCore::ServeRead(ReadCommand command, const Times& now) {
     return;
   }
   const Offset limit = ReadLimit(command.read_committed);
-  // Past the limit, too: a new leader may still have to learn that what a reader has seen is held
-  // by all (KIP-207).
+  // Reads past the limit wait, too: a new leader might not know yet that all in-sync replicas have
+  // the records that the reader has seen (KIP-207).
   const bool ahead = command.offset > limit && command.offset <= log_->end();
   if (ahead && command.deadline <= now.mono) {
     AnswerRead(&command, absl::OkStatus(), {});
@@ -156,7 +156,7 @@ void ReplicaCore::ServeRead(ReadCommand command, const Times& now) {
   size_t bytes_max = command.bytes_max;
   if (command.budget != nullptr && command.offset < limit) {
     reserved = command.budget->Take(static_cast<int64_t>(command.bytes_max));
-    if (reserved == 0) {  // the answer is full; the reader comes again
+    if (reserved == 0) {  // the answer is full; the reader asks again
       AnswerRead(&command, absl::OkStatus(), {});
       return;
     }
@@ -245,7 +245,7 @@ void ReplicaCore::ServeOffset(OffsetCommand command) {
     Refuse(&command, status);
     return;
   }
-  // As in ServeRead(): what was acknowledged before isn't known to be held by all (KIP-207).
+  // As in ServeRead(): a new leader doesn't know yet what all in-sync replicas have (KIP-207).
   if (!(command.wants_end ? view().end_known : IsStartKnown())) {
     Refuse(&command, AboutToLead());
     return;
@@ -271,7 +271,7 @@ void ReplicaCore::OnLookupDone(Output::Lookup lookup,
   CATAMARAN_CHECK(reads_in_flight_ > 0 && !closing_job_in_flight_, identity_.directory);
   --reads_in_flight_;
   if (!result.ok()) {
-    // Where it met damage isn't known: anywhere.
+    // The lookup doesn't report where it found damage, so it can be anywhere.
     const Offset from = log_ == nullptr ? Offset(0) : log_->log_start();
     Answer([reply = std::move(lookup.reply),
             status = RepairAfterRead(from, result.status(), now, /*anywhere=*/true)]() mutable {

@@ -1,7 +1,6 @@
-// ReplicaCore: verifies what is stored, and mends it from other replicas. Logs are the same byte
-// for byte, so that a damaged place is overwritten with what another one has there; nobody who
-// reads or writes is told more than to come again in a moment. Compaction ends that: then a replica
-// with damage is given up and copied anew.
+// ReplicaCore: verifies the stored log and repairs it from other replicas. Logs are identical byte
+// for byte, so damage is overwritten with another replica's batches. Clients are at most told to
+// retry after a moment. Compacted logs differ, so a damaged one is deleted and copied again.
 #include <algorithm>
 #include <memory>
 #include <utility>
@@ -16,7 +15,7 @@
 namespace catamaran::broker {
 namespace {
 
-// How soon a reader of a damaged place comes again.
+// How soon a reader retries after it hit damage.
 constexpr int64_t kRepairRetryMs = 100;
 
 }  // namespace
@@ -43,7 +42,7 @@ bool ReplicaCore::Scrub(const Times& now) {
   if (scrub_ == nullptr) {
     const auto sealed = log_->NextSealed(scrubbed_to_, high_watermark_);
     if (!sealed.has_value()) {
-      // A whole round past there that left nothing damaged.
+      // A full round passed the known damage and left nothing damaged.
       const bool is_clean = !std::exchange(met_damage_, false) && scrubbed_to_ >= damaged_before_;
       if (is_clean) damaged_before_ = Offset(0);
       scrubbed_to_ = Offset(0);
@@ -106,7 +105,7 @@ absl::Status ReplicaCore::FinishScrubJob(storage::MaintenanceJob job) {
     scrub_->damage = std::nullopt;
     return status;
   }
-  if (!status.ok()) {  // it couldn't be read now: whoever waits asks again, or the next round
+  if (!status.ok()) {  // a read error: a waiting reader or the next round tries again
     scrub_ = nullptr;
     return status;
   }
@@ -115,7 +114,7 @@ absl::Status ReplicaCore::FinishScrubJob(storage::MaintenanceJob job) {
   scrub_->digest = found->digest;
   if (found->damaged) {
     if (scrub_->attempts == 0) ++output_.damages_found;
-    // Nobody has any more what is deleted, but what can't be passed there hides all that follows.
+    // No replica has deleted records, but damage among them can hide all records that follow.
     if (CanRepair(found->next) && found->next >= log_->log_start()) {
       scrub_->damage = *found;
     } else {
@@ -136,8 +135,8 @@ absl::Status ReplicaCore::DamageAt(Offset offset) const {
       {{"directory", identity_.directory}});
 }
 
-// All of the range is intact here. Whether it's the same everywhere, the others find out by their
-// bindings (invariants.md S11).
+// The whole range is intact here. The followers compare their bindings to check that it is the same
+// everywhere (S11 in docs/invariants.md).
 void ReplicaCore::FinishScrub() {
   const Scrubbing done = *scrub_;
   EndScrub();
@@ -178,24 +177,24 @@ void ReplicaCore::OnLogDigest(BrokerId from, const LogDigest& digest) {
       });
 }
 
-// ---- mending ----
+// ---- repairing ----
 
-// Each replica compacts its own log. What that took stays gone when the policy changes.
+// Each replica compacts its own log. Compacted logs still differ after the policy changes.
 bool ReplicaCore::DiffersFromOthers() const { return config_.log.compact || log_->is_compacted(); }
 
-// What lies past the high watermark may be nowhere else.
+// Records past the high watermark might exist on no other replica.
 bool ReplicaCore::CanRepair(Offset damaged) const {
   return is_replicated() && !DiffersFromOthers() && damaged < high_watermark_;
 }
 
-// Somewhere, and nobody could mend it.
+// Records that the log has damage, at an unknown offset, that no replica could repair.
 void ReplicaCore::NoteDamage() {
   damaged_before_ = log_->end();
   met_damage_ = true;
 }
 
-// As a leader it resigns, and what it holds is copied anew. The only one in sync serves on with
-// what it has.
+// Marks the log as corrupt: a leader resigns, and the log is copied again. The only in-sync replica
+// instead continues to serve what it has.
 void ReplicaCore::GiveUpIfOthersHaveIt(const absl::Status& damage) {
   const bool others = leading() ? state_.in_sync_replicas.size() > 1 : is_replicated();
   if (others) return log_->ReportCorruption(damage);
@@ -204,26 +203,26 @@ void ReplicaCore::GiveUpIfOthersHaveIt(const absl::Status& damage) {
 
 absl::Status ReplicaCore::RepairAfterRead(Offset at, const absl::Status& status, const Times& now,
                                           bool anywhere) {
-  // A sector that can't be read often can once it's written anew.
+  // An unreadable sector often becomes readable when it is rewritten.
   const bool unreadable = ReasonOf(status) == Reason::kStorageFailed && CanRepair(at) &&
                           phase_ == ReplicaPhase::kServing;
   if (ReasonOf(status) != Reason::kCorruptLog && !unreadable) return status;
-  if (phase_ != ReplicaPhase::kServing) {  // given up meanwhile, it's copied anew
+  if (phase_ != ReplicaPhase::kServing) {  // the log was given up meanwhile and is copied again
     return is_replicated() ? RetryLater("has to be read from another replica") : status;
   }
-  // Nothing can be written anew here, and nobody else could answer.
+  // This log can't be rewritten, and no other replica could answer.
   if (leading() && !log_->health().ok() && !OthersMayLead(state_) && !IsSomebodyAway()) {
     return status;
   }
   if (!CanRepair(at)) {
     if (!is_replicated() && at >= log_->recovery_point()) log_->MoveRecoveryPoint();
     GiveUpIfOthersHaveIt(status);
-    // While others are about to have it, the reader comes again; else it's told the truth.
+    // The reader retries if another replica might serve it soon. Otherwise it gets the error.
     const bool passing =
         is_replicated() && (!log_->health().ok() || !followers_.empty() || IsSomebodyAway());
     return passing ? RetryLater("has to be read from another replica") : status;
   }
-  // Nobody had it for long: its reader is to know, unless it may come back with somebody.
+  // Repair has failed here: report the error, unless an absent replica might have the records.
   if (at >= lost_.from && at <= lost_.to && leading() && HoldersOf(at).empty()) {
     return IsSomebodyAway() ? RetryLater("has to be read from a replica whose broker is down")
                             : status;
@@ -238,7 +237,7 @@ absl::Status ReplicaCore::RepairAfterRead(Offset at, const absl::Status& status,
   return RetryLater("is being repaired from another replica");
 }
 
-// A log that can't be opened is copied anew, or another replica leads soon, where there is one.
+// If a corrupt log can't be opened and another replica has the records, the client can retry.
 absl::Status ReplicaCore::WhyRefused() const {
   bool others = false;
   for (const metadata::BrokerList* holders :
@@ -259,15 +258,15 @@ absl::Status ReplicaCore::RetryLater(std::string_view what) const {
       {{"partition", identity_.directory}, {"retry_delay_ms", absl::StrCat(kRepairRetryMs)}});
 }
 
-// ---- copying anew ----
+// ---- copying the log again ----
 
-// By an error of the disk when it was opened: it can't be mended in place.
+// Whether opening the log failed with a disk error. Such a log can't be repaired in place.
 bool ReplicaCore::IsUnreadable() const {
   return phase_ == ReplicaPhase::kFailed && ReasonOf(refusal_) == Reason::kStorageFailed;
 }
 
-// Where others have it, a few times, and once more before it's deleted: all of the disk may have
-// been in trouble.
+// If other replicas have the log, opening is tried a few times, and once more before the log is
+// deleted: the whole disk might have had a temporary problem.
 bool ReplicaCore::MayOpenAgain() const {
   if (!IsUnreadable()) return false;
   if (leading() && OthersMayLead(state_) && !nobody_takes_over_) return false;
@@ -283,8 +282,8 @@ bool ReplicaCore::IsDamaged() const {
   return !health.ok() && ReasonOf(health) == Reason::kCorruptLog;
 }
 
-// Its leader may be about to take it for in sync again, by what it has told of its log: so the
-// leader has to forget that first.
+// The leader might be about to add this replica to the in-sync set, based on its earlier reports.
+// So the leader must discard those reports before the log is deleted.
 void ReplicaCore::MaybeAskForRebuild() {
   if (!IsDamaged() || !following() || rebuild_granted_) return;
   rebuild_asked_ = ++last_session_;
@@ -296,7 +295,7 @@ void ReplicaCore::OnRebuildRequest(BrokerId from, int64_t broker_epoch,
                                    const RebuildRequest& request, const Times& now) {
   const bool leads = phase_ == ReplicaPhase::kServing && leading() && role_begun_ &&
                      request.leader_epoch == epoch_ && log_->health().ok();
-  // What it lacks itself may be whole in the log that is to be given up.
+  // Records that are damaged on this leader might be intact in the follower's log.
   const bool is_damaged = log_ != nullptr && log_->log_start() < damaged_before_;
   if (!leads || is_damaged || !in_sync_.MayFollow(from, broker_epoch, request.session)) return;
   EndCopying(from);
@@ -310,7 +309,7 @@ void ReplicaCore::OnRebuildRequest(BrokerId from, int64_t broker_epoch,
 
 void ReplicaCore::OnRebuildAnswer(BrokerId from, const RebuildAnswer& answer) {
   if (!following() || from != state_.leader || rebuild_asked_ == 0) return;
-  // Any answer of this epoch will do: it hasn't followed since it asked first.
+  // Any answer in this epoch is valid: this replica hasn't followed since its first request.
   rebuild_granted_ = rebuild_granted_ ||
                      (answer.session >= rebuild_first_asked_ && answer.session <= rebuild_asked_);
 }
@@ -336,8 +335,8 @@ std::vector<BrokerId> ReplicaCore::HoldersOf(Offset offset) const {
   return holders;
 }
 
-// Another replica, which doesn't follow now, may have what is damaged here. A reader that was told
-// to give up would skip records that are there again when the broker is.
+// Whether a replica that isn't following now might have the damaged records. A reader that got a
+// final error would skip records that are available again when that broker returns.
 bool ReplicaCore::IsSomebodyAway() const {
   const std::vector<FollowerState>& others = in_sync_.followers();
   return leading() && std::any_of(others.begin(), others.end(),
@@ -399,7 +398,7 @@ void ReplicaCore::OnRepairAnswer(RepairAnswer answer, const Times& now) {
     return;
   }
   scrub_->request = 0;
-  if (answer.runs.empty()) {  // the other one has compacted its log, and never has these batches
+  if (answer.runs.empty()) {  // the peer has compacted its log and will never have these batches
     GiveUpIfOthersHaveIt(DamageAt(scrub_->damage->next));
     return EndScrub();
   }

@@ -1,4 +1,4 @@
-// A range of a replica's log that is being verified, and what of it is being mended.
+// A range of a replica's log that is being verified, and the state of its repair.
 #pragma once
 
 #include <chrono>
@@ -13,12 +13,12 @@
 
 namespace catamaran::broker {
 
-// Read and verified between two looks at what else there is to do.
+// Bytes that one step reads and verifies before other work gets a turn.
 inline constexpr size_t kScrubStepBytes = 1 << 20;
-// Asked of another replica at a time; a larger batch comes alone.
+// Bytes requested from another replica at a time. A larger batch is sent alone.
 inline constexpr size_t kRepairBytes = 256 << 10;
-// How soon another replica is asked, and how often before the place is left as it is: until the
-// next round of the scrub, or until somebody reads it.
+// The interval and the number of repair requests. After the last one, the damage stays until the
+// next round of the scrub, or until a read hits it.
 inline constexpr Duration kRepairAgainAfter = std::chrono::seconds(1);
 inline constexpr int kRepairAttemptsMax = 10;
 
@@ -28,16 +28,15 @@ struct Scrubbing {
   Offset to{0};
   uint32_t digest = 0;                         // of [begin, from)
   std::optional<uint32_t> expected;            // what the leader has in [begin, to)
-  bool urgent = false;                         // somebody waits: it goes on without pauses
-  std::optional<storage::ScrubResult> damage;  // at `from` or, by the way there, before it
-  uint64_t request = 0;                        // for batches; 0: none is to be answered
+  bool urgent = false;                         // a reader waits: continue without pauses
+  std::optional<storage::ScrubResult> damage;  // at `from`, or before it on the way there
+  uint64_t request = 0;                        // the outstanding RepairRequest; 0: none
   MonotonicTime ask_again;
-  int attempts = 0;             // since the last place that was mended
-  std::vector<Buffer> batches;  // that came, and wait to be written
+  int attempts = 0;             // since the last successful repair
+  std::vector<Buffer> batches;  // received, not written yet
 };
 
-// A damaged place that no other replica could mend: from where the batch begins to where it was
-// met.
+// Damage that no other replica could repair: from the start of the batch to where it was found.
 struct LostPlace {
   Offset from{-1};
   Offset to{-1};
