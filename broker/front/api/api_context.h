@@ -1,5 +1,5 @@
-// What the handlers of catamaran.v1 have beside the services: random choices, calls to other
-// brokers, and what streams hold together.
+// What the handlers of catamaran.v1 need besides the services: random choices, calls to other
+// brokers, and state that streams share.
 #pragma once
 
 #include <atomic>
@@ -38,7 +38,7 @@ struct NodeActivity {
 struct ApiContext : ServiceContext {
   SharedRandom* random = nullptr;
   std::shared_ptr<NodeActivity> activity = std::make_shared<NodeActivity>();
-  RemoteCalls* remote_calls = nullptr;  // null: this broker answers by itself
+  RemoteCalls* remote_calls = nullptr;  // null: this broker never forwards calls
 };
 
 }  // namespace catamaran::broker

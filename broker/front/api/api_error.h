@@ -21,8 +21,8 @@ absl::Status InvalidField(const char* field, const std::string& what);
 
 // `status` isn't OK. One that carries no Reason becomes INTERNAL with its own code.
 void ToProto(const absl::Status& status, v1::Error* error);
-// The inverse, of what another broker answered. A reason that this version doesn't know is lost,
-// and with it what is known of the outcome.
+// The inverse, for another broker's answer. A reason that this version doesn't know is lost,
+// including what it says about the outcome.
 absl::Status FromProto(const v1::Error& error);
 
 }  // namespace catamaran::broker

@@ -17,7 +17,7 @@ namespace {
 using metadata::BrokerInfo;
 using metadata::MetadataImage;
 
-// A token is the id after which the page begins, behind a letter that tells tokens from numbers.
+// A token is a letter, to tell tokens from numbers, and then the id after which the page begins.
 constexpr char kBrokerTokenMark = 'b';
 
 absl::StatusOr<BrokerId> AfterId(const std::string& token) {
@@ -48,8 +48,8 @@ absl::StatusOr<const BrokerInfo*> FindBroker(BrokerId id, const MetadataImage& i
       {{"broker_id", Cat(id.value())}});
 }
 
-// FENCED_EPOCH is for brokers and may be repeated; who names a life of a broker that is over must
-// look first whether the present one is meant.
+// FENCED_EPOCH is meant for brokers and is retriable. A caller that names an old broker epoch must
+// first check whether it means the current one.
 absl::Status Explain(const absl::Status& status, BrokerId broker) {
   if (ReasonOf(status) != Reason::kFencedEpoch) return status;
   return MakeError(Reason::kVersionMismatch,
@@ -177,7 +177,7 @@ void BrokerApi::SetDecommissioning(bool decommissioning, const Request& request,
                    [this, id = *id, decommissioning, before, reply = std::move(reply)](
                        const absl::StatusOr<metadata::Answer>& answer) mutable {
                      if (!answer.ok()) return reply(answer.status());
-                     // An empty one may be gone already.
+                     // A broker without replicas might have been removed already.
                      metadata::ImageRef image = service_->image();
                      if (!image->brokers().contains(id)) image = before;
                      const absl::StatusOr<const BrokerInfo*> broker = FindBroker(id, *image);

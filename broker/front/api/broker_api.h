@@ -1,5 +1,5 @@
-// BrokerService without gRPC: brokers and their parts of the cluster from the metadata image, and
-// the commands that drain and remove them.
+// BrokerService without gRPC: describes brokers and their share of the cluster from the metadata
+// image, and drains and removes them.
 #pragma once
 
 #include <cstdint>
@@ -23,7 +23,7 @@ inline constexpr int32_t kListBrokersPageSizeMax = 1'000;  // the default, too
 // on the caller's thread or on the metadata service's executor.
 class BrokerApi {
  public:
-  // `voters`: of the quorum, as this node knows; empty: none is asked about.
+  // `voters`: the quorum's voters as this broker knows them; empty: voters aren't checked.
   BrokerApi(metadata::MetadataService* service, metadata::TopicDefaults defaults,
             std::function<std::vector<BrokerId>()> voters = nullptr)
       : service_(service),
@@ -46,7 +46,7 @@ class BrokerApi {
   // kInvalidArgument, kUnknownBroker.
   void CheckRestart(const CallContext& call, v1::CheckRestartRequest request,
                     Reply<v1::CheckRestartResponse> reply);
-  // Both: kInvalidArgument and what a DecommissionBrokerCommand is answered.
+  // Both: kInvalidArgument and the errors of a DecommissionBrokerCommand.
   void DecommissionBroker(const CallContext& call, v1::DecommissionBrokerRequest request,
                           Reply<v1::DecommissionBrokerResponse> reply);
   void RecommissionBroker(const CallContext& call, v1::RecommissionBrokerRequest request,

@@ -17,9 +17,9 @@ namespace catamaran::broker {
 // Thread-safe. Outlives the calls.
 class ClockApi {
  public:
-  // `others`: the way to the other brokers; null: there are none. `is_known`: whether the metadata
-  // has a broker. `disk_full_in`: when this broker's disk is full; nullopt: not in sight. Both are
-  // thread-safe.
+  // `others`: calls to other brokers; null: there are none. `is_known`: whether the metadata has a
+  // broker. `disk_full_in`: the time until this broker's disk is full; nullopt: not foreseeable.
+  // Both are thread-safe.
   ClockApi(BrokerId self, std::shared_ptr<ClockWatch> watch, RemoteCalls* others,
            std::function<bool(BrokerId)> is_known,
            std::function<std::optional<Duration>()> disk_full_in)
@@ -38,7 +38,7 @@ class ClockApi {
   v1::BrokerClock OwnClock() const;
 
  private:
-  // True: `reply` is answered, by the broker that is asked about or because it can't be.
+  // True if this takes care of `reply`: with the named broker's answer, or with an error.
   template <class Request, class Response>
   bool PassOn(const CallContext& call, Method method, BrokerId broker, const Request& request,
               Reply<Response>* reply);
@@ -50,7 +50,7 @@ class ClockApi {
   const std::function<std::optional<Duration>()> disk_full_in_;
 };
 
-// How another broker is asked for its time.
+// Asks another broker for its time.
 void AskForTime(RemoteCalls& calls, BrokerId broker, MonotonicTime deadline,
                 ClockWatchOptions::Answer answer);
 

@@ -226,7 +226,7 @@ void ClusterApi::GetClusterHealth(const CallContext& call, v1::GetClusterHealthR
   if (call.forwarded || options_.others == nullptr) return reply(Assess(std::move(here)));
   std::vector<BrokerId> others;
   for (const auto& [id, broker] : service_->image()->brokers()) {
-    // A broker with a very slow disk may be fenced for its old metadata, and can still say so.
+    // A broker with a very slow disk might be fenced for stale metadata, but can still answer.
     const bool answers = !broker.fenced || (broker.slow_disk && !broker.stopped_cleanly);
     if (id != options_.broker && answers) others.push_back(id);
   }

@@ -30,14 +30,14 @@ struct ClusterApiOptions {
   // How many voters the quorum has, as this node knows; nullopt: it doesn't. Empty: never known.
   // Thread-safe and quick.
   std::function<std::optional<int32_t>()> quorum_voters;
-  // Of this broker, as quick. Empty: it has none.
+  // This broker's storage problems. Also thread-safe and quick. Empty: it has none.
   std::function<StorageTrouble()> storage;
-  // The way to the other brokers, to ask them the same; null: they aren't asked. Takes the clock.
+  // Asks other brokers for their storage problems; null: they aren't asked. Needs the clock.
   RemoteCalls* others = nullptr;
   Clock* clock = nullptr;
 };
 
-// How long others may take to say how their storage is.
+// How long to wait for other brokers to report their storage problems.
 inline constexpr Duration kStorageTroubleWait = std::chrono::seconds(2);
 
 // Names and ids in one GetMetadata; more are kInvalidArgument.
@@ -45,10 +45,10 @@ inline constexpr int kMetadataTopicsPerRequestMax = 10'000;
 // Partitions in one ElectLeaders; more are kInvalidArgument.
 inline constexpr int kElectPartitionsPerRequestMax = 10'000;
 
-// One running WatchMetadata. The carrier asks for one event at a time, when the one before is on
-// its way, so that a watcher which doesn't read holds nothing; it's cut off by kWatchExpired when
-// changes have moved on too far. Destroying it ends the watch (no callback runs after that, unless
-// one is running already). Thread-safe.
+// One running WatchMetadata. The transport asks for the next event only after it has sent the
+// previous one, so a watcher that doesn't read uses no memory. A watcher that falls too far behind
+// gets kWatchExpired. Destroying this ends the watch: no callback runs after that, unless one is
+// running already. Thread-safe.
 class MetadataWatch {
  public:
   // The next event, or an error that ends the watch. Called once for each Next(), on the caller's

@@ -19,7 +19,7 @@ using metadata::BrokerInfo;
 using metadata::PartitionState;
 using Kind = v1::HealthFindingKind;
 
-// Three are the fewest voters of which one may fail.
+// Three is the smallest number of voters that tolerates a failure.
 constexpr int32_t kVotersMin = 3;
 
 std::string Plural(int64_t count, std::string_view singular) {
@@ -43,14 +43,14 @@ std::string Capital(std::string text) {
   return text;
 }
 
-// What was gathered of one kind.
+// The partitions found for one kind of finding.
 struct Gathered {
   int64_t count = 0;
   std::set<BrokerId> brokers;
   std::vector<v1::PartitionHealth> examples;
 };
 
-// Brokers that `state`'s replicas may be led by but for their being fenced.
+// The brokers that could lead the partition if they weren't fenced.
 const metadata::BrokerList& Awaited(const PartitionState& state, Kind kind) {
   if (kind == v1::HEALTH_FINDING_KIND_PARTITION_AWAITS_ALL) return state.last_known_eligible;
   return state.in_sync_replicas.empty() ? state.eligible_leader_replicas : state.in_sync_replicas;
@@ -65,7 +65,7 @@ Kind LeaderlessKind(const PartitionState& state) {
                                            : v1::HEALTH_FINDING_KIND_PARTITION_AWAITS_ALL;
 }
 
-// UNSPECIFIED: nothing is to be said of it.
+// UNSPECIFIED: the partition has no problem to report.
 Kind KindOf(const WalkedPartition& partition) {
   const PartitionState& state = partition.state;
   if (state.leader == kNoBroker) return LeaderlessKind(state);
@@ -112,7 +112,7 @@ void NameBrokers(const std::set<BrokerId>& brokers, v1::HealthFinding* finding) 
   }
 }
 
-// What is said of partitions of one kind.
+// The severity and texts of a finding about partitions of one kind.
 struct Words {
   v1::HealthSeverity severity = v1::HEALTH_SEVERITY_CRITICAL;
   std::string message;

@@ -1,4 +1,4 @@
-// Whether the cluster is well, and what to do if it isn't: a judgement of the metadata. Pure.
+// Assesses the cluster's health from the metadata and says how to fix problems. Pure.
 #pragma once
 
 #include <cstddef>
@@ -15,7 +15,7 @@
 
 namespace catamaran::broker {
 
-// As cluster_service.proto says: of each finding.
+// Limits for each finding, as documented in cluster_service.proto.
 inline constexpr size_t kHealthBrokersMax = 20;
 inline constexpr int kHealthPartitionsMax = 5;
 
@@ -25,7 +25,7 @@ struct HealthInputs {
   const metadata::TopicDefaults& defaults;
   const ClusterTally& tally;  // of this image
   BrokerId self = kNoBroker;
-  std::optional<BrokerId> controller;  // that it knows to lead the quorum
+  std::optional<BrokerId> controller;  // the quorum's leader, as far as it knows
   absl::Status metadata_health;        // of its node of the quorum
   std::optional<MetadataRevision> state_differs;
   std::optional<int32_t> voters;                           // of the quorum; nullopt: not known
@@ -33,10 +33,10 @@ struct HealthInputs {
   StorageTrouble storage;
 };
 
-// As an example of what is said of many.
+// Describes one partition as an example for a finding about many.
 v1::PartitionHealth DescribePartition(const WalkedPartition& partition);
 
-// At most one finding of each kind, whatever the size of the cluster; the gravest first.
+// At most one finding of each kind, whatever the size of the cluster; the most severe first.
 v1::GetClusterHealthResponse AssessHealth(const HealthInputs& inputs);
 
 }  // namespace catamaran::broker

@@ -14,7 +14,7 @@ using metadata::BrokerInfo;
 using metadata::MetadataImage;
 using metadata::PartitionState;
 
-// As an election sees them.
+// The brokers, as a leader election sees them.
 class Brokers {
  public:
   explicit Brokers(const MetadataImage& image) : brokers_(image.brokers()) {}
@@ -23,7 +23,7 @@ class Brokers {
     const auto it = brokers_.find(id);
     return it == brokers_.end() || it->second.fenced;
   }
-  // Serves, and may be given more.
+  // Whether the broker serves and can be given more partitions.
   bool Stays(BrokerId id) const {
     const auto it = brokers_.find(id);
     return it != brokers_.end() && !it->second.fenced && !it->second.draining &&
@@ -69,7 +69,7 @@ void CountShares(const PartitionState& state, const Brokers& brokers, ClusterTal
 
 void WalkPartitions(const MetadataImage& image, const metadata::TopicDefaults& defaults,
                     const std::function<void(const WalkedPartition&)>& visit) {
-  // The setting is read once a topic: it's a search in two maps.
+  // The setting is read once per topic, since that takes a search in two maps.
   constexpr size_t kAnyReplicas = std::numeric_limits<int32_t>::max();
   const metadata::TopicDefaults in_force = metadata::WithClusterDefaults(image.configs(), defaults);
   for (const auto& [name, topic] : image.topics()) {

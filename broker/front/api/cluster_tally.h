@@ -1,5 +1,5 @@
-// What there is in the cluster, counted: brokers by state, partitions by what they lack, and each
-// broker's share. Pure, and a cache, since a walk over 100,000 partitions takes milliseconds.
+// Counts brokers by state, partitions by problem, and each broker's share. Pure, with a cache,
+// since a walk over 100,000 partitions takes milliseconds.
 #pragma once
 
 #include <cstdint>
@@ -39,7 +39,7 @@ struct ClusterTally {
   int64_t under_replicated = 0;
   int64_t not_preferred = 0;
   int64_t preferred_offline = 0;
-  std::map<BrokerId, BrokerShare> shares;  // of every registered broker, and of who holds replicas
+  std::map<BrokerId, BrokerShare> shares;  // of all brokers that are registered or have replicas
 };
 ClusterTally TallyCluster(const metadata::MetadataImage& image,
                           const metadata::TopicDefaults& defaults);
@@ -55,7 +55,7 @@ struct WalkedPartition {
 void WalkPartitions(const metadata::MetadataImage& image, const metadata::TopicDefaults& defaults,
                     const std::function<void(const WalkedPartition&)>& visit);
 
-// Counts anew only when the revision has changed. Thread-safe.
+// Counts again only when the revision has changed. Thread-safe.
 class TallyCache {
  public:
   explicit TallyCache(metadata::TopicDefaults defaults) : defaults_(std::move(defaults)) {}

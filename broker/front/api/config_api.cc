@@ -51,7 +51,7 @@ void ConfigApi::Update(const CallContext& call, BrokerId broker, const Request& 
       std::move(command), std::move(options),
       [this, broker, reply = std::move(reply)](absl::StatusOr<metadata::Answer> answer) mutable {
         if (!answer.ok()) return reply(answer.status());
-        // As the answer has it, in the surroundings of this broker's image.
+        // Combines the changed settings from the answer with the rest of this broker's image.
         metadata::DynamicConfigs configs = service_->image()->configs();
         auto& changed = broker == kNoBroker ? configs.cluster : configs.brokers[broker];
         changed = std::get<metadata::ConfigAnswer>(*std::move(answer)).configs;

@@ -15,8 +15,8 @@ namespace catamaran::broker {
 // the caller's thread or on the metadata service's executor.
 class ConfigApi {
  public:
-  // `own`: what the configuration of broker `self` has, where that isn't the default, by the names
-  // of metadata/image/dynamic_config.h.
+  // `own`: the non-default values in the configuration of broker `self`, under the names of
+  // metadata/image/dynamic_config.h.
   ConfigApi(metadata::MetadataService* service, BrokerId self, metadata::ConfigValues own)
       : service_(service), self_(self), own_(std::move(own)) {}
 

@@ -12,11 +12,11 @@ namespace catamaran::broker {
 namespace {
 
 constexpr int32_t kFetchWaitMs = 10'000;
-// What one partition brings into memory at a time: a part of what all may, but enough to go on.
+// A partition fetches its share of the buffer at a time, but at least this, to make progress.
 constexpr int64_t kFetchedBytesMin = 16 << 10;
 constexpr Duration kFetchAgain = std::chrono::milliseconds(300);
-// For so long a position past the log's end may be one of which a deposed leader doesn't know;
-// then the log was cut.
+// For this long, a position past the log end is blamed on a deposed leader that lacks the records.
+// After that, the log counts as truncated.
 constexpr Duration kDoubtMax = std::chrono::minutes(1);
 
 int64_t BytesOf(const v1::StoredRecord& record) {
@@ -27,7 +27,7 @@ int64_t BytesOf(const v1::StoredRecord& record) {
   return static_cast<int64_t>(bytes);
 }
 
-// The reader has to know, or it waits for ever: it can begin past the place.
+// A permanent error. The client must be told, so that it can seek past it instead of waiting.
 bool IsForGood(const absl::Status& status) {
   const Reason reason = ReasonOf(status);
   return !status.ok() && (reason == Reason::kCorruptLog || reason == Reason::kCorruptBatch ||
@@ -36,7 +36,7 @@ bool IsForGood(const absl::Status& status) {
 
 }  // namespace
 
-// Whoever was served last comes last. What is there goes first: it makes room for more.
+// The partition served last comes last. Fetched records are sent first, to make room for more.
 void ConsumeSession::Pump() {
   std::vector<Name> order;
   for (auto it = readers_.upper_bound(last_served_); it != readers_.end(); ++it) {
@@ -49,8 +49,8 @@ void ConsumeSession::Pump() {
     if (reader.fetched.has_value() && reader.IsRead()) SendRecords(name, reader);
   }
   if (credit_records_ <= 0 || credit_bytes_ <= 0) return;
-  // Whoever came when there was no room goes first and has some kept. While there's any such, or
-  // something waits, no more are asked than there's room for.
+  // Partitions whose fetch found no room go first and have room reserved. While there are any, or
+  // records wait to be sent, only as many fetches start as there is room for.
   const auto was_late = [this](const Name& name) { return readers_.at(name).late_bytes > 0; };
   const bool is_short =
       std::stable_partition(order.begin(), order.end(), was_late) != order.begin();
@@ -71,7 +71,7 @@ int64_t ConsumeSession::FetchedBytesMax() const {
   return std::max(kFetchedBytesMin, buffer_.bytes() / static_cast<int64_t>(readers_.size()));
 }
 
-// Fetched and not sent yet, or kept free.
+// Bytes that are fetched and not sent yet, or reserved.
 int64_t ConsumeSession::HeldBytes() const {
   int64_t held = 0;
   for (const auto& [name, reader] : readers_) {
@@ -87,8 +87,8 @@ void ConsumeSession::Fetch(const Name& name, Reader& reader) {
   request.set_topic_id(reader.topic_id.uuid.ToBytes());
   request.set_partition(name.partition.value());
   request.set_isolation_level(options_.isolation_level());
-  // To find a beginning, only the bounds are wanted: who begins at the end needn't be able to read
-  // the first record.
+  // Only the bounds are needed to find the start: a consumer that starts at the end doesn't have to
+  // be able to read the first record.
   const bool earliest = options_.offset_reset() == v1::OFFSET_RESET_EARLIEST;
   const int64_t anywhere = earliest ? 0 : std::numeric_limits<int64_t>::max();
   request.set_offset(reader.needs_start ? anywhere : reader.next);
@@ -129,11 +129,11 @@ void ConsumeSession::OnFetched(const Name& name, Claim claim, int64_t turn,
   } else if (IsForGood(response.status())) {
     Stop(name, reader, response.status());
   } else if (!response.ok()) {
-    // Its leader is changing, or the topic is going: the group's coordinator says so then.
+    // The leader is changing, or the topic is being deleted, which the coordinator will report.
     reader.again_at = context_->clock->Now() + kFetchAgain;
     if (ReasonOf(response.status()) == Reason::kLeaderUnknown) (void)MayBeDeposed(reader);
   } else if (reader.needs_start && !earliest && response->last_stable_offset() < 0) {
-    reader.again_at = context_->clock->Now() + kFetchAgain;  // where the end is isn't known yet
+    reader.again_at = context_->clock->Now() + kFetchAgain;  // the end offset isn't known yet
   } else if (reader.needs_start) {
     Restart(name, reader, response->log_start_offset(), response->last_stable_offset());
   } else if (response->records().empty()) {
@@ -161,8 +161,8 @@ void ConsumeSession::OnFetched(const Name& name, Claim claim, int64_t turn,
   Advance();
 }
 
-// Where a group without a position begins is up to its policy. One that has a position goes on at
-// the first record that is there.
+// A group without a committed offset starts where its reset policy says. A group with one resumes
+// at the first available record.
 void ConsumeSession::OnOutOfRange(const Name& name, Reader& reader, const absl::Status& status) {
   using Gap = v1::ConsumeResponse::Gap;
   const int64_t start = NumberIn(status, "log_start");
@@ -182,7 +182,7 @@ void ConsumeSession::OnOutOfRange(const Name& name, Reader& reader, const absl::
   } else if (start > next) {
     Skip(name, reader, Gap::CAUSE_DELETED, {Offset(start), kNoLeaderEpoch, ""}, start - next);
   } else if (end >= 0 && end < next && (start >= 0 || !earliest)) {
-    // Where the log was cut isn't known: anywhere before its end.
+    // The truncation point is unknown: it can be anywhere before the log end.
     const int64_t to = earliest ? start : end;
     Skip(name, reader, Gap::CAUSE_LOST, {Offset(to), kNoLeaderEpoch, ""}, next - to);
   } else {
@@ -196,7 +196,7 @@ void ConsumeSession::Skip(const Name& name, Reader& reader, v1::ConsumeResponse:
   const int64_t from = std::exchange(reader.next, position.offset.value());
   reader.epoch = position.leader_epoch;
   reader.doubted_since.reset();
-  // What was sent is to be handled before the new position is stored, and nothing past it is.
+  // Commit the new offset only after the sent records are handled, and no offset past it.
   Sent* last = nullptr;
   for (Sent& sent : sent_) {
     if (sent.name != name || sent.claim != reader.claim || sent.turn != reader.turn) continue;
@@ -221,7 +221,7 @@ void ConsumeSession::Skip(const Name& name, Reader& reader, v1::ConsumeResponse:
   gap->set_position(from);
   gap->set_resumes_at(reader.next);
   gap->set_records(records);
-  // Not stored before the client has it: else nobody would be told once the connection breaks.
+  // Commit only after the gap is sent, or a broken connection would leave it unreported.
   sent_.push_back({.id = last_message_,
                    .name = name,
                    .claim = reader.claim,
@@ -231,7 +231,7 @@ void ConsumeSession::Skip(const Name& name, Reader& reader, v1::ConsumeResponse:
   Send(std::move(response), last_message_, kConsumeSmallMessageBytes);
 }
 
-// Compaction has removed tombstones that the group hasn't read, since it was last told.
+// Checks whether compaction has removed tombstones that the group hasn't read, since last time.
 void ConsumeSession::HeedTombstones(const Name& name, Reader& reader,
                                     const v1::FetchResponse& response) {
   if (!response.has_tombstones_from()) return;
@@ -253,8 +253,8 @@ LeaderEpoch ConsumeSession::KnownEpoch(const Name& name) const {
   return (*topic)->topic->partitions[index].leader_epoch;
 }
 
-// A leader that doesn't know yet that it was deposed lacks what the next one has taken since, and
-// what the group has read of that.
+// A deposed leader that doesn't know it yet lacks the records that its successor has accepted,
+// which the group might have read.
 bool ConsumeSession::MayBeDeposed(Reader& reader) const {
   if (reader.needs_start || reader.asked_epoch >= reader.epoch) return false;
   const MonotonicTime now = context_->clock->Now();
@@ -262,7 +262,7 @@ bool ConsumeSession::MayBeDeposed(Reader& reader) const {
   const bool hears = context_->catalog->service()->leadership().leader.has_value();
   if (!hears || !reader.doubted_since.has_value()) reader.doubted_since = now;
   if (now - *reader.doubted_since < kDoubtMax) return true;
-  reader.epoch = kNoLeaderEpoch;  // there never was one, or the metadata was restored
+  reader.epoch = kNoLeaderEpoch;  // that epoch never existed, or the metadata was restored
   return false;
 }
 
@@ -274,10 +274,10 @@ void ConsumeSession::Restart(const Name& name, Reader& reader, int64_t log_start
         "this case. Commit an offset, or set `offset_reset` to earliest or latest."));
   }
   reader.needs_start = false;
-  ++reader.turn;  // what is acknowledged late lies before it
+  ++reader.turn;  // late acknowledgements are for records before the restart
   reader.epoch = kNoLeaderEpoch;
   reader.next = options_.offset_reset() == v1::OFFSET_RESET_EARLIEST ? log_start : log_end;
-  // Stored, so that who reads the partition next begins here, and not where its end is by then.
+  // Commit it, so that the partition's next member starts here and not at a later log end.
   core_->MarkHandled(name, reader.claim, {Offset(reader.next), kNoLeaderEpoch, ""});
 }
 
@@ -325,7 +325,7 @@ void ConsumeSession::SendRecords(const Name& name, Reader& reader) {
   reader.next = last.offset() + 1;
   reader.fetched_bytes -= bytes + count * kStoredRecordOverheadBytes;
   if (count == fetched.records_size()) {
-    // Behind the last record there may be other leaders' batches, without any.
+    // The last record might be followed by empty batches of other leaders.
     const bool is_known = reader.next == fetched.next_offset() || fetched.has_next_offset_epoch();
     if (!is_known) reader.epoch = kNoLeaderEpoch;
     if (fetched.has_next_offset_epoch()) reader.epoch = LeaderEpoch(fetched.next_offset_epoch());

@@ -17,7 +17,7 @@ constexpr int64_t kCreditBytesDefault = 4 << 20;
 constexpr Duration kSessionMin = std::chrono::seconds(1);
 constexpr Duration kSessionMax = std::chrono::minutes(30);
 constexpr Duration kLeaveTime = std::chrono::seconds(10);
-// What was acknowledged is stored so soon, so that little is read again after a failure.
+// Acknowledged offsets are committed this soon, so that little is read again after a failure.
 constexpr Duration kCommitInterval = std::chrono::milliseconds(200);
 
 }  // namespace
@@ -31,7 +31,7 @@ ConsumeSession::ConsumeSession(const ApiContext* context, FetchApi* fetch, Group
       buffer_(*context, kConsumeBufferBytesMax),
       writer_(std::move(writer)) {}
 
-// ---- what the client says ----
+// ---- client messages ----
 
 void ConsumeSession::OnMessage(v1::ConsumeRequest message) {
   context_->executor->Post([self = shared_from_this(), message = std::move(message)] {
@@ -133,7 +133,7 @@ absl::Status ConsumeSession::Acknowledge(int64_t message_id) {
     sent_bytes_ -= sent.bytes;
     const auto reader = readers_.find(sent.name);
     if (reader == readers_.end() || reader->second.claim != sent.claim) continue;
-    // Behind a seek it says nothing about where to go on.
+    // An acknowledgement of records from before a seek doesn't move the offset.
     if (reader->second.turn == sent.turn) {
       core_->MarkHandled(sent.name, sent.claim, sent.position);
     }
@@ -165,7 +165,7 @@ ConsumeSession::Reader* ConsumeSession::FindReader(const std::string& topic, int
   return it == readers_.end() || it->second.finishing ? nullptr : &it->second;
 }
 
-// A partition that the member has just lost is passed over: it can't know yet.
+// Ignores a partition that the member has just lost, since the client can't know that yet.
 absl::Status ConsumeSession::Seek(const v1::ConsumeRequest::Seek& seek) {
   for (const v1::PartitionOffset& offset : seek.offsets()) {
     CATAMARAN_ASSIGN_OR_RETURN(const StoredOffset stored, ToStoredOffset(offset));
@@ -226,7 +226,7 @@ void ConsumeSession::Advance() {
   for (const auto& outcome : output.committed) SendCommitted(outcome);
   Call(output);
   if (core_->is_out()) return Finish(core_->status());
-  // What was released above is to be told at once.
+  // Report the partitions that were released above at once.
   WakeAt(output.revoked.empty() ? output.wake_at : context_->clock->Now());
   Pump();
 }
@@ -250,7 +250,7 @@ void ConsumeSession::End(const Name& name) {
   readers_.erase(it);
 }
 
-// Who has stopped sending acknowledges nothing more.
+// A client that has stopped sending can't acknowledge any more, so it isn't waited for.
 void ConsumeSession::MaybeRelease(const Name& name, Reader& reader) {
   if (!reader.finishing || (reader.unacknowledged > 0 && !leaving_)) return;
   const Claim claim = reader.claim;
@@ -352,8 +352,8 @@ void ConsumeSession::Finish(const absl::Status& status) {
   if (writer_ != nullptr) std::exchange(writer_, nullptr)->Finish(status);
 }
 
-// A client whose connection broke may still be handling records: its partitions wait until its
-// session has ended. What it had acknowledged is stored.
+// A client whose connection broke might still be handling records, so its partitions stay assigned
+// until its session ends. The offsets that it acknowledged are committed.
 void ConsumeSession::OnClosed() {
   context_->executor->Post([self = shared_from_this()] {
     if (self->writer_ == nullptr) return;
@@ -363,7 +363,7 @@ void ConsumeSession::OnClosed() {
   });
 }
 
-// Again after each answer that is still on its way: one commit waits for the one before.
+// Runs again after each outstanding answer, since a commit waits for the previous one.
 void ConsumeSession::StoreLast() {
   core_->CommitSoon();
   const client::core::MemberCore::Output output = core_->Advance(context_->clock->Now());

@@ -1,6 +1,6 @@
-// Consume: a member of a group behind one stream. The member's part is client/core's; this one
-// reads its partitions, sends records as far as the client's credits go, and tells the core what
-// was acknowledged.
+// Consume: a group member behind one stream. client/core implements the membership. This session
+// reads the member's partitions, sends records within the client's credits, and reports
+// acknowledgements to the core.
 #pragma once
 
 #include <deque>
@@ -25,8 +25,8 @@ namespace catamaran::broker {
 
 inline constexpr int32_t kConsumeCreditRecordsMax = 1'000'000;
 inline constexpr int64_t kConsumeCreditBytesMax = 64 << 20;
-// What may wait to be sent, and as much again to go there, however much the client allows: it may
-// have stopped reading.
+// Limits the bytes queued for sending and, separately, those fetched ahead, whatever the client's
+// credits allow: the client might have stopped reading.
 inline constexpr int64_t kConsumeBufferBytesMax = 4 << 20;
 inline constexpr int64_t kConsumeSmallMessageBytes = 256;  // what one without records counts as
 
@@ -47,26 +47,26 @@ class ConsumeSession final : public StreamSession<v1::ConsumeRequest>,
  private:
   using Name = client::TopicPartition;
   using Claim = client::core::Claim;
-  // A partition that the member has.
+  // A partition that is assigned to the member.
   struct Reader {
     TopicId topic_id;
     Claim claim;
     int64_t next = 0;
-    bool needs_start = false;                    // no position is stored: the policy decides
+    bool needs_start = false;                    // no committed offset: the reset policy decides
     LeaderEpoch epoch = kNoLeaderEpoch;          // of what ends before `next`, where it's known
-    std::optional<Offset> tombstones_from;       // of a compacted topic, as last heard
+    std::optional<Offset> tombstones_from;       // of a compacted topic, as last reported
     LeaderEpoch asked_epoch = kNoLeaderEpoch;    // the newest known at the last fetch
-    std::optional<MonotonicTime> doubted_since;  // whoever was asked didn't have that record
+    std::optional<MonotonicTime> doubted_since;  // since when the leader has lacked that record
     int64_t generation = 0;                      // of the last Seek
-    int64_t turn = 0;  // rises with each new beginning: what was read before counts for nothing
+    int64_t turn = 0;  // rises with each restart of reading, which invalidates earlier reads
     bool paused = false;
-    bool stopped = false;    // what comes next can't be read: until a Seek
-    bool finishing = false;  // to be given up, once all that was sent is acknowledged
+    bool stopped = false;    // the next record is unreadable: stopped until a Seek
+    bool finishing = false;  // revoked: released once all sent records are acknowledged
     int32_t unacknowledged = 0;
     std::shared_ptr<CallCancellation> fetch;   // under way; else null
-    std::optional<v1::FetchResponse> fetched;  // not sent yet, for want of credits
+    std::optional<v1::FetchResponse> fetched;  // not sent yet: waits for credits
     int64_t fetched_bytes = 0;                 // of it
-    int64_t late_bytes = 0;                    // of what came when there was no room
+    int64_t late_bytes = 0;                    // of a fetch that found no room
     MonotonicTime again_at;                    // after a failure
 
     bool IsRead() const { return !finishing && !paused && !stopped; }
@@ -77,8 +77,8 @@ class ConsumeSession final : public StreamSession<v1::ConsumeRequest>,
     Name name;
     Claim claim;
     int64_t turn = 0;                // the reader's
-    client::GroupPosition position;  // behind it
-    bool is_gap = false;             // nobody waits for its acknowledgement
+    client::GroupPosition position;  // after its last record
+    bool is_gap = false;             // needs no acknowledgement from the client
     int32_t records = 0;
     int64_t bytes = 0;
   };
@@ -93,7 +93,7 @@ class ConsumeSession final : public StreamSession<v1::ConsumeRequest>,
   void Pause(const v1::ConsumeRequest::Pause& pause);
   Reader* FindReader(const std::string& topic, int32_t partition);
 
-  // Has the core go on and carries out what it says. After every event.
+  // Runs the core and carries out its output. Call after every event.
   void Advance();
   void Begin(const client::core::MemberCore::Taken& taken);
   void End(const Name& name);
@@ -113,7 +113,7 @@ class ConsumeSession final : public StreamSession<v1::ConsumeRequest>,
   void OnOutOfRange(const Name& name, Reader& reader, const absl::Status& status);
   bool MayBeDeposed(Reader& reader) const;
   void Restart(const Name& name, Reader& reader, int64_t log_start, int64_t log_end);
-  // Reads on at `position`, and tells the client of the records that it can't read.
+  // Resumes at `position`, and reports the skipped records to the client.
   void Skip(const Name& name, Reader& reader, v1::ConsumeResponse::Gap::Cause cause,
             client::GroupPosition position, int64_t records);
   void HeedTombstones(const Name& name, Reader& reader, const v1::FetchResponse& response);
@@ -130,14 +130,14 @@ class ConsumeSession final : public StreamSession<v1::ConsumeRequest>,
   const CallContext call_;
   const StreamBuffer buffer_;
 
-  // The executor's.
+  // Used only on the executor.
   Writer writer_;  // null once the stream has ended
   std::optional<client::core::MemberCore> core_;
   std::optional<MemberCalls> calls_;
   std::string member_id_;
   v1::ConsumeRequest::Open options_;
   bool leaving_ = false;
-  bool broken_ = false;  // the connection is: only what was acknowledged is left to be stored
+  bool broken_ = false;  // the connection broke: only acknowledged offsets remain to be committed
   bool told_assignment_ = false;
   std::map<Name, Reader> readers_;
   Name last_served_;
@@ -149,7 +149,7 @@ class ConsumeSession final : public StreamSession<v1::ConsumeRequest>,
   std::deque<OnTheWay> on_the_way_;  // given to the writer, in order
   int64_t queued_bytes_ = 0;         // of on_the_way_
   int64_t last_message_ = 0;
-  // Of the client's credits: what is left, and what its unacknowledged records take.
+  // The client's credits: what is left, and what its unacknowledged records use.
   int64_t credit_records_ = 0;
   int64_t credit_bytes_ = 0;
   int64_t sent_records_ = 0;

@@ -11,17 +11,17 @@
 
 namespace catamaran::broker {
 
-// An id that isn't one becomes the address's error.
+// An invalid id becomes the address's error.
 PartitionAddress ToAddress(const v1::PartitionRef& ref);
 
 // kInvalidArgument for enum values that don't exist and a timeout out of range.
 absl::StatusOr<AckPolicy> MakeAckPolicy(const CallContext& call, MonotonicTime now, int acks,
                                         int durability, int32_t timeout_ms);
 
-// kUnsupportedCompression for a number that isn't one.
+// kUnsupportedCompression for an unknown number.
 absl::StatusOr<Codec> ToCodec(int compression);
 
-// Default: read committed. kInvalidArgument for a number that isn't one.
+// Default: read committed. kInvalidArgument for an unknown number.
 absl::StatusOr<bool> IsReadCommitted(int isolation_level);
 
 void ToProto(const ProduceOutcome& outcome, v1::Receipt* receipt);

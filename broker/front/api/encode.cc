@@ -118,7 +118,7 @@ void EncodeParts(const ApiContext& context, const CatalogTopic& topic, const Rec
                  const std::vector<Sequence>& sequences, ProduceGather::Done done,
                  std::vector<OutgoingBatch>* batches) {
   auto gather = std::make_shared<ProduceGather>(parts, std::move(done));
-  // Told at the end: the last answer may be the end of whoever owns `parts`.
+  // Reported at the end, since the last answer might destroy the owner of `parts`.
   std::vector<std::pair<size_t, absl::Status>> refused;
   for (size_t i = 0; i < parts.size(); ++i) {
     if (!sequences.empty()) options.base_sequence = sequences[i];

@@ -1,4 +1,4 @@
-// From records as messages to encoded batches: the simple way in.
+// Encodes records that arrive as protobuf messages into batches, for the simple produce API.
 #pragma once
 
 #include <cstdint>
@@ -25,8 +25,8 @@ struct PartitionRecords {
   std::vector<int32_t> indexes;  // into the request's records
 };
 
-// Which records go where, by partition: to `explicit_partition` when it is set, else by key, and
-// those without a key to `keyless`. kInvalidArgument for none and for too many records.
+// Groups the records by partition: `explicit_partition` if it is set, otherwise by key, and
+// `keyless` for records without a key. kInvalidArgument for no records or too many.
 absl::StatusOr<std::vector<PartitionRecords>> Partition(
     const Records& records, std::optional<PartitionIndex> explicit_partition,
     PartitionIndex keyless, int32_t partition_count);

@@ -14,10 +14,10 @@
 namespace catamaran::broker {
 namespace {
 
-// Up to so many bytes of uncompressed batches are taken apart where they were read; more, and all
-// that needs decompression, on the pool.
+// Uncompressed batches up to this size are decoded on the thread that read them. Larger ones, and
+// all compressed ones, are decoded on the pool.
 constexpr size_t kDecodeInlineBytesMax = 64u << 10;
-// What another broker gets for reading and answering, beside the time that the reader waits.
+// The time that another broker has to read and answer, in addition to the client's wait time.
 constexpr Duration kRemoteFetchTime = std::chrono::seconds(10);
 
 int64_t SizeOf(const Record& record) {
@@ -169,7 +169,7 @@ void FetchHere(const ApiContext* context, const CallContext& call, const v1::Fet
     const bool pool = NeedsPool(outcome.data);
     auto answer = [topic, limits, cancellation = std::move(cancellation),
                    outcome = std::move(outcome), reply = std::move(reply)]() mutable {
-      // A few bytes may decompress to many: not for somebody who has gone.
+      // A few bytes can decompress to many, so skip the work if the client is gone.
       if (cancellation != nullptr && cancellation->cancelled()) {
         return reply(MakeError(Reason::kCancelled, "The client canceled the request."));
       }

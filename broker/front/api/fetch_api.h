@@ -12,7 +12,7 @@ class FetchApi {
  public:
   explicit FetchApi(const ApiContext* context) : context_(context) {}
 
-  // Of a partition that another broker leads: asks that one.
+  // Forwards the call if another broker leads the partition.
   void Fetch(const CallContext& call, v1::FetchRequest request, Reply<v1::FetchResponse> reply);
 
  private:
@@ -27,9 +27,8 @@ struct RecordLimits {
   size_t decompressed_bytes_max = 64u << 20;
 };
 
-// Takes the records of whole batches apart, one after another in `runs`, until a limit is reached;
-// at least one. Control batches are skipped. Sets records and next_offset (`end` when all were
-// taken).
+// Decodes the records of the whole batches in `runs` until a limit is reached, but at least one
+// record. Control batches are skipped. Sets records and next_offset (`end` when all were decoded).
 absl::Status DecodeRecords(const std::vector<Buffer>& runs, Offset end, const RecordLimits& limits,
                            v1::FetchResponse* response);
 

@@ -147,7 +147,7 @@ void FetchSession::OnRead(const Key& key, uint64_t serial, absl::Status status,
   auto it = partitions_.find(key);
   bool current =
       it != partitions_.end() && it->second.serial == serial && !finished_ && writer_ != nullptr;
-  if (!current) {  // a seek, a removal or the end came between
+  if (!current) {  // a seek, a removal or the stream's end came meanwhile
     budget_->GiveBack(bytes);
     Pump();
     return;
@@ -166,8 +166,8 @@ void FetchSession::OnRead(const Key& key, uint64_t serial, absl::Status status,
   const bool at_end = outcome.data.next_offset >= limit;
   ready_.insert(key);
   if (bytes == 0 && (partition.at_end || !at_end)) {
-    // Cancelled, or the buffer was full: whoever holds its budget pumps when it gives it back. That
-    // may have been before this partition was ready.
+    // Canceled, or the buffer was full. Returning budget calls Pump(), but that might have happened
+    // before this partition was ready.
     if (at_end || budget_->has_room()) Pump();
     return;
   }
@@ -237,8 +237,8 @@ void FetchSession::CancelAll() {
   ready_.clear();
 }
 
-// The reader gives no more credits: what it has been given is used up, and it ends the stream by
-// cancelling it. Half-closing alone ends it here.
+// After a half-close, the client can give no more credits, so the stream ends here. A client can
+// also end the stream by canceling it.
 void FetchSession::OnReadsDone() {
   MutexLock lock(&mu_);
   if (!finished_) FinishWith(absl::OkStatus());

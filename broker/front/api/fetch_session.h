@@ -15,8 +15,8 @@
 namespace catamaran::broker {
 
 // Thread-safe. Each partition has at most one read outstanding, which waits at its replica while
-// there is nothing to read. What was read but hasn't left yet is bounded by the buffer's budget,
-// and what leaves by the credits: a reader that doesn't read holds that much and nothing more.
+// there is nothing to read. The buffer's budget limits what is read but not sent, and the credits
+// limit what is sent. So a client that doesn't read can't use more memory than that.
 class FetchSession final : public StreamSession<v1::FetchStreamRequest>,
                            public std::enable_shared_from_this<FetchSession> {
  public:
@@ -38,13 +38,13 @@ class FetchSession final : public StreamSession<v1::FetchStreamRequest>,
     LeaderEpoch last_read_epoch = kNoLeaderEpoch;  // of what the client has read before `next`
     uint64_t token = 0;
     bool reading = false;
-    bool at_end = false;  // told so: the next read waits
+    bool at_end = false;  // the client was told it has caught up: the next read waits
   };
 
   absl::Status Apply(const v1::FetchStreamRequest& message) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void SetPosition(const v1::FetchStreamPosition& position) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Remove(const Key& key) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // Reads what may be read now, beginning after the partition that was served last.
+  // Starts all possible reads, beginning after the partition that was served last.
   void Pump() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Read(const Key& key, Partition* partition) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void OnRead(const Key& key, uint64_t serial, absl::Status status, ReadOutcome outcome);
@@ -64,7 +64,7 @@ class FetchSession final : public StreamSession<v1::FetchStreamRequest>,
   bool read_committed_ ABSL_GUARDED_BY(mu_) = true;
   std::string rack_ ABSL_GUARDED_BY(mu_);
   std::map<Key, Partition> partitions_ ABSL_GUARDED_BY(mu_);
-  // Invariant: those that aren't being read and wait for credits or room.
+  // Invariant: the partitions that aren't being read and wait for credits or room.
   std::set<Key> ready_ ABSL_GUARDED_BY(mu_);
   Key last_served_ ABSL_GUARDED_BY(mu_);
   uint64_t next_serial_ ABSL_GUARDED_BY(mu_) = 1;

@@ -20,7 +20,7 @@
 namespace catamaran::broker {
 namespace {
 
-// What another broker gets for its answer, beside the time that the call may wait.
+// The time that another broker has to answer, in addition to the call's wait time.
 constexpr Duration kRemoteTime = std::chrono::seconds(15);
 
 absl::Status CheckMemberId(const std::string& id) {
@@ -38,7 +38,7 @@ Duration WaitOf(const Request&) {
   return Duration(0);
 }
 
-// Positions that can be stored, and for each of the request's, in order, which or why not.
+// The offsets that can be committed, and a status for each offset of the request, in order.
 struct CheckedOffsets {
   PartitionOffsets offsets;
   std::vector<absl::Status> refusals;  // OK: the next of `offsets`
@@ -82,7 +82,7 @@ void AddRemovals(const v1::AlterOffsetsRequest& request, v1::AlterOffsetsRespons
   }
 }
 
-// Where no group was ever used (kUnknownTopic) the answer is `instead`.
+// If no group was ever used (kUnknownTopic), the answer is `instead`.
 template <class Response>
 Reply<Response> WithoutGroups(absl::StatusOr<Response> instead, Reply<Response> reply) {
   return [instead = std::move(instead),
@@ -202,7 +202,7 @@ std::shared_ptr<StreamSession<v1::ConsumeRequest>> GroupApi::Consume(
   return std::make_shared<ConsumeSession>(context_, fetch_, this, call, std::move(writer));
 }
 
-// ---- positions ----
+// ---- committed offsets ----
 
 void GroupApi::CommitOffsets(const CallContext& call, v1::CommitOffsetsRequest request,
                              Reply<v1::CommitOffsetsResponse> reply) {
@@ -291,7 +291,7 @@ void GroupApi::AlterOffsets(const CallContext& call, v1::AlterOffsetsRequest req
         std::move(reply));
 }
 
-// All or nothing: an operator who mistyped one position wants none of them.
+// All or nothing: if an operator mistyped one offset, none is changed.
 void GroupApi::AlterHere(const CallContext& call, const v1::AlterOffsetsRequest& request,
                          Reply<v1::AlterOffsetsResponse> reply) {
   const metadata::ImageRef now = image();
@@ -333,7 +333,7 @@ void GroupApi::DescribeHere(const CallContext& call, const v1::DescribeGroupRequ
     auto response = std::make_shared<v1::DescribeGroupResponse>();
     ToProto(*description, *image(), response.get());
     response->set_coordinator_broker_id(context_->catalog->self().value());
-    // A group that has a position in the topic reads the partitions without one from their start.
+    // A group with a committed offset in the topic reads its other partitions from their start.
     std::set<std::string> begun;
     for (const auto& position : response->positions()) {
       if (position.committed().offset() >= 0) begun.insert(position.committed().topic_id());

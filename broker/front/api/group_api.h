@@ -1,5 +1,5 @@
-// GroupService without gRPC: any broker takes every call and passes on what another one
-// coordinates.
+// GroupService without gRPC: any broker accepts every call and forwards it to the group
+// coordinator.
 #pragma once
 
 #include <memory>
@@ -15,8 +15,8 @@
 namespace catamaran::broker {
 
 inline constexpr int32_t kListGroupsPageSizeMax = 1'000;
-// Stored positions in an answer that wasn't asked for certain ones: with the longest names and
-// metadata they stay below 4 MiB, which gRPC's clients take by default.
+// Committed offsets per answer if the request names no partitions. With the longest names and
+// metadata, the answer stays below 4 MiB, the default limit of gRPC clients.
 inline constexpr size_t kOffsetsPageSizeMax = 900;
 inline constexpr int32_t kHeartbeatWaitMsMax = 30'000;
 
@@ -46,7 +46,7 @@ class GroupApi {
       const CallContext& call, std::shared_ptr<StreamWriter<v1::ConsumeResponse>> writer);
 
  private:
-  // What the coordinator's broker does with a call.
+  // Handles a call on the coordinator's broker.
   template <class Request, class Response>
   using Here = void (GroupApi::*)(const CallContext&, const Request&, Reply<Response>);
 

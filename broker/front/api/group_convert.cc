@@ -23,7 +23,7 @@ constexpr int32_t kRebalanceTimeoutMsMax = 3'600'000;
 constexpr size_t kTopicPatternBytesMax = 1'000;
 constexpr size_t kInstanceIdBytesMax = 249;
 constexpr size_t kRackBytesMax = 128;
-// What a compiled pattern may take.
+// The memory limit of a compiled pattern.
 constexpr int64_t kPatternMemoryBytes = 1 << 20;
 
 absl::StatusOr<Duration> ToTimeout(const char* field, int32_t ms, Duration otherwise, int32_t max) {
@@ -178,8 +178,8 @@ void ToProto(const TopicPartitionId& partition, const StoredOffset& offset,
   bool is_exact = true;
   if (const metadata::TopicRef topic = image.FindTopic(partition.topic)) {
     out->set_topic(topic->name);
-    // Version 0.1.0 stored the epoch of the last record, behind which compaction may have left
-    // room for later epochs: it would look like a loss.
+    // Version 0.1.0 stored the epoch of the last record. Compaction might have removed records of
+    // later epochs after it, which would look like data loss.
     const auto policy = topic->configs.find("cleanup.policy");
     const bool compacts =
         policy != topic->configs.end() && absl::StrContains(policy->second, "compact");
@@ -248,7 +248,7 @@ void ToProto(const GroupDescription& description, const metadata::MetadataImage&
     ToProto(member.owned, image, to->mutable_owned());
     ToProto(member.target, image, to->mutable_target());
     to->set_last_heartbeat_ago_ms(ToMs(member.heard_ago));
-    // What a member says to own needn't be there.
+    // A partition that a member claims to own might not exist.
     for (const TopicPartitionId& partition : member.owned) {
       if (image.FindPartition(partition) != nullptr) readers[partition] = &member.id;
     }

@@ -16,7 +16,7 @@ using ProtoPartitions = google::protobuf::RepeatedPtrField<v1::TopicPartitions>;
 
 // kInvalidArgument unless 1 to 249 letters, digits, '.', '_' and '-'.
 absl::Status CheckGroupName(const std::string& name);
-// kInvalidArgument for what a member can't want.
+// kInvalidArgument for an invalid subscription.
 absl::StatusOr<Subscription> ToSubscription(
     const v1::GroupHeartbeatRequest::Subscription& subscription);
 absl::Status CheckTopicPattern(const std::string& pattern);
@@ -25,7 +25,7 @@ absl::Status CheckTopicPattern(const std::string& pattern);
 absl::StatusOr<TopicPartitionId> FindPartition(const metadata::MetadataImage& image,
                                                const Caller& caller, const std::string& topic,
                                                const std::string& topic_id, int32_t partition);
-// Those that there are; others are left out.
+// Leaves out partitions that don't exist.
 PartitionSet ToPartitionSet(const metadata::MetadataImage& image, const ProtoPartitions& topics);
 
 // The name is empty for a topic that is gone.
@@ -34,7 +34,7 @@ void ToProto(const PartitionSet& partitions, const metadata::MetadataImage& imag
 void ToProto(const TopicPartitionId& partition, const StoredOffset& offset,
              const metadata::MetadataImage& image, v1::PartitionOffset* out);
 
-// kInvalidArgument for what isn't a position.
+// kInvalidArgument for an offset that can't be committed.
 absl::StatusOr<StoredOffset> ToStoredOffset(const v1::PartitionOffset& offset);
 
 void ToProto(const GroupDescription& description, const metadata::MetadataImage& image,

@@ -22,8 +22,7 @@ void LagProbe::Start(const ApiContext* context, FetchApi* fetch,
   for (size_t i = 0; i < at_first; ++i) probe->AskNext();
 }
 
-// Posted, since an answer may come at once: of thousands in a row each would wait on the stack for
-// the next.
+// Posted, since an answer can come synchronously, and thousands in a row would nest on the stack.
 void LagProbe::AskNextSoon() {
   context_->executor->Post([self = shared_from_this()] { self->AskNext(); });
 }
@@ -38,8 +37,8 @@ void LagProbe::AskNext() {
   Ask(index, std::max<int64_t>(positions_[index].offset, 0), /*again=*/false);
 }
 
-// `again`: retention has taken what comes first, so the oldest that is left tells how late the
-// group is at least.
+// `again`: retention has deleted the first unread record, so the oldest remaining one gives a lower
+// bound of the lag.
 void LagProbe::Ask(size_t index, int64_t from, bool again) {
   const ReadPosition& position = positions_[index];
   v1::FetchRequest request;

@@ -1,5 +1,5 @@
-// How far readers are behind: asks each partition's leader for its end and for the first record
-// that is still to be read.
+// Measures consumer lag: asks each partition's leader for its end offset and for the first unread
+// record.
 #pragma once
 
 #include <cstdint>
@@ -18,14 +18,14 @@ struct ReadPosition {
   std::string topic;
   std::string topic_id;
   int32_t partition = 0;
-  int64_t offset = -1;  // -1: not known; then the lag isn't, either
+  int64_t offset = -1;  // -1: unknown, and so is the lag
 };
 
 // -1: not known.
 struct PartitionLag {
   int64_t log_end = -1;  // readers see what is below it
   int64_t records = -1;  // from the position on, or from the log start where that is later
-  int64_t ms = -1;       // for how long the first of them has been there
+  int64_t ms = -1;       // the age of the first of these records
 };
 
 // A few partitions at a time. Thread-safe.
@@ -58,7 +58,7 @@ class LagProbe : public std::enable_shared_from_this<LagProbe> {
   std::vector<PartitionLag> lags_ ABSL_GUARDED_BY(mu_);
   size_t asked_ ABSL_GUARDED_BY(mu_) = 0;
   size_t answered_ ABSL_GUARDED_BY(mu_) = 0;
-  Done done_;  // by the last answer
+  Done done_;  // called by the last answer
 };
 
 }  // namespace catamaran::broker

@@ -17,7 +17,7 @@ namespace catamaran::broker {
 namespace {
 
 constexpr Duration kListPatience = std::chrono::seconds(5);
-// A token is the name after which the page begins, behind a letter that tells tokens from names.
+// A token is a letter, to tell tokens from names, and then the name after which the page begins.
 constexpr char kGroupTokenMark = 'a';
 
 absl::Status CheckPage(const v1::ListGroupsRequest& request) {
@@ -43,7 +43,7 @@ size_t PageSize(const v1::ListGroupsRequest& request) {
 
 using Summaries = std::map<std::string, v1::ListGroupsResponse::Summary>;
 
-// The first of `groups`; `has_more`: some source had more than it told.
+// The first page of `groups`. `has_more`: some source had more groups than it returned.
 v1::ListGroupsResponse ToPage(const Summaries& groups, size_t size, bool has_more) {
   v1::ListGroupsResponse page;
   for (const auto& [name, group] : groups) {
@@ -91,7 +91,7 @@ class GatheredGroups {
   Summaries groups_ ABSL_GUARDED_BY(mu_);
   bool has_more_ ABSL_GUARDED_BY(mu_) = false;
   std::optional<v1::Error> incomplete_ ABSL_GUARDED_BY(mu_);
-  Reply<v1::ListGroupsResponse> reply_;  // by the last one
+  Reply<v1::ListGroupsResponse> reply_;  // called by the last answer
 };
 
 }  // namespace

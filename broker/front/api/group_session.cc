@@ -8,7 +8,7 @@ namespace catamaran::broker {
 namespace {
 
 constexpr int kHeartbeatsUnderWayMax = 4;
-constexpr size_t kMessageBytes = 256;  // what an answer counts as queued
+constexpr size_t kMessageBytes = 256;  // the size that a queued answer counts as
 
 }  // namespace
 

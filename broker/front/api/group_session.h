@@ -1,5 +1,5 @@
 // GroupSession: a member's heartbeats on a stream. Each waits at the coordinator until there is
-// something to tell; that one answers it when the next comes, so few are ever under way.
+// news or the next heartbeat arrives, so few are ever in flight.
 #pragma once
 
 #include <memory>

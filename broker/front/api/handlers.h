@@ -1,5 +1,5 @@
-// Who serves the methods of catamaran.v1: the column `handler` of broker/methods/methods.h. The
-// gRPC server and the simulated one call them.
+// The handlers of the methods of catamaran.v1: the column `handler` of broker/methods/methods.h.
+// The gRPC server and the simulated one call them.
 #pragma once
 
 #include "broker/front/api/batch_api.h"

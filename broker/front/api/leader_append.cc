@@ -66,7 +66,7 @@ class LeaderAppend : public std::enable_shared_from_this<LeaderAppend> {
 
  private:
   void Pack(BrokerId leader, OutgoingBatch batch, std::vector<Parcel>* parcels) const {
-    // The last one for this broker is the one that isn't full.
+    // Only the last parcel for this leader can have room.
     auto last = std::find_if(parcels->rbegin(), parcels->rend(),
                              [leader](const Parcel& parcel) { return parcel.leader == leader; });
     const size_t bytes = batch.batch.size();
@@ -82,7 +82,7 @@ class LeaderAppend : public std::enable_shared_from_this<LeaderAppend> {
   void AppendHere(const CatalogTopicRef& topic, OutgoingBatch batch) {
     auto reply = [sends_on = SendsOn(*context_, call_),
                   reply = std::move(batch.reply)](absl::StatusOr<ProduceOutcome> outcome) mutable {
-      // To whoever may ask any broker, "not this one" says nothing.
+      // kNotLeader is useless to a client that can call any broker.
       const bool moved = sends_on && ReasonOf(outcome.status()) == Reason::kNotLeader;
       reply(moved ? MisroutedTwice(outcome.status()) : std::move(outcome));
     };
@@ -137,7 +137,7 @@ class LeaderAppend : public std::enable_shared_from_this<LeaderAppend> {
         }
         status = FromProto(result.error());
       }
-      // One that was refused since the batch before it had gone to the wrong broker goes with it.
+      // A batch that was rejected because the previous one was misrouted is retried with it.
       const bool follows =
           ReasonOf(status) == Reason::kOutOfOrderSequence && moved.contains(batch.partition);
       if (!IsMisrouted(status) && !follows) {

@@ -17,9 +17,9 @@ struct OutgoingBatch {
   ProduceReply reply;  // exactly once, on any thread
 };
 
-// Hands each batch to its partition's leader, be it this broker or another. Batches of one
-// partition arrive in their order if together they fit into one request (kPartitionsPerRequestMax
-// and the limit of a message). What went to the wrong broker is tried once more; then it is
+// Sends each batch to its partition's leader, which can be this broker. Batches of one partition
+// arrive in order if together they fit into one request (kPartitionsPerRequestMax and the message
+// size limit). A batch that went to the wrong broker is retried once, then fails with
 // kLeaderUnknown.
 void AppendAtLeaders(const ApiContext& context, const CallContext& call, CatalogTopicRef topic,
                      const AckPolicy& policy, std::vector<OutgoingBatch> batches);

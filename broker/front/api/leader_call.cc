@@ -26,10 +26,10 @@ bool IsMisrouted(const absl::Status& status) {
   switch (ReasonOf(status)) {
     case Reason::kNotLeader:
     case Reason::kLeaderUnknown:
-    // The caller's metadata has it: the other broker's don't yet, or its own are late.
+    // This broker's metadata has it, so the metadata of one of the two brokers is stale.
     case Reason::kUnknownTopic:
     case Reason::kUnknownPartition:
-    // Its partitions are being led elsewhere.
+    // The broker's partitions are getting new leaders.
     case Reason::kShuttingDown:
       return true;
     default:

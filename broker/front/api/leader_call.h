@@ -15,43 +15,42 @@
 
 namespace catamaran::broker {
 
-// Between a try that went to the wrong broker and the second one: news of the metadata comes
-// meanwhile.
+// The pause before retrying a call that went to the wrong broker, so that new metadata can arrive.
 inline constexpr Duration kRouteAgainAfter = std::chrono::milliseconds(50);
-// How much longer than the other broker this one waits for its answer, which then says more than
-// that the time is over.
+// How much longer this broker waits than the broker that it called, whose answer says more than a
+// timeout would.
 inline constexpr Duration kRemoteAnswerGrace = std::chrono::seconds(1);
 
-// Whether calls that this broker can't serve are sent to one that can.
+// Whether calls that this broker can't serve are forwarded to one that can.
 bool SendsOn(const ApiContext& context, const CallContext& call);
 
-// Who is to serve a call for the partition, by the metadata that `topic` is of: this broker, or the
-// partition's leader if the call may be sent on. Errors: as TopicCatalog::CheckLeader.
+// The broker that serves a call for the partition, according to the metadata of `topic`: this one,
+// or the leader if the call can be forwarded. Errors: as TopicCatalog::CheckLeader.
 absl::StatusOr<BrokerId> FindServer(const ApiContext& context, const CallContext& call,
                                     const CatalogTopic& topic, PartitionIndex partition);
 
-// Whether a refusal may come of metadata that was late, here or there. Nothing was done.
+// Whether stale metadata on either broker might have caused this rejection. Nothing was done.
 bool IsMisrouted(const absl::Status& status);
 // What a client is told when a call was misrouted twice: kLeaderUnknown.
 absl::Status MisroutedTwice(const absl::Status& status);
 
-// One unary call: served here or sent on; tried once more, with the metadata as it is then, when
-// that was the wrong broker.
+// One unary call, served here or forwarded. If it went to the wrong broker, it is retried once with
+// the current metadata.
 template <class Request, class Response>
 class LeaderCall : public std::enable_shared_from_this<LeaderCall<Request, Response>> {
  public:
   struct Parts {
     Method method;
-    // Who serves the call now.
+    // Returns the broker that serves the call now.
     std::function<absl::StatusOr<BrokerId>()> find;
-    // The request, as it's to be made now.
+    // Builds the request for the current attempt.
     std::function<Request()> request;
     // The handler of this broker.
     std::function<void(const CallContext&, Request, Reply<Response>)> here;
-    // An error inside the response that speaks for all of it; may be empty.
+    // Returns an error inside the response that applies to all of it. Can be empty.
     std::function<absl::Status(const Response&)> error_in;
     MonotonicTime deadline = kNever;  // of another broker's answer
-    // Doing it twice is as good as once: so an unknown outcome is tried again, too.
+    // The call is idempotent, so it is also retried after an unknown outcome.
     bool repeatable = false;
   };
 

@@ -46,7 +46,7 @@ client::core::HeartbeatAnswer AnswerOf(const v1::GroupHeartbeatResponse& respons
   if (response.has_assignment()) {
     answer.assignment.emplace();
     for (const v1::TopicPartitions& topic : response.assignment().topics()) {
-      // Without a name it's a topic that is gone, which nobody can read.
+      // A topic without a name was deleted and can't be read.
       if (topic.topic().empty()) continue;
       for (int32_t partition : topic.partitions()) {
         answer.assignment->push_back(PartitionOf(topic.topic(), topic.topic_id(), partition));

@@ -1,5 +1,5 @@
-// A member's core (client/core) and the handlers of its calls: what the one asks in its words,
-// asked of the others in theirs.
+// Translates the requests of a member's core (client/core) into calls of the group handlers, and
+// their answers into the core's events.
 #pragma once
 
 #include <functional>

@@ -18,7 +18,7 @@ namespace {
 using AskedOffset = v1::ListOffsetsRequest::OffsetQuery;
 using OffsetResult = v1::ListOffsetsResponse::OffsetResult;
 
-// What another broker gets for a look-up or a deletion; it may have to read a segment's index.
+// Another broker's time for a lookup or a deletion. It might have to read a segment's index.
 constexpr Duration kRemoteLookupTime = std::chrono::seconds(15);
 
 struct GatheredOffsets {
@@ -66,7 +66,7 @@ absl::StatusOr<OffsetQuery> ToQuery(const AskedOffset& query, bool read_committe
   return result;
 }
 
-// Whether another broker is to answer: one that names no leader epoch needn't know the leader.
+// Whether to forward the query: a client that names no leader epoch needn't know the leader.
 bool IsForAnother(const ApiContext& context, const CallContext& call, const AskedOffset& query) {
   if (!SendsOn(context, call) || query.partition().has_leader_epoch()) return false;
   const PartitionAddress address = ToAddress(query.partition());
@@ -93,7 +93,7 @@ void AskLeader(const ApiContext* context, BatchApi* api, const CallContext& call
   parts.request = [request = std::move(request)] { return request; };
   parts.here = [api](CallContext here, v1::ListOffsetsRequest now,
                      Reply<v1::ListOffsetsResponse> answer) {
-    here.forwarded = true;  // it has found its broker
+    here.forwarded = true;  // don't forward it again
     api->ListOffsets(here, std::move(now), std::move(answer));
   };
   parts.error_in = [](const v1::ListOffsetsResponse& response) {

@@ -28,7 +28,7 @@ void WriteIds(const metadata::BrokerList& brokers, Ids* ids) {
   for (BrokerId id : brokers) ids->Add(id.value());
 }
 
-// What the shards hold, gathered; answered by the last of them.
+// Collects the replica sizes from all shards. The last shard sends the answer.
 struct SizesGathering {
   std::atomic<size_t> shards;
   BrokerId self;

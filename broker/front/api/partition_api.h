@@ -1,4 +1,4 @@
-// PartitionService without gRPC: moves of partitions, plans of them, and how much lies here.
+// PartitionService without gRPC: reassignments, rebalance plans, and the sizes of local replicas.
 #pragma once
 
 #include "broker/front/api/api_context.h"
@@ -14,7 +14,7 @@ class PartitionApi {
   PartitionApi(metadata::MetadataService* service, const ApiContext* context)
       : service_(service), context_(context) {}
 
-  // What a ReassignPartitionsCommand is answered.
+  // Errors: those of a ReassignPartitionsCommand.
   void ReassignPartitions(const CallContext& call, v1::ReassignPartitionsRequest request,
                           Reply<v1::ReassignPartitionsResponse> reply);
   // kInvalidArgument for a negative number.

@@ -33,12 +33,12 @@ void ProduceApi::InitProducerId(const CallContext&, v1::InitProducerIdRequest re
 
 namespace {
 
-// Of topics with no more partitions than this all are looked at for one that needs no other broker;
-// of larger ones so many, by chance.
+// How many partitions are searched for one that this broker leads. If a topic has more, this many
+// are picked at random.
 constexpr uint64_t kKeylessLooks = 32;
 
-// Where records without a key go: to a partition that this broker leads, where one was found;
-// rather to any that is led than to one that isn't.
+// Chooses the partition for records without a key. Prefers one that this broker leads, then any
+// that has a leader.
 PartitionIndex ChooseKeyless(const ApiContext& context, const metadata::TopicState& topic) {
   const uint64_t count = topic.partitions.size();
   const bool all = count <= kKeylessLooks;

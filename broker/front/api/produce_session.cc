@@ -14,15 +14,15 @@
 namespace catamaran::broker {
 namespace {
 
-// No session gets so far; a resume from there would overflow.
+// No session reaches this id. Resuming from a higher one could overflow.
 constexpr int64_t kMessageIdMax = std::numeric_limits<int64_t>::max() / 2;
-// Of records that go to other brokers together.
+// Limits the records that are sent to other brokers in one round.
 constexpr int64_t kRoundBytesMax = 4 << 20;
 // Logs remember a producer for a day after its last batch.
 constexpr Duration kProducerSurelyKnown = std::chrono::minutes(10);
 
-// A session's sequences have no gaps, so one that is behind what the partition expects is of a
-// batch that stands there, if too long ago to be known with its offsets.
+// A session's sequences have no gaps. So a sequence below the expected one belongs to a batch that
+// was stored, but too long ago for the partition to remember its offsets.
 bool WasStoredBefore(const absl::Status& status) {
   if (ReasonOf(status) != Reason::kOutOfOrderSequence) return false;
   const int64_t expected = NumberIn(status, "expected_sequence");
@@ -126,8 +126,8 @@ absl::Status ProduceSessionHandler::Resume(const v1::ProduceSessionResume& resum
         "`open.resume` isn't valid. Pass the value from an answer of the session, unchanged.",
         {{"field", "open.resume"}});
   }
-  // Here, so that no message is refused for it while a later one, which could then be the first of
-  // its partition, is stored.
+  // Checked at the opening. Otherwise a message could be rejected for its id while a later one is
+  // stored, possibly as the first of its partition.
   CATAMARAN_RETURN_IF_ERROR(
       ids_->Check(ProducerId(producer.producer_id()), producer.producer_epoch()));
   encode_.producer_id = ProducerId(producer.producer_id());
@@ -185,7 +185,7 @@ absl::StatusOr<std::vector<PartitionRecords>> ProduceSessionHandler::Accept(
                                   send.message_id(), ". Number the messages without gaps."),
                      {{"field", "send.message_id"}, {"expected", absl::StrCat(next_message_id_)}});
   }
-  // The partition count may have grown: the session goes on with the one that it began with.
+  // The partition count might have grown, but the session keeps the count that it started with.
   std::optional<PartitionIndex> partition;
   if (send.has_partition()) {
     partition = PartitionIndex(send.partition());
@@ -197,12 +197,12 @@ absl::StatusOr<std::vector<PartitionRecords>> ProduceSessionHandler::Accept(
 
 void ProduceSessionHandler::OnSend(v1::ProduceSessionRequest::Send send) {
   auto slot = std::make_unique<Slot>();
-  std::vector<StreamCredit> freed;  // before the lock, so that it goes after it
+  std::vector<StreamCredit> freed;  // declared before the lock, so destroyed after it
   {
     MutexLock lock(&mu_);
     absl::StatusOr<std::vector<PartitionRecords>> parts = Accept(send);
     if (!parts.ok()) {
-      // What came before keeps its answers.
+      // Earlier messages still get their answers.
       slot->answered = true;
       slot->statuses = {parts.status()};
       slots_.push_back(std::move(slot));
@@ -259,14 +259,14 @@ bool ProduceSessionHandler::IsServedHere(const Slot& slot) const {
   return true;
 }
 
-// What only a leader has acknowledged, the next one may not have, nor know the producer. What all
-// in sync hold, any leader has.
+// If only the leader acknowledged a batch, the next leader might not have it or know the producer.
+// Every leader has the batches that all in-sync replicas acknowledged.
 LeaderEpoch ProduceSessionHandler::EpochOf(int32_t partition) const {
   if (acks_ == v1::ACKS_ALL) return LeaderEpoch(0);
   return topic_->topic->partitions[static_cast<size_t>(partition)].leader_epoch;
 }
 
-// Whether the leader knows the producer for sure: it forgets those that are idle for long.
+// Whether the leader certainly knows the producer. It forgets producers that are idle for long.
 bool ProduceSessionHandler::IsKnownAt(int32_t partition) const {
   const auto begun = begun_.find(partition);
   return begun != begun_.end() && begun->second.stored.has_value() &&
@@ -274,8 +274,8 @@ bool ProduceSessionHandler::IsKnownAt(int32_t partition) const {
          begun->second.epoch == EpochOf(partition);
 }
 
-// A leader takes any sequence for the first of a producer that it doesn't know: until that one is
-// stored, the next one must not take its place. `alone`: nothing is on its way.
+// A leader accepts any sequence as the first of an unknown producer. So the second batch must wait
+// until the first is stored, or it could take its place. `alone`: nothing is in flight.
 bool ProduceSessionHandler::MayFollow(const Slot& slot, bool alone) const {
   for (const PartitionRecords& part : slot.parts) {
     const int32_t partition = part.partition.value();
@@ -294,7 +294,7 @@ void ProduceSessionHandler::NoteBegun(const Slot& slot) {
 ProduceSessionHandler::Round ProduceSessionHandler::TakeRound() {
   Round round;
   if (waiting_.empty() || away_ || failed_ || finished_ || writer_ == nullptr) return round;
-  // The leaders as they are now; of a topic that is gone, as they were.
+  // Use the current leaders or, if the topic was deleted, the last known ones.
   if (absl::StatusOr<CatalogTopicRef> now =
           FindTopic(*context_, call_.caller, Operation::kWrite, topic_->topic->id);
       now.ok()) {
@@ -306,7 +306,7 @@ ProduceSessionHandler::Round ProduceSessionHandler::TakeRound() {
     round.messages.push_back(std::move(waiting_.front()));
     waiting_.pop_front();
   }
-  // What is still on its way here may be for a partition that another broker leads by now.
+  // A local append in flight might be for a partition that another broker leads by now.
   if (round.messages.empty() && handed_over_ == 0) {
     TakeAway(&round.messages);
     away_ = true;
@@ -331,8 +331,8 @@ void ProduceSessionHandler::TakeAway(std::vector<Message>* messages) {
     parts += slot.parts.size();
     bool fits = bytes <= bytes_max && parts <= kPartitionsPerRequestMax;
     for (const PartitionRecords& part : slot.parts) {
-      // As in MayFollow(). Later on it tells so many from their repetitions, which come when the
-      // outcome of the round is unknown.
+      // As in MayFollow(). Once the leader knows the producer, it detects retries of this many
+      // batches. Retries come when the outcome of the round is unknown.
       const int32_t partition = part.partition.value();
       const int most = IsKnownAt(partition) ? storage::kProducerBatchesRemembered : 1;
       fits = fits && ++taken[partition] <= most;
@@ -387,8 +387,8 @@ void ProduceSessionHandler::OnAnswer(Slot* slot,
   Pump(/*may_encode=*/false);
 }
 
-// After a refusal the client resumes, and gives the sequences of what follows to other messages: so
-// first all that has them already must have come to its end.
+// After a rejection, the client resumes and reuses the following sequences for other messages. So
+// all messages that already have those sequences must complete first.
 bool ProduceSessionHandler::MayAnswer(const Slot& slot) const {
   const bool refused = std::any_of(slot.statuses.begin(), slot.statuses.end(),
                                    [](const absl::Status& status) { return !status.ok(); });

@@ -16,16 +16,16 @@
 
 namespace catamaran::broker {
 
-// Messages whose partitions are all led here are handed to their replicas as they come. Where
-// another broker leads one, they go in rounds: while a round is away, messages gather, and then go
-// together. So the records of a partition arrive in their order, whoever leads it.
+// Messages whose partitions are all led here go to their replicas as they arrive. If another broker
+// leads a partition, messages go in rounds: those that arrive while a round is in flight form the
+// next one. So a partition's records arrive in order, whichever broker leads it.
 //
 // Thread-safe. Invariants: answers leave in the order of the messages; messages are handed over in
 // that order, one thread at a time; `resume` in an answer is the state after exactly the messages
-// answered so far. A message whose outcome is unknown, or that was refused for a reason that
-// passes, is never answered: the stream ends with the error, and the client sends it again when it
-// resumes, where its sequences tell a duplicate. A message of which something was refused for good
-// is answered and ends the session; what was refused takes no sequences.
+// answered so far. A message with an unknown outcome or a temporary rejection is never answered:
+// the stream ends with the error. The client resumes and resends it, and its sequences reveal a
+// duplicate. A message with a permanently rejected part is answered and ends the session. The
+// rejected part uses no sequences.
 class ProduceSessionHandler final : public StreamSession<v1::ProduceSessionRequest>,
                                     public std::enable_shared_from_this<ProduceSessionHandler> {
  public:
@@ -69,7 +69,7 @@ class ProduceSessionHandler final : public StreamSession<v1::ProduceSessionReque
   void OnSend(v1::ProduceSessionRequest::Send send);
   absl::StatusOr<std::vector<PartitionRecords>> Accept(const v1::ProduceSessionRequest::Send& send)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // Hands over what may go. Encodes on this thread only where `may_encode`.
+  // Hands over the messages that are ready. Encodes on this thread only if `may_encode`.
   void Pump(bool may_encode);
   Round TakeRound() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void TakeAway(std::vector<Message>* messages) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -82,7 +82,7 @@ class ProduceSessionHandler final : public StreamSession<v1::ProduceSessionReque
   void HandOver(Round round);
   void OnAnswer(Slot* slot, std::vector<v1::ProduceResponse::PartitionResult> results,
                 std::vector<absl::Status> statuses);
-  // The credits of what is answered go to `freed`, to be let go outside of the lock.
+  // Moves the credits of answered messages to `freed`, to be released outside the lock.
   void Flush(std::vector<StreamCredit>* freed) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void AnswerSlot(Slot* slot) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void MaybeRead() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -98,9 +98,9 @@ class ProduceSessionHandler final : public StreamSession<v1::ProduceSessionReque
   bool finished_ ABSL_GUARDED_BY(mu_) = false;
   bool reads_done_ ABSL_GUARDED_BY(mu_) = false;
   bool wants_read_ ABSL_GUARDED_BY(mu_) = false;
-  bool handing_over_ ABSL_GUARDED_BY(mu_) = false;  // some thread does
+  bool handing_over_ ABSL_GUARDED_BY(mu_) = false;  // a thread is in the middle of it
   bool failed_ ABSL_GUARDED_BY(mu_) = false;        // nothing more is handed over
-  bool resumed_ ABSL_GUARDED_BY(mu_) = false;       // what comes first may be stored already
+  bool resumed_ ABSL_GUARDED_BY(mu_) = false;       // the first messages might be duplicates
 
   // Set by Open.
   CatalogTopicRef topic_ ABSL_GUARDED_BY(mu_);
@@ -114,8 +114,8 @@ class ProduceSessionHandler final : public StreamSession<v1::ProduceSessionReque
   std::map<int32_t, Sequence> sent_ ABSL_GUARDED_BY(mu_);    // next sequences, as handed out
   int64_t answered_id_ ABSL_GUARDED_BY(mu_) = 0;             // next one to be answered
   std::map<int32_t, Sequence> stored_ ABSL_GUARDED_BY(mu_);  // next sequences, as answered
-  // Partitions that got a message of the session: when one was last known to be stored, and by
-  // which leader.
+  // For each partition that got a message of the session: when one was last known to be stored, and
+  // by which leader.
   struct Begun {
     std::optional<MonotonicTime> stored;
     LeaderEpoch epoch = kNoLeaderEpoch;
@@ -125,7 +125,7 @@ class ProduceSessionHandler final : public StreamSession<v1::ProduceSessionReque
   int64_t unanswered_bytes_ ABSL_GUARDED_BY(mu_) = 0;
   std::deque<Message> waiting_ ABSL_GUARDED_BY(mu_);
   size_t handed_over_ ABSL_GUARDED_BY(mu_) = 0;  // messages that have no answer yet
-  bool away_ ABSL_GUARDED_BY(mu_) = false;       // they are a round for other brokers
+  bool away_ ABSL_GUARDED_BY(mu_) = false;       // they are a round sent to other brokers
 };
 
 }  // namespace catamaran::broker

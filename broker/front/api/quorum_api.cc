@@ -17,7 +17,7 @@ using raft::RaftNodeStatus;
 using raft::ReplicaId;
 using raft::RoleName;
 
-// A transfer takes the leader up to one election timeout, and the election that it begins as much.
+// A transfer takes up to one election timeout, and the election that it starts takes another.
 constexpr int kTransferTimeouts = 3;
 
 int64_t ToMilliseconds(Duration duration) { return duration / std::chrono::milliseconds(1); }
@@ -85,7 +85,7 @@ absl::Status Ambiguous(BrokerId node, const std::vector<const MemberView*>& foun
                  {{"node_id", absl::StrCat(node.value())}, {"directories", directories}});
 }
 
-// How long ago at most a majority of the voters was heard; nullopt: a majority hasn't been yet.
+// The time since the last contact with a majority of the voters; nullopt: no such contact yet.
 std::optional<Duration> MajorityHeard(const RaftNodeStatus& status) {
   std::vector<Duration> silences;
   size_t voters = 0;
@@ -114,8 +114,8 @@ absl::Status NodeIsGone(Reason reason) {
 
 void QuorumApi::DescribeQuorum(const CallContext&, v1::DescribeQuorumRequest request,
                                Reply<v1::DescribeQuorumResponse> reply) {
-  // A timer and not a task: the node's own timers that are due run first, so that a process that
-  // was halted for a while doesn't tell of a leader that it would give up at once.
+  // A timer and not a task, so that the node's due timers run first. Otherwise a process that was
+  // paused could report a leader that it is about to give up.
   executor_->PostAt(
       clock_->Now(), [this, stale = request.stale(), reply = std::move(reply)]() mutable {
         if (node_ == nullptr) return reply(NodeIsGone(Reason::kShuttingDown));
@@ -126,7 +126,7 @@ void QuorumApi::DescribeQuorum(const CallContext&, v1::DescribeQuorumRequest req
         };
         if (stale) return answer(&reply);
         if (absl::Status leads = CheckLeads(node_->status()); !leads.ok()) return reply(leads);
-        // Proof that nobody else leads by now.
+        // Confirms that this node is still the leader.
         node_->ReadIndex([this, answer,
                           reply = std::move(reply)](absl::StatusOr<raft::LogIndex> proof) mutable {
           absl::Status leads = proof.ok() ? CheckLeads(node_->status()) : Explain(proof.status());
@@ -189,8 +189,8 @@ absl::Status QuorumApi::CheckLeads(const RaftNodeStatus& status) const {
   return Leads(status) ? absl::OkStatus() : NotLeading(status);
 }
 
-// OK when no change and no transfer is under way. The node refuses these, too; validate_only must
-// know before.
+// OK if no change or transfer is in progress. The node checks this too, but validate_only needs the
+// result beforehand.
 absl::Status QuorumApi::CheckIdle() const {
   const raft::Raft& core = *node_->core();
   if (core.transferring()) {
@@ -206,7 +206,7 @@ absl::Status QuorumApi::CheckIdle() const {
   return absl::OkStatus();
 }
 
-// Of a node that leads.
+// Call only on the leader.
 absl::StatusOr<QuorumApi::Plan> QuorumApi::Check(const Ask& ask,
                                                  const RaftNodeStatus& status) const {
   CATAMARAN_RETURN_IF_ERROR(CheckIdle());
@@ -301,8 +301,8 @@ void QuorumApi::Change(const Ask& ask, const ReplicaId& member, Done done) {
       });
 }
 
-// The change is decided; waits until its last step is committed, too, so that who looks next sees
-// the new members, and the next change isn't refused because of this one.
+// The change is decided. Waits until its last step is committed, too, so that the next request sees
+// the new members and the next change isn't rejected because of this one.
 void QuorumApi::AwaitSettled(MonotonicTime until, Done done) {
   if (node_ == nullptr) return done(NodeIsGone(Reason::kOutcomeUnknown));
   const RaftNodeStatus status = node_->status();
@@ -348,7 +348,7 @@ void QuorumApi::AwaitLeader(MonotonicTime until, std::optional<ReplicaId> target
                     });
 }
 
-// ---- what is told ----
+// ---- answers ----
 
 absl::Status QuorumApi::Explain(const absl::Status& error) const {
   return ReasonOf(error) == Reason::kNotLeader ? NotLeading(node_->status()) : error;
@@ -421,8 +421,8 @@ v1::Quorum QuorumApi::View(const RaftNodeStatus& status) const {
   leader->set_node_id(status.leader->node.value());
   leader->set_directory_id(status.leader->directory.uuid.ToString());
   leader->set_address(client_address_(status.leader->node));
-  // A follower gives up a leader that it hasn't heard for up to twice the timeout; a leader itself
-  // when it hasn't heard a majority for once the timeout.
+  // A follower gives up a leader after up to two timeouts without contact. A leader steps down
+  // after one timeout without contact to a majority.
   Duration age_max = 2 * core->config().election_timeout_min;
   if (Leads(status)) age_max = std::min(age_max, MajorityHeard(status).value_or(age_max));
   quorum.set_leader_age_ms_max(ToMilliseconds(age_max));

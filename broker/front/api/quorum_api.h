@@ -17,16 +17,16 @@
 
 namespace catamaran::broker {
 
-// Between two looks at what becomes of a change or a transfer.
+// The polling interval while a membership change or a leadership transfer is in progress.
 inline constexpr Duration kQuorumLookInterval = std::chrono::milliseconds(10);
-// A change that is decided is answered after so long even while its last step isn't committed.
+// A decided change is answered after this time, even if its last step isn't committed yet.
 inline constexpr Duration kQuorumSettleMax = std::chrono::seconds(2);
 
-// Thread-safe. `executor` is the node's, and everything but the way to it happens there: replies
-// come on it, and `client_address` is called on it (where clients reach a node, "host:port"; empty
-// when that isn't known), as is `may_remove` (kBrokerNotEmpty while a member holds what would be
-// missed; empty: never). All of them outlive this, and this outlives the calls: it's destroyed
-// when the executor runs nothing any more, or after all calls were answered.
+// Thread-safe. `executor` is the node's, and all work is posted to it. Replies, `client_address`
+// and `may_remove` run on it. `client_address` returns a node's "host:port" for clients, or "" if
+// unknown. `may_remove` returns kBrokerNotEmpty while a member has data that is still needed; if
+// empty, any member can be removed. All of them outlive this, and this outlives the calls: destroy
+// it after the executor has stopped, or after all calls were answered.
 //
 // Answers NOT_LEADER with leader, leader_address and leader_epoch (the term) as metadata, so that
 // clients go there as they do for partitions (docs/errors.md).
@@ -76,7 +76,7 @@ class QuorumApi {
     v1::Quorum quorum;
   };
   using Done = absl::AnyInvocable<void(absl::StatusOr<Outcome>)>;
-  // What is to be done about a valid request; nullopt target: the furthest voter, or nothing is.
+  // The action for a valid request. No target: the most up-to-date voter, or nothing to do.
   struct Plan {
     bool changes = false;
     std::optional<raft::ReplicaId> target;
@@ -94,7 +94,7 @@ class QuorumApi {
   void Transfer(const Ask& ask, std::optional<raft::ReplicaId> target, Done done);
   void AwaitSettled(MonotonicTime until, Done done);
   void AwaitLeader(MonotonicTime until, std::optional<raft::ReplicaId> target, Done done);
-  // An error of the node's, with the client's address where it names the leader.
+  // Adds the leader's client address to an error of the node that names the leader.
   absl::Status Explain(const absl::Status& error) const;
   absl::Status NotLeading(const raft::RaftNodeStatus& status) const;
   v1::Quorum View(const raft::RaftNodeStatus& status) const;

@@ -18,12 +18,12 @@ namespace catamaran::broker {
 // Thread-safe. Where a handler's context has none, this broker is alone: it answers as it would for
 // a call that was forwarded to it.
 //
-// The other broker sees CallContext::forwarded: it answers by itself or refuses (kNotLeader), and
-// never forwards the call again.
+// The other broker sees CallContext::forwarded: it serves the call or rejects it (kNotLeader), and
+// never forwards it again.
 class RemoteCalls {
  public:
   using Done = absl::AnyInvocable<void(absl::StatusOr<std::string>)>;
-  // Gives a call up: nobody wants its answer any more. Its reply still comes, soon. May be dropped.
+  // Cancels a call whose answer isn't needed. Its reply still comes, soon. Calling it is optional.
   using CancelCall = absl::AnyInvocable<void()>;
 
   virtual ~RemoteCalls() = default;
@@ -32,7 +32,7 @@ class RemoteCalls {
   // The reply comes exactly once, on any thread, perhaps before this returns: the serialized
   // response, or the very error that the other broker gave, or
   // - kLeaderUnknown: the broker isn't known or can't be reached; it never saw the call;
-  // - kOverloaded: too much is on its way from here already; it never saw the call;
+  // - kOverloaded: this broker has too much in flight already; the other never saw the call;
   // - kOutcomeUnknown: the connection broke or the deadline passed; it may have done what it was
   //   asked to.
   virtual CancelCall Call(BrokerId broker, Method method, const Caller& caller, std::string request,

@@ -122,7 +122,7 @@ v1::CheckRestartResponse CheckAfterRestart(const RestartInputs& inputs) {
   Gathering behind(v1::RESTART_OBSTACLE_KIND_REPLICA_NOT_IN_SYNC);
   WalkPartitions(inputs.image, inputs.defaults, [&](const WalkedPartition& partition) {
     const PartitionState& state = partition.state;
-    // What only moves here isn't missed when it's late.
+    // A replica that a reassignment is still adding here doesn't count as behind.
     const bool counts = Holds(metadata::SettledReplicas(state), self);
     if (counts && !Holds(state.in_sync_replicas, self)) behind.Add(partition);
   });

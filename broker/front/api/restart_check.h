@@ -1,5 +1,5 @@
-// Whether a broker may be restarted now, and whether a restart is over: a judgement of the
-// metadata. Pure.
+// Decides from the metadata whether a broker can be restarted now, and whether a restart is
+// complete. Pure.
 #pragma once
 
 #include <vector>
@@ -15,14 +15,14 @@ namespace catamaran::broker {
 struct RestartInputs {
   const metadata::MetadataImage& image;
   const metadata::TopicDefaults& defaults;
-  const metadata::BrokerInfo& broker;  // the one that is meant, of this image
+  const metadata::BrokerInfo& broker;  // the broker to check, from this image
   bool controller_known = false;
   std::vector<BrokerId> voters;  // of the quorum; empty: not known
 };
 
 // What would be missing while the broker is down.
 v1::CheckRestartResponse CheckBeforeRestart(const RestartInputs& inputs);
-// What is still missing since it was down.
+// What hasn't recovered yet since the broker was down.
 v1::CheckRestartResponse CheckAfterRestart(const RestartInputs& inputs);
 
 }  // namespace catamaran::broker

@@ -48,7 +48,7 @@ class TroubleGatherer {
   Mutex mu_;
   size_t waiting_ ABSL_GUARDED_BY(mu_);
   StorageTrouble trouble_ ABSL_GUARDED_BY(mu_);
-  absl::AnyInvocable<void(StorageTrouble)> done_;  // by the last one
+  absl::AnyInvocable<void(StorageTrouble)> done_;  // called by the last answer
 };
 
 }  // namespace

@@ -1,5 +1,5 @@
-// What only each broker knows of itself, and the metadata doesn't: that it lacks disk space, a
-// sound and quick disk or open files, or that its clock is contradicted.
+// Problems that only the broker itself knows, and the metadata doesn't: a full, failed or slow
+// disk, a lack of file descriptors, or a clock that disagrees with other brokers.
 #pragma once
 
 #include <map>
@@ -20,12 +20,12 @@ struct StorageTrouble {
   std::set<BrokerId> out_of_files;  // had no file descriptor left a moment ago
   std::map<BrokerId, v1::BrokerClock> clocks;  // that others contradict
   std::map<BrokerId, v1::BrokerDisk> slow_disks;
-  // Whose data directories the leader of the metadata quorum rejects.
+  // Brokers whose data directories the controller rejects.
   std::set<BrokerId> outdated;
 };
 
-// Asks each of `brokers` how it is; `done` comes once, on any thread, by `deadline` or a little
-// later. Who doesn't answer has no trouble that is known.
+// Asks each of `brokers` for its problems. `done` runs once, on any thread, by `deadline` or a
+// little later. A broker that doesn't answer is reported without problems.
 void GatherStorageTrouble(RemoteCalls& calls, const std::vector<BrokerId>& brokers,
                           MonotonicTime deadline, absl::AnyInvocable<void(StorageTrouble)> done);
 

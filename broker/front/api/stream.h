@@ -11,19 +11,19 @@
 
 namespace catamaran::broker {
 
-// The carrier's side. Thread-safe; never calls the session back from within a call.
+// The transport's side. Thread-safe; never calls the session back from within a call.
 template <class Response>
 class StreamWriter {
  public:
   virtual ~StreamWriter() = default;
   // Queues a message; OnSent(bytes) follows when it has left. Sessions bound what they queue.
   virtual void Send(Response response, size_t bytes) = 0;
-  // Asks for exactly one more message. The carrier asks for the first by itself.
+  // Asks for exactly one more message. The transport asks for the first one automatically.
   virtual void ReadMore() = 0;
-  // Takes `bytes` from what the process and the connection may hold of requests in work, for as
-  // long as the credit lives, also past the stream's end. It never refuses: past a limit, no more
-  // is read from streams until there is room. Let the last copy go outside of the session's lock:
-  // that may make other streams read.
+  // Charges `bytes` to the process's and the connection's limits for requests in progress, while
+  // the credit lives, even past the stream's end. Never fails: over a limit, streams aren't read
+  // until there is room. Destroy the last copy outside the session's lock, since that can make
+  // other streams read.
   virtual StreamCredit Account(int64_t bytes) {
     static_cast<void>(bytes);
     return nullptr;
@@ -32,8 +32,8 @@ class StreamWriter {
   virtual void Finish(absl::Status status) = 0;
 };
 
-// The handler's side. The carrier calls one at a time OnMessage/OnReadsDone; OnSent and OnClosed
-// may come at any time on other threads. OnClosed is the last call and comes exactly once.
+// The handler's side. The transport calls OnMessage and OnReadsDone one at a time. OnSent and
+// OnClosed can come at any time on other threads. OnClosed is the last call and comes exactly once.
 template <class Request>
 class StreamSession {
  public:
@@ -41,7 +41,7 @@ class StreamSession {
   virtual void OnMessage(Request message) = 0;
   virtual void OnReadsDone() = 0;         // the client sends nothing more
   virtual void OnSent(size_t bytes) = 0;  // room for more
-  virtual void OnClosed() = 0;            // nobody reads answers any more
+  virtual void OnClosed() = 0;            // answers are no longer read
 };
 
 }  // namespace catamaran::broker

@@ -1,5 +1,4 @@
-// What streams read ahead of their readers: all together are to fit into
-// ApiLimits::fetch_buffers_bytes.
+// The read-ahead buffers of streams, which share ApiLimits::fetch_buffers_bytes.
 #pragma once
 
 #include <algorithm>

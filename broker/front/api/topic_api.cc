@@ -51,7 +51,7 @@ std::map<std::string, std::string> ConfigsOf(
   return {configs.begin(), configs.end()};
 }
 
-// A token is the name after which the page begins, behind a letter that tells tokens from names.
+// A token is a letter, to tell tokens from names, and then the name after which the page begins.
 constexpr char kTopicTokenMark = 'a';
 
 absl::StatusOr<std::string> AfterName(const std::string& token) {

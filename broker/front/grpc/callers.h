@@ -1,4 +1,4 @@
-// Who makes a call, as the listener that accepted the connection knows.
+// Identifies the caller, based on the listener that accepted the connection.
 #pragma once
 
 #include <string>

@@ -14,8 +14,8 @@ using google::protobuf::FieldDescriptor;
 using google::protobuf::internal::WireFormatLite;
 using google::protobuf::io::CodedInputStream;
 
-// What an allocation costs beside its bytes, with its place in the array of a repeated field, which
-// has room for twice as many.
+// The overhead of an allocation, including its slot in the array of a repeated field, which can
+// have twice the capacity that it needs.
 constexpr size_t kAllocationBytes = 24;
 constexpr size_t kStringBytes = sizeof(std::string) + kAllocationBytes;
 // Decoders keep the fields that they don't know.
@@ -110,7 +110,7 @@ void MessageSizes::Count(const Type& type, int depth, CodedInputStream* in, size
         in->PopLimit(limit);
         break;
       }
-      // Unknown to all our messages.
+      // None of our messages uses groups.
       case WireFormatLite::WIRETYPE_START_GROUP: {
         const int begin = in->CurrentPosition();
         valid = WireFormatLite::SkipField(in, tag);

@@ -1,4 +1,4 @@
-// How much memory a message takes once it's decoded, known from its bytes before that.
+// Estimates from a message's bytes how much memory it takes once it's decoded.
 #pragma once
 
 #include <cstddef>
@@ -18,8 +18,8 @@ class MessageSizes {
   explicit MessageSizes(const google::protobuf::Descriptor& type);
 
   // About how many bytes of memory the message in `bytes` takes once it's decoded, never much less.
-  // Looks at each field and copies none: a tenth of what decoding takes. Where the bytes are no
-  // valid message, the size of what is in front of the fault, which is what a parser decodes.
+  // Looks at each field and copies none: a tenth of the cost of decoding. For an invalid message,
+  // returns the size of the part before the error, which is what a parser decodes.
   size_t DecodedBytes(google::protobuf::io::ZeroCopyInputStream* bytes) const;
 
  private:

@@ -22,12 +22,12 @@ constexpr int kConnectTimeoutMs = 3'000;
 // A broker may come back at another address under its name; gRPC would look that up every 30 s
 // only, and try the old one first.
 constexpr Duration kLookUpAgain = std::chrono::seconds(1);
-// The other side allows a ping each 10 s. They also go on while a long poll waits.
+// The other side allows a ping every 10 s. Pings continue while a long poll waits.
 constexpr int kLinkKeepaliveMs = 20'000;
 constexpr int kLinkKeepaliveTimeoutMs = 10'000;
 constexpr int kBrokerLookaheadBytes = 4 << 20;
-// A broker's listener for brokers closes idle connections after 30 s. This end is first, so that no
-// call is sent into a connection that is being closed.
+// A broker's listener for brokers closes idle connections after 30 s. This end closes them first,
+// so that no call is sent on a connection that is being closed.
 constexpr int kCloseIdleMs = 15'000;
 constexpr int kBrokerFrameBytesMax = 1 << 20;
 
@@ -65,8 +65,8 @@ std::string Flat(const grpc::ByteBuffer& buffer) {
   return bytes;
 }
 
-// Whether gRPC says that it found no connection for the request. Only by its words: its code is
-// that of a connection that broke, too, when the request may have arrived.
+// Whether gRPC found no connection for the request. Only the message shows that: the status code is
+// the same as for a broken connection, where the request might have arrived.
 bool NeverLeft(const grpc::Status& status) {
   const std::string& why = status.error_message();
   return status.error_code() == grpc::StatusCode::UNAVAILABLE &&
@@ -98,12 +98,12 @@ struct RemoteChannels::Connection {
 };
 
 struct RemoteChannels::OneCall {
-  // What the other broker's answer, or its absence, means.
+  // Converts the other broker's answer, or its absence, into the call's result.
   absl::StatusOr<std::string> Outcome(const grpc::Status& status) const {
     if (status.ok()) return Flat(response);
     if (std::optional<absl::Status> typed = FromGrpcStatus(status)) return *std::move(typed);
     if (NeverLeft(status)) return Unreached(broker, status.error_message());
-    // Before anything of the other broker's saw it. Other shortages may come after the deed.
+    // Rejected before any handler saw it. Other shortages can occur after the call took effect.
     if (status.error_code() == grpc::StatusCode::RESOURCE_EXHAUSTED &&
         status.error_message().find("message larger than max") != std::string::npos) {
       return MakeError(
@@ -157,7 +157,7 @@ std::shared_ptr<RemoteChannels::Connection> RemoteChannels::ConnectionTo(
     chosen->channel = MakeChannel(address);
     connections.push_back(chosen);
   }
-  // Those of former addresses and of busier times.
+  // Drops idle connections: to former addresses, or left over from higher load.
   std::erase_if(connections, [&chosen](const std::shared_ptr<Connection>& connection) {
     return connection != chosen && connection->calls == 0;
   });
@@ -218,7 +218,7 @@ RemoteCalls::CancelCall RemoteChannels::Call(BrokerId broker, Method method, con
                    call->response.Clear();
                    Done taken = std::move(call->reply);
                    taken(std::move(outcome));
-                   taken = nullptr;  // what it held relies on what may go after the last End()
+                   taken = nullptr;  // its captures use objects that can die after the last End()
                    End(call.get());
                  });
   return [call] { call->context.TryCancel(); };

@@ -1,4 +1,4 @@
-// The real RemoteCalls: gRPC calls to other brokers, at the address that clients are told.
+// The real RemoteCalls: gRPC calls to other brokers, at their advertised addresses.
 #pragma once
 
 #include <cstdint>
@@ -23,10 +23,10 @@ struct RemoteChannelsOptions {
   int64_t inflight_bytes_max = 256 << 20;
 };
 
-// Calls that share one connection. A broker takes so many at a time from one connection, and more
-// would wait unseen behind long polls: so further ones get a connection of their own.
+// Calls that share one connection. A broker accepts this many at a time on a connection. More would
+// wait unseen behind long polls, so they get another connection.
 inline constexpr int kCallsPerConnection = 250;
-// Of a call without a deadline.
+// The time limit of a call without a deadline.
 inline constexpr Duration kRemoteCallTimeMax = std::chrono::minutes(10);
 
 class RemoteChannels final : public RemoteCalls {
@@ -37,8 +37,8 @@ class RemoteChannels final : public RemoteCalls {
   CancelCall Call(BrokerId broker, Method method, const Caller& caller, std::string request,
                   MonotonicTime deadline, Done reply) override;
 
-  // Refuses new calls (kShuttingDown); those under way may end within `grace`, then they're given
-  // up. Blocks until the last one has been answered, and its answer taken.
+  // Rejects new calls (kShuttingDown) and cancels those still in flight after `grace`. Blocks until
+  // the last call's reply has run.
   void Shutdown(Duration grace);
 
  private:
@@ -53,7 +53,7 @@ class RemoteChannels final : public RemoteCalls {
   Clock* const clock_;
   const RemoteChannelsOptions options_;
   Mutex mu_;
-  CondVar ended_;  // a call has
+  CondVar ended_;  // signaled when a call ends
   bool shutting_down_ ABSL_GUARDED_BY(mu_) = false;
   int64_t bytes_ ABSL_GUARDED_BY(mu_) = 0;
   std::map<OneCall*, std::shared_ptr<OneCall>> calls_ ABSL_GUARDED_BY(mu_);

@@ -22,11 +22,11 @@ struct RpcOptions {
   bool reflection = true;
 };
 
-// What the server serves with. Everything must outlive it.
+// The server's dependencies. All must outlive it.
 struct RpcParts {
   Clock* clock = nullptr;
   Counters* counters = nullptr;
-  std::shared_ptr<Admission> admission;  // its limit of a message is the server's, too
+  std::shared_ptr<Admission> admission;  // its message size limit is also the server's
   ApiHandlers handlers;
 };
 
@@ -45,8 +45,8 @@ class RpcServer {
   virtual int port() const = 0;
   // What the health service answers, for "" and every service of ours. Begins as not serving.
   virtual void SetServing(bool serving) = 0;
-  // Health says no; no new calls; those that run may end within `grace`, then they're cancelled.
-  // Blocks until the last one has ended: handlers must go on answering meanwhile.
+  // Reports not serving, rejects new calls, and cancels those still running after `grace`. Blocks
+  // until the last one has ended, so handlers must continue to answer meanwhile.
   virtual void Shutdown(Duration grace) = 0;
 };
 

@@ -13,11 +13,11 @@
 namespace catamaran::broker {
 namespace {
 
-// A value longer than this says nothing more to a program.
+// A longer value is of no more use to a program.
 constexpr size_t kMetadataValueBytesMax = 256;
 constexpr size_t kMessageBytesFallback = 256;
 
-// As grpc-message carries it: everything but printable ASCII takes three bytes.
+// The size in grpc-message, where every byte but printable ASCII takes three bytes.
 size_t EncodedSize(std::string_view message) {
   size_t size = 0;
   for (unsigned char c : message) size += c >= 0x20 && c < 0x7f && c != '%' ? 1 : 3;
@@ -55,7 +55,7 @@ std::string Details(const absl::Status& status, const std::string& message,
   return rpc.SerializeAsString();
 }
 
-// Base64, as binary metadata travels.
+// The size in Base64, which is how binary metadata is sent.
 size_t EncodedDetailsSize(const std::string& details) { return (details.size() + 2) / 3 * 4; }
 
 }  // namespace
@@ -87,7 +87,7 @@ std::optional<absl::Status> FromGrpcStatus(const grpc::Status& status) {
   if (status.error_details().empty() || !details.ParseFromString(status.error_details())) {
     return std::nullopt;
   }
-  // As an error inside an answer, which has the same content.
+  // Converted through v1::Error, which has the same content.
   v1::Error error;
   error.set_message(status.error_message());
   for (const google::protobuf::Any& any : details.details()) {

@@ -11,14 +11,14 @@ namespace catamaran::broker {
 
 // google.rpc.ErrorInfo.domain.
 inline constexpr char kErrorDomain[] = "catamaran";
-// What a status takes of the trailing metadata at most: larger ones make gRPC drop the whole answer
-// (limits are 8 KiB on older peers).
+// The most trailing metadata that a status uses. More would make gRPC drop the whole answer (older
+// peers have a limit of 8 KiB).
 inline constexpr size_t kStatusBytesMax = 4'000;
 
 grpc::Status ToGrpcStatus(const absl::Status& status);
 
-// The inverse, of what another broker answered; nullopt for a status that gRPC itself made, or with
-// a reason that this version doesn't know.
+// The inverse, for another broker's answer. nullopt for a status that gRPC itself made, or with a
+// reason that this version doesn't know.
 std::optional<absl::Status> FromGrpcStatus(const grpc::Status& status);
 
 }  // namespace catamaran::broker

@@ -54,8 +54,8 @@ struct RpcShared {
   }
 };
 
-// Thread-safe. gRPC runs this call's reactions on threads of its own, never within TryCancel(); but
-// a new call's handler it may, which then may want room, too.
+// Thread-safe. gRPC runs this call's reactions on its own threads, never within TryCancel(). But
+// TryCancel() might run the handler of a new call, which might then need room, too.
 class UntakenAnswer final : public Admission::Untaken {
  public:
   explicit UntakenAnswer(grpc::CallbackServerContext* context) : context_(context) {}
@@ -99,14 +99,14 @@ class UnaryReactor final : public grpc::ServerUnaryReactor {
   const std::shared_ptr<CallCancellation> cancellation_;
 };
 
-// Whether an answer of `method` may be large, and may be withheld because nothing has happened.
+// Whether an answer of `method` can be large, and can be withheld since the call has no effect.
 constexpr bool AnswersWithRecords(Method method) {
   return method == Method::kFetch || method == Method::kFetchBatches;
 }
 
 // Calls `(api->*handler)(call, request, reply)`. gRPC owns the bytes and keeps them until Finish(),
-// which the reply calls, exactly once. The request's are freed once they're decoded: nobody else
-// reads them.
+// which the reply calls exactly once. The request's bytes are freed after decoding, since nothing
+// else reads them.
 template <class Api, class Request, class Response>
 grpc::ServerUnaryReactor* ServeUnary(const std::shared_ptr<const RpcShared>& shared, Method method,
                                      grpc::CallbackServerContext* context,
