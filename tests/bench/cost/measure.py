@@ -17,7 +17,8 @@ acks=all.
   latency           One partition gets 500 records a second, and then each record as soon as the one before is
                     acknowledged. For the latter, the build's producer also writes to a baseline's brokers. The
                     reference is a JetStream stream with three replicas, written at its leader.
-  bulk              Processor time per GB, for 0.5 GB that is stored at full speed and then read.
+  bulk              Processor time per GB, for 0.5 GB that is stored at full speed and then read. The reference is
+                    floor.cc.
   idle              Resident memory and load of a broker without topics, as the mean of the three.
   idle-partitions   The same with 3,000 empty partitions, which have a replica on each broker.
 
@@ -78,6 +79,8 @@ def measure(options: argparse.Namespace) -> None:
             reference, _ = rows.floor(settings, str(options.build / FLOOR), build[rows.BATCH_RATE])
         elif row == "producer":
             _, reference = rows.floor(settings, str(options.build / FLOOR), build[rows.PRODUCER_RATE])
+        elif row == "bulk":
+            reference = rows.bulk_floor(settings, str(options.build / FLOOR))
         elif row == "latency" and options.nats_server:
             reference = rows.latency_of_jetstream(settings, options.nats_server)
         print(*table_lines(build, [*baseline, reference]), sep="\n", flush=True)
@@ -105,7 +108,7 @@ def parse_arguments() -> argparse.Namespace:
         parser.error(f'--seconds: "{options.seconds:g}" isn\'t a valid length: use 1 to {SECONDS_MAX}')
     options.programs = [cluster.find_programs(folder) or parser.error(f"{folder} has no catamarand and catamaran")
                         for folder in (options.build, options.baseline) if folder]
-    if {"small", "producer"} & set(options.rows) and not (options.build / FLOOR).exists():
+    if {"small", "producer", "bulk"} & set(options.rows) and not (options.build / FLOOR).exists():
         parser.error(f"{options.build} has no {FLOOR}. Build the target cost_floor first")
     if not options.data.is_dir():
         parser.error(f"--data: {options.data} isn't a directory")

@@ -17,6 +17,7 @@ SMALL_RATE = 5000  # records a second
 PACED_RATE = 500  # so slow that each record is answered before the next one is due
 WARM_UP_SECONDS = 1
 BULK_RECORDS = 500_000
+BULK_BATCH_BYTES = 256 * 1024
 IDLE_PARTITIONS = 3000
 IDLE_SETTLE_SECONDS = 3
 
@@ -90,14 +91,19 @@ def small(settings: Settings, programs: Programs) -> Figures:
             **thread_figures(settings, run.brokers, run.batches, "batch")}
 
 
+def run_floor(settings: Settings, program: str, rate: float, batches: float, size: float) -> list[Figures]:
+    """What the servers and the client use for a batch."""
+    numbers = [str(round(number)) for number in (rate, batches, size)]
+    output = machine.run([program, str(settings.data), *numbers], seconds_max=600)
+    return [json.loads(line) for line in output.splitlines()]
+
+
 def floor(settings: Settings, program: str, batch_rate: float) -> tuple[Figures, Figures]:
     """The floor of the brokers and that of the producer.
 
     It gets as many batches and bytes as the build: a processor that wakes more often needs less time for each."""
     size = RECORD_BYTES * SMALL_RATE / batch_rate
-    output = machine.run([program, str(settings.data), str(round(batch_rate)),
-                          str(round(batch_rate * settings.seconds)), str(round(size))], seconds_max=600)
-    servers, client = map(json.loads, output.splitlines())
+    servers, client = run_floor(settings, program, batch_rate, batch_rate * settings.seconds, size)
     return ({BATCH_TIME: servers["processor_us"], BATCH_SWITCHES: servers["context_switches"]},
             {PRODUCER_TIME: client["processor_us"], PRODUCER_SWITCHES: client["context_switches"]})
 
@@ -150,6 +156,13 @@ def bulk(settings: Settings, programs: Programs) -> Figures:
                         f"MB {verb} a second": rate * RECORD_BYTES / 1e6,
                         **thread_figures(settings, used, gigabytes * 1000, f"MB {verb}")}
     return figures
+
+
+def bulk_floor(settings: Settings, program: str) -> Figures:
+    """The time of the kernel alone, which copies each byte through three sockets and into three files."""
+    batches = BULK_RECORDS * RECORD_BYTES // BULK_BATCH_BYTES
+    servers, _ = run_floor(settings, program, batches * 1000, batches, BULK_BATCH_BYTES)
+    return {"brokers' processor time per GB stored, s": servers["processor_us"] * 1000 / BULK_BATCH_BYTES}
 
 
 def idle_figures(settings: Settings, brokers: Cluster, name: str) -> Figures:
