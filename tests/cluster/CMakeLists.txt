@@ -40,6 +40,18 @@ if(TARGET catamarand)
       NAME slow_disk_check
       COMMAND $<TARGET_FILE:slow_disk> $<TARGET_FILE:catamarand>
       TIMEOUT 300)
+    add_library(stuck_io MODULE stuck_io.cc)
+    target_compile_options(stuck_io PRIVATE -fPIC)
+    catamaran_binary(
+      NAME stuck_follower
+      SOURCES broker_group.cc kept_records.cc stuck_follower.cc
+      DEPS catamaran_client)
+    add_dependencies(stuck_follower stuck_io)
+    target_compile_definitions(stuck_follower PRIVATE STUCK_IO="$<TARGET_FILE:stuck_io>")
+    catamaran_check(
+      NAME stuck_follower_check
+      COMMAND $<TARGET_FILE:stuck_follower> $<TARGET_FILE:catamarand>
+      TIMEOUT 300)
   endif()
   catamaran_binary(
     NAME group_kills

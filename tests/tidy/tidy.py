@@ -171,6 +171,7 @@ EXCEPTIONS = [
     ExceptionRow("no-clock", "tests/bench/compaction_bench.cc", "it reads processor time, which no Clock tells"),
     ExceptionRow("no-clock", "tests/bench/storage_bench.cc", "it reads processor time, which no Clock tells"),
     ExceptionRow("no-sleep", "tests/cluster/failing_sync.cc", "it is a disk that takes its time"),
+    ExceptionRow("no-sleep", "tests/cluster/stuck_io.cc", "it is a disk that hangs, and a slow network"),
 ]
 
 # Its proto files are copies, because npm packs only what is in the folder.
