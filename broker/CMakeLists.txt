@@ -3,7 +3,8 @@ set(replica_sources
     replica/core/agreement.cc replica/core/in_sync.cc replica/core/planted_bugs.cc replica/core/producer_successors.cc
     replica/core/replica_copies.cc
     replica/core/replica_core.cc replica/core/replica_deletions.cc replica/core/replica_follow.cc replica/core/replica_produce.cc
-    replica/core/replica_read.cc replica/core/replica_scrub.cc replica/core/pending_acks.cc)
+    replica/core/replica_read.cc replica/core/replica_scrub.cc replica/core/replica_maintenance.cc
+    replica/core/pending_acks.cc)
 catamaran_library(
   NAME catamaran_replica
   SOURCES ${replica_sources}

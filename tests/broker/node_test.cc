@@ -466,6 +466,27 @@ TEST(NodeTest, LevelsAndRetentionAreCounted) {
   EXPECT_EQ(broker.counters().Get(Gauge::kLogsOpen), 0);
 }
 
+// Their shards skip the turns of idle replicas.
+TEST(NodeTest, RetentionReachesEachOfManyIdlePartitions) {
+  constexpr int kPartitions = 600;
+  SimBroker broker(21);
+  ASSERT_TRUE(broker.Start().ok());
+  ASSERT_TRUE(broker.ConfirmClock().ok());
+  ASSERT_TRUE(broker.CreateTopic("t", kPartitions, {{"retention.ms", "300000"}}).ok());
+  for (int p = 0; p < kPartitions; ++p) {
+    v1::ProduceRequest request;
+    request.set_topic("t");
+    request.set_partition(p);
+    request.add_records()->set_value("v");
+    ASSERT_TRUE(broker.Produce(std::move(request))->results(0).has_receipt());
+  }
+  ASSERT_EQ(broker.Fetch("t", 0)->records_size(), 1);
+  broker.world.RunFor(std::chrono::minutes(5) + kIdleMaintenanceIntervalMax);
+  for (int p = 0; p < kPartitions; ++p) {
+    EXPECT_EQ(ReasonOf(broker.Fetch("t", 0, 0, p).status()), Reason::kOffsetOutOfRange) << p;
+  }
+}
+
 // Nobody else has it, so it's lost; nothing else is, and the partition goes on, after a crash too.
 TEST(NodeTest, ADamagedBatchStopsNeitherReadersNorProducers) {
   SimBroker broker(13);

@@ -8,7 +8,7 @@
 namespace catamaran::broker {
 namespace {
 
-// gRPC tells nobody else how a message was compressed.
+// Only this class of gRPC can see whether a message was compressed.
 class CompressionReader : public grpc::ProtoBufferReader {
  public:
   using ProtoBufferReader::ProtoBufferReader;

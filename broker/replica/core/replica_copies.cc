@@ -298,14 +298,17 @@ void ReplicaCore::MaybeTell(Copying* copying, const Times& now) {
                     copying->log_start < wanted_log_start_ ||
                     copying->sync_before < std::min(in_sync_.promised_synced(), copying->next);
   if (!sync && !news) return;
-  const bool awaited = config_.followers_serve_readers || copying->log_start < wanted_log_start_;
-  const MonotonicTime due =
-      copying->told + (awaited ? kTellFollowersAfter : kTellUnreadFollowersAfter);
+  const MonotonicTime due = WhenToTell(*copying);
   if (!sync && now.mono < due) {
     WakeBy(due);
     return;
   }
   SendToFollower(copying->to, MakeCopies(copying, now));
+}
+
+MonotonicTime ReplicaCore::WhenToTell(const Copying& copying) const {
+  const bool awaited = config_.followers_serve_readers || copying.log_start < wanted_log_start_;
+  return copying.told + (awaited ? kTellFollowersAfter : kTellUnreadFollowersAfter);
 }
 
 // ---- compaction ----

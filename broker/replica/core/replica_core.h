@@ -156,6 +156,9 @@ class ReplicaCore {
   bool is_dispensable() const;
   // A follower that copies what its leader stores.
   bool copying() const { return follow_.phase == FollowPhase::kCopying; }
+  // All replicas are in sync and connected, and no job is running. Until the next event, Maintain()
+  // has only work that depends on the age of records.
+  bool is_idle() const;
   uint64_t follow_session() const { return follow_.session; }
 
   // A lower bound of the time at which Tick must run; kNever when nothing waits.
@@ -225,6 +228,7 @@ class ReplicaCore {
   bool CopyOnce(Copying* copying, const Times& now);
   void SendCopies(Copying* copying, storage::ReadResult result, int64_t reserved, const Times& now);
   void MaybeTell(Copying* copying, const Times& now);
+  MonotonicTime WhenToTell(const Copying& copying) const;
   CopiedBatches MakeCopies(Copying* copying, const Times& now);
   void MaybePropose(const Times& now);
   void Propose(std::optional<InSyncProposal> proposal);

@@ -277,7 +277,7 @@ void ReplicaCore::OnSyncDone(const storage::SyncTarget& target, const absl::Stat
   --syncs_in_flight_;
   log_->FinishSync(target, status);
   if (!status.ok()) {
-    // Nobody knows what is on disk: the log has latched, and whoever waited is told "unknown".
+    // It is unknown what is on disk. The log has latched, and waiting requests get that outcome.
     FailWaiting(status);
   } else {
     if (role_begun_) AdvanceHighWatermark(now);
@@ -328,7 +328,7 @@ void ReplicaCore::AdvanceHighWatermark(const Times& now) {
   high_watermark_ = std::max(high_watermark_, bound);
   // Followers are told soon, also where nothing else goes there (seed 7200000085).
   for (const Copying& copying : followers_) {
-    if (copying.high_watermark < high_watermark_) WakeBy(copying.told + kTellFollowersAfter);
+    if (copying.high_watermark < high_watermark_) WakeBy(WhenToTell(copying));
   }
   while (!awaiting_high_watermark_.empty() &&
          awaiting_high_watermark_.front().appended.last_offset < high_watermark_) {

@@ -26,6 +26,7 @@ void SetLevel(Counters* counters, Gauge gauge, Level& counted, Level now) {
 }  // namespace
 
 void ReplicaShard::Drain(const ReplicaRef& replica) {
+  maintenance_.Wake(*replica);
   while (replica->core.has_output()) {
     ReplicaCore::Output out = replica->core.TakeOutput();
     if (out.write.has_value()) StartWrite(replica, *std::move(out.write));

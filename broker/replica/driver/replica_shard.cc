@@ -19,15 +19,6 @@ absl::Status ShuttingDown() {
                    "pause: another broker then leads the partition, or this one is back.");
 }
 
-// An idle replica is in no cache of the processor, and to look at it is mostly to wait for memory.
-template <class Object>
-void Prefetch(const Object& object) {
-  constexpr size_t kCacheLineBytes = 64;
-  for (size_t at = 0; at < sizeof(object); at += kCacheLineBytes) {
-    __builtin_prefetch(reinterpret_cast<const char*>(&object) + at);
-  }
-}
-
 absl::Status StorageFull() {
   return MakeError(Reason::kStorageFull,
                    "The broker's free disk space is down to storage.free_bytes_reserve. The "
@@ -177,6 +168,7 @@ ReplicaShard::ReplicaRef ReplicaShard::Create(const CatalogTopic& topic, Partiti
   replica->key = ShardKey(topic.topic->name, partition);
   bool inserted = replicas_.emplace(id, replica).second;
   CATAMARAN_CHECK(inserted, replica->core.identity().directory);
+  maintenance_.Add(replica);
   replica->core.SetPartition(state, catalog_->CheckLeader(topic, partition), Now());
   return replica;
 }
@@ -368,6 +360,7 @@ void ReplicaShard::CloseReplica(ReplicaRef replica, bool remove, const absl::Sta
   const storage::LogIdentity& identity = replica->core.identity();
   closing_.try_emplace(identity.directory, Closing{replica, nullptr});
   replicas_.erase(identity.partition);
+  maintenance_.Remove(*replica);
   replica->core.Close(remove, reason);
   // An older log of this directory is still closing. This replica was waiting for that, and is
   // never opened.
@@ -455,28 +448,22 @@ void ReplicaShard::ScheduleMaintenance() {
 
 void ReplicaShard::OnMaintenanceStep() {
   if (stopping_) return;
-  size_t count = (replicas_.size() + kMaintenanceStepsPerRound - 1) / kMaintenanceStepsPerRound;
-  Times now = Now();
-  if (replicas_.empty()) compaction_lag_ms_ = compaction_lag_next_ms_ = 0;
-  auto it = replicas_.upper_bound(maintenance_after_);
-  for (size_t i = 0; i < count; ++i) {
-    if (it == replicas_.end()) {
-      it = replicas_.begin();
-      compaction_lag_ms_ = std::exchange(compaction_lag_next_ms_, 0);
-    }
-    maintenance_after_ = it->first;
-    const ReplicaRef replica = (it++)->second;  // a rebuild replaces its entry
-    if (it != replicas_.end()) Prefetch(*it->second);
-    if (replica->core.needs_rebuild()) {
-      Rebuild(replica);
-      continue;
-    }
-    replica->core.Maintain(now);
-    MaybeTellLogEnd(replica);
-    Drain(replica);
-    CountSizes(*replica);
-  }
+  const Times now = Now();
+  const auto step = maintenance_.TakeStep();
+  for (const ReplicaRef& replica : step.due) Maintain(replica, now);
+  if (step.ends_round) compaction_lag_ms_ = std::exchange(compaction_lag_next_ms_, 0);
   ScheduleMaintenance();
+}
+
+void ReplicaShard::Maintain(const ReplicaRef& replica, const Times& now) {
+  if (replica->core.needs_rebuild()) return Rebuild(replica);
+  const bool was_idle = replica->core.is_idle();
+  replica->core.Maintain(now);
+  MaybeTellLogEnd(replica);
+  Drain(replica);
+  CountSizes(*replica);
+  // Records that wait for compaction count for its lag in every round.
+  if (was_idle && replica->core.is_idle() && replica->dirty_bytes == 0) maintenance_.Rest(*replica);
 }
 
 // ---- stop ----

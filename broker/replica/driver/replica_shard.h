@@ -20,6 +20,7 @@
 #include "broker/metrics/metrics.h"
 #include "broker/peer/peer_sink.h"
 #include "broker/replica/core/replica_core.h"
+#include "broker/replica/driver/maintenance_rounds.h"
 #include "broker/replica/driver/read_window.h"
 #include "broker/replica/driver/space_budget.h"
 #include "broker/replica/driver/topic_catalog.h"
@@ -73,9 +74,6 @@ struct ScrubPace {
 };
 inline constexpr int kFirstScrubPart = 24;  // the first round starts after this part of `round_min`
 
-// How often every log is checked for maintenance, and the number of steps in such a round.
-inline constexpr Duration kMaintenanceRound = std::chrono::seconds(2);
-inline constexpr int kMaintenanceStepsPerRound = 10;
 // Deadlines are checked no more often than this.
 inline constexpr Duration kDeadlineResolution = std::chrono::milliseconds(1);
 
@@ -121,6 +119,7 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
             uint64_t first_session)
         : core(self, std::move(identity), config, first_session) {}
     ReplicaCore core;
+    std::optional<size_t> turn;      // in maintenance_; none once it is closing
     uint32_t key = 0;                // ShardKey()
     bool armed = false;              // is in armed_
     bool opening_at_start = false;   // counted in opening_at_start_
@@ -194,6 +193,7 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   void ScheduleScrub(Duration after);
   void OnScrubStep();
   void OnMaintenanceStep();
+  void Maintain(const ReplicaRef& replica, const Times& now);
   void MaybeFinishStopping();
 
   Executor* const executor_;
@@ -231,8 +231,8 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   std::vector<ReplicaRef> armed_;          // those with a deadline
   MonotonicTime timer_at_ = kNever;
   TimerId timer_ = kNoTimer;
-  TopicPartitionId maintenance_after_;  // the last one that a step checked
-  TopicPartitionId scrub_after_;        // the last verified one
+  MaintenanceRounds<Replica> maintenance_;  // has those of replicas_
+  TopicPartitionId scrub_after_;            // the last verified one
   std::optional<MonotonicTime> scrub_round_begun_;
   // The lag of the last round, and the current round's so far.
   std::atomic<int64_t> compaction_lag_ms_{0};

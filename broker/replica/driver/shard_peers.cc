@@ -155,8 +155,7 @@ void ReplicaShard::OnPeerLost(PeerOrigin peer) {
     for (const auto& [id, replica] : self->replicas_) {
       if (!peer.lane.Owns(replica->key)) continue;
       replica->core.OnPeerLost(peer.broker, !peer.is_follower, self->Now());
-      if (replica->core.has_output()) self->Drain(replica);
-      self->Arm(replica);
+      self->Drain(replica);
     }
   });
 }

@@ -1,6 +1,6 @@
 catamaran_test(
   NAME replica_parts_test
-  SOURCES parts_test.cc
+  SOURCES maintenance_rounds_test.cc parts_test.cc
   DEPS catamaran_replication)
 catamaran_test(
   NAME replica_pair_test

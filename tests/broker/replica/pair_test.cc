@@ -70,6 +70,41 @@ TEST(ReplicaTellTest, AFollowerWithoutReadersLearnsTheHighWatermarkLater) {
   }
 }
 
+TEST(ReplicaTellTest, TheLeaderDoesNotWakeBeforeItTellsAFollower) {
+  Pair pair;
+  ReplicaConfig config;
+  config.followers_serve_readers = false;
+  pair.Configure(config);
+  pair.Admit();
+  pair.Produce("k", "v", [](const absl::StatusOr<ProduceOutcome>&) {});
+  pair.Run(1, milliseconds(1));
+  ASSERT_EQ(pair.core(kFirst).view().high_watermark, Offset(1));
+  EXPECT_GT(pair.core(kFirst).next_deadline(), pair.now().mono + kTellFollowersAfter);
+}
+
+// The shard checks an idle replica less often, and a follower that lags is found by such a check.
+TEST(ReplicaIdleTest, OnlyWhileAllAreInSyncAndConnectedAndNothingIsInFlight) {
+  Pair pair;
+  pair.Configure(ReplicaConfig());
+  const auto idle = [&pair] { return pair.core(kFirst).is_idle() + pair.core(kSecond).is_idle(); };
+  EXPECT_EQ(idle(), 0);
+  pair.Admit();
+  EXPECT_EQ(idle(), 2);
+
+  pair.far_apart = true;
+  pair.Produce("k", "v", [](const absl::StatusOr<ProduceOutcome>&) {});
+  EXPECT_FALSE(pair.core(kFirst).is_idle());
+  pair.Run(1);
+  EXPECT_FALSE(pair.core(kFirst).is_idle());
+  pair.Run(10);
+  EXPECT_EQ(idle(), 2);
+
+  pair.Connect(false);
+  EXPECT_EQ(idle(), 0);
+  pair.Connect(true);
+  EXPECT_EQ(idle(), 2);
+}
+
 TEST(ReplicaCompactionTest, DeletionsStayWithoutAConfirmedClock) {
   Pair pair;
   pair.ConfirmClock(false);
