@@ -111,6 +111,22 @@ class OneBrokerTest(GroupTest):
     def test_consumer_protocol(self):
         self.share(CONSUMER, PARTITIONS // 2)
 
+    def test_a_recreated_topic_is_read_from_its_start(self):
+        member = self.join({**CONSUMER, "auto.offset.reset": "earliest"})
+        values = []
+
+        def has_read(value):
+            if (message := member.poll(0)) is not None and not message.error():
+                values.append(message.value())
+            return value in values
+
+        self.cluster.run("produce", self.name, "--partition", 0, stdin="old\n")
+        harness.wait_for("the old record", lambda: has_read(b"old"))
+        self.cluster.run("topic", "delete", self.name, "--yes")
+        self.cluster.run("topic", "create", self.name, "--partitions", PARTITIONS)
+        self.cluster.run("produce", self.name, "--partition", 0, stdin="first\nsecond\n")
+        harness.wait_for("the first new record", lambda: has_read(b"first"))
+
     def test_static_members(self):
         for protocol, settings in (("classic", EAGER), ("consumer", CONSUMER)):
             both = [{**settings, "group.id": protocol, "group.instance.id": name} for name in "ab"]

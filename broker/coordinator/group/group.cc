@@ -43,6 +43,15 @@ void SetHoldings(Group& group, GroupMember& member, Holdings assigned, Holdings 
 
 bool Reconcile(Group& group, GroupMember& member, MemberEpoch next) {
   if (HasExactly(member.assigned, member.target)) return false;
+  Holdings revoking;
+  for (const Holdings* held : {&member.assigned, &member.revoking}) {
+    for (const Holding& holding : *held) {
+      if (!Contains(member.target, holding.partition)) revoking.push_back(holding);
+    }
+  }
+  // Kafka's clients compare assignments by the topics' names. If a recreated topic replaced the
+  // deleted one in one step, they would keep their positions and skip records.
+  const bool grants = revoking.empty() || !member.is_kafka;
   Holdings assigned;
   for (const TopicPartitionId& partition : member.target) {
     const Holding* held = FindHolding(member.assigned, partition);
@@ -50,17 +59,11 @@ bool Reconcile(Group& group, GroupMember& member, MemberEpoch next) {
     if (held != nullptr) {
       // Partitions from before it joined again are assigned like new ones.
       assigned.push_back({partition, held->since == kFormerLife ? next : held->since});
-    } else if (!group.holders.contains(partition) || CATAMARAN_GROUP_BUG(kGrantsHeld)) {
+    } else if (grants && (!group.holders.contains(partition) || CATAMARAN_GROUP_BUG(kGrantsHeld))) {
       assigned.push_back({partition, next});
     }
   }
-  if (assigned == member.assigned) return false;  // other members still have its missing partitions
-  Holdings revoking;
-  for (const Holdings* held : {&member.assigned, &member.revoking}) {
-    for (const Holding& holding : *held) {
-      if (!Contains(member.target, holding.partition)) revoking.push_back(holding);
-    }
-  }
+  if (assigned == member.assigned) return false;  // its missing partitions must wait for a release
   SortByPartition(revoking);
   SetHoldings(group, member, std::move(assigned), std::move(revoking));
   member.epoch = next;

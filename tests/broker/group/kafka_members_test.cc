@@ -205,6 +205,18 @@ TEST_F(KafkaMembersTest, AConsumerThatJoinsAgainHasNothingToRelease) {
   EXPECT_EQ(ReasonOf(Commit("a", former.epoch.value())), Reason::kFencedMemberEpoch);
 }
 
+TEST_F(KafkaMembersTest, AConsumerReleasesADeletedTopicBeforeItGetsTheNextOne) {
+  const HeartbeatAnswer former = Beat("a");
+  topics_.Delete("t");
+  const TopicId next = topics_.Create("t", 2);
+  core_->SetTopics(topics_.image(), {first_.topic});
+  Flush();
+  const HeartbeatAnswer none = Beat("a", former.epoch, former.assignment);
+  EXPECT_TRUE(none.assignment.value().empty());
+  EXPECT_TRUE(Beat("a", none.epoch, former.assignment).assignment.value().empty());
+  EXPECT_EQ(Beat("a", none.epoch, none.assignment).assignment.value().at(1).topic, next);
+}
+
 TEST_F(KafkaMembersTest, ConsumersDecideWhereTheyStart) {
   const int32_t epoch = Beat("a").epoch.value();
   ASSERT_TRUE(Commit("a", epoch).ok());
