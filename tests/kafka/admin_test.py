@@ -280,5 +280,30 @@ class MissingBrokerTest(AdminTest):
             harness.run(harness.options.build / "client/cli/catamaran", "-b", broker.client, "cluster", "health")
 
 
+class NoControllerTest(AdminTest):
+
+    def test_a_topic_that_cannot_be_created_holds_up_no_other(self):
+        self.create(replica_assignment=[[1]])
+        producer = confluent_kafka.Producer({"bootstrap.servers": self.cluster.brokers[0].kafka, "log_level": 0})
+        results = []
+
+        def write():
+            producer.produce(self.topic, b"v", on_delivery=lambda error, _: results.append(error))
+            return len(results) + 1
+
+        def wait_for_results(count):
+            harness.wait_for("an answer", lambda: producer.poll(0) is not None and len(results) == count)
+
+        wait_for_results(write())
+        for broker in self.cluster.brokers[1:]:
+            broker.kill()
+        missing = producer.list_topics("missing", timeout=15).topics["missing"]
+        self.assertEqual(missing.error.code(), KafkaError.LEADER_NOT_AVAILABLE)
+        producer.produce("missing", b"v")
+        wait_for_results(write())
+        self.assertEqual(results, [None, None])
+        producer.purge()
+
+
 if __name__ == "__main__":
     harness.main()

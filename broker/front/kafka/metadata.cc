@@ -2,10 +2,13 @@
 
 #include <algorithm>
 #include <map>
+#include <memory>
 #include <set>
+#include <utility>
 
 #include "base/error.h"
 #include "broker/config/config.h"
+#include "broker/coordinator/group_coordinators.h"
 #include "broker/front/kafka/translate.h"
 #include "broker/service/access.h"
 
@@ -79,26 +82,65 @@ MetadataResponse DescribeAsked(const Call& call, const MetadataRequest& request,
   return response;
 }
 
-void CreateMissing(const Call& call, const std::set<std::string>& names,
-                   const std::shared_ptr<CreationErrors>& errors) {
-  for (const std::string& name : names) {
-    const absl::Status valid = metadata::ValidateTopicName(name, /*internal=*/false);
-    if (valid.ok()) (*errors)[name] = ErrorCode::kLeaderNotAvailable;
+// A request that names unknown topics, on its connection's shard. It waits for the controller only
+// briefly, since the connection's produce requests wait behind it.
+class MissingTopics : public std::enable_shared_from_this<MissingTopics> {
+ public:
+  MissingTopics(Call call, MetadataRequest request, Respond<MetadataResponse> respond)
+      : call_(std::move(call)), request_(std::move(request)), respond_(std::move(respond)) {}
+
+  void Start(const std::set<std::string>& names) {
+    const auto self = shared_from_this();
+    timer_ = call_.executor->PostAt(call_.context->service->clock->Now() + kCreationWaitMax,
+                                    [self] { self->Answer(); });
+    if (request_.allow_auto_topic_creation && call_.context->config->kafka_auto_create_topics) {
+      for (const std::string& name : names) Create(name);
+    }
+    // A topic might just have been created or deleted through another broker.
+    call_.context->metadata->Refresh(OnShard<bool>(call_, [self](bool has_controller) {
+      if (--self->awaited_ == 0 || !has_controller) self->Answer();
+    }));
   }
-  size_t count = 0;
-  for (auto& entry : *errors) {
-    if (++count > kTopicsCreatedMax) return;
-    call.context->metadata->Submit(
-        metadata::CreateTopicCommand{.name = entry.first}, {},
-        [errors, error = &entry.second](const absl::StatusOr<metadata::Answer>& answer) {
-          const ErrorCode code = CodeOf(answer.status());
-          const bool lasts = code == ErrorCode::kInvalidTopic ||
-                             code == ErrorCode::kPolicyViolation ||
-                             code == ErrorCode::kInvalidReplicationFactor;
-          if (lasts) *error = code;
-        });
+
+ private:
+  using Created = absl::StatusOr<metadata::Answer>;
+
+  void Create(const std::string& name) {
+    if (name == kOffsetsTopic) return;  // the first group creates it
+    const bool valid = metadata::ValidateTopicName(name, /*internal=*/false).ok();
+    errors_[name] = valid ? ErrorCode::kLeaderNotAvailable : ErrorCode::kInvalidTopic;
+    if (!valid || ++submitted_ > kTopicsCreatedMax) return;
+    ++awaited_;
+    call_.context->metadata->Submit(
+        metadata::CreateTopicCommand{.name = name}, {},
+        OnShard<Created>(call_, [self = shared_from_this(), name](const Created& created) {
+          self->OnCreated(name, CodeOf(created.status()));
+        }));
   }
-}
+
+  void OnCreated(const std::string& name, ErrorCode code) {
+    const bool lasts = code == ErrorCode::kInvalidTopic || code == ErrorCode::kPolicyViolation ||
+                       code == ErrorCode::kInvalidReplicationFactor;
+    if (lasts && respond_ != nullptr) errors_[name] = code;
+    if (--awaited_ == 0) Answer();
+  }
+
+  void Answer() {
+    if (respond_ == nullptr) return;
+    call_.executor->Cancel(timer_);
+    // Creations can outlast the answer, and must not keep a large request in memory.
+    std::exchange(respond_, nullptr)(
+        DescribeAsked(call_, std::exchange(request_, {}), std::exchange(errors_, {})));
+  }
+
+  const Call call_;
+  MetadataRequest request_;
+  Respond<MetadataResponse> respond_;  // null: answered
+  CreationErrors errors_;
+  TimerId timer_ = kNoTimer;
+  size_t submitted_ = 0;
+  size_t awaited_ = 1;  // the refresh, and creations
+};
 
 }  // namespace
 
@@ -114,16 +156,7 @@ void ServeMetadata(const Call& call, MetadataRequest request, Respond<MetadataRe
   if (request.topics.has_value() && missing.empty()) {
     return respond(DescribeAsked(call, request, {}));
   }
-
-  const bool creates =
-      request.allow_auto_topic_creation && call.context->config->kafka_auto_create_topics;
-  const auto errors = Gather<CreationErrors>(OnShard<CreationErrors>(
-      call,
-      [call, request = std::move(request), respond = std::move(respond)](
-          const CreationErrors& all) mutable { respond(DescribeAsked(call, request, all)); }));
-  // A topic might just have been created or deleted through another broker.
-  call.context->metadata->Refresh([errors](bool) {});
-  if (creates) CreateMissing(call, missing, errors);
+  std::make_shared<MissingTopics>(call, std::move(request), std::move(respond))->Start(missing);
 }
 
 }  // namespace catamaran::broker::kafka

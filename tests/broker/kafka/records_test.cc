@@ -257,6 +257,8 @@ TEST_F(KafkaRecordsTest, TopicsAreCreatedOnlyIfClientAndBrokerAllowIt) {
   };
   EXPECT_EQ(describe("new", false).error_code, ErrorCode::kUnknownTopicOrPartition);
   EXPECT_EQ(describe("a b", true).error_code, ErrorCode::kInvalidTopic);
+  EXPECT_EQ(describe("__own", true).error_code, ErrorCode::kInvalidTopic);
+  EXPECT_EQ(describe("__consumer_offsets", true).error_code, ErrorCode::kUnknownTopicOrPartition);
   // This broker has registered no listener for Kafka's clients.
   EXPECT_EQ(describe("new", true).partitions.at(0).error_code, ErrorCode::kLeaderNotAvailable);
   client_->config.kafka_auto_create_topics = false;
