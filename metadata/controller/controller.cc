@@ -313,6 +313,10 @@ absl::StatusOr<Decision> Decide(const UpdateTopicConfigCommand& command, const M
   CATAMARAN_RETURN_IF_ERROR(ValidateTopicConfigs(after));
   CATAMARAN_RETURN_IF_ERROR(CheckSettingsLevel(command.set, image.feature_level()));
   AlignDurability(topic->configs, command.set, limits.topic_defaults, &after);
+  if (topic->configs.contains(kMinInSync) &&
+      NeedsMinInSync(after, FewestReplicas(*topic), limits)) {
+    after[kMinInSync] = kMinInSyncOfThree;
+  }
 
   Decision decision;
   decision.topic = topic->id;

@@ -1,4 +1,5 @@
 // Settings of the cluster and of brokers.
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -82,6 +83,20 @@ void AddRecord(BrokerId broker, const std::string& name, const std::string* valu
   if (value != nullptr) record.mutable_broker_config()->set_value(*value);
 }
 
+// A topic that had the cluster's min.insync.replicas gets the value that it would have had without.
+std::optional<TopicState> MaybeGiveMinInSync(const TopicState& topic,
+                                             const ControllerLimits& limits,
+                                             std::vector<Record>* records) {
+  if (!NeedsMinInSync(topic.configs, FewestReplicas(topic), limits)) return std::nullopt;
+  auto* config = records->emplace_back().mutable_topic_config();
+  config->set_topic_id(topic.id.uuid.ToBytes());
+  config->set_name(kMinInSync);
+  config->set_value(kMinInSyncOfThree);
+  TopicState changed = topic;
+  changed.configs[kMinInSync] = kMinInSyncOfThree;
+  return changed;
+}
+
 }  // namespace
 
 absl::StatusOr<Decision> Decide(const UpdateConfigCommand& command, const MetadataImage& image,
@@ -107,8 +122,13 @@ absl::StatusOr<Decision> Decide(const UpdateConfigCommand& command, const Metada
       CheckSettingsLevel(ClusterTopicDefaults(configs), image.feature_level()));
   ControllerLimits changed = limits;
   changed.topic_defaults = WithClusterDefaults(configs, limits.topic_defaults);
-  ChangeAllPartitions(std::nullopt, image, changed,
-                      AfterConfigChange(image, changed.topic_defaults), &decision.records);
+  const bool had_minimum = WithClusterDefaults(image.configs(), {}).contains(kMinInSync);
+  for (const auto& [name, topic] : image.topics()) {
+    std::optional<TopicState> safer;
+    if (had_minimum) safer = MaybeGiveMinInSync(*topic, changed, &decision.records);
+    ChangePartitions(safer.has_value() ? *safer : *topic, image, changed,
+                     AfterConfigChange(image, changed.topic_defaults), &decision.records);
+  }
   return decision;
 }
 

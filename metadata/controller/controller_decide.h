@@ -88,6 +88,8 @@ inline constexpr char kMinInSyncOfThree[] = "2";
 inline constexpr size_t kMinInSyncFromReplicas = 3;
 bool NeedsMinInSync(const std::map<std::string, std::string>& configs, size_t factor,
                     const ControllerLimits& limits);
+// The number of settled replicas of the partition that has the fewest.
+size_t FewestReplicas(const TopicState& topic);
 
 // Whether a topic of the cluster itself has fewer replicas than brokers allow, or too few for its
 // minimum: AdvanceMovesCommand fixes that.

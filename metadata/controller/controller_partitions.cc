@@ -123,6 +123,14 @@ void MaybeSetMinInSync(const TopicState& topic, size_t index, const PartitionSta
 
 }  // namespace
 
+size_t FewestReplicas(const TopicState& topic) {
+  size_t fewest = SIZE_MAX;
+  for (const PartitionState& state : topic.partitions) {
+    fewest = std::min(fewest, SettledReplicas(state).size());
+  }
+  return fewest;
+}
+
 bool AllowsUnclean(const TopicState& topic, const TopicDefaults& defaults) {
   static constexpr char kName[] = "unclean.leader.election.enable";
   if (auto it = topic.configs.find(kName); it != topic.configs.end()) return it->second == "true";

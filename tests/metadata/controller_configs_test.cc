@@ -7,6 +7,7 @@
 #include "gmock/gmock.h"
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/kafka_settings.h"
+#include "metadata/image/partition_rules.h"
 #include "tests/metadata/metadata_fixture.h"
 
 namespace catamaran::metadata {
@@ -132,6 +133,29 @@ TEST_F(ControllerConfigsTest, DefaultsOfTopicsDecideWhoIsEligible) {
   EXPECT_EQ(first().eligible_leader_replicas.size(), 1u) << "below the minimum of two";
   ConfigsIn(Set({}, {"topic.min.insync.replicas"}));
   EXPECT_TRUE(first().eligible_leader_replicas.empty());
+}
+
+TEST_F(ControllerConfigsTest, ThreeReplicasKeepAMinimumOfTwoWhenAnotherIsRemoved) {
+  const auto minimum = [&](const std::string& name) {
+    const TopicRef topic = machine_.image()->FindTopic(name);
+    return MinInSync(*topic, WithClusterDefaults(configs(), {}), 3);
+  };
+  ConfigsIn(Set({{"topic.min.insync.replicas", "3"}}));
+  for (const auto& [name, factor] : {std::pair{"three", 3}, {"two", 2}}) {
+    CreateTopicCommand create = CreateTopic(name, 1);
+    create.replication_factor = factor;
+    ASSERT_TRUE(machine_.Run(create).ok());
+  }
+  ConfigsIn(Set({}, {"topic.min.insync.replicas"}));
+  EXPECT_EQ(minimum("three"), 2);
+  EXPECT_EQ(minimum("two"), 1);
+  for (const std::string name : {"three", "two"}) {
+    ASSERT_TRUE(machine_.Run(UpdateTopicConfigCommand{name, {{"min.insync.replicas", "1"}}}).ok());
+    EXPECT_EQ(minimum(name), 1);
+    ASSERT_TRUE(machine_.Run(UpdateTopicConfigCommand{name, {}, {"min.insync.replicas"}}).ok());
+  }
+  EXPECT_EQ(minimum("three"), 2);
+  EXPECT_EQ(minimum("two"), 1);
 }
 
 TEST_F(ControllerConfigsTest, ValuesComeFromTheNearestPlace) {
