@@ -318,9 +318,10 @@ absl::Status CheckAssignment(const std::vector<ReplicaList>& assignment, const M
       return BadPartition(partition, "are empty", "Use at least one broker.", {{"replicas", "0"}});
     }
     if (given != factor) {
-      return BadPartition(partition, Cat("are ", given, ", but other partitions have ", factor),
-                          "Use the same number of replicas for all partitions of a topic.",
-                          {{"replicas", Cat(given)}, {"replication_factor", Cat(factor)}});
+      return BadPartition(
+          partition, Cat("are a list of ", given, ", but other partitions have a list of ", factor),
+          "Use the same number of replicas for all partitions of a topic.",
+          {{"replicas", Cat(given)}, {"replication_factor", Cat(factor)}});
     }
     CATAMARAN_RETURN_IF_ERROR(CheckReplicas(assignment[i], partition, image));
   }

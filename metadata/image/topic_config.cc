@@ -167,7 +167,9 @@ absl::Status CheckAllowed(const ConfigDefinition& definition, std::string_view v
   std::vector<std::string_view> allowed = Split(definition.allowed, '|');
   for (std::string_view item : Items(definition, value)) {
     if (std::find(allowed.begin(), allowed.end(), item) == allowed.end()) {
-      return Invalid(definition.name, value, Cat("use ", Listed(definition.allowed), "."));
+      return Invalid(definition.name, value,
+                     Cat(definition.type == kList ? "use one or more of " : "use one of ",
+                         Listed(definition.allowed), "."));
     }
   }
   return absl::OkStatus();
@@ -210,8 +212,10 @@ absl::Status CheckTopicConfigName(std::string_view name) {
   for (const ConfigDefinition& definition : kDefinitions) names.push_back(definition.name);
   std::string nearest(NearestName(name, names));
   const std::string shown = Shown(name.substr(0, 100));
-  return MakeError(Reason::kInvalidConfig,
-                   Cat("'", shown, "' isn't a topic setting. Did you mean '", nearest, "'?"),
+  const bool is_near = nearest.starts_with(name) || EditDistance(name, nearest) <= name.size() / 2;
+  const std::string advice =
+      is_near ? Cat("Did you mean '", nearest, "'?") : "docs/configuration.md lists all settings.";
+  return MakeError(Reason::kInvalidConfig, Cat("'", shown, "' isn't a topic setting. ", advice),
                    {{"config", shown}, {"nearest", nearest}});
 }
 

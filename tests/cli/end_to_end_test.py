@@ -545,7 +545,7 @@ class NoBrokerTest(unittest.TestCase):
             result = harness.run(address, "topic", "list")
             server.shutdown(socket.SHUT_RDWR)
             closer.join()
-        self.assertIn(b"the connection was closed: this isn't a broker, or", result.stderr)
+        self.assertIn(b"the connection was closed: either this isn't a broker", result.stderr)
 
     def test_completion_is_silent(self):
         started = time.monotonic()

@@ -204,6 +204,12 @@ TEST(JsonReader, ReadsObjects) {
                                {std::nullopt, "", {{"h", "x"}, {"h", "\xff"}}}}));
 }
 
+// Kafka's clients can write such a header, so `consume -o json` prints it.
+TEST(JsonReader, TakesAHeaderWithAnEmptyKey) {
+  EXPECT_EQ(ReadAll({.mode = Mode::kJson}, R"({"headers":[{"key":"","value":"v"}]})", 100).size(),
+            1u);
+}
+
 TEST(JsonReader, TellsWhatIsWrong) {
   RecordReaderOptions options{.mode = Mode::kJson};
   for (const char* bad : {"[[]]",
@@ -220,7 +226,6 @@ TEST(JsonReader, TellsWhatIsWrong) {
                           "{\"headers\":{\"h\":\"x\"}}",
                           "{\"headers\":\"h=x\"}",
                           "{\"headers\":[{\"key\":7}]}",
-                          "{\"headers\":[{\"key\":\"\"}]}",
                           "{\"headers\":[{\"key\":\"h\",\"value\":7}]}",
                           "{\"headers\":[{\"key\":\"h\",\"vale\":\"\"}]}",
                           "{\"partition\":-1}",

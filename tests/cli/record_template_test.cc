@@ -97,8 +97,7 @@ TEST(Gaps, SayHowMuchIsMissingAndWhereReadingResumes) {
             "cars-2: 60,046 records were deleted before they were read. Reading resumes at offset "
             "70000.");
   gap.cause = client::ReadGap::Cause::kLost;
-  EXPECT_NE(DescribeGap(gap).find("60,046 records that were read before are lost"),
-            std::string::npos);
+  EXPECT_NE(DescribeGap(gap).find("lacks 60,046 records before the offset"), std::string::npos);
   gap.cause = client::ReadGap::Cause::kTombstones;
   EXPECT_NE(DescribeGap(gap).find("tombstones"), std::string::npos);
 }

@@ -11,10 +11,10 @@ namespace catamaran::broker {
 namespace {
 
 absl::Status NotEmpty(const Group& group, const char* what_to_do) {
-  return MakeError(
-      Reason::kGroupNotEmpty,
-      absl::StrCat("Group '", group.name, "' has ", MemberCount(group), " members: ", what_to_do),
-      {{"group", group.name}, {"members", absl::StrCat(MemberCount(group))}});
+  return MakeError(Reason::kGroupNotEmpty,
+                   absl::StrCat("Group '", group.name, "' has ", MemberCount(group),
+                                MemberCount(group) == 1 ? " member. " : " members. ", what_to_do),
+                   {{"group", group.name}, {"members", absl::StrCat(MemberCount(group))}});
 }
 
 absl::Status NotHeld(const GroupMember& member, int32_t epoch) {
@@ -113,7 +113,8 @@ void GroupCoordinator::Commit(CommitCommand command, const Times& now) {
   } else if (!command.member_id.empty()) {
     member = FindMember(group, command.member_id, command.member_epoch, &refusal);
   } else if (group != nullptr && MemberCount(*group) > 0) {
-    refusal = NotEmpty(*group, "only they can commit its offsets. Stop them, or join the group.");
+    refusal = NotEmpty(*group,
+                       "Only members can commit its offsets. Stop all members, or join the group.");
   } else if (absl::StatusOr<Group*> created = FindOrCreate(command.group); created.ok()) {
     group = *created;
   } else {
@@ -208,7 +209,7 @@ void GroupCoordinator::AlterOffsets(AlterOffsetsCommand command, const Times& no
     return Answer<bool>(
         std::move(command.reply),
         NotEmpty(*group,
-                 "stop them first, or fence them, so that they resume at the new offsets."));
+                 "Stop all members first, or fence them, so that they resume at the new offsets."));
   }
   int64_t growth = 0;
   for (const auto& [partition, offset] : command.offsets) {
@@ -258,7 +259,8 @@ void GroupCoordinator::DeleteOffsets(DeleteOffsetsCommand command) {
   }
   std::optional<std::set<std::string>> subscribed = group->classic.Topics();
   if (!subscribed.has_value()) {
-    return Answer<PartitionSet>(std::move(command.reply), NotEmpty(*group, "stop them first."));
+    return Answer<PartitionSet>(std::move(command.reply),
+                                NotEmpty(*group, "Stop all members first."));
   }
   for (const auto& [id, member] : group->members) {
     subscribed->insert(member.subscription.topics.begin(), member.subscription.topics.end());
@@ -286,7 +288,7 @@ void GroupCoordinator::DeleteGroup(DeleteGroupCommand command) {
     return Answer<bool>(std::move(command.reply), UnknownGroup(command.group));
   }
   if (MemberCount(*group) > 0) {
-    return Answer<bool>(std::move(command.reply), NotEmpty(*group, "stop them first."));
+    return Answer<bool>(std::move(command.reply), NotEmpty(*group, "Stop all members first."));
   }
   if (!command.validate_only) RemoveGroup(command.group);
   Answer<bool>(std::move(command.reply), true);

@@ -229,8 +229,9 @@ void Assessor::AssessController() {
     Add(v1::HEALTH_FINDING_KIND_NO_CONTROLLER, v1::HEALTH_SEVERITY_CRITICAL,
         Cat(Capital(self),
             " can't reach a controller: the metadata quorum has no majority. Partitions with a "
-            "running leader still accept reads and writes. Topics and settings can't be changed, "
-            "and failed leaders aren't replaced."),
+            "running leader still accept reads, and also writes if all their in-sync replicas are "
+            "running. Topics and settings can't be changed, and failed leaders aren't replaced. "
+            "The states of brokers and partitions are the last known ones."),
         "'catamaran quorum status --stale' shows the voters. Start the voters that are down, or "
         "fix the network between them.");
   }

@@ -125,7 +125,8 @@ void Session::OnTooLarge(size_t bytes) {
   home_->Report(
       client_.caller,
       Cat("Its request has ", bytes, " bytes, and limits.request_bytes is ", FrameBytesMax(),
-          ". If the client uses TLS or another protocol, set security.protocol=PLAINTEXT."));
+          ". Lower the client's request size, or raise the limit. A client that uses TLS causes "
+          "this, too: set security.protocol=PLAINTEXT."));
 }
 
 // A request that has arrived still runs: a producer with acks=0 closes right after its last one.

@@ -88,8 +88,8 @@ std::string FindOtherServer(const std::string& address, Duration timeout) {
     if (!sent) continue;
     if (size < 0) return "";
     if (size == 0) {
-      return "the connection was closed: this isn't a broker, or a broker that has reached its "
-             "limit of open files";
+      return "the connection was closed: either this isn't a broker's port for gRPC clients (the "
+             "Kafka port does this, too), or the broker has reached its limit of open files";
     }
     const std::string_view text(answer, static_cast<size_t>(size));
     if (text.size() <= kTypeAt || text[kTypeAt] == kSettings) return "";

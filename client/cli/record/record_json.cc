@@ -66,8 +66,8 @@ bool ReadBytesMember(const Value& object, std::string_view name, InputRecord* re
 
 bool AddHeader(std::string_view key, std::optional<std::string_view> value, InputRecord* record,
                std::string* why) {
-  if (key.empty() || !IsUtf8(key)) {
-    *why = "the key of a header must be UTF-8 and not empty";
+  if (!IsUtf8(key)) {
+    *why = "the key of a header must be UTF-8";
     return false;
   }
   record->headers.push_back({key, value});

@@ -35,9 +35,10 @@ std::string DescribeGap(const client::ReadGap& gap) {
       return Cat(partition, Plural(gap.records, "record"), were, " deleted before they were read.",
                  resumes);
     case client::ReadGap::Cause::kLost:
-      return Cat(partition, Plural(gap.records, "record"), " that", were,
-                 " read before are lost: an unclean leader election or a loss of power truncated "
-                 "the partition.",
+      return Cat(partition, "the partition lacks ", Plural(gap.records, "record"),
+                 " before the offset that was to be read next. Either records that were read "
+                 "before are lost, because an unclean leader election or a loss of power truncated "
+                 "the partition, or that offset was set past its end.",
                  resumes, " Other records can follow there.");
     case client::ReadGap::Cause::kTombstones:
       return Cat(partition,
