@@ -138,12 +138,21 @@ def latency_of_jetstream(settings: Settings, program: str) -> Figures:
                 ONE_AT_A_TIME: connection.median_ms(4 * records, RECORD_BYTES)}
 
 
+def use_free_memory() -> None:
+    """A virtual machine's host provides each page at its first use, which costs more than to store a page of records.
+
+    Without this, the version that is measured first would pay for the others."""
+    memory = b"x" * (2 * BROKERS * BULK_RECORDS * RECORD_BYTES)
+    del memory
+
+
 def bulk(settings: Settings, programs: Programs) -> Figures:
     gigabytes = BULK_RECORDS * RECORD_BYTES / 1e9
     figures = {}
     with cluster.running(programs, settings.data) as brokers:
         brokers.create_topic(TOPIC, synced=False)
         brokers.produce(TOPIC, BULK_RECORDS // 10, seconds_max=600)
+        use_free_memory()
         for verb in ("stored", "read"):
             before, of_clients = usage.of(brokers.brokers), machine.seconds_of_clients()
             if verb == "stored":
@@ -161,6 +170,7 @@ def bulk(settings: Settings, programs: Programs) -> Figures:
 def bulk_floor(settings: Settings, program: str) -> Figures:
     """The time of the kernel alone, which copies each byte through three sockets and into three files."""
     batches = BULK_RECORDS * RECORD_BYTES // BULK_BATCH_BYTES
+    use_free_memory()
     servers, _ = run_floor(settings, program, batches * 1000, batches, BULK_BATCH_BYTES)
     return {"brokers' processor time per GB stored, s": servers["processor_us"] * 1000 / BULK_BATCH_BYTES}
 
