@@ -21,9 +21,13 @@ void SessionHome::Post(Task task) {
   if (executor_ != nullptr) executor_->Post(std::move(task));
 }
 
+// The shard outlives the parts that a request uses, so no timer runs after Stop().
 TimerId SessionHome::PostAt(MonotonicTime when, Task task) {
+  Task guarded = [self = shared_from_this(), task = std::move(task)]() mutable {
+    if (self->executor() != nullptr) task();
+  };
   MutexLock lock(&mu_);
-  return executor_ == nullptr ? kNoTimer : executor_->PostAt(when, std::move(task));
+  return executor_ == nullptr ? kNoTimer : executor_->PostAt(when, std::move(guarded));
 }
 
 // Without the lock, since the task's destructor might post.
