@@ -1,5 +1,6 @@
 #include "base/crc32c.h"
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 
@@ -61,7 +62,8 @@ namespace {
 // from 0.
 constexpr size_t kLongStreamBytes = 2048;
 constexpr size_t kShortStreamBytes = 256;
-static_assert(kLongStreamBytes % 8 == 0 && kShortStreamBytes % 8 == 0);
+constexpr size_t kCacheLineBytes = 64;
+static_assert(kLongStreamBytes % kCacheLineBytes == 0 && kShortStreamBytes % kCacheLineBytes == 0);
 
 // Appends `bytes` zero bytes to a register. This is a linear map, so four tables of 256 entries are
 // enough.
@@ -96,14 +98,24 @@ __attribute__((target("sse4.2"))) uint32_t ExtendThreeStreams(uint32_t crc, cons
                                                               const ZeroShift& shift) {
   const char* p = *at;
   const char* end = p + *length;
-  for (; static_cast<size_t>(end - p) >= 3 * kStreamBytes; p += 3 * kStreamBytes) {
+  constexpr size_t kBlockBytes = 3 * kStreamBytes;
+  for (; static_cast<size_t>(end - p) >= kBlockBytes; p += kBlockBytes) {
+    // The processor doesn't foresee three streams in one page, so the loop asks for the next block.
+    const char* next = p + std::min(kBlockBytes, static_cast<size_t>(end - p) - kBlockBytes);
     uint64_t a = crc;
     uint64_t b = 0;
     uint64_t c = 0;
-    for (size_t i = 0; i < kStreamBytes; i += 8) {
-      a = _mm_crc32_u64(a, LoadWord(p + i));
-      b = _mm_crc32_u64(b, LoadWord(p + kStreamBytes + i));
-      c = _mm_crc32_u64(c, LoadWord(p + 2 * kStreamBytes + i));
+    for (size_t line = 0; line < kStreamBytes; line += kCacheLineBytes) {
+#pragma GCC unroll 3
+      for (int stream = 0; stream < 3; ++stream, next += kCacheLineBytes) {
+        _mm_prefetch(next, _MM_HINT_T1);
+      }
+#pragma GCC unroll 8
+      for (size_t i = 0; i < kCacheLineBytes; i += 8) {
+        a = _mm_crc32_u64(a, LoadWord(p + line + i));
+        b = _mm_crc32_u64(b, LoadWord(p + line + kStreamBytes + i));
+        c = _mm_crc32_u64(c, LoadWord(p + line + 2 * kStreamBytes + i));
+      }
     }
     crc = shift(static_cast<uint32_t>(a)) ^ static_cast<uint32_t>(b);
     crc = shift(crc) ^ static_cast<uint32_t>(c);
