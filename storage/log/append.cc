@@ -206,7 +206,7 @@ std::optional<WriteJob> PartitionLog::Impl::EndWrite(WritePlan plan) {
   return job;
 }
 
-absl::Status PartitionLog::FinishWrite(WriteJob job) {
+absl::Status PartitionLog::FinishWrite(WriteJob job, bool expects_readers) {
   Impl& impl = *impl_;
   CATAMARAN_CHECK(impl.write_in_flight && job.state_ != nullptr, "finished a write that isn't");
   impl.write_in_flight = false;
@@ -245,7 +245,7 @@ absl::Status PartitionLog::FinishWrite(WriteJob job) {
   }
   state.epochs.TrimFront(state.log_start);  // the log can begin within its first batch
   done.producers.MergeInto(&state.producers);
-  impl.AddToTail(done.batches);
+  if (expects_readers) impl.AddToTail(done.batches);
   return absl::OkStatus();
 }
 

@@ -69,6 +69,21 @@ TEST(PartitionLogTest, AppendsStampOffsetsAndReadBack) {
   EXPECT_EQ(h.log().synced_end(), Offset(5));
 }
 
+TEST(PartitionLogTest, ReadsPassOverBatchesThatWereNotCached) {
+  SimFileSystem disk(1);
+  LogHarness h(disk);
+  ASSERT_TRUE(h.Open().ok());
+  const auto append = [&h](bool expects_readers) {
+    StageResult staged = h.log().Stage({{MakeBatch({.records = 1})}}, LeaderEpoch(1), h.now);
+    staged.job->Run();
+    EXPECT_TRUE(h.log().FinishWrite(*std::move(staged.job), expects_readers).ok());
+    const Offset last = h.log().end() - 1;
+    EXPECT_EQ(h.log().PlanRead(last, 1 << 20, h.log().end())->in_memory(), expects_readers);
+    EXPECT_EQ(std::ssize(*h.ReadBatches(Offset(0))), h.log().end().value());
+  };
+  for (const bool expects_readers : {true, false, false, true, false}) append(expects_readers);
+}
+
 TEST(PartitionLogTest, NothingIsVisibleBeforeTheWriteHasFinished) {
   SimFileSystem disk(1);
   LogHarness h(disk);

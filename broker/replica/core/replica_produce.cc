@@ -169,7 +169,8 @@ void ReplicaCore::MaybeStage(const Times& now) {
 void ReplicaCore::OnWriteDone(storage::WriteJob job, const Times& now) {
   CATAMARAN_CHECK(write_in_flight_, identity_.directory);
   const Offset end_before = log_->end();
-  const absl::Status status = log_->FinishWrite(std::move(job));
+  const bool expects_readers = !writing_copies_ || config_.followers_serve_readers;
+  const absl::Status status = log_->FinishWrite(std::move(job), expects_readers);
   if (!writing_copies_) produced_records_ += log_->end() - end_before;
   write_in_flight_ = false;
   std::vector<Waiter> written = std::move(writing_);

@@ -82,6 +82,25 @@ TEST(ReplicaTellTest, TheLeaderDoesNotWakeBeforeItTellsAFollower) {
   EXPECT_GT(pair.core(kFirst).next_deadline(), pair.now().mono + kTellFollowersAfter);
 }
 
+TEST(ReplicaCacheTest, AFollowerWithoutReadersLeavesTheTailCacheToLeaders) {
+  for (const bool readers : {true, false}) {
+    Pair pair;
+    ReplicaConfig config;
+    config.followers_serve_readers = readers;
+    pair.Configure(config);
+    pair.Admit();
+    pair.Write("k", "v");
+    pair.Run(5);
+    const auto is_cached = [&pair](BrokerId id) {
+      auto* const log = const_cast<storage::PartitionLog*>(pair.core(id).log());
+      return log->PlanRead(Offset(0), 1 << 20, log->end())->in_memory();
+    };
+    EXPECT_TRUE(is_cached(kFirst));
+    EXPECT_EQ(is_cached(kSecond), readers);
+    EXPECT_EQ(pair.ValuesOf(kSecond).at("k"), "v");
+  }
+}
+
 // The shard checks an idle replica less often, and a follower that lags is found by such a check.
 TEST(ReplicaIdleTest, OnlyWhileAllAreInSyncAndConnectedAndNothingIsInFlight) {
   Pair pair;

@@ -1,0 +1,122 @@
+// The disk work of a partition's log, and its results. A PartitionLog (partition_log.h) makes each
+// job, which then runs on any thread without the log.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "base/buffer.h"
+#include "base/file_system.h"
+#include "base/ids.h"
+#include "storage/segment/deleted_segment.h"
+
+namespace catamaran::storage {
+
+class PartitionLog;
+
+// One write, self-contained. Runs on any thread.
+class WriteJob {
+ public:
+  WriteJob();
+  WriteJob(WriteJob&&) noexcept;
+  WriteJob& operator=(WriteJob&&) noexcept;
+  ~WriteJob();
+
+  // Writes everything or undoes what it wrote. Blocking. Keeps the status for FinishWrite.
+  void Run();
+  const absl::Status& status() const;
+  // Whether Run() only copies at most 64 KiB into open files. (Only undoing it would sync.)
+  bool is_quick() const;
+
+ private:
+  friend class PartitionLog;
+  struct State;
+  std::unique_ptr<State> state_;
+};
+
+// The files to sync so that everything below `end` is durable. Copyable. If retention has removed a
+// file in the meantime, its sync succeeds: its records aren't needed anymore.
+struct SyncTarget {
+  Offset end{0};
+  std::vector<std::shared_ptr<File>> files;  // usually one: the active segment's log file
+};
+
+// Whole batches, in order. The first one can begin below the requested offset, since the batch that
+// contains it is returned whole.
+struct ReadResult {
+  std::vector<Buffer> batches_runs;  // each run is a concatenation of whole batches
+  size_t bytes = 0;
+  bool from_disk = false;
+  Offset next_offset{0};  // where the next read continues
+};
+
+class ReadJob {
+ public:
+  ReadJob();
+  ReadJob(ReadJob&&) noexcept;
+  ReadJob& operator=(ReadJob&&) noexcept;
+  ~ReadJob();
+
+  // True if the batches are in memory (tail cache). Run() then does no I/O and can be called on the
+  // shard.
+  bool in_memory() const;
+  // Checks each batch's header and binding. If one is wrong, returns kCorruptLog, and the caller
+  // must pass that to ReportCorruption().
+  absl::StatusOr<ReadResult> Run();
+
+ private:
+  friend class PartitionLog;
+  struct State;
+  std::unique_ptr<State> state_;
+};
+
+// The result of verifying stored batches.
+struct ScrubResult {
+  Offset next{0};        // all requested batches before it are intact
+  bool damaged = false;  // no intact batch with a matching binding begins at `next`
+  uint64_t bytes = 0;    // read
+  uint32_t digest = 0;   // CRC-32C over the bindings of all batches, extended
+  // Where the damage begins: the position in the log file, the batch's number, and the segment.
+  uint64_t position = 0;
+  uint64_t ordinal = 0;
+  std::shared_ptr<const void> segment;
+};
+
+// The compaction work of one job.
+struct CompactionProgress {
+  int64_t bytes_read = 0;
+  int64_t bytes_freed = 0;
+  bool run_ended = false;
+  Offset forgotten_before{0};  // this job might have removed tombstones below it. 0: none
+};
+
+// Roll, retention, checkpoint, compaction, deletion, scrub: anything slow. At most one in flight
+// per log.
+class MaintenanceJob {
+ public:
+  MaintenanceJob();
+  MaintenanceJob(MaintenanceJob&&) noexcept;
+  MaintenanceJob& operator=(MaintenanceJob&&) noexcept;
+  ~MaintenanceJob();
+  void Run();
+  const absl::Status& status() const;
+  // The number of segments that it removes because of retention or delete-records.
+  size_t segments_to_remove() const;
+  // The segments whose last readable record it deletes. Each is reported once in the life of a log.
+  // The file of the active segment is removed later.
+  const std::vector<DeletedSegment>& deleted_segments() const;
+  // The result of a job of TakeScrub() that has run, otherwise null.
+  const ScrubResult* scrubbed() const;
+  CompactionProgress compaction() const;
+
+ private:
+  friend class PartitionLog;
+  struct State;
+  std::unique_ptr<State> state_;
+};
+
+}  // namespace catamaran::storage
