@@ -84,7 +84,7 @@ catamaran_library(
   DEPS catamaran_broker_node catamaran_broker_control catamaran_broker_quorum catamaran_internal_proto
        catamaran_admission catamaran_grpc_pollers gRPC::grpc++_reflection
   GRPC)
-catamaran_library(NAME catamaran_grpc_pollers SOURCES runtime/grpc_pollers.cc GRPC)
+catamaran_library(NAME catamaran_grpc_pollers SOURCES runtime/grpc_pollers.cc DEPS catamaran_net GRPC)
 catamaran_library(NAME catamaran_listen SOURCES runtime/host_port.cc runtime/listen.cc DEPS catamaran_net)
 # Connections between nodes.
 catamaran_library(

@@ -15,6 +15,8 @@ namespace {
 // Events of sockets that are handled while tasks wait.
 constexpr int kEventsPerPollMax = 64;
 
+thread_local EventLoop* current_loop = nullptr;
+
 }  // namespace
 
 struct EventLoop::Reactor {
@@ -26,6 +28,7 @@ struct EventLoop::Reactor {
 
 EventLoop::EventLoop(std::string thread_name, Clock& clock)
     : TaskLoop(clock), reactor_(std::make_unique<Reactor>()) {
+  Post([this] { current_loop = this; });
   Start(std::move(thread_name));
 }
 
@@ -36,6 +39,8 @@ EventLoop& EventLoop::Of(Executor* executor) {
   CATAMARAN_CHECK(loop != nullptr, "sockets need an event loop");
   return *loop;
 }
+
+EventLoop* EventLoop::Current() { return current_loop; }
 
 void EventLoop::Call(Task task) {
   CATAMARAN_CHECK(!IsCurrent(), "a loop can't wait for itself");

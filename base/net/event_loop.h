@@ -22,6 +22,9 @@ class EventLoop final : public TaskLoop {
   // `executor` must be an EventLoop.
   static EventLoop& Of(Executor* executor);
 
+  // The loop that the calling thread runs, or null.
+  static EventLoop* Current();
+
   // Runs `task` on the loop and waits for it. From another thread.
   void Call(Task task);
 

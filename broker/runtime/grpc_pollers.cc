@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <thread>
 
+#include "base/net/event_loop.h"
 #include "grpc/grpc.h"
 #include "grpcpp/completion_queue.h"
 
@@ -13,14 +14,17 @@ namespace {
 
 constexpr unsigned kPollersMax = 16;
 
+void RunCallback(void* tag, int success) {
+  auto* const callback = static_cast<grpc_completion_queue_functor*>(tag);
+  callback->functor_run(callback, success);
+}
+
 [[noreturn]] void RunCallbacks(grpc_completion_queue* queue) {
   pthread_setname_np(pthread_self(), kGrpcPollerName);
   for (;;) {
     const grpc_event event =
         grpc_completion_queue_next(queue, gpr_inf_future(GPR_CLOCK_MONOTONIC), nullptr);
-    if (event.type != GRPC_OP_COMPLETE) continue;
-    auto* const callback = static_cast<grpc_completion_queue_functor*>(event.tag);
-    callback->functor_run(callback, event.success);
+    if (event.type == GRPC_OP_COMPLETE) RunCallback(event.tag, event.success);
   }
 }
 
@@ -37,6 +41,22 @@ grpc::CompletionQueue* CallbackQueue() {
 }  // namespace
 
 void StartGrpcPollers() { CallbackQueue(); }
+
+CallbackOnThisLoop::CallbackOnThisLoop() {
+  if (EventLoop::Current() == nullptr) return;
+  grpc_completion_queue_thread_local_cache_init(CallbackQueue()->cq());
+}
+
+// Posted, because the caller might hold a lock that the callback takes.
+CallbackOnThisLoop::~CallbackOnThisLoop() {
+  EventLoop* const loop = EventLoop::Current();
+  if (loop == nullptr) return;
+  void* tag = nullptr;
+  int success = 0;
+  if (grpc_completion_queue_thread_local_cache_flush(CallbackQueue()->cq(), &tag, &success) != 0) {
+    loop->Post([tag, success] { RunCallback(tag, success); });
+  }
+}
 
 }  // namespace catamaran::broker
 

@@ -13,4 +13,16 @@ inline constexpr char kGrpcPollerName[] = "grpc-poller";
 // until the process ends. Thread-safe.
 void StartGrpcPollers();
 
+// Wrap the start of a write in this. A small write ends within its start, and to wake a poller for
+// its callback costs as much as the write. On an event loop, the first callback that becomes due in
+// this scope runs as a task of that loop instead. Rarely it's another one of the same connection.
+// So the loop must run until the server has shut down. On other threads, this has no effect.
+class CallbackOnThisLoop {
+ public:
+  CallbackOnThisLoop();
+  ~CallbackOnThisLoop();
+  CallbackOnThisLoop(const CallbackOnThisLoop&) = delete;
+  CallbackOnThisLoop& operator=(const CallbackOnThisLoop&) = delete;
+};
+
 }  // namespace catamaran::broker

@@ -27,7 +27,7 @@ catamaran_test(
   GRPC)
 catamaran_test(
   NAME peer_transport_test
-  SOURCES peer_contract_test.cc peer_opening_test.cc peer_part_test.cc peer_transport_test.cc
+  SOURCES grpc_pollers_test.cc peer_contract_test.cc peer_opening_test.cc peer_part_test.cc peer_transport_test.cc
   DEPS catamaran_peer_transport catamaran_sim
   GRPC)
 catamaran_test(

@@ -9,6 +9,7 @@
 #include "base/mutex.h"
 #include "broker/front/api/stream.h"
 #include "broker/front/grpc/unary_call.h"
+#include "broker/runtime/grpc_pollers.h"
 
 namespace catamaran::broker {
 
@@ -130,9 +131,10 @@ class StreamCarrier final : public StreamWriter<Response>,
     return Step::kNone;
   }
 
-  const grpc::ByteBuffer* EncodeCurrent() {
+  void WriteCurrent(grpc::WriteOptions options) {
     current_.encoded = Encode(std::exchange(current_.response, Response()));
-    return &current_.encoded;
+    const CallbackOnThisLoop without_a_poller;
+    reactor_->StartWrite(&current_.encoded, options);
   }
 
   void Pump() {
@@ -150,11 +152,11 @@ class StreamCarrier final : public StreamWriter<Response>,
           reactor_->StartRead(&request_);
           break;
         case Step::kWrite:
-          reactor_->StartWrite(EncodeCurrent());
+          WriteCurrent(grpc::WriteOptions());
           break;
         // More follows at once: let gRPC gather it into one system call.
         case Step::kWriteMore:
-          reactor_->StartWrite(EncodeCurrent(), grpc::WriteOptions().set_buffer_hint());
+          WriteCurrent(grpc::WriteOptions().set_buffer_hint());
           break;
         case Step::kFinish:
           reactor_->Finish(ToGrpcStatus(final_status()));

@@ -80,6 +80,8 @@ class UnaryReactor final : public grpc::ServerUnaryReactor {
  public:
   UnaryReactor(grpc::CallbackServerContext* context, std::shared_ptr<CallCancellation> cancellation)
       : context_(context), cancellation_(std::move(cancellation)) {}
+  // Neither reaction blocks. Otherwise gRPC would wake one more thread for each.
+  bool InternalInlineable() override { return true; }
   void OnCancel() override { cancellation_->Cancel(); }
   void OnDone() override {
     if (untaken_ != nullptr) untaken_->Done();
