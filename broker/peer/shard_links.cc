@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "base/error.h"
+#include "base/periodic.h"
 #include "broker/replica/core/replica_limits.h"
 
 namespace catamaran::broker {
@@ -186,7 +187,8 @@ void ShardLinks::OnBeat() {
     }
   }
   beating_ = !links_.empty();
-  if (beating_) executor_->PostAt(now + options_.heartbeat_interval, [this] { OnBeat(); });
+  if (!beating_) return;
+  executor_->PostAt(NextPeriod(now, options_.heartbeat_interval), [this] { OnBeat(); });
 }
 
 // ---- as a follower ----

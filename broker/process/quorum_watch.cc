@@ -4,19 +4,20 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/periodic.h"
 #include "base/text.h"
 
 namespace catamaran::broker {
 namespace {
 
-constexpr Duration kLookInterval = std::chrono::milliseconds(500);
+constexpr Duration kLookInterval = std::chrono::milliseconds(400);
 
 }  // namespace
 
 void QuorumWatch::Start() {
   if (options_.metadata->node() == nullptr) return;
   Look();
-  options_.executor->PostAt(options_.clock->Now() + kLookInterval, [this] { Start(); });
+  options_.executor->PostAt(NextPeriod(options_.clock->Now(), kLookInterval), [this] { Start(); });
 }
 
 void QuorumWatch::Look() {

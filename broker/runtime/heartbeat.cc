@@ -2,12 +2,14 @@
 
 #include <utility>
 
+#include "base/periodic.h"
+
 namespace catamaran::broker {
 
 void Heartbeats::Turn(const std::shared_ptr<Beat>& beat) {
   MonotonicTime now = beat->clock->Now();
   beat->last.store(now.since_start.count(), std::memory_order_relaxed);
-  beat->executor->PostAt(now + kHeartbeatInterval, [beat] { Turn(beat); });
+  beat->executor->PostAt(NextPeriod(now, kHeartbeatInterval), [beat] { Turn(beat); });
 }
 
 void Heartbeats::Watch(std::string name, Executor* executor) {

@@ -2,6 +2,7 @@
 // periodic tasks.
 #include <utility>
 
+#include "base/periodic.h"
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/partition_rules.h"
 #include "metadata/service/call_codec.h"
@@ -22,7 +23,8 @@ void MetadataService::Impl::EndSession() { own_session_.reset(); }
 void MetadataService::Impl::ArmSessionTick() {
   if (session_tick_armed_ || (!own_session_ && !sessions_.active())) return;
   session_tick_armed_ = true;
-  executor()->PostAt(Now() + options_.sessions.interval(), [weak = weak_from_this()] {
+  const MonotonicTime next = NextPeriod(Now(), options_.sessions.interval());
+  executor()->PostAt(next, [weak = weak_from_this()] {
     auto self = weak.lock();
     if (self == nullptr || self->node_ == nullptr) return;
     self->session_tick_armed_ = false;

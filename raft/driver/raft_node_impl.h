@@ -23,7 +23,7 @@ namespace catamaran::raft {
 inline constexpr Duration kNetworkTick = std::chrono::milliseconds(50);
 // While all members are voters, have a leader and are connected. Most of what an idle node costs
 // is waking up.
-inline constexpr Duration kCalmNetworkTick = std::chrono::milliseconds(250);
+inline constexpr Duration kCalmNetworkTick = std::chrono::milliseconds(200);
 inline constexpr Duration kJoinInterval = std::chrono::seconds(1);
 // Minimum interval at which the founder asks a node for its pledge.
 inline constexpr Duration kAskPledgeInterval = std::chrono::milliseconds(100);

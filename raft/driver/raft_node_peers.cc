@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "base/periodic.h"
 #include "raft/core/encoding.h"
 #include "raft/driver/raft_node_impl.h"
 
@@ -66,7 +67,8 @@ void RaftNode::Impl::Tick() {
   }
   const bool calm = state_ == NodeState::kRunning && core_->leader() &&
                     core_->membership().learners.empty() && network_->AllLinksUp();
-  options_.executor->PostAt(now + (calm ? kCalmNetworkTick : kNetworkTick), [this, alive = alive_] {
+  const MonotonicTime next = calm ? NextPeriod(now, kCalmNetworkTick) : now + kNetworkTick;
+  options_.executor->PostAt(next, [this, alive = alive_] {
     if (*alive) Tick();
   });
 }

@@ -7,6 +7,7 @@
 #include <cstdio>
 
 #include "base/duration_text.h"
+#include "base/periodic.h"
 #include "gtest/gtest.h"
 
 namespace catamaran {
@@ -54,6 +55,14 @@ TEST(DurationTextTest, OneUnitThatIsLargeEnough) {
   EXPECT_EQ(InWords(minutes(2)), "2 minutes");
   EXPECT_EQ(InWords(hours(47)), "47 hours");
   EXPECT_EQ(InWords(hours(-24 * 30) + std::chrono::seconds(2)), "30 days");
+}
+
+TEST(NextPeriodTest, IsTheFirstMultipleAfterNow) {
+  const auto at = [](int ms) { return MonotonicTime{std::chrono::milliseconds(ms)}; };
+  const Duration interval = std::chrono::milliseconds(200);
+  EXPECT_EQ(NextPeriod(at(0), interval), at(200));
+  EXPECT_EQ(NextPeriod(at(399), interval), at(400));
+  EXPECT_EQ(NextPeriod(at(400), interval), at(600));
 }
 
 }  // namespace

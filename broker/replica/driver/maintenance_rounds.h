@@ -19,6 +19,10 @@ namespace catamaran::broker {
 
 inline constexpr Duration kMaintenanceRound = std::chrono::seconds(2);
 inline constexpr int kMaintenanceStepsPerRound = 10;
+inline constexpr Duration kMaintenanceStep = kMaintenanceRound / kMaintenanceStepsPerRound;
+// A step in which all replicas skip their turn is taken with the one before: the shard sleeps
+// longer.
+inline constexpr int kStepsTogetherMax = 5;
 // An idle replica skips one turn for each so many replicas of its shard, but it is checked at least
 // once in kIdleMaintenanceIntervalMax.
 inline constexpr size_t kReplicasPerSkippedTurn = 100;
@@ -31,6 +35,7 @@ class MaintenanceRounds {
   struct Step {
     std::vector<std::shared_ptr<Replica>> due;
     bool ends_round = false;
+    int steps = 0;  // taken together: so many times kMaintenanceStep pass until the next call
   };
 
   void Add(std::shared_ptr<Replica> replica) {
@@ -54,21 +59,11 @@ class MaintenanceRounds {
     SetSkips(replica, std::min(turns_.size() / kReplicasPerSkippedTurn, kSkipsMax));
   }
 
-  // Call kMaintenanceStepsPerRound times in a round.
   Step TakeStep() {
-    const size_t count =
-        (turns_.size() + kMaintenanceStepsPerRound - 1) / kMaintenanceStepsPerRound;
     Step step;
-    for (const size_t end = std::min(next_ + count, turns_.size()); next_ < end; ++next_) {
-      Turn& turn = turns_[next_];
-      if (turn.skips == 0) {
-        step.due.push_back(turn.replica);
-      } else {
-        --turn.skips;
-      }
-    }
-    step.ends_round = next_ == turns_.size();
-    if (step.ends_round) next_ = 0;
+    do {
+      Advance(&step);
+    } while (step.steps < kStepsTogetherMax && AllSkipNextStep());
     return step;
   }
 
@@ -78,6 +73,29 @@ class MaintenanceRounds {
     size_t skips = 0;
   };
 
+  size_t EndOfNextStep() const {
+    const size_t count =
+        (turns_.size() + kMaintenanceStepsPerRound - 1) / kMaintenanceStepsPerRound;
+    return std::min(next_ + count, turns_.size());
+  }
+  bool AllSkipNextStep() const {
+    return std::all_of(turns_.data() + next_, turns_.data() + EndOfNextStep(),
+                       [](const Turn& turn) { return turn.skips > 0; });
+  }
+  void Advance(Step* step) {
+    for (const size_t end = EndOfNextStep(); next_ < end; ++next_) {
+      Turn& turn = turns_[next_];
+      if (turn.skips == 0) {
+        step->due.push_back(turn.replica);
+      } else {
+        --turn.skips;
+      }
+    }
+    ++step->steps;
+    if (next_ < turns_.size()) return;
+    step->ends_round = true;
+    next_ = 0;
+  }
   void SetSkips(const Replica& replica, size_t skips) {
     if (replica.turn.has_value()) turns_[*replica.turn].skips = skips;
   }

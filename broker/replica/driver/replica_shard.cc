@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/periodic.h"
 #include "broker/clocks/clock_watch.h"
 #include "metadata/image/kafka_settings.h"
 
@@ -224,7 +225,7 @@ void ReplicaShard::Start(std::shared_ptr<const std::vector<std::string>> directo
                              const std::shared_ptr<const metadata::MetadataDelta>& delta) {
           if (auto shard = weak.lock()) shard->ApplyDelta(image, *delta);
         });
-    self->ScheduleMaintenance();
+    self->ScheduleMaintenance(1);
     self->ScheduleScrub(self->scrub_.round_min / kFirstScrubPart);
   });
 }
@@ -439,11 +440,11 @@ void ReplicaShard::OnDeadlines() {
   StartWaitingReads();
 }
 
-void ReplicaShard::ScheduleMaintenance() {
-  executor_->PostAt(seams_.clock->Now() + kMaintenanceRound / kMaintenanceStepsPerRound,
-                    [weak = weak_from_this()]() {
-                      if (auto self = weak.lock()) self->OnMaintenanceStep();
-                    });
+void ReplicaShard::ScheduleMaintenance(int steps) {
+  const MonotonicTime next = NextPeriod(seams_.clock->Now(), kMaintenanceStep);
+  executor_->PostAt(next + (steps - 1) * kMaintenanceStep, [weak = weak_from_this()]() {
+    if (auto self = weak.lock()) self->OnMaintenanceStep();
+  });
 }
 
 void ReplicaShard::OnMaintenanceStep() {
@@ -452,7 +453,7 @@ void ReplicaShard::OnMaintenanceStep() {
   const auto step = maintenance_.TakeStep();
   for (const ReplicaRef& replica : step.due) Maintain(replica, now);
   if (step.ends_round) compaction_lag_ms_ = std::exchange(compaction_lag_next_ms_, 0);
-  ScheduleMaintenance();
+  ScheduleMaintenance(step.steps);
 }
 
 void ReplicaShard::Maintain(const ReplicaRef& replica, const Times& now) {

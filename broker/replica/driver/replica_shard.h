@@ -189,7 +189,7 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   void Arm(const ReplicaRef& replica);
   void ArmTimer(MonotonicTime when);
   void OnDeadlines();
-  void ScheduleMaintenance();
+  void ScheduleMaintenance(int steps);
   void ScheduleScrub(Duration after);
   void OnScrubStep();
   void OnMaintenanceStep();

@@ -22,14 +22,18 @@ class MaintenanceRoundsTest : public testing::Test {
       ++replica->checks;
       if (idle) rounds.Rest(*replica);
     }
+    ++wake_ups;
+    elapsed += step.steps * kMaintenanceStep;
     return step.ends_round;
   }
   void Run(Duration time, bool idle) {
-    for (int i = 0; i < time / kMaintenanceRound * kMaintenanceStepsPerRound; ++i) Step(idle);
+    for (const Duration end = elapsed + time; elapsed < end;) Step(idle);
   }
 
   MaintenanceRounds<Checked> rounds;
   std::vector<std::shared_ptr<Checked>> all;
+  Duration elapsed{};
+  int wake_ups = 0;
 };
 
 TEST_F(MaintenanceRoundsTest, IdleReplicasOfASmallShardSkipNothing) {
@@ -44,11 +48,21 @@ TEST_F(MaintenanceRoundsTest, IdleReplicasOfALargeShardAreCheckedOnceAMinute) {
   for (const auto& replica : all) ASSERT_EQ(replica->checks, 3);
 }
 
+TEST_F(MaintenanceRoundsTest, AShardWakesOnceASecondWhileNoReplicaIsDue) {
+  Run(std::chrono::seconds(10), /*idle=*/true);
+  EXPECT_EQ(wake_ups, 10);
+  Add(3'000);
+  Run(kMaintenanceRound, /*idle=*/true);
+  wake_ups = 0;
+  Run(std::chrono::seconds(10), /*idle=*/true);
+  EXPECT_EQ(wake_ups, 10);
+}
+
 TEST_F(MaintenanceRoundsTest, AReplicaThatWakesTakesEveryTurnAgain) {
   Add(1'000);
   Run(kMaintenanceRound, /*idle=*/true);
   rounds.Wake(*all[500]);
-  Run(2 * kMaintenanceRound, /*idle=*/false);
+  Run(3 * kMaintenanceRound - elapsed, /*idle=*/false);
   EXPECT_EQ(all[500]->checks, 3);
   EXPECT_EQ(all[501]->checks, 1);
 }
