@@ -3,6 +3,7 @@ project(catamaran VERSION 0.2.0 LANGUAGES CXX)
 
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_CURRENT_SOURCE_DIR}/cmake")
 include(CatamaranOptions)
+include(CatamaranStatic)
 include(CatamaranTargets)
 
 find_package(Threads REQUIRED)

@@ -139,3 +139,11 @@ catamaran_binary(
   DEPS catamaran_broker_parts catamaran_broker_config catamaran_broker_process catamaran_broker_recover catamaran_broker_rpc
        catamaran_kafka catamaran_peer_transport catamaran_raft_rocks jemalloc
   GRPC)
+catamaran_link_statically(
+  catamarand
+  ALSO rocksdb
+  WHOLE grpc++_reflection jemalloc_pic
+  REPLACEMENTS catamaran_grpc_pollers)
+if(CATAMARAN_STATIC)
+  target_link_libraries(catamarand PRIVATE bz2)  # for RocksDB
+endif()

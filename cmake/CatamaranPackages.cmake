@@ -13,6 +13,11 @@ set(CPACK_DEB_COMPONENT_INSTALL ON)
 # What the files are moved to for Debian, with changelog, copyright and man pages.
 set(CPACK_PRE_BUILD_SCRIPTS ${PROJECT_SOURCE_DIR}/cmake/stage_debian.cmake)
 set(CPACK_CATAMARAN_SOURCE ${PROJECT_SOURCE_DIR})
+# The libraries that are part of the programs (CatamaranStatic.cmake), as Debian's packages.
+if(CATAMARAN_STATIC)
+  set(CPACK_CATAMARAN_CLI_CONTAINS libabsl-dev libgrpc-dev libprotobuf-dev)
+  set(CPACK_CATAMARAN_BROKER_CONTAINS ${CPACK_CATAMARAN_CLI_CONTAINS} libjemalloc-dev librocksdb-dev)
+endif()
 # Nothing but the components' own targets is built.
 set(CMAKE_SKIP_INSTALL_ALL_DEPENDENCY ON)
 

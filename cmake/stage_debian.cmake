@@ -54,6 +54,12 @@ foreach(component IN LISTS CPACK_COMPONENTS_ALL)
   file(WRITE ${documents}/copyright
        "Catamaran ${CPACK_PACKAGE_VERSION}, ${CPACK_DEBIAN_PACKAGE_HOMEPAGE}\n"
        "Copyright (C) 2026 ${CPACK_PACKAGE_VENDOR}\n\n${licence}")
+  foreach(library IN LISTS CPACK_CATAMARAN_${upper}_CONTAINS)
+    execute_process(COMMAND dpkg-query --show "--showformat=\${Version}" ${library} OUTPUT_VARIABLE version
+                    COMMAND_ERROR_IS_FATAL ANY)
+    file(COPY_FILE /usr/share/doc/${library}/copyright ${documents}/copyright.${library})
+    file(APPEND ${documents}/copyright "\nThe program contains ${library} ${version}. See copyright.${library}.\n")
+  endforeach()
   file(WRITE ${documents}/changelog.Debian
        "catamaran (${CPACK_PACKAGE_VERSION}) unstable; urgency=medium\n\n"
        "  * CHANGELOG.md in the source has the changes.\n\n"

@@ -14,7 +14,7 @@ readonly INSTALL_ATTEMPTS=3
 readonly BUILD_PACKAGES=(
   ca-certificates ccache cmake dpkg-dev g++ help2man mold ninja-build pkg-config python3
   libabsl-dev libgrpc++-dev libprotobuf-dev libre2-dev protobuf-compiler protobuf-compiler-grpc
-  liblz4-dev libsnappy-dev libzstd-dev zlib1g-dev
+  libbz2-dev liblz4-dev libsnappy-dev libzstd-dev zlib1g-dev
   libcli11-dev libfmt-dev libspdlog-dev libtomlplusplus-dev nlohmann-json3-dev
   libasio-dev libcpp-httplib-dev libjemalloc-dev librocksdb-dev libssl-dev prometheus-cpp-dev
 )

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Creates the root directory of the container image: the programs of the Debian packages, their libraries, and a user.
+# Creates the root of the container image: the programs of the Debian packages, their libraries, licenses and a user.
 #
 #   deploy/stage-image.sh PACKAGES ROOT     from the packages in the folder PACKAGES into the new folder ROOT
 set -euo pipefail
@@ -26,7 +26,8 @@ mkdir -p "$root"
 for program in catamarand catamaran; do
   package=catamaran
   [[ $program == catamaran ]] || package=catamaran-broker
-  dpkg-deb --fsys-tarfile "$packages/$package"_*.deb | tar -x -C "$root" "./usr/bin/$program"
+  dpkg-deb --fsys-tarfile "$packages/$package"_*.deb |
+    tar -x -C "$root" --wildcards "./usr/bin/$program" "./usr/share/doc/$package/copyright*"
   copy_libraries "$root/usr/bin/$program"
 done
 install -D -m 644 deploy/k8s/base/broker.toml "$root/etc/catamaran/broker.toml"

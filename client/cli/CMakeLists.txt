@@ -20,6 +20,7 @@ if(TARGET catamaran_client)
             command/dev_commands.cc dev/dev_start.cc command/doctor_command.cc command/group_commands.cc command/group_consume.cc command/health_commands.cc main.cc command/partition_commands.cc command/produce_command.cc
             command/quorum_commands.cc command/session.cc command/topic_commands.cc report/topic_report.cc
     DEPS catamaran_cli_arguments catamaran_client)
+  catamaran_link_statically(catamaran)
   set_source_files_properties(command/completion_command.cc
     PROPERTIES COMPILE_DEFINITIONS "CATAMARAN_VERSION=\"${PROJECT_VERSION}\"")
 endif()

@@ -11,6 +11,8 @@ if(TARGET catamarand AND TARGET catamaran)
     COMMAND ${CATAMARAN_PYTHON} tests/deploy/monitoring_test.py ${programs})
   catamaran_check(NAME deploy_lifecycle_test LABELS deploy TIMEOUT 600
     COMMAND ${CATAMARAN_PYTHON} tests/deploy/lifecycle_test.py ${programs})
+  catamaran_check(NAME deploy_programs_test LABELS deploy TIMEOUT 120
+    COMMAND ${CATAMARAN_PYTHON} tests/deploy/programs_test.py ${programs})
   catamaran_check(NAME deploy_image_test LABELS deploy TIMEOUT 120
     COMMAND ${CATAMARAN_PYTHON} tests/deploy/image_test.py ${PROJECT_BINARY_DIR})
   set_tests_properties(deploy_manifests_test deploy_monitoring_test deploy_lifecycle_test deploy_image_test
