@@ -138,10 +138,11 @@ struct SimDisk {
   }
 
   void MakeNamesDurable(const NodePtr& directory) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu) {
-    directory->durable_names = directory->names;
+    size_t edits = 0;
     for (Change& change : pending) {
-      std::erase_if(change, [&](const Edit& edit) { return edit.directory == directory; });
+      edits += std::erase_if(change, [&](const Edit& edit) { return edit.directory == directory; });
     }
+    if (edits > 0) directory->durable_names = directory->names;
     std::erase_if(pending, [](const Change& change) { return change.empty(); });
   }
 

@@ -103,6 +103,8 @@ void SimFileData::Resize(uint64_t size) {
 }
 
 void SimFileData::Sync() {
+  // A sync of everything comes here for each file, and tiny segments make thousands.
+  if (dirty_.empty() && truncated_to_ == kNotTruncated && durable_.size() == live_.size()) return;
   if (truncated_to_ < durable_.size()) durable_.Resize(truncated_to_);
   for (uint64_t i : dirty_) {
     if (i < live_.sector_count()) durable_.ShareSector(live_, i);
