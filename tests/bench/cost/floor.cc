@@ -3,6 +3,9 @@
 // it and answer, and then the leader answers. Each server is a process with one thread and one
 // epoll loop, on plain TCP. The client has one thread, which waits until each record is due.
 // Prints what the three servers together and the client use for a batch, as a line of JSON each.
+//
+// With `read` in place of the rate: the least that a read costs. One server reads the batches from
+// the page cache, computes their checksums, and sends them.
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
 #include <poll.h>
@@ -19,6 +22,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "base/crc32c.h"
 
 namespace catamaran {
 namespace {
@@ -74,10 +78,15 @@ Connection Connect() {
   return connection;
 }
 
-void Serve(const Load& load, int source, const std::vector<int>& followers) {
+int MakeLog(const Load& load) {
   std::string path = load.directory + "/floor-" + std::string(6, 'X');
   const int log = mkstemp(path.data());
   Require(log >= 0 && unlink(path.c_str()) == 0, path.c_str());
+  return log;
+}
+
+void Serve(const Load& load, int source, const std::vector<int>& followers) {
+  const int log = MakeLog(load);
   const int loop = epoll_create1(0);
   epoll_event event{EPOLLIN, {}};
   Require(epoll_ctl(loop, EPOLL_CTL_ADD, source, &event) == 0, "epoll_ctl");
@@ -149,6 +158,30 @@ void Measure(const Load& load) {
   PrintUsage("client", RUSAGE_SELF, load);
 }
 
+void MeasureReads(const Load& load) {
+  const int log = MakeLog(load);
+  std::string batch(load.batch_bytes, 'x');
+  const uint32_t checksum = Crc32c(batch);
+  for (int64_t i = 0; i < load.batches; ++i) Write(log, batch);
+  const Connection connection = Connect();
+  const pid_t server = fork();
+  Require(server >= 0, "fork");
+  close(server == 0 ? connection.client : connection.server);
+  for (int64_t i = 0; i < load.batches; ++i) {
+    if (server != 0) {
+      Receive(connection.client, &batch);
+      continue;
+    }
+    const ssize_t size = std::ssize(batch);
+    Require(pread(log, batch.data(), batch.size(), i * size) == size, "pread");
+    Require(Crc32c(batch) == checksum, "checksum");
+    Write(connection.server, batch);
+  }
+  if (server == 0) _exit(0);
+  wait(nullptr);
+  PrintUsage("servers", RUSAGE_CHILDREN, load);
+}
+
 // 0: the word isn't a valid count.
 int64_t ParseCount(const char* word) {
   char* end = nullptr;
@@ -166,10 +199,11 @@ int main(int argc, char** argv) {
     load = {argv[1], ParseCount(argv[2]), ParseCount(argv[3]),
             static_cast<size_t>(ParseCount(argv[4]))};
   }
-  if (load.rate == 0 || load.batches == 0 || load.batch_bytes == 0) {
-    std::fputs("Usage: cost_floor DIRECTORY BATCHES_PER_SECOND BATCHES BATCH_BYTES\n", stderr);
+  const bool reads = argc == 5 && std::string_view(argv[2]) == "read";
+  if ((load.rate == 0 && !reads) || load.batches == 0 || load.batch_bytes == 0) {
+    std::fputs("Usage: cost_floor DIRECTORY BATCHES_PER_SECOND|read BATCHES BATCH_BYTES\n", stderr);
     return 2;
   }
-  catamaran::Measure(load);
+  reads ? catamaran::MeasureReads(load) : catamaran::Measure(load);
   return 0;
 }

@@ -19,7 +19,7 @@ WARM_UP_SECONDS = 1
 BULK_RECORDS = 500_000
 BULK_BATCH_BYTES = 256 * 1024
 IDLE_PARTITIONS = 3000
-IDLE_SETTLE_SECONDS = 3
+IDLE_SETTLE_SECONDS = 8  # new replicas have had their first maintenance, and the allocator has returned memory
 
 BATCH_TIME = "brokers' processor time per small batch, us"
 BATCH_SWITCHES = "brokers' context switches per small batch"
@@ -168,11 +168,14 @@ def bulk(settings: Settings, programs: Programs) -> Figures:
 
 
 def bulk_floor(settings: Settings, program: str) -> Figures:
-    """The time of the kernel alone, which copies each byte through three sockets and into three files."""
+    """Each byte is copied through three sockets into three files. To read it, from one file into one socket."""
     batches = BULK_RECORDS * RECORD_BYTES // BULK_BATCH_BYTES
     use_free_memory()
     servers, _ = run_floor(settings, program, batches * 1000, batches, BULK_BATCH_BYTES)
-    return {"brokers' processor time per GB stored, s": servers["processor_us"] * 1000 / BULK_BATCH_BYTES}
+    reader = json.loads(machine.run([program, str(settings.data), "read", str(batches), str(BULK_BATCH_BYTES)],
+                                    seconds_max=600))
+    return {f"brokers' processor time per GB {verb}, s": used["processor_us"] * 1000 / BULK_BATCH_BYTES
+            for verb, used in (("stored", servers), ("read", reader))}
 
 
 def idle_figures(settings: Settings, brokers: Cluster, name: str) -> Figures:
