@@ -253,7 +253,9 @@ TEST(RpcStreamTest, AbandonedStreamsAreForgotten) {
     append->Finish();
   }
   MonotonicTime deadline = SystemClock().Now() + std::chrono::seconds(10);
-  while (broker.admission().calls() > 0 && SystemClock().Now() < deadline) {
+  // The gauge changes after the count of calls.
+  while ((broker.admission().calls() > 0 || broker.counters().Get(Gauge::kOpenStreams) > 0) &&
+         SystemClock().Now() < deadline) {
     std::this_thread::yield();
   }
   EXPECT_EQ(broker.admission().calls(), 0);

@@ -117,9 +117,10 @@ class StartStopTest : public testing::Test {
     }
     return **answer;
   }
+  // By its own image: that of another broker can be behind.
   int LedBy(int broker) {
     int led = 0;
-    for (const auto& partition : At(1).metadata()->image()->FindTopic(kTopic)->partitions) {
+    for (const auto& partition : At(broker).metadata()->image()->FindTopic(kTopic)->partitions) {
       led += partition.leader == BrokerId(broker) ? 1 : 0;
     }
     return led;
