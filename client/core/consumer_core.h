@@ -20,6 +20,7 @@
 #include "client/core/messages.h"
 #include "client/core/metadata_core.h"
 #include "client/core/partition_reader.h"
+#include "client/core/patience.h"
 
 namespace catamaran::client::core {
 
@@ -149,6 +150,7 @@ class ConsumerCore {
     bool is_fetch = false;
     MonotonicTime sent_at;
     MonotonicTime deadline;
+    Patience patience;
     std::vector<TopicPartition> partitions;
   };
   using Targets = std::map<BrokerId, std::vector<std::pair<const TopicPartition*, Partition*>>>;
@@ -164,11 +166,14 @@ class ConsumerCore {
   StartPosition LookupOf(const Partition& partition) const;
   void SendLookups(const Targets& targets, MonotonicTime now, Output* output);
   void SendFetches(Targets targets, MonotonicTime now, Output* output);
-  CorrelationId NewRequest(Request request, MonotonicTime deadline, MonotonicTime now);
+  // `wait_max`: how long the broker is asked to wait for records.
+  CorrelationId NewRequest(Request request, Duration wait_max, MonotonicTime now);
   std::optional<Request> TakeRequest(CorrelationId correlation);
   // Returns the partition if this is its current request.
   Partition* Claim(const TopicPartition& name, CorrelationId correlation);
   void GiveUpRequests(MonotonicTime now);
+  void LeaveSilentBrokers(MonotonicTime now);
+  static void LeaveNear(Partition* partition, MonotonicTime now);
   // `asked` is the broker that answered.
   void AcceptFetch(const TopicPartition& name, Partition* partition, BrokerId asked,
                    FetchResult result, MonotonicTime now);

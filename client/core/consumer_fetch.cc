@@ -67,6 +67,7 @@ LeaderEpoch LastEpochIn(std::string_view batches, LeaderEpoch otherwise) {
 ConsumerCore::Output ConsumerCore::Advance(MonotonicTime now) {
   Output output;
   GiveUpRequests(now);
+  LeaveSilentBrokers(now);
   AddNewPartitions(now);
   const size_t buffered = buffered_bytes();
   const size_t buffered_max = options_.consumer.prefetch_bytes_max;
@@ -107,7 +108,9 @@ ConsumerCore::Output ConsumerCore::Advance(MonotonicTime now) {
     output.watches.push_back(*std::move(watch));
   }
   wake = std::min(wake, metadata_.next_wake());
-  for (const auto& [correlation, request] : requests_) wake = std::min(wake, request.deadline);
+  for (const auto& [correlation, request] : requests_) {
+    wake = std::min({wake, request.deadline, request.patience.next_wake()});
+  }
   output.wake_at = wake;
   return output;
 }
@@ -160,10 +163,11 @@ LeaderEpoch ConsumerCore::EpochOf(const TopicPartition& name) const {
   return topic->partitions[static_cast<size_t>(name.partition.value())].leader_epoch;
 }
 
-CorrelationId ConsumerCore::NewRequest(Request request, MonotonicTime deadline, MonotonicTime now) {
+CorrelationId ConsumerCore::NewRequest(Request request, Duration wait_max, MonotonicTime now) {
   last_correlation_ = CorrelationId(last_correlation_.value() + 1);
   request.sent_at = now;
-  request.deadline = deadline;
+  request.deadline = now + wait_max + options_.request_timeout;
+  request.patience = Patience(now + wait_max);
   requests_.emplace(last_correlation_, std::move(request));
   return last_correlation_;
 }
@@ -190,7 +194,7 @@ void ConsumerCore::SendLookups(const Targets& targets, MonotonicTime now, Output
       send.address = metadata_.AddressOf(broker);
       send.isolation_level = options_.consumer.isolation_level;
       send.timeout = options_.request_timeout;
-      send.correlation = NewRequest(std::move(request), now + send.timeout, now);
+      send.correlation = NewRequest(std::move(request), Duration(0), now);
       for (size_t i = at; i < end; ++i) partitions[i].second->request = send.correlation;
       output->list_offsets.push_back(std::move(send));
     }
@@ -237,7 +241,7 @@ void ConsumerCore::SendFetches(Targets targets, MonotonicTime now, Output* outpu
       send.bytes_max = options_.consumer.fetch_bytes_max;
       send.rack = options_.consumer.rack;
       send.timeout = send.wait_max + options_.request_timeout;
-      send.correlation = NewRequest(std::move(request), now + send.timeout, now);
+      send.correlation = NewRequest(std::move(request), send.wait_max, now);
       for (size_t i = at; i < end; ++i) {
         partitions[i].second->asked_epoch = EpochOf(*partitions[i].first);
         partitions[i].second->request = send.correlation;
@@ -276,15 +280,39 @@ void ConsumerCore::GiveUpRequests(MonotonicTime now) {
   for (const auto& [correlation, request] : requests_) {
     if (request.deadline <= now) late.emplace_back(correlation, request.is_fetch);
   }
-  const absl::Status status =
-      absl::DeadlineExceededError("the broker didn't answer within request_timeout");
   for (const auto& [correlation, is_fetch] : late) {
+    const absl::Status status = absl::DeadlineExceededError(absl::StrCat(
+        "no answer from broker ", requests_.at(correlation).broker.value(), " in time"));
     if (is_fetch) {
       OnFetch(correlation, status, now);
     } else {
       OnListOffsets(correlation, status, now);
     }
   }
+}
+
+// Takes the partitions that another broker leads out of overdue requests. The requests stay, since
+// they still count for kFetchesPerBrokerMax.
+void ConsumerCore::LeaveSilentBrokers(MonotonicTime now) {
+  for (auto& [correlation, request] : requests_) {
+    if (!request.patience.IsOverdue(now)) continue;
+    const bool asks = request.patience.TakeTurn(now);
+    for (const TopicPartition& name : request.partitions) {
+      const auto it = partitions_.find(name);
+      if (it == partitions_.end() || it->second.request != correlation) continue;
+      if (metadata_.IsLedByOther(name.topic, name.partition, request.broker)) {
+        it->second.request = kNoCorrelation;
+        if (it->second.near == request.broker) LeaveNear(&it->second, now);
+      } else if (asks) {
+        metadata_.AskOtherThan(request.broker, name.topic, now);
+      }
+    }
+  }
+}
+
+void ConsumerCore::LeaveNear(Partition* partition, MonotonicTime now) {
+  partition->near = kNoBroker;
+  partition->near_again_at = now + kNearAgainAfter;
 }
 
 void ConsumerCore::OnFetch(CorrelationId correlation, FetchAnswer answer, MonotonicTime now) {
@@ -408,8 +436,7 @@ void ConsumerCore::HandleError(const TopicPartition& name, Partition* partition,
                                const absl::Status& status, Duration retry_delay,
                                MonotonicTime now) {
   if (partition->near == asked && asked != kNoBroker) {
-    partition->near = kNoBroker;
-    partition->near_again_at = now + kNearAgainAfter;
+    LeaveNear(partition, now);
     return;
   }
   if (metadata_.Redirect(name.topic, name.partition, asked, status)) return;

@@ -18,7 +18,7 @@ constexpr int kRoundsPerDoubling = 8;
 MetadataCore::MetadataCore(MetadataOptions options, Random random)
     : options_(std::move(options)), random_(random) {
   CATAMARAN_CHECK(!options_.bootstrap.empty(), "checked by ValidateClientOptions");
-  next_address_ = random_.Below(options_.bootstrap.size());
+  next_beside_silent_ = next_address_ = random_.Below(options_.bootstrap.size());
 }
 
 void MetadataCore::Want(const std::string& topic, MonotonicTime now) {
@@ -62,13 +62,32 @@ void MetadataCore::AwaitLeader(const std::string& topic, PartitionIndex partitio
   }
 }
 
-bool MetadataCore::IsLedAfter(const std::string& topic, PartitionIndex partition,
-                              LeaderEpoch epoch) const {
+void MetadataCore::AskOtherThan(BrokerId silent, const std::string& topic, MonotonicTime now) {
+  Refresh(topic, now);
+  silent_.insert(silent);
+  if (in_flight_ != kNoCorrelation && addresses_.size() > 1 && asked_at_ == AddressOf(silent)) {
+    in_flight_ = kNoCorrelation;  // that answer is unlikely to come
+  }
+}
+
+const PartitionInfo* MetadataCore::FindLed(const std::string& topic,
+                                           PartitionIndex partition) const {
   const TopicInfo* info = Find(topic);
   const auto index = static_cast<size_t>(partition.value());
-  if (info == nullptr || index >= info->partitions.size()) return false;
-  const PartitionInfo& known = info->partitions[index];
-  return known.leader != kNoBroker && known.leader_epoch > epoch;
+  if (info == nullptr || index >= info->partitions.size()) return nullptr;
+  return info->partitions[index].leader == kNoBroker ? nullptr : &info->partitions[index];
+}
+
+bool MetadataCore::IsLedByOther(const std::string& topic, PartitionIndex partition,
+                                BrokerId broker) const {
+  const PartitionInfo* known = FindLed(topic, partition);
+  return known != nullptr && known->leader != broker;
+}
+
+bool MetadataCore::IsLedAfter(const std::string& topic, PartitionIndex partition,
+                              LeaderEpoch epoch) const {
+  const PartitionInfo* known = FindLed(topic, partition);
+  return known != nullptr && known->leader_epoch > epoch;
 }
 
 bool MetadataCore::AwaitsLeader(Topic* topic, MonotonicTime now) {
@@ -146,11 +165,23 @@ std::optional<SendMetadata> MetadataCore::TakeRequest(MonotonicTime now) {
       watch_.is_open() && failures_ == 0 && only_stale && stale_rounds_ < kRoundsAtWatched;
   if (watch_.is_open() && !asks_watched) ++next_address_;
   is_check_ = watch_.is_open() && !only_stale;
-  send.address = asks_watched ? watch_.address : AnyAddress();
+  send.address = TakeAddressBesideSilent();
+  if (send.address.empty()) send.address = asks_watched ? watch_.address : AnyAddress();
   asked_at_ = send.address;
   send.timeout = options_.request_timeout;
   deadline_ = now + options_.request_timeout;
   return send;
+}
+
+// Bootstrap addresses aren't used, because each of them can be another name of a silent broker.
+std::string MetadataCore::TakeAddressBesideSilent() {
+  if (silent_.empty()) return {};
+  std::vector<const std::string*> others;
+  for (const auto& [broker, address] : addresses_) {
+    if (!silent_.contains(broker)) others.push_back(&address);
+  }
+  silent_.clear();
+  return others.empty() ? std::string() : *others[next_beside_silent_++ % others.size()];
 }
 
 void MetadataCore::OnAnswer(CorrelationId correlation, absl::StatusOr<MetadataAnswer> answer,

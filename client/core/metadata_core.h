@@ -17,6 +17,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -64,6 +65,10 @@ class MetadataCore {
   // repeats the request with growing pauses until there is a new leader, for at most
   // kLeaderAwaitedMax after the last such call.
   void AwaitLeader(const std::string& topic, PartitionIndex partition, MonotonicTime now);
+  // An answer of `silent` about this topic is overdue. Like Refresh(), but asks another broker.
+  void AskOtherThan(BrokerId silent, const std::string& topic, MonotonicTime now);
+  // Whether the partition has a leader, and it isn't `broker`.
+  bool IsLedByOther(const std::string& topic, PartitionIndex partition, BrokerId broker) const;
   // Whether the partition has a leader with a later epoch than `epoch`.
   bool IsLedAfter(const std::string& topic, PartitionIndex partition, LeaderEpoch epoch) const;
   // Broker `asked` rejected a request for the partition. Adopts the leader that `refusal` names, if
@@ -129,6 +134,9 @@ class MetadataCore {
     bool is_open() const { return correlation != kNoCorrelation; }
   };
 
+  const PartitionInfo* FindLed(const std::string& topic, PartitionIndex partition) const;
+  // The next of the known brokers that aren't silent. Empty: there is none.
+  std::string TakeAddressBesideSilent();
   MonotonicTime NextWatchWake() const;
   MonotonicTime NextRequestWake() const;
   void EndWatch(const absl::Status& why, MonotonicTime now);
@@ -161,6 +169,8 @@ class MetadataCore {
   bool is_check_ = false;  // the last request checked whether the watch's broker is behind
   int stale_rounds_ = 0;   // consecutive answers after which topics were still stale
   size_t next_address_ = 0;
+  std::set<BrokerId> silent_;  // the next request avoids them
+  size_t next_beside_silent_ = 0;
   uint64_t version_ = 0;
   absl::Status last_error_;
   Watch watch_;

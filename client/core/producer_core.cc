@@ -228,14 +228,30 @@ void ProducerCore::Settle(Request request, const AppendAnswer& answer, Monotonic
   }
 }
 
+void ProducerCore::AskAboutOverdue(MonotonicTime now) {
+  for (auto& [correlation, request] : requests_) {
+    if (!request.patience.TakeTurn(now)) continue;
+    for (const auto& [queue, batch_id] : request.batches) {
+      metadata_.AskOtherThan(request.broker, queue->topic(), now);
+    }
+  }
+}
+
+// Without idempotence, batches that are given up fail. So only the timeout ends their request.
+bool ProducerCore::IsHopeless(const Request& request, MonotonicTime now) const {
+  if (request.deadline <= now) return true;
+  if (!idempotent_ || !request.patience.IsOverdue(now)) return false;
+  return std::any_of(request.batches.begin(), request.batches.end(), [&](const auto& batch) {
+    return metadata_.IsLedByOther(batch.first->topic(), batch.first->partition(), request.broker);
+  });
+}
+
 void ProducerCore::GiveUpRequests(MonotonicTime now) {
   std::set<std::string> stuck;
   for (const auto& [correlation, request] : requests_) {
-    if (request.deadline <= now) stuck.insert(request.address);
+    if (IsHopeless(request, now)) stuck.insert(request.address);
   }
   if (stuck.empty()) return;
-  const AppendAnswer answer =
-      absl::DeadlineExceededError("the broker didn't answer within request_timeout");
   for (auto it = requests_.begin(); it != requests_.end();) {
     // Answers on one connection arrive in order, so requests after a stuck one are stuck, too.
     if (!stuck.contains(it->second.address)) {
@@ -244,6 +260,8 @@ void ProducerCore::GiveUpRequests(MonotonicTime now) {
     }
     Request request = std::move(it->second);
     it = requests_.erase(it);
+    const AppendAnswer answer =
+        absl::DeadlineExceededError(absl::StrCat("no answer from ", request.address, " in time"));
     Settle(std::move(request), answer, now);
   }
   resets_.insert(resets_.end(), stuck.begin(), stuck.end());
@@ -265,6 +283,7 @@ void ProducerCore::Abandon(RecordAccumulator& accumulator, const absl::Status& s
 ProducerCore::Output ProducerCore::Advance(MonotonicTime now) {
   Output output;
   GiveUpRequests(now);
+  AskAboutOverdue(now);
   for (auto& [key, queue] : active_) queue->Expire(now);
   Restarts();
   RequestIdentity(now, &output);
@@ -363,6 +382,7 @@ void ProducerCore::SendTo(BrokerId broker, const std::vector<PartitionQueue*>& q
     send.ack_timeout =
         std::chrono::duration_cast<Duration>(options_.request_timeout * kAckTimeoutShare);
     request.deadline = now + options_.request_timeout;
+    request.patience = Patience(now);
     requests_.emplace(send.correlation, std::exchange(request, {}));
     output->appends.push_back(std::exchange(send, {}));
     bytes = 0;
@@ -401,7 +421,9 @@ MonotonicTime ProducerCore::NextWake(MonotonicTime now) const {
   } else if (identity_not_before_ > now) {
     wake = std::min(wake, identity_not_before_);
   }
-  for (const auto& [correlation, request] : requests_) wake = std::min(wake, request.deadline);
+  for (const auto& [correlation, request] : requests_) {
+    wake = std::min({wake, request.deadline, request.patience.next_wake()});
+  }
   for (const auto& [key, queue] : active_) wake = std::min(wake, queue->next_wake(now));
   return wake;
 }

@@ -22,6 +22,7 @@
 #include "client/core/messages.h"
 #include "client/core/metadata_core.h"
 #include "client/core/partition_queue.h"
+#include "client/core/patience.h"
 #include "client/core/record_accumulator.h"
 
 namespace catamaran::client::core {
@@ -100,6 +101,7 @@ class ProducerCore {
     BrokerId broker = kNoBroker;
     std::string address;
     MonotonicTime deadline;
+    Patience patience;
     std::vector<std::pair<std::shared_ptr<PartitionQueue>, uint64_t>> batches;
   };
   using QueueKey = std::pair<std::string, PartitionIndex>;
@@ -113,6 +115,8 @@ class ProducerCore {
   void Enqueue(SealedBatch sealed, MonotonicTime now);
   void Drop(SealedBatch sealed, const absl::Status& status, MonotonicTime now);
 
+  void AskAboutOverdue(MonotonicTime now);
+  bool IsHopeless(const Request& request, MonotonicTime now) const;
   void GiveUpRequests(MonotonicTime now);
   void Settle(Request request, const AppendAnswer& answer, MonotonicTime now);
   void Restarts();

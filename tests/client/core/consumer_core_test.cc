@@ -235,6 +235,30 @@ TEST_F(ConsumerCoreTest, ReadsFromANearReplicaUntilThatFails) {
     fetch = next();
   }
   EXPECT_GE(loop.now() - failed, kNearAgainAfter);
+
+  const MonotonicTime sent = loop.now();
+  EXPECT_EQ(next().broker, leader) << "the near replica doesn't answer";
+  EXPECT_EQ(loop.now() - sent, fetch.wait_max + kOverdueAfter);
+}
+
+TEST_F(ConsumerCoreTest, LeavesALeaderThatHangsWhenThereIsAnother) {
+  for (uint64_t seed = 1; seed <= 20; ++seed) {
+    SCOPED_TRACE(seed);
+    Start({}, seed);
+    Store({"a"});
+    Assign(0, StartPosition::Earliest());
+    ASSERT_EQ(Poll(), Values{"a"});
+    FakePartition& partition = cluster->Partition("t", 0);
+    cluster->Hang(partition.leader.value());
+    if (seed % 2 == 0) {  // a lookup hangs instead of a fetch
+      ASSERT_TRUE(core->Seek(Name(0), StartPosition::Earliest(), loop.now()).ok());
+      Pump();
+    }
+    RunFor(seconds(3));
+    cluster->MoveLeader(&partition);
+    Store({"b"});
+    EXPECT_EQ(Poll(seconds(1)), (seed % 2 == 0 ? Values{"a", "b"} : Values{"b"}));
+  }
 }
 
 TEST_F(ConsumerCoreTest, PauseKeepsThePosition) {

@@ -94,6 +94,8 @@ FakePartition* FakeCluster::Find(const TopicPartitionId& id) {
 
 void FakeCluster::Send(const SendMetadata& send,
                        std::function<void(absl::StatusOr<MetadataAnswer>)> done) {
+  ++metadata_requests_;
+  if (hung_.contains(send.address)) return;
   if (random_.Chance(faults_.fail_metadata) || IsDown(send.address)) {
     loop_->After(Delay(), [done] { done(Broken()); });
     return;
@@ -116,6 +118,7 @@ void FakeCluster::Send(const SendMetadata& send,
 
 void FakeCluster::Send(const SendInitProducerId& send,
                        std::function<void(absl::StatusOr<ProducerIdentity>)> done) {
+  if (hung_.contains(send.address)) return;
   ProducerIdentity identity{ProducerId(next_producer_++), ProducerEpoch(0)};
   if (send.current.has_value()) {
     identity = {send.current->id,
@@ -225,6 +228,7 @@ std::vector<AppendResult> FakeCluster::Append(const std::string& address,
 }
 
 void FakeCluster::Send(const SendAppend& send, std::function<void(AppendAnswer)> done) {
+  if (hung_.contains(send.address)) return;
   Connection& connection = connections_[send.address];
   connection.open[send.correlation] = std::move(done);
   const uint64_t generation = connection.generation;
@@ -367,6 +371,7 @@ void FakeCluster::Send(const SendFetch& send, std::function<void(FetchAnswer)> d
   auto look = std::make_shared<std::function<void()>>();
   // Kept alive by the event that waits to run it, so that a loop that ends early frees it.
   *look = [this, send, done, wait_end, weak = std::weak_ptr(look)] {
+    if (hung_.contains(send.address)) return;
     std::vector<FetchResult> results;
     bool any = loop_->now() >= wait_end;
     for (const FetchEntry& entry : send.entries) {
@@ -383,6 +388,7 @@ void FakeCluster::Send(const SendFetch& send, std::function<void(FetchAnswer)> d
 }
 
 void FakeCluster::Send(const SendListOffsets& send, std::function<void(ListOffsetsAnswer)> done) {
+  if (hung_.contains(send.address)) return;
   if (random_.Chance(faults_.lose_request) || IsDown(send.address)) {
     loop_->After(Delay(), [done] { done(Broken()); });
     return;

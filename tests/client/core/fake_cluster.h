@@ -8,6 +8,7 @@
 #include <map>
 #include <optional>
 #include <queue>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -95,6 +96,8 @@ class FakeCluster {
   std::string Address(int broker) const { return "b" + std::to_string(broker) + ":1"; }
   void set_faults(const Faults& faults) { faults_ = faults; }
   void SetDown(int broker, bool down) { down_[broker] = down; }
+  // From now on, the broker takes every request and answers none.
+  void Hang(int broker) { hung_.insert(Address(broker)); }
   // Another broker leads from now on; metadata tells it, unless `in_metadata` is false (a broker
   // that lags), and refusals do.
   void MoveLeader(FakePartition* partition, bool in_metadata = true);
@@ -111,6 +114,7 @@ class FakeCluster {
   int duplicates() const { return duplicates_; }
   int out_of_order() const { return out_of_order_; }
   int fetches() const { return fetches_; }
+  int metadata_requests() const { return metadata_requests_; }
 
  private:
   struct Topic {
@@ -145,10 +149,12 @@ class FakeCluster {
   int duplicates_ = 0;
   int out_of_order_ = 0;
   int fetches_ = 0;
+  int metadata_requests_ = 0;
   std::map<std::string, TopicId> name_to_id_;
   std::map<TopicId, Topic> topics_;
   std::map<std::string, Connection> connections_;
   std::map<int, bool> down_;
+  std::set<std::string> hung_;
 };
 
 }  // namespace catamaran::client::core

@@ -58,6 +58,23 @@ class MetadataCoreTest : public testing::Test {
   MonotonicTime now_{seconds(100)};
 };
 
+TEST_F(MetadataCoreTest, ASilentBrokerIsAskedUnderNoneOfItsNames) {
+  ASSERT_EQ(Open().address, "boot:1");
+  for (int round = 0; round < 4; ++round) {
+    core_.AskOtherThan(BrokerId(1), kTopic, now_);
+    EXPECT_EQ(Ask(Answer(10, {Topic(1, 1)}))->address, "two:2");
+  }
+  EXPECT_FALSE(core_.IsLedByOther(kTopic, PartitionIndex(0), BrokerId(1)));
+
+  core_.AskOtherThan(BrokerId(2), kTopic, now_);
+  now_ = core_.next_wake();
+  ASSERT_EQ(core_.TakeRequest(now_)->address, "one:1");
+  core_.AskOtherThan(BrokerId(1), kTopic, now_);
+  EXPECT_EQ(core_.next_wake(), now_) << "without waiting for that answer";
+  EXPECT_EQ(Ask(Answer(11, {Topic(2, 2)}))->address, "two:2");
+  EXPECT_TRUE(core_.IsLedByOther(kTopic, PartitionIndex(0), BrokerId(1)));
+}
+
 TEST_F(MetadataCoreTest, AWatchBeginsWhereTheAnswerWasAndTellsOfANewLeaderAtOnce) {
   const SendWatch watch = Open();
   EXPECT_EQ(watch.address, "boot:1");

@@ -176,6 +176,40 @@ TEST_F(ProducerCoreTest, ALoneRecordDoesNotWaitForTheLinger) {
   EXPECT_EQ(cluster->Values("t", 0).size(), 2u);
 }
 
+TEST_F(ProducerCoreTest, LeavesALeaderThatHangsWhenThereIsAnother) {
+  Start({}, 3);
+  SendValue("a");
+  RunFor(seconds(1));
+  FakePartition& partition = cluster->Partition("t", 0);
+  cluster->Hang(partition.leader.value());
+  const int asked = cluster->metadata_requests();
+  SendValue("b");
+  RunFor(seconds(3));
+  EXPECT_EQ(driver->core.stats().batches_retried, 0u) << "a slow leader gets no batch twice";
+  EXPECT_LE(cluster->metadata_requests() - asked, 5);
+  cluster->MoveLeader(&partition);
+  SendValue("c");
+  RunFor(seconds(1));
+  EXPECT_EQ(outcomes.delivered[0], (std::vector<std::string>{"a", "b", "c"}));
+  EXPECT_EQ(cluster->Values("t", 0), outcomes.delivered[0]);
+}
+
+TEST_F(ProducerCoreTest, WithoutIdempotenceOnlyTheTimeoutEndsARequest) {
+  ProducerOptions options;
+  options.idempotent = false;
+  Start(std::move(options));
+  SendValue("a");
+  RunFor(seconds(1));
+  FakePartition& partition = cluster->Partition("t", 0);
+  cluster->Hang(partition.leader.value());
+  cluster->MoveLeader(&partition);
+  SendValue("b");
+  RunFor(TestClient().request_timeout - milliseconds(1));
+  EXPECT_TRUE(outcomes.errors.empty());
+  RunFor(milliseconds(1));
+  EXPECT_EQ(outcomes.unknown, std::set<std::string>{"b"});
+}
+
 TEST_F(ProducerCoreTest, UnknownTopicFailsAfterTheWaitAndMayComeLater) {
   Start({});
   SendValue("lost", 0, "nowhere");
