@@ -7,6 +7,7 @@
 
 #include "base/net/event_loop.h"
 #include "grpc/grpc.h"
+#include "grpcpp/alarm.h"
 #include "grpcpp/completion_queue.h"
 
 namespace catamaran::broker {
@@ -14,9 +15,22 @@ namespace {
 
 constexpr unsigned kPollersMax = 16;
 
+thread_local CallbackId running_callback = nullptr;
+
 void RunCallback(void* tag, int success) {
   auto* const callback = static_cast<grpc_completion_queue_functor*>(tag);
+  running_callback = tag;
   callback->functor_run(callback, success);
+  running_callback = nullptr;
+}
+
+// gRPC has no call that puts an event back into its queue.
+void RunCallbackOnAThreadOfGrpc(void* tag, int success) {
+  auto* const alarm = new grpc::Alarm();
+  alarm->Set(gpr_inf_past(GPR_CLOCK_MONOTONIC), [alarm, tag, success](bool) {
+    RunCallback(tag, success);
+    delete alarm;
+  });
 }
 
 [[noreturn]] void RunCallbacks(grpc_completion_queue* queue) {
@@ -42,19 +56,25 @@ grpc::CompletionQueue* CallbackQueue() {
 
 void StartGrpcPollers() { CallbackQueue(); }
 
-CallbackOnThisLoop::CallbackOnThisLoop() {
-  if (EventLoop::Current() == nullptr) return;
-  grpc_completion_queue_thread_local_cache_init(CallbackQueue()->cq());
+CallbackId RunningCallback() { return running_callback; }
+
+CallbackOnThisLoop::CallbackOnThisLoop(CallbackId own)
+    : own_(EventLoop::Current() == nullptr ? nullptr : own) {
+  if (own_ != nullptr) grpc_completion_queue_thread_local_cache_init(CallbackQueue()->cq());
 }
 
 // Posted, because the caller might hold a lock that the callback takes.
 CallbackOnThisLoop::~CallbackOnThisLoop() {
-  EventLoop* const loop = EventLoop::Current();
-  if (loop == nullptr) return;
+  if (own_ == nullptr) return;
   void* tag = nullptr;
   int success = 0;
-  if (grpc_completion_queue_thread_local_cache_flush(CallbackQueue()->cq(), &tag, &success) != 0) {
-    loop->Post([tag, success] { RunCallback(tag, success); });
+  if (grpc_completion_queue_thread_local_cache_flush(CallbackQueue()->cq(), &tag, &success) == 0) {
+    return;
+  }
+  if (tag == own_) {
+    EventLoop::Current()->Post([tag, success] { RunCallback(tag, success); });
+  } else {
+    RunCallbackOnAThreadOfGrpc(tag, success);
   }
 }
 

@@ -13,16 +13,25 @@ inline constexpr char kGrpcPollerName[] = "grpc-poller";
 // until the process ends. Thread-safe.
 void StartGrpcPollers();
 
+// Identifies one kind of callback of one call, such as that of a stream's writes.
+using CallbackId = const void*;
+// The gRPC callback that this thread is running. Null: none.
+CallbackId RunningCallback();
+
 // Wrap the start of a write in this. A small write ends within its start, and to wake a poller for
-// its callback costs as much as the write. On an event loop, the first callback that becomes due in
-// this scope runs as a task of that loop instead. Rarely it's another one of the same connection.
-// So the loop must run until the server has shut down. On other threads, this has no effect.
+// its callback costs as much as the write. On an event loop, the callback `own` runs as a task of
+// that loop instead, if it becomes due in this scope. So the loop must run until the server has
+// shut down. No other callback runs there, since it might check a large request. On other threads,
+// and if `own` is null, this has no effect.
 class CallbackOnThisLoop {
  public:
-  CallbackOnThisLoop();
+  explicit CallbackOnThisLoop(CallbackId own);
   ~CallbackOnThisLoop();
   CallbackOnThisLoop(const CallbackOnThisLoop&) = delete;
   CallbackOnThisLoop& operator=(const CallbackOnThisLoop&) = delete;
+
+ private:
+  const CallbackId own_;  // null: without effect
 };
 
 }  // namespace catamaran::broker

@@ -21,6 +21,7 @@ class WritingStream final : public grpc::CallbackGenericService,
   }
   void OnWriteDone(bool ok) override {
     EXPECT_TRUE(ok);
+    callback_ = is_own ? RunningCallback() : this;
     if (EventLoop::Current() != nullptr) {
       EXPECT_FALSE(starting) << "the callback ran within the start of its write";
       ++done_on_a_loop;
@@ -32,12 +33,13 @@ class WritingStream final : public grpc::CallbackGenericService,
   void Write() {
     starting = true;
     {
-      const CallbackOnThisLoop scope;
+      const CallbackOnThisLoop scope(callback_);
       StartWrite(&message_);
     }
     starting = false;
   }
 
+  bool is_own = true;     // the scope names the write's callback
   bool starting = false;  // of the thread that writes
   int done_on_a_loop = 0;
   Gate opened;
@@ -45,6 +47,7 @@ class WritingStream final : public grpc::CallbackGenericService,
   Gate ended;
 
  private:
+  CallbackId callback_ = nullptr;
   grpc::Slice byte_{"x", 1};
   const grpc::ByteBuffer message_{&byte_, 1};
 };
@@ -56,10 +59,11 @@ class SilentCaller final : public grpc::ClientBidiReactor<grpc::ByteBuffer, grpc
 };
 
 // Returns how many of the callbacks ran on an event loop. All of them must run.
-int WriteFrom(Executor& writer) {
+int WriteFrom(Executor& writer, bool is_own = true) {
   constexpr int kWrites = 200;
   StartGrpcPollers();
   WritingStream stream;
+  stream.is_own = is_own;
   int port = 0;
   const auto server = grpc::ServerBuilder()
                           .AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port)
@@ -87,6 +91,11 @@ int WriteFrom(Executor& writer) {
 TEST(GrpcPollersTest, AnEventLoopRunsTheCallbacksOfItsOwnWrites) {
   EventLoop loop("shard", SystemClock());
   EXPECT_GT(WriteFrom(loop), 0);
+}
+
+TEST(GrpcPollersTest, AnEventLoopPassesOtherCallbacksOn) {
+  EventLoop loop("shard", SystemClock());
+  EXPECT_EQ(WriteFrom(loop, /*is_own=*/false), 0);
 }
 
 TEST(GrpcPollersTest, AThreadThatMayBlockLeavesThemToThePollers) {

@@ -83,6 +83,7 @@ class StreamCarrier final : public StreamWriter<Response>,
     {
       MutexLock lock(&mu_);
       writing_ = false;
+      write_callback_ = RunningCallback();
       sent = std::exchange(current_, Message());
       queued_bytes_ -= sent.held;
       if (!ok) queue_.clear();
@@ -133,7 +134,7 @@ class StreamCarrier final : public StreamWriter<Response>,
 
   void WriteCurrent(grpc::WriteOptions options) {
     current_.encoded = Encode(std::exchange(current_.response, Response()));
-    const CallbackOnThisLoop without_a_poller;
+    const CallbackOnThisLoop without_a_poller(write_callback_);
     reactor_->StartWrite(&current_.encoded, options);
   }
 
@@ -175,7 +176,8 @@ class StreamCarrier final : public StreamWriter<Response>,
   const std::string peer_;
   grpc::ByteBuffer request_;  // owned by the outstanding read, else by the reactor's event
   Mutex mu_;
-  Message current_;  // owned by the outstanding write
+  Message current_;                      // owned by the outstanding write
+  CallbackId write_callback_ = nullptr;  // likewise; known after the first write
   std::deque<Message> queue_ ABSL_GUARDED_BY(mu_);
   size_t queued_bytes_ ABSL_GUARDED_BY(mu_) = 0;  // with the one that is being written
   bool wants_read_ ABSL_GUARDED_BY(mu_) = false;
