@@ -125,8 +125,8 @@ void Registration::End(bool clean, MonotonicTime deadline, Task done) {
       [this, done = std::move(done)](const absl::Status& status) mutable {
         if (!status.ok()) {
           log_(LogLevel::kWarning, "stop_not_recorded",
-               "The clean stop couldn't be reported to the controller. The next start is treated "
-               "as a start after a crash.",
+               "No controller could record this stop, which is normal for the last brokers of a "
+               "cluster. The logs are closed, but elections after the next start won't rely on it.",
                {{"error", std::string(FromAbsl(status.message()))}});
         }
         done();
