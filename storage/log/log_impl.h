@@ -195,7 +195,6 @@ struct PartitionLog::Impl {
         identity(std::move(log_identity)),
         config(log_config),
         state(std::move(log_state)),
-        maintenance_running(std::make_shared<Mutex>()),
         tail(TailPool()) {}
 
   FileSystem& fs;
@@ -214,8 +213,8 @@ struct PartitionLog::Impl {
   bool undated = true;                   // there might be stamps for DateByConfirmedClock()
   std::optional<TimestampMs> clock_set;  // to this time, since the last maintenance job
   TimestampMs producers_checked{0};
-  uint64_t unchecked_bytes = 0;  // appended since the recovery point last moved
-  const std::shared_ptr<Mutex> maintenance_running;
+  uint64_t unchecked_bytes = 0;                // appended since the recovery point last moved
+  std::shared_ptr<Mutex> maintenance_running;  // null before the first job
   CacheSlot tail;
   // The current run, also between its steps. Null: none.
   std::shared_ptr<Compaction> compaction;

@@ -104,8 +104,6 @@ class MaintenanceJob {
   ~MaintenanceJob();
   void Run();
   const absl::Status& status() const;
-  // The number of segments that it removes because of retention or delete-records.
-  size_t segments_to_remove() const;
   // The segments whose last readable record it deletes. Each is reported once in the life of a log.
   // The file of the active segment is removed later.
   const std::vector<DeletedSegment>& deleted_segments() const;

@@ -64,6 +64,7 @@ std::unique_ptr<MaintenanceJob::State> PartitionLog::Impl::NewMaintenance(
   job->fs = &fs;
   job->identity = identity;
   job->config = config;
+  if (maintenance_running == nullptr) maintenance_running = std::make_shared<Mutex>();
   job->running = maintenance_running;
   job->directory_ready = state.directory_ready;
   maintenance_in_flight = true;
@@ -374,9 +375,6 @@ const absl::Status& MaintenanceJob::status() const { return state_->status; }
 
 const std::vector<DeletedSegment>& MaintenanceJob::deleted_segments() const {
   return state_->deleted;
-}
-size_t MaintenanceJob::segments_to_remove() const {
-  return state_->kind == State::Kind::kMoveLogStart ? state_->to_remove.size() : 0;
 }
 
 void MaintenanceJob::Run() {

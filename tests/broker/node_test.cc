@@ -426,6 +426,19 @@ TEST(NodeTest, AFullDiskRefusesAndServiceResumes) {
   EXPECT_TRUE(resumed->results(0).has_receipt()) << resumed->DebugString();
 }
 
+TEST(NodeTest, ASegmentCountsAsDeletedWhenRetentionEmptiesItsPartition) {
+  SimBroker broker(9);
+  ASSERT_TRUE(broker.Start().ok());
+  ASSERT_TRUE(broker.CreateTopic("t", 1, {{"retention.ms", "1000"}}).ok());
+  ASSERT_TRUE(broker.Produce("t", "only")->results(0).has_receipt());
+  const auto deleted = [&] { return broker.counters().Get(Counter::kSegmentsDeleted); };
+  EXPECT_TRUE(broker.world.RunUntil([&] { return deleted() == 1; }, std::chrono::minutes(15)));
+  // The file is removed after the next append, and doesn't count again.
+  ASSERT_TRUE(broker.Produce("t", "next")->results(0).has_receipt());
+  broker.world.RunFor(std::chrono::minutes(2));
+  EXPECT_EQ(deleted(), 2);
+}
+
 TEST(NodeTest, LevelsAndRetentionAreCounted) {
   SimBroker broker(9);
   ASSERT_TRUE(broker.Start().ok());

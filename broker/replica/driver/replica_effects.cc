@@ -247,7 +247,7 @@ void ReplicaShard::StartMaintenance(const ReplicaRef& replica, storage::Maintena
           }
         } else {
           self->seams_.counters->Add(Counter::kSegmentsDeleted,
-                                     static_cast<int64_t>(running->segments_to_remove()));
+                                     static_cast<int64_t>(running->deleted_segments().size()));
         }
         const storage::CompactionProgress compacted = running->compaction();
         if (running->status().ok() && compacted.bytes_read + compacted.bytes_freed != 0) {
