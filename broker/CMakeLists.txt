@@ -1,7 +1,7 @@
 # ---- data plane ----
 set(replica_sources
     replica/core/agreement.cc replica/core/in_sync.cc replica/core/planted_bugs.cc replica/core/producer_successors.cc
-    replica/core/replica_copies.cc
+    replica/core/not_leading.cc replica/core/replica_copies.cc
     replica/core/replica_core.cc replica/core/replica_deletions.cc replica/core/replica_follow.cc replica/core/replica_produce.cc
     replica/core/replica_read.cc replica/core/replica_scrub.cc replica/core/replica_maintenance.cc
     replica/core/pending_acks.cc)
@@ -120,9 +120,10 @@ catamaran_library(
   DEPS catamaran_listen catamaran_metadata)
 catamaran_library(
   NAME catamaran_broker_process
-  SOURCES observe/deletion_log.cc runtime/heartbeat.cc front/http/http.cc front/http/http_loop.cc observe/in_sync_gate.cc runtime/logging.cc
+  SOURCES observe/deletion_log.cc runtime/heartbeat.cc front/http/http.cc front/http/http_loop.cc
+          front/http/http_message.cc observe/in_sync_gate.cc runtime/logging.cc
           observe/metrics_export.cc process/service_manager.cc process/stop_signals.cc process/version.cc
-  DEPS catamaran_broker_metrics catamaran_listen catamaran_metadata catamaran_net cpp-httplib prometheus-cpp::core
+  DEPS catamaran_broker_metrics catamaran_listen catamaran_metadata catamaran_net prometheus-cpp::core
        spdlog::spdlog)
 set_source_files_properties(process/version.cc PROPERTIES
                             COMPILE_DEFINITIONS CATAMARAN_VERSION="${PROJECT_VERSION}")

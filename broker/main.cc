@@ -29,10 +29,13 @@
 extern char** environ;
 
 // Read by jemalloc at its start. Two arenas are enough for the broker's threads and keep an idle
-// one small; a background thread gives unused memory back.
+// one small; a background thread gives unused memory back. A thread that sleeps keeps its cache, so
+// the caches are small.
 extern "C" {
 extern const char* malloc_conf;
-const char* malloc_conf = "narenas:2,background_thread:true,dirty_decay_ms:5000,muzzy_decay_ms:0";
+const char* malloc_conf =
+    "narenas:2,background_thread:true,dirty_decay_ms:5000,muzzy_decay_ms:0,"
+    "tcache_nslots_small_max:20,tcache_max:8192,tcache_nslots_large:4";
 }
 
 namespace catamaran::broker {

@@ -20,6 +20,7 @@ namespace catamaran::storage {
 struct LogState {
   bool directory_ready = false;  // the directory and its topic-id file exist, names synced
   bool clean_on_disk = false;    // "checkpoint.clean" exists; remove it before a write
+  bool lacks_producers = false;  // see PartitionLog::lacks_producers()
   Offset log_start{0};
   Offset recovery_end{0};  // recovery point: an invalid batch below it is damage, never a torn tail
   Offset synced_end{0};
@@ -28,8 +29,6 @@ struct LogState {
   std::vector<Segment> segments;
   EpochHistory epochs;
   ProducerMap producers;
-  // See PartitionLog::lacks_producers().
-  bool lacks_producers = false;
   CleanHistory cleaned;
   int64_t recovered_bytes = 0;
   int64_t truncated_bytes = 0;

@@ -53,7 +53,7 @@ catamaran_test(
   NAME broker_process_test
   SOURCES config_test.cc deletion_log_test.cc http_test.cc live_settings_test.cc metrics_test.cc
           service_manager_test.cc space_budget_test.cc stop_signals_test.cc
-  DEPS catamaran_broker_config catamaran_broker_process)
+  DEPS catamaran_broker_config catamaran_broker_process cpp-httplib)
 if(TARGET catamarand)
   catamaran_check(
     NAME catamarand_check

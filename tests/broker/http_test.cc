@@ -9,6 +9,7 @@
 #include <chrono>
 #include <memory>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -210,6 +211,27 @@ TEST(Http, ADripperIsClosedAtItsDeadline) {
   const auto start = SystemClock().Now();
   EXPECT_EQ(client.ReadToEnd(), "");
   EXPECT_LT(SystemClock().Now() - start, 3 * kHttpHeadTimeout / 2);
+}
+
+TEST(Http, TheFirstLineDecidesTheAnswer) {
+  Probes probes;
+  auto server = *HttpServer::Start({}, SourcesOf(&probes));
+  for (const auto& [line, status, end] : std::vector<std::tuple<std::string, int, std::string>>{
+           {"GET /metrics?name[]=a/b HTTP/1.1", 200, "Content-Length: 9\r\n\r\nmetric 1\n"},
+           {"GET /metrics HTTP/1.0", 200, "metric 1\n"},
+           {"HEAD /metrics HTTP/1.1", 200, "Content-Length: 9\r\n\r\n"},
+           {"HEAD /readyz HTTP/1.1", 503, "\r\n\r\n"},
+           {"GET /metrics/ HTTP/1.1", 404, "/startupz.\n"},
+           {"DELETE /metrics HTTP/1.1", 405, "Use GET or HEAD.\n"},
+           {"GET /metrics", 400, "without TLS.\n"},
+           {"GET /a b HTTP/1.1", 400, "without TLS.\n"},
+           {"PRI * HTTP/2.0", 400, "without TLS.\n"}}) {
+    RawClient client(server->port());
+    ASSERT_TRUE(client.Send(line + "\r\nHost: x\r\n\r\n"));
+    const std::string answer = client.ReadToEnd();
+    EXPECT_TRUE(answer.starts_with("HTTP/1.1 " + std::to_string(status))) << line << answer;
+    EXPECT_TRUE(answer.ends_with(end)) << line << answer;
+  }
 }
 
 TEST(Http, GarbageIsAnsweredOrClosed) {

@@ -76,12 +76,7 @@ class ReplicaScript {
     opening_ = false;
   }
 
-  void SetPartition() {
-    const bool leads = partition_.leader == kSelf;
-    core_->SetPartition(partition_,
-                        leads ? absl::OkStatus() : MakeError(Reason::kNotLeader, "another leads"),
-                        Now());
-  }
+  void SetPartition() { core_->SetPartition(partition_, "leader:1", Now()); }
 
   void Dispatch() {
     if (verb_ == "produce") {

@@ -87,7 +87,6 @@ ARROWS = {
 LIBRARIES = [
     (r"rocksdb/", ["raft/store"]),
     (r"prometheus/", ["broker/observe"]),
-    (r"httplib\.h", ["broker/front/http"]),
     (r"spdlog/|fmt/", ["broker/runtime"]),
     (r"toml\+\+/|toml\.hpp", ["broker/config", "client/cli"]),
     (r"CLI/", ["broker", "client/cli", "client/examples"]),

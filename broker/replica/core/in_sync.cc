@@ -16,6 +16,12 @@ Offset Held(const FollowerState& follower, bool sync) {
   return sync ? follower.synced_end : follower.written_end;
 }
 
+bool HaveSameSets(const metadata::PartitionState& a, const metadata::PartitionState& b) {
+  return a.leader_epoch == b.leader_epoch && a.in_sync_replicas == b.in_sync_replicas &&
+         a.eligible_leader_replicas == b.eligible_leader_replicas &&
+         a.last_known_eligible == b.last_known_eligible;
+}
+
 }  // namespace
 
 void InSync::Commit(const metadata::PartitionState& state, Offset end, MonotonicTime now) {
@@ -49,9 +55,7 @@ void InSync::Commit(const metadata::PartitionState& state, Offset end, Monotonic
     asking_.reset();
     unresolved_.clear();
   }
-  if (state.eligible_leader_replicas.empty() && state.last_known_eligible.empty()) {
-    asked_to_forget_ = metadata::PartitionState();
-  }
+  if (!HaveSameSets(state, committed_)) asked_to_forget_at_.reset();
   committed_ = state;
 }
 
@@ -133,7 +137,7 @@ bool InSync::IsMaximal(BrokerId broker) const {
 }
 
 void InSync::OnUnknown() {
-  asked_to_forget_ = metadata::PartitionState();
+  asked_to_forget_at_.reset();
   if (!asking_.has_value()) return;
   for (const InSyncProposal::Member& member : asking_->members) {
     if (!Holds(unresolved_, member.broker)) unresolved_.push_back(member.broker);
@@ -227,21 +231,12 @@ std::optional<InSyncProposal> InSync::Propose(Offset log_start, Offset high_wate
       !committed_.eligible_leader_replicas.empty() || !committed_.last_known_eligible.empty();
   if (!changes) {
     // A controller that uses another minimum changes nothing, so don't repeat the request at once.
-    if (!enough || !others || (IsAskedToForget() && now - asked_to_forget_at_ < lag_max)) {
-      return std::nullopt;
-    }
-    asked_to_forget_ = committed_;
+    const bool asked = asked_to_forget_at_.has_value() && now - *asked_to_forget_at_ < lag_max;
+    if (!enough || !others || asked) return std::nullopt;
     asked_to_forget_at_ = now;
   }
   asking_ = proposal;
   return proposal;
-}
-
-bool InSync::IsAskedToForget() const {
-  return asked_to_forget_.leader_epoch == committed_.leader_epoch &&
-         asked_to_forget_.in_sync_replicas == committed_.in_sync_replicas &&
-         asked_to_forget_.eligible_leader_replicas == committed_.eligible_leader_replicas &&
-         asked_to_forget_.last_known_eligible == committed_.last_known_eligible;
 }
 
 std::optional<InSyncProposal> InSync::Resign() {

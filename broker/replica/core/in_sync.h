@@ -146,7 +146,6 @@ class InSync {
   bool operator==(const InSync&) const = default;
 
  private:
-  bool IsAskedToForget() const;
   FollowerState* Find(BrokerId broker);
   bool IsMaximal(BrokerId broker) const;
   bool CountsSomehow(BrokerId broker) const;  // in sync, or eligible, as the metadata has it
@@ -155,9 +154,9 @@ class InSync {
 
   BrokerId self_;
   metadata::PartitionState committed_;
-  std::vector<FollowerState> followers_;      // all other replicas, in the metadata's order
-  metadata::PartitionState asked_to_forget_;  // state when it last asked to clear eligible replicas
-  MonotonicTime asked_to_forget_at_;
+  std::vector<FollowerState> followers_;  // all other replicas, in the metadata's order
+  // When it last asked to clear the eligible replicas, unless the sets have changed since.
+  std::optional<MonotonicTime> asked_to_forget_at_;
   std::optional<InSyncProposal> asking_;  // the proposal in flight
   metadata::BrokerList unresolved_;       // members of proposals with an unknown outcome
   Offset epoch_start_{0};

@@ -11,12 +11,10 @@
 namespace catamaran::broker {
 
 void ReplicaCore::SendToLeader(BrokerId leader, decltype(PeerMessage::body) body) {
-  output_.messages.push_back({leader, true, {identity_.partition, std::move(body)}});
-  has_output_ = true;
+  Out().messages.push_back({leader, true, {identity_.partition, std::move(body)}});
 }
 void ReplicaCore::SendToFollower(BrokerId follower, decltype(PeerMessage::body) body) {
-  output_.messages.push_back({follower, false, {identity_.partition, std::move(body)}});
-  has_output_ = true;
+  Out().messages.push_back({follower, false, {identity_.partition, std::move(body)}});
 }
 
 // ---- sessions ----
@@ -223,9 +221,8 @@ bool ReplicaCore::CopyOnce(Copying* copying, const Times& now) {
   }
   copying->reading = true;
   ++reads_in_flight_;
-  output_.copy_reads.push_back(
+  Out().copy_reads.push_back(
       {*std::move(job), copying->to, copying->session, reserved, copying->budget, copying->next});
-  has_output_ = true;
   return false;
 }
 
@@ -365,8 +362,7 @@ void ReplicaCore::MaybePropose(const Times& now) {
 
 void ReplicaCore::Propose(std::optional<InSyncProposal> proposal) {
   if (!proposal.has_value()) return;
-  output_.proposal = std::move(proposal);
-  has_output_ = true;
+  Out().proposal = std::move(proposal);
 }
 
 // A granted proposal ends when the metadata shows it. Otherwise, the timer checks again.

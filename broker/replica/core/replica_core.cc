@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "broker/replica/core/not_leading.h"
 #include "broker/replica/core/planted_bugs.h"
 
 namespace catamaran::broker {
@@ -46,8 +47,6 @@ ReplicaCore::ReplicaCore(BrokerId self, storage::LogIdentity identity, ReplicaCo
     : self_(self),
       identity_(std::move(identity)),
       config_(config),
-      not_leading_(MakeError(Reason::kLeaderUnknown,
-                             "This broker doesn't know the partition's leader yet. Retry it.")),
       in_sync_(self),
       last_session_(first_session) {}
 
@@ -59,8 +58,16 @@ void ReplicaCore::Become(ReplicaPhase phase) {
 }
 
 void ReplicaCore::Answer(absl::AnyInvocable<void()> call) {
-  output_.answers.push_back(std::move(call));
-  has_output_ = true;
+  Out().answers.push_back(std::move(call));
+}
+
+ReplicaCore::Output& ReplicaCore::Out() {
+  if (output_ == nullptr) output_ = std::make_unique<Output>();
+  return *output_;
+}
+
+absl::Status ReplicaCore::NotLeading() const {
+  return NotLeadingError(self_, identity_.directory, state_, leader_address_);
 }
 
 void ReplicaCore::WakeBy(MonotonicTime deadline) {
@@ -128,8 +135,7 @@ void ReplicaCore::Open() {
   if (phase_ != ReplicaPhase::kUnopened) return;
   Become(ReplicaPhase::kOpening);
   might_lose_tail_ = true;
-  output_.open = true;
-  has_output_ = true;
+  Out().open = true;
 }
 
 void ReplicaCore::OnOpened(absl::StatusOr<std::unique_ptr<storage::PartitionLog>> log,
@@ -159,7 +165,7 @@ void ReplicaCore::FailOpening(const absl::Status& status) {
   if (reason == Reason::kStorageFailed) ++failed_openings_;
   if (!refusal_.ok()) {
     Become(ReplicaPhase::kClosed);
-    output_.closed = has_output_ = true;
+    Out().closed = true;
   } else if (passing) {
     log_ = nullptr;
     Become(ReplicaPhase::kUnopened);
@@ -207,7 +213,7 @@ bool ReplicaCore::DeferOrRefuse(Command* command) {
   const bool serving = phase_ == ReplicaPhase::kServing;
   if (serving && leading() && role_begun_) return false;
   if (!refusal_.ok() || !leading() || serving) {
-    Refuse(command, !refusal_.ok() ? WhyRefused() : leading() ? AboutToLead() : not_leading_);
+    Refuse(command, !refusal_.ok() ? WhyRefused() : leading() ? AboutToLead() : NotLeading());
     return true;
   }
   if (waiting_ == nullptr) waiting_ = std::make_unique<Waiting>();
@@ -270,25 +276,28 @@ void ReplicaCore::SetConfig(const ReplicaConfig& config, const Times& now) {
 
 // ---- roles ----
 
-void ReplicaCore::SetPartition(const metadata::PartitionState& state, absl::Status not_leading,
+void ReplicaCore::SetPartition(const metadata::PartitionState& state, std::string leader_address,
                                const Times& now) {
   CATAMARAN_CHECK(state.leader_epoch >= epoch_, "leader epochs rise");
-  CATAMARAN_CHECK(state.leader == self_ || !not_leading.ok(), "who doesn't lead says so");
   const bool is_replica = metadata::Holds(state.replicas, self_);
   // A replica that was removed and added again also starts a new role.
   const bool new_epoch =
       state.leader_epoch != epoch_ || state.leader != state_.leader || is_replica != is_replica_;
-  if (new_epoch && role_begun_) EndRole(not_leading);
+  if (new_epoch && role_begun_) {
+    EndRole(state.leader == self_
+                ? MakeError(Reason::kLeaderUnknown, "The partition's leader changed. Retry.")
+                : NotLeadingError(self_, identity_.directory, state, leader_address));
+  }
   if (new_epoch) {
     rebuild_first_asked_ = rebuild_asked_ = 0;
     rebuild_granted_ = false;
   }
   state_ = state;
   epoch_ = state.leader_epoch;
-  not_leading_ = std::move(not_leading);
+  leader_address_ = std::move(leader_address);
   is_replica_ = is_replica;
   if (phase_ != ReplicaPhase::kServing) {
-    if (!leading()) RefuseWaiting(not_leading_);
+    if (!leading()) RefuseWaiting(NotLeading());
     return;
   }
   if (!role_begun_) {
@@ -326,7 +335,7 @@ void ReplicaCore::BeginRole(const Times& now) {
 }
 
 // The outcome of staged batches is unknown: the next leader might keep or truncate them.
-void ReplicaCore::EndRole(const absl::Status& not_leading) {
+void ReplicaCore::EndRole(const absl::Status& reason) {
   role_begun_ = false;
   inherited_start_ = Offset(0);
   follow_ = Following();
@@ -334,9 +343,6 @@ void ReplicaCore::EndRole(const absl::Status& not_leading) {
     while (!followers_.empty()) EndCopying(followers_.back().to);
   }
   began_anew_.clear();
-  const absl::Status reason =
-      not_leading.ok() ? MakeError(Reason::kLeaderUnknown, "The partition's leader changed. Retry.")
-                       : not_leading;
   for (ProduceCommand& command : std::exchange(queue_, {})) Refuse(&command, reason);
   queued_bytes_ = 0;
   for (ReadCommand& read : std::exchange(parked_, {})) AnswerRead(&read, reason, {});
@@ -401,7 +407,7 @@ void ReplicaCore::Close(bool remove, const absl::Status& reason) {
   if (phase_ == ReplicaPhase::kOpening) return;  // OnOpened continues the close
   if (phase_ != ReplicaPhase::kServing) {
     Become(ReplicaPhase::kClosed);
-    output_.closed = has_output_ = true;
+    Out().closed = true;
     return;
   }
   Become(ReplicaPhase::kClosing);

@@ -127,9 +127,9 @@ class ReplicaCore {
   // when all are verified; the next call starts over.
   bool Scrub(const Times& now);
   void SetConfig(const ReplicaConfig& config, const Times& now);
-  // Applies the current metadata, whose epochs never decrease. Requests get `not_leading` while
-  // this replica isn't the leader.
-  void SetPartition(const metadata::PartitionState& state, absl::Status not_leading,
+  // Applies the current metadata, whose epochs never decrease. While this replica isn't the leader,
+  // it refers requests to `leader_address`.
+  void SetPartition(const metadata::PartitionState& state, std::string leader_address,
                     const Times& now);
   // Call after an external change that might let a follower join the in-sync set.
   void ReconsiderInSync(const Times& now) { MaybePropose(now); }
@@ -137,11 +137,8 @@ class ReplicaCore {
   // or, with `remove`, deletes its directory. Output.closed says when.
   void Close(bool remove, const absl::Status& reason);
 
-  Output TakeOutput() {
-    has_output_ = false;
-    return std::exchange(output_, Output());
-  }
-  bool has_output() const { return has_output_; }
+  Output TakeOutput() { return has_output() ? std::move(*std::exchange(output_, {})) : Output(); }
+  bool has_output() const { return output_ != nullptr; }
 
   bool leading() const { return state_.leader == self_; }
   bool following() const { return state_.leader != kNoBroker && !leading() && is_replica_; }
@@ -184,6 +181,7 @@ class ReplicaCore {
 
   absl::Status CheckEpoch(std::optional<LeaderEpoch> expected) const;
   absl::Status AboutToLead() const;
+  absl::Status NotLeading() const;
   absl::Status Overloaded(std::string_view what, size_t limit) const;
   // True if the request was rejected, or queued until the log is open.
   template <class Command>
@@ -216,7 +214,7 @@ class ReplicaCore {
   void ExpireQueue(std::vector<ProduceCommand>* queue, const Times& now);
   // ---- roles ----
   void BeginRole(const Times& now);
-  void EndRole(const absl::Status& not_leading);
+  void EndRole(const absl::Status& reason);
   bool is_replicated() const { return state_.replicas.size() > 1; }
 
   // ---- as a leader (replica_copies.cc) ----
@@ -305,15 +303,16 @@ class ReplicaCore {
   Offset ReadLimit(bool read_committed) const;
   void Become(ReplicaPhase phase);
   void Answer(absl::AnyInvocable<void()> call);
+  Output& Out();
 
   const BrokerId self_;
   const storage::LogIdentity identity_;
   ReplicaConfig config_;
   metadata::PartitionState state_;  // the latest metadata; epochs only rise
+  std::string leader_address_;
   bool is_replica_ = false;
-  absl::Status not_leading_;  // Invariant: not OK unless leading()
-  LeaderEpoch epoch_{0};      // Invariant: state_.leader_epoch
-  bool role_begun_ = false;   // in this epoch, with an open log
+  LeaderEpoch epoch_{0};     // Invariant: state_.leader_epoch
+  bool role_begun_ = false;  // in this epoch, with an open log
   ReplicaPhase phase_ = ReplicaPhase::kUnopened;
   absl::Status refusal_;  // Invariant: not OK in kFailed, kClosing, kClosed
   bool remove_ = false;
@@ -388,8 +387,7 @@ class ReplicaCore {
   std::unique_ptr<Waiting> waiting_;
 
   MonotonicTime next_deadline_ = kNever;
-  Output output_;
-  bool has_output_ = false;
+  std::unique_ptr<Output> output_;  // null between events, since most replicas are idle
 };
 
 }  // namespace catamaran::broker

@@ -109,7 +109,7 @@ void ReplicaCore::MaybeTruncate(const Times& now) {
     FollowAgain(kFollowAgainAfterDamage, now);
     return;
   }
-  if (agreement.next < high_watermark_) ++output_.cuts_below_high_watermark;
+  if (agreement.next < high_watermark_) ++Out().cuts_below_high_watermark;
   RejectWaitingReads();
   truncating_ = true;
   TakeMaintenanceJob(*std::move(job));
@@ -221,8 +221,7 @@ void ReplicaCore::MaybeStageCopies(const Times& now) {
   }
   write_in_flight_ = true;
   writing_copies_ = true;
-  output_.write = *std::move(job);
-  has_output_ = true;
+  Out().write = *std::move(job);
 }
 
 // A full disk or a damaged copy changed nothing: ask again, from where the log ends.

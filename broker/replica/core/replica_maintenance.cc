@@ -89,7 +89,7 @@ void ReplicaCore::OnMaintenanceDone(storage::MaintenanceJob job, const Times& no
     closing_job_in_flight_ = false;
     might_lose_tail_ = !log_->FinishMaintenance(std::move(job)).ok() || !log_->health().ok();
     Become(ReplicaPhase::kClosed);
-    output_.closed = has_output_ = true;
+    Out().closed = true;
     return;
   }
   const Offset forgotten = job.compaction().forgotten_before;

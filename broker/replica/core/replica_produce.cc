@@ -156,8 +156,7 @@ void ReplicaCore::MaybeStage(const Times& now) {
     if (staged.job.has_value()) {
       write_in_flight_ = true;
       writing_ = std::move(waiters);
-      output_.write = *std::move(staged.job);
-      has_output_ = true;
+      Out().write = *std::move(staged.job);
     } else {
       for (Waiter& waiter : waiters) Settle(std::move(waiter));
       ReleaseSynced(now);
@@ -264,12 +263,11 @@ bool ReplicaCore::WantsSync() const {
 void ReplicaCore::MaybeSync() {
   if (!WantsSync() || syncs_in_flight_ >= kSyncsInFlightMax || !log_->health().ok()) return;
   if (syncs_in_flight_ > 0 && sync_requested_ >= log_->end()) return;
-  if (output_.sync.has_value()) return;  // taken by this very event already
+  if (has_output() && output_->sync.has_value()) return;  // taken by this very event already
   storage::SyncTarget target = log_->TakeSync();
   sync_requested_ = std::max(sync_requested_, target.end);
   ++syncs_in_flight_;
-  output_.sync = std::move(target);
-  has_output_ = true;
+  Out().sync = std::move(target);
 }
 
 void ReplicaCore::OnSyncDone(const storage::SyncTarget& target, const absl::Status& status,

@@ -64,7 +64,7 @@ void ReplicaCore::AnswerRead(ReadCommand* command, const absl::Status& status,
 void ReplicaCore::Read(ReadCommand command, const Times& now) {
   if (command.from_follower && following()) {
     if (!MayServeReaders())
-      return AnswerRead(&command, refusal_.ok() ? not_leading_ : WhyRefused(), {});
+      return AnswerRead(&command, refusal_.ok() ? NotLeading() : WhyRefused(), {});
   } else if (DeferOrRefuse(&command)) {
     return;
   }
@@ -80,7 +80,7 @@ bool ReplicaCore::MayServeReaders() const {
 
 // Redirects parked reads to the leader.
 void ReplicaCore::RejectWaitingReads() {
-  for (ReadCommand& read : std::exchange(parked_, {})) AnswerRead(&read, not_leading_, {});
+  for (ReadCommand& read : std::exchange(parked_, {})) AnswerRead(&read, NotLeading(), {});
 }
 
 // False while another in-sync replica, which might lead next, still has records that this one has
@@ -93,7 +93,7 @@ bool ReplicaCore::IsStartKnown() const {
 // A record that a follower lacks might exist on the leader. A new leader reports neither an end
 // that it doesn't know yet, nor a start that the next leader might not have.
 absl::Status ReplicaCore::WhyNotReadable(Offset offset, const absl::Status& why) const {
-  if (!leading()) return not_leading_;
+  if (!leading()) return NotLeading();
   if (ReasonOf(why) != Reason::kOffsetOutOfRange) return why;
   const PartitionView bounds = view();
   const bool deleted = offset < bounds.log_start;
@@ -117,7 +117,7 @@ absl::Status ReplicaCore::CheckLastRead(Offset offset, LeaderEpoch epoch) const 
   if (epoch > epoch_) return CheckEpoch(epoch);
   const std::optional<storage::EpochStart> parting = FindParting(*log_, offset, epoch);
   if (!parting.has_value()) return absl::OkStatus();
-  if (!leading()) return not_leading_;
+  if (!leading()) return NotLeading();
   const std::string at = absl::StrCat(parting->start_offset.value());
   return MakeError(
       Reason::kOffsetOutOfRange,
@@ -170,14 +170,13 @@ void ReplicaCore::ServeRead(ReadCommand command, const Times& now) {
   }
   Output::Read read{*std::move(job), std::move(command), reserved};
   if (read.job.in_memory()) {
-    ++output_.memory_reads;
+    ++Out().memory_reads;
     absl::StatusOr<storage::ReadResult> result = read.job.Run();
     FinishRead(std::move(read), std::move(result), now);
     return;
   }
   ++reads_in_flight_;
-  output_.reads.push_back(std::move(read));
-  has_output_ = true;
+  Out().reads.push_back(std::move(read));
 }
 
 void ReplicaCore::OnReadDone(Output::Read read, absl::StatusOr<storage::ReadResult> result,
@@ -259,10 +258,9 @@ void ReplicaCore::ServeOffset(OffsetCommand command) {
     return;
   }
   ++reads_in_flight_;
-  output_.lookups.push_back(
+  Out().lookups.push_back(
       {log_->PlanTimestampLookup(*command.at_or_after, ReadLimit(command.read_committed)),
        std::move(command.reply)});
-  has_output_ = true;
 }
 
 void ReplicaCore::OnLookupDone(Output::Lookup lookup,

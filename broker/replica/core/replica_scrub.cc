@@ -23,8 +23,7 @@ constexpr int64_t kRepairRetryMs = 100;
 void ReplicaCore::AddReadTask(absl::AnyInvocable<void()> read,
                               absl::AnyInvocable<void(const Times&)> then) {
   ++reads_in_flight_;
-  output_.read_tasks.push_back({std::move(read), std::move(then)});
-  has_output_ = true;
+  Out().read_tasks.push_back({std::move(read), std::move(then)});
 }
 
 void ReplicaCore::OnReadTaskDone(Output::ReadTask task, const Times& now) {
@@ -84,23 +83,21 @@ void ReplicaCore::ScrubOn(const Times& now) {
 void ReplicaCore::TakeMaintenanceJob(storage::MaintenanceJob job) {
   CATAMARAN_CHECK(!maintenance_in_flight_, identity_.directory);
   maintenance_in_flight_ = true;
-  output_.maintenance = std::move(job);
-  has_output_ = true;
+  Out().maintenance = std::move(job);
 }
 
 absl::Status ReplicaCore::FinishScrubJob(storage::MaintenanceJob job) {
   std::optional<storage::ScrubResult> found;
   if (job.scrubbed() != nullptr) found = *job.scrubbed();
   const absl::Status status = log_->FinishMaintenance(std::move(job));
-  if (found.has_value()) output_.scrubbed_bytes += static_cast<int64_t>(found->bytes);
-  has_output_ = true;
+  if (found.has_value()) Out().scrubbed_bytes += static_cast<int64_t>(found->bytes);
   if (scrub_ == nullptr) return status;  // closed meanwhile
   if (!found.has_value()) {
     if (!status.ok()) {
       EndScrub();
       return status;
     }
-    ++output_.damages_repaired;
+    ++Out().damages_repaired;
     scrub_->ask_again = MonotonicTime();
     scrub_->damage = std::nullopt;
     return status;
@@ -113,7 +110,7 @@ absl::Status ReplicaCore::FinishScrubJob(storage::MaintenanceJob job) {
   scrub_->from = std::max(scrub_->from, found->next);
   scrub_->digest = found->digest;
   if (found->damaged) {
-    if (scrub_->attempts == 0) ++output_.damages_found;
+    if (scrub_->attempts == 0) ++Out().damages_found;
     // No replica has deleted records, but damage among them can hide all records that follow.
     if (CanRepair(found->next) && found->next >= log_->log_start()) {
       scrub_->damage = *found;
@@ -142,7 +139,7 @@ void ReplicaCore::FinishScrub() {
   EndScrub();
   if (DiffersFromOthers() || log_->log_start() > done.begin) return;
   if (done.expected.has_value() && *done.expected != done.digest) {
-    ++output_.damages_found;
+    ++Out().damages_found;
     log_->ReportCorruption(
         MakeError(Reason::kCorruptLog,
                   absl::StrCat("The log in ", identity_.directory,

@@ -170,7 +170,7 @@ ReplicaShard::ReplicaRef ReplicaShard::Create(const CatalogTopic& topic, Partiti
   bool inserted = replicas_.emplace(id, replica).second;
   CATAMARAN_CHECK(inserted, replica->core.identity().directory);
   maintenance_.Add(replica);
-  replica->core.SetPartition(state, catalog_->CheckLeader(topic, partition), Now());
+  replica->core.SetPartition(state, catalog_->AddressOf(state.leader), Now());
   return replica;
 }
 
@@ -205,7 +205,7 @@ void ReplicaShard::Update(const ReplicaRef& replica, const CatalogTopic& topic) 
   const bool is_milder =
       (before.sync && !config.sync) || config.min_insync_replicas < before.min_insync_replicas;
   if (!is_milder) replica->core.SetConfig(config, Now());
-  replica->core.SetPartition(state, catalog_->CheckLeader(topic, index), Now());
+  replica->core.SetPartition(state, catalog_->AddressOf(state.leader), Now());
   if (is_milder) replica->core.SetConfig(config, Now());
   MaybeTellLogEnd(replica);
   Drain(replica);

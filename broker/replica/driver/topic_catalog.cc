@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "broker/replica/core/not_leading.h"
 #include "metadata/image/commands.h"
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/partition_rules.h"
@@ -157,31 +158,14 @@ absl::Status TopicCatalog::CheckLeader(const CatalogTopic& topic, PartitionIndex
   }
   const metadata::PartitionState& state = partitions[static_cast<size_t>(partition.value())];
   if (state.leader == self_) return absl::OkStatus();
-  std::string name = PartitionName(topic.topic->name, partition);
-  if (state.leader == kNoBroker) {
-    const bool lost = state.in_sync_replicas.empty() && state.eligible_leader_replicas.empty() &&
-                      state.last_known_eligible.empty();
-    return MakeError(
-        Reason::kLeaderUnknown,
-        lost ? absl::StrCat(name,
-                            " was lost: the data directories of all its brokers were replaced with "
-                            "empty ones. Delete and recreate the topic, or continue with an empty "
-                            "partition: 'catamaran partition elect-leaders --unclean'.")
-             : absl::StrCat(name,
-                            " has no leader at the moment. The request was rejected. Retry after a "
-                            "short pause."),
-        {{"partition", name}});
-  }
-  metadata::ImageRef image = service_->image();
-  auto leader = image->brokers().find(state.leader);
-  return MakeError(
-      Reason::kNotLeader,
-      absl::StrCat("Broker ", state.leader.value(), " leads ", name, ", not this one (",
-                   self_.value(), "). Send the request there."),
-      {{"partition", name},
-       {"leader", absl::StrCat(state.leader.value())},
-       {"leader_address", leader == image->brokers().end() ? "" : leader->second.address},
-       {"leader_epoch", absl::StrCat(state.leader_epoch.value())}});
+  return NotLeadingError(self_, PartitionName(topic.topic->name, partition), state,
+                         AddressOf(state.leader));
+}
+
+std::string TopicCatalog::AddressOf(BrokerId broker) const {
+  const metadata::ImageRef image = service_->image();
+  const auto it = image->brokers().find(broker);
+  return it == image->brokers().end() ? std::string() : it->second.address;
 }
 
 BrokerId TopicCatalog::FindNear(const CatalogTopic& topic, PartitionIndex partition,

@@ -51,6 +51,8 @@ class TopicCatalog {
   // OK if this broker leads the partition. Otherwise kUnknownPartition, kNotLeader (metadata:
   // leader, leader_address, leader_epoch) or kLeaderUnknown.
   absl::Status CheckLeader(const CatalogTopic& topic, PartitionIndex partition) const;
+  // The address for clients. Empty if the broker isn't registered.
+  std::string AddressOf(BrokerId broker) const;
 
   // A replica for consumers in `rack`: in sync, on a broker that is neither fenced nor draining,
   // preferably this one. kNoBroker: there is none, or `rack` is empty. The partition must exist.

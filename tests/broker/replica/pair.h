@@ -66,9 +66,7 @@ class Pair {
       state.replicas = {kFirst, kSecond};
       state.in_sync_replicas = {leader};
       if (both) state.in_sync_replicas = {kFirst, kSecond};
-      node.core->SetPartition(
-          state, id == leader ? absl::OkStatus() : MakeError(Reason::kNotLeader, "another leads"),
-          now_);
+      node.core->SetPartition(state, "leader:1", now_);
     }
     leader_ = leader;
     Run(10);

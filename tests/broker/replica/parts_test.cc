@@ -449,7 +449,7 @@ TEST(ReplicaCoreTest, WhoAsksOneThatDoesNotLeadYetIsAnsweredAsAFollower) {
   metadata::PartitionState state;
   state.replicas = {kSelf, kSecond, kThird};
   state.leader = kSecond;  // who asks led until now, and this replica doesn't know better
-  replica.SetPartition(state, MakeError(Reason::kNotLeader, "2 leads"), Times());
+  replica.SetPartition(state, "two:2", Times());
   replica.TakeOutput();
   FollowRequest request;
   request.session = 7;

@@ -1,0 +1,34 @@
+#include "broker/replica/core/not_leading.h"
+
+#include "absl/strings/str_cat.h"
+#include "base/error.h"
+
+namespace catamaran::broker {
+
+absl::Status NotLeadingError(BrokerId self, const std::string& name,
+                             const metadata::PartitionState& state,
+                             const std::string& leader_address) {
+  if (state.leader != kNoBroker) {
+    return MakeError(Reason::kNotLeader,
+                     absl::StrCat("Broker ", state.leader.value(), " leads ", name,
+                                  ", not this one (", self.value(), "). Send the request there."),
+                     {{"partition", name},
+                      {"leader", absl::StrCat(state.leader.value())},
+                      {"leader_address", leader_address},
+                      {"leader_epoch", absl::StrCat(state.leader_epoch.value())}});
+  }
+  const bool lost = !state.replicas.empty() && state.in_sync_replicas.empty() &&
+                    state.eligible_leader_replicas.empty() && state.last_known_eligible.empty();
+  return MakeError(
+      Reason::kLeaderUnknown,
+      lost ? absl::StrCat(name,
+                          " was lost: the data directories of all its brokers were replaced with "
+                          "empty ones. Delete and recreate the topic, or continue with an empty "
+                          "partition: 'catamaran partition elect-leaders --unclean'.")
+           : absl::StrCat(name,
+                          " has no leader at the moment. The request was rejected. Retry after a "
+                          "short pause."),
+      {{"partition", name}});
+}
+
+}  // namespace catamaran::broker

@@ -1,0 +1,17 @@
+// The error for a request that only a partition's leader can answer, at another broker.
+#pragma once
+
+#include <string>
+
+#include "absl/status/status.h"
+#include "base/ids.h"
+#include "metadata/image/image.h"
+
+namespace catamaran::broker {
+
+// `name` is the partition's. `leader_address` is empty if the metadata doesn't have it.
+absl::Status NotLeadingError(BrokerId self, const std::string& name,
+                             const metadata::PartitionState& state,
+                             const std::string& leader_address);
+
+}  // namespace catamaran::broker
