@@ -42,8 +42,9 @@ class PeerPort::Stranger final : public FrameReceiver {
     const std::shared_ptr<Channel>& to = *admitted;
     to->executor->Post(
         [to, place = to->places, options = &port_->options_, socket = std::move(socket)]() mutable {
-          if (to->listens)
-            AcceptByTcp(*to->executor, *options, std::move(socket), place, to->acceptor);
+          if (!to->listens) return;
+          // A second copy of `place` would count as another connection.
+          AcceptByTcp(*to->executor, *options, std::move(socket), std::move(place), to->acceptor);
         });
   }
 
