@@ -328,8 +328,8 @@ void BrokerProcessImpl::DescribeSelf(const std::string& replication,
   command->accepts_loss = config_.data_accept_loss;
 }
 
-// On the metadata executor: applies settings, and updates the gauge of the partitions that this
-// broker leads.
+// On the metadata executor: applies settings, stops waiting for failed brokers, and updates the
+// gauge of the partitions that this broker leads.
 void BrokerProcessImpl::WatchImage() {
   live_settings_ =
       MakeLiveSettings(broker_->self(), config_, &broker_->node().replicas(), admission_.get());
@@ -337,6 +337,9 @@ void BrokerProcessImpl::WatchImage() {
                    const metadata::ImageRef& image,
                    const std::shared_ptr<const metadata::MetadataDelta>& delta) mutable {
     live_settings_->OnImage(*image);
+    for (const metadata::BrokerInfo& broker : delta->brokers_updated) {
+      if (broker.fenced && !broker.stopped_cleanly) remote_calls_->CancelCallsTo(broker.id);
+    }
     counters_.Change(Gauge::kPartitions, led.Apply(*delta));
     if (!in_sync_.passed() && broker_->IsUnfencedIn(*image)) {
       in_sync_.OnImage(CountBehind(*image, self));

@@ -129,6 +129,19 @@ TEST(RemoteChannelsTest, EndsWithItsDeadlineAndWhenGivenUp) {
   EXPECT_FALSE(given_up.Wait().ok());
 }
 
+TEST(RemoteChannelsTest, EndsTheCallsToABrokerThatHasFailed) {
+  OtherBroker other;
+  RemoteChannels channels(&SystemClock(), At(other.address()));
+  Asked waiting(channels, Silent(), kForever / 4);
+  ASSERT_TRUE(other.asked.Wait(std::chrono::seconds(30)));
+  channels.CancelCallsTo(BrokerId(kOther.value() + 1));
+  EXPECT_TRUE(Asked(channels, v1::FetchRequest()).Wait().ok());
+  EXPECT_FALSE(waiting.answered.Wait(Duration(0)));
+  channels.CancelCallsTo(kOther);
+  EXPECT_EQ(ReasonOf(waiting.Wait().status()), Reason::kOutcomeUnknown);
+  EXPECT_TRUE(Asked(channels, v1::FetchRequest()).Wait().ok()) << "it can come back";
+}
+
 TEST(RemoteChannelsTest, RefusesPastItsBoundsAndWhenItStops) {
   OtherBroker other;
   RemoteChannelsOptions options = At(other.address());

@@ -33,8 +33,8 @@ class RemoteCalls {
   // response, or the very error that the other broker gave, or
   // - kLeaderUnknown: the broker isn't known or can't be reached; it never saw the call;
   // - kOverloaded: this broker has too much in flight already; the other never saw the call;
-  // - kOutcomeUnknown: the connection broke or the deadline passed; it may have done what it was
-  //   asked to.
+  // - kOutcomeUnknown: the connection broke, the deadline passed or the broker was fenced; it may
+  //   have done what it was asked to.
   virtual CancelCall Call(BrokerId broker, Method method, const Caller& caller, std::string request,
                           MonotonicTime deadline, Done reply) = 0;
 };

@@ -235,6 +235,17 @@ void RemoteChannels::End(OneCall* call) {
   ended_.SignalAll();
 }
 
+void RemoteChannels::CancelCallsTo(BrokerId broker) {
+  std::vector<std::shared_ptr<OneCall>> calls;
+  {
+    MutexLock lock(&mu_);
+    for (const auto& [call, owner] : calls_) {
+      if (call->broker == broker) calls.push_back(owner);
+    }
+  }
+  for (const std::shared_ptr<OneCall>& call : calls) call->context.TryCancel();
+}
+
 void RemoteChannels::Shutdown(Duration grace) {
   const MonotonicTime until = clock_->Now() + grace;
   std::map<OneCall*, std::shared_ptr<OneCall>> left;

@@ -37,6 +37,9 @@ class RemoteChannels final : public RemoteCalls {
   CancelCall Call(BrokerId broker, Method method, const Caller& caller, std::string request,
                   MonotonicTime deadline, Done reply) override;
 
+  // Cancels the calls in flight to a broker that has failed. If it hangs, nothing else would end
+  // them before their deadlines.
+  void CancelCallsTo(BrokerId broker);
   // Rejects new calls (kShuttingDown) and cancels those still in flight after `grace`. Blocks until
   // the last call's reply has run.
   void Shutdown(Duration grace);
