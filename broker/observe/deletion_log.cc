@@ -26,6 +26,10 @@ std::string InUnits(int64_t value, std::span<const Unit> units) {
     unit = larger;
     break;
   }
+  if (value == unit.size) {
+    const std::string_view plural = unit.name;
+    return Cat("1 ", plural.substr(0, plural.size() - 1));
+  }
   char text[64];
   const double count = static_cast<double>(value) / static_cast<double>(unit.size);
   std::snprintf(text, sizeof text, value % unit.size == 0 ? "%.0f %s" : "%.1f %s", count,

@@ -11,8 +11,8 @@ catamaran_test(
   DEPS catamaran_replica catamaran_sim)
 catamaran_test(
   NAME broker_node_test
-  SOURCES clock_api_test.cc fetch_answer_test.cc leader_call_test.cc node_directories_test.cc node_test.cc
-          producer_ids_test.cc stream_test.cc
+  SOURCES clock_api_test.cc fetch_answer_test.cc leader_call_test.cc node_directories_test.cc
+          node_retention_test.cc node_test.cc producer_ids_test.cc stream_test.cc
   DEPS catamaran_broker_node catamaran_broker_control catamaran_raft_sim_store catamaran_sim
   GRPC)
 catamaran_test(

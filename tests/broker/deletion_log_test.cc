@@ -32,6 +32,8 @@ TEST(DeletionLogTest, SaysWhyWithNumbers) {
   EXPECT_EQ(ExplainDeletion(segment, true).text,
             "retention.ms is 5 seconds, and the last of them was stored at 2023-11-14T22:13:20Z, "
             "90 seconds ago");
+  segment.limit = 1'000;
+  EXPECT_TRUE(ExplainDeletion(segment, true).text.starts_with("retention.ms is 1 second, "));
 
   segment.reason = DeletionReason::kSize;
   segment.limit = 0;

@@ -219,6 +219,8 @@ TEST(Http, TheFirstLineDecidesTheAnswer) {
   for (const auto& [line, status, end] : std::vector<std::tuple<std::string, int, std::string>>{
            {"GET /metrics?name[]=a/b HTTP/1.1", 200, "Content-Length: 9\r\n\r\nmetric 1\n"},
            {"GET /metrics HTTP/1.0", 200, "metric 1\n"},
+           {"GET http://x:1/metrics HTTP/1.1", 200, "metric 1\n"},
+           {"GET http://x:1 HTTP/1.1", 404, "/startupz.\n"},
            {"HEAD /metrics HTTP/1.1", 200, "Content-Length: 9\r\n\r\n"},
            {"HEAD /readyz HTTP/1.1", 503, "\r\n\r\n"},
            {"GET /metrics/ HTTP/1.1", 404, "/startupz.\n"},
