@@ -27,11 +27,12 @@ RETRY_SECONDS_MAX = 1.0
 LEARN_SECONDS = 300.0  # the brokers of a cluster seldom change
 LEARN_TIMEOUT_SECONDS = 5.0  # then they are asked for again
 
-# docs/consuming.md has the reasons of the first five. The others make gRPC connect soon after a broker has restarted.
+# docs/consuming.md has the reasons of the first six. The others make gRPC connect soon after a broker has restarted.
 OPTIONS = [
     ("grpc.max_receive_message_length", -1),
     ("grpc.keepalive_time_ms", 20_000),
     ("grpc.keepalive_timeout_ms", 10_000),
+    ("grpc.http2.ping_timeout_ms", 10_000),
     ("grpc.http2.max_pings_without_data", 0),
     ("grpc.enable_http_proxy", 0),
     ("grpc.initial_reconnect_backoff_ms", 50),
