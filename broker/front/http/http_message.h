@@ -1,6 +1,6 @@
 // The little of HTTP/1.1 (RFC 9112) that metrics and probes need: no response depends on a header
 // or a body, and each connection has one request. Debian's cpp-httplib would initialize OpenSSL in
-// every broker, which takes 3 MiB.
+// every broker, which takes memory even when it is idle.
 #pragma once
 
 #include <functional>
