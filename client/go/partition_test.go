@@ -2,7 +2,7 @@ package catamaran
 
 import "testing"
 
-// The hashes are from Kafka's own tests, and in tests/batch/murmur2_test.cc.
+// The hashes are from Kafka's own tests, and in tests/base/batch/murmur2_test.cc.
 func TestMurmur2AgreesWithKafka(t *testing.T) {
 	for key, want := range map[string]int32{
 		"21":                         -973932308,

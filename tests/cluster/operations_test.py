@@ -19,7 +19,7 @@ import threading
 import time
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "cli"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "client/cli"))
 import harness  # noqa: E402
 
 WAIT_SECONDS_MAX = 60

@@ -26,7 +26,7 @@ import urllib.request
 import yaml
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/cli"))
+sys.path.insert(0, str(ROOT / "tests/client/cli"))
 import harness  # noqa: E402
 
 RULES = ROOT / "deploy/prometheus/catamaran.rules.yml"

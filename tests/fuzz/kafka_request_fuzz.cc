@@ -1,6 +1,6 @@
 // Any bytes as a request of Kafka's protocol: none crashes the broker or breaks an invariant. All
 // APIs are read. Those about records also run, since the simulated broker has what they need.
-#include "tests/broker/kafka/sim_connection.h"
+#include "tests/broker/front/kafka/sim_connection.h"
 
 namespace catamaran::broker::kafka {
 namespace {

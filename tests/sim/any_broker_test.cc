@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "metadata/image/planted_bugs.h"
-#include "tests/broker/test_writer.h"
+#include "tests/broker/front/api/test_writer.h"
 #include "tests/sim/sim_broker.h"
 #include "tests/sim/sim_network.h"
 

@@ -1,6 +1,7 @@
 // One-line bugs like those that group coordinators have had, so that a test can prove that the
-// simulation finds each (tests/broker/group). They exist only in the variant of the library that is
-// compiled with CATAMARAN_GROUP_BUGS; otherwise CATAMARAN_GROUP_BUG is the constant false.
+// simulation finds each (tests/broker/coordinator/group). They exist only in the variant of the
+// library that is compiled with CATAMARAN_GROUP_BUGS; otherwise CATAMARAN_GROUP_BUG is the constant
+// false.
 #pragma once
 
 #include <string_view>

@@ -8,7 +8,7 @@
 #include "client/core/options.h"
 #include "gtest/gtest.h"
 #include "tests/client/core/fake_cluster.h"
-#include "tests/client/core/model_coordinator.h"
+#include "tests/client/member/model_coordinator.h"
 
 namespace catamaran::client::core {
 namespace {

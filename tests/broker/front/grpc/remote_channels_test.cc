@@ -1,0 +1,161 @@
+// Calls to other brokers over real gRPC.
+#include "broker/front/grpc/remote_channels.h"
+
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <optional>
+
+#include "base/error.h"
+#include "broker/front/grpc/callers.h"
+#include "tests/broker/front/grpc/rpc_fixture.h"
+
+namespace catamaran::broker {
+namespace {
+
+constexpr BrokerId kOther{2};
+
+// Another broker that says whether a call was marked, or never answers.
+class OtherBroker final : public v1::ConsumerService::CallbackService {
+ public:
+  OtherBroker() {
+    grpc::ServerBuilder builder;
+    builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port_);
+    builder.RegisterService(this);
+    server_ = builder.BuildAndStart();
+  }
+  grpc::ServerUnaryReactor* Fetch(grpc::CallbackServerContext* context,
+                                  const v1::FetchRequest* request,
+                                  v1::FetchResponse* response) override {
+    class Silent final : public grpc::ServerUnaryReactor {
+      void OnCancel() override { Finish(grpc::Status::CANCELLED); }
+      void OnDone() override { delete this; }
+    };
+    if (request->topic() == "silent") {
+      asked.Notify();
+      return new Silent;
+    }
+    response->set_next_offset(context->client_metadata().count(kForwardedKey) > 0 ? 1 : 0);
+    auto* reactor = context->DefaultReactor();
+    reactor->Finish(grpc::Status::OK);
+    return reactor;
+  }
+  std::string address() const { return "127.0.0.1:" + std::to_string(port_); }
+  // Ends what is under way, as a broker that dies.
+  void Stop() { server_->Shutdown(gpr_now(GPR_CLOCK_MONOTONIC)); }
+
+  Notification asked;
+
+ private:
+  int port_ = 0;
+  std::unique_ptr<grpc::Server> server_;
+};
+
+// One call and its answer.
+struct Asked {
+  Asked(RemoteChannels& channels, const google::protobuf::Message& request,
+        Duration timeout = std::chrono::seconds(30)) {
+    cancel =
+        channels.Call(kOther, Method::kFetch, Caller(), request.SerializeAsString(),
+                      SystemClock().Now() + timeout, [this](absl::StatusOr<std::string> result) {
+                        answer = std::move(result);
+                        answered.Notify();
+                      });
+  }
+  const absl::StatusOr<std::string>& Wait() {
+    EXPECT_TRUE(answered.Wait(std::chrono::seconds(60)));
+    return *answer;
+  }
+  std::optional<absl::StatusOr<std::string>> answer;
+  Notification answered;
+  RemoteCalls::CancelCall cancel;
+};
+
+v1::FetchRequest Silent() {
+  v1::FetchRequest request;
+  request.set_topic("silent");
+  return request;
+}
+
+RemoteChannelsOptions At(const std::string& address) {
+  return {.address_of = [address](BrokerId) { return address; }};
+}
+
+TEST(RemoteChannelsTest, CarriesAnswersAndTheMark) {
+  OtherBroker other;
+  RemoteChannels channels(&SystemClock(), At(other.address()));
+  Asked asked(channels, v1::FetchRequest());
+  ASSERT_TRUE(asked.Wait().ok()) << asked.Wait().status();
+  v1::FetchResponse response;
+  ASSERT_TRUE(response.ParseFromString(*asked.Wait()));
+  EXPECT_EQ(response.next_offset(), 1) << "it's marked as forwarded";
+}
+
+TEST(RemoteChannelsTest, CarriesTypedErrors) {
+  RealBroker broker;
+  const std::string address = "127.0.0.1:" + std::to_string(broker.server().port());
+  RemoteChannels channels(&SystemClock(), At(address));
+  v1::FetchRequest request;
+  request.set_topic("missing");
+  Asked asked(channels, request);
+  EXPECT_EQ(ReasonOf(asked.Wait().status()), Reason::kUnknownTopic) << asked.Wait().status();
+  ASSERT_TRUE(GetErrorDetail(asked.Wait().status()).has_value());
+  EXPECT_EQ(GetErrorDetail(asked.Wait().status())->metadata, ErrorMetadata({{"topic", "missing"}}));
+}
+
+TEST(RemoteChannelsTest, WhatNeverLeftIsRefusedAndWhatBrokeIsUnknown) {
+  std::optional<OtherBroker> other(std::in_place);
+  RemoteChannels channels(&SystemClock(), At(other->address()));
+  Asked broken(channels, Silent());
+  ASSERT_TRUE(other->asked.Wait(std::chrono::seconds(30)));
+  other->Stop();
+  EXPECT_EQ(ReasonOf(broken.Wait().status()), Reason::kOutcomeUnknown) << broken.Wait().status();
+  Asked unreached(channels, Silent());
+  EXPECT_EQ(ReasonOf(unreached.Wait().status()), Reason::kLeaderUnknown)
+      << unreached.Wait().status();
+  RemoteChannels lost(&SystemClock(), At(""));
+  Asked unknown(lost, Silent());
+  EXPECT_EQ(ReasonOf(unknown.Wait().status()), Reason::kLeaderUnknown);
+}
+
+TEST(RemoteChannelsTest, EndsWithItsDeadlineAndWhenGivenUp) {
+  OtherBroker other;
+  RemoteChannels channels(&SystemClock(), At(other.address()));
+  Asked late(channels, Silent(), std::chrono::seconds(2));
+  ASSERT_TRUE(other.asked.Wait(std::chrono::seconds(30)));
+  EXPECT_EQ(ReasonOf(late.Wait().status()), Reason::kOutcomeUnknown);
+  Asked given_up(channels, Silent(), kForever / 4);
+  given_up.cancel();
+  EXPECT_FALSE(given_up.Wait().ok());
+}
+
+TEST(RemoteChannelsTest, EndsTheCallsToABrokerThatHasFailed) {
+  OtherBroker other;
+  RemoteChannels channels(&SystemClock(), At(other.address()));
+  Asked waiting(channels, Silent(), kForever / 4);
+  ASSERT_TRUE(other.asked.Wait(std::chrono::seconds(30)));
+  channels.CancelCallsTo(BrokerId(kOther.value() + 1));
+  EXPECT_TRUE(Asked(channels, v1::FetchRequest()).Wait().ok());
+  EXPECT_FALSE(waiting.answered.Wait(Duration(0)));
+  channels.CancelCallsTo(kOther);
+  EXPECT_EQ(ReasonOf(waiting.Wait().status()), Reason::kOutcomeUnknown);
+  EXPECT_TRUE(Asked(channels, v1::FetchRequest()).Wait().ok()) << "it can come back";
+}
+
+TEST(RemoteChannelsTest, RefusesPastItsBoundsAndWhenItStops) {
+  OtherBroker other;
+  RemoteChannelsOptions options = At(other.address());
+  options.calls_max = kCallsPerConnection + 1;
+  RemoteChannels channels(&SystemClock(), options);
+  std::deque<Asked> asked;
+  for (size_t i = 0; i < options.calls_max; ++i) asked.emplace_back(channels, Silent());
+  Asked refused(channels, Silent());
+  EXPECT_EQ(ReasonOf(refused.Wait().status()), Reason::kOverloaded);
+  channels.Shutdown(Duration(0));
+  for (Asked& each : asked) EXPECT_FALSE(each.Wait().ok());
+  Asked after(channels, Silent());
+  EXPECT_EQ(ReasonOf(after.Wait().status()), Reason::kShuttingDown);
+}
+
+}  // namespace
+}  // namespace catamaran::broker
