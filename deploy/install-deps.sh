@@ -3,10 +3,10 @@
 #
 #   deploy/install-deps.sh [build|test|packages|kafka]
 # build (default): packages to compile the broker, the client library and the command line, and to pack them.
-# test: also the packages that tests/run.sh needs.
+# test: also what tests/run.sh needs: Go, Java, Maven, Node, and the tools of tests/tools/fetch.sh.
 # packages: also what the tests of the packages need.
-# kafka: also Java and Maven, for the tests with Kafka's own programs.
-# CATAMARAN_SKIP_DEPS=1 skips the installation, for systems whose packages have other names.
+# kafka: also what the tests with Kafka's own programs need.
+# CATAMARAN_SKIP_DEPS=1 skips Debian's packages, for systems whose packages have other names.
 set -euo pipefail
 
 readonly INSTALL_ATTEMPTS=3
@@ -21,10 +21,11 @@ readonly BUILD_PACKAGES=(
 readonly TEST_PACKAGES=(
   clang-14 clang-format-14 libclang-rt-14-dev llvm-14
   libbenchmark-dev libgmock-dev libgtest-dev
-  curl iproute2 kcat procps prometheus python3-grpcio python3-venv python3-yaml shellcheck
+  curl iproute2 kcat procps prometheus python3-grpcio python3-yaml shellcheck
 )
-readonly PACKAGING_PACKAGES=(debootstrap lintian python3-venv)
-readonly KAFKA_PACKAGES=(default-jdk-headless maven)
+readonly PACKAGING_PACKAGES=(debootstrap lintian)
+# A command, and the packages that have it. These commands are often installed in other ways.
+readonly LANGUAGES=(go:golang-go javac:default-jdk-headless mvn:maven node:nodejs npm:npm)
 # Debian's packages start their services. The tests start them themselves, so no service is left running.
 readonly SERVICES=(prometheus)
 readonly SERVICE_POLICY=/usr/sbin/policy-rc.d
@@ -72,21 +73,27 @@ with_services_down() {
   return "$status"
 }
 
+# Prints the packages that the clients in other languages need, one per line.
+language_packages() {
+  local language
+  printf '%s\n' git python3-venv
+  for language in "${LANGUAGES[@]}"; do
+    command -v "${language%:*}" >/dev/null || echo "${language#*:}"
+  done
+}
+
 main() {
   if [[ ${CATAMARAN_SKIP_DEPS:-} == 1 ]]; then
     say "skipped, because CATAMARAN_SKIP_DEPS=1"
     return 0
   fi
-  local wanted
+  local wanted=("${BUILD_PACKAGES[@]}") languages
+  mapfile -t languages < <(language_packages)
   case ${1:-build} in
-    build) wanted=("${BUILD_PACKAGES[@]}") ;;
-    test)
-      wanted=("${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}")
-      # Node might be installed already, but not from Debian's packages.
-      command -v npm >/dev/null || wanted+=(nodejs npm)
-      ;;
-    packages) wanted=("${BUILD_PACKAGES[@]}" "${PACKAGING_PACKAGES[@]}") ;;
-    kafka) wanted=("${BUILD_PACKAGES[@]}" "${KAFKA_PACKAGES[@]}") ;;
+    build) ;;
+    test) wanted+=("${languages[@]}" "${TEST_PACKAGES[@]}") ;;
+    packages) wanted+=("${languages[@]}" "${PACKAGING_PACKAGES[@]}") ;;
+    kafka) wanted+=("${languages[@]}" kcat) ;;
     -h | --help)
       sed -n '2,/^set /{/^#/s/^# \{0,1\}//p}' "${BASH_SOURCE[0]}"
       return 0
@@ -144,17 +151,10 @@ main() {
   return 1
 }
 
-# Dependencies of the JavaScript package.
-install_node_modules() {
-  local package
-  package=$(cd -P "$(dirname "${BASH_SOURCE[0]}")/../client/node" && pwd)
-  [[ ! -d $package/node_modules ]] || return 0
-  say "installing the dependencies of the JavaScript package"
-  npm ci --prefix "$package" --ignore-scripts --no-audit --no-fund --silent ||
-    say "the installation failed, so the test of the JavaScript package will be skipped"
-}
-
 main "$@"
-if [[ ${1:-build} == test && ${CATAMARAN_SKIP_DEPS:-} != 1 ]]; then
-  install_node_modules
-fi
+fetch=$(dirname "${BASH_SOURCE[0]}")/../tests/tools/fetch.sh
+case ${1:-build} in
+  test) "$fetch" python go node typescript ;;
+  packages) "$fetch" python go node ;;
+  kafka) "$fetch" go ;;
+esac

@@ -9,10 +9,11 @@ longer excuses anything is itself a finding. tidy_test.py plants a violation of 
 
 import argparse
 import dataclasses
-import os
 import pathlib
 import re
+import subprocess
 import sys
+import tempfile
 
 # Who may include whom (ARCHITECTURE.md). A file belongs to its longest matching folder; a folder may always
 # include itself. "proto" stands for every generated header.
@@ -176,7 +177,11 @@ EXCEPTIONS = [
 # Its proto files are copies, because npm packs only what is in the folder.
 NODE_PACKAGE = "client/node/"
 
-SKIPPED_FOLDERS = {".git", "out", ".cache", "__pycache__", "corpus", "golden", "node_modules", "target"}
+# The Python files that ruff and mypy leave out (tools.py).
+OLD_PYTHON = "tests/tidy/old_python.txt"
+
+# They hold data.
+SKIPPED_FOLDERS = {"corpus", "golden"}
 CXX = {".cc", ".h"}
 SCRIPTS = {".py", ".sh", ".cmake"}
 TEXT = CXX | SCRIPTS | {".proto", ".md", ".txt", ".toml", ".yaml", ".yml", ".json"}
@@ -312,15 +317,31 @@ def check_proto(root, path, text):
                           "a map's bytes have no fixed order, and records must replay to equal bytes")
 
 
-def files_of(root, suffixes=TEXT):
-    """The tree's own files, in order: those with one of the suffixes, or all if None."""
-    for directory, folders, names in os.walk(root):
-        folders[:] = sorted(name for name in folders
-                            if name not in SKIPPED_FOLDERS and not name.startswith("build"))
-        for name in sorted(names):
-            path = pathlib.Path(directory, name)
-            if (suffixes is None or path.suffix in suffixes) and path.is_file():
-                yield path
+def listed_paths(text: str) -> list[str]:
+    return [line for line in text.splitlines() if line and not line.startswith("#")]
+
+
+def check_old_python(root, text):
+    for path in listed_paths(text):
+        if not (root / path).is_file():
+            yield Finding(OLD_PYTHON, text.splitlines().index(path) + 1, "old-python",
+                          f"{path} doesn't exist: drop this line, or write the file's new path")
+
+
+def files_of(root: pathlib.Path, suffixes: set[str] | None = TEXT) -> list[pathlib.Path]:
+    """The files that git has or would add, in order: those with one of the suffixes, or all if None."""
+    with tempfile.TemporaryDirectory() as empty:
+        repository = root / ".git"
+        if not repository.exists():  # git reads .gitignore only for a repository
+            repository = pathlib.Path(empty)
+            subprocess.run(["git", "init", "--quiet", "--bare", repository], check=True)
+        names = subprocess.check_output(
+            ["git", f"--git-dir={repository}", "--work-tree=.", "ls-files", "-z", "--cached", "--others",
+             "--exclude-standard"], cwd=root, text=True).split("\0")
+    paths = sorted(pathlib.Path(name) for name in set(names))
+    return [root / path for path in paths
+            if (suffixes is None or path.suffix in suffixes) and SKIPPED_FOLDERS.isdisjoint(path.parts)
+            and (root / path).is_file()]
 
 
 def check_tree(root, exceptions):
@@ -338,6 +359,8 @@ def check_tree(root, exceptions):
             findings += check_cxx(root, path, text)
         if file.suffix == ".proto":
             findings += check_proto(root, path, text)
+        if path == OLD_PYTHON:
+            findings += check_old_python(root, text)
         if file.suffix == ".h" and HEADER_LINES_WARN < text.count("\n") <= HEADER_LINES_MAX:
             warnings.append(f"{path}: warning: {text.count(chr(10))} lines; headers stay near 250")
     rows = {(row.rule, row.path): row for row in exceptions}

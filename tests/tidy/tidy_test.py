@@ -2,6 +2,7 @@
 """Plants a violation of every rule of tidy.py in a temporary tree and checks that it is found."""
 
 import pathlib
+import subprocess
 import tempfile
 import unittest
 
@@ -61,6 +62,7 @@ VIOLATIONS = [
     ("encoding", "docs/a.md", b"\xff\n"),
     ("proto-copy", "client/node/proto/catamaran/v1/a.proto", "message A {}\n"),
     ("no-record-map", "proto/catamaran/internal/v1/a.proto", "message A { map<string, int32> b = 1; }\n"),
+    ("old-python", tidy.OLD_PYTHON, "storage/gone.py\n"),
     ("machine-path", "docs/a.md", "see /wo" + "rk/main/base\n"),
     *[("unfinished", "docs/a.md", f"{word}: later\n") for word in tidy.UNFINISHED_WORDS],
 ]
@@ -80,6 +82,7 @@ CLEAN = [
     ("tests/sim/a.cc", '#include "broker/service/node.h"\n#include "client/producer.h"\n'),
     ("storage/a.h", HEADER + "\n" * (tidy.HEADER_LINES_WARN - 1)),
     ("storage/a.cc", "\n" * tidy.SOURCE_LINES_MAX),
+    (tidy.OLD_PYTHON, "# A comment.\nbase/ids.h\n"),
     ("docs/a.md", "mktemp -d /tmp/a.XXXXXX\n"),
     ("proto/catamaran/v1/a.proto", "message A { map<string, int32> b = 1; }\n"),
 ]
@@ -124,11 +127,26 @@ class TidyTest(unittest.TestCase):
         sleeps = "void F() { usleep(10); }\n"
         self.assertEqual([], check("storage/a.cc", sleeps, [row]))
         self.assertIn("no-sleep", [found.rule for found in check("storage/b.cc", sleeps, [row])])
-        self.assertIn("no-assert", [found.rule for found in check("storage/a.cc", sleeps + "#include <cassert>\n", [row])])
+        asserts = sleeps + "#include <cassert>\n"
+        self.assertIn("no-assert", [found.rule for found in check("storage/a.cc", asserts, [row])])
 
     def test_an_exception_that_matches_nothing_fails(self):
         row = tidy.ExceptionRow("no-sleep", "storage/gone.cc", "test")
         self.assertEqual(["unused-exception"], [found.rule for found in check("docs/a.md", "text\n", [row])])
+
+    def test_ignored_files_do_not_count_and_new_ones_do(self):
+        for is_checkout in (False, True):
+            with self.subTest(is_checkout=is_checkout), tempfile.TemporaryDirectory() as directory:
+                root = pathlib.Path(directory)
+                (root / "python/a.egg-info").mkdir(parents=True)
+                (root / "python/.gitignore").write_text("*.egg-info/\n")
+                for name in ("python/a.egg-info/SOURCES.txt", "added.md", "builder.md", "deleted.md"):
+                    (root / name).write_text("no newline")
+                if is_checkout:
+                    subprocess.run(["git", "init", "--quiet"], cwd=root, check=True)
+                    subprocess.run(["git", "add", "added.md", "deleted.md"], cwd=root, check=True)
+                (root / "deleted.md").unlink()
+                self.assertEqual(["added.md", "builder.md"], [found.path for found in tidy.check_tree(root, [])[0]])
 
     def test_reports_the_line(self):
         found = check("storage/a.cc", "/* one\ntwo */\nint x;\nvoid F() { usleep(1); }\n")

@@ -1,11 +1,18 @@
 #!/usr/bin/env python3
-"""Runs a formatter or linter of Debian's over all files of the tree that it is for.
+"""Runs a formatter, linter or type checker over all files of the tree that it is for.
 
   tools.py format [--fix]   clang-format-14 over C++ and proto files
   tools.py shell            shellcheck and bash -n over shell scripts
+  tools.py ruff [--fix]     ruff over Python files that old_python.txt doesn't list
+  tools.py mypy             mypy --strict over the same files, without test cases
+  tools.py go [--fix]       gofmt over Go files, and go vet over client/go
+  tools.py typescript       tsc over client/node/index.d.ts and the programs that use it
+
+tests/tools/fetch.sh installs the tools that Debian doesn't have.
 """
 
 import argparse
+import os
 import pathlib
 import subprocess
 import sys
@@ -13,38 +20,108 @@ import sys
 import tidy
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-FORMATTED = {".cc", ".h", ".proto"}
+TOOLS = ROOT / "build/tools"
+# It has its own settings of ruff and mypy, for an older Python.
+PYTHON_PACKAGE = "client/python/"
+TEST_CASES = ("_test.py", "_check.py")
 
 
-def run(command):
-    return subprocess.run(command, cwd=ROOT, stdin=subprocess.DEVNULL, check=False).returncode == 0
+def run(*command: str | pathlib.Path, folder: str = ".") -> bool:
+    return subprocess.run(command, cwd=ROOT / folder, stdin=subprocess.DEVNULL, check=False).returncode == 0
 
 
-def shell_scripts():
-    """Files that end in .sh or start with a shell's #! line."""
-    for file in tidy.files_of(ROOT, suffixes=None):
-        with file.open("rb") as stream:
-            first = stream.readline(64)
-        if file.suffix == ".sh" or (first.startswith(b"#!") and first.rstrip().endswith((b"bash", b"/sh"))):
-            yield str(file.relative_to(ROOT))
+def fetch(*tools: str) -> None:
+    if not run(ROOT / "tests/tools/fetch.sh", *tools):
+        sys.exit(f"tests/tools/fetch.sh {' '.join(tools)} failed, so nothing was checked")
 
 
-def main():
+def files(*suffixes: str) -> list[str]:
+    return [str(file.relative_to(ROOT)) for file in tidy.files_of(ROOT, set(suffixes) or None)]
+
+
+def is_shell_script(file: str) -> bool:
+    with (ROOT / file).open("rb") as stream:
+        first = stream.readline(64)
+    return file.endswith(".sh") or (first.startswith(b"#!") and first.rstrip().endswith((b"bash", b"/sh")))
+
+
+def python_scripts() -> list[str]:
+    old = tidy.listed_paths((ROOT / tidy.OLD_PYTHON).read_text())
+    return [file for file in files(".py") if file not in old and not file.startswith(PYTHON_PACKAGE)]
+
+
+def check_format(fix: bool) -> bool:
+    return run("clang-format-14", *(["-i"] if fix else ["--dry-run", "-Werror"]), *files(".cc", ".h", ".proto"))
+
+
+def check_shell(fix: bool) -> bool:
+    scripts = list(filter(is_shell_script, files()))
+    results = [run("bash", "-n", script) for script in scripts]
+    return run("shellcheck", "--external-sources", *scripts) and all(results)
+
+
+def check_ruff(fix: bool) -> bool:
+    fetch("python")
+    ruff = TOOLS / "venv/bin/ruff"
+    options = ["--quiet", "--no-cache", "--fix" if fix else "--no-fix"]
+    return all([
+        run(ruff, "check", *options, "--config", "tests/tidy/ruff.toml", *python_scripts()),
+        run(ruff, "check", *options, folder=PYTHON_PACKAGE),
+        run(ruff, "format", "--quiet", "--no-cache", *([] if fix else ["--diff"]), folder=PYTHON_PACKAGE),
+    ])
+
+
+def check_mypy(fix: bool) -> bool:
+    fetch("python")
+    mypy = [str(TOOLS / "venv/bin/mypy"), f"--cache-dir={TOOLS}/mypy-cache", "--no-error-summary"]
+    # Scripts import their neighbors by name, and names repeat across folders. So each folder has its own run.
+    folders: dict[str, list[str]] = {}
+    for file in python_scripts():
+        if not file.endswith(TEST_CASES):
+            folders.setdefault(os.path.dirname(file), []).append(file)
+    results = [run(*mypy, "--config-file=tests/tidy/mypy.ini", *scripts) for scripts in folders.values()]
+    return run(*mypy, folder=PYTHON_PACKAGE) and all(results)
+
+
+def check_go(fix: bool) -> bool:
+    fetch("go")
+    gofmt = subprocess.run([TOOLS / "go/bin/gofmt", "-w" if fix else "-d", *files(".go")], cwd=ROOT,
+                           stdout=subprocess.PIPE, text=True, check=False)
+    print(gofmt.stdout, end="", flush=True)
+    # With -race, the tests find the packages compiled.
+    is_vetted = run(TOOLS / "go/bin/go", "vet", "-race", "./...", folder="client/go")
+    return is_vetted and gofmt.returncode == 0 and not gofmt.stdout
+
+
+def check_typescript(fix: bool) -> bool:
+    fetch("typescript")
+    modules = TOOLS / "typescript/node_modules"
+    programs = [file for file in files(".ts", ".mjs") if file.startswith("client/node/")]
+    return run(modules / ".bin/tsc", "--noEmit", "--strict", "--allowJs", "--checkJs", "--noImplicitAny", "false",
+               "--module", "node16", "--lib", "es2022", "--typeRoots", modules / "@types", "--types", "node", *programs)
+
+
+CHECKS = {
+    "format": check_format,
+    "shell": check_shell,
+    "ruff": check_ruff,
+    "mypy": check_mypy,
+    "go": check_go,
+    "typescript": check_typescript,
+}
+
+
+def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
-    parser.add_argument("tool", choices=["format", "shell"])
-    parser.add_argument("--fix", action="store_true", help="format: rewrite the files")
+    parser.add_argument("tool", choices=CHECKS)
+    parser.add_argument("--fix", action="store_true", help="format, ruff, go: rewrite the files")
     options = parser.parse_args()
-    if options.tool == "format":
-        files = [str(file.relative_to(ROOT)) for file in tidy.files_of(ROOT, FORMATTED)]
-        arguments = ["-i"] if options.fix else ["--dry-run", "-Werror"]
-        ok = run(["clang-format-14", *arguments, *files])
-        advice = "python3 tests/tidy/tools.py format --fix rewrites them"
-    else:
-        files = list(shell_scripts())
-        ok = all([run(["bash", "-n", file]) for file in files])
-        ok = run(["shellcheck", "--external-sources", *files]) and ok
-        advice = "fix what stands above"
-    print(f"{options.tool}: {len(files)} files" + ("" if ok else f"; not all are right: {advice}"))
+    try:
+        ok = CHECKS[options.tool](options.fix)
+    except FileNotFoundError as error:
+        sys.exit(f"{options.tool}: {error.filename} is missing. deploy/install-deps.sh test installs the tools.")
+    advice = "fix what stands above" + (", or try --fix" if options.tool in ("format", "ruff", "go") else "")
+    print(f"{options.tool}: " + ("passed" if ok else f"FAILED: {advice}"))
     return 0 if ok else 1
 
 

@@ -246,10 +246,7 @@ class Groups(unittest.TestCase):
                                 environment={"PYTHONPATH": stubs})
 
     def test_node_with_loaded_protos(self):
-        if not (NODE_PACKAGE / "node_modules").is_dir():
-            subprocess.run([ROOT / "deploy/install-deps.sh", "test"], check=True)
-        if not (NODE_PACKAGE / "node_modules").is_dir():
-            self.skipTest("the packages that it needs can't be installed here")
+        subprocess.run([ROOT / "tests/tools/fetch.sh", "node"], check=True)
         self.share_with_example("node", "node", str(NODE_PACKAGE / "consume.mjs"))
 
 
