@@ -62,6 +62,7 @@ public class Cars {
 }
 END
 cd "$folder/program"
-mvn -B -ntp -q compile dependency:build-classpath -Dmdep.outputFile="$folder/classpath"
+mvn -B -ntp -q --strict-checksums compile org.apache.maven.plugins:maven-dependency-plugin:3.9.0:build-classpath \
+  -Dmdep.outputFile="$folder/classpath"
 java -cp "target/classes:$(<"$folder/classpath")" Cars "$address" | tee "$folder/output"
 grep -qx 'read parked' "$folder/output"

@@ -3,7 +3,7 @@
 #
 #   tests/packages/run.sh BUILD [WAY]...     ways: cmake fetch debian python go java node; default: all
 #
-# Go, Java and Node are skipped if their tools aren't installed.
+# deploy/install-deps.sh packages installs the tools. tests/client/libraries.sh has the libraries' own tests.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
@@ -13,62 +13,35 @@ shift
 [[ $# -gt 0 ]] || set -- cmake fetch debian python go java node
 
 say() { printf '== packages: %s\n' "$*"; }
-conform() { tests/conformance/run.py --build "$build" --driver "$1"; }
 
 way_cmake() { tests/packages/client_test.sh "$build" installed; }
 way_fetch() { tests/packages/client_test.sh "$build" fetched; }
 way_debian() { tests/packages/debian_test.sh "$build"; }
 
 way_python() {
-  local tools
-  tools=$(mktemp -d)
-  python3 -m venv "$tools"
-  cp -r client/python "$tools/source" # setuptools writes into the folder that it builds
-  "$tools/bin/pip" --quiet --disable-pip-version-check install "$tools/source[dev]"
-  (
-    cd client/python
-    "$tools/bin/ruff" check .
-    "$tools/bin/ruff" format --check .
-    "$tools/bin/mypy" --python-executable "$tools/bin/python"
-    "$tools/bin/python" -m unittest discover -b -s tests
-  )
-  client/python/tests/install_test.sh "$build"
-  conform "$tools/bin/python client/python/tests/conformance_driver.py"
-  rm -rf "$tools"
+  # New environments get the versions that the other tests use.
+  tests/tools/fetch.sh python
+  build/tools/venv/bin/pip freeze --all >"$build/constraints.txt"
+  PIP_CONSTRAINT=$build/constraints.txt client/python/tests/install_test.sh "$build"
 }
 
 way_go() {
-  command -v go >/dev/null || return 77
-  local driver
-  driver=$(mktemp)
-  (
-    cd client/go
-    [[ -z $(gofmt -l .) ]] || { gofmt -d .; exit 1; }
-    go vet ./...
-    go test -race ./...
-    go build -o "$driver" ./internal/conformance
-  )
-  client/go/install_test.sh "$build"
-  conform "$driver"
-  rm -f "$driver"
+  tests/tools/fetch.sh go
+  PATH=$PWD/build/tools/go/bin:$PATH client/go/install_test.sh "$build"
 }
 
 way_java() {
-  command -v mvn >/dev/null || return 77
-  (cd client/java && mvn --quiet --batch-mode install)
+  mvn --quiet --batch-mode --strict-checksums --file client/java/pom.xml -DskipTests install
   client/java/install_test.sh "$build"
-  conform client/java/conformance_driver.sh
 }
 
-way_node() {
-  command -v npm >/dev/null || return 77
-  client/node/install_test.sh "$build"
-}
+way_node() { client/node/install_test.sh "$build"; }
 
 failed=()
 for way in "$@"; do
   declare -F "way_$way" >/dev/null || { echo "There is no way '$way'." >&2; exit 2; }
   say "$way"
+  started=$SECONDS
   set +e
   (
     set -e
@@ -76,13 +49,11 @@ for way in "$@"; do
   )
   status=$?
   set -e
-  case $status in
-    0) say "$way: passed" ;;
-    77) say "$way: skipped, because its tools aren't installed" ;;
-    *)
-      say "$way: FAILED"
-      failed+=("$way")
-      ;;
-  esac
+  if [[ $status -eq 0 ]]; then
+    say "$way: passed in $((SECONDS - started)) s"
+  else
+    say "$way: FAILED after $((SECONDS - started)) s"
+    failed+=("$way")
+  fi
 done
 [[ ${#failed[@]} -eq 0 ]] || { say "FAILED: ${failed[*]}"; exit 1; }
