@@ -4,90 +4,40 @@
   operations_test.py --catamaran PATH --catamarand PATH [unittest arguments]
 """
 
-import argparse
-import contextlib
 import json
 import pathlib
-import random
 import shutil
 import signal
-import socket
-import subprocess
 import sys
-import tempfile
 import threading
 import time
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "client/cli"))
-import harness  # noqa: E402
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
+import brokers
 
-WAIT_SECONDS_MAX = 60
 FAST = ["--cluster.session_timeout_ms=1000", "--quorum.election_timeout_ms=300", "--quorum.dead_after_ms=10000"]
 CONFLICT = 4  # docs/configuration.md, "Exit codes"
 
 
-PORTS = random.sample(range(15000, 32000), 17000)
+class Node(brokers.Broker):
+    """A broker whose seeds can change between its runs."""
 
-
-def free_ports(count):
-    """Ports that nobody listens on, below those that the system gives to whoever asks for any. Each only once."""
-    ports = []
-    while len(ports) < count:
-        port = PORTS.pop()
-        with contextlib.suppress(OSError), socket.create_server(("127.0.0.1", port)):
-            ports.append(port)
-    return ports
-
-
-class Node:
-    """A broker whose addresses and directory may change between its runs."""
-
-    def __init__(self, root, node, seeds):
-        self.node = node
-        self.root = root
-        self.data = root / f"data-{node}"
-        self.log_path = root / f"log-{node}"
+    def __init__(self, node, seeds):
+        super().__init__(*FAST, node=node)
         self.seeds = seeds
-        self.process = None
-        self.move()
 
-    def move(self):
-        self.client, self.http, self.peer = (f"127.0.0.1:{port}" for port in free_ports(3))
-
-    def command(self, *flags):
-        return [harness.CATAMARAND, f"--node.id={self.node}", f"--data.directory={self.data}",
-                f"--listen.client={self.client}", f"--listen.http={self.http}", f"--listen.peer={self.peer}",
-                "--cluster.seeds=" + ",".join(self.seeds()), *FAST, *flags]
-
-    def start(self, *flags):
-        with open(self.log_path, "ab") as log:
-            self.process = subprocess.Popen(self.command(*flags), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                                            env=harness.environment(""))
-
-    def stop(self):
-        self.process.terminate()
-        return self.process.wait(timeout=harness.STOP_SECONDS_MAX)
-
-    def kill(self):
-        self.process.kill()
-        self.process.wait(timeout=harness.STOP_SECONDS_MAX)
-
-    def log(self):
-        return self.log_path.read_text(errors="replace")[-3000:]
+    def command(self):
+        return [*super().command(), "--cluster.seeds=" + ",".join(self.seeds())]
 
 
 class Operations(unittest.TestCase):
 
     def setUp(self):
-        self.root = pathlib.Path(tempfile.mkdtemp(prefix="catamaran-operations."))
-        self.addCleanup(shutil.rmtree, self.root, ignore_errors=True)
-        self.nodes = []
-        self.addCleanup(self.kill_all)
-        for node in (1, 2, 3):
-            self.nodes.append(Node(self.root, node, self.seeds_of(node)))
+        self.root = self.enterContext(brokers.Workspace()).directory
+        self.nodes = [self.node(node, self.seeds_of(node)) for node in (1, 2, 3)]
         for each in self.nodes:
-            each.start()
+            each.spawn()
         self.await_cluster()
 
     def seeds_of(self, node):
@@ -99,31 +49,25 @@ class Operations(unittest.TestCase):
             return [each.peer for each in others]
         return seeds
 
-    def kill_all(self):
-        for each in self.nodes:
-            if each.process is not None and each.process.poll() is None:
-                each.kill()
+    def node(self, node, seeds):
+        made = Node(node, seeds)
+        self.addCleanup(made.close)
+        self.addCleanup(made.kill)
+        return made
 
     def cli(self, *words, code=0, at=None):
-        brokers = ",".join(each.client for each in (at or self.nodes))
-        result = harness.run(brokers, *words)
-        self.assertEqual(result.returncode, code, f"{words}: {result.stdout.decode()} {result.stderr.decode()}"
-                         + "".join(each.log() for each in self.nodes))
+        result = brokers.run(",".join(each.client for each in (at or self.nodes)), *words)
+        self.assertEqual(result.returncode, code, f"{words}: {result.stdout.decode()} {result.stderr.decode()}")
         return result.stdout.decode()
-
-    def until(self, what, condition):
-        deadline = time.monotonic() + WAIT_SECONDS_MAX
-        while not condition():
-            self.assertLess(time.monotonic(), deadline, what + "\n" + "".join(each.log() for each in self.nodes))
 
     def await_cluster(self):
         for each in self.nodes:
-            self.cli("cluster", "info", "--wait", f"{WAIT_SECONDS_MAX}s", at=[each])
-        self.until("three voters", lambda: len(self.voters()) == 3)
-        self.cli("cluster", "health", f"--exit-when-healthy={WAIT_SECONDS_MAX}s")
+            self.cli("cluster", "info", "--wait", f"{brokers.WAIT_SECONDS_MAX}s", at=[each])
+        brokers.wait_for("three voters", lambda: len(self.voters()) == 3)
+        self.cli("cluster", "health", f"--exit-when-healthy={brokers.WAIT_SECONDS_MAX}s")
 
     def voters(self):
-        result = harness.run(self.nodes[0].client, "quorum", "status", "--stale", "-o", "json")
+        result = brokers.run(self.nodes[0].client, "quorum", "status", "--stale", "-o", "json")
         members = json.loads(result.stdout)["members"] if result.returncode == 0 else []
         return {member["node_id"]: member["directory_id"] for member in members if member["membership"] == "voter"}
 
@@ -132,9 +76,8 @@ class Operations(unittest.TestCase):
 
     def end_of(self, node, *flags):
         """Starts a broker that must refuse to run: its exit code and what it said."""
-        result = subprocess.run(node.command(*flags), stdin=subprocess.DEVNULL, capture_output=True, check=False,
-                                timeout=WAIT_SECONDS_MAX, env=harness.environment(""))
-        return result.returncode, result.stderr.decode()
+        node.spawn(*flags)
+        return node.wait(), node.log()
 
     def test_a_rolling_restart_under_topic_churn(self):
         made, failed, enough = [], [], threading.Event()
@@ -142,8 +85,8 @@ class Operations(unittest.TestCase):
         def churn():
             while not enough.is_set():
                 name = f"t{len(made)}"
-                brokers = ",".join(each.client for each in self.nodes)
-                result = harness.run(brokers, "topic", "create", name, "-p", "2", "-r", "1")
+                addresses = ",".join(each.client for each in self.nodes)
+                result = brokers.run(addresses, "topic", "create", name, "-p", "2", "-r", "1")
                 if result.returncode != 0:
                     failed.append(result.stderr.decode())
                     return
@@ -155,16 +98,16 @@ class Operations(unittest.TestCase):
             for each in self.nodes:
                 before = len(made)
                 self.assertEqual(each.stop(), 0, each.log())
-                self.until("topics are made without it", lambda least=before: len(made) > least + 2 or failed)
-                each.start()
-                self.cli("cluster", "info", "--wait", f"{WAIT_SECONDS_MAX}s", at=[each])
-                self.cli("cluster", "health", f"--exit-when-healthy={WAIT_SECONDS_MAX}s")
+                brokers.wait_for("topics are made without it", lambda least=before: len(made) > least + 2 or failed)
+                each.spawn()
+                self.cli("cluster", "info", "--wait", f"{brokers.WAIT_SECONDS_MAX}s", at=[each])
+                self.cli("cluster", "health", f"--exit-when-healthy={brokers.WAIT_SECONDS_MAX}s")
         finally:
             enough.set()
             worker.join()
         self.assertEqual(failed, [])
         for each in self.nodes:
-            self.until("every topic at every broker", lambda node=each: set(made) == self.topics(node))
+            brokers.wait_for("every topic at every broker", lambda node=each: set(made) == self.topics(node))
 
     def test_a_wiped_voter_comes_back_as_a_new_member(self):
         self.cli("topic", "create", "kept", "-r", "1", "--assignment", "1")
@@ -183,15 +126,15 @@ class Operations(unittest.TestCase):
             code, said = self.end_of(wiped)
             self.assertEqual(code, CONFLICT, said)
             return "only copy of gone-0" in said
-        self.until("the start tells what would be lost", says_what_is_missing)
+        brokers.wait_for("the start tells what would be lost", says_what_is_missing)
 
         def comes():
-            if wiped.process.poll() is not None:
-                wiped.start("--data.accept_loss=true")
-            return harness.run(wiped.client, "cluster", "info", "--wait", "5s").returncode == 0
-        self.until("the new directory is taken", comes)
-        self.until("it votes under its new directory",
-                   lambda: len(self.voters()) == 3 and self.voters()[2] != directory)
+            if wiped.has_ended():
+                wiped.spawn("--data.accept_loss=true")
+            return brokers.run(wiped.client, "cluster", "info", "--wait", "5s").returncode == 0
+        brokers.wait_for("the new directory is taken", comes)
+        brokers.wait_for("it votes under its new directory",
+                         lambda: len(self.voters()) == 3 and self.voters()[2] != directory)
         health = json.loads(self.cli("cluster", "health", "-o", "json", code=10))
         self.assertEqual([finding["kind"] for finding in health["findings"]], ["partition_lost"])
         self.assertIn("topic", health["findings"][0]["action"])
@@ -216,7 +159,7 @@ class Operations(unittest.TestCase):
         self.assertEqual(three.stop(), 0)
         shutil.copytree(three.data, copy)
         directory = self.directory_of(three)
-        three.start()
+        three.spawn()
         self.await_cluster()
         self.assertEqual(one.stop(), 0)
         self.cli("topic", "create", "new", "-p", "1")
@@ -224,14 +167,14 @@ class Operations(unittest.TestCase):
         two.stop()
         three.stop()
         self.put_back(three, copy)
-        one.start()
-        three.start()
-        self.until("it's rejected", lambda: "directory_refused" in three.log())
-        two.start()
+        one.spawn()
+        three.spawn()
+        brokers.wait_for("it's rejected", lambda: "directory_refused" in three.log())
+        two.spawn()
         self.await_cluster()
         self.assertEqual(self.records_of("new"), ["acknowledged"])
         self.assertNotEqual(self.directory_of(three), directory)
-        self.until("it votes under its new directory", lambda: self.voters().get(3) == self.directory_of(three))
+        brokers.wait_for("it votes under its new directory", lambda: self.voters().get(3) == self.directory_of(three))
 
     # Made while the broker runs, as a volume's snapshot is: its leader misses what it had confirmed.
     def test_a_snapshot_of_a_running_disk_joins_again(self):
@@ -251,8 +194,8 @@ class Operations(unittest.TestCase):
         code, said = self.end_of(three)
         self.assertEqual(code, CONFLICT, said)
         self.assertIn("no other broker has a copy of its-0", said)
-        three.start("--data.accept_loss=true")
-        self.cli("cluster", "info", "--wait", f"{WAIT_SECONDS_MAX}s", at=[three])
+        three.spawn("--data.accept_loss=true")
+        self.cli("cluster", "info", "--wait", f"{brokers.WAIT_SECONDS_MAX}s", at=[three])
         self.cli("partition", "elect-leaders", "--topic", "its", "--unclean", "--yes")
         self.await_cluster()
         self.assertEqual(self.records_of("its"), ["old"])
@@ -266,13 +209,12 @@ class Operations(unittest.TestCase):
             self.assertEqual(code, CONFLICT, said)
             self.assertIn(f"node {owner}", said)
         two.data, three.data = three.data, two.data
-        two.start()
-        three.start()
+        two.spawn()
+        three.spawn()
         self.await_cluster()
 
     def test_an_id_that_is_taken_is_refused(self):
-        thief = Node(self.root, 2, lambda: [each.peer for each in self.nodes])
-        thief.data = self.root / "thief"
+        thief = self.node(2, lambda: [each.peer for each in self.nodes])
         code, said = self.end_of(thief)
         self.assertEqual(code, CONFLICT, said)
         self.assertIn(self.nodes[1].client, said)
@@ -281,10 +223,9 @@ class Operations(unittest.TestCase):
         self.cli("cluster", "health")
 
     def test_another_clusters_broker_is_refused(self):
-        other = Node(self.root, 4, lambda: [])
-        other.start()
-        self.addCleanup(other.kill)
-        self.cli("cluster", "info", "--wait", f"{WAIT_SECONDS_MAX}s", at=[other])
+        other = self.node(4, lambda: [])
+        other.spawn()
+        self.cli("cluster", "info", "--wait", f"{brokers.WAIT_SECONDS_MAX}s", at=[other])
         foreign = json.loads(self.cli("cluster", "info", "-o", "json", at=[other]))["cluster_id"]
         self.assertEqual(other.stop(), 0)
         # Its directory belongs to another cluster than the one that it's told of.
@@ -293,15 +234,15 @@ class Operations(unittest.TestCase):
         self.assertEqual(code, CONFLICT, said)
         self.assertIn(foreign, said)
         # A new one that wants another cluster isn't taken into this one, and says why it waits.
-        new = Node(self.root, 5, lambda: [self.nodes[0].peer])
-        new.start(f"--cluster.id={foreign}")
+        new = self.node(5, lambda: [self.nodes[0].peer])
+        new.spawn(f"--cluster.id={foreign}")
         self.nodes.append(new)
         # One whose seed is dead says that, too.
-        lost = Node(self.root, 6, lambda: [f"127.0.0.1:{free_ports(1)[0]}"])
-        lost.start()
+        lost = self.node(6, lambda: [other.peer])
+        lost.spawn()
         self.nodes.append(lost)
-        self.until("it says that nobody answers", lambda: "none answers" in lost.log())
-        self.until("it says whose seed that is", lambda: own in new.log())
+        brokers.wait_for("it says that nobody answers", lambda: "none answers" in lost.log())
+        brokers.wait_for("it says whose seed that is", lambda: own in new.log())
         self.assertNotIn(5, {b["broker_id"] for b in json.loads(self.cli("broker", "list", "-o", "json"))["brokers"]})
 
     def test_dead_brokers_hold_nobody_up(self):
@@ -317,14 +258,14 @@ class Operations(unittest.TestCase):
         other = three if dead is two else two
         other.kill()
         def refusal(topic):
-            tried = harness.run(one.client, "topic", "create", topic, "--timeout", "4s", "-o", "json")
+            tried = brokers.run(one.client, "topic", "create", topic, "--timeout", "4s", "-o", "json")
             return json.loads(tried.stderr)["error"]["reason"]
 
         # Until the controller has seen that it's alone, it can't tell what becomes of a change.
-        self.until("nobody leads the quorum", lambda: refusal("early") == "LEADER_UNKNOWN")
+        brokers.wait_for("nobody leads the quorum", lambda: refusal("early") == "LEADER_UNKNOWN")
         self.assertEqual(refusal("cars"), "LEADER_UNKNOWN")
-        dead.start()
-        other.start()
+        dead.spawn()
+        other.spawn()
         self.await_cluster()
         self.assertNotIn("cars", self.topics(one))
 
@@ -335,21 +276,12 @@ class Operations(unittest.TestCase):
         for each in self.nodes:
             each.move()
         for each in self.nodes:
-            each.start()
+            each.spawn()
         self.await_cluster()
         self.assertEqual(self.topics(self.nodes[2]), {"cars"})
-        brokers = json.loads(self.cli("broker", "list", "-o", "json"))["brokers"]
-        self.assertEqual([b["address"] for b in brokers], [each.client for each in self.nodes])
-
-
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--catamaran", required=True)
-    parser.add_argument("--catamarand", required=True)
-    options, rest = parser.parse_known_args()
-    harness.CATAMARAN, harness.CATAMARAND = options.catamaran, options.catamarand
-    unittest.main(argv=[sys.argv[0], *rest])
+        listed = json.loads(self.cli("broker", "list", "-o", "json"))["brokers"]
+        self.assertEqual([b["address"] for b in listed], [each.client for each in self.nodes])
 
 
 if __name__ == "__main__":
-    main()
+    brokers.main()

@@ -3,44 +3,27 @@
 from __future__ import annotations
 
 import contextlib
-import json
-import os
 import pathlib
 import re
-import signal
 import socket
-import subprocess
 import threading
-import time
-import typing
-import urllib.request
 
-WAIT_SECONDS_MAX = 90  # a member that vanished keeps its partitions for 45 s
-POLL_SECONDS = 0.05
+import brokers
 
-
-class CaseFailed(Exception):
-    """What a client library did wrong, or what never came."""
-
-
-def wait_for(what: str, condition: typing.Callable[[], bool]) -> None:
-    deadline = time.monotonic() + WAIT_SECONDS_MAX
-    while not condition():
-        if time.monotonic() > deadline:
-            raise CaseFailed(f"waited {WAIT_SECONDS_MAX} s for {what}")
-        time.sleep(POLL_SECONDS)
+FAST = ["--cluster.session_timeout_ms=1000", "--quorum.election_timeout_ms=300"]
 
 
 class Proxy:
     """Forwards connections to a broker. Its address is the one that the broker tells its clients."""
 
-    def __init__(self) -> None:
-        self.target = 0  # the broker's port, once it's known
+    def __init__(self, broker: brokers.Broker) -> None:
+        self._broker = broker
         self.loses_answers = False
         self._lock = threading.Lock()
         self._open: set[socket.socket] = set()
         self._listener = socket.create_server(("127.0.0.1", 0))
-        self.port = int(self._listener.getsockname()[1])
+        self.address = f"127.0.0.1:{self._listener.getsockname()[1]}"
+        broker.flags.append(f"--advertised.client={self.address}")
         threading.Thread(target=self._accept, daemon=True).start()
 
     def break_connections(self) -> None:
@@ -62,7 +45,8 @@ class Proxy:
             except OSError:
                 return
             try:
-                broker = socket.create_connection(("127.0.0.1", self.target))
+                broker = self._broker.connect("client")
+                broker.settimeout(None)
             except OSError:  # the broker is down: the client sees a connection that ends at once
                 client.close()
                 continue
@@ -85,88 +69,18 @@ class Proxy:
                 self._open -= {source, sink}
 
 
-class Broker:
-    """One `catamarand` with its proxy. The constructor starts it, and `wait_until_ready` must follow."""
-
-    def __init__(self, program: pathlib.Path, root: pathlib.Path, node: int, seed: str | None) -> None:
-        self.node = node
-        self.proxy = Proxy()
-        self._ports = root / f"ports-{node}"
-        command = [
-            str(program), f"--node.id={node}", f"--data.directory={root}/data-{node}", f"--ports-file={self._ports}",
-            "--listen.client=127.0.0.1:0", "--listen.http=127.0.0.1:0", "--listen.peer=127.0.0.1:0",
-            f"--advertised.client=127.0.0.1:{self.proxy.port}",
-            "--cluster.session_timeout_ms=1000", "--quorum.election_timeout_ms=300",
-        ]  # fmt: skip
-        if seed is not None:
-            command.append(f"--cluster.seeds={seed}")
-        with open(root / f"log-{node}", "wb") as log:
-            self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-
-    def wait_until_ready(self) -> None:
-        wait_for(f"broker {self.node} to start", self._ports.exists)
-        told = dict(line.split("=") for line in self._ports.read_text().split())
-        self.http, self.peer = told["http"], told["peer"]
-        self.proxy.target = int(told["client"].rpartition(":")[2])
-
-    def metrics(self) -> str:
-        with urllib.request.urlopen(f"http://{self.http}/metrics/detail", timeout=5) as answer:
-            return str(answer.read().decode())
-
-    def stop(self, how: signal.Signals = signal.SIGTERM) -> None:
-        self.process.send_signal(how)
-        self.process.wait(timeout=WAIT_SECONDS_MAX)
-
-
-class Cluster:
-    """Starts with the constructor; `close` ends everything."""
-
-    def __init__(self, build: pathlib.Path, root: pathlib.Path, count: int) -> None:
-        self._cli = build / "client" / "cli" / "catamaran"
-        self.brokers: list[Broker] = []
-        try:
-            for node in range(1, count + 1):
-                seed = self.brokers[0].peer if self.brokers else None
-                self.brokers.append(Broker(build / "broker" / "catamarand", root, node, seed))
-                self.brokers[-1].wait_until_ready()
-            # Before that, the metadata quorum has too few voters to survive the loss of one.
-            self.run("cluster", "health", f"--exit-when-healthy={WAIT_SECONDS_MAX}s")
-        except BaseException:
-            self.close()
-            raise
+class Cluster(brokers.Cluster):
+    def __init__(self, build: pathlib.Path, size: int) -> None:
+        brokers.use_build(build)
+        super().__init__(size, *FAST)
+        self.proxies = [self.enter_context(contextlib.closing(Proxy(broker))) for broker in self.brokers]
 
     @property
     def bootstrap(self) -> list[str]:
-        return [f"127.0.0.1:{broker.proxy.port}" for broker in self.brokers if broker.process.poll() is None]
-
-    def run(self, *words: str) -> str:
-        environment = {name: value for name, value in os.environ.items() if not name.startswith("CATAMARAN_")}
-        done = subprocess.run(
-            [str(self._cli), "--brokers", ",".join(self.bootstrap), "--quiet", *words],
-            env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=2 * WAIT_SECONDS_MAX,
-            check=False,
-        )  # fmt: skip
-        if done.returncode != 0:
-            raise CaseFailed(f"catamaran {' '.join(words)} failed: {done.stderr.strip()}")
-        return done.stdout
-
-    def ask(self, *words: str) -> dict[str, object]:
-        answer = json.loads(self.run(*words, "--output", "json"))
-        return answer if isinstance(answer, dict) else {"items": answer}
-
-    def log(self, topic: str) -> list[dict[str, object]]:
-        """All records of the topic."""
-        lines = self.run("consume", topic, "--offset", "start:end", "--output", "json").splitlines()
-        return [json.loads(line) for line in lines]
+        return [proxy.address for proxy, broker in zip(self.proxies, self.brokers, strict=True) if broker.up]
 
     def stored(self, topic: str) -> int:
         """How many records the leaders have, by their metrics: this passes no proxy."""
         pattern = rf'catamaran_partition_log_end_offset{{[^}}]*topic="{re.escape(topic)}"[^}}]*}} (\d+)'
-        alive = [broker for broker in self.brokers if broker.process.poll() is None]
-        return max(sum(int(end) for end in re.findall(pattern, broker.metrics())) for broker in alive)
-
-    def close(self) -> None:
-        for broker in self.brokers:
-            broker.proxy.close()
-            if broker.process.poll() is None:
-                broker.stop(signal.SIGKILL)
+        texts = [broker.get("/metrics/detail")[1] for broker in self.brokers if broker.up]
+        return max(sum(int(end) for end in re.findall(pattern, text)) for text in texts)

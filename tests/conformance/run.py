@@ -11,7 +11,6 @@ import json
 import pathlib
 import re
 import shlex
-import signal
 import subprocess
 import sys
 import tempfile
@@ -19,7 +18,9 @@ import threading
 import time
 import typing
 
-from cluster import WAIT_SECONDS_MAX, CaseFailed, Cluster, wait_for
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
+from brokers import WAIT_SECONDS_MAX, wait_for
+from cluster import Cluster
 
 Json = dict[str, typing.Any]
 
@@ -27,6 +28,10 @@ HERE = pathlib.Path(__file__).resolve().parent
 ANSWER_SECONDS_MAX = 120
 DELIVERY_TIMEOUT_MS = 60_000
 READ_TURN_MS = 500
+
+
+class CaseFailed(AssertionError):
+    """What a client library did wrong, or what never came."""
 
 
 class Driver:
@@ -200,12 +205,12 @@ class Case:
     # ---- steps of the harness ----
 
     def _lose_answers(self) -> None:
-        for broker in self._cluster.brokers:
-            broker.proxy.loses_answers = True
+        for proxy in self._cluster.proxies:
+            proxy.loses_answers = True
 
     def _break_connections(self) -> None:
-        for broker in self._cluster.brokers:
-            broker.proxy.break_connections()
+        for proxy in self._cluster.proxies:
+            proxy.break_connections()
 
     def _await_stored(self, topic: str, more_than: int) -> None:
         wait_for(f"more than {more_than} records", lambda: self._cluster.stored(topic) > more_than)
@@ -213,14 +218,14 @@ class Case:
     def _kill_leader(self, topic: str, partition: int) -> None:
         described = typing.cast("list[Json]", self._cluster.ask("topic", "describe", topic)["topics"])
         leader = next(int(entry["leader"]) for entry in described[0]["partitions"] if entry["partition"] == partition)
-        self._cluster.brokers[leader - 1].stop(signal.SIGKILL)
+        self._cluster.brokers[leader - 1].kill()
 
     def _kill_broker(self, number: int) -> None:
-        self._cluster.brokers[number - 1].stop(signal.SIGKILL)
+        self._cluster.brokers[number - 1].kill()
 
     def _check_log(self, topic: str) -> None:
         """Each stored record once, at the place that the client was told, and in the order of sending."""
-        log = {place(record): record for record in typing.cast("list[Json]", self._cluster.log(topic))}
+        log = {place(record): record for record in self._cluster.records(topic)}
         last: dict[int, int] = {}
         for record in self._sent[topic]:
             partition, offset = place(record)
@@ -234,11 +239,11 @@ class Case:
             raise CaseFailed(f"stored twice, or never sent: {shorten(list(log.values()))}")
 
     def _check_values(self, topic: str, values: list[str]) -> None:
-        found = [record["value"] for record in self._cluster.log(topic)]
+        found = [record["value"] for record in self._cluster.records(topic)]
         self._compare({"topic": topic}, found, values)
 
     def _check_partitions(self, topic: str, by_value: dict[str, int]) -> None:
-        found = {str(record["value"]): record["partition"] for record in self._cluster.log(topic)}
+        found = {str(record["value"]): record["partition"] for record in self._cluster.records(topic)}
         self._compare({"topic": topic}, found, by_value)
 
     def _read_turn(self, readers: list[list[str]]) -> None:
@@ -275,16 +280,12 @@ class Case:
 def play(case: Json, build: pathlib.Path, command: str) -> bool:
     began = time.monotonic()
     problem = ""
-    with tempfile.TemporaryDirectory(prefix="conformance-") as folder, tempfile.TemporaryFile() as errors:
-        cluster = None
+    with tempfile.TemporaryFile() as errors:
         try:
-            cluster = Cluster(build, pathlib.Path(folder), case.get("brokers", 1))
-            Case(case, cluster, command, errors).play()
-        except CaseFailed as failure:
+            with Cluster(build, case.get("brokers", 1)) as cluster:
+                Case(case, cluster, command, errors).play()
+        except AssertionError as failure:
             problem = str(failure)
-        finally:
-            if cluster is not None:
-                cluster.close()
         errors.seek(0)
         told = errors.read()[-4000:].decode(errors="replace") if problem else ""
     print(

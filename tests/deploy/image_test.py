@@ -9,20 +9,17 @@ with 77. tests/deploy/image_build.sh runs the steps before that, too.
 """
 
 import json
-import os
 import pathlib
 import re
 import shutil
 import subprocess
 import sys
-import tempfile
-import threading
-import time
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
+import brokers
+import namespaces
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-SKIPPED = 77
-START_SECONDS_MAX = 60
-STOP_SECONDS_MAX = 40
 IMAGE_MIB_MAX = 100
 # Mounts as an engine makes them: a volume of the image user's, the root read-only, /proc.
 RUN = """
@@ -62,32 +59,24 @@ def check(root):
         raise AssertionError(f"more than {IMAGE_MIB_MAX} MiB")
     environment = re.findall(r"\S+=\S+", of("ENV"))
     health = json.loads(of("HEALTHCHECK").partition(" CMD ")[2])
-    log = root.parent / "log"
-    with open(log, "wb") as out:
-        broker = subprocess.Popen(chroot(root, environment, json.loads(of("ENTRYPOINT"))), stderr=out)
-    try:
-        deadline, pause = time.monotonic() + START_SECONDS_MAX, threading.Event()
-        while (asked := subprocess.run(chroot(root, [], health), capture_output=True, check=False)).returncode != 0:
-            if broker.poll() is not None or time.monotonic() > deadline:
-                raise AssertionError(f"not healthy: {asked.stderr.decode()}{log.read_text()}")
-            pause.wait(0.2)
-        broker.terminate()
-        if broker.wait(STOP_SECONDS_MAX) != 0:
-            raise AssertionError(f"SIGTERM didn't end it well: {log.read_text()}")
-    finally:
-        if broker.poll() is None:
-            broker.kill()
-            broker.wait()
+    with brokers.BrokerProcess("the image's broker") as broker:
+        broker.launch(chroot(root, environment, json.loads(of("ENTRYPOINT"))))
+
+        def is_healthy():
+            broker.check()
+            return subprocess.run(chroot(root, [], health), capture_output=True, check=False).returncode == 0
+
+        brokers.wait_for("the health check", is_healthy)
+        if broker.stop() != 0:
+            raise AssertionError("SIGTERM didn't end it well")
     print("it starts by its user on a read-only root, is healthy, and stops at SIGTERM")
 
 
 def main():
     given = pathlib.Path(sys.argv[1]).resolve()
-    if os.geteuid() != 0 or subprocess.run(["unshare", "--mount", "true"], check=False).returncode != 0:
-        print("SKIPPED: the image wasn't tried: that needs root")
-        return SKIPPED
-    folder = pathlib.Path(tempfile.mkdtemp(prefix="catamaran-image."))
-    try:
+    namespaces.isolate(needs_root=True)
+    with brokers.Workspace() as workspace:
+        folder = workspace.directory
         root = given
         if not (given / "usr/bin/catamarand").exists():
             root = folder / "root"
@@ -96,10 +85,7 @@ def main():
                            stdout=subprocess.DEVNULL)
             subprocess.run([ROOT / "deploy/stage-image.sh", packages, root], check=True)
         check(root)
-    finally:
-        shutil.rmtree(folder)
-    return 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

@@ -10,6 +10,7 @@ Needs root and network namespaces: without them it says so and ends with 77. --l
 
 import argparse
 import json
+import pathlib
 import shutil
 import subprocess
 import sys
@@ -18,7 +19,9 @@ import time
 
 import pods
 
-SKIPPED = 77
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
+import namespaces
+
 TOPIC = "life"
 PARTITIONS = 3
 INTERVAL_SECONDS = 0.01
@@ -136,7 +139,7 @@ class Life:
             self.cluster.cli("broker", "check-restart", str(pod.ordinal), "--wait=90s")
             code = end(pod)
             if code not in (0, None):
-                raise AssertionError(f"{pod.name} ended with {code}: {pod.log_path.read_text()[-2000:]}")
+                raise AssertionError(f"{pod.name} ended with {code}")
             pod.start()
             pod.await_ready()
             self.cluster.cli("broker", "check-restart", str(pod.ordinal), "--after", "--wait=90s")
@@ -153,9 +156,10 @@ class Life:
     def kill_all(self):
         """All at once; they come back at other addresses."""
         for pod in self.cluster.pods:
-            pod.process.kill()
+            pod.broker.check()
+            pod.broker.process.kill()
         for pod in self.cluster.pods:
-            pod.process.wait()
+            pod.broker.wait()
         for pod in self.cluster.pods:
             pod.start()
         for pod in self.cluster.pods:
@@ -205,20 +209,16 @@ def main():
     parser.add_argument("--catamarand", required=True)
     parser.add_argument("--long", action="store_true")
     options = parser.parse_args()
-    if not pods.can_make_networks():
-        print("SKIPPED: network namespaces need root")
-        return SKIPPED
-    cluster = pods.Cluster(options.catamarand, options.catamaran, SETTINGS)
-    life = Life(cluster, *((5, pods.SPEC["minReadySeconds"]) if options.long else (1, 0)))
-    try:
-        life.run()
-    finally:
-        for writer in life.writers:
-            writer.enough.set()
-            writer.process.kill()
-        cluster.close()
-    return 0
+    namespaces.isolate(needs_root=True)
+    with pods.Cluster(options.catamarand, options.catamaran, SETTINGS) as cluster:
+        life = Life(cluster, *((5, pods.SPEC["minReadySeconds"]) if options.long else (1, 0)))
+        try:
+            life.run()
+        finally:
+            for writer in life.writers:
+                writer.enough.set()
+                writer.process.kill()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

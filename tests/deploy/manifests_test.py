@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """deploy/k8s, rendered and held against what Kubernetes knows (kubernetes_types.json) and what we want of it; offline.
 
-  manifests_test.py [--catamarand PATH] [unittest arguments]
+  manifests_test.py --catamarand PATH [unittest arguments]
 
-Rendering needs a kubectl that brings kustomize 5 (any from 1.27 on): without one the test says so and ends with 77.
+Rendering needs a kubectl that brings kustomize 5 (any from 1.27 on).
 """
 
 import argparse
@@ -24,7 +24,6 @@ import yaml
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 K8S = ROOT / "deploy/k8s"
 TYPES = json.loads(pathlib.Path(__file__).with_name("kubernetes_types.json").read_text())
-SKIPPED = 77
 KUSTOMIZE_MAJOR_MIN = 5
 CATAMARAND = None
 
@@ -197,8 +196,6 @@ class ManifestsTest(unittest.TestCase):
 
     @in_each_overlay
     def test_the_broker_takes_the_configuration(self, documents):
-        if CATAMARAND is None:
-            self.skipTest("no --catamarand")
         container = one(documents, "StatefulSet")["spec"]["template"]["spec"]["containers"][0]
         environment = environment_of(container, "catamaran-1", "default", 1)
         with tempfile.NamedTemporaryFile("w", suffix=".toml") as file:
@@ -236,13 +233,12 @@ def why_not():
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--catamarand")
+    parser.add_argument("--catamarand", required=True)
     options, rest = parser.parse_known_args()
     global CATAMARAND
     CATAMARAND = options.catamarand
     if reason := why_not():
-        print(f"SKIPPED: deploy/k8s was neither rendered nor checked: {reason}")
-        return SKIPPED
+        sys.exit(f"deploy/k8s can't be rendered: {reason}")
     unittest.main(argv=[sys.argv[0], *rest])
     return 0
 

@@ -3,39 +3,28 @@
 
   monitoring_test.py --catamaran PATH --catamarand PATH [unittest arguments]
 
-Needs Debian's package prometheus: without it the test says so and ends with 77.
+Needs Debian's package prometheus.
 """
 
-import argparse
 import json
-import os
 import pathlib
 import re
-import shutil
-import signal
-import socket
 import subprocess
 import sys
-import tempfile
-import threading
-import time
 import unittest
 import urllib.parse
 import urllib.request
 
 import yaml
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/client/cli"))
-import harness  # noqa: E402
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
+import brokers
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 RULES = ROOT / "deploy/prometheus/catamaran.rules.yml"
 RULE_TESTS = ROOT / "tests/deploy/alerts_test.yml"
 RUNBOOKS = ROOT / "docs/operations/alerts.md"
 DASHBOARDS = sorted((ROOT / "deploy/grafana").glob("*.json"))
-SKIPPED = 77
-WAIT_SECONDS_MAX = 60
-NO_BROKER = "127.0.0.1:1"
 # Stands for what a dashboard's reader chooses, and for the step of the picture.
 CHOSEN = {"$job": "catamaran", "$instance": ".*", "$topic": ".*", "$__rate_interval": "1m"}
 
@@ -107,30 +96,14 @@ class LiveTest(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.root = pathlib.Path(tempfile.mkdtemp(prefix="catamaran-monitoring."))
-        cls.addClassCleanup(shutil.rmtree, cls.root, ignore_errors=True)
-        cls.addClassCleanup(harness.run, "", "dev", "stop", "--data", str(cls.root / "dev"))
-        started = harness.run(NO_BROKER, "dev", "start", "--data", str(cls.root / "dev"), "--detach",
-                              "--base-port", "0", "--catamarand", harness.CATAMARAND, "-o", "json")
-        if started.returncode != 0:
-            raise AssertionError(started.stderr.decode())
-        cls.brokers = json.loads(started.stdout)["brokers"]
-        cls.https = [each["http_address"] for each in cls.brokers]
-        cls.clients = ",".join(each["client_address"] for each in cls.brokers)
-        for words in (["topic", "create", "seen", "-p", "3", "-r", "3"], ["produce", "seen", "--value", "x"],
-                      ["cluster", "health", "--exit-when-healthy=60s"]):
-            done = harness.run(cls.clients, *words)
-            if done.returncode != 0:
-                raise AssertionError(f"{words}: {done.stdout.decode()}{done.stderr.decode()}")
+        cls.cluster = cls.enterClassContext(brokers.Cluster(3, kafka=True))
+        cls.root = cls.cluster.directory
+        cls.https = [each.http for each in cls.cluster.brokers]
+        cls.cluster.run("topic", "create", "seen", "-p", "3", "-r", "3")
+        cls.cluster.run("produce", "seen", "--value", "x")
+        cls.cluster.wait_until_healthy()
         # Of all brokers: some things are told by a leader only.
         cls.scraped = [get(address, path) for address in cls.https for path in ("/metrics", "/metrics/detail")]
-
-    def until(self, what, condition):
-        deadline = time.monotonic() + WAIT_SECONDS_MAX
-        pause = threading.Event()
-        while not condition():
-            self.assertLess(time.monotonic(), deadline, what)
-            pause.wait(0.2)
 
     def test_names_and_helps_are_as_they_should_be(self):
         for text in self.scraped:
@@ -151,11 +124,11 @@ class LiveTest(unittest.TestCase):
             told = "\n".join(get(address, "/metrics/detail") for address in self.https)
             return sorted(map(int, re.findall(
                 r'^catamaran_partition_produced_records_total\{topic="seen".*\} (\d+)$', told, re.MULTILINE)))
-        self.until("three replicas of three partitions, and copies don't count", lambda: counts() == [0] * 8 + [1])
+        brokers.wait_for("three replicas of three partitions, and copies don't count",
+                         lambda: counts() == [0] * 8 + [1])
 
     def test_prometheus_tells_of_a_dead_broker(self):
-        with socket.create_server(("127.0.0.1", 0)) as free:
-            address = "127.0.0.1:%d" % free.getsockname()[1]
+        address = f"127.0.0.1:{self.enterContext(brokers.reserved_port())}"
         # The configuration that we ship, faster, and with this cluster's addresses.
         config = yaml.safe_load((ROOT / "deploy/prometheus/prometheus.yml").read_text())
         config["global"] = {"scrape_interval": "1s", "evaluation_interval": "1s"}
@@ -165,9 +138,9 @@ class LiveTest(unittest.TestCase):
             job.pop("scrape_interval", None)
         (self.root / "prometheus.yml").write_text(yaml.safe_dump(config))
         with open(self.root / "prometheus.log", "wb") as log:
-            prometheus = subprocess.Popen(
+            prometheus = subprocess.Popen(brokers.tied(
                 ["prometheus", f"--config.file={self.root}/prometheus.yml", f"--storage.tsdb.path={self.root}/tsdb",
-                 f"--web.listen-address={address}"], stdout=log, stderr=log)
+                 f"--web.listen-address={address}"]), stdout=log, stderr=log)
         self.addCleanup(prometheus.wait)
         self.addCleanup(prometheus.terminate)
 
@@ -185,31 +158,18 @@ class LiveTest(unittest.TestCase):
             return {(alert["labels"]["alertname"], alert["labels"].get("instance"))
                     for alert in ask("/api/v1/alerts")["alerts"]}
 
-        self.until("three brokers are scraped", lambda: value_of('sum(up{job="catamaran"})') == 3)
+        brokers.wait_for("three brokers are scraped", lambda: value_of('sum(up{job="catamaran"})') == 3)
         for place, expression in expressions():
             self.assertIsNotNone(ask("/api/v1/query", query=expression), place)
         # How full this machine's disk is is no matter here.
-        self.until("all is well", lambda: {name for name, _ in active()} <= {"CatamaranStorageLow"})
-        victim = self.brokers[2]
-        os.kill(victim["pid"], signal.SIGKILL)
-        wanted = {("CatamaranBrokerDown", victim["http_address"]), ("CatamaranPartitionUnderReplicated", None),
+        brokers.wait_for("all is well", lambda: {name for name, _ in active()} <= {"CatamaranStorageLow"})
+        victim = self.cluster.brokers[2]
+        victim.kill()
+        wanted = {("CatamaranBrokerDown", victim.http), ("CatamaranPartitionUnderReplicated", None),
                   ("CatamaranBrokerFenced", None)}
-        self.until("the alerts are pending or firing", lambda: wanted <= active())
+        brokers.wait_for("the alerts are pending or firing", lambda: wanted <= active())
         self.assertNotIn("CatamaranPartitionLeaderless", {name for name, _ in active()}, "others have taken over")
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--catamaran", required=True)
-    parser.add_argument("--catamarand", required=True)
-    options, rest = parser.parse_known_args()
-    if shutil.which("prometheus") is None or shutil.which("promtool") is None:
-        print("SKIPPED: alerts and dashboards weren't checked: there is no prometheus")
-        return SKIPPED
-    harness.CATAMARAN, harness.CATAMARAND = options.catamaran, options.catamarand
-    unittest.main(argv=[sys.argv[0], *rest])
-    return 0
-
-
 if __name__ == "__main__":
-    sys.exit(main())
+    brokers.main()

@@ -7,15 +7,17 @@ import pathlib
 import shutil
 import socketserver
 import subprocess
-import tempfile
+import sys
 import threading
-import time
 import urllib.error
 import urllib.request
 
 import yaml
 
 from manifests_test import environment_of
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
+import brokers
 
 BASE = pathlib.Path(__file__).resolve().parents[2] / "deploy/k8s/base"
 HOSTS = pathlib.Path("/etc/netns")  # `ip netns exec` shows a process what is there in place of /etc/*
@@ -25,23 +27,14 @@ RESOLVER = """search default.svc.cluster.local svc.cluster.local cluster.local
 options ndots:5 timeout:1 attempts:6
 nameserver {}
 """
-START_SECONDS_MAX = 90
+BRIDGE = "bridge0"
+NETWORK = "10.215.0"
 SPEC = yaml.safe_load((BASE / "stateful-set.yaml").read_text())["spec"]
 POD = SPEC["template"]["spec"]
 
 
 def ip(*words):
     subprocess.run(["ip", *words], check=True, capture_output=True)
-
-
-def can_make_networks():
-    name = f"catamaran-probe-{os.getpid()}"
-    try:
-        ip("netns", "add", name)
-        ip("netns", "del", name)
-    except (subprocess.CalledProcessError, FileNotFoundError):
-        return False
-    return True
 
 
 class NameServer(socketserver.BaseRequestHandler):
@@ -74,14 +67,14 @@ class Host:
 
     def __init__(self, cluster, name):
         self.cluster = cluster
-        self.space = f"{cluster.prefix}-{name}"
+        self.space = f"host-{name}"
         self.address = None
-        cable = f"{cluster.prefix}{name}"
+        cable = f"cable-{name}"
         ip("netns", "add", self.space)
         (HOSTS / self.space).mkdir(parents=True)
-        (HOSTS / self.space / "resolv.conf").write_text(RESOLVER.format(f"{cluster.network}.254"))
+        (HOSTS / self.space / "resolv.conf").write_text(RESOLVER.format(f"{NETWORK}.254"))
         ip("link", "add", cable, "type", "veth", "peer", "name", "eth0", "netns", self.space)
-        ip("link", "set", cable, "master", cluster.bridge, "up")
+        ip("link", "set", cable, "master", BRIDGE, "up")
         ip("-n", self.space, "link", "set", "lo", "up")
         ip("-n", self.space, "link", "set", "eth0", "up")
         self.move()
@@ -96,10 +89,6 @@ class Host:
     def command(self, *words):
         return ["ip", "netns", "exec", self.space, *words]
 
-    def close(self):
-        subprocess.run(["ip", "netns", "del", self.space], capture_output=True, check=False)
-        shutil.rmtree(HOSTS / self.space, ignore_errors=True)
-
 
 class Pod(Host):
     """One ordinal of the StatefulSet."""
@@ -108,8 +97,9 @@ class Pod(Host):
         super().__init__(cluster, str(ordinal))
         self.ordinal = ordinal
         self.name = f"catamaran-{ordinal}"
-        self.volume = cluster.root / f"volume-{ordinal}"
-        self.process = None
+        self.volume = cluster.directory / f"volume-{ordinal}"
+        self.broker = cluster.push(brokers.BrokerProcess(self.name))
+        cluster.callback(self.broker.kill)
 
     def start(self):
         """Elsewhere than before. Ready is another thing."""
@@ -120,13 +110,7 @@ class Pod(Host):
                                                       if name.endswith("SAN_OPTIONS")},
                        **environment_of(self.cluster.container, self.name, "default", self.ordinal),
                        "CATAMARAN_DATA_DIRECTORY": str(self.volume / "data"), **self.cluster.settings}
-        with open(self.log_path, "ab") as log:
-            self.process = subprocess.Popen(self.command(self.cluster.catamarand, f"--config={BASE / 'broker.toml'}"),
-                                            env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-
-    @property
-    def log_path(self):
-        return self.cluster.root / f"log-{self.ordinal}"
+        self.broker.launch(self.command(self.cluster.catamarand, f"--config={BASE / 'broker.toml'}"), env=environment)
 
     def probe(self, path):
         """What the kubelet sees: whether it's well, and why not."""
@@ -140,52 +124,45 @@ class Pod(Host):
 
     def await_ready(self):
         """Starts it again whenever it has ended, as the kubelet would."""
-        deadline = time.monotonic() + START_SECONDS_MAX
-        while not (seen := self.probe("/readyz"))[0]:
-            if time.monotonic() > deadline:
-                raise AssertionError(f"{self.name} isn't ready: {seen[1]}\n{self.log_path.read_text()[-3000:]}")
-            try:
-                self.process.wait(0.1)
+        def is_ready():
+            if self.broker.has_ended():
                 self.start()
-            except subprocess.TimeoutExpired:
-                pass
+            return self.probe("/readyz")[0]
+
+        brokers.wait_for(lambda: f"{self.name} to be ready: {self.probe('/readyz')[1]}", is_ready)
 
     def terminate(self):
         """SIGTERM, and the time that the manifest gives."""
-        self.process.terminate()
-        return self.process.wait(POD["terminationGracePeriodSeconds"])
+        return self.broker.stop(seconds=POD["terminationGracePeriodSeconds"])
 
     def kill(self):
-        if self.process is not None and self.process.poll() is None:
-            self.process.kill()
-            self.process.wait()
+        self.broker.kill()
 
 
-class Cluster:
-    """A bridge, the pods on it, and a client."""
+class Cluster(brokers.Workspace):
+    """A bridge, the pods on it, and a client. Only after namespaces.isolate(), which removes the network in the end."""
 
     def __init__(self, catamarand, catamaran, settings):
+        super().__init__()
         self.catamarand, self.catamaran, self.settings = catamarand, catamaran, settings
         self.container = POD["containers"][0]
-        self.root = pathlib.Path(tempfile.mkdtemp(prefix="catamaran-pods."))
-        self.prefix = f"cp{os.getpid()}"
-        self.bridge = f"{self.prefix}br"
-        self.network = f"10.215.{os.getpid() % 256}"
         self.last = 0
-        self.pods, self.client = [], None
+        self.pods = []
+        for names in (HOSTS, "/run/netns"):  # other tests can use the same names
+            subprocess.run(["mount", "-t", "tmpfs", "-o", "X-mount.mkdir", "names", names], check=True)
         # Without a hardware address of its own a bridge takes its ports' lowest: after a new pod, the name server could
         # be out of reach until the others' ARP entries age, for half a minute.
-        ip("link", "add", self.bridge, "address", "02:00:00:00:00:fe", "type", "bridge")
-        ip("addr", "add", f"{self.network}.254/24", "dev", self.bridge)
-        ip("link", "set", self.bridge, "up")
-        self.dns = socketserver.ThreadingUDPServer((f"{self.network}.254", 53), NameServer)
+        ip("link", "add", BRIDGE, "address", "02:00:00:00:00:fe", "type", "bridge")
+        ip("addr", "add", f"{NETWORK}.254/24", "dev", BRIDGE)
+        ip("link", "set", BRIDGE, "up")
+        self.dns = socketserver.ThreadingUDPServer((f"{NETWORK}.254", 53), NameServer)
         self.dns.names = {}
         threading.Thread(target=self.dns.serve_forever, daemon=True).start()
         self.client = Host(self, "c")
 
     def next_address(self):
         self.last += 1
-        return f"{self.network}.{self.last}"
+        return f"{NETWORK}.{self.last}"
 
     def scale_out(self, count):
         """To so many pods, the new ones at the same time."""
@@ -200,28 +177,15 @@ class Cluster:
         """The pod with the highest ordinal, and its volume."""
         pod = self.pods.pop()
         code = pod.terminate()
-        pod.close()
         shutil.rmtree(pod.volume)
         return code
 
     def client_command(self, *words):
-        brokers = ",".join(f"{pod.name}.{DOMAIN}:7400" for pod in self.pods[:3])
-        return self.client.command(self.catamaran, "--brokers", brokers, *words)
+        names = ",".join(f"{pod.name}.{DOMAIN}:7400" for pod in self.pods[:3])
+        return self.client.command(self.catamaran, "--brokers", names, *words)
 
     def cli(self, *words, code=0):
         done = subprocess.run(self.client_command(*words), capture_output=True, text=True, check=False, timeout=180)
         if done.returncode != code:
-            logs = "".join(f"---- {pod.name}\n{pod.log_path.read_text()[-1500:]}" for pod in self.pods)
-            raise AssertionError(f"{words} ended with {done.returncode}: {done.stdout}{done.stderr}\n{logs}")
+            raise AssertionError(f"{words} ended with {done.returncode}: {done.stdout}{done.stderr}")
         return done.stdout
-
-    def close(self):
-        for pod in self.pods:
-            pod.kill()
-        for host in [*self.pods, self.client]:
-            if host is not None:
-                host.close()
-        self.dns.shutdown()
-        self.dns.server_close()
-        subprocess.run(["ip", "link", "del", self.bridge], capture_output=True, check=False)
-        shutil.rmtree(self.root, ignore_errors=True)

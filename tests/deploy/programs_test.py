@@ -6,9 +6,11 @@
 
 import argparse
 import pathlib
-import re
 import subprocess
-import tempfile
+import sys
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
+import brokers
 
 FAMILY = ("libgrpc", "libgpr", "libprotobuf", "libabsl")
 
@@ -20,19 +22,10 @@ def check_libraries(program):
     assert len(shared) in (0, len(FAMILY)), f"{program} loads only {shared}"
 
 
-def check_threads(options):
-    with tempfile.TemporaryDirectory() as folder:
-        listen = [f"--listen.{name}=127.0.0.1:0" for name in ("client", "http", "peer", "replication")]
-        command = [options.catamarand, f"--data.directory={folder}/data", f"--ports-file={folder}/ports", *listen]
-        with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as broker:
-            try:
-                assert any("broker_started" in line for line in broker.stderr), "the broker didn't start"
-                address = re.match(r"client=(\S+)", pathlib.Path(folder, "ports").read_text())[1]
-                subprocess.run([options.catamaran, "--brokers", address, "cluster", "info"], check=True)
-                threads = subprocess.run(["ps", "-L", "-o", "comm=", "-p", str(broker.pid)], check=True,
-                                         capture_output=True, text=True).stdout.split()
-            finally:
-                broker.kill()
+def check_threads():
+    with brokers.Cluster(1) as cluster:
+        threads = subprocess.run(["ps", "-L", "-o", "comm=", "-p", str(cluster.brokers[0].process.pid)], check=True,
+                                 capture_output=True, text=True).stdout.split()
     assert "grpc-poller" in threads and "nexting_thread" not in threads, f"gRPC runs its own pollers: {threads}"
     assert "jemalloc_bg_thd" in threads, f"jemalloc isn't used, or not with the broker's settings: {threads}"
 
@@ -44,7 +37,8 @@ def main():
     options = parser.parse_args()
     check_libraries(options.catamaran)
     check_libraries(options.catamarand)
-    check_threads(options)
+    brokers.use(options.catamarand, options.catamaran)
+    check_threads()
 
 
 if __name__ == "__main__":

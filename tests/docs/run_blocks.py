@@ -18,6 +18,8 @@ the tree, with DIR and the client's and the broker's build folders on PATH, so a
 the broker that later ones use. Every file starts afresh. A script that looks for the tree from its own place
 must resolve links (cd -P); blocks that run tests/run.sh or deploy/quickstart.sh are no-run, since tests/run.sh
 runs the latter as a stage of its own.
+
+The blocks run in namespaces of their own: all ports are free, and there is no network but loopback.
 """
 
 import argparse
@@ -30,6 +32,10 @@ import signal
 import subprocess
 import sys
 import tempfile
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
+import brokers
+import namespaces
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 COMMAND_SECONDS_MAX = 120
@@ -116,8 +122,9 @@ class Shell:
     def __init__(self, directory, path):
         self.directory = directory
         self.state = pathlib.Path(directory, ".state")
-        self.environment = {**os.environ, "PATH": path, "HOME": str(directory), "NO_COLOR": "1"}
+        self.environment = {**brokers.environment(), "PATH": path, "HOME": str(directory)}
         self.groups = []
+        self.background = {}  # process: (command, file with its output)
 
     def run(self, command, keep_running=False):
         """(exit code, output of both streams). Variables and the working directory carry over."""
@@ -126,12 +133,13 @@ class Shell:
                   f'{{ export -p; printf "cd %q\\n" "$PWD"; }} >{state}\nexit $status\n')
         if keep_running:
             script = f"[[ -e {state} ]] && source {state}\n{command}\n"
-        with tempfile.TemporaryFile("w+") as log:
+        with tempfile.NamedTemporaryFile("w+", prefix=".output-", dir=self.directory, delete=False) as log:
             process = subprocess.Popen(["bash", "-c", script], cwd=self.directory, env=self.environment,
                                        stdin=subprocess.DEVNULL, stdout=log, stderr=subprocess.STDOUT,
                                        start_new_session=True)
             self.groups.append(process)
             if keep_running:
+                self.background[process] = command, pathlib.Path(log.name)
                 return 0, ""
             try:
                 code = process.wait(COMMAND_SECONDS_MAX)
@@ -139,6 +147,18 @@ class Shell:
                 raise Failure(f"'{command}' still runs after {COMMAND_SECONDS_MAX} s") from None
             log.seek(0)
             return code, log.read()
+
+    def logs(self) -> str:
+        """What the commands in the background have printed last."""
+        return "".join(f"\n---- {command}\n{log.read_text(errors='replace')[-brokers.TAIL_CHARACTERS:]}"
+                       for command, log in self.background.values()) + brokers.dev_logs(self.directory)
+
+    def crashes(self) -> list[str]:
+        """The commands in the background that have crashed, or that report the crash of a broker."""
+        numbers = [int(each) for each in brokers.CRASH_SIGNALS]
+        return [f"'{command}' had a crash" for process, (command, log) in self.background.items()
+                if any(process.poll() in (-number, 128 + number) or b"killed by signal %d." % number in log.read_bytes()
+                       for number in numbers)]
 
     def stop(self):
         """Ends what the commands left running: it is in their process groups."""
@@ -205,8 +225,9 @@ def run_file(file, path):
             try:
                 count += run_block(shell, block)
             except Failure as failure:
-                return count, [f"{block.place}: {failure}"]
-        return count, []
+                return count, [f"{block.place}: {failure}{shell.logs()}"]
+        shell.stop()
+        return count, [f"{name}: {crash}{shell.logs()}" for crash in shell.crashes()]
     finally:
         shell.stop()
         shutil.rmtree(directory, ignore_errors=True)
@@ -217,6 +238,7 @@ def main():
     parser.add_argument("--bin", type=pathlib.Path, default=ROOT / "build/release", help="build tree of the programs")
     parser.add_argument("files", nargs="+", type=pathlib.Path)
     options = parser.parse_args()
+    namespaces.isolate()
     build = options.bin.resolve()
     path = os.pathsep.join([str(build / folder) for folder in ("broker", "client/cli", "client/examples")]
                            + [str(build), os.environ["PATH"]])

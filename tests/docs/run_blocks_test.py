@@ -67,6 +67,11 @@ class RunBlocksTest(unittest.TestCase):
             with self.assertRaises(ProcessLookupError):
                 os.kill(int(file.read_text()), 0)
 
+    def test_a_crash_in_the_background_fails(self):
+        wait = page("bash", "until [[ -s pid && ! -e /proc/$(<pid)/fd/1 ]]; do :; done")
+        self.assert_fails(page("console", "$ echo $$ >pid; kill -SEGV $$ &") + wait, "had a crash")
+        self.assert_fails(page("console", "$ echo $$ >pid; echo 'Broker 1 was killed by signal 6.' &") + wait, "crash")
+
     def test_no_run_checks_syntax_and_wants_a_reason(self):
         self.assert_passes(page("bash no-run it powers the machine off", "exit 1"), 1)
         self.assert_fails(page("bash no-run", "exit 1"), "needs a reason")

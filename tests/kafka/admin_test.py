@@ -273,8 +273,7 @@ class MissingBrokerTest(AdminTest):
         harness.eventually(lambda: self.elect("UNCLEAN", 0, 1),
                            [KafkaError.ELIGIBLE_LEADERS_NOT_AVAILABLE, KafkaError.ELECTION_NOT_NEEDED])
         self.assertEqual(self.elect("PREFERRED", 0), [KafkaError.PREFERRED_LEADER_NOT_AVAILABLE])
-        broker.flags["listen.kafka"] = ""
-        broker.start()
+        broker.start("--listen.kafka=")
         self.assertEqual(self.partitions()[0]["error_code"], KafkaError.LEADER_NOT_AVAILABLE)
         with self.assertRaisesRegex(AssertionError, "Broker 3 has no listener for Kafka"):
             harness.run(harness.options.build / "client/cli/catamaran", "-b", broker.client, "cluster", "health")

@@ -12,24 +12,20 @@
 
 import argparse
 import contextlib
-import json
-import os
 import pathlib
-import shutil
-import socket
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
+import brokers
+from brokers import TAIL_CHARACTERS, WAIT_SECONDS_MAX, environment, reserved_port, wait_for
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 FETCHED = ROOT / "build/kafka"  # by fetch.sh
 KAFKA_SCRIPT = ROOT / "tests/bench/kafka/kafka.sh"
-WAIT_SECONDS_MAX = 120
-POLL_SECONDS = 0.05
-TAIL_CHARACTERS = 4000
 
 options = argparse.Namespace(build=ROOT / "build/release", kafka=None, keep=False)
 
@@ -38,24 +34,9 @@ def fetch(*languages):
     subprocess.run([HERE / "fetch.sh", *languages], check=True)
 
 
-def wait_for(what, condition):
-    """Returns the first result of condition() that is true. `what` is a text, or a function that returns one."""
-    deadline = time.monotonic() + WAIT_SECONDS_MAX
-    while not (result := condition()):
-        if time.monotonic() > deadline:
-            raise AssertionError(f"waited {WAIT_SECONDS_MAX} s for {what() if callable(what) else what}")
-        time.sleep(POLL_SECONDS)
-    return result
-
-
 def eventually(function, expected):
     """Waits until function() returns what is expected: a change reaches the brokers one after the other."""
     wait_for(lambda: f"{expected!r:.2000}, but it's {function()!r:.2000}", lambda: function() == expected)
-
-
-def environment():
-    return {name: value for name, value in os.environ.items()
-            if not name.startswith("CATAMARAN_") and not name.lower().endswith("_proxy")}
 
 
 def run(*command, stdin=""):
@@ -72,18 +53,6 @@ def whole_lines(file):
     return file.read_text(errors="replace").split("\n")[:-1] if file.exists() else []
 
 
-@contextlib.contextmanager
-def reserved_port(number=0):
-    """A port that the kernel gives to no other test, even while its server is down.
-
-    The socket is bound and doesn't listen, so a server that sets SO_REUSEADDR can use the port.
-    """
-    with socket.socket() as holder:
-        holder.bind(("127.0.0.1", number))
-        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        yield holder.getsockname()[1]
-
-
 class Process:
     """A program in the background, with its output in files. It ends with this one, even if this one is killed."""
 
@@ -92,7 +61,7 @@ class Process:
         folder = pathlib.Path(tempfile.mkdtemp(prefix=f"{name}.", dir=directory))
         self.output, self.errors = folder / "stdout", folder / "stderr"
         with open(self.output, "wb") as output, open(self.errors, "wb") as errors:
-            self.popen = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", "--", *map(str, command)], text=True,
+            self.popen = subprocess.Popen(brokers.tied([str(word) for word in command]), text=True,
                                           stdin=subprocess.PIPE, stdout=output, stderr=errors, env=environment())
 
     def __enter__(self):
@@ -134,98 +103,19 @@ class Process:
             self.popen.stdin.close()
 
 
-class Broker:
-    """One catamarand. It has the same addresses (kafka, client, http, peer) after each start."""
-
-    def __init__(self, cluster, node, flags):
-        self.node = node
-        self.process = None
-        self.kafka, self.client, self.http, self.peer = (
-            f"127.0.0.1:{cluster.enter_context(reserved_port())}" for _ in range(4))
-        self.flags = {
-            "node.id": node, "data.directory": cluster.directory / f"data-{node}",
-            "ports-file": cluster.directory / f"ports-{node}", "listen.kafka": self.kafka,
-            "listen.client": self.client, "listen.http": self.http, "listen.peer": self.peer, **flags}
-        self._cluster = cluster
-
-    def start(self):
-        ports = self.flags["ports-file"]
-        ports.unlink(missing_ok=True)
-        command = [options.build / "broker/catamarand", *(f"--{name}={value}" for name, value in self.flags.items())]
-        self.process = self._cluster.enter_context(Process(self._cluster.directory, f"broker-{self.node}", command))
-        self.process.wait_for("its start", ports.exists)
-
-    def kill(self):
-        self.process.check()
-        self.process.kill()
-        self.process = None
-
-
-class Workspace(contextlib.ExitStack):
-    """A temporary directory, and what must end before it's deleted. `with` calls start()."""
-
-    def __enter__(self):
-        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="catamaran-kafka-test."))
-        if options.keep:
-            print(f"Data and logs: {self.directory}", file=sys.stderr)
-        else:
-            self.callback(shutil.rmtree, self.directory, ignore_errors=True)
-        try:
-            self.start()
-        except BaseException:
-            self.close()
-            raise
-        return self
-
-    def start(self):
-        raise NotImplementedError
-
-
-class Cluster(Workspace):
-    """Brokers of Catamaran: `with Cluster(3, {"setting": "value"}) as cluster`. Fails if a broker has crashed."""
+class Cluster(brokers.Cluster):
+    """Brokers of Catamaran: `with Cluster(3, {"setting": "value"}) as cluster`."""
 
     def __init__(self, size=1, flags=None):
-        super().__init__()
-        self.size = size
-        self.brokers = []
-        self._flags = flags or {}
-
-    def start(self):
-        for node in range(1, self.size + 1):
-            seeds = {"cluster.seeds": self.brokers[0].peer} if self.brokers else {}
-            self.brokers.append(Broker(self, node, {**seeds, **self._flags}))
-            self.brokers[-1].start()
-        self.wait_until_healthy()
-
-    def __exit__(self, *exception):
-        try:
-            for broker in self.brokers:
-                if broker.process:
-                    broker.process.check()
-        finally:
-            super().__exit__(*exception)
+        brokers.use_build(options.build)
+        super().__init__(size, *(f"--{name}={value}" for name, value in (flags or {}).items()), kafka=True)
 
     @property
     def bootstrap(self):
         return ",".join(broker.kafka for broker in self.brokers)
 
-    def wait_until_healthy(self):
-        self.run("cluster", "health", f"--exit-when-healthy={WAIT_SECONDS_MAX}s")
 
-    def run(self, *words, stdin=""):
-        """The output of the command line, which uses gRPC."""
-        addresses = ",".join(broker.client for broker in self.brokers if broker.process)
-        return run(options.build / "client/cli/catamaran", "--brokers", addresses, "--quiet", *words, stdin=stdin)
-
-    def ask(self, *words):
-        return json.loads(self.run(*words, "--output", "json"))
-
-    def records(self, topic):
-        lines = self.run("consume", topic, "--offset", "start:end", "--output", "json").splitlines()
-        return [json.loads(line) for line in lines]
-
-
-class ApacheKafka(Workspace):
+class ApacheKafka(brokers.Workspace):
     """One node of Apache Kafka: the one at `bootstrap`, or a new one."""
     size = 1
 
@@ -283,4 +173,5 @@ def main():
     parser.add_argument("--kafka", metavar="HOST:PORT", help="test this empty node of Apache Kafka instead")
     parser.add_argument("--keep", action="store_true", help="keep data and logs")
     _, rest = parser.parse_known_args(namespace=options)
-    unittest.main(argv=[sys.argv[0], *rest], verbosity=2)
+    brokers.KEEP = options.keep
+    brokers.run_tests(rest, verbosity=2)

@@ -2,7 +2,6 @@
 
 import contextlib
 import dataclasses
-import http.client
 import json
 import os
 import pathlib
@@ -36,21 +35,13 @@ def find_programs(folder: pathlib.Path) -> Programs | None:
 class Cluster(systems.Catamaran):
     def __init__(self, programs: Programs, directory: pathlib.Path, partitions: int) -> None:
         super().__init__(systems.Shape(BROKERS, partitions, RECORD_BYTES), directory, programs.broker, programs.client)
-        self.http_addresses: list[str] = []
-
-    def start(self) -> None:
-        super().start()
-        self.http_addresses = [broker["http_address"] for broker in self.status()]
 
     def batches(self) -> int:
         """How many batches producers have sent to the brokers."""
-        total = 0
-        for address in self.http_addresses:
-            with contextlib.closing(http.client.HTTPConnection(address, timeout=10)) as connection:
-                connection.request("GET", "/metrics")
-                text = connection.getresponse().read().decode()
-            total += int(float(re.findall(r"^catamaran_produce_batches_total (\S+)", text, re.MULTILINE)[0]))
-        return total
+        assert self.cluster is not None
+        texts = [broker.get("/metrics")[1] for broker in self.cluster.brokers]
+        return sum(int(float(re.findall(r"^catamaran_produce_batches_total (\S+)", text, re.MULTILINE)[0]))
+                   for text in texts)
 
     def produce_command(self, topic: str, records: int, *flags: str, client: str | None = None) -> list[str]:
         return [client or self.program, "--brokers", self.addresses, "--quiet", "bench", "produce", topic, "--records",

@@ -122,7 +122,7 @@ def main() -> int:
     try:
         measure(options)
         return 0
-    except (machine.Failure, OSError) as failure:
+    except (AssertionError, OSError) as failure:
         print(f"measure.py: {failure}", file=sys.stderr)
         return 1
     except KeyboardInterrupt:

@@ -371,7 +371,7 @@ def main() -> int:
         comparison.run()
         print(comparison.summary())
         return 0
-    except machine.Failure as failure:
+    except AssertionError as failure:
         say(f"compare.py: {failure}")
         return 1
     except KeyboardInterrupt:

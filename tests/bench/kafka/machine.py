@@ -18,7 +18,7 @@ PROBE_SYNCS = 500
 PROBE_BYTES = 1 << 30
 
 
-class Failure(Exception):
+class Failure(AssertionError):
     """Ends the comparison. Its text is for the user."""
 
 

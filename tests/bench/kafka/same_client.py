@@ -54,7 +54,7 @@ def running(system, directory, port):
     if system == "catamaran":
         with harness.Cluster(BROKERS) as cluster:
             version = machine.run([str(harness.options.build / "broker/catamarand"), "--version"]).split()[-1]
-            yield f"Catamaran {version}", cluster.bootstrap, [each.process.popen.pid for each in cluster.brokers]
+            yield f"Catamaran {version}", cluster.bootstrap, [each.process.pid for each in cluster.brokers]
         return
     kafka = systems.Kafka(systems.Shape(BROKERS, partitions=0, record_bytes=0), directory / "kafka", port)
     try:

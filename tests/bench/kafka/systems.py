@@ -7,10 +7,13 @@ import os
 import pathlib
 import re
 import subprocess
+import sys
 import time
-from typing import Any
 
 import machine
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "harness"))
+import brokers
 
 HERE = pathlib.Path(__file__).resolve().parent
 KAFKA = str(HERE / "kafka.sh")
@@ -53,28 +56,13 @@ class System(abc.ABC):
         self.version = ""
         self.addresses = ""
         self.brokers: list[int] = []  # process ids
-        self.process: subprocess.Popen[bytes] | None = None
-
-    def launch(self, command: list[str]) -> None:
-        with open(f"{self.directory}.log", "wb") as log:
-            self.process = machine.start(command, log)
-        deadline = time.monotonic() + READY_SECONDS_MAX
-        while not self.is_ready():
-            if self.process.poll() is not None or time.monotonic() > deadline:
-                log_text = pathlib.Path(f"{self.directory}.log").read_text(errors="replace")
-                raise machine.Failure(f"{self.name} didn't start:\n{log_text[-2000:].strip()}")
-            time.sleep(0.1)
-
-    def stop(self) -> None:
-        if self.process is not None:
-            machine.stop(self.process)
 
     @abc.abstractmethod
     def start(self) -> None:
         """Returns when all brokers are ready, and sets version, addresses and brokers."""
 
     @abc.abstractmethod
-    def is_ready(self) -> bool:
+    def stop(self) -> None:
         pass
 
     @abc.abstractmethod
@@ -101,25 +89,20 @@ class Catamaran(System):
         super().__init__(shape, directory)
         self.broker_program = broker_program
         self.program = program
+        self.cluster: brokers.Cluster | None = None
 
     def start(self) -> None:
         self.version = machine.run([self.broker_program, "--version"]).split()[-1]
-        self.launch([self.program, "dev", "start", "--nodes", str(self.shape.brokers), "--base-port", "0",
-                     "--data", str(self.directory), "--catamarand", self.broker_program])
+        brokers.use(self.broker_program, self.program)
+        self.directory.mkdir()
+        self.cluster = brokers.Cluster(self.shape.brokers, parent=self.directory)
+        self.cluster.start()
+        self.brokers = [broker.process.pid for broker in self.cluster.brokers]
+        self.addresses = self.cluster.addresses
 
-    def status(self) -> Any:
-        """The process id and the addresses of each broker."""
-        return json.loads(machine.run([self.program, "dev", "status", "--data", str(self.directory),
-                                       "--output", "json"]))["brokers"]
-
-    def is_ready(self) -> bool:
-        try:
-            status = self.status()
-        except machine.Failure:
-            return False
-        self.brokers = [broker["pid"] for broker in status]
-        self.addresses = ",".join(broker["client_address"] for broker in status)
-        return True
+    def stop(self) -> None:
+        if self.cluster is not None:
+            self.cluster.close()
 
     def run(self, *arguments: str, seconds_max: float = 120) -> str:
         return machine.run([self.program, "--brokers", self.addresses, "--quiet", *arguments], seconds_max)
@@ -152,12 +135,25 @@ class Kafka(System):
     def __init__(self, shape: Shape, directory: pathlib.Path, port: int) -> None:
         super().__init__(shape, directory)
         self.port = port
+        self.process: subprocess.Popen[bytes] | None = None
 
     def start(self) -> None:
-        self.launch([KAFKA, "start", str(self.shape.brokers), str(self.directory), str(self.port)])
+        log = pathlib.Path(f"{self.directory}.log")
+        with open(log, "wb") as output:
+            self.process = machine.start(
+                [KAFKA, "start", str(self.shape.brokers), str(self.directory), str(self.port)], output)
+        deadline = time.monotonic() + READY_SECONDS_MAX
+        while not self.is_ready():
+            if self.process.poll() is not None or time.monotonic() > deadline:
+                raise machine.Failure(f"{self.name} didn't start:\n{log.read_text(errors='replace')[-2000:].strip()}")
+            time.sleep(0.1)
         java = machine.run(["java", "-version"]).splitlines()[0]
-        version = re.findall(r"Kafka (\S+) runs", pathlib.Path(f"{self.directory}.log").read_text())[0]
+        version = re.findall(r"Kafka (\S+) runs", log.read_text())[0]
         self.version = f"{version} ({java})"
+
+    def stop(self) -> None:
+        if self.process is not None:
+            machine.stop(self.process)
 
     def is_ready(self) -> bool:
         file = self.directory / "brokers"

@@ -4,20 +4,17 @@
   brokers_test.py --catamaran PATH --catamarand PATH [unittest arguments]
 """
 
-import argparse
 import json
 import pathlib
-import shlex
-import shutil
+import resource
 import socket
 import subprocess
 import sys
-import tempfile
 import time
 import unittest
-import unittest.mock
 
-import harness
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "harness"))
+import brokers
 
 FENCED_SECONDS_MAX = 60
 EXPIRED_SECONDS_MAX = 60
@@ -26,7 +23,7 @@ EXPIRED_SECONDS_MAX = 60
 class WithBroker(unittest.TestCase):
 
     def run_cli(self, *words, code=0):
-        result = harness.run(self.broker.address, *words)
+        result = brokers.run(self.broker.client, *words)
         self.assertEqual(result.returncode, code, f"{words}: {result.stdout.decode()} {result.stderr.decode()}")
         return result
 
@@ -38,22 +35,14 @@ class FewDescriptors(WithBroker):
 
     @classmethod
     def setUpClass(cls):
-        folder = tempfile.mkdtemp(prefix="catamaran-few.")
-        cls.addClassCleanup(shutil.rmtree, folder)
-        limited = pathlib.Path(folder) / "catamarand"
-        limited.write_text(f'#!/bin/sh\nulimit -n 256\nexec {shlex.quote(harness.CATAMARAND)} "$@"\n')
-        limited.chmod(0o755)
-        with unittest.mock.patch.object(harness, "CATAMARAND", str(limited)):
-            cls.broker = harness.Broker()
-
-    @classmethod
-    def tearDownClass(cls):
-        cls.broker.close()
+        cls.broker = brokers.Broker()
+        cls.addClassCleanup(cls.broker.close)
+        cls.broker.start(preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (256, 256)))
 
     def test_more_partitions_than_files(self):
         self.run_cli("topic", "create", "many", "-p", "400")
         lines = "".join(f"{i}:x\n" for i in range(1500)).encode()
-        stored = harness.run(self.broker.address, "produce", "many", "--key-separator", ":", stdin=lines)
+        stored = brokers.run(self.broker.client, "produce", "many", "--key-separator", ":", stdin=lines)
         self.assertEqual(stored.returncode, 0, stored.stderr.decode())
         read = self.run_cli("consume", "many", "--offset", "start:end").stdout
         self.assertEqual(len(read.splitlines()), 1500)
@@ -64,19 +53,15 @@ class OneBroker(WithBroker):
 
     @classmethod
     def setUpClass(cls):
-        cls.broker = harness.Broker()
-
-    @classmethod
-    def tearDownClass(cls):
-        cls.broker.close()
+        cls.broker = cls.enterClassContext(brokers.Broker())
 
     def test_a_proxy_for_the_web_isnt_asked(self):
         with socket.create_server(("127.0.0.1", 0)) as proxy:  # it never answers
             address = "http://127.0.0.1:%d" % proxy.getsockname()[1]
             proxied = {name: address for name in ("http_proxy", "https_proxy")}
-            result = subprocess.run([harness.CATAMARAN, "quorum", "status", "--stale", "--timeout=5s"],
-                                    capture_output=True, timeout=harness.RUN_SECONDS_MAX, check=False,
-                                    env={**harness.environment(self.broker.address), **proxied})
+            result = subprocess.run([brokers.CATAMARAN, "quorum", "status", "--stale", "--timeout=5s"],
+                                    capture_output=True, timeout=brokers.WAIT_SECONDS_MAX, check=False,
+                                    env={**brokers.environment(self.broker.client), **proxied})
         self.assertEqual(result.returncode, 0, result.stderr.decode())
 
     def test_list_and_describe(self):
@@ -95,8 +80,8 @@ class OneBroker(WithBroker):
         self.assertIn(b"broker_id: 1\n", self.run_cli("broker", "list", "-o", "yaml").stdout)
         self.assertRegex(self.run_cli("broker", "describe", "1").stdout, rb"Broker: +1, the controller\n")
         unknown = self.run_cli("broker", "describe", "9", "-o", "json", code=3)
-        self.assertEqual(harness.error_of(unknown)["reason"], "UNKNOWN_BROKER")
-        self.assertIn("broker list", harness.error_of(unknown)["hint"])
+        self.assertEqual(brokers.error_of(unknown)["reason"], "UNKNOWN_BROKER")
+        self.assertIn("broker list", brokers.error_of(unknown)["hint"])
         self.run_cli("broker", "describe", "1", "9", code=8)
         self.assertIn(b"1\n", self.run_cli("__complete", "broker", "drain", "").stdout)
 
@@ -107,7 +92,7 @@ class OneBroker(WithBroker):
         self.assertEqual(self.json_of("broker", "drain", "1", "--wait=30s")["outcome"], "draining")
         self.assertEqual(self.json_of("broker", "drain", "1")["outcome"], "unchanged")
         nowhere = self.run_cli("topic", "create", "nowhere", "--timeout", "1s", "-o", "json", code=6)
-        self.assertEqual(harness.error_of(nowhere)["reason"], "NOT_ENOUGH_REPLICAS")
+        self.assertEqual(brokers.error_of(nowhere)["reason"], "NOT_ENOUGH_REPLICAS")
         health = self.json_of("cluster", "health")
         self.assertEqual(health["status"], "healthy")
         self.assertEqual([f["kind"] for f in health["findings"]], ["broker_draining"])
@@ -144,7 +129,7 @@ class OneBroker(WithBroker):
         self.assertEqual(self.json_of("cluster", "finalize-upgrade"), {
             "outcome": "unchanged", "feature_level": level, "previous_feature_level": level})
         refused = self.run_cli("cluster", "finalize-upgrade", "--level", "99", "-o", "json", code=4)
-        self.assertEqual(harness.error_of(refused)["reason"], "UNSUPPORTED_VERSION")
+        self.assertEqual(brokers.error_of(refused)["reason"], "UNSUPPORTED_VERSION")
 
     def test_settings(self):
         run, json_of = self.run_cli, self.json_of
@@ -162,7 +147,7 @@ class OneBroker(WithBroker):
         run("config", "unset", "cluster", "log.level", "topic.retention.ms", "--expected-version", str(version))
         self.assertEqual(json_of("config", "list", "cluster")["version"], 0)
         wrong = run("config", "set", "cluster", "retention.ms=5", "-o", "json", code=2)
-        self.assertEqual(harness.error_of(wrong)["metadata"]["nearest"], "topic.retention.ms")
+        self.assertEqual(brokers.error_of(wrong)["metadata"]["nearest"], "topic.retention.ms")
         run("config", "set", "broker/9", "log.level=info", code=3)
         run("config", "get", "cluster", "log.levle", code=2)
         self.assertIn(b"cluster\n", run("__complete", "config", "set", "").stdout)
@@ -183,7 +168,7 @@ class OneBroker(WithBroker):
         self.assertEqual(len(self.json_of("topic", "describe", "placed")["topics"][0]["partitions"]), 2)
         run("topic", "add-partitions", "placed", "-p", "3", "--assignment", "1")
         wrong = run("topic", "create", "misplaced", "--assignment", "7", "-o", "json", code=2)
-        self.assertIn("7", harness.error_of(wrong)["message"])
+        self.assertIn("7", brokers.error_of(wrong)["message"])
         run("topic", "create", "misplaced", "--assignment", "1,1", code=2)
         run("topic", "create", "misplaced", "-p", "3", "--assignment", "1", code=2)
         run("topic", "add-partitions", "placed", "-p", "5", "--assignment", "1", code=2)
@@ -193,31 +178,24 @@ class OneBroker(WithBroker):
         self.run_cli("cluster", "health", "--exit-when-healthy")
         watched = self.run_cli("cluster", "health", "--watch", "--exit-when-healthy", "-o", "json")
         self.assertEqual([json.loads(line)["status"] for line in watched.stdout.splitlines()], ["healthy"])
-        nobody = harness.run("127.0.0.1:1", "cluster", "health", "-o", "json")
+        nobody = brokers.run("127.0.0.1:1", "cluster", "health", "-o", "json")
         self.assertEqual(nobody.returncode, 6)
-
-
-def peer_of(broker):
-    return dict(line.split("=", 1) for line in (broker.directory / "ports").read_text().splitlines())["peer"]
 
 
 class TwoBrokers(WithBroker):
     """One voter, so that the death of the other broker takes nothing but its replicas."""
 
     def setUp(self):
-        self.broker = harness.Broker("--quorum.voters=1")
-        self.addCleanup(self.broker.close)
-        self.second = harness.Broker("--node.id=2", "--quorum.voters=1",
-                                     "--cluster.seeds=" + peer_of(self.broker))
-        self.second.flags.append("--listen.peer=" + peer_of(self.second))  # where the leader finds it again
-        self.addCleanup(self.second.close)
+        self.broker = self.enterContext(brokers.Broker("--quorum.voters=1"))
+        self.second = self.enterContext(
+            brokers.Broker("--quorum.voters=1", f"--cluster.seeds={self.broker.peer}", node=2))
 
     def test_a_broker_dies_and_comes_back(self):
         self.run_cli("topic", "create", "cars", "-p", "4", "--replication-factor", "1")
         self.assertEqual(self.json_of("cluster", "health")["status"], "healthy")
-        watch = subprocess.Popen([harness.CATAMARAN, "cluster", "health", "--watch", "-o", "json"],
+        watch = subprocess.Popen([brokers.CATAMARAN, "cluster", "health", "--watch", "-o", "json"],
                                  stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
-                                 env=harness.environment(self.broker.address))
+                                 env=brokers.environment(self.broker.client))
         self.addCleanup(watch.stdout.close)
         self.addCleanup(watch.wait)
         self.addCleanup(watch.kill)
@@ -225,7 +203,7 @@ class TwoBrokers(WithBroker):
 
         self.second.kill()
         deadline = time.monotonic() + FENCED_SECONDS_MAX
-        while harness.run(self.broker.address, "cluster", "health").returncode != 10:
+        while brokers.run(self.broker.client, "cluster", "health").returncode != 10:
             self.assertLess(time.monotonic(), deadline, "the killed broker is never told of")
         health = self.json_of("cluster", "health", code=10)
         self.assertEqual(health["status"], "unavailable")
@@ -264,20 +242,11 @@ class TwoBrokers(WithBroker):
         drained = self.json_of("broker", "drain", "2", "--wait")
         self.assertEqual(drained["broker"]["state"], "draining")
         self.run_cli("topic", "create", "vans", "-p", "4", "--replication-factor", "1")
-        brokers = {b["broker_id"]: b for b in self.json_of("broker", "list")["brokers"]}
-        self.assertEqual((brokers[1]["leader_count"], brokers[2]["leader_count"]), (4, 0))
+        listed = {b["broker_id"]: b for b in self.json_of("broker", "list")["brokers"]}
+        self.assertEqual((listed[1]["leader_count"], listed[2]["leader_count"]), (4, 0))
         self.run_cli("broker", "undrain", "2")
         self.assertEqual(self.json_of("cluster", "health")["findings"], [])
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--catamaran", required=True)
-    parser.add_argument("--catamarand", required=True)
-    options, rest = parser.parse_known_args()
-    harness.CATAMARAN, harness.CATAMARAND = options.catamaran, options.catamarand
-    unittest.main(argv=[sys.argv[0], *rest])
-
-
 if __name__ == "__main__":
-    main()
+    brokers.main()

@@ -1,36 +1,24 @@
 #!/usr/bin/env python3
-"""`catamaran dev ...` and `catamaran cluster doctor` with real brokers, on free ports in a directory of their own.
+"""`catamaran dev ...` and `catamaran cluster doctor` with real brokers, in namespaces and a directory of their own.
 
   dev_test.py --catamaran PATH --catamarand PATH [unittest arguments]
-
-Whatever fails, no broker is left: each test ends what its directory names.
 """
 
-import argparse
 import concurrent.futures
 import json
 import os
 import pathlib
-import shutil
 import signal
 import socket
 import subprocess
 import sys
-import tempfile
-import time
 import unittest
 
-import harness
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "harness"))
+import brokers
+import namespaces
 
 NO_BROKER = "127.0.0.1:1"
-
-
-def wait_until(condition, what):
-    deadline = time.monotonic() + harness.READY_SECONDS_MAX
-    while not condition():
-        if time.monotonic() > deadline:
-            raise AssertionError(f"not within {harness.READY_SECONDS_MAX} s: {what}")
-        time.sleep(0.02)
 
 
 def has_ended(pid):
@@ -45,7 +33,7 @@ def has_ended(pid):
 class DevTest(unittest.TestCase):
 
     def setUp(self):
-        self.root = pathlib.Path(tempfile.mkdtemp(prefix="catamaran-dev-test."))
+        self.root = self.enterContext(brokers.Workspace()).directory
         self.directory = self.root / "dev"
         self.brokers = NO_BROKER
         self.foreground = []
@@ -57,8 +45,7 @@ class DevTest(unittest.TestCase):
         for pid in self.remembered_pids():
             if not has_ended(pid):
                 os.kill(pid, signal.SIGKILL)
-                wait_until(lambda pid=pid: has_ended(pid), f"the end of {pid}")
-        shutil.rmtree(self.root)
+                brokers.wait_for(f"the end of {pid}", lambda pid=pid: has_ended(pid))
 
     def remembered_pids(self):
         try:
@@ -68,8 +55,9 @@ class DevTest(unittest.TestCase):
         return [broker["process"]["pid"] for broker in cluster["brokers"] if broker["process"]["pid"] > 0]
 
     def run_cli(self, *words, stdin=b"", code=0):
-        result = harness.run(self.brokers, *words, stdin=stdin)
-        self.assertEqual(result.returncode, code, f"{words}: {result.stdout.decode()}{result.stderr.decode()}")
+        result = brokers.run(self.brokers, *words, stdin=stdin)
+        self.assertEqual(result.returncode, code, f"{words}: {result.stdout.decode()}{result.stderr.decode()}"
+                         + brokers.dev_logs(self.root))
         return result
 
     def dev(self, *words, code=0):
@@ -77,7 +65,7 @@ class DevTest(unittest.TestCase):
 
     def start(self, *words):
         """Starts in the background of the machine; the document that it prints."""
-        document = json.loads(self.dev("start", "--detach", "--catamarand", harness.CATAMARAND, "-o", "json",
+        document = json.loads(self.dev("start", "--detach", "--catamarand", brokers.CATAMARAND, "-o", "json",
                                        *words).stdout)
         self.brokers = document["environment"]["CATAMARAN_BROKERS"]
         return document
@@ -85,10 +73,10 @@ class DevTest(unittest.TestCase):
     def start_in_foreground(self):
         """Starts one broker; (the process, the broker's pid) when it is ready."""
         process = subprocess.Popen(
-            [harness.CATAMARAN, "dev", "start", "-n", "1", "--base-port", "0", "--data", str(self.directory),
-             "--catamarand", harness.CATAMARAND],
+            [brokers.CATAMARAN, "dev", "start", "-n", "1", "--base-port", "0", "--data", str(self.directory),
+             "--catamarand", brokers.CATAMARAND],
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-            env=harness.environment(NO_BROKER))
+            env=brokers.environment(NO_BROKER))
         self.foreground.append(process)
         lines = []
         while not lines or not lines[-1].startswith(b"export "):
@@ -98,7 +86,7 @@ class DevTest(unittest.TestCase):
 
     def end_of(self, process):
         """(exit code, standard error)."""
-        _, error = process.communicate(timeout=harness.STOP_SECONDS_MAX + 20)
+        _, error = process.communicate(timeout=brokers.WAIT_SECONDS_MAX)
         return process.returncode, error.decode()
 
     def checks(self, *words, code=0):
@@ -116,7 +104,7 @@ class ThreeBrokersTest(DevTest):
         self.assertEqual(json.loads(self.dev("status", "-o", "json").stdout), started)
         self.assertIn(b"export CATAMARAN_BROKERS=" + self.brokers.encode(), self.dev("status").stdout)
         again = self.dev("start", "-o", "json", code=4)
-        self.assertEqual(harness.error_of(again)["reason"], "ALREADY_RUNNING")
+        self.assertEqual(brokers.error_of(again)["reason"], "ALREADY_RUNNING")
         self.dev("reset", "--yes", code=4)
 
         self.run_cli("topic", "create", "cars")
@@ -133,7 +121,7 @@ class ThreeBrokersTest(DevTest):
         self.assertIn(checks["disk-sync", str(self.directory)], ("ok", "warning"), "a busy disk is slow")
 
         os.kill(started["brokers"][1]["pid"], signal.SIGKILL)
-        wait_until(lambda: has_ended(started["brokers"][1]["pid"]), "the end of broker 2")
+        brokers.wait_for("the end of broker 2", lambda: has_ended(started["brokers"][1]["pid"]))
         states = json.loads(self.dev("status", "-o", "json", code=10).stdout)["brokers"]
         self.assertEqual([states[1]["state"], states[2]["state"]], ["ended", "ready"])
         checks = self.checks(code=10)
@@ -155,7 +143,7 @@ class ThreeBrokersTest(DevTest):
         self.assertEqual(self.run_cli("consume", "cars", "--offset", "start:end").stdout, b"one record\n")
         self.assertIn(b"Stopped broker 3.", self.dev("stop").stdout)
         self.assertIn(b"No broker is running", self.dev("stop").stdout)
-        self.dev("start", "-n", "2", "--catamarand", harness.CATAMARAND, code=4)
+        self.dev("start", "-n", "2", "--catamarand", brokers.CATAMARAND, code=4)
 
 
 class OneBrokerTest(DevTest):
@@ -197,8 +185,8 @@ class OneBrokerTest(DevTest):
     def test_no_broker_survives_the_foreground(self):
         process, pid = self.start_in_foreground()
         process.kill()
-        process.wait(timeout=harness.STOP_SECONDS_MAX)
-        wait_until(lambda: has_ended(pid), "the broker's end")
+        process.wait(timeout=brokers.WAIT_SECONDS_MAX)
+        brokers.wait_for("the broker's end", lambda: has_ended(pid))
         self.assertEqual(json.loads(self.dev("status", "-o", "json", code=10).stdout)["brokers"][0]["state"], "ended")
         self.start()  # what the killed one left behind hinders nobody
         self.dev("stop")
@@ -206,7 +194,7 @@ class OneBrokerTest(DevTest):
     def test_two_clusters_that_start_at_once_get_their_own_kafka_ports(self):
         def start(directory, *words):
             result = self.run_cli("dev", "start", "-n", "1", "--detach", "--data", str(directory), "--catamarand",
-                                  harness.CATAMARAND, "-o", "json", *words)
+                                  brokers.CATAMARAND, "-o", "json", *words)
             return int(json.loads(result.stdout)["brokers"][0]["kafka_address"].rsplit(":", 1)[1])
 
         directories = [self.directory, self.root / "other"]
@@ -224,7 +212,7 @@ class OneBrokerTest(DevTest):
                 self.assertIn(port, range(9092, 9192))
                 socket.create_connection(("127.0.0.1", port)).close()
         finally:
-            harness.run(NO_BROKER, "dev", "stop", "--data", str(directories[1]))
+            brokers.run(NO_BROKER, "dev", "stop", "--data", str(directories[1]))
 
     def test_refusals(self):
         with socket.socket() as taken:
@@ -232,31 +220,22 @@ class OneBrokerTest(DevTest):
             taken.listen()
             port = taken.getsockname()[1]
             refused = self.dev("start", "-n", "1", "--base-port", str(min(port, 65445)), "--catamarand",
-                               harness.CATAMARAND, "-o", "json", code=4)
-            error = harness.error_of(refused)
+                               brokers.CATAMARAND, "-o", "json", code=4)
+            error = brokers.error_of(refused)
             self.assertEqual(error["reason"], "PORT_TAKEN")
             self.assertIn(f"Port {port}, which broker 1 needs for clients, is used by python3", error["message"])
             checks = self.checks("--preflight", "--port", str(port), code=10)
             self.assertEqual(checks["port", f"port {port}"], "failure")
         self.assertEqual(self.remembered_pids(), [])
         absent = self.dev("start", "--catamarand", str(self.root / "absent"), "-o", "json", code=3)
-        self.assertEqual(harness.error_of(absent)["reason"], "CATAMARAND_NOT_FOUND")
+        self.assertEqual(brokers.error_of(absent)["reason"], "CATAMARAND_NOT_FOUND")
         broken = self.dev("start", "--base-port", "0", "--catamarand", "/bin/false", "-o", "json", code=1)
-        self.assertIn("exited with code 1 before it was ready", harness.error_of(broken)["message"])
+        self.assertIn("exited with code 1 before it was ready", brokers.error_of(broken)["message"])
         (self.root / "full").mkdir()
         (self.root / "full/notes").write_text("mine")
         self.run_cli("dev", "start", "--data", str(self.root / "full"), code=4)
 
 
-def main():
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--catamaran", required=True)
-    parser.add_argument("--catamarand", required=True)
-    options, rest = parser.parse_known_args()
-    harness.CATAMARAN = options.catamaran
-    harness.CATAMARAND = options.catamarand
-    unittest.main(argv=[sys.argv[0], *rest])
-
-
 if __name__ == "__main__":
-    main()
+    namespaces.isolate()
+    brokers.main()

@@ -4,10 +4,10 @@
   end_to_end_test.py --catamaran PATH --catamarand PATH [unittest arguments]
 """
 
-import argparse
 import base64
 import json
 import os
+import pathlib
 import pty
 import random
 import signal
@@ -18,7 +18,8 @@ import threading
 import time
 import unittest
 
-import harness
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "harness"))
+import brokers
 
 
 BASE_MS = 1_700_000_000_000  # 2023-11-14T22:13:20Z
@@ -29,14 +30,10 @@ class WithBroker(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.broker = harness.Broker()
-
-    @classmethod
-    def tearDownClass(cls):
-        cls.broker.close()
+        cls.broker = cls.enterClassContext(brokers.Broker())
 
     def run_cli(self, *words, stdin=b"", code=0):
-        result = harness.run(self.broker.address, *words, stdin=stdin)
+        result = brokers.run(self.broker.client, *words, stdin=stdin)
         self.assertEqual(result.returncode, code, f"{words}: {result.stderr.decode()}")
         return result
 
@@ -72,7 +69,7 @@ class TopicTest(WithBroker):
                      "--expected-version", str(described["version"]))
         conflict = self.run_cli("topic", "alter", "life", "--unset", "retention.ms", "--expected-version",
                                 str(described["version"]), "-o", "json", code=4)
-        self.assertEqual(harness.error_of(conflict)["reason"], "VERSION_MISMATCH")
+        self.assertEqual(brokers.error_of(conflict)["reason"], "VERSION_MISMATCH")
         table = self.run_cli("topic", "describe", "life").stdout.decode()
         self.assertRegex(table, r"retention\.ms +7200000 +topic")
 
@@ -84,7 +81,7 @@ class TopicTest(WithBroker):
         self.assertIn(b"name: life\n", self.run_cli("topic", "list", "-o", "yaml").stdout)
 
         refused = self.run_cli("topic", "delete", "life", "-o", "json", code=2)
-        self.assertEqual(harness.error_of(refused)["reason"], "CONFIRMATION_NEEDED")
+        self.assertEqual(brokers.error_of(refused)["reason"], "CONFIRMATION_NEEDED")
         self.run_cli("topic", "delete", "life", "--dry-run")
         self.run_cli("topic", "delete", "life", "--yes")
         self.run_cli("topic", "describe", "life", code=3)
@@ -101,7 +98,7 @@ class TopicTest(WithBroker):
         created = self.run_cli("topic", "create", "one", "two", "-o", "json", code=8)
         outcomes = {t["name"]: t["outcome"] for t in json.loads(created.stdout)["topics"]}
         self.assertEqual(outcomes, {"one": "failed", "two": "created"})
-        self.assertEqual(harness.error_of(created)["reason"], "TOPIC_EXISTS")
+        self.assertEqual(brokers.error_of(created)["reason"], "TOPIC_EXISTS")
         self.run_cli("topic", "delete", "one", "absent", "--yes", code=8)
         self.run_cli("topic", "delete", "absent1", "absent2", "--yes", code=3)
 
@@ -123,15 +120,15 @@ class TopicTest(WithBroker):
         for answer, code in ((b"n\n", 1), (b"y\n", 0)):
             self.run_cli("topic", "create", "asked", "--if-not-exists")
             parent, child = pty.openpty()
-            process = subprocess.Popen([harness.CATAMARAN, "topic", "delete", "asked"], stdin=child, stderr=child,
-                                       stdout=subprocess.DEVNULL, env=harness.environment(self.broker.address))
+            process = subprocess.Popen([brokers.CATAMARAN, "topic", "delete", "asked"], stdin=child, stderr=child,
+                                       stdout=subprocess.DEVNULL, env=brokers.environment(self.broker.client))
             os.close(child)
             text = b""
             while b"[y/N]" not in text:
                 text += os.read(parent, 1024)
             self.assertIn(b"Delete permanently: asked (1 partition, 0 records)?", text)
             os.write(parent, answer)
-            self.assertEqual(process.wait(timeout=harness.RUN_SECONDS_MAX), code)
+            self.assertEqual(process.wait(timeout=brokers.WAIT_SECONDS_MAX), code)
             os.close(parent)
 
 
@@ -152,11 +149,11 @@ class RecordTest(WithBroker):
         self.run_cli("produce", "lines", "--key-separator", ":", stdin=b"a:1\nb:2\na:3\n:4\n")
         lines = sorted(self.consume("lines", "-f", "%k=%v\\n").splitlines())
         self.assertEqual(lines, [b"=4", b"a=1", b"a=3", b"b=2"])
-        a_records = [r for r in harness.json_lines(self.consume("lines", "-o", "json")) if r["key"] == "a"]
+        a_records = [r for r in brokers.json_lines(self.consume("lines", "-o", "json")) if r["key"] == "a"]
         self.assertEqual([r["value"] for r in a_records], ["1", "3"])
         self.assertEqual(len({r["partition"] for r in a_records}), 1)
         bad = self.run_cli("produce", "lines", "--key-separator", ":", "-o", "json", stdin=b"x:1\nbad\n", code=8)
-        self.assertEqual(harness.error_of(bad)["reason"], "INVALID_RECORD")
+        self.assertEqual(brokers.error_of(bad)["reason"], "INVALID_RECORD")
         self.assertEqual(json.loads(bad.stdout)["records"], 1)
 
     def test_binary_keys_values_headers_through_templates(self):
@@ -186,7 +183,7 @@ class RecordTest(WithBroker):
         second = self.consume("to", "-o", "json")
 
         def essence(data):
-            return sorted(json.dumps({**record, "topic": ""}, sort_keys=True) for record in harness.json_lines(data))
+            return sorted(json.dumps({**record, "topic": ""}, sort_keys=True) for record in brokers.json_lines(data))
         self.assertEqual(essence(first), essence(second))
         self.assertEqual(len(essence(first)), 200)
 
@@ -200,13 +197,13 @@ class RecordTest(WithBroker):
         self.run_cli("produce", "single", "-k", "photo", "--tombstone")
         self.run_cli("produce", "single", "--value-file", "-", stdin=b"in\nput")
         self.assertEqual(self.run_cli("consume", "single", "--num", "1", "-f", "%v").stdout, data)
-        rest = harness.json_lines(self.run_cli("consume", "single", "--offset", "1:end", "-o", "json").stdout)
+        rest = brokers.json_lines(self.run_cli("consume", "single", "--offset", "1:end", "-o", "json").stdout)
         self.assertEqual([(r["key"], r["value"]) for r in rest], [(None, ""), ("photo", None), (None, "in\nput")])
         head = self.run_cli("consume", "single", "--num", "1", "-f", "%k %h").stdout
         self.assertEqual(head, b"photo type=image,none")
         for unreadable in ("/nowhere/at/all", "/tmp"):
             refused = self.run_cli("produce", "single", "--value-file", unreadable, "-o", "json", code=2)
-            self.assertEqual(harness.error_of(refused)["reason"], "FILE_NOT_READABLE")
+            self.assertEqual(brokers.error_of(refused)["reason"], "FILE_NOT_READABLE")
 
     def test_offsets(self):
         self.topic("offsets")
@@ -268,21 +265,21 @@ class RecordTest(WithBroker):
         self.topic("size")
         lines = b"".join(b"%d\n" % i for i in range(10))
         result = self.run_cli("produce", "size", "-o", "json", stdin=lines + b"x" * 1_100_000 + b"\n" + lines, code=8)
-        error = harness.error_of(result)
+        error = brokers.error_of(result)
         self.assertEqual((error["reason"], error["metadata"]["line_number"]), ("RECORD_TOO_LARGE", "11"))
         self.assertIn("Record 11 of the input (line 11) was rejected. The record has", error["message"])
 
     def test_lines_behind_a_rejected_record_are_accounted_for(self):
         self.topic("stop")
-        process = subprocess.Popen([harness.CATAMARAN, "produce", "stop", "-o", "json"], stdin=subprocess.PIPE,
+        process = subprocess.Popen([brokers.CATAMARAN, "produce", "stop", "-o", "json"], stdin=subprocess.PIPE,
                                    stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-                                   env=harness.environment(self.broker.address))
+                                   env=brokers.environment(self.broker.client))
         self.addCleanup(process.kill)
         process.stdin.write(b"first\n" + b"x" * 1_100_000 + b"\n")
         with self.assertRaises(BrokenPipeError):  # however long the broker's answer takes
             while True:
                 process.stdin.write(b"behind it\n" * 1000)
-        stdout, stderr = process.communicate(timeout=harness.RUN_SECONDS_MAX)
+        stdout, stderr = process.communicate(timeout=brokers.WAIT_SECONDS_MAX)
         self.assertEqual(process.returncode, 8, stderr)
         summary = json.loads(stdout)
         last = summary["stopped_after_line"]
@@ -296,7 +293,7 @@ class RecordTest(WithBroker):
         for words, text, line in ((["--json"], b"\n{\"value\":7}\n", "2"), (["--json"], b"{\n", "1"),
                                   (["--json"], b'{"partition":-1}\n', "1"), (["-f", "%k|%v\\n"], b"none\n", "1"),
                                   (["--key-separator", ":"], b"none\n", "1")):
-            error = harness.error_of(self.run_cli("produce", "bad-input", *words, "-o", "json", stdin=text, code=2))
+            error = brokers.error_of(self.run_cli("produce", "bad-input", *words, "-o", "json", stdin=text, code=2))
             self.assertEqual((error["reason"], error["metadata"]["line_number"]), ("INVALID_RECORD", line), words)
         self.assertEqual(self.consume("bad-input"), b"")
 
@@ -325,29 +322,29 @@ class RecordTest(WithBroker):
         self.topic("receipts")
         lines = self.run_cli("produce", "receipts", "--receipts", stdin=b"a\nb\n").stdout
         self.assertEqual(lines, b"1 0 0\n2 0 1\n")
-        receipts = harness.json_lines(self.run_cli("produce", "receipts", "--receipts", "-o", "json",
+        receipts = brokers.json_lines(self.run_cli("produce", "receipts", "--receipts", "-o", "json",
                                                    stdin=b"c\n").stdout)
         self.assertEqual((receipts[0]["record"], receipts[0]["offset"]), (1, 2))
 
     def test_following_until_interrupted(self):
         self.topic("follow")
-        process = subprocess.Popen([harness.CATAMARAN, "consume", "follow", "-o", "json"], stdout=subprocess.PIPE,
-                                   stderr=subprocess.PIPE, env=harness.environment(self.broker.address))
+        process = subprocess.Popen([brokers.CATAMARAN, "consume", "follow", "-o", "json"], stdout=subprocess.PIPE,
+                                   stderr=subprocess.PIPE, env=brokers.environment(self.broker.client))
         try:
             self.assertIn(b"Ctrl-C stops", process.stderr.readline())
             for text in ("one", "two"):
                 self.run_cli("produce", "follow", stdin=text.encode())
                 self.assertEqual(json.loads(process.stdout.readline())["value"], text)
             process.send_signal(signal.SIGINT)
-            self.assertEqual(process.wait(timeout=harness.RUN_SECONDS_MAX), 130)
+            self.assertEqual(process.wait(timeout=brokers.WAIT_SECONDS_MAX), 130)
         finally:
             process.kill()
             process.communicate()
 
     def follow(self, *words):
         """A reader whose output and notes are pipes."""
-        process = subprocess.Popen([harness.CATAMARAN, *words], stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-                                   env=harness.environment(self.broker.address))
+        process = subprocess.Popen([brokers.CATAMARAN, *words], stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                                   env=brokers.environment(self.broker.client))
         self.addCleanup(process.communicate)
         self.addCleanup(process.kill)
         return process
@@ -379,27 +376,27 @@ class RecordTest(WithBroker):
     def test_one_signal_ends_a_command_whose_output_nobody_takes(self):
         self.topic("stalled")
         self.run_cli("produce", "stalled", stdin=b"x\n" + (b"y" * 1000 + b"\n") * 500)
-        process = subprocess.Popen([harness.CATAMARAN, "consume", "stalled"], stdout=subprocess.PIPE,
-                                   stderr=subprocess.PIPE, env=harness.environment(self.broker.address))
+        process = subprocess.Popen([brokers.CATAMARAN, "consume", "stalled"], stdout=subprocess.PIPE,
+                                   stderr=subprocess.PIPE, env=brokers.environment(self.broker.client))
         try:
             self.assertEqual(process.stdout.read(1), b"x")  # the pipe is full soon, and stays so
             process.send_signal(signal.SIGINT)
-            self.assertEqual(process.wait(timeout=harness.RUN_SECONDS_MAX), 130)
+            self.assertEqual(process.wait(timeout=brokers.WAIT_SECONDS_MAX), 130)
         finally:
             process.kill()
             process.communicate()
 
     def test_interrupted_produce_has_stored_what_it_read(self):
         self.topic("interrupted")
-        process = subprocess.Popen([harness.CATAMARAN, "produce", "interrupted", "--receipts"],
+        process = subprocess.Popen([brokers.CATAMARAN, "produce", "interrupted", "--receipts"],
                                    stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-                                   env=harness.environment(self.broker.address))
+                                   env=brokers.environment(self.broker.client))
         try:
             process.stdin.write(b"kept\n")
             process.stdin.flush()
             self.assertEqual(process.stdout.readline(), b"1 0 0\n")
             process.send_signal(signal.SIGINT)
-            self.assertEqual(process.wait(timeout=harness.RUN_SECONDS_MAX), 130)
+            self.assertEqual(process.wait(timeout=brokers.WAIT_SECONDS_MAX), 130)
         finally:
             process.kill()
             process.communicate()
@@ -408,12 +405,12 @@ class RecordTest(WithBroker):
     def test_a_closed_pipe_is_silent(self):
         self.topic("pipe")
         self.run_cli("produce", "pipe", stdin=b"x" * 100 + b"\n" + b"y" * 1000 + b"\n")
-        process = subprocess.Popen([harness.CATAMARAN, "-q", "consume", "pipe"], stdout=subprocess.PIPE,
-                                   stderr=subprocess.PIPE, env=harness.environment(self.broker.address))
+        process = subprocess.Popen([brokers.CATAMARAN, "-q", "consume", "pipe"], stdout=subprocess.PIPE,
+                                   stderr=subprocess.PIPE, env=brokers.environment(self.broker.client))
         process.stdout.readline()
         process.stdout.close()
         self.run_cli("produce", "pipe", stdin=b"z\n")
-        self.assertEqual(process.wait(timeout=harness.RUN_SECONDS_MAX), 0)
+        self.assertEqual(process.wait(timeout=brokers.WAIT_SECONDS_MAX), 0)
         self.assertEqual(process.stderr.read(), b"")
         process.stderr.close()
 
@@ -454,12 +451,12 @@ class OtherTest(WithBroker):
         subprocess.run(["bash", "-n"], input=script, check=True)
         asked = subprocess.run(
             ["bash", "-c", script.decode() + f"""
-             for COMP_LINE in "{harness.CATAMARAN} consume compl" \
-                              "{harness.CATAMARAN} -b {self.broker.address} consume compl" \
-                              "{harness.CATAMARAN} produce x --acks=al"; do
+             for COMP_LINE in "{brokers.CATAMARAN} consume compl" \
+                              "{brokers.CATAMARAN} -b {self.broker.client} consume compl" \
+                              "{brokers.CATAMARAN} produce x --acks=al"; do
                COMP_POINT=${{#COMP_LINE}}; _catamaran; echo "${{COMPREPLY[@]}}"
              done """],
-            capture_output=True, check=True, env=harness.environment(self.broker.address))
+            capture_output=True, check=True, env=brokers.environment(self.broker.client))
         self.assertEqual(asked.stdout, b"completed-topic\ncompleted-topic\nall\n")
 
     def test_version(self):
@@ -470,26 +467,25 @@ class FullDiskTest(unittest.TestCase):
     """A broker whose reserve is more than the disk has free."""
 
     def test_produce_says_unavailable_and_why(self):
-        broker = harness.Broker("--storage.free_bytes_reserve=1024GiB")
-        self.addCleanup(broker.close)
-        self.assertEqual(harness.run(broker.address, "topic", "create", "full").returncode, 0)
-        result = harness.run(broker.address, "produce", "full", "--timeout", "1s", "-o", "json", stdin=b"x\n")
-        error = harness.error_of(result)
+        broker = self.enterContext(brokers.Broker("--storage.free_bytes_reserve=1024GiB"))
+        self.assertEqual(brokers.run(broker.client, "topic", "create", "full").returncode, 0)
+        result = brokers.run(broker.client, "produce", "full", "--timeout", "1s", "-o", "json", stdin=b"x\n")
+        error = brokers.error_of(result)
         self.assertEqual((result.returncode, error["reason"]), (6, "STORAGE_FULL"), result.stderr)
         self.assertIn("Free space", error["hint"])
-        examined = json.loads(harness.run(broker.address, "cluster", "doctor", "-o", "json").stdout)
+        examined = json.loads(brokers.run(broker.client, "cluster", "doctor", "-o", "json").stdout)
         self.assertIn("storage_full", [c["subject"] for c in examined["checks"] if c["check"] == "health"])
         # Reading goes on.
-        self.assertEqual(harness.run(broker.address, "consume", "full", "--offset", "start:end").returncode, 0)
+        self.assertEqual(brokers.run(broker.client, "consume", "full", "--offset", "start:end").returncode, 0)
 
 
 class NoBrokerTest(unittest.TestCase):
     """Port 1 is nobody's."""
 
     def test_the_address_is_named(self):
-        result = harness.run("127.0.0.1:1", "topic", "list", "-o", "json", seconds=10)
+        result = brokers.run("127.0.0.1:1", "topic", "list", "-o", "json", seconds=10)
         self.assertEqual(result.returncode, 6)
-        error = harness.error_of(result)
+        error = brokers.error_of(result)
         self.assertEqual((error["code"], error["reason"]), ("UNAVAILABLE", "CONNECT_FAILED"))
         self.assertIn("127.0.0.1:1 (Connection refused)", error["message"])
         self.assertIn("CATAMARAN_BROKERS", error["hint"])
@@ -497,34 +493,31 @@ class NoBrokerTest(unittest.TestCase):
     def test_every_command_says_so(self):
         for words in (["cluster", "info"], ["produce", "t"], ["consume", "t"], ["topic", "create", "t"],
                       ["bench", "produce", "t"], ["bench", "consume", "t"]):
-            self.assertEqual(harness.run("127.0.0.1:1", *words, seconds=10).returncode, 6, words)
+            self.assertEqual(brokers.run("127.0.0.1:1", *words, seconds=10).returncode, 6, words)
 
     def test_another_server_is_told_from_a_broker(self):
-        broker = harness.Broker()
-        self.addCleanup(broker.close)
-        http = dict(line.split("=", 1) for line in (broker.directory / "ports").read_text().splitlines())["http"]
+        broker = self.enterContext(brokers.Broker())
         started = time.monotonic()
-        result = harness.run(http, "topic", "list", "-o", "json")
-        self.assertEqual((result.returncode, harness.error_of(result)["reason"]), (6, "CONNECT_FAILED"))
-        self.assertIn("this isn't a broker: it ", harness.error_of(result)["message"])
+        result = brokers.run(broker.http, "topic", "list", "-o", "json")
+        self.assertEqual((result.returncode, brokers.error_of(result)["reason"]), (6, "CONNECT_FAILED"))
+        self.assertIn("this isn't a broker: it ", brokers.error_of(result)["message"])
         self.assertLess(time.monotonic() - started, 20)  # --timeout is 30 s
 
     def test_a_proxy_is_named(self):
-        result = subprocess.run([harness.CATAMARAN, "topic", "list"], capture_output=True, check=False,
-                                env={**harness.environment("127.0.0.1:1"), "http_proxy": "http://127.0.0.1:9"})
+        result = subprocess.run([brokers.CATAMARAN, "topic", "list"], capture_output=True, check=False,
+                                env={**brokers.environment("127.0.0.1:1"), "http_proxy": "http://127.0.0.1:9"})
         self.assertIn(b"http_proxy is set, but connections to brokers don't use a proxy", result.stderr)
 
     def test_a_grpc_proxy_is_named(self):
-        broker = harness.Broker()
-        self.addCleanup(broker.close)
+        broker = self.enterContext(brokers.Broker())
         silent = socket.socket()  # bound, so that nobody else listens there; it refuses connections
         self.addCleanup(silent.close)
         silent.bind(("127.0.0.1", 0))
         proxy = "127.0.0.1:%d" % silent.getsockname()[1]
         for words in (["topic", "list"], ["quorum", "status", "--stale"]):
             result = subprocess.run(
-                [harness.CATAMARAN, *words, "--timeout", "300ms"], capture_output=True, check=False,
-                env={**harness.environment(broker.address), "grpc_proxy": f"http://user:secret@{proxy}"})
+                [brokers.CATAMARAN, *words, "--timeout", "300ms"], capture_output=True, check=False,
+                env={**brokers.environment(broker.client), "grpc_proxy": f"http://user:secret@{proxy}"})
             self.assertEqual(result.returncode, 6, result.stderr)
             self.assertIn(f"hint: grpc_proxy is set: connections to brokers go through the proxy {proxy}.",
                           result.stderr.decode())
@@ -542,21 +535,21 @@ class NoBrokerTest(unittest.TestCase):
             address = "127.0.0.1:%d" % server.getsockname()[1]
             closer = threading.Thread(target=close_all, args=(server,))
             closer.start()
-            result = harness.run(address, "topic", "list")
+            result = brokers.run(address, "topic", "list")
             server.shutdown(socket.SHUT_RDWR)
             closer.join()
         self.assertIn(b"the connection was closed: either this isn't a broker", result.stderr)
 
     def test_completion_is_silent(self):
         started = time.monotonic()
-        result = harness.run("127.0.0.1:1", "__complete", "consume", "")
+        result = brokers.run("127.0.0.1:1", "__complete", "consume", "")
         self.assertEqual((result.returncode, result.stdout, result.stderr), (0, b"", b""))
         self.assertLess(time.monotonic() - started, 5)
 
     def test_usage(self):
         for words in (["tpoic"], ["topic", "create"], ["produce", "t", "--acks", "x"], []):
-            self.assertEqual(harness.run("127.0.0.1:1", *words).returncode, 2, words)
-        self.assertEqual(harness.run("127.0.0.1:1", "--help").returncode, 0)
+            self.assertEqual(brokers.run("127.0.0.1:1", *words).returncode, 2, words)
+        self.assertEqual(brokers.run("127.0.0.1:1", "--help").returncode, 0)
 
 
 class KillTest(unittest.TestCase):
@@ -567,8 +560,7 @@ class KillTest(unittest.TestCase):
     UNACKNOWLEDGED_MAX = 3000  # more would only wait in the producer's buffer
 
     def setUp(self):
-        self.broker = harness.Broker()
-        self.addCleanup(self.broker.close)
+        self.broker = self.enterContext(brokers.Broker())
 
     @staticmethod
     def feed(pipe, stop, room):
@@ -582,11 +574,11 @@ class KillTest(unittest.TestCase):
             pass
 
     def test_acknowledged_records_survive(self):
-        address = self.broker.address
-        self.assertEqual(harness.run(address, "topic", "create", "kill", "-p", "2").returncode, 0)
+        address = self.broker.client
+        self.assertEqual(brokers.run(address, "topic", "create", "kill", "-p", "2").returncode, 0)
         process = subprocess.Popen(
-            [harness.CATAMARAN, "produce", "kill", "--receipts", "--batch-bytes", "1k", "--timeout", "60s", "-q"],
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, env=harness.environment(address))
+            [brokers.CATAMARAN, "produce", "kill", "--receipts", "--batch-bytes", "1k", "--timeout", "60s", "-q"],
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, env=brokers.environment(address))
         stop = threading.Event()
         room = threading.Semaphore(self.UNACKNOWLEDGED_MAX)
         feeder = threading.Thread(target=self.feed, args=(process.stdin, stop, room))
@@ -595,26 +587,25 @@ class KillTest(unittest.TestCase):
             line = process.stdout.readline()
             room.release()
             return line
-        watchdog = threading.Timer(harness.RUN_SECONDS_MAX, process.kill)
+        watchdog = threading.Timer(brokers.WAIT_SECONDS_MAX, process.kill)
         watchdog.start()
         feeder.start()
         receipts = [receipt() for _ in range(self.RECEIPTS_BEFORE)]
         self.broker.kill()
         self.broker.start()
-        self.assertEqual(self.broker.address, address)
         receipts += [receipt() for _ in range(self.RECEIPTS_AFTER)]
         stop.set()
         room.release()
         receipts += process.stdout.readlines()  # communicate() would pass over what readline() has buffered
         errors = process.stderr.read()
-        process.wait(timeout=harness.RUN_SECONDS_MAX)
+        process.wait(timeout=brokers.WAIT_SECONDS_MAX)
         feeder.join()
         watchdog.cancel()
         process.stdout.close()
         process.stderr.close()
         self.assertEqual(process.returncode, 0, errors)
 
-        read = harness.run(address, "consume", "kill", "--offset", "start:end", "-f", "%p %o %v\\n")
+        read = brokers.run(address, "consume", "kill", "--offset", "start:end", "-f", "%p %o %v\\n")
         self.assertEqual(read.returncode, 0, read.stderr)
         stored = {}
         for line in read.stdout.splitlines():
@@ -631,14 +622,5 @@ class KillTest(unittest.TestCase):
             self.assertEqual(numbers, sorted(numbers))
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--catamaran", required=True)
-    parser.add_argument("--catamarand", required=True)
-    options, rest = parser.parse_known_args()
-    harness.CATAMARAN, harness.CATAMARAND = options.catamaran, options.catamarand
-    unittest.main(argv=[sys.argv[0], *rest])
-
-
 if __name__ == "__main__":
-    main()
+    brokers.main()

@@ -5,7 +5,6 @@ but generated stubs, each against a real broker.
   groups_test.py --catamaran PATH --catamarand PATH [unittest arguments]
 """
 
-import argparse
 import json
 import pathlib
 import shutil
@@ -15,7 +14,8 @@ import tempfile
 import time
 import unittest
 
-import harness
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "harness"))
+import brokers
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 EXAMPLES = ROOT / "client/examples"
@@ -31,10 +31,10 @@ class Member:
         self.out = tempfile.NamedTemporaryFile()
         self.err = tempfile.NamedTemporaryFile()
         self.process = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=self.out, stderr=self.err,
-                                        env={**harness.environment(address), **(environment or {})})
+                                        env={**brokers.environment(address), **(environment or {})})
 
     def lines(self):
-        return pathlib.Path(self.out.name).read_text().splitlines()
+        return pathlib.Path(self.out.name).read_text().split("\n")[:-1]  # without one that is being written
 
     def notes(self):
         return pathlib.Path(self.err.name).read_text()
@@ -54,7 +54,7 @@ class Member:
 
     def stop(self):
         self.process.terminate()
-        return self.process.wait(timeout=harness.STOP_SECONDS_MAX)
+        return self.process.wait(timeout=brokers.WAIT_SECONDS_MAX)
 
     def close(self):
         self.process.kill()
@@ -67,14 +67,10 @@ class Groups(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.broker = harness.Broker()
-
-    @classmethod
-    def tearDownClass(cls):
-        cls.broker.close()
+        cls.broker = cls.enterClassContext(brokers.Broker())
 
     def run_cli(self, *words, code=0, stdin=b""):
-        result = harness.run(self.broker.address, *words, stdin=stdin)
+        result = brokers.run(self.broker.client, *words, stdin=stdin)
         self.assertEqual(result.returncode, code, f"{words}: {result.stdout.decode()} {result.stderr.decode()}")
         return result
 
@@ -91,7 +87,7 @@ class Groups(unittest.TestCase):
         return lines
 
     def member(self, *words, environment=None):
-        member = Member(self.broker.address, *words, environment=environment)
+        member = Member(self.broker.client, *words, environment=environment)
         self.addCleanup(member.close)
         return member
 
@@ -114,18 +110,18 @@ class Groups(unittest.TestCase):
     def test_records_that_nobody_saw_are_not_marked_as_read(self):
         self.run_cli("topic", "create", "cut")
         self.run_cli("produce", "cut", stdin=b"".join(b"%d\n" % i for i in range(30_000)))
-        reader = subprocess.Popen([harness.CATAMARAN, "consume", "cut", "--group", "cutters"], stdout=subprocess.PIPE,
-                                  stderr=subprocess.DEVNULL, env=harness.environment(self.broker.address))
+        reader = subprocess.Popen([brokers.CATAMARAN, "consume", "cut", "--group", "cutters"], stdout=subprocess.PIPE,
+                                  stderr=subprocess.DEVNULL, env=brokers.environment(self.broker.client))
         self.assertEqual(reader.stdout.readline(), b"0\n")
         reader.stdout.close()  # as head does
-        self.assertEqual(reader.wait(timeout=harness.STOP_SECONDS_MAX), 0)
+        self.assertEqual(reader.wait(timeout=brokers.WAIT_SECONDS_MAX), 0)
         self.assertEqual([p["offset"] for p in self.describe("cutters")["offsets"]], [0])
         again = self.run_cli("consume", "cut", "--group", "cutters", "-n", "2").stdout
         self.assertEqual(again, b"0\n1\n")
         self.assertEqual([p["offset"] for p in self.describe("cutters")["offsets"]], [2])
 
     def test_a_misspelt_topic_is_named(self):
-        member = self.member(harness.CATAMARAN, "consume", "tpyo", "--group", "typists")
+        member = self.member(brokers.CATAMARAN, "consume", "tpyo", "--group", "typists")
         member.wait_for(lambda: "Topic tpyo doesn't exist" in member.notes())
         self.assertIn(b"Topic tpyo doesn't exist",
                       self.run_cli("group", "describe", "typists").stdout)
@@ -133,7 +129,7 @@ class Groups(unittest.TestCase):
     def test_a_topic_that_is_deleted_under_its_reader_is_no_error(self):
         self.run_cli("topic", "create", "short-lived")
         self.run_cli("produce", "short-lived", "--value", "read")
-        member = self.member(harness.CATAMARAN, "consume", "short-lived", "--group", "survivors")
+        member = self.member(brokers.CATAMARAN, "consume", "short-lived", "--group", "survivors")
         member.wait_for(lambda: "read" in member.lines())
         self.run_cli("topic", "delete", "short-lived", "--yes")
         member.wait_for(lambda: "Topic short-lived doesn't exist" in member.notes())
@@ -142,12 +138,12 @@ class Groups(unittest.TestCase):
     def test_two_signals_at_once_are_one(self):
         """timeout(1) sends SIGTERM to the process, and again to its group."""
         self.run_cli("topic", "create", "twice")
-        member = self.member(harness.CATAMARAN, "consume", "twice", "--group", "twice-readers")
+        member = self.member(brokers.CATAMARAN, "consume", "twice", "--group", "twice-readers")
         member.wait_for(lambda: "Assigned: twice-0" in member.notes())
         began = time.monotonic()
         member.process.terminate()
         member.process.terminate()
-        self.assertEqual(member.process.wait(timeout=harness.STOP_SECONDS_MAX), 130)
+        self.assertEqual(member.process.wait(timeout=brokers.WAIT_SECONDS_MAX), 130)
         # Half a second later, which a busy machine can cause, the second one ends it at once.
         late = time.monotonic() - began >= 0.5
         self.assertTrue(late or not self.describe("twice-readers")["members"])
@@ -176,11 +172,11 @@ class Groups(unittest.TestCase):
 
         self.run_cli("group", "delete", "movers", "--yes")
         gone = self.run_cli("group", "describe", "movers", "-o", "json", code=3)
-        self.assertEqual(harness.error_of(gone)["reason"], "UNKNOWN_GROUP")
+        self.assertEqual(brokers.error_of(gone)["reason"], "UNKNOWN_GROUP")
 
     def test_members_share_the_work_and_a_live_group_can_be_moved(self):
         self.run_cli("topic", "create", "shared", "-p", "4")
-        command = (harness.CATAMARAN, "consume", "shared", "--group", "sharers")
+        command = (brokers.CATAMARAN, "consume", "shared", "--group", "sharers")
         first = self.member(*command)
         first.wait_for(lambda: "Assigned: shared" in first.notes())
         second = self.member(*command)
@@ -192,7 +188,7 @@ class Groups(unittest.TestCase):
         self.assertEqual([len(m["owned"]) for m in group["members"]], [2, 2])
 
         refused = self.run_cli("group", "reset-offsets", "sharers", "--to-earliest", "-y", "-o", "json", code=4)
-        self.assertEqual(harness.error_of(refused)["reason"], "GROUP_NOT_EMPTY")
+        self.assertEqual(brokers.error_of(refused)["reason"], "GROUP_NOT_EMPTY")
         self.run_cli("group", "reset-offsets", "sharers", "--to-earliest", "--fence", "--yes")
         first.wait_for(lambda: len(first.lines() + second.lines()) >= 400)
 
@@ -207,7 +203,7 @@ class Groups(unittest.TestCase):
         topic, group = "example-" + name, name + "-readers"
         self.run_cli("topic", "create", topic, "-p", "2")
         stored = self.produce(topic, 0, 60)
-        command = (*words, self.broker.address, group, topic)
+        command = (*words, self.broker.client, group, topic)
         first = self.member(*command, environment=environment)
         first.wait_for(lambda: len(first.lines()) >= 60)
         self.assertEqual(sorted(first.lines()), sorted(stored))
@@ -250,14 +246,5 @@ class Groups(unittest.TestCase):
         self.share_with_example("node", "node", str(NODE_PACKAGE / "consume.mjs"))
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--catamaran", required=True)
-    parser.add_argument("--catamarand", required=True)
-    options, rest = parser.parse_known_args()
-    harness.CATAMARAN, harness.CATAMARAND = options.catamaran, options.catamarand
-    unittest.main(argv=[sys.argv[0], *rest])
-
-
 if __name__ == "__main__":
-    main()
+    brokers.main()

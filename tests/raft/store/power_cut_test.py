@@ -22,7 +22,9 @@ import tempfile
 import threading
 import time
 
-SKIPPED = 77
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "harness"))
+import namespaces
+
 IMAGE_BYTES = 96 << 20
 WRITES_BEFORE_CUT_MAX = 150
 ACKNOWLEDGEMENT_SECONDS_MAX = 60
@@ -30,13 +32,6 @@ ACKNOWLEDGEMENT_SECONDS_MAX = 60
 
 def run(*command):
     return subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
-
-
-def skip(why):
-    print("*" * 78)
-    print(f"*** SKIPPED: no power cut was tested, because {why}")
-    print("*" * 78)
-    sys.exit(SKIPPED)
 
 
 class Mounted:
@@ -126,24 +121,18 @@ def main():
     parser.add_argument("--rounds", type=int, default=8)
     parser.add_argument("--seed", type=int, default=1)
     options = parser.parse_args()
-    if os.geteuid() != 0:
-        skip("only root may mount")
-    if shutil.which("mkfs.ext4") is None:
-        skip("there's no mkfs.ext4")
+    namespaces.isolate(needs_root=True)  # else another test's namespace could copy a mount, and keep it
+    namespaces.need_tools("mkfs.ext4")
+    if not os.path.exists("/dev/loop-control"):
+        print("SKIPPED: this test needs the right to use loop devices.")
+        return namespaces.SKIPPED
     chance = random.Random(options.seed)
     with tempfile.TemporaryDirectory(prefix="catamaran-power-cut-") as root:
         root = pathlib.Path(root)
         image, copy = root / "image", root / "copy"
         with open(image, "wb") as file:
             file.truncate(IMAGE_BYTES)
-        made = run("mkfs.ext4", "-q", "-F", str(image))
-        if made.returncode != 0:
-            skip(f"mkfs.ext4 failed: {made.stdout}")
-        try:
-            with Mounted(image, root / "mounted"):
-                pass
-        except OSError as error:
-            skip(f"this machine can't mount a loop device: {error}")
+        subprocess.run(["mkfs.ext4", "-q", "-F", image], check=True)
         with Mounted(image, root / "mounted") as directory:
             writer = Writer(options.writer, directory)
             try:

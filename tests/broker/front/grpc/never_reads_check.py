@@ -7,19 +7,15 @@ Speaks HTTP/2 by hand, since a gRPC library always reads.
 """
 
 import pathlib
-import shutil
 import socket
 import struct
-import subprocess
 import sys
-import tempfile
 import time
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).parents[2] / "process"))
-import catamarand_check  # pylint: disable=wrong-import-position
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[3] / "harness"))
+import brokers
 
-CATAMARAN = None
 RECORDS_BYTES = 16 << 20
 LINE_BYTES = 4000
 RECORDS_MAX = 10000
@@ -85,25 +81,15 @@ class SilentClient:
 
 class NeverReadsTest(unittest.TestCase):
     def setUp(self):
-        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="catamaran-never-reads."))
-        self.broker = catamarand_check.Broker(self.folder / "data", f"--limits.inflight_bytes={INFLIGHT_MIB}MiB")
-        self.address = self.broker.ports["client"]
-
-    def tearDown(self):
-        self.broker.process.kill()
-        self.broker.process.communicate()
-        shutil.rmtree(self.folder)
-
-    def cli(self, *words, stdin=None):
-        return subprocess.run([CATAMARAN, "-b", self.address, *words], input=stdin, capture_output=True,
-                              timeout=60, check=True).stdout
+        self.cluster = self.enterContext(brokers.Cluster(1, f"--limits.inflight_bytes={INFLIGHT_MIB}MiB"))
+        self.broker = self.cluster.brokers[0]
 
     def test_memory_stays_bounded(self):
-        self.cli("topic", "create", "much")
-        line = b"x" * (LINE_BYTES - 1) + b"\n"
-        self.cli("produce", "much", stdin=line * (RECORDS_BYTES // LINE_BYTES))
+        self.cluster.run("topic", "create", "much")
+        line = "x" * (LINE_BYTES - 1) + "\n"
+        self.cluster.run("produce", "much", stdin=line * (RECORDS_BYTES // LINE_BYTES))
         before = self.broker.resident_mib()
-        clients = [SilentClient(self.address) for _ in range(CONNECTIONS)]
+        clients = [SilentClient(self.broker.client) for _ in range(CONNECTIONS)]
         for number in range(CALLS):
             for client in clients:
                 client.call(number, "/catamaran.v1.ConsumerService/Fetch", fetch_request("much"))
@@ -114,19 +100,18 @@ class NeverReadsTest(unittest.TestCase):
             time.sleep(POLL_SECONDS)
         print(f"{before:.0f} MiB resident before, {most:.0f} at most under {CONNECTIONS * CALLS} answers of "
               f"{FETCH_BYTES >> 20} MiB that nobody reads", file=sys.stderr)
-        if not catamarand_check.sanitized():
+        if not brokers.sanitized():
             self.assertLess(most, before + INFLIGHT_MIB + SLACK_MIB)
         _, text = self.broker.get("/metrics")
         refused = [row for row in text.splitlines() if row.startswith("catamaran_rpc_refused_overload_total")]
         self.assertGreater(float(refused[0].split()[-1]), 0, "nothing was refused: was anything asked?")
         # Somebody else gets what small answers need, and records as soon as the others' have waited for too long.
-        self.assertIn(b"much", self.cli("topic", "list", "-o", "name"))
-        self.assertEqual(self.cli("consume", "much", "--offset", "0:3", "--timeout", "50s"), line * 3)
+        self.assertIn("much", self.cluster.run("topic", "list", "-o", "name"))
+        self.assertEqual(self.cluster.run("consume", "much", "--offset", "0:3", "--timeout", "50s"), line * 3)
         for client in clients:
             client.socket.close()
 
 
 if __name__ == "__main__":
-    catamarand_check.CATAMARAND = str(pathlib.Path(sys.argv[1]).resolve())
-    CATAMARAN = str(pathlib.Path(sys.argv[2]).resolve())
-    unittest.main(argv=sys.argv[:1] + sys.argv[3:])
+    brokers.use(*sys.argv[1:3])
+    brokers.run_tests(sys.argv[3:])

@@ -5,21 +5,16 @@
 """
 
 import contextlib
-import json
 import pathlib
 import resource
 import socket
 import struct
-import subprocess
 import sys
-import tempfile
-import time
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).parents[2] / "process"))
-import catamarand_check  # noqa: E402
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[3] / "harness"))
+import brokers
 
-CATAMARAN = None
 MIB = 1 << 20
 INFLIGHT_MIB = 64
 TOPIC = struct.pack(">ih1s", 1, 1, b"t")  # a list of one topic
@@ -47,24 +42,16 @@ def answer(connection):
 
 class BadInputTest(unittest.TestCase):
     def setUp(self):
-        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.broker = catamarand_check.Broker(folder / "data", "--listen.kafka=127.0.0.1:0", "--threads.shards=2",
-                                              f"--limits.inflight_bytes={INFLIGHT_MIB}MiB")
-        self.addCleanup(self.broker.process.kill)
-        listeners = json.loads(self.cli("broker", "list", "-o", "json"))["brokers"][0]["listeners"]
-        self.broker.ports["kafka"] = next(each["address"] for each in listeners if each["name"] == "kafka")
-        self.cli("topic", "create", "t", "-p", "2", "-c", "durability=async")
+        self.cluster = self.enterContext(
+            brokers.Cluster(1, "--threads.shards=2", f"--limits.inflight_bytes={INFLIGHT_MIB}MiB", kafka=True))
+        self.broker = self.cluster.brokers[0]
+        self.cluster.run("topic", "create", "t", "-p", "2", "-c", "durability=async")
         self.before = self.broker.resident_mib()
 
     def tearDown(self):
         served = self.ask(request(3, 1, TOPIC))
-        status, log = self.broker.stop()  # with all connections still open
-        self.assertEqual(status, 0, log)
+        self.assertEqual(self.broker.stop(), 0)  # with all connections still open
         self.assertIsNotNone(served)
-
-    def cli(self, *words, stdin=None):
-        return subprocess.run([CATAMARAN, "-b", self.broker.ports["client"], *words], input=stdin,
-                              capture_output=True, timeout=100, check=True).stdout
 
     def send(self, data):
         connection = self.enterContext(self.broker.connect("kafka"))
@@ -80,14 +67,12 @@ class BadInputTest(unittest.TestCase):
         return float(self.broker.get("/metrics")[1].split(f"\ncatamaran_{name} ")[1].split()[0])
 
     def await_metric(self, name, least, most=float("inf")):
-        deadline = time.monotonic() + 60
-        while not least <= self.metric(name) <= most:
-            self.assertLess(time.monotonic(), deadline, name)
+        brokers.wait_for(name, lambda: least <= self.metric(name) <= most)
 
     def assert_grew_less(self, mib):
         grown = self.broker.resident_mib() - self.before
         print(f"{self.id()}: grew by {grown:.0f} MiB", file=sys.stderr)
-        if not catamarand_check.sanitized():
+        if not brokers.sanitized():
             self.assertLess(grown, mib)
 
     def test_what_is_no_request_closes_its_connection(self):
@@ -114,12 +99,12 @@ class BadInputTest(unittest.TestCase):
         self.assert_grew_less(3 * INFLIGHT_MIB)
 
     def test_clients_that_never_read(self):
-        line = b"x" * 3999 + b"\n"
-        self.cli("produce", "t", "-p", "0", stdin=line * 4000)
+        line = "x" * 3999 + "\n"
+        self.cluster.run("produce", "t", "-p", "0", stdin=line * 4000)
         silent = [self.send(fetch(15 * MIB) * 3) for _ in range(40)]
         self.await_metric("rpc_refused_overload_total", 30)
         self.assert_grew_less(INFLIGHT_MIB + 320)  # and the reads that were under way
-        self.assertEqual(self.cli("consume", "t", "-p", "0", "--offset", "0:1", "--timeout", "90s"), line)
+        self.assertEqual(self.cluster.run("consume", "t", "-p", "0", "--offset", "0:1", "--timeout", "90s"), line)
         for connection in silent:
             connection.close()
         self.await_metric("kafka_connections", 0, 0)
@@ -130,7 +115,7 @@ class BadInputTest(unittest.TestCase):
         for _ in range(min(10_000, limit * 3 // 4)):
             self.assertIsNotNone(answer(self.send(request(18, 0))))
         self.assert_grew_less(250)
-        self.cli("produce", "t", "--value", "x")
+        self.cluster.run("produce", "t", "--value", "x")
 
     def test_a_connection_loses_nothing_when_it_moves_between_shards(self):
         connection = self.send(b"")
@@ -146,5 +131,5 @@ class BadInputTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    catamarand_check.CATAMARAND, CATAMARAN = (str(pathlib.Path(path).resolve()) for path in sys.argv[1:3])
-    unittest.main(argv=sys.argv[:1] + sys.argv[3:])
+    brokers.use(*sys.argv[1:3])
+    brokers.run_tests(sys.argv[3:])
