@@ -1,6 +1,19 @@
+# A member of a group, which the broker's Consume stream is, too.
+catamaran_library(
+  NAME catamaran_member_core
+  SOURCES member/commit_queue.cc member/member_core.cc member/member_heartbeat.cc
+  DEPS catamaran_base)
+# The deterministic cores: no gRPC, no protobuf.
+catamaran_library(
+  NAME catamaran_client_core
+  SOURCES core/batch_split.cc core/consumer_core.cc core/consumer_fetch.cc core/group_consumer_core.cc
+          core/leader_hint.cc core/metadata_core.cc core/metadata_watch.cc core/options.cc core/partition_queue.cc
+          core/partition_reader.cc core/producer_core.cc core/record_accumulator.cc
+  DEPS catamaran_member_core catamaran_base catamaran_batch absl::flat_hash_set)
 catamaran_library(
   NAME catamaran_client
-  SOURCES driver/admin.cc driver/admin_brokers.cc driver/admin_configs.cc driver/admin_groups.cc driver/admin_partitions.cc driver/consumer.cc driver/group_consumer.cc driver/producer.cc rpc/admin_convert.cc rpc/cluster_convert.cc rpc/append_connection.cc rpc/append_encoder.cc rpc/convert.cc rpc/group_convert.cc rpc/rpc_client.cc
-          rpc/queue_executor.cc rpc/rpc_status.cc
-  DEPS catamaran_client_core catamaran_proto
-  GRPC)
+  SOURCES driver/consumer.cc driver/group_consumer.cc driver/producer.cc rpc/append_connection.cc rpc/append_encoder.cc
+          rpc/convert.cc rpc/group_convert.cc rpc/queue_executor.cc rpc/rpc_client.cc rpc/rpc_status.cc
+  COLD driver/admin.cc driver/admin_brokers.cc driver/admin_configs.cc driver/admin_groups.cc driver/admin_partitions.cc
+       rpc/admin_convert.cc rpc/cluster_convert.cc
+  DEPS catamaran_client_core catamaran_proto)

@@ -23,8 +23,7 @@ if(CATAMARAN_CLIENT_ONLY)
   set(CATAMARAN_TESTS OFF)
 endif()
 option(CATAMARAN_TESTS "Build the tests, fuzzers and benchmarks" ON)
-option(CATAMARAN_WITH_GRPC "Build everything that links gRPC (off for the thread sanitizer)" ON)
-option(CATAMARAN_PCH "Precompile the gRPC and protobuf headers once for all targets" ON)
+option(CATAMARAN_PCH "Precompile the headers that most sources include" ON)
 option(CATAMARAN_UNITY "Compile several sources of a target as one" ON)
 option(CATAMARAN_FUZZ "Build the fuzzers with libFuzzer (clang only)" OFF)
 
@@ -38,14 +37,14 @@ if(CATAMARAN_SANITIZE)
   set(CMAKE_CXX_FLAGS_RELEASE "-O1 -g1")
   add_compile_options(-fsanitize=${CATAMARAN_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer)
   add_link_options(-fsanitize=${CATAMARAN_SANITIZE})
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    # The checks that the sanitizers insert lead GCC 12's flow analysis to warn of paths that don't exist.
-    add_compile_options(-Wno-maybe-uninitialized -Wno-stringop-overflow -Wno-array-bounds
-                        -Wno-stringop-overread)
-  elseif(CATAMARAN_SANITIZE MATCHES "undefined")
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CATAMARAN_SANITIZE MATCHES "undefined")
     # A check at every access makes compiling and running a third slower. What a null pointer or a wrong size does, the
     # address sanitizer sees, too.
     add_compile_options(-fno-sanitize=null,alignment,object-size,vptr)
+  endif()
+  if(CATAMARAN_SANITIZE MATCHES "thread")
+    # The sanitizer doesn't support Asio's fences. A loop has one thread, and doesn't rely on them.
+    add_compile_definitions(ASIO_DISABLE_FENCED_BLOCK)
   endif()
   # No detect_stack_use_after_return: GCC 12 places what is aligned to 64 bytes wrongly in its fake stack.
   # Without the symbolizer, whose name has a version on Debian, no suppression matches.
@@ -57,12 +56,8 @@ if(CATAMARAN_SANITIZE)
       "UBSAN_OPTIONS=print_stacktrace=1"
       "ASAN_SYMBOLIZER_PATH=${CATAMARAN_SYMBOLIZER}")
 endif()
-if(CATAMARAN_FUZZ)
-  if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-    message(FATAL_ERROR "CATAMARAN_FUZZ needs clang: use the preset 'asan', or CXX=clang++-14")
-  endif()
-  # Coverage feedback from every library of ours; the fuzzers themselves add the engine when they link.
-  add_compile_options(-fsanitize=fuzzer-no-link)
+if(CATAMARAN_FUZZ AND NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  message(FATAL_ERROR "CATAMARAN_FUZZ needs clang: use the preset 'asan', or CXX=clang++-14")
 endif()
 
 # Paths in debug information and __FILE__ are relative to the root, so that objects are the same whichever
@@ -73,16 +68,12 @@ find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   # Precompiled headers need the sloppiness settings (ccache manual, "Precompiled headers"). Settings of
   # the user's own environment or ccache.conf stay in force; the directory and the size are ccache's.
-  set(sum_beside_header "")
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-    set(sum_beside_header CCACHE_PCH_EXTSUM=1)  # CatamaranPch.cmake
-  endif()
   set(CMAKE_CXX_COMPILER_LAUNCHER
       ${CMAKE_COMMAND} -E env
       CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
       CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}
       CCACHE_NOHASHDIR=1
-      ${sum_beside_header}
+      CCACHE_PCH_EXTSUM=1  # CatamaranCompile.cmake
       ${CCACHE_PROGRAM})
 endif()
 
@@ -93,13 +84,17 @@ endif()
 
 add_compile_options(
   -Wall -Wextra -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual -Wno-missing-field-initializers
-  -fstack-protector-strong)
+  -fstack-protector-strong -pthread)
 if(PROJECT_IS_TOP_LEVEL)
   add_compile_options(-Werror)
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   add_compile_options(-Wthread-safety)
-elseif(CATAMARAN_UNITY)
+else()
   # GCC takes a source that is compiled with others for a header, in which an unnamed namespace would be wrong.
   add_compile_options(-Wno-subobject-linkage)
+  # What GCC 12's flow analysis warns of depends on what it inlines into a unit, and it names paths that don't exist.
+  add_compile_options(-Wno-array-bounds -Wno-restrict -Wno-stringop-overflow -Wno-stringop-overread)
+  # GCC collects its garbage from 128 MiB on, which takes a fifth of its time. A unit needs up to 1.5 GiB this way.
+  add_compile_options(--param=ggc-min-heapsize=1048576)
 endif()

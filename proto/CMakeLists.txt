@@ -1,46 +1,71 @@
-# Stubs of the public API (catamaran_proto), of broker-to-broker and persisted messages
-# (catamaran_internal_proto) and of the google.rpc error model.
+# Messages and stubs of the public API and of the google.rpc error model (catamaran_proto), and the messages that brokers
+# store and send to each other (catamaran_internal_proto).
 set(PROTO_OUT ${CMAKE_CURRENT_BINARY_DIR})
 find_program(GRPC_CPP_PLUGIN grpc_cpp_plugin REQUIRED)
+add_custom_target(catamaran_protoc)
 
-function(catamaran_proto_library name)
-  cmake_parse_arguments(ARG "" "" "PROTOS;SERVICES;DEPS" ${ARGN})
-  set(generated)
-  foreach(proto IN LISTS ARG_PROTOS ARG_SERVICES)
-    string(REGEX REPLACE "\\.proto$" "" stem ${proto})
-    set(outputs ${PROTO_OUT}/${stem}.pb.cc ${PROTO_OUT}/${stem}.pb.h)
-    set(arguments --cpp_out=${PROTO_OUT})
-    if(proto IN_LIST ARG_SERVICES)
-      list(APPEND outputs ${PROTO_OUT}/${stem}.grpc.pb.cc ${PROTO_OUT}/${stem}.grpc.pb.h)
-      list(APPEND arguments --grpc_out=${PROTO_OUT} --plugin=protoc-gen-grpc=${GRPC_CPP_PLUGIN})
-    endif()
-    add_custom_command(
-      OUTPUT ${outputs}
-      COMMAND protobuf::protoc -I ${CMAKE_CURRENT_SOURCE_DIR} ${arguments} ${proto}
-      DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${proto}
-      WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} VERBATIM)
-    list(APPEND generated ${outputs})
+# catamaran_proto_unit(library name flags sources...): compiles generated sources as one.
+function(catamaran_proto_unit library name flags)
+  set(text "")
+  foreach(source IN LISTS ARGN)
+    # Each file of messages has two static variables with these names.
+    string(MAKE_C_IDENTIFIER ${source} id)
+    string(APPEND text "#define schemas schemas_${id}\n#define file_default_instances instances_${id}\n"
+           "#include \"${source}\"\n#undef schemas\n#undef file_default_instances\n")
   endforeach()
-  add_library(${name} STATIC ${generated})
+  file(CONFIGURE OUTPUT ${name}.cc CONTENT "${text}")
+  target_sources(${library} PRIVATE ${PROTO_OUT}/${name}.cc)
+  set_source_files_properties(${PROTO_OUT}/${name}.cc PROPERTIES COMPILE_OPTIONS "${flags}")
+endfunction()
+
+# catamaran_proto_library(name [HOT stems ...] [COLD stems ...] [DEPS targets ...]). HOT: on the path of a record.
+# A file that declares a service gets gRPC's stubs, too.
+function(catamaran_proto_library name)
+  cmake_parse_arguments(ARG "" "" "HOT;COLD;DEPS" ${ARGN})
+  add_library(${name} STATIC)
   # Generated code isn't ours to warn about.
-  target_compile_options(${name} PRIVATE -w)
+  target_compile_options(${name} PRIVATE -w -fno-exceptions)
   target_include_directories(${name} SYSTEM PUBLIC $<BUILD_INTERFACE:${PROTO_OUT}>)
   target_link_libraries(${name} PUBLIC ${ARG_DEPS})
-  catamaran_use_grpc_headers(${name})
+  foreach(stem IN LISTS ARG_HOT ARG_COLD)
+    set(outputs ${stem}.pb.cc ${stem}.pb.h)
+    set(arguments --cpp_out=${PROTO_OUT})
+    file(STRINGS ${stem}.proto services REGEX "^service ")
+    if(services)
+      list(APPEND outputs ${stem}.grpc.pb.cc ${stem}.grpc.pb.h)
+      list(APPEND arguments --grpc_out=${PROTO_OUT} --plugin=protoc-gen-grpc=${GRPC_CPP_PLUGIN})
+      list(APPEND stubs ${stem}.grpc.pb.cc)
+    endif()
+    list(TRANSFORM outputs PREPEND ${PROTO_OUT}/)
+    add_custom_command(
+      OUTPUT ${outputs}
+      COMMAND protobuf::protoc -I ${CMAKE_CURRENT_SOURCE_DIR} ${arguments} ${stem}.proto
+      DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${stem}.proto
+      WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} VERBATIM)
+    target_sources(catamaran_protoc PRIVATE ${outputs})
+    set_property(GLOBAL APPEND PROPERTY CATAMARAN_MESSAGE_HEADERS ${stem}.pb.h)
+  endforeach()
+  add_dependencies(${name} catamaran_protoc)
+  foreach(level HOT COLD)
+    if(ARG_${level})
+      list(TRANSFORM ARG_${level} APPEND .pb.cc)
+      catamaran_proto_unit(${name} ${name}_${level} "${CATAMARAN_FLAGS_${level}}" ${ARG_${level}})
+    endif()
+  endforeach()
+  if(stubs)
+    catamaran_proto_unit(${name} ${name}_stubs "${CATAMARAN_FLAGS_TEST}" ${stubs})
+  endif()
 endfunction()
 
 catamaran_proto_library(catamaran_proto
-  PROTOS catamaran/v1/common.proto catamaran/v1/records.proto
-         google/rpc/status.proto google/rpc/error_details.proto
-  SERVICES catamaran/v1/producer_service.proto catamaran/v1/consumer_service.proto
-           catamaran/v1/batch_service.proto catamaran/v1/topic_service.proto
-           catamaran/v1/cluster_service.proto catamaran/v1/broker_service.proto
-           catamaran/v1/quorum.proto catamaran/v1/config_service.proto
-           catamaran/v1/group_service.proto catamaran/v1/partition_service.proto)
+  HOT catamaran/v1/common catamaran/v1/records catamaran/v1/producer_service catamaran/v1/consumer_service
+      catamaran/v1/batch_service catamaran/v1/group_service
+  COLD catamaran/v1/topic_service catamaran/v1/cluster_service catamaran/v1/broker_service catamaran/v1/quorum
+       catamaran/v1/config_service catamaran/v1/partition_service google/rpc/status google/rpc/error_details
+  DEPS gRPC::grpc++ protobuf::libprotobuf)
 if(NOT CATAMARAN_CLIENT_ONLY)
   catamaran_proto_library(catamaran_internal_proto
-    PROTOS catamaran/internal/v1/caller.proto catamaran/internal/v1/group_records.proto catamaran/internal/v1/metadata_calls.proto
-           catamaran/internal/v1/metadata_records.proto
-    SERVICES catamaran/internal/v1/peer.proto
+    COLD catamaran/internal/v1/caller catamaran/internal/v1/group_records catamaran/internal/v1/metadata_calls
+         catamaran/internal/v1/metadata_records
     DEPS catamaran_proto)
 endif()

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/mutex.h"
+#include "broker/replica/driver/replica_shard.h"
 #include "broker/runtime/latch.h"
 
 namespace catamaran::broker {

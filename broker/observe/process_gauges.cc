@@ -13,6 +13,7 @@
 
 #include "base/clock.h"
 #include "broker/front/api/cluster_tally.h"
+#include "broker/replica/driver/replica_shard.h"
 
 namespace catamaran::broker {
 namespace {

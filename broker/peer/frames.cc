@@ -10,11 +10,8 @@
 namespace catamaran::broker {
 namespace {
 
-// Never renumbered.
+// Never renumbered. 1 to 3 are reserved.
 enum class Kind : uint8_t {
-  kHello = 1,
-  kWelcome = 2,
-  kRefusal = 3,
   kHeartbeat = 4,
   kFollowRequest = 5,
   kFollowAnswer = 6,
@@ -30,7 +27,6 @@ enum class Kind : uint8_t {
   kRebuildAnswer = 16,
 };
 
-constexpr size_t kRefusalBytesMax = 1'000;
 constexpr size_t kEpochBytes = 12;
 // To copy fewer bytes costs less than a part of their own.
 constexpr size_t kSharedBytesMin = 1 << 10;
@@ -65,20 +61,6 @@ class Writer {
   std::string* const out_;
 };
 
-void Write(const Hello& hello, Writer& out) {
-  out.Byte(static_cast<uint8_t>(Kind::kHello)).Number<uint16_t>(hello.version);
-  out.Id(hello.cluster.uuid).Number<int32_t>(hello.from.value());
-  out.Number<int64_t>(hello.from_epoch).Number<int32_t>(hello.to.value());
-}
-void Write(const Welcome& welcome, Writer& out) {
-  out.Byte(static_cast<uint8_t>(Kind::kWelcome)).Number<uint16_t>(welcome.version);
-}
-void Write(const Refusal& refusal, Writer& out) {
-  const std::string why = refusal.why.substr(0, kRefusalBytesMax);
-  out.Byte(static_cast<uint8_t>(Kind::kRefusal))
-      .Number<uint16_t>(static_cast<uint16_t>(why.size()));
-  out.Bytes(why);
-}
 void Write(const Heartbeat&, Writer& out) { out.Byte(static_cast<uint8_t>(Kind::kHeartbeat)); }
 
 void WriteBody(const TopicPartitionId& at, const FollowRequest& body, Writer& out) {
@@ -267,25 +249,8 @@ PeerMessage ReadPeerMessage(Kind kind, const Buffer& frame, ByteReader& in) {
 
 LinkMessage ReadMessage(const Buffer& frame, ByteReader& in) {
   const auto kind = static_cast<Kind>(in.ReadBigEndian<uint8_t>());
-  switch (kind) {
-    case Kind::kHello: {
-      Hello hello;
-      hello.version = in.ReadBigEndian<uint16_t>();
-      hello.cluster = ClusterId{ReadUuid(in)};
-      hello.from = BrokerId(in.ReadBigEndian<int32_t>());
-      hello.from_epoch = in.ReadBigEndian<int64_t>();
-      hello.to = BrokerId(in.ReadBigEndian<int32_t>());
-      return hello;
-    }
-    case Kind::kWelcome:
-      return Welcome{in.ReadBigEndian<uint16_t>()};
-    case Kind::kRefusal:
-      return Refusal{std::string(in.ReadBytes(in.ReadBigEndian<uint16_t>()))};
-    case Kind::kHeartbeat:
-      return Heartbeat{};
-    default:
-      return ReadPeerMessage(kind, frame, in);
-  }
+  if (kind == Kind::kHeartbeat) return Heartbeat{};
+  return ReadPeerMessage(kind, frame, in);
 }
 
 }  // namespace

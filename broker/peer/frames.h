@@ -15,32 +15,11 @@
 
 namespace catamaran::broker {
 
-inline constexpr uint16_t kReplicationVersion = 3;
-
-// The first frame of a link to a whole broker (handshake.h), from the follower.
-struct Hello {
-  uint16_t version = kReplicationVersion;
-  ClusterId cluster;
-  BrokerId from = kNoBroker;
-  int64_t from_epoch = 0;  // of its registration
-  BrokerId to = kNoBroker;
-  bool operator==(const Hello&) const = default;
-};
-// The answer: this is the broker that was meant, and it takes followers.
-struct Welcome {
-  uint16_t version = kReplicationVersion;
-  bool operator==(const Welcome&) const = default;
-};
-// Why the connection is closed.
-struct Refusal {
-  std::string why;
-  bool operator==(const Refusal&) const = default;
-};
 // So that a silent connection that lives can be told from one that is gone.
 struct Heartbeat {
   bool operator==(const Heartbeat&) const = default;
 };
-using LinkMessage = std::variant<Hello, Welcome, Refusal, Heartbeat, PeerMessage>;
+using LinkMessage = std::variant<Heartbeat, PeerMessage>;
 
 // The bytes of a frame that is being written. Large batches aren't copied into it: the frames of
 // all followers share them.

@@ -5,8 +5,6 @@
 
 #include "base/error.h"
 #include "base/text.h"
-#include "base/transport.h"
-#include "broker/peer/frames.h"
 #include "raft/driver/greeting.h"
 
 namespace catamaran::broker {
@@ -23,65 +21,30 @@ raft::Greeting GreetingOf(const LinkIdentity& self, raft::ReplicaId to) {
 }
 
 template <class Message>
-std::optional<Message> ReadToShard(const Buffer& bytes) {
+std::optional<Message> ReadFrameAs(const Buffer& bytes) {
   const absl::StatusOr<raft::Frame> frame = raft::DecodeFrame(bytes);
   if (!frame.ok() || !std::holds_alternative<Message>(*frame)) return std::nullopt;
   return std::get<Message>(*frame);
 }
 
-// Nothing that matters can follow in the same frame: no replica has a session on the link yet.
-template <class Message>
-std::optional<Message> ReadToBroker(const Buffer& bytes) {
-  const absl::StatusOr<std::vector<LinkMessage>> all = ParseFrame(bytes);
-  if (!all.ok() || all->empty() || !std::holds_alternative<Message>(all->front())) return {};
-  return std::get<Message>(all->front());
-}
-
-Buffer EncodeToBroker(const LinkMessage& message) {
-  OutgoingFrame frame;
-  AppendMessage(message, &frame);
-  return JoinParts(frame.Take());
-}
-
-absl::StatusOr<raft::Greeting> ReadHello(LinkKind kind, const Buffer& frame) {
-  if (kind == LinkKind::kToShard) {
-    if (const auto hello = ReadToShard<raft::Hello>(frame)) return hello->greeting;
-  } else if (const auto hello = ReadToBroker<Hello>(frame)) {
-    if (hello->version != kReplicationVersion) {
-      return Refused(Cat("This broker supports version ", kReplicationVersion,
-                         " of the replication protocol, not ", hello->version, "."));
-    }
-    return GreetingOf({hello->cluster, hello->from, {}, hello->from_epoch}, {hello->to, {}});
-  }
-  return Refused("The first message on this port must be a follower's hello.");
-}
-
 }  // namespace
 
-Buffer EncodeHello(LinkKind kind, const LinkIdentity& self, const metadata::BrokerInfo& leader) {
-  if (kind == LinkKind::kToShard) {
-    return raft::EncodeFrame(raft::Hello{GreetingOf(self, {leader.id, leader.directory})});
-  }
-  return EncodeToBroker(
-      Hello{kReplicationVersion, self.cluster, self.broker, self.epoch, leader.id});
+Buffer EncodeHello(const LinkIdentity& self, const metadata::BrokerInfo& leader) {
+  return raft::EncodeFrame(raft::Hello{GreetingOf(self, {leader.id, leader.directory})});
 }
 
-absl::Status CheckAnswer(LinkKind kind, const Buffer& frame) {
-  if (kind == LinkKind::kToShard) {
-    const auto welcome = ReadToShard<raft::Welcome>(frame);
-    if (welcome && welcome->greeting.version == raft::kProtocolVersion) return absl::OkStatus();
-    if (const auto refusal = ReadToShard<raft::Refusal>(frame)) return Refused(refusal->text);
-  } else {
-    if (ReadToBroker<Welcome>(frame) == Welcome{}) return absl::OkStatus();
-    if (const auto refusal = ReadToBroker<Refusal>(frame)) return Refused(refusal->why);
-  }
+absl::Status CheckAnswer(const Buffer& frame) {
+  const auto welcome = ReadFrameAs<raft::Welcome>(frame);
+  if (welcome && welcome->greeting.version == raft::kProtocolVersion) return absl::OkStatus();
+  if (const auto refusal = ReadFrameAs<raft::Refusal>(frame)) return Refused(refusal->text);
   return Refused("Its answer isn't valid. Check that all brokers run compatible versions.");
 }
 
-absl::StatusOr<LinkIdentity> CheckHello(LinkKind kind, const Buffer& frame,
-                                        const LinkIdentity& self,
+absl::StatusOr<LinkIdentity> CheckHello(const Buffer& frame, const LinkIdentity& self,
                                         const metadata::MetadataImage& image) {
-  CATAMARAN_ASSIGN_OR_RETURN(const raft::Greeting hello, ReadHello(kind, frame));
+  const auto first = ReadFrameAs<raft::Hello>(frame);
+  if (!first) return Refused("The first message on this port must be a follower's hello.");
+  const raft::Greeting& hello = first->greeting;
   if (self.epoch == 0) return Refused("This broker isn't registered yet.");
   if (const auto refusal =
           raft::CheckGreeting(hello, self.cluster, {self.broker, self.directory})) {
@@ -96,19 +59,14 @@ absl::StatusOr<LinkIdentity> CheckHello(LinkKind kind, const Buffer& frame,
     return Refused(Cat(name, " isn't in this broker's metadata yet."));
   }
   if (follower.epoch < known->second.epoch) return Refused(Cat(name, " was restarted since."));
-  if (kind == LinkKind::kToShard && follower.epoch == known->second.epoch &&
-      follower.directory != known->second.directory) {
+  if (follower.epoch == known->second.epoch && follower.directory != known->second.directory) {
     return Refused(Cat(name, " is registered with another data directory."));
   }
   return follower;
 }
 
-Buffer EncodeAnswer(LinkKind kind, const LinkIdentity& self,
-                    const absl::StatusOr<LinkIdentity>& follower) {
+Buffer EncodeAnswer(const LinkIdentity& self, const absl::StatusOr<LinkIdentity>& follower) {
   const std::string why(follower.status().message());
-  if (kind == LinkKind::kToBroker) {
-    return follower.ok() ? EncodeToBroker(Welcome{}) : EncodeToBroker(Refusal{why});
-  }
   if (follower.ok()) {
     return raft::EncodeFrame(
         raft::Welcome{GreetingOf(self, {follower->broker, follower->directory})});

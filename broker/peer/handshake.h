@@ -1,6 +1,5 @@
-// How a follower and a leader introduce themselves on a new link. A link to a shard uses the
-// greeting of all connections between brokers (raft/driver/greeting.h). A link to a whole broker
-// uses the hello of version 0.1.0 (frames.h), which has no directories.
+// How a follower and a leader introduce themselves on a new link: with the greeting of all
+// connections between brokers (raft/driver/greeting.h).
 #pragma once
 
 #include <cstdint>
@@ -12,8 +11,6 @@
 
 namespace catamaran::broker {
 
-enum class LinkKind : uint8_t { kToShard, kToBroker };
-
 struct LinkIdentity {
   ClusterId cluster;
   BrokerId broker = kNoBroker;
@@ -22,14 +19,12 @@ struct LinkIdentity {
 };
 
 // The follower's side. The error's message says why the leader refused.
-Buffer EncodeHello(LinkKind kind, const LinkIdentity& self, const metadata::BrokerInfo& leader);
-absl::Status CheckAnswer(LinkKind kind, const Buffer& frame);
+Buffer EncodeHello(const LinkIdentity& self, const metadata::BrokerInfo& leader);
+absl::Status CheckAnswer(const Buffer& frame);
 
 // The leader's side. Returns the follower, or the reason to refuse it as the error's message.
-absl::StatusOr<LinkIdentity> CheckHello(LinkKind kind, const Buffer& frame,
-                                        const LinkIdentity& self,
+absl::StatusOr<LinkIdentity> CheckHello(const Buffer& frame, const LinkIdentity& self,
                                         const metadata::MetadataImage& image);
-Buffer EncodeAnswer(LinkKind kind, const LinkIdentity& self,
-                    const absl::StatusOr<LinkIdentity>& follower);
+Buffer EncodeAnswer(const LinkIdentity& self, const absl::StatusOr<LinkIdentity>& follower);
 
 }  // namespace catamaran::broker

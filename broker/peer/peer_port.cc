@@ -54,8 +54,9 @@ class PeerPort::Stranger final : public FrameReceiver {
   TimerId timeout_ = kNoTimer;
 };
 
-PeerPort::PeerPort(EventLoop& loop, GrpcLinks* grpc_links, std::vector<Descriptor> sockets)
-    : loop_(loop), grpc_links_(grpc_links), options_(grpc_links->options()) {
+PeerPort::PeerPort(EventLoop& loop, const PeerTransportOptions& options,
+                   std::vector<Descriptor> sockets)
+    : loop_(loop), options_(options) {
   for (Descriptor& socket : sockets) {
     accepting_.emplace_back(loop, std::move(socket),
                             [this](Descriptor accepted) { OnAccepted(std::move(accepted)); });
@@ -77,7 +78,10 @@ void PeerPort::OnAccepted(Descriptor socket) {
   PeekFirstByte(loop_, std::move(socket), deadline,
                 [this, deadline, place = strangers_](Descriptor unread, char first) {
                   if (accepting_.empty()) return;
-                  if (first == kFirstByteOfHttp2) return ServeByGrpc(std::move(unread));
+                  if (first == kFirstByteOfHttp2) {
+                    if (options_.on_grpc) options_.on_grpc(std::move(unread));
+                    return;
+                  }
                   const auto stranger = std::make_shared<Stranger>(this, place);
                   stranger->Await(FrameStream::Start(loop_, std::move(unread), stranger), deadline);
                 });
@@ -92,29 +96,6 @@ absl::StatusOr<std::shared_ptr<PeerPort::Channel>> PeerPort::Admit(
                                       " connections already. Close some, or raise the limit"));
   }
   return it->second;
-}
-
-void PeerPort::ServeByGrpc(Descriptor socket) {
-  if (grpc_ == nullptr) {
-    grpc_ = GrpcPort::Start(grpc_links_, [this](const std::shared_ptr<PeerLink>& link) {
-      loop_.Post([this, link] { HandOver(link); });
-    });
-  }
-  grpc_->Serve(std::move(socket));
-}
-
-// A task that never runs closes the connection, too.
-void PeerPort::HandOver(const std::shared_ptr<PeerLink>& link) {
-  const absl::StatusOr<std::shared_ptr<Channel>> admitted = Admit("");
-  if (!admitted.ok()) return link->Refuse(std::string(admitted.status().message()));
-  const std::shared_ptr<Channel>& to = *admitted;
-  link->Attach(to->executor);
-  // The first task of this link, so that the acceptor runs before the first event.
-  to->executor->Post(
-      [to, link, connection = std::make_unique<PeerConnection>(link, to->places)]() mutable {
-        if (to->listens) link->SetEvents(to->acceptor(std::move(connection)));
-      });
-  link->Open();
 }
 
 }  // namespace catamaran::broker

@@ -16,14 +16,8 @@ namespace {
 
 class PeerTransport final : public Transport {
  public:
-  explicit PeerTransport(const PeerTransportOptions& options)
-      : grpc_(std::make_shared<GrpcLinks>(options, &loop_)) {}
-
-  ~PeerTransport() override {
-    CATAMARAN_CHECK(open_.empty(), "a listener outlives its transport");
-    grpc_->End();
-    for (PeerPort& port : ports_) port.EndCalls();
-  }
+  explicit PeerTransport(const PeerTransportOptions& options) : options_(options) {}
+  ~PeerTransport() override { CATAMARAN_CHECK(open_.empty(), "a listener outlives its transport"); }
 
   absl::StatusOr<std::unique_ptr<Listener>> Listen(const std::string& endpoint, Executor* executor,
                                                    Acceptor acceptor) override {
@@ -43,12 +37,7 @@ class PeerTransport final : public Transport {
 
   std::unique_ptr<Connection> Connect(const std::string& endpoint, Executor* executor,
                                       ConnectionEvents events) override {
-    FallBack by_grpc = [grpc = grpc_, endpoint, executor](ConnectionEvents same) {
-      return grpc->Connect(endpoint, executor, std::move(same));
-    };
-    if (grpc_->options().connects_by_grpc) return by_grpc(std::move(events));
-    return ConnectByTcp(EventLoop::Of(executor), grpc_->options(), endpoint, std::move(by_grpc),
-                        std::move(events));
+    return ConnectByTcp(EventLoop::Of(executor), options_, endpoint, std::move(events));
   }
 
  private:
@@ -75,7 +64,7 @@ class PeerTransport final : public Transport {
     auto sockets = ListenOnEach(address->host, address->port, "the port for other brokers");
     if (!sockets.ok()) return nullptr;
     address->port = LocalPortOf(sockets->front());
-    ports_.emplace_back(loop_, grpc_.get(), *std::move(sockets));
+    ports_.emplace_back(loop_, options_, *std::move(sockets));
     return open_[JoinHostPort(*address)] = &ports_.back();
   }
 
@@ -87,7 +76,7 @@ class PeerTransport final : public Transport {
     open_.erase(address);
   }
 
-  const std::shared_ptr<GrpcLinks> grpc_;
+  const PeerTransportOptions options_;
   // The loop's.
   std::list<PeerPort> ports_;  // closed ones, too: their connections can live on
   std::map<std::string, PeerPort*> open_;

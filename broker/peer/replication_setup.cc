@@ -1,24 +1,15 @@
 #include "broker/peer/replication_setup.h"
 
-#include "base/batch/batch.h"
 #include "base/error.h"
 #include "broker/runtime/listen.h"
 
 namespace catamaran::broker {
-namespace {
 
-// A frame has space for the largest batch and the fields of its message.
-constexpr size_t kFrameBytesMax = kBatchBytesLimit + (4u << 20);
-
-}  // namespace
-
-std::unique_ptr<Transport> MakeReplicationTransport(
-    std::function<std::vector<grpc::Service*>()> services) {
+std::unique_ptr<Transport> MakeReplicationTransport(std::function<void(Descriptor)> on_grpc) {
   PeerTransportOptions options;
-  options.services = std::move(services);
-  options.message_bytes_max = kFrameBytesMax;
-  options.send_bytes_max = 2 * kFrameBytesMax;
-  options.receive_bytes_max = 2 * kFrameBytesMax;
+  options.on_grpc = std::move(on_grpc);
+  options.message_bytes_max = kReplicationMessageBytesMax;
+  options.send_bytes_max = 2 * kReplicationMessageBytesMax;
   return MakePeerTransport(options);
 }
 

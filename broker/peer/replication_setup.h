@@ -4,18 +4,20 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <vector>
 
 #include "absl/status/statusor.h"
+#include "base/batch/batch.h"
 #include "broker/config/config.h"
 #include "broker/peer/peer_transport.h"
 
 namespace catamaran::broker {
 
+// A message on the port for replication has space for the largest batch and its own fields.
+inline constexpr size_t kReplicationMessageBytesMax = kBatchBytesLimit + (4u << 20);
+
 // For batches: with connections of its own, so that they never delay the quorum.
-// `services`: see PeerTransportOptions.
-std::unique_ptr<Transport> MakeReplicationTransport(
-    std::function<std::vector<grpc::Service*>()> services);
+// `on_grpc`: see PeerTransportOptions.
+std::unique_ptr<Transport> MakeReplicationTransport(std::function<void(Descriptor)> on_grpc);
 
 // "host:port" to listen on. Port 0 if the configuration requires no port and the default one is
 // taken: other brokers learn any port from the metadata. Errors as of CheckListenable.

@@ -6,27 +6,25 @@
 #include <string_view>
 
 #include "base/text.h"
-#include "broker/peer/handshake.h"
 #include "broker/replica/core/shard_slot.h"
 #include "metadata/image/image.h"
 
 namespace catamaran::broker {
 
-// Names of endpoints in a registration. Every broker has the first. A broker whose four shards take
-// links of their own has the same address as "shards-4", too. A field of its own would get lost at
-// a controller of version 0.1.0.
+// Names of endpoints in a registration. A broker with four shards has the address of the first as
+// "shards-4", too.
 inline constexpr char kReplicationEndpoint[] = "replication";
 inline constexpr std::string_view kShardsEndpointPrefix = "shards-";
 inline std::string ShardsEndpoint(size_t shards) { return Cat(kShardsEndpointPrefix, shards); }
 
 struct Route {
   BrokerId leader = kNoBroker;
-  LinkKind kind = LinkKind::kToBroker;
   ShardSlot lane;
   auto operator<=>(const Route&) const = default;
 };
 
-// For the partition with this ShardKey().
+// For the partition with this ShardKey(). A leader whose registration names no shards, because
+// version 0.1.0 stored it, counts as having one until it registers again.
 inline Route RouteTo(const metadata::MetadataImage& image, BrokerId leader, uint32_t key) {
   const auto broker = image.brokers().find(leader);
   if (broker == image.brokers().end()) return {leader};
@@ -36,7 +34,7 @@ inline Route RouteTo(const metadata::MetadataImage& image, BrokerId leader, uint
   const std::string_view number = std::string_view(it->first).substr(kShardsEndpointPrefix.size());
   const uint32_t count = ParseNumber<uint32_t>(number).value_or(0);
   if (count == 0) return {leader};
-  return {leader, LinkKind::kToShard, {key % count, count}};
+  return {leader, {key % count, count}};
 }
 
 // Where a shard listens. With the count, so that a follower with older metadata finds no listener.

@@ -21,7 +21,7 @@ constexpr size_t kBlockedBytesMax = 256u << 20;
 }  // namespace
 
 struct ShardLinks::Link {
-  Route route() const { return {peer.broker, kind, peer.lane}; }
+  Route route() const { return {peer.broker, peer.lane}; }
 
   void Flush() {
     if (connection == nullptr) return;
@@ -38,7 +38,6 @@ struct ShardLinks::Link {
 
   // Constant once it's ready: other shards read them.
   uint32_t home = 0;
-  LinkKind kind = LinkKind::kToShard;
   PeerOrigin peer;
 
   std::unique_ptr<Connection> connection;  // null once it's given up
@@ -61,7 +60,7 @@ ShardLinks::~ShardLinks() { Stop(); }
 
 void ShardLinks::Stop() {
   stopped_ = true;
-  listeners_.clear();
+  listener_.reset();
   for (const LinkRef& link : links_) link->connection.reset();
   links_.clear();
   leaders_.clear();
@@ -103,10 +102,10 @@ void ShardLinks::Send(uint32_t key, std::vector<OutgoingMessage> messages) {
 
 // ---- a link, on its home ----
 
-ShardLinks::LinkRef ShardLinks::AddLink(LinkKind kind, PeerOrigin peer) {
+ShardLinks::LinkRef ShardLinks::AddLink(PeerOrigin peer) {
   if (!beating_) executor_->Post([this] { OnBeat(); });
   beating_ = true;
-  const auto link = std::make_shared<Link>(Link{slot_.index, kind, std::move(peer)});
+  const auto link = std::make_shared<Link>(Link{slot_.index, std::move(peer)});
   link->heard = options_.clock->Now();
   return links_.emplace_back(link);
 }
@@ -216,11 +215,11 @@ void ShardLinks::Connect(const Route& route) {
       !leader->second.endpoints.contains(kReplicationEndpoint)) {
     return ConnectLater(route);
   }
-  std::string endpoint = leader->second.endpoints.at(kReplicationEndpoint);
-  if (route.kind == LinkKind::kToShard) endpoint = EndpointOfShard(endpoint, route.lane);
-  const LinkRef link = leaders_[route] = AddLink(route.kind, {route.leader, false, route.lane});
+  const std::string endpoint =
+      EndpointOfShard(leader->second.endpoints.at(kReplicationEndpoint), route.lane);
+  const LinkRef link = leaders_[route] = AddLink({route.leader, false, route.lane});
   link->connection = options_.transport->Connect(endpoint, executor_, EventsOf(link));
-  (void)link->connection->Send(EncodeHello(route.kind, self_, leader->second));
+  (void)link->connection->Send(EncodeHello(self_, leader->second));
 }
 
 void ShardLinks::ConnectLater(const Route& route) {
@@ -236,7 +235,7 @@ void ShardLinks::ConnectLater(const Route& route) {
 
 // After a refusal, the attempts go on: most pass when the metadata has arrived everywhere.
 void ShardLinks::OnAnswer(const LinkRef& link, const Buffer& frame) {
-  if (const absl::Status answer = CheckAnswer(link->kind, frame); !answer.ok()) {
+  if (const absl::Status answer = CheckAnswer(frame); !answer.ok()) {
     options_.warn(Cat("broker ", link->peer.broker.value(),
                       " doesn't yet allow this broker to copy its partitions: ", answer.message()));
     return Drop(link);
@@ -254,31 +253,22 @@ void ShardLinks::TellLost(const Route& route) {
 
 // ---- as a leader ----
 
-absl::StatusOr<std::string> ShardLinks::Listen(std::string address, PeerSink* sink) {
+absl::StatusOr<std::string> ShardLinks::Listen(const std::string& address, PeerSink* sink) {
   sink_ = sink;
-  if (slot_.index == 0) {
-    CATAMARAN_RETURN_IF_ERROR(ListenFor(LinkKind::kToBroker, ShardSlot(), address));
-    address = listeners_.back()->endpoint();
-  }
-  CATAMARAN_RETURN_IF_ERROR(ListenFor(LinkKind::kToShard, slot_, EndpointOfShard(address, slot_)));
-  return address;
-}
-
-absl::Status ShardLinks::ListenFor(LinkKind kind, ShardSlot lane, const std::string& endpoint) {
-  auto accept = [this, kind, lane](std::unique_ptr<Connection> connection) {
-    const LinkRef link = AddLink(kind, {kNoBroker, true, lane});
+  auto accept = [this](std::unique_ptr<Connection> connection) {
+    const LinkRef link = AddLink({kNoBroker, true, slot_});
     link->connection = std::move(connection);
     return EventsOf(link);
   };
-  CATAMARAN_ASSIGN_OR_RETURN(auto listener,
-                             options_.transport->Listen(endpoint, executor_, accept));
-  listeners_.push_back(std::move(listener));
-  return absl::OkStatus();
+  CATAMARAN_ASSIGN_OR_RETURN(
+      listener_, options_.transport->Listen(EndpointOfShard(address, slot_), executor_, accept));
+  const std::string endpoint = listener_->endpoint();
+  return endpoint.substr(0, endpoint.rfind('/'));
 }
 
 void ShardLinks::OnHello(const LinkRef& link, const Buffer& frame) {
-  const auto follower = CheckHello(link->kind, frame, self_, *options_.image());
-  (void)link->connection->Send(EncodeAnswer(link->kind, self_, follower));
+  const auto follower = CheckHello(frame, self_, *options_.image());
+  (void)link->connection->Send(EncodeAnswer(self_, follower));
   if (!follower.ok()) return Drop(link);
   link->peer.broker = follower->broker;
   link->peer.epoch = follower->epoch;

@@ -26,7 +26,7 @@ class ShardLinks {
   ShardSlot slot() const { return slot_; }
 
   // Returns `address` with the port that the system chose.
-  absl::StatusOr<std::string> Listen(std::string address, PeerSink* sink);
+  absl::StatusOr<std::string> Listen(const std::string& address, PeerSink* sink);
   void Register(const LinkIdentity& self) { self_ = self; }
   void Stop();
   void Send(uint32_t key, std::vector<OutgoingMessage> messages);
@@ -43,7 +43,7 @@ class ShardLinks {
   void OnShardsOf(ShardSlot lane, const Action& action);
 
   // On the link's home.
-  LinkRef AddLink(LinkKind kind, PeerOrigin peer);
+  LinkRef AddLink(PeerOrigin peer);
   ConnectionEvents EventsOf(const LinkRef& link);
   void OnFrame(const LinkRef& link, const Buffer& frame);
   void Distribute(const LinkRef& link, std::vector<LinkMessage> messages);
@@ -59,7 +59,6 @@ class ShardLinks {
   void TellLost(const Route& route);
 
   // As a leader.
-  absl::Status ListenFor(LinkKind kind, ShardSlot lane, const std::string& endpoint);
   void OnHello(const LinkRef& link, const Buffer& frame);
   // On each shard that uses the link.
   void Adopt(const LinkRef& link);
@@ -74,7 +73,7 @@ class ShardLinks {
   LinkIdentity self_;
   bool stopped_ = false;
 
-  std::vector<std::unique_ptr<Listener>> listeners_;
+  std::unique_ptr<Listener> listener_;
   std::vector<LinkRef> links_;             // all whose home this is
   std::map<Route, LinkRef> leaders_;       // those of them that this broker made
   std::map<BrokerId, LinkRef> followers_;  // the links that this shard's partitions send on

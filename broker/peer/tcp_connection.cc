@@ -13,7 +13,6 @@ namespace catamaran::broker {
 namespace {
 
 //   opening --answered--> open --broke, or closed--> ended
-//      |  `--no opening--> replaced (by the other way)
 //      `--refused, or no answer in time--> ended
 //
 // Closed while it's opening, it goes on until the messages that wait are sent.
@@ -30,11 +29,10 @@ class TcpSide final : public FrameReceiver, public std::enable_shared_from_this<
     if (!closed_) events_ = std::make_shared<ConnectionEvents>(std::move(events));
   }
 
-  void Connect(MonotonicTime deadline, FallBack fall_back) {
+  void Connect(MonotonicTime deadline) {
     const auto self = shared_from_this();
     const absl::StatusOr<PeerEndpoint> to = ParsePeerEndpoint(peer_);
     if (!to.ok()) return loop_.Post([self] { self->Fail("that isn't a valid address"); });
-    if (to->channel.empty()) fall_back_ = std::move(fall_back);
     Dial(loop_, to->address.host, to->address.port, deadline,
          [self, deadline, channel = to->channel](absl::StatusOr<Descriptor> socket) {
            if (!socket.ok()) return self->Fail(std::string(socket.status().message()));
@@ -53,7 +51,6 @@ class TcpSide final : public FrameReceiver, public std::enable_shared_from_this<
       return MakeError(Reason::kShuttingDown,
                        Cat("The connection to ", peer_, " is closed. Open a new one."));
     }
-    if (replacement_ != nullptr) return replacement_->SendParts(parts);
     size_t size = 0;
     for (const Buffer& part : parts) size += part.size();
     if (size > message_bytes_max_) {
@@ -82,7 +79,6 @@ class TcpSide final : public FrameReceiver, public std::enable_shared_from_this<
   void Close() {
     closed_ = true;
     events_ = nullptr;
-    replacement_ = nullptr;
     if (open_) CloseStream(linger_);
   }
 
@@ -114,26 +110,14 @@ class TcpSide final : public FrameReceiver, public std::enable_shared_from_this<
 
   void OnAnswer(const std::optional<Opening>& answer) {
     loop_.Cancel(timeout_);
-    if (!answer.has_value()) return Replace();
+    if (!answer.has_value()) {
+      return Fail("the other side doesn't answer as a broker of version 0.2.0 or later does");
+    }
     if (!answer->text.empty()) return Fail(answer->text);
     if (answer->version != kOpeningVersion) return Fail("the other side speaks another version");
     open_ = true;
     for (const auto& parts : std::exchange(waiting_, {})) stream_.lock()->Send(parts);
     if (closed_) Close();
-  }
-
-  void Replace() {
-    CloseStream(Duration(0));
-    ConnectionEvents events;  // they end with the replacement, which this object owns
-    events.on_message = [this](Buffer bytes) { Tell(&ConnectionEvents::on_message, bytes); };
-    events.on_writable = [this] { Tell(&ConnectionEvents::on_writable); };
-    events.on_closed = [this](absl::Status why) { Tell(&ConnectionEvents::on_closed, why); };
-    if (fall_back_) replacement_ = fall_back_(std::move(events));
-    if (replacement_ == nullptr) return Fail("the other side doesn't answer as a broker does");
-    // They fit: both connections have the same limits.
-    for (const auto& parts : std::exchange(waiting_, {})) (void)replacement_->SendParts(parts);
-    if (closed_) Close();
-    if (refused_) Tell(&ConnectionEvents::on_writable);
   }
 
   void Fail(const std::string& why) {
@@ -167,8 +151,6 @@ class TcpSide final : public FrameReceiver, public std::enable_shared_from_this<
   TimerId timeout_ = kNoTimer;
   std::vector<std::vector<Buffer>> waiting_;
   size_t waiting_bytes_ = 0;
-  FallBack fall_back_;
-  std::unique_ptr<Connection> replacement_;
 };
 
 // The owner's handle.
@@ -197,11 +179,10 @@ absl::StatusOr<PeerEndpoint> ParsePeerEndpoint(std::string_view text) {
 }
 
 std::unique_ptr<Connection> ConnectByTcp(EventLoop& loop, const PeerTransportOptions& options,
-                                         const std::string& endpoint, FallBack fall_back,
-                                         ConnectionEvents events) {
+                                         const std::string& endpoint, ConnectionEvents events) {
   auto side = std::make_shared<TcpSide>(loop, options, endpoint);
   side->SetEvents(std::move(events));
-  side->Connect(loop.Now() + options.connect_timeout, std::move(fall_back));
+  side->Connect(loop.Now() + options.connect_timeout);
   return std::make_unique<TcpConnection>(std::move(side), nullptr);
 }
 

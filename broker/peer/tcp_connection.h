@@ -1,7 +1,6 @@
 // One side of a TCP connection between brokers. Call everything on `loop`.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <string>
 
@@ -18,14 +17,8 @@ struct PeerEndpoint {
 };
 absl::StatusOr<PeerEndpoint> ParsePeerEndpoint(std::string_view text);
 
-// Connects in another way. Can return null.
-using FallBack = std::function<std::unique_ptr<Connection>(ConnectionEvents)>;
-
-// If the endpoint has no channel and the other side doesn't answer with an opening, the connection
-// of `fall_back` takes over, with all messages.
 std::unique_ptr<Connection> ConnectByTcp(EventLoop& loop, const PeerTransportOptions& options,
-                                         const std::string& endpoint, FallBack fall_back,
-                                         ConnectionEvents events);
+                                         const std::string& endpoint, ConnectionEvents events);
 
 // Answers the opening that was read from `socket`, and gives the connection to `acceptor`. The
 // connection keeps `place` until it's destroyed.

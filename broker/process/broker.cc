@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/observe/quorum_state.h"
+#include "broker/replica/driver/replica_shard.h"
 #include "metadata/controller/partition_moves.h"
 
 namespace catamaran::broker {
@@ -155,7 +156,7 @@ std::string Broker::CallsAddressOf(BrokerId broker) const {
   const auto known = image->brokers().find(broker);
   if (known == image->brokers().end()) return "";
   const auto endpoint = known->second.endpoints.find(kCallsEndpoint);
-  return endpoint == known->second.endpoints.end() ? known->second.address : endpoint->second;
+  return endpoint == known->second.endpoints.end() ? "" : endpoint->second;
 }
 
 ApiHandlers Broker::handlers() {

@@ -27,12 +27,12 @@
 #include "broker/process/quorum_watch.h"
 #include "broker/process/registration.h"
 #include "metadata/service/metadata_service.h"
+#include "metadata/service/service_options.h"
 #include "storage/data_directory.h"
 
 namespace catamaran::broker {
 
 // The name of the endpoint in a broker's registration for the calls that other brokers forward.
-// Brokers of version 0.1.0 have no such listener, and take calls as clients' ones.
 inline constexpr char kCallsEndpoint[] = "calls";
 
 enum class BrokerPhase : uint8_t {

@@ -4,6 +4,7 @@
 
 #include "broker/config/quorum_setup.h"
 #include "broker/front/kafka/translate.h"
+#include "broker/replica/driver/replica_shard.h"
 #include "broker/runtime/listen.h"
 #include "broker/runtime/logging.h"
 

@@ -15,6 +15,7 @@
 #include "base/thread_executor.h"
 #include "broker/config/quorum_setup.h"
 #include "broker/disks/disk_watch.h"
+#include "broker/front/grpc/forwarded_server.h"
 #include "broker/front/grpc/remote_channels.h"
 #include "broker/front/grpc/server.h"
 #include "broker/front/http/http.h"
@@ -24,6 +25,7 @@
 #include "broker/observe/leadership_log.h"
 #include "broker/observe/led_partitions.h"
 #include "broker/observe/metrics_export.h"
+#include "broker/observe/old_broker_log.h"
 #include "broker/observe/partition_metrics.h"
 #include "broker/observe/probes.h"
 #include "broker/observe/process_gauges.h"
@@ -128,7 +130,8 @@ class BrokerProcessImpl final : public BrokerProcess, private Front {
   std::unique_ptr<Executor> group_executor_;
   std::vector<std::unique_ptr<Executor>> shards_;
   std::unique_ptr<Transport> quorum_transport_;
-  std::vector<std::unique_ptr<grpc::Service>> services_for_brokers_;
+  // Started by its first connection, on the thread of the transport.
+  std::unique_ptr<ForwardedServer> forwarded_server_;
   std::unique_ptr<Transport> replication_transport_;
   std::unique_ptr<RemoteChannels> remote_calls_;
   LeadershipLog leadership_log_{&SystemClock(), &counters_};
@@ -143,8 +146,9 @@ class BrokerProcessImpl final : public BrokerProcess, private Front {
 // After Stop(). ~Broker says why in this order.
 BrokerProcessImpl::~BrokerProcessImpl() {
   http_.reset();
-  // Ends the calls that other brokers forwarded, while the parts that answer them are there.
   replication_transport_.reset();
+  // Ends the calls that other brokers forwarded, while the parts that answer them are there.
+  forwarded_server_.reset();
   pool_.reset();
   metadata_executor_.reset();
   rpc_.reset();
@@ -288,12 +292,12 @@ BrokerSeams BrokerProcessImpl::MakeSeams() {
 }
 
 absl::Status BrokerProcessImpl::MakeBroker() {
-  quorum_transport_ = MakePeerTransport();
-  replication_transport_ = MakeReplicationTransport([this] {
-    services_for_brokers_ = MakeServicesForBrokers(MakeRpcParts());
-    std::vector<grpc::Service*> services;
-    for (const auto& service : services_for_brokers_) services.push_back(service.get());
-    return services;
+  quorum_transport_ = MakePeerTransport({.on_grpc = LogOldBrokers(&SystemClock())});
+  replication_transport_ = MakeReplicationTransport([this](Descriptor connection) {
+    if (forwarded_server_ == nullptr) {
+      forwarded_server_ = ForwardedServer::Start(MakeRpcParts(), kReplicationMessageBytesMax);
+    }
+    forwarded_server_->Serve(std::move(connection));
   });
   RemoteChannelsOptions remote;
   remote.address_of = [this](BrokerId broker) { return broker_->CallsAddressOf(broker); };

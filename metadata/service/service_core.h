@@ -15,10 +15,12 @@
 
 #include "base/mutex.h"
 #include "catamaran/internal/v1/metadata_calls.pb.h"
+#include "metadata/controller/controller.h"
 #include "metadata/service/broker_sessions.h"
 #include "metadata/service/member_calls.h"
 #include "metadata/service/metadata_service.h"
 #include "metadata/service/replicated_image.h"
+#include "metadata/service/service_options.h"
 
 namespace catamaran::metadata {
 

@@ -21,7 +21,7 @@ constexpr size_t kMembershipBytesMax =
     (3 * kVotersMax + kLearnersMax) * (64 + kEndpointsMax * (kEndpointBytesMax + 4));
 
 // membership = bytes* (raft/core/encoding.h)
-void WriteMembership(WireWriter* out, const Membership& membership) {
+void PutMembership(WireWriter* out, const Membership& membership) {
   out->Bytes(EncodeMembership(membership));
 }
 Membership ReadMembership(WireReader* in) {
@@ -128,7 +128,7 @@ void Write(WireWriter* out, const Report& body) {
   out->Uuid16(body.cluster.uuid);
   out->Unsigned(body.founders.size());
   for (BrokerId founder : body.founders) out->Number(founder.value());
-  WriteMembership(out, body.membership);
+  PutMembership(out, body.membership);
   out->Byte(body.leader ? 1 : 0);
   if (body.leader) out->Id(*body.leader);
   out->Unsigned(body.hints.size());
@@ -168,7 +168,7 @@ bool Read(WireReader* in, const Buffer&, Report* body) {
 // pledge = cluster uuid, membership
 void Write(WireWriter* out, const Pledge& body) {
   out->Uuid16(body.cluster.uuid);
-  WriteMembership(out, body.membership);
+  PutMembership(out, body.membership);
 }
 bool Read(WireReader* in, const Buffer&, Pledge* body) {
   body->cluster = ClusterId{in->Uuid16()};

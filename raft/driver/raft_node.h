@@ -28,19 +28,13 @@
 #include "raft/core/quorum_keeper.h"
 #include "raft/core/raft.h"
 #include "raft/driver/founding.h"
+#include "raft/driver/leadership.h"
 #include "raft/driver/state_machine.h"
 #include "raft/store/log_store.h"
 
 namespace catamaran::raft {
 
 // The current leader, as far as this node knows.
-struct Leadership {
-  Term term;
-  bool leads = false;               // this node is the leader
-  std::optional<ReplicaId> leader;  // this node's own id if it leads
-  bool operator==(const Leadership&) const = default;
-};
-
 struct RaftNodeOptions {
   ReplicaId self;
   std::string listen_endpoint;

@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "broker/front/api/topic_api.h"
 #include "broker/node/node.h"
+#include "broker/replica/driver/replica_shard.h"
 #include "metadata/service/metadata_service.h"
 #include "storage/sync_service.h"
 #include "tests/metadata/sim_member.h"

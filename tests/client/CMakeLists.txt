@@ -1,30 +1,21 @@
+add_subdirectory(cli)
+
 catamaran_library(
-  NAME catamaran_client_testing
-  SOURCES broker_process.cc
-  DEPS catamaran_client)
-if(TARGET catamarand)
-  catamaran_test(
-    NAME client_broker_test
-    SOURCES client_broker_test.cc
-    DEPS catamaran_client catamaran_client_testing)
-  target_compile_definitions(client_broker_test PRIVATE CATAMARAND="$<TARGET_FILE:catamarand>")
-  add_dependencies(client_broker_test catamarand)
-  # It measures delays of a hundredth of a second, which another test on the same processors would make, too.
-  set_tests_properties(client_broker_test PROPERTIES RUN_SERIAL TRUE)
-  catamaran_test(
-    NAME client_group_consumer_test
-    SOURCES group_consumer_test.cc
-    DEPS catamaran_client catamaran_client_testing)
-  target_compile_definitions(client_group_consumer_test PRIVATE CATAMARAND="$<TARGET_FILE:catamarand>")
-  add_dependencies(client_group_consumer_test catamarand)
-endif()
+  NAME catamaran_client_fakes
+  SOURCES core/fake_cluster.cc member/model_coordinator.cc
+  DEPS catamaran_client_core GTest::gtest)
 catamaran_test(
-  NAME client_rpc_test
-  SOURCES append_connection_test.cc executor_test.cc rpc_test.cc
-  DEPS catamaran_client
-  GRPC)
+  NAME client_core_test
+  FOLDERS core examples member
+  DEPS catamaran_client_fakes catamaran_example_telemetry)
+
+catamaran_library(NAME catamaran_client_testing COLD broker_process.cc DEPS catamaran_client)
 catamaran_test(
-  NAME client_admin_quorum_test
-  SOURCES admin_quorum_test.cc
-  DEPS catamaran_client catamaran_broker_rpc catamaran_raft_driver catamaran_raft_rocks
+  NAME client_test
+  SOURCES cli/quorum_cli_test.cc
+  FOLDERS driver rpc
+  DEPS catamaran_broker_rpc catamaran_client_testing catamaran_raft_rocks
   GRPC)
+target_compile_definitions(client_test PRIVATE CATAMARAND="$<TARGET_FILE:catamarand>" CATAMARAN="$<TARGET_FILE:catamaran>")
+add_dependencies(client_test catamaran catamarand)
+catamaran_test(NAME cli_test FOLDERS cli DEPS catamaran_cli_text)

@@ -19,7 +19,7 @@ std::string Write(const std::vector<LinkMessage>& messages) {
 void RunOne(std::string_view bytes) {
   const auto messages = ParseFrame(Buffer::Copy(bytes));
   if (!messages.ok()) return;
-  // A flag may be any number but 0 the first time, and a refusal too long.
+  // A flag may be any number but 0 the first time.
   const std::string frame = Write(*messages);
   const auto again = ParseFrame(Buffer::Copy(frame));
   CATAMARAN_CHECK(again.ok() && Write(*again) == frame, "what we write comes back");

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "metadata/service/metadata_service.h"
+#include "metadata/service/service_options.h"
 #include "tests/raft/store/sim_store.h"
 #include "tests/sim/sim_executor.h"
 #include "tests/sim/sim_network.h"

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "broker/replica/driver/replica_shard.h"
 #include "metadata/image/broker_list.h"
 #include "storage/segment/segment.h"
 

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/batch/batch.h"
 #include "base/file_system.h"
+#include "broker/replica/driver/replica_shard.h"
 #include "storage/segment/segment.h"
 
 namespace catamaran::sim {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "broker/replica/driver/replica_shard.h"
 #include "storage/segment/cache_pool.h"
 #include "tests/sim/fault_driver.h"
 #include "tests/sim/replica_checker.h"

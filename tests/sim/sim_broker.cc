@@ -158,10 +158,7 @@ void SimBroker::MakeBroker() {
                             metadata::RegisterBrokerCommand* command) {
     command->address = BrokerAddress(id_.value());
     command->endpoints[broker::kReplicationEndpoint] = replication;
-    // Without it, followers use one link for the whole broker, as to version 0.1.0.
-    if (plan_.brokers > 1 && !random_.OneIn(4)) {
-      command->endpoints[broker::ShardsEndpoint(life_->shards.size())] = replication;
-    }
+    command->endpoints[broker::ShardsEndpoint(life_->shards.size())] = replication;
     command->rack = BrokerRack(id_.value());
   };
   life.broker = std::make_unique<broker::Broker>(Seams(), std::move(options), random_.Fork());

@@ -12,6 +12,7 @@
 #include "broker/metrics/metrics.h"
 #include "broker/process/broker.h"
 #include "metadata/service/metadata_service.h"
+#include "metadata/service/service_options.h"
 #include "storage/data_directory.h"
 #include "tests/raft/store/sim_store.h"
 #include "tests/sim/saboteur.h"

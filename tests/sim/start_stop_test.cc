@@ -20,8 +20,8 @@ using broker::BrokerPhase;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr int32_t kPartitions = 6;
-constexpr char kTopic[] = "t";
+constexpr int32_t kStartedPartitions = 6;
+constexpr char kStartedTopic[] = "t";
 constexpr BrokerPhase kStartPhases[] = {BrokerPhase::kListening,   BrokerPhase::kLoadingMetadata,
                                         BrokerPhase::kRegistering, BrokerPhase::kOpeningLogs,
                                         BrokerPhase::kUnfencing,   BrokerPhase::kServing};
@@ -54,8 +54,8 @@ class StartStopTest : public testing::Test {
   }
   void CreateTopic() {
     metadata::CreateTopicCommand create;
-    create.name = kTopic;
-    create.partition_count = kPartitions;
+    create.name = kStartedTopic;
+    create.partition_count = kStartedPartitions;
     create.replication_factor = 3;
     std::optional<absl::Status> created;
     At(1).metadata()->Submit(
@@ -67,12 +67,12 @@ class StartStopTest : public testing::Test {
   // Stores the next value in each partition, acknowledged by all in-sync replicas. While leadership
   // moves, a partition can reject it, and an attempt with an unknown outcome can store it twice.
   void Produce() {
-    for (int32_t partition = 0; partition < kPartitions; ++partition) {
+    for (int32_t partition = 0; partition < kStartedPartitions; ++partition) {
       bool stored = false;
       const MonotonicTime end = world_.Now() + seconds(30);
       while (!stored && world_.Now() < end) {
         v1::ProduceRequest request;
-        request.set_topic(kTopic);
+        request.set_topic(kStartedTopic);
         request.set_partition(partition);
         request.add_records()->set_value(absl::StrCat(produced_));
         const auto answer = Await<v1::ProduceResponse>([&](auto reply) {
@@ -88,12 +88,12 @@ class StartStopTest : public testing::Test {
   // Through broker 3, which might forward the call. A new leader serves the last records only once
   // its followers have confirmed them.
   void ExpectAllRecords() {
-    for (int32_t partition = 0; partition < kPartitions; ++partition) {
+    for (int32_t partition = 0; partition < kStartedPartitions; ++partition) {
       std::set<std::string> values;
       const MonotonicTime end = world_.Now() + seconds(10);
       while (std::ssize(values) < produced_ && world_.Now() < end) {
         v1::FetchRequest request;
-        request.set_topic(kTopic);
+        request.set_topic(kStartedTopic);
         request.set_partition(partition);
         request.set_offset(0);
         const auto page = Await<v1::FetchResponse>([&](auto reply) {
@@ -120,7 +120,8 @@ class StartStopTest : public testing::Test {
   // By its own image: that of another broker can be behind.
   int LedBy(int broker) {
     int led = 0;
-    for (const auto& partition : At(broker).metadata()->image()->FindTopic(kTopic)->partitions) {
+    for (const auto& partition :
+         At(broker).metadata()->image()->FindTopic(kStartedTopic)->partitions) {
       led += partition.leader == BrokerId(broker) ? 1 : 0;
     }
     return led;

@@ -93,7 +93,7 @@ LIBRARIES = [
     (r"CLI/", ["broker", "client/cli", "client/examples"]),
     (r"nlohmann/", ["broker", "client/cli", "client/examples"]),
     (r"grpcpp/|grpc\+\+/|grpc/", [
-        "broker", "broker/peer", "broker/front/grpc", "broker/runtime", "client/rpc", "client/driver", "client/cli",
+        "broker", "broker/front/grpc", "broker/runtime", "client/rpc", "client/driver", "client/cli",
         "client/examples"
     ]),
     (r"zstd|lz4|snappy|zlib\.h", ["base/batch"]),

@@ -41,7 +41,7 @@ struct GatheredOffsets {
   Reply<v1::ListOffsetsResponse> reply;
 };
 
-void ToProto(const FoundOffset& found, OffsetResult* result) {
+void SetFound(const FoundOffset& found, OffsetResult* result) {
   result->set_offset(found.offset.value());
   result->set_timestamp_ms(found.timestamp.value());
   result->set_leader_epoch(found.leader_epoch.value());
@@ -141,7 +141,7 @@ void BatchApi::ListOffsets(const CallContext& call, v1::ListOffsetsRequest reque
     }
     const auto fill = [gather, i](const absl::StatusOr<FoundOffset>& found) {
       if (found.ok()) {
-        ToProto(*found, gather->result(i));
+        SetFound(*found, gather->result(i));
       } else {
         ToProto(found.status(), gather->result(i)->mutable_error());
       }

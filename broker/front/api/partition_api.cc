@@ -11,6 +11,7 @@
 #include "base/mutex.h"
 #include "base/text.h"
 #include "broker/front/api/proto_convert.h"
+#include "broker/replica/driver/replica_shard.h"
 #include "metadata/controller/rebalance.h"
 
 namespace catamaran::broker {

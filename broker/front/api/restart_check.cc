@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "broker/front/api/cluster_health.h"
 #include "broker/front/api/cluster_tally.h"
+#include "metadata/image/partition_rules.h"
 
 namespace catamaran::broker {
 namespace {

@@ -14,10 +14,6 @@ enum class Listener : uint8_t {
   kBrokers,  // calls that other brokers forward; they name the original caller
 };
 
-// Metadata key of a forwarded call, on any listener. It only keeps the call from being forwarded
-// again, and grants nothing: any client can set it. Brokers of version 0.1.0 send their calls
-// so.
-inline constexpr char kForwardedKey[] = "catamaran-forwarded";
 // Metadata key of the original caller (catamaran.internal.v1.Caller). Read on the brokers' listener
 // only.
 inline constexpr char kCallerKey[] = "catamaran-caller-bin";

@@ -3,10 +3,16 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "base/batch/inflate.h"
+#include "base/check.h"
+#include "grpcpp/impl/codegen/proto_utils.h"
+#include "grpcpp/support/proto_buffer_reader.h"
 
 namespace catamaran::broker {
 namespace {
+
+using MessageTraits = grpc::SerializationTraits<google::protobuf::Message>;
 
 // Only this class of gRPC can see whether a message was compressed.
 class CompressionReader : public grpc::ProtoBufferReader {
@@ -46,6 +52,31 @@ absl::Status Inflate(size_t bytes_max, grpc::ByteBuffer* bytes) {
   return MakeError(Reason::kInvalidArgument,
                    "The request can't be decompressed, because its bytes are damaged. It was "
                    "rejected. Send it again, or send it uncompressed.");
+}
+
+RequestSize SizeOf(const MessageSizes& sizes, grpc::ByteBuffer* bytes) {
+  grpc::ProtoBufferReader reader(bytes);
+  if (!reader.status().ok()) return {};  // Decode() tells
+  return {static_cast<int64_t>(bytes->Length()), static_cast<int64_t>(sizes.DecodedBytes(&reader))};
+}
+
+absl::Status Decode(grpc::ByteBuffer* bytes, google::protobuf::Message* request) {
+  if (MessageTraits::Deserialize(bytes, request).ok()) return absl::OkStatus();
+  const std::string& name = request->GetDescriptor()->full_name();
+  return MakeError(
+      Reason::kInvalidArgument,
+      absl::StrCat("The request isn't a valid ", name,
+                   ": its bytes are damaged, or one of its texts isn't UTF-8. Keys and values of "
+                   "records can be any bytes; names and keys of headers are text."),
+      {{"message", name}});
+}
+
+grpc::ByteBuffer Encode(const google::protobuf::Message& response) {
+  grpc::ByteBuffer bytes;
+  bool own;  // always
+  const grpc::Status status = MessageTraits::Serialize(response, &bytes, &own);
+  CATAMARAN_CHECK(status.ok(), "a message of ours can be encoded");
+  return bytes;
 }
 
 grpc::ByteBuffer Encode(FetchAnswer answer) {

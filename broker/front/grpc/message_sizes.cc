@@ -9,7 +9,6 @@
 namespace catamaran::broker {
 namespace {
 
-using google::protobuf::Descriptor;
 using google::protobuf::FieldDescriptor;
 using google::protobuf::internal::WireFormatLite;
 using google::protobuf::io::CodedInputStream;
@@ -36,7 +35,7 @@ size_t NumberBytes(const FieldDescriptor& field) {
   }
 }
 
-size_t ObjectBytes(const Descriptor& type) {
+size_t ObjectBytes(const google::protobuf::Descriptor& type) {
   return google::protobuf::MessageFactory::generated_factory()
       ->GetPrototype(&type)
       ->SpaceUsedLong();
@@ -44,9 +43,9 @@ size_t ObjectBytes(const Descriptor& type) {
 
 }  // namespace
 
-MessageSizes::MessageSizes(const Descriptor& type) : root_(Add(type)) {}
+MessageSizes::MessageSizes(const google::protobuf::Descriptor& type) : root_(Add(type)) {}
 
-const MessageSizes::Type* MessageSizes::Add(const Descriptor& type) {
+const MessageSizes::Type* MessageSizes::Add(const google::protobuf::Descriptor& type) {
   const auto [it, is_new] = types_.try_emplace(&type);
   if (!is_new) return &it->second;
   std::vector<Field>& fields = it->second.fields;

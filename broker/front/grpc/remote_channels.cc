@@ -204,7 +204,6 @@ RemoteCalls::CancelCall RemoteChannels::Call(BrokerId broker, Method method, con
   call->reply = std::move(reply);
   const grpc::Slice slice(request);
   call->request = grpc::ByteBuffer(&slice, 1);
-  call->context.AddMetadata(kForwardedKey, "1");
   call->context.AddMetadata(kCallerKey, EncodeCaller(caller));
   const Duration left =
       std::clamp<Duration>(deadline - clock_->Now(), Duration(0), Duration(kRemoteCallTimeMax));

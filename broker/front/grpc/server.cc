@@ -32,14 +32,6 @@ constexpr int kKeepaliveTimeoutMs = 60'000;
 // A backstop above our own accounting, loose enough that gRPC doesn't shrink its windows.
 constexpr int64_t kQuotaPerInflight = 4;
 
-std::shared_ptr<const RpcShared> Share(const RpcParts& parts, Listener listener) {
-  return std::make_shared<RpcShared>(RpcShared{.clock = parts.clock,
-                                               .counters = parts.counters,
-                                               .handlers = parts.handlers,
-                                               .admission = parts.admission,
-                                               .listener = listener});
-}
-
 class RpcServerImpl final : public RpcServer {
  public:
   ~RpcServerImpl() override { Shutdown(Duration(0)); }
@@ -48,7 +40,7 @@ class RpcServerImpl final : public RpcServer {
     StartGrpcPollers();
     grpc::EnableDefaultHealthCheckService(true);
     if (options.reflection) grpc::reflection::InitProtoReflectionServerBuilderPlugin();
-    services_ = MakeServices(Share(parts, Listener::kClients));
+    services_ = MakeServices(parts, Listener::kClients);
 
     grpc::ServerBuilder builder;
     builder.AddListeningPort(options.listen_address, grpc::InsecureServerCredentials(), &port_);
@@ -121,10 +113,6 @@ class RpcServerImpl final : public RpcServer {
 };
 
 }  // namespace
-
-std::vector<std::unique_ptr<grpc::Service>> MakeServicesForBrokers(const RpcParts& parts) {
-  return MakeServices(Share(parts, Listener::kBrokers));
-}
 
 absl::StatusOr<std::unique_ptr<RpcServer>> RpcServer::Start(const RpcOptions& options,
                                                             const RpcParts& parts) {

@@ -5,14 +5,12 @@
 #include <cstdint>
 #include <memory>
 #include <string>
-#include <vector>
 
 #include "absl/status/statusor.h"
 #include "base/clock.h"
 #include "broker/front/admission.h"
 #include "broker/front/api/handlers.h"
 #include "broker/metrics/metrics.h"
-#include "grpcpp/impl/codegen/service_type.h"
 
 namespace catamaran::broker {
 
@@ -29,10 +27,6 @@ struct RpcParts {
   std::shared_ptr<Admission> admission;  // its message size limit is also the server's
   ApiHandlers handlers;
 };
-
-// The same services for the listener on which other brokers forward calls: there, a call names its
-// original caller. Each must live as long as the server that offers it.
-std::vector<std::unique_ptr<grpc::Service>> MakeServicesForBrokers(const RpcParts& parts);
 
 // Thread-safe.
 class RpcServer {

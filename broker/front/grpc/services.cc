@@ -1,114 +1,108 @@
-// The services are made from the table of methods (broker/methods/methods.h).
+// The services are made from the table of methods (broker/methods/methods.h). Their methods get and
+// return bytes, so that the broker can refuse a request before it decodes it.
 #include "broker/front/grpc/services.h"
 
+#include <deque>
+#include <string>
 #include <type_traits>
 #include <utility>
 
+#include "base/text.h"
 #include "broker/front/grpc/stream_call.h"
+#include "broker/front/grpc/unary_call.h"
 #include "broker/front/grpc/watch_call.h"
-#include "catamaran/v1/batch_service.grpc.pb.h"
-#include "catamaran/v1/broker_service.grpc.pb.h"
-#include "catamaran/v1/cluster_service.grpc.pb.h"
-#include "catamaran/v1/config_service.grpc.pb.h"
-#include "catamaran/v1/consumer_service.grpc.pb.h"
-#include "catamaran/v1/group_service.grpc.pb.h"
-#include "catamaran/v1/partition_service.grpc.pb.h"
-#include "catamaran/v1/producer_service.grpc.pb.h"
-#include "catamaran/v1/quorum.grpc.pb.h"
-#include "catamaran/v1/topic_service.grpc.pb.h"
+#include "grpcpp/impl/codegen/server_callback_handlers.h"
 
 namespace catamaran::broker {
 namespace {
 
 using grpc::ByteBuffer;
 using grpc::CallbackServerContext;
-using grpc::ServerBidiReactor;
-using grpc::ServerUnaryReactor;
-using grpc::ServerWriteReactor;
+using grpc::internal::RpcMethod;
 
-// A generated service whose methods get and return bytes, so that the broker can refuse a request
-// before it decodes it. `Methods`: its WithRawCallbackMethod_..., one for each method.
-template <class Service, template <class> class... Methods>
-struct BytesService {
-  using Type = Service;
+// Registers its methods as the code that gRPC generates does. That code would add the templates of
+// every other way to call each method, which take longer to compile than the whole front.
+class BytesService final : public grpc::Service {
+ public:
+  explicit BytesService(std::shared_ptr<const RpcShared> shared) : shared_(std::move(shared)) {}
+
+  template <class Api, class Request, class Response>
+  void AddUnary(Method method, Api* api,
+                void (Api::*handler)(const CallContext&, Request, Reply<Response>)) {
+    Add(method, RpcMethod::NORMAL_RPC,
+        new grpc::internal::CallbackUnaryHandler<ByteBuffer, ByteBuffer>(
+            [=, this](CallbackServerContext* context, const ByteBuffer* in, ByteBuffer* out) {
+              return ServeUnary(shared_, method, context, in, out, api, handler);
+            }));
+  }
+
+  template <class Request, class Response, class Open>
+  void AddStream(Method method, Open open) {
+    Add(method, RpcMethod::BIDI_STREAMING,
+        new grpc::internal::CallbackBidiHandler<ByteBuffer, ByteBuffer>(
+            [=, this](CallbackServerContext* context) {
+              return new StreamReactor<Request, Response>(shared_, method, context, open);
+            }));
+  }
+
+  void AddWatch(Method method) {
+    Add(method, RpcMethod::SERVER_STREAMING,
+        new grpc::internal::CallbackServerStreamingHandler<ByteBuffer, ByteBuffer>(
+            [this](CallbackServerContext* context, const ByteBuffer* request) {
+              return new WatchReactor(shared_, context, const_cast<ByteBuffer*>(request));
+            }));
+  }
+
+ private:
+  void Add(Method method, RpcMethod::RpcType type, grpc::internal::MethodHandler* handler) {
+    paths_.push_back(Cat("/", InfoOf(method).full_name));
+    AddMethod(new grpc::internal::RpcServiceMethod(paths_.back().c_str(), type, nullptr));
+    MarkMethodRawCallback(static_cast<int>(paths_.size()) - 1, handler);
+  }
+
+  const std::shared_ptr<const RpcShared> shared_;
+  std::deque<std::string> paths_;  // gRPC keeps pointers to them
 };
-template <class Service, template <class> class First, template <class> class... Rest>
-struct BytesService<Service, First, Rest...> {
-  using Type = First<typename BytesService<Service, Rest...>::Type>;
-};
-
-#define CATAMARAN_RAW_METHOD(service, method, ...) , v1::service::WithRawCallbackMethod_##method
-
-#define CATAMARAN_SERVE(service, method, kind, handler, ...) \
-  CATAMARAN_SERVE_##kind(method, shared_->handlers.handler)
-#define CATAMARAN_SERVE_Unary(method, handler)                                          \
-  ServerUnaryReactor* method(CallbackServerContext* context, const ByteBuffer* request, \
-                             ByteBuffer* response) override {                           \
-    using Api = std::remove_pointer_t<std::remove_const_t<decltype(handler)>>;          \
-    return ServeUnary(shared_, Method::k##method, context, request, response, handler,  \
-                      &Api::method);                                                    \
-  }
-#define CATAMARAN_SERVE_Stream(method, handler)                                                \
-  ServerBidiReactor<ByteBuffer, ByteBuffer>* method(CallbackServerContext* context) override { \
-    return new StreamReactor<v1::method##Request, v1::method##Response>(                       \
-        shared_, Method::k##method, context,                                                   \
-        [this](const CallContext& call,                                                        \
-               std::shared_ptr<StreamWriter<v1::method##Response>> writer) {                   \
-          return handler->method(call, std::move(writer));                                     \
-        });                                                                                    \
-  }
-#define CATAMARAN_SERVE_Watch(method, handler)                                   \
-  ServerWriteReactor<ByteBuffer>* method(CallbackServerContext* context,         \
-                                         const ByteBuffer* request) override {   \
-    return new WatchReactor(shared_, context, const_cast<ByteBuffer*>(request)); \
-  }
-
-#define CATAMARAN_HAS_HANDLER(service, method, kind, handler, ...) \
-  &&shared->handlers.handler != nullptr
-
-#define CATAMARAN_GRPC_SERVICE(service, methods)                                        \
-  class service##Impl final                                                             \
-      : public BytesService<v1::service::Service methods(CATAMARAN_RAW_METHOD)>::Type { \
-   public:                                                                              \
-    explicit service##Impl(std::shared_ptr<const RpcShared> shared)                     \
-        : shared_(std::move(shared)) {}                                                 \
-    static bool IsServed(const std::shared_ptr<const RpcShared>& shared) {              \
-      return true methods(CATAMARAN_HAS_HANDLER);                                       \
-    }                                                                                   \
-    methods(CATAMARAN_SERVE)                                                            \
-                                                                                        \
-        private : const std::shared_ptr<const RpcShared> shared_;                       \
-  };
-
-CATAMARAN_GRPC_SERVICE(ProducerService, CATAMARAN_PRODUCER_SERVICE)
-CATAMARAN_GRPC_SERVICE(ConsumerService, CATAMARAN_CONSUMER_SERVICE)
-CATAMARAN_GRPC_SERVICE(BatchService, CATAMARAN_BATCH_SERVICE)
-CATAMARAN_GRPC_SERVICE(GroupService, CATAMARAN_GROUP_SERVICE)
-CATAMARAN_GRPC_SERVICE(TopicService, CATAMARAN_TOPIC_SERVICE)
-CATAMARAN_GRPC_SERVICE(ClusterService, CATAMARAN_CLUSTER_SERVICE)
-CATAMARAN_GRPC_SERVICE(QuorumService, CATAMARAN_QUORUM_SERVICE)
-CATAMARAN_GRPC_SERVICE(BrokerService, CATAMARAN_BROKER_SERVICE)
-CATAMARAN_GRPC_SERVICE(ConfigService, CATAMARAN_CONFIG_SERVICE)
-CATAMARAN_GRPC_SERVICE(PartitionService, CATAMARAN_PARTITION_SERVICE)
-
-template <class... Services>
-std::vector<std::unique_ptr<grpc::Service>> MakeServed(
-    const std::shared_ptr<const RpcShared>& shared) {
-  std::vector<std::unique_ptr<grpc::Service>> services;
-  const auto add = [&](std::unique_ptr<grpc::Service> service) {
-    if (service != nullptr) services.push_back(std::move(service));
-  };
-  (add(Services::IsServed(shared) ? std::make_unique<Services>(shared) : nullptr), ...);
-  return services;
-}
 
 }  // namespace
 
-std::vector<std::unique_ptr<grpc::Service>> MakeServices(
-    const std::shared_ptr<const RpcShared>& shared) {
-  return MakeServed<ProducerServiceImpl, ConsumerServiceImpl, BatchServiceImpl, GroupServiceImpl,
-                    TopicServiceImpl, ClusterServiceImpl, QuorumServiceImpl, BrokerServiceImpl,
-                    ConfigServiceImpl, PartitionServiceImpl>(shared);
+#define CATAMARAN_HAS_HANDLER(service, method, kind, handler, ...) &&handlers.handler != nullptr
+#define CATAMARAN_ADD(service, method, kind, handler, ...) \
+  CATAMARAN_ADD_##kind(method, handlers.handler);
+#define CATAMARAN_ADD_Unary(method, api) \
+  added->AddUnary(Method::k##method, api, &std::remove_cvref_t<decltype(*api)>::method)
+#define CATAMARAN_ADD_Stream(method, api)                                   \
+  added->AddStream<v1::method##Request, v1::method##Response>(              \
+      Method::k##method, [to = api](const CallContext& call, auto writer) { \
+        return to->method(call, std::move(writer));                         \
+      })
+#define CATAMARAN_ADD_Watch(method, api) added->AddWatch(Method::k##method)
+#define CATAMARAN_ADD_SERVICE(methods)                   \
+  if (true methods(CATAMARAN_HAS_HANDLER)) {             \
+    auto added = std::make_unique<BytesService>(shared); \
+    methods(CATAMARAN_ADD);                              \
+    services.push_back(std::move(added));                \
+  }
+
+std::vector<std::unique_ptr<grpc::Service>> MakeServices(const RpcParts& parts, Listener listener) {
+  const ApiHandlers& handlers = parts.handlers;
+  const auto shared = std::make_shared<const RpcShared>(RpcShared{.clock = parts.clock,
+                                                                  .counters = parts.counters,
+                                                                  .handlers = handlers,
+                                                                  .admission = parts.admission,
+                                                                  .listener = listener});
+  std::vector<std::unique_ptr<grpc::Service>> services;
+  CATAMARAN_ADD_SERVICE(CATAMARAN_PRODUCER_SERVICE)
+  CATAMARAN_ADD_SERVICE(CATAMARAN_CONSUMER_SERVICE)
+  CATAMARAN_ADD_SERVICE(CATAMARAN_BATCH_SERVICE)
+  CATAMARAN_ADD_SERVICE(CATAMARAN_GROUP_SERVICE)
+  CATAMARAN_ADD_SERVICE(CATAMARAN_TOPIC_SERVICE)
+  CATAMARAN_ADD_SERVICE(CATAMARAN_CLUSTER_SERVICE)
+  CATAMARAN_ADD_SERVICE(CATAMARAN_QUORUM_SERVICE)
+  CATAMARAN_ADD_SERVICE(CATAMARAN_BROKER_SERVICE)
+  CATAMARAN_ADD_SERVICE(CATAMARAN_CONFIG_SERVICE)
+  CATAMARAN_ADD_SERVICE(CATAMARAN_PARTITION_SERVICE)
+  return services;
 }
 
 }  // namespace catamaran::broker

@@ -4,13 +4,13 @@
 #include <memory>
 #include <vector>
 
-#include "broker/front/grpc/unary_call.h"
+#include "broker/front/grpc/callers.h"
+#include "broker/front/grpc/server.h"
 #include "grpcpp/impl/codegen/service_type.h"
 
 namespace catamaran::broker {
 
 // Those services whose handlers are all there. Each must live as long as the server.
-std::vector<std::unique_ptr<grpc::Service>> MakeServices(
-    const std::shared_ptr<const RpcShared>& shared);
+std::vector<std::unique_ptr<grpc::Service>> MakeServices(const RpcParts& parts, Listener listener);
 
 }  // namespace catamaran::broker

@@ -2,13 +2,12 @@
 #pragma once
 
 #include <algorithm>
-#include <atomic>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "base/error.h"
-#include "base/mutex.h"
 #include "broker/front/admission.h"
 #include "broker/front/api/handlers.h"
 #include "broker/front/api/remote_calls.h"
@@ -48,114 +47,61 @@ struct RpcShared {
     CallContext call;
     call.deadline = DeadlineOf(context, *clock);
     call.caller = CallerOf(context, listener);
-    call.forwarded =
-        listener == Listener::kBrokers || context.client_metadata().count(kForwardedKey) > 0;
+    call.forwarded = listener == Listener::kBrokers;
     return call;
   }
 };
 
-// Thread-safe. gRPC runs this call's reactions on its own threads, never within TryCancel(). But
-// TryCancel() might run the handler of a new call, which might then need room, too.
-class UntakenAnswer final : public Admission::Untaken {
+// Owned by gRPC: deletes itself in OnDone, after Answer() or End().
+class UnaryCall final : public grpc::ServerUnaryReactor {
  public:
-  explicit UntakenAnswer(grpc::CallbackServerContext* context) : context_(context) {}
-  void GiveUp() override {
-    if (given_up_.exchange(true)) return;
-    MutexLock lock(&mu_);
-    if (context_ != nullptr) context_->TryCancel();
-  }
-  void Done() {  // the context is gone afterwards
-    MutexLock lock(&mu_);
-    context_ = nullptr;
-  }
+  UnaryCall(std::shared_ptr<const RpcShared> shared, Method method,
+            grpc::CallbackServerContext* context, grpc::ByteBuffer* response);
 
- private:
-  std::atomic<bool> given_up_{false};
-  Mutex mu_;
-  grpc::CallbackServerContext* context_ ABSL_GUARDED_BY(mu_);
-};
+  // Takes a credit, decodes `bytes` and frees them. nullopt: the call was refused, and has ended.
+  std::optional<CallContext> Begin(const MessageSizes& sizes, grpc::ByteBuffer* bytes,
+                                   google::protobuf::Message* request);
+  // One of these, once, on any thread.
+  void Answer(grpc::ByteBuffer bytes);
+  void End(const absl::Status& status);
 
-// Owned by gRPC: deletes itself in OnDone.
-class UnaryReactor final : public grpc::ServerUnaryReactor {
- public:
-  UnaryReactor(grpc::CallbackServerContext* context, std::shared_ptr<CallCancellation> cancellation)
-      : context_(context), cancellation_(std::move(cancellation)) {}
   // Neither reaction blocks. Otherwise gRPC would wake one more thread for each.
   bool InternalInlineable() override { return true; }
   void OnCancel() override { cancellation_->Cancel(); }
-  void OnDone() override {
-    if (untaken_ != nullptr) untaken_->Done();
-    delete this;
-  }
-  // Accounts an answer of `bytes` until gRPC has handed it to the connection.
-  absl::Status HoldUntilSent(Admission& admission, const std::string& connection, int64_t bytes) {
-    untaken_ = std::make_shared<UntakenAnswer>(context_);
-    CATAMARAN_ASSIGN_OR_RETURN(answer_, admission.AdmitAnswer(connection, bytes, untaken_));
-    return absl::OkStatus();
-  }
+  void OnDone() override;
 
  private:
+  class UntakenAnswer;
+
+  const std::shared_ptr<const RpcShared> shared_;
+  const Method method_;
   grpc::CallbackServerContext* const context_;
+  grpc::ByteBuffer* const response_;
+  const MonotonicTime start_;
+  const std::string connection_;
+  const std::shared_ptr<CallCancellation> cancellation_ = std::make_shared<CallCancellation>();
+  std::optional<Admission::Ticket> ticket_;
+  // An answer with records is accounted until gRPC has handed it to the connection.
   std::shared_ptr<UntakenAnswer> untaken_;
   StreamCredit answer_;
-  const std::shared_ptr<CallCancellation> cancellation_;
 };
 
-// Whether an answer of `method` can be large, and can be withheld since the call has no effect.
-constexpr bool AnswersWithRecords(Method method) {
-  return method == Method::kFetch || method == Method::kFetchBatches;
-}
-
-// Calls `(api->*handler)(call, request, reply)`. gRPC owns the bytes and keeps them until Finish(),
-// which the reply calls exactly once. The request's bytes are freed after decoding, since nothing
-// else reads them.
+// Calls `(api->*handler)(call, request, reply)`. It's compiled for each method, so all that doesn't
+// depend on the types is in UnaryCall.
 template <class Api, class Request, class Response>
-grpc::ServerUnaryReactor* ServeUnary(const std::shared_ptr<const RpcShared>& shared, Method method,
-                                     grpc::CallbackServerContext* context,
-                                     const grpc::ByteBuffer* request, grpc::ByteBuffer* response,
-                                     Api* api,
-                                     void (Api::*handler)(const CallContext&, Request,
-                                                          Reply<Response>)) {
-  const MonotonicTime start = shared->clock->Now();
-  const std::string connection = context->peer();
-  CallContext call = shared->CallOf(*context);
-  call.cancellation = std::make_shared<CallCancellation>();
-  auto* reactor = new UnaryReactor(context, call.cancellation);
-  auto refuse = [&](const absl::Status& status) {
-    shared->counters->CountCall(method, static_cast<int>(status.code()), Duration(0));
-    reactor->Finish(ToGrpcStatus(status));
-    return reactor;
-  };
-  auto* bytes = const_cast<grpc::ByteBuffer*>(request);
-  const absl::Status inflated = Inflate(shared->admission->message_bytes_max(), bytes);
-  if (!inflated.ok()) return refuse(inflated);
-  absl::StatusOr<Admission::Ticket> ticket = shared->admission->AdmitCall(
-      connection, SizeOf<Request>(bytes),
-      InfoOf(method).needs_metadata ? Admission::Needs::kMetadata : Admission::Needs::kNothing);
-  if (!ticket.ok()) return refuse(ticket.status());
-  absl::StatusOr<Request> message = Decode<Request>(bytes);
-  if (!message.ok()) return refuse(message.status());
-  (api->*handler)(
-      call, *std::move(message),
-      Reply<Response>([shared, method, start, reactor, response, connection,
-                       ticket = *std::move(ticket)](absl::StatusOr<Response> result) mutable {
-        if (AnswersWithRecords(method) && result.ok()) {
-          absl::Status held = reactor->HoldUntilSent(*shared->admission, connection,
-                                                     static_cast<int64_t>(result->ByteSizeLong()));
-          if (!held.ok()) result = std::move(held);
-        }
-        shared->counters->CountCall(method, static_cast<int>(result.status().code()),
-                                    shared->clock->Now() - start);
-        // The credit is back before the client can know that the call has ended.
-        { Admission::Ticket returned = std::move(ticket); }
-        if (result.ok()) {
-          *response = Encode(*std::move(result));
-          reactor->Finish(grpc::Status::OK);
-        } else {
-          reactor->Finish(ToGrpcStatus(result.status()));
-        }
-      }));
-  return reactor;
+grpc::ServerUnaryReactor* ServeUnary(
+    const std::shared_ptr<const RpcShared>& shared, Method method,
+    grpc::CallbackServerContext* context, const grpc::ByteBuffer* bytes, grpc::ByteBuffer* response,
+    Api* api, void (Api::*handler)(const CallContext&, Request, Reply<Response>)) {
+  auto* const unary = new UnaryCall(shared, method, context, response);
+  Request request;
+  if (const auto call =
+          unary->Begin(SizesOf<Request>(), const_cast<grpc::ByteBuffer*>(bytes), &request)) {
+    (api->*handler)(*call, std::move(request), [unary](absl::StatusOr<Response> result) {
+      result.ok() ? unary->Answer(Encode(*std::move(result))) : unary->End(result.status());
+    });
+  }
+  return unary;
 }
 
 }  // namespace catamaran::broker

@@ -1,18 +1,9 @@
-add_subdirectory(groups)
-add_subdirectory(admin)
 add_subdirectory(wire)
 catamaran_library(
-  NAME catamaran_kafka_base
-  SOURCES translate.cc
-  DEPS catamaran_broker_node catamaran_kafka_wire catamaran_listen)
-catamaran_library(
-  NAME catamaran_kafka_records
-  SOURCES metadata.cc records/fetch.cc records/fetch_session.cc records/offsets.cc records/produce.cc
-          records/records.cc
-  DEPS catamaran_kafka_base
-  GRPC)
-catamaran_library(
   NAME catamaran_kafka
-  SOURCES apis.cc server.cc session.cc session_home.cc
-  DEPS catamaran_admission catamaran_kafka_admin catamaran_kafka_groups catamaran_kafka_records
+  SOURCES apis.cc groups/commits.cc metadata.cc records/fetch.cc records/fetch_session.cc records/offsets.cc
+          records/produce.cc records/records.cc server.cc session.cc session_home.cc translate.cc
+  COLD admin/admin.cc admin/changes.cc admin/cluster.cc admin/configs.cc admin/partitions.cc admin/settings.cc
+       admin/topics.cc groups/administration.cc groups/classic.cc groups/consumer.cc groups/groups.cc
+  DEPS catamaran_broker_config catamaran_broker_node catamaran_kafka_wire
   GRPC)

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "broker/replica/driver/replica_shard.h"
 
 namespace catamaran::broker {
 
@@ -116,6 +117,31 @@ void ReplicaManager::Stop(absl::AnyInvocable<void(bool clean)> done) {
       if (waiting->shards.fetch_sub(1) == 1) waiting->done(waiting->clean);
     });
   }
+}
+
+void ReplicaManager::Produce(const CatalogTopic& topic, PartitionIndex partition,
+                             ProduceCommand command) {
+  ShardOf(topic, partition).Produce({topic.topic->id, partition}, std::move(command));
+}
+
+void ReplicaManager::Read(const CatalogTopic& topic, PartitionIndex partition,
+                          ReadCommand command) {
+  ShardOf(topic, partition).Read({topic.topic->id, partition}, std::move(command));
+}
+
+void ReplicaManager::CancelReads(const CatalogTopic& topic, PartitionIndex partition,
+                                 uint64_t token) {
+  ShardOf(topic, partition).CancelReads({topic.topic->id, partition}, token);
+}
+
+void ReplicaManager::ListOffset(const CatalogTopic& topic, PartitionIndex partition,
+                                OffsetCommand command) {
+  ShardOf(topic, partition).ListOffset({topic.topic->id, partition}, std::move(command));
+}
+
+void ReplicaManager::DeleteRecords(const CatalogTopic& topic, PartitionIndex partition,
+                                   DeleteRecordsCommand command) {
+  ShardOf(topic, partition).DeleteRecords({topic.topic->id, partition}, std::move(command));
 }
 
 }  // namespace catamaran::broker

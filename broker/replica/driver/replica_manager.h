@@ -9,11 +9,14 @@
 #include <string>
 #include <vector>
 
-#include "broker/replica/driver/replica_shard.h"
+#include "broker/replica/driver/node_seams.h"
+#include "broker/replica/driver/space_budget.h"
 #include "broker/replica/driver/space_forecast.h"
 #include "broker/replica/driver/topic_catalog.h"
 
 namespace catamaran::broker {
+
+class ReplicaShard;
 
 struct ReplicaManagerOptions {
   // Produce requests are rejected (STORAGE_FULL) while the data directory's file system has less
@@ -45,22 +48,12 @@ class ReplicaManager {
   void Stop(absl::AnyInvocable<void(bool clean)> done);
 
   // The caller must have found the topic and checked that this broker leads the partition.
-  void Produce(const CatalogTopic& topic, PartitionIndex partition, ProduceCommand command) {
-    ShardOf(topic, partition).Produce({topic.topic->id, partition}, std::move(command));
-  }
-  void Read(const CatalogTopic& topic, PartitionIndex partition, ReadCommand command) {
-    ShardOf(topic, partition).Read({topic.topic->id, partition}, std::move(command));
-  }
-  void CancelReads(const CatalogTopic& topic, PartitionIndex partition, uint64_t token) {
-    ShardOf(topic, partition).CancelReads({topic.topic->id, partition}, token);
-  }
-  void ListOffset(const CatalogTopic& topic, PartitionIndex partition, OffsetCommand command) {
-    ShardOf(topic, partition).ListOffset({topic.topic->id, partition}, std::move(command));
-  }
+  void Produce(const CatalogTopic& topic, PartitionIndex partition, ProduceCommand command);
+  void Read(const CatalogTopic& topic, PartitionIndex partition, ReadCommand command);
+  void CancelReads(const CatalogTopic& topic, PartitionIndex partition, uint64_t token);
+  void ListOffset(const CatalogTopic& topic, PartitionIndex partition, OffsetCommand command);
   void DeleteRecords(const CatalogTopic& topic, PartitionIndex partition,
-                     DeleteRecordsCommand command) {
-    ShardOf(topic, partition).DeleteRecords({topic.topic->id, partition}, std::move(command));
-  }
+                     DeleteRecordsCommand command);
 
   // Identifies a read for CancelReads; never 0.
   uint64_t NextReadToken() { return next_token_.fetch_add(1, std::memory_order_relaxed); }

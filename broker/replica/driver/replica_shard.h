@@ -13,46 +13,19 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
-#include "base/clock.h"
 #include "base/executor.h"
-#include "base/file_system.h"
 #include "base/ids.h"
-#include "broker/metrics/metrics.h"
 #include "broker/peer/peer_sink.h"
 #include "broker/replica/core/replica_core.h"
 #include "broker/replica/driver/maintenance_rounds.h"
+#include "broker/replica/driver/node_seams.h"
 #include "broker/replica/driver/read_window.h"
 #include "broker/replica/driver/space_budget.h"
 #include "broker/replica/driver/topic_catalog.h"
 #include "metadata/image/commands.h"
 #include "metadata/image/image.h"
-#include "storage/sync_service.h"
 
 namespace catamaran::broker {
-
-class ClockWatch;
-
-// The interfaces that a node is built from. All must outlive the node and everything that it has
-// submitted.
-struct NodeSeams {
-  Clock* clock = nullptr;
-  FileSystem* fs = nullptr;
-  IoPool* pool = nullptr;
-  storage::SyncService* sync = nullptr;
-  metadata::MetadataService* metadata = nullptr;
-  Counters* counters = nullptr;
-  PeerSender* peers = nullptr;  // null: there are no other brokers
-  // Decides whether data can be deleted by age. Null: always.
-  std::shared_ptr<const ClockWatch> clocks;
-  // Called with what an operator should know, e.g. that a log failed. Thread-safe; can be empty.
-  std::function<void(const std::string&)> warn;
-  // Called when this broker starts or stops deleting by age, and with whether its clock is in
-  // doubt. Thread-safe; can be empty.
-  std::function<void(const std::string&, bool in_doubt)> on_clock;
-  // Called for each deleted segment, with the directory of its partition and whether this broker
-  // leads the partition. Thread-safe; can be empty.
-  std::function<void(const std::string&, const storage::DeletedSegment&, bool)> on_deleted;
-};
 
 // Whether the metadata shows that this broker must have no replica of the partition any more: its
 // topic was deleted, or its replicas are on other brokers. False if the metadata doesn't say (M5 in
@@ -64,15 +37,6 @@ bool IsNoLongerAssigned(const TopicPartitionId& partition, const metadata::Metad
 // Renames a partition's directory to the first free "stray.<n>", a name that no partition can have.
 // Blocking.
 absl::Status MoveAside(FileSystem& fs, const std::string& directory);
-
-// How fast stored data is verified. Damage is found within one round: `round_min`, or longer if
-// reading everything takes longer.
-struct ScrubPace {
-  int64_t bytes_per_second = 16 << 20;  // 0: never
-  // From the start of a round to the start of the next. The first one starts sooner.
-  Duration round_min = std::chrono::hours(24);
-};
-inline constexpr int kFirstScrubPart = 24;  // the first round starts after this part of `round_min`
 
 // Deadlines are checked no more often than this.
 inline constexpr Duration kDeadlineResolution = std::chrono::milliseconds(1);

@@ -225,7 +225,6 @@ std::vector<std::string> CatamarandCandidates(const std::string& own, const char
 
 Report DevReport(const std::string& directory, const DevCluster& cluster,
                  const std::vector<DevBrokerStatus>& brokers) {
-  constexpr Table::Align kRight = Table::Align::kRight;
   Table table(
       {{"BROKER", kRight}, {"STATE"}, {"CLIENTS"}, {"HTTP"}, {"KAFKA"}, {"PID", kRight}, {"LOG"}});
   Report report;

@@ -160,17 +160,17 @@ bool MayBeginWith(std::string_view input, std::string_view mark) {
 // Rejects input that can't be lines of text, based on its first bytes. Returns false if it needs
 // more of them.
 absl::StatusOr<bool> CheckIsText(std::string_view input, bool finished) {
-  struct Kind {
+  struct NoText {
     std::string_view mark;
     std::string_view advice;
   };
-  constexpr Kind kKinds[] = {
+  constexpr NoText kKinds[] = {
       {"\x1F\x8B\x08", "The input is gzip data: unpack it with zcat."},
       {"PK\x03\x04", "The input is a zip archive or a spreadsheet: unpack it, or save it as text."},
       {"\xFF\xFE", "The input is UTF-16 text: convert it with iconv -f UTF-16 -t UTF-8."},
       {"\xFE\xFF", "The input is UTF-16 text: convert it with iconv -f UTF-16 -t UTF-8."}};
   constexpr size_t kBytesMax = 4;
-  for (const Kind& kind : kKinds) {
+  for (const NoText& kind : kKinds) {
     if (!MayBeginWith(input, kind.mark)) continue;
     if (input.size() < kBytesMax && !finished) return false;
     if (input.size() < kBytesMax) continue;

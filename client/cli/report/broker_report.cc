@@ -71,7 +71,6 @@ Report Documents(const std::vector<BrokerDetails>& brokers) {
 }
 
 std::string ListTable(const std::vector<BrokerDetails>& brokers, bool wide) {
-  constexpr Table::Align kRight = Table::Align::kRight;
   std::vector<Table::Column> columns = {{"BROKER", kRight}, {"ADDRESS"}, {"STATE"},
                                         {"RACK"},           {"ROLE"},    {"REPLICAS", kRight},
                                         {"LEADERS", kRight}};

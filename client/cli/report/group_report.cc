@@ -15,7 +15,6 @@ using client::GroupMember;
 using client::GroupProgress;
 using client::GroupState;
 
-constexpr Table::Align kRight = Table::Align::kRight;
 constexpr size_t kShortIdCharacters = 8;
 constexpr size_t kUuidCharacters = 36;
 // Members send heartbeats and commit offsets every few seconds.

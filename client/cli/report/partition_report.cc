@@ -94,7 +94,6 @@ std::optional<int64_t> BytesToCopy(const PlacedPartition& placed) {
 }
 
 Report PartitionReport(const std::vector<PlacedPartition>& partitions) {
-  constexpr Table::Align kRight = Table::Align::kRight;
   Table table({{"TOPIC"},
                {"PARTITION", kRight},
                {"LEADER", kRight},
@@ -155,7 +154,6 @@ std::string DescribeMoves(const std::vector<PlannedMove>& moves) {
 }
 
 Report MoveReport(MoveOutcome outcome, const std::vector<PlannedMove>& moves) {
-  constexpr Table::Align kRight = Table::Align::kRight;
   Table table({{"TOPIC"}, {"PARTITION", kRight}, {"FROM"}, {"TO"}, {"TO COPY", kRight}});
   Report report;
   Value::Array documents;

@@ -165,7 +165,6 @@ std::string LastContact(const QuorumDescription& quorum, const QuorumMember& mem
 }
 
 std::string MemberTable(const QuorumDescription& quorum, bool wide) {
-  constexpr Table::Align kRight = Table::Align::kRight;
   std::vector<Table::Column> columns = {
       {"BROKER", kRight},       {"ROLE"}, {"MATCH", kRight}, {"LAG", kRight}, {"LAG-TIME", kRight},
       {"LAST-CONTACT", kRight}, {"STATE"}};

@@ -31,4 +31,6 @@ class Table {
 // "Name:   value" lines with the values aligned.
 std::string RenderFields(const std::vector<std::pair<std::string, std::string>>& fields);
 
+inline constexpr Table::Align kRight = Table::Align::kRight;
+
 }  // namespace catamaran::cli

@@ -50,7 +50,6 @@ bool IsCompacted(const client::TopicDescription& topic) {
 }
 
 std::string PartitionTable(const TopicWithOffsets& topic, bool wide) {
-  constexpr Table::Align kRight = Table::Align::kRight;
   std::vector<Table::Column> columns = {{"PARTITION", kRight},
                                         {"LEADER", kRight},
                                         {"REPLICAS"},
@@ -129,7 +128,6 @@ Value TopicDocument(const TopicWithOffsets& described) {
 }
 
 Report ListReport(const std::vector<client::TopicDescription>& topics) {
-  constexpr Table::Align kRight = Table::Align::kRight;
   Report report;
   Value::Array documents;
   Table table({{"NAME"}, {"PARTITIONS", kRight}, {"REPLICAS", kRight}, {"ID"}});

@@ -68,7 +68,6 @@ class HubTest : public ImageTest {
     void Follow() {
       for (Replicas& shard : shards) shard.Ask(ShardSlot());
     }
-    metadata::ImageRef frozen;  // null: it has the newest metadata
     std::unique_ptr<Transport> transport;
     std::deque<Replicas> shards;
     std::unique_ptr<ReplicationHub> hub;
@@ -79,11 +78,10 @@ class HubTest : public ImageTest {
     Topic("t", kPartitions, {1, 2});
   }
 
-  Process& Start(BrokerId id, uint32_t shards, bool registers_shards = true,
-                 DirectoryId directory = TestDirectory()) {
+  Process& Start(BrokerId id, uint32_t shards, DirectoryId directory = TestDirectory()) {
     const std::string host = Cat("n", id.value());
     std::map<std::string, std::string> endpoints = {{kReplicationEndpoint, host + ":r"}};
-    if (registers_shards) endpoints[ShardsEndpoint(shards)] = host + ":r";
+    endpoints[ShardsEndpoint(shards)] = host + ":r";
     Fence(id.value());
     Restart(id.value(), TestDirectory(), kFeatureLevel, endpoints);
     Process& process = processes_.emplace_back();
@@ -91,7 +89,7 @@ class HubTest : public ImageTest {
     ReplicationHubOptions options;
     options.clock = &node_.clock();
     options.transport = process.transport.get();
-    options.image = [this, &process] { return process.frozen ? process.frozen : image_; };
+    options.image = [this] { return image_; };
     options.warn = [this](const std::string& text) { warnings_.push_back(text); };
     std::vector<PeerSink*> sinks;
     for (uint32_t i = 0; i < shards; ++i) {
@@ -126,32 +124,31 @@ TEST_F(HubTest, EachPartitionFindsItsShardWhateverTheLeaderRestartsWith) {
   for (uint32_t follower_shards : {1, 2, 3}) {
     Process& follower = Start(kFollower, follower_shards);
     follower.Follow();
-    for (bool registers_shards : {false, true, false}) {
-      for (uint32_t leader_shards : {2, 1, 3, 4}) {
-        Process& leader = Start(kLeader, leader_shards, registers_shards);
-        EXPECT_EQ(leader.sessions(), kPartitions);
-        EXPECT_EQ(follower.sessions(), kPartitions);
-        Stop(leader);
-        EXPECT_EQ(follower.sessions(), 0u);
-      }
+    for (uint32_t leader_shards : {2, 1, 3, 4}) {
+      Process& leader = Start(kLeader, leader_shards);
+      EXPECT_EQ(leader.sessions(), kPartitions);
+      EXPECT_EQ(follower.sessions(), kPartitions);
+      Stop(leader);
+      EXPECT_EQ(follower.sessions(), 0u);
     }
     Stop(follower);
   }
 }
 
-TEST_F(HubTest, ALinkToOneShardEndsTheLinkToTheWholeBrokerOnBothSides) {
-  Process& follower = Start(kFollower, 2);
-  Stop(Start(kLeader, 2, /*registers_shards=*/false));
-  follower.frozen = image_;
-  Process& leader = Start(kLeader, 2);
-  follower.Follow();
-  Settle();
-  ASSERT_EQ(leader.sessions(), kPartitions);
-  follower.frozen = nullptr;
-  follower.shards[1].Ask(ShardSlot());
-  Settle();
-  EXPECT_EQ(leader.sessions(), kPartitions);
-  EXPECT_EQ(follower.sessions(), kPartitions);
+// All brokers of version 0.1.0 were stopped, and the follower is the first to start with this one.
+TEST_F(HubTest, AFollowerWaitsForALeaderWhoseStoredRegistrationNamesNoShards) {
+  for (uint32_t leader_shards : {1, 3}) {
+    Fence(kLeader.value());
+    Restart(kLeader.value(), TestDirectory(), kFeatureLevel, {{kReplicationEndpoint, "n1:r"}});
+    Process& follower = Start(kFollower, 2);
+    follower.Follow();
+    Settle();
+    Process& leader = Start(kLeader, leader_shards);
+    EXPECT_EQ(leader.sessions(), kPartitions);
+    EXPECT_EQ(follower.sessions(), kPartitions);
+    Stop(leader);
+    Stop(follower);
+  }
 }
 
 TEST_F(HubTest, ACutInOneDirectionEndsTheSessionsOfBothSides) {
@@ -171,7 +168,7 @@ TEST_F(HubTest, ACutInOneDirectionEndsTheSessionsOfBothSides) {
 
 TEST_F(HubTest, AFollowerWithAnotherDirectoryIsRefused) {
   Process& leader = Start(kLeader, 2);
-  Start(kFollower, 2, true, DirectoryId{Uuid::FromRandom(5, 6)}).Follow();
+  Start(kFollower, 2, DirectoryId{Uuid::FromRandom(5, 6)}).Follow();
   Settle();
   EXPECT_EQ(leader.sessions(), 0u);
   EXPECT_THAT(warnings_, Contains(HasSubstr("registered with another data directory")));

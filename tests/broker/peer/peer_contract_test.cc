@@ -1,16 +1,14 @@
-// The transport contract (tests/base/transport_contract.h) over TCP and over gRPC.
+// The transport contract (tests/base/transport_contract.h) over TCP.
 #include "tests/base/transport_contract.h"
 #include "tests/broker/peer/peer_runtime.h"
 
 namespace catamaran {
 namespace {
 
-INSTANTIATE_TEST_SUITE_P(
-    Peers, TransportContractTest,
-    ::testing::Values(
-        RuntimeChoice{"Grpc", [] { return std::make_unique<broker::PeerRuntime>(true); }},
-        RuntimeChoice{"Tcp", [] { return std::make_unique<broker::PeerRuntime>(false); }}),
-    [](const auto& instance) { return instance.param.name; });
+INSTANTIATE_TEST_SUITE_P(Peers, TransportContractTest,
+                         ::testing::Values(RuntimeChoice{
+                             "Tcp", [] { return std::make_unique<broker::PeerRuntime>(); }}),
+                         [](const auto& instance) { return instance.param.name; });
 
 }  // namespace
 }  // namespace catamaran

@@ -1,18 +1,11 @@
-// How a connection between brokers finds its listener, and a broker of version 0.1.0.
-#include <pthread.h>
-
+// How a connection between brokers finds its listener.
 #include "broker/peer/opening.h"
-#include "broker/runtime/grpc_pollers.h"
-#include "catamaran/internal/v1/peer.grpc.pb.h"
-#include "grpcpp/generic/generic_stub.h"
-#include "grpcpp/grpcpp.h"
 #include "tests/broker/peer/peer_fixture.h"
 #include "tests/broker/peer/tcp_proxy.h"
 
 namespace catamaran::broker {
 namespace {
 
-using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
 // Sends `bytes`, and returns what arrives until the listener closes the connection.
@@ -74,8 +67,9 @@ TEST_F(PeerTransportTest, ALaterVersionIsAnsweredWithThisOne) {
 TEST_F(PeerTransportTest, ClosesWhatBeginsWithoutAnOpening) {
   server_options_.connect_timeout = std::chrono::milliseconds(200);
   Start();
-  for (const std::string& bytes : {std::string(), std::string("GET / HTTP/1.0\r\n\r\n"),
-                                   std::string("\0\0\0\5CT", 6), std::string("\0\0\0\2no", 6)}) {
+  for (const std::string& bytes :
+       {std::string(), std::string("GET / HTTP/1.0\r\n\r\n"), std::string("PRI * HTTP/2.0"),
+        std::string("\0\0\0\5CT", 6), std::string("\0\0\0\2no", 6)}) {
     EXPECT_EQ(Exchange(endpoint_, bytes), "");
   }
   EXPECT_EQ(accepted_.count(), 0);
@@ -96,51 +90,27 @@ TEST_F(PeerTransportTest, ASlowReaderHoldsUpTheSenderAndLosesNothing) {
   RunOn(*server_executor_, [] {});
 }
 
-class EchoingOldBroker : public internal::v1::PeerService::Service {
-  grpc::Status Connect(grpc::ServerContext*,
-                       grpc::ServerReaderWriter<internal::v1::ConnectResponse,
-                                                internal::v1::ConnectRequest>* stream) override {
-    for (internal::v1::ConnectRequest part; stream->Read(&part) && !part.has_end();) {
-      internal::v1::ConnectResponse echo;
-      echo.set_payload(part.payload());
-      if (part.has_payload()) stream->Write(echo);
-    }
-    return grpc::Status::OK;
-  }
-};
-
-TEST_F(PeerTransportTest, SpeaksGrpcToAPortThatKnowsNothingElse) {
+TEST_F(PeerTransportTest, GivesAConnectionOfGrpcAwayUnread) {
+  server_options_.on_grpc = [](const Descriptor& connection) {
+    char bytes[3] = {};
+    EXPECT_EQ(recv(connection.get(), bytes, 3, 0), 3);
+    send(connection.get(), bytes, 3, MSG_NOSIGNAL);
+  };
   Start();
-  const std::string old = FreeEndpoint();
-  EchoingOldBroker service;
-  const auto server = grpc::ServerBuilder()
-                          .AddListeningPort(old, grpc::InsecureServerCredentials())
-                          .RegisterService(&service)
-                          .BuildAndStart();
-  PeerSide& client = Connect(
-      old, [](PeerSide& side) { EXPECT_TRUE(side.connection->Send(Buffer::Copy("before")).ok()); });
-  EXPECT_TRUE(client.messages.WaitFor(1));
-  EXPECT_TRUE(SendFrom(client, "after").ok());
-  EXPECT_TRUE(client.messages.WaitFor(2));
-  EXPECT_THAT(client.received, ElementsAre("before", "after"));
-  EXPECT_TRUE(Connect(old + "/0-of-1").closed.WaitFor(1)) << "it has no channels";
-  Stop();
+  EXPECT_EQ(Exchange(endpoint_, "PRI"), "PRI");
+  EXPECT_EQ(accepted_.count(), 0);
 }
 
-TEST_F(PeerTransportTest, CallbacksOfGrpcRunOnOurPollers) {
+TEST_F(PeerTransportTest, FailsWhereTheAnswerIsNoOpening) {
   Start();
-  grpc::GenericStub stub(grpc::CreateChannel(endpoint_, grpc::InsecureChannelCredentials()));
-  grpc::ClientContext context;
-  grpc::Slice nothing;
-  grpc::ByteBuffer request(&nothing, 1), response;
-  char thread[16] = {};
-  Gate done;
-  stub.UnaryCall(&context, "/no/method", {}, &request, &response, [&](const grpc::Status&) {
-    pthread_getname_np(pthread_self(), thread, sizeof(thread));
-    done.Add();
-  });
-  ASSERT_TRUE(done.WaitFor(1));
-  EXPECT_STREQ(thread, kGrpcPollerName);
+  const std::string other = FreeEndpoint();
+  const Descriptor listening(ListenAndIgnore(other));
+  PeerSide& client = Connect(other);
+  const Descriptor connection(accept(listening.get(), nullptr, nullptr));
+  const std::string settings_of_http2("\0\0\0\4\0\0\0\0\0", 9);
+  send(connection.get(), settings_of_http2.data(), settings_of_http2.size(), MSG_NOSIGNAL);
+  ASSERT_TRUE(client.closed.WaitFor(1));
+  EXPECT_THAT(std::string(client.why.message()), HasSubstr("version 0.2.0 or later"));
 }
 
 }  // namespace

@@ -42,11 +42,9 @@ inline std::string FreeEndpoint() {
 
 class PeerRuntime : public LoopRuntime {
  public:
-  explicit PeerRuntime(bool by_grpc) : by_grpc_(by_grpc) {}
   std::unique_ptr<Transport> MakeTransport(size_t send_bytes_max) override {
     PeerTransportOptions options;
     options.send_bytes_max = send_bytes_max;
-    options.connects_by_grpc = by_grpc_;
     return MakePeerTransport(options);
   }
   std::string Endpoint(const std::string& name) override {
@@ -56,7 +54,6 @@ class PeerRuntime : public LoopRuntime {
   }
 
  private:
-  const bool by_grpc_;
   std::map<std::string, std::string> endpoints_;
 };
 

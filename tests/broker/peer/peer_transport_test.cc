@@ -1,5 +1,4 @@
-// Connections between nodes over TCP and over gRPC: limits, flow control, closing, and what breaks
-// them.
+// Connections between brokers: limits, flow control, closing, and what breaks them.
 #include "broker/peer/peer_transport.h"
 
 #include <gmock/gmock.h>
@@ -13,8 +12,6 @@
 #include <vector>
 
 #include "base/random.h"
-#include "catamaran/internal/v1/peer.grpc.pb.h"
-#include "grpcpp/grpcpp.h"
 #include "tests/broker/peer/peer_fixture.h"
 #include "tests/broker/peer/tcp_proxy.h"
 
@@ -25,19 +22,7 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 using ::testing::HasSubstr;
 
-class BothWiresTest : public PeerTransportTest, public ::testing::WithParamInterface<bool> {
- protected:
-  BothWiresTest() { options_.connects_by_grpc = GetParam(); }
-};
-INSTANTIATE_TEST_SUITE_P(Peers, BothWiresTest, ::testing::Bool(),
-                         [](const auto& by_grpc) { return by_grpc.param ? "Grpc" : "Tcp"; });
-
-class GrpcWireTest : public PeerTransportTest {
- protected:
-  GrpcWireTest() { options_.connects_by_grpc = true; }
-};
-
-TEST_P(BothWiresTest, CarriesLargeMessagesWhole) {
+TEST_F(PeerTransportTest, CarriesLargeMessagesWhole) {
   Start();
   auto [client, server] = ConnectBoth();
   Random random(3);
@@ -52,7 +37,7 @@ TEST_P(BothWiresTest, CarriesLargeMessagesWhole) {
   EXPECT_TRUE(server->received == sent);
 }
 
-TEST_P(BothWiresTest, APortOfZeroIsAFreeOne) {
+TEST_F(PeerTransportTest, APortOfZeroIsAFreeOne) {
   Start();
   RunOn(*server_executor_, [this] { listener_.reset(); });
   Listen(OwnLoopbackHost() + ":0");
@@ -61,14 +46,14 @@ TEST_P(BothWiresTest, APortOfZeroIsAFreeOne) {
   EXPECT_TRUE(accepted_.WaitFor(1));
 }
 
-TEST_P(BothWiresTest, APortInUseIsRefusedToOtherProcessesToo) {
+TEST_F(PeerTransportTest, APortInUseIsRefusedToOtherProcessesToo) {
   Start();
   auto other = MakePeerTransport();
   absl::Status status = other->Listen(endpoint_, server_executor_.get(), Acceptor()).status();
   EXPECT_TRUE(absl::IsAlreadyExists(status)) << status;
 }
 
-TEST_P(BothWiresTest, AConnectionThatNobodyAnswersIsGivenUp) {
+TEST_F(PeerTransportTest, AConnectionThatNobodyAnswersIsGivenUp) {
   options_.connect_timeout = seconds(1);
   Start();
   const std::string silent = FreeEndpoint();
@@ -80,7 +65,7 @@ TEST_P(BothWiresTest, AConnectionThatNobodyAnswersIsGivenUp) {
   close(fd);
 }
 
-TEST_P(BothWiresTest, MoreConnectionsThanAllowedAreRefusedWithTheReason) {
+TEST_F(PeerTransportTest, MoreConnectionsThanAllowedAreRefusedWithTheReason) {
   server_options_.connections_max = 2;
   Start();
   auto [first, first_server] = ConnectBoth();
@@ -99,7 +84,7 @@ TEST_P(BothWiresTest, MoreConnectionsThanAllowedAreRefusedWithTheReason) {
   EXPECT_EQ(accepted_.count(), 3);
 }
 
-TEST_P(BothWiresTest, AMessageBeyondTheOtherSidesLimitBreaksTheConnection) {
+TEST_F(PeerTransportTest, AMessageBeyondTheOtherSidesLimitBreaksTheConnection) {
   server_options_.message_bytes_max = 1'000;
   Start();
   auto [client, server] = ConnectBoth();
@@ -111,41 +96,12 @@ TEST_P(BothWiresTest, AMessageBeyondTheOtherSidesLimitBreaksTheConnection) {
   EXPECT_EQ(server->received.size(), 1u);
 }
 
-// The other side's owner doesn't take anything: the sender is refused at its limit, and told when
-// there's room, without a message being lost.
-TEST_F(GrpcWireTest, ASlowOwnerHoldsUpTheSenderAndNothingElse) {
-  options_.send_bytes_max = 1 << 20;
-  server_options_.receive_bytes_max = 100'000;  // reading pauses long before the sender stops
-  Start();
-  auto [client, server] = ConnectBoth();
-  Gate blocked, release;
-  server_executor_->Post([&] {
-    blocked.Add();
-    release.WaitFor(1);
-  });
-  ASSERT_TRUE(blocked.WaitFor(1));
-  int sent = 0;
-  absl::Status status;
-  while (status.ok()) {
-    status = SendFrom(*client, std::string(10'000, 'x'));
-    if (status.ok()) ++sent;
-  }
-  EXPECT_EQ(ReasonOf(status), Reason::kOverloaded) << status;
-  EXPECT_EQ(sent, (1 << 20) / 10'000);
-  EXPECT_EQ(client->writable.count(), 0);
-  release.Add();
-  ASSERT_TRUE(client->writable.WaitFor(1));
-  ASSERT_TRUE(server->messages.WaitFor(sent));
-  EXPECT_TRUE(SendFrom(*client, "more").ok());
-  ASSERT_TRUE(server->messages.WaitFor(sent + 1));
-}
-
-// Room is counted back to the last byte, although credit goes in steps.
-TEST_P(BothWiresTest, AMessageOfTheWholeLimitFindsRoom) {
+// Room is counted back to the last byte.
+TEST_F(PeerTransportTest, AMessageOfTheWholeLimitFindsRoom) {
   options_.send_bytes_max = 100'000;
   Start();
   auto [client, server] = ConnectBoth();
-  ASSERT_TRUE(SendFrom(*client, "x").ok());  // too little for a step of credit
+  ASSERT_TRUE(SendFrom(*client, "x").ok());
   int writable = 0;
   while (!SendFrom(*client, std::string(100'000, 'y')).ok()) {
     ASSERT_TRUE(client->writable.WaitFor(++writable));
@@ -153,7 +109,7 @@ TEST_P(BothWiresTest, AMessageOfTheWholeLimitFindsRoom) {
   ASSERT_TRUE(server->messages.WaitFor(2));
 }
 
-TEST_P(BothWiresTest, EmptyMessagesAreBoundedToo) {
+TEST_F(PeerTransportTest, EmptyMessagesAreBoundedToo) {
   Start();
   auto [client, server] = ConnectBoth();
   server->keep = false;
@@ -173,9 +129,8 @@ TEST_P(BothWiresTest, EmptyMessagesAreBoundedToo) {
   EXPECT_TRUE(server->messages.WaitFor(sent));
 }
 
-// The acceptor has sent several messages before the connection is read and written: none of them
-// may wait in gRPC's buffer for one that never follows.
-TEST_P(BothWiresTest, AnAcceptorMaySendAtOnce) {
+// The acceptor has sent several messages before the connection is read and written.
+TEST_F(PeerTransportTest, AnAcceptorMaySendAtOnce) {
   on_accept_ = [](PeerSide& side) {
     for (int i = 0; i < 3; ++i) EXPECT_TRUE(side.connection->Send(Buffer::Copy("hello")).ok());
   };
@@ -186,7 +141,7 @@ TEST_P(BothWiresTest, AnAcceptorMaySendAtOnce) {
   }
 }
 
-TEST_P(BothWiresTest, NoEventComesAfterClose) {
+TEST_F(PeerTransportTest, NoEventComesAfterClose) {
   Start();
   auto [client, server] = ConnectBoth();
   client->on_message = [side = client](const Buffer&) {
@@ -206,7 +161,7 @@ TEST_P(BothWiresTest, NoEventComesAfterClose) {
   EXPECT_EQ(client->messages.count(), 11);
 }
 
-TEST_P(BothWiresTest, MayBeDestroyedWithinItsEvents) {
+TEST_F(PeerTransportTest, MayBeDestroyedWithinItsEvents) {
   options_.send_bytes_max = 1'000;
   Start();
   auto [in_message, server] = ConnectBoth();
@@ -236,7 +191,7 @@ TEST_P(BothWiresTest, MayBeDestroyedWithinItsEvents) {
 }
 
 // Both directions are full when the server closes: what it had sent arrives nevertheless.
-TEST_P(BothWiresTest, WhatWasSentBeforeCloseArrivesAgainstTraffic) {
+TEST_F(PeerTransportTest, WhatWasSentBeforeCloseArrivesAgainstTraffic) {
   Start();
   auto [client, server] = ConnectBoth();
   server->keep = false;
@@ -258,7 +213,7 @@ TEST_P(BothWiresTest, WhatWasSentBeforeCloseArrivesAgainstTraffic) {
   EXPECT_THAT(std::string(client->why.message()), HasSubstr("the other side closed"));
 }
 
-TEST_P(BothWiresTest, ConnectionsOutliveTheirListenerAndThePortIsFree) {
+TEST_F(PeerTransportTest, ConnectionsOutliveTheirListenerAndThePortIsFree) {
   Start();
   auto [client, server] = ConnectBoth();
   RunOn(*server_executor_, [this] { listener_.reset(); });
@@ -273,30 +228,8 @@ TEST_P(BothWiresTest, ConnectionsOutliveTheirListenerAndThePortIsFree) {
   EXPECT_EQ(client->closed.count(), 0);
 }
 
-// The network drops everything: nobody is told, but keepalive asks.
-TEST_F(GrpcWireTest, HalfOpenConnectionsAreFoundByBothSides) {
-  for (PeerTransportOptions* options : {&options_, &server_options_}) {
-    options->keepalive_interval = seconds(1);
-    options->keepalive_timeout = seconds(1);
-  }
-  Start();
-  const std::string relayed = FreeEndpoint();
-  TcpProxy proxy(relayed, endpoint_);
-  PeerSide& client = Connect(relayed);
-  ASSERT_TRUE(accepted_.WaitFor(1));
-  ASSERT_TRUE(SendFrom(client, "x").ok());
-  ASSERT_TRUE(servers_[0]->messages.WaitFor(1));
-  proxy.Block();
-  EXPECT_TRUE(client.closed.WaitFor(1));
-  EXPECT_TRUE(servers_[0]->closed.WaitFor(1));
-  EXPECT_TRUE(absl::IsUnavailable(client.why)) << client.why;
-}
-
-// The same network at the end of the process: what can't go out holds up the destructor no longer
-// than the grace and the keepalive.
-TEST_P(BothWiresTest, TheTransportEndsThoughPeersDoNotAnswer) {
-  options_.keepalive_interval = seconds(1);
-  options_.keepalive_timeout = seconds(1);
+// The network drops everything at the end of the process: what can't go out holds up no destructor.
+TEST_F(PeerTransportTest, TheTransportEndsThoughPeersDoNotAnswer) {
   Start();
   const std::string relayed = FreeEndpoint();
   TcpProxy proxy(relayed, endpoint_);
@@ -313,79 +246,10 @@ TEST_P(BothWiresTest, TheTransportEndsThoughPeersDoNotAnswer) {
   EXPECT_LT(SystemClock().Now() - start, seconds(8));
 }
 
-// What a foreign program sends. The peer is told; the other connections go on.
-class ForeignPeer {
- public:
-  explicit ForeignPeer(const std::string& endpoint)
-      : stub_(internal::v1::PeerService::NewStub(
-            grpc::CreateChannel(endpoint, grpc::InsecureChannelCredentials()))),
-        stream_(stub_->Connect(&context_)) {}
-  void Send(const internal::v1::ConnectRequest& request) { stream_->Write(request); }
-  bool Read(internal::v1::ConnectResponse* response) { return stream_->Read(response); }
-  grpc::Status End() {
-    internal::v1::ConnectResponse response;
-    while (stream_->Read(&response)) {
-    }
-    return stream_->Finish();
-  }
-
- private:
-  std::unique_ptr<internal::v1::PeerService::Stub> stub_;
-  grpc::ClientContext context_;
-  std::unique_ptr<
-      grpc::ClientReaderWriter<internal::v1::ConnectRequest, internal::v1::ConnectResponse>>
-      stream_;
-};
-
-TEST_F(GrpcWireTest, BreaksConnectionsThatBreakTheProtocol) {
-  Start();
-  auto [client, server] = ConnectBoth();
-  internal::v1::ConnectRequest credit, unknown, message;
-  credit.mutable_credit()->set_bytes(1);
-  message.set_payload("hello");
-  for (const auto& bad : {credit, unknown}) {
-    const int before = accepted_.count();
-    ForeignPeer peer(endpoint_);
-    peer.Send(message);
-    peer.Send(bad);
-    grpc::Status status = peer.End();
-    EXPECT_EQ(status.error_code(), grpc::StatusCode::UNAVAILABLE) << status.error_message();
-    EXPECT_THAT(status.error_message(), HasSubstr("the peer"));
-    ASSERT_TRUE(accepted_.WaitFor(before + 1));
-    ASSERT_TRUE(servers_.back()->closed.WaitFor(1));
-    EXPECT_THAT(servers_.back()->received, ::testing::ElementsAre("hello"));
-  }
-  ASSERT_TRUE(SendFrom(*client, "x").ok());
-  ASSERT_TRUE(server->messages.WaitFor(1));
-}
-
-TEST_F(GrpcWireTest, SpeaksWhatTheProtoSays) {
-  Start();
-  ForeignPeer peer(endpoint_);
-  internal::v1::ConnectRequest request;
-  request.set_payload("ping");
-  peer.Send(request);
-  request.mutable_credit_request();
-  peer.Send(request);
-  internal::v1::ConnectResponse response;
-  ASSERT_TRUE(peer.Read(&response));
-  EXPECT_EQ(response.credit().bytes(), 4u);
-  EXPECT_EQ(response.credit().messages(), 1u);
-  ASSERT_TRUE(accepted_.WaitFor(1));
-  ASSERT_TRUE(SendFrom(*servers_[0], "pong").ok());
-  ASSERT_TRUE(peer.Read(&response));
-  EXPECT_EQ(response.payload(), "pong");
-  request.mutable_end();
-  peer.Send(request);
-  EXPECT_TRUE(peer.End().ok());
-  ASSERT_TRUE(servers_[0]->closed.WaitFor(1));
-  EXPECT_THAT(std::string(servers_[0]->why.message()), HasSubstr("the other side closed"));
-}
-
 // One connection is kept full of 1 MiB messages; a message of 100 bytes goes to and fro on another
-// between the same two executors. Alone that takes 0.2 ms; with a shared HTTP/2 connection it would
+// between the same two executors. Alone that takes 0.2 ms; with a shared connection it would
 // queue behind up to 16 MiB. The bound leaves room for a loaded machine.
-TEST_P(BothWiresTest, BulkDataDoesNotDelayAnotherConnection) {
+TEST_F(PeerTransportTest, BulkDataDoesNotDelayAnotherConnection) {
   constexpr int kRoundTrips = 300;
   // An idle machine takes a few milliseconds. Behind the bulk data each would wait for seconds.
   constexpr Duration kP99Max = milliseconds(500);

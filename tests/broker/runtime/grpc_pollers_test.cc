@@ -102,5 +102,21 @@ TEST(GrpcPollersTest, AThreadThatMayBlockLeavesThemToThePollers) {
   EXPECT_EQ(WriteFrom(*MakeThreadExecutor("steps", SystemClock())), 0);
 }
 
+TEST(GrpcPollersTest, RunTheCallbacksOfCalls) {
+  StartGrpcPollers();
+  grpc::GenericStub stub(grpc::CreateChannel(FreeEndpoint(), grpc::InsecureChannelCredentials()));
+  grpc::ClientContext context;
+  grpc::Slice nothing;
+  grpc::ByteBuffer request(&nothing, 1), response;
+  char thread[16] = {};
+  Gate done;
+  stub.UnaryCall(&context, "/no/method", {}, &request, &response, [&](const grpc::Status&) {
+    pthread_getname_np(pthread_self(), thread, sizeof(thread));
+    done.Add();
+  });
+  ASSERT_TRUE(done.WaitFor(1));
+  EXPECT_STREQ(thread, kGrpcPollerName);
+}
+
 }  // namespace
 }  // namespace catamaran::broker

@@ -8,10 +8,10 @@ namespace catamaran::cli {
 namespace {
 
 using Kind = OffsetPoint::Kind;
-constexpr TimestampMs kNow{1'700'000'000'000};
+constexpr TimestampMs kThen{1'700'000'000'000};
 
 OffsetRange Parsed(std::string_view text) {
-  absl::StatusOr<OffsetRange> range = ParseOffsetRange(text, kNow);
+  absl::StatusOr<OffsetRange> range = ParseOffsetRange(text, kThen);
   EXPECT_TRUE(range.ok()) << text << ": " << range.status();
   return range.value_or(OffsetRange{{Kind::kOffset, -99}, std::nullopt});
 }
@@ -24,8 +24,8 @@ TEST(OffsetRange, Points) {
   EXPECT_EQ(Parsed("@1699999999999"),
             (OffsetRange{{Kind::kTime, 1'699'999'999'999}, std::nullopt}));
   EXPECT_EQ(Parsed("@2023-11-14T22:13:20Z"),
-            (OffsetRange{{Kind::kTime, kNow.value()}, std::nullopt}));
-  EXPECT_EQ(Parsed("@-1h"), (OffsetRange{{Kind::kTime, kNow.value() - 3'600'000}, std::nullopt}));
+            (OffsetRange{{Kind::kTime, kThen.value()}, std::nullopt}));
+  EXPECT_EQ(Parsed("@-1h"), (OffsetRange{{Kind::kTime, kThen.value() - 3'600'000}, std::nullopt}));
   EXPECT_EQ(Parsed("@-20000d"), (OffsetRange{{Kind::kTime, 0}, std::nullopt}));
 }
 
@@ -40,12 +40,12 @@ TEST(OffsetRange, Ranges) {
 
 TEST(OffsetRange, TimesKeepTheirColons) {
   EXPECT_EQ(Parsed("@2023-11-14T22:13:20Z:end"),
-            (OffsetRange{{Kind::kTime, kNow.value()}, OffsetPoint{Kind::kEnd, 0}}));
+            (OffsetRange{{Kind::kTime, kThen.value()}, OffsetPoint{Kind::kEnd, 0}}));
   EXPECT_EQ(
       Parsed("@2023-11-14T22:13:20+00:00:@2023-11-14T22:13:21Z"),
-      (OffsetRange{{Kind::kTime, kNow.value()}, OffsetPoint{Kind::kTime, kNow.value() + 1000}}));
+      (OffsetRange{{Kind::kTime, kThen.value()}, OffsetPoint{Kind::kTime, kThen.value() + 1000}}));
   EXPECT_EQ(Parsed("start:@2023-11-14T22:13:20Z"),
-            (OffsetRange{{Kind::kStart, 0}, OffsetPoint{Kind::kTime, kNow.value()}}));
+            (OffsetRange{{Kind::kStart, 0}, OffsetPoint{Kind::kTime, kThen.value()}}));
 }
 
 // Seconds, microseconds and nanoseconds look like milliseconds.
@@ -58,43 +58,43 @@ TEST(OffsetRange, RefusesNumbersThatAreNoPlausibleTime) {
                         Case{"@1700000000000000", "1700000000000 (2023-11-14T22:13:20.000Z)"},
                         Case{"start:@1700000000000000000", "1700000000000 (2023-"},
                         Case{"@0", "1970-01-01T00:00:00.000Z"}, Case{"@12345", "1970-01-01T"}}) {
-    const absl::StatusOr<OffsetRange> range = ParseOffsetRange(c.text, kNow);
+    const absl::StatusOr<OffsetRange> range = ParseOffsetRange(c.text, kThen);
     ASSERT_EQ(ReasonOf(range.status()), Reason::kInvalidArgument) << c.text;
     EXPECT_NE(range.status().message().find(c.meant), absl::string_view::npos) << range.status();
     EXPECT_NE(range.status().message().find("--any-time"), absl::string_view::npos);
-    EXPECT_TRUE(ParseOffsetRange(c.text, kNow, TimeRule::kAny).ok()) << c.text;
+    EXPECT_TRUE(ParseOffsetRange(c.text, kThen, TimeRule::kAny).ok()) << c.text;
   }
   // A date says what it means.
   EXPECT_EQ(Parsed("@1970-01-01T00:00:09Z"), (OffsetRange{{Kind::kTime, 9'000}, std::nullopt}));
-  EXPECT_EQ(ParseOffsetPoint("@1700000000", kNow).status().code(),
+  EXPECT_EQ(ParseOffsetPoint("@1700000000", kThen).status().code(),
             absl::StatusCode::kInvalidArgument);
   EXPECT_EQ(ParseTime("1700000000").status().code(), absl::StatusCode::kInvalidArgument);
-  EXPECT_EQ(*ParseTime("1700000000000"), kNow);
+  EXPECT_EQ(*ParseTime("1700000000000"), kThen);
   EXPECT_EQ(*ParseTime("1700000000", TimeRule::kAny), TimestampMs(1'700'000'000));
 }
 
 TEST(OffsetRange, RefusesTheRest) {
   for (const char* bad : {"", "begin", "1.5", "--1", "-", "@", "@yesterday", "@-", "start:end:end",
                           "99999999999999999999", "1:x", "@-1x"}) {
-    absl::StatusOr<OffsetRange> range = ParseOffsetRange(bad, kNow);
+    absl::StatusOr<OffsetRange> range = ParseOffsetRange(bad, kThen);
     EXPECT_FALSE(range.ok()) << bad;
   }
-  EXPECT_FALSE(ParseOffsetPoint("start:end", kNow).ok());
+  EXPECT_FALSE(ParseOffsetPoint("start:end", kThen).ok());
 }
 
 TEST(OffsetRange, ATimeWithoutZoneIsAmbiguous) {
-  for (const absl::Status& status : {ParseOffsetRange("@2026-11-21T13:00", kNow).status(),
-                                     ParseOffsetPoint("@2026-11-21 13:00:00", kNow).status(),
+  for (const absl::Status& status : {ParseOffsetRange("@2026-11-21T13:00", kThen).status(),
+                                     ParseOffsetPoint("@2026-11-21 13:00:00", kThen).status(),
                                      ParseTime("2026-11-21T13:00:00").status()}) {
     EXPECT_NE(status.message().find("has no time zone"), absl::string_view::npos) << status;
   }
-  EXPECT_EQ(*ParseTime("2023-11-14T23:13:20+0100"), kNow) << "as date +%FT%T%z writes it";
+  EXPECT_EQ(*ParseTime("2023-11-14T23:13:20+0100"), kThen) << "as date +%FT%T%z writes it";
 }
 
 TEST(OffsetRange, RefusesAnEndBeforeTheStart) {
   for (const char* bad : {"5:2", "1:0", "end:start", "-3:start", "0:start", "@-1h:start", "-2:-5",
                           "end:-1", "@-1h:@-2h", "@2023-11-14T22:13:20Z:@2023-11-14T22:13:19Z"}) {
-    absl::StatusOr<OffsetRange> range = ParseOffsetRange(bad, kNow);
+    absl::StatusOr<OffsetRange> range = ParseOffsetRange(bad, kThen);
     ASSERT_FALSE(range.ok()) << bad;
     EXPECT_EQ(ReasonOf(range.status()), Reason::kInvalidArgument) << bad;
     EXPECT_NE(range.status().message().find("ends before it starts"), std::string::npos) << bad;
@@ -102,7 +102,7 @@ TEST(OffsetRange, RefusesAnEndBeforeTheStart) {
   // An empty range, or one that a log may fill.
   for (const char* good : {"5:5", "end:end", "start:start", "-5:-2", "-5:end", "5:end", "end:5",
                            "@-1h:5", "-5:3", "@-1h:@-1h"}) {
-    EXPECT_TRUE(ParseOffsetRange(good, kNow).ok()) << good;
+    EXPECT_TRUE(ParseOffsetRange(good, kThen).ok()) << good;
   }
 }
 

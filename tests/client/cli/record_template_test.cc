@@ -10,7 +10,7 @@ namespace {
 
 using namespace std::string_view_literals;
 
-struct Sample {
+struct Printed {
   std::vector<RecordHeader> headers = {{"type", "a\xff"sv}, {"flag", std::nullopt}};
   RecordView view{.topic = "cars",
                   .partition = PartitionIndex(2),
@@ -20,7 +20,7 @@ struct Sample {
                   .key = "k\n"sv,
                   .value = "\x00\xffz"sv,
                   .headers = {}};
-  Sample() { view.headers = headers; }
+  Printed() { view.headers = headers; }
 };
 
 std::string Render(std::string_view format, const RecordView& record) {
@@ -32,7 +32,7 @@ std::string Render(std::string_view format, const RecordView& record) {
 }
 
 TEST(RecordTemplate, Fields) {
-  Sample sample;
+  Printed sample;
   EXPECT_EQ(Render("%t/%p/%o %T\\n", sample.view), "cars/2/41 1700000000125\n");
   EXPECT_EQ(Render("%k|%v", sample.view), "k\n|\0\xffz"sv);
   EXPECT_EQ(Render("100%%\\x41", sample.view), "100%A");
@@ -40,7 +40,7 @@ TEST(RecordTemplate, Fields) {
 }
 
 TEST(RecordTemplate, Modifiers) {
-  Sample sample;
+  Printed sample;
   EXPECT_EQ(Render("%k{hex} %v{base64} %k{json}", sample.view), "6b0a AP96 \"k\\n\"");
   EXPECT_EQ(Render("%v{json}", sample.view), "{\"base64\":\"AP96\"}") << "no byte is lost";
   EXPECT_EQ(Render("%h", sample.view), "type=a\xff,flag");
@@ -65,7 +65,7 @@ TEST(RecordTemplate, RefusesWhatItDoesNotKnow) {
 }
 
 TEST(RecordJson, KeepsEveryByte) {
-  Sample sample;
+  Printed sample;
   std::string out;
   AppendRecordJson(&out, sample.view);
   EXPECT_EQ(out,
@@ -76,7 +76,7 @@ TEST(RecordJson, KeepsEveryByte) {
 }
 
 TEST(RecordOthers, NameWideYaml) {
-  Sample sample;
+  Printed sample;
   std::string name, wide, yaml;
   AppendRecordName(&name, sample.view);
   EXPECT_EQ(name, "cars/2/41\n");

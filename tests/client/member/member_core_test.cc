@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "gtest/gtest.h"
+#include "tests/client/member/model_coordinator.h"
 
 namespace catamaran::client::core {
 namespace {

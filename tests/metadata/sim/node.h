@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "base/random.h"
 #include "metadata/service/metadata_service.h"
+#include "metadata/service/service_options.h"
 #include "tests/metadata/sim/plan.h"
 #include "tests/metadata/sim_member.h"
 

@@ -1,20 +1,10 @@
 // Who may speak to whom (R16), and what a store may hand to a core.
 #include <gtest/gtest.h>
 
-#include "tests/raft/core/test_group.h"
+#include "tests/raft/core/three.h"
 
 namespace catamaran::raft {
 namespace {
-
-LogPosition Position(int64_t index, int64_t term) { return {Term(term), LogIndex(index)}; }
-
-Entry Command(int64_t index, int64_t term) {
-  return {LogIndex(index), Term(term), EntryKind::kCommand, Buffer::Copy("x")};
-}
-
-struct Three : TestGroup {
-  Three() { Found(MembershipOf({1, 2, 3})); }
-};
 
 TEST(RaftIdentity, WhatContradictsTheEnvelopeIsRefused) {
   Three group;

@@ -6,7 +6,7 @@
 #include <set>
 
 #include "raft/core/encoding.h"
-#include "tests/raft/core/test_group.h"
+#include "tests/raft/core/three.h"
 
 namespace catamaran::raft {
 namespace {
@@ -15,22 +15,12 @@ using std::chrono::milliseconds;
 
 constexpr Duration kTimeout = milliseconds(1'000);
 
-LogPosition Position(int64_t index, int64_t term) { return {Term(term), LogIndex(index)}; }
-
 // The foundation takes index 1, so a first voter's entries begin at 2.
 std::vector<Term> Terms(std::initializer_list<int64_t> terms) {
   std::vector<Term> list;
   for (int64_t term : terms) list.emplace_back(term);
   return list;
 }
-
-Entry Command(int64_t index, int64_t term, const std::string& text = "x") {
-  return {LogIndex(index), Term(term), EntryKind::kCommand, Buffer::Copy(text)};
-}
-
-struct Three : TestGroup {
-  Three() { Found(MembershipOf({1, 2, 3})); }
-};
 
 // ---- §5.1: terms ----
 

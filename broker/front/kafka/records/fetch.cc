@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "broker/front/kafka/conversation.h"
 #include "broker/front/kafka/records/records.h"
+#include "broker/replica/driver/read_window.h"
 #include "broker/service/read.h"
 
 namespace catamaran::broker::kafka {

@@ -6,7 +6,15 @@ foreach(name admin discovery groups records)
     COMMAND Python3::Interpreter generate.py schemas/${name}.schema ${folder}
     DEPENDS generate.py schemas/${name}.schema
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-  list(APPEND messages ${folder}/${name}.cc)
+  list(APPEND headers ${folder}/${name}.h)
 endforeach()
-catamaran_library(NAME catamaran_kafka_wire SOURCES codec.cc ${messages} DEPS catamaran_base)
-target_include_directories(catamaran_kafka_wire PUBLIC ${PROJECT_BINARY_DIR}/generated)
+# Before the first source that includes them is compiled.
+add_custom_target(catamaran_kafka_messages DEPENDS ${headers})
+add_library(catamaran_kafka_headers INTERFACE)
+add_dependencies(catamaran_kafka_headers catamaran_kafka_messages)
+target_include_directories(catamaran_kafka_headers INTERFACE ${PROJECT_BINARY_DIR}/generated)
+catamaran_library(
+  NAME catamaran_kafka_wire
+  SOURCES codec.cc ${folder}/discovery.cc ${folder}/records.cc
+  COLD ${folder}/admin.cc ${folder}/groups.cc
+  DEPS catamaran_base catamaran_kafka_headers)

@@ -35,7 +35,7 @@ class OtherBroker final : public v1::ConsumerService::CallbackService {
       asked.Notify();
       return new Silent;
     }
-    response->set_next_offset(context->client_metadata().count(kForwardedKey) > 0 ? 1 : 0);
+    response->set_next_offset(context->client_metadata().count(kCallerKey) > 0 ? 1 : 0);
     auto* reactor = context->DefaultReactor();
     reactor->Finish(grpc::Status::OK);
     return reactor;
@@ -81,14 +81,14 @@ RemoteChannelsOptions At(const std::string& address) {
   return {.address_of = [address](BrokerId) { return address; }};
 }
 
-TEST(RemoteChannelsTest, CarriesAnswersAndTheMark) {
+TEST(RemoteChannelsTest, CarriesAnswersAndTheCaller) {
   OtherBroker other;
   RemoteChannels channels(&SystemClock(), At(other.address()));
   Asked asked(channels, v1::FetchRequest());
   ASSERT_TRUE(asked.Wait().ok()) << asked.Wait().status();
   v1::FetchResponse response;
   ASSERT_TRUE(response.ParseFromString(*asked.Wait()));
-  EXPECT_EQ(response.next_offset(), 1) << "it's marked as forwarded";
+  EXPECT_EQ(response.next_offset(), 1) << "it names the caller";
 }
 
 TEST(RemoteChannelsTest, CarriesTypedErrors) {

@@ -28,6 +28,7 @@
 #include "grpcpp/generic/generic_stub.h"
 #include "grpcpp/grpcpp.h"
 #include "metadata/service/metadata_service.h"
+#include "metadata/service/service_options.h"
 #include "storage/sync_service.h"
 #include "tests/raft/store/sim_store.h"
 

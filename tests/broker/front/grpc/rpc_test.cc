@@ -7,7 +7,7 @@
 #include <thread>
 
 #include "base/error.h"
-#include "broker/front/grpc/callers.h"
+#include "broker/front/grpc/services.h"
 #include "tests/broker/front/grpc/rpc_fixture.h"
 
 namespace catamaran::broker {
@@ -373,7 +373,7 @@ TEST_F(RpcTest, CallsPastTheLimitAreRefusedAndTheOthersLive) {
 class ListenerForBrokers {
  public:
   explicit ListenerForBrokers(RealBroker& broker)
-      : services_(MakeServicesForBrokers(broker.parts())) {
+      : services_(MakeServices(broker.parts(), Listener::kBrokers)) {
     grpc::ServerBuilder builder;
     int port = 0;
     builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port);
@@ -399,7 +399,6 @@ TEST_F(RpcTest, OnlyBrokersCanSayWhoCalls) {
     request.set_topic("t");
     grpc::ClientContext context;
     SetDeadline(context);
-    context.AddMetadata(kForwardedKey, "1");
     context.AddMetadata(kCallerKey, EncodeCaller(BrokerItself()));
     v1::FetchResponse response;
     EXPECT_TRUE(v1::ConsumerService::NewStub(channel)->Fetch(&context, request, &response).ok());

@@ -357,9 +357,6 @@ TEST(ReplicationFramesTest, ThePagesExample) {
 TEST(ReplicationFramesTest, EveryMessageComesBack) {
   FollowRequest request{5, LeaderEpoch(4), 17, Log(3, 9, {{1, 3}, {4, 7}})};
   OutgoingFrame frame;
-  AppendMessage(Hello{1, ClusterId{Uuid::FromRandom(1, 2)}, kSelf, 77, kSecond}, &frame);
-  AppendMessage(Welcome{}, &frame);
-  AppendMessage(Refusal{"not yet"}, &frame);
   AppendMessage(Heartbeat{}, &frame);
   AppendMessage(PeerMessage{Partition(), request}, &frame);
   AppendMessage(PeerMessage{Partition(), FollowAnswer{5, {Offset(7), true}}}, &frame);
@@ -382,29 +379,27 @@ TEST(ReplicationFramesTest, EveryMessageComesBack) {
   const Buffer bytes = JoinParts(frame.Take());
   const auto read = ParseFrame(bytes);
   ASSERT_TRUE(read.ok()) << read.status();
-  ASSERT_EQ(read->size(), 15u);
-  EXPECT_EQ(std::get<Hello>((*read)[0]).from_epoch, 77);
-  EXPECT_EQ(std::get<Refusal>((*read)[2]).why, "not yet");
+  ASSERT_EQ(read->size(), 12u);
   const auto& body = [&](size_t i) -> const auto& {
     return std::get<PeerMessage>((*read)[i]).body;
   };
-  EXPECT_EQ(std::get<FollowRequest>(body(4)), request);
-  EXPECT_EQ(std::get<FollowAnswer>(body(5)).agreement, (Agreement{Offset(7), true}));
-  const auto& batches = std::get<CopiedBatches>(body(6));
+  EXPECT_EQ(std::get<FollowRequest>(body(1)), request);
+  EXPECT_EQ(std::get<FollowAnswer>(body(2)).agreement, (Agreement{Offset(7), true}));
+  const auto& batches = std::get<CopiedBatches>(body(3));
   EXPECT_EQ(batches.high_watermark, Offset(8));
   EXPECT_EQ(batches.binding, 1234u);
   ASSERT_EQ(batches.runs.size(), 1u);
   EXPECT_EQ(batches.runs[0].view(), "firstsecond");
-  EXPECT_EQ(std::get<SessionEnd>(body(7)).session, 5u);
-  EXPECT_EQ(std::get<ProducersRequest>(body(8)), (ProducersRequest{5, ProducerId(3)}));
-  EXPECT_EQ(std::get<ProducersAnswer>(body(9)).next, ProducerId(9));
-  EXPECT_EQ(std::get<ProducersAnswer>(body(9)).producers.view(), "some");
-  EXPECT_EQ(std::get<RepairRequest>(body(10)), (RepairRequest{6, Offset(4)}));
-  EXPECT_EQ(std::get<RepairAnswer>(body(11)).binding, 77u);
-  EXPECT_EQ(std::get<RepairAnswer>(body(11)).runs.at(0).view(), "lost");
-  EXPECT_EQ(std::get<LogDigest>(body(12)), digest);
-  EXPECT_EQ(std::get<RebuildRequest>(body(13)), rebuild);
-  EXPECT_EQ(std::get<RebuildAnswer>(body(14)).session, 8u);
+  EXPECT_EQ(std::get<SessionEnd>(body(4)).session, 5u);
+  EXPECT_EQ(std::get<ProducersRequest>(body(5)), (ProducersRequest{5, ProducerId(3)}));
+  EXPECT_EQ(std::get<ProducersAnswer>(body(6)).next, ProducerId(9));
+  EXPECT_EQ(std::get<ProducersAnswer>(body(6)).producers.view(), "some");
+  EXPECT_EQ(std::get<RepairRequest>(body(7)), (RepairRequest{6, Offset(4)}));
+  EXPECT_EQ(std::get<RepairAnswer>(body(8)).binding, 77u);
+  EXPECT_EQ(std::get<RepairAnswer>(body(8)).runs.at(0).view(), "lost");
+  EXPECT_EQ(std::get<LogDigest>(body(9)), digest);
+  EXPECT_EQ(std::get<RebuildRequest>(body(10)), rebuild);
+  EXPECT_EQ(std::get<RebuildAnswer>(body(11)).session, 8u);
   for (size_t size = 1; size < bytes.size(); ++size) {
     const auto cut = ParseFrame(bytes.Sub(0, size));
     EXPECT_TRUE(!cut.ok() || cut->size() < 15u) << size;

@@ -1,0 +1,53 @@
+// What the replicas of a broker are built from.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "base/clock.h"
+#include "base/executor.h"
+#include "base/file_system.h"
+#include "broker/metrics/metrics.h"
+#include "broker/peer/peer_sink.h"
+#include "metadata/service/metadata_service.h"
+#include "storage/sync_service.h"
+
+namespace catamaran::broker {
+
+class ClockWatch;
+
+// The interfaces that a node is built from. All must outlive the node and everything that it has
+// submitted.
+struct NodeSeams {
+  Clock* clock = nullptr;
+  FileSystem* fs = nullptr;
+  IoPool* pool = nullptr;
+  storage::SyncService* sync = nullptr;
+  metadata::MetadataService* metadata = nullptr;
+  Counters* counters = nullptr;
+  PeerSender* peers = nullptr;  // null: there are no other brokers
+  // Decides whether data can be deleted by age. Null: always.
+  std::shared_ptr<const ClockWatch> clocks;
+  // Called with what an operator should know, e.g. that a log failed. Thread-safe; can be empty.
+  std::function<void(const std::string&)> warn;
+  // Called when this broker starts or stops deleting by age, and with whether its clock is in
+  // doubt. Thread-safe; can be empty.
+  std::function<void(const std::string&, bool in_doubt)> on_clock;
+  // Called for each deleted segment, with the directory of its partition and whether this broker
+  // leads the partition. Thread-safe; can be empty.
+  std::function<void(const std::string&, const storage::DeletedSegment&, bool)> on_deleted;
+};
+
+// How fast stored data is verified. Damage is found within one round: `round_min`, or longer if
+// reading everything takes longer.
+struct ScrubPace {
+  int64_t bytes_per_second = 16 << 20;  // 0: never
+  // From the start of a round to the start of the next. The first one starts sooner.
+  Duration round_min = std::chrono::hours(24);
+};
+inline constexpr int kFirstScrubPart = 24;  // the first round starts after this part of `round_min`
+
+}  // namespace catamaran::broker

@@ -1,1 +1,0 @@
-catamaran_test(NAME telemetry_test SOURCES telemetry_test.cc DEPS catamaran_example_telemetry)
