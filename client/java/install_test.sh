@@ -32,7 +32,7 @@ cat >"$folder/program/pom.xml" <<'END'
     <dependency>
       <groupId>io.catamaran</groupId>
       <artifactId>catamaran-client</artifactId>
-      <version>0.2.0</version>
+      <version>0.3.0</version>
     </dependency>
   </dependencies>
 </project>
