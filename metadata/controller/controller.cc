@@ -12,7 +12,6 @@
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/hash.h"
 #include "metadata/image/kafka_settings.h"
-#include "metadata/image/planted_bugs.h"
 #include "metadata/image/topic_config.h"
 
 namespace catamaran::metadata {
@@ -197,9 +196,6 @@ absl::StatusOr<Decision> Decide(const CreateTopicCommand& command, const Metadat
   Decision decision;
   do {
     decision.topic = TopicId{random.NextUuid()};
-    if (CATAMARAN_METADATA_BUG(kTopicIdReused)) {
-      decision.topic = TopicId{Uuid::FromRandom(command.name.size(), command.name.back())};
-    }
   } while (image.FindTopic(decision.topic) != nullptr);
   auto* topic = decision.records.emplace_back().mutable_topic();
   topic->set_name(command.name);
@@ -284,8 +280,7 @@ absl::StatusOr<Decision> Decide(const CreatePartitionsCommand& command, const Me
 absl::StatusOr<Decision> Decide(const UpdateTopicConfigCommand& command, const MetadataImage& image,
                                 const ControllerLimits& limits, Random&) {
   CATAMARAN_ASSIGN_OR_RETURN(TopicRef topic, FindForChange(image, command.name));
-  if (command.expected_version && *command.expected_version != topic->version &&
-      !CATAMARAN_METADATA_BUG(kVersionIgnored)) {
+  if (command.expected_version && *command.expected_version != topic->version) {
     return MakeError(Reason::kVersionMismatch,
                      Cat("Topic '", command.name, "' is at version ", topic->version.value(),
                          ", not ", command.expected_version->value(),
@@ -355,8 +350,7 @@ absl::StatusOr<Decision> Decide(const AllocateProducerIdsCommand& command,
   Decision decision;
   auto* record = decision.records.emplace_back().mutable_producer_ids();
   record->set_broker_id(command.broker.value());
-  record->set_next_producer_id(first + kProducerIdsPerBlock -
-                               (CATAMARAN_METADATA_BUG(kProducerIdsOverlap) ? 1 : 0));
+  record->set_next_producer_id(first + kProducerIdsPerBlock);
   decision.answer = ProducerIdBlock{ProducerId(first), kProducerIdsPerBlock};
   return decision;
 }
@@ -496,7 +490,6 @@ absl::StatusOr<Decision> Handle(const Command& command, const CommandOptions& op
   absl::StatusOr<Decision> decision =
       std::visit([&](const auto& c) { return Decide(c, image, in_force, random); }, command);
   if (!decision.ok() || !fingerprint) return decision;
-  if (CATAMARAN_METADATA_BUG(kRequestForgotten)) return decision;
   auto* record = decision->records.emplace_back().mutable_request_result();
   record->set_request_id(options.request_id);
   record->set_command(static_cast<int32_t>(fingerprint->number));

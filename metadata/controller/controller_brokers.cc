@@ -8,7 +8,6 @@
 #include "base/text.h"
 #include "metadata/controller/controller_decide.h"
 #include "metadata/controller/slow_disks.h"
-#include "metadata/image/planted_bugs.h"
 
 namespace catamaran::metadata {
 namespace {
@@ -95,7 +94,6 @@ void WriteBroker(const RegisterBrokerCommand& command, int64_t epoch,
 std::optional<DemotionCause> DemotionCauseOf(const RegisterBrokerCommand& command,
                                              const BrokerInfo& before) {
   if (before.directory != command.directory) return DemotionCause::kDirectoryLost;
-  if (CATAMARAN_METADATA_BUG(kRestartKeepsStanding)) return std::nullopt;
   if (!before.fenced || !before.stopped_cleanly) return DemotionCause::kUnproven;
   return std::nullopt;
 }
@@ -186,7 +184,7 @@ absl::StatusOr<Decision> Decide(const UnfenceBrokerCommand& command, const Metad
                                 const ControllerLimits& limits, Random&) {
   CATAMARAN_ASSIGN_OR_RETURN(const BrokerInfo* broker,
                              FindLife(command.broker, command.epoch, image));
-  if (command.revision.value() < command.epoch && !CATAMARAN_METADATA_BUG(kUnfencesUnseen)) {
+  if (command.revision.value() < command.epoch) {
     return MakeError(Reason::kFencedEpoch,
                      Cat("Broker ", command.broker.value(),
                          " hasn't received its own registration yet. Retry when it has."),
@@ -221,7 +219,7 @@ absl::StatusOr<Decision> Decide(const FenceBrokerCommand& command, const Metadat
   auto* record = ChangeBroker(*broker, &decision.records);
   record->set_fenced(true);
   if (command.stopped_cleanly) record->set_stopped_cleanly(true);
-  if (broker->fenced || CATAMARAN_METADATA_BUG(kFencedStaysInSync)) return decision;
+  if (broker->fenced) return decision;
   Brokers after = image.brokers();
   after[command.broker].fenced = true;
   LeaveAll(command.broker, DemotionCause::kFenced, image, after, limits, &decision.records);

@@ -9,7 +9,6 @@
 #include "metadata/controller/controller_decide.h"
 #include "metadata/controller/partition_moves.h"
 #include "metadata/image/partition_codec.h"
-#include "metadata/image/planted_bugs.h"
 
 namespace catamaran::metadata {
 namespace {
@@ -65,13 +64,11 @@ absl::Status CheckEpochs(const AlterPartitionCommand& command, const PartitionSt
                      Cat("Broker ", command.broker.value(), " isn't the leader of the partition."),
                      {{"leader_id", Cat(state.leader.value())}});
   }
-  if (state.leader_epoch != command.leader_epoch &&
-      !CATAMARAN_METADATA_BUG(kAlterIgnoresLeaderEpoch)) {
+  if (state.leader_epoch != command.leader_epoch) {
     return Stale(Reason::kFencedEpoch, "leader epoch", command.leader_epoch.value(),
                  state.leader_epoch.value());
   }
-  if (state.partition_epoch != command.partition_epoch &&
-      !CATAMARAN_METADATA_BUG(kAlterIgnoresPartitionEpoch)) {
+  if (state.partition_epoch != command.partition_epoch) {
     return Stale(Reason::kVersionMismatch, "partition epoch", command.partition_epoch,
                  state.partition_epoch);
   }
@@ -89,8 +86,7 @@ absl::Status CheckMember(const AlterPartitionCommand::Member& member, const Part
                      Cat("Broker ", id, " has no replica of the partition."), {{"broker_id", id}});
   }
   const auto it = image.brokers().find(member.broker);
-  const bool other_life = it != image.brokers().end() && it->second.epoch != member.epoch &&
-                          !CATAMARAN_METADATA_BUG(kAlterIgnoresMemberEpoch);
+  const bool other_life = it != image.brokers().end() && it->second.epoch != member.epoch;
   if (it == image.brokers().end() || it->second.fenced || other_life) {
     return MakeError(Reason::kNotEnoughReplicas,
                      Cat("Broker ", id,

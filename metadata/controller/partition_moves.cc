@@ -4,7 +4,6 @@
 
 #include "base/error.h"
 #include "base/text.h"
-#include "metadata/image/planted_bugs.h"
 
 namespace catamaran::metadata {
 namespace {
@@ -29,9 +28,7 @@ bool IsEnough(const BrokerList& kept, const Electorate& electorate, int32_t min_
               const PartitionState& state) {
   const BrokerList left =
       Filter(state.in_sync_replicas, [&kept](BrokerId id) { return Holds(kept, id); });
-  const size_t needed =
-      CATAMARAN_METADATA_BUG(kMoveIgnoresMinimum) ? 1 : static_cast<size_t>(min_in_sync);
-  if (left.size() >= needed) return true;
+  if (left.size() >= static_cast<size_t>(min_in_sync)) return true;
   const bool nobody_known = state.in_sync_replicas.empty() &&
                             state.eligible_leader_replicas.empty() &&
                             state.last_known_eligible.empty();
@@ -82,8 +79,7 @@ void AdvanceMove(const Electorate& electorate, int32_t min_in_sync_after, Partit
   if (!state.move) return;
   const PartitionMove move = *state.move;
   const bool copied = std::all_of(move.target.begin(), move.target.end(), [&](BrokerId id) {
-    return Holds(move.origin, id) || Holds(state.in_sync_replicas, id) ||
-           (CATAMARAN_METADATA_BUG(kMoveEndsUncopied) && Holds(state.replicas, id));
+    return Holds(move.origin, id) || Holds(state.in_sync_replicas, id);
   });
   if (copied && IsEnough(move.target, electorate, min_in_sync_after, state)) {
     state.move = {};

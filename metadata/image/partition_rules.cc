@@ -6,8 +6,6 @@
 #include <string>
 #include <utility>
 
-#include "metadata/image/planted_bugs.h"
-
 namespace catamaran::metadata {
 namespace {
 
@@ -29,8 +27,7 @@ void ForgetTheRest(int32_t min_in_sync, PartitionState& state) {
 
 bool IsActive(const Electorate& electorate, BrokerId id) {
   const auto it = electorate.brokers.find(id);
-  return it != electorate.brokers.end() &&
-         (!it->second.fenced || CATAMARAN_METADATA_BUG(kElectsFenced));
+  return it != electorate.brokers.end() && !it->second.fenced;
 }
 
 bool IsStaying(const Electorate& electorate, BrokerId id) {
@@ -148,9 +145,7 @@ void Settle(const BrokerList& ids, PartitionState& state) {
 // Makes `leader` the leader. If it wasn't in sync, it becomes the only in-sync replica.
 void Enthrone(BrokerId leader, int32_t min_in_sync, PartitionState& state) {
   state.leader = leader;
-  if (!CATAMARAN_METADATA_BUG(kLeaderKeepsEpoch)) {
-    state.leader_epoch = LeaderEpoch(state.leader_epoch.value() + 1);
-  }
+  state.leader_epoch = LeaderEpoch(state.leader_epoch.value() + 1);
   if (leader != kNoBroker) state.log_ends.clear();
   if (leader == kNoBroker || Holds(state.in_sync_replicas, leader)) return;
   Drop(leader, state.eligible_leader_replicas);
@@ -182,7 +177,6 @@ void DemoteReplica(BrokerId broker, DemotionCause why, int32_t min_in_sync, Part
   const bool below = state.in_sync_replicas.size() < SizeOf(min_in_sync);
   switch (why) {
     case DemotionCause::kFenced:
-      if (CATAMARAN_METADATA_BUG(kEligibleForgotten)) return;
       if (was_in_sync && below) state.eligible_leader_replicas.push_back(broker);
       return;
     case DemotionCause::kUnproven:
@@ -190,7 +184,6 @@ void DemoteReplica(BrokerId broker, DemotionCause why, int32_t min_in_sync, Part
       if ((was_in_sync || was_eligible) && below) state.last_known_eligible.push_back(broker);
       return;
     case DemotionCause::kDirectoryLost:
-      if (CATAMARAN_METADATA_BUG(kLostDirectoryCounts)) return;
       Drop(broker, state.eligible_leader_replicas);
       Drop(broker, state.last_known_eligible);
       // A replica that might have had more records is lost permanently. So only an operator can
@@ -224,10 +217,8 @@ Election Elect(const Electorate& electorate, PartitionState& state) {
     if (leader != kNoBroker && state.replicas.size() > 1) outcome = Election::kMayHaveLost;
     if (leader != kNoBroker) state.last_known_eligible.clear();
   }
-  if (leader == kNoBroker && (electorate.unclean || CATAMARAN_METADATA_BUG(kAlwaysUnclean))) {
-    leader =
-        FirstOf(CATAMARAN_METADATA_BUG(kAddedMayLead) ? state.replicas : BestOf(electorate, state),
-                electorate, state);
+  if (leader == kNoBroker && electorate.unclean) {
+    leader = FirstOf(BestOf(electorate, state), electorate, state);
     outcome = Election::kMayHaveLost;
     if (leader != kNoBroker) {
       state.eligible_leader_replicas.clear();

@@ -8,7 +8,6 @@
 #include "base/text.h"
 #include "metadata/image/commands.h"
 #include "metadata/image/partition_codec.h"
-#include "metadata/image/planted_bugs.h"
 #include "metadata/image/topic_config.h"
 
 namespace catamaran::metadata {
@@ -279,8 +278,7 @@ absl::Status ImageBuilder::State::Replay(const internal::v1::PartitionChangeReco
   const PartitionState& before = topic->partitions[index];
   if (!IsSound(after) || after.partition_epoch != before.partition_epoch + 1 ||
       after.leader_epoch < before.leader_epoch ||
-      (after.leader != before.leader && after.leader_epoch == before.leader_epoch &&
-       !CATAMARAN_METADATA_BUG(kLeaderKeepsEpoch))) {
+      (after.leader != before.leader && after.leader_epoch == before.leader_epoch)) {
     return Corrupt(Cat("the change of partition ", index, " of ", topic->name,
                        " doesn't follow from its state"));
   }
@@ -474,7 +472,6 @@ absl::Status ImageBuilder::State::Dispatch(const Record& record) {
     case MetadataRecord::kAbortBatch: {
       if (!in_batch || !may_abort) return Corrupt("a batch is dropped that didn't begin");
       in_batch = false;
-      if (CATAMARAN_METADATA_BUG(kAbortKeepsRecords)) return absl::OkStatus();
       const MetadataRevision at = next.revision_;
       *this = State(base);
       next.revision_ = at;
@@ -530,7 +527,7 @@ std::shared_ptr<const MetadataDelta> ImageBuilder::State::MakeDelta() const {
   delta->from = base->revision();
   delta->to = next.revision();
   for (TopicId id : updated_topics) delta->topics_updated.push_back(next.FindTopic(id));
-  if (!CATAMARAN_METADATA_BUG(kDeltaForgetsRemoved)) delta->topics_removed = removed_topics;
+  delta->topics_removed = removed_topics;
   std::set<BrokerId> seen;
   for (BrokerId id : updated_brokers) {
     if (seen.insert(id).second) delta->brokers_updated.push_back(next.brokers().at(id));
@@ -563,9 +560,7 @@ void ImageBuilder::FinishSnapshot(MetadataRevision revision) { state_->next.revi
 
 absl::StatusOr<ImageBuilder::Built> ImageBuilder::Build() {
   State& state = *state_;
-  if (state.in_batch && !CATAMARAN_METADATA_BUG(kBatchShownEarly)) {
-    return state.Corrupt("a batch that began hasn't ended");
-  }
+  if (state.in_batch) return state.Corrupt("a batch that began hasn't ended");
   for (auto& [id, edit] : state.touched) edit->partitions.Finish();
   Built built{std::make_shared<MetadataImage>(state.next), state.MakeDelta(), state.state_differs};
   state_ = std::make_unique<State>(built.image);

@@ -5,7 +5,6 @@
 
 #include "base/error.h"
 #include "metadata/image/partition_codec.h"
-#include "metadata/image/planted_bugs.h"
 #include "metadata/image/replay.h"
 
 namespace catamaran::metadata {
@@ -54,9 +53,6 @@ void WriteTopic(const TopicState& topic, Sink& sink) {
   for (size_t i = 0; i < topic.partitions.size(); ++i) {
     auto* partition = sink.Next().mutable_partition();
     WritePartition(topic.id, i, topic.partitions[i], partition);
-    if (CATAMARAN_METADATA_BUG(kSnapshotForgetsLastKnown)) {
-      partition->clear_last_known_eligible_leader_replicas();
-    }
   }
   for (const auto& [key, value] : topic.configs) {
     auto* config = sink.Next().mutable_topic_config();
@@ -102,7 +98,7 @@ void WriteImage(const MetadataImage& image, Sink& sink) {
     record->set_address(broker.address);
     record->set_rack(broker.rack);
     record->set_fenced(broker.fenced);
-    record->set_draining(broker.draining && !CATAMARAN_METADATA_BUG(kSnapshotForgetsDraining));
+    record->set_draining(broker.draining);
     record->set_incarnation_id(broker.incarnation.uuid.ToBytes());
     for (const auto& [listener, address] : broker.endpoints) {
       auto* endpoint = record->add_endpoints();

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "metadata/image/planted_bugs.h"
-
 namespace catamaran::metadata {
 
 // Gives a broker a whole session, or a short one if this node has just seen its connection close.
@@ -18,8 +16,6 @@ void BrokerSessions::Begin(const MetadataImage& image, MonotonicTime now) {
   last_tick_ = now;
   sessions_.clear();
   OnImage(image, now);
-  if (!CATAMARAN_METADATA_BUG(kNoGrace)) return;
-  for (auto& [id, session] : sessions_) session.deadline = now;
 }
 
 void BrokerSessions::End() {
@@ -81,7 +77,7 @@ void BrokerSessions::OnStreamClosed(BrokerId broker, MonotonicTime now) {
 
 std::vector<BrokerSessions::Ended> BrokerSessions::Tick(MonotonicTime now) {
   std::vector<Ended> ended;
-  if (!active_ || CATAMARAN_METADATA_BUG(kNeverFences)) return ended;
+  if (!active_) return ended;
   const bool slept = now - last_tick_ > config_.confirm();
   last_tick_ = now;
   if (slept) {

@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "metadata/image/entry_codec.h"
-#include "metadata/image/planted_bugs.h"
 
 namespace catamaran::metadata {
 
@@ -46,8 +45,7 @@ absl::Status ReplicatedImage::ApplyEntry(const raft::Entry& entry) {
 }
 
 absl::Status ReplicatedImage::Publish() {
-  const bool within = builder_.in_batch() && !CATAMARAN_METADATA_BUG(kBatchShownEarly);
-  if (within || builder_.revision() == image_->revision()) return absl::OkStatus();
+  if (builder_.in_batch() || builder_.revision() == image_->revision()) return absl::OkStatus();
   CATAMARAN_ASSIGN_OR_RETURN(const ImageBuilder::Built built, builder_.Build());
   image_ = built.image;
   on_change_(built);

@@ -8,7 +8,6 @@
 #include "base/text.h"
 #include "metadata/controller/partition_moves.h"
 #include "metadata/image/entry_codec.h"
-#include "metadata/image/planted_bugs.h"
 #include "metadata/service/service_core.h"
 
 namespace catamaran::metadata {
@@ -207,7 +206,7 @@ absl::Status MetadataService::Impl::CheckDirectory(const RegisterBrokerCommand& 
 
 absl::Status MetadataService::Impl::CheckLoss(const RegisterBrokerCommand& command,
                                               const MetadataImage& working) const {
-  if (command.accepts_loss || CATAMARAN_METADATA_BUG(kLosesUnasked)) return absl::OkStatus();
+  if (command.accepts_loss) return absl::OkStatus();
   const LastCopies copies = LastCopiesOn(command.broker, working, GoneBrokers(working));
   if (copies.partitions == 0) return absl::OkStatus();
   const std::string id = Cat(command.broker.value());

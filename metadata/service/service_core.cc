@@ -5,7 +5,6 @@
 #include "base/text.h"
 #include "metadata/controller/partition_moves.h"
 #include "metadata/image/entry_codec.h"
-#include "metadata/image/planted_bugs.h"
 #include "metadata/service/call_codec.h"
 #include "raft/core/membership.h"
 
@@ -142,8 +141,7 @@ void MetadataService::Impl::OnLeadership(const raft::Leadership& leadership) {
 // its own term. A batch that its forerunner didn't end is dropped first.
 void MetadataService::Impl::MaybeLead() {
   if (!leadership_.leads || leading_ || !proposed_.empty()) return;
-  const bool applied = machine_.applied_term() == leadership_.term;
-  if (!applied && !CATAMARAN_METADATA_BUG(kDecidesTooEarly)) return;
+  if (machine_.applied_term() != leadership_.term) return;
   if (machine_.in_batch()) {
     if (std::exchange(abort_proposed_in_, leadership_.term) == leadership_.term) return;
     std::vector<Record> records(1);

@@ -2,7 +2,6 @@
 #include <chrono>
 #include <utility>
 
-#include "metadata/image/planted_bugs.h"
 #include "metadata/service/service_core.h"
 
 namespace catamaran::metadata {
@@ -22,7 +21,6 @@ void MetadataService::Impl::AskIfCurrent() {
   if (refreshes_.empty()) return;
   refreshing_ = std::exchange(refreshes_, {});
   const uint64_t question = ++refresh_question_;
-  if (CATAMARAN_METADATA_BUG(kTrustsOldImage)) return FinishRefresh(question, true);
   if (node_ == nullptr || !leadership_.leader.has_value()) return FinishRefresh(question, false);
   const auto finish = [weak = weak_from_this(), question](bool current) {
     if (auto self = weak.lock()) self->FinishRefresh(question, current);

@@ -5,7 +5,6 @@
 
 #include "base/error.h"
 #include "base/text.h"
-#include "metadata/image/planted_bugs.h"
 
 namespace catamaran::metadata {
 namespace {
@@ -43,7 +42,6 @@ absl::StatusOr<WatchHub::WatcherId> WatchHub::Add(std::optional<MetadataRevision
             " metadata watches already, which is the limit. Close some, or use another broker."),
         {{"max", Cat(options_.watchers_max)}});
   }
-  if (from && CATAMARAN_METADATA_BUG(kWatchSkips)) from = image_->revision();
   if (from && !IsKept(*from)) return Expired(*from, image_->revision());
   WatcherId id(next_watcher_++);
   watchers_.emplace(id, Watcher{from, std::make_shared<Wake>(std::move(wake)), false});

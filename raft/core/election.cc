@@ -2,7 +2,6 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "raft/core/planted_bugs.h"
 #include "raft/core/raft.h"
 
 namespace catamaran::raft {
@@ -80,7 +79,6 @@ void Raft::BecomeCandidate(bool transfer) {
       SendTo(id, VoteRequest{log_.end(), transfer});
     }
   }
-  if (CATAMARAN_RAFT_BUG(kSelfVoteBeforeSync)) OnOwnVoteDurable();
 }
 
 void Raft::BecomeLeader() {
@@ -187,12 +185,7 @@ void Raft::OnOwnVoteDurable() {
 }
 
 StepResult Raft::Handle(const ReplicaId& from, Term term, const PreVoteRequest& request) {
-  if (CATAMARAN_RAFT_BUG(kPreVoteRaisesTerm) && term > this->term() && !HearsLeader()) {
-    BecomeFollower(term, std::nullopt);
-    Send(from, term, PreVoteReply{LogIsAtLeast(request.last)});
-    return StepResult::kTaken;
-  }
-  if (HearsLeader() && !CATAMARAN_RAFT_BUG(kIgnoresLease)) return StepResult::kTaken;
+  if (HearsLeader()) return StepResult::kTaken;
   if (term > this->term() && LogIsAtLeast(request.last)) {
     Send(from, term, PreVoteReply{true});
   } else {
@@ -211,9 +204,8 @@ StepResult Raft::Handle(const ReplicaId& from, Term term, const PreVoteReply& re
 }
 
 StepResult Raft::Handle(const ReplicaId& from, Term term, const VoteRequest& request) {
-  const bool free =
-      !hard_state_.vote || *hard_state_.vote == from || CATAMARAN_RAFT_BUG(kVoteTwice);
-  const bool granted = free && (LogIsAtLeast(request.last) || CATAMARAN_RAFT_BUG(kVoteIgnoresLog));
+  const bool free = !hard_state_.vote || *hard_state_.vote == from;
+  const bool granted = free && LogIsAtLeast(request.last);
   if (granted) {
     if (hard_state_.vote != from) SetHardState(term, from);
     if (auto* follower = std::get_if<Follower>(&role_)) {

@@ -3,7 +3,6 @@
 
 #include "base/check.h"
 #include "raft/core/encoding.h"
-#include "raft/core/planted_bugs.h"
 #include "raft/core/raft.h"
 
 namespace catamaran::raft {
@@ -32,7 +31,7 @@ StepResult Raft::Handle(const ReplicaId& from, Term term, const AppendRequest& r
   if (role() == RoleName::kLeader || !IsWellFormed(term, request)) return StepResult::kMalformed;
   HearLeader(from);
   const LogIndex last_sent = request.previous.index + static_cast<int64_t>(request.entries.size());
-  if (request.previous.index < commit_ && !CATAMARAN_RAFT_BUG(kTruncatesOnOldAppend)) {
+  if (request.previous.index < commit_) {
     // A late or duplicate message: committed entries are known to match.
     SendTo(from, AppendReply{true, commit_});
     return StepResult::kTaken;
@@ -42,25 +41,14 @@ StepResult Raft::Handle(const ReplicaId& from, Term term, const AppendRequest& r
                              log_.LastAtMost(request.previous.index, request.previous.term)});
     return StepResult::kTaken;
   }
-  if (CATAMARAN_RAFT_BUG(kTruncatesOnOldAppend) && log_.last() > last_sent) {
-    TruncateLog(last_sent + 1);
-  }
-  bool changed = false;
   for (const Entry& entry : request.entries) {
     const std::optional<Term> here = log_.TermAt(entry.index);
     if (here == entry.term) continue;  // this entry matches, and later ones might, too
     if (here) TruncateLog(entry.index);
     AppendToLog(entry);
-    changed = true;
   }
   CommitTo(std::min(request.commit, last_sent));
-  const LogIndex match = CATAMARAN_RAFT_BUG(kAckSaysLogEnd) ? log_.last() : last_sent;
-  if (CATAMARAN_RAFT_BUG(kEmptyAckBeforeSync) && !changed) {
-    output_.messages.push_back(
-        {config_.cluster, config_.self, from, term, AppendReply{true, match}});
-    return StepResult::kTaken;
-  }
-  SendTo(from, AppendReply{true, match});
+  SendTo(from, AppendReply{true, last_sent});
   return StepResult::kTaken;
 }
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "raft/core/planted_bugs.h"
 #include "raft/core/raft.h"
 
 namespace catamaran::raft {

@@ -2,13 +2,11 @@
 
 #include <algorithm>
 #include <array>
-#include <set>
 #include <string_view>
 
 #include "base/check.h"
 #include "base/error.h"
 #include "raft/core/config.h"
-#include "raft/core/planted_bugs.h"
 
 namespace catamaran::raft {
 namespace {
@@ -64,7 +62,6 @@ absl::Status ValidateSet(const Members& members, size_t members_max) {
 bool MajorityOf(const Members& voters, absl::FunctionRef<bool(const ReplicaId&)> agrees) {
   size_t count = 0;
   for (const Member& voter : voters) count += agrees(voter.id) ? 1 : 0;
-  if (CATAMARAN_RAFT_BUG(kQuorumOffByOne)) return count >= voters.size() / 2 && count > 0;
   return count > voters.size() / 2;
 }
 
@@ -75,7 +72,6 @@ LogIndex MajorityIndex(const Members& voters, absl::FunctionRef<LogIndex(const R
   // Descending: the last one of a majority is the index that the majority has reached.
   std::sort(reached.begin(), reached.begin() + static_cast<ptrdiff_t>(voters.size()),
             [](LogIndex a, LogIndex b) { return b < a; });
-  if (CATAMARAN_RAFT_BUG(kQuorumOffByOne)) return reached[(voters.size() - 1) / 2 / 2];
   return reached[voters.size() / 2];
 }
 
@@ -240,19 +236,13 @@ Membership LeaveJoint(const Membership& joint) {
 bool HasQuorum(const Membership& membership, absl::FunctionRef<bool(const ReplicaId&)> agrees) {
   if (membership.voters.empty()) return false;
   return MajorityOf(membership.voters, agrees) &&
-         (!membership.is_joint() || CATAMARAN_RAFT_BUG(kJointOneHalf) ||
-          MajorityOf(membership.outgoing_voters, agrees));
+         (!membership.is_joint() || MajorityOf(membership.outgoing_voters, agrees));
 }
 
 LogIndex QuorumIndex(const Membership& membership,
                      absl::FunctionRef<LogIndex(const ReplicaId&)> match) {
-  if (CATAMARAN_RAFT_BUG(kLearnerCounted)) {
-    std::multiset<LogIndex> reached;
-    for (const ReplicaId& id : AllIds(membership)) reached.insert(match(id));
-    return *std::next(reached.rbegin(), static_cast<ptrdiff_t>(membership.voters.size() / 2));
-  }
   const LogIndex incoming = MajorityIndex(membership.voters, match);
-  if (!membership.is_joint() || CATAMARAN_RAFT_BUG(kJointOneHalf)) return incoming;
+  if (!membership.is_joint()) return incoming;
   return std::min(incoming, MajorityIndex(membership.outgoing_voters, match));
 }
 

@@ -8,7 +8,6 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "raft/core/encoding.h"
-#include "raft/core/planted_bugs.h"
 
 namespace catamaran::raft {
 namespace {
@@ -100,7 +99,6 @@ absl::Status Raft::RecoverLog(std::vector<Entry> entries, LogIndex applied) {
     if (it->term < log_.end().term) return Corrupt("terms fall along the log");
     log_.Append(*it);
     if (it->kind != EntryKind::kMembership || it->index <= snapshot_.last.index) continue;
-    if (CATAMARAN_RAFT_BUG(kRestartForgetsMembership)) continue;
     absl::StatusOr<Membership> membership = DecodeMembership(it->payload.view());
     if (!membership.ok()) return Corrupt("a membership entry can't be read");
     memberships_.Append(it->index, *std::move(membership));
@@ -171,7 +169,7 @@ bool Raft::AdoptTerm(const Message& message) {
         if constexpr (std::is_same_v<Body, VoteRequest>) {
           // Diss. 4.2.3: a follower that hears from a leader needs no other one, unless that leader
           // asks for the change.
-          if (HearsLeader() && !body.transfer && !CATAMARAN_RAFT_BUG(kIgnoresLease)) return false;
+          if (HearsLeader() && !body.transfer) return false;
         }
         if constexpr (kProvesLeader<Body>) {
           BecomeFollower(message.term, message.from);
@@ -253,12 +251,8 @@ void Raft::StreamClosed(MonotonicTime now, const ReplicaId& peer) {
 // sender's term wait only for the hard state. A leader's appends don't wait for its own log: it
 // writes while it replicates (§10.2.1 of the dissertation).
 bool Raft::AttestsState(const MessageBody& body) const {
-  if (const auto* reply = std::get_if<VoteReply>(&body)) {
-    return reply->granted && !CATAMARAN_RAFT_BUG(kVoteBeforeSync);
-  }
-  if (const auto* reply = std::get_if<AppendReply>(&body)) {
-    return reply->success && !CATAMARAN_RAFT_BUG(kAckBeforeSync);
-  }
+  if (const auto* reply = std::get_if<VoteReply>(&body)) return reply->granted;
+  if (const auto* reply = std::get_if<AppendReply>(&body)) return reply->success;
   if (const auto* reply = std::get_if<SnapshotReply>(&body)) {
     return reply->status == SnapshotStatus::kInstalled;
   }
@@ -269,7 +263,7 @@ void Raft::Send(const ReplicaId& to, Term term, MessageBody body) {
   uint64_t wait_for = 0;
   if (AttestsState(body)) {
     wait_for = HasUnpersisted() ? last_handle_ + 1 : in_flight_ ? in_flight_->handle : 0;
-  } else if (!CATAMARAN_RAFT_BUG(kVoteBeforeSync) || !std::holds_alternative<VoteReply>(body)) {
+  } else {
     wait_for = hard_state_dirty_ ? last_handle_ + 1 : hard_state_handle_;
   }
   Message message{config_.cluster, config_.self, to, term, std::move(body)};
@@ -306,17 +300,16 @@ void Raft::ReleaseWithheld() {
 
 void Raft::SetHardState(Term term, std::optional<ReplicaId> vote) {
   CATAMARAN_CHECK(term >= hard_state_.term, "the term never falls");
-  CATAMARAN_CHECK(term > hard_state_.term || !hard_state_.vote || hard_state_.vote == vote ||
-                      CATAMARAN_RAFT_BUG(kVoteTwice),
+  CATAMARAN_CHECK(term > hard_state_.term || !hard_state_.vote || hard_state_.vote == vote,
                   "one vote a term");
-  if (!CATAMARAN_RAFT_BUG(kTermNotPersisted) || vote) hard_state_dirty_ = true;
+  hard_state_dirty_ = true;
   hard_state_ = {term, vote};
 }
 
 // ---- the log ----
 
 void Raft::AppendToLog(Entry entry) {
-  if (entry.kind == EntryKind::kMembership && !CATAMARAN_RAFT_BUG(kConfigOnCommit)) {
+  if (entry.kind == EntryKind::kMembership) {
     absl::StatusOr<Membership> membership = DecodeMembership(entry.payload.view());
     CATAMARAN_CHECK(membership.ok(), "entries are verified before they're appended");
     memberships_.Append(entry.index, *std::move(membership));
@@ -326,8 +319,7 @@ void Raft::AppendToLog(Entry entry) {
 }
 
 void Raft::TruncateLog(LogIndex from) {
-  CATAMARAN_CHECK(from > commit_ || CATAMARAN_RAFT_BUG(kTruncatesOnOldAppend),
-                  "what is committed stays");
+  CATAMARAN_CHECK(from > commit_, "what is committed stays");
   CATAMARAN_CHECK(role() != RoleName::kLeader, "a leader never truncates its log");
   log_.TruncateFrom(from);
   memberships_.TruncateFrom(from);
@@ -344,12 +336,6 @@ void Raft::CommitTo(LogIndex index) {
   if (index <= commit_) return;
   const LogIndex before = commit_;
   commit_ = index;
-  if (CATAMARAN_RAFT_BUG(kConfigOnCommit)) {
-    for (LogIndex i = before + 1; i <= commit_; i += 1) {
-      if (log_.At(i).kind != EntryKind::kMembership) continue;
-      memberships_.Append(i, *DecodeMembership(log_.At(i).payload.view()));
-    }
-  }
   if (auto* leader = std::get_if<Leader>(&role_)) {
     for (LogIndex i = std::max(before + 1, leader->term_start); i <= commit_; i += 1) {
       leader->uncommitted_bytes -= std::min(leader->uncommitted_bytes, CostOf(log_.At(i)));
@@ -386,14 +372,13 @@ void Raft::CollectPersist(Output* output) {
 
 void Raft::CollectApply(Output* output) {
   if (restore_after_) {
-    if (*restore_after_ > done_handle_ && !CATAMARAN_RAFT_BUG(kRestoreBeforeSync)) return;
+    if (*restore_after_ > done_handle_) return;
     restore_after_.reset();
     output->restore = snapshot_;
     ResolveProposals(snapshot_.last.index);
     handed_ = std::max(handed_, snapshot_.last.index);
   }
-  LogIndex through = std::min({commit_, durable_, applied_ + config_.unapplied_entries_max});
-  if (CATAMARAN_RAFT_BUG(kApplyUncommitted)) through = std::min(durable_, log_.last());
+  const LogIndex through = std::min({commit_, durable_, applied_ + config_.unapplied_entries_max});
   if (through <= handed_) return;
   output->apply = log_.Slice(handed_ + 1, through, SIZE_MAX, SIZE_MAX);
   ResolveProposals(through);

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "raft/core/planted_bugs.h"
 #include "raft/core/raft.h"
 
 namespace catamaran::raft {
@@ -34,21 +33,17 @@ void Raft::AddRead(Leader* leader, WaitingRead read) {
 
 // All reads since the last output share one round.
 void Raft::BeginReads(Leader* leader) {
-  if (commit_ < leader->term_start && !CATAMARAN_RAFT_BUG(kReadWithoutOwnCommit)) return;
+  if (commit_ < leader->term_start) return;
   const bool any = std::any_of(leader->reads.begin(), leader->reads.end(),
                                [](const WaitingRead& read) { return read.round == 0; });
   if (!any) return;
-  const uint64_t round = CATAMARAN_RAFT_BUG(kReadReusesRound) ? 1 : leader->round + 1;
+  const uint64_t round = leader->round + 1;
   for (WaitingRead& read : leader->reads) {
     if (read.round != 0) continue;
     read.round = round;
     read.index = commit_;
   }
-  if (CATAMARAN_RAFT_BUG(kReadReusesRound)) {
-    ReleaseReads(leader);
-  } else {
-    BeginRound(leader);
-  }
+  BeginRound(leader);
 }
 
 void Raft::ReleaseReads(Leader* leader) {

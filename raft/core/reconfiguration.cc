@@ -5,7 +5,6 @@
 
 #include "base/check.h"
 #include "raft/core/encoding.h"
-#include "raft/core/planted_bugs.h"
 #include "raft/core/raft.h"
 
 namespace catamaran::raft {
@@ -15,13 +14,9 @@ namespace catamaran::raft {
 // have a change that the other lacks.)
 RejectReason Raft::CheckChange(const Leader& leader) const {
   if (leader.transfer) return RejectReason::kTransferring;
-  if (commit_ < leader.term_start && !CATAMARAN_RAFT_BUG(kChangeBeforeOwnCommit)) {
-    return RejectReason::kNoCommitInTerm;
-  }
+  if (commit_ < leader.term_start) return RejectReason::kNoCommitInTerm;
   if (membership().is_joint()) return RejectReason::kChangeInProgress;
-  if (membership_index() > commit_ && !CATAMARAN_RAFT_BUG(kSecondChange)) {
-    return RejectReason::kChangeInProgress;
-  }
+  if (membership_index() > commit_) return RejectReason::kChangeInProgress;
   return RejectReason::kNone;
 }
 
@@ -42,7 +37,7 @@ bool Raft::Answers(const Leader& leader, const ReplicaId& id) const {
 RejectReason Raft::CheckNewVoters(const Leader& leader, const Membership& to) const {
   if (!to.is_joint()) return RejectReason::kNone;
   for (const Member& voter : to.voters) {
-    if (IsVoter(membership(), voter.id) || CATAMARAN_RAFT_BUG(kPromotesLagging)) continue;
+    if (IsVoter(membership(), voter.id)) continue;
     auto it = leader.peers.find(voter.id);
     if (it == leader.peers.end() || !it->second.IsCaughtUp(config_, now_)) {
       return RejectReason::kNotCaughtUp;
@@ -80,9 +75,6 @@ void Raft::AppendMembership(Leader* leader, const Membership& membership) {
   AppendToLog(Entry{log_.last() + 1, term(), EntryKind::kMembership,
                     Buffer::FromString(EncodeMembership(membership))});
   AdoptPeers(leader);
-  if (CATAMARAN_RAFT_BUG(kJointLeftEarly) && membership.is_joint()) {
-    AppendMembership(leader, LeaveJoint(membership));
-  }
 }
 
 // The leader replicates to the members of the latest membership.
@@ -101,7 +93,6 @@ void Raft::AdoptPeers(Leader* leader) {
 // it only after an entry of its own term (R14 in README.md).
 void Raft::OnMembershipCommitted() {
   auto* leader = std::get_if<Leader>(&role_);
-  if (CATAMARAN_RAFT_BUG(kConfigOnCommit) && leader != nullptr) AdoptPeers(leader);
   const bool is_member = FindMember(membership(), config_.self) != nullptr;
   if (was_member_ && !is_member) output_.removed = true;
   was_member_ = was_member_ || is_member;

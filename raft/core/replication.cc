@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "raft/core/planted_bugs.h"
 #include "raft/core/raft.h"
 
 namespace catamaran::raft {
@@ -17,9 +16,7 @@ void Raft::Propose(MonotonicTime now, RequestId id, Buffer payload) {
   Advance(now);
   auto* leader = std::get_if<Leader>(&role_);
   if (leader == nullptr) return RejectProposal(id, RejectReason::kNotLeader);
-  if (leader->transfer && !CATAMARAN_RAFT_BUG(kTransferTakesProposals)) {
-    return RejectProposal(id, RejectReason::kTransferring);
-  }
+  if (leader->transfer) return RejectProposal(id, RejectReason::kTransferring);
   if (payload.size() > kEntryPayloadBytesMax) return RejectProposal(id, RejectReason::kTooLarge);
   const auto uncommitted = static_cast<size_t>(log_.last() - commit_);
   const size_t cost = payload.size() + kEntryOverheadBytes;
@@ -41,7 +38,7 @@ Progress* Raft::Peer(const ReplicaId& id) {
 }
 
 LogIndex Raft::MatchOf(const Leader& leader, const ReplicaId& id) const {
-  if (id == config_.self) return CATAMARAN_RAFT_BUG(kLeaderCountsEarly) ? log_.last() : durable_;
+  if (id == config_.self) return durable_;
   auto it = leader.peers.find(id);
   if (it == leader.peers.end() || it->second.disregarded) return kNoIndex;
   return it->second.match();
@@ -59,9 +56,7 @@ void Raft::MaybeCommit() {
   const LogIndex reached =
       QuorumIndex(membership(), [&](const ReplicaId& id) { return MatchOf(*leader, id); });
   // §5.4.2: an entry of an earlier term is committed only together with a later one of this term.
-  if (reached > commit_ && (reached >= leader->term_start || CATAMARAN_RAFT_BUG(kCommitOldTerm))) {
-    CommitTo(reached);
-  }
+  if (reached > commit_ && reached >= leader->term_start) CommitTo(reached);
 }
 
 StepResult Raft::Handle(const ReplicaId& from, Term, const AppendReply& reply) {
@@ -72,8 +67,7 @@ StepResult Raft::Handle(const ReplicaId& from, Term, const AppendReply& reply) {
   if (!reply.success) {
     // In this term, no follower truncates entries that were proved to match this log. (An answer
     // with no rejected index was meant for the leader of an earlier term.)
-    if (reply.refused > kNoIndex && reply.refused <= progress->match() && !progress->disregarded &&
-        !CATAMARAN_RAFT_BUG(kTrustsForgetful)) {
+    if (reply.refused > kNoIndex && reply.refused <= progress->match() && !progress->disregarded) {
       output_.forgetful.push_back(from);
     }
     progress->LowerNext(reply.refused, log_.LastAtMost(reply.hint.index, reply.hint.term).index);
@@ -138,8 +132,7 @@ void Raft::TickLeader() {
   if (now_ >= leader->quorum_check_due) {
     leader->quorum_check_due = now_ + config_.heartbeat_interval;
     if (now_ - leader->since >= config_.election_timeout_min &&
-        !HeardQuorum(*leader, config_.election_timeout_min) &&
-        !CATAMARAN_RAFT_BUG(kNoCheckQuorum)) {
+        !HeardQuorum(*leader, config_.election_timeout_min)) {
       BecomeFollower(term(), std::nullopt);
       return;
     }
@@ -228,7 +221,7 @@ RejectReason Raft::TransferLeadership(MonotonicTime now, std::optional<ReplicaId
 void Raft::MaybeFinishTransfer(Leader* leader) {
   Transfer& transfer = *leader->transfer;
   const bool complete = MatchOf(*leader, transfer.target) == log_.last();
-  if (transfer.told || (!complete && !CATAMARAN_RAFT_BUG(kTransferToLagging))) return;
+  if (transfer.told || !complete) return;
   transfer.told = true;
   SendTo(transfer.target, TimeoutNow{});
 }

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "raft/core/planted_bugs.h"
 #include "raft/core/raft.h"
 
 namespace catamaran::raft {
@@ -172,16 +171,14 @@ void Raft::SnapshotWritten(MonotonicTime now, uint64_t id, bool good) {
 // §7: entries that follow a matching one are kept. Otherwise the whole log is discarded.
 void Raft::InstallSnapshot(SnapshotMeta meta) {
   const LogIndex last = meta.last.index;
-  const bool keeps_suffix =
-      log_.Matches(meta.last) ||
-      (CATAMARAN_RAFT_BUG(kSnapshotKeepsSuffix) && log_.last() > last && log_.base().index < last);
+  const bool keeps_suffix = log_.Matches(meta.last);
   if (keeps_suffix) {
     log_.CompactThrough(last);
     memberships_.ForgetBefore(last);
     unpersisted_from_ = std::max(unpersisted_from_, last + 1);
   } else {
     log_.Reset(meta.last);
-    if (!CATAMARAN_RAFT_BUG(kSnapshotOldMembership)) memberships_.Reset(last, meta.membership);
+    memberships_.Reset(last, meta.membership);
     removed_ = false;
     truncate_from_ = LogIndex(1);
     durable_ = kNoIndex;

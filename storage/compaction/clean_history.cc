@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/error.h"
-#include "storage/compaction/planted_bugs.h"
 
 namespace catamaran::storage {
 namespace {
@@ -17,7 +16,6 @@ absl::Status Malformed() {
 }  // namespace
 
 Offset CleanHistory::CleanFor(int64_t age_ms, TimestampMs now) const {
-  if (CATAMARAN_STORAGE_BUG(kTombstonesAtOnce)) return clean_end();
   Offset clean{0};
   for (const Mark& mark : marks_) {
     if (now - mark.since < age_ms) break;

@@ -5,7 +5,6 @@
 
 #include "base/error.h"
 #include "base/random.h"
-#include "storage/compaction/planted_bugs.h"
 
 namespace catamaran::storage {
 namespace {
@@ -122,8 +121,7 @@ void Compaction::ReadKeys() {
     }
     const TransactionOutcome outcome = outcomes_.Of(header.producer_id, header.base_offset);
     if (outcome == TransactionOutcome::kOpen) return EndReading(header.base_offset);
-    const bool aborted = outcome == TransactionOutcome::kAborted;
-    if (aborted && !CATAMARAN_STORAGE_BUG(kAbortedCounts)) return NoteWriter(header);
+    if (outcome == TransactionOutcome::kAborted) return NoteWriter(header);
   }
   NoteWriter(header);
   keys_.clear();
@@ -296,14 +294,13 @@ bool Compaction::KeepsRecord(const FilteredRecord& record) {
 bool Compaction::KeepsMarker(const BatchHeader& header) {
   if (!header.is_transactional()) return true;
   const bool has_records = in_transaction_.erase(header.producer_id) > 0;
-  if (CATAMARAN_STORAGE_BUG(kMarkersGo)) return false;
   if (has_records || header.base_offset >= plan_.markers_before) return true;
   missing_before_ = std::max(missing_before_, header.next_offset());
   return false;
 }
 
 bool Compaction::IsRemembered(const BatchHeader& header) const {
-  if (!header.has_producer() || CATAMARAN_STORAGE_BUG(kForgetsProducers)) return false;
+  if (!header.has_producer()) return false;
   if (std::binary_search(plan_.remembered.begin(), plan_.remembered.end(), header.base_offset)) {
     return true;
   }

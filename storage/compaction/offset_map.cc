@@ -5,8 +5,6 @@
 #include <bit>
 #include <cstring>
 
-#include "storage/compaction/planted_bugs.h"
-
 namespace catamaran::storage {
 namespace {
 
@@ -66,7 +64,6 @@ KeyHash HashKey(const HashSecret& secret, std::string_view key) {
   hash.low = state.Finish();
   state.v1 ^= 0xdd;
   hash.high = state.Finish();
-  if (CATAMARAN_STORAGE_BUG(kShortHash)) hash = {hash.low & 0x3f, 0};
   return hash;
 }
 

@@ -8,7 +8,6 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "storage/compaction/compaction.h"
-#include "storage/compaction/planted_bugs.h"
 #include "storage/compaction/segment_writer.h"
 #include "storage/log/log_impl.h"
 
@@ -80,9 +79,7 @@ void PartitionLog::Impl::BeginCompaction(TimestampMs now, const CompactionBounds
   if (!config.compact || waits) return;
   // Without a confirmed clock, it's unknown how long ago the last values of keys were replaced.
   if (!may_age && config.min_compaction_lag_ms > 0) return;
-  const Offset stable = CATAMARAN_STORAGE_BUG(kPastStable)
-                            ? state.end
-                            : std::min(bounds.last_stable, bounds.high_watermark);
+  const Offset stable = std::min(bounds.last_stable, bounds.high_watermark);
   const DirtyPart dirty = FindDirtyPart(state, config, now, stable);
   const bool late =
       may_age && dirty.dirty_bytes > 0 && now - dirty.since > config.max_compaction_lag_ms;
@@ -214,8 +211,7 @@ std::vector<Segment> PartitionLog::Impl::TakeSwap(const SegmentSwap& swap, Times
       begin->came_old = std::max(begin->came_old, segment.came_old);
     }
     state.segments.erase(begin + 1, end);
-    const bool tells = !CATAMARAN_STORAGE_BUG(kUncheckedHole);
-    if (tells) state.cleaned.NoteMissingBefore(swap.missing_before);
+    state.cleaned.NoteMissingBefore(swap.missing_before);
   }
   // Relative to the current clock, if it was set since the job began.
   if (swap.clean_end.has_value()) {
@@ -298,7 +294,6 @@ absl::Status MaintenanceJob::State::PrepareSwap(const SegmentSwap& swap) {
   CATAMARAN_RETURN_IF_ERROR(
       WriteUnfinished(*fs, Cat(identity.directory, "/", kCheckpointFile), checkpoint));
   if (swap.old.empty()) return absl::OkStatus();
-  if (CATAMARAN_STORAGE_BUG(kRemovesFirst)) CATAMARAN_RETURN_IF_ERROR(RemoveSwapped(swap));
   named = true;
   CATAMARAN_RETURN_IF_ERROR(NameSegment(*swap.made.files));
   return WriteIndexIfThereIsRoom(*swap.made.files, swap.index);

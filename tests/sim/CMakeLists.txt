@@ -1,3 +1,4 @@
+add_subdirectory(harness)
 catamaran_library(
   NAME catamaran_sim
   SOURCES sim_disk.cc sim_executor.cc sim_file_data.cc sim_file_system.cc sim_network.cc
@@ -11,7 +12,7 @@ catamaran_library(
   GRPC)
 catamaran_test(NAME sim_test FOLDERS . DEPS catamaran_sim_scenario GRPC)
 # With the broker's allocator: a quarter faster.
-catamaran_binary(NAME catamaran_sim_run SOURCES sim_main.cc DEPS catamaran_sim_scenario jemalloc GRPC)
+catamaran_binary(NAME catamaran_sim_run SOURCES sim_main.cc DEPS catamaran_campaign catamaran_sim_scenario jemalloc GRPC)
 
 # catamaran_sim_check(NAME arguments...): a run of fixed seeds as a test.
 function(catamaran_sim_check name)
@@ -31,14 +32,4 @@ catamaran_sim_check(sim_cluster_twins --brokers=3 --start=101 --seeds=3 --twin)
 if(NOT CATAMARAN_SANITIZE)
   # So many seeds see every fault and every way out of it.
   catamaran_sim_check(sim_coverage --start=61 --seeds=120 --coverage)
-  # Planted bugs, each to be found within so many seeds.
-  foreach(planted sync_lies=10 directory_sync_lies=10 sync_retried=240 early_sync_answer=60
-          tail_cut_too_far=30 appends_twice=10 unknown_as_rejected=40 record_skipped=10)
-    string(REPLACE "=" ";" planted ${planted})
-    list(GET planted 0 bug)
-    list(GET planted 1 seeds)
-    catamaran_sim_check(sim_finds_${bug} --sabotage=${bug} --start=1 --seeds=${seeds})
-  endforeach()
-  catamaran_sim_check(sim_finds_clock_believed --brokers=3 --sabotage=clock_believed --start=2000 --seeds=100)
-  catamaran_sim_check(sim_finds_slow_disk_unseen --brokers=3 --sabotage=slow_disk_unseen --start=1 --seeds=40)
 endif()

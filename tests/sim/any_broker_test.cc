@@ -7,7 +7,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
-#include "metadata/image/planted_bugs.h"
 #include "tests/broker/front/api/test_writer.h"
 #include "tests/sim/sim_broker.h"
 #include "tests/sim/sim_network.h"
@@ -21,11 +20,6 @@ using std::chrono::seconds;
 
 constexpr int32_t kPartitions = 6;
 constexpr char kTopic[] = "t";
-
-#if defined(CATAMARAN_METADATA_BUGS)
-// The proof that the tests find it.
-const bool kPlanted = (metadata::planted_bug = metadata::PlantedBug::kTrustsOldImage, true);
-#endif
 
 class AnyBrokerTest : public testing::Test {
  protected:

@@ -1,5 +1,5 @@
 // Planted bugs for the broker's seams: wrappers that lie. Nothing of the product knows them; tests
-// use them to prove that the checkers see (each is found within a stated number of seeds).
+// use them to prove that the checkers see (tests/mutations/sabotage).
 #pragma once
 
 #include <memory>

@@ -6,7 +6,6 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "broker/coordinator/group/consumer_protocol.h"
-#include "broker/coordinator/group/planted_bugs.h"
 #include "broker/coordinator/group/refusal.h"
 
 namespace catamaran::broker {
@@ -96,7 +95,7 @@ absl::StatusOr<std::string> ClassicGroup::Identify(const std::string& id,
 absl::Status ClassicGroup::Authenticate(const ClassicSender& sender, MonotonicTime now) {
   if (sender.member_id.empty()) return NoSuchMember();
   CATAMARAN_RETURN_IF_ERROR(Identify(sender.member_id, sender.instance_id).status());
-  if (sender.generation != generation_ && !CATAMARAN_GROUP_BUG(kAnyGeneration)) {
+  if (sender.generation != generation_) {
     return WithRefusal(Refusal::kOtherGeneration,
                        MakeError(Reason::kFencedMemberEpoch, "The group has another generation."));
   }
@@ -140,7 +139,7 @@ void ClassicGroup::Remove(const std::string& id, const absl::Status& reason, con
   RefuseWaiting(it->second, reason, step);
   instances_.erase(it->second.profile.instance_id);
   bytes_ -= BytesOf(it->second);
-  if (!CATAMARAN_GROUP_BUG(kRemovalUnstored)) unstored_.insert(id);
+  unstored_.insert(id);
   members_.erase(it);
 }
 

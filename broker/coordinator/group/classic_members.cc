@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "broker/coordinator/group/coordinator.h"
-#include "broker/coordinator/group/planted_bugs.h"
 #include "broker/coordinator/group/refusal.h"
 
 namespace catamaran::broker {
@@ -49,7 +48,7 @@ void GroupCoordinator::ClassicJoin(ClassicJoinCommand command, const Times& now)
 }
 
 void GroupCoordinator::ClassicSync(ClassicSyncCommand command, const Times& now) {
-  if (!CATAMARAN_GROUP_BUG(kSyncsUnproven)) needs_proof_ = true;
+  needs_proof_ = true;
   Group* group = Find(command.group);
   if (group == nullptr) {
     return Defer(&output_.answers, std::move(command.reply),

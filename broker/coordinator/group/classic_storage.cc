@@ -3,7 +3,6 @@
 
 #include "base/check.h"
 #include "broker/coordinator/group/classic_group.h"
-#include "broker/coordinator/group/planted_bugs.h"
 
 namespace catamaran::broker {
 
@@ -42,7 +41,6 @@ void ClassicGroup::TakeRecords(const std::string& group, std::vector<GroupLogRec
   const auto write_group = [&](bool stable) {
     ClassicGroupValue value{generation_, protocol_type_, protocol_, leader_, stable};
     if (stored_ == value) return;
-    if (CATAMARAN_GROUP_BUG(kGenerationUnstored) && phase_ == ClassicPhase::kSyncing) return;
     records->push_back(EncodeGroupRecord({GroupRecordType::kClassicGroup, group, "", {}}, value));
     stored_ = std::move(value);
   };
@@ -51,7 +49,7 @@ void ClassicGroup::TakeRecords(const std::string& group, std::vector<GroupLogRec
     records->push_back(EncodeGroupRecord({GroupRecordType::kClassicMember, group, id, {}}, value));
   };
   const bool is_stable = phase_ == ClassicPhase::kStable;
-  if (!unstored_.empty()) write_group(is_stable && CATAMARAN_GROUP_BUG(kStableTooEarly));
+  if (!unstored_.empty()) write_group(false);
   for (const std::string& id : unstored_) {
     if (!members_.contains(id)) write_member(id, std::nullopt);
   }

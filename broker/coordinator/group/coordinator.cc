@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "broker/coordinator/group/planted_bugs.h"
 
 namespace catamaran::broker {
 
@@ -165,7 +164,7 @@ void GroupCoordinator::ExpireGroups(const Times& now) {
   for (const auto& [name, group] : groups_) {
     // Never while the group has members, even if they haven't committed for a long time
     // (KAFKA-13636).
-    if (MemberCount(group) > 0 && !CATAMARAN_GROUP_BUG(kExpiresLiveGroups)) continue;
+    if (MemberCount(group) > 0) continue;
     const TimestampMs last = std::max(group.last_commit, group.empty_since);
     if (WallTime(now) - last >= kept_ms) expired.push_back(name);
   }
@@ -228,7 +227,7 @@ GroupCoordinator::Output GroupCoordinator::TakeOutput(const Times& now) {
   }
   due_.clear();
   const bool too_long_ago = !output_.answers.empty() && now.mono - proved_ >= kProofInterval;
-  const bool proves = needs_proof_ || (too_long_ago && !CATAMARAN_GROUP_BUG(kReadsUnproven));
+  const bool proves = needs_proof_ || too_long_ago;
   if (output_.records.empty() && proves) {
     output_.records.push_back(Mark());
   }

@@ -9,7 +9,6 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "broker/coordinator/group/consumer_protocol.h"
-#include "broker/coordinator/group/planted_bugs.h"
 #include "broker/coordinator/group/refusal.h"
 
 namespace catamaran::broker {
@@ -59,7 +58,7 @@ bool Reconcile(Group& group, GroupMember& member, MemberEpoch next) {
     if (held != nullptr) {
       // Partitions from before it joined again are assigned like new ones.
       assigned.push_back({partition, held->since == kFormerLife ? next : held->since});
-    } else if (grants && (!group.holders.contains(partition) || CATAMARAN_GROUP_BUG(kGrantsHeld))) {
+    } else if (grants && !group.holders.contains(partition)) {
       assigned.push_back({partition, next});
     }
   }
@@ -84,7 +83,7 @@ bool ReleaseRevoked(Group& group, GroupMember& member, const std::optional<Parti
 void BeginLife(Group& group, GroupMember& member) {
   group.epoch = group.epoch + 1;
   member.epoch = group.epoch;
-  if (!CATAMARAN_GROUP_BUG(kRejoinKeepsEpoch)) member.joined = group.epoch;
+  member.joined = group.epoch;
   Holdings assigned = member.assigned;
   Holdings revoking = member.revoking;
   for (Holding& holding : assigned) holding.since = member.joined;

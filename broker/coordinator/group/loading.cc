@@ -4,7 +4,6 @@
 
 #include "base/error.h"
 #include "broker/coordinator/group/coordinator.h"
-#include "broker/coordinator/group/planted_bugs.h"
 
 namespace catamaran::broker {
 namespace {
@@ -63,7 +62,7 @@ struct ReplayValue {
     member.joined = value.joined;
     member.epoch = value.epoch;
     member.assigned = std::move(value.assigned);
-    if (!CATAMARAN_GROUP_BUG(kForgetsRevoking)) member.revoking = std::move(value.revoking);
+    member.revoking = std::move(value.revoking);
   }
 };
 
@@ -146,7 +145,6 @@ void GroupCoordinator::FinishGroup(Group& group, const Times& now) {
     // contact with a replaced coordinator.
     member.heard = now.mono;
     member.session_end = now.mono + member.subscription.session_timeout + kProofInterval;
-    if (CATAMARAN_GROUP_BUG(kNoSessionAfterLoad)) member.session_end = now.mono;
   }
   group.classic.FinishLoading(now.mono, kProofInterval);
   classic_bytes_ += group.classic.bytes();

@@ -5,7 +5,6 @@
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "broker/coordinator/group/coordinator.h"
-#include "broker/coordinator/group/planted_bugs.h"
 #include "broker/coordinator/group/refusal.h"
 
 namespace catamaran::broker {
@@ -108,10 +107,7 @@ void GroupCoordinator::Heartbeat(HeartbeatCommand command, const Times& now) {
   // Only a member with the current epoch knows which partitions were revoked. An earlier report can
   // be from before the member even got them.
   const bool is_current = command.member_epoch == member->epoch.value();
-  if ((is_current || CATAMARAN_GROUP_BUG(kOldOwnedConfirms)) &&
-      ReleaseRevoked(*group, *member, command.owned) && !CATAMARAN_GROUP_BUG(kWaitersForgotten)) {
-    MarkChanged(*group);
-  }
+  if (is_current && ReleaseRevoked(*group, *member, command.owned)) MarkChanged(*group);
   // The member's own timeout starts when it sends the heartbeat whose answer has the revocation,
   // which is before this heartbeat.
   if (is_current && !member->revoking.empty() && member->revoke_end == kNever) {

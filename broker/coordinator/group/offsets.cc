@@ -5,7 +5,6 @@
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "broker/coordinator/group/coordinator.h"
-#include "broker/coordinator/group/planted_bugs.h"
 
 namespace catamaran::broker {
 namespace {
@@ -120,9 +119,7 @@ void GroupCoordinator::Commit(CommitCommand command, const Times& now) {
   } else {
     refusal = created.status();
   }
-  if (!refusal.ok() && !(CATAMARAN_GROUP_BUG(kCommitsOfAnyEpoch) && group != nullptr)) {
-    return Answer<Results>(std::move(command.reply), refusal);
-  }
+  if (!refusal.ok()) return Answer<Results>(std::move(command.reply), refusal);
   Results results;
   results.reserve(command.offsets.size());
   for (auto& [partition, offset] : command.offsets) {
@@ -139,8 +136,7 @@ void GroupCoordinator::Commit(CommitCommand command, const Times& now) {
       const Holding* holding = FindHolding(member->assigned, partition);
       if (holding == nullptr) holding = FindHolding(member->revoking, partition);
       const bool holds = holding != nullptr && holding->since != kFormerLife &&
-                         (holding->since.value() <= command.member_epoch ||
-                          CATAMARAN_GROUP_BUG(kCommitsOfFormerOwner));
+                         holding->since.value() <= command.member_epoch;
       if (!holds) {
         results.push_back(NotHeld(*member, command.member_epoch));
         continue;
@@ -149,7 +145,7 @@ void GroupCoordinator::Commit(CommitCommand command, const Times& now) {
       const bool is_late = command.sequence != 0 && stored != group->offsets.end() &&
                            stored->second.member_epoch >= holding->since &&
                            command.sequence < stored->second.sequence;
-      if (is_late && !CATAMARAN_GROUP_BUG(kLateCommitWins)) {
+      if (is_late) {
         results.push_back(absl::OkStatus());
         continue;
       }
@@ -198,7 +194,7 @@ void GroupCoordinator::FetchOffsets(FetchOffsetsCommand command) {
   }
   // Another coordinator might have acknowledged a later commit. With an older offset, consumers
   // would go back.
-  if (!CATAMARAN_GROUP_BUG(kReadsUnproven)) needs_proof_ = true;
+  needs_proof_ = true;
   Answer<PartitionOffsets>(std::move(command.reply), std::move(found));
 }
 

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <optional>
 
-#include "broker/replica/core/planted_bugs.h"
-
 namespace catamaran::broker {
 namespace {
 
@@ -18,7 +16,6 @@ std::optional<Offset> CommonEnd(const LogOutline& leader, const LogOutline& foll
   size_t l = leader.epochs.size();
   size_t f = follower.epochs.size();
   while (l > 0 && f > 0) {
-    if (CATAMARAN_REPLICA_BUG(kAgreesByEnd)) return std::min(leader.end, follower.end);
     const LeaderEpoch ours = leader.epochs[l - 1].epoch;
     const LeaderEpoch theirs = follower.epochs[f - 1].epoch;
     if (ours == theirs) return std::min(EndOf(leader, l - 1), EndOf(follower, f - 1));

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/replica/core/planted_bugs.h"
-
 namespace catamaran::broker {
 
 using metadata::Holds;
@@ -25,8 +23,7 @@ bool HaveSameSets(const metadata::PartitionState& a, const metadata::PartitionSt
 }  // namespace
 
 void InSync::Commit(const metadata::PartitionState& state, Offset end, MonotonicTime now) {
-  const bool new_epoch = (state.leader_epoch != committed_.leader_epoch || followers_.empty()) &&
-                         !CATAMARAN_REPLICA_BUG(kSessionsOutliveEpochs);
+  const bool new_epoch = state.leader_epoch != committed_.leader_epoch || followers_.empty();
   // In a skipped partition epoch, a replica might have been removed and recreated empty. An in-sync
   // replica is safe: this leader added it after that.
   const bool skipped = state.partition_epoch > committed_.partition_epoch + 1;
@@ -129,7 +126,6 @@ bool InSync::Acknowledge(BrokerId broker, uint64_t session, Offset written_end, 
 
 bool InSync::IsMaximal(BrokerId broker) const {
   if (Holds(committed_.in_sync_replicas, broker)) return true;
-  if (CATAMARAN_REPLICA_BUG(kCommittedSetOnly)) return false;
   if (Holds(unresolved_, broker)) return true;
   return asking_.has_value() &&
          std::any_of(asking_->members.begin(), asking_->members.end(),
@@ -166,7 +162,6 @@ Offset InSync::SyncedByEnough(Offset own, int32_t min_in_sync) const {
 }
 
 Offset InSync::LogStartOfAll(Offset own) const {
-  if (CATAMARAN_REPLICA_BUG(kDeletesFirst)) return own;
   if (!committed_.eligible_leader_replicas.empty() || !committed_.last_known_eligible.empty()) {
     return Offset(-1);
   }
@@ -184,7 +179,6 @@ bool InSync::AllBeginAt(Offset start) const {
 }
 
 bool InSync::MayCommit(int32_t min_in_sync) const {
-  if (CATAMARAN_REPLICA_BUG(kCommitsBelowMinimum)) return true;
   return committed_.in_sync_replicas.size() >= static_cast<size_t>(min_in_sync) &&
          committed_.eligible_leader_replicas.empty() && committed_.last_known_eligible.empty();
 }
@@ -194,7 +188,6 @@ bool InSync::MayCommit(int32_t min_in_sync) const {
 // that were deleted while it was away (P15).
 bool InSync::HasCaughtUp(const FollowerState& follower, Offset log_start, Offset high_watermark,
                          bool sync) const {
-  if (CATAMARAN_REPLICA_BUG(kJoinsUnseen)) return true;
   const Offset held = Held(follower, sync);
   return follower.session != 0 && held >= high_watermark && held >= epoch_start_ &&
          follower.synced_end >= promised_synced_ && held >= follower.joins_at &&

@@ -4,7 +4,6 @@
 
 #include "base/check.h"
 #include "base/error.h"
-#include "broker/replica/core/planted_bugs.h"
 #include "broker/replica/core/replica_core.h"
 #include "storage/segment/binding.h"
 
@@ -59,8 +58,7 @@ Agreement ReplicaCore::AgreeWith(BrokerId follower, const LogOutline& log) {
   const Offset tombstones_complete_from = log_->tombstones_complete_from();
   const auto it = began_anew_.find(follower);
   const bool knows = agreement.next >= tombstones_complete_from ||
-                     (it != began_anew_.end() && agreement.next >= it->second) ||
-                     CATAMARAN_REPLICA_BUG(kForgetsDeletions);
+                     (it != began_anew_.end() && agreement.next >= it->second);
   if (agreement.next > log.start && !knows) agreement = {log_->log_start(), true};
   return agreement;
 }
@@ -70,14 +68,14 @@ Agreement ReplicaCore::AgreeWith(BrokerId follower, const LogOutline& log) {
 bool ReplicaCore::HasForgotten(BrokerId follower, const LogOutline& log) const {
   const bool held = metadata::Holds(state_.in_sync_replicas, follower) ||
                     metadata::Holds(state_.eligible_leader_replicas, follower);
-  return held && log.end < high_watermark_ && !CATAMARAN_REPLICA_BUG(kTrustsOldCopies);
+  return held && log.end < high_watermark_;
 }
 
 void ReplicaCore::OnFollow(BrokerId from, int64_t broker_epoch, const FollowRequest& request,
                            std::shared_ptr<ReadBudget> budget, const Times& now) {
   // A request from another epoch isn't told where the logs diverge: only the leader of that epoch
   // can answer it (KIP-320, P7 in docs/invariants.md).
-  const bool same_epoch = request.leader_epoch == epoch_ || CATAMARAN_REPLICA_BUG(kFollowsAnyEpoch);
+  const bool same_epoch = request.leader_epoch == epoch_;
   const bool leads = phase_ == ReplicaPhase::kServing && leading() && role_begun_ && same_epoch &&
                      log_->health().ok();
   if (phase_ == ReplicaPhase::kUnopened && leading()) Open();

@@ -6,7 +6,6 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "broker/replica/core/not_leading.h"
-#include "broker/replica/core/planted_bugs.h"
 
 namespace catamaran::broker {
 
@@ -325,7 +324,6 @@ void ReplicaCore::BeginRole(const Times& now) {
     inherited_start_ = deleting_to_;
     wanted_log_start_ = std::max(log_->log_start(), inherited_start_);
     leadership_start_ = log_->end();
-    if (CATAMARAN_REPLICA_BUG(kLeadsToEnd)) high_watermark_ = log_->end();
     AdvanceHighWatermark(now);
     MaybePropose(now);
     MaybeSync();  // records that it copied while the topic was async
@@ -339,9 +337,7 @@ void ReplicaCore::EndRole(const absl::Status& reason) {
   role_begun_ = false;
   inherited_start_ = Offset(0);
   follow_ = Following();
-  if (!CATAMARAN_REPLICA_BUG(kSessionsOutliveEpochs)) {
-    while (!followers_.empty()) EndCopying(followers_.back().to);
-  }
+  while (!followers_.empty()) EndCopying(followers_.back().to);
   began_anew_.clear();
   for (ProduceCommand& command : std::exchange(queue_, {})) Refuse(&command, reason);
   queued_bytes_ = 0;
@@ -354,7 +350,6 @@ void ReplicaCore::EndRole(const absl::Status& reason) {
           " changed before the batch was acknowledged. The batch might have been stored. Retry "
           "only with a producer id and sequence number, or read the partition first."),
       {{"partition", identity_.directory}});
-  if (CATAMARAN_REPLICA_BUG(kAnswersWhenDeposed)) return;
   for (Waiter& waiter : writing_) FailProduce(&waiter, unknown);
   FailWaiting(unknown);
 }

@@ -4,7 +4,6 @@
 
 #include "base/check.h"
 #include "base/error.h"
-#include "broker/replica/core/planted_bugs.h"
 #include "broker/replica/core/replica_core.h"
 #include "metadata/image/partition_rules.h"
 #include "storage/segment/binding.h"
@@ -77,9 +76,6 @@ void ReplicaCore::OnFollowAnswer(BrokerId from, const FollowAnswer& answer, cons
   }
   follow_.phase = FollowPhase::kCutting;
   follow_.agreement = answer.agreement;
-  if (CATAMARAN_REPLICA_BUG(kCutsToHighWatermark)) {
-    follow_.agreement = {std::min(answer.agreement.next, high_watermark_), false};
-  }
   MaybeTruncate(now);
 }
 
@@ -93,7 +89,7 @@ void ReplicaCore::MaybeTruncate(const Times& now) {
   }
   const Agreement& agreement = follow_.agreement;
   const bool whole = !agreement.reset && agreement.next >= log_->end();
-  if (whole || CATAMARAN_REPLICA_BUG(kNeverCuts)) {
+  if (whole) {
     OnTruncated(absl::OkStatus(), now);
     return;
   }
@@ -243,7 +239,6 @@ void ReplicaCore::SendPosition() {
   const bool first = follow_.told_end < Offset(0);
   const bool syncs = log_->synced_end() < std::min(follow_.sync_before, log_->end());
   FollowerPosition position{follow_.session, log_->end(), log_->synced_end(), log_->log_start()};
-  if (CATAMARAN_REPLICA_BUG(kAcknowledgesUnsynced)) position.synced_end = position.written_end;
   const bool news = position.synced_end > follow_.told_synced ||
                     position.log_start > follow_.told_log_start ||
                     (!syncs && position.written_end > follow_.told_end);

@@ -6,7 +6,6 @@
 #include "base/batch/batch.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "broker/replica/core/planted_bugs.h"
 #include "broker/replica/core/producer_successors.h"
 #include "broker/replica/core/replica_core.h"
 
@@ -220,7 +219,7 @@ void ReplicaCore::Settle(Waiter waiter) {
   } else if (all_synced &&
              in_sync_.SyncedByEnough(log_->synced_end(), config_.min_insync_replicas) <= last) {
     awaiting_sync_by_all_.Insert(std::move(waiter));
-  } else if (all && high_watermark_ <= last && !CATAMARAN_REPLICA_BUG(kAnswersUncommitted)) {
+  } else if (all && high_watermark_ <= last) {
     awaiting_high_watermark_.Insert(std::move(waiter));
   } else {
     AnswerProduce(&waiter);

@@ -4,7 +4,6 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "broker/replica/core/planted_bugs.h"
 #include "broker/replica/core/replica_core.h"
 
 namespace catamaran::broker {
@@ -42,7 +41,6 @@ int64_t ReadBudget::Take(int64_t wanted) {
 }
 
 Offset ReplicaCore::ReadLimit(bool read_committed) const {
-  if (CATAMARAN_REPLICA_BUG(kServesToEnd)) return log_->end();
   PartitionView bounds = view();
   return read_committed ? bounds.last_stable : bounds.high_watermark;
 }
@@ -52,8 +50,7 @@ void ReplicaCore::AnswerRead(ReadCommand* command, const absl::Status& status,
   ReadOutcome outcome;
   outcome.view = view();
   outcome.past_end = ReasonOf(status) == Reason::kOffsetOutOfRange &&
-                     command->offset > outcome.view.high_watermark &&
-                     !CATAMARAN_REPLICA_BUG(kTrustsItsEnd);
+                     command->offset > outcome.view.high_watermark;
   outcome.data = std::move(data);
   if (outcome.data.batches_runs.empty()) outcome.data.next_offset = command->offset;
   Answer([reply = std::move(command->reply), status, outcome = std::move(outcome)]() mutable {

@@ -8,7 +8,6 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "broker/replica/core/planted_bugs.h"
 #include "broker/replica/core/replica_core.h"
 #include "storage/segment/binding.h"
 
@@ -312,8 +311,7 @@ void ReplicaCore::OnRebuildAnswer(BrokerId from, const RebuildAnswer& answer) {
 }
 
 bool ReplicaCore::needs_rebuild() const {
-  const bool granted = rebuild_granted_ || CATAMARAN_REPLICA_BUG(kRebuildsUnasked);
-  return granted && IsDamaged() && !MayOpenAgain() && is_dispensable();
+  return rebuild_granted_ && IsDamaged() && !MayOpenAgain() && is_dispensable();
 }
 
 bool ReplicaCore::is_dispensable() const {

@@ -2,7 +2,7 @@ catamaran_binary(
   NAME catamaran_metadata_sim
   SOURCES checker.cc checker_answers.cc checker_brokers.cc checker_partitions.cc cluster.cc faults.cc
           metadata_sim_main.cc node.cc plan.cc watcher.cc workload.cc
-  DEPS catamaran_metadata catamaran_raft_sim_store catamaran_sim
+  DEPS catamaran_campaign catamaran_metadata catamaran_raft_sim_store catamaran_sim
   GRPC)
 
 # catamaran_metadata_sim_check(NAME arguments...): a run of fixed seeds as a test.

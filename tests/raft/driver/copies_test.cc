@@ -5,7 +5,6 @@
 
 #include "base/error.h"
 #include "gtest/gtest.h"
-#include "raft/core/planted_bugs.h"
 #include "raft/driver/start_history.h"
 #include "tests/raft/driver/driver_group.h"
 
@@ -13,11 +12,6 @@ namespace catamaran::raft {
 namespace {
 
 using std::chrono::seconds;
-
-#if defined(CATAMARAN_RAFT_BUGS)
-// In the variant that has to fail.
-const bool kPlanted = (planted_bug = PlantedBug::kTrustsForgetful, true);
-#endif
 
 // ---- the history alone ----
 

@@ -8,7 +8,6 @@
 #include "base/random.h"
 #include "gtest/gtest.h"
 #include "storage/compaction/offset_map.h"
-#include "storage/compaction/planted_bugs.h"
 #include "tests/sim/sim_file_system.h"
 #include "tests/storage/compaction/compaction_model.h"
 
@@ -285,15 +284,6 @@ TEST(CompactionPropertyTest, RandomOperations) {
     if (HasFailure()) return;
   }
 }
-
-#if defined(CATAMARAN_STORAGE_BUGS)
-// CATAMARAN_STORAGE_BUG is the number of a planted bug; tests/storage/planted_bugs.py knows them.
-const bool planted = [] {
-  const char* const bug = std::getenv("CATAMARAN_STORAGE_BUG");
-  if (bug != nullptr) planted_bug = static_cast<PlantedBug>(std::atoi(bug));
-  return bug != nullptr;
-}();
-#endif
 
 // ---- a crash at every operation ----
 

@@ -1,7 +1,7 @@
 catamaran_binary(
   NAME group_sim
   SOURCES classic_sim.cc group_sim.cc group_sim_main.cc sim_coordinator.cc sim_member.cc
-  DEPS catamaran_group
+  DEPS catamaran_campaign catamaran_group
   GRPC)
 set(seeds 300)
 if(CATAMARAN_SANITIZE)

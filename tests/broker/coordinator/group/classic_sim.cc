@@ -18,7 +18,7 @@ class ClassicSim {
  public:
   explicit ClassicSim(uint64_t seed) : random_(seed) {}
 
-  std::string Run() {
+  campaign::SeedResult Run() {
     Failover();
     for (size_t i = 0; i < clients_.size(); ++i) {
       if (random_.OneIn(3)) clients_[i].instance = Cat("instance", i);
@@ -38,7 +38,7 @@ class ClassicSim {
     RunFor(std::chrono::seconds(70));
     CheckSettled();
     Expect(generation_ == settled, "a stable group rebalanced after a failover");
-    return failure_;
+    return queue_.Finish(failure_);
   }
 
  private:
@@ -326,6 +326,6 @@ class ClassicSim {
 
 }  // namespace
 
-std::string RunClassicSim(uint64_t seed) { return ClassicSim(seed).Run(); }
+campaign::SeedResult RunClassicSim(uint64_t seed) { return ClassicSim(seed).Run(); }
 
 }  // namespace catamaran::broker

@@ -2,11 +2,11 @@
 #pragma once
 
 #include <cstdint>
-#include <string>
+
+#include "tests/sim/harness/campaign.h"
 
 namespace catamaran::broker {
 
-// Returns the first invariant that didn't hold, or an empty string.
-std::string RunClassicSim(uint64_t seed);
+campaign::SeedResult RunClassicSim(uint64_t seed);
 
 }  // namespace catamaran::broker

@@ -41,7 +41,7 @@ void GroupSim::Fail(const std::string& what) {
   if (failure_.empty()) failure_ = what;
 }
 
-std::string GroupSim::Run() {
+campaign::SeedResult GroupSim::Run() {
   NewCoordinator();
   for (int i = 0; i < 2; ++i) ChangeMembers();
   Disturb();
@@ -56,7 +56,7 @@ std::string GroupSim::Run() {
   }
   if (failure_.empty()) CheckSettled();
   for (const auto& member : members_) member->Stop(/*crash=*/true);
-  return failure_;
+  return queue_.Finish(failure_);
 }
 
 // ---- faults ----

@@ -109,8 +109,7 @@ class GroupSim {
  public:
   explicit GroupSim(uint64_t seed);
   ~GroupSim();
-  // Empty, or the invariant that didn't hold and how.
-  std::string Run();
+  campaign::SeedResult Run();
 
   static constexpr char kGroup[] = "g";
 

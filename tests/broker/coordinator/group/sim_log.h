@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -15,6 +16,7 @@
 #include "base/clock.h"
 #include "base/random.h"
 #include "broker/coordinator/group/records.h"
+#include "tests/sim/harness/campaign.h"
 
 namespace catamaran::broker {
 
@@ -34,8 +36,14 @@ class EventQueue {
     event();
   }
   MonotonicTime now() const { return now_; }
+  // Ends a run. Every event draws from the generator, so its next number stands for the trace.
+  campaign::SeedResult Finish(const std::string& violation) {
+    return {violation, random_->Next(), count_ - events_.size(), now_ - kStart};
+  }
 
  private:
+  static constexpr MonotonicTime kStart{std::chrono::hours(1)};
+
   struct Key {
     MonotonicTime when;
     uint64_t order;
@@ -44,7 +52,7 @@ class EventQueue {
   };
   Random* const random_;
   std::map<Key, absl::AnyInvocable<void()>> events_;
-  MonotonicTime now_{std::chrono::hours(1)};
+  MonotonicTime now_ = kStart;
   uint64_t count_ = 0;
 };
 

@@ -9,7 +9,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "broker/replica/core/agreement.h"
-#include "broker/replica/core/planted_bugs.h"
 
 namespace catamaran::broker::explorer {
 namespace {
@@ -416,8 +415,7 @@ std::vector<Step> Next(const World& world, const Bounds& bounds) {
       });
     }
     const auto& view = replica.view;
-    if (replica.damaged && (replica.may_rebuild || CATAMARAN_REPLICA_BUG(kRebuildsUnasked)) &&
-        !Holds(view.in_sync_replicas, BrokerId(id)) &&
+    if (replica.damaged && replica.may_rebuild && !Holds(view.in_sync_replicas, BrokerId(id)) &&
         !Holds(view.eligible_leader_replicas, BrokerId(id)) &&
         !Holds(view.last_known_eligible, BrokerId(id))) {
       add(name + " gives up its log", [id](Mover& mover) { mover.Rebuild(id); });

@@ -1,20 +1,18 @@
 // Tries every order of events of a small partition (explorer.h), breadth first.
 //
 //   replica_explorer [--sync|--async] [--records=N] [--crashes=N] [--worlds=N]
-//                    [--damages=N] [--one-outside] [--bug=NAME]
+//                    [--damages=N] [--one-outside]
 //
-// Exit: 0 nothing was found (with --bug: the planted bug was found), 1 not, 2 usage.
+// Exit: 0 nothing was found, 1 a violation, 2 usage.
 #include <cstdio>
 #include <cstdlib>
 #include <string>
 #include <string_view>
 
-#include "broker/replica/core/planted_bugs.h"
 #include "tests/broker/replica/core/explorer.h"
 
 namespace {
 
-using catamaran::broker::PlantReplicaBug;
 using namespace catamaran::broker::explorer;  // NOLINT: the program is about nothing else
 
 bool Take(std::string_view argument, std::string_view name, int* value) {
@@ -28,15 +26,12 @@ bool Take(std::string_view argument, std::string_view name, int* value) {
 int main(int argc, char** argv) {
   Bounds bounds;
   int worlds = 3'000'000;
-  std::string bug;
   for (int i = 1; i < argc; ++i) {
     const std::string_view argument = argv[i];
     if (argument == "--sync" || argument == "--async") {
       bounds.sync = argument == "--sync";
     } else if (argument == "--one-outside") {
       bounds.one_outside = true;
-    } else if (argument.starts_with("--bug=")) {
-      bug = std::string(argument.substr(6));
     } else if (!Take(argument, "--records=", &bounds.records) &&
                !Take(argument, "--crashes=", &bounds.crashes) &&
                !Take(argument, "--damages=", &bounds.damages) &&
@@ -44,13 +39,9 @@ int main(int argc, char** argv) {
                !Take(argument, "--held=", &bounds.held) && !Take(argument, "--worlds=", &worlds)) {
       std::printf(
           "usage: replica_explorer [--sync|--async] [--records=N] [--crashes=N] [--worlds=N]"
-          " [--power-cuts=N] [--held=N] [--damages=N] [--one-outside] [--bug=NAME]\n");
+          " [--power-cuts=N] [--held=N] [--damages=N] [--one-outside]\n");
       return 2;
     }
-  }
-  if (!bug.empty() && !PlantReplicaBug(bug)) {
-    std::printf("this program has no bug '%s'\n", bug.c_str());
-    return 2;
   }
   const Exploration found = Explore(bounds, static_cast<size_t>(worlds));
   std::printf("%zu worlds, %zu steps, %s\n", found.worlds, found.steps,
@@ -59,5 +50,5 @@ int main(int argc, char** argv) {
     for (const std::string& step : found.story) std::printf("  %s\n", step.c_str());
     std::printf("VIOLATION: %s\n", found.violation.c_str());
   }
-  return found.violation.empty() == bug.empty() ? 0 : 1;
+  return found.violation.empty() ? 0 : 1;
 }

@@ -6,16 +6,10 @@
 #include <string>
 
 #include "base/error.h"
-#include "broker/replica/core/planted_bugs.h"
 #include "gtest/gtest.h"
 
 namespace catamaran::broker {
 namespace {
-
-#if defined(CATAMARAN_REPLICA_BUGS)
-// In the variant that has to fail.
-const bool kPlanted = PlantReplicaBug("trusts_old_copies");
-#endif
 
 // Until compaction has taken the tombstones, too.
 void ForgetDeletions(Pair& pair) {
@@ -342,6 +336,26 @@ TEST(ReplicaSessionTest, AFormerOneOfTheSameNumberEndsAlone) {
   pair.Write("b", "2");
   pair.Run(5);
   EXPECT_EQ(pair.core(kSecond).log()->end(), Offset(2));
+}
+
+// Only the leader of the follower's epoch can say where the logs diverge (P7 in
+// docs/invariants.md).
+TEST(ReplicaSessionTest, BeginsOnlyInTheLeadersEpoch) {
+  Pair pair;
+  pair.Lead(kFirst);  // in epoch 2
+  uint64_t session = pair.core(kSecond).follow_session();
+  const auto is_answered = [&](int32_t epoch) {
+    ReplicaCore& leader = pair.core(kFirst);
+    const FollowRequest request{++session, LeaderEpoch(epoch), /*partition_epoch=*/2, {}};
+    leader.OnFollow(kSecond, 1, request, std::make_shared<ReadBudget>(Pair::kBudget), pair.now());
+    const auto messages = leader.TakeOutput().messages;
+    return std::any_of(messages.begin(), messages.end(), [](const auto& sent) {
+      return std::holds_alternative<FollowAnswer>(sent.message.body);
+    });
+  };
+  EXPECT_FALSE(is_answered(1)) << "a follower of an earlier epoch got a session";
+  EXPECT_FALSE(is_answered(3)) << "a follower of a later epoch got a session";
+  EXPECT_TRUE(is_answered(2));
 }
 
 // Seed 1000000724 (invariants.md P15).
