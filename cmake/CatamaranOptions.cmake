@@ -28,7 +28,7 @@ option(CATAMARAN_UNITY "Compile several sources of a target as one" ON)
 option(CATAMARAN_FUZZ "Build the fuzzers with libFuzzer (clang only)" OFF)
 
 set(CATAMARAN_SANITIZE "" CACHE STRING "Comma-separated sanitizers, e.g. address,undefined or thread")
-# What a sanitized test runs with. gRPC, protobuf and abseil are Debian's shared libraries and not
+# What a sanitized test adds to its environment. gRPC, protobuf and abseil are Debian's shared libraries and not
 # instrumented. libstdc++ annotates no containers by default, so a vector that one side grows and the other
 # reads isn't a container overflow; only the one-definition check has to be off, because their inline
 # variables exist in both.
@@ -50,11 +50,12 @@ if(CATAMARAN_SANITIZE)
   # Without the symbolizer, whose name has a version on Debian, no suppression matches.
   find_program(CATAMARAN_SYMBOLIZER llvm-symbolizer HINTS /usr/lib/llvm-14/bin)
   set(CATAMARAN_TEST_ENVIRONMENT
-      "ASAN_OPTIONS=detect_odr_violation=0:detect_stack_use_after_return=0:strict_string_checks=1"
-      "LSAN_OPTIONS=suppressions=${CMAKE_CURRENT_LIST_DIR}/lsan.supp:print_suppressions=0"
-      "TSAN_OPTIONS=suppressions=${CMAKE_CURRENT_LIST_DIR}/tsan.supp:second_deadlock_stack=1:history_size=4"
-      "UBSAN_OPTIONS=print_stacktrace=1"
-      "ASAN_SYMBOLIZER_PATH=${CATAMARAN_SYMBOLIZER}")
+      "ASAN_OPTIONS=path_list_append:detect_odr_violation=0:detect_stack_use_after_return=0:strict_string_checks=1"
+      "LSAN_OPTIONS=path_list_append:suppressions=${CMAKE_CURRENT_LIST_DIR}/lsan.supp:print_suppressions=0"
+      "TSAN_OPTIONS=path_list_append:suppressions=${CMAKE_CURRENT_LIST_DIR}/tsan.supp:second_deadlock_stack=1"
+      "UBSAN_OPTIONS=path_list_append:print_stacktrace=1"
+      "ASAN_SYMBOLIZER_PATH=set:${CATAMARAN_SYMBOLIZER}"
+      "TSAN_OPTIONS=path_list_append:history_size=4:external_symbolizer_path=${CATAMARAN_SYMBOLIZER}")
 endif()
 if(CATAMARAN_FUZZ AND NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   message(FATAL_ERROR "CATAMARAN_FUZZ needs clang: use the preset 'asan', or CXX=clang++-14")
@@ -76,6 +77,16 @@ if(CCACHE_PROGRAM AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
       CCACHE_PCH_EXTSUM=1  # CatamaranCompile.cmake
       ${CCACHE_PROGRAM})
 endif()
+
+# As many compilers at a time as have a processor and their memory.
+cmake_host_system_information(RESULT machine QUERY NUMBER_OF_LOGICAL_CORES TOTAL_PHYSICAL_MEMORY)
+list(POP_FRONT machine CATAMARAN_COMPILERS memory_mib)
+math(EXPR with_memory "(${memory_mib} + 1535) / 1536")
+if(with_memory LESS CATAMARAN_COMPILERS)
+  set(CATAMARAN_COMPILERS ${with_memory})
+endif()
+set_property(GLOBAL APPEND PROPERTY JOB_POOLS catamaran_compilers=${CATAMARAN_COMPILERS})
+set(CMAKE_JOB_POOL_COMPILE catamaran_compilers)
 
 find_program(MOLD_PROGRAM mold)
 if(MOLD_PROGRAM)

@@ -11,6 +11,8 @@
 #         free ports, and everything except the build is removed at the end.
 set -euo pipefail
 
+# Processor time of a build from nothing: on a current server, and on one that is a few years old.
+readonly BUILD_MINUTES_MIN=7 BUILD_MINUTES_MAX=20
 readonly READY_SECONDS_MAX=30
 readonly STOP_SECONDS_MAX=30
 readonly CARS=20
@@ -47,9 +49,12 @@ cd "$root"
 step "1/5 Install missing packages"
 deploy/install-deps.sh build
 
-step "2/5 Build (several minutes the first time, later only changed files)"
+step "2/5 Build"
 cmake --preset quickstart >/dev/null
-cmake --build --preset quickstart --target catamarand catamaran connected_cars
+cores=$(nproc)
+printf 'With %s cores, the first build takes %s to %s minutes. Later ones compile only what has changed.\n' "$cores" \
+  $((BUILD_MINUTES_MIN / cores + 1)) $((BUILD_MINUTES_MAX / cores + 2))
+NINJA_STATUS='[step %f of %t, %e s] ' cmake --build --preset quickstart --target catamarand catamaran connected_cars
 readonly build=$root/build/release
 PATH=$build/broker:$build/client/cli:$build/client/examples:$PATH
 

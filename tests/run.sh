@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
-# Builds and tests everything, from a clean clone or a used tree, and installs what is missing first.
+# Builds and tests, from a clean clone or a used tree, and installs what is missing first.
 #
-#   tests/run.sh                 all stages, in the order below
+#   tests/run.sh                 linters, the release build, every test on it, the tests of the client libraries
+#   tests/run.sh --all           also all other stages: sanitizers, simulations, fuzzers, packages, Kafka, mutations
 #   tests/run.sh --quick         only: deps, build, test
-#   tests/run.sh --only STAGE    only this stage (may be repeated); deps always comes first. Only this form runs the
-#                                stages packages and kafka
+#   tests/run.sh --only STAGE    only this stage (can be repeated); deps always comes first
 #   tests/run.sh --list          names the stages
+#   --compile-only               with the stages tsan and asan: compiles, and runs no test
 #
-# A stage that fails doesn't stop the others; the last lines name it and the exit code is 1. When all pass,
-# the last lines are ctest's own summary of the release tree. Build trees are build/release, build/asan and
-# build/tsan.
+# A stage that fails doesn't stop the others. The last lines give each stage's result and time, and the exit code is 1
+# if one has failed. Build trees are build/release, build/asan and build/tsan.
 #
 # The stages sim and fuzz draw their seeds from the tree of the last commit, and run a fixed number of them: every
 # machine that runs them on a commit sees the same.
@@ -22,23 +22,24 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-# Stage and what it does. `test` is last, so that its summary closes the run.
+# Stage and what it does, in the order in which they run.
 readonly STAGES=(
-  "deps:installs missing packages"
-  "lint:tidy rules, formatting, shell and proto lint"
+  "deps:installs missing packages and tools"
+  "lint:house rules, formatting, linters and type checkers"
   "build:release build"
-  "tsan:build and tests with the thread sanitizer, without gRPC"
-  "sim:simulation of seeds that each commit draws, of one broker, of clusters, of their metadata and of Raft"
+  "test:every test on the release build, with the quick tests of Kafka's clients"
+  "clients:tests of the libraries for Python, Go, Java and Node, with real brokers"
+  "sim:seeds that each commit draws, of one broker, of clusters, of their metadata and of Raft"
+  "quickstart:deploy/quickstart.sh, the way a newcomer starts it"
+  "tsan:the tests that have threads and start no gRPC, with the thread sanitizer"
   "asan:build with clang (warnings, thread safety); tests with the address and undefined-behaviour sanitizers"
   "fuzz:every fuzzer from its corpus, with a seed that each commit draws, in the tree of asan"
-  "quickstart:deploy/quickstart.sh, the way a newcomer starts it"
-  "test:every test on the release build"
-)
-# Only with --only: they need more packages, or take long.
-readonly EXTRA_STAGES=(
+  "benchmarks:compiles the benchmarks"
   "packages:Debian packages and client packages, installed outside of the checkout and used with real brokers"
   "kafka:Kafka's clients in four languages, its tools, Connect, Streams and MirrorMaker, with real brokers"
+  "mutations:plants each bug of tests/mutations in a copy of the tree, where a test must find it"
 )
+readonly USUAL_STAGES=(deps lint build test clients)
 readonly QUICK_STAGES=(deps build test)
 # ctest labels of tests that say nothing more in a sanitized tree.
 readonly RELEASE_ONLY_LABELS='^(lint|docs|bench|deploy)$'
@@ -58,14 +59,20 @@ jobs=${CATAMARAN_JOBS:-$(nproc)}
 readonly seed sim_scale fuzz_runs jobs
 # A time box for campaigns by hand. Here every test runs the seeds that it names.
 unset CATAMARAN_SIM_SECONDS
+export NINJA_STATUS='[%f/%t, %e s] '
 
 say() { printf '== %s\n' "$*"; }
 
 configure() { cmake --preset "$1" --log-level=WARNING >/dev/null; }
+# build PRESET [TARGET...]
 build() {
-  configure "$1"
-  cmake --build --preset "$1" --parallel "$jobs"
+  local preset=$1
+  shift
+  configure "$preset"
+  cmake --build --preset "$preset" --parallel "$jobs" ${1:+--target "$@"}
 }
+run_ctest() { ctest --parallel "$jobs" --no-tests=error --no-label-summary "$@"; }
+is_chosen() { [[ " ${chosen[*]} " == *" $1 "* ]]; }
 
 stage_deps() {
   bash deploy/install-deps.sh test
@@ -74,13 +81,12 @@ stage_deps() {
 
 stage_lint() {
   configure release
-  ctest --test-dir build/release --label-regex '^lint$' --output-on-failure --no-tests=error --parallel "$jobs"
+  run_ctest --preset release --label-regex '^lint$'
 }
 
 stage_build() { build release; }
 
-# The thread sanitizer of GCC 12 and the address sanitizer of clang 14 can't map their shadow where the kernel
-# randomizes over 32 bits.
+# The sanitizers of clang 14 can't map their shadow where the kernel randomizes over 32 bits.
 with_fixed_addresses() {
   if setarch --addr-no-randomize true 2>/dev/null; then
     setarch --addr-no-randomize "$@"
@@ -89,10 +95,24 @@ with_fixed_addresses() {
   fi
 }
 
+# Each report goes into a file, and fails the stage: a test can overlook one, in a broker that it kills or in a command
+# that it expects to fail.
 run_sanitized() {
+  local reports=$PWD/build/$1/reports status=0 report
   build "$1"
+  [[ $compile_only == no ]] || return 0
+  rm -rf "$reports"
+  mkdir -m 1777 "$reports"
+  export {A,UB,T}SAN_OPTIONS=log_path="$reports/report"
   with_fixed_addresses ctest --preset "$1" --label-exclude "$RELEASE_ONLY_LABELS" --parallel "$jobs" \
-    --no-tests=error
+    --no-tests=error --no-label-summary || status=$?
+  for report in "$reports"/*; do
+    [[ -e $report ]] || continue
+    say "$1: SANITIZER REPORT in $report:"
+    head -n 60 "$report"
+    status=1
+  done
+  return "$status"
 }
 
 stage_asan() { run_sanitized asan; }
@@ -147,7 +167,7 @@ simulate() {
 }
 
 stage_sim() {
-  build release
+  build release catamaran_sim_run catamaran_metadata_sim catamaran_raft_sim
   export -f simulate say
   export seed sim_scale
   # The longest first.
@@ -158,12 +178,25 @@ stage_sim() {
     xargs -P "$jobs" -L 1 bash -c 'simulate "$@"' simulate
 }
 
-stage_quickstart() { timeout 900 bash deploy/quickstart.sh </dev/null; }
+stage_quickstart() { timeout 3600 bash deploy/quickstart.sh </dev/null; }
 
 stage_test() {
   build release
-  ctest --preset release --parallel "$jobs" --no-tests=error --no-label-summary
+  if is_chosen lint; then
+    run_ctest --preset release --label-exclude '^lint$'
+  else
+    run_ctest --preset release
+  fi
 }
+
+stage_clients() {
+  build release catamarand catamaran
+  tests/client/libraries.sh build/release
+}
+
+stage_benchmarks() { build release catamaran_benchmarks; }
+
+stage_mutations() { tests/mutations/run.py; }
 
 stage_packages() {
   bash deploy/install-deps.sh packages
@@ -175,23 +208,22 @@ stage_kafka() {
   local parts
   read -ra parts <<<"${CATAMARAN_KAFKA:-}"
   bash deploy/install-deps.sh kafka
-  configure release
-  cmake --build --preset release --parallel "$jobs" --target catamarand catamaran
+  build release catamarand catamaran
   tests/kafka/run.sh "${parts[@]}"
 }
 
 usage() { sed -n '2,/^set /{/^#/s/^# \{0,1\}//p}' "${BASH_SOURCE[0]}"; }
 
-readonly names=("${STAGES[@]}" "${EXTRA_STAGES[@]}")
 is_stage() {
   local stage
-  for stage in "${names[@]}"; do
+  for stage in "${STAGES[@]}"; do
     [[ ${stage%%:*} == "$1" ]] && return 0
   done
   return 1
 }
 
 chosen=()
+compile_only=no
 while [[ $# -gt 0 ]]; do
   case $1 in
     -h | --help)
@@ -199,13 +231,15 @@ while [[ $# -gt 0 ]]; do
       exit 0
       ;;
     --list)
-      printf '%s\n' "${names[@]}" | sed 's/:/\t/'
+      printf '%s\n' "${STAGES[@]}" | sed 's/:/\t/'
       exit 0
       ;;
+    --all) chosen+=("${STAGES[@]%%:*}") ;;
+    --compile-only) compile_only=yes ;;
     --quick) chosen+=("${QUICK_STAGES[@]}") ;;
     --only)
       if [[ $# -lt 2 ]] || ! is_stage "$2"; then
-        echo "tests/run.sh: --only needs a stage, one of: $(printf '%s ' "${names[@]%%:*}")" >&2
+        echo "tests/run.sh: --only needs a stage, one of: $(printf '%s ' "${STAGES[@]%%:*}")" >&2
         exit 2
       fi
       chosen+=(deps "$2")
@@ -218,12 +252,13 @@ while [[ $# -gt 0 ]]; do
   esac
   shift
 done
-[[ ${#chosen[@]} -gt 0 ]] || chosen=("${STAGES[@]%%:*}")
+[[ ${#chosen[@]} -gt 0 ]] || chosen=("${USUAL_STAGES[@]}")
 
+results=()
 failed=()
-for stage in "${names[@]}"; do
+for stage in "${STAGES[@]}"; do
   name=${stage%%:*}
-  [[ " ${chosen[*]} " == *" $name "* ]] || continue
+  is_chosen "$name" || continue
   say "$name: ${stage#*:}"
   started=$SECONDS
   set +e
@@ -233,14 +268,15 @@ for stage in "${names[@]}"; do
   )
   status=$?
   set -e
-  if [[ $status -ne 0 ]]; then
+  if [[ $status -eq 0 ]]; then
+    results+=("$name: passed in $((SECONDS - started)) s")
+  else
+    results+=("$name: FAILED after $((SECONDS - started)) s; run it again with tests/run.sh --only $name")
     failed+=("$name")
-    say "$name: FAILED after $((SECONDS - started)) s"
-  elif [[ $name != test ]]; then
-    say "$name: passed in $((SECONDS - started)) s"
   fi
+  say "${results[-1]}"
 done
-if [[ ${#failed[@]} -gt 0 ]]; then
-  say "FAILED stages: ${failed[*]}; run one again with tests/run.sh --only ${failed[0]}"
-  exit 1
-fi
+printf '\nAll stages, %d s:\n' "$SECONDS"
+printf '  %s\n' "${results[@]}"
+printf 'stages: %d passed, %d failed\n' $((${#results[@]} - ${#failed[@]})) ${#failed[@]}
+[[ ${#failed[@]} -eq 0 ]]

@@ -1,5 +1,8 @@
 catamaran_check(NAME tidy COMMAND python3 tests/tidy/tidy.py LABELS lint)
 catamaran_check(NAME tidy_test COMMAND python3 tests/tidy/tidy_test.py LABELS lint)
+catamaran_check(NAME heavy_headers COMMAND python3 tests/tidy/heavy_headers.py LABELS lint)
+catamaran_check(NAME heavy_headers_test COMMAND python3 tests/tidy/heavy_headers_test.py LABELS lint)
+catamaran_check(NAME ci_test COMMAND python3 tests/tidy/ci_test.py LABELS lint)
 catamaran_check(NAME format COMMAND python3 tests/tidy/tools.py format LABELS lint)
 catamaran_check(NAME shellcheck COMMAND python3 tests/tidy/tools.py shell LABELS lint)
 # The first run of these downloads its tool, and go vet compiles gRPC.
