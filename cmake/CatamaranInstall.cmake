@@ -27,7 +27,7 @@ endforeach()
 configure_package_config_file(
   ${PROJECT_SOURCE_DIR}/cmake/catamaranConfig.cmake.in ${PROJECT_BINARY_DIR}/catamaranConfig.cmake
   INSTALL_DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/catamaran)
-write_basic_package_version_file(${PROJECT_BINARY_DIR}/catamaranConfigVersion.cmake COMPATIBILITY SameMinorVersion)
+write_basic_package_version_file(${PROJECT_BINARY_DIR}/catamaranConfigVersion.cmake COMPATIBILITY SameMajorVersion)
 install(FILES ${PROJECT_BINARY_DIR}/catamaranConfig.cmake ${PROJECT_BINARY_DIR}/catamaranConfigVersion.cmake
         DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/catamaran COMPONENT dev)
 file(RELATIVE_PATH CATAMARAN_PREFIX_FROM_PC /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)

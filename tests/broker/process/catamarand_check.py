@@ -23,12 +23,13 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "harness"))
 import brokers
 
 IDLE_MIB_MAX = 40
+FIRST_BYTES = {"client": b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "peer": b"\0\0\0\5CTMR\1"}
 
 
-def says_something(connection):
-    """A gRPC server answers the preface of HTTP/2; a connection that is refused ends."""
+def says_something(connection, first_bytes):
+    """A server answers what its protocol begins with; a connection that is refused ends."""
     try:
-        connection.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
+        connection.sendall(first_bytes)
         return connection.recv(1) != b""
     except ConnectionError:
         return False
@@ -51,6 +52,12 @@ class CatamarandTest(unittest.TestCase):
     def start(self, *flags, **process):
         self.broker.start(*flags, **process)
         return self.broker
+
+    def test_tells_how_to_upgrade_when_a_broker_of_0_1_0_connects(self):
+        broker = self.start()
+        with broker.connect("peer") as connection:
+            self.assertFalse(says_something(connection, FIRST_BYTES["client"]))
+        brokers.wait_for("the advice", lambda: "upgrade through 0.2.0, or stop all brokers" in broker.log())
 
     def test_start_serve_stop_restart(self):
         began = time.monotonic()
@@ -97,14 +104,14 @@ class CatamarandTest(unittest.TestCase):
         resource.prlimit(pid, resource.RLIMIT_NOFILE, (held + 20, limits[1]))
         for port in ("client", "peer"):
             crowd = [broker.connect(port) for _ in range(100)]
-            refused = [one for one in crowd if not says_something(one)]
+            refused = [one for one in crowd if not says_something(one, FIRST_BYTES[port])]
             self.assertGreater(len(refused), 50, port)
             self.assertLess(len(os.listdir(f"/proc/{pid}/fd")), held + 20, "some are left for files")
             for one in crowd:
                 one.close()
             brokers.wait_for("the end of its connections", lambda: len(os.listdir(f"/proc/{pid}/fd")) <= held + 5)
             with broker.connect(port) as again:
-                self.assertTrue(says_something(again), port)
+                self.assertTrue(says_something(again, FIRST_BYTES[port]), port)
             self.assertIn("[+] open_files: the process reached its limit", broker.get("/readyz")[1])
         self.assertEqual(broker.stop(), 0)
 
