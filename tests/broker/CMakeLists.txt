@@ -4,7 +4,8 @@ add_subdirectory(replica/core)
 catamaran_test(
   NAME broker_threads_test
   FOLDERS front/http peer
-  DEPS catamaran_broker_process catamaran_sim cpp-httplib
+  SOURCES process/threads_test.cc
+  DEPS catamaran_broker_process catamaran_raft_sim_store catamaran_sim cpp-httplib
   LABELS threads
   GRPC)
 catamaran_test(
