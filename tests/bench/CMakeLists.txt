@@ -7,7 +7,7 @@ endforeach()
 foreach(name raft raft_store)
   catamaran_benchmark(NAME ${name}_bench SOURCES ${name}_bench.cc DEPS catamaran_raft_driver catamaran_raft_rocks jemalloc)
 endforeach()
-catamaran_benchmark(NAME client_bench SOURCES client_bench.cc DEPS catamaran_client catamaran_client_testing GRPC)
+catamaran_benchmark(NAME client_bench SOURCES client_bench.cc DEPS catamaran_client catamaran_harness GRPC)
 catamaran_benchmark(NAME metadata_bench SOURCES metadata_bench.cc DEPS catamaran_metadata jemalloc GRPC)
 catamaran_benchmark(NAME cost_floor SOURCES cost/floor.cc DEPS catamaran_base)
 # The comparison with Kafka itself (kafka/compare.py) needs Java and an idle machine.

@@ -10,16 +10,18 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
+#include <latch>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
+#include "base/thread_executor.h"
 #include "catamaran/v1/producer_service.grpc.pb.h"
 #include "client/admin.h"
 #include "client/consumer.h"
 #include "client/producer.h"
-#include "tests/client/broker_process.h"
+#include "tests/harness/broker_group.h"
 
 namespace catamaran::client {
 namespace {
@@ -76,9 +78,9 @@ Percentiles Measure(const Once& once) {
 
 class Bench {
  public:
-  Bench(ChildBroker* broker, int64_t records, ProducerOptions options)
+  Bench(cluster::BrokerGroup* broker, int64_t records, ProducerOptions options)
       : broker_(broker), records_(records), options_(std::move(options)) {
-    client_.bootstrap = {broker->address()};
+    client_.bootstrap = {broker->address(1)};
     auto admin = Admin::Create(client_);
     Require(admin.status(), "admin");
     admin_ = *std::move(admin);
@@ -103,7 +105,7 @@ class Bench {
     record.topic = topic;
     record.value = value;
     int64_t delivered = 0;
-    const double own = OwnCpuSeconds(), theirs = CpuSecondsOfProcess(broker_->pid());
+    const double own = OwnCpuSeconds(), theirs = CpuSecondsOfProcess(broker_->pid(1));
     const MonotonicTime start = SystemClock().Now();
     for (int64_t i = 0; i < records_; ++i) {
       if (callbacks) {
@@ -126,7 +128,7 @@ class Bench {
     Require(consumer.status(), "consumer");
     Require((*consumer)->Assign({{{topic, PartitionIndex(0)}, StartPosition::Earliest()}}),
             "assign");
-    const double own = OwnCpuSeconds(), theirs = CpuSecondsOfProcess(broker_->pid());
+    const double own = OwnCpuSeconds(), theirs = CpuSecondsOfProcess(broker_->pid(1));
     const MonotonicTime start = SystemClock().Now();
     int64_t read = 0;
     size_t bytes = 0;
@@ -139,6 +141,31 @@ class Bench {
     }
     Print(label, SystemClock().Now() - start, own, theirs);
     if (bytes != static_cast<size_t>(records_ * kValueBytes)) std::printf("    MISSING RECORDS\n");
+  }
+
+  // A poller of gRPC's that saw nothing for a second sleeps 100 ms, unless the broker keeps it
+  // awake. A burst occupies all pollers, so that they would fall asleep together.
+  Percentiles AfterSilence(const std::string& topic) {
+    const auto describe = [&] { Require(admin_->DescribeTopic(topic).status(), "describe"); };
+    std::vector<std::unique_ptr<Executor>> threads;
+    while (threads.size() < 16) threads.push_back(MakeThreadExecutor("burst", SystemClock()));
+    std::vector<double> times;
+    for (int round = 0; round < 7; ++round) {
+      std::latch burst(std::ssize(threads));
+      for (const auto& thread : threads) {
+        thread->Post([&] {
+          describe();
+          burst.count_down();
+        });
+      }
+      burst.wait();
+      cluster::Pause(std::chrono::milliseconds(1'005 + 5 * round));
+      const MonotonicTime start = SystemClock().Now();
+      describe();
+      times.push_back(Seconds(SystemClock().Now() - start) * 1e6);
+    }
+    std::sort(times.begin(), times.end());
+    return {times[times.size() / 2], times.back()};
   }
 
   Percentiles RoundTrip(const std::string& topic) {
@@ -157,11 +184,11 @@ class Bench {
     std::printf("%-40s %8.0f k records/s %7.1f MB/s   CPU s: client %.2f broker %.2f\n", label,
                 static_cast<double>(records_) / seconds / 1e3,
                 static_cast<double>(records_) * kValueBytes / seconds / 1e6, OwnCpuSeconds() - own,
-                CpuSecondsOfProcess(broker_->pid()) - theirs);
+                CpuSecondsOfProcess(broker_->pid(1)) - theirs);
     std::fflush(stdout);
   }
 
-  ChildBroker* const broker_;
+  cluster::BrokerGroup* const broker_;
   const int64_t records_;
   const ProducerOptions options_;
   ClientOptions client_;
@@ -219,12 +246,12 @@ int Main(int argc, char** argv) {
   ProducerOptions options;
   if (argc > 3) options.batch_bytes = static_cast<size_t>(std::atoll(argv[3]));
   if (argc > 4) options.linger = std::chrono::milliseconds(std::atoll(argv[4]));
-  auto broker = ChildBroker::Start(argv[1]);
-  Require(broker.status(), "broker");
+  cluster::BrokerGroup broker(argv[1], 1);
+  if (!broker.StartAll()) return 1;
   std::printf("%lld records of %d bytes, batch_bytes %zu\n", static_cast<long long>(records),
               kValueBytes, options.batch_bytes);
 
-  Bench bench(broker->get(), records, std::move(options));
+  Bench bench(&broker, records, std::move(options));
   bench.CreateTopic("async", "async");
   bench.CreateTopic("sync", "sync");
   bench.CreateTopic("callbacks", "async");
@@ -234,7 +261,7 @@ int Main(int argc, char** argv) {
   bench.Produce("sync", "produce acks=all durability=sync", false);
 
   const Percentiles echo = Echo();
-  const Percentiles sync = Fdatasync((*broker)->directory());
+  const Percentiles sync = Fdatasync(broker.directory());
   const Percentiles async_trip = bench.RoundTrip("async");
   const Percentiles sync_trip = bench.RoundTrip("sync");
   std::printf("one at a time, us                          p50      p99\n");
@@ -245,6 +272,7 @@ int Main(int argc, char** argv) {
   row("4 KiB pwrite + fdatasync", sync);
   row("produce one record, async", async_trip);
   row("produce one record, sync", sync_trip);
+  row("describe after 1 s of silence", bench.AfterSilence("sync"));
   std::printf("sync round trip / (echo + fdatasync): %.2f\n",
               sync_trip.p50_us / (echo.p50_us + sync.p50_us));
   return 0;

@@ -9,12 +9,11 @@ catamaran_test(
   FOLDERS core examples member
   DEPS catamaran_client_fakes catamaran_example_telemetry)
 
-catamaran_library(NAME catamaran_client_testing COLD broker_process.cc DEPS catamaran_client)
 catamaran_test(
   NAME client_test
   SOURCES cli/quorum_cli_test.cc
   FOLDERS driver rpc
-  DEPS catamaran_broker_rpc catamaran_client_testing catamaran_raft_rocks
+  DEPS catamaran_broker_rpc catamaran_client catamaran_harness catamaran_raft_rocks
   GRPC)
 target_compile_definitions(client_test PRIVATE CATAMARAND="$<TARGET_FILE:catamarand>" CATAMARAN="$<TARGET_FILE:catamaran>")
 add_dependencies(client_test catamaran catamarand)

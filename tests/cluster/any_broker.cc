@@ -1,7 +1,7 @@
 // A client that has nothing but generated stubs and knows one broker of three: everything that it
 // sends and reads goes through that one, whoever leads the partitions. Then a broker is killed.
 //
-//   any_broker CATAMARAND [broker flags ...]
+//   cluster_faults any_broker CATAMARAND [broker flags ...]
 #include <cstdio>
 #include <map>
 #include <memory>
@@ -12,38 +12,23 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/clock.h"
-#include "base/mutex.h"
 #include "catamaran/v1/consumer_service.grpc.pb.h"
 #include "catamaran/v1/producer_service.grpc.pb.h"
 #include "catamaran/v1/topic_service.grpc.pb.h"
 #include "grpcpp/grpcpp.h"
-#include "tests/cluster/broker_group.h"
+#include "tests/cluster/subcommand.h"
+#include "tests/harness/broker_group.h"
 
-namespace catamaran::cluster {
+namespace catamaran::cluster::any_broker {
 namespace {
 
 using std::chrono::milliseconds;
-using std::chrono::seconds;
 
 constexpr int kNodes = 3;
 constexpr int32_t kPartitions = 6;
 constexpr char kTopic[] = "anywhere";
 constexpr int64_t kMessages = 2'000;
 constexpr int kPipelined = 50;  // messages sent before the first answer is read
-constexpr Duration kPatience = seconds(90);
-
-int problems = 0;
-void Problem(const std::string& text) {
-  std::printf("PROBLEM: %s\n", text.c_str());
-  ++problems;
-}
-
-void Pause(Duration duration) {
-  Mutex mu;
-  CondVar never;
-  MutexLock lock(&mu);
-  (void)never.WaitFor(&mu, duration);
-}
 
 // One broker's address is all that it knows.
 class StubClient {
@@ -198,32 +183,13 @@ void LoseABroker(BrokerGroup* group) {
   }
 }
 
-int Main(int argc, char** argv) {
-  if (argc < 2) {
-    std::fprintf(stderr, "usage: any_broker CATAMARAND [broker flags ...]\n");
-    return 2;
-  }
-  std::vector<std::string> flags(argv + 2, argv + argc);
-  auto group = BrokerGroup::Make(argv[1], kNodes, GroupNetwork::kLoopback, flags);
-  if (!group.ok()) {
-    std::fprintf(stderr, "%s\n", group.status().ToString().c_str());
-    return 1;
-  }
-  for (int node = 1; node <= kNodes; ++node) {
-    if (absl::Status status = (*group)->Spawn(node); !status.ok()) Problem(status.ToString());
-  }
-  for (int node = 1; node <= kNodes; ++node) {
-    if (absl::Status status = (*group)->AwaitServing(node, kPatience); !status.ok()) {
-      Problem(status.ToString());
-    }
-  }
-  if (problems == 0) SendAndReadThroughOne(**group);
-  if (problems == 0) LoseABroker(group->get());
-  std::printf("%s\n", problems == 0 ? "ok" : "FAILED");
-  return problems == 0 ? 0 : 1;
+}  // namespace
+
+void Main(Arguments arguments) {
+  BrokerGroup group(arguments.binary, kNodes, arguments.flags);
+  if (!group.StartAll()) return;
+  SendAndReadThroughOne(group);
+  if (problems == 0) LoseABroker(&group);
 }
 
-}  // namespace
-}  // namespace catamaran::cluster
-
-int main(int argc, char** argv) { return catamaran::cluster::Main(argc, argv); }
+}  // namespace catamaran::cluster::any_broker

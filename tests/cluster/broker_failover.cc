@@ -1,7 +1,8 @@
 // Three real brokers, one of which is killed, stopped or ended while a client watches the metadata:
 // how long until all that it led is known to be led by others.
 //
-//   broker_failover CATAMARAND [--partitions=N] [--topics=N] [--rounds=N] [broker flags ...]
+//   cluster_faults broker_failover CATAMARAND [--partitions=N] [--topics=N] [--rounds=N] [broker
+//   flags ...]
 //
 // A third of the N partitions (default 3,000, factor 3, empty) has to move each time, in one batch.
 // They are spread over the topics (default: one).
@@ -32,26 +33,16 @@
 #include "catamaran/v1/cluster_service.grpc.pb.h"
 #include "client/admin.h"
 #include "grpcpp/grpcpp.h"
-#include "tests/cluster/broker_group.h"
+#include "tests/cluster/subcommand.h"
+#include "tests/harness/broker_group.h"
 
-namespace catamaran::cluster {
+namespace catamaran::cluster::broker_failover {
 namespace {
 
 using client::Admin;
-using std::chrono::seconds;
 
 constexpr int kNodes = 3;
-constexpr Duration kPatience = seconds(60);
-constexpr Duration kLook = std::chrono::milliseconds(2);
 constexpr int kMessageBytesMax = 256 << 20;
-
-double Milliseconds(Duration d) { return static_cast<double>(d.count()) / 1e6; }
-
-int problems = 0;
-void Problem(const std::string& text) {
-  std::printf("PROBLEM: %s\n", text.c_str());
-  ++problems;
-}
 
 // What a client that watches one broker's metadata knows, and since when.
 class Watcher {
@@ -166,18 +157,6 @@ class Watcher {
   std::unique_ptr<Executor> reader_;
 };
 
-bool Await(const std::function<bool()>& done) {
-  const MonotonicTime deadline = SystemClock().Now() + kPatience;
-  Mutex mu;
-  CondVar never;
-  while (!done()) {
-    if (SystemClock().Now() >= deadline) return false;
-    MutexLock lock(&mu);
-    (void)never.WaitFor(&mu, kLook);
-  }
-  return true;
-}
-
 enum class End : uint8_t { kKill, kKillController, kStop, kShutDown };
 
 const char* NameOf(End end) {
@@ -206,8 +185,8 @@ std::optional<int> ControllerOf(Admin& admin) {
 }
 
 struct Size {
-  int partitions = 3'000;
-  int topics = 1;
+  int partitions;
+  int topics;
 };
 
 std::vector<std::string> MakeTopics(Admin& admin, const std::string& prefix, const Size& size) {
@@ -257,8 +236,8 @@ void Round(BrokerGroup& group, End end, int round, const Size& size, Times* time
   if (end == End::kShutDown) group.Wait(lost);
   if (end == End::kStop) {
     group.Signal(lost, SIGCONT);
-  } else if (!group.Spawn(lost).ok() || !group.AwaitServing(lost, kPatience).ok()) {
-    Problem("it doesn't start again");
+  } else {
+    group.Start(lost);
   }
   if (!Await([&] { return watcher.HasUnfenced(lost); })) Problem("it isn't unfenced again");
   if (watcher.LedBy(lost) != 0) Problem("it leads what it isn't in sync for");
@@ -277,63 +256,24 @@ void Print(const Times& times) {
               Milliseconds(times.leaderless));
 }
 
-int Run(const std::string& binary, const Size& size, int rounds, std::vector<std::string> flags) {
-  flags.push_back("--cluster.leader_rebalance_interval_ms=0");
-  flags.push_back("--limits.partitions=100000");
-  auto group = BrokerGroup::Make(binary, kNodes, GroupNetwork::kLoopback, std::move(flags));
-  if (!group.ok()) {
-    Problem(group.status().ToString());
-    return 1;
-  }
-  for (int node = 1; node <= kNodes; ++node) {
-    if (!(*group)->Spawn(node).ok()) Problem("a broker doesn't start");
-  }
-  for (int node = 1; node <= kNodes; ++node) {
-    if (!(*group)->AwaitServing(node, kPatience).ok()) Problem("a broker doesn't serve");
-  }
+}  // namespace
+
+void Main(Arguments arguments) {
+  const int topics = arguments.TakeNumber("topics", 1, 1);
+  const Size size{arguments.TakeNumber("partitions", 3'000, kNodes * topics), topics};
+  const int rounds = arguments.TakeNumber("rounds", 3, 1);
+  arguments.flags.push_back("--cluster.leader_rebalance_interval_ms=0");
+  arguments.flags.push_back("--limits.partitions=100000");
+  BrokerGroup group(arguments.binary, kNodes, arguments.flags);
+  if (!group.StartAll()) return;
   Times times;
   int number = 0;
   for (int round = 0; round < rounds && problems == 0; ++round) {
     for (End end : {End::kKill, End::kKillController, End::kStop, End::kShutDown}) {
-      Round(**group, end, ++number, size, &times);
+      Round(group, end, ++number, size, &times);
     }
   }
   Print(times);
-  std::printf("%s\n", problems == 0 ? "all is well" : "PROBLEMS");
-  if (problems > 0) std::printf("logs are in %s\n", (*group)->directory().c_str());
-  return problems == 0 ? 0 : 1;
 }
 
-}  // namespace
-}  // namespace catamaran::cluster
-
-int main(int argc, char** argv) {
-  std::string binary;
-  catamaran::cluster::Size size;
-  int rounds = 3;
-  std::vector<std::string> flags;
-  for (int i = 1; i < argc; ++i) {
-    const std::string argument = argv[i];
-    const auto number = [&argument](const std::string& name, int* value) {
-      if (!argument.starts_with(name)) return false;
-      *value = std::atoi(argument.c_str() + name.size());
-      return true;
-    };
-    if (number("--partitions=", &size.partitions) || number("--topics=", &size.topics) ||
-        number("--rounds=", &rounds)) {
-      continue;
-    }
-    if (argument.starts_with("--")) {
-      flags.push_back(argument);
-    } else {
-      binary = argument;
-    }
-  }
-  if (binary.empty() || size.topics < 1 || size.partitions < 3 * size.topics || rounds < 1) {
-    std::fprintf(stderr,
-                 "usage: broker_failover CATAMARAND [--partitions=N] [--topics=N] [--rounds=N] "
-                 "[flags ...]\n");
-    return 2;
-  }
-  return catamaran::cluster::Run(binary, size, rounds, std::move(flags));
-}
+}  // namespace catamaran::cluster::broker_failover

@@ -10,7 +10,6 @@
 #include <fstream>
 
 #include "absl/strings/str_cat.h"
-#include "tests/cluster/kept_records.h"
 
 namespace catamaran::cluster {
 namespace {
@@ -61,6 +60,7 @@ absl::StatusOr<std::unique_ptr<Disks>> Disks::Make(BrokerGroup* group) {
 
 Disks::~Disks() {
   for (int node = 1; node <= group_->size(); ++node) {
+    group_->Kill(node);
     RunCommand({"umount", Mountpoint(node)}).IgnoreError();
   }
 }

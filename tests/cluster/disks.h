@@ -8,14 +8,14 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "tests/cluster/broker_group.h"
+#include "tests/harness/broker_group.h"
 
 namespace catamaran::cluster {
 
-// Unmounts when destroyed, which must be before the group's end and after that of its processes.
+// Kills the brokers and unmounts when destroyed, which must be before the group's end.
 class Disks {
  public:
-  // Before the first Spawn. absl::PermissionDeniedError where this machine can't mount.
+  // Before the first Spawn.
   static absl::StatusOr<std::unique_ptr<Disks>> Make(BrokerGroup* group);
   ~Disks();
 

@@ -2,7 +2,7 @@
 // with acks=all and a reader follows: nothing acknowledged may be missing at the end, stand twice
 // or out of order, and nothing that was read may change.
 //
-//   fault_storm CATAMARAND [--minutes=N] [--rate=N] [--seed=N] [broker flags ...]
+//   cluster_faults fault_storm CATAMARAND [--minutes=N] [--rate=N] [--seed=N] [broker flags ...]
 //
 // One fault after the other, drawn by the seed; after each all replicas must come into sync again
 // by themselves. A broker that ended because of a fault is started again, as a supervisor would.
@@ -26,11 +26,12 @@
 #include "base/clock.h"
 #include "base/random.h"
 #include "client/admin.h"
-#include "tests/cluster/broker_group.h"
 #include "tests/cluster/disks.h"
 #include "tests/cluster/kept_records.h"
+#include "tests/cluster/subcommand.h"
+#include "tests/harness/broker_group.h"
 
-namespace catamaran::cluster {
+namespace catamaran::cluster::fault_storm {
 namespace {
 
 using std::chrono::milliseconds;
@@ -38,14 +39,6 @@ using std::chrono::seconds;
 
 constexpr int kNodes = 4;
 constexpr int kWriters = 2;
-
-struct Options {
-  std::string binary;
-  int minutes = 1;
-  int rate = 200;
-  int seed = 1;
-  std::vector<std::string> flags;
-};
 
 class Storm {
  public:
@@ -82,11 +75,6 @@ class Storm {
   void Demand(const absl::Status& status) {
     if (!status.ok()) Problem(status.ToString());
   }
-  void SpawnAgain(int node) {
-    Demand(group_->Spawn(node));
-    Demand(group_->AwaitServing(node, kPatience));
-  }
-  void SpawnAllAgain();
   // All brokers run, and all replicas are in sync.
   void AwaitRecovery(const char* fault);
 
@@ -127,17 +115,12 @@ void Storm::Kill() {
   const int node = Victim();
   group_->Kill(node);
   if (random_.OneIn(2)) Last(5);
-  SpawnAgain(node);
-}
-
-void Storm::SpawnAllAgain() {
-  for (int node = 1; node <= kNodes; ++node) Demand(group_->Spawn(node));
-  for (int node = 1; node <= kNodes; ++node) Demand(group_->AwaitServing(node, kPatience));
+  group_->Start(node);
 }
 
 void Storm::KillAll() {
   for (int node = 1; node <= kNodes; ++node) group_->Kill(node);
-  SpawnAllAgain();
+  group_->StartAll();
 }
 
 void Storm::Stop() {
@@ -190,27 +173,27 @@ void Storm::FailSyncs() {
   Last(3);
   group_->Kill(node);
   std::filesystem::remove(flag);
-  SpawnAgain(node);
+  group_->Start(node);
 }
 
 void Storm::CutPower() {
   const int node = Victim();
   Demand(disks_->CutPower({node}));
-  SpawnAgain(node);
+  group_->Start(node);
 }
 
 void Storm::CutPowerOfAll() {
   std::vector<int> nodes;
   for (int node = 1; node <= kNodes; ++node) nodes.push_back(node);
   Demand(disks_->CutPower(nodes));
-  SpawnAllAgain();
+  group_->StartAll();
 }
 
 void Storm::RestartInTurn() {
   for (int node = 1; node <= kNodes; ++node) {
     group_->Signal(node, SIGTERM);
     group_->Wait(node);
-    SpawnAgain(node);
+    group_->Start(node);
     if (!Await([&] { return AllInSync(*admin_); })) Problem("a restarted broker isn't in sync");
   }
 }
@@ -220,7 +203,7 @@ void Storm::RestartInTurn() {
 void Storm::AwaitRecovery(const char* fault) {
   const bool recovered = Await([&] {
     for (int node = 1; node <= kNodes; ++node) {
-      if (group_->HasEnded(node)) Demand(group_->Spawn(node));
+      if (group_->HasEnded(node)) group_->Spawn(node);
     }
     return AllInSync(*admin_);
   });
@@ -270,29 +253,26 @@ void CheckReader(const Records& read, const Records& stored) {
   std::printf("%zu records were read meanwhile, each as it is at the end\n", read.size());
 }
 
-// Skips where this machine can't do it, else makes everything run.
-int Run(const Options& options) {
-  auto made = BrokerGroup::Make(options.binary, kNodes, GroupNetwork::kNamespaces, options.flags);
-  auto disks =
-      made.ok() ? Disks::Make(made->get()) : absl::StatusOr<std::unique_ptr<Disks>>(made.status());
-  if (absl::IsPermissionDenied(disks.status())) {
-    std::printf("SKIPPED: %s\n", std::string(disks.status().message()).c_str());
-    return 77;
-  }
-  if (!disks.ok()) return Problem(disks.status().ToString()), 1;
-  BrokerGroup& group = **made;
+}  // namespace
+
+void Main(Arguments arguments) {
+  const int minutes = arguments.TakeNumber("minutes", 1);
+  const int rate = arguments.TakeNumber("rate", 200, 1);
+  const int seed = arguments.TakeNumber("seed", 1);
+  if (!std::filesystem::exists("/dev/loop-control"))
+    Skip("this test needs the right to use loop devices.");
+  BrokerGroup group(arguments.binary, kNodes, arguments.flags, GroupNetwork::kNamespaces);
+  if (problems > 0) return;
+  const auto disks = Disks::Make(&group);
+  if (!disks.ok()) return Problem(disks.status().ToString());
+  group.AllowExits();
   group.RunUnder({"env", absl::StrCat("LD_PRELOAD=", FAILING_SYNC),
                   absl::StrCat("CATAMARAN_FAILING_SYNCS=", group.directory())});
-  for (int node = 1; node <= kNodes; ++node) {
-    if (!group.Spawn(node).ok()) Problem("a broker doesn't start");
-  }
-  for (int node = 1; node <= kNodes; ++node) {
-    if (!group.AwaitServing(node, kPatience).ok()) Problem("a broker doesn't serve");
-  }
+  if (!group.StartAll()) return;
   client::ClientOptions client;
   client.bootstrap = group.addresses();
   const auto admin = client::Admin::Create(client);
-  if (!admin.ok()) return Problem(admin.status().ToString()), 1;
+  if (!admin.ok()) return Problem(admin.status().ToString());
   if (const auto created = (*admin)->CreateTopic(
           {.name = kTopic, .partition_count = kPartitions, .replication_factor = kReplicas});
       !created.ok()) {
@@ -300,58 +280,24 @@ int Run(const Options& options) {
   }
   std::vector<std::unique_ptr<Writer>> writers;
   for (int w = 0; w < kWriters; ++w) {
-    writers.push_back(std::make_unique<Writer>(group.addresses(), w, options.rate));
+    writers.push_back(std::make_unique<Writer>(group.addresses(), w, rate));
   }
   LiveReader reader(group.addresses());
-  Storm storm(&group, disks->get(), admin->get(), static_cast<uint64_t>(options.seed));
+  Storm storm(&group, disks->get(), admin->get(), static_cast<uint64_t>(seed));
   const MonotonicTime start = SystemClock().Now();
-  storm.Run(start + std::chrono::minutes(options.minutes), writers);
+  storm.Run(start + std::chrono::minutes(minutes), writers);
   const Duration took = SystemClock().Now() - start;
   for (auto& writer : writers) writer->Finish();
   const Records stored = ReadAll(group.addresses());
   Check(writers, stored);
   CheckReader(reader.Finish(), stored);
   storm.Print(took);
-  std::printf("seed %d: %s\n", options.seed, problems == 0 ? "all is well" : "PROBLEMS");
-  for (int node = 1; node <= kNodes; ++node) group.Kill(node);
-  if (problems > 0) {
-    for (int node = 1; node <= kNodes; ++node) {
-      const std::string log = absl::StrCat(group.directory(), "/", node, ".log");
-      const std::string kept = absl::StrCat(group.directory(), "-", node, ".log");
-      std::filesystem::rename(log, kept);
-      std::printf("what broker %d said is in %s\n", node, kept.c_str());
-    }
+  std::printf("seed %d\n", seed);
+  for (int node = 1; node <= kNodes && problems > 0; ++node) {
+    const std::string kept = absl::StrCat(group.directory(), "-", node, ".log");
+    std::filesystem::copy_file(absl::StrCat(group.directory(), "/", node, ".log"), kept);
+    std::printf("the whole log of broker %d is in %s\n", node, kept.c_str());
   }
-  return problems == 0 ? 0 : 1;
 }
 
-}  // namespace
-}  // namespace catamaran::cluster
-
-int main(int argc, char** argv) {
-  catamaran::cluster::Options options;
-  for (int i = 1; i < argc; ++i) {
-    const std::string argument = argv[i];
-    const auto number = [&argument](std::string_view name, int* value) {
-      if (!argument.starts_with(name)) return false;
-      *value = std::atoi(argument.c_str() + name.size());
-      return true;
-    };
-    if (number("--minutes=", &options.minutes) || number("--rate=", &options.rate) ||
-        number("--seed=", &options.seed)) {
-      continue;
-    }
-    if (argument.starts_with("--")) {
-      options.flags.push_back(argument);
-    } else {
-      options.binary = argument;
-    }
-  }
-  if (options.binary.empty() || options.rate < 1) {
-    std::fprintf(stderr,
-                 "usage: fault_storm CATAMARAND [--minutes=N] [--rate=N] [--seed=N] "
-                 "[broker flags ...]\n");
-    return 2;
-  }
-  return catamaran::cluster::Run(options);
-}
+}  // namespace catamaran::cluster::fault_storm

@@ -1,7 +1,7 @@
 // Three real brokers; the one that coordinates a group is killed (kill -9) again and again while a
 // member stores its positions.
 //
-//   group_kills CATAMARAND [--kills=N] [broker flags ...]
+//   cluster_faults group_kills CATAMARAND [--kills=N] [broker flags ...]
 //
 // Demanded: a position that was acknowledged is there after every kill, and none ever goes back;
 // the member stays in its group; after each kill positions are stored again within a bound.
@@ -23,24 +23,18 @@
 #include "catamaran/v1/group_service.grpc.pb.h"
 #include "client/admin.h"
 #include "grpcpp/grpcpp.h"
-#include "tests/cluster/broker_group.h"
+#include "tests/cluster/subcommand.h"
+#include "tests/harness/broker_group.h"
 
-namespace catamaran::cluster {
+namespace catamaran::cluster::group_kills {
 namespace {
 
 using std::chrono::seconds;
 
 constexpr int kNodes = 3;
-constexpr Duration kPatience = seconds(60);
 constexpr char kGroup[] = "cars";
 constexpr char kTopic[] = "telemetry";
 constexpr char kMember[] = "member";
-
-std::atomic<int> problems{0};
-void Problem(const std::string& text) {
-  std::printf("PROBLEM: %s\n", text.c_str());
-  ++problems;
-}
 
 // Asks one broker after the other until one answers; each time with little patience.
 class GroupClient {
@@ -159,16 +153,7 @@ int CoordinatorOf(GroupClient& client) {
 
 // Until more than `than` is acknowledged.
 bool AwaitMore(const Member& member, int64_t than) {
-  const auto executor = MakeThreadExecutor("wait", SystemClock());
-  const MonotonicTime end = SystemClock().Now() + kPatience;
-  while (member.acknowledged() <= than && problems == 0 && SystemClock().Now() < end) {
-    std::atomic<bool> woken{false};
-    executor->PostAt(SystemClock().Now() + std::chrono::milliseconds(5), [&] {
-      woken = true;
-      woken.notify_one();
-    });
-    woken.wait(false);
-  }
+  Await([&] { return member.acknowledged() > than || problems > 0; });
   return member.acknowledged() > than;
 }
 
@@ -188,53 +173,26 @@ void KillCoordinator(BrokerGroup& brokers, GroupClient& client, const Member& me
   }
   std::printf("broker %d killed at position %lld: stored again after %.0f ms\n", coordinator,
               static_cast<long long>(before), static_cast<double>(took.count()) / 1e6);
-  if (!brokers.Spawn(coordinator).ok() || !brokers.AwaitServing(coordinator, kPatience).ok()) {
-    Problem("the broker doesn't start again");
-  }
-}
-
-int Run(const std::string& binary, int kills, std::vector<std::string> flags) {
-  auto brokers = BrokerGroup::Make(binary, kNodes, GroupNetwork::kLoopback, std::move(flags));
-  if (!brokers.ok()) return Problem(brokers.status().ToString()), 1;
-  for (int node = 1; node <= kNodes; ++node) {
-    if (!(*brokers)->Spawn(node).ok()) return Problem("a broker doesn't start"), 1;
-  }
-  for (int node = 1; node <= kNodes; ++node) {
-    const absl::Status serves = (*brokers)->AwaitServing(node, kPatience);
-    if (!serves.ok()) return Problem(serves.ToString()), 1;
-  }
-  client::ClientOptions options;
-  options.bootstrap = (*brokers)->addresses();
-  const auto admin = client::Admin::Create(options);
-  if (!admin.ok()) return Problem(admin.status().ToString()), 1;
-  const auto topic = (*admin)->CreateTopic({.name = kTopic, .partition_count = 1});
-  if (!topic.ok()) return Problem(topic.status().ToString()), 1;
-  GroupClient client((*brokers)->addresses());
-  Member member((*brokers)->addresses());
-  if (!AwaitMore(member, 10)) Problem("no positions are stored");
-  for (int i = 0; i < kills && problems == 0; ++i) KillCoordinator(**brokers, client, member);
-  std::printf("%lld positions stored, %d problems\n", static_cast<long long>(member.acknowledged()),
-              problems.load());
-  return problems == 0 ? 0 : 1;
+  brokers.Start(coordinator);
 }
 
 }  // namespace
-}  // namespace catamaran::cluster
 
-int main(int argc, char** argv) {
-  int kills = 4;
-  std::vector<std::string> flags;
-  for (int i = 2; i < argc; ++i) {
-    const std::string_view argument = argv[i];
-    if (argument.starts_with("--kills=")) {
-      kills = std::atoi(argument.data() + std::string_view("--kills=").size());
-    } else {
-      flags.emplace_back(argument);
-    }
-  }
-  if (argc < 2) {
-    std::fprintf(stderr, "usage: group_kills CATAMARAND [--kills=N] [broker flags ...]\n");
-    return 2;
-  }
-  return catamaran::cluster::Run(argv[1], kills, std::move(flags));
+void Main(Arguments arguments) {
+  const int kills = arguments.TakeNumber("kills", 4);
+  BrokerGroup group(arguments.binary, kNodes, arguments.flags);
+  if (!group.StartAll()) return;
+  client::ClientOptions options;
+  options.bootstrap = group.addresses();
+  const auto admin = client::Admin::Create(options);
+  if (!admin.ok()) return Problem(admin.status().ToString());
+  const auto topic = (*admin)->CreateTopic({.name = kTopic, .partition_count = 1});
+  if (!topic.ok()) return Problem(topic.status().ToString());
+  GroupClient client(group.addresses());
+  Member member(group.addresses());
+  if (!AwaitMore(member, 10)) Problem("no positions are stored");
+  for (int i = 0; i < kills && problems == 0; ++i) KillCoordinator(group, client, member);
+  std::printf("%lld positions stored\n", static_cast<long long>(member.acknowledged()));
 }
+
+}  // namespace catamaran::cluster::group_kills

@@ -1,6 +1,6 @@
 // Three real brokers: how fast consumer groups are.
 //
-//   group_rates CATAMARAND [broker flags ...]
+//   cluster_rates group_rates CATAMARAND [broker flags ...]
 //
 // Members that know the protocol and nothing else join and leave groups of 100 over 1,000
 // partitions and of 1,000 over 2,000: how long until all partitions are held again, and how many
@@ -25,10 +25,11 @@
 #include "catamaran/v1/group_service.grpc.pb.h"
 #include "client/admin.h"
 #include "grpcpp/grpcpp.h"
-#include "tests/cluster/broker_group.h"
 #include "tests/cluster/kept_channel.h"
+#include "tests/cluster/subcommand.h"
+#include "tests/harness/broker_group.h"
 
-namespace catamaran::cluster {
+namespace catamaran::cluster::group_rates {
 namespace {
 
 using std::chrono::milliseconds;
@@ -37,7 +38,6 @@ using Stub = v1::GroupService::Stub;
 
 constexpr int kNodes = 3;
 constexpr int32_t kOffsetsPartitions = 16;
-constexpr Duration kPatience = seconds(60);
 constexpr size_t kMembersPerConnection = 100;
 
 double Ms(Duration d) { return static_cast<double>(d.count()) / 1e6; }
@@ -392,30 +392,15 @@ void MeasureFailover(BrokerGroup& brokers, const std::string& topic) {
   }
 }
 
-int Main(const std::string& binary, std::vector<std::string> flags) {
-  auto brokers = BrokerGroup::Make(binary, kNodes, GroupNetwork::kLoopback, std::move(flags));
-  Demand(brokers.ok(), brokers.status().ToString());
-  for (int node = 1; node <= kNodes; ++node) {
-    Demand((*brokers)->Spawn(node).ok(), "no broker starts");
-  }
-  for (int node = 1; node <= kNodes; ++node) {
-    const absl::Status serves = (*brokers)->AwaitServing(node, kPatience);
-    Demand(serves.ok(), serves.ToString());
-  }
-  MeasureMembers(**brokers, 100, 1'000);
-  MeasureMembers(**brokers, 1'000, 2'000);
-  MeasureCommits(**brokers, "crowd-100", 1'000);
-  MeasureFailover(**brokers, "crowd-100");
-  return 0;
-}
-
 }  // namespace
-}  // namespace catamaran::cluster
 
-int main(int argc, char** argv) {
-  if (argc < 2) {
-    std::fprintf(stderr, "usage: group_rates CATAMARAND [broker flags ...]\n");
-    return 2;
-  }
-  return catamaran::cluster::Main(argv[1], {argv + 2, argv + argc});
+void Main(Arguments arguments) {
+  BrokerGroup group(arguments.binary, kNodes, arguments.flags);
+  if (!group.StartAll()) return;
+  MeasureMembers(group, 100, 1'000);
+  MeasureMembers(group, 1'000, 2'000);
+  MeasureCommits(group, "crowd-100", 1'000);
+  MeasureFailover(group, "crowd-100");
 }
+
+}  // namespace catamaran::cluster::group_rates

@@ -16,8 +16,6 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr Duration kLook = milliseconds(5);
-
 std::unique_ptr<client::Consumer> ReaderOfAll(const std::vector<std::string>& brokers) {
   client::ClientOptions options;
   options.bootstrap = brokers;
@@ -35,29 +33,6 @@ std::unique_ptr<client::Consumer> ReaderOfAll(const std::vector<std::string>& br
 }
 
 }  // namespace
-
-std::atomic<int> problems{0};
-
-void Problem(const std::string& text) {
-  std::printf("PROBLEM: %s\n", text.c_str());
-  ++problems;
-}
-
-void Pause(Duration duration) {
-  Mutex mu;
-  CondVar never;
-  MutexLock lock(&mu);
-  (void)never.WaitFor(&mu, duration);
-}
-
-bool Await(const std::function<bool()>& done, Duration patience) {
-  const MonotonicTime deadline = SystemClock().Now() + patience;
-  while (!done()) {
-    if (SystemClock().Now() >= deadline) return false;
-    Pause(kLook);
-  }
-  return true;
-}
 
 bool AllInSync(client::Admin& admin) {
   const auto topic = admin.DescribeTopic(kTopic);

@@ -4,7 +4,6 @@
 
 #include <atomic>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -17,22 +16,13 @@
 #include "base/mutex.h"
 #include "client/admin.h"
 #include "client/producer.h"
+#include "tests/harness/problems.h"
 
 namespace catamaran::cluster {
 
 inline constexpr int kReplicas = 3;
 inline constexpr int32_t kPartitions = 4;
 inline constexpr char kTopic[] = "kept";
-inline constexpr Duration kPatience = std::chrono::seconds(90);
-
-inline double Milliseconds(Duration d) { return static_cast<double>(d.count()) / 1e6; }
-
-// What went wrong; each is printed when it's found. Thread-safe.
-extern std::atomic<int> problems;
-void Problem(const std::string& text);
-
-void Pause(Duration duration);
-bool Await(const std::function<bool()>& done, Duration patience = kPatience);
 
 // Every partition of kTopic has a leader and kReplicas replicas in sync.
 bool AllInSync(client::Admin& admin);

@@ -1,7 +1,7 @@
 // Three real brokers: how long it takes to create many partitions, and how many reads of metadata
 // one broker serves on one core.
 //
-//   metadata_rates CATAMARAND [--partitions=N] [--seconds=N] [broker flags ...]
+//   cluster_rates metadata_rates CATAMARAND [--partitions=N] [--seconds=N] [broker flags ...]
 //
 // Measures first what 3,000 idle partitions with a record each cost.
 // Then creates N partitions (default 10,000, factor 3) as one topic, as a hundred topics one after
@@ -34,10 +34,11 @@
 #include "client/admin.h"
 #include "client/producer.h"
 #include "grpcpp/grpcpp.h"
-#include "tests/cluster/broker_group.h"
 #include "tests/cluster/kept_channel.h"
+#include "tests/cluster/subcommand.h"
+#include "tests/harness/broker_group.h"
 
-namespace catamaran::cluster {
+namespace catamaran::cluster::metadata_rates {
 namespace {
 
 using client::Admin;
@@ -48,15 +49,12 @@ constexpr int kTopics = 100;
 constexpr int kClients = 8;
 constexpr int kCallsInFlight = 64;
 constexpr int kPartitionsOfTheTopicRead = 10;
-constexpr Duration kPatience = seconds(60);
 
 double Seconds(Duration d) { return static_cast<double>(d.count()) / 1e9; }
 
 struct Options {
-  std::string binary;
-  int partitions = 10'000;
-  int seconds = 5;
-  std::vector<std::string> flags = {"--limits.partitions=1000000"};
+  int partitions;
+  int seconds;
 };
 
 std::unique_ptr<Admin> AdminAt(std::vector<std::string> addresses) {
@@ -294,50 +292,18 @@ void MeasureIdle(const BrokerGroup& group) {
   }
 }
 
-Options ParseOptions(int argc, char** argv) {
-  Options options;
-  for (int i = 1; i < argc; ++i) {
-    const std::string word = argv[i];
-    const auto number = [&](const std::string& flag, int* value) {
-      if (word.rfind(flag, 0) != 0) return false;
-      *value = std::max(1, std::atoi(word.c_str() + flag.size()));
-      return true;
-    };
-    if (number("--partitions=", &options.partitions) || number("--seconds=", &options.seconds)) {
-      continue;
-    }
-    if (word.rfind("--", 0) == 0) {
-      options.flags.push_back(word);
-    } else {
-      options.binary = word;
-    }
-  }
-  return options;
-}
-
-int Main(const Options& options) {
-  absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);  // as the command line does
-  auto group = BrokerGroup::Make(options.binary, kNodes, GroupNetwork::kLoopback, options.flags);
-  Demand(group.ok(), group.status().ToString());
-  for (int node = 1; node <= kNodes; ++node) Demand((*group)->Spawn(node).ok(), "no broker starts");
-  for (int node = 1; node <= kNodes; ++node) {
-    const absl::Status serves = (*group)->AwaitServing(node, kPatience);
-    Demand(serves.ok(), serves.ToString());
-  }
-  MeasureIdle(**group);
-  MeasureCreation(**group, options);
-  MeasureReads(**group, options);
-  return 0;
-}
-
 }  // namespace
-}  // namespace catamaran::cluster
 
-int main(int argc, char** argv) {
-  const catamaran::cluster::Options options = catamaran::cluster::ParseOptions(argc, argv);
-  if (options.binary.empty()) {
-    std::fprintf(stderr, "metadata_rates CATAMARAND [--partitions=N] [--seconds=N] [flags ...]\n");
-    return 2;
-  }
-  return catamaran::cluster::Main(options);
+void Main(Arguments arguments) {
+  absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);  // as the command line does
+  const Options options{arguments.TakeNumber("partitions", 10'000, 1),
+                        arguments.TakeNumber("seconds", 5, 1)};
+  arguments.flags.insert(arguments.flags.begin(), "--limits.partitions=1000000");
+  BrokerGroup group(arguments.binary, kNodes, arguments.flags);
+  if (!group.StartAll()) return;
+  MeasureIdle(group);
+  MeasureCreation(group, options);
+  MeasureReads(group, options);
 }
+
+}  // namespace catamaran::cluster::metadata_rates

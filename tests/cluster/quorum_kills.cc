@@ -2,12 +2,13 @@
 // (its cable pulled, each broker in a network namespace) again and again while clients change
 // metadata:
 //
-//   quorum_kills CATAMARAND [--kills=N] [--stops=N] [--cuts=N] [--topics=N] [broker flags ...]
+//   cluster_faults quorum_kills CATAMARAND [--kills=N] [--stops=N] [--cuts=N] [--topics=N]
+//                  [broker flags ...]
 //
 // --topics: how many are made at the most; then changes of the one topic go on alone. Default: as
 // many as there's time for, a few hundred for each loss.
 //
-// Exit code 77 where cuts are asked for and this machine makes no network namespaces.
+// Cuts need root; without it the exit code is 77.
 //
 // Demanded: no acknowledged topic is lost; compare-and-set changes of one topic are linearizable;
 // at most one leader is confirmed per term, and `quorum status` never names a dead one as confirmed
@@ -18,7 +19,6 @@
 #include <algorithm>
 #include <atomic>
 #include <cstdio>
-#include <fstream>
 #include <limits>
 #include <map>
 #include <memory>
@@ -33,39 +33,18 @@
 #include "base/mutex.h"
 #include "base/thread_executor.h"
 #include "client/admin.h"
-#include "tests/cluster/broker_group.h"
+#include "tests/cluster/subcommand.h"
+#include "tests/harness/broker_group.h"
 
-namespace catamaran::cluster {
+namespace catamaran::cluster::quorum_kills {
 namespace {
 
 using client::Admin;
-using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 constexpr int kNodes = 3;
 constexpr int kWriters = 3;
 constexpr int kRegisterClients = 3;
-constexpr Duration kPatience = seconds(60);
-constexpr int kSkipped = 77;
-
-double Milliseconds(Duration d) { return static_cast<double>(d.count()) / 1e6; }
-
-class Problems {
- public:
-  void Add(std::string text) {
-    MutexLock lock(&mu_);
-    std::printf("PROBLEM: %s\n", text.c_str());
-    ++count_;
-  }
-  int count() const {
-    MutexLock lock(&mu_);
-    return count_;
-  }
-
- private:
-  mutable Mutex mu_;
-  int count_ ABSL_GUARDED_BY(mu_) = 0;
-};
 
 std::unique_ptr<Admin> Connect(std::vector<std::string> addresses) {
   client::ClientOptions options;
@@ -140,14 +119,14 @@ void ChangeRegister(Admin* admin, int client, const std::atomic<bool>* stop, His
 // A compare-and-set history is linearizable when no two successes are from the same version, those
 // whose version is known form a line (with gaps where others' outcome or version isn't), and the
 // line agrees with real time.
-void CheckHistory(History* history, Problems* problems) {
+void CheckHistory(History* history) {
   MutexLock lock(&history->mu);
   std::set<int64_t> expected;
   std::vector<const Change*> line;
   int hidden = history->unknown;
   for (const Change& change : history->changes) {
     if (!expected.insert(change.expected).second) {
-      problems->Add(absl::StrCat("two changes from version ", change.expected, " succeeded"));
+      Problem(absl::StrCat("two changes from version ", change.expected, " succeeded"));
     }
     if (change.superseded) ++hidden;
     if (!change.superseded) line.push_back(&change);
@@ -156,12 +135,12 @@ void CheckHistory(History* history, Problems* problems) {
   int gaps = 0;
   for (size_t i = 1; i < line.size(); ++i) {
     if (line[i]->expected < line[i - 1]->version) {
-      problems->Add(absl::StrCat("version ", line[i]->version, " isn't made from the one before"));
+      Problem(absl::StrCat("version ", line[i]->version, " isn't made from the one before"));
     }
     if (line[i]->expected != line[i - 1]->version) ++gaps;
   }
   if (gaps > hidden) {
-    problems->Add(absl::StrCat(gaps, " versions that nobody made, ", hidden, " changes unseen"));
+    Problem(absl::StrCat(gaps, " versions that nobody made, ", hidden, " changes unseen"));
   }
   // What had ended before another began has the lower version.
   std::vector<const Change*> by_end = line;
@@ -175,8 +154,8 @@ void CheckHistory(History* history, Problems* problems) {
       highest_ended = std::max(highest_ended, by_end[next++]->version);
     }
     if (change->version < highest_ended) {
-      problems->Add(absl::StrCat("version ", change->version, " was made after ", highest_ended,
-                                 " had been answered"));
+      Problem(absl::StrCat("version ", change->version, " was made after ", highest_ended,
+                           " had been answered"));
     }
   }
   std::printf("register: %zu changes, %zu of them in one line, %d of unknown outcome, %d gaps\n",
@@ -187,8 +166,6 @@ void CheckHistory(History* history, Problems* problems) {
 
 class Leaders {
  public:
-  explicit Leaders(Problems* problems) : problems_(problems) {}
-
   // The confirmed leader, and that there's never another in its term.
   std::optional<int> Ask(Admin& admin) {
     const auto quorum = admin.DescribeQuorum();
@@ -196,11 +173,10 @@ class Leaders {
     const int node = quorum->leader->node_id.value();
     const auto known = by_term_.emplace(quorum->term, node).first;
     if (known->second != node) {
-      problems_->Add(
-          absl::StrCat("nodes ", known->second, " and ", node, " led in term ", quorum->term));
+      Problem(absl::StrCat("nodes ", known->second, " and ", node, " led in term ", quorum->term));
     }
     if (quorum->term < highest_) {
-      problems_->Add(absl::StrCat("term ", quorum->term, " was confirmed after ", highest_));
+      Problem(absl::StrCat("term ", quorum->term, " was confirmed after ", highest_));
     }
     highest_ = std::max(highest_, quorum->term);
     return node;
@@ -208,7 +184,6 @@ class Leaders {
   int64_t terms() const { return highest_; }
 
  private:
-  Problems* const problems_;
   std::map<int64_t, int> by_term_;
   int64_t highest_ = 0;
 };
@@ -217,15 +192,14 @@ enum class Loss : uint8_t { kKill, kStop, kCut };
 constexpr const char* kLossNames[] = {"kill -9", "SIGSTOP", "cutting off"};
 
 struct Run {
-  std::unique_ptr<BrokerGroup> group;
-  Problems problems;
+  BrokerGroup* group = nullptr;
   std::unique_ptr<Admin> admin;  // of all
   std::map<Loss, std::vector<Duration>> times;
 };
 
-bool Report(Run& run, const absl::Status& status, std::string_view what) {
+bool Report(const absl::Status& status, std::string_view what) {
   if (status.ok()) return true;
-  run.problems.Add(absl::StrCat(std::string(what), ": ", status.ToString()));
+  Problem(absl::StrCat(std::string(what), ": ", status.ToString()));
   return false;
 }
 
@@ -245,11 +219,11 @@ std::optional<Duration> MeasureLoss(Run& run, int leader, Loss loss, int round) 
   const std::unique_ptr<Admin> admin = Connect(others);
   (void)admin->DescribeCluster();  // connected before the clock runs
   const MonotonicTime began = SystemClock().Now();
-  if (!Report(run, Lose(*run.group, leader, loss), "lose")) return std::nullopt;
+  if (!Report(Lose(*run.group, leader, loss), "lose")) return std::nullopt;
   const std::string name = absl::StrCat("round-", round);
   const auto made = admin->CreateTopic({.name = name, .replication_factor = 1});
   const Duration took = SystemClock().Now() - began;
-  if (!Report(run, made.status(), "no change was committed after the leader's loss")) {
+  if (!Report(made.status(), "no change was committed after the leader's loss")) {
     return std::nullopt;
   }
   return took;
@@ -259,18 +233,15 @@ void LoseLeader(Run& run, Leaders& leaders, int round, Loss loss) {
   std::optional<int> leader;
   const MonotonicTime deadline = SystemClock().Now() + kPatience;
   while (!leader && SystemClock().Now() < deadline) leader = leaders.Ask(*run.admin);
-  if (!leader) return run.problems.Add("nobody leads");
+  if (!leader) return Problem("nobody leads");
   const std::optional<Duration> took = MeasureLoss(run, *leader, loss, round);
   if (took) run.times[loss].push_back(*took);
   // Confirmed by the others now: never the one that is gone.
   const std::optional<int> next = leaders.Ask(*run.admin);
-  if (next == *leader) run.problems.Add(absl::StrCat("node ", *leader, " leads though it's gone"));
-  if (loss == Loss::kKill) {
-    Report(run, run.group->Spawn(*leader), "start");
-    Report(run, run.group->AwaitServing(*leader, kPatience), "restart");
-  }
+  if (next == *leader) Problem(absl::StrCat("node ", *leader, " leads though it's gone"));
+  if (loss == Loss::kKill) run.group->Start(*leader);
   if (loss == Loss::kStop) run.group->Signal(*leader, SIGCONT);
-  if (loss == Loss::kCut) Report(run, run.group->SetCable(*leader, true), "plug in");
+  if (loss == Loss::kCut) Report(run.group->SetCable(*leader, true), "plug in");
 }
 
 // Every broker shows the same topics in the end, with all that were acknowledged and none that was
@@ -292,17 +263,17 @@ void CheckTopics(Run& run, Acknowledged* all) {
     }
   } while ((!asked.ok() || std::set(shown.begin(), shown.end()).size() > 1) &&
            SystemClock().Now() < deadline);
-  if (!Report(run, asked, "list")) return;
+  if (!Report(asked, "list")) return;
   if (std::set(shown.begin(), shown.end()).size() > 1) {
-    run.problems.Add("the brokers show different topics");
+    Problem("the brokers show different topics");
   }
   MutexLock lock(&all->mu);
   for (const std::set<std::string>& names : shown) {
     for (const std::string& name : all->names) {
-      if (!names.contains(name)) run.problems.Add(absl::StrCat(name, " is lost"));
+      if (!names.contains(name)) Problem(absl::StrCat(name, " is lost"));
     }
     for (const std::string& name : all->refused) {
-      if (names.contains(name)) run.problems.Add(absl::StrCat(name, " was refused, and is there"));
+      if (names.contains(name)) Problem(absl::StrCat(name, " was refused, and is there"));
     }
   }
   std::printf("topics: %zu acknowledged, %zu refused, %zu there\n", all->names.size(),
@@ -324,8 +295,6 @@ void PrintTimes(const char* what, std::vector<Duration> times) {
 
 struct Losses {
   int kills = 0, stops = 0, cuts = 0;
-  int topics = std::numeric_limits<int>::max();
-  int all() const { return kills + stops + cuts; }
 };
 
 // In a fixed order that mixes them.
@@ -344,27 +313,21 @@ std::vector<Loss> Rounds(const Losses& losses) {
   return rounds;
 }
 
-int Main(const std::string& binary, const Losses& losses, std::vector<std::string> flags) {
-  std::setvbuf(stdout, nullptr, _IOLBF, 0);
+}  // namespace
+
+void Main(Arguments arguments) {
+  const Losses losses{arguments.TakeNumber("kills", 0), arguments.TakeNumber("stops", 0),
+                      arguments.TakeNumber("cuts", 0)};
+  const int topics_max = arguments.TakeNumber("topics", std::numeric_limits<int>::max());
+  if (Rounds(losses).empty()) return Problem("give --kills, --stops or --cuts");
+  arguments.flags.push_back("--limits.partitions=1000000");
+  BrokerGroup group(arguments.binary, kNodes, arguments.flags,
+                    losses.cuts > 0 ? GroupNetwork::kNamespaces : GroupNetwork::kLoopback);
+  if (!group.StartAll()) return;
   Run run;
-  flags.push_back("--limits.partitions=1000000");
-  const GroupNetwork network =
-      losses.cuts > 0 ? GroupNetwork::kNamespaces : GroupNetwork::kLoopback;
-  auto group = BrokerGroup::Make(binary, kNodes, network, std::move(flags));
-  if (absl::IsPermissionDenied(group.status())) {
-    std::printf("SKIPPED, NOTHING IS SHOWN: this machine makes no network namespaces: %s\n",
-                group.status().ToString().c_str());
-    return kSkipped;
-  }
-  if (!Report(run, group.status(), "make")) return 1;
-  run.group = *std::move(group);
-  for (int node = 1; node <= kNodes; ++node) Report(run, run.group->Spawn(node), "start");
-  for (int node = 1; node <= kNodes; ++node) {
-    Report(run, run.group->AwaitServing(node, kPatience), "first start");
-  }
-  if (run.problems.count() > 0) return 1;
+  run.group = &group;
   run.admin = Connect(run.group->addresses());
-  Report(run, run.admin->CreateTopic({.name = "register", .replication_factor = 1}).status(),
+  Report(run.admin->CreateTopic({.name = "register", .replication_factor = 1}).status(),
          "register");
 
   std::atomic<bool> stop{false};
@@ -379,7 +342,7 @@ int Main(const std::string& binary, const Losses& losses, std::vector<std::strin
   for (int i = 0; i < kWriters; ++i) {
     admins.push_back(Connect({run.group->addresses()[static_cast<size_t>(i % kNodes)],
                               run.group->addresses()[static_cast<size_t>((i + 1) % kNodes)]}));
-    run_client([admin = admins.back().get(), i, most = losses.topics / kWriters, &stop, &topics] {
+    run_client([admin = admins.back().get(), i, most = topics_max / kWriters, &stop, &topics] {
       MakeTopics(admin, i, most, &stop, &topics);
     });
   }
@@ -390,50 +353,17 @@ int Main(const std::string& binary, const Losses& losses, std::vector<std::strin
       ChangeRegister(admin, i, &stop, &history);
     });
   }
-  Leaders leaders(&run.problems);
+  Leaders leaders;
   int round = 0;
   for (Loss loss : Rounds(losses)) {
-    if (run.problems.count() == 0) LoseLeader(run, leaders, round++, loss);
+    if (problems == 0) LoseLeader(run, leaders, round++, loss);
   }
   stop = true;
   threads.clear();  // waits for them
-  CheckHistory(&history, &run.problems);
+  CheckHistory(&history);
   CheckTopics(run, &topics);
   for (const auto& [loss, times] : run.times) PrintTimes(kLossNames[static_cast<int>(loss)], times);
-  std::printf("%lld terms; %s\n", static_cast<long long>(leaders.terms()),
-              run.problems.count() == 0 ? "all is well" : "PROBLEMS");
-  if (run.problems.count() > 0) {
-    for (int node = 1; node <= kNodes; ++node) {
-      std::ifstream log(absl::StrCat(run.group->directory(), "/", node, ".log"));
-      for (std::string line; std::getline(log, line);) std::printf("%d: %s\n", node, line.c_str());
-    }
-  }
-  return run.problems.count() == 0 ? 0 : 1;
+  std::printf("%lld terms\n", static_cast<long long>(leaders.terms()));
 }
 
-}  // namespace
-}  // namespace catamaran::cluster
-
-int main(int argc, char** argv) {
-  catamaran::cluster::Losses losses;
-  std::vector<std::string> flags;
-  for (int i = 2; i < argc; ++i) {
-    const std::string argument = argv[i];
-    const auto count = [&argument](std::string_view flag, int* into) {
-      if (!argument.starts_with(flag)) return false;
-      *into = std::max(0, std::atoi(argument.c_str() + flag.size()));
-      return true;
-    };
-    if (!count("--kills=", &losses.kills) && !count("--stops=", &losses.stops) &&
-        !count("--topics=", &losses.topics) && !count("--cuts=", &losses.cuts)) {
-      flags.push_back(argument);
-    }
-  }
-  if (argc < 2 || losses.all() == 0) {
-    std::fprintf(stderr,
-                 "usage: quorum_kills CATAMARAND [--kills=N] [--stops=N] [--cuts=N] [--topics=N] "
-                 "[flags ...]\n");
-    return 2;
-  }
-  return catamaran::cluster::Main(argv[1], losses, std::move(flags));
-}
+}  // namespace catamaran::cluster::quorum_kills

@@ -1,8 +1,8 @@
 // Three real brokers lose the leader of a partition again and again while producers write with
 // acks=all: nothing acknowledged may be missing at the end, stand twice or out of order.
 //
-//   replica_kills CATAMARAND [--kills=N] [--stops=N] [--cuts=N] [--moves=N] [--absences=N]
-//                 [--rate=N] [--padding=BYTES] [--async] [broker flags ...]
+//   cluster_faults replica_kills CATAMARAND [--kills=N] [--stops=N] [--cuts=N] [--moves=N]
+//                  [--absences=N] [--rate=N] [--padding=BYTES] [--async] [broker flags ...]
 //
 // kills: kill -9. stops: SIGSTOP for a while. cuts: its cable is pulled (root and network
 // namespaces). moves: a fourth broker joins in, all partitions go from broker to broker, and in the
@@ -24,10 +24,11 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "client/admin.h"
-#include "tests/cluster/broker_group.h"
 #include "tests/cluster/kept_records.h"
+#include "tests/cluster/subcommand.h"
+#include "tests/harness/broker_group.h"
 
-namespace catamaran::cluster {
+namespace catamaran::cluster::replica_kills {
 namespace {
 
 using client::Admin;
@@ -76,10 +77,7 @@ std::optional<Duration> Lose(BrokerGroup& group, Admin& admin, Loss loss,
     group.Signal(leader, SIGCONT);
   }
   if (loss == Loss::kCut && !group.SetCable(leader, true).ok()) Problem("the cable sticks");
-  if (loss == Loss::kKill &&
-      (!group.Spawn(leader).ok() || !group.AwaitServing(leader, kPatience).ok())) {
-    Problem("it doesn't start again");
-  }
+  if (loss == Loss::kKill && !group.Start(leader)) return std::nullopt;
   if (!Await([&] { return AllInSync(admin); })) Problem("not all replicas come into sync again");
   return *again - began;
 }
@@ -97,23 +95,12 @@ void MissOne(BrokerGroup& group, Admin& admin,
   Pause(kAbsent);
   TakeLatencies(writers);
   const MonotonicTime began = SystemClock().Now();
-  if (!group.Spawn(missed).ok() || !group.AwaitServing(missed, kPatience).ok()) {
-    return Problem("it doesn't start again");
-  }
+  if (!group.Start(missed)) return;
   if (!Await([&] { return AllInSync(admin); })) return Problem("it isn't in sync again");
   PrintLatencies("while one catches up", TakeLatencies(writers));
   std::printf("away for %.0f s, in sync again %.0f ms after its start\n",
               Milliseconds(kAbsent) / 1e3, Milliseconds(SystemClock().Now() - began));
 }
-
-struct Options {
-  std::string binary;
-  int kills = 0, stops = 0, cuts = 0, moves = 0, absences = 0;
-  int rate = 500;
-  int padding = 0;
-  bool async = false;
-  std::vector<std::string> flags;
-};
 
 // The one that leads partition 0 leaves for good.
 void Decommission(BrokerGroup& group, Admin& admin) {
@@ -146,93 +133,50 @@ void PrintTimes(Loss loss, std::vector<Duration> gaps) {
       NameOf(loss), gaps.size(), Milliseconds(gaps[gaps.size() / 2]), Milliseconds(gaps.back()));
 }
 
-int Run(const Options& options) {
-  const GroupNetwork network =
-      options.cuts > 0 ? GroupNetwork::kNamespaces : GroupNetwork::kLoopback;
-  const int nodes = options.moves > 0 ? kReplicas + 1 : kReplicas;
-  auto made = BrokerGroup::Make(options.binary, nodes, network, options.flags);
-  if (absl::IsPermissionDenied(made.status())) {
-    std::printf("SKIPPED: %s\n", std::string(made.status().message()).c_str());
-    return 77;
-  }
-  if (!made.ok()) {
-    Problem(made.status().ToString());
-    return 1;
-  }
-  BrokerGroup& group = **made;
-  for (int node = 1; node <= nodes; ++node) {
-    if (!group.Spawn(node).ok()) Problem("a broker doesn't start");
-  }
-  for (int node = 1; node <= nodes; ++node) {
-    if (!group.AwaitServing(node, kPatience).ok()) Problem("a broker doesn't serve");
-  }
+}  // namespace
+
+void Main(Arguments arguments) {
+  const int kills = arguments.TakeNumber("kills", 0);
+  const int stops = arguments.TakeNumber("stops", 0);
+  const int cuts = arguments.TakeNumber("cuts", 0);
+  const int moves = arguments.TakeNumber("moves", 0);
+  const int absences = arguments.TakeNumber("absences", 0);
+  const int padding = arguments.TakeNumber("padding", 0);
+  const int rate = arguments.TakeNumber("rate", 500, 1);
+  const bool async = arguments.TakeSwitch("async");
+  const int nodes = moves > 0 ? kReplicas + 1 : kReplicas;
+  BrokerGroup group(arguments.binary, nodes, arguments.flags,
+                    cuts > 0 ? GroupNetwork::kNamespaces : GroupNetwork::kLoopback);
+  if (!group.StartAll()) return;
   client::ClientOptions client;
   client.bootstrap = group.addresses();
   const auto admin = Admin::Create(client);
-  if (!admin.ok()) return 1;
+  if (!admin.ok()) return Problem(admin.status().ToString());
   client::NewTopic topic{
       .name = kTopic, .partition_count = kPartitions, .replication_factor = kReplicas};
-  if (options.async) topic.configs["durability"] = "async";
+  if (async) topic.configs["durability"] = "async";
   if (const auto created = (*admin)->CreateTopic(topic); !created.ok()) {
     Problem(created.status().ToString());
   }
   std::vector<std::unique_ptr<Writer>> writers;
   for (int w = 0; w < kWriters; ++w) {
-    writers.push_back(
-        std::make_unique<Writer>(group.addresses(), w, options.rate, options.padding));
+    writers.push_back(std::make_unique<Writer>(group.addresses(), w, rate, padding));
   }
   Pause(seconds(1));
-  for (int i = 0; i < options.absences && problems == 0; ++i) MissOne(group, **admin, writers);
-  for (const auto& [loss, times] :
-       {std::pair{Loss::kKill, options.kills}, std::pair{Loss::kStop, options.stops},
-        std::pair{Loss::kCut, options.cuts}}) {
+  for (int i = 0; i < absences && problems == 0; ++i) MissOne(group, **admin, writers);
+  for (const auto& [loss, times] : {std::pair{Loss::kKill, kills}, std::pair{Loss::kStop, stops},
+                                    std::pair{Loss::kCut, cuts}}) {
     std::vector<Duration> gaps;
     for (int i = 0; i < times && problems == 0; ++i) {
       if (auto gap = Lose(group, **admin, loss, writers)) gaps.push_back(*gap);
     }
     PrintTimes(loss, std::move(gaps));
   }
-  for (int i = 0; i < options.moves && problems == 0; ++i) MoveAll(**admin, nodes, i + 1);
-  if (options.moves > 0 && problems == 0) Decommission(group, **admin);
+  for (int i = 0; i < moves && problems == 0; ++i) MoveAll(**admin, nodes, i + 1);
+  if (moves > 0 && problems == 0) Decommission(group, **admin);
   for (auto& writer : writers) writer->Finish();
   PrintLatencies("in all", TakeLatencies(writers));
   Check(writers, ReadAll(group.addresses()));
-  std::printf("%s\n", problems == 0 ? "all is well" : "PROBLEMS");
-  if (problems > 0) std::printf("logs are in %s\n", group.directory().c_str());
-  return problems == 0 ? 0 : 1;
 }
 
-}  // namespace
-}  // namespace catamaran::cluster
-
-int main(int argc, char** argv) {
-  catamaran::cluster::Options options;
-  for (int i = 1; i < argc; ++i) {
-    const std::string argument = argv[i];
-    const auto number = [&argument](const std::string& name, int* value) {
-      if (!argument.starts_with(name)) return false;
-      *value = std::atoi(argument.c_str() + name.size());
-      return true;
-    };
-    if (number("--kills=", &options.kills) || number("--stops=", &options.stops) ||
-        number("--cuts=", &options.cuts) || number("--moves=", &options.moves) ||
-        number("--absences=", &options.absences) || number("--rate=", &options.rate) ||
-        number("--padding=", &options.padding)) {
-      continue;
-    }
-    if (argument == "--async") {
-      options.async = true;
-    } else if (argument.starts_with("--")) {
-      options.flags.push_back(argument);
-    } else {
-      options.binary = argument;
-    }
-  }
-  if (options.binary.empty() || options.rate < 1) {
-    std::fprintf(stderr,
-                 "usage: replica_kills CATAMARAND [--kills=N] [--stops=N] [--cuts=N] [--moves=N] "
-                 "[--absences=N] [--rate=N] [--padding=BYTES] [--async] [flags ...]\n");
-    return 2;
-  }
-  return catamaran::cluster::Run(options);
-}
+}  // namespace catamaran::cluster::replica_kills

@@ -2,7 +2,7 @@
 // Partitions must do without that disk within 10 s, and get their replicas back when it's quick
 // again; nothing acknowledged may be missing at the end.
 //
-//   slow_disk CATAMARAND [broker flags ...]
+//   cluster_faults slow_disk CATAMARAND [broker flags ...]
 #include <algorithm>
 #include <cstdio>
 #include <fstream>
@@ -13,10 +13,11 @@
 #include "absl/strings/str_cat.h"
 #include "base/clock.h"
 #include "client/admin.h"
-#include "tests/cluster/broker_group.h"
 #include "tests/cluster/kept_records.h"
+#include "tests/cluster/subcommand.h"
+#include "tests/harness/broker_group.h"
 
-namespace catamaran::cluster {
+namespace catamaran::cluster::slow_disk {
 namespace {
 
 using std::chrono::milliseconds;
@@ -67,22 +68,17 @@ void SlowDown(BrokerGroup& group, client::Admin& admin,
               Milliseconds(SystemClock().Now() - quick) / 1e3);
 }
 
-int Run(const std::string& binary, const std::vector<std::string>& flags) {
-  auto made = BrokerGroup::Make(binary, kReplicas, GroupNetwork::kLoopback, flags);
-  if (!made.ok()) return Problem(made.status().ToString()), 1;
-  BrokerGroup& group = **made;
+}  // namespace
+
+void Main(Arguments arguments) {
+  BrokerGroup group(arguments.binary, kReplicas, arguments.flags);
   group.RunUnder({"env", absl::StrCat("LD_PRELOAD=", FAILING_SYNC),
                   absl::StrCat("CATAMARAN_FAILING_SYNCS=", group.directory())});
-  for (int node = 1; node <= kReplicas; ++node) {
-    if (!group.Spawn(node).ok()) Problem("a broker doesn't start");
-  }
-  for (int node = 1; node <= kReplicas; ++node) {
-    if (!group.AwaitServing(node, kPatience).ok()) Problem("a broker doesn't serve");
-  }
+  if (!group.StartAll()) return;
   client::ClientOptions client;
   client.bootstrap = group.addresses();
   const auto admin = client::Admin::Create(client);
-  if (!admin.ok()) return Problem(admin.status().ToString()), 1;
+  if (!admin.ok()) return Problem(admin.status().ToString());
   if (const auto created = (*admin)->CreateTopic(
           {.name = kTopic, .partition_count = kPartitions, .replication_factor = kReplicas});
       !created.ok()) {
@@ -96,18 +92,6 @@ int Run(const std::string& binary, const std::vector<std::string>& flags) {
   if (problems == 0) SlowDown(group, **admin, writers);
   for (auto& writer : writers) writer->Finish();
   Check(writers, ReadAll(group.addresses()));
-  std::printf("%s\n", problems == 0 ? "all is well" : "PROBLEMS");
-  if (problems > 0) std::printf("logs are in %s\n", group.directory().c_str());
-  return problems == 0 ? 0 : 1;
 }
 
-}  // namespace
-}  // namespace catamaran::cluster
-
-int main(int argc, char** argv) {
-  if (argc < 2) {
-    std::fprintf(stderr, "usage: slow_disk CATAMARAND [flags ...]\n");
-    return 2;
-  }
-  return catamaran::cluster::Run(argv[1], std::vector<std::string>(argv + 2, argv + argc));
-}
+}  // namespace catamaran::cluster::slow_disk

@@ -2,7 +2,7 @@
 // send it many records. Partitions that have no replica on that broker must not wait for it, though
 // they share their leaders' threads with those that do.
 //
-//   stuck_follower CATAMARAND [broker flags ...]
+//   cluster_faults stuck_follower CATAMARAND [broker flags ...]
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
@@ -13,10 +13,11 @@
 #include "absl/strings/str_cat.h"
 #include "client/admin.h"
 #include "client/producer.h"
-#include "tests/cluster/broker_group.h"
 #include "tests/cluster/kept_records.h"
+#include "tests/cluster/subcommand.h"
+#include "tests/harness/broker_group.h"
 
-namespace catamaran::cluster {
+namespace catamaran::cluster::stuck_follower {
 namespace {
 
 using std::chrono::milliseconds;
@@ -69,27 +70,24 @@ absl::Status CreateTopics(client::Admin& admin) {
   return created.ok() ? admin.CreateTopic(load).status() : created;
 }
 
-int Run(const std::string& binary, const std::vector<std::string>& flags) {
-  auto made = BrokerGroup::Make(binary, kReplicas, GroupNetwork::kLoopback, flags);
-  if (!made.ok()) return Problem(made.status().ToString()), 1;
-  BrokerGroup& group = **made;
-  for (int node = 1; node <= kReplicas; ++node) {
-    if (node == kStuck) {
-      group.RunUnder({"env", absl::StrCat("LD_PRELOAD=", STUCK_IO),
-                      absl::StrCat("CATAMARAN_STUCK_IO=", group.directory())});
-    }
-    if (!group.Spawn(node).ok()) Problem("a broker doesn't start");
-  }
-  for (int node = 1; node <= kReplicas; ++node) {
-    if (!group.AwaitServing(node, kPatience).ok()) Problem("a broker doesn't serve");
-  }
+}  // namespace
+
+void Main(Arguments arguments) {
+  BrokerGroup group(arguments.binary, kReplicas, arguments.flags);
+  group.RunUnder({"env", absl::StrCat("LD_PRELOAD=", STUCK_IO),
+                  absl::StrCat("CATAMARAN_STUCK_IO=", group.directory())});
+  group.Spawn(kStuck);
+  group.RunUnder({});
+  group.Spawn(1);
+  group.Spawn(2);
+  if (!group.AwaitAllReady()) return;
   client::ClientOptions client;
   client.bootstrap = {group.address(1), group.address(2)};
   const auto admin = client::Admin::Create(client);
   const auto load = client::Producer::Create(client, {});
-  if (!admin.ok() || !load.ok()) return Problem("a client doesn't start"), 1;
+  if (!admin.ok() || !load.ok()) return Problem("a client doesn't start");
   if (const auto created = CreateTopics(**admin); !created.ok()) {
-    return Problem(created.ToString()), 1;
+    return Problem(created.ToString());
   }
   std::vector<std::unique_ptr<Writer>> writers;
   writers.push_back(std::make_unique<Writer>(client.bootstrap, 0, kRate));
@@ -104,18 +102,6 @@ int Run(const std::string& binary, const std::vector<std::string>& flags) {
   }
   writers[0]->Finish();
   Check(writers, ReadAll(client.bootstrap));
-  std::printf("%s\n", problems == 0 ? "all is well" : "PROBLEMS");
-  if (problems > 0) std::printf("logs are in %s\n", group.directory().c_str());
-  return problems == 0 ? 0 : 1;
 }
 
-}  // namespace
-}  // namespace catamaran::cluster
-
-int main(int argc, char** argv) {
-  if (argc < 2) {
-    std::fprintf(stderr, "usage: stuck_follower CATAMARAND [flags ...]\n");
-    return 2;
-  }
-  return catamaran::cluster::Run(argv[1], std::vector<std::string>(argv + 2, argv + argc));
-}
+}  // namespace catamaran::cluster::stuck_follower

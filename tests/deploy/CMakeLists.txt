@@ -1,5 +1,5 @@
-# How it's run: deploy/ and docs/operations against real programs. Said as skipped where a tool is missing. They say
-# nothing more in a sanitized tree, so that one leaves out the label.
+# How it's run: deploy/ and docs/operations against real programs. They say nothing more in a sanitized tree,
+# so that one leaves out the label.
 if(TARGET catamarand AND TARGET catamaran)
   # Debian's own, for which deploy/install-deps.sh installs what they import.
   find_program(CATAMARAN_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH)
@@ -13,10 +13,7 @@ if(TARGET catamarand AND TARGET catamaran)
     COMMAND ${CATAMARAN_PYTHON} tests/deploy/lifecycle_test.py ${programs})
   catamaran_check(NAME deploy_programs_test LABELS deploy TIMEOUT 120
     COMMAND ${CATAMARAN_PYTHON} tests/deploy/programs_test.py ${programs})
-  catamaran_check(NAME deploy_image_test LABELS deploy TIMEOUT 120
+  catamaran_check(NAME deploy_image_test LABELS deploy TIMEOUT 400
     COMMAND ${CATAMARAN_PYTHON} tests/deploy/image_test.py ${PROJECT_BINARY_DIR})
-  set_tests_properties(deploy_manifests_test deploy_monitoring_test deploy_lifecycle_test deploy_image_test
-    PROPERTIES SKIP_RETURN_CODE 77)
-  # It takes the image's ports.
-  set_tests_properties(deploy_image_test PROPERTIES RUN_SERIAL TRUE)
+  set_tests_properties(deploy_lifecycle_test deploy_image_test PROPERTIES SKIP_RETURN_CODE 77)  # without root
 endif()

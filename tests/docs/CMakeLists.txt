@@ -6,6 +6,4 @@ foreach(page IN LISTS pages)
   string(REGEX REPLACE "[/.]" "_" name ${page})
   catamaran_check(NAME docs_${name} LABELS docs TIMEOUT 600
     COMMAND python3 tests/docs/run_blocks.py --bin ${PROJECT_BINARY_DIR} ${page})
-  # They start brokers on the ports that the pages name.
-  set_tests_properties(docs_${name} PROPERTIES RUN_SERIAL TRUE)
 endforeach()

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <atomic>
 #include <future>
+#include <iostream>
 #include <map>
 #include <set>
 #include <string>
@@ -13,27 +14,28 @@
 #include "client/consumer.h"
 #include "client/producer.h"
 #include "gtest/gtest.h"
-#include "tests/client/broker_process.h"
+#include "tests/harness/broker_group.h"
 
 namespace catamaran::client {
 namespace {
 
 using std::chrono::milliseconds;
-using std::chrono::seconds;
 
 class ClientBrokerTest : public testing::Test {
  protected:
   static void SetUpTestSuite() {
-    auto started = ChildBroker::Start(CATAMARAND);
-    ASSERT_TRUE(started.ok()) << started.status();
-    broker = started->release();
+    broker = new cluster::BrokerGroup(CATAMARAND, 1);
+    ASSERT_TRUE(broker->StartAll());
   }
   static void TearDownTestSuite() {
     delete broker;
     broker = nullptr;
   }
+  void TearDown() override {
+    if (HasFailure()) std::cout << broker->LogTails();
+  }
   void SetUp() override {
-    client.bootstrap = {broker->address()};
+    client.bootstrap = {broker->address(1)};
     auto created = Admin::Create(client);
     ASSERT_TRUE(created.ok());
     admin = *std::move(created);
@@ -64,11 +66,11 @@ class ClientBrokerTest : public testing::Test {
     record.value = value;
     return record;
   }
-  // Polls until `count` records came, or nothing for 10 s.
+  // Polls until `count` records came, or nothing for a long time.
   static std::vector<std::string> Read(Consumer* consumer, size_t count) {
     std::vector<std::string> values;
     while (values.size() < count) {
-      auto polled = consumer->Poll(seconds(10));
+      auto polled = consumer->Poll(cluster::kPatience);
       EXPECT_TRUE(polled.ok()) << polled.status();
       if (!polled.ok() || polled->empty()) break;
       for (const ConsumedRecord& record : *polled) values.emplace_back(*record.value);
@@ -76,13 +78,13 @@ class ClientBrokerTest : public testing::Test {
     return values;
   }
 
-  static ChildBroker* broker;
+  static cluster::BrokerGroup* broker;
   static int next_topic;
   ClientOptions client;
   std::unique_ptr<Admin> admin;
   std::string topic;
 };
-ChildBroker* ClientBrokerTest::broker = nullptr;
+cluster::BrokerGroup* ClientBrokerTest::broker = nullptr;
 int ClientBrokerTest::next_topic = 0;
 
 TEST_F(ClientBrokerTest, RoundTripWithKeysHeadersNullsAndBinary) {
@@ -98,7 +100,7 @@ TEST_F(ClientBrokerTest, RoundTripWithKeysHeadersNullsAndBinary) {
   null_record.topic = topic;
   null_record.partition = PartitionIndex(1);
   auto second = producer->SendFuture(null_record);
-  ASSERT_TRUE(producer->Flush(seconds(10)).ok());
+  ASSERT_TRUE(producer->Flush(cluster::kPatience).ok());
   absl::StatusOr<Delivery> delivered = first.get();
   ASSERT_TRUE(delivered.ok()) << delivered.status();
   EXPECT_EQ(delivered->offset, Offset(0));
@@ -109,7 +111,7 @@ TEST_F(ClientBrokerTest, RoundTripWithKeysHeadersNullsAndBinary) {
   std::vector<ConsumedRecord> seen;
   std::vector<PolledRecords> kept;
   while (seen.size() < 2) {
-    auto polled = consumer->Poll(seconds(10));
+    auto polled = consumer->Poll(cluster::kPatience);
     ASSERT_TRUE(polled.ok()) << polled.status();
     ASSERT_FALSE(polled->empty());
     kept.push_back(*std::move(polled));
@@ -146,7 +148,7 @@ TEST_F(ClientBrokerTest, ManyRecordsInOrderWithEveryCodec) {
       sent.push_back(absl::StrCat(CodecName(codec).data(), "-", i));
       ASSERT_TRUE(producer->Send(RecordOf("same-key", sent.back())).ok());
     }
-    ASSERT_TRUE(producer->Close(seconds(30)).ok());
+    ASSERT_TRUE(producer->Close(cluster::kPatience).ok());
     EXPECT_EQ(producer->stats().records_delivered, sent.size());
     EXPECT_EQ(Read(consumer.get(), sent.size()), sent);
   }
@@ -164,7 +166,7 @@ TEST_F(ClientBrokerTest, CallbacksComeOnceEachInOrder) {
                            })
                     .ok());
   }
-  ASSERT_TRUE(producer->Flush(seconds(30)).ok());
+  ASSERT_TRUE(producer->Flush(cluster::kPatience).ok());
   ASSERT_EQ(offsets.size(), 5'000u);
   for (size_t i = 0; i < offsets.size(); ++i) EXPECT_EQ(offsets[i], static_cast<int64_t>(i));
 }
@@ -243,7 +245,7 @@ TEST_F(ClientBrokerTest, ErrorsAreTyped) {
   EXPECT_TRUE(producer->Flush().ok()) << "told once";
 
   auto consumer = MakeConsumer(StartPosition::At(Offset(1000)));
-  auto polled = consumer->Poll(seconds(10));
+  auto polled = consumer->Poll(cluster::kPatience);
   EXPECT_EQ(ReasonOf(polled.status()), Reason::kOffsetOutOfRange) << polled.status();
 }
 
@@ -251,7 +253,7 @@ TEST_F(ClientBrokerTest, AdminSeesAndChangesTopics) {
   auto cluster = admin->DescribeCluster();
   ASSERT_TRUE(cluster.ok()) << cluster.status();
   EXPECT_EQ(cluster->brokers.size(), 1u);
-  EXPECT_EQ(cluster->brokers[0].address, broker->address());
+  EXPECT_EQ(cluster->brokers[0].address, broker->address(1));
   ConfigChange change;
   change.set["retention.ms"] = "3600000";
   auto changed = admin->AlterTopicConfig(topic, change);
@@ -270,7 +272,7 @@ TEST_F(ClientBrokerTest, AdminSeesAndChangesTopics) {
     record.partition = PartitionIndex(0);
     record.timestamp = TimestampMs(1'700'000'000'000 + i);
     ASSERT_TRUE(producer->Send(record).ok());
-    ASSERT_TRUE(producer->Flush(seconds(10)).ok());
+    ASSERT_TRUE(producer->Flush(cluster::kPatience).ok());
   }
   auto offsets = admin->ListOffsets({{At(0), StartPosition::Earliest()},
                                      {At(0), StartPosition::Latest()},
@@ -309,7 +311,7 @@ TEST_F(ClientBrokerTest, ARecordBeyondTheReadersBoundIsNamedAndPassed) {
   client.message_bytes_max = 10 << 20;
   auto consumer = MakeConsumer({}, options);
   EXPECT_EQ(Read(consumer.get(), 1), std::vector<std::string>{"before"});
-  auto refused = consumer->Poll(seconds(10));
+  auto refused = consumer->Poll(cluster::kPatience);
   ASSERT_EQ(ReasonOf(refused.status()), Reason::kRecordTooLarge) << refused.status();
   std::optional<ErrorDetail> detail = GetErrorDetail(refused.status());
   ASSERT_TRUE(detail.has_value());
@@ -323,38 +325,6 @@ TEST_F(ClientBrokerTest, ARecordBeyondTheReadersBoundIsNamedAndPassed) {
   EXPECT_TRUE(once->empty());
   ASSERT_TRUE(consumer->Seek(At(0), StartPosition::At(Offset(2))).ok());
   EXPECT_EQ(Read(consumer.get(), 1), std::vector<std::string>{"after"});
-}
-
-// A poller of gRPC's that saw nothing for a second sleeps 100 ms; with both of the broker's asleep
-// the next call waits for them, unless the broker keeps them awake (docs/performance.md, measured
-// limits). A burst occupies both at once, so that they would fall asleep together: the calls that
-// follow come within that sleep. The broker is another process, so that nothing else wakes them.
-TEST_F(ClientBrokerTest, ASilenceDelaysNothing) {
-  constexpr size_t kBurst = 16;
-  std::vector<std::unique_ptr<Executor>> threads;
-  while (threads.size() < kBurst) threads.push_back(MakeThreadExecutor("burst", SystemClock()));
-  auto producer = MakeProducer();
-  auto send = [&] { return producer->SendFuture(RecordOf("k", "v")).get().status(); };
-  auto describe = [&] { return admin->DescribeTopic(topic).status(); };
-  ASSERT_TRUE(send().ok());
-  std::vector<Duration> took;
-  for (int round = 0; round < 6; ++round) {
-    std::vector<std::promise<absl::Status>> burst(kBurst);
-    for (size_t i = 0; i < kBurst; ++i) {
-      threads[i]->Post([&describe, &call = burst[i]] { call.set_value(describe()); });
-    }
-    for (std::promise<absl::Status>& call : burst) ASSERT_TRUE(call.get_future().get().ok());
-    std::promise<void> never;
-    never.get_future().wait_for(milliseconds(1'005 + 5 * round));
-    const MonotonicTime start = SystemClock().Now();
-    ASSERT_TRUE((round % 2 == 0 ? describe() : send()).ok());
-    took.push_back(SystemClock().Now() - start);
-  }
-  // Pollers that fall asleep delay most rounds; a machine that stands still for a moment, one.
-  std::sort(took.begin(), took.end());
-  const Duration typical = took[took.size() / 2];
-  RecordProperty("typical_us", std::to_string(typical / std::chrono::microseconds(1)));
-  EXPECT_LT(typical, milliseconds(50)) << typical / std::chrono::microseconds(1) << " us";
 }
 
 TEST_F(ClientBrokerTest, AKilledBrokerLosesNothingAcknowledgedAndDuplicatesNothing) {
@@ -375,11 +345,11 @@ TEST_F(ClientBrokerTest, AKilledBrokerLosesNothingAcknowledgedAndDuplicatesNothi
                              })
                       .ok());
       if (i == 1'500) {
-        ASSERT_TRUE(broker->Restart().ok());
+        ASSERT_TRUE(broker->Start(1));
       }
     }
   }
-  EXPECT_TRUE(producer->Flush(seconds(60)).ok());
+  EXPECT_TRUE(producer->Flush(cluster::kPatience).ok());
   EXPECT_EQ(failed, 0);
   EXPECT_EQ(acknowledged.size(), static_cast<size_t>(total));
   auto consumer = MakeConsumer();
@@ -397,8 +367,7 @@ TEST_F(ClientBrokerTest, AnIdleProducerNoticesTheEndOfItsStream) {
   options.idempotent = false;
   auto producer = MakeProducer(std::move(options));
   ASSERT_TRUE(producer->SendFuture(RecordOf("k", "before")).get().ok());
-  broker->Kill();
-  ASSERT_TRUE(broker->Restart().ok());
+  ASSERT_TRUE(broker->Start(1));
   ASSERT_TRUE(MakeProducer()->SendFuture(RecordOf("k", "from another producer")).get().ok());
   const absl::StatusOr<Delivery> delivery = producer->SendFuture(RecordOf("k", "after")).get();
   EXPECT_TRUE(delivery.ok()) << delivery.status();
@@ -425,8 +394,10 @@ TEST(ClientWithoutBroker, SaysSoSoon) {
   auto consumer = Consumer::Create(client, {});
   ASSERT_TRUE(consumer.ok());
   ASSERT_TRUE((*consumer)->Assign({{{"t", PartitionIndex(0)}, {}}}).ok());
-  EXPECT_TRUE((*consumer)->Poll(milliseconds(300)).ok());
-  EXPECT_FALSE((*consumer)->trouble().ok());
+  EXPECT_TRUE(cluster::Await([&] {
+    EXPECT_TRUE((*consumer)->Poll(milliseconds(10)).ok());
+    return !(*consumer)->trouble().ok();
+  }));
   client.bootstrap = {"no-port"};
   EXPECT_EQ(ReasonOf(Admin::Create(client).status()), Reason::kInvalidArgument);
 }

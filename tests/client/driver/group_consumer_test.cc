@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <iostream>
 #include <map>
 #include <memory>
 #include <set>
@@ -15,7 +16,7 @@
 #include "client/admin.h"
 #include "client/producer.h"
 #include "gtest/gtest.h"
-#include "tests/client/broker_process.h"
+#include "tests/harness/broker_group.h"
 
 namespace catamaran::client {
 namespace {
@@ -38,14 +39,16 @@ struct Member {
 class GroupConsumerTest : public testing::Test {
  protected:
   static void SetUpTestSuite() {
-    auto started = ChildBroker::Start(CATAMARAND);
-    ASSERT_TRUE(started.ok()) << started.status();
-    broker = started->release();
+    broker = new cluster::BrokerGroup(CATAMARAND, 1);
+    ASSERT_TRUE(broker->StartAll());
   }
   static void TearDownTestSuite() { delete std::exchange(broker, nullptr); }
 
+  void TearDown() override {
+    if (HasFailure()) std::cout << broker->LogTails();
+  }
   void SetUp() override {
-    client.bootstrap = {broker->address()};
+    client.bootstrap = {broker->address(1)};
     auto created = Admin::Create(client);
     ASSERT_TRUE(created.ok());
     admin = *std::move(created);
@@ -120,7 +123,7 @@ class GroupConsumerTest : public testing::Test {
     return values;
   }
 
-  static ChildBroker* broker;
+  static cluster::BrokerGroup* broker;
   static int next_topic;
   ClientOptions client;
   std::unique_ptr<Admin> admin;
@@ -128,7 +131,7 @@ class GroupConsumerTest : public testing::Test {
   GroupConsumerOptions options;
   std::string topic;
 };
-ChildBroker* GroupConsumerTest::broker = nullptr;
+cluster::BrokerGroup* GroupConsumerTest::broker = nullptr;
 int GroupConsumerTest::next_topic = 0;
 
 TEST_F(GroupConsumerTest, MembersShareAndHandOverWithoutReadingTwice) {
@@ -161,7 +164,7 @@ TEST_F(GroupConsumerTest, WhatWasCommittedOutlivesAKilledBroker) {
     const auto member = Join();
     ASSERT_TRUE(Until({member.get()}, [&] { return member->values.size() == 10; }));
     ASSERT_TRUE(member->consumer->Commit().ok());
-    ASSERT_TRUE(broker->Restart().ok());
+    ASSERT_TRUE(broker->Start(1));
     Produce(10, 20);
     // The member goes on by itself. These ten aren't committed.
     ASSERT_TRUE(Until({member.get()}, [&] { return member->values.size() == 20; }));
@@ -236,11 +239,11 @@ TEST_F(GroupConsumerTest, ErrorsOfTheGroupComeFromPoll) {
 TEST_F(GroupConsumerTest, CloseIsBoundedWithoutABroker) {
   const auto member = Join();
   ASSERT_TRUE(Until({member.get()}, [&] { return member->partitions.size() == 2; }));
-  broker->Kill();
+  broker->Kill(1);
   const MonotonicTime start = SystemClock().Now();
   member->consumer->Close(milliseconds(500));
   EXPECT_LT(SystemClock().Now() - start, seconds(5));
-  ASSERT_TRUE(broker->Restart().ok());
+  ASSERT_TRUE(broker->Start(1));
 }
 
 }  // namespace
