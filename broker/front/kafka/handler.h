@@ -10,6 +10,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "base/executor.h"
+#include "base/random.h"
 #include "broker/front/kafka/wire/wire.h"
 #include "broker/methods/methods.h"
 #include "broker/service/call.h"
@@ -36,7 +37,8 @@ struct Context {
   Groups* groups = nullptr;
   const ApiHandlers* api = nullptr;  // for administration that has no service of its own
   const BrokerConfig* config = nullptr;
-  RemoteCalls* remote_calls = nullptr;  // null: this broker answers by itself
+  RemoteCalls* remote_calls = nullptr;                      // null: this broker answers by itself
+  std::function<uint64_t()> random = RandomSeedFromSystem;  // for member ids; on any shard
 };
 
 class Conversation;

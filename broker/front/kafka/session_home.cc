@@ -53,20 +53,21 @@ void SessionHome::Stop() {
 }
 
 std::vector<std::shared_ptr<Session>> SessionHome::All() const {
-  std::vector<std::shared_ptr<Session>> all;
-  for (const auto& [key, session] : sessions_) all.push_back(session);
-  return all;
+  return {sessions_.begin(), sessions_.end()};
 }
 
 void SessionHome::Add(std::shared_ptr<Session> session) {
-  sessions_[session.get()] = session;
+  places_[session.get()] = sessions_.insert(sessions_.end(), session);
   parts_.counters->Change(Gauge::kKafkaConnections, 1);
   CheckSilenceLater();
 }
 
 void SessionHome::Remove(Session* session) {
   Hold(session, 0);
-  if (sessions_.erase(session) > 0) parts_.counters->Change(Gauge::kKafkaConnections, -1);
+  const auto place = places_.extract(session);
+  if (place.empty()) return;
+  sessions_.erase(place.mapped());
+  parts_.counters->Change(Gauge::kKafkaConnections, -1);
 }
 
 void SessionHome::Hold(Session* session, size_t bytes) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <string>
@@ -64,7 +65,8 @@ class SessionHome final : public Executor, public std::enable_shared_from_this<S
   mutable Mutex mu_;
   Executor* executor_ ABSL_GUARDED_BY(mu_);
 
-  std::map<Session*, std::shared_ptr<Session>> sessions_;
+  std::list<std::shared_ptr<Session>> sessions_;  // oldest first, so that a simulation repeats
+  std::map<Session*, decltype(sessions_)::iterator> places_;
   std::map<Session*, Held> held_;
   size_t held_bytes_ = 0;  // Invariant: their sum, at most held_bytes_max
   uint64_t last_held_ = 0;

@@ -77,8 +77,8 @@ void ServeJoinGroup(const Call& call, JoinGroupRequest request,
                              .protocol_type = request.protocol_type};
   if (request.member_id.empty()) {
     // As in Kafka. Assignors sort members by id, so users influence the order with these names.
-    command.fresh_id =
-        Cat(AsLabel(request.group_instance_id.value_or(call.client_id)), "-", NewMemberId());
+    command.fresh_id = Cat(AsLabel(request.group_instance_id.value_or(call.client_id)), "-",
+                           NewMemberId(*call.context));
   }
   ClassicProfile& profile = command.profile;
   profile.instance_id = request.group_instance_id.value_or("");

@@ -88,7 +88,7 @@ PartitionSet OwnedOf(const std::vector<Beat::TopicPartition>& topics) {
 
 void ServeConsumerGroupHeartbeat(const Call& call, Beat request, Respond<BeatResponse> respond) {
   if (request.member_id.empty() && request.member_epoch == kJoinEpoch) {
-    request.member_id = NewMemberId();
+    request.member_id = NewMemberId(*call.context);
   }
   if (std::optional<BeatResponse> refused = ValidateBeat(request)) {
     return respond(*std::move(refused));

@@ -1,7 +1,6 @@
 #include "broker/front/kafka/groups/groups.h"
 
 #include "base/error.h"
-#include "base/random.h"
 #include "base/text.h"
 #include "broker/coordinator/group/refusal.h"
 #include "broker/front/kafka/groups/parts.h"
@@ -118,8 +117,9 @@ ErrorCode GroupCodeOf(const absl::Status& status) {
   }
 }
 
-std::string NewMemberId() {
-  return Uuid::FromRandom(RandomSeedFromSystem(), RandomSeedFromSystem()).ToString();
+std::string NewMemberId(const Context& context) {
+  const uint64_t high = context.random();
+  return Uuid::FromRandom(high, context.random()).ToString();
 }
 
 std::string AsLabel(const std::string& text) {

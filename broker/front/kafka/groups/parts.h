@@ -25,7 +25,7 @@ void AddGroupAdminHandlers(std::vector<Handler>* handlers);
 ErrorCode GroupCodeOf(const absl::Status& status);
 
 // A random UUID.
-std::string NewMemberId();
+std::string NewMemberId(const Context& context);
 // A client's own text, cut and cleaned so that it can be stored, and be the start of a member id.
 std::string AsLabel(const std::string& text);
 
