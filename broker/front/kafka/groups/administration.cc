@@ -54,6 +54,7 @@ class NameFilter {
 void ServeListGroups(const Call& call, ListGroupsRequest request,
                      Respond<ListGroupsResponse> respond) {
   const auto response = Gather(std::move(respond));
+  response->error_code = kAskAgain;
   call.context->groups->Visit(
       [response, states = NameFilter(request.states_filter),
        types = NameFilter(request.types_filter)](const GroupCoordinator& core) {
@@ -65,7 +66,8 @@ void ServeListGroups(const Call& call, ListGroupsRequest request,
         }
       },
       [response](bool all) {
-        if (!all) *response = {.error_code = ErrorCode::kCoordinatorLoadInProgress};
+        if (!all) return response->groups.clear();
+        response->error_code = ErrorCode::kNone;
       });
 }
 

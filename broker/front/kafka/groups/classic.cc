@@ -131,6 +131,7 @@ void ServeLeaveGroup(const Call& call, LeaveGroupRequest request,
   if (request.members.size() > kMembersPerGroupMax)
     return respond({.error_code = ErrorCode::kInvalidRequest});
   const auto response = Gather(std::move(respond));
+  response->error_code = kAskAgain;
   ClassicLeaveCommand command{request.group_id};
   for (const LeaveGroupRequest::Member& member : request.members) {
     command.members.push_back({member.member_id, member.group_instance_id.value_or("")});

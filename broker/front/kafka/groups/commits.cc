@@ -20,7 +20,8 @@ std::optional<TopicPartitionId> PartitionNamed(const metadata::MetadataImage& im
 }
 
 // Gives the response an entry for each partition of the request, and calls
-// `visit(partition, requested, error_code*)` for those that exist.
+// `visit(partition, requested, error_code*)` for those that exist. Their code is kAskAgain until
+// the coordinator has answered, since Gather also sends a response whose callback was dropped.
 template <class Request, class Visit>
 void MirrorPartitions(const Call& call, const Request& request,
                       typename Request::Response* response, Visit visit) {
@@ -32,8 +33,8 @@ void MirrorPartitions(const Call& call, const Request& request,
     entries.reserve(topic.partitions.size());  // the pointers must stay valid
     for (const auto& each : topic.partitions) {
       const auto id = PartitionNamed(*image, call.caller, topic.name, each.partition_index);
-      entries.push_back({each.partition_index,
-                         id.has_value() ? ErrorCode::kNone : ErrorCode::kUnknownTopicOrPartition});
+      entries.push_back(
+          {each.partition_index, id.has_value() ? kAskAgain : ErrorCode::kUnknownTopicOrPartition});
       if (id.has_value()) visit(*id, each, &entries.back().error_code);
     }
   }
@@ -71,8 +72,12 @@ void ServeOffsetCommit(const Call& call, OffsetCommitRequest request,
   const auto add = [&](const TopicPartitionId& id, const OffsetCommitRequest::Partition& each,
                        ErrorCode* code) {
     const std::string text = each.committed_metadata.value_or("");
-    *code = text.size() > kOffsetMetadataBytesMax ? ErrorCode::kOffsetMetadataTooLarge : refusal;
-    if (*code != ErrorCode::kNone) return;
+    const ErrorCode refused =
+        text.size() > kOffsetMetadataBytesMax ? ErrorCode::kOffsetMetadataTooLarge : refusal;
+    if (refused != ErrorCode::kNone) {
+      *code = refused;
+      return;
+    }
     StoredOffset offset{.offset = Offset(each.committed_offset)};
     if (each.committed_leader_epoch >= 0) {
       offset.leader_epoch = LeaderEpoch(each.committed_leader_epoch);
@@ -124,6 +129,7 @@ void ListOffsetsByTopic(const NamedOffsets& offsets, ErrorCode error, std::vecto
 // `Wanted` and `Found` are the request and the response, or from version 8 on one of their groups.
 template <class Wanted, class Found>
 void FetchOffsetsOfGroup(const Call& call, const Wanted& wanted, std::shared_ptr<Found> out) {
+  out->error_code = kAskAgain;
   FetchOffsetsCommand command{wanted.group_id};
   std::optional<NamedOffsets> asked;
   if (wanted.topics.has_value()) {
@@ -175,6 +181,7 @@ void ServeOffsetFetch(const Call& call, OffsetFetchRequest request,
 void ServeOffsetDelete(const Call& call, OffsetDeleteRequest request,
                        Respond<OffsetDeleteResponse> respond) {
   const auto response = Gather(std::move(respond));
+  response->error_code = kAskAgain;
   std::vector<TopicPartitionId> ids;
   std::vector<ErrorCode*> codes;
   MirrorPartitions(call, request, response.get(),
@@ -187,7 +194,7 @@ void ServeOffsetDelete(const Call& call, OffsetDeleteRequest request,
     response->error_code = GroupCodeOf(kept.status());
     if (!kept.ok()) return response->topics.clear();
     for (size_t i = 0; i < ids.size(); ++i) {
-      if (Contains(*kept, ids[i])) *codes[i] = ErrorCode::kGroupSubscribedToTopic;
+      *codes[i] = Contains(*kept, ids[i]) ? ErrorCode::kGroupSubscribedToTopic : ErrorCode::kNone;
     }
   };
   call.context->groups->DeleteOffsets(call, std::move(command));

@@ -21,9 +21,9 @@ void SetCoordinator(const metadata::MetadataImage& image, const absl::StatusOr<B
     out->node_id = broker->value();
     out->host = address->host;
     out->port = address->port;
+    out->error_code = ErrorCode::kNone;
     return;
   }
-  out->error_code = ErrorCode::kCoordinatorNotAvailable;
   out->error_message = broker.ok() ? Cat("Broker ", broker->value(),
                                          " coordinates the group, but has no listener for Kafka's "
                                          "protocol. Set `listen.kafka` on all brokers.")
@@ -48,7 +48,9 @@ void ServeFindCoordinator(const Call& call, FindCoordinatorRequest request,
     };
   }
   const auto response = Gather(std::move(respond));
-  response->coordinators.resize(request.coordinator_keys.size(), {.node_id = -1, .port = -1});
+  response->coordinators.resize(
+      request.coordinator_keys.size(),
+      {.node_id = -1, .port = -1, .error_code = ErrorCode::kCoordinatorNotAvailable});
   for (size_t i = 0; i < response->coordinators.size(); ++i) {
     FoundCoordinator* out = &response->coordinators[i];
     out->key = std::move(request.coordinator_keys[i]);
