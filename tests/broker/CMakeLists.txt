@@ -15,7 +15,8 @@ catamaran_test(
   GRPC)
 catamaran_test(
   NAME kafka_front_test
-  FOLDERS front/kafka
+  FOLDERS front/kafka front/kafka/admin front/kafka/groups front/kafka/records
+  SOURCES front/kafka/kafka_fixture.cc
   DEPS catamaran_kafka catamaran_raft_sim_store catamaran_sim
   GRPC)
 catamaran_test(

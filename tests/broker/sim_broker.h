@@ -42,9 +42,11 @@ class SimBroker {
       life.shards.push_back(node_host.MakeExecutor("shard" + std::to_string(i)));
     }
     life.transport = network.MakeTransport(member.host);
-    life.metadata = std::make_unique<metadata::MetadataService>(
-        world.random().Fork(), member.Options(node_host, life.transport.get(),
-                                              life.metadata_executor.get(), life.pool.get()));
+    metadata::MetadataServiceOptions of_metadata = member.Options(
+        node_host, life.transport.get(), life.metadata_executor.get(), life.pool.get());
+    of_metadata.limits = controller_limits;
+    life.metadata =
+        std::make_unique<metadata::MetadataService>(world.random().Fork(), std::move(of_metadata));
     std::optional<absl::Status> caught_up;
     life.metadata->Start([&](absl::Status status) { caught_up = std::move(status); });
     if (!world.RunUntil([&] { return caught_up.has_value(); }, std::chrono::minutes(1))) {
@@ -110,6 +112,10 @@ class SimBroker {
     return *std::move(*answer);
   }
 
+  absl::StatusOr<metadata::Answer> Submit(metadata::Command command) {
+    return Await<metadata::Answer>(
+        [&](auto reply) { metadata().Submit(std::move(command), {}, std::move(reply)); });
+  }
   absl::Status CreateTopic(const std::string& name, int partitions = 1,
                            std::map<std::string, std::string> configs = {}) {
     v1::CreateTopicRequest request;
@@ -180,7 +186,10 @@ class SimBroker {
   sim::SimNode node_host;
   sim::SimFileSystem disk;
   metadata::SimMember member;  // its disk: the metadata's
+  // These three apply from the next Start() on.
   ApiLimits limits;
+  metadata::ControllerLimits controller_limits;
+  std::map<std::string, std::string> endpoints;  // of its registration
   std::vector<std::string> warnings;
   struct Deleted {
     std::string partition;
@@ -205,18 +214,15 @@ class SimBroker {
   };
 
   void Register() {
-    std::optional<absl::StatusOr<metadata::Answer>> answer;
-    life_->metadata->Submit(
+    const absl::StatusOr<metadata::Answer> answer = Submit(
         metadata::RegisterBrokerCommand{.broker = kSelf,
                                         .directory = DirectoryId{Uuid::FromRandom(3, 4)},
                                         .incarnation = IncarnationId{Uuid::FromRandom(4, ++lives_)},
                                         .address = "sim:1",
-                                        .cluster = ClusterId{Uuid::FromRandom(5, 6)}},
-        {}, [&](absl::StatusOr<metadata::Answer> result) { answer = std::move(result); });
-    CATAMARAN_CHECK(world.RunUntil([&] { return answer.has_value(); }, std::chrono::minutes(1)),
-                    "the broker registers");
-    CATAMARAN_CHECK(answer->ok(), answer->status().ToString());
-    life_->metadata->BeginSession(kSelf, std::get<metadata::BrokerAnswer>(**answer).epoch);
+                                        .endpoints = endpoints,
+                                        .cluster = ClusterId{Uuid::FromRandom(5, 6)}});
+    CATAMARAN_CHECK(answer.ok(), answer.status().ToString());
+    life_->metadata->BeginSession(kSelf, std::get<metadata::BrokerAnswer>(*answer).epoch);
     const auto serves = [&] { return !life_->metadata->image()->brokers().at(kSelf).fenced; };
     CATAMARAN_CHECK(world.RunUntil(serves, std::chrono::minutes(1)), "the broker is unfenced");
   }

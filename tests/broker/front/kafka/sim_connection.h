@@ -4,6 +4,7 @@
 #include <deque>
 
 #include "broker/config/config.h"
+#include "broker/front/api/handlers.h"
 #include "broker/front/kafka/conversation.h"
 #include "broker/front/kafka/session_home.h"
 #include "tests/broker/sim_broker.h"
@@ -12,14 +13,21 @@ namespace catamaran::broker::kafka {
 
 class SimConnection {
  public:
-  explicit SimConnection(SimBroker* broker, const AdmissionOptions& limits = {}) : broker_(broker) {
+  // It must end before the broker does, and the world must not run its requests afterwards.
+  explicit SimConnection(SimBroker* broker, const AdmissionOptions& limits = {})
+      : broker_(broker),
+        quorum_(broker->metadata_executor(), &broker->node_host.clock(), broker->metadata().node(),
+                [](BrokerId) { return ""; }),
+        partitions_(&broker->metadata(), &broker->node().context()) {
     admission =
         std::make_shared<Admission>(limits, &broker->counters(), &broker->node_host.clock());
     context_ = {.self = SimBroker::kSelf,
                 .service = &broker->node().context(),
                 .metadata = &broker->metadata(),
                 .groups = &broker->node().group_service(),
-                .config = &config};
+                .api = &api_,
+                .config = &config,
+                .random = [broker] { return broker->world.random().Next(); }};
     home_ = std::make_shared<SessionHome>(
         SessionParts{.context = &context_,
                      .clock = &broker->node_host.clock(),
@@ -40,31 +48,35 @@ class SimConnection {
   }
   // None: the connection was closed, or nothing came in time.
   std::optional<Buffer> Receive(Duration patience = kPatience) {
-    Await([&] { return !stream_->sent.empty(); }, patience);
-    if (stream_->sent.empty()) return std::nullopt;
-    Buffer frame = std::move(stream_->sent.front());
-    stream_->sent.pop_front();
+    Await([&] { return !stream_->frames.empty(); }, patience);
+    if (stream_->frames.empty()) return std::nullopt;
+    Buffer frame = std::move(stream_->frames.front());
+    stream_->frames.pop_front();
     return frame;
   }
+  const Context& context() const { return context_; }
   bool closed() const { return stream_->closed; }
 
   BrokerConfig config;
   std::shared_ptr<Admission> admission;
   std::shared_ptr<Session> session;
   std::string warning;
+  // For the user: the correlation ids of the last request and the last answer.
+  int32_t sent = 0;
+  int32_t received = 0;
 
  private:
   static constexpr Duration kPatience = std::chrono::minutes(2);
 
   struct Stream : FrameStream {
-    void Send(const std::vector<Buffer>& parts) override { sent.push_back(JoinParts(parts)); }
+    void Send(const std::vector<Buffer>& parts) override { frames.push_back(JoinParts(parts)); }
     size_t queued_bytes() const override { return 0; }
     size_t queued_frames() const override { return 0; }
     void Resume() override {}
     void Close(Duration) override { closed = true; }
     Descriptor Detach() override { return Descriptor(); }
 
-    std::deque<Buffer> sent;
+    std::deque<Buffer> frames;
     bool closed = false;
   };
 
@@ -73,6 +85,9 @@ class SimConnection {
   }
 
   SimBroker* const broker_;
+  QuorumApi quorum_;
+  PartitionApi partitions_;
+  const ApiHandlers api_{.quorum = &quorum_, .partitions = &partitions_};
   Context context_;
   std::shared_ptr<SessionHome> home_;
   const std::shared_ptr<Stream> stream_ = std::make_shared<Stream>();

@@ -3,8 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/batch/filter.h"
-#include "broker/front/kafka/wire/codec.h"
-#include "broker/front/kafka/wire/discovery.h"
+#include "tests/broker/front/kafka/kafka_fixture.h"
 #include "tests/broker/front/kafka/sim_connection.h"
 
 namespace catamaran::broker::kafka {
@@ -23,50 +22,8 @@ ProduceRequest Producing(const std::string& batch, int32_t partition = 0, int16_
   return {.acks = acks, .topic_data = {{"t", {{partition, Records{{Buffer::Copy(batch)}}}}}}};
 }
 
-class KafkaRecordsTest : public ::testing::Test {
+class KafkaRecordsTest : public KafkaTest {
  protected:
-  KafkaRecordsTest() {
-    EXPECT_TRUE(broker_.Start().ok());
-    EXPECT_TRUE(broker_.CreateTopic("t", 2).ok());
-    id_ = *Uuid::FromBytes(broker_.TopicIdOf("t"));
-    Connect();
-  }
-  void Connect(const AdmissionOptions& limits = {}) {
-    client_ = &clients_.emplace_back(&broker_, limits);
-    sent_ = received_ = 0;
-  }
-
-  template <class Request>
-  void Send(Request request, int16_t version = Request::kApi.version_max) {
-    WireWriter out(version, version >= Request::kApi.flexible_from);
-    int16_t key = Request::kApi.key;
-    int16_t no_client_id = -1;
-    out.Field("", key);
-    out.Field("", version);
-    out.Field("", ++sent_);
-    out.Field("", no_client_id);
-    out.EndStruct({});
-    request.Transfer(out);
-    client_->Send(JoinParts(out.Finish()));
-  }
-  template <class Request>
-  typename Request::Response Receive(int16_t version = Request::kApi.version_max) {
-    WireReader in(client_->Receive().value(), version, version >= Request::kApi.flexible_from);
-    int32_t correlation_id = 0;
-    in.Field("", correlation_id);
-    EXPECT_EQ(correlation_id, ++received_);
-    in.EndStruct({});
-    typename Request::Response response;
-    response.Transfer(in);
-    EXPECT_TRUE(in.status().ok());
-    return response;
-  }
-  template <class Request>
-  typename Request::Response Ask(Request request) {
-    Send(std::move(request));
-    return Receive<Request>();
-  }
-
   ProduceResponse::PartitionResponse Produced() {
     return Receive<ProduceRequest>().responses.at(0).partition_responses.at(0);
   }
@@ -75,27 +32,14 @@ class KafkaRecordsTest : public ::testing::Test {
     return Produced();
   }
   FetchResponse::Partition Fetch(const FetchRequest::Partition& asked) {
-    return Ask(FetchRequest{.topics = {{"", id_, {asked}}}}).responses.at(0).partitions.at(0);
-  }
-  int64_t OffsetAt(int64_t time) {
-    const ListOffsetsRequest request{.topics = {{"t", {{.timestamp = time}}}}};
-    const auto found = Ask(request).topics.at(0).partitions.at(0);
-    EXPECT_EQ(found.error_code, ErrorCode::kNone);
-    return found.offset;
+    return Ask(FetchRequest{.topics = {{"", topic_id_, {asked}}}}).responses.at(0).partitions.at(0);
   }
   int32_t Epoch() {
-    return broker_.metadata().image()->FindTopic("t")->partitions[0].leader_epoch.value();
+    return broker().metadata().image()->FindTopic("t")->partitions[0].leader_epoch.value();
   }
-
-  SimBroker broker_{1};
-  Uuid id_;
-  std::deque<SimConnection> clients_;
-  SimConnection* client_ = nullptr;
-  int32_t sent_ = 0;
-  int32_t received_ = 0;
 };
 
-TEST_F(KafkaRecordsTest, PipelinedRequestsAreStoredAndAnsweredInOrder) {
+TEST_F(KafkaRecordsTest, ProduceRequestsInAPipelineAreStoredAndAnsweredInOrder) {
   Random random(1);
   std::vector<int32_t> partitions;
   for (int i = 0; i < 200; ++i) {
@@ -105,7 +49,7 @@ TEST_F(KafkaRecordsTest, PipelinedRequestsAreStoredAndAnsweredInOrder) {
   }
   int64_t next[2] = {};
   for (int32_t partition : partitions) EXPECT_EQ(Produced().base_offset, next[partition]++);
-  EXPECT_LT(broker_.counters().Get(Counter::kLogAppends), 200) << "they didn't overlap";
+  EXPECT_LT(broker().counters().Get(Counter::kLogAppends), 200) << "they didn't overlap";
 }
 
 TEST_F(KafkaRecordsTest, BatchesBehindAFailedFirstOneDoNotOvertakeIt) {
@@ -127,15 +71,15 @@ TEST_F(KafkaRecordsTest, NorOneThatCameBeforeItsTopic) {
   const auto produce = [&](int32_t sequence) {
     return Produce(Batch({1}, {Codec::kNone, {}, id, ProducerEpoch(0), Sequence(sequence)}));
   };
-  ASSERT_TRUE(broker_.DeleteTopic("t").ok());
+  ASSERT_TRUE(broker().DeleteTopic("t").ok());
   EXPECT_EQ(produce(0).error_code, ErrorCode::kUnknownTopicOrPartition);
-  ASSERT_TRUE(broker_.CreateTopic("t").ok());
+  ASSERT_TRUE(broker().CreateTopic("t").ok());
   EXPECT_EQ(produce(1).error_code, ErrorCode::kNotLeaderOrFollower);
   for (int32_t sequence : {0, 1}) EXPECT_EQ(produce(sequence).base_offset, sequence);
 }
 
 TEST_F(KafkaRecordsTest, AFetchWithoutMemoryGetsItsRecordsLater) {
-  Connect({.inflight_bytes_max = 100'000});
+  Connect(/*inflight_bytes_max=*/100'000);
   Produce(Batch(std::vector<int64_t>(5'000, 1)));
   StreamCredit other = client_->admission->Account("other", 90'000);
   EXPECT_EQ(Fetch({}).records->parts.at(0).size(), 0u);
@@ -165,7 +109,7 @@ TEST_F(KafkaRecordsTest, AWrongMaxTimestampIsCorrected) {
   }
 }
 
-TEST_F(KafkaRecordsTest, OffsetsByTime) {
+TEST_F(KafkaRecordsTest, ListOffsetsByTime) {
   EXPECT_EQ(OffsetAt(-3), -1);
   Produce(Batch({10, 20}));
   Produce(Batch({15, 40, 40, 30}));
@@ -174,7 +118,7 @@ TEST_F(KafkaRecordsTest, OffsetsByTime) {
   for (const auto& [time, offset] : expected) EXPECT_EQ(OffsetAt(time), offset) << time;
 }
 
-TEST_F(KafkaRecordsTest, AFetchGetsTheWholeBatchOfItsOffsetOrKafkasError) {
+TEST_F(KafkaRecordsTest, FetchGetsTheWholeBatchOfItsOffsetOrKafkasError) {
   const std::string batch = Batch({1, 2, 3});
   Produce(batch);
   for (int64_t offset : {0, 1, 2}) {
@@ -184,17 +128,14 @@ TEST_F(KafkaRecordsTest, AFetchGetsTheWholeBatchOfItsOffsetOrKafkasError) {
   EXPECT_EQ(Fetch({.fetch_offset = 4}).error_code, ErrorCode::kOffsetOutOfRange);
   EXPECT_EQ(Fetch({.partition = 2}).error_code, ErrorCode::kUnknownTopicOrPartition);
   EXPECT_EQ(Fetch({0, Epoch() + 1}).error_code, ErrorCode::kUnknownLeaderEpoch);
-  id_ = Uuid::FromRandom(9, 9);
+  topic_id_ = Uuid::FromRandom(9, 9);
   EXPECT_EQ(Fetch({}).error_code, ErrorCode::kUnknownTopicId);
 }
 
-TEST_F(KafkaRecordsTest, AnEpochEndsWhereTheNextBegins) {
+TEST_F(KafkaRecordsTest, OffsetForLeaderEpochIsWhereTheNextEpochBegins) {
   Produce(Batch({1, 2}));
   const int32_t first = Epoch();
-  clients_.clear();
-  broker_.Kill();
-  ASSERT_TRUE(broker_.Start().ok());
-  Connect();
+  Restart();
   Produce(Batch({3}));
   const auto end_of = [&](int32_t epoch) {
     const OffsetForLeaderEpochRequest request{.topics = {{"t", {{.leader_epoch = epoch}}}}};
@@ -209,7 +150,7 @@ TEST_F(KafkaRecordsTest, AnEpochEndsWhereTheNextBegins) {
 
 TEST_F(KafkaRecordsTest, ASessionNamesOnlyWhatHasChanged) {
   const FetchResponse full =
-      Ask(FetchRequest{.session_epoch = 0, .topics = {{"", id_, {{0}, {1}}}}});
+      Ask(FetchRequest{.session_epoch = 0, .topics = {{"", topic_id_, {{0}, {1}}}}});
   EXPECT_EQ(full.responses.at(0).partitions.size(), 2u);
   FetchRequest next{.session_id = full.session_id, .session_epoch = 1};
   EXPECT_TRUE(Ask(next).responses.empty());
@@ -217,22 +158,22 @@ TEST_F(KafkaRecordsTest, ASessionNamesOnlyWhatHasChanged) {
   ++next.session_epoch;
   EXPECT_EQ(Ask(next).responses.at(0).partitions.at(0).partition_index, 1);
   ++next.session_epoch;
-  next.forgotten_topics_data = {{"", id_, {1}}};
+  next.forgotten_topics_data = {{"", topic_id_, {1}}};
   EXPECT_TRUE(Ask(next).responses.empty());
   EXPECT_EQ(Ask(next).error_code, ErrorCode::kInvalidFetchSessionEpoch);
   EXPECT_EQ(Ask(next).error_code, ErrorCode::kFetchSessionIdNotFound);
 }
 
 TEST_F(KafkaRecordsTest, AWaitingFetchEndsWithItsConnection) {
-  Send(FetchRequest{.max_wait_ms = 50'000, .min_bytes = 1, .topics = {{"", id_, {{0}}}}});
+  Send(FetchRequest{.max_wait_ms = 50'000, .min_bytes = 1, .topics = {{"", topic_id_, {{0}}}}});
   EXPECT_FALSE(client_->Receive(seconds(5)).has_value());
   client_->session->OnClosed("");
-  broker_.world.RunFor(seconds(1));
+  broker().world.RunFor(seconds(1));
   EXPECT_EQ(client_->admission->calls(), 0);
 }
 
 TEST_F(KafkaRecordsTest, ARequestWaitsWhileOtherFrontsUseAllMemory) {
-  Connect({.inflight_bytes_max = 1'000});
+  Connect(/*inflight_bytes_max=*/1'000);
   StreamCredit other = client_->admission->Account("other", 1'000);
   Send(Producing(Batch({1})));
   EXPECT_FALSE(client_->Receive(seconds(5)).has_value());
@@ -251,27 +192,49 @@ TEST_F(KafkaRecordsTest, SilenceEndsAConnectionSoonerInTheMiddleOfARequest) {
   EXPECT_THAT(client_->warning, HasSubstr("in the middle of a request"));
 }
 
-TEST_F(KafkaRecordsTest, TopicsAreCreatedOnlyIfClientAndBrokerAllowIt) {
-  const auto describe = [&](const std::string& name, bool create) {
-    return Ask(MetadataRequest{std::vector{MetadataRequest::Topic{{}, name}}, create}).topics.at(0);
+TEST_F(KafkaRecordsTest, ProduceRefusesWhatKafkaRefuses) {
+  const auto code = [&](ProduceRequest request, int16_t version = 12) {
+    return Ask(std::move(request), version).responses.at(0).partition_responses.at(0).error_code;
   };
-  EXPECT_EQ(describe("new", false).error_code, ErrorCode::kUnknownTopicOrPartition);
-  EXPECT_EQ(describe("a b", true).error_code, ErrorCode::kInvalidTopic);
-  EXPECT_EQ(describe("__own", true).error_code, ErrorCode::kInvalidTopic);
-  EXPECT_EQ(describe("__consumer_offsets", true).error_code, ErrorCode::kUnknownTopicOrPartition);
-  // This broker has registered no listener for Kafka's clients.
-  EXPECT_EQ(describe("new", true).partitions.at(0).error_code, ErrorCode::kLeaderNotAvailable);
-  client_->config.kafka_auto_create_topics = false;
-  EXPECT_EQ(describe("other", true).error_code, ErrorCode::kUnknownTopicOrPartition);
+  ProduceRequest transactional = Producing(Batch({1}));
+  transactional.transactional_id = "x";
+  EXPECT_EQ(code(transactional), ErrorCode::kTransactionalIdAuthorizationFailed);
+  EXPECT_EQ(code(Producing(Batch({1}), 0, 2)), ErrorCode::kInvalidRequiredAcks);
+  EXPECT_EQ(code(Producing(Batch({1}), 2)), ErrorCode::kUnknownTopicOrPartition);
+  EXPECT_EQ(code(Producing(Batch({1}) + Batch({1}))), ErrorCode::kInvalidRecord);
+  EXPECT_EQ(code(Producing(Batch({1}, {Codec::kZstd})), 6), ErrorCode::kUnsupportedCompressionType);
+  EXPECT_EQ(OffsetAt(-1), 0);
+  EXPECT_EQ(code(Producing(Batch({1}, {Codec::kZstd})), 7), ErrorCode::kNone);
+  EXPECT_EQ(code(Producing(Batch({1})), 3), ErrorCode::kNone);
+  EXPECT_EQ(OffsetAt(-1), 2);
 }
 
-TEST_F(KafkaRecordsTest, OnlyApiVersionsAnswersAnUnknownVersion) {
-  Send(ApiVersionsRequest{}, 99);
-  const ApiVersionsResponse versions = Receive<ApiVersionsRequest>(0);
-  EXPECT_EQ(versions.error_code, ErrorCode::kUnsupportedVersion);
-  EXPECT_EQ(versions.api_keys.size(), Handlers().size());
-  Send(FetchRequest{}, 99);
-  EXPECT_THAT(client_->warning, HasSubstr("Version 99 of Fetch isn't supported. Use 4 to 17."));
+TEST_F(KafkaRecordsTest, FetchNamesTopicsInOldVersions) {
+  const std::string batch = Batch({1});
+  Produce(batch);
+  const auto found = Ask(FetchRequest{.topics = {{"t", {}, {{}}}, {"u", {}, {{}}}}}, 4).responses;
+  EXPECT_EQ(found.at(0).topic, "t");
+  EXPECT_EQ(found.at(0).partitions.at(0).records->parts.at(0).size(), batch.size());
+  EXPECT_EQ(found.at(1).partitions.at(0).error_code, ErrorCode::kUnknownTopicOrPartition);
+}
+
+TEST_F(KafkaRecordsTest, ListOffsetsRefusesUnknownPartitionsAndEpochs) {
+  const ListOffsetsRequest request{.topics = {{"t", {{2, -1, -1}, {0, Epoch() + 1, -1}}}}};
+  const auto newest = Ask(request).topics.at(0).partitions;
+  EXPECT_EQ(newest.at(0).error_code, ErrorCode::kUnknownTopicOrPartition);
+  EXPECT_EQ(newest.at(1).error_code, ErrorCode::kUnknownLeaderEpoch);
+  EXPECT_EQ(Ask(request, 1).topics.at(0).partitions.at(1).offset, 0) << "it has no epochs";
+}
+
+TEST_F(KafkaRecordsTest, InitProducerIdNeverGivesAnIdTwice) {
+  const int64_t first = Ask(InitProducerIdRequest{}, 0).producer_id;
+  const int64_t second = Ask(InitProducerIdRequest{.producer_id = first}).producer_id;
+  EXPECT_GE(first, 0);
+  EXPECT_GT(second, first);
+  Restart();
+  EXPECT_GT(Ask(InitProducerIdRequest{}).producer_id, second);
+  EXPECT_EQ(Ask(InitProducerIdRequest{.transactional_id = "x"}).error_code,
+            ErrorCode::kTransactionalIdAuthorizationFailed);
 }
 
 }  // namespace
