@@ -1,0 +1,120 @@
+// The seed corpus of kafka_request_fuzz, whose comment says what its broker has. To write the
+// files, run this test with CATAMARAN_REWRITE=1.
+#include <gtest/gtest.h>
+
+#include <fstream>
+#include <map>
+#include <sstream>
+
+#include "base/batch/batch.h"
+#include "base/text.h"
+#include "broker/front/kafka/apis.h"
+#include "tests/broker/front/kafka/fuzz_input.h"
+#include "tests/broker/front/kafka/kafka_fixture.h"
+
+namespace catamaran::broker::kafka {
+namespace {
+
+// By the name of the file: the API's for its newest version.
+class FuzzSeeds : public std::map<std::string, std::string> {
+ public:
+  FuzzSeeds() {
+    AddRecords();
+    AddGroups();
+    AddAdministration();
+    Chain("fetch-waits", {"Fetch.v4", "Produce", "DeleteRecords", "DeleteTopics"});
+    Chain("rebalance", {"JoinGroup.v3", "Heartbeat", "OffsetCommit", "JoinGroup", "SyncGroup"});
+    Chain("group-ends", {"LeaveGroup", "OffsetDelete", "DeleteGroups", "ListGroups"});
+    Chain("topic-changes", {"ConsumerGroupHeartbeat", "CreatePartitions", "DeleteTopics",
+                            "ConsumerGroupDescribe", "OffsetFetch"});
+  }
+
+ private:
+  template <class Request>
+  void Add(Request request, int16_t version = Request::kApi.version_max) {
+    const Api& api = Request::kApi;
+    (*this)[version == api.version_max ? std::string(api.name) : Cat(api.name, ".v", version)] =
+        EncodeRequest(std::move(request), 1, version).view();
+  }
+  void Chain(const std::string& name, std::initializer_list<const char*> requests) {
+    std::string& input = (*this)[name];
+    for (const char* each : requests) input += Cat(input.empty() ? "" : kFuzzSeparator, at(each));
+  }
+
+  void AddRecords() {
+    BatchBuilder builder({Codec::kNone, {}, ProducerId(0), ProducerEpoch(0), Sequence(0)});
+    builder.Add(TimestampMs(1), "key", "value");
+    const Records records{{Buffer::FromString(*builder.Build())}};
+    Add(ApiVersionsRequest{"name", "1"});
+    Add(MetadataRequest{std::vector<MetadataRequest::Topic>{{id_}, {{}, "new"}}});
+    Add(InitProducerIdRequest{});
+    Add(ProduceRequest{.acks = -1, .topic_data = {{"t", {{0, records}, {1, records}}}}});
+    Add(FetchRequest{.session_epoch = 0, .topics = {{"", id_, {{0}, {1}}}}});
+    Add(FetchRequest{.max_wait_ms = 9'000, .min_bytes = 999, .topics = {{"t", {}, {{0}}}}}, 4);
+    Add(ListOffsetsRequest{.topics = {{"t", {{0, -1, 1}, {1, -1, -1}}}}});
+    Add(OffsetForLeaderEpochRequest{.topics = {{"t", {{0}}}}});
+  }
+
+  void AddGroups() {
+    const std::string member(kFuzzMemberId);
+    JoinGroupRequest join{"g", 10'000, 10'000, "", {}, "consumer", {{"range"}}};
+    Add(join, 3);
+    join.member_id = member;
+    Add(join);
+    Add(FindCoordinatorRequest{.coordinator_keys = {"g", "h"}});
+    Add(SyncGroupRequest{"g", 1, member, {}, "consumer", "range", {{member, {"all"}}}});
+    Add(HeartbeatRequest{"g", 1, member});
+    Add(LeaveGroupRequest{"g", "", {{member}}});
+    Add(OffsetCommitRequest{"g", 1, member, {}, -1, {{"t", {{0, 1, 0, "note"}}}}});
+    Add(OffsetFetchRequest{.groups = {{"g"}, {"h"}}});
+    Add(OffsetFetchRequest{"g", std::vector{OffsetFetchRequest::Topic{"t", {0, 1}}}}, 5);
+    Add(OffsetDeleteRequest{"g", {{"t", {{0}}}}});
+    Add(ConsumerGroupHeartbeatRequest{"h", "b", 0, "i", "r", 9'000, std::vector<std::string>{"t"},
+                                      "t.*", "range"});
+    Add(ConsumerGroupDescribeRequest{{"h"}});
+    Add(DescribeGroupsRequest{{"g", "h"}});
+    Add(ListGroupsRequest{{"Stable"}, {"classic"}});
+    Add(DeleteGroupsRequest{{"g"}});
+  }
+
+  void AddAdministration() {
+    Add(CreateTopicsRequest{
+        {{"u", 2, 1, {}, {{"cleanup.policy", "compact"}}}, {"v", -1, -1, {{0, {0}}}}}});
+    Add(DeleteTopicsRequest{{{{}, id_}}});
+    Add(CreatePartitionsRequest{{{"t", 3}}});
+    Add(DescribeTopicPartitionsRequest{{{"t"}}, 1});
+    Add(DeleteRecordsRequest{{{"t", {{0, 1}}}}});
+    Add(ElectLeadersRequest{0, std::vector{ElectLeadersRequest::TopicPartition{"t", {0}}}});
+    Add(AlterPartitionReassignmentsRequest{.topics = {{"t", {{0, Numbers{0}}}}}});
+    Add(ListPartitionReassignmentsRequest{});
+    Add(DescribeConfigsRequest{{{2, "t"}, {4, "0"}}, true});
+    Add(AlterConfigsRequest{{{2, "t", {{"retention.ms", "1000"}}}}});
+    Add(IncrementalAlterConfigsRequest{
+        {{2, "t", {{"cleanup.policy", 2, "compact"}}}, {4, "", {{"num.partitions", 0, "2"}}}}});
+    Add(DescribeClusterRequest{});
+    Add(DescribeQuorumRequest{{{"__cluster_metadata", {{0}}}}});
+    Add(DescribeLogDirsRequest{});
+    Add(DescribeAclsRequest{2, "t"});
+    Add(CreateAclsRequest{{{2, "t"}}});
+    Add(DeleteAclsRequest{{{2, "t"}}});
+  }
+
+  const Uuid id_ = *Uuid::FromBytes(kFuzzTopicId);
+};
+
+TEST(FuzzSeedsTest, TheCorpusHasARequestOfEachApi) {
+  const FuzzSeeds seeds;
+  for (const Handler& handler : Handlers()) {
+    EXPECT_TRUE(seeds.contains(std::string(handler.api.name))) << handler.api.name;
+  }
+  for (const auto& [name, bytes] : seeds) {
+    const std::string path = "tests/fuzz/corpus/kafka_request_fuzz/" + name;
+    if (std::getenv("CATAMARAN_REWRITE") != nullptr) std::ofstream(path) << bytes;
+    std::ostringstream stored;
+    stored << std::ifstream(path).rdbuf();
+    EXPECT_TRUE(stored.str() == bytes) << path << " is outdated. Set CATAMARAN_REWRITE=1.";
+  }
+}
+
+}  // namespace
+}  // namespace catamaran::broker::kafka
