@@ -5,7 +5,7 @@ if(TARGET catamarand AND TARGET catamaran)
   find_program(CATAMARAN_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH)
   find_program(CATAMARAN_PYTHON python3)
   set(programs --catamaran $<TARGET_FILE:catamaran> --catamarand $<TARGET_FILE:catamarand>)
-  catamaran_check(NAME deploy_manifests_test LABELS deploy TIMEOUT 120
+  catamaran_check(NAME deploy_manifests_test LABELS deploy TIMEOUT 600
     COMMAND ${CATAMARAN_PYTHON} tests/deploy/manifests_test.py --catamarand $<TARGET_FILE:catamarand>)
   catamaran_check(NAME deploy_monitoring_test LABELS deploy TIMEOUT 300
     COMMAND ${CATAMARAN_PYTHON} tests/deploy/monitoring_test.py ${programs})

@@ -3,7 +3,7 @@
 
   manifests_test.py --catamarand PATH [unittest arguments]
 
-Rendering needs a kubectl that brings kustomize 5 (any from 1.27 on).
+It renders with kubectl 1.27 or newer. Without one, it fetches kustomize.
 """
 
 import argparse
@@ -60,8 +60,18 @@ def faults_of(document):
     return faults(document, known, f"{kind} {document['metadata']['name']}")
 
 
+@functools.cache
+def kustomize_command() -> list[str]:
+    if shutil.which("kubectl"):
+        version = subprocess.run(["kubectl", "version", "--client"], capture_output=True, text=True, check=False).stdout
+        if (found := re.search(r"Kustomize Version: v(\d+)", version)) and int(found[1]) >= KUSTOMIZE_MAJOR_MIN:
+            return ["kubectl", "kustomize"]
+    subprocess.run([ROOT / "tests/tools/fetch.sh", "kustomize"], check=True)
+    return [str(ROOT / "build/tools/kustomize"), "build"]
+
+
 def render(folder):
-    rendered = subprocess.run(["kubectl", "kustomize", str(folder)], capture_output=True, text=True, check=False)
+    rendered = subprocess.run([*kustomize_command(), str(folder)], capture_output=True, text=True, check=False)
     if rendered.returncode != 0:
         raise AssertionError(f"{folder}: {rendered.stderr}")
     return list(yaml.safe_load_all(rendered.stdout))
@@ -221,24 +231,12 @@ def environment_of(container, pod, namespace, ordinal):
     return environment
 
 
-def why_not():
-    if shutil.which("kubectl") is None:
-        return "there is no kubectl"
-    version = subprocess.run(["kubectl", "version", "--client"], capture_output=True, text=True, check=False).stdout
-    kustomize = re.search(r"Kustomize Version: v(\d+)", version)
-    if kustomize is None or int(kustomize[1]) < KUSTOMIZE_MAJOR_MIN:
-        return f"kubectl has no kustomize {KUSTOMIZE_MAJOR_MIN}: {version}"
-    return ""
-
-
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--catamarand", required=True)
     options, rest = parser.parse_known_args()
     global CATAMARAND
     CATAMARAND = options.catamarand
-    if reason := why_not():
-        sys.exit(f"deploy/k8s can't be rendered: {reason}")
     unittest.main(argv=[sys.argv[0], *rest])
     return 0
 
