@@ -8,7 +8,10 @@ catamaran_library(
   SOURCES fault_driver.cc history.cc history_ages.cc history_places.cc replica_checker.cc saboteur.cc scenario.cc
           sim_admin.cc sim_broker.cc sim_carrier.cc sim_clients.cc sim_front.cc sim_mover.cc sim_plan.cc
           sim_remote_calls.cc sim_server.cc sim_witness.cc slow_disk_trial.cc
-  DEPS catamaran_sim catamaran_raft_sim_store catamaran_broker_node catamaran_client
+  COLD kafka/classic_member.cc kafka/client.cc kafka/clients.cc kafka/commit_history.cc kafka/consumer_member.cc
+       kafka/front.cc kafka/member.cc kafka/producer.cc kafka/reader.cc
+  DEPS catamaran_sim catamaran_raft_sim_store catamaran_broker_node catamaran_client catamaran_kafka
+       catamaran_broker_http catamaran_raft_rocks
   GRPC)
 catamaran_test(NAME sim_test FOLDERS . DEPS catamaran_sim_scenario GRPC)
 # With the broker's allocator: a quarter faster.

@@ -158,11 +158,22 @@ void History::OnDelivered(ValueId id, const std::string& topic,
 
 void History::OnMetadata(const v1::GetMetadataResponse& answer) {
   for (const v1::Topic& topic : answer.topics()) {
-    TopicId id{Uuid::FromBytes(topic.topic_id()).value_or(Uuid())};
-    names_[id] = topic.name();
-    int32_t& partitions = partitions_max_[topic.name()];
-    partitions = std::max(partitions, static_cast<int32_t>(topic.partitions_size()));
+    OnTopicSeen(topic.name(), TopicId{Uuid::FromBytes(topic.topic_id()).value_or(Uuid())},
+                topic.partitions_size());
   }
+}
+
+void History::OnTopicSeen(const std::string& topic, TopicId id, int32_t partitions) {
+  names_[id] = topic;
+  partitions_max_[topic] = std::max(partitions_max_[topic], partitions);
+}
+
+void History::OnAcknowledged(TopicPartitionId partition, int64_t offset, ValueId value) {
+  ++acknowledged_;
+  sent_[value].state = State::kAcknowledged;
+  // Only the leader epoch could tell whether the record was stored before a loss or after it.
+  const bool sync = PlanOf(partition.topic)->sync;
+  if (sync || !lost_epochs_.contains(partition)) Place(partition, offset, value, -1, true, sync);
 }
 
 void History::OnAppendAnswer(const client::core::SendAppend& send,
@@ -200,37 +211,41 @@ void History::OnFetchAnswer(const v1::FetchBatchesResponse& answer) {
     TopicPartitionId partition{TopicId{Uuid::FromBytes(data.topic_id()).value_or(Uuid())},
                                PartitionIndex(data.partition())};
     if (data.has_error()) continue;
-    if (data.log_start_offset() > data.last_stable_offset() ||
-        data.last_stable_offset() > data.high_watermark()) {
-      Violate(absl::StrCat(NameOf(partition), ": log start ", data.log_start_offset(),
-                           ", last stable ", data.last_stable_offset(), ", high watermark ",
-                           data.high_watermark(), " are out of order"));
+    OnFetched(partition, data.log_start_offset(), data.last_stable_offset(), data.high_watermark(),
+              data.batches());
+  }
+}
+
+void History::OnFetched(TopicPartitionId partition, int64_t log_start, int64_t last_stable,
+                        int64_t high_watermark, std::string_view bytes) {
+  if (log_start > last_stable || last_stable > high_watermark) {
+    Violate(absl::StrCat(NameOf(partition), ": log start ", log_start, ", last stable ",
+                         last_stable, ", high watermark ", high_watermark, " are out of order"));
+  }
+  CheckLogStart(partition, log_start);
+  absl::StatusOr<std::vector<BatchContent>> batches = ReadBatches(bytes);
+  if (!batches.ok()) {
+    Violate(absl::StrCat(NameOf(partition), ": a fetch brought damaged batches: ",
+                         std::string(batches.status().message())));
+    return;
+  }
+  const TopicPlan* plan = PlanOf(partition.topic);
+  for (const BatchContent& batch : *batches) {
+    if (batch.header.next_offset().value() > high_watermark) {
+      Violate(absl::StrCat(NameOf(partition), ": a reader was given offset ",
+                           batch.header.last_offset().value(), " past the high watermark ",
+                           high_watermark));
     }
-    CheckLogStart(partition, data.log_start_offset());
-    absl::StatusOr<std::vector<BatchContent>> batches = ReadBatches(data.batches());
-    if (!batches.ok()) {
-      Violate(absl::StrCat(NameOf(partition), ": a fetch brought damaged batches: ",
-                           std::string(batches.status().message())));
-      continue;
-    }
-    const TopicPlan* plan = PlanOf(partition.topic);
-    for (const BatchContent& batch : *batches) {
-      if (batch.header.next_offset().value() > data.high_watermark()) {
-        Violate(absl::StrCat(NameOf(partition), ": a reader was given offset ",
-                             batch.header.last_offset().value(), " past the high watermark ",
-                             data.high_watermark()));
+    for (size_t i = 0; i < batch.values.size(); ++i) {
+      const std::optional<ValueId>& value = batch.values[i];
+      const int64_t offset = batch.offsets[i];
+      if (!value.has_value()) {
+        Violate(absl::StrCat(NameOf(partition), " offset ", offset, ": nobody sent that value"));
+        continue;
       }
-      for (size_t i = 0; i < batch.values.size(); ++i) {
-        const std::optional<ValueId>& value = batch.values[i];
-        const int64_t offset = batch.offsets[i];
-        if (!value.has_value()) {
-          Violate(absl::StrCat(NameOf(partition), " offset ", offset, ": nobody sent that value"));
-          continue;
-        }
-        ++records_fetched_;
-        Place(partition, offset, *value, batch.header.leader_epoch.value(), false,
-              plan != nullptr && plan->sync);
-      }
+      ++records_fetched_;
+      Place(partition, offset, *value, batch.header.leader_epoch.value(), false,
+            plan != nullptr && plan->sync);
     }
   }
 }
@@ -333,21 +348,19 @@ void History::CheckLogStart(TopicPartitionId partition, int64_t log_start) {
 
 // ---- consumers ----------------------------------------------------------------------------------
 
-void History::OnPolled(Reader* reader, const std::string& who,
-                       const client::ConsumedRecord& record) {
+void History::OnPolled(Reader* reader, const std::string& who, const client::TopicPartition& from,
+                       int64_t offset, std::optional<ValueId> value) {
   ++records_polled_;
-  const std::string topic(record.topic);
-  const int64_t offset = record.offset.value();
-  const std::string where = absl::StrCat(who, " on ", topic, "-", record.partition.value(), ": ");
+  const std::string& topic = from.topic;
+  const std::string where = absl::StrCat(who, " on ", topic, "-", from.partition.value(), ": ");
   int64_t log_start = 0;
   bool lost_data = false;
   bool seen = false;
-  const std::optional<ValueId> value = DecodeRecord(record.value, record.headers);
   const TopicPlan* const plan = PlanOf(topic);
   const bool may_skip = plan != nullptr && plan->compacted;
   for (const auto& [partition, log] : logs_) {
     auto name = names_.find(partition.topic);
-    if (partition.partition != record.partition || name == names_.end() || name->second != topic) {
+    if (partition.partition != from.partition || name == names_.end() || name->second != topic) {
       continue;
     }
     log_start = std::max(log_start, log.log_start_seen);
@@ -398,10 +411,9 @@ void History::OnDeletedRecords(const std::string& topic, int32_t partition, int6
 }
 
 void History::OnTopicAcknowledged(const std::string& topic, TopicId id, int32_t partitions) {
-  names_[id] = topic;
+  OnTopicSeen(topic, id, partitions);
   int32_t& count = acknowledged_topics_[id];
   count = std::max(count, partitions);
-  partitions_max_[topic] = std::max(partitions_max_[topic], partitions);
 }
 
 void History::OnUnsyncedDataLost(const std::vector<metadata::ImageRef>& images) {

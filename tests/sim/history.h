@@ -60,13 +60,21 @@ class History {
   void OnMetadata(const v1::GetMetadataResponse& answer);
   void OnAppendAnswer(const client::core::SendAppend& send, const v1::AppendStreamResponse& answer);
   void OnFetchAnswer(const v1::FetchBatchesResponse& answer);
+  // The same in plain values, for Kafka's protocol.
+  void OnTopicSeen(const std::string& topic, TopicId id, int32_t partitions);
+  // With acks=all, and without a leader epoch. Takes the place of OnDelivered.
+  void OnAcknowledged(TopicPartitionId partition, int64_t offset, ValueId value);
+  void OnFetched(TopicPartitionId partition, int64_t log_start, int64_t last_stable,
+                 int64_t high_watermark, std::string_view bytes);
+  void CheckLogStart(TopicPartitionId partition, int64_t log_start);
   // ---- consumers ----
   struct Reader {
     int64_t next = 0;        // the next offset to be polled
     bool has_begun = false;  // from then on each skip has to be told
   };
   void OnGap(Reader* reader, const std::string& who, const client::ReadGap& gap);
-  void OnPolled(Reader* reader, const std::string& who, const client::ConsumedRecord& record);
+  void OnPolled(Reader* reader, const std::string& who, const client::TopicPartition& from,
+                int64_t offset, std::optional<ValueId> value);
 
   // ---- administration ----
   void OnDeleteRequested(TopicId id) { delete_requested_.insert(id); }
@@ -156,7 +164,6 @@ class History {
              bool acknowledged, bool durable);
   bool IsOldNews(const Log& log, int64_t offset, ValueId value, int32_t epoch) const;
   void ForgetLost(Log* log, int64_t from, int32_t epoch, TopicPartitionId partition);
-  void CheckLogStart(TopicPartitionId partition, int64_t log_start);
   void CheckAges(const Log& log, const TopicPlan& plan, TopicPartitionId partition,
                  int64_t log_start);
   void CheckOrder(TopicPartitionId partition, const std::vector<FinalRecord>& records);

@@ -8,6 +8,7 @@
 #include "broker/replica/driver/replica_shard.h"
 #include "storage/segment/cache_pool.h"
 #include "tests/sim/fault_driver.h"
+#include "tests/sim/kafka/clients.h"
 #include "tests/sim/replica_checker.h"
 #include "tests/sim/sim_mover.h"
 #include "tests/sim/sim_witness.h"
@@ -53,6 +54,7 @@ class Scenario {
   void Safety();
   void Liveness();
   void ReadEverything();
+  void AwaitKafkaGroup();
   void AwaitIntactLogs();
   void TrySlowDisk();
   void RestartOnce();
@@ -70,6 +72,7 @@ class Scenario {
   std::vector<std::unique_ptr<SimBroker>> brokers_;
   std::vector<std::unique_ptr<SimProducer>> producers_;
   std::vector<std::unique_ptr<SimConsumer>> consumers_;
+  std::unique_ptr<KafkaClients> kafka_;
   std::unique_ptr<SimAdmin> admin_;
   std::unique_ptr<SimMover> mover_;      // null: nothing moves
   std::unique_ptr<SimWitness> witness_;  // of a cluster
@@ -120,6 +123,8 @@ void Scenario::MakeClients() {
         std::make_unique<SimConsumer>(shared, static_cast<int>(i), plan_.consumers[i]));
     hosts.push_back(consumers_.back()->name());
   }
+  kafka_ = std::make_unique<KafkaClients>(shared);
+  for (const std::string& host : kafka_->hosts()) hosts.push_back(host);
   for (auto& broker : brokers_) {
     std::vector<std::string> others = hosts;
     for (auto& other : brokers_) {
@@ -162,13 +167,14 @@ void Scenario::Liveness() {
   if (witness_ != nullptr) witness_->End();
   for (auto& producer : producers_) producer->StopSending();
   for (auto& consumer : consumers_) consumer->Hurry();
+  kafka_->Settle();
   auto drained = [this] {
     for (auto& producer : producers_) {
       if (!producer->idle()) return false;
     }
     const auto settled = [](const auto& faults) { return faults->settled(); };
     return std::all_of(faults_.begin(), faults_.end(), settled) && admin_->idle() &&
-           (mover_ == nullptr || mover_->Unsettled().empty());
+           kafka_->has_sent_all() && (mover_ == nullptr || mover_->Unsettled().empty());
   };
   if (!RunUntil(drained, kDrainLimit)) {
     std::string who;
@@ -176,6 +182,7 @@ void Scenario::Liveness() {
       if (!producer->idle()) absl::StrAppend(&who, " ", producer->name());
     }
     if (!admin_->idle()) who += " admin";
+    if (!kafka_->has_sent_all()) who += " the Kafka producer";
     if (mover_ != nullptr) who += mover_->Unsettled();
     for (size_t i = 0; i < faults_.size(); ++i) {
       if (faults_[i]->settled()) continue;
@@ -214,6 +221,13 @@ void Scenario::ReadEverything() {
       before[i] = std::move(where);
     }
   }
+}
+
+void Scenario::AwaitKafkaGroup() {
+  if (!RunUntil([this] { return kafka_->Unread(verifier_->ends()).empty(); }, kReadLimit)) {
+    history_.Violate("the Kafka group doesn't reach the end: " + kafka_->Unread(verifier_->ends()));
+  }
+  kafka_->Stop();
 }
 
 void Scenario::AwaitIntactLogs() {
@@ -332,6 +346,7 @@ RunResult Scenario::Run() {
   Safety();
   if (!Stopped()) Liveness();
   if (!Stopped()) ReadEverything();
+  if (!Stopped()) AwaitKafkaGroup();
   if (!Stopped()) history_.CheckAllAnswered();
   if (!Stopped() && plan_.brokers > 1) AwaitIntactLogs();
   if (!Stopped()) TrySlowDisk();

@@ -240,6 +240,7 @@ void SimVerifier::AskMetadata() {
 void SimVerifier::OnMetadataAnswer(const v1::GetMetadataResponse& answer) {
   std::map<std::string, TopicId> topics;
   for (const v1::Topic& topic : answer.topics()) {
+    if (FindTopic(topic.name()) == nullptr) continue;  // that of consumer groups
     topics[topic.name()] = IdOf(topic.topic_id());
     for (const v1::Partition& partition : topic.partitions()) {
       auto scan = std::make_shared<Scan>();

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/latched_file_system.h"
 #include "broker/disks/disk_watch.h"
+#include "tests/sim/kafka/front.h"
 #include "tests/sim/sim_front.h"
 #include "tests/sim/sim_network.h"
 #include "tests/sim/sim_remote_calls.h"
@@ -44,6 +45,7 @@ struct SimBroker::Life {
   std::unique_ptr<storage::SyncService> sync;
   std::unique_ptr<SimRemoteCalls> remote_calls;
   std::unique_ptr<SimFront> front;
+  std::unique_ptr<SimKafkaFront> kafka;  // null: the seed has no Kafka clients
   broker::ServingState state;
   std::unique_ptr<broker::Broker> broker;
   std::function<void()> stopped;
@@ -149,6 +151,11 @@ void SimBroker::MakeBroker() {
       std::make_unique<SimRemoteCalls>(life.transport.get(), &node_.clock(), life.rpc.get());
   life.front = std::make_unique<SimFront>(life.transport.get(), &node_.clock(), life.rpc.get(),
                                           BrokerAddress(id_.value()));
+  if (plan_.kafka.members > 0) {
+    life.kafka = std::make_unique<SimKafkaFront>(life.front.get(), life.transport.get(),
+                                                 plan_.kafka, random_.Fork(),
+                                                 [this](const std::string& text) { Say(text); });
+  }
   broker::BrokerOptions options;
   options.node = NodeOptions();
   options.metadata = MetadataOptions();
@@ -159,10 +166,12 @@ void SimBroker::MakeBroker() {
     command->address = BrokerAddress(id_.value());
     command->endpoints[broker::kReplicationEndpoint] = replication;
     command->endpoints[broker::ShardsEndpoint(life_->shards.size())] = replication;
+    if (life_->kafka != nullptr) life_->kafka->Describe(command);
     command->rack = BrokerRack(id_.value());
   };
   life.broker = std::make_unique<broker::Broker>(Seams(), std::move(options), random_.Fork());
   life.front->SetHandlers(life.broker->handlers());
+  if (life.kafka != nullptr) life.kafka->SetBroker(life.broker.get());
   if (plan_.brokers == 1) return;
   life.broker->metadata().Subscribe(
       life.rpc.get(), [this](const metadata::ImageRef&,
@@ -188,6 +197,7 @@ broker::BrokerSeams SimBroker::Seams() {
   seams.replication_transport = life.transport.get();
   seams.remote_calls = life.remote_calls.get();
   seams.front = life.front.get();
+  if (life.kafka != nullptr) seams.front = life.kafka.get();
   seams.counters = &counters_;
   seams.state = &life.state;
   seams.log = [this](broker::LogLevel, std::string_view event, std::string_view message,
@@ -397,6 +407,7 @@ void SimBroker::EndLife() {
   node_.Kill();
   // Nothing runs any more. See ~Broker.
   if (life_ != nullptr) {
+    if (life_->kafka != nullptr) life_->kafka->Stop();
     life_->front.reset();
     life_->remote_calls.reset();
     life_->broker.reset();

@@ -271,7 +271,8 @@ void SimConsumer::Poll() {
   }
   for (const client::ConsumedRecord& record : records) {
     TopicPartition partition{std::string(record.topic), record.partition};
-    world_.history->OnPolled(&readers_[partition], name_, record);
+    world_.history->OnPolled(&readers_[partition], name_, partition, record.offset.value(),
+                             DecodeRecord(record.value, record.headers));
   }
   if (!status.ok()) OnPollError(status);
   Pump();

@@ -239,6 +239,15 @@ void MakeSlowDisks(Random random, Plan* plan) {
       std::max<Duration>({plan->session_timeout, seconds(3), 3 * plan->slow_disk.by});
 }
 
+// The same. No sabotage is about Kafka's protocol, so those seeds stay as they are.
+void MakeKafka(Random random, Plan* plan) {
+  if (plan->sabotage != Sabotage::kNone || random.OneIn(2)) return;
+  plan->kafka = {.members = static_cast<int>(random.Between(2, 3)),
+                 .classic = !random.OneIn(3),
+                 .few_calls = random.OneIn(4)};
+  plan->topics.front().recreate = false;
+}
+
 }  // namespace
 
 std::string_view SabotageName(Sabotage sabotage) {
@@ -274,6 +283,7 @@ std::string BrokerHost(int broker) {
 }
 std::string BrokerRack(int broker) { return absl::StrCat("rack", broker); }
 std::string BrokerAddress(int broker) { return BrokerHost(broker) + ":9092"; }
+std::string KafkaAddress(int broker) { return BrokerHost(broker) + ":19092"; }
 
 Plan MakePlan(uint64_t seed, Sabotage sabotage, int brokers) {
   Random random(seed);
@@ -297,6 +307,7 @@ Plan MakePlan(uint64_t seed, Sabotage sabotage, int brokers) {
   MakeWrongClock(Random(seed ^ 0xc10c), &plan);
   MakeOldCopies(Random(seed ^ 0xc0b1), &plan);
   MakeSlowDisks(Random(seed ^ 0x510d), &plan);
+  MakeKafka(Random(seed ^ 0x4af4a), &plan);
   return plan;
 }
 

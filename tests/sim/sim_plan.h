@@ -20,6 +20,7 @@ namespace catamaran::sim {
 // Brokers are numbered from 1.
 std::string BrokerHost(int broker);
 std::string BrokerAddress(int broker);
+std::string KafkaAddress(int broker);
 std::string BrokerRack(int broker);
 
 // Planted bugs, each at a seam and outside the product: proof that the checkers see. kNone in every
@@ -102,6 +103,13 @@ struct SlowDiskPlan {
   Duration by{0};  // 0: nothing of it in this seed
 };
 
+// Kafka's clients (kafka/clients.h). They use the topics that aren't recreated.
+struct KafkaPlan {
+  int members = 0;         // of the group; 0: this seed has no Kafka clients, and no front for them
+  bool classic = false;    // the group's protocol
+  bool few_calls = false;  // requests often wait for admission
+};
+
 struct Plan {
   uint64_t seed = 0;
   int brokers = 1;  // a cluster: each partition has up to three replicas
@@ -133,6 +141,7 @@ struct Plan {
   // it's alone, until it's set soon after.
   int wrong_clock_broker = 0;  // 0: none
   SlowDiskPlan slow_disk;
+  KafkaPlan kafka;
 };
 
 Plan MakePlan(uint64_t seed, Sabotage sabotage, int brokers = 1);
