@@ -50,7 +50,8 @@ class FuzzSeeds : public std::map<std::string, std::string> {
     Add(InitProducerIdRequest{});
     Add(ProduceRequest{.acks = -1, .topic_data = {{"t", {{0, records}, {1, records}}}}});
     Add(FetchRequest{.session_epoch = 0, .topics = {{"", id_, {{0}, {1}}}}});
-    Add(FetchRequest{.max_wait_ms = 9'000, .min_bytes = 999, .topics = {{"t", {}, {{0}}}}}, 4);
+    Add(FetchRequest{.max_wait_ms = 9'000, .min_bytes = 999, .topics = {{"t", {}, {{0, -1, 1}}}}},
+        4);
     Add(ListOffsetsRequest{.topics = {{"t", {{0, -1, 1}, {1, -1, -1}}}}});
     Add(OffsetForLeaderEpochRequest{.topics = {{"t", {{0}}}}});
   }
