@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "broker/coordinator/group_coordinators.h"
 #include "broker/replica/driver/replica_shard.h"
 #include "storage/segment/cache_pool.h"
 #include "tests/sim/fault_driver.h"
@@ -27,6 +28,8 @@ constexpr Duration kReadLimit = seconds(300);
 constexpr Duration kMendedWithin = seconds(5);
 constexpr int kScrubRoundsMax = 12;
 constexpr int kReadRoundsMax = 20;  // of kReadLimit each
+// Within kReadLimit. One coordinator then stays for longer than two sessions of a member.
+constexpr int32_t kCoordinatorChangesMax = 2;
 constexpr Duration kRestartLimit = seconds(180);
 constexpr Duration kQuickAgainLimit = seconds(25);
 // Invariants of the broker's cores are checked after every so many events.
@@ -39,6 +42,19 @@ void SetCaches(const Plan& plan) {
   storage::FileHandlePool().SetCapacity(plan.file_handles);
   storage::IndexPool().SetCapacity(plan.index_cache_bytes);
   storage::TailPool().SetCapacity(plan.tail_cache_bytes);
+}
+
+// The most that any partition of the groups' topic had.
+int32_t CoordinatorChanges(const metadata::MetadataImage& before,
+                           const metadata::MetadataImage& after) {
+  const metadata::TopicRef from = before.FindTopic(broker::kOffsetsTopic);
+  const metadata::TopicRef to = after.FindTopic(broker::kOffsetsTopic);
+  int32_t most = 0;
+  for (size_t i = 0; to != nullptr && i < to->partitions.size(); ++i) {
+    const int32_t first = from == nullptr ? 0 : from->partitions[i].leader_epoch.value();
+    most = std::max(most, to->partitions[i].leader_epoch.value() - first);
+  }
+  return most;
 }
 
 class Scenario {
@@ -224,8 +240,16 @@ void Scenario::ReadEverything() {
 }
 
 void Scenario::AwaitKafkaGroup() {
+  const metadata::ImageRef before = brokers_.front()->newest_image();
   if (!RunUntil([this] { return kafka_->Unread(verifier_->ends()).empty(); }, kReadLimit)) {
-    history_.Violate("the Kafka group doesn't reach the end: " + kafka_->Unread(verifier_->ends()));
+    // Each new coordinator gives a crashed member a whole session, in which it keeps its
+    // partitions.
+    if (CoordinatorChanges(*before, *brokers_.front()->newest_image()) > kCoordinatorChangesMax) {
+      ++coverage_["kafka group without a steady coordinator"];
+    } else {
+      history_.Violate("the Kafka group doesn't reach the end: " +
+                       kafka_->Unread(verifier_->ends()));
+    }
   }
   kafka_->Stop();
 }
