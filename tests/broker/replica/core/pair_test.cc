@@ -399,6 +399,19 @@ TEST(ReplicaDeletionTest, OneThatWasBegunIsNotRefused) {
   EXPECT_EQ(ReasonOf(pair.deletion), Reason::kOutcomeUnknown);
 }
 
+// The next leader might keep the batch or truncate it.
+TEST(ReplicaProduceTest, ADeposedLeaderAnswersWaitingBatchesAsUnknown) {
+  absl::Status answer = absl::UnknownError("not answered");
+  Pair pair;
+  pair.Admit();
+  pair.Connect(false);
+  pair.Produce("a", "1", [&](absl::StatusOr<ProduceOutcome> result) { answer = result.status(); });
+  pair.Run(1);
+  ASSERT_EQ(answer.code(), absl::StatusCode::kUnknown) << "it waits for the follower";
+  pair.Lead(kSecond, /*both=*/true);
+  EXPECT_EQ(ReasonOf(answer), Reason::kOutcomeUnknown) << answer;
+}
+
 // What it copied while the topic was async was never synced there, and retries wait for that.
 TEST(ReplicaSyncTest, ANewLeaderSyncsWhatItHolds) {
   Pair pair;
