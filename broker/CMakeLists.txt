@@ -62,8 +62,8 @@ catamaran_library(
 catamaran_library(
   NAME catamaran_broker_config
   COLD config/config.cc config/config_keys.cc config/config_peers.cc config/config_reference.cc config/config_toml.cc
-       config/live_settings.cc config/quorum_setup.cc
-  DEPS catamaran_broker_base catamaran_metadata catamaran_storage
+       config/live_settings.cc
+  DEPS catamaran_broker_base catamaran_metadata
   GRPC)
 add_subdirectory(front/kafka)
 catamaran_library(
@@ -78,6 +78,7 @@ catamaran_library(
        peer/replication_setup.cc process/accept.cc process/displaced.cc process/grpc_setup.cc process/kafka_front.cc
        process/live_appliers.cc process/process.cc process/process_options.cc process/recover_quorum.cc
        process/restart.cc process/service_manager.cc process/stop_signals.cc process/version.cc runtime/heartbeat.cc
+       config/quorum_setup.cc
   DEPS catamaran_broker_http catamaran_broker_rpc catamaran_kafka catamaran_raft_recovery catamaran_raft_rocks
        prometheus-cpp::core
   GRPC)

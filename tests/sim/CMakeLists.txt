@@ -11,7 +11,6 @@ catamaran_library(
   COLD kafka/classic_member.cc kafka/client.cc kafka/clients.cc kafka/commit_history.cc kafka/consumer_member.cc
        kafka/front.cc kafka/member.cc kafka/producer.cc kafka/reader.cc
   DEPS catamaran_sim catamaran_raft_sim_store catamaran_broker_node catamaran_client catamaran_kafka
-       catamaran_broker_http catamaran_raft_rocks
   GRPC)
 catamaran_test(NAME sim_test FOLDERS . DEPS catamaran_sim_scenario GRPC)
 # With the broker's allocator: a quarter faster.
