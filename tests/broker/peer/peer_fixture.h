@@ -130,7 +130,14 @@ class PeerTransportTest : public ::testing::Test {
     const int before = accepted_.count();
     PeerSide& client = Connect(endpoint_);
     EXPECT_TRUE(accepted_.WaitFor(before + 1));
-    return {&client, servers_.back().get()};
+    PeerSide* server = nullptr;
+    RunOn(*server_executor_, [&] { server = servers_.back().get(); });
+    return {&client, server};
+  }
+  // Handlers are the executor's, too.
+  template <class Handler, class Function>
+  static void Set(PeerSide* side, Handler PeerSide::*handler, Function function) {
+    RunOn(side->executor(), [&] { side->*handler = function; });
   }
   static absl::Status SendFrom(PeerSide& side, const std::string& message) {
     absl::Status status;

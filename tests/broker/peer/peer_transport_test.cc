@@ -144,11 +144,11 @@ TEST_F(PeerTransportTest, AnAcceptorMaySendAtOnce) {
 TEST_F(PeerTransportTest, NoEventComesAfterClose) {
   Start();
   auto [client, server] = ConnectBoth();
-  client->on_message = [side = client](const Buffer&) {
+  Set(client, &PeerSide::on_message, [side = client](const Buffer&) {
     if (side->messages.count() != 10) return;
     side->connection->Close();
     side->expects_events = false;
-  };
+  });
   // A flood from the server, closed by the client in the middle of it.
   RunOn(*server_executor_, [side = server] {
     for (int i = 0; i < 2'000; ++i) {
@@ -165,10 +165,10 @@ TEST_F(PeerTransportTest, MayBeDestroyedWithinItsEvents) {
   options_.send_bytes_max = 1'000;
   Start();
   auto [in_message, server] = ConnectBoth();
-  in_message->on_message = [side = in_message](const Buffer&) {
+  Set(in_message, &PeerSide::on_message, [side = in_message](const Buffer&) {
     side->connection.reset();
     side->expects_events = false;
-  };
+  });
   RunOn(*server_executor_, [side = server] {
     for (int i = 0; i < 10; ++i) EXPECT_TRUE(side->connection->Send(Buffer::Copy("x")).ok());
   });
@@ -177,10 +177,10 @@ TEST_F(PeerTransportTest, MayBeDestroyedWithinItsEvents) {
   EXPECT_EQ(in_message->messages.count(), 1);
 
   auto [in_writable, other_server] = ConnectBoth();
-  in_writable->on_writable = [side = in_writable] {
+  Set(in_writable, &PeerSide::on_writable, [side = in_writable] {
     side->connection.reset();
     side->expects_events = false;
-  };
+  });
   RunOn(*client_executor_, [side = in_writable] {
     while (side->connection->Send(Buffer::Copy(std::string(400, 'x'))).ok()) {
     }
@@ -258,13 +258,13 @@ TEST_F(PeerTransportTest, BulkDataDoesNotDelayAnotherConnection) {
   auto [control, control_server] = ConnectBoth();
   bulk_server->keep = control_server->keep = control->keep = false;
   const Buffer payload = Buffer::FromString(std::string(1 << 20, 'b'));
-  bulk->on_writable = [side = bulk, payload] {
+  Set(bulk, &PeerSide::on_writable, [side = bulk, payload] {
     while (side->connection->Send(payload).ok()) {
     }
-  };
-  control_server->on_message = [side = control_server](Buffer message) {
+  });
+  Set(control_server, &PeerSide::on_message, [side = control_server](Buffer message) {
     EXPECT_TRUE(side->connection->Send(std::move(message)).ok());
-  };
+  });
   std::vector<Duration> times;
   MonotonicTime sent;
   Gate measured;
@@ -273,11 +273,11 @@ TEST_F(PeerTransportTest, BulkDataDoesNotDelayAnotherConnection) {
     sent = SystemClock().Now();
     EXPECT_TRUE(side->connection->Send(Buffer::FromString(std::string(100, 'c'))).ok());
   };
-  control->on_message = [&](const Buffer&) {
+  Set(control, &PeerSide::on_message, [&](const Buffer&) {
     times.push_back(SystemClock().Now() - sent);
     if (times.size() < kRoundTrips || bulk_side->messages.count() <= 32) return ping();
     measured.Add();
-  };
+  });
   RunOn(*client_executor_, bulk->on_writable);
   ASSERT_TRUE(bulk_server->messages.WaitFor(16));
   RunOn(*client_executor_, ping);
