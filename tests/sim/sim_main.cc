@@ -58,6 +58,17 @@ constexpr std::string_view kMustBeSeen[] = {
     "poll error TOPIC_ID_MISMATCH",
     "reader told of a deletion",
     "reader told of a loss",
+    "kafka batch sent again",
+    "kafka batches overlapped",
+    "kafka batch behind a failed one",
+    "kafka producer epoch bumped",
+    "kafka assignment by the classic protocol",
+    "kafka assignment by the consumer protocol",
+    "kafka member fenced",
+    "kafka member resumed at a commit",
+    "kafka member read native records",
+    "kafka incremental fetch",
+    "kafka offset out of range",
 };
 
 struct Flags {
