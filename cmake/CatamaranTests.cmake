@@ -1,6 +1,16 @@
 # The kinds of tests. Each runs in the root of the source tree, and has a time limit.
 find_package(GTest REQUIRED)
 
+# Sets `variable` to `default` unless it has a value. Sanitizers get three times as long.
+macro(catamaran_time_limit variable default)
+  if(NOT ${variable})
+    set(${variable} ${default})
+  endif()
+  if(CATAMARAN_SANITIZE)
+    math(EXPR ${variable} "3 * ${${variable}}")
+  endif()
+endmacro()
+
 # catamaran_test(NAME name [FOLDERS folders ...] [SOURCES a_test.cc ...] [DEPS targets ...] [GRPC] [LEVEL level]
 #                [TIMEOUT seconds] [LABELS ...])
 # A program of GoogleTest, of SOURCES and of each *_test.cc in FOLDERS that no earlier program has. The files of a
@@ -19,9 +29,7 @@ function(catamaran_test)
   if(NOT ARG_LEVEL)
     set(ARG_LEVEL TEST)
   endif()
-  if(NOT ARG_TIMEOUT)
-    set(ARG_TIMEOUT 300)
-  endif()
+  catamaran_time_limit(ARG_TIMEOUT 300)
   add_executable(${ARG_NAME} ${ARG_SOURCES})
   target_link_libraries(${ARG_NAME} PRIVATE ${ARG_DEPS} GTest::gmock GTest::gtest_main)
   catamaran_compile(${ARG_NAME} ${ARG_LEVEL} ${ARG_GRPC})
@@ -55,9 +63,7 @@ endfunction()
 # catamaran_check(NAME name COMMAND command ... [TIMEOUT seconds] [LABELS ...]): a test that is a script or a program.
 function(catamaran_check)
   cmake_parse_arguments(ARG "" "NAME;TIMEOUT" "COMMAND;LABELS" ${ARGN})
-  if(NOT ARG_TIMEOUT)
-    set(ARG_TIMEOUT 120)
-  endif()
+  catamaran_time_limit(ARG_TIMEOUT 120)
   add_test(NAME ${ARG_NAME} COMMAND ${ARG_COMMAND} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   set_tests_properties(${ARG_NAME} PROPERTIES TIMEOUT ${ARG_TIMEOUT} LABELS "${ARG_LABELS}"
                        ENVIRONMENT_MODIFICATION "${CATAMARAN_TEST_ENVIRONMENT}")

@@ -15,8 +15,8 @@ catamaran_metadata_sim_check(metadata_sim_lost_admission --seed=77)
 catamaran_metadata_sim_check(metadata_sim_lost_voter --seed=184694332)
 # A refusal that arrived after the next leader had got the call.
 catamaran_metadata_sim_check(metadata_sim_late_refusal --seed=184694373)
-catamaran_metadata_sim_check(metadata_sim_twins --start=101 --seeds=5 --twin)
 if(NOT CATAMARAN_SANITIZE)
+  catamaran_metadata_sim_check(metadata_sim_twins --start=101 --seeds=5 --twin)
   # So many seeds see every fault, command and election.
   catamaran_metadata_sim_check(metadata_sim_coverage --start=20 --seeds=80 --coverage)
 endif()

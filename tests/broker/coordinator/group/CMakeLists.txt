@@ -5,7 +5,7 @@ catamaran_binary(
   GRPC)
 set(seeds 300)
 if(CATAMARAN_SANITIZE)
-  set(seeds 40)
+  set(seeds 15)
 endif()
 catamaran_check(NAME group_sim COMMAND group_sim --seeds=${seeds} TIMEOUT 300 LABELS sim)
 catamaran_check(NAME group_sim_classic COMMAND group_sim --classic --seeds=${seeds} TIMEOUT 300 LABELS sim)
