@@ -57,12 +57,13 @@ function(catamaran_precompile name level grpc)
   endif()
   list(TRANSFORM headers REPLACE ".+" "<\\0>")
   target_precompile_headers(${name} PRIVATE ${headers})
-  # The result differs from build to build, so ccache would find no unit that uses it. ccache takes the file beside it
-  # instead, whose text can be constant: the headers themselves are part of each unit's preprocessed text.
-  set_target_properties(${name} PROPERTIES CXX_COMPILER_LAUNCHER "")
-  foreach(suffix gch pch)
-    file(CONFIGURE OUTPUT CMakeFiles/${name}.dir/cmake_pch.hxx.${suffix}.sum CONTENT ${name})
-  endforeach()
+  # ccache must tell whether a unit's precompiled header has changed. With GCC it hashes that file, which it has cached,
+  # too. clang writes the build tree's path into it, so no other clone would find a unit. There ccache takes the file
+  # beside it, whose text can be constant: clang, unlike GCC, has the headers in each unit's preprocessed text.
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    set_target_properties(${name} PROPERTIES CXX_COMPILER_LAUNCHER "")
+    file(CONFIGURE OUTPUT CMakeFiles/${name}.dir/cmake_pch.hxx.pch.sum CONTENT ${name})
+  endif()
 endfunction()
 
 # catamaran_compile(target level grpc). A precompiled header needs the flags that it was compiled with, so a target adds

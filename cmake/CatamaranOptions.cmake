@@ -69,12 +69,16 @@ find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   # Precompiled headers need the sloppiness settings (ccache manual, "Precompiled headers"). Settings of
   # the user's own environment or ccache.conf stay in force; the directory and the size are ccache's.
+  set(sum_beside_header "")
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    set(sum_beside_header CCACHE_PCH_EXTSUM=1)  # CatamaranCompile.cmake
+  endif()
   set(CMAKE_CXX_COMPILER_LAUNCHER
       ${CMAKE_COMMAND} -E env
       CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
       CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}
       CCACHE_NOHASHDIR=1
-      CCACHE_PCH_EXTSUM=1  # CatamaranCompile.cmake
+      ${sum_beside_header}
       ${CCACHE_PROGRAM})
 endif()
 
