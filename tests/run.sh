@@ -32,7 +32,7 @@ readonly STAGES=(
   "sim:seeds that each commit draws, of one broker, of clusters, of their metadata and of Raft"
   "quickstart:deploy/quickstart.sh, the way a newcomer starts it"
   "tsan:the tests that have threads and start no gRPC, with the thread sanitizer"
-  "asan:build with clang (warnings, thread safety); tests with the address and undefined-behaviour sanitizers"
+  "asan:build with clang (warnings, thread safety); tests with the address and undefined-behavior sanitizers"
   "fuzz:every fuzzer from its corpus, with a seed that each commit draws, in the tree of asan"
   "benchmarks:compiles the benchmarks"
   "packages:Debian packages and client packages, installed outside of the checkout and used with real brokers"
@@ -212,7 +212,7 @@ stage_kafka() {
   tests/kafka/run.sh "${parts[@]}"
 }
 
-usage() { sed -n '2,/^set /{/^#/s/^# \{0,1\}//p}' "${BASH_SOURCE[0]}"; }
+usage() { sed -n '2,/^set /{/^#/s/^# \{0,1\}//p}' tests/run.sh; }
 
 is_stage() {
   local stage
@@ -253,6 +253,14 @@ while [[ $# -gt 0 ]]; do
   shift
 done
 [[ ${#chosen[@]} -gt 0 ]] || chosen=("${USUAL_STAGES[@]}")
+passed=passed
+if [[ $compile_only == yes ]]; then
+  passed='compiled'
+  if [[ ! " ${chosen[*]}" =~ ^(\ deps\ [at]san)+$ ]]; then
+    echo "tests/run.sh: --compile-only needs --only tsan or --only asan, and no other stage" >&2
+    exit 2
+  fi
+fi
 
 results=()
 failed=()
@@ -269,7 +277,8 @@ for stage in "${STAGES[@]}"; do
   status=$?
   set -e
   if [[ $status -eq 0 ]]; then
-    results+=("$name: passed in $((SECONDS - started)) s")
+    [[ $name == deps ]] && result=passed || result=$passed
+    results+=("$name: $result in $((SECONDS - started)) s")
   else
     results+=("$name: FAILED after $((SECONDS - started)) s; run it again with tests/run.sh --only $name")
     failed+=("$name")

@@ -52,6 +52,15 @@ class CiTest(unittest.TestCase):
         self.assertIn("SKIPPED, run it by hand: asan (no time to compile it)", output)
         self.assertNotIn("ran --only asan.", output)
 
+    def test_a_failure_counts_though_the_time_runs_out_afterwards(self):
+        code, output = run_ci({"--only tsan --compile-only": f"echo '== deps: FAILED'; {HANG}"},
+                              seconds_gone=80 * 60 - 10)
+        self.assertEqual(code, 1, output)
+
+    def test_names_the_tests_that_ctest_skipped(self):
+        _, output = run_ci({"": "echo ' 3/9 Test  #7: fault_storm_check ....***Skipped   0.01 sec'"})
+        self.assertIn("SKIPPED, run it by hand: the test fault_storm_check", output)
+
     def test_tests_start_only_if_they_fit(self):
         code, output = run_ci(seconds_gone=60 * 60, test_seconds=15 * 60)
         self.assertEqual(code, 0, output)
