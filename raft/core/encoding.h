@@ -1,7 +1,7 @@
 // The encoding of memberships, entries, snapshot descriptions, hard states and messages. Decoding
 // allocates at most a constant factor of the input, and rejects what exceeds the limits in
 // config.h. Integers are zigzag varints unless noted otherwise. encoding.cc documents each format,
-// and tests/raft/encoding_test.cc has examples of the bytes.
+// and tests/raft/core/encoding_test.cc has examples of the bytes.
 //
 // This data is persisted and sent to other nodes, so every change needs a new version byte.
 // Thread-safe (pure).

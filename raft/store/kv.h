@@ -1,6 +1,6 @@
 // The database interface that the store needs: ordered keys in a few families, and batches that are
 // atomic and synced. Implementations: RocksDB (rocks_log_store.cc), and for simulations a map with
-// seeded faults (tests/raft/store/sim_kv.h). All code that knows the meaning of the keys is one
+// seeded faults (tests/raft/store/sim_store.h). All code that knows the meaning of the keys is one
 // layer above, in kv_log_store.h, so simulations run that code and not a copy of it.
 #pragma once
 

@@ -1,6 +1,6 @@
 // Raft's persistent state: the log, the hard state and the snapshot, behind one small blocking
 // interface. Implementations: RocksDB (rocks_log_store.h), and for simulations memory with seeded
-// faults (tests/raft/store/sim_log_store.h). Both pass the same contract test.
+// faults (tests/raft/store/sim_store.h). Both pass the same contract test.
 //
 // Threads: calls block on the disk, so make them in jobs of an IoPool, never on a shard. One call
 // at a time, so submit the next job only after the last one has ended. The result of opened() never

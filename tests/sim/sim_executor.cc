@@ -354,13 +354,17 @@ class SimNode::SimIoPool : public IoPool {
   uint64_t last_job_ = 0;
 };
 
+static bool had_a_node = false;  // in this process
+
 SimNode::SimNode(World& world, std::string name, SimNodeOptions options)
     : world_(world),
       name_(std::move(name)),
       options_(options),
       clock_(world, std::chrono::seconds(world.random().Between(0, kMonotonicStartSecondsMax)),
              kWallStart),
-      life_(std::make_shared<Life>()) {}
+      life_(std::make_shared<Life>()) {
+  had_a_node = true;
+}
 
 SimNode::~SimNode() {
   if (life_->alive) Kill();
@@ -405,6 +409,6 @@ void SimNode::Pause(Duration duration) {
 
 }  // namespace catamaran::sim
 
-// What the address sanitizer asks each program for. A simulated process that is killed leaves what
-// it held, as a real one leaves it to the kernel: these are no leaks.
-extern "C" const char* __asan_default_options() { return "detect_leaks=0"; }
+// What the leak sanitizer asks at the end of a program. A simulated process that is killed leaves
+// what it held, as a real one leaves it to the kernel: these are no leaks.
+extern "C" int __lsan_is_turned_off() { return catamaran::sim::had_a_node ? 1 : 0; }

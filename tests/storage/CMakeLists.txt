@@ -5,4 +5,5 @@ catamaran_test(
   LEVEL HOT
   DEPS catamaran_storage catamaran_sim
   TIMEOUT 600)
+catamaran_test(NAME storage_threads_test SOURCES log/parts_test.cc DEPS catamaran_storage catamaran_sim LABELS threads)
 catamaran_test(NAME storage_test FOLDERS . compaction log DEPS catamaran_storage catamaran_sim)
