@@ -59,10 +59,9 @@ function(catamaran_precompile name level grpc)
   target_precompile_headers(${name} PRIVATE ${headers})
   # ccache must tell whether a unit's precompiled header has changed. With GCC it hashes that file, which it has cached,
   # too. clang writes the build tree's path into it, so no other clone would find a unit. There ccache takes the file
-  # beside it, whose text can be constant: clang, unlike GCC, has the headers in each unit's preprocessed text.
+  # beside it: the sum of the headers.
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-    set_target_properties(${name} PROPERTIES CXX_COMPILER_LAUNCHER "")
-    file(CONFIGURE OUTPUT CMakeFiles/${name}.dir/cmake_pch.hxx.pch.sum CONTENT ${name})
+    set_target_properties(${name} PROPERTIES CXX_COMPILER_LAUNCHER ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/sum_headers.sh)
   endif()
 endfunction()
 
