@@ -12,7 +12,7 @@
 set -euo pipefail
 
 # Processor time of a build from nothing: on a current server, and on one that is a few years old.
-readonly BUILD_MINUTES_MIN=7 BUILD_MINUTES_MAX=20
+readonly BUILD_MINUTES_MIN=8 BUILD_MINUTES_MAX=20
 readonly READY_SECONDS_MAX=30
 readonly STOP_SECONDS_MAX=30
 readonly CARS=20
