@@ -133,6 +133,23 @@ class Life:
             raise AssertionError(f"not the three founders vote: {voters}")
         self.cluster.cli("topic", "create", TOPIC, "-p", str(PARTITIONS), "-r", "3", "-c", "min.insync.replicas=2")
 
+    def kafka_clients(self):
+        """Each pod advertises its own name, and kcat writes and reads a partition that the pod leads."""
+        names = {pod.ordinal: f"{pod.name}.{pods.DOMAIN}:9092" for pod in self.cluster.pods}
+        topic = "kafka"
+        self.cluster.cli("topic", "create", topic, *(f"--assignment={ordinal}" for ordinal in names))
+        listed = json.loads(self.cluster.kcat("-L", "-J"))["brokers"]
+        if {broker["id"]: broker["name"] for broker in listed} != names:
+            raise AssertionError(f"not every pod advertises its own name: {listed}")
+        written = [f"record-{partition}" for partition in range(len(names))]
+        for partition, value in enumerate(written):
+            self.cluster.kcat("-P", "-t", topic, "-p", str(partition), stdin=value)
+        read = self.cluster.kcat("-q", "-e", "-X", "auto.offset.reset=earliest", "-G", topic, topic).split()
+        if sorted(read) != written:
+            raise AssertionError(f"kcat has read {read}")
+        # Its partitions have one replica, which the next steps would lose.
+        self.cluster.cli("topic", "delete", topic, "--yes")
+
     def rolling_restart(self, end=pods.Pod.terminate):
         """The highest ordinal first, as the controller does it, and with the checks that an operator has."""
         for pod in reversed(self.cluster.pods):
@@ -185,6 +202,7 @@ class Life:
 
     def run(self):
         self.step("three pods start together", self.first_start)
+        self.step("kcat writes and reads", self.kafka_clients)
         self.write("rolled")
         for _ in range(self.rounds):
             self.step("rolling restart", self.rolling_restart)
@@ -210,6 +228,7 @@ def main():
     parser.add_argument("--long", action="store_true")
     options = parser.parse_args()
     namespaces.isolate(needs_root=True)
+    namespaces.need_tools("kcat")
     with pods.Cluster(options.catamarand, options.catamaran, SETTINGS) as cluster:
         life = Life(cluster, *((5, pods.SPEC["minReadySeconds"]) if options.long else (1, 0)))
         try:

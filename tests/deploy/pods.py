@@ -184,6 +184,12 @@ class Cluster(brokers.Workspace):
         names = ",".join(f"{pod.name}.{DOMAIN}:7400" for pod in self.pods[:3])
         return self.client.command(self.catamaran, "--brokers", names, *words)
 
+    def kcat(self, *words: str, stdin: str = "") -> str:
+        """Begins with one pod, as a client of the service does."""
+        port = next(port["containerPort"] for port in self.container["ports"] if port["name"] == "kafka")
+        return subprocess.run(self.client.command("kcat", "-b", f"{self.pods[0].address}:{port}", *words), input=stdin,
+                              stdout=subprocess.PIPE, text=True, check=True, timeout=brokers.WAIT_SECONDS_MAX).stdout
+
     def cli(self, *words, code=0):
         done = subprocess.run(self.client_command(*words), capture_output=True, text=True, check=False, timeout=180)
         if done.returncode != code:

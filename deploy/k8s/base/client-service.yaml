@@ -10,3 +10,6 @@ spec:
     - name: client
       port: 7400
       targetPort: client
+    - name: kafka
+      port: 9092
+      targetPort: kafka

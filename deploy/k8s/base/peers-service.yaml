@@ -21,3 +21,6 @@ spec:
     - name: replication
       port: 7403
       targetPort: replication
+    - name: kafka
+      port: 9092
+      targetPort: kafka

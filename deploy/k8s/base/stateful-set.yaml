@@ -71,6 +71,7 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.labels['topology.kubernetes.io/zone']
+            # Kafka's clients get the same host, with the port of listen.kafka.
             - name: CATAMARAN_ADVERTISED_CLIENT
               value: $(POD_NAME).catamaran-peers.$(POD_NAMESPACE).svc:7400
             - name: CATAMARAN_ADVERTISED_PEER
@@ -92,6 +93,8 @@ spec:
               containerPort: 7402
             - name: replication
               containerPort: 7403
+            - name: kafka
+              containerPort: 9092
           # The probes don't depend on the quorum or on other brokers. Otherwise, Kubernetes would restart healthy brokers
           # when others fail, just when they are needed most.
           startupProbe:

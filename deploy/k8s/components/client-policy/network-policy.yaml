@@ -15,6 +15,7 @@ spec:
           namespaceSelector: {}
       ports:
         - port: client
+        - port: kafka
     - from:
         - podSelector:
             matchLabels:

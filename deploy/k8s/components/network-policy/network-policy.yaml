@@ -18,4 +18,5 @@ spec:
               app.kubernetes.io/name: catamaran
     - ports:
         - port: client
+        - port: kafka
         - port: http
