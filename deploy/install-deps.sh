@@ -23,7 +23,7 @@ readonly TEST_PACKAGES=(
   libbenchmark-dev libgmock-dev libgtest-dev
   curl iproute2 kcat procps prometheus python3-grpcio python3-yaml shellcheck
 )
-readonly PACKAGING_PACKAGES=(debootstrap lintian)
+readonly PACKAGING_PACKAGES=(debootstrap iproute2 lintian openssl python3-yaml)
 # A command, and the packages that have it. These commands are often installed in other ways.
 readonly LANGUAGES=(go:golang-go javac:default-jdk-headless mvn:maven node:nodejs npm:npm)
 # Debian's packages start their services. The tests start them themselves, so no service is left running.

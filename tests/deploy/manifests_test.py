@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""deploy/k8s, rendered and held against what Kubernetes knows (kubernetes_types.json) and what we want of it; offline.
+"""deploy/k8s, rendered and held against what we want of it. apiserver_test.py checks that Kubernetes accepts it.
 
   manifests_test.py --catamarand PATH [unittest arguments]
 
@@ -7,9 +7,7 @@ It renders with kubectl 1.27 or newer. Without one, it fetches kustomize.
 """
 
 import argparse
-import copy
 import functools
-import json
 import os
 import pathlib
 import re
@@ -17,47 +15,15 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import tomllib
 import unittest
 
 import yaml
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 K8S = ROOT / "deploy/k8s"
-TYPES = json.loads(pathlib.Path(__file__).with_name("kubernetes_types.json").read_text())
 KUSTOMIZE_MAJOR_MIN = 5
 CATAMARAND = None
-
-SCALARS = {"str": str, "int": int, "bool": bool, "datetime": str, "object": object}
-
-
-def faults(value, kind, path):
-    """What is wrong with a value of this type: unknown fields, missing ones, wrong types."""
-    if wanted := re.fullmatch(r"list\[(.*)\]", kind):
-        if not isinstance(value, list):
-            return [f"{path}: not a list"]
-        return [fault for index, each in enumerate(value) for fault in faults(each, wanted[1], f"{path}[{index}]")]
-    if wanted := re.fullmatch(r"dict\(str, (.*)\)", kind):
-        if not isinstance(value, dict):
-            return [f"{path}: not a map"]
-        return [fault for key, each in value.items() for fault in faults(each, wanted[1], f"{path}.{key}")]
-    if kind in SCALARS:
-        right = isinstance(value, SCALARS[kind]) and (kind != "int" or not isinstance(value, bool))
-        return [] if right else [f"{path}: {value!r} is no {kind}"]
-    if not isinstance(value, dict):
-        return [f"{path}: not an object"]
-    fields = TYPES[kind]["fields"]
-    found = [f"{path}.{name}: missing" for name in TYPES[kind]["required"] if name not in value]
-    for name, each in value.items():
-        found += faults(each, fields[name], f"{path}.{name}") if name in fields else [f"{path}.{name}: unknown field"]
-    return found
-
-
-def faults_of(document):
-    kind = document.get("kind", "")
-    known = kind if kind in TYPES else f"V1{kind}"
-    if known not in TYPES:
-        return [f"{kind}: unknown kind"]
-    return faults(document, known, f"{kind} {document['metadata']['name']}")
 
 
 @functools.cache
@@ -75,6 +41,20 @@ def render(folder):
     if rendered.returncode != 0:
         raise AssertionError(f"{folder}: {rendered.stderr}")
     return list(yaml.safe_load_all(rendered.stdout))
+
+
+def render_overlays() -> dict[str, list[dict]]:
+    overlays = {folder.name: render(folder) for folder in sorted((K8S / "overlays").iterdir())}
+    # Production with all components, as an operator would switch them on.
+    with tempfile.TemporaryDirectory(prefix="catamaran-k8s.") as copied:
+        shutil.copytree(K8S, pathlib.Path(copied, "k8s"))
+        production = pathlib.Path(copied, "k8s/overlays/production/kustomization.yaml")
+        text = production.read_text()
+        for component in (K8S / "components").iterdir():
+            assert f"- ../../components/{component.name}\n" in text, f"production doesn't offer {component.name}"
+        production.write_text(re.sub(r"# (- \.\./\.\./components/)", r"\1", text))
+        overlays["production with components"] = render(production.parent)
+    return overlays
 
 
 def one(documents, kind, name="catamaran"):
@@ -101,30 +81,7 @@ class ManifestsTest(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.overlays = {folder.name: render(folder) for folder in sorted((K8S / "overlays").iterdir())}
-        # Production with all components, as an operator would switch them on.
-        with tempfile.TemporaryDirectory(prefix="catamaran-k8s.") as copied:
-            shutil.copytree(K8S, pathlib.Path(copied, "k8s"))
-            production = pathlib.Path(copied, "k8s/overlays/production/kustomization.yaml")
-            text = production.read_text()
-            production.write_text(re.sub(r"# (- \.\./\.\./components/)", r"\1", text))
-            cls.overlays["production with components"] = render(production.parent)
-
-    @in_each_overlay
-    def test_kubernetes_knows_every_field(self, documents):
-        self.assertEqual([fault for document in documents for fault in faults_of(document)], [])
-
-    def test_a_typing_mistake_is_found(self):
-        good = one(self.overlays["production"], "StatefulSet")
-        for change, fault in (
-                (lambda spec: spec.update(replica=3), "spec.replica: unknown field"),
-                (lambda spec: spec.update(replicas="3"), "spec.replicas: '3' is no int"),
-                (lambda spec: spec.pop("selector"), "spec.selector: missing"),
-                (lambda spec: spec["template"]["spec"]["containers"][0].update(livenesProbe={}),
-                 "spec.template.spec.containers[0].livenesProbe: unknown field")):
-            bad = copy.deepcopy(good)
-            change(bad["spec"])
-            self.assertEqual(faults_of(bad), [f"StatefulSet catamaran.{fault}"])
+        cls.overlays = render_overlays()
 
     def test_sizes_and_components(self):
         replicas = {name: one(documents, "StatefulSet")["spec"]["replicas"]
@@ -139,7 +96,19 @@ class ManifestsTest(unittest.TestCase):
             brokers = {"matchLabels": {"app.kubernetes.io/name": "catamaran"}}
             self.assertEqual(rules[0]["from"], [{"podSelector": brokers}])
             others = [port["port"] for rule in rules[1:] for port in rule["ports"]]
-            self.assertEqual(sorted(others), ["client", "http"], name)
+            self.assertEqual(sorted(others), ["client", "http", "kafka"], name)
+            clients = next(rule for rule in rules[1:] if {"port": "client"} in rule["ports"])
+            self.assertIn({"port": "kafka"}, clients["ports"], name)
+
+    @in_each_overlay
+    def test_each_listener_has_a_named_port_in_its_services(self, documents):
+        listen = tomllib.loads(one(documents, "ConfigMap")["data"]["broker.toml"])["listen"]
+        ports = {name: int(address.removeprefix("0.0.0.0:")) for name, address in listen.items()}
+        container = one(documents, "StatefulSet")["spec"]["template"]["spec"]["containers"][0]
+        self.assertEqual({port["name"]: port["containerPort"] for port in container["ports"]}, ports)
+        services = {each["metadata"]["name"]: {port["targetPort"]: port["port"] for port in each["spec"]["ports"]}
+                    for each in documents if each["kind"] == "Service"}
+        self.assertEqual(services, {"catamaran": {"client": 7400, "kafka": 9092}, "catamaran-peers": ports})
 
     @in_each_overlay
     def test_selectors_find_the_pods(self, documents):
@@ -180,10 +149,6 @@ class ManifestsTest(unittest.TestCase):
             "startupProbe": "/startupz", "livenessProbe": "/livez", "readinessProbe": "/readyz"})
         ports = {port["name"] for port in container["ports"]}
         self.assertLessEqual({probe["port"] for probe in probes.values()}, ports)
-        for service in ("catamaran", "catamaran-peers"):
-            spec = next(each["spec"] for each in documents
-                        if each["kind"] == "Service" and each["metadata"]["name"] == service)
-            self.assertLessEqual({port["targetPort"] for port in spec["ports"]}, ports)
 
     @in_each_overlay
     def test_brokers_find_each_other_before_they_are_ready(self, documents):

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs the project in every way that docs/install.md names, outside of the checkout, and uses it with real brokers.
 #
-#   tests/packages/run.sh BUILD [WAY]...     ways: cmake fetch debian python go java node; default: all
+#   tests/packages/run.sh BUILD [WAY]...     ways: cmake fetch debian kubernetes python go java node; default: all
 #
 # deploy/install-deps.sh packages installs the tools. tests/client/libraries.sh has the libraries' own tests.
 set -euo pipefail
@@ -10,13 +10,18 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 [[ $# -ge 1 ]] || { sed -n '2,/^set /{/^#/s/^# \{0,1\}//p}' "${BASH_SOURCE[0]}" >&2; exit 2; }
 build=$(realpath "$1")
 shift
-[[ $# -gt 0 ]] || set -- cmake fetch debian python go java node
+[[ $# -gt 0 ]] || set -- cmake fetch debian kubernetes python go java node
 
 say() { printf '== packages: %s\n' "$*"; }
 
 way_cmake() { tests/packages/client_test.sh "$build" installed; }
 way_fetch() { tests/packages/client_test.sh "$build" fetched; }
 way_debian() { tests/packages/debian_test.sh "$build"; }
+
+way_kubernetes() {
+  tests/deploy/fetch.sh
+  PATH=$PWD/build/kubernetes/programs/bin:$PATH /usr/bin/python3 tests/deploy/apiserver_test.py
+}
 
 way_python() {
   # New environments get the versions that the other tests use.
