@@ -17,3 +17,4 @@ catamaran_library(
   COLD driver/admin.cc driver/admin_brokers.cc driver/admin_configs.cc driver/admin_groups.cc driver/admin_partitions.cc
        rpc/admin_convert.cc rpc/cluster_convert.cc
   DEPS catamaran_client_core catamaran_proto)
+target_compile_features(catamaran_client INTERFACE cxx_std_20)

@@ -13,10 +13,13 @@ set(CPACK_DEB_COMPONENT_INSTALL ON)
 # What the files are moved to for Debian, with changelog, copyright and man pages.
 set(CPACK_PRE_BUILD_SCRIPTS ${PROJECT_SOURCE_DIR}/cmake/stage_debian.cmake)
 set(CPACK_CATAMARAN_SOURCE ${PROJECT_SOURCE_DIR})
-# The libraries that are part of the programs (CatamaranStatic.cmake), as Debian's packages.
+# The libraries that are part of the programs, as Debian's packages: those that have only headers, and the archives of
+# CatamaranStatic.cmake. tests/deploy/image_test.py compares them with what the compiler and the linker have read.
+set(CPACK_CATAMARAN_CLI_CONTAINS libcli11-dev nlohmann-json3-dev)
+set(CPACK_CATAMARAN_BROKER_CONTAINS libasio-dev libtomlplusplus-dev)
 if(CATAMARAN_STATIC)
-  set(CPACK_CATAMARAN_CLI_CONTAINS libabsl-dev libgrpc-dev libprotobuf-dev)
-  set(CPACK_CATAMARAN_BROKER_CONTAINS ${CPACK_CATAMARAN_CLI_CONTAINS} libjemalloc-dev librocksdb-dev)
+  list(APPEND CPACK_CATAMARAN_CLI_CONTAINS libabsl-dev libgrpc-dev libprotobuf-dev)
+  list(APPEND CPACK_CATAMARAN_BROKER_CONTAINS libabsl-dev libgrpc-dev libprotobuf-dev libjemalloc-dev librocksdb-dev)
 endif()
 # Nothing but the components' own targets is built.
 set(CMAKE_SKIP_INSTALL_ALL_DEPENDENCY ON)
@@ -42,13 +45,14 @@ set(CPACK_DEBIAN_BROKER_PACKAGE_CONTROL_EXTRA
     ${PROJECT_SOURCE_DIR}/deploy/debian/broker/postrm ${PROJECT_SOURCE_DIR}/deploy/debian/broker/prerm)
 set(CPACK_COMPONENT_BROKER_DESCRIPTION "broker of Catamaran, a distributed log
 Brokers replicate partitions of records, and elect their leaders themselves.
-Clients write and read over gRPC.")
+Clients write and read over gRPC or Kafka's protocol.")
 
 set(CPACK_DEBIAN_DEV_PACKAGE_NAME libcatamaran-dev)
 set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_DEV_PACKAGE_DEPENDS
     "libabsl-dev, libgrpc++-dev, libprotobuf-dev, liblz4-dev, libsnappy-dev, libzstd-dev, protobuf-compiler,"
-    "zlib1g-dev")
+    # gRPC's CMake package fails without these plugins.
+    "protobuf-compiler-grpc, zlib1g-dev")
 list(JOIN CPACK_DEBIAN_DEV_PACKAGE_DEPENDS " " CPACK_DEBIAN_DEV_PACKAGE_DEPENDS)
 set(CPACK_COMPONENT_DEV_DESCRIPTION "C++ client library of Catamaran, a distributed log
 Producer, consumers and an administration client, with a CMake package

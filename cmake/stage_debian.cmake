@@ -60,6 +60,17 @@ foreach(component IN LISTS CPACK_COMPONENTS_ALL)
     file(COPY_FILE /usr/share/doc/${library}/copyright ${documents}/copyright.${library})
     file(APPEND ${documents}/copyright "\nThe program contains ${library} ${version}. See copyright.${library}.\n")
   endforeach()
+  if(CPACK_CATAMARAN_${upper}_CONTAINS)
+    execute_process(COMMAND dpkg-query --show "--showformat=\${source:Package} (= \${source:Version}), "
+                            ${CPACK_CATAMARAN_${upper}_CONTAINS}
+                    OUTPUT_VARIABLE sources COMMAND_ERROR_IS_FATAL ANY)
+    string(REGEX REPLACE ", $" "" sources "${sources}")
+    # CPack has no variable for this field, and writes the value of another one as it is.
+    set(CPACK_DEBIAN_${upper}_PACKAGE_SOURCE "catamaran\nStatic-Built-Using: ${sources}")
+    file(WRITE ${CPACK_TEMPORARY_DIRECTORY}/${component}/usr/share/lintian/overrides/${package}
+         "# Debian 12's dpkg knows this field, but its lintian doesn't.\n"
+         "${package}: unknown-field Static-Built-Using\n")
+  endif()
   file(WRITE ${documents}/changelog.Debian
        "catamaran (${CPACK_PACKAGE_VERSION}) unstable; urgency=medium\n\n"
        "  * CHANGELOG.md in the source has the changes.\n\n"

@@ -1,8 +1,8 @@
 # An image with only the broker and the command line. It has no shell, no package manager and no root user.
 #
 #   docker build -f deploy/Dockerfile -t catamaran .
-#   docker run --stop-timeout=120 -p 7400:7400 -e CATAMARAN_ADVERTISED_CLIENT=localhost:7400 -v catamaran:/var/lib/catamaran catamaran
 #
+# docs/install.md says how to run it.
 # tests/deploy/image_build.sh runs the same steps where there is no container engine.
 FROM debian:12-slim AS build
 WORKDIR /src
@@ -22,13 +22,13 @@ COPY --from=build /image /
 USER 65532:65532
 WORKDIR /var/lib/catamaran
 VOLUME /var/lib/catamaran
-EXPOSE 7400 7401 7402 7403
+EXPOSE 7400 7401 7402 7403 9092
 # You can mount your own file there. Environment variables such as CATAMARAN_NODE_ID take precedence over it.
 ENV CATAMARAN_CONFIG=/etc/catamaran/broker.toml
 # The check asks only this broker. Missing other brokers or a long recovery don't make it unhealthy.
 HEALTHCHECK --start-period=60s --interval=10s --timeout=10s \
   CMD ["/usr/bin/catamaran", "--brokers=127.0.0.1:7400", "--timeout=5s", "-q", "quorum", "status", "--stale"]
 # The broker handles SIGTERM as PID 1 and has no child processes. A clean stop can take longer than the 10 s that
-# `docker stop` waits by default, so use --stop-timeout as above.
+# `docker stop` waits by default, so use `docker run --stop-timeout=120`.
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["/usr/bin/catamarand"]

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Creates the root of the container image: the programs of the Debian packages, their libraries, licenses and a user.
+# Creates the root of the container image: the programs of the Debian packages, their libraries, and a user.
+# For scanners, it has dpkg's record and the copyright file of every package whose code is in it.
 #
 #   deploy/stage-image.sh PACKAGES ROOT     from the packages in the folder PACKAGES into the new folder ROOT
 set -euo pipefail
@@ -13,23 +14,45 @@ if [[ $# -ne 2 || -e $2 ]]; then
 fi
 packages=$1
 root=$2
+# Where scanners look in an image without dpkg: one file for each package.
+records=$root/var/lib/dpkg/status.d
+
+# record PACKAGE: copies what this machine knows about one of its packages.
+record() {
+  local name=${1%:*}
+  dpkg-query --status "$1" >"$records/$name"
+  dpkg-query --control-show "$1" md5sums >"$records/$name.md5sums"
+  install -D -m 644 "/usr/share/doc/$name/copyright" "$root/usr/share/doc/$name/copyright"
+}
 
 # copy_libraries PROGRAM: copies its libraries and the loader, under the names that the program uses.
 copy_libraries() {
-  local library
+  local library file owner
   while read -r library; do
-    install -D -m 755 "$(realpath "$library")" "$root$library"
+    file=$(realpath "$library")
+    install -D -m 755 "$file" "$root$library"
+    # dpkg knows some files of /usr/lib as files of /lib.
+    owner=$(dpkg-query --search "*${file#/usr}")
+    record "${owner%%: *}"
   done < <(ldd "$1" | grep -o '/[^ ]*')
 }
 
-mkdir -p "$root"
+mkdir -p "$records"
 for program in catamarand catamaran; do
   package=catamaran
   [[ $program == catamaran ]] || package=catamaran-broker
   dpkg-deb --fsys-tarfile "$packages/$package"_*.deb |
     tar -x -C "$root" --wildcards "./usr/bin/$program" "./usr/share/doc/$package/copyright*"
+  { dpkg-deb --field "$packages/$package"_*.deb && echo 'Status: install ok installed'; } >"$records/$package"
   copy_libraries "$root/usr/bin/$program"
+  # The libraries inside the program get records, too, because not every scanner reads Static-Built-Using.
+  for copyright in "$root/usr/share/doc/$package"/copyright.*; do
+    record "${copyright##*/copyright.}"
+  done
 done
+# The release of Debian, whose advisories apply, and the licenses to which the copyright files refer.
+cp --parents --recursive --dereference /etc/os-release /etc/debian_version /usr/share/common-licenses "$root"
+record base-files
 install -D -m 644 deploy/k8s/base/broker.toml "$root/etc/catamaran/broker.toml"
 printf 'root:x:0:0:root:/:/sbin/nologin\ncatamaran:x:%d:%d:catamaran:/var/lib/catamaran:/sbin/nologin\n' \
   "$USER_ID" "$USER_ID" >"$root/etc/passwd"

@@ -42,24 +42,27 @@ case $way in
   installed)
     cmake --install "$build" --component dev --prefix "$work/first" >/dev/null
     mv first moved
-    cmake -S "$source/tests/packages/cmake_client" -B cmake -DCMAKE_PREFIX_PATH="$work/moved" >/dev/null
+    "$source/tests/packages/project.sh" find_package project
+    cmake -S project -B cmake -DCMAKE_PREFIX_PATH="$work/moved" >/dev/null
     cmake --build cmake >/dev/null
-    greet cmake/greetings
+    greet cmake/my_program
     PKG_CONFIG_PATH=$(dirname "$(find "$work/moved" -name catamaran-client.pc)")
     export PKG_CONFIG_PATH
     # shellcheck disable=SC2046
-    c++ "$source/tests/packages/cmake_client/main.cc" -o by-pkg-config $(pkg-config --cflags --libs catamaran-client)
+    c++ project/main.cc -o by-pkg-config $(pkg-config --cflags --libs catamaran-client)
     greet ./by-pkg-config
     ;;
   fetched)
-    cmake -S "$source/tests/packages/cmake_client" -B cmake -DCATAMARAN_GIT="file://$source" \
-      -DCATAMARAN_COMMIT="$(git -C "$source" rev-parse HEAD)" >/dev/null
+    "$source/tests/packages/project.sh" FetchContent project
+    sed -i "s|/path/to/catamaran GIT_TAG main|$source GIT_TAG $(git -C "$source" rev-parse HEAD)|" \
+      project/CMakeLists.txt
+    cmake -S project -B cmake >/dev/null
     cmake --build cmake --parallel
     if find cmake/_deps/catamaran-build -name '*rocksdb*' -o -name 'catamarand*' -o -name '*internal*.a' | grep .; then
       echo 'it brings parts of the broker' >&2
       exit 1
     fi
-    greet cmake/greetings
+    greet cmake/my_program
     ;;
   *)
     echo "unknown way '$way'" >&2

@@ -64,14 +64,16 @@ fi
 cp /etc/resolv.conf "$tree/etc/resolv.conf"
 printf '127.0.0.1 localhost\n' >"$tree/etc/hosts"  # Debian's installer writes it
 mountpoint -q "$tree/proc" || mount -t proc proc "$tree/proc"
-inside dpkg --purge catamaran catamaran-broker >/dev/null 2>&1
+rm -rf "$tree/run/systemd" "$tree/usr/sbin/policy-rc.d" "$tree/tmp/project"
+inside dpkg --purge catamaran catamaran-broker libcatamaran-dev >/dev/null 2>&1
 rm -rf "$tree/var/lib/catamaran" "$tree/tmp/dev"
 inside apt-get update -qq
 
 say "an older version, and its first record"
 pack 0.0.1
 install_packages install.log
-grep -q 'systemctl enable --now catamaran' "$folder/install.log" || fail "the installation doesn't say how to start"
+grep -q 'systemctl enable --now --no-block catamaran' "$folder/install.log" ||
+  fail "the installation doesn't say how to start"
 
 # As the service does.
 run_broker() {
@@ -93,13 +95,35 @@ inside catamaran -q produce kept --value 'before the upgrade'
 stop_broker
 sed -i 's/^#connections = .*/connections = 123/' "$tree/etc/catamaran/broker.toml"
 
-say "the upgrade keeps records and the edited configuration"
+# From here on, the tree seems to run systemd, and every call of systemctl fails.
+mkdir -p "$tree/run/systemd/system"
+printf '#!/bin/sh\necho "$*" >>/run/systemd/calls\nexit 1\n' >"$tree/usr/bin/systemctl"
+chmod +x "$tree/usr/bin/systemctl"
+
+# expect_call ARGUMENTS: the only call of systemctl since the last look, besides daemon-reload.
+expect_call() {
+  local calls
+  calls=$(sed /daemon-reload/d "$tree/run/systemd/calls")
+  rm "$tree/run/systemd/calls"
+  [[ $calls == "$1" ]] || fail "systemctl was called with '$calls' instead of '$1'"
+}
+
+say "the upgrade keeps records and the edited configuration, and doesn't wait for the broker"
 pack "$version"
 install_packages upgrade.log
+expect_call 'try-restart --no-block catamaran.service'
+grep -q "the broker wasn't restarted" "$folder/upgrade.log" || fail "the upgrade doesn't report the failed restart"
 grep -q '^connections = 123$' "$tree/etc/catamaran/broker.toml" || fail "the edited configuration is gone"
 run_broker
 [[ $(inside catamaran consume kept --offset start:end) == 'before the upgrade' ]] || fail "the record is gone"
 stop_broker
+
+say "the administrator's policy can forbid the restart"
+printf '#!/bin/sh\nexit 101\n' >"$tree/usr/sbin/policy-rc.d"
+chmod +x "$tree/usr/sbin/policy-rc.d"
+inside dpkg-reconfigure catamaran-broker 2>/dev/null
+expect_call ''
+rm "$tree/usr/sbin/policy-rc.d"
 
 say "a cluster for development"
 # shellcheck disable=SC2016
@@ -119,12 +143,21 @@ for file in usr/share/man/man1/catamaran.1.gz usr/share/man/man8/catamarand.8.gz
 done
 
 say "removal keeps configuration and records, purge only the records"
-inside apt-get remove -qq -y catamaran-broker >/dev/null 2>&1
+inside apt-get remove -qq -y catamaran-broker >/dev/null 2>&1 || fail "the removal fails"
+expect_call 'stop catamaran.service'
 [[ -s $tree/etc/catamaran/broker.toml ]] || fail "the removal removes the configuration"
-inside apt-get purge -qq -y catamaran-broker >"$folder/purge.log" 2>&1
+inside apt-get purge -qq -y catamaran-broker >"$folder/purge.log" 2>&1 || fail "the purge fails"
 [[ ! -e $tree/etc/catamaran ]] || fail "the purge leaves the configuration"
 [[ -d $tree/var/lib/catamaran/catamaran-data ]] || fail "the purge removes the records"
 grep -q 'records in /var/lib/catamaran are kept' "$folder/purge.log" || fail "the purge doesn't say what it keeps"
+rm -r "$tree/run/systemd" "$tree/usr/bin/systemctl"
+
+say "libcatamaran-dev brings all that the CMake lines of docs/install.md need"
+inside apt-get install -qq -y --no-install-recommends cmake g++ make \
+  "/packages/$(basename "$tree"/packages/libcatamaran-dev_*.deb)" >"$folder/dev.log" 2>&1 ||
+  { cat "$folder/dev.log" >&2; fail "libcatamaran-dev can't be installed"; }
+tests/packages/project.sh find_package "$tree/tmp/project"
+inside env -C /tmp/project sh -c 'cmake -B build && cmake --build build' >/dev/null || fail "the program can't be built"
 
 say "lintian"
 lintian --allow-root --fail-on error,warning --tag-display-limit 0 "$packages"/*.deb
