@@ -1,0 +1,128 @@
+"""Shows whether overload stays with the producers that cause it.
+
+50 producers saturate three brokers, half of them on each port. Meanwhile three Kafka consumers with default settings
+share the topic, and `catamaran topic list` runs once a second. The exit code is 1 if the group rebalances, or if a
+`topic list` fails or takes more than a second.
+
+Needs about 5 GiB of memory and 10 GiB in $TMPDIR. Run `tests/kafka/fetch.sh python` first, and then this file with
+build/kafka/venv/bin/python.
+"""
+
+import argparse
+import dataclasses
+import pathlib
+import re
+import shutil
+import statistics
+import sys
+import time
+
+sys.path.extend(str(pathlib.Path(__file__).resolve().parents[2] / folder) for folder in ("harness", "kafka"))
+import brokers
+import harness
+import programs
+
+KAFKA_CLIENT = pathlib.Path(__file__).with_name("kafka_client.py")
+TOPIC = "load"
+PARTITIONS = 24
+PRODUCERS_PER_PORT = 25  # each buffers 32 MiB, so that those of one port can fill limits.inflight_bytes of all brokers
+CONSUMERS = 3
+RECORD_BYTES = 64 << 10
+LIST_SECONDS_MAX = 1.0
+MIB = 1 << 20
+# The logs take 3 GiB, and what arrives between two checks of retention.
+TOPIC_SETTINGS = (f"--config=retention.bytes={32 * MIB}", f"--config=segment.bytes={8 * MIB}")
+FREE_BYTES_AT_START_MIN = 10 << 30
+FREE_BYTES_MIN = 2 << 30
+
+
+@dataclasses.dataclass
+class Samples:
+    list_seconds: list[float] = dataclasses.field(default_factory=list)
+    failed_lists: int = 0
+    inflight_bytes: list[list[float]] = dataclasses.field(default_factory=list)  # of each broker
+    restarted_producers: int = 0
+
+
+def metric(cluster: brokers.Cluster, name: str) -> list[float]:
+    """The value on each broker."""
+    return [float(re.findall(rf"(?m)^catamaran_{name} (\S+)$", broker.get("/metrics")[1])[0])
+            for broker in cluster.brokers]
+
+
+def check_space(cluster: brokers.Cluster, bytes_min: int) -> None:
+    if shutil.disk_usage(cluster.directory).free < bytes_min:
+        sys.exit(f"{cluster.directory} has less than {bytes_min >> 30} GiB free. Set TMPDIR to a larger file system.")
+
+
+def start(cluster: harness.Cluster, role: str) -> harness.Process:
+    command = [sys.executable, KAFKA_CLIENT, role, cluster.bootstrap, TOPIC, RECORD_BYTES]
+    if role == "grpc":
+        command = [brokers.CATAMARAN, "--brokers", cluster.addresses, "bench", "produce", TOPIC,
+                   "--records", 10**9, "--size", RECORD_BYTES]
+    process = harness.Process(cluster.directory, role, command)
+    cluster.callback(process.kill)
+    return process
+
+
+def watch(cluster: harness.Cluster, producers: list[harness.Process], seconds: float) -> Samples:
+    samples = Samples()
+    end = time.monotonic() + seconds
+    while (started := time.monotonic()) < end:
+        samples.failed_lists += brokers.run(cluster.addresses, "topic", "list").returncode != 0
+        samples.list_seconds.append(time.monotonic() - started)
+        samples.inflight_bytes.append(metric(cluster, "rpc_inflight_bytes"))
+        check_space(cluster, FREE_BYTES_MIN)
+        for index, producer in enumerate(producers):
+            if producer.popen.poll() is not None:  # the load must not fall
+                print(f"A producer ended: {producer.tail()}", file=sys.stderr)
+                producers[index] = start(cluster, producer.name)
+                samples.restarted_producers += 1
+        time.sleep(max(0, started + 1 - time.monotonic()))
+    return samples
+
+
+def measure(cluster: harness.Cluster, seconds: float) -> bool:
+    """Prints the figures, and returns whether they are good."""
+    check_space(cluster, FREE_BYTES_AT_START_MIN)
+    cluster.run("topic", "create", TOPIC, "--partitions", PARTITIONS, *TOPIC_SETTINGS)
+    members = [start(cluster, "consume") for _ in range(CONSUMERS)]
+    members[0].wait_for("even shares", lambda: programs.share_evenly(members, PARTITIONS))
+    settled = [len(member.lines()) for member in members]
+
+    started = time.monotonic()
+    producers = [start(cluster, role) for _ in range(PRODUCERS_PER_PORT) for role in ("grpc", "produce")]
+    samples = watch(cluster, producers, seconds)
+    written, read = (sum(metric(cluster, f"{name}_bytes_total")) / MIB / (time.monotonic() - started)
+                     for name in ("produce", "fetch"))
+    events = [member.lines()[known:] for member, known in zip(members, settled, strict=True)]
+
+    rebalances = max(lines.count("revoked") for lines in events)
+    commits = [line.split()[1:] for lines in events for line in lines if line.startswith("commit ")]
+    slowest_commit = max((float(took) for took, _ in commits), default=float("nan"))
+    peaks = ", ".join(f"{max(each) / MIB:.0f}" for each in zip(*samples.inflight_bytes, strict=True))
+    print(f"rebalances       {rebalances}\n"
+          f"topic list       median {statistics.median(samples.list_seconds):.2f} s, slowest "
+          f"{max(samples.list_seconds):.2f} s, {samples.failed_lists} of {len(samples.list_seconds)} failed\n"
+          f"commits          slowest {slowest_commit:.2f} s, "
+          f"{sum(outcome != 'ok' for _, outcome in commits)} of {len(commits)} failed\n"
+          f"throughput       {written:.0f} MiB/s written, {read:.0f} MiB/s read\n"
+          f"bytes in flight  at most {peaks} MiB, sampled after each topic list\n"
+          f"producers        {samples.restarted_producers} ended and were restarted")
+    return rebalances == 0 and samples.failed_lists == 0 and max(samples.list_seconds) <= LIST_SECONDS_MAX
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--build", type=pathlib.Path, default=harness.options.build, help="build tree: build/release")
+    parser.add_argument("--seconds", type=int, default=300, help="duration of the load: 300")
+    options = parser.parse_args(namespace=harness.options)
+    if options.seconds < 1:
+        parser.error("--seconds must be at least 1")
+    with harness.Cluster(3) as cluster:
+        is_good = measure(cluster, options.seconds)
+    sys.exit(0 if is_good else 1)
+
+
+if __name__ == "__main__":
+    main()
