@@ -32,7 +32,7 @@ ALL_RECORDS = [text(offset, *record) for offset, record in enumerate(sum(map(rec
 class Cases:
     BROKERS = 3
     DRIVER = ()  # the arguments of programs.driver
-    ADMINISTERS = True
+    LACKS = ()  # commands that the library has no call for
 
     @classmethod
     def setUpClass(cls):
@@ -105,7 +105,7 @@ class Cases:
         self.witness.write(self.topic, [{"value": "v", "timestamp": START_MS + 10 * n} for n in range(20)])
         self.assertEqual([self.number("offset", self.topic, when) for when in (EARLIEST, START_MS + 65, LATEST)],
                          [0, 7, 20])
-        if self.ADMINISTERS:
+        if "delete_records" not in self.LACKS:
             self.ask("delete_records", self.topic, 12)
             self.assertEqual(self.number("offset", self.topic, EARLIEST), 12)
 
@@ -150,10 +150,11 @@ class Cases:
         if self.is_catamaran:
             (described,) = self.cluster.ask("group", "describe", self.group)["groups"]
             self.assertEqual([len(member["owned"]) for member in described["members"]], [2, 2])
-        if self.ADMINISTERS:
+        if "groups" not in self.LACKS:
             self.assertIn(self.group, self.ask("groups"))
             self.assertEqual(self.number("members", self.group), 2)
             self.assertEqual(self.ask("committed", self.group), ["20"] * PARTITIONS)
+        if "delete_group" not in self.LACKS:
             self.assertRegex(self.refusal("delete_group", self.group), "(?i)no[nt].?empty")
 
         first.finish()
@@ -164,14 +165,14 @@ class Cases:
         if self.is_catamaran:
             self.cluster.run("produce", self.topic, "--value", "next", "--partition", 0)
             self.assertEqual(self.cluster.run("consume", self.topic, "--group", self.group, "--num", 1), "next\n")
-        if self.ADMINISTERS:
+        if "delete_group" not in self.LACKS:
             self.ask("delete_group", self.group)
             self.assertNotIn(self.group, self.ask("groups"))
 
 
 class Kcat(Cases, harness.ClusterTest):
     DRIVER = ("python", "kcat")
-    ADMINISTERS = False
+    LACKS = ("delete_records", "groups", "delete_group")
     test_administers_topics = unittest.skip("kcat can't change topics")(Cases.test_administers_topics)
 
     def assert_own_records(self, records):
@@ -194,6 +195,11 @@ class KafkaPython(Cases, harness.ClusterTest):
     DRIVER = ("python", "kafka_python")
 
 
+class AioKafka(Cases, harness.ClusterTest):
+    DRIVER = ("python", "aiokafka")
+    LACKS = ("delete_group",)
+
+
 class Java(Cases, harness.ClusterTest):
     DRIVER = ("java", "streams")
 
@@ -212,6 +218,11 @@ class FranzGo(Cases, harness.ClusterTest):
 
 class Sarama(Cases, harness.ClusterTest):
     DRIVER = ("go", "sarama")
+
+
+class KafkaGo(Cases, harness.ClusterTest):
+    DRIVER = ("go", "kafka-go")
+    LACKS = ("delete_records",)
 
 
 class KafkaJs(Cases, harness.ClusterTest):

@@ -21,6 +21,9 @@ class Driver:
     def __init__(self, _protocol, bootstrap):
         self.settings = {"bootstrap.servers": bootstrap}
         self.admin = admin.AdminClient(self.settings)
+        self.consumer = client.Consumer({**self.settings, "group.id": "unused", "enable.auto.commit": False,
+                                         "check.crcs": True, "fetch.wait.max.ms": serve.FETCH_WAIT_MS})
+        self.producers = {}
 
     def produce(self, topic, codec, *records):
         producer = client.Producer({**self.settings, "compression.type": codec, "enable.idempotence": True,
@@ -32,13 +35,19 @@ class Driver:
         producer.flush()
         return [checked(message).offset() for message in reports]
 
+    def send(self, topic, name, value):
+        if name not in self.producers:
+            self.producers[name] = client.Producer({**self.settings, "enable.idempotence": True})
+        reports = []
+        self.producers[name].produce(topic, value, on_delivery=lambda _, message: reports.append(message))
+        self.producers[name].flush()
+        checked(*reports)
+
     def consume(self, topic, offset, count):
-        consumer = client.Consumer({**self.settings, "group.id": "unused", "enable.auto.commit": False,
-                                    "check.crcs": True})
-        consumer.assign([client.TopicPartition(topic, 0, int(offset))])
+        self.consumer.assign([client.TopicPartition(topic, 0, int(offset))])
         records = [serve.show(each.offset(), each.timestamp()[1], each.key(), each.value(), each.headers())
-                   for each in map(checked, consumer.consume(int(count)))]
-        consumer.close()
+                   for each in map(checked, self.consumer.consume(int(count)))]
+        self.consumer.unassign()
         return records
 
     def offset(self, topic, time):

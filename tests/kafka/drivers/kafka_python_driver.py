@@ -17,6 +17,7 @@ class Driver:
     def __init__(self, _variant, bootstrap):
         self.servers = bootstrap.split(",")
         self.admin = kafka.KafkaAdminClient(bootstrap_servers=self.servers)
+        self.consumer = kafka.KafkaConsumer(bootstrap_servers=self.servers, fetch_max_wait_ms=serve.FETCH_WAIT_MS)
 
     def produce(self, topic, codec, *records):
         producer = kafka.KafkaProducer(bootstrap_servers=self.servers, linger_ms=100,
@@ -28,14 +29,11 @@ class Driver:
         return offsets
 
     def consume(self, topic, offset, count):
-        consumer = kafka.KafkaConsumer(bootstrap_servers=self.servers)
         partition = kafka.TopicPartition(topic, 0)
-        consumer.assign([partition])
-        consumer.seek(partition, int(offset))
-        records = [serve.show(each.offset, each.timestamp, each.key, each.value, each.headers)
-                   for each in itertools.islice(consumer, int(count))]
-        consumer.close()
-        return records
+        self.consumer.assign([partition])
+        self.consumer.seek(partition, int(offset))
+        return [serve.show(each.offset, each.timestamp, each.key, each.value, each.headers)
+                for each in itertools.islice(self.consumer, int(count))]
 
     def offset(self, topic, time):
         partition = kafka.TopicPartition(topic, 0)

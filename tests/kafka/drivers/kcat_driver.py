@@ -30,8 +30,8 @@ class Driver:
 
     def consume(self, topic, offset, count):
         done = self.kcat("-C", "-t", topic, "-p0", "-o", offset, "-c", count, "-Xcheck.crcs=true", "-Z",
-                         "-f", r"%o,%T,%k,%s,%h\n")
-        return done.stdout.replace("NULL", "-").replace(",h=", ",").split()
+                         f"-Xfetch.wait.max.ms={serve.FETCH_WAIT_MS}", "-f", r"%o,%T,%k,%s,%h\n")
+        return re.sub(r",h=([^,\n]*).*", r",\1", done.stdout).replace("NULL", "-").split()
 
     def offset(self, topic, time):
         return self.kcat("-Q", "-t", f"{topic}:0:{time}").stdout.split()[-1:]

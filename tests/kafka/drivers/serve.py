@@ -3,6 +3,8 @@
 import select
 import sys
 
+FETCH_WAIT_MS = 10
+
 
 def say(*words):
     print(*words, flush=True)

@@ -16,6 +16,8 @@ public final class Driver {
   private static final Duration POLL = Duration.ofMillis(100);
   private static String protocol;
   private static String bootstrap;
+  private static Consumer<String, String> reader;
+  private static final Map<String, Producer<String, String>> producers = new HashMap<>();
 
   public static void main(String[] arguments) {
     protocol = arguments[0];
@@ -48,6 +50,9 @@ public final class Driver {
     var resource = new ConfigResource(ConfigResource.Type.TOPIC, name);
     return switch (words[0]) {
       case "produce" -> produce(name, words[2], Arrays.copyOfRange(words, 3, words.length));
+      case "send" -> done(producers.computeIfAbsent(words[2], unused ->
+          new KafkaProducer<>(Map.of("bootstrap.servers", bootstrap), new StringSerializer(), new StringSerializer()))
+          .send(new ProducerRecord<>(name, words[3])));
       case "consume" -> consume(partition, Long.parseLong(words[2]), Integer.parseInt(words[3]));
       case "offset" -> List.of(admin.listOffsets(Map.of(partition, OffsetSpec.forTimestamp(Long.parseLong(words[2]))))
           .partitionResult(partition).get().offset());
@@ -74,7 +79,7 @@ public final class Driver {
     };
   }
 
-  private static List<?> done(Future<Void> change) throws Exception {
+  private static List<?> done(Future<?> change) throws Exception {
     change.get();
     return List.of();
   }
@@ -104,14 +109,13 @@ public final class Driver {
 
   private static List<String> consume(TopicPartition partition, long offset, int count) {
     var records = new ArrayList<String>();
-    try (var consumer = consumer(Map.of())) {
-      consumer.assign(List.of(partition));
-      consumer.seek(partition, offset);
-      while (records.size() < count) {
-        for (var r : consumer.poll(POLL)) {
-          records.add(r.offset() + "," + r.timestamp() + "," + Objects.toString(r.key(), "-") + ","
-              + Objects.toString(r.value(), "-") + "," + new String(r.headers().lastHeader("h").value(), UTF_8));
-        }
+    if (reader == null) reader = consumer(Map.of("fetch.max.wait.ms", 10));
+    reader.assign(List.of(partition));
+    reader.seek(partition, offset);
+    while (records.size() < count) {
+      for (var r : reader.poll(POLL)) {
+        records.add(r.offset() + "," + r.timestamp() + "," + Objects.toString(r.key(), "-") + ","
+            + Objects.toString(r.value(), "-") + "," + new String(r.headers().lastHeader("h").value(), UTF_8));
       }
     }
     return records;

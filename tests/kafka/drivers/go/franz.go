@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
 	"slices"
 	"time"
@@ -50,13 +51,34 @@ func franzConsume(brokers []string, topic string, offset, count int64) (records 
 	return records
 }
 
+// The values are random, since the library compresses by default.
+func franzBurst(brokers []string, topic string, count, size int64) {
+	client := must(kgo.NewClient(kgo.SeedBrokers(brokers...)))
+	defer client.Close()
+	var records []*kgo.Record
+	for key := range count {
+		value := make([]byte, size)
+		must(rand.Read(value))
+		records = append(records, &kgo.Record{Topic: topic, Key: fmt.Append(nil, key), Value: value})
+	}
+	check(client.ProduceSync(context.Background(), records...).FirstErr())
+}
+
 func franzDriver(brokers []string) driver {
 	admin := kadm.NewClient(franzClient(brokers))
 	ctx := context.Background()
+	producers := map[string]*kgo.Client{}
 	return func(command string, words []string) (result []any) {
 		switch command {
 		case "produce":
 			return franzProduce(brokers, words[0], words[1], words[2:])
+		case "send":
+			if producers[words[1]] == nil {
+				producers[words[1]] = must(kgo.NewClient(kgo.SeedBrokers(brokers...)))
+			}
+			check(producers[words[1]].ProduceSync(ctx, &kgo.Record{Topic: words[0], Value: []byte(words[2])}).FirstErr())
+		case "burst":
+			franzBurst(brokers, words[0], number(words[1]), number(words[2]))
 		case "consume":
 			return franzConsume(brokers, words[0], number(words[1]), number(words[2]))
 		case "offset":

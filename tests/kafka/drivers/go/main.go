@@ -1,4 +1,4 @@
-// The drivers of franz-go and sarama (../../README.md). The variant names the library.
+// The drivers of franz-go, sarama and kafka-go (../../README.md). The variant names the library.
 package main
 
 import (
@@ -17,6 +17,7 @@ const (
 	heartbeatInterval = 200 * time.Millisecond
 	commitInterval    = 100 * time.Millisecond
 	linger            = 100 * time.Millisecond
+	fetchWait         = 10 * time.Millisecond
 )
 
 // A driver returns the words of its answer, or panics with the library's error.
@@ -71,8 +72,11 @@ func answer(run driver, words []string) {
 
 func main() {
 	newDriver, member := franzDriver, franzMember
-	if os.Args[1] == "sarama" {
+	switch os.Args[1] {
+	case "sarama":
 		newDriver, member = saramaDriver, saramaMember
+	case "kafka-go":
+		newDriver, member = kafkaGoDriver, kafkaGoMember
 	}
 	brokers := strings.Split(os.Args[2], ",")
 	if len(os.Args) > 3 {

@@ -35,7 +35,9 @@ func saramaProduce(brokers []string, topic, codec string, texts []string) (offse
 }
 
 func saramaConsume(brokers []string, topic string, offset, count int64) (records []any) {
-	consumer := must(sarama.NewConsumer(brokers, nil))
+	config := sarama.NewConfig()
+	config.Consumer.MaxWaitTime = fetchWait
+	consumer := must(sarama.NewConsumer(brokers, config))
 	defer consumer.Close()
 	partition := must(consumer.ConsumePartition(topic, 0, offset))
 	defer partition.Close()

@@ -34,6 +34,17 @@ const kafka = new Kafka({
 const admin = kafka.admin();
 const type = ConfigResourceTypes.TOPIC;
 
+// kafkajs reads only as a member of a group. The member is paused between commands.
+let reader;
+async function startReader(topic) {
+  await reader?.consumer.disconnect();
+  const consumer = kafka.consumer({ groupId: `${topic}-reader`, maxWaitTimeInMs: 10 });
+  reader = { topic, consumer };
+  consumer.on(consumer.events.CRASH, ({ payload }) => payload.restart || reader.fail(payload.error));
+  await consumer.subscribe({ topic });
+  await consumer.run({ autoCommit: false, eachMessage: async ({ message }) => reader.take(message) });
+}
+
 const commands = {
   async produce(topic, codec, ...records) {
     const producer = kafka.producer({ idempotent: true, createPartitioner: Partitioners.DefaultPartitioner });
@@ -46,21 +57,19 @@ const commands = {
     await producer.disconnect();
     return records.map((_, index) => Number(baseOffset) + index);
   },
-  // kafkajs reads only as a member of a group.
   async consume(topic, offset, count) {
-    const consumer = kafka.consumer({ groupId: `${topic}-from-${offset}`, maxWaitTimeInMs: 100 });
+    if (reader?.topic !== topic) await startReader(topic);
     const records = [];
-    await consumer.subscribe({ topic, fromBeginning: true });
     await new Promise((resolve, reject) => {
-      const eachMessage = async ({ message: m }) => {
+      reader.fail = reject;
+      reader.take = (m) => {
         records.push([m.offset, m.timestamp, m.key ?? '-', m.value ?? '-', m.headers.h].join(','));
         if (records.length === Number(count)) resolve();
       };
-      consumer.on(consumer.events.CRASH, ({ payload }) => payload.restart || reject(payload.error));
-      consumer.on(consumer.events.GROUP_JOIN, () => consumer.seek({ topic, partition: 0, offset }));
-      consumer.run({ eachMessage }).catch(reject);
+      reader.consumer.seek({ topic, partition: 0, offset });
+      reader.consumer.resume([{ topic }]);
     });
-    await consumer.disconnect();
+    reader.consumer.pause([{ topic }]);
     return records;
   },
   async offset(topic, time) {
@@ -112,6 +121,7 @@ async function serve() {
       console.log('error', JSON.stringify(error.stack));
     }
   }
+  await reader?.consumer.disconnect();
   await admin.disconnect();
 }
 
