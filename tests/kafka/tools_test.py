@@ -86,6 +86,15 @@ class Tools(harness.ClusterTest):
                       self.tool("ConfigCommand", "--entity-type brokers --entity-name 1 --describe --all"))
         self.tool("ConfigCommand", "--entity-type brokers --describe")
 
+    def test_configs_of_a_group(self):
+        group, name = "--entity-type groups --entity-name patient", "consumer.session.timeout.ms"
+        self.tool("ConfigCommand", f"{group} --alter --add-config {name}=50000")
+        self.wait_for_output("ConfigCommand", f"{group} --describe", f"{name}=50000")
+        self.assertIn("InvalidConfiguration",
+                      self.tool("ConfigCommand", f"{group} --alter --add-config {name}=soon", refused=True))
+        self.tool("ConfigCommand", f"{group} --alter --delete-config {name}")
+        self.wait_for_output("ConfigCommand", f"{group} --describe --all", f" {name}=45000")
+
     def test_groups(self):
         self.fill()
         for protocol in ("classic", "consumer"):
