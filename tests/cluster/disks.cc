@@ -109,6 +109,13 @@ absl::Status Disks::CutPower(const std::vector<int>& nodes) {
         RunCommand({"cp", "--sparse=always", Image(node), absl::StrCat(Image(node), ".cut")});
     if (!copied.ok()) return copied;
   }
+  // The kernel continues stopped processes when their group's shell ends. What they acknowledge
+  // then isn't in the copy, and would look lost.
+  for (int node : nodes) {
+    if (IsStopped(group_->pid(node))) continue;
+    return absl::AbortedError(
+        absl::StrCat("node ", node, " was continued while its power was cut"));
+  }
   for (int node : nodes) {
     group_->Kill(node);
     absl::Status changed = RunCommand({"umount", Mountpoint(node)});
