@@ -14,7 +14,7 @@ namespace catamaran {
 namespace {
 
 constexpr const char* kLaneThreadNames[kIoLanes] = {"io-write", "io-sync", "io-read",
-                                                    "io-background"};
+                                                    "io-background", "compute"};
 
 // A queue and the threads that take from it.
 class Lane {

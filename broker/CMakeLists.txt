@@ -34,7 +34,7 @@ catamaran_library(
 # One broker, put together from seams, with its API but without gRPC: the server process and the simulation link it.
 catamaran_library(
   NAME catamaran_broker_node
-  SOURCES replica/driver/replica_effects.cc replica/driver/replica_manager.cc replica/driver/replica_shard.cc
+  SOURCES replica/driver/losses.cc replica/driver/replica_effects.cc replica/driver/replica_manager.cc replica/driver/replica_shard.cc
           replica/driver/replica_sweep.cc replica/driver/shard_peers.cc replica/driver/shard_scrub.cc
           replica/driver/topic_catalog.cc service/access.cc service/append.cc service/groups.cc service/offsets.cc
           service/producer_ids.cc service/read.cc service/read_partition.cc coordinator/coordinated_topic.cc
@@ -47,7 +47,7 @@ catamaran_library(
        front/api/group_list.cc front/api/group_session.cc front/api/member_calls.cc front/api/offsets_api.cc
        front/api/broker_api.cc front/api/cluster_api.cc front/api/cluster_health.cc front/api/cluster_tally.cc
        front/api/config_api.cc front/api/partition_api.cc front/api/proto_convert.cc front/api/quorum_api.cc
-       front/api/restart_check.cc front/api/storage_trouble.cc front/api/topic_api.cc node/group_metrics.cc node/node.cc
+       front/api/loss_findings.cc front/api/restart_check.cc front/api/storage_trouble.cc front/api/topic_api.cc node/group_metrics.cc node/node.cc
        observe/quorum_state.cc process/broker.cc process/quorum_watch.cc process/registration.cc
   DEPS catamaran_group catamaran_member_core catamaran_peer
   GRPC)
@@ -75,7 +75,7 @@ catamaran_library(
   NAME catamaran_broker_process
   COLD observe/deletion_log.cc observe/fencing_log.cc observe/in_sync_gate.cc observe/leadership_log.cc
        observe/metrics_export.cc observe/partition_metrics.cc observe/probes.cc observe/process_gauges.cc
-       peer/replication_setup.cc process/accept.cc process/displaced.cc process/grpc_setup.cc process/kafka_front.cc
+       peer/replication_setup.cc process/accept.cc process/aside_command.cc process/displaced.cc process/grpc_setup.cc process/kafka_front.cc
        process/live_appliers.cc process/process.cc process/process_options.cc process/recover_quorum.cc
        process/restart.cc process/service_manager.cc process/stop_signals.cc process/version.cc runtime/heartbeat.cc
        config/quorum_setup.cc

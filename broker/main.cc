@@ -18,6 +18,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/config/config.h"
+#include "broker/process/aside_command.h"
 #include "broker/process/process.h"
 #include "broker/process/recover_quorum.h"
 #include "broker/process/service_manager.h"
@@ -287,13 +288,18 @@ int RecoverQuorum(int argc, char** argv) {
 
 int Main(int argc, char** argv) {
   if (argc > 1 && std::string_view(argv[1]) == "recover-quorum") return RecoverQuorum(argc, argv);
+  if (argc > 1 && std::string_view(argv[1]) == "aside") {
+    umask(077);
+    const absl::Status status = RunAsideCommand({argv + 2, argv + argc}, stdout);
+    return status.ok() ? kOk : Fail(status);
+  }
   absl::StatusOr<Arguments> arguments = ParseArguments(argc, argv);
   if (!arguments.ok()) return Fail(arguments.status());
   if (arguments->help) {
     std::fputs(HelpText().c_str(), stdout);
     std::fputs(
         "\nTo recover from a lost majority of the metadata quorum, see catamarand recover-quorum "
-        "--help\n",
+        "--help\nTo read committed data that a broker has set aside, see catamarand aside --help\n",
         stdout);
     return kOk;
   }

@@ -51,7 +51,8 @@ enum class ConfigOrigin : uint8_t {
   kCluster,
   kBroker,
   kTopic,
-  kBrokerOverride
+  kBrokerOverride,
+  kGroup
 };
 
 struct ConfigValue {
@@ -59,9 +60,10 @@ struct ConfigValue {
   std::string value;
   ConfigOrigin origin = ConfigOrigin::kUnknown;
   std::string description;  // empty for topic settings
+  std::string note = {};    // why the value has no effect, or which one counts; empty: it counts
 };
 
-// Settings of the cluster or of a broker that take effect without a restart.
+// Settings of the cluster, of a broker or of a group that take effect without a restart.
 struct ConfigDescription {
   std::vector<ConfigValue> settings;  // all settings, sorted by name
   int64_t version = 0;                // for ConfigChange's expected_version
@@ -163,6 +165,12 @@ class Admin {
   // Like AlterClusterConfig. Also returns kUnknownBroker.
   absl::StatusOr<ConfigDescription> AlterBrokerConfig(BrokerId broker, const ConfigChange& change,
                                                       bool validate_only = false);
+  // Of a consumer group, which needn't exist.
+  absl::StatusOr<ConfigDescription> DescribeGroupConfig(std::string_view group);
+  // Like AlterClusterConfig.
+  absl::StatusOr<ConfigDescription> AlterGroupConfig(std::string_view group,
+                                                     const ConfigChange& change,
+                                                     bool validate_only = false);
 
   // Sorted by id.
   absl::StatusOr<std::vector<BrokerDetails>> ListBrokers();

@@ -115,9 +115,11 @@ enum class HealthFindingKind : uint8_t {
   kDiskSlow = 20,
   kDataOutdated = 21,
   kKafkaListenerMissing = 22,
+  kRecordsUnreadable = 23,
+  kCommittedDataMissing = 24,
+  kAddressUnreachable = 25,
 };
-inline constexpr HealthFindingKind kHealthFindingKindLast =
-    HealthFindingKind::kKafkaListenerMissing;
+inline constexpr HealthFindingKind kHealthFindingKindLast = HealthFindingKind::kAddressUnreachable;
 
 struct PartitionHealth {
   std::string topic;

@@ -1,6 +1,6 @@
 catamaran_library(
   NAME catamaran_metadata
-  SOURCES image/dynamic_config.cc image/entry_codec.cc image/image.cc image/kafka_settings.cc image/nearest_name.cc
+  SOURCES image/config_notes.cc image/dynamic_config.cc image/group_config.cc image/entry_codec.cc image/image.cc image/kafka_settings.cc image/nearest_name.cc
           image/partition_codec.cc image/partition_rules.cc image/replay.cc image/replay_snapshot.cc
           image/topic_config.cc controller/controller.cc controller/controller_brokers.cc
           controller/controller_configs.cc controller/controller_moves.cc controller/controller_partitions.cc
@@ -9,5 +9,5 @@ catamaran_library(
           service/metadata_service.cc service/replicated_image.cc service/service_commands.cc service/service_core.cc
           service/service_disks.cc service/service_moves.cc service/service_refresh.cc service/service_sessions.cc
           service/watch_hub.cc
-  DEPS catamaran_internal_proto catamaran_raft_driver
+  DEPS catamaran_batch catamaran_internal_proto catamaran_raft_driver
   GRPC)

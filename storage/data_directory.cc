@@ -11,6 +11,7 @@
 #include "base/crc32c.h"
 #include "base/error.h"
 #include "base/text.h"
+#include "storage/aside.h"
 
 namespace catamaran::storage {
 namespace {
@@ -28,8 +29,19 @@ constexpr std::string_view kSpareFile = ".spare";
 constexpr uint64_t kSpareBytes = 16u << 20;
 constexpr uint64_t kFreeBytesForSpareMin = 5 * kSpareBytes;
 
-std::string EncodeStarts(const std::string& starts) {
-  return Cat(starts, " ", absl::Hex(Crc32c(starts), absl::kZeroPad8), "\n");
+constexpr char kCommittedFile[] = ".committed";
+
+// `word` has no spaces.
+std::string WithChecksum(const std::string& word) {
+  return Cat(word, " ", absl::Hex(Crc32c(word), absl::kZeroPad8), "\n");
+}
+
+// Empty if the file is missing or damaged.
+std::string ReadChecked(FileSystem& fs, const std::string& path) {
+  const absl::StatusOr<std::string> file = ReadWholeFile(fs, path, kStartsBytesMax);
+  if (!file.ok()) return "";
+  std::string word = file->substr(0, file->find(' '));
+  return WithChecksum(word) == *file ? word : "";
 }
 
 std::string EncodeIdentity(const DirectoryIdentity& identity) {
@@ -173,7 +185,9 @@ absl::StatusOr<std::unique_ptr<DataDirectory>> DataDirectory::Open(FileSystem& f
   }
   directory->former_ = ReadFormerDirectory(fs);
   if (directory->former_ && directory->former_->directory == identity.directory) {
-    CATAMARAN_RETURN_IF_ERROR(SetMetadataAside(fs));
+    CATAMARAN_RETURN_IF_ERROR(directory->former_->is_ahead ? MoveAllAside(fs)
+                                                           : SetMetadataAside(fs));
+    fs.Remove(kCommittedFile).IgnoreError();  // it's compared with the log before it counts
     identity.directory = DirectoryId{random.NextUuid()};
     identity.cluster = ClusterId();
   }
@@ -204,8 +218,8 @@ absl::Status DataDirectory::AdoptCluster(ClusterId cluster) {
   return absl::OkStatus();
 }
 
-absl::Status DataDirectory::GiveUp() {
-  const FormerDirectory former{identity_.cluster, identity_.directory};
+absl::Status DataDirectory::GiveUp(bool is_ahead) {
+  const FormerDirectory former{identity_.cluster, identity_.directory, is_ahead};
   absl::Status noted = NoteFormerDirectory(*fs_, former);
   if (ReasonOf(noted) == Reason::kStorageFull && DropSpare()) {
     noted = NoteFormerDirectory(*fs_, former);
@@ -218,17 +232,19 @@ absl::Status DataDirectory::ForgetFormer() {
   return ForgetFormerDirectory(*fs_);
 }
 
-std::string DataDirectory::LoadStarts() const {
-  const absl::StatusOr<std::string> file = ReadWholeFile(*fs_, kStartsFile, kStartsBytesMax);
-  if (!file.ok()) return "";
-  std::string starts = file->substr(0, file->find(' '));
-  return EncodeStarts(starts) == *file ? starts : "";
+std::string DataDirectory::LoadCommitted() const { return ReadChecked(*fs_, kCommittedFile); }
+
+void DataDirectory::SaveCommitted(const std::string& position) {
+  const auto file = fs_->Open(kCommittedFile, OpenMode::kCreate);
+  if (file.ok()) (*file)->WriteAt(0, WithChecksum(position)).IgnoreError();
 }
 
+std::string DataDirectory::LoadStarts() const { return ReadChecked(*fs_, kStartsFile); }
+
 absl::Status DataDirectory::SaveStarts(const std::string& starts) {
-  absl::Status saved = WriteFileAtomically(*fs_, kStartsFile, EncodeStarts(starts));
+  absl::Status saved = WriteFileAtomically(*fs_, kStartsFile, WithChecksum(starts));
   if (ReasonOf(saved) == Reason::kStorageFull && DropSpare()) {
-    saved = WriteFileAtomically(*fs_, kStartsFile, EncodeStarts(starts));
+    saved = WriteFileAtomically(*fs_, kStartsFile, WithChecksum(starts));
   }
   return saved;
 }

@@ -53,8 +53,8 @@ class DataDirectory {
   bool was_empty() const { return was_empty_; }  // a first start
 
   // Blocking. Abandons the directory's id, because the cluster rejects it. The next Open()
-  // generates a new id, so that the broker joins again.
-  absl::Status GiveUp();
+  // generates a new id, so that the broker joins again. See FormerDirectory for `is_ahead`.
+  absl::Status GiveUp(bool is_ahead = false);
   // The directory id that was abandoned before the current one was generated, until ForgetFormer()
   // (blocking).
   const std::optional<FormerDirectory>& former() const { return former_; }
@@ -67,6 +67,10 @@ class DataDirectory {
   // Empty: none was saved, or it can't be read.
   std::string LoadStarts() const;
   absl::Status SaveStarts(const std::string& starts);
+  // Blocking. The same for the last committed entry of the quorum's log, a text of fixed length.
+  // It isn't synced, and a failure is ignored: an older one, or none, is true as well.
+  std::string LoadCommitted() const;
+  void SaveCommitted(const std::string& position);
 
   // Blocking. Releases the disk space that is reserved for a full disk. False: none was reserved.
   bool DropSpare();

@@ -15,8 +15,8 @@ constexpr char kNoteFile[] = ".former";
 constexpr uint64_t kNoteBytesMax = 256;
 
 std::string Encode(const FormerDirectory& former) {
-  const std::string text =
-      Cat(former.cluster.uuid.ToString(), " ", former.directory.uuid.ToString());
+  const std::string text = Cat(former.cluster.uuid.ToString(), " ",
+                               former.directory.uuid.ToString(), former.is_ahead ? " ahead" : "");
   return Cat(text, " ", absl::Hex(Crc32c(text), absl::kZeroPad8), "\n");
 }
 
@@ -41,11 +41,11 @@ std::optional<FormerDirectory> ReadFormerDirectory(FileSystem& fs) {
   const absl::StatusOr<std::string> text = ReadWholeFile(fs, kNoteFile, kNoteBytesMax);
   if (!text.ok()) return std::nullopt;
   const std::vector<std::string> words = absl::StrSplit(*text, ' ');
-  if (words.size() != 3) return std::nullopt;
+  if (words.size() < 3) return std::nullopt;
   const std::optional<Uuid> cluster = Uuid::FromString(words[0]);
   const std::optional<Uuid> directory = Uuid::FromString(words[1]);
   if (!cluster || !directory) return std::nullopt;
-  const FormerDirectory former{ClusterId{*cluster}, DirectoryId{*directory}};
+  const FormerDirectory former{ClusterId{*cluster}, DirectoryId{*directory}, words.size() > 3};
   if (Encode(former) != *text) return std::nullopt;
   return former;
 }

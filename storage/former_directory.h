@@ -26,6 +26,9 @@ inline constexpr char kRefusedMetadataDirectory[] = "metadata.refused";
 struct FormerDirectory {
   ClusterId cluster;
   DirectoryId directory;
+  // It has committed metadata that the cluster lacks. Its logs can't be compared with the leaders'
+  // then, whose epochs might repeat theirs. All of it is kept (storage/aside.h).
+  bool is_ahead = false;
   bool operator==(const FormerDirectory&) const = default;
 };
 

@@ -145,6 +145,8 @@ struct ValidationOptions {
   TimestampMs now{0};
   int64_t timestamp_before_max_ms = INT64_MAX;  // message.timestamp.before.max.ms
   int64_t timestamp_after_max_ms = 3'600'000;   // message.timestamp.after.max.ms
+  // Set: the check continues past a record that the topic rejects, for InvalidRecordsOf.
+  bool lists_invalid_records = false;
 };
 
 // OK if `bytes` is exactly one batch that can be appended unchanged. Checks length, magic, CRC,
@@ -156,6 +158,9 @@ struct ValidationOptions {
 // kCorruptBatch, kInvalidRecord, kRecordTooLarge, kUnsupportedCompression, kInvalidTimestamp, each
 // with metadata (record_index, limit ...).
 absl::Status ValidateProducedBatch(std::string_view bytes, const ValidationOptions& options);
+// The indexes of all records that caused this error, if they were asked for. The error's own text
+// is about the first of them.
+std::vector<int32_t> InvalidRecordsOf(const absl::Status& status);
 
 // ---- building (batch_builder.cc) ----
 

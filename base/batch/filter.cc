@@ -123,6 +123,26 @@ absl::StatusOr<BatchFilter::Kept> BatchFilter::Run(std::string_view batch, Keep 
   return Kept::kSome;
 }
 
+absl::StatusOr<std::string> Recompress(std::string_view batch, Codec codec,
+                                       std::optional<int> level, size_t decompressed_bytes_max) {
+  constexpr int kCodecBits = 7;
+  CATAMARAN_ASSIGN_OR_RETURN(const BatchHeader header, ParseBatchHeader(batch));
+  std::string_view section = batch.substr(kBatchHeaderBytes);
+  std::string plain;
+  if (header.codec() != Codec::kNone) {
+    CATAMARAN_RETURN_IF_ERROR(
+        DecompressTo(header.codec(), section, decompressed_bytes_max, &plain));
+    section = plain;
+  }
+  std::string result(batch.substr(0, kBatchHeaderBytes));
+  CATAMARAN_RETURN_IF_ERROR(CompressTo(codec, section, level, &result));
+  const int attributes = (header.attributes & ~kCodecBits) | static_cast<int>(codec);
+  StoreBigEndian<int16_t>(result.data() + kAttributesAt, static_cast<int16_t>(attributes));
+  Seal(&result);
+  result.shrink_to_fit();  // limits count its size, and the codec has reserved for the worst case
+  return result;
+}
+
 std::string MakeEmptiedBatch(const BatchHeader& header) {
   BatchHeader emptied = header;
   emptied.attributes = static_cast<int16_t>(header.attributes & kLogAppendTimeBit);

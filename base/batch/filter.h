@@ -64,6 +64,11 @@ std::string MakeEmptiedBatch(const BatchHeader& header);
 inline constexpr int64_t kGapOffsetsMax = INT32_MAX;
 std::string MakeGapBatch(Offset from, Offset next, LeaderEpoch epoch);
 
+// The batch with its records in another codec, and all else unchanged. `batch` is exactly one valid
+// batch. The errors of Compress and Decompress.
+absl::StatusOr<std::string> Recompress(std::string_view batch, Codec codec,
+                                       std::optional<int> level, size_t decompressed_bytes_max);
+
 // Also computes the CRC again.
 void PatchMaxTimestamp(std::string* batch, TimestampMs max_timestamp);
 

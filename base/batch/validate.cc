@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "absl/strings/cord.h"
 #include "absl/strings/str_cat.h"
 #include "base/batch/batch.h"
 #include "base/batch/record_parser.h"
@@ -15,6 +16,8 @@ using namespace batch_internal;  // NOLINT: ParseRecord and similar functions
 
 // Memory that a thread keeps for the next compressed batch.
 constexpr size_t kRetainedScratchBytes = 4u << 20;
+
+constexpr char kInvalidRecordsPayload[] = "catamaran/invalid_records";
 
 absl::Status Refuse(Reason reason, std::string_view sentence, ErrorMetadata metadata = {}) {
   return MakeError(reason, sentence, std::move(metadata));
@@ -121,7 +124,9 @@ class RecordChecker {
         return RefuseRecord(Reason::kCorruptBatch, i, problem);
       }
       if (!IsPlain(record, i)) [[unlikely]] {
-        CATAMARAN_RETURN_IF_ERROR(CheckClosely(record, i));
+        if (absl::Status status = CheckClosely(record, i); !status.ok()) {
+          return options_.lists_invalid_records ? ListFrom(i, at, end, std::move(status)) : status;
+        }
       }
       at = record.end;
     }
@@ -134,6 +139,22 @@ class RecordChecker {
   }
 
  private:
+  // Adds the invalid records from the one at `at` on to `first`, its error.
+  absl::Status ListFrom(int32_t index, const char* at, const char* end, absl::Status first) {
+    std::string indexes;
+    ParsedRecord record;
+    for (; index < header_.record_count && ParseRecord(at, end, &record) == nullptr; ++index) {
+      // Many records lack a key together, and an error's text takes long to make.
+      const bool lacks_key = options_.key_required && !record.key.has_value();
+      if (lacks_key || (!IsPlain(record, index) && !CheckClosely(record, index).ok())) {
+        AppendBigEndian<int32_t>(&indexes, index);
+      }
+      at = record.end;
+    }
+    first.SetPayload(kInvalidRecordsPayload, absl::Cord(std::move(indexes)));
+    return first;
+  }
+
   // Accepts usual records quickly. For all others, CheckClosely finds the error, if any.
   bool IsPlain(const ParsedRecord& record, int32_t index) {
     int64_t timestamp;
@@ -240,6 +261,15 @@ absl::Status CheckSize(std::string_view bytes, const BatchHeader& header,
 }
 
 }  // namespace
+
+std::vector<int32_t> InvalidRecordsOf(const absl::Status& status) {
+  const std::string bytes(status.GetPayload(kInvalidRecordsPayload).value_or(absl::Cord()));
+  std::vector<int32_t> indexes;
+  for (size_t at = 0; at + sizeof(int32_t) <= bytes.size(); at += sizeof(int32_t)) {
+    indexes.push_back(LoadBigEndian<int32_t>(bytes.data() + at));
+  }
+  return indexes;
+}
 
 absl::Status ValidateProducedBatch(std::string_view bytes, const ValidationOptions& options) {
   CATAMARAN_ASSIGN_OR_RETURN(const BatchHeader header, ParseBatchHeader(bytes));

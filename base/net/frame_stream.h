@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/buffer.h"
@@ -28,8 +29,8 @@ class FrameReceiver {
   // False: the stream stops reading before the next frame, until Resume(). The loop doesn't own it
   // meanwhile.
   virtual bool TakesFrame() const { return true; }
-  // So many bytes of a frame have arrived, and more are missing.
-  virtual void OnPart(size_t /*bytes*/) {}
+  // These bytes of a frame have arrived, and more are missing. False: as for TakesFrame().
+  virtual bool OnPart(std::string_view /*arrived*/) { return true; }
   virtual void OnFrame(Buffer frame) = 0;
   // The kernel has taken bytes that were queued.
   virtual void OnSent() {}
@@ -52,7 +53,7 @@ class FrameStream {
   virtual size_t queued_bytes() const = 0;  // without the lengths
   virtual size_t queued_frames() const = 0;
 
-  // TakesFrame() might be true again.
+  // TakesFrame() or OnPart() might be true again.
   virtual void Resume() = 0;
 
   // What is queued has `linger` to reach the other side. What arrives meanwhile is dropped.

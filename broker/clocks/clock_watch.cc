@@ -40,6 +40,13 @@ std::optional<std::string> NewsOf(const ClockVerdict& verdict, ClockState before
   return std::nullopt;
 }
 
+std::string WhileSettling(const ClockVerdict& verdict) {
+  return absl::StrCat(
+      "For the next ", InWords(verdict.settles_in),
+      ", this broker deletes no records by age (retention.ms), since the clock of a machine that "
+      "has just started might be wrong. 'catamaran broker confirm-clock' ends the wait.");
+}
+
 }  // namespace
 
 std::string EncodeBelievedTime(TimestampMs time) {
@@ -183,6 +190,10 @@ void ClockWatch::Publish() {
     if (verdict.state != told_) news = NewsOf(verdict, told_).value_or(news);
     told_ = verdict.state;
     in_doubt = !verdict.may_age();
+    if (!std::exchange(has_published_, true) && news.empty() && in_doubt) {
+      news = WhileSettling(verdict);
+      in_doubt = false;  // as after every start
+    }
     const bool due = !kept_.has_value() || now - *kept_ >= kBelievedTimeInterval;
     keep = verdict.may_age() && due;
     if (keep) kept_ = now;

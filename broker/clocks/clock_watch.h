@@ -79,6 +79,7 @@ class ClockWatch : public std::enable_shared_from_this<ClockWatch> {
   mutable Mutex mu_;
   std::optional<ClockJudge> judge_ ABSL_GUARDED_BY(mu_);  // set once the believed time was read
   ClockState told_ ABSL_GUARDED_BY(mu_) = ClockState::kSettling;
+  bool has_published_ ABSL_GUARDED_BY(mu_) = false;
   std::optional<MonotonicTime> kept_ ABSL_GUARDED_BY(mu_);  // when a time was last written
 };
 

@@ -171,6 +171,11 @@ absl::Status CheckTogether(const BrokerConfig& config) {
         "'limits.inflight_bytes' is lower than 'limits.connection_inflight_bytes'. Raise the first "
         "or lower the second.");
   }
+  if (!config.advertised_kafka.empty() && config.listen_kafka.empty()) {
+    return refuse(
+        "'advertised.kafka' is set, but 'listen.kafka' isn't, so the broker would serve no Kafka "
+        "clients. Set 'listen.kafka', such as 0.0.0.0:9092, or remove 'advertised.kafka'.");
+  }
   if (config.listen_client == config.listen_http && !config.listen_client.ends_with(":0")) {
     return refuse("'listen.client' and 'listen.http' have the same address. Use different ports.");
   }

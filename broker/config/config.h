@@ -49,6 +49,7 @@ struct BrokerConfig {
   std::string advertised_kafka;        // empty: derived from listen_kafka
   // kafka
   bool kafka_auto_create_topics = true;
+  int64_t kafka_request_bytes = 0;
   // log
   std::string log_level;
   std::string log_format;

@@ -134,13 +134,16 @@ constexpr ConfigKey kKeys[] = {
     Flag("kafka", "auto_create_topics", "true",
          "Creates a topic with the default settings when a Kafka client uses it and allows that.",
          &Config::kafka_auto_create_topics),
+    Number(
+        "kafka", "request_bytes", kBytes, "100MiB", 9 * kMiB, kGiB,
+        "Maximum size of a request of a Kafka client. limits.request_bytes counts if it's higher.",
+        &Config::kafka_request_bytes),
     Text("log", "level", kEnum, "info", "debug|info|warning|error",
          "Lowest severity that is logged.", &Config::log_level),
     Text("log", "format", kEnum, "text", "text|json",
          "Format of the log, which has one line per event on standard error.", &Config::log_format),
     Number("limits", "request_bytes", kBytes, "16MiB", 9 * kMiB, 64 * kMiB,
-           "Maximum size of a gRPC message, sent or received, and of a Kafka request. It must be "
-           "higher than the largest "
+           "Maximum size of a gRPC message, sent or received. It must be higher than the largest "
            "batch (8 MiB).",
            &Config::request_bytes),
     Number("limits", "connection_inflight_bytes", kBytes, "64MiB", kMiB, 4 * kGiB,
@@ -148,8 +151,9 @@ constexpr ConfigKey kKeys[] = {
            "sent but not yet received. Above it, requests are rejected (OVERLOADED) or wait.",
            &Config::connection_inflight_bytes),
     Number("limits", "inflight_bytes", kBytes, "256MiB", kMiB, 64 * kGiB,
-           "The same limit for all connections together. It also limits, separately, the records "
-           "that were read from the logs but not yet sent.",
+           "The same limit for all connections together. When writes have filled it, reads have a "
+           "quarter more, and other requests an eighth. It also limits, separately, the records "
+           "that were read from the logs but not yet sent, and Kafka requests that haven't begun.",
            &Config::inflight_bytes),
     Number("limits", "connections", kInteger, "10000", 1, 1'000'000,
            "Maximum number of connections that have a request or stream in progress.",

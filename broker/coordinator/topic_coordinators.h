@@ -124,9 +124,10 @@ void TopicCoordinators<Core>::OnImage(const metadata::ImageRef& image,
       if (state.leader == self) Lead(*topic, index, state.leader_epoch);
     }
   }
-  // A topic whose version is older has only new leaders, which no core decides on.
+  // A topic whose version is older has only new leaders, which no core decides on. Settings of
+  // groups are in the image, too.
   const bool topics_changed =
-      !delta.topics_removed.empty() ||
+      !delta.topics_removed.empty() || delta.configs != nullptr ||
       std::any_of(delta.topics_updated.begin(), delta.topics_updated.end(),
                   [&](const metadata::TopicRef& topic) { return topic->version > delta.from; });
   if (topics_changed) {

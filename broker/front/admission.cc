@@ -14,18 +14,15 @@ absl::Status Admission::Overloaded(const char* what, int64_t limit) {
 }
 
 void Admission::SetLimit(CallLimit limit, int32_t value) {
-  MutexLock lock(&mu_);
-  switch (limit) {
-    case CallLimit::kCalls:
-      calls_max_ = value;
-      return;
-    case CallLimit::kStreams:
-      streams_max_ = value;
-      return;
-    case CallLimit::kConnections:
-      connections_max_ = value;
-      return;
+  Turns turns;
+  {
+    MutexLock lock(&mu_);
+    if (limit == CallLimit::kCalls) calls_max_ = value;
+    if (limit == CallLimit::kStreams) streams_max_ = value;
+    if (limit == CallLimit::kConnections) connections_max_ = value;
+    turns = NextTurns();
   }
+  Tell(std::move(turns));
 }
 
 absl::Status Admission::CheckOpen() const {
@@ -66,48 +63,219 @@ absl::Status Admission::CheckSize(const RequestSize& size) const {
                     {"limit", absl::StrCat(decoded_limit)}});
 }
 
+// ---- limits ----
+
+// One request always fits, or a limit below the message size would always refuse it.
+Admission::Lack Admission::LackOfBytes(const std::string& peer, int64_t bytes, Work work) const {
+  const auto fits = [bytes](int64_t held, int64_t max) { return held == 0 || held + bytes <= max; };
+  const int64_t part = work == Work::kControl ? kControlReservePart : kReadingReservePart;
+  const bool in_reserve = work != Work::kWriting && fits(bytes_of_[static_cast<size_t>(work)],
+                                                         options_.inflight_bytes_max / part);
+  if (in_reserve && work == Work::kControl) return Lack::kNone;
+  const auto it = connections_.find(peer);
+  if (it != connections_.end() && !fits(it->second.bytes, options_.connection_inflight_bytes_max)) {
+    return Lack::kConnectionBytes;
+  }
+  if (in_reserve) return Lack::kNone;
+  // Reads and control requests that never end don't keep all writes out either.
+  const bool is_first = bytes_of_[static_cast<size_t>(work)] == 0;
+  return is_first || fits(bytes_, options_.inflight_bytes_max) ? Lack::kNone : Lack::kBytes;
+}
+
+Admission::Lack Admission::LackOfCalls(const std::string& peer, Work work) const {
+  const auto with_reserve = [work](int64_t max) {
+    return work == Work::kControl ? max + max / kControlReservePart : max;
+  };
+  if (calls_ >= with_reserve(calls_max_)) return Lack::kCalls;
+  const bool is_full = std::ssize(connections_) >= with_reserve(connections_max_);
+  return is_full && !connections_.contains(peer) ? Lack::kConnections : Lack::kNone;
+}
+
+// Of work that takes its turn. Any room is enough, so that small requests don't overtake a large
+// one forever.
+Admission::Lack Admission::LackOf(const std::string& peer, std::optional<int64_t> bytes,
+                                  Work work) const {
+  const Lack lack = LackOfBytes(peer, 1, work);
+  return lack == Lack::kNone && bytes.has_value() ? LackOfCalls(peer, work) : lack;
+}
+
+absl::Status Admission::Refusal(Lack lack) {
+  switch (lack) {
+    case Lack::kNone:
+      break;
+    case Lack::kBytes:
+      return Overloaded("bytes of requests and answers in progress", options_.inflight_bytes_max);
+    case Lack::kConnectionBytes:
+      return Overloaded("bytes of one connection's requests and answers in progress",
+                        options_.connection_inflight_bytes_max);
+    case Lack::kCalls:
+      return Overloaded("calls", calls_max_);
+    case Lack::kConnections:
+      return Overloaded("connections", connections_max_);
+  }
+  return absl::OkStatus();
+}
+
+// ---- work that is refused at a limit ----
+
 absl::StatusOr<Admission::Ticket> Admission::AdmitCall(const std::string& peer,
-                                                       const RequestSize& size, Needs needs) {
+                                                       const RequestSize& size, Work work,
+                                                       Needs needs) {
   if (needs == Needs::kMetadata) CATAMARAN_RETURN_IF_ERROR(CheckOpen());
   CATAMARAN_RETURN_IF_ERROR(CheckSize(size));
-  absl::StatusOr<Ticket> ticket = Admit(peer, size.counted(), /*stream=*/false);
-  if (!ticket.ok()) MakeRoom(peer, size.counted());
-  return ticket;
-}
-
-absl::StatusOr<Admission::Ticket> Admission::AdmitStream(const std::string& peer) {
-  CATAMARAN_RETURN_IF_ERROR(CheckOpen());
-  return Admit(peer, 0, /*stream=*/true);
-}
-
-absl::StatusOr<Admission::Ticket> Admission::Admit(const std::string& peer, int64_t bytes,
-                                                   bool stream) {
+  absl::Status refusal;
   {
     MutexLock lock(&mu_);
-    // A stream has no bytes when it opens: it's just not read from until there is room.
-    if (!stream) {
-      CATAMARAN_RETURN_IF_ERROR(
-          CheckBytes(peer, bytes, "bytes of requests and answers in progress",
-                     "bytes of one connection's requests and answers in progress"));
-    }
-    if (calls_ >= calls_max_) return Overloaded("calls", calls_max_);
-    if (stream && streams_ >= streams_max_) {
-      return Overloaded("streams", streams_max_);
-    }
-    if (!connections_.contains(peer) &&
-        static_cast<int64_t>(connections_.size()) >= connections_max_) {
-      return Overloaded("connections", connections_max_);
-    }
-    Connection& connection = connections_[peer];
-    ++connection.calls;
-    connection.bytes += bytes;
-    bytes_ += bytes;
-    streams_ += stream ? 1 : 0;
-    ++calls_;
+    const Lack lack = LackOfBytes(peer, size.counted(), work);
+    refusal = Refusal(lack == Lack::kNone ? LackOfCalls(peer, work) : lack);
+    if (refusal.ok()) return TakeTicket(peer, size.counted(), work, /*stream=*/false);
   }
-  counters_->Change(Gauge::kInflight, 1);
+  MakeRoom(peer, size.counted(), work);
+  return refusal;
+}
+
+// A stream has no bytes when it opens: it's just not read from until there is room.
+absl::StatusOr<Admission::Ticket> Admission::AdmitStream(const std::string& peer) {
+  CATAMARAN_RETURN_IF_ERROR(CheckOpen());
+  MutexLock lock(&mu_);
+  // Streams last, and would keep the reserve of short calls for themselves.
+  CATAMARAN_RETURN_IF_ERROR(Refusal(LackOfCalls(peer, Work::kWriting)));
+  if (streams_ >= streams_max_) return Overloaded("streams", streams_max_);
+  return TakeTicket(peer, 0, Work::kWriting, /*stream=*/true);
+}
+
+StreamCredit Admission::Account(const std::string& peer, int64_t bytes, Work work) {
+  MutexLock lock(&mu_);
+  return TakeCredit(peer, bytes, work, 0);
+}
+
+absl::StatusOr<StreamCredit> Admission::AdmitAnswer(const std::string& peer, int64_t bytes,
+                                                    Work work,
+                                                    const std::weak_ptr<Untaken>& answer) {
+  absl::Status refusal;
+  {
+    MutexLock lock(&mu_);
+    const Lack lack = LackOfBytes(peer, bytes, work);
+    if (lack == Lack::kNone) {
+      untaken_[++last_answer_] = {clock_->Now(), peer, answer};
+      return TakeCredit(peer, bytes, work, last_answer_);
+    }
+    refusal = lack == Lack::kBytes
+                  ? Overloaded("bytes of answers that clients haven't received",
+                               options_.inflight_bytes_max)
+                  : Overloaded("bytes of answers that this connection hasn't received",
+                               options_.connection_inflight_bytes_max);
+  }
+  MakeRoom(peer, bytes, work);
+  return refusal;
+}
+
+void Admission::MakeRoom(const std::string& peer, int64_t bytes, Work work) {
+  const MonotonicTime now = clock_->Now();
+  std::vector<std::shared_ptr<Untaken>> stuck;
+  {
+    MutexLock lock(&mu_);
+    const Lack lack = LackOfBytes(peer, bytes, work);
+    if (lack == Lack::kNone) return;  // another limit was met
+    for (const auto& [key, answer] : untaken_) {
+      if (now - answer.sent < kAnswerTakenWithin) break;
+      if (lack == Lack::kConnectionBytes && answer.peer != peer) continue;
+      if (auto call = answer.call.lock()) stuck.push_back(std::move(call));
+    }
+  }
+  for (const auto& call : stuck) call->GiveUp();
+}
+
+// ---- work that takes its turn ----
+
+bool Admission::MustWait(const std::string& peer, std::optional<int64_t> bytes, Work work,
+                         const std::weak_ptr<Waiter>& waiter) {
+  std::deque<Waiting>& queue = queues_[static_cast<size_t>(work)];
+  const Lack lack = LackOf(peer, bytes, work);
+  // A stream's message needs no call, which is what the queue might be waiting for.
+  if (lack == Lack::kNone && (queue.empty() || !bytes.has_value())) return false;
+  if (lack == Lack::kConnectionBytes) {
+    connections_.at(peer).waiting.push_back({++waiters_, peer, bytes, work, waiter});
+  } else {
+    queue.push_back({++waiters_, peer, bytes, work, waiter});
+  }
+  counters_->Change(Gauge::kAwaitingAdmission, 1);
+  return true;
+}
+
+absl::StatusOr<Admission::Ticket> Admission::AdmitInTurn(const std::string& peer, int64_t bytes,
+                                                         Work work,
+                                                         const std::weak_ptr<Waiter>& waiter) {
+  CATAMARAN_RETURN_IF_ERROR(CheckOpen());
+  {
+    MutexLock lock(&mu_);
+    if (!MustWait(peer, bytes, work, waiter)) return TakeTicket(peer, bytes, work, false);
+  }
+  MakeRoom(peer, 1, work);
+  return Ticket();
+}
+
+bool Admission::MayRead(const std::string& peer, const std::weak_ptr<Waiter>& waiter) {
+  MutexLock lock(&mu_);
+  return !MustWait(peer, std::nullopt, Work::kWriting, waiter);
+}
+
+// Of the waiters that can go on, the one that came first.
+std::deque<Admission::Waiting>* Admission::NextQueue() {
+  std::deque<Waiting>* next = nullptr;
+  for (std::deque<Waiting>& queue : queues_) {
+    for (; !queue.empty(); queue.pop_front()) {
+      Waiting& first = queue.front();
+      const Lack lack = LackOf(first.peer, first.bytes, first.work);
+      if (lack == Lack::kConnectionBytes) {
+        connections_.at(first.peer).waiting.push_back(std::move(first));
+        continue;
+      }
+      const bool goes = lack == Lack::kNone || first.waiter.expired();
+      if (goes && (next == nullptr || first.number < next->front().number)) next = &queue;
+      break;
+    }
+  }
+  return next;
+}
+
+Admission::Turns Admission::NextTurns() {
+  Turns turns;
+  while (std::deque<Waiting>* const queue = NextQueue()) {
+    const Waiting& next = queue->front();
+    counters_->Change(Gauge::kAwaitingAdmission, -1);
+    if (std::shared_ptr<Waiter> waiter = next.waiter.lock()) {
+      turns.emplace_back(
+          std::move(waiter),
+          next.bytes ? TakeTicket(next.peer, *next.bytes, next.work, false) : Ticket());
+    }
+    queue->pop_front();
+  }
+  return turns;
+}
+
+void Admission::Tell(Turns turns) {
+  for (auto& [waiter, ticket] : turns) waiter->OnTurn(std::move(ticket));
+}
+
+// ---- accounts ----
+
+Admission::Connection& Admission::AddBytes(const std::string& peer, int64_t bytes, Work work) {
+  Connection& connection = connections_[peer];
+  connection.bytes += bytes;
+  bytes_ += bytes;
+  bytes_of_[static_cast<size_t>(work)] += bytes;
   if (bytes != 0) counters_->Change(Gauge::kInflightBytes, bytes);
+  return connection;
+}
+
+Admission::Ticket Admission::TakeTicket(const std::string& peer, int64_t bytes, Work work,
+                                        bool stream) {
+  ++AddBytes(peer, bytes, work).calls;
+  ++calls_;
+  counters_->Change(Gauge::kInflight, 1);
   if (stream) {
+    ++streams_;
     counters_->Change(Gauge::kOpenStreams, 1);
     counters_->Add(Counter::kConnections);
   }
@@ -115,138 +283,54 @@ absl::StatusOr<Admission::Ticket> Admission::Admit(const std::string& peer, int6
   ticket.admission_ = shared_from_this();
   ticket.peer_ = peer;
   ticket.bytes_ = bytes;
+  ticket.work_ = work;
   ticket.stream_ = stream;
   return ticket;
 }
 
 void Admission::Release(const Ticket& ticket) {
-  Waiters waiters;
+  Turns turns;
   {
     MutexLock lock(&mu_);
-    --connections_.at(ticket.peer_).calls;
-    waiters = FreeBytes(ticket.peer_, ticket.bytes_);
+    Connection& connection = AddBytes(ticket.peer_, -ticket.bytes_, ticket.work_);
+    --connection.calls;
     streams_ -= ticket.stream_ ? 1 : 0;
     --calls_;
+    turns = OnFreed(ticket.peer_, connection);
   }
   counters_->Change(Gauge::kInflight, -1);
-  if (ticket.bytes_ != 0) counters_->Change(Gauge::kInflightBytes, -ticket.bytes_);
   if (ticket.stream_) counters_->Change(Gauge::kOpenStreams, -1);
-  Tell(waiters);
+  Tell(std::move(turns));
 }
 
-// One request always fits, or a limit below the message size would always refuse it.
-Admission::Room Admission::RoomFor(const std::string& peer, int64_t bytes) const {
-  if (bytes_ > 0 && bytes_ + bytes > options_.inflight_bytes_max) return Room::kNone;
-  const auto it = connections_.find(peer);
-  const int64_t held = it == connections_.end() ? 0 : it->second.bytes;
-  const bool full = held > 0 && held + bytes > options_.connection_inflight_bytes_max;
-  return full ? Room::kNoneForConnection : Room::kEnough;
-}
-
-absl::Status Admission::CheckBytes(const std::string& peer, int64_t bytes, const char* all,
-                                   const char* of_connection) {
-  switch (RoomFor(peer, bytes)) {
-    case Room::kEnough:
-      return absl::OkStatus();
-    case Room::kNone:
-      return Overloaded(all, options_.inflight_bytes_max);
-    case Room::kNoneForConnection:
-      return Overloaded(of_connection, options_.connection_inflight_bytes_max);
-  }
-  return absl::OkStatus();
-}
-
-StreamCredit Admission::Account(const std::string& peer, int64_t bytes) {
-  MutexLock lock(&mu_);
-  return TakeCredit(peer, bytes, 0);
-}
-
-absl::StatusOr<StreamCredit> Admission::AdmitAnswer(const std::string& peer, int64_t bytes,
-                                                    const std::weak_ptr<Untaken>& answer) {
-  absl::Status refusal;
-  {
-    MutexLock lock(&mu_);
-    refusal = CheckBytes(peer, bytes, "bytes of answers that clients haven't received",
-                         "bytes of answers that this connection hasn't received");
-    if (refusal.ok()) {
-      untaken_[++last_answer_] = {clock_->Now(), peer, answer};
-      return TakeCredit(peer, bytes, last_answer_);
-    }
-  }
-  MakeRoom(peer, bytes);
-  return refusal;
-}
-
-void Admission::MakeRoom(const std::string& peer, int64_t bytes) {
-  const MonotonicTime now = clock_->Now();
-  std::vector<std::shared_ptr<Untaken>> stuck;
-  {
-    MutexLock lock(&mu_);
-    const Room room = RoomFor(peer, bytes);
-    if (room == Room::kEnough) return;  // another limit was met
-    for (const auto& [key, answer] : untaken_) {
-      if (now - answer.sent < kAnswerTakenWithin) break;
-      if (room == Room::kNoneForConnection && answer.peer != peer) continue;
-      if (auto call = answer.call.lock()) stuck.push_back(std::move(call));
-    }
-  }
-  for (const auto& call : stuck) call->GiveUp();
-}
-
-StreamCredit Admission::TakeCredit(const std::string& peer, int64_t bytes, uint64_t answer) {
-  Connection& connection = connections_[peer];
-  ++connection.credits;
-  connection.bytes += bytes;
-  bytes_ += bytes;
-  counters_->Change(Gauge::kInflightBytes, bytes);
-  return StreamCredit(this, [self = shared_from_this(), peer, bytes, answer](const void*) {
-    self->ReleaseCredit(peer, bytes, answer);
+StreamCredit Admission::TakeCredit(const std::string& peer, int64_t bytes, Work work,
+                                   uint64_t answer) {
+  ++AddBytes(peer, bytes, work).credits;
+  return StreamCredit(this, [self = shared_from_this(), peer, bytes, work, answer](const void*) {
+    self->ReleaseCredit(peer, bytes, work, answer);
   });
 }
 
-void Admission::ReleaseCredit(const std::string& peer, int64_t bytes, uint64_t answer) {
-  Waiters waiters;
+void Admission::ReleaseCredit(const std::string& peer, int64_t bytes, Work work, uint64_t answer) {
+  Turns turns;
   {
     MutexLock lock(&mu_);
     untaken_.erase(answer);
-    --connections_.at(peer).credits;
-    waiters = FreeBytes(peer, bytes);
+    Connection& connection = AddBytes(peer, -bytes, work);
+    --connection.credits;
+    turns = OnFreed(peer, connection);
   }
-  counters_->Change(Gauge::kInflightBytes, -bytes);
-  Tell(waiters);
+  Tell(std::move(turns));
 }
 
-bool Admission::HasRoom(const std::string& peer) const {
-  if (bytes_ >= options_.inflight_bytes_max) return false;
-  auto it = connections_.find(peer);
-  return it == connections_.end() || it->second.bytes < options_.connection_inflight_bytes_max;
-}
-
-bool Admission::MayRead(const std::string& peer, const std::weak_ptr<RoomWaiter>& waiter) {
-  MutexLock lock(&mu_);
-  if (HasRoom(peer)) return true;
-  waiters_.push_back(waiter);
-  return false;
-}
-
-Admission::Waiters Admission::FreeBytes(const std::string& peer, int64_t bytes) {
-  auto it = connections_.find(peer);
-  const bool connection_was_full = it->second.bytes >= options_.connection_inflight_bytes_max;
-  const bool all_were_full = bytes_ >= options_.inflight_bytes_max;
-  it->second.bytes -= bytes;
-  bytes_ -= bytes;
-  const bool connection_has_room = it->second.bytes < options_.connection_inflight_bytes_max;
-  if (it->second.calls == 0 && it->second.credits == 0) connections_.erase(it);
-  if (bytes_ >= options_.inflight_bytes_max) return {};
-  // Everybody is told, and those that still find no room wait again.
-  const bool news = all_were_full || (connection_was_full && connection_has_room);
-  return news ? std::exchange(waiters_, {}) : Waiters();
-}
-
-void Admission::Tell(const Waiters& waiters) {
-  for (const auto& weak : waiters) {
-    if (auto waiter = weak.lock()) waiter->OnRoom();
+Admission::Turns Admission::OnFreed(const std::string& peer, Connection& connection) {
+  if (connection.bytes < options_.connection_inflight_bytes_max) {
+    for (Waiting& waiting : std::exchange(connection.waiting, {})) {
+      queues_[static_cast<size_t>(waiting.work)].push_back(std::move(waiting));
+    }
   }
+  if (connection.calls == 0 && connection.credits == 0) connections_.erase(peer);
+  return NextTurns();
 }
 
 }  // namespace catamaran::broker

@@ -1,12 +1,19 @@
 // What all calls together may hold: bytes of requests, calls, streams and connections.
+//
+// Overload stays where it arises. Writes can fill the limit in bytes, but reads and control
+// requests (heartbeats, commits, metadata, administration) each have a reserve beside it. Work that
+// can wait, such as a stream or a connection of a Kafka client, takes its turn in one queue.
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -15,6 +22,7 @@
 #include "absl/status/statusor.h"
 #include "base/clock.h"
 #include "base/mutex.h"
+#include "broker/methods/methods.h"
 #include "broker/metrics/metrics.h"
 #include "broker/service/call.h"
 
@@ -23,6 +31,11 @@ namespace catamaran::broker {
 // When there's no room for more, answers that clients haven't taken for so long are given up, so
 // that who asks and doesn't read can't keep the others out.
 inline constexpr Duration kAnswerTakenWithin = std::chrono::seconds(10);
+
+// The reserves, as parts of the limits. That for control requests is of bytes, calls and
+// connections, and that for reads is of bytes.
+inline constexpr int64_t kControlReservePart = 8;
+inline constexpr int64_t kReadingReservePart = 4;
 
 // How large a request is: its bytes, and the memory that it takes once it's decoded.
 struct RequestSize {
@@ -92,18 +105,21 @@ class Admission : public std::enable_shared_from_this<Admission> {
       std::swap(admission_, other.admission_);
       std::swap(peer_, other.peer_);
       std::swap(bytes_, other.bytes_);
+      std::swap(work_, other.work_);
       std::swap(stream_, other.stream_);
       return *this;
     }
     ~Ticket() {
       if (admission_ != nullptr) admission_->Release(*this);
     }
+    explicit operator bool() const { return admission_ != nullptr; }
 
    private:
     friend class Admission;
     std::shared_ptr<Admission> admission_;
     std::string peer_;
     int64_t bytes_ = 0;
+    Work work_ = Work::kControl;
     bool stream_ = false;
   };
 
@@ -111,7 +127,7 @@ class Admission : public std::enable_shared_from_this<Admission> {
   enum class Needs : uint8_t { kNothing, kMetadata };
   // kRequestTooLarge, kOverloaded when a limit is reached, kLeaderUnknown before Open() and after
   // Leave().
-  absl::StatusOr<Ticket> AdmitCall(const std::string& peer, const RequestSize& size,
+  absl::StatusOr<Ticket> AdmitCall(const std::string& peer, const RequestSize& size, Work work,
                                    Needs needs = Needs::kMetadata);
   absl::StatusOr<Ticket> AdmitStream(const std::string& peer);
   // kRequestTooLarge: it mustn't be decoded.
@@ -119,7 +135,7 @@ class Admission : public std::enable_shared_from_this<Admission> {
 
   // A stream's message of `bytes` is in work until the credit goes. Never refuses: the bytes are
   // here already.
-  StreamCredit Account(const std::string& peer, int64_t bytes);
+  StreamCredit Account(const std::string& peer, int64_t bytes, Work work = Work::kWriting);
   // An answer on its way, until the client has taken it.
   class Untaken {
    public:
@@ -129,18 +145,24 @@ class Admission : public std::enable_shared_from_this<Admission> {
   // The same for an answer that is about to be sent, or kOverloaded when the connection, or all
   // together, hold too much that isn't sent: a client that asks and never reads. One answer always
   // fits.
-  absl::StatusOr<StreamCredit> AdmitAnswer(const std::string& peer, int64_t bytes,
+  absl::StatusOr<StreamCredit> AdmitAnswer(const std::string& peer, int64_t bytes, Work work,
                                            const std::weak_ptr<Untaken>& answer);
 
-  // Told when there may be room again, outside of every lock of ours.
-  class RoomWaiter {
+  // Told once when its turn has come, on any thread, outside of every lock of ours.
+  class Waiter {
    public:
-    virtual ~RoomWaiter() = default;
-    virtual void OnRoom() = 0;
+    virtual ~Waiter() = default;
+    virtual void OnTurn(Ticket ticket) = 0;  // a stream gets an empty one
   };
-  // Whether a stream of `peer` may be read from: the bytes in work are below their limits. If not,
-  // `waiter` is told once, when they may be.
-  bool MayRead(const std::string& peer, const std::weak_ptr<RoomWaiter>& waiter);
+  // For a request that is in memory already: it's admitted while the bytes in work are below their
+  // limits. An empty ticket: `waiter` gets the real one later. kLeaderUnknown as above.
+  absl::StatusOr<Ticket> AdmitInTurn(const std::string& peer, int64_t bytes, Work work,
+                                     const std::weak_ptr<Waiter>& waiter);
+  // Whether a stream of `peer` that writes may be read from. If not, `waiter` is told when it may.
+  bool MayRead(const std::string& peer, const std::weak_ptr<Waiter>& waiter);
+  // Ends the calls whose answers have waited for too long: everybody's where all together hold too
+  // much for `bytes` more, only the peer's where its connection does.
+  void MakeRoom(const std::string& peer, int64_t bytes, Work work);
 
   const AdmissionOptions& options() const { return options_; }
   size_t message_bytes_max() const { return options_.message_bytes_max; }
@@ -149,30 +171,47 @@ class Admission : public std::enable_shared_from_this<Admission> {
 
  private:
   enum class Gate : uint8_t { kStarting, kOpen, kLeft };
+  struct Waiting {
+    uint64_t number = 0;  // in the order of arrival
+    std::string peer;
+    std::optional<int64_t> bytes;  // of a request; none: a stream
+    Work work = Work::kWriting;
+    std::weak_ptr<Waiter> waiter;
+  };
   struct Connection {
     int64_t calls = 0;  // streams too
     int64_t bytes = 0;
     int64_t credits = 0;
+    std::vector<Waiting> waiting;  // for this connection's own limit
   };
+  // The limit that is reached.
+  enum class Lack : uint8_t { kNone, kBytes, kConnectionBytes, kCalls, kConnections };
+  using Turns = std::vector<std::pair<std::shared_ptr<Waiter>, Ticket>>;
+
   absl::Status CheckOpen() const;
-  absl::StatusOr<Ticket> Admit(const std::string& peer, int64_t bytes, bool stream);
-  enum class Room : uint8_t { kEnough, kNone, kNoneForConnection };
-  Room RoomFor(const std::string& peer, int64_t bytes) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  absl::Status CheckBytes(const std::string& peer, int64_t bytes, const char* all,
-                          const char* of_connection) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  Lack LackOfBytes(const std::string& peer, int64_t bytes, Work work) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  Lack LackOfCalls(const std::string& peer, Work work) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  Lack LackOf(const std::string& peer, std::optional<int64_t> bytes, Work work) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  absl::Status Refusal(Lack lack) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // False: it can begin now.
+  bool MustWait(const std::string& peer, std::optional<int64_t> bytes, Work work,
+                const std::weak_ptr<Waiter>& waiter) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  Connection& AddBytes(const std::string& peer, int64_t bytes, Work work)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  Ticket TakeTicket(const std::string& peer, int64_t bytes, Work work, bool stream)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // `answer`: its key in untaken_; 0: none.
-  StreamCredit TakeCredit(const std::string& peer, int64_t bytes, uint64_t answer)
+  StreamCredit TakeCredit(const std::string& peer, int64_t bytes, Work work, uint64_t answer)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Release(const Ticket& ticket);
-  void ReleaseCredit(const std::string& peer, int64_t bytes, uint64_t answer);
-  // Ends the calls whose answers have waited for too long: everybody's where all together hold too
-  // much for `bytes` more, only the peer's where its connection does.
-  void MakeRoom(const std::string& peer, int64_t bytes);
-  using Waiters = std::vector<std::weak_ptr<RoomWaiter>>;
-  bool HasRoom(const std::string& peer) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // Takes away `bytes` and the connection's row when it was the last; whom to tell afterwards.
-  Waiters FreeBytes(const std::string& peer, int64_t bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  static void Tell(const Waiters& waiters);
+  void ReleaseCredit(const std::string& peer, int64_t bytes, Work work, uint64_t answer);
+  // After the connection has given something back.
+  Turns OnFreed(const std::string& peer, Connection& connection) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  std::deque<Waiting>* NextQueue() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  Turns NextTurns() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  static void Tell(Turns turns);
   absl::Status Overloaded(const char* what, int64_t limit);
 
   struct Answer {
@@ -193,7 +232,10 @@ class Admission : public std::enable_shared_from_this<Admission> {
   std::map<std::string, Connection> connections_ ABSL_GUARDED_BY(mu_);
   int64_t bytes_ ABSL_GUARDED_BY(mu_) = 0;
   int64_t streams_ ABSL_GUARDED_BY(mu_) = 0;
-  Waiters waiters_ ABSL_GUARDED_BY(mu_);
+  std::array<int64_t, kWorks> bytes_of_ ABSL_GUARDED_BY(mu_) = {};  // parts of bytes_
+  // Invariant: the first of each lacks something that a release gives back.
+  std::array<std::deque<Waiting>, kWorks> queues_ ABSL_GUARDED_BY(mu_);
+  uint64_t waiters_ ABSL_GUARDED_BY(mu_) = 0;                // so far
   std::map<uint64_t, Answer> untaken_ ABSL_GUARDED_BY(mu_);  // by age
   uint64_t last_answer_ ABSL_GUARDED_BY(mu_) = 0;
 };

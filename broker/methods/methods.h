@@ -23,6 +23,15 @@ enum class Operation : uint8_t {
 };
 enum class Resource : uint8_t { kTopic, kGroup, kCluster };
 
+// What a call competes with when the broker is overloaded (broker/front/admission.h). By priority.
+enum class Work : uint8_t { kControl, kReading, kWriting };
+inline constexpr size_t kWorks = 3;
+constexpr Work WorkOf(Operation operation, Resource resource) {
+  if (resource != Resource::kTopic) return Work::kControl;
+  if (operation == Operation::kWrite) return Work::kWriting;
+  return operation == Operation::kRead ? Work::kReading : Work::kControl;
+}
+
 // X(service, method, kind, handler, metric, operation, resource)
 //   kind     Unary, Stream (both ways) or Watch (the server's messages only)
 //   handler  the member of ApiHandlers (broker/front/api/handlers.h) that serves the method
@@ -83,7 +92,9 @@ enum class Resource : uint8_t { kTopic, kGroup, kCluster };
   X(ConfigService, GetClusterConfig, Unary, configs, Together, kDescribeConfigs, kCluster) \
   X(ConfigService, UpdateClusterConfig, Unary, configs, Together, kAlterConfigs, kCluster) \
   X(ConfigService, GetBrokerConfig, Unary, configs, Together, kDescribeConfigs, kCluster)  \
-  X(ConfigService, UpdateBrokerConfig, Unary, configs, Together, kAlterConfigs, kCluster)
+  X(ConfigService, UpdateBrokerConfig, Unary, configs, Together, kAlterConfigs, kCluster)  \
+  X(ConfigService, GetGroupConfig, Unary, configs, Together, kDescribeConfigs, kGroup)     \
+  X(ConfigService, UpdateGroupConfig, Unary, configs, Together, kAlterConfigs, kGroup)
 #define CATAMARAN_PARTITION_SERVICE(X)                                                   \
   X(PartitionService, ReassignPartitions, Unary, partitions, Together, kAlter, kCluster) \
   X(PartitionService, PlanRebalance, Unary, partitions, Together, kDescribe, kCluster)   \
@@ -114,6 +125,7 @@ struct MethodInfo {
   Operation operation;
   Resource resource;
   bool needs_metadata;  // only the quorum is answered for before this broker has the metadata
+  constexpr Work work() const { return WorkOf(operation, resource); }
 };
 
 namespace methods_internal {

@@ -88,6 +88,7 @@ inline constexpr size_t kCounterCount = 0
 // X(enumerator, metric name, help): a value that goes up and down.
 #define CATAMARAN_BROKER_GAUGES(X)                                                                \
   X(kInflightBytes, "rpc_inflight_bytes", "Bytes of requests in progress")                        \
+  X(kAwaitingAdmission, "rpc_waiting", "Requests and streams that wait for room in the limits")   \
   X(kInflight, "rpc_inflight", "Requests and stream messages in progress")                        \
   X(kKafkaConnections, "kafka_connections", "Open connections of Kafka clients")                  \
   X(kOpenStreams, "rpc_open_streams", "Open streams of clients")                                  \
@@ -96,6 +97,10 @@ inline constexpr size_t kCounterCount = 0
   X(kLogsOpen, "logs_open", "Open partition logs")                                                \
   X(kLogsFailed, "logs_failed",                                                                   \
     "Partition logs that reject writes after a disk failure, until the broker restarts")          \
+  X(kPartitionsUnreadable, "partitions_unreadable",                                               \
+    "Partitions that this broker leads with records that are damaged on every replica")           \
+  X(kDataAside, "committed_data_aside",                                                           \
+    "1 while this broker keeps committed data that the cluster lacks, until it is confirmed")     \
   X(kLogBytes, "log_size_bytes", "Size of all open partition logs in bytes")                      \
   X(kReplicationLag, "replication_lag_records",                                                   \
     "Records by which followers lag behind this broker, for all partitions that it leads")        \

@@ -93,7 +93,10 @@ class TcpSide final : public FrameReceiver, public std::enable_shared_from_this<
   }
 
   size_t FrameBytesMax() const override { return open_ ? message_bytes_max_ : kOpeningBytesMax; }
-  void OnPart(size_t) override { Tell(&ConnectionEvents::on_progress); }
+  bool OnPart(std::string_view) override {
+    Tell(&ConnectionEvents::on_progress);
+    return true;
+  }
   void OnFrame(Buffer frame) override {
     if (!open_) return OnAnswer(ParseOpening(frame.view()));
     Tell(&ConnectionEvents::on_message, std::move(frame));

@@ -73,6 +73,11 @@ metadata::MetadataServiceOptions Broker::MetadataOptions(metadata::MetadataServi
   quorum.self = {self(), directory->identity().directory};
   quorum.load_starts = [directory] { return directory->LoadStarts(); };
   quorum.save_starts = [directory](const std::string& text) { return directory->SaveStarts(text); };
+  quorum.load_committed = [directory] { return directory->LoadCommitted(); };
+  quorum.save_committed = [this, directory](const std::string& text) {
+    if (metadata_.image()->feature_level() < metadata::kFeatureLevelOfAside) return;
+    directory->SaveCommitted(text);
+  };
   quorum.on_cluster = [directory](ClusterId cluster) { return directory->AdoptCluster(cluster); };
   quorum.random_seed = random_.Next();
   quorum.executor = seams_.metadata;
@@ -140,6 +145,7 @@ QuorumWatchOptions Broker::WatchOptions() {
   options.state = seams_.state;
   options.registration = &registration_;
   options.log = seams_.log;
+  options.logs_lacked_room = [this] { return node_->replicas().TakeMaintenanceRefused(); };
   options.on_outdated = seams_.on_outdated;
   options.on_displaced = seams_.on_displaced;
   return options;

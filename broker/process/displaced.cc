@@ -39,20 +39,24 @@ void EndDisplaced(std::string_view why) {
 
 void RejoinIfOutdated(storage::DataDirectory* directory, const raft::RaftNodeStatus& status,
                       const BrokerConfig& config) {
-  if (!status.outdated) return;
-  const std::string why(FromAbsl(status.failure.message()));
+  if (!status.outdated && !status.ahead) return;
+  const std::string why = Cat(
+      status.ahead ? "This data directory is ahead of the cluster: "
+                   : "The other brokers reject this data directory: ",
+      FromAbsl(status.failure.message()),
+      status.ahead ? " The broker has to set its data aside and join again as a new replica." : "");
   if (!OthersCanTakeItIn(status) || (config.cluster_seeds.empty() && OnlyFoundsItself(config))) {
-    EndDisplaced(Cat("The other brokers reject this data directory: ", why,
+    EndDisplaced(Cat(why,
                      " This broker can't do that by itself, because too few other voters are left, "
                      "or because neither cluster.seeds nor cluster.founders names another broker. "
                      "The directory is unchanged. See 'Copies of data directories' in the manual's "
                      "page on backups."));
   }
-  Log(LogLevel::kError, "directory_refused",
-      Cat("The other brokers reject this data directory: ", why,
+  Log(LogLevel::kError, status.ahead ? "directory_ahead" : "directory_refused",
+      Cat(why,
           " This broker now restarts to do that. It copies the records that it lacks from the "
           "other brokers."));
-  const absl::Status given_up = directory->GiveUp();
+  const absl::Status given_up = directory->GiveUp(status.ahead);
   if (!given_up.ok()) EndDisplaced(FromAbsl(given_up.message()));
   StopLogging();
   RestartProcess();

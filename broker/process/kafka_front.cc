@@ -32,7 +32,9 @@ absl::Status KafkaFront::Listen(const BrokerConfig* config, Broker* broker,
       .clock = node.context().clock,
       .counters = node.context().counters,
       .admission = std::move(admission),
-      .warn = [](const std::string& text) { Log(LogLevel::kWarning, "kafka_client", text); }};
+      .warn = [](const std::string& text) { Log(LogLevel::kWarning, "kafka_client", text); },
+      .request_bytes_max =
+          static_cast<size_t>(std::max(config->kafka_request_bytes, config->request_bytes))};
   std::vector<Executor*> shards;
   for (const auto& shard : node.replicas().shards()) shards.push_back(shard->executor());
   server_.emplace(std::move(parts), shards, std::move(sockets));

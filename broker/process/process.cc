@@ -15,6 +15,7 @@
 #include "base/thread_executor.h"
 #include "broker/config/quorum_setup.h"
 #include "broker/disks/disk_watch.h"
+#include "broker/front/api/loss_findings.h"
 #include "broker/front/grpc/forwarded_server.h"
 #include "broker/front/grpc/remote_channels.h"
 #include "broker/front/grpc/server.h"
@@ -60,6 +61,11 @@ constexpr Duration kSyncAgeMax = std::chrono::seconds(30);
 
 Duration RpcGrace(MonotonicTime deadline) {
   return std::clamp<Duration>(deadline - SystemClock().Now(), Duration(0), kRpcGrace);
+}
+
+int64_t ShardCount(const BrokerConfig& config) {
+  if (config.shards != 0) return config.shards;
+  return std::clamp<int64_t>(std::thread::hardware_concurrency(), 1, kShardsMax);
 }
 
 // Makes the real seams for a Broker, and is its front. Threads: the owner's thread starts and stops
@@ -191,6 +197,7 @@ void BrokerProcessImpl::MakeDisk() {
   for (IoLane lane : {IoLane::kWrite, IoLane::kSync, IoLane::kRead}) {
     pool.threads[static_cast<size_t>(lane)] = threads;
   }
+  pool.threads[static_cast<size_t>(IoLane::kCompute)] = static_cast<int>(ShardCount(config_));
   pool_ = MakeIoThreadPool(pool);
   disk_watch_ = MakeDiskWatch(pool_.get(), disk_.get());
   round_meter_ = std::make_unique<RoundMeter>(disk_watch_->pool(), &SystemClock(), &counters_);
@@ -208,8 +215,7 @@ std::vector<Executor*> BrokerProcessImpl::MakeExecutors() {
     return executor;
   };
   metadata_executor_ = make("metadata");
-  int64_t count = config_.shards;
-  if (count == 0) count = std::clamp<int64_t>(std::thread::hardware_concurrency(), 1, kShardsMax);
+  const int64_t count = ShardCount(config_);
   std::vector<Executor*> shards;
   for (int64_t i = 0; i < count; ++i) {
     shards_.push_back(make(Cat("shard-", i)));
@@ -250,6 +256,8 @@ ClusterApiOptions BrokerProcessImpl::MakeClusterOptions() {
   options.storage = [this] {
     StorageTrouble trouble = TroubleOf(broker_->node(), counters_, *disk_watch_, broker_->self());
     trouble.outdated = OutdatedOf(broker_->quorum());
+    AddLosses(broker_->node().replicas().losses()->view(), *broker_->metadata().image(),
+              broker_->self(), &trouble);
     return trouble;
   };
   return options;

@@ -22,7 +22,9 @@ void QuorumWatch::Start() {
 
 void QuorumWatch::Look() {
   raft::RaftNodeStatus status = options_.metadata->node()->status();
-  if (status.outdated && !options_.state->stopping && !std::exchange(outdated_, true)) {
+  const bool must_rejoin =
+      status.outdated || (status.ahead && status.state == raft::NodeState::kFailed);
+  if (must_rejoin && !options_.state->stopping && !std::exchange(outdated_, true)) {
     options_.on_outdated(status);
   }
   if (status.state != raft::NodeState::kOpening) options_.state->store_open = true;
@@ -34,7 +36,7 @@ void QuorumWatch::Look() {
   if (registered && status.state == raft::NodeState::kFailed && !std::exchange(failed_, true)) {
     OnFailed(status.failure);
   }
-  TendSpare(status.storage_full);
+  TendSpare(options_.logs_lacked_room() || status.storage_full);
   MutexLock lock(&mu_);
   latest_ = std::move(status);
 }

@@ -28,6 +28,7 @@ struct QuorumWatchOptions {
   ServingState* state = nullptr;
   const Registration* registration = nullptr;
   LogFunction log;
+  std::function<bool()> logs_lacked_room;  // to delete records, since the last call
   // See BrokerSeams.
   std::function<void(const raft::RaftNodeStatus&)> on_outdated;
   std::function<void(std::string_view why)> on_displaced;

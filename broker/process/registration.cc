@@ -15,9 +15,9 @@ namespace {
 constexpr Duration kRefusalLogInterval = std::chrono::seconds(10);
 // Time limit for each request of a stop.
 constexpr Duration kStopStepTimeout = std::chrono::seconds(3);
-// If this broker abandoned a directory that the cluster rejected, it retries for this long, at this
-// interval, until the old directory counts as gone.
+// If this broker abandoned a directory, it waits for this long until that counts as gone.
 constexpr Duration kSilenceMax = std::chrono::minutes(10);
+// While this broker's former directory doesn't count as gone yet.
 constexpr Duration kAskAgainAfter = std::chrono::seconds(1);
 // After a temporary refusal.
 constexpr Duration kRetryPause = std::chrono::milliseconds(100);
@@ -75,6 +75,13 @@ void Registration::OnRefused(const std::shared_ptr<Attempt>& attempt, const absl
       attempt->log_at = now + kRefusalLogInterval;
       log_(LogLevel::kInfo, "registration_awaited",
            "Waiting until the cluster considers this broker's former directory as gone.", {});
+    }
+    return retry_after(kAskAgainAfter);
+  }
+  if (const int64_t gone_in_ms = NumberIn(status, "gone_in_ms"); gone_in_ms >= 0) {
+    if (now >= attempt->log_at) {
+      attempt->log_at = now + kRefusalLogInterval;
+      log_(LogLevel::kInfo, "registration_awaited", std::string(FromAbsl(status.message())), {});
     }
     return retry_after(kAskAgainAfter);
   }

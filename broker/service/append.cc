@@ -65,20 +65,46 @@ bool CorrectMaxTimestamp(const absl::Status& refusal, std::string* batch) {
   return true;
 }
 
-void CheckAndDispatch(const ServiceContext& context, const Caller& caller, AppendRequest& request,
+// True if this batch can be prepared on the thread that received it.
+bool IsQuickToPrepare(std::string_view batch, const metadata::TopicConfig& config) {
+  if (batch.size() > kValidateInlineBytesMax) return false;
+  if (config.codec.value_or(Codec::kNone) != Codec::kNone) return false;
+  absl::StatusOr<BatchHeader> header = ParseBatchHeader(batch);
+  return !header.ok() || header->codec() == Codec::kNone;
+}
+
+absl::Status Prepare(const ServiceContext& context, const metadata::TopicConfig& config,
+                     Dialect dialect, std::string* batch) {
+  absl::Status status = ValidateBatch(*batch, config, context, dialect);
+  if (!status.ok() && dialect == Dialect::kKafka && CorrectMaxTimestamp(status, batch)) {
+    status = ValidateBatch(*batch, config, context, dialect);
+  }
+  if (!status.ok() || !config.codec || ParseBatchHeader(*batch)->codec() == config.codec) {
+    return status;
+  }
+  CATAMARAN_ASSIGN_OR_RETURN(*batch, Recompress(*batch, *config.codec, config.compression_level,
+                                                context.limits.decompressed_bytes_max));
+  if (std::ssize(*batch) <= config.max_message_bytes) return absl::OkStatus();
+  return MakeError(
+      Reason::kRecordTooLarge,
+      absl::StrCat("With the topic's compression.type, the batch has ", batch->size(),
+                   " bytes, and max.message.bytes is ", config.max_message_bytes,
+                   ". Send smaller batches or raise max.message.bytes."),
+      {{"size", absl::StrCat(batch->size())}, {"limit", absl::StrCat(config.max_message_bytes)}});
+}
+
+using Targets = std::vector<absl::StatusOr<FoundPartition>>;  // one for each batch
+
+void CheckAndDispatch(const ServiceContext& context, AppendRequest& request, const Targets& targets,
                       Reply<AppendAnswer> reply) {
   const MonotonicTime arrived = context.clock->Now();
   auto gather = std::make_shared<GatheredAppends>(request.batches.size(), std::move(reply));
   for (size_t i = 0; i < request.batches.size(); ++i) {
     AppendRequest::Batch& batch = request.batches[i];
-    absl::StatusOr<FoundPartition> partition =
-        FindLedPartition(context, caller, Operation::kWrite, batch.partition);
-    absl::Status status = partition.status();
-    if (status.ok()) status = ValidateBatch(batch.bytes, partition->topic->config, context);
-    if (!status.ok() && request.corrects_max_timestamps &&
-        CorrectMaxTimestamp(status, &batch.bytes)) {
-      status = ValidateBatch(batch.bytes, partition->topic->config, context);
-    }
+    const absl::StatusOr<FoundPartition>& partition = targets[i];
+    const absl::Status status =
+        partition.ok() ? Prepare(context, partition->topic->config, request.dialect, &batch.bytes)
+                       : partition.status();
     if (!status.ok()) {
       CountAppend(*context.counters, status, 0, Duration(0));
       gather->Set(i, status);
@@ -102,18 +128,22 @@ void Append(const ServiceContext& context, const CallContext& call, AppendReques
   }
   bool quick = true;
   size_t bytes = 0;
+  Targets targets;
+  targets.reserve(request.batches.size());
   for (const AppendRequest::Batch& batch : request.batches) {
-    quick = quick && IsQuickToValidate(batch.bytes);
+    const auto& target = targets.emplace_back(
+        FindLedPartition(context, call.caller, Operation::kWrite, batch.partition));
+    quick = quick && (!target.ok() || IsQuickToPrepare(batch.bytes, target->topic->config));
     bytes += batch.bytes.size();
   }
   if (quick && bytes <= request.checked_here_bytes_max) {
-    CheckAndDispatch(context, call.caller, request, std::move(reply));
+    CheckAndDispatch(context, request, targets, std::move(reply));
     dispatched();
     return;
   }
-  context.RunOnPool([&context, caller = call.caller, request = std::move(request),
+  context.RunOnPool([&context, request = std::move(request), targets = std::move(targets),
                      dispatched = std::move(dispatched), reply = std::move(reply)]() mutable {
-    CheckAndDispatch(context, caller, request, std::move(reply));
+    CheckAndDispatch(context, request, targets, std::move(reply));
     dispatched();
   });
 }
@@ -136,16 +166,11 @@ void AppendValid(const ServiceContext& context, const FoundPartition& partition,
   context.replicas->Produce(*partition.topic, partition.partition, std::move(command));
 }
 
-bool IsQuickToValidate(std::string_view batch) {
-  if (batch.size() > kValidateInlineBytesMax) return false;
-  absl::StatusOr<BatchHeader> header = ParseBatchHeader(batch);
-  return !header.ok() || header->codec() == Codec::kNone;
-}
-
 absl::Status ValidateBatch(std::string_view batch, const metadata::TopicConfig& config,
-                           const ServiceContext& context) {
+                           const ServiceContext& context, Dialect dialect) {
   ValidationOptions options = ToValidationOptions(config, context.clock->WallNow());
   options.decompressed_bytes_max = context.limits.decompressed_bytes_max;
+  options.lists_invalid_records = dialect == Dialect::kKafka;
   CATAMARAN_RETURN_IF_ERROR(ValidateProducedBatch(batch, options));
   CATAMARAN_ASSIGN_OR_RETURN(BatchHeader header, ParseBatchHeader(batch));
   if (header.is_transactional()) {
@@ -154,7 +179,8 @@ absl::Status ValidateBatch(std::string_view batch, const metadata::TopicConfig& 
         "This version doesn't support transactions. Send the batch without the transactional bit.",
         {{"producer_id", absl::StrCat(header.producer_id.value())}});
   }
-  if (!header.has_producer()) return absl::OkStatus();
+  // Another cluster's ids aren't ours (metadata/image/producer_id_ranges.h).
+  if (!header.has_producer() || dialect == Dialect::kKafka) return absl::OkStatus();
   return context.producer_ids->Check(header.producer_id, header.producer_epoch.value());
 }
 

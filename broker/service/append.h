@@ -21,6 +21,14 @@ struct AckPolicy {
   MonotonicTime deadline = kNever;
 };
 
+// Whose expectations a batch is held against.
+enum class Dialect : uint8_t {
+  kOurs,
+  // A wrong max timestamp is corrected, since some clients send -1 or round it. A producer id of
+  // another cluster is accepted, since clients keep theirs. An error lists all invalid records.
+  kKafka,
+};
+
 struct AppendRequest {
   struct Batch {
     PartitionAddress partition;
@@ -31,17 +39,16 @@ struct AppendRequest {
   size_t batches_max = kPartitionsPerRequestMax;
   // If the batches together are larger, they are validated on the pool.
   size_t checked_here_bytes_max = SIZE_MAX;
-  // Instead of rejecting a wrong one. Some of Kafka's clients send -1, or round it.
-  bool corrects_max_timestamps = false;
+  Dialect dialect = Dialect::kOurs;
 };
 // One for each batch, in order.
 using AppendAnswer = std::vector<absl::StatusOr<ProduceOutcome>>;
 
-// Validates the batches and passes them to their replicas. `dispatched` is called once that is
-// done, on this thread, or on the pool's if validation can take long: what is appended later
-// follows these batches. `reply` follows once, when every batch has its answer; with acks=none
-// immediately. kInvalidArgument for the whole request: no or too many batches, or two for one
-// partition, which only brokers send.
+// Validates the batches, compresses them as their topics say, and passes them to their replicas.
+// `dispatched` is called once that is done, on this thread, or on the pool's if validation can take
+// long: what is appended later follows these batches. `reply` follows once, when every batch has
+// its answer; with acks=none immediately. kInvalidArgument for the whole request: no or too many
+// batches, or two for one partition, which only brokers send.
 void Append(const ServiceContext& context, const CallContext& call, AppendRequest request,
             Task dispatched, Reply<AppendAnswer> reply);
 
@@ -49,13 +56,11 @@ void Append(const ServiceContext& context, const CallContext& call, AppendReques
 void AppendValid(const ServiceContext& context, const FoundPartition& partition, std::string batch,
                  const AckPolicy& policy, MonotonicTime arrived, ProduceReply reply);
 
-// True if this batch can be validated on the thread that received it.
-bool IsQuickToValidate(std::string_view batch);
 // The one validation of a batch. Also kUnknownProducer for a producer id that was never issued,
 // kLeaderUnknown while that isn't sure, and kNotSupported for transactional batches, since nothing
 // would ever end their transaction.
 absl::Status ValidateBatch(std::string_view batch, const metadata::TopicConfig& config,
-                           const ServiceContext& context);
+                           const ServiceContext& context, Dialect dialect = Dialect::kOurs);
 
 // Counts the outcome of one batch. `bytes`: of the batch.
 void CountAppend(Counters& counters, const absl::StatusOr<ProduceOutcome>& outcome, size_t bytes,

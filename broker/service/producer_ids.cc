@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "metadata/image/producer_id_ranges.h"
 
 namespace catamaran::broker {
 namespace {
@@ -88,6 +89,9 @@ absl::Status ProducerIds::Check(ProducerId id, int32_t epoch) const {
 
 absl::Status ProducerIds::CheckShown(ProducerId id, int32_t epoch) const {
   const metadata::ImageRef image = service_->image();
+  if (metadata::IsBelowOwnProducerIds(id, image->next_producer_id())) {
+    return NeverGivenOut(id, epoch);
+  }
   if (id < image->next_producer_id()) return absl::OkStatus();
   // If no other broker issues ids, the image shows them all: a block is used only when it does.
   if (image->brokers().size() <= 1) return NeverGivenOut(id, epoch);

@@ -20,6 +20,9 @@ void CountRead(Counters& counters, const absl::Status& status, size_t bytes) {
 
 namespace {
 
+// What one read takes while it looks for a record. It also gets one larger batch.
+constexpr int64_t kSearchBytes = 64 << 10;
+
 // One request. Every partition has one read outstanding, which waits at its replica. When enough
 // bytes have come, or an error, the reads that still wait are cancelled, and the last answer makes
 // the reply.
@@ -52,6 +55,7 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
       if (target.ok()) {
         part.target = *std::move(target);
         part.token = context_->replicas->NextReadToken();
+        if (request_.follows_redirects && part.target.preferred != kNoBroker) full_ = true;
       } else {
         part.status = target.status();
         full_ = true;
@@ -79,7 +83,8 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
     Offset next;
     bool waiting = true;  // a read is outstanding
     int64_t bytes = 0;
-    ReadOutcome outcome;  // of the last read, with the runs of all
+    ReadOutcome outcome;      // of the last read, with the runs of all
+    bool has_record = false;  // surely; known only with `needs_records`
   };
 
   int64_t PartitionBytesMax(size_t i) const {
@@ -87,12 +92,13 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
     return bytes <= 0 ? kFetchPartitionBytesDefault : bytes;
   }
 
-  void Read(size_t i) {
+  // `searches`: for the first record, whatever the limits in bytes are.
+  void Read(size_t i, bool searches = false) {
     const Part& part = parts_[i];
     ReadCommand command;
     command.offset = part.next;
-    command.bytes_max =
-        static_cast<size_t>(std::min(PartitionBytesMax(i) - part.bytes, bytes_max_));
+    command.bytes_max = static_cast<size_t>(
+        searches ? kSearchBytes : std::min(PartitionBytesMax(i) - part.bytes, bytes_max_));
     command.read_committed = request_.read_committed;
     command.expected_epoch = part.target.expected_epoch;
     // A later read of the same request follows batches of this leader.
@@ -101,7 +107,7 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
     command.from_follower = part.target.follows;
     command.deadline = full_.load(std::memory_order_relaxed) ? MonotonicTime{} : deadline_;
     command.token = part.token;
-    command.budget = budget_;
+    if (!searches) command.budget = budget_;
     command.reply = [self = shared_from_this(), i](absl::Status status, ReadOutcome outcome) {
       self->OnRead(i, std::move(status), std::move(outcome), /*counted=*/true);
     };
@@ -112,9 +118,50 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
     }
   }
 
+  // Removes the batches without records from `data`, and those that don't fit after the first with
+  // one. Returns true if a record is still missing, and one might follow.
+  bool KeepRecords(size_t i, const PartitionView& view, storage::ReadResult* data) {
+    Part& part = parts_[i];
+    const Offset end = request_.read_committed ? view.last_stable : view.high_watermark;
+    std::vector<Buffer> kept;
+    int64_t bytes = 0;
+    bool is_cut = false;
+    for (Buffer& run : data->batches_runs) {
+      size_t begin = 0;  // of the batches that are kept together
+      size_t at = 0;
+      while (at < run.size() && !is_cut) {
+        const BatchHeader batch = *ParseBatchHeader(run.view().substr(at));
+        const auto size = static_cast<int64_t>(batch.size_bytes());
+        is_cut = part.has_record && part.bytes + bytes + size > PartitionBytesMax(i);
+        if (is_cut) {
+          data->next_offset = batch.base_offset;
+          break;
+        }
+        const bool leads_to_end = !part.has_record && batch.next_offset() >= end;
+        if (batch.record_count == 0 && !leads_to_end) {
+          if (at > begin) kept.push_back(run.Sub(begin, at - begin));
+          begin = at + batch.size_bytes();
+        } else {
+          bytes += size;
+          // Compaction might have removed all of its records from the offset on.
+          const int64_t before = request_.partitions[i].offset - batch.base_offset;
+          part.has_record |= batch.record_count > std::max<int64_t>(before, 0);
+        }
+        at += batch.size_bytes();
+      }
+      if (at > begin) kept.push_back(at - begin == run.size() ? run : run.Sub(begin, at - begin));
+    }
+    const bool has_read = data->bytes > 0;
+    data->batches_runs = std::move(kept);
+    data->bytes = static_cast<size_t>(bytes);
+    return has_read && !part.has_record && data->next_offset < end;
+  }
+
   // On any thread, once for each outstanding read; a part belongs to its outstanding read.
   void OnRead(size_t i, absl::Status status, ReadOutcome outcome, bool counted) {
     Part& part = parts_[i];
+    const bool searches =
+        request_.needs_records && status.ok() && KeepRecords(i, outcome.view, &outcome.data);
     const int64_t bytes = static_cast<int64_t>(outcome.data.bytes);
     // What came from a disk counts in its shard's window until the answer is made, so that mustn't
     // wait for more from there. Nothing new is waited for anyway.
@@ -133,6 +180,7 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
     if (!part.status.ok() || holds_window || total >= request_.bytes_min || total >= bytes_max_) {
       Complete(i);
     }
+    if (searches) return Read(i, /*searches=*/true);
     // Not enough yet, and this partition may give more: it goes on waiting.
     if (bytes > 0 && part.status.ok() && !full_.load() && part.bytes < PartitionBytesMax(i)) {
       Read(i);

@@ -27,6 +27,12 @@ struct ReadRequest {
   bool read_committed = true;
   std::string rack;  // of the reader, can be empty
   size_t partitions_max = kPartitionsPerRequestMax;
+  // Leaves out batches without records, and reads past `bytes_max` until it has a record at or
+  // after the offset. Only if none follows, the answer is the last such batch, which leads to the
+  // end.
+  bool needs_records = false;
+  // A partition with a preferred replica ends the wait: the reader won't use its batches.
+  bool follows_redirects = false;
 };
 
 struct PartitionRead {

@@ -24,9 +24,9 @@ struct ServiceContext {
   Counters* counters = nullptr;
   ApiLimits limits;
 
-  // Runs `work`, which can take long, off the calling thread.
+  // Runs `work`, which can take long and doesn't use the disk, off the calling thread.
   void RunOnPool(Task work) const {
-    pool->Submit(IoLane::kRead, std::move(work), executor, [] {});
+    pool->Submit(IoLane::kCompute, std::move(work), executor, [] {});
   }
 };
 

@@ -84,4 +84,31 @@ absl::StatusOr<ConfigDescription> Admin::AlterBrokerConfig(BrokerId broker,
   return rpc::FromProto(response.config());
 }
 
+absl::StatusOr<ConfigDescription> Admin::DescribeGroupConfig(std::string_view group) {
+  v1::GetGroupConfigRequest request;
+  request.set_group_id(std::string(group));
+  CATAMARAN_ASSIGN_OR_RETURN(
+      v1::GetGroupConfigResponse response,
+      impl_->Invoke<v1::GetGroupConfigResponse>(
+          Impl::Repeat::kRead, [&](Impl::Peer& peer, grpc::ClientContext* context, auto* out) {
+            return peer.configs->GetGroupConfig(context, request, out);
+          }));
+  return rpc::FromProto(response.config());
+}
+
+absl::StatusOr<ConfigDescription> Admin::AlterGroupConfig(std::string_view group,
+                                                          const ConfigChange& change,
+                                                          bool validate_only) {
+  v1::UpdateGroupConfigRequest request;
+  request.set_group_id(std::string(group));
+  FillChange(change, impl_->NewRequestId(), validate_only, &request);
+  CATAMARAN_ASSIGN_OR_RETURN(
+      v1::UpdateGroupConfigResponse response,
+      impl_->Invoke<v1::UpdateGroupConfigResponse>(
+          Impl::Repeat::kSafe, [&](Impl::Peer& peer, grpc::ClientContext* context, auto* out) {
+            return peer.configs->UpdateGroupConfig(context, request, out);
+          }));
+  return rpc::FromProto(response.config());
+}
+
 }  // namespace catamaran::client

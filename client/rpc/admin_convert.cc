@@ -21,6 +21,8 @@ ConfigOrigin OriginOf(v1::ConfigOrigin origin) {
       return ConfigOrigin::kTopic;
     case v1::CONFIG_ORIGIN_BROKER_OVERRIDE:
       return ConfigOrigin::kBrokerOverride;
+    case v1::CONFIG_ORIGIN_GROUP:
+      return ConfigOrigin::kGroup;
     default:
       return ConfigOrigin::kUnknown;
   }
@@ -117,7 +119,8 @@ absl::StatusOr<TopicDescription> FromProto(const v1::Topic& topic) {
     out.target_replicas = BrokersOf(partition.target_replicas());
   }
   for (const v1::ConfigEntry& config : topic.configs()) {
-    description.configs.push_back({config.name(), config.value(), OriginOf(config.origin())});
+    description.configs.push_back(
+        {config.name(), config.value(), OriginOf(config.origin()), "", config.note()});
   }
   return description;
 }
@@ -192,8 +195,8 @@ absl::StatusOr<std::pair<std::string, core::OffsetLookup>> PlaceLookup(
 ConfigDescription FromProto(const v1::ConfigDescription& config) {
   ConfigDescription description;
   for (const v1::ConfigSetting& setting : config.settings()) {
-    description.settings.push_back(
-        {setting.name(), setting.value(), OriginOf(setting.origin()), setting.description()});
+    description.settings.push_back({setting.name(), setting.value(), OriginOf(setting.origin()),
+                                    setting.description(), setting.note()});
   }
   description.version = config.version();
   return description;

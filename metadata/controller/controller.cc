@@ -10,8 +10,10 @@
 #include "metadata/controller/partition_moves.h"
 #include "metadata/controller/placement.h"
 #include "metadata/image/dynamic_config.h"
+#include "metadata/image/group_config.h"
 #include "metadata/image/hash.h"
 #include "metadata/image/kafka_settings.h"
+#include "metadata/image/producer_id_ranges.h"
 #include "metadata/image/topic_config.h"
 
 namespace catamaran::metadata {
@@ -207,7 +209,7 @@ absl::StatusOr<Decision> Decide(const CreateTopicCommand& command, const Metadat
                     : command.assignments,
                 image, &decision.records);
   std::map<std::string, std::string> configs = command.configs;
-  if (NeedsMinInSync(configs, static_cast<size_t>(factor), limits)) {
+  if (NeedsMinInSync(configs, static_cast<size_t>(factor), image, limits)) {
     configs.try_emplace(kMinInSync, kMinInSyncOfThree);
   }
   SetFirstDurability(limits.topic_defaults, &configs);
@@ -307,9 +309,9 @@ absl::StatusOr<Decision> Decide(const UpdateTopicConfigCommand& command, const M
   CATAMARAN_RETURN_IF_ERROR(ValidateTopicConfigs(command.set));
   CATAMARAN_RETURN_IF_ERROR(ValidateTopicConfigs(after));
   CATAMARAN_RETURN_IF_ERROR(CheckSettingsLevel(command.set, image.feature_level()));
-  AlignDurability(topic->configs, command.set, limits.topic_defaults, &after);
+  AlignDurability(command.set, &after);
   if (topic->configs.contains(kMinInSync) &&
-      NeedsMinInSync(after, FewestReplicas(*topic), limits)) {
+      NeedsMinInSync(after, FewestReplicas(*topic), image, limits)) {
     after[kMinInSync] = kMinInSyncOfThree;
   }
 
@@ -337,13 +339,14 @@ absl::StatusOr<Decision> Decide(const UpdateTopicConfigCommand& command, const M
 }
 
 absl::StatusOr<Decision> Decide(const AllocateProducerIdsCommand& command,
-                                const MetadataImage& image, const ControllerLimits&, Random&) {
+                                const MetadataImage& image, const ControllerLimits&,
+                                Random& random) {
   if (image.brokers().count(command.broker) == 0) {
     return MakeError(Reason::kInvalidArgument,
                      Cat("Broker ", command.broker.value(), " isn't registered."),
                      {{"broker_id", Cat(command.broker.value())}});
   }
-  int64_t first = image.next_producer_id().value();
+  const int64_t first = NextProducerIdBlock(image.next_producer_id(), random).value();
   if (first > INT64_MAX - kProducerIdsPerBlock) {
     return MakeError(Reason::kLimitExceeded, "All producer ids are used.");
   }
@@ -422,9 +425,11 @@ Fingerprint FingerprintOf(const UpdateTopicConfigCommand& command) {
 }
 
 Fingerprint FingerprintOf(const UpdateConfigCommand& command) {
-  Fingerprint result =
-      Begin(CommandNumber::kUpdateConfig,
-            command.broker == kNoBroker ? "cluster" : Cat("broker ", command.broker.value()));
+  std::string scope =
+      command.broker == kNoBroker ? "cluster" : Cat("broker ", command.broker.value());
+  if (command.group)
+    scope = Cat("group ", Shown(command.group->substr(0, kConfiguredGroupIdBytesMax)));
+  Fingerprint result = Begin(CommandNumber::kUpdateConfig, scope);
   AddConfigChange(command, &result.hash);
   return result;
 }
@@ -449,6 +454,7 @@ absl::StatusOr<Decision> AnswerRepeated(const RequestResult& result, const Finge
   decision.topic = result.topic;
   if (const auto* settings = std::get_if<UpdateConfigCommand>(&command)) {
     decision.configs_of = settings->broker;
+    decision.configs_of_group = settings->group;
   } else if (fingerprint.number == CommandNumber::kDeleteTopic) {
     decision.answer = TopicDeletedAnswer{result.topic};
   } else if (image.FindTopic(result.topic) == nullptr) {
@@ -501,13 +507,16 @@ absl::StatusOr<Decision> Handle(const Command& command, const CommandOptions& op
 
 Answer AnswerOf(const Decision& decision, const MetadataImage& after) {
   if (decision.answer) return *decision.answer;
+  if (const auto& group = decision.configs_of_group)
+    return ConfigAnswer{after.configs().OfGroup(*group)};
   if (decision.configs_of) return ConfigAnswer{after.configs().Of(*decision.configs_of)};
   return TopicAnswer{after.FindTopic(decision.topic)};
 }
 
 bool NeedsMinInSync(const std::map<std::string, std::string>& configs, size_t factor,
-                    const ControllerLimits& limits) {
-  return factor >= kMinInSyncFromReplicas && configs.count(kMinInSync) == 0 &&
+                    const MetadataImage& image, const ControllerLimits& limits) {
+  return image.feature_level() < kFeatureLevelOfComputedMinInSync &&
+         factor >= kMinInSyncFromReplicas && configs.count(kMinInSync) == 0 &&
          limits.topic_defaults.count(kMinInSync) == 0;
 }
 
@@ -528,9 +537,9 @@ absl::Status ValidateTopicName(std::string_view name, bool internal) {
                    c == '.' || c == '_' || c == '-';
     if (!allowed) return refuse("use only letters, digits, '.', '_' and '-'.");
   }
-  if (!internal && name.starts_with("__")) {
-    return refuse("names that start with '__' are reserved for internal topics.");
-  }
+  const bool is_reserved = name == "__consumer_offsets" || name == "__transaction_state" ||
+                           name.starts_with("__catamaran");
+  if (!internal && is_reserved) return refuse("it is reserved for an internal topic.");
   return absl::OkStatus();
 }
 

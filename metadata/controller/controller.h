@@ -20,6 +20,7 @@ struct Decision {
   TopicId topic;
   // Or the broker whose settings are the answer. kNoBroker: the cluster's.
   std::optional<BrokerId> configs_of;
+  std::optional<std::string> configs_of_group;  // takes precedence
   // Set if the answer doesn't depend on the next image.
   std::optional<Answer> answer;
 };

@@ -1,4 +1,4 @@
-// Settings of the cluster and of brokers.
+// Settings of the cluster, of brokers and of groups.
 #include <optional>
 #include <string>
 #include <utility>
@@ -7,23 +7,28 @@
 #include "base/text.h"
 #include "metadata/controller/controller_decide.h"
 #include "metadata/image/dynamic_config.h"
+#include "metadata/image/group_config.h"
 #include "metadata/image/kafka_settings.h"
 
 namespace catamaran::metadata {
 namespace {
 
-std::string NameOf(BrokerId broker) {
-  return broker == kNoBroker ? "the cluster" : Cat("broker ", broker.value());
+std::string NameOf(const UpdateConfigCommand& command) {
+  if (command.group) return Cat("group '", Shown(*command.group), "'");
+  return command.broker == kNoBroker ? "the cluster" : Cat("broker ", command.broker.value());
 }
 
 absl::Status CheckScope(const UpdateConfigCommand& command, const MetadataImage& image) {
-  if (image.feature_level() < kFeatureLevelOfConfigs) {
-    return MakeError(Reason::kUnsupportedVersion,
-                     Cat("Changing settings at run time needs feature level ",
-                         kFeatureLevelOfConfigs, ", and the cluster uses ", image.feature_level(),
-                         ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."),
-                     {{"feature_level", Cat(image.feature_level())}});
+  const int32_t level = command.group ? kFeatureLevelOfGroupConfigs : kFeatureLevelOfConfigs;
+  if (image.feature_level() < level) {
+    return MakeError(
+        Reason::kUnsupportedVersion,
+        Cat("Changing settings ", command.group ? "of groups" : "at run time",
+            " needs feature level ", level, ", and the cluster uses ", image.feature_level(),
+            ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."),
+        {{"feature_level", Cat(image.feature_level())}});
   }
+  if (command.group) return CheckConfiguredGroupId(*command.group);
   if (command.broker == kNoBroker || image.brokers().count(command.broker) > 0) {
     return absl::OkStatus();
   }
@@ -38,7 +43,7 @@ absl::StatusOr<ConfigValues> ValuesAfter(const UpdateConfigCommand& command,
                                          const ScopedConfigs& before) {
   if (command.expected_version && *command.expected_version != before.version) {
     return MakeError(Reason::kVersionMismatch,
-                     Cat("The settings of ", NameOf(command.broker), " are at version ",
+                     Cat("The settings of ", NameOf(command), " are at version ",
                          before.version.value(), ", not ", command.expected_version->value(),
                          ": they were changed in the meantime. Nothing was changed by this "
                          "request. Read the settings again, then retry."),
@@ -51,14 +56,17 @@ absl::StatusOr<ConfigValues> ValuesAfter(const UpdateConfigCommand& command,
   }
   ConfigValues after = before.values;
   for (const auto& [name, value] : command.set) {
-    CATAMARAN_RETURN_IF_ERROR(ValidateDynamicConfig(command.broker, name, value));
+    if (!command.group) {
+      CATAMARAN_RETURN_IF_ERROR(ValidateDynamicConfig(command.broker, name, value));
+    }
     after[name] = value;
   }
   for (const std::string& name : command.remove) {
     // Settings that an older version has set can be removed, even if this version doesn't know
     // them.
     if (after.count(name) == 0) {
-      CATAMARAN_RETURN_IF_ERROR(CheckDynamicConfigName(command.broker, name));
+      CATAMARAN_RETURN_IF_ERROR(command.group ? FindGroupConfigDefinition(name).status()
+                                              : CheckDynamicConfigName(command.broker, name));
     }
     if (command.set.count(name) > 0) {
       return MakeError(Reason::kInvalidArgument,
@@ -67,27 +75,32 @@ absl::StatusOr<ConfigValues> ValuesAfter(const UpdateConfigCommand& command,
     }
     after.erase(name);
   }
+  if (command.group) CATAMARAN_RETURN_IF_ERROR(ValidateGroupConfigs(after));
   return after;
 }
 
-void AddRecord(BrokerId broker, const std::string& name, const std::string* value,
-               std::vector<Record>* records) {
+void AddRecord(const UpdateConfigCommand& command, const std::string& name,
+               const std::string* value, std::vector<Record>* records) {
+  const auto fill = [&](auto* setting) {
+    setting->set_name(name);
+    if (value != nullptr) setting->set_value(*value);
+    return setting;
+  };
   Record& record = records->emplace_back();
-  if (broker == kNoBroker) {
-    record.mutable_cluster_config()->set_name(name);
-    if (value != nullptr) record.mutable_cluster_config()->set_value(*value);
-    return;
+  if (command.group) {
+    fill(record.mutable_group_config())->set_group_id(*command.group);
+  } else if (command.broker != kNoBroker) {
+    fill(record.mutable_broker_config())->set_broker_id(command.broker.value());
+  } else {
+    fill(record.mutable_cluster_config());
   }
-  record.mutable_broker_config()->set_broker_id(broker.value());
-  record.mutable_broker_config()->set_name(name);
-  if (value != nullptr) record.mutable_broker_config()->set_value(*value);
 }
 
 // A topic that had the cluster's min.insync.replicas gets the value that it would have had without.
-std::optional<TopicState> MaybeGiveMinInSync(const TopicState& topic,
+std::optional<TopicState> MaybeGiveMinInSync(const TopicState& topic, const MetadataImage& image,
                                              const ControllerLimits& limits,
                                              std::vector<Record>* records) {
-  if (!NeedsMinInSync(topic.configs, FewestReplicas(topic), limits)) return std::nullopt;
+  if (!NeedsMinInSync(topic.configs, FewestReplicas(topic), image, limits)) return std::nullopt;
   auto* config = records->emplace_back().mutable_topic_config();
   config->set_topic_id(topic.id.uuid.ToBytes());
   config->set_name(kMinInSync);
@@ -102,19 +115,29 @@ std::optional<TopicState> MaybeGiveMinInSync(const TopicState& topic,
 absl::StatusOr<Decision> Decide(const UpdateConfigCommand& command, const MetadataImage& image,
                                 const ControllerLimits& limits, Random&) {
   CATAMARAN_RETURN_IF_ERROR(CheckScope(command, image));
-  const ScopedConfigs before = image.configs().Of(command.broker);
+  const ScopedConfigs before =
+      command.group ? image.configs().OfGroup(*command.group) : image.configs().Of(command.broker);
   CATAMARAN_ASSIGN_OR_RETURN(ConfigValues after, ValuesAfter(command, before));
+  if (command.group && before.values.empty() && !after.empty() &&
+      image.configs().groups.size() >= kGroupsWithConfigsMax) {
+    return MakeError(Reason::kLimitExceeded,
+                     Cat(kGroupsWithConfigsMax,
+                         " groups have settings, which is the limit. Reset "
+                         "the settings of groups that aren't used anymore."),
+                     {{"max", Cat(kGroupsWithConfigsMax)}});
+  }
   Decision decision;
   decision.configs_of = command.broker;
+  decision.configs_of_group = command.group;
   for (const auto& [name, value] : after) {
     const auto it = before.values.find(name);
     if (it != before.values.end() && it->second == value) continue;
-    AddRecord(command.broker, name, &value, &decision.records);
+    AddRecord(command, name, &value, &decision.records);
   }
   for (const auto& [name, value] : before.values) {
-    if (after.count(name) == 0) AddRecord(command.broker, name, nullptr, &decision.records);
+    if (after.count(name) == 0) AddRecord(command, name, nullptr, &decision.records);
   }
-  if (command.broker != kNoBroker || decision.records.empty()) return decision;
+  if (command.group || command.broker != kNoBroker || decision.records.empty()) return decision;
   // With a lower min.insync.replicas, eligible replicas might no longer be needed.
   DynamicConfigs configs = image.configs();
   configs.cluster.values = std::move(after);
@@ -125,7 +148,7 @@ absl::StatusOr<Decision> Decide(const UpdateConfigCommand& command, const Metada
   const bool had_minimum = WithClusterDefaults(image.configs(), {}).contains(kMinInSync);
   for (const auto& [name, topic] : image.topics()) {
     std::optional<TopicState> safer;
-    if (had_minimum) safer = MaybeGiveMinInSync(*topic, changed, &decision.records);
+    if (had_minimum) safer = MaybeGiveMinInSync(*topic, image, changed, &decision.records);
     ChangePartitions(safer.has_value() ? *safer : *topic, image, changed,
                      AfterConfigChange(image, changed.topic_defaults), &decision.records);
   }

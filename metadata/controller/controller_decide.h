@@ -58,10 +58,10 @@ using PartitionChange =
     std::function<Election(const TopicState& topic, int32_t min_in_sync, PartitionState& state)>;
 
 // Calls `change` with a copy of the partition, ends its move if that can end then, and records what
-// came of it, with a partition epoch more.
+// came of it, with a partition epoch more. `is_verified`: see AwaitsVerification().
 void ChangePartition(const TopicState& topic, size_t index, const MetadataImage& image,
                      const ControllerLimits& limits, const PartitionChange& change,
-                     std::vector<Record>* records);
+                     std::vector<Record>* records, bool is_verified = false);
 // All of `topic`.
 void ChangePartitions(const TopicState& topic, const MetadataImage& image,
                       const ControllerLimits& limits, const PartitionChange& change,
@@ -81,15 +81,13 @@ absl::Status UnknownBroker(BrokerId broker);
 // kUnsupportedVersion where older brokers would misunderstand its records.
 absl::Status CheckMovesLevel(const MetadataImage& image);
 
-// From three replicas on a topic that says nothing else acknowledges with two in sync: one may fail
-// and nothing acknowledged hangs on a single disk.
+// Brokers below kFeatureLevelOfComputedMinInSync don't know DefaultMinInSync(). For them, the
+// controller stores it in each topic that NeedsMinInSync.
 inline constexpr char kMinInSync[] = "min.insync.replicas";
 inline constexpr char kMinInSyncOfThree[] = "2";
 inline constexpr size_t kMinInSyncFromReplicas = 3;
 bool NeedsMinInSync(const std::map<std::string, std::string>& configs, size_t factor,
-                    const ControllerLimits& limits);
-// The number of settled replicas of the partition that has the fewest.
-size_t FewestReplicas(const TopicState& topic);
+                    const MetadataImage& image, const ControllerLimits& limits);
 
 // Whether a topic of the cluster itself has fewer replicas than brokers allow, or too few for its
 // minimum: AdvanceMovesCommand fixes that.

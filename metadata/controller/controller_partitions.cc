@@ -101,16 +101,17 @@ absl::Status CheckMember(const AlterPartitionCommand::Member& member, const Part
 // three. Not before the last of its partitions has grown: a replica that is still being copied
 // can't be required yet.
 void MaybeSetMinInSync(const TopicState& topic, size_t index, const PartitionState& after,
-                       const ControllerLimits& limits, std::vector<Record>* records) {
+                       const MetadataImage& image, const ControllerLimits& limits,
+                       std::vector<Record>* records) {
   const PartitionState& before = topic.partitions[index];
   const bool grew =
       before.move && !after.move && after.replicas.size() > before.move->origin.size();
-  if (!grew || NeedsMinInSync(topic.configs, before.move->origin.size(), limits)) return;
+  if (!grew || NeedsMinInSync(topic.configs, before.move->origin.size(), image, limits)) return;
   size_t smallest = after.replicas.size();
   for (size_t i = 0; i < topic.partitions.size(); ++i) {
     if (i != index) smallest = std::min(smallest, SettledReplicas(topic.partitions[i]).size());
   }
-  if (!NeedsMinInSync(topic.configs, smallest, limits)) return;
+  if (!NeedsMinInSync(topic.configs, smallest, image, limits)) return;
   auto* config = records->emplace_back().mutable_topic_config();
   config->set_topic_id(topic.id.uuid.ToBytes());
   config->set_name(kMinInSync);
@@ -118,14 +119,6 @@ void MaybeSetMinInSync(const TopicState& topic, size_t index, const PartitionSta
 }
 
 }  // namespace
-
-size_t FewestReplicas(const TopicState& topic) {
-  size_t fewest = SIZE_MAX;
-  for (const PartitionState& state : topic.partitions) {
-    fewest = std::min(fewest, SettledReplicas(state).size());
-  }
-  return fewest;
-}
 
 bool AllowsUnclean(const TopicState& topic, const TopicDefaults& defaults) {
   static constexpr char kName[] = "unclean.leader.election.enable";
@@ -145,7 +138,7 @@ PartitionChange AfterConfigChange(const MetadataImage& image, const TopicDefault
 
 void ChangePartition(const TopicState& topic, size_t index, const MetadataImage& image,
                      const ControllerLimits& limits, const PartitionChange& change,
-                     std::vector<Record>* records) {
+                     std::vector<Record>* records, bool is_verified) {
   const PartitionState& before = topic.partitions[index];
   PartitionState after = before;
   const auto min_of = [&](const BrokerList& replicas) {
@@ -153,12 +146,15 @@ void ChangePartition(const TopicState& topic, size_t index, const MetadataImage&
   };
   const int32_t min_in_sync = min_of(SettledReplicas(before));
   const Election election = change(topic, min_in_sync, after);
-  AdvanceMove({image.brokers(), min_in_sync}, min_of(FinalReplicas(after)), after);
+  const bool keeps_aside = image.feature_level() >= kFeatureLevelOfAside;
+  if (keeps_aside && election == Election::kMayHaveLost) after.unclean_epoch = after.leader_epoch;
+  AdvanceMove({image.brokers(), min_in_sync}, min_of(FinalReplicas(after)), after,
+              /*may_end=*/!keeps_aside || is_verified || !AwaitsVerification(after));
   if (after == before) return;
   Record& record = records->emplace_back();
   WriteNext(topic.id, index, after, &record);
   record.mutable_partition_change()->set_unclean(election == Election::kMayHaveLost);
-  MaybeSetMinInSync(topic, index, after, limits, records);
+  MaybeSetMinInSync(topic, index, after, image, limits, records);
 }
 
 void ChangePartitions(const TopicState& topic, const MetadataImage& image,
@@ -317,15 +313,19 @@ absl::StatusOr<Decision> Decide(const ReportLogEndsCommand& command, const Metad
   for (const ReportLogEndsCommand::Log& log : command.logs) {
     if (!seen.insert(log.partition).second) continue;
     const TopicRef topic = image.FindTopic(log.partition.topic);
-    if (topic == nullptr || image.FindPartition(log.partition) == nullptr) continue;
+    const PartitionState* const now = image.FindPartition(log.partition);
+    if (topic == nullptr || now == nullptr) continue;
+    const bool is_verified = log.verified_at == now->partition_epoch && now->move &&
+                             Holds(now->move->target, command.broker) &&
+                             Holds(now->in_sync_replicas, command.broker);
     ChangePartition(
         *topic, static_cast<size_t>(log.partition.partition.value()), image, limits,
         [&](const TopicState&, int32_t min_in_sync, PartitionState& state) {
-          if (state.leader != kNoBroker) return Election::kUnchanged;
+          if (state.leader != kNoBroker || log.verified_at) return Election::kUnchanged;
           ReportLogEnd({command.broker, command.epoch, log.last_epoch, log.end}, state);
           return Elect({image.brokers(), min_in_sync, false}, state);
         },
-        &decision.records);
+        &decision.records, is_verified);
   }
   return decision;
 }

@@ -75,13 +75,14 @@ void BeginCopying(PartitionState& state) {
   }
 }
 
-void AdvanceMove(const Electorate& electorate, int32_t min_in_sync_after, PartitionState& state) {
+void AdvanceMove(const Electorate& electorate, int32_t min_in_sync_after, PartitionState& state,
+                 bool may_end) {
   if (!state.move) return;
   const PartitionMove move = *state.move;
   const bool copied = std::all_of(move.target.begin(), move.target.end(), [&](BrokerId id) {
     return Holds(move.origin, id) || Holds(state.in_sync_replicas, id);
   });
-  if (copied && IsEnough(move.target, electorate, min_in_sync_after, state)) {
+  if (may_end && copied && IsEnough(move.target, electorate, min_in_sync_after, state)) {
     state.move = {};
     return Keep(move.target, {electorate.brokers, min_in_sync_after}, state);
   }

@@ -6,7 +6,8 @@
 //   copies  It has its previous replicas and those of the target.
 //   ends    In one record, when all new replicas are in sync, and enough of the target's replicas
 //           are. The replicas outside the target are removed. If the leader is one of them, another
-//           replica of the target becomes the leader.
+//           replica of the target becomes the leader. Without new replicas, one that stays must
+//           have verified its log (AwaitsVerification).
 // clang-format on
 //
 // Canceling a move starts a move back to the previous replicas, which copies nothing. A new replica
@@ -40,7 +41,9 @@ void BeginCopying(PartitionState& state);
 
 // Ends the move if possible, and removes replicas that are neither in the original nor in the
 // target list. `electorate.min_in_sync` applies until the end, and `min_in_sync_after` afterwards.
-void AdvanceMove(const Electorate& electorate, int32_t min_in_sync_after, PartitionState& state);
+// Without `may_end`, only the latter.
+void AdvanceMove(const Electorate& electorate, int32_t min_in_sync_after, PartitionState& state,
+                 bool may_end = true);
 
 // Whether the broker has no replica, and none is being moved to it.
 bool IsEmptied(BrokerId broker, const MetadataImage& image);

@@ -24,7 +24,7 @@ struct CreateTopicCommand {
   int32_t partition_count = 0;     // 0: the cluster's default
   int32_t replication_factor = 0;  // 0: the cluster's default
   std::map<std::string, std::string> configs;
-  bool internal = false;    // for the cluster's own "__" topics; never set from a client's request
+  bool internal = false;    // for the cluster's own topics; never set from a client's request
   Assignments assignments;  // if set, the two counts must match it or be 0
 };
 
@@ -52,6 +52,8 @@ struct UpdateConfigCommand {
   ConfigValues set;
   std::vector<std::string> remove;
   std::optional<MetadataRevision> expected_version;  // ScopedConfigs::version
+  // Set: the settings are this group's (metadata/image/group_config.h), and `broker` is ignored.
+  std::optional<std::string> group = {};
 };
 
 // Allocates kProducerIdsPerBlock producer ids. Each is allocated only once.
@@ -143,6 +145,9 @@ struct ReportLogEndsCommand {
     TopicPartitionId partition;
     LeaderEpoch last_epoch{-1};
     Offset end{0};
+    // Set: the partition has a leader, and this log was verified for the move that the partition
+    // had at this partition epoch (AwaitsVerification).
+    std::optional<int32_t> verified_at = {};
   };
   BrokerId broker = kNoBroker;
   int64_t epoch = 0;  // of its registration
@@ -295,8 +300,8 @@ struct ControllerLimits {
 };
 
 // kInvalidTopicName unless the name has 1 to 249 characters of [a-zA-Z0-9._-], isn't "." or "..",
-// and doesn't begin with "__" (allowed if `internal`). (A new topic's name can't begin with '-'
-// either.)
+// and isn't reserved for the cluster's own topics (allowed if `internal`). (A new topic's name
+// can't begin with '-' either.)
 absl::Status ValidateTopicName(std::string_view name, bool internal);
 
 }  // namespace catamaran::metadata

@@ -1,4 +1,4 @@
-// The settings that operators have set at run time, for the cluster and for single brokers. They
+// The settings that operators have set at run time, for the cluster, brokers and groups. They
 // are part of the image. metadata/image/dynamic_config.h lists the possible settings.
 #pragma once
 
@@ -11,7 +11,7 @@ namespace catamaran::metadata {
 
 using ConfigValues = std::map<std::string, std::string>;
 
-// The settings of the cluster, or of one broker.
+// The settings of the cluster, of one broker or of one group.
 struct ScopedConfigs {
   ConfigValues values;
   // Revision of their last change. Invariant: 0 exactly when there are no values, so that nothing
@@ -22,14 +22,19 @@ struct ScopedConfigs {
 
 struct DynamicConfigs {
   ScopedConfigs cluster;
-  std::map<BrokerId, ScopedConfigs> brokers;  // without empty ones
+  std::map<BrokerId, ScopedConfigs> brokers;         // without empty ones
+  std::map<std::string, ScopedConfigs> groups = {};  // likewise
+  ScopedConfigs OfGroup(const std::string& group) const {
+    const auto it = groups.find(group);
+    return it == groups.end() ? ScopedConfigs() : it->second;
+  }
   // kNoBroker: the cluster's.
   ScopedConfigs Of(BrokerId broker) const {
     if (broker == kNoBroker) return cluster;
     const auto it = brokers.find(broker);
     return it == brokers.end() ? ScopedConfigs() : it->second;
   }
-  bool empty() const { return cluster.values.empty() && brokers.empty(); }
+  bool empty() const { return cluster.values.empty() && brokers.empty() && groups.empty(); }
   bool operator==(const DynamicConfigs&) const = default;
 };
 

@@ -5,6 +5,8 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "metadata/image/config_notes.h"
+#include "metadata/image/group_config.h"
 #include "metadata/image/nearest_name.h"
 
 namespace catamaran::metadata {
@@ -194,6 +196,9 @@ std::vector<DescribedSetting> DescribeDynamicConfig(const DynamicConfigs& config
       described.value = it == own->end() ? std::string(definition.default_value) : it->second;
       described.origin = it == own->end() ? ConfigOrigin::kDefault : ConfigOrigin::kBroker;
     }
+    if (described.origin != ConfigOrigin::kUnknown) {
+      described.note = NoteOnValue(definition, described.value);
+    }
     return described;
   };
   std::vector<DescribedSetting> all;
@@ -204,6 +209,18 @@ std::vector<DescribedSetting> DescribeDynamicConfig(const DynamicConfigs& config
   if (broker != kNoBroker) return all;
   for (const ConfigDefinition& definition : TopicConfigDefinitions()) {
     all.push_back(describe(Cat(kTopicDefaultPrefix, definition.name), definition));
+  }
+  return all;
+}
+
+std::vector<DescribedSetting> DescribeGroupConfig(const ConfigValues& values) {
+  std::vector<DescribedSetting> all;
+  for (const ConfigDefinition& definition : GroupConfigDefinitions()) {
+    const auto it = values.find(std::string(definition.name));
+    const std::string value(it == values.end() ? definition.default_value : it->second);
+    all.push_back({std::string(definition.name), value,
+                   it == values.end() ? ConfigOrigin::kDefault : ConfigOrigin::kGroup,
+                   definition.meaning, NoteOnValue(definition, value)});
   }
   return all;
 }

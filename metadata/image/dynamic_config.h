@@ -52,6 +52,7 @@ struct DescribedSetting {
   std::string value;
   ConfigOrigin origin = ConfigOrigin::kDefault;
   std::string_view meaning;
+  std::string note = {};  // see metadata/image/config_notes.h
 };
 // All settings of the scope, sorted by name. `own`: the values in the answering broker's
 // configuration that differ from their defaults. nullopt: the settings are those of another broker,
@@ -59,5 +60,7 @@ struct DescribedSetting {
 // origin kUnknown.
 std::vector<DescribedSetting> DescribeDynamicConfig(const DynamicConfigs& configs, BrokerId broker,
                                                     const std::optional<ConfigValues>& own);
+// All settings of a group that has `values`, sorted by name.
+std::vector<DescribedSetting> DescribeGroupConfig(const ConfigValues& values);
 
 }  // namespace catamaran::metadata

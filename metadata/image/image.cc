@@ -34,6 +34,7 @@ void HashTopic(const TopicState& topic, StableHash& hash) {
       hash.AddSigned(log.last_epoch.value());
       hash.AddSigned(log.end.value());
     }
+    if (partition.unclean_epoch.value() > 0) hash.AddSigned(partition.unclean_epoch.value());
     if (!partition.move) continue;
     HashBrokers(partition.move->origin, hash);
     HashBrokers(partition.move->target, hash);
@@ -148,6 +149,10 @@ uint64_t MetadataImage::StateHash() const {
     hash.Add(configs_->brokers.size());
     for (const auto& [id, configs] : configs_->brokers) {
       hash.AddSigned(id.value());
+      HashConfigs(configs, hash);
+    }
+    for (const auto& [group, configs] : configs_->groups) {
+      hash.AddString(group);
       HashConfigs(configs, hash);
     }
   }

@@ -65,6 +65,8 @@ struct PartitionState {
   BrokerId leader = kNoBroker;
   LeaderEpoch leader_epoch{0};
   int32_t partition_epoch = 0;  // rises with each change of this partition, for compare-and-set
+  // The last leader epoch that began with an unclean election. 0: none since feature level 5.
+  LeaderEpoch unclean_epoch{0};
   // The brokers that have a replica or are copying one. The preferred leader is first.
   BrokerList replicas;
   BrokerList in_sync_replicas;
@@ -117,7 +119,7 @@ struct ReplicaCount {
 // The feature levels of the metadata that this version supports. Each level adds record types.
 // Records of a level above the cluster's are never written (FeatureLevelRecord).
 inline constexpr int32_t kFeatureLevelMin = 1;
-inline constexpr int32_t kFeatureLevelMax = 4;
+inline constexpr int32_t kFeatureLevelMax = 5;
 // From this level on, settings can be changed at run time.
 inline constexpr int32_t kFeatureLevelOfConfigs = 2;
 // From this level on, partitions can be reassigned, brokers can be removed, and the metadata lists
@@ -128,6 +130,13 @@ inline constexpr int32_t kFeatureLevelOfMoves = 3;
 inline constexpr int32_t kFeatureLevelOfLogEnds = 3;
 // From this level on, brokers can be marked as having a slow disk.
 inline constexpr int32_t kFeatureLevelOfSlowDisks = 4;
+// From this level on, partitions remember their last unclean election, brokers set aside committed
+// data that the cluster lacks, and a move that only removes replicas waits until one is verified.
+inline constexpr int32_t kFeatureLevelOfAside = 5;
+// From this level on, groups have settings, and the default of min.insync.replicas isn't stored in
+// topics.
+inline constexpr int32_t kFeatureLevelOfGroupConfigs = 5;
+inline constexpr int32_t kFeatureLevelOfComputedMinInSync = 5;
 
 struct BrokerInfo {
   BrokerId id = kNoBroker;
@@ -246,7 +255,7 @@ struct MetadataDelta {
   std::vector<BrokerId> brokers_removed;
   bool controller_changed = false;
   // The brokers whose settings changed (kNoBroker: the cluster's), and all settings as of `to`.
-  // Null if none changed. Topics whose defaults changed aren't in `topics_updated`.
+  // Null if none changed, nor a group's. Topics whose defaults changed aren't in `topics_updated`.
   std::vector<BrokerId> configs_changed;
   std::shared_ptr<const DynamicConfigs> configs;
 };

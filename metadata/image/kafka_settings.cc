@@ -26,26 +26,31 @@ std::string StoredDurability(const ConfigValues& configs) {
   return it == configs.end() ? "sync" : it->second;
 }
 
-std::optional<std::string> DurabilityByFlush(const ConfigValues& configs) {
+bool FlushesEach(const ConfigValues& configs) {
   const auto it = configs.find(kFlushMessagesName);
-  if (it == configs.end()) return std::nullopt;
-  return ParseNumber<int64_t>(it->second) == 1 ? "sync" : "async";
+  return it != configs.end() && ParseNumber<int64_t>(it->second) == 1;
 }
 
 std::optional<std::string> AskedDurability(const ConfigValues& configs) {
   if (configs.contains(kDurabilityName)) return StoredDurability(configs);
-  return DurabilityByFlush(configs);
+  return FlushesEach(configs) ? std::optional<std::string>("sync") : std::nullopt;
+}
+
+int32_t LevelOfSetting(std::string_view name, std::string_view value) {
+  constexpr size_t kOldValueBytesMax = 16 << 10;
+  if (value.size() > kOldValueBytesMax) return kFeatureLevelOfLongValues;
+  return NeedsKafkaSettingsLevel(name, value) ? kFeatureLevelOfKafkaSettings : 0;
 }
 
 }  // namespace
 
 absl::Status CheckSettingsLevel(const ConfigValues& configs, int32_t feature_level) {
-  if (feature_level >= kFeatureLevelOfKafkaSettings) return absl::OkStatus();
   for (const auto& [name, value] : configs) {
-    if (!NeedsKafkaSettingsLevel(name, value)) continue;
+    const int32_t level = LevelOfSetting(name, value);
+    if (feature_level >= level) continue;
     return MakeError(Reason::kUnsupportedVersion,
-                     Cat("'", name, "=", value.substr(0, 100), "' needs feature level ",
-                         kFeatureLevelOfKafkaSettings, ", and the cluster uses ", feature_level,
+                     Cat("'", name, "=", value.substr(0, 100), "' needs feature level ", level,
+                         ", and the cluster uses ", feature_level,
                          ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."),
                      {{"feature_level", Cat(feature_level)}});
   }
@@ -58,17 +63,11 @@ void SetFirstDurability(const ConfigValues& defaults, ConfigValues* configs) {
   if (durability.has_value()) (*configs)[kDurabilityName] = *durability;
 }
 
-void AlignDurability(const ConfigValues& before, const ConfigValues& set,
-                     const ConfigValues& defaults, ConfigValues* after) {
-  if (set.contains(kFlushMessagesName)) {
-    (*after)[kDurabilityName] = *AskedDurability(set);
-  } else if (set.contains(kDurabilityName) ||
-             before.contains(kDurabilityName) != after->contains(kDurabilityName)) {
-    if (DurabilityByFlush(*after) != StoredDurability(*after)) after->erase(kFlushMessagesName);
-  } else if (!after->contains(kFlushMessagesName) &&
-             DurabilityByFlush(before) == StoredDurability(before)) {
-    after->erase(kDurabilityName);
-    SetFirstDurability(defaults, after);
+void AlignDurability(const ConfigValues& set, ConfigValues* after) {
+  if (const std::optional<std::string> asked = AskedDurability(set)) {
+    (*after)[kDurabilityName] = *asked;
+    const bool contradicts = *asked == "async" && FlushesEach(*after) && !FlushesEach(set);
+    if (contradicts) after->erase(kFlushMessagesName);
   }
 }
 

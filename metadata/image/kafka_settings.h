@@ -1,7 +1,7 @@
 // Rules for the settings that exist for Kafka's clients.
 //
-// Only `durability` decides when records are acknowledged. The controller writes it when a command
-// sets flush.messages. So replay, TopicState::was_async and older versions need not know that name.
+// Only durability=async lets records be acknowledged before they are synced. flush.messages=1 asks
+// for the opposite, so the controller writes durability=sync with it.
 #pragma once
 
 #include <cstdint>
@@ -16,19 +16,20 @@ inline constexpr char kFlushMessagesName[] = "flush.messages";
 
 // From this level on, topics can have all settings and values that Kafka accepts.
 inline constexpr int32_t kFeatureLevelOfKafkaSettings = 4;
+// From this level on, a value can have more than 16 KiB.
+inline constexpr int32_t kFeatureLevelOfLongValues = 5;
 
 // kUnsupportedVersion if a broker at `feature_level` might not read one of these valid topic
 // settings. It would use the default, and so might delete records that the others keep.
 absl::Status CheckSettingsLevel(const ConfigValues& configs, int32_t feature_level);
 
 // Adds the durability to a new topic's `configs`, unless they have one. It comes from their
-// flush.messages, else from `defaults` in the same way. Adds nothing if none of these is set.
+// flush.messages=1, else from `defaults` in the same way. Adds nothing if none of these is set.
 void SetFirstDurability(const ConfigValues& defaults, ConfigValues* configs);
 
-// Keeps durability and flush.messages in step in `after`: the settings that a command, which sets
-// `set`, has made of `before`. If the command sets both, both stay as they are.
-void AlignDurability(const ConfigValues& before, const ConfigValues& set,
-                     const ConfigValues& defaults, ConfigValues* after);
+// Keeps flush.messages=1 and durability=async from contradicting each other in `after`, a topic's
+// settings after a command that sets `set`. If the command sets both, both stay as they are.
+void AlignDurability(const ConfigValues& set, ConfigValues* after);
 
 // A value of flush.messages that means the durability of a topic with `configs`.
 std::string FlushMessagesOf(const ConfigValues& configs);

@@ -36,6 +36,7 @@ void WritePartition(TopicId topic, size_t index, const PartitionState& state,
   record->set_leader(state.leader.value());
   record->set_leader_epoch(state.leader_epoch.value());
   record->set_partition_epoch(state.partition_epoch);
+  record->set_unclean_epoch(state.unclean_epoch.value());
   WriteBrokers(state.replicas, record->mutable_replicas());
   WriteBrokers(state.in_sync_replicas, record->mutable_in_sync_replicas());
   WriteBrokers(state.eligible_leader_replicas, record->mutable_eligible_leader_replicas());
@@ -57,6 +58,7 @@ PartitionState ReadPartition(const internal::v1::PartitionRecord& record) {
   state.leader = BrokerId(record.leader());
   state.leader_epoch = LeaderEpoch(record.leader_epoch());
   state.partition_epoch = record.partition_epoch();
+  state.unclean_epoch = LeaderEpoch(record.unclean_epoch());
   state.replicas = ReadBrokers(record.replicas());
   state.in_sync_replicas = ReadBrokers(record.in_sync_replicas());
   state.eligible_leader_replicas = ReadBrokers(record.eligible_leader_replicas());
@@ -74,6 +76,7 @@ PartitionState ReadPartition(const internal::v1::PartitionRecord& record) {
 
 bool IsSound(const PartitionState& state) {
   if (state.leader_epoch.value() < 0 || state.partition_epoch < 0) return false;
+  if (state.unclean_epoch.value() < 0 || state.unclean_epoch > state.leader_epoch) return false;
   if (!IsDistinct(state.replicas) || !IsDistinct(state.in_sync_replicas)) return false;
   if (state.leader != kNoBroker && !Holds(state.in_sync_replicas, state.leader)) return false;
   if (state.leader != kNoBroker && !state.log_ends.empty()) return false;

@@ -156,7 +156,19 @@ void Enthrone(BrokerId leader, int32_t min_in_sync, PartitionState& state) {
 
 }  // namespace
 
+size_t FewestReplicas(const TopicState& topic) {
+  size_t fewest = SIZE_MAX;
+  for (const PartitionState& state : topic.partitions) {
+    fewest = std::min(fewest, SettledReplicas(state).size());
+  }
+  return fewest;
+}
+
 int32_t MinInSync(const TopicState& topic, const TopicDefaults& defaults, size_t replicas) {
+  return MinInSync(ConfiguredMinInSync(topic, defaults), replicas);
+}
+
+std::optional<int32_t> ConfiguredMinInSync(const TopicState& topic, const TopicDefaults& defaults) {
   const std::string* text = nullptr;
   if (auto it = defaults.find(std::string(kMinInSyncName)); it != defaults.end()) {
     text = &it->second;
@@ -164,8 +176,14 @@ int32_t MinInSync(const TopicState& topic, const TopicDefaults& defaults, size_t
   if (auto it = topic.configs.find(std::string(kMinInSyncName)); it != topic.configs.end()) {
     text = &it->second;
   }
+  if (text == nullptr) return std::nullopt;
   int32_t value = 1;
-  if (text != nullptr) std::from_chars(text->data(), text->data() + text->size(), value);
+  std::from_chars(text->data(), text->data() + text->size(), value);
+  return value;
+}
+
+int32_t MinInSync(std::optional<int32_t> configured, size_t replicas) {
+  const int32_t value = configured.value_or(DefaultMinInSync(replicas));
   return std::clamp<int32_t>(value, 1, std::max<int32_t>(1, static_cast<int32_t>(replicas)));
 }
 

@@ -14,8 +14,10 @@
 // See M3 and P11 in docs/invariants.md, and KIP-966 (eligible leader replicas).
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
+#include <optional>
 
 #include "base/ids.h"
 #include "metadata/image/broker_list.h"
@@ -57,9 +59,24 @@ inline bool Counts(BrokerId broker, const PartitionState& state) {
   return Holds(SettledReplicas(state), broker) || Holds(state.last_known_eligible, broker);
 }
 
+// Whether the partition's move removes replicas and adds none. Nothing is copied then, which would
+// show damage in the replicas that stay. So it ends only when one of them is verified, while the
+// others can still repair it.
+inline bool AwaitsVerification(const PartitionState& state) {
+  if (!state.move || state.move->target.size() >= state.move->origin.size()) return false;
+  return std::all_of(state.move->target.begin(), state.move->target.end(),
+                     [&state](BrokerId id) { return Holds(state.move->origin, id); });
+}
+
 // The effective min.insync.replicas of a partition: at most `replicas`, its number of settled
 // replicas.
 int32_t MinInSync(const TopicState& topic, const TopicDefaults& defaults, size_t replicas);
+// The same in two steps, for many partitions. nullopt: neither the topic nor a default sets it.
+std::optional<int32_t> ConfiguredMinInSync(const TopicState& topic, const TopicDefaults& defaults);
+int32_t MinInSync(std::optional<int32_t> configured, size_t replicas);
+
+// The number of settled replicas of the partition that has the fewest.
+size_t FewestReplicas(const TopicState& topic);
 
 // Removes `broker` from the sets as the table above says. It might still be the leader: call
 // Elect() next.

@@ -112,11 +112,15 @@ struct ImageBuilder::State {
   }
 
   // Returns the settings of `broker` (kNoBroker: the cluster's), to change them.
-  ScopedConfigs& OwnConfigs(BrokerId broker) {
+  DynamicConfigs& OwnConfigs() {
     if (configs == nullptr) {
       configs = std::make_shared<DynamicConfigs>(*next.configs_);
       next.configs_ = configs;
     }
+    return *configs;
+  }
+  ScopedConfigs& OwnConfigs(BrokerId broker) {
+    OwnConfigs();
     if (std::find(changed_configs.begin(), changed_configs.end(), broker) ==
         changed_configs.end()) {
       changed_configs.push_back(broker);
@@ -145,9 +149,9 @@ struct ImageBuilder::State {
   absl::Status Replay(const internal::v1::TopicConfigRecord& record);
   absl::Status Replay(const internal::v1::ClusterConfigRecord& record);
   absl::Status Replay(const internal::v1::BrokerConfigRecord& record);
-  // Applies a record about the settings of `broker` or (kNoBroker) of the cluster.
+  absl::Status Replay(const internal::v1::GroupConfigRecord& record);
   template <class ConfigRecord>
-  absl::Status ReplayConfig(BrokerId broker, const ConfigRecord& record);
+  absl::Status ReplayConfig(const ConfigRecord& record, ScopedConfigs& scope) const;
   absl::Status Replay(const internal::v1::RemovedTopicsRecord& record);
   absl::Status Replay(const internal::v1::BrokerRecord& record);
   absl::Status Replay(const internal::v1::BrokerRemovedRecord& record);
@@ -308,29 +312,36 @@ absl::Status ImageBuilder::State::Replay(const internal::v1::TopicConfigRecord& 
 }
 
 template <class ConfigRecord>
-absl::Status ImageBuilder::State::ReplayConfig(BrokerId broker, const ConfigRecord& record) {
+absl::Status ImageBuilder::State::ReplayConfig(const ConfigRecord& record,
+                                               ScopedConfigs& scope) const {
   if (record.name().empty()) return Corrupt("a setting without a name");
-  ScopedConfigs& scope = OwnConfigs(broker);
   if (record.has_value()) {
     scope.values[record.name()] = record.value();
   } else {
     scope.values.erase(record.name());
   }
   scope.version = loading_snapshot ? MetadataRevision(record.version()) : next.revision_;
-  if (!scope.values.empty()) return absl::OkStatus();
-  scope.version = MetadataRevision(0);
-  if (broker != kNoBroker) configs->brokers.erase(broker);
+  if (scope.values.empty()) scope.version = MetadataRevision(0);
   return absl::OkStatus();
 }
 
 absl::Status ImageBuilder::State::Replay(const internal::v1::ClusterConfigRecord& record) {
-  return ReplayConfig(kNoBroker, record);
+  return ReplayConfig(record, OwnConfigs(kNoBroker));
 }
 
 absl::Status ImageBuilder::State::Replay(const internal::v1::BrokerConfigRecord& record) {
   const BrokerId id(record.broker_id());
   if (next.brokers_->count(id) == 0) return Corrupt("a setting of a broker that isn't there");
-  return ReplayConfig(id, record);
+  CATAMARAN_RETURN_IF_ERROR(ReplayConfig(record, OwnConfigs(id)));
+  if (configs->brokers[id].values.empty()) configs->brokers.erase(id);
+  return absl::OkStatus();
+}
+
+absl::Status ImageBuilder::State::Replay(const internal::v1::GroupConfigRecord& record) {
+  ScopedConfigs& scope = OwnConfigs().groups[record.group_id()];
+  CATAMARAN_RETURN_IF_ERROR(ReplayConfig(record, scope));
+  if (scope.values.empty()) configs->groups.erase(record.group_id());
+  return absl::OkStatus();
 }
 
 absl::Status ImageBuilder::State::Replay(const internal::v1::RemovedTopicsRecord& record) {
@@ -491,6 +502,8 @@ absl::Status ImageBuilder::State::Dispatch(const Record& record) {
       return Replay(record.cluster_config());
     case MetadataRecord::kBrokerConfig:
       return Replay(record.broker_config());
+    case MetadataRecord::kGroupConfig:
+      return Replay(record.group_config());
     case MetadataRecord::kRemovedTopics:
       return Replay(record.removed_topics());
     case MetadataRecord::kBroker:

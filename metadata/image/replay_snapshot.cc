@@ -79,6 +79,13 @@ void WriteConfigs(const DynamicConfigs& configs, Sink& sink) {
       write(setting, scope.version, record);
     }
   }
+  for (const auto& [group, scope] : configs.groups) {
+    for (const auto& setting : scope.values) {
+      auto* record = sink.Next().mutable_group_config();
+      record->set_group_id(group);
+      write(setting, scope.version, record);
+    }
+  }
 }
 
 template <class Sink>

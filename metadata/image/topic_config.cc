@@ -7,7 +7,6 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/text.h"
-#include "metadata/image/kafka_settings.h"
 #include "metadata/image/nearest_name.h"
 
 namespace catamaran::metadata {
@@ -23,12 +22,15 @@ constexpr ConfigDefinition kDefinitions[] = {
     {"cleanup.policy", kList, "delete", 0, 0, "delete|compact", true,
      "What happens to old records. delete: they are deleted by age and size. compact: the last "
      "record of each key is kept. compact,delete: both. Empty: all records are kept."},
-    {"compression.gzip.level", kInt, "-1", -1, 9, "", false, "Compression level for gzip."},
-    {"compression.lz4.level", kInt, "9", 1, 17, "", false, "Compression level for lz4."},
+    {"compression.gzip.level", kInt, "-1", -1, 9, "", true,
+     "Level of compression.type=gzip. -1: the codec's default."},
+    {"compression.lz4.level", kInt, "9", 1, 17, "", true,
+     "Level of compression.type=lz4. As in Kafka, 9 means the fastest one."},
     {"compression.type", kString, "producer", 0, 0, "producer|uncompressed|gzip|snappy|lz4|zstd",
-     false,
-     "Compression of stored batches. Batches are always stored as the producer compressed them."},
-    {"compression.zstd.level", kInt, "3", -131072, 22, "", false, "Compression level for zstd."},
+     true,
+     "Compression of stored batches. producer: as the producer sent them. Otherwise the broker "
+     "compresses a batch again if it arrives with another codec."},
+    {"compression.zstd.level", kInt, "3", -131072, 22, "", true, "Level of compression.type=zstd."},
     {"delete.retention.ms", kLong, "86400000", 0, kMaxLong, "", true,
      "How long a tombstone (a record without a value) is kept after compaction has removed the "
      "older records of its key, in milliseconds."},
@@ -40,14 +42,14 @@ constexpr ConfigDefinition kDefinitions[] = {
     {"file.delete.delay.ms", kLong, "60000", 0, kMaxLong, "", false,
      "Delay before the file of a removed segment is deleted, in milliseconds."},
     {"flush.messages", kLong, kMaxLongText, 1, kMaxLong, "", true,
-     "Kafka's way to set 'durability'. Setting it to 1 means sync, and to any other value async. "
-     "If it isn't set, or both are set together, 'durability' decides."},
-    {"flush.ms", kLong, kMaxLongText, 0, kMaxLong, "", false,
-     "Milliseconds between forced syncs. Use 'durability' instead."},
+     "With durability=async, a write waits for a sync when so many records aren't synced. Setting "
+     "it to 1 also sets durability=sync, unless both are set together."},
+    {"flush.ms", kLong, kMaxLongText, 0, kMaxLong, "", true,
+     "With durability=async, how long a record stays without a sync at most, in milliseconds."},
     {"follower.replication.throttled.replicas", kList, "", 0, 0, "", false,
      "Replicas whose fetching is throttled."},
     {"index.interval.bytes", kInt, "16384", 0, kMaxInt, "", true,
-     "Bytes of log per entry of the offset and time indexes, at least 4096."},
+     "Bytes of log per entry of the offset and time indexes, from 4096 to 1048576."},
     {"internal.segment.bytes", kInt, "1073741824", 1, kMaxInt, "", false,
      "Segment size in tests of Kafka. Use segment.bytes instead."},
     {"leader.replication.throttled.replicas", kList, "", 0, 0, "", false,
@@ -185,8 +187,7 @@ std::pair<std::string_view, ConfigOrigin> Effective(
         std::pair{&own, ConfigOrigin::kBroker}}) {
     // The default durability is written into each topic when it's created: all brokers must agree
     // from the start how durable an acknowledged record is.
-    const bool of_durability = name == kDurabilityName || name == kFlushMessagesName;
-    if (origin != ConfigOrigin::kTopic && of_durability) continue;
+    if (origin != ConfigOrigin::kTopic && name == kDurabilityName) continue;
     auto it = values->find(name);
     if (it != values->end() && ValidateTopicConfig(name, it->second).ok()) {
       return {it->second, origin};
@@ -286,8 +287,10 @@ TopicConfig EffectiveTopicConfig(const std::map<std::string, std::string>& confi
   config.segment_jitter_ms = number("segment.jitter.ms");
   config.retention_bytes = std::max<int64_t>(number("retention.bytes"), -1);
   config.retention_ms = number("retention.ms");
-  // With an entry for every small batch, the index would be too large for the checkpoint.
-  config.index_interval_bytes = std::max<int64_t>(number("index.interval.bytes"), 4096);
+  // With an entry for every small batch, the index would be too large for the checkpoint. With too
+  // few, each read would scan a whole segment.
+  config.index_interval_bytes =
+      std::clamp<int64_t>(number("index.interval.bytes"), 4 << 10, 1 << 20);
   config.delete_old_segments = text("cleanup.policy").find("delete") != std::string_view::npos;
   config.compact = text("cleanup.policy").find("compact") != std::string_view::npos;
   const std::optional<double> dirty_ratio = ParseNumber<double>(text("min.cleanable.dirty.ratio"));
@@ -304,7 +307,23 @@ TopicConfig EffectiveTopicConfig(const std::map<std::string, std::string>& confi
   config.timestamp_before_max_ms = number("message.timestamp.before.max.ms");
   config.timestamp_after_max_ms = number("message.timestamp.after.max.ms");
   config.durability_sync = text("durability") == "sync";
-  config.min_insync_replicas = static_cast<int32_t>(number("min.insync.replicas"));
+  config.flush_messages = number("flush.messages");
+  config.flush_ms = number("flush.ms");
+  const std::string_view compression = text("compression.type");
+  config.codec = compression == "uncompressed" ? Codec::kNone : CodecFromName(compression);
+  const auto level = [&](std::string_view name, int64_t max) {
+    return static_cast<int>(std::clamp<int64_t>(number(name), 1, max));
+  };
+  if (config.codec == Codec::kGzip && number("compression.gzip.level") != -1) {
+    config.compression_level = level("compression.gzip.level", 9);
+  } else if (config.codec == Codec::kLz4 && number("compression.lz4.level") != 9) {
+    config.compression_level = level("compression.lz4.level", 12);
+  } else if (config.codec == Codec::kZstd) {
+    config.compression_level = level("compression.zstd.level", 22);
+  }
+  if (configs.contains("min.insync.replicas") || defaults.contains("min.insync.replicas")) {
+    config.min_insync_replicas = static_cast<int32_t>(number("min.insync.replicas"));
+  }
   config.unclean_leader_election = text("unclean.leader.election.enable") == "true";
   return config;
 }

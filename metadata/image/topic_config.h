@@ -5,12 +5,14 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "base/batch/batch.h"
 #include "metadata/image/image.h"
 
 namespace catamaran::metadata {
@@ -18,8 +20,11 @@ namespace catamaran::metadata {
 // A higher max.message.bytes counts as this: a batch must fit into limits.request_bytes.
 inline constexpr int64_t kMaxMessageBytesLimit = 8 << 20;
 inline constexpr int64_t kSegmentBytesMin = 64 << 10;
-inline constexpr size_t kTopicConfigValueBytesMax = 16 << 10;
-inline constexpr size_t kTopicConfigsMax = 128;  // in one command
+inline constexpr size_t kTopicConfigValueBytesMax = 32'767;  // as in Kafka
+inline constexpr size_t kTopicConfigsMax = 128;              // in one command
+
+// With three replicas or more, one can fail and nothing acknowledged depends on a single disk.
+inline constexpr int32_t DefaultMinInSync(size_t replicas) { return replicas >= 3 ? 2 : 1; }
 
 // The effective settings of a topic. The broker copies the fields that storage needs.
 struct TopicConfig {
@@ -38,14 +43,18 @@ struct TopicConfig {
   int64_t max_compaction_lag_ms = 0;     // max.compaction.lag.ms
   bool preallocate = false;              // preallocate
   // Produce.
-  int64_t max_message_bytes = 0;        // max.message.bytes: a whole batch as sent
-  bool log_append_time = false;         // message.timestamp.type=LogAppendTime
-  int64_t timestamp_before_max_ms = 0;  // message.timestamp.before.max.ms
-  int64_t timestamp_after_max_ms = 0;   // message.timestamp.after.max.ms
-  bool durability_sync = false;         // durability: sync (default) or async
+  int64_t max_message_bytes = 0;         // max.message.bytes: a whole batch as sent
+  bool log_append_time = false;          // message.timestamp.type=LogAppendTime
+  int64_t timestamp_before_max_ms = 0;   // message.timestamp.before.max.ms
+  int64_t timestamp_after_max_ms = 0;    // message.timestamp.after.max.ms
+  bool durability_sync = false;          // durability: sync (default) or async
+  int64_t flush_messages = 0;            // flush.messages
+  int64_t flush_ms = 0;                  // flush.ms
+  std::optional<Codec> codec;            // compression.type; none: the producer's
+  std::optional<int> compression_level;  // compression.CODEC.level; none: the codec's default
   // Replication.
-  int32_t min_insync_replicas = 0;       // min.insync.replicas
-  bool unclean_leader_election = false;  // unclean.leader.election.enable
+  std::optional<int32_t> min_insync_replicas;  // min.insync.replicas; none: DefaultMinInSync()
+  bool unclean_leader_election = false;        // unclean.leader.election.enable
   bool operator==(const TopicConfig&) const = default;
 };
 
@@ -58,7 +67,8 @@ enum class ConfigOrigin : uint8_t {
   kBroker,
   kTopic,
   kBrokerOverride,
-  kUnknown
+  kUnknown,
+  kGroup
 };
 
 struct ConfigDefinition {
@@ -105,6 +115,7 @@ struct DescribedConfig {
   std::string_view name;
   std::string value;
   ConfigOrigin origin = ConfigOrigin::kDefault;
+  std::string note = {};  // see metadata/image/config_notes.h
 };
 // All settings, sorted by name. `cluster` and `own` are the defaults for topics that are set for
 // the cluster and in the broker's configuration.

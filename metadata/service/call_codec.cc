@@ -93,7 +93,8 @@ void Write(const UpdateTopicConfigCommand& command, MetadataCall* call) {
   if (command.expected_version) out->set_expected_version(command.expected_version->value());
 }
 void Write(const UpdateConfigCommand& command, MetadataCall* call) {
-  auto* out = call->mutable_update_config();
+  auto* out = command.group ? call->mutable_update_group_config() : call->mutable_update_config();
+  if (command.group) out->set_group_id(*command.group);
   if (command.broker != kNoBroker) out->set_broker_id(command.broker.value());
   WriteConfigs(command.set, out->mutable_set());
   for (const std::string& name : command.remove) out->add_remove(name);
@@ -171,6 +172,7 @@ void Write(const ReportLogEndsCommand& command, MetadataCall* call) {
     end->set_partition(log.partition.partition.value());
     end->set_last_epoch(log.last_epoch.value());
     end->set_end_offset(log.end.value());
+    if (log.verified_at) end->set_verified_at(*log.verified_at);
   }
 }
 void Write(const ReassignPartitionsCommand& command, MetadataCall* call) {
@@ -240,8 +242,9 @@ absl::StatusOr<Command> Read(const internal::v1::UpdateTopicConfigCall& in) {
   if (in.has_expected_version()) command.expected_version = MetadataRevision(in.expected_version());
   return command;
 }
-absl::StatusOr<Command> Read(const internal::v1::UpdateConfigCall& in) {
+absl::StatusOr<Command> Read(const internal::v1::UpdateConfigCall& in, bool of_group) {
   UpdateConfigCommand command;
+  if (of_group) command.group = in.group_id();
   if (in.has_broker_id()) command.broker = BrokerId(in.broker_id());
   command.set = ReadConfigs(in.set());
   command.remove.assign(in.remove().begin(), in.remove().end());
@@ -323,6 +326,7 @@ absl::StatusOr<Command> Read(const internal::v1::ReportLogEndsCall& in) {
     command.logs.push_back({{TopicId{*topic}, PartitionIndex(log.partition())},
                             LeaderEpoch(log.last_epoch()),
                             Offset(log.end_offset())});
+    if (log.has_verified_at()) command.logs.back().verified_at = log.verified_at();
   }
   return command;
 }
@@ -354,7 +358,9 @@ absl::StatusOr<Command> ReadCommand(const MetadataCall& call) {
     case MetadataCall::kUpdateTopicConfig:
       return Read(call.update_topic_config());
     case MetadataCall::kUpdateConfig:
-      return Read(call.update_config());
+      return Read(call.update_config(), /*of_group=*/false);
+    case MetadataCall::kUpdateGroupConfig:
+      return Read(call.update_group_config(), /*of_group=*/true);
     case MetadataCall::kAllocateProducerIds:
       return Read(call.allocate_producer_ids());
     case MetadataCall::kRegisterBroker:

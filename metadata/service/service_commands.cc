@@ -25,6 +25,8 @@ constexpr Duration kAnswerAhead = std::chrono::milliseconds(200);
 constexpr size_t kProposedBytesMax = 4u << 20;  // as far as whole commands go
 // A member that runs is heard several times in it.
 constexpr Duration kSilentAfterGivingUp = std::chrono::seconds(3);
+// How long after its end a message of a process can still arrive.
+constexpr Duration kLastMessageLateMax = std::chrono::seconds(1);
 
 absl::Status NoLeader() {
   return MakeError(
@@ -179,7 +181,7 @@ void MetadataService::Impl::ConfirmLeadership() {
 // has been silent for as long as the quorum takes for dead. What only that one held would be lost,
 // and perhaps it's just a volume that isn't mounted: so a person has to say that it's gone.
 absl::Status MetadataService::Impl::CheckDirectory(const RegisterBrokerCommand& command,
-                                                   const MetadataImage& working) const {
+                                                   const MetadataImage& working) {
   const auto known = working.brokers().find(command.broker);
   if (known == working.brokers().end() || known->second.directory == command.directory) {
     return absl::OkStatus();
@@ -189,13 +191,31 @@ absl::Status MetadataService::Impl::CheckDirectory(const RegisterBrokerCommand& 
   // The broker itself has given it up: it's only asked whether a process runs on another copy.
   const bool given_up = command.former == known->second.directory && known->second.fenced;
   const Duration dead_after = given_up ? kSilentAfterGivingUp : options_.quorum.keeper.dead_after;
-  bool alive = old == options_.quorum.self;
+  Duration silence = dead_after;
+  bool was_heard = false;
   for (const raft::MemberView& member : node_->status().members) {
     if (member.member.id != old) continue;
-    alive = alive || member.silent_for.value_or(Now() - leading_since_) < dead_after;
+    silence = member.silent_for.value_or(Now() - leading_since_);
+    was_heard = member.silent_for.has_value();
   }
-  if (!alive) return CheckLoss(command, working);
+  const bool is_self = old == options_.quorum.self;
+  if (!is_self && silence >= dead_after) return CheckLoss(command, working);
   const std::string id = Cat(command.broker.value());
+  // Whether it was killed a moment ago or is running shows only with time.
+  const MonotonicTime now = Now();
+  auto& [incarnation, since] = first_refusals_[command.broker];
+  if (std::exchange(incarnation, command.incarnation) != command.incarnation) since = now;
+  const bool is_running = is_self || (was_heard && now - silence > since + kLastMessageLateMax);
+  if (!is_running) {
+    const int64_t ms = (dead_after - silence) / std::chrono::milliseconds(1);
+    return MakeError(
+        Reason::kDirectoryMismatch,
+        Cat("Broker ", id, " last ran at ", known->second.address,
+            " with another data directory. This broker waits until that directory counts as gone: "
+            "in ",
+            (ms + 999) / 1000, " s, if it stays silent (quorum.dead_after_ms)."),
+        {{"broker_id", id}, {"address", known->second.address}, {"gone_in_ms", Cat(ms)}});
+  }
   return MakeError(Reason::kDirectoryMismatch,
                    Cat("Broker ", id, " is already running at ", known->second.address,
                        " with another data directory. Set a different node.id for this broker. If "

@@ -141,8 +141,7 @@ class MetadataService::Impl : public std::enable_shared_from_this<MetadataServic
   void ConfirmLeadership();
   Decided Decide(PendingCommand pending, ImageRef* working, std::vector<Buffer>* entries);
   absl::Status CheckLoss(const RegisterBrokerCommand& command, const MetadataImage& working) const;
-  absl::Status CheckDirectory(const RegisterBrokerCommand& command,
-                              const MetadataImage& working) const;
+  absl::Status CheckDirectory(const RegisterBrokerCommand& command, const MetadataImage& working);
   void OnProposed(size_t index, const absl::Status& status);
   void FinishProposed();
   void ArmTick();
@@ -162,6 +161,8 @@ class MetadataService::Impl : public std::enable_shared_from_this<MetadataServic
   // This node leads and its image holds everything before its term, so it may decide.
   bool leading_ = false;
   MonotonicTime leading_since_;
+  // For each broker, the last start that was refused for its directory, and when that was first.
+  std::map<BrokerId, std::pair<IncarnationId, MonotonicTime>> first_refusals_;
   raft::Term abort_proposed_in_;
 
   std::deque<PendingCommand> queue_;

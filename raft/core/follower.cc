@@ -27,6 +27,34 @@ bool IsWellFormed(Term term, const AppendRequest& request) {
 
 }  // namespace
 
+LogPosition Raft::known_committed() const {
+  const LogIndex index = std::max(commit_, committed_before_);
+  return {*log_.TermAt(index), index};
+}
+
+// A leader of this term or a later one has all committed entries (§5.4.1). An earlier leader's log
+// is right as far as it's committed.
+bool Raft::IsFork(const Message& message) const {
+  const LogPosition known = known_committed();
+  const auto contradicts = [&](LogPosition theirs) {
+    if (theirs.index > known.index) return theirs.term < known.term;
+    const std::optional<Term> ours = log_.TermAt(theirs.index);
+    return ours.has_value() ? *ours != theirs.term : theirs.term > log_.base().term;
+  };
+  if (const auto* chunk = std::get_if<SnapshotChunk>(&message.body)) {
+    return contradicts(chunk->meta.last);
+  }
+  const auto* request = std::get_if<AppendRequest>(&message.body);
+  if (request == nullptr || !IsWellFormed(message.term, *request)) return false;
+  const auto counts = [&](LogIndex index) {
+    return message.term >= term() || index <= request->commit;
+  };
+  if (counts(request->previous.index) && contradicts(request->previous)) return true;
+  return std::any_of(request->entries.begin(), request->entries.end(), [&](const Entry& entry) {
+    return counts(entry.index) && contradicts({entry.term, entry.index});
+  });
+}
+
 StepResult Raft::Handle(const ReplicaId& from, Term term, const AppendRequest& request) {
   if (role() == RoleName::kLeader || !IsWellFormed(term, request)) return StepResult::kMalformed;
   HearLeader(from);

@@ -75,10 +75,12 @@ absl::StatusOr<std::unique_ptr<Raft>> Raft::Create(const Config& config, Recover
                                                    Random random, MonotonicTime now) {
   if (!Validate(recovered.snapshot.membership).ok()) return Corrupt("the membership is invalid");
   const LogIndex applied = recovered.applied;
+  const LogPosition committed = recovered.committed;
   std::vector<Entry> entries = std::move(recovered.entries);
   recovered.entries.clear();
   auto raft = std::unique_ptr<Raft>(new Raft(config, random, now, std::move(recovered)));
   CATAMARAN_RETURN_IF_ERROR(raft->RecoverLog(std::move(entries), applied));
+  if (raft->log_.Matches(committed)) raft->committed_before_ = committed.index;
   const Membership& membership = raft->membership();
   if (membership.voters.size() == 1 && !membership.is_joint() && IsVoter(membership, config.self)) {
     std::get<Follower>(raft->role_).election_deadline =
@@ -143,6 +145,7 @@ StepResult Raft::Step(MonotonicTime now, const ReplicaId& from, Message message)
     }
     return StepResult::kNotMember;
   }
+  if (IsFork(message)) return StepResult::kForked;
   if (!AdoptTerm(message)) return StepResult::kTaken;
   const Term term = message.term;
   return std::visit([&](const auto& body) { return Handle(from, term, body); }, message.body);
@@ -161,6 +164,12 @@ bool Raft::AdoptTerm(const Message& message) {
         if (message.term < term()) {
           if constexpr (kProvesLeader<Body>) {
             SendTo(message.from, AppendReply{});  // tells an outdated leader about the new term
+            // If its log is a fork, this replica has to find that out, as a follower. As the next
+            // leader, it would stop all the others.
+            auto* follower = std::get_if<Follower>(&role_);
+            if (follower && commit_ < committed_before_ && !std::exchange(has_deferred_, true)) {
+              follower->election_deadline = now_ + 8 * config_.election_timeout_min;
+            }
           } else if constexpr (std::is_same_v<Body, VoteRequest>) {
             SendTo(message.from, VoteReply{false});
           }

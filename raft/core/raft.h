@@ -47,6 +47,8 @@ struct Recovered {
   std::vector<Entry> entries;  // consecutive; the snapshot can cover some of them
   LogIndex applied;  // by the state machine; not above the log. If it is below the snapshot, the
                      // snapshot is restored
+  // An entry that was known to be committed. It's ignored if the log doesn't have it.
+  LogPosition committed;
   // A partially received snapshot, and how many of its bytes are on disk. The transfer resumes
   // there.
   std::optional<SnapshotMeta> unfinished_snapshot;
@@ -60,6 +62,9 @@ enum class StepResult : uint8_t {
   kWrongSender,     // the message contradicts the handshake, or claims to come from this node
   kMalformed,       // violates a rule that correct peers follow
   kNotMember,       // the leader ignores nonmembers (R16 in docs/invariants.md)
+  // The sender leads a log that lacks committed entries: a majority has lost data. Nothing was
+  // changed. This replica must stop, since it can't follow that leader without discarding them.
+  kForked,
 };
 
 struct MemberStatus {
@@ -130,6 +135,8 @@ class Raft {
   Term term() const { return hard_state_.term; }
   const HardState& hard_state() const { return hard_state_; }
   LogIndex commit() const { return commit_; }
+  // The last entry that this run or an earlier one knew to be committed.
+  LogPosition known_committed() const;
   LogIndex applied() const { return applied_; }
   LogIndex durable() const { return durable_; }
   const Log& log() const { return log_; }
@@ -180,6 +187,7 @@ class Raft {
   void BecomeLeader();
   void HearLeader(const ReplicaId& leader);
   bool HearsLeader() const;
+  bool IsFork(const Message& message) const;
   bool IsVoterNowOrBefore() const;
   bool MayCampaign() const { return !removed_ && IsVoterNowOrBefore(); }
   void Campaign();
@@ -298,7 +306,9 @@ class Raft {
   std::vector<WithheldMessage> withheld_;
 
   // Volatile.
-  LogIndex commit_;   // Invariant: never falls, <= log_.last()
+  LogIndex committed_before_;  // by Recovered::committed
+  bool has_deferred_ = false;  // its candidacy, to a leader that it made step down
+  LogIndex commit_;            // Invariant: never falls, <= log_.last()
   LogIndex handed_;   // returned for application. Invariant: applied_ <= handed_ <= commit_
   LogIndex applied_;  // confirmed
   std::optional<uint64_t> restore_after_;  // the batch after which snapshot_ is to be restored

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/text.h"
 #include "raft/driver/raft_node_impl.h"
 
 namespace catamaran::raft {
@@ -97,6 +98,14 @@ void RaftNode::Impl::Open(const RaftNodeOptions& options, Opened* opened) {
     opened->status = options.on_cluster(cluster);
     if (!opened->status.ok()) return;
   }
+  if (options.load_committed) {
+    const std::string text = options.load_committed();
+    const std::vector<std::string_view> parts = Split(text, ':');
+    if (parts.size() == 2) {
+      opened->committed = {Term(ParseNumber<int64_t>(parts[0]).value_or(0)),
+                           LogIndex(ParseNumber<int64_t>(parts[1]).value_or(0))};
+    }
+  }
   const LogShape& log = opened->store->opened().log;
   LogIndex next = log.first_index();
   while (next <= log.last().index) {
@@ -134,6 +143,7 @@ void RaftNode::Impl::OnOpened(Opened opened) {
   recovered_.hard_state = found.hard_state;
   if (found.snapshot) recovered_.snapshot = *found.snapshot;
   recovered_.entries = std::move(opened.entries);
+  recovered_.committed = opened.committed;
   recovered_.unfinished_snapshot = found.unfinished_snapshot;
   recovered_.unfinished_bytes = found.unfinished_bytes;
   store_.Start(opened.store);
@@ -389,6 +399,7 @@ RaftNodeStatus RaftNode::Impl::status() const {
   if (founding_) status.founding = founding_->status();
   status.removed = removed_;
   status.outdated = outdated_;
+  status.ahead = ahead_;
   status.storage_full = store_.full();
   if (network_ != nullptr) {
     status.last_refusal = network_->last_refusal();

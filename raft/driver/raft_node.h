@@ -71,6 +71,10 @@ struct RaftNodeOptions {
   // times can't be detected. Set both or none.
   std::function<std::string()> load_starts;
   std::function<absl::Status(const std::string&)> save_starts;
+  // The same for the last committed entry, which needn't be durable. Without them, a node that was
+  // restarted can't tell that the quorum has lost committed entries. Set both or none.
+  std::function<std::string()> load_committed;
+  std::function<void(const std::string&)> save_committed;
   // Called once if the node has stopped because of an error.
   std::function<void(const absl::Status&)> on_failed;
   // Called at each change, before anything of the new term is applied. Can be empty.
@@ -124,6 +128,8 @@ struct RaftNodeStatus {
   // It failed because its directory is an older copy or has lost entries that it had confirmed. No
   // peer accepts it anymore.
   bool outdated = false;
+  // It failed because it has committed entries that the leader lacks.
+  bool ahead = false;
   bool storage_full = false;
   Term term;
   RoleName role = RoleName::kFollower;

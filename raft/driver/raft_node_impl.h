@@ -65,6 +65,7 @@ class RaftNode::Impl : public PeerEvents {
     std::shared_ptr<LogStore> store;
     uint64_t start_counter = 0;
     std::optional<StartHistory> starts;
+    LogPosition committed;
     std::vector<Entry> entries;
   };
   struct Committed {
@@ -101,6 +102,7 @@ class RaftNode::Impl : public PeerEvents {
   void OnProposalResult(const ProposalResult& result);
   void OnReadResult(const ReadResult& result);
   void OnApplied(LogIndex index);
+  void SaveCommitted();
 
   // ---- raft_node_peers.cc: PeerEvents ----
   bool OnRaftMessage(const ReplicaId& from, Buffer message) override;
@@ -148,6 +150,9 @@ class RaftNode::Impl : public PeerEvents {
   QuorumKeeper keeper_;
   bool removed_ = false;
   bool outdated_ = false;
+  bool ahead_ = false;
+  LogIndex saved_committed_;
+  bool saving_committed_ = false;
   Leadership told_leadership_;
 
   bool pump_posted_ = false;

@@ -240,9 +240,29 @@ void RaftNode::Impl::OnReadResult(const ReadResult& result) {
   }
 }
 
+// As work of the store, so that it ends before the node has stopped.
+void RaftNode::Impl::SaveCommitted() {
+  const LogPosition known = core_->known_committed();
+  if (!options_.save_committed || saving_committed_ || known.index <= saved_committed_) return;
+  saving_committed_ = true;
+  saved_committed_ = known.index;
+  store_.Submit(
+      StoreWork::kPersist,
+      [save = options_.save_committed, known](LogStore&) {
+        save(absl::StrCat(absl::Dec(known.term.value(), absl::kZeroPad20), ":",
+                          absl::Dec(known.index.value(), absl::kZeroPad20)));
+        return absl::OkStatus();
+      },
+      [this](absl::Status) {
+        saving_committed_ = false;
+        if (state_ == NodeState::kRunning) SaveCommitted();
+      });
+}
+
 void RaftNode::Impl::OnApplied(LogIndex index) {
   if (state_ != NodeState::kRunning) return;
   core_->Applied(index);
+  SaveCommitted();
   while (!committed_.empty() && committed_.begin()->first <= index) {
     Committed first = std::move(committed_.begin()->second);
     committed_.erase(committed_.begin());

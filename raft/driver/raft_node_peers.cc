@@ -13,10 +13,24 @@ namespace catamaran::raft {
 // ---- messages and connections ----
 
 bool RaftNode::Impl::OnRaftMessage(const ReplicaId& from, Buffer bytes) {
-  if (state_ != NodeState::kRunning) return true;  // dropped, as any message can be
+  if (state_ != NodeState::kRunning || ahead_) return true;  // dropped, as any message can be
   absl::StatusOr<Message> message = DecodeMessage(std::move(bytes));
   if (!message.ok()) return false;
   const StepResult result = core_->Step(Now(), from, *std::move(message));
+  if (result == StepResult::kForked) {
+    ahead_ = true;
+    // Posted, since it closes the connection of this message.
+    options_.executor->Post([this, alive = alive_, leader = from.node.value()] {
+      if (!*alive || state_ != NodeState::kRunning) return;
+      Fail(
+          MakeError(Reason::kDirectoryMismatch,
+                    absl::StrCat("Node ", leader,
+                                 " leads the quorum, but lacks metadata that this node knows to be "
+                                 "committed. A voter has lost data, or runs on an older copy of "
+                                 "its directory.")));
+    });
+    return true;
+  }
   SchedulePump();
   return result == StepResult::kTaken || result == StepResult::kNotMember;
 }

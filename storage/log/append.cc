@@ -71,6 +71,7 @@ StageResult PartitionLog::Stage(std::vector<StageRequest> requests, LeaderEpoch 
       continue;
     }
     if (parsed->has_producer()) {
+      impl.MakeRoomForProducer(*parsed, *plan.job);
       auto known = producers.Check(impl.state.producers, *parsed);
       if (!known.ok()) {
         result.decisions.push_back(known.status());
@@ -120,9 +121,10 @@ absl::StatusOr<WriteJob> PartitionLog::StageCopies(const std::vector<Buffer>& ru
       }
       epoch = header->leader_epoch;
       Buffer batch = run.Sub(at, header->size_bytes());
-      if (gap && !first) {
+      if (gap) {
         CATAMARAN_ASSIGN_OR_RETURN(batch, RestOfGap(batch, plan.next));
       }
+      if (header->has_producer()) impl.MakeRoomForProducer(*header, *plan.job);
       impl.AddToWrite(*ParseBatchHeader(batch.view()), std::move(batch), &plan);
       at += header->size_bytes();
     }
@@ -150,7 +152,7 @@ PartitionLog::Impl::WritePlan PartitionLog::Impl::BeginWrite(TimestampMs now) {
     plan.bytes = last.bytes;
     plan.batches = last.batches;
     plan.created = last.created;
-    plan.takes_more = !roll_pending;
+    plan.takes_more = !roll_pending && !last.finished;
   }
   return plan;
 }
@@ -162,6 +164,20 @@ TimestampMs PartitionLog::Impl::HeardAt(const BatchHeader& header, const WriteJo
   if (!may_age || header.base_offset >= job.known_before) return Stamp(job.now);
   const TimestampMs least = job.now - config.producer_expiry_ms + kCopiedProducerMinMs;
   return std::clamp(header.max_timestamp, std::min(least, job.now), job.now);
+}
+
+// A search looks at all producers. So it makes room for many, and isn't repeated at once.
+void PartitionLog::Impl::MakeRoomForProducer(const BatchHeader& header,
+                                             const WriteJob::State& job) {
+  constexpr size_t kKept = kProducersPerPartitionMax - kProducersPerPartitionMax / 100;
+  constexpr int64_t kSearchAgainAfterMs = 1'000;
+  const size_t count = state.producers.size() + job.producers.added();
+  if (count < kProducersPerPartitionMax || !may_age) return;
+  if (state.producers.contains(header.producer_id)) return;
+  if (std::abs(job.now - producers_searched) < kSearchAgainAfterMs) return;
+  const size_t forgotten =
+      ForgetIdleProducers(job.now - kProducerIdleMinMs, count - kKept, &state.producers);
+  if (forgotten < count - kKept) producers_searched = job.now;
 }
 
 void PartitionLog::Impl::AddToWrite(const BatchHeader& header, Buffer bytes, WritePlan* plan) {
@@ -226,6 +242,9 @@ absl::Status PartitionLog::FinishWrite(WriteJob job, bool expects_readers) {
   for (const WriteJob::State::Batch& batch : done.batches) {
     const WriteJob::State::Extent& extent = done.extents[batch.extent];
     if (state.segments.empty() || state.segments.back().files != extent.files) {
+      if (!state.segments.empty() && state.segments.back().finished) {
+        state.segments.back().index.Clear();
+      }
       Segment segment;
       segment.base = batch.header.base_offset;
       segment.files = extent.files;
@@ -283,6 +302,12 @@ void WriteJob::Run() {
                              "The disk is full, and an incomplete append couldn't be undone. Free "
                              "disk space and restart the broker.");
   }
+}
+
+uint64_t WriteJob::bytes() const {
+  uint64_t bytes = 0;
+  for (const State::Extent& extent : state_->extents) bytes += extent.bytes;
+  return bytes;
 }
 
 bool WriteJob::is_quick() const {

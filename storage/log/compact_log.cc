@@ -140,7 +140,7 @@ std::optional<MaintenanceJob> PartitionLog::TakeCompaction(TimestampMs now,
   // The prepared segment was written while the clock was still confirmed.
   const bool forgets =
       compaction.swap() != nullptr && compaction.swap()->missing_before > Offset(0);
-  if (!impl.config.compact || (forgets && !impl.may_age) ||
+  if (!impl.config.compact || (forgets && !impl.may_age) || impl.state.segments.empty() ||
       !compaction.GoOnFrom(impl.state.segments.front())) {
     compaction.Abandon();
   }
@@ -210,6 +210,7 @@ std::vector<Segment> PartitionLog::Impl::TakeSwap(const SegmentSwap& swap, Times
       begin->max_timestamp = std::max(begin->max_timestamp, segment.max_timestamp);
       begin->came_old = std::max(begin->came_old, segment.came_old);
     }
+    if (end == state.segments.end()) begin->index = swap.index;  // for the checkpoint
     state.segments.erase(begin + 1, end);
     state.cleaned.NoteMissingBefore(swap.missing_before);
   }

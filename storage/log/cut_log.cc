@@ -1,15 +1,63 @@
-// Maintenance that removes data: a log is truncated, reset or deleted.
+// Maintenance that removes data: a log is truncated, reset or deleted, or its end is saved first.
 #include <optional>
 #include <string>
 #include <utility>
 
+#include "base/check.h"
 #include "base/error.h"
+#include "storage/aside.h"
 #include "storage/log/log_impl.h"
 #include "storage/log/recovery.h"
 #include "storage/segment/batch_scanner.h"
 #include "storage/segment/binding.h"
 
 namespace catamaran::storage {
+namespace {
+
+absl::Status CopyFile(FileSystem& fs, File& from, const std::string& path) {
+  CATAMARAN_ASSIGN_OR_RETURN(const std::shared_ptr<File> to, fs.Open(path, OpenMode::kCreateNew));
+  std::string piece(kScanWindowBytes, '\0');
+  for (uint64_t at = 0;;) {
+    CATAMARAN_ASSIGN_OR_RETURN(const size_t got, from.ReadAt(at, piece.data(), piece.size()));
+    if (got == 0) return to->SyncData();
+    CATAMARAN_RETURN_IF_ERROR(to->WriteAt(at, std::string_view(piece).substr(0, got)));
+    at += got;
+  }
+}
+
+}  // namespace
+
+MaintenanceJob PartitionLog::KeepAside(Offset from) {
+  Impl& impl = *impl_;
+  CATAMARAN_CHECK(!impl.write_in_flight && !impl.maintenance_in_flight, "copied while it's busy");
+  MaintenanceJob job;
+  job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kKeepAside);
+  job.state_->log_start = std::max(from, impl.state.log_start);
+  job.state_->changed_nothing = true;
+  for (size_t i = impl.SegmentOf(job.state_->log_start); i < impl.state.segments.size(); ++i) {
+    job.state_->to_sync.push_back(impl.state.segments[i].files);
+  }
+  return job;
+}
+
+// The identity is written last: without it, the copy counts as incomplete.
+absl::Status MaintenanceJob::State::RunKeepAside() {
+  CATAMARAN_ASSIGN_OR_RETURN(const std::string place, MakePlaceAside(*fs, identity.directory));
+  const absl::Status copied = [&]() -> absl::Status {
+    CATAMARAN_RETURN_IF_ERROR(RemoveLogDirectory(*fs, place));
+    CATAMARAN_RETURN_IF_ERROR(fs->MakeDirectory(place));
+    for (const auto& files : to_sync) {
+      const SegmentFiles copy(*fs, place, files->name);
+      CATAMARAN_RETURN_IF_ERROR(CopyFile(*fs, files->log, copy.PathOf(kLogSuffix)));
+      CATAMARAN_RETURN_IF_ERROR(CopyFile(*fs, files->bind, copy.PathOf(kBindSuffix)));
+    }
+    CATAMARAN_RETURN_IF_ERROR(
+        WriteFileAtomically(*fs, Cat(place, "/", kLogStartFile), EncodeLogStart(log_start)));
+    return MakeLogDirectory(*fs, place, identity.partition);
+  }();
+  if (!copied.ok()) RemoveLogDirectory(*fs, place).IgnoreError();  // it might fill the disk
+  return copied;
+}
 
 // Each removal is synced before the next one. Otherwise a power failure could bring back a later
 // segment, and the one before it would seem to be lost.

@@ -102,6 +102,9 @@ struct ReadJob::State {
   Offset limit{0};
   size_t max_bytes = 0;
 
+  // Makes it a read from the disk.
+  void Aim(const TopicPartitionId& of, const Segment& segment, int64_t interval, Offset first,
+           Offset below, size_t bytes);
   // Sets `begin` and `length`.
   void Begin(const SparseIndex& index, const IndexEntry& segment_begin);
 };
@@ -116,7 +119,8 @@ struct MaintenanceJob::State {
     kDelete,
     kScrub,
     kCompact,
-    kSwap
+    kSwap,
+    kKeepAside
   };
   Kind kind = Kind::kCheckpoint;
   FileSystem* fs = nullptr;
@@ -144,6 +148,7 @@ struct MaintenanceJob::State {
   bool move_log_start = false;
   Offset log_start{0};
   std::vector<std::shared_ptr<SegmentFiles>> to_remove;
+  bool removes_last_row = false;  // the last of them is the last one that the checkpoint names
   std::vector<DeletedSegment> deleted;
   bool directory_ready = true;
 
@@ -166,6 +171,7 @@ struct MaintenanceJob::State {
   absl::Status RemoveInOrder(SegmentFiles& files) const;
   absl::Status RemoveCheckpoints();
   absl::Status RunDelete();
+  absl::Status RunKeepAside();
   absl::Status RunCompact();
   absl::Status RunSwap();
   absl::Status PrepareSwap(const SegmentSwap& swap);
@@ -206,15 +212,16 @@ struct PartitionLog::Impl {
   bool write_in_flight = false;
   bool maintenance_in_flight = false;
   bool closed = false;
-  bool checkpoint_refused = false;       // the disk was full at the last one
+  bool had_checkpoint = false;           // one was tried since segments were last removed
   bool checkpoint_wanted = false;        // the last one is outdated
   bool roll_pending = false;             // the next batch begins a new segment
   bool may_age = true;                   // see SetAging()
   bool undated = true;                   // there might be stamps for DateByConfirmedClock()
   std::optional<TimestampMs> clock_set;  // to this time, since the last maintenance job
   TimestampMs producers_checked{0};
-  uint64_t unchecked_bytes = 0;                // appended since the recovery point last moved
-  std::shared_ptr<Mutex> maintenance_running;  // null before the first job
+  TimestampMs producers_searched{INT64_MIN / 2};  // for idle ones, in vain
+  uint64_t unchecked_bytes = 0;                   // appended since the recovery point last moved
+  std::shared_ptr<Mutex> maintenance_running;     // null before the first job
   CacheSlot tail;
   // The current run, also between its steps. Null: none.
   std::shared_ptr<Compaction> compaction;
@@ -235,6 +242,8 @@ struct PartitionLog::Impl {
     bool begin_extent = true;
   };
   WritePlan BeginWrite(TimestampMs now);
+  // Forgets the producers that were idle longest, if the one of this batch has no place.
+  void MakeRoomForProducer(const BatchHeader& header, const WriteJob::State& job);
   // `header` is the header of the stamped batch `bytes`.
   void AddToWrite(const BatchHeader& header, Buffer bytes, WritePlan* plan);
   std::optional<WriteJob> EndWrite(WritePlan plan);  // nullopt: nothing to write
@@ -257,8 +266,9 @@ struct PartitionLog::Impl {
   void AddToTail(std::vector<WriteJob::State::Batch>& batches);
   void DropFromTail(Offset before);
   std::unique_ptr<MaintenanceJob::State> NewMaintenance(MaintenanceJob::State::Kind kind);
-  void FillCheckpoint(MaintenanceJob::State* job);
-  void MoveLogStart(Offset start, MaintenanceJob::State* job);
+  void FillCheckpoint(MaintenanceJob::State* job, bool seals_last = false);
+  // Also removes the first `segments`.
+  void MoveLogStart(Offset start, size_t segments, MaintenanceJob::State* job);
   void BeginCompaction(TimestampMs now, const CompactionBounds& bounds);
   void FillSwap(MaintenanceJob::State* job);
   // Replaces the old segments with the new one. Returns the old ones.

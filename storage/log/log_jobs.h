@@ -29,6 +29,7 @@ class WriteJob {
   // Writes everything or undoes what it wrote. Blocking. Keeps the status for FinishWrite.
   void Run();
   const absl::Status& status() const;
+  uint64_t bytes() const;  // of its batches
   // Whether Run() only copies at most 64 KiB into open files. (Only undoing it would sync.)
   bool is_quick() const;
 
@@ -86,6 +87,13 @@ struct ScrubResult {
   std::shared_ptr<const void> segment;
 };
 
+// Offsets from which a read fails.
+struct DamagedRange {
+  Offset from{0};
+  Offset to{0};  // a read from here succeeds, or begins in the next segment
+  bool operator==(const DamagedRange&) const = default;
+};
+
 // The compaction work of one job.
 struct CompactionProgress {
   int64_t bytes_read = 0;
@@ -105,7 +113,7 @@ class MaintenanceJob {
   void Run();
   const absl::Status& status() const;
   // The segments whose last readable record it deletes. Each is reported once in the life of a log.
-  // The file of the active segment is removed later.
+  // The files of one that isn't finished are removed by a later job.
   const std::vector<DeletedSegment>& deleted_segments() const;
   // The result of a job of TakeScrub() that has run, otherwise null.
   const ScrubResult* scrubbed() const;

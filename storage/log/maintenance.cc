@@ -73,21 +73,24 @@ std::unique_ptr<MaintenanceJob::State> PartitionLog::Impl::NewMaintenance(
 }
 
 // Sets everything that is needed to make `state.end` a recovery point.
-void PartitionLog::Impl::FillCheckpoint(MaintenanceJob::State* job) {
+void PartitionLog::Impl::FillCheckpoint(MaintenanceJob::State* job, bool seals_last) {
   job->end = state.end;
   job->covered_bytes = unchecked_bytes;
   for (size_t i = 0; i < state.segments.size(); ++i) {
     const Segment& segment = state.segments[i];
-    const bool last = i + 1 == state.segments.size();
-    if (segment.finished || (last && segment.end <= state.recovery_end)) continue;
+    const bool active = i + 1 == state.segments.size() && !seals_last;
+    if (segment.finished || (active && segment.end <= state.recovery_end)) continue;
     job->to_sync.push_back(segment.files);
-    if (!last) job->indexes.emplace_back(segment.files, segment.index);
+    if (!active) job->indexes.emplace_back(segment.files, segment.index);
   }
   job->checkpoint = EncodeLogCheckpoint(state);
   checkpoint_wanted = false;
 }
 
-void PartitionLog::Impl::MoveLogStart(Offset start, MaintenanceJob::State* job) {
+void PartitionLog::Impl::MoveLogStart(Offset start, size_t segments, MaintenanceJob::State* job) {
+  for (size_t i = 0; i < segments; ++i) job->to_remove.push_back(state.segments[i].files);
+  job->removes_last_row = segments > 0 && state.segments[segments - 1].end >= state.recovery_end;
+  had_checkpoint = false;
   job->log_start = std::max(start, state.log_start);
   job->move_log_start = start > state.log_start;
   for (const Segment& segment : state.segments) {
@@ -159,34 +162,43 @@ std::optional<MaintenanceJob> PartitionLog::TakeMaintenance(TimestampMs now, Off
   }
   if (state.segments.empty()) return std::nullopt;
   const Segment& last = state.segments.back();
-  if (!impl.write_in_flight && last.bytes > 0 && now - last.created >= impl.config.segment_ms) {
-    impl.roll_pending = true;
-  }
-  MaintenanceJob job;
+  const bool emptied = !impl.write_in_flight && state.log_start == state.end;
+  const bool aged = !impl.write_in_flight && now - last.created >= impl.config.segment_ms;
+  impl.roll_pending |= emptied || aged;
+  // Compaction takes only finished segments, and an idle log has no append that would end this one.
+  const bool seals_last = aged && !emptied && impl.config.compact && !last.finished &&
+                          last.end > state.cleaned.clean_end();
+  // Without segments, only the checkpoint knows the producers and the last epoch.
+  const bool removes_all = emptied && state.recovery_end == state.end;
   const size_t count = state.segments.size();
-  const bool sealed = count > 1 && !state.segments[count - 2].finished;
-  const bool checkpoint_due =
-      sealed || impl.unchecked_bytes >= kRecoveryBytesMax || impl.checkpoint_wanted;
+  const bool checkpoint_due = (count > 1 && !state.segments[count - 2].finished) || seals_last ||
+                              (emptied && !removes_all) || impl.checkpoint_wanted ||
+                              impl.unchecked_bytes >= kRecoveryBytesMax;
   LogConfig retention = impl.config;
   if (!apply_retention) retention.delete_old_segments = false;
-  const ExpiredPart expired =
+  ExpiredPart expired =
       FindExpired({retention, impl.may_age, now, high_watermark}, &state.segments, state.log_start);
-  // If the disk was too full for a checkpoint, retention goes first, to free space.
-  if (checkpoint_due && (expired.segments == 0 || !impl.checkpoint_refused)) {
+  if (removes_all) expired = {count, true};
+  MaintenanceJob job;
+  // They take turns: a busy log always has a checkpoint due, and a full disk refuses it.
+  if (checkpoint_due && (expired.segments == 0 || !impl.had_checkpoint)) {
+    impl.had_checkpoint = true;
     job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kCheckpoint);
-    impl.FillCheckpoint(job.state_.get());
+    impl.FillCheckpoint(job.state_.get(), seals_last);
     job.state_->unmark_clean = state.clean_on_disk;
     return job;
   }
   if (expired.segments == 0 && !expired.all) return std::nullopt;
   const Offset start = expired.all ? state.end : state.segments[expired.segments - 1].end;
   job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kMoveLogStart);
-  impl.MoveLogStart(start, job.state_.get());
-  // The active segment is deleted after the next append has started a new one.
+  impl.MoveLogStart(start, expired.segments, job.state_.get());
   if (expired.all) impl.roll_pending = true;
-  for (size_t i = 0; i < expired.segments; ++i)
-    job.state_->to_remove.push_back(state.segments[i].files);
   return job;
+}
+
+bool PartitionLog::has_deleted_segments() const {
+  const LogState& state = impl_->state;
+  return !state.segments.empty() && state.segments.front().end <= state.log_start;
 }
 
 absl::Status PartitionLog::CheckDeletable(Offset offset, Offset high_watermark) const {
@@ -210,17 +222,17 @@ absl::StatusOr<MaintenanceJob> PartitionLog::DeleteRecordsBefore(Offset offset,
                      "The partition is busy with maintenance. The request was rejected. Retry "
                      "after a short pause.");
   }
-  // The active segment is deleted after the next append has started a new one.
   if (offset == impl.state.end && !impl.write_in_flight) impl.roll_pending = true;
+  // Finished segments go at once. The others need a checkpoint first.
+  const auto& segments = impl.state.segments;
+  size_t gone = 0;
+  while (gone + 1 < segments.size() && segments[gone].finished &&
+         segments[gone].end <= std::max(offset, impl.state.log_start)) {
+    ++gone;
+  }
   MaintenanceJob job;
   job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kMoveLogStart);
-  impl.MoveLogStart(offset, job.state_.get());
-  // Unreadable data is deleted at once: a busy log might have no time for it later.
-  const auto& segments = impl.state.segments;
-  for (size_t i = 0; i + 1 < segments.size(); ++i) {
-    if (!segments[i].finished || segments[i].end > job.state_->log_start) break;
-    job.state_->to_remove.push_back(segments[i].files);
-  }
+  impl.MoveLogStart(offset, gone, job.state_.get());
   return job;
 }
 
@@ -303,9 +315,6 @@ absl::Status PartitionLog::FinishMaintenance(MaintenanceJob job) {
   const bool reloads = done.kind == MaintenanceJob::State::Kind::kTruncate ||
                        done.kind == MaintenanceJob::State::Kind::kReset;
   if (reloads) impl.write_in_flight = false;
-  if (done.kind == MaintenanceJob::State::Kind::kCheckpoint) {
-    impl.checkpoint_refused = !done.status.ok();
-  }
   if (done.unmarked) state.clean_on_disk = false;
   if (!done.status.ok()) {
     impl.FinishCompaction(done);
@@ -328,7 +337,7 @@ absl::Status PartitionLog::FinishMaintenance(MaintenanceJob job) {
         for (const auto& [files, index] : done.indexes) {
           if (files != segment.files) continue;
           segment.finished = true;
-          segment.index.Clear();
+          if (&segment != &state.segments.back()) segment.index.Clear();
         }
       }
       break;
@@ -360,6 +369,7 @@ absl::Status PartitionLog::FinishMaintenance(MaintenanceJob job) {
       break;
     case MaintenanceJob::State::Kind::kDelete:
     case MaintenanceJob::State::Kind::kScrub:
+    case MaintenanceJob::State::Kind::kKeepAside:
       break;
   }
   return absl::OkStatus();
@@ -400,6 +410,8 @@ void MaintenanceJob::Run() {
         return state.RunCompact();
       case State::Kind::kSwap:
         return state.RunSwap();
+      case State::Kind::kKeepAside:
+        return state.RunKeepAside();
     }
     return absl::OkStatus();
   };
@@ -470,7 +482,15 @@ absl::Status MaintenanceJob::State::RunMoveLogStart() {
     CATAMARAN_RETURN_IF_ERROR(written);
   }
   removing = !to_remove.empty();
-  for (const auto& files : to_remove) CATAMARAN_RETURN_IF_ERROR(RemoveSegment(*files));
+  for (const auto& files : to_remove) {
+    if (removes_last_row && files == to_remove.back()) {
+      // A start would scan this log file if a power failure brought it back, and miss its bindings.
+      files->log.MarkRemoved();
+      CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(*fs, files->PathOf(kLogSuffix)));
+      CATAMARAN_RETURN_IF_ERROR(fs->SyncDirectory(identity.directory));
+    }
+    CATAMARAN_RETURN_IF_ERROR(RemoveSegment(*files));
+  }
   return absl::OkStatus();
 }
 

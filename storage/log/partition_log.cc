@@ -170,7 +170,6 @@ void PartitionLog::CheckInvariants() const {
     CATAMARAN_CHECK(last || segment.bytes > 0, "an empty segment isn't the last");
     CATAMARAN_CHECK(last || segment.end == state.segments[i + 1].base, "segments have a gap");
     CATAMARAN_CHECK((segment.bytes == 0) == (segment.batches == 0), "batches without bytes");
-    CATAMARAN_CHECK(!last || !segment.finished, "the last segment is finished");
     CATAMARAN_CHECK(segment.files->name.base == segment.base, "a segment has another's files");
   }
   for (size_t i = 1; i < state.epochs.entries().size(); ++i) {

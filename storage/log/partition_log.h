@@ -44,6 +44,9 @@ namespace catamaran::storage {
 // Limits.
 inline constexpr int kProducerBatchesRemembered = 5;  // Kafka's in-flight limit (X1)
 inline constexpr size_t kProducersPerPartitionMax = 100'000;
+// At that limit, a new producer replaces one that has been idle for this long. Clients give up
+// retrying a batch sooner.
+inline constexpr int64_t kProducerIdleMinMs = 600'000;
 inline constexpr size_t kStageBytesMax = 64u << 20;  // bytes of one WriteJob
 inline constexpr size_t kProducersPerPage = 4'000;   // at most 716 KB
 
@@ -172,6 +175,9 @@ class PartitionLog {
   // nullopt: there is none. The returned job is blocking: it reads and decompresses one batch.
   absl::AnyInvocable<absl::StatusOr<std::optional<OffsetAndTimestamp>>()> PlanTimestampLookup(
       TimestampMs timestamp, Offset limit);
+  // After a read from `from` has failed: finds where reads succeed again. nullopt: there already.
+  // The returned job is blocking.
+  absl::AnyInvocable<std::optional<DamagedRange>()> PlanDamageSurvey(Offset from) const;
   // The largest epoch <= `epoch`, and its end offset (Kafka's OffsetForLeaderEpoch).
   EpochStart EndOfEpoch(LeaderEpoch epoch) const;
   const std::vector<EpochStart>& epochs() const;
@@ -196,11 +202,13 @@ class PartitionLog {
   void MoveRecoveryPoint();
   // The next job that is due, if any (none while one is in flight): apply retention, roll by age,
   // finish sealed segments (sync, write indexes and producer snapshot), move the recovery point,
-  // delete files of removed segments. Retention never removes offsets at or above `high_watermark`,
-  // or the active segment's last batch. Without `apply_retention`, only segments below log_start()
+  // delete files of removed segments. Retention never removes offsets at or above `high_watermark`.
+  // Without `apply_retention`, only segments below log_start()
   // are removed: the leader sets a follower's log start.
   std::optional<MaintenanceJob> TakeMaintenance(TimestampMs now, Offset high_watermark,
                                                 bool apply_retention = true);
+  // Whether a segment has no readable record. The next jobs of TakeMaintenance() remove it.
+  bool has_deleted_segments() const;
   // The log start offset that retention would set. nullopt: the current one.
   std::optional<Offset> RetentionStart(TimestampMs now, Offset high_watermark);
   absl::Status FinishMaintenance(MaintenanceJob job);
@@ -226,6 +234,9 @@ class PartitionLog {
   // flight, and no read of the removed part. The log is loaded again, and all scanned records count
   // as appended `now`.
   absl::StatusOr<MaintenanceJob> TruncateTo(Offset end, TimestampMs now);
+  // Copies the records from `from` on into a log of their own (storage/aside.h). Nothing else can
+  // be in flight. A failure changes nothing in this log.
+  MaintenanceJob KeepAside(Offset from);
   // Deletes everything and starts over at `start`, which can be inside the next batch to copy.
   // Nothing else can be in flight.
   absl::StatusOr<MaintenanceJob> ResetTo(Offset start, TimestampMs now);

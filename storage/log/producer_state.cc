@@ -75,11 +75,12 @@ absl::StatusOr<std::optional<Appended>> ProducerOverlay::Check(const ProducerMap
   const ProducerEntry* entry = Find(base, header.producer_id);
   if (entry == nullptr) {
     if (base.size() + added_ >= kProducersPerPartitionMax) {
-      return MakeError(Reason::kLimitExceeded,
-                       Cat("The partition has reached its limit of ", kProducersPerPartitionMax,
-                           " idempotent producers, and accepts new ones only after idle ones "
-                           "expire. Use fewer producers, or producers without idempotence."),
-                       {{"limit", Cat(kProducersPerPartitionMax)}});
+      return MakeError(
+          Reason::kLimitExceeded,
+          Cat("The partition has reached its limit of ", kProducersPerPartitionMax,
+              " idempotent producers, and none has been idle for ", kProducerIdleMinMs / 60'000,
+              " minutes. Reuse producers, or use producers without idempotence."),
+          {{"limit", Cat(kProducersPerPartitionMax)}});
     }
     return std::nullopt;
   }
@@ -168,6 +169,19 @@ size_t ExpireProducers(TimestampMs now, int64_t expiry_ms, ProducerMap* producer
     }
   }
   return expired;
+}
+
+size_t ForgetIdleProducers(TimestampMs seen_before, size_t count, ProducerMap* producers) {
+  std::vector<std::pair<TimestampMs, ProducerId>> idle;
+  for (const auto& [id, entry] : *producers) {
+    if (entry.last_seen < seen_before) idle.emplace_back(entry.last_seen, id);
+  }
+  if (idle.size() > count) {
+    std::nth_element(idle.begin(), idle.begin() + static_cast<ptrdiff_t>(count), idle.end());
+    idle.resize(count);
+  }
+  for (const auto& [seen, id] : idle) producers->erase(id);
+  return idle.size();
 }
 
 void EncodeProducers(const ProducerMap& producers, std::string* out) {

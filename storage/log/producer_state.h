@@ -59,6 +59,7 @@ class ProducerOverlay {
   void Add(const ProducerMap& base, const BatchHeader& header, TimestampMs now);
   void MergeInto(ProducerMap* base);
   bool empty() const { return changed_.empty(); }
+  size_t added() const { return added_; }
 
  private:
   const ProducerEntry* Find(const ProducerMap& base, ProducerId id) const;
@@ -78,6 +79,10 @@ void LearnProducer(ProducerId id, const ProducerEntry& told, ProducerMap* produc
 
 // Removes producers last seen before `now - expiry_ms`. Returns their number.
 size_t ExpireProducers(TimestampMs now, int64_t expiry_ms, ProducerMap* producers);
+
+// Removes up to `count` of the producers last seen before `seen_before`, those that were idle
+// longest first. Returns their number.
+size_t ForgetIdleProducers(TimestampMs seen_before, size_t count, ProducerMap* producers);
 
 // Ordered by id, so that equal states give equal bytes.
 void EncodeProducers(const ProducerMap& producers, std::string* out);

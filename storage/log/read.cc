@@ -330,17 +330,8 @@ absl::StatusOr<ReadJob> PartitionLog::PlanRead(Offset from, size_t max_bytes, Of
     state.in_memory = true;
     return job;
   }
-  const Segment& segment = impl.state.segments[impl.SegmentOf(from)];
-  state.partition = impl.identity.partition;
-  state.files = segment.files;
-  state.use_segment_index = segment.finished;
-  state.segment_bytes = segment.bytes;
-  state.index_interval = impl.config.index_interval_bytes;
-  state.from = from;
-  state.limit = limit;
-  state.max_bytes = std::min(max_bytes, kReadBytesMax);
-  state.begin = segment.Begin();
-  if (!segment.finished) state.Begin(segment.index, segment.Begin());
+  state.Aim(impl.identity.partition, impl.state.segments[impl.SegmentOf(from)],
+            impl.config.index_interval_bytes, from, limit, max_bytes);
   return job;
 }
 
@@ -364,7 +355,54 @@ PartitionLog::PlanTimestampLookup(TimestampMs timestamp, Offset limit) {
   return [lookup = std::move(lookup)] { return lookup.Run(); };
 }
 
+// Tries reads at growing distances, then halves the last step.
+absl::AnyInvocable<std::optional<DamagedRange>()> PartitionLog::PlanDamageSurvey(
+    Offset from) const {
+  const Impl& impl = *impl_;
+  const size_t index = impl.SegmentOf(from);
+  if (index == impl.state.segments.size() || from < impl.state.log_start) {
+    return [] { return std::nullopt; };
+  }
+  return [from, segment = impl.state.segments[index], partition = impl.identity.partition,
+          interval = impl.config.index_interval_bytes]() -> std::optional<DamagedRange> {
+    const auto fails = [&](Offset at) {
+      ReadJob job;
+      job.state_ = std::make_unique<ReadJob::State>();
+      job.state_->Aim(partition, segment, interval, at, segment.end, 1);
+      const absl::Status status = job.Run().status();
+      return !status.ok() && (ReasonOf(status) == Reason::kCorruptLog ||
+                              ReasonOf(status) == Reason::kStorageFailed);
+    };
+    if (!fails(from)) return std::nullopt;
+    Offset bad = from;
+    Offset good = from + 1;
+    while (good < segment.end && fails(good)) {
+      bad = good;
+      good = std::min(good + (good - from), segment.end);
+    }
+    while (good - bad > 1) {
+      const Offset middle = bad + (good - bad) / 2;
+      (fails(middle) ? bad : good) = middle;
+    }
+    return DamagedRange{from, good};
+  };
+}
+
 // ---- the job ----
+
+void ReadJob::State::Aim(const TopicPartitionId& of, const Segment& segment, int64_t interval,
+                         Offset first, Offset below, size_t bytes) {
+  partition = of;
+  files = segment.files;
+  use_segment_index = segment.finished;
+  segment_bytes = segment.bytes;
+  index_interval = interval;
+  from = first;
+  limit = below;
+  max_bytes = std::min(bytes, kReadBytesMax);
+  begin = segment.Begin();
+  if (!segment.finished) Begin(segment.index, segment.Begin());
+}
 
 void ReadJob::State::Begin(const SparseIndex& index, const IndexEntry& segment_begin) {
   begin = index.FloorOffset(from, segment_begin);

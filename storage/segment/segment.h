@@ -148,8 +148,8 @@ struct Segment {
   // If it's later than max_timestamp, the checkpoint stores it as that.
   TimestampMs came_old = kNoTimestamp;
   DeletedSegment deletion;  // why retention deletes it, if it does
-  bool finished = false;    // sealed, synced, its index on disk and not in memory
-  SparseIndex index;        // of a segment that isn't finished
+  bool finished = false;    // takes no more batches, is synced, and has its index on disk
+  SparseIndex index;        // of a segment that isn't finished, and of the last one
   std::shared_ptr<SegmentFiles> files;
 
   IndexEntry Begin() const { return {base, 0, 0, kNoTimestamp}; }

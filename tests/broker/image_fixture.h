@@ -47,7 +47,7 @@ class ImageTest : public ::testing::Test {
     command.broker = BrokerId(id);
     command.directory = directory;
     command.incarnation = IncarnationId{random_.NextUuid()};
-    command.address = "localhost:7400";
+    command.address = "broker" + std::to_string(command.broker.value()) + ":7400";
     command.endpoints = endpoints;
     command.cluster = TestCluster();
     command.feature_level_max = feature_level_max;

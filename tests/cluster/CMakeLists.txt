@@ -43,3 +43,8 @@ endif()
 catamaran_check(NAME cluster_operations_test LABELS cluster TIMEOUT 600
   COMMAND python3 tests/cluster/operations_test.py --catamaran $<TARGET_FILE:catamaran>
           --catamarand $<TARGET_FILE:catamarand>)
+foreach(suite DiskFull Settings Losses)
+  catamaran_check(NAME cluster_warnings_test.${suite} LABELS cluster TIMEOUT 600
+    COMMAND python3 tests/cluster/warnings_test.py --catamaran $<TARGET_FILE:catamaran>
+            --catamarand $<TARGET_FILE:catamarand> ${suite})
+endforeach()

@@ -2,7 +2,7 @@
 // connection, and none breaks an invariant.
 //
 // Each input has a new broker, so it can be reproduced alone. The broker has the topic "t" with two
-// partitions and a record, and has issued producer id 0. If the input has a request of groups, it
+// partitions and a record, and has issued a producer id. If the input has a request of groups, it
 // also has the classic group "g" in generation 1 with a committed offset, and the consumer group
 // "h" with the member "a".
 #include <algorithm>
@@ -74,7 +74,7 @@ class Trial {
                     "the broker serves");
     ids_.emplace_back(kFuzzTopicId, broker_.TopicIdOf("t"));
     Connect();
-    CATAMARAN_CHECK(Ask(InitProducerIdRequest{}).producer_id == 0, "the first producer id");
+    CATAMARAN_CHECK(Ask(InitProducerIdRequest{}).producer_id > 0, "a producer id");
     if (with_groups) MakeGroups();
   }
 

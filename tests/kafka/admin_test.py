@@ -139,9 +139,9 @@ class HealthyClusterTest(AdminTest):
         self.assertIn("log.roll.ms", settings["segment.ms"].synonyms)
         self.cluster.run("produce", self.topic, stdin="one\n")
 
-    def test_flush_messages_sets_the_durability(self):
+    def test_flush_messages_never_weakens_the_durability(self):
         self.create(config={"flush.messages": "100"})
-        self.assert_durability("async", "100")
+        self.assert_durability("sync", "100")
         self.alter(DELETE, "flush.messages")
         self.assert_durability("sync", "1")
         self.alter(SET, "flush.messages", "1")

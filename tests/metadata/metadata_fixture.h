@@ -45,7 +45,7 @@ class Machine {
     command.broker = BrokerId(id);
     command.directory = directory;
     command.incarnation = IncarnationId{random_.NextUuid()};
-    command.address = "localhost:7400";
+    command.address = "broker" + std::to_string(id) + ":7400";
     command.cluster = TestCluster();
     absl::StatusOr<Answer> answer = Run(command);
     ASSERT_TRUE(answer.ok()) << answer.status();

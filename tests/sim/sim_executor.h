@@ -114,9 +114,11 @@ class SimClock : public Clock {
 // How long a job waits and works on each lane; uniform between the two, sometimes a spike.
 struct SimIoOptions {
   Duration delay_min[kIoLanes] = {std::chrono::microseconds(5), std::chrono::microseconds(100),
-                                  std::chrono::microseconds(5), std::chrono::microseconds(5)};
+                                  std::chrono::microseconds(5), std::chrono::microseconds(5),
+                                  std::chrono::microseconds(5)};
   Duration delay_max[kIoLanes] = {std::chrono::microseconds(200), std::chrono::milliseconds(2),
-                                  std::chrono::microseconds(500), std::chrono::milliseconds(1)};
+                                  std::chrono::microseconds(500), std::chrono::milliseconds(1),
+                                  std::chrono::microseconds(500)};
   double spike_probability = 0.001;
   Duration spike = std::chrono::milliseconds(200);
 };

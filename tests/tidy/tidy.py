@@ -48,7 +48,7 @@ ARROWS = {
     "broker/coordinator/group": ["metadata/image", "proto", *BASE],
     "broker/coordinator": [*REPLICA, *GROUPS, *METADATA, "storage", "proto", *BASE],
     "broker/service": ["broker/methods", *REPLICA, *GROUPS, *METADATA, "storage", *BASE],
-    "broker/front": ["broker/metrics", "broker/service", *BASE],
+    "broker/front": ["broker/methods", "broker/metrics", "broker/service", *BASE],
     "broker/front/api": [
         "broker/methods", "broker/service", *REPLICA, *GROUPS, *METADATA, "storage", "raft/core", "raft/driver",
         "client", "client/member", "proto", *BASE

@@ -68,6 +68,7 @@ struct HeartbeatCommand {
     bool rebalance_timeout = false;
   };
   Unchanged unchanged;
+  std::string instance_id = {};  // that one of Kafka's members names, also without `subscription`
 };
 
 using PartitionOffsets = std::vector<std::pair<TopicPartitionId, StoredOffset>>;

@@ -17,6 +17,11 @@ Group* GroupCoordinator::Find(const std::string& name) {
 absl::StatusOr<Group*> GroupCoordinator::FindOrCreate(const std::string& name) {
   if (Group* group = Find(name)) return group;
   if (groups_.size() >= kGroupsPerCoordinatorMax) {
+    const auto vacant = std::find_if(groups_.begin(), groups_.end(),
+                                     [this](const auto& entry) { return IsVacant(entry.second); });
+    if (vacant != groups_.end()) RemoveGroup(std::string(vacant->first));
+  }
+  if (groups_.size() >= kGroupsPerCoordinatorMax) {
     return MakeError(Reason::kLimitExceeded,
                      absl::StrCat("This group coordinator has ", groups_.size(),
                                   " groups, which is its limit. Delete unused groups."),
@@ -34,8 +39,14 @@ void GroupCoordinator::Handle(GroupCommand command, const Times& now) {
     void operator()(HeartbeatCommand& of) const { core.Heartbeat(std::move(of), now); }
     void operator()(CommitCommand& of) const { core.Commit(std::move(of), now); }
     void operator()(FetchOffsetsCommand& of) const { core.FetchOffsets(std::move(of)); }
-    void operator()(AlterOffsetsCommand& of) const { core.AlterOffsets(std::move(of), now); }
-    void operator()(DeleteGroupCommand& of) const { core.DeleteGroup(std::move(of)); }
+    void operator()(AlterOffsetsCommand& of) const {
+      core.RemoveLateMembers(of.group, now);
+      core.AlterOffsets(std::move(of), now);
+    }
+    void operator()(DeleteGroupCommand& of) const {
+      core.RemoveLateMembers(of.group, now);
+      core.DeleteGroup(std::move(of));
+    }
     void operator()(DescribeGroupCommand& of) const { core.Describe(std::move(of), now); }
     void operator()(DeleteOffsetsCommand& of) const { core.DeleteOffsets(std::move(of)); }
     void operator()(ClassicJoinCommand& of) const { core.ClassicJoin(std::move(of), now); }
@@ -126,6 +137,10 @@ void GroupCoordinator::Tick(const Times& now) {
     TickGroup(*Find(name), unheard, now);
   }
   DateIdleGroups(now);
+  if (now.mono >= vacant_look_at_) {
+    vacant_look_at_ = now.mono + kExpiryInterval;
+    RemoveVacantGroups();
+  }
   if (now.mono < expiry_at_ || !now.may_age) return;
   expiry_at_ = now.mono + kExpiryInterval;
   ExpireGroups(now);
@@ -155,6 +170,25 @@ void GroupCoordinator::TickGroup(Group& group, Duration unheard, const Times& no
                            {{"group", group.name}, {"member_id", id}}),
                  now);
   }
+}
+
+void GroupCoordinator::RemoveLateMembers(const std::string& name, const Times& now) {
+  // After a longer gap, the next tick gives them more time.
+  if (!live_.contains(name) || now.mono - ticked_ > kTickGapMax) return;
+  TickGroup(*Find(name), Duration(0), now);
+}
+
+bool GroupCoordinator::IsVacant(const Group& group) const {
+  return MemberCount(group) == 0 && group.offsets.empty() && !live_.contains(group.name);
+}
+
+void GroupCoordinator::RemoveVacantGroups() {
+  std::vector<std::string> over;
+  for (auto& [name, group] : groups_) {
+    group.vacant_looks = IsVacant(group) ? group.vacant_looks + 1 : 0;
+    if (group.vacant_looks >= kVacantLooksMax) over.push_back(name);
+  }
+  for (const std::string& name : over) RemoveGroup(name);
 }
 
 void GroupCoordinator::ExpireGroups(const Times& now) {
@@ -222,7 +256,7 @@ GroupCoordinator::Output GroupCoordinator::TakeOutput(const Times& now) {
     Group* group = Find(name);
     if (group == nullptr) continue;
     if (const auto it = group->members.find(id); it != group->members.end()) {
-      AnswerHeartbeat(it->second);
+      AnswerHeartbeat(*group, it->second);
     }
   }
   due_.clear();

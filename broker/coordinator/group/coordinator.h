@@ -27,6 +27,7 @@
 #include "broker/coordinator/group/commands.h"
 #include "broker/coordinator/group/group.h"
 #include "broker/coordinator/group/records.h"
+#include "metadata/image/group_config.h"
 #include "metadata/image/image.h"
 
 namespace catamaran::broker {
@@ -55,8 +56,11 @@ inline constexpr Duration kHeartbeatIntervalWhileMoving = std::chrono::milliseco
 inline constexpr int kHeartbeatsPerSession = 4;
 // How often the coordinator looks for expired groups.
 inline constexpr Duration kExpiryInterval = std::chrono::minutes(1);
-// No group expires within this time after it was loaded, or within its retention time if that is
-// shorter. This gives groups time to come back after the whole cluster was off or started with a
+// A group without members and offsets is removed at the last of so many looks, whatever the clock
+// says: nothing is lost with it.
+inline constexpr int kVacantLooksMax = 3;
+// No other group expires within this time after it was loaded, or within its retention time if that
+// is shorter. This gives groups time to come back after the whole cluster was off or started with a
 // wrong clock.
 inline constexpr Duration kExpiryAfterLoadMax = std::chrono::hours(12);
 // The wall clock counts as set when it differs by this much from what the monotonic clock predicts.
@@ -138,10 +142,11 @@ class GroupCoordinator {
   absl::StatusOr<GroupMember*> Admit(Group& group, const HeartbeatCommand& command,
                                      const Times& now);
   void TakeOver(Group& group, const std::string& from, GroupMember& to, const Times& now);
-  void Hear(GroupMember& member, const Times& now);
+  metadata::GroupConfig ConfigOf(const Group& group) const;
+  void Hear(Group& group, GroupMember& member, const Times& now);
   void Wait(Group& group, GroupMember& member, GroupReply<HeartbeatAnswer> reply,
             MonotonicTime until, const Times& now);
-  void AnswerHeartbeat(GroupMember& member);
+  void AnswerHeartbeat(const Group& group, GroupMember& member);
   void RefuseWaiting(GroupMember& member, const absl::Status& status);
   void RemoveMember(Group& group, const std::string& member_id, const absl::Status& reason,
                     const Times& now);
@@ -163,6 +168,10 @@ class GroupCoordinator {
   void ForgetUnknownTopics(Group& group);
   void RemoveGroup(const std::string& name);
   void ExpireGroups(const Times& now);
+  bool IsVacant(const Group& group) const;
+  void RemoveVacantGroups();
+  // For commands that need an empty group: members whose time is over don't count.
+  void RemoveLateMembers(const std::string& name, const Times& now);
   void TickGroup(Group& group, Duration unheard, const Times& now);
 
   void MarkChanged(const Group& group) { changed_.insert(group.name); }
@@ -196,6 +205,7 @@ class GroupCoordinator {
   Times loaded_;
   MonotonicTime ticked_;
   MonotonicTime expiry_at_;
+  MonotonicTime vacant_look_at_;
   bool undated_ = true;  // DateIdleGroups() might find groups
 };
 

@@ -50,6 +50,7 @@ struct GroupMember {
   PartitionSet target;
   PartitionSet owned;       // from its last heartbeat
   bool said_owned = false;  // since the coordinator was loaded; otherwise `owned` is a guess
+  bool is_present = false;  // was heard since then, and hasn't left for now
   MonotonicTime heard;
   MonotonicTime session_end = kNever;
   // When the rebalance timeout ends. Starts when the member is known to have received all
@@ -70,6 +71,7 @@ struct Group {
   std::string name;
   MemberEpoch epoch{0};  // the highest that any member has had
   TimestampMs empty_since = kNoTimestamp;
+  int vacant_looks = 0;  // in a row that found neither members nor offsets. Not stored
   TimestampMs last_commit{0};
   std::map<std::string, GroupMember> members;
   std::map<std::string, std::string> instances;  // from instance id to member id

@@ -78,7 +78,19 @@ GroupMember* GroupCoordinator::FindMember(Group* group, const std::string& membe
   return nullptr;
 }
 
-void GroupCoordinator::Hear(GroupMember& member, const Times& now) {
+metadata::GroupConfig GroupCoordinator::ConfigOf(const Group& group) const {
+  return metadata::EffectiveGroupConfig(image_->configs().OfGroup(group.name).values);
+}
+
+void GroupCoordinator::Hear(Group& group, GroupMember& member, const Times& now) {
+  if (member.is_kafka) {
+    const Duration timeout = ConfigOf(group).session_timeout;
+    if (std::exchange(member.subscription.session_timeout, timeout) != timeout) {
+      member.write_member = true;
+      MarkChanged(group);
+    }
+  }
+  member.is_present = true;
   member.heard = now.mono;
   member.session_end = now.mono + member.subscription.session_timeout;
 }
@@ -89,21 +101,32 @@ void GroupCoordinator::Heartbeat(HeartbeatCommand command, const Times& now) {
   Group* group = Find(command.group);
   absl::Status refusal;
   GroupMember* member = FindMember(group, command.member_id, command.member_epoch, &refusal);
-  if (member == nullptr) return Answer<HeartbeatAnswer>(std::move(command.reply), refusal);
+  if (member == nullptr) {
+    const bool is_replaced = group != nullptr && !group->members.contains(command.member_id) &&
+                             group->instances.contains(command.instance_id);
+    if (is_replaced) {
+      refusal = InstanceTaken(command.instance_id, group->instances.at(command.instance_id));
+    }
+    return Answer<HeartbeatAnswer>(std::move(command.reply), refusal);
+  }
   if (command.subscription.has_value()) {
+    if (member->is_kafka) {
+      command.subscription->session_timeout = member->subscription.session_timeout;
+    }
     FillIn(command.unchanged, member->subscription, *command.subscription);
     const absl::Status fits = CheckSubscription(*group, command.member_id, *command.subscription);
     if (!fits.ok()) return Answer<HeartbeatAnswer>(std::move(command.reply), fits);
   }
-  Hear(*member, now);
-  if (command.subscription.has_value()) {
-    if (*command.subscription != member->subscription) {
-      member->subscription = *std::move(command.subscription);
-      member->write_member = true;
-      group->targets_stale = true;
-      MarkChanged(*group);
-    }
+  const Duration timeout_before = member->subscription.session_timeout;
+  if (command.subscription.has_value() && *command.subscription != member->subscription) {
+    member->subscription = *std::move(command.subscription);
+    member->write_member = true;
+    group->targets_stale = true;
+    MarkChanged(*group);
   }
+  Hear(*group, *member, now);
+  // A member that asks for another timeout keeps to the old one until it has the answer.
+  if (!member->is_kafka) member->session_end = now.mono + timeout_before;
   // Only a member with the current epoch knows which partitions were revoked. An earlier report can
   // be from before the member even got them.
   const bool is_current = command.member_epoch == member->epoch.value();
@@ -129,20 +152,22 @@ void GroupCoordinator::Heartbeat(HeartbeatCommand command, const Times& now) {
 
 void GroupCoordinator::Wait(Group& group, GroupMember& member, GroupReply<HeartbeatAnswer> reply,
                             MonotonicTime until, const Times& now) {
-  AnswerHeartbeat(member);  // the previous one, whose answer is no longer needed
+  AnswerHeartbeat(group, member);  // the previous one, whose answer is no longer needed
   member.waiting = {std::move(reply), until, member.owned};
   if (until <= now.mono) due_.emplace_back(group.name, member.id);
 }
 
-void GroupCoordinator::AnswerHeartbeat(GroupMember& member) {
+void GroupCoordinator::AnswerHeartbeat(const Group& group, GroupMember& member) {
   if (!member.waiting.has_value()) return;
   HeartbeatAnswer answer;
   answer.epoch = member.epoch;
-  answer.interval =
-      std::min(kHeartbeatIntervalMax, member.subscription.session_timeout / kHeartbeatsPerSession);
+  answer.interval = member.is_kafka
+                        ? ConfigOf(group).heartbeat_interval
+                        : std::min(kHeartbeatIntervalMax,
+                                   member.subscription.session_timeout / kHeartbeatsPerSession);
   PartitionSet assigned = PartitionsOf(member.assigned);
   if (member.is_kafka && (assigned != member.target || !member.revoking.empty())) {
-    answer.interval = kHeartbeatIntervalWhileMoving;
+    answer.interval = std::min(answer.interval, kHeartbeatIntervalWhileMoving);
   }
   if (member.is_kafka || !member.said_owned || assigned != member.waiting->owned)
     answer.assignment = std::move(assigned);
@@ -194,7 +219,7 @@ void GroupCoordinator::Join(HeartbeatCommand command, const Times& now) {
   group.targets_stale = true;
   live_.insert(group.name);
   MarkChanged(group);
-  Hear(member, now);
+  Hear(group, member, now);
   Wait(group, member, std::move(command.reply), now.mono, now);
   member.waiting->takes_change = true;
 }
@@ -211,6 +236,17 @@ absl::StatusOr<GroupMember*> GroupCoordinator::Admit(Group& group, const Heartbe
   const std::string from = takes_over ? other->second : "";
   if (takes_over && WasReplaced(command.member_id, group.members.at(from))) {
     return InstanceTaken(instance, from);
+  }
+  // Kafka's members learn that they were replaced only at their next heartbeat, and read until
+  // then.
+  if (takes_over && group.members.at(from).is_kafka && group.members.at(from).is_present) {
+    needs_proof_ = true;
+    return WithRefusal(
+        Refusal::kInstanceInUse,
+        MakeError(Reason::kInvalidArgument,
+                  absl::StrCat("Member '", from, "' uses the instance id '", instance,
+                               "'. Stop it first, or use a different instance id for each member."),
+                  {{"instance_id", instance}, {"member_id", from}}));
   }
   CATAMARAN_RETURN_IF_ERROR(CheckSubscription(group, command.member_id, *command.subscription));
   const bool is_new = !group.members.contains(command.member_id);
@@ -262,7 +298,8 @@ void GroupCoordinator::Leave(HeartbeatCommand command, const Times& now) {
       ReleaseRevoked(*group, member, PartitionSet());
       member.owned.clear();
       RefuseWaiting(member, UnknownMember(member.id));
-      Hear(member, now);
+      Hear(*group, member, now);
+      member.is_present = false;
       MarkChanged(*group);
     } else {
       RemoveMember(*group, command.member_id, UnknownMember(command.member_id), now);
@@ -295,6 +332,7 @@ void GroupCoordinator::RemoveMember(Group& group, const std::string& member_id,
 }
 
 void GroupCoordinator::WriteEmptySince(Group& group, const Times& now) {
+  group.vacant_looks = 0;
   group.empty_since = now.may_age ? WallTime(now) : kUndated;
   undated_ |= !now.may_age;
   output_.records.push_back(EncodeGroupRecord({GroupRecordType::kGroup, group.name, "", {}},

@@ -13,6 +13,7 @@ namespace catamaran::broker {
 enum class Refusal : char {
   kOtherProtocol,    // the group's members use another one
   kFencedInstance,   // another member has the sender's instance id now
+  kInstanceInUse,    // by a member that hasn't left
   kOtherGeneration,  // than the group's
   kRebalancing,      // the member must join again, or wait for its assignment
 };

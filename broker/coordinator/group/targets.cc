@@ -19,15 +19,16 @@ using Topics = std::vector<TopicRef>;  // by name
 // Maximum memory of a compiled pattern. The API rejects patterns that need more.
 constexpr int64_t kPatternMemoryBytes = 1 << 20;
 
-// Patterns don't match internal topics. Members must subscribe to them by name.
-Topics MatchingTopics(const std::string& pattern, const MetadataImage& image) {
+// Only the patterns of Kafka's members match internal topics, as in Kafka.
+Topics MatchingTopics(const std::string& pattern, bool is_kafka, const MetadataImage& image) {
   Topics topics;
   re2::RE2::Options options(re2::RE2::Quiet);
   options.set_max_mem(kPatternMemoryBytes);
   const re2::RE2 matcher(pattern, options);
   if (!matcher.ok()) return topics;
   for (const auto& [name, topic] : image.topics()) {
-    if (!topic->internal && re2::RE2::FullMatch(name, matcher)) topics.push_back(topic);
+    if ((is_kafka || !topic->internal) && re2::RE2::FullMatch(name, matcher))
+      topics.push_back(topic);
   }
   return topics;
 }
@@ -52,8 +53,9 @@ std::vector<Topics> SubscribedTopics(Group& group, const MetadataImage& image) {
     if (!pattern.empty()) {
       if (!group.matches.contains(pattern)) {
         const auto known = before.find(pattern);
-        group.matches[pattern] =
-            known == before.end() ? MatchingTopics(pattern, image) : std::move(known->second);
+        group.matches[pattern] = known == before.end()
+                                     ? MatchingTopics(pattern, member.is_kafka, image)
+                                     : std::move(known->second);
       }
       const Topics& matches = group.matches.at(pattern);
       topics.insert(topics.end(), matches.begin(), matches.end());

@@ -237,6 +237,9 @@ void ClusterApi::GetClusterHealth(const CallContext& call, v1::GetClusterHealthR
         all.failed.merge(here.failed);
         all.out_of_files.merge(here.out_of_files);
         all.clocks.merge(here.clocks);
+        all.slow_disks.merge(here.slow_disks);
+        all.outdated.merge(here.outdated);
+        for (auto& [kind, findings] : here.losses) all.losses[kind].merge(findings);
         reply(Assess(std::move(all)));
       });
 }

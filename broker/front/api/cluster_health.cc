@@ -171,6 +171,47 @@ Words WordsOf(Kind kind, const Gathered& gathered) {
   }
 }
 
+bool IsLoopback(std::string_view address) {
+  return address.starts_with("127.") || address.starts_with("[::1]") ||
+         address.starts_with("localhost:");
+}
+
+struct MisleadingAddresses {
+  std::set<BrokerId> brokers;
+  std::string text;
+  std::string settings;
+};
+
+// Of running brokers: one that is down might have left its address to another.
+MisleadingAddresses FindMisleadingAddresses(const metadata::MetadataImage& image) {
+  MisleadingAddresses found;
+  for (const bool of_kafka : {false, true}) {
+    std::map<std::string, std::set<BrokerId>> users;
+    for (const auto& [id, broker] : image.brokers()) {
+      const auto kafka = broker.endpoints.find("kafka");
+      if (broker.fenced || (of_kafka && kafka == broker.endpoints.end())) continue;
+      users[of_kafka ? kafka->second : broker.address].insert(id);
+    }
+    const bool has_remote = std::any_of(users.begin(), users.end(),
+                                        [](const auto& entry) { return !IsLoopback(entry.first); });
+    size_t named = 0;
+    for (const auto& [address, ids] : users) {
+      if (ids.size() == 1 && !(has_remote && IsLoopback(address))) continue;
+      found.brokers.insert(ids.begin(), ids.end());
+      if (++named > kHealthBrokersMax) continue;
+      found.text +=
+          Cat(Capital(NamesOf(ids)),
+              ids.size() > 1 ? " advertise the same address" : " advertises a loopback address",
+              of_kafka ? " to Kafka clients, " : " to clients, ", address,
+              ids.size() > 1 ? ". " : ", unlike other brokers. ");
+    }
+    if (named == 0) continue;
+    found.settings += Cat(found.settings.empty() ? "" : " and ",
+                          of_kafka ? "listen.kafka or advertised.kafka" : "advertised.client");
+  }
+  return found;
+}
+
 class Assessor {
  public:
   explicit Assessor(const HealthInputs& inputs) : inputs_(inputs) {}
@@ -184,6 +225,8 @@ class Assessor {
     AssessClocks();
     AssessDisks();
     AssessKafkaListeners();
+    AssessAddresses();
+    AssessLosses();
     return Finish();
   }
 
@@ -194,6 +237,8 @@ class Assessor {
   void AssessPartitions();
   void AssessUpgrade();
   void AssessClocks();
+  void AssessAddresses();
+  void AssessLosses();
   void AssessDisks();
   void AssessKafkaListeners();
   void TellBrokers(Kind kind, const std::set<BrokerId>& brokers);
@@ -468,6 +513,37 @@ void Assessor::AssessKafkaListeners() {
           "Set listen.kafka on all brokers or on none, and restart the changed ones.");
   finding->set_count(static_cast<int64_t>(without.size()));
   NameBrokers(without, finding);
+}
+
+void Assessor::AssessAddresses() {
+  const MisleadingAddresses found = FindMisleadingAddresses(inputs_.image);
+  if (found.brokers.empty()) return;
+  v1::HealthFinding* finding = Add(
+      v1::HEALTH_FINDING_KIND_ADDRESS_UNREACHABLE, v1::HEALTH_SEVERITY_WARNING,
+      Cat(found.text, "Clients can't use the partitions of a broker that they don't reach."),
+      Cat("Set ", found.settings,
+          " on each broker to an address of its own that all clients can reach, and restart "
+          "the changed ones. The address of a load balancer works only for the first contact."));
+  finding->set_count(std::ssize(found.brokers));
+  NameBrokers(found.brokers, finding);
+}
+
+void Assessor::AssessLosses() {
+  for (const auto& [kind, of_brokers] : inputs_.storage.losses) {
+    std::string message;
+    std::set<BrokerId> brokers;
+    int64_t count = 0;
+    for (const auto& [id, own] : of_brokers) {
+      brokers.insert(id);
+      count += own.count();
+      if (brokers.size() <= kHealthBrokersMax)
+        message += Cat(message.empty() ? "" : " ", own.message());
+    }
+    v1::HealthFinding* finding = Add(kind, v1::HEALTH_SEVERITY_CRITICAL, std::move(message),
+                                     of_brokers.begin()->second.action());
+    finding->set_count(count);
+    NameBrokers(brokers, finding);
+  }
 }
 
 v1::GetClusterHealthResponse Assessor::Finish() {

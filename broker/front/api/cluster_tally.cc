@@ -1,7 +1,6 @@
 #include "broker/front/api/cluster_tally.h"
 
 #include <algorithm>
-#include <limits>
 #include <vector>
 
 #include "metadata/image/dynamic_config.h"
@@ -70,15 +69,13 @@ void CountShares(const PartitionState& state, const Brokers& brokers, ClusterTal
 void WalkPartitions(const MetadataImage& image, const metadata::TopicDefaults& defaults,
                     const std::function<void(const WalkedPartition&)>& visit) {
   // The setting is read once per topic, since that takes a search in two maps.
-  constexpr size_t kAnyReplicas = std::numeric_limits<int32_t>::max();
   const metadata::TopicDefaults in_force = metadata::WithClusterDefaults(image.configs(), defaults);
   for (const auto& [name, topic] : image.topics()) {
-    const int32_t wanted = metadata::MinInSync(*topic, in_force, kAnyReplicas);
+    const std::optional<int32_t> wanted = metadata::ConfiguredMinInSync(*topic, in_force);
     for (size_t i = 0; i < topic->partitions.size(); ++i) {
       const PartitionState& state = topic->partitions[i];
-      const auto counting = static_cast<int32_t>(metadata::SettledReplicas(state).size());
-      const int32_t replicas = std::max(1, counting);
-      visit({*topic, PartitionIndex(static_cast<int32_t>(i)), state, std::min(wanted, replicas)});
+      visit({*topic, PartitionIndex(static_cast<int32_t>(i)), state,
+             metadata::MinInSync(wanted, metadata::SettledReplicas(state).size())});
     }
   }
 }

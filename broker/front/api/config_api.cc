@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "broker/front/api/proto_convert.h"
 #include "metadata/image/dynamic_config.h"
+#include "metadata/image/group_config.h"
 
 namespace catamaran::broker {
 namespace {
@@ -16,6 +17,23 @@ absl::Status MissingBroker() {
                    {{"field", "broker_id"}, {"limit", "0"}});
 }
 
+void AddSettings(const std::vector<metadata::DescribedSetting>& all, MetadataRevision version,
+                 v1::ConfigDescription* out) {
+  for (const metadata::DescribedSetting& described : all) {
+    v1::ConfigSetting* setting = out->add_settings();
+    setting->set_name(described.name);
+    setting->set_value(described.value);
+    setting->set_origin(OriginToProto(described.origin));
+    setting->set_description(std::string(described.meaning));
+    setting->set_note(described.note);
+  }
+  out->set_version(version.value());
+}
+
+void DescribeGroupSettings(const metadata::ScopedConfigs& configs, v1::ConfigDescription* out) {
+  AddSettings(metadata::DescribeGroupConfig(configs.values), configs.version, out);
+}
+
 }  // namespace
 
 void ConfigApi::Describe(const metadata::DynamicConfigs& configs, BrokerId broker,
@@ -23,21 +41,14 @@ void ConfigApi::Describe(const metadata::DynamicConfigs& configs, BrokerId broke
   const bool known = broker == kNoBroker || broker == self_;
   const auto all = metadata::DescribeDynamicConfig(
       configs, broker, known ? std::optional(own_) : std::optional<metadata::ConfigValues>());
-  for (const metadata::DescribedSetting& described : all) {
-    v1::ConfigSetting* setting = out->add_settings();
-    setting->set_name(described.name);
-    setting->set_value(described.value);
-    setting->set_origin(OriginToProto(described.origin));
-    setting->set_description(std::string(described.meaning));
-  }
-  out->set_version(configs.Of(broker).version.value());
+  AddSettings(all, configs.Of(broker).version, out);
 }
 
 template <class Request, class Response>
-void ConfigApi::Update(const CallContext& call, BrokerId broker, const Request& request,
-                       Reply<Response> reply) {
-  metadata::UpdateConfigCommand command;
-  command.broker = broker;
+void ConfigApi::Update(const CallContext& call, metadata::UpdateConfigCommand command,
+                       const Request& request, Reply<Response> reply) {
+  const BrokerId broker = command.broker;
+  const bool of_group = command.group.has_value();
   command.set = {request.set_configs().begin(), request.set_configs().end()};
   command.remove = {request.remove_configs().begin(), request.remove_configs().end()};
   if (request.has_expected_version()) {
@@ -49,13 +60,19 @@ void ConfigApi::Update(const CallContext& call, BrokerId broker, const Request& 
   options.caller_deadline = call.deadline;
   service_->Submit(
       std::move(command), std::move(options),
-      [this, broker, reply = std::move(reply)](absl::StatusOr<metadata::Answer> answer) mutable {
+      [this, broker, of_group,
+       reply = std::move(reply)](absl::StatusOr<metadata::Answer> answer) mutable {
         if (!answer.ok()) return reply(answer.status());
+        Response response;
+        const metadata::ScopedConfigs& after = std::get<metadata::ConfigAnswer>(*answer).configs;
+        if (of_group) {
+          DescribeGroupSettings(after, response.mutable_config());
+          return reply(std::move(response));
+        }
         // Combines the changed settings from the answer with the rest of this broker's image.
         metadata::DynamicConfigs configs = service_->image()->configs();
         auto& changed = broker == kNoBroker ? configs.cluster : configs.brokers[broker];
-        changed = std::get<metadata::ConfigAnswer>(*std::move(answer)).configs;
-        Response response;
+        changed = after;
         Describe(configs, broker, response.mutable_config());
         reply(std::move(response));
       });
@@ -70,7 +87,7 @@ void ConfigApi::GetClusterConfig(const CallContext&, v1::GetClusterConfigRequest
 
 void ConfigApi::UpdateClusterConfig(const CallContext& call, v1::UpdateClusterConfigRequest request,
                                     Reply<v1::UpdateClusterConfigResponse> reply) {
-  Update(call, kNoBroker, request, std::move(reply));
+  Update(call, {}, request, std::move(reply));
 }
 
 void ConfigApi::GetBrokerConfig(const CallContext&, v1::GetBrokerConfigRequest request,
@@ -94,7 +111,22 @@ void ConfigApi::GetBrokerConfig(const CallContext&, v1::GetBrokerConfigRequest r
 void ConfigApi::UpdateBrokerConfig(const CallContext& call, v1::UpdateBrokerConfigRequest request,
                                    Reply<v1::UpdateBrokerConfigResponse> reply) {
   if (!request.has_broker_id() || request.broker_id() < 0) return reply(MissingBroker());
-  Update(call, BrokerId(request.broker_id()), request, std::move(reply));
+  Update(call, {.broker = BrokerId(request.broker_id())}, request, std::move(reply));
+}
+
+void ConfigApi::GetGroupConfig(const CallContext&, v1::GetGroupConfigRequest request,
+                               Reply<v1::GetGroupConfigResponse> reply) {
+  const absl::Status valid = metadata::CheckConfiguredGroupId(request.group_id());
+  if (!valid.ok()) return reply(valid);
+  v1::GetGroupConfigResponse response;
+  DescribeGroupSettings(service_->image()->configs().OfGroup(request.group_id()),
+                        response.mutable_config());
+  reply(std::move(response));
+}
+
+void ConfigApi::UpdateGroupConfig(const CallContext& call, v1::UpdateGroupConfigRequest request,
+                                  Reply<v1::UpdateGroupConfigResponse> reply) {
+  Update(call, {.group = request.group_id()}, request, std::move(reply));
 }
 
 }  // namespace catamaran::broker

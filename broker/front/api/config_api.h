@@ -32,11 +32,18 @@ class ConfigApi {
   // As UpdateClusterConfig, and kUnknownBroker.
   void UpdateBrokerConfig(const CallContext& call, v1::UpdateBrokerConfigRequest request,
                           Reply<v1::UpdateBrokerConfigResponse> reply);
+  // kInvalidArgument.
+  void GetGroupConfig(const CallContext& call, v1::GetGroupConfigRequest request,
+                      Reply<v1::GetGroupConfigResponse> reply);
+  // As UpdateClusterConfig, and kLimitExceeded.
+  void UpdateGroupConfig(const CallContext& call, v1::UpdateGroupConfigRequest request,
+                         Reply<v1::UpdateGroupConfigResponse> reply);
 
  private:
+  // `command` says whose settings they are.
   template <class Request, class Response>
-  void Update(const CallContext& call, BrokerId broker, const Request& request,
-              Reply<Response> reply);
+  void Update(const CallContext& call, metadata::UpdateConfigCommand command,
+              const Request& request, Reply<Response> reply);
   // `broker`: kNoBroker for the cluster.
   void Describe(const metadata::DynamicConfigs& configs, BrokerId broker,
                 v1::ConfigDescription* out) const;

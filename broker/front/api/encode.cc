@@ -61,7 +61,8 @@ absl::StatusOr<std::string> Encode(const Records& records, const PartitionRecord
                                    const metadata::TopicConfig& config,
                                    const EncodeOptions& options, const ApiContext& context) {
   BatchBuilderOptions builder_options;
-  builder_options.codec = options.codec;
+  builder_options.codec = config.codec.value_or(options.codec);
+  builder_options.compression_level = config.compression_level;
   builder_options.producer_id = options.producer_id;
   builder_options.producer_epoch = options.producer_epoch;
   builder_options.base_sequence = options.base_sequence;

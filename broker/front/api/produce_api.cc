@@ -122,7 +122,8 @@ void ProduceApi::Produce(const CallContext& call, v1::ProduceRequest request,
     reply(prepared.status());
     return;
   }
-  const bool quick = prepared->options.codec == Codec::kNone;
+  const bool quick =
+      prepared->topic->config.codec.value_or(prepared->options.codec) == Codec::kNone;
   auto encode = [context = context_, call, prepared = *std::move(prepared),
                  request = std::move(request), reply = std::move(reply)]() mutable {
     auto done = [reply = std::move(reply), id = prepared.topic->topic->id.uuid.ToBytes()](

@@ -240,7 +240,7 @@ void ProduceSessionHandler::Pump(bool may_encode) {
       }
       handing_over_ = true;
     }
-    if (!may_encode || round.options.codec != Codec::kNone) {
+    if (!may_encode || round.topic->config.codec.value_or(round.options.codec) != Codec::kNone) {
       context_->RunOnPool([self = shared_from_this(), round = std::move(round)]() mutable {
         self->HandOver(std::move(round));
         self->Pump(/*may_encode=*/true);

@@ -2,6 +2,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "metadata/image/config_notes.h"
 #include "metadata/image/dynamic_config.h"
 
 namespace catamaran::broker {
@@ -17,6 +18,8 @@ v1::ConfigOrigin OriginToProto(metadata::ConfigOrigin origin) {
       return v1::CONFIG_ORIGIN_TOPIC;
     case metadata::ConfigOrigin::kBrokerOverride:
       return v1::CONFIG_ORIGIN_BROKER_OVERRIDE;
+    case metadata::ConfigOrigin::kGroup:
+      return v1::CONFIG_ORIGIN_GROUP;
     case metadata::ConfigOrigin::kUnknown:
       break;
   }
@@ -48,12 +51,13 @@ void ToProto(const metadata::TopicState& topic, v1::Topic* out) {
 void ToProtoWithConfigs(const metadata::TopicState& topic, const metadata::DynamicConfigs& configs,
                         const metadata::TopicDefaults& own_defaults, v1::Topic* out) {
   ToProto(topic, out);
-  for (const metadata::DescribedConfig& config : metadata::DescribeTopicConfig(
-           topic.configs, own_defaults, metadata::ClusterTopicDefaults(configs))) {
+  for (const metadata::DescribedConfig& config :
+       metadata::DescribeTopic(topic, own_defaults, metadata::ClusterTopicDefaults(configs))) {
     v1::ConfigEntry* entry = out->add_configs();
     entry->set_name(std::string(config.name));
     entry->set_value(config.value);
     entry->set_origin(OriginToProto(config.origin));
+    entry->set_note(config.note);
   }
 }
 

@@ -36,6 +36,10 @@ class TroubleGatherer {
       if (finding.kind() == v1::HEALTH_FINDING_KIND_DATA_OUTDATED) {
         for (int32_t id : finding.broker_ids()) trouble_.outdated.insert(BrokerId(id));
       }
+      if (finding.kind() == v1::HEALTH_FINDING_KIND_RECORDS_UNREADABLE ||
+          finding.kind() == v1::HEALTH_FINDING_KIND_COMMITTED_DATA_MISSING) {
+        trouble_.losses[finding.kind()][broker] = finding;
+      }
       for (const v1::BrokerClock& clock : finding.clocks()) {
         if (clock.broker_id() == broker.value()) trouble_.clocks[broker] = clock;
       }

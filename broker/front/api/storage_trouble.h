@@ -1,5 +1,6 @@
 // Problems that only the broker itself knows, and the metadata doesn't: a full, failed or slow
-// disk, a lack of file descriptors, or a clock that disagrees with other brokers.
+// disk, records that are out of reach, a lack of file descriptors, or a clock that disagrees with
+// other brokers.
 #pragma once
 
 #include <map>
@@ -20,6 +21,8 @@ struct StorageTrouble {
   std::set<BrokerId> out_of_files;  // had no file descriptor left a moment ago
   std::map<BrokerId, v1::BrokerClock> clocks;  // that others contradict
   std::map<BrokerId, v1::BrokerDisk> slow_disks;
+  // RECORDS_UNREADABLE and COMMITTED_DATA_MISSING, in each broker's own words.
+  std::map<v1::HealthFindingKind, std::map<BrokerId, v1::HealthFinding>> losses;
   // Brokers whose data directories the controller rejects.
   std::set<BrokerId> outdated;
 };

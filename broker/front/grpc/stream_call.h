@@ -22,12 +22,12 @@ inline constexpr size_t kStreamQueuedBytesMax = 4 << 20;
 // Invariants: at most one write and one read are outstanding; after Finish() nothing is started.
 template <class Response>
 class StreamCarrier final : public StreamWriter<Response>,
-                            public Admission::RoomWaiter,
+                            public Admission::Waiter,
                             public std::enable_shared_from_this<StreamCarrier<Response>> {
  public:
   using Reactor = grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>;
-  StreamCarrier(Reactor* reactor, std::shared_ptr<Admission> admission, std::string peer)
-      : reactor_(reactor), admission_(std::move(admission)), peer_(std::move(peer)) {}
+  StreamCarrier(Reactor* reactor, std::shared_ptr<Admission> admission, std::string peer, Work work)
+      : reactor_(reactor), admission_(std::move(admission)), peer_(std::move(peer)), work_(work) {}
 
   void Send(Response response, size_t bytes) override {
     {
@@ -47,10 +47,11 @@ class StreamCarrier final : public StreamWriter<Response>,
     Pump();
   }
   StreamCredit Account(int64_t bytes) override { return admission_->Account(peer_, bytes); }
-  void OnRoom() override {
+  void OnTurn(Admission::Ticket) override {
     {
       MutexLock lock(&mu_);
       awaits_room_ = false;
+      has_turn_ = true;
     }
     Pump();
   }
@@ -123,7 +124,9 @@ class StreamCarrier final : public StreamWriter<Response>,
     }
     // Who reads no answers gets to ask no more questions.
     if (wants_read_ && !reading_ && !awaits_room_ && queued_bytes_ < kStreamQueuedBytesMax) {
-      awaits_room_ = !admission_->MayRead(peer_, this->weak_from_this());
+      // The messages of other streams are small: credits, heartbeats, commits.
+      const bool may_read = work_ != Work::kWriting || std::exchange(has_turn_, false);
+      awaits_room_ = !may_read && !admission_->MayRead(peer_, this->weak_from_this());
       if (awaits_room_) return Step::kNone;
       wants_read_ = false;
       reading_ = true;
@@ -174,6 +177,7 @@ class StreamCarrier final : public StreamWriter<Response>,
   Reactor* const reactor_;  // valid until Finish() was called
   const std::shared_ptr<Admission> admission_;
   const std::string peer_;
+  const Work work_;
   grpc::ByteBuffer request_;  // owned by the outstanding read, else by the reactor's event
   Mutex mu_;
   Message current_;                      // owned by the outstanding write
@@ -181,7 +185,8 @@ class StreamCarrier final : public StreamWriter<Response>,
   std::deque<Message> queue_ ABSL_GUARDED_BY(mu_);
   size_t queued_bytes_ ABSL_GUARDED_BY(mu_) = 0;  // with the one that is being written
   bool wants_read_ ABSL_GUARDED_BY(mu_) = false;
-  bool awaits_room_ ABSL_GUARDED_BY(mu_) = false;  // OnRoom() comes
+  bool awaits_room_ ABSL_GUARDED_BY(mu_) = false;  // OnTurn() comes
+  bool has_turn_ ABSL_GUARDED_BY(mu_) = false;
   bool reading_ ABSL_GUARDED_BY(mu_) = false;
   bool writing_ ABSL_GUARDED_BY(mu_) = false;
   bool has_written_ ABSL_GUARDED_BY(mu_) = false;
@@ -203,8 +208,8 @@ class StreamReactor final : public grpc::ServerBidiReactor<grpc::ByteBuffer, grp
       : shared_(std::move(shared)),
         method_(method),
         start_(shared_->clock->Now()),
-        carrier_(
-            std::make_shared<StreamCarrier<Response>>(this, shared_->admission, context->peer())) {
+        carrier_(std::make_shared<StreamCarrier<Response>>(
+            this, shared_->admission, context->peer(), InfoOf(method).work())) {
     CallContext call = shared_->CallOf(*context);
     absl::StatusOr<Admission::Ticket> ticket = shared_->AdmitStream(context->peer());
     if (!ticket.ok()) {

@@ -44,8 +44,8 @@ std::optional<CallContext> UnaryCall::Begin(const MessageSizes& sizes, grpc::Byt
     CATAMARAN_RETURN_IF_ERROR(Inflate(admission.message_bytes_max(), bytes));
     const auto needs =
         InfoOf(method_).needs_metadata ? Admission::Needs::kMetadata : Admission::Needs::kNothing;
-    CATAMARAN_ASSIGN_OR_RETURN(ticket_,
-                               admission.AdmitCall(connection_, SizeOf(sizes, bytes), needs));
+    CATAMARAN_ASSIGN_OR_RETURN(ticket_, admission.AdmitCall(connection_, SizeOf(sizes, bytes),
+                                                            InfoOf(method_).work(), needs));
     return Decode(bytes, request);
   }();
   if (!taken.ok()) {
@@ -62,7 +62,7 @@ void UnaryCall::Answer(grpc::ByteBuffer bytes) {
   if (method_ == Method::kFetch || method_ == Method::kFetchBatches) {
     untaken_ = std::make_shared<UntakenAnswer>(context_);
     absl::StatusOr<StreamCredit> held = shared_->admission->AdmitAnswer(
-        connection_, static_cast<int64_t>(bytes.Length()), untaken_);
+        connection_, static_cast<int64_t>(bytes.Length()), Work::kReading, untaken_);
     if (!held.ok()) return End(held.status());
     answer_ = *std::move(held);
   }

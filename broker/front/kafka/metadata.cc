@@ -43,7 +43,7 @@ ErrorCode WhyMissing(const AskedTopic& asked, const CreationErrors& errors) {
   if (!asked.topic_id.is_nil()) return ErrorCode::kUnknownTopicId;
   const std::string name = asked.name.value_or("");
   if (const auto it = errors.find(name); it != errors.end()) return it->second;
-  return metadata::ValidateTopicName(name, name.starts_with("__")).ok()
+  return metadata::ValidateTopicName(name, /*internal=*/true).ok()
              ? ErrorCode::kUnknownTopicOrPartition
              : ErrorCode::kInvalidTopic;
 }

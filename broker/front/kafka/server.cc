@@ -11,8 +11,7 @@ namespace catamaran::broker::kafka {
 Server::Server(SessionParts parts, const std::vector<Executor*>& shards,
                std::vector<Descriptor> sockets) {
   const AdmissionOptions& limits = parts.admission->options();
-  parts.held_bytes_max = std::max(static_cast<size_t>(limits.inflight_bytes_max) / shards.size(),
-                                  2 * limits.message_bytes_max);
+  parts.held_bytes_max = static_cast<size_t>(limits.inflight_bytes_max) / shards.size();
   parts.move = [this](size_t shard, Descriptor socket, Client client, Buffer request) {
     Serve(shard, std::move(socket), std::move(client), std::move(request));
   };

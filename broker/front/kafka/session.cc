@@ -15,10 +15,12 @@ namespace {
 // Kafka's connections.max.idle.ms, which its clients stay below.
 constexpr Duration kIdleMax = std::chrono::minutes(10);
 constexpr Duration kSilenceInRequestMax = std::chrono::seconds(30);
-constexpr Duration kAdmitAgainAfter = std::chrono::milliseconds(20);
 constexpr Duration kLinger = std::chrono::seconds(1);
 // No request begins while more than this waits for the client. Larger answers count in Admission.
 constexpr size_t kUnsentBytesMax = 16 << 10;
+// So much of a request is read also while others wait for memory. Heartbeats and commits fit.
+constexpr size_t kUnpausedProduceBytes = 16 << 10;
+constexpr size_t kUnpausedOtherBytes = 1 << 20;
 
 }  // namespace
 
@@ -33,11 +35,13 @@ class Session::Request final : public Turn, public std::enable_shared_from_this<
   bool Reserve(size_t bytes) override {
     const std::shared_ptr<Session> session = session_.lock();
     if (bytes <= kUnsentBytesMax || session == nullptr) return true;
-    credit =
-        home_->parts()
-            .admission
-            ->AdmitAnswer(session->client_.caller.address, static_cast<int64_t>(bytes), session_)
-            .value_or(nullptr);
+    // The answer to a write frees more memory than it takes.
+    const Work answer_work = is_produce() ? Work::kControl : work();
+    credit = home_->parts()
+                 .admission
+                 ->AdmitAnswer(session->client_.caller.address, static_cast<int64_t>(bytes),
+                               answer_work, session_)
+                 .value_or(nullptr);
     return credit != nullptr;
   }
   void EndWithoutResponse() override { Answer({}); }
@@ -49,6 +53,7 @@ class Session::Request final : public Turn, public std::enable_shared_from_this<
   }
 
   bool is_produce() const { return parsed.handler->api.key == ProduceRequest::kApi.key; }
+  Work work() const { return WorkOf(parsed.handler->operation, parsed.handler->resource); }
 
   ParsedRequest parsed;
   Admission::Ticket ticket;
@@ -82,12 +87,27 @@ void Session::Attach(std::shared_ptr<FrameStream> stream) {
 
 // ---- the connection ----
 
-size_t Session::FrameBytesMax() const { return home_->parts().admission->message_bytes_max(); }
+size_t Session::FrameBytesMax() const { return home_->parts().request_bytes_max; }
 
-void Session::OnPart(size_t bytes) {
+bool Session::OnPart(std::string_view arrived) {
   active_at_ = home_->Now();
   in_frame_ = true;
-  home_->Hold(this, bytes);
+  home_->Hold(this, arrived.size());
+  if (arrived.size() <= kUnpausedProduceBytes || stream_ == nullptr) return true;
+  const bool is_produce = LoadBigEndian<int16_t>(arrived.data()) == ProduceRequest::kApi.key;
+  paused_ = (is_produce || arrived.size() > kUnpausedOtherBytes) && home_->Pauses(this);
+  return !paused_;
+}
+
+void Session::ResumeReading() {
+  paused_ = false;
+  active_at_ = home_->Now();
+  if (stream_ != nullptr) stream_->Resume();
+}
+
+bool Session::waits_for_broker() const {
+  if (paused_ || awaits_admission_) return true;
+  return waiting_ != nullptr && !running_.empty() && running_.front()->work() != Work::kReading;
 }
 
 void Session::OnFrame(Buffer frame) {
@@ -124,7 +144,7 @@ void Session::OnTooLarge(size_t bytes) {
   }
   home_->Report(
       client_.caller,
-      Cat("Its request has ", bytes, " bytes, and limits.request_bytes is ", FrameBytesMax(),
+      Cat("Its request has ", bytes, " bytes, and kafka.request_bytes is ", FrameBytesMax(),
           ". Lower the client's request size, or raise the limit. A client that uses TLS causes "
           "this, too: set security.protocol=PLAINTEXT."));
 }
@@ -149,7 +169,11 @@ void Session::Disconnect(const std::string& why) {
 }
 
 void Session::CheckSilence(MonotonicTime now) {
-  if (in_frame_ && now - active_at_ > kSilenceInRequestMax) {
+  if (awaits_admission_ && waiting_ != nullptr) {
+    home_->parts().admission->MakeRoom(client_.caller.address, 1, waiting_->work());
+  } else if (paused_) {
+    return;
+  } else if (in_frame_ && now - active_at_ > kSilenceInRequestMax) {
     Disconnect("The client stopped in the middle of a request.");
   } else if (running_.empty() && now - active_at_ > kIdleMax) {
     Disconnect("");
@@ -163,6 +187,15 @@ void Session::GiveUp() {
 }
 
 // ---- requests ----
+
+void Session::OnTurn(Admission::Ticket ticket) {
+  home_->Post([self = shared_from_this(), ticket = std::move(ticket)]() mutable {
+    self->awaits_admission_ = false;
+    if (self->waiting_ == nullptr) return;
+    self->waiting_->ticket = std::move(ticket);
+    self->Advance();
+  });
+}
 
 void Session::Advance() {
   while (!running_.empty() && running_.front()->answer.has_value()) {
@@ -198,21 +231,18 @@ bool Session::MayBegin() const {
 void Session::Begin() {
   const SessionParts& parts = home_->parts();
   ParsedRequest& parsed = waiting_->parsed;
-  absl::StatusOr<Admission::Ticket> ticket = parts.admission->AdmitCall(
-      client_.caller.address,
-      {static_cast<int64_t>(parsed.bytes), static_cast<int64_t>(parsed.decoded_bytes)});
-  if (!ticket.ok()) {
+  if (!waiting_->ticket) {
+    const RequestSize size{static_cast<int64_t>(parsed.bytes),
+                           static_cast<int64_t>(parsed.decoded_bytes)};
+    absl::StatusOr<Admission::Ticket> ticket = parts.admission->AdmitInTurn(
+        client_.caller.address, size.counted(), waiting_->work(), weak_from_this());
     // This broker is starting, or was removed. The client turns to another one.
-    if (ReasonOf(ticket.status()) != Reason::kOverloaded) return Disconnect("");
-    awaits_admission_ = true;
-    home_->PostAt(home_->Now() + kAdmitAgainAfter, [self = shared_from_this()] {
-      self->awaits_admission_ = false;
-      self->Advance();
-    });
-    return;
+    if (!ticket.ok()) return Disconnect("");
+    waiting_->ticket = *std::move(ticket);
+    awaits_admission_ = !waiting_->ticket;
+    if (awaits_admission_) return;
   }
   const std::shared_ptr<Request> request = running_.emplace_back(std::move(waiting_));
-  request->ticket = *std::move(ticket);
   if (!request->is_produce()) request->cancellation = std::make_shared<CallCancellation>();
   home_->Hold(this, 0);
   parts.counters->Add(Counter::kKafkaRequests);

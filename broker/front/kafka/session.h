@@ -27,6 +27,7 @@ struct Client {
 // Use it on its home's executor.
 class Session final : public FrameReceiver,
                       public Admission::Untaken,
+                      public Admission::Waiter,
                       public std::enable_shared_from_this<Session> {
  public:
   Session(std::shared_ptr<SessionHome> home, Client client);
@@ -36,16 +37,21 @@ class Session final : public FrameReceiver,
   void Disconnect(const std::string& why);
   // Closes the connection if it has been silent for too long.
   void CheckSilence(MonotonicTime now);
+  // For its home, which lacks memory. Whether the memory of the next request is held up by the
+  // broker, not by the client.
+  bool waits_for_broker() const;
+  void ResumeReading();
 
   size_t FrameBytesMax() const override;
   bool TakesFrame() const override { return waiting_ == nullptr; }
-  void OnPart(size_t bytes) override;
+  bool OnPart(std::string_view arrived) override;
   void OnFrame(Buffer frame) override;
   void OnSent() override;
   void OnTooLarge(size_t bytes) override;
   void OnClosed(const std::string& why) override;
 
   void GiveUp() override;
+  void OnTurn(Admission::Ticket ticket) override;
 
  private:
   class Request;
@@ -61,7 +67,8 @@ class Session final : public FrameReceiver,
   std::shared_ptr<FrameStream> stream_;           // null: the connection has ended
   std::shared_ptr<Request> waiting_;              // has arrived, and hasn't begun
   std::deque<std::shared_ptr<Request>> running_;  // have begun, and aren't answered
-  bool awaits_admission_ = false;                 // a timer is set
+  bool awaits_admission_ = false;                 // OnTurn() comes
+  bool paused_ = false;                           // in a request, until the home has memory
   bool in_frame_ = false;                         // a part of a request has arrived
   MonotonicTime active_at_;
 };

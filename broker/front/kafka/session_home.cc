@@ -10,15 +10,24 @@ namespace catamaran::broker::kafka {
 namespace {
 
 constexpr Duration kSilenceCheckInterval = std::chrono::seconds(10);
+// While memory is short, a client must send so much of its request in each such interval.
+constexpr Duration kStalledCheckInterval = std::chrono::seconds(1);
+constexpr size_t kProgressBytesMin = 16 << 10;
 // Any client can cause these lines, and they must not displace important ones.
 constexpr Duration kReportInterval = std::chrono::seconds(1);
 
 }  // namespace
 
-// The lock keeps the shard from ending meanwhile.
+// The lock keeps the shard from ending meanwhile. A shard that is ending destroys the task at once,
+// and what that frees can give another session its turn.
 void SessionHome::Post(Task task) {
-  MutexLock lock(&mu_);
-  if (executor_ != nullptr) executor_->Post(std::move(task));
+  thread_local bool is_posting = false;
+  if (std::exchange(is_posting, true)) return;
+  {
+    MutexLock lock(&mu_);
+    if (executor_ != nullptr) executor_->Post(std::move(task));
+  }
+  is_posting = false;
 }
 
 // The shard outlives the parts that a request uses, so no timer runs after Stop().
@@ -72,19 +81,62 @@ void SessionHome::Remove(Session* session) {
 
 void SessionHome::Hold(Session* session, size_t bytes) {
   if (bytes == 0) {
-    if (const auto held = held_.extract(session)) held_bytes_ -= held.mapped().bytes;
-    return;
+    const auto since = held_since_.extract(session);
+    if (since.empty()) return;
+    held_bytes_ -= held_.extract(since.mapped()).mapped().bytes;
+    paused_.erase(since.mapped());
+    return ResumePaused();
   }
-  Held& held = held_.try_emplace(session, Held{0, ++last_held_}).first->second;
-  held_bytes_ += bytes - std::exchange(held.bytes, bytes);
-  while (held_bytes_ > parts_.held_bytes_max) {
-    const auto oldest = std::min_element(held_.begin(), held_.end(), [](auto& a, auto& b) {
-      return a.second.since < b.second.since;
-    });
-    oldest->first->shared_from_this()->Disconnect(
+  const uint64_t since = held_since_.try_emplace(session, ++last_held_).first->second;
+  held_bytes_ +=
+      bytes - std::exchange(held_.try_emplace(since, Held{session}).first->second.bytes, bytes);
+  CloseStalledLater();
+  while (held_bytes_ > 2 * (parts_.held_bytes_max + parts_.request_bytes_max)) {
+    held_.begin()->second.session->shared_from_this()->Disconnect(
         "Requests that are arriving or waiting need more memory than limits.inflight_bytes, and "
         "this one was the oldest.");
   }
+}
+
+bool SessionHome::Pauses(Session* session) {
+  const uint64_t since = held_since_.at(session);
+  if (held_bytes_ <= parts_.held_bytes_max || since == held_.begin()->first) return false;
+  paused_.insert(since);
+  return true;
+}
+
+// Each reads up to kBytesPerTurnMax before it asks again.
+void SessionHome::ResumePaused() {
+  for (size_t bytes = held_bytes_; !paused_.empty(); bytes += kBytesPerTurnMax) {
+    const uint64_t next = *paused_.begin();
+    if (bytes > parts_.held_bytes_max && next != held_.begin()->first) return;
+    paused_.erase(next);
+    held_.at(next).checked_bytes.reset();
+    held_.at(next).session->ResumeReading();
+  }
+}
+
+void SessionHome::CloseStalledLater() {
+  const bool is_short = held_bytes_ > parts_.held_bytes_max || !paused_.empty();
+  if (!is_short || std::exchange(checks_stalled_, true)) return;
+  PostAt(Now() + kStalledCheckInterval, [self = shared_from_this()] {
+    std::vector<std::shared_ptr<Session>> stalled;
+    for (auto& [since, held] : self->held_) {
+      const std::optional<size_t> before = std::exchange(held.checked_bytes, held.bytes);
+      if (held.session->waits_for_broker()) {
+        held.checked_bytes.reset();
+      } else if (before && held.bytes > kProgressBytesMin &&
+                 held.bytes < *before + kProgressBytesMin) {
+        stalled.push_back(held.session->shared_from_this());
+      }
+    }
+    for (const auto& session : stalled) {
+      session->Disconnect("Its request makes no progress, and others need the memory.");
+    }
+    self->checks_stalled_ = false;
+    self->ResumePaused();
+    self->CloseStalledLater();
+  });
 }
 
 void SessionHome::Report(const Caller& caller, const std::string& why) {

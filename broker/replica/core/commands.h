@@ -28,7 +28,12 @@ enum class Acks : uint8_t { kNone, kLeader, kAll };
 
 struct ReplicaConfig {
   storage::LogConfig log;
-  bool sync = true;                 // durability=sync: acknowledged means fdatasync has returned
+  bool sync = true;  // durability=sync: acknowledged means fdatasync has returned
+  // Bounds of what isn't synced on an async topic: flush.messages and flush.ms.
+  int64_t flush_records = INT64_MAX;
+  std::optional<Duration> flush_after;
+  // The cluster's feature level has logs that are kept aside, and moves that wait to be verified.
+  bool keeps_aside = false;
   int32_t min_insync_replicas = 1;  // at most the number of replicas
   // A follower that hasn't caught up for this long leaves the in-sync set.
   Duration replica_lag_max = std::chrono::seconds(10);

@@ -268,7 +268,9 @@ void ReplicaCore::SetConfig(const ReplicaConfig& config, const Times& now) {
   log_->SetConfig(config.log);
   if (!role_begun_) return;
   AdvanceHighWatermark(now);  // async now: what is written may be read
-  MaybeSync();                // sync now: what is written must be synced
+  flush_at_ = kNever;
+  BoundUnsynced(now);
+  MaybeSync();  // sync now: what is written must be synced
   CopyMore(now);
   MaybePropose(now);  // a lower minimum: others needn't be eligible
 }
@@ -290,6 +292,11 @@ void ReplicaCore::SetPartition(const metadata::PartitionState& state, std::strin
   if (new_epoch) {
     rebuild_first_asked_ = rebuild_asked_ = 0;
     rebuild_granted_ = false;
+  }
+  if (state.move != state_.move) {
+    verified_for_move_ = false;
+    verify_again_ = MonotonicTime();
+    if (scrub_ != nullptr) scrub_->for_move = false;
   }
   state_ = state;
   epoch_ = state.leader_epoch;
@@ -373,6 +380,10 @@ void ReplicaCore::Tick(const Times& now) {
   for (const ReadCommand& read : parked_) WakeBy(read.deadline);
   ExpireDeletions(now);
   if (phase_ != ReplicaPhase::kServing) return;
+  if (flush_at_ != kNever) {
+    BoundUnsynced(now);
+    MaybeSync();
+  }
   if (scrub_ != nullptr && scrub_->damage.has_value()) ScrubOn(now);
   if (leading()) {
     CopyMore(now);

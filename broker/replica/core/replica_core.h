@@ -7,13 +7,11 @@
 //   leader    Produce ... queue while a write is in flight; then all of them are staged together
 //             Output.write   ->  OnWriteDone   the log end moves; the batches go to the followers
 //             Output.sync    ->  OnSyncDone    the synced end moves
-//             high watermark =   the lowest log end in the maximal in-sync set
-//             (broker/replica/core/in_sync.h),
+//             high watermark =   the lowest log end in the maximal in-sync set (in_sync.h),
 //                                synced (durability=sync) or written (async)
 //             moving it answers producers and parked reads
 //   follower  asks its leader where their logs diverge, truncates its log there, then copies;
 //             if its log lacks the state of earlier producers, it fetches that state first
-//             (broker/replica/core/peer_messages.h)
 //
 // A produce that isn't staged yet is rejected without effect. Once it is staged, a missed deadline
 // or a lost leadership is OUTCOME_UNKNOWN. Answers can come in any order: a caller that needs an
@@ -38,21 +36,12 @@
 #include "broker/replica/core/pending_acks.h"
 #include "broker/replica/core/replica_limits.h"
 #include "broker/replica/core/replica_output.h"
+#include "broker/replica/core/replica_phase.h"
 #include "broker/replica/core/scrubbing.h"
 #include "metadata/image/image.h"
 #include "storage/log/partition_log.h"
 
 namespace catamaran::broker {
-
-enum class ReplicaPhase : uint8_t {
-  kUnopened,  // the disk wasn't read yet; the first request opens the log
-  kOpening,   // requests wait
-  kServing,
-  kFailed,   // the log couldn't be opened; every request gets the reason
-  kClosing,  // rejects new requests; finishes those in flight, then closes or deletes
-  kClosed,
-};
-std::string_view ReplicaPhaseName(ReplicaPhase phase);
 
 class ReplicaCore {
  public:
@@ -146,6 +135,11 @@ class ReplicaCore {
   // This replica's log end, if the partition has no leader, this replica might have the longest
   // log, and the metadata doesn't show that log end yet.
   std::optional<metadata::LogEnd> LogEndToTell(int64_t broker_epoch) const;
+  // The partition's epoch, if its move waits for a replica that stays to be verified, and this one
+  // is.
+  std::optional<int32_t> VerifiedAt() const;
+  // What clients can't read, since no other replica serves it either. Only a leader has any.
+  std::optional<Unreadable> unreadable() const;
   // The log is damaged, and the leader confirmed that the partition doesn't depend on it. The
   // driver must delete the log, so that it is copied again.
   bool needs_rebuild() const;
@@ -240,6 +234,7 @@ class ReplicaCore {
   void MaybeFollow(const Times& now);
   void FollowAgain(Duration after, const Times& now);
   void MaybeTruncate(const Times& now);
+  bool MustKeepAside() const;
   void OnTruncated(const absl::Status& status, const Times& now);
   void MaybeKeepProducers();
   void BeginCopying();
@@ -255,6 +250,8 @@ class ReplicaCore {
   void AddReadTask(absl::AnyInvocable<void()> read, absl::AnyInvocable<void(const Times&)> then);
   void BeginScrub(Offset from, Offset to, bool urgent);
   void ScrubOn(const Times& now);
+  void MaybeVerifyForMove(const Times& now);
+  void Survey(Offset at);
   absl::Status FinishScrubJob(storage::MaintenanceJob job);
   void FinishScrub();
   void EndScrub();
@@ -277,6 +274,7 @@ class ReplicaCore {
   std::vector<BrokerId> HoldersOf(Offset offset) const;  // followers that have it
   bool IsSomebodyAway() const;
 
+  void BoundUnsynced(const Times& now);
   void MaybeSync();
   bool WantsSync() const;
   void AdvanceHighWatermark(const Times& now);
@@ -330,8 +328,10 @@ class ReplicaCore {
   PendingAcks awaiting_sync_by_all_;   // of the maximal in-sync set, on an async topic
   PendingAcks awaiting_high_watermark_;
   bool write_in_flight_ = false;
-  int syncs_in_flight_ = 0;     // Invariant: <= kSyncsInFlightMax
-  Offset sync_requested_{0};    // end of the newest sync target issued
+  int syncs_in_flight_ = 0;   // Invariant: <= kSyncsInFlightMax
+  Offset sync_requested_{0};  // end of the newest sync target issued
+  Offset flush_before_{0};    // what the bounds of an async topic want to be synced
+  MonotonicTime flush_at_ = kNever;
   size_t reads_in_flight_ = 0;  // from disk, look-ups too. Invariant: 0 from the closing job on
   bool maintenance_in_flight_ = false;
   bool closing_job_in_flight_ = false;
@@ -359,7 +359,9 @@ class ReplicaCore {
   bool writing_copies_ = false;  // the write in flight has batches from a leader
   Offset leadership_start_{0};   // as a leader: the log end offset when it became the leader
   Times looked_at_clock_;
-  bool truncating_ = false;  // the maintenance job in flight truncates: don't touch the log
+  bool truncating_ = false;     // the maintenance job in flight truncates: don't touch the log
+  bool keeping_aside_ = false;  // the maintenance job in flight copies what is truncated next
+  std::optional<Offset> kept_aside_from_;  // until the log is truncated
 
   std::unique_ptr<Scrubbing> scrub_;  // null: nothing is being verified
   bool scrub_job_in_flight_ = false;  // the maintenance job in flight is a scrub
@@ -367,6 +369,10 @@ class ReplicaCore {
   LostPlace lost_;                    // the latest damage that couldn't be repaired
   Offset damaged_before_{0};          // unrepaired damage is somewhere below it; 0: none known
   bool met_damage_ = false;           // in this round
+  std::optional<storage::DamagedRange> unreadable_;  // the first that is known
+  bool surveying_ = false;
+  bool verified_for_move_ = false;  // since the partition's present move began
+  MonotonicTime verify_again_;
 
   // The first and the last RebuildRequest sent to this epoch's leader. 0: none was sent.
   uint64_t rebuild_first_asked_ = 0;

@@ -93,6 +93,11 @@ void ReplicaCore::MaybeTruncate(const Times& now) {
     OnTruncated(absl::OkStatus(), now);
     return;
   }
+  if (MustKeepAside() && log_->health().ok()) {
+    keeping_aside_ = true;
+    kept_aside_from_ = agreement.next;
+    return TakeMaintenanceJob(log_->KeepAside(agreement.next));
+  }
   // The truncated records might have replaced older values that compaction removed. Then the
   // remaining log is incomplete, so the whole log is copied again.
   follow_.begins_anew =
@@ -111,7 +116,19 @@ void ReplicaCore::MaybeTruncate(const Times& now) {
   TakeMaintenanceJob(*std::move(job));
 }
 
+// Whether the leader lacks committed records, though no election since they were written was
+// allowed to lose any. A replica has then lost its data unnoticed, and this log has the last copy.
+bool ReplicaCore::MustKeepAside() const {
+  const Offset from = std::max(follow_.agreement.next, log_->log_start());
+  if (!config_.keeps_aside || follow_.agreement.reset || from >= high_watermark_) return false;
+  if (kept_aside_from_.has_value() && *kept_aside_from_ <= from) return false;
+  const LeaderEpoch before(state_.unclean_epoch.value() - 1);
+  return log_->EndOfEpoch(before).start_offset < high_watermark_;
+}
+
 void ReplicaCore::OnTruncated(const absl::Status& status, const Times& now) {
+  flush_before_ = std::min(flush_before_, log_->end());
+  if (unreadable_.has_value() && unreadable_->to > log_->end()) unreadable_.reset();
   sync_requested_ = std::min(sync_requested_, log_->end());
   damaged_before_ = std::min(damaged_before_, log_->end());
   if (!role_begun_) {  // the metadata changed meanwhile
@@ -134,6 +151,7 @@ void ReplicaCore::OnTruncated(const absl::Status& status, const Times& now) {
 
 void ReplicaCore::BeginCopying() {
   follow_.phase = FollowPhase::kCopying;
+  kept_aside_from_.reset();
   SendPosition();
 }
 

@@ -39,6 +39,7 @@ inline constexpr Duration kTellUnreadFollowersAfter = std::chrono::milliseconds(
 // How soon a follower asks again, and how soon copies that found no room try again.
 inline constexpr Duration kFollowAgainAfter = std::chrono::milliseconds(50);
 inline constexpr Duration kFollowAgainAfterDamage = std::chrono::seconds(1);
+inline constexpr Duration kKeepAsideAgainAfter = std::chrono::seconds(10);
 inline constexpr Duration kCopyAgainAfter = std::chrono::milliseconds(2);
 inline constexpr Duration kProposeAgainAfter = std::chrono::milliseconds(200);
 // In a row, by errors of the disk: then a log is given up, where others have it.

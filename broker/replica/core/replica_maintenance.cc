@@ -11,6 +11,7 @@ namespace catamaran::broker {
 bool ReplicaCore::is_idle() const {
   if (phase_ != ReplicaPhase::kServing || !role_begun_ || !log_->health().ok()) return false;
   if (write_in_flight_ || maintenance_in_flight_ || made_room_ || log_->compacting()) return false;
+  if (state_.move) return false;
   const size_t replicas = state_.replicas.size();
   if (state_.in_sync_replicas.size() != replicas || high_watermark_ != log_->end()) return false;
   if (!leading()) return copying();
@@ -44,6 +45,7 @@ void ReplicaCore::Maintain(const Times& now) {
   }
   if (leading()) MaybePropose(now);
   turned_away_ = scrub_job_in_flight_;
+  MaybeVerifyForMove(now);
   if (maintenance_in_flight_ || log_->lacks_producers()) return;
   // Jobs that free space come first, but not twice in a row, so that checkpoints get a turn.
   if (!std::exchange(made_room_, false)) {
@@ -104,6 +106,12 @@ void ReplicaCore::OnMaintenanceDone(storage::MaintenanceJob job, const Times& no
   high_watermark_ = std::clamp(high_watermark_, log_->log_start(), log_->end());
   if (std::exchange(truncating_, false)) {
     OnTruncated(status, now);
+  } else if (std::exchange(keeping_aside_, false)) {
+    Out().kept_aside = status.ok();
+    if (!status.ok()) {
+      kept_aside_from_.reset();
+      if (following()) FollowAgain(kKeepAsideAgainAfter, now);
+    }
   } else if (!status.ok() && !scrubbed) {
     deletion_failed_ = deleted;
     // Otherwise the deletion is retried: other replicas might have started it.
@@ -130,7 +138,9 @@ void ReplicaCore::OnMaintenanceDone(storage::MaintenanceJob job, const Times& no
       SendPosition();
     }
     MaybeStage(now);
-    if (turned_away_ && !maintenance_in_flight_) Maintain(now);
+    // The next job frees the space of deleted records, which a full disk might be waiting for.
+    const bool frees = status.ok() && log_->has_deleted_segments();
+    if ((turned_away_ || frees) && !maintenance_in_flight_) Maintain(now);
     if (scrub_ != nullptr && (scrub_->urgent || scrub_->damage.has_value())) ScrubOn(now);
     if (log_->compacting()) WakeBy(compact_again_);
   }

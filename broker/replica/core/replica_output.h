@@ -67,6 +67,8 @@ struct ReplicaOutput {
   int damages_repaired = 0;
   // Truncations below the high watermark: a recorded election might have lost those records.
   int cuts_below_high_watermark = 0;
+  // No election explains such a truncation, and the records were copied (storage/aside.h).
+  bool kept_aside = false;
   // Send to the controller, then OnProposalAnswered. If the metadata changes, another proposal can
   // follow before the answer.
   std::optional<InSyncProposal> proposal;

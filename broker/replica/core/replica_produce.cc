@@ -147,7 +147,10 @@ void ReplicaCore::MaybeStage(const Times& now) {
         Refuse(&command, staged.decisions[i].status());
         continue;
       }
-      waiters.push_back({command.acks, command.raise_to_sync, command.deadline,
+      // So flush.messages bounds what is acknowledged and not synced.
+      const int64_t unsynced = staged.decisions[i]->last_offset + 1 - log_->synced_end();
+      const bool flushes = !config_.sync && unsynced >= config_.flush_records;
+      waiters.push_back({command.acks, command.raise_to_sync || flushes, command.deadline,
                          *staged.decisions[i], epoch_, std::move(command.reply)});
     }
     queue_.erase(queue_.begin(), queue_.begin() + static_cast<ptrdiff_t>(count));
@@ -184,6 +187,7 @@ void ReplicaCore::OnWriteDone(storage::WriteJob job, const Times& now) {
   HandleClockStep(now);  // a busy log has no other moment for it
   if (std::exchange(writing_copies_, false)) OnCopiesWritten(status, now);
   if (role_begun_) AdvanceHighWatermark(now);
+  BoundUnsynced(now);
   MaybeSync();
   if (absl::Status health = CheckHealth(); !health.ok()) {
     for (ProduceCommand& command : std::exchange(queue_, {})) Refuse(&command, health);
@@ -251,8 +255,22 @@ void ReplicaCore::FailProduce(Waiter* waiter, const absl::Status& status) {
 
 // ---- sync and high watermark ----
 
+// In either role.
+void ReplicaCore::BoundUnsynced(const Times& now) {
+  const int64_t unsynced = log_->end() - std::max(log_->synced_end(), flush_before_);
+  if (config_.sync || unsynced <= 0 || truncating_) {
+    flush_at_ = kNever;
+    return;
+  }
+  if (flush_at_ == kNever && config_.flush_after) flush_at_ = now.mono + *config_.flush_after;
+  if (unsynced < config_.flush_records && now.mono < flush_at_) return WakeBy(flush_at_);
+  flush_before_ = log_->end();
+  flush_at_ = kNever;
+}
+
 bool ReplicaCore::WantsSync() const {
   if (!log_->needs_sync()) return false;
+  if (flush_before_ > log_->synced_end() && !truncating_) return true;
   if (!leading() && phase_ == ReplicaPhase::kServing) {
     return follow_.sync_before > log_->synced_end();
   }

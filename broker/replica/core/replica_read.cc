@@ -200,6 +200,10 @@ void ReplicaCore::FinishRead(Output::Read read, absl::StatusOr<storage::ReadResu
   if (command.budget != nullptr) {
     command.budget->GiveBack(read.reserved - static_cast<int64_t>(result->bytes));
   }
+  if (unreadable_.has_value() && result->from_disk && command.offset <= unreadable_->from &&
+      result->next_offset >= unreadable_->to) {
+    unreadable_.reset();  // the disk has recovered
+  }
   AnswerRead(&command, absl::OkStatus(), *std::move(result));
 }
 

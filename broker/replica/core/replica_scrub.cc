@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "broker/replica/core/replica_core.h"
+#include "metadata/image/partition_rules.h"
 #include "storage/segment/binding.h"
 
 namespace catamaran::broker {
@@ -59,6 +60,24 @@ void ReplicaCore::BeginScrub(Offset from, Offset to, bool urgent) {
   scrub_->urgent = urgent;
 }
 
+void ReplicaCore::MaybeVerifyForMove(const Times& now) {
+  if (!config_.keeps_aside || verified_for_move_ || !metadata::AwaitsVerification(state_)) return;
+  if (!metadata::Holds(state_.move->target, self_) || !log_->health().ok()) return;
+  if (!metadata::Holds(state_.in_sync_replicas, self_) || now.mono < verify_again_) return;
+  if (maintenance_in_flight_ || (scrub_ != nullptr && (scrub_->urgent || scrub_->damage))) return;
+  verified_for_move_ = log_->log_start() == log_->end();
+  if (verified_for_move_) return;
+  verify_again_ = now.mono + kVerifyAgainAfter;
+  BeginScrub(log_->log_start(), log_->end(), /*urgent=*/true);
+  scrub_->for_move = true;
+  ScrubOn(now);
+}
+
+std::optional<int32_t> ReplicaCore::VerifiedAt() const {
+  const bool serves = phase_ == ReplicaPhase::kServing && log_->health().ok();
+  return serves && verified_for_move_ ? std::optional(state_.partition_epoch) : std::nullopt;
+}
+
 void ReplicaCore::EndScrub() {
   if (!scrub_->urgent) scrubbed_to_ = scrub_->to;
   scrub_ = nullptr;
@@ -97,6 +116,7 @@ absl::Status ReplicaCore::FinishScrubJob(storage::MaintenanceJob job) {
       return status;
     }
     ++Out().damages_repaired;
+    unreadable_.reset();
     scrub_->ask_again = MonotonicTime();
     scrub_->damage = std::nullopt;
     return status;
@@ -115,6 +135,7 @@ absl::Status ReplicaCore::FinishScrubJob(storage::MaintenanceJob job) {
       scrub_->damage = *found;
     } else {
       GiveUpIfOthersHaveIt(DamageAt(found->next));
+      Survey(std::max(found->next, log_->log_start()));
       EndScrub();
     }
   } else if (scrub_->from >= scrub_->to) {
@@ -136,6 +157,7 @@ absl::Status ReplicaCore::DamageAt(Offset offset) const {
 void ReplicaCore::FinishScrub() {
   const Scrubbing done = *scrub_;
   EndScrub();
+  verified_for_move_ |= done.for_move;
   if (DiffersFromOthers() || log_->log_start() > done.begin) return;
   if (done.expected.has_value() && *done.expected != done.digest) {
     ++Out().damages_found;
@@ -189,6 +211,29 @@ void ReplicaCore::NoteDamage() {
   met_damage_ = true;
 }
 
+// Finds out which offsets a reader can't get here, for the operator.
+void ReplicaCore::Survey(Offset at) {
+  const bool is_known =
+      unreadable_.has_value() && at >= unreadable_->from && unreadable_->to > log_->log_start();
+  if (is_known || phase_ != ReplicaPhase::kServing || truncating_ || !log_->health().ok()) return;
+  if (std::exchange(surveying_, true)) return;
+  auto found = std::make_shared<std::optional<storage::DamagedRange>>();
+  AddReadTask([found, survey = log_->PlanDamageSurvey(at)]() mutable { *found = survey(); },
+              [this, found](const Times&) {
+                surveying_ = false;
+                if (found->has_value()) unreadable_ = *found;
+              });
+}
+
+std::optional<Unreadable> ReplicaCore::unreadable() const {
+  if (!leading()) return std::nullopt;
+  if (phase_ == ReplicaPhase::kFailed && !OthersMayLead(state_)) return Unreadable{{}, refusal_};
+  if (phase_ != ReplicaPhase::kServing) return std::nullopt;
+  if (!log_->health().ok() && !OthersMayLead(state_)) return Unreadable{{}, log_->health()};
+  if (!unreadable_.has_value() || unreadable_->to <= log_->log_start()) return std::nullopt;
+  return Unreadable{unreadable_, absl::OkStatus()};
+}
+
 // Marks the log as corrupt: a leader resigns, and the log is copied again. The only in-sync replica
 // instead continues to serve what it has.
 void ReplicaCore::GiveUpIfOthersHaveIt(const absl::Status& damage) {
@@ -202,7 +247,10 @@ absl::Status ReplicaCore::RepairAfterRead(Offset at, const absl::Status& status,
   // An unreadable sector often becomes readable when it is rewritten.
   const bool unreadable = ReasonOf(status) == Reason::kStorageFailed && CanRepair(at) &&
                           phase_ == ReplicaPhase::kServing;
-  if (ReasonOf(status) != Reason::kCorruptLog && !unreadable) return status;
+  if (ReasonOf(status) != Reason::kCorruptLog && !unreadable) {
+    if (ReasonOf(status) == Reason::kStorageFailed) Survey(at);
+    return status;
+  }
   if (phase_ != ReplicaPhase::kServing) {  // the log was given up meanwhile and is copied again
     return is_replicated() ? RetryLater("has to be read from another replica") : status;
   }
@@ -213,6 +261,7 @@ absl::Status ReplicaCore::RepairAfterRead(Offset at, const absl::Status& status,
   if (!CanRepair(at)) {
     if (!is_replicated() && at >= log_->recovery_point()) log_->MoveRecoveryPoint();
     GiveUpIfOthersHaveIt(status);
+    Survey(at);
     // The reader retries if another replica might serve it soon. Otherwise it gets the error.
     const bool passing =
         is_replicated() && (!log_->health().ok() || !followers_.empty() || IsSomebodyAway());
@@ -220,6 +269,7 @@ absl::Status ReplicaCore::RepairAfterRead(Offset at, const absl::Status& status,
   }
   // Repair has failed here: report the error, unless an absent replica might have the records.
   if (at >= lost_.from && at <= lost_.to && leading() && HoldersOf(at).empty()) {
+    Survey(at);
     return IsSomebodyAway() ? RetryLater("has to be read from a replica whose broker is down")
                             : status;
   }
@@ -343,6 +393,7 @@ void ReplicaCore::AskForBatches(const Times& now) {
   if (++scrub_->attempts > kRepairAttemptsMax) {
     lost_ = {scrub_->damage->next, std::max(scrub_->damage->next, scrub_->begin)};
     NoteDamage();
+    Survey(lost_.to);
     return EndScrub();
   }
   scrub_->ask_again = now.mono + kRepairAgainAfter;

@@ -22,6 +22,9 @@ inline constexpr size_t kRepairBytes = 256 << 10;
 inline constexpr Duration kRepairAgainAfter = std::chrono::seconds(1);
 inline constexpr int kRepairAttemptsMax = 10;
 
+// After a replica couldn't be verified for a move.
+inline constexpr Duration kVerifyAgainAfter = std::chrono::seconds(30);
+
 struct Scrubbing {
   Offset begin{0};
   Offset from{0};  // everything in [begin, from) is intact. Invariant: begin <= from
@@ -29,6 +32,7 @@ struct Scrubbing {
   uint32_t digest = 0;                         // of [begin, from)
   std::optional<uint32_t> expected;            // what the leader has in [begin, to)
   bool urgent = false;                         // a reader waits: continue without pauses
+  bool for_move = false;                       // see metadata::AwaitsVerification
   std::optional<storage::ScrubResult> damage;  // at `from`, or before it on the way there
   uint64_t request = 0;                        // the outstanding RepairRequest; 0: none
   MonotonicTime ask_again;
@@ -40,6 +44,13 @@ struct Scrubbing {
 struct LostPlace {
   Offset from{-1};
   Offset to{-1};
+};
+
+// Why a partition's readers get an error that no retry ends.
+struct Unreadable {
+  std::optional<storage::DamagedRange> range;  // none: the log can't be opened, or has failed
+  absl::Status cause;                          // without a range
+  bool operator==(const Unreadable&) const = default;
 };
 
 }  // namespace catamaran::broker

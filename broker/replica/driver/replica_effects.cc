@@ -51,6 +51,12 @@ void ReplicaShard::Drain(const ReplicaRef& replica) {
                         " truncates records that all in-sync replicas had: the new leader doesn't "
                         "have them. This happens after an unclean leader election."));
     }
+    if (out.kept_aside) {
+      losses_->NoteAside();
+      Warn(absl::StrCat("the leader of ", replica->core.identity().directory,
+                        " lacks committed records. This broker has set its copy of them aside. "
+                        "'catamaran cluster health' says what to do."));
+    }
     if (out.memory_reads > 0) seams_.counters->Add(Counter::kFetchFromMemory, out.memory_reads);
     for (auto& answer : out.answers) answer();
     if (out.open) StartOpen(replica);
@@ -95,6 +101,12 @@ void ReplicaShard::CountLevels(Replica& replica) {
   level(Gauge::kLogsOpen, replica.open, core.log() != nullptr && !closed);
   level(Gauge::kLogsFailed, replica.failed,
         (replica.failed || unhealthy) && !(closed && (core.removed() || replica.given_up)));
+  if (std::optional<Unreadable> now = core.unreadable(); now != replica.unreadable) {
+    losses_->SetUnreadable(core.identity().partition, now);
+    seams_.counters->Change(Gauge::kPartitionsUnreadable,
+                            (now ? 1 : 0) - (replica.unreadable ? 1 : 0));
+    replica.unreadable = std::move(now);
+  }
   if (closed) CountSizes(replica);
 }
 
@@ -192,6 +204,9 @@ void ReplicaShard::StartWrite(const ReplicaRef& replica, storage::WriteJob write
     }
     if (!running->job.status().ok()) {
       counters->Add(Counter::kLogAppendErrors);
+      if (ReasonOf(running->job.status()) == Reason::kStorageFull) {
+        self->space_->NoteRejected(static_cast<int64_t>(running->job.bytes()));
+      }
       self->Warn(absl::StrCat("a write to ", replica->core.identity().directory,
                               " failed: ", std::string(running->job.status().message())));
     }
@@ -240,6 +255,9 @@ void ReplicaShard::StartMaintenance(const ReplicaRef& replica, storage::Maintena
         if (!running->status().ok()) {
           self->Warn(absl::StrCat("maintenance of ", replica->core.identity().directory,
                                   " failed: ", std::string(running->status().message())));
+          if (ReasonOf(running->status()) == Reason::kStorageFull) {
+            self->space_->NoteMaintenanceRefused();
+          }
           // If one log isn't closed cleanly, the broker doesn't report a clean stop.
           if (closing && !replica->failed) {
             replica->failed = true;
@@ -257,6 +275,7 @@ void ReplicaShard::StartMaintenance(const ReplicaRef& replica, storage::Maintena
         }
         if (compacted.run_ended) self->seams_.counters->Add(Counter::kCompactionRuns);
         replica->core.OnMaintenanceDone(std::move(*running), self->Now());
+        if (replica->core.VerifiedAt().has_value()) self->MaybeTellLogEnd(replica);
         self->Drain(replica);
       });
 }
@@ -375,8 +394,8 @@ void ReplicaShard::StartCopyRead(const ReplicaRef& replica, ReplicaCore::Output:
 // ---- the controller ----
 
 // Reports log ends to the controller. When all replicas that might have the longest log have
-// reported, the controller elects the longest. Rejected or lost reports are repeated with the next
-// maintenance.
+// reported, the controller elects the longest. Also reports logs that were verified for a move.
+// Rejected or lost reports are repeated with the next maintenance.
 void ReplicaShard::MaybeTellLogEnd(const ReplicaRef& replica) {
   if (telling_log_ends_ && log_ends_.empty()) return;  // a command is in flight
   const metadata::ImageRef image = catalog_->service()->image();
@@ -386,10 +405,12 @@ void ReplicaShard::MaybeTellLogEnd(const ReplicaRef& replica) {
     return;
   }
   const auto log = replica->core.LogEndToTell(self->second.epoch);
-  if (!log.has_value()) return;
+  const std::optional<int32_t> verified_at = replica->core.VerifiedAt();
+  if (!log.has_value() && !verified_at.has_value()) return;
   const TopicPartitionId& partition = replica->core.identity().partition;
   std::erase_if(log_ends_, [&](const auto& told) { return told.partition == partition; });
-  log_ends_.push_back({replica->core.identity().partition, log->last_epoch, log->end});
+  log_ends_.push_back({partition, replica->core.log()->last_epoch(), replica->core.log()->end(),
+                       log.has_value() ? std::nullopt : verified_at});
   if (std::exchange(telling_log_ends_, true)) return;
   executor_->Post([shard = shared_from_this(), epoch = self->second.epoch] {
     if (shard->stopping_) return;

@@ -9,13 +9,16 @@
 
 namespace catamaran::broker {
 
-// Checks the free space periodically. Exists as long as a check or its timer.
+// Checks the free space periodically, and what was set aside. Exists as long as a check or its
+// timer.
 struct ReplicaManager::SpaceWatch : std::enable_shared_from_this<SpaceWatch> {
   NodeSeams seams;
   ReplicaManagerOptions options;
   Executor* executor = nullptr;
   std::shared_ptr<SpaceBudget> budget;
   std::shared_ptr<SpaceForecast> forecast;
+  std::shared_ptr<Losses> losses;
+  int64_t counted_aside = 0;
   bool was_full = false;
   std::atomic<bool> stopped{false};
 
@@ -23,12 +26,18 @@ struct ReplicaManager::SpaceWatch : std::enable_shared_from_this<SpaceWatch> {
     if (stopped) return;
     auto space = std::make_shared<absl::StatusOr<FreeSpace>>(absl::CancelledError());
     seams.pool->Submit(
-        IoLane::kBackground, [space, fs = seams.fs]() { *space = fs->GetFreeSpace(); }, executor,
-        [self = shared_from_this(), space]() { self->OnChecked(*space); });
+        IoLane::kBackground,
+        [space, fs = seams.fs, losses = losses]() {
+          losses->LookAtAside(*fs);
+          *space = fs->GetFreeSpace();
+        },
+        executor, [self = shared_from_this(), space]() { self->OnChecked(*space); });
   }
 
   void OnChecked(const absl::StatusOr<FreeSpace>& space) {
     if (stopped) return;
+    const int64_t aside = losses->has_aside() ? 1 : 0;
+    seams.counters->Change(Gauge::kDataAside, aside - std::exchange(counted_aside, aside));
     if (space.ok()) {
       budget->Refill(*space);
       forecast->Add(seams.clock->Now(), static_cast<int64_t>(space->free_bytes) -
@@ -50,7 +59,8 @@ ReplicaManager::ReplicaManager(std::vector<Executor*> shards, NodeSeams seams,
                                std::shared_ptr<TopicCatalog> catalog, ReplicaManagerOptions options)
     : seams_(std::move(seams)),
       options_(options),
-      space_(std::make_shared<SpaceBudget>(options.free_bytes_min)) {
+      space_(std::make_shared<SpaceBudget>(options.free_bytes_min)),
+      losses_(std::make_shared<Losses>()) {
   CATAMARAN_CHECK(!shards.empty(), "a node needs a shard");
   const auto count = static_cast<uint32_t>(shards.size());
   ScrubPace scrub = options.scrub;
@@ -58,7 +68,7 @@ ReplicaManager::ReplicaManager(std::vector<Executor*> shards, NodeSeams seams,
   const auto throttle = std::make_shared<CopyThrottle>();
   for (uint32_t i = 0; i < count; ++i) {
     shards_.push_back(std::make_shared<ReplicaShard>(
-        shards[i], seams_, catalog, ShardSlot{i, count}, space_, throttle,
+        shards[i], seams_, catalog, ShardSlot{i, count}, space_, losses_, throttle,
         options.read_bytes_max / static_cast<int64_t>(count), options.replica_lag_max, scrub));
   }
 }
@@ -74,6 +84,7 @@ void ReplicaManager::Start(absl::AnyInvocable<void(absl::Status)> ready) {
   space_watch_->executor = shards_[0]->executor();
   space_watch_->budget = space_;
   space_watch_->forecast = forecast_;
+  space_watch_->losses = losses_;
   space_watch_->Check();
 
   auto listed = std::make_shared<absl::StatusOr<std::vector<FileInfo>>>(absl::CancelledError());

@@ -16,6 +16,7 @@
 
 namespace catamaran::broker {
 
+class Losses;
 class ReplicaShard;
 
 struct ReplicaManagerOptions {
@@ -59,6 +60,7 @@ class ReplicaManager {
   uint64_t NextReadToken() { return next_token_.fetch_add(1, std::memory_order_relaxed); }
   // Whether produce requests are rejected because only the reserved disk space is left.
   bool storage_full() const { return space_->full(); }
+  bool TakeMaintenanceRefused() { return space_->TakeMaintenanceRefused(); }
   // See ReplicaManagerOptions::free_bytes_min. Takes effect within `free_space_interval`.
   void SetFreeBytesMin(uint64_t bytes) { space_->SetReserve(bytes); }
   // Measured within the last `free_space_interval`; zeros before Start().
@@ -67,6 +69,7 @@ class ReplicaManager {
   // not soon.
   std::optional<Duration> disk_full_in() const { return forecast_->FullIn(); }
   std::shared_ptr<const SpaceBudget> space_budget() const { return space_; }
+  std::shared_ptr<const Losses> losses() const { return losses_; }
   const std::vector<std::shared_ptr<ReplicaShard>>& shards() const { return shards_; }
 
  private:
@@ -78,6 +81,7 @@ class ReplicaManager {
   const NodeSeams seams_;
   const ReplicaManagerOptions options_;
   const std::shared_ptr<SpaceBudget> space_;
+  const std::shared_ptr<Losses> losses_;
   const std::shared_ptr<SpaceForecast> forecast_ = std::make_shared<SpaceForecast>();
   std::vector<std::shared_ptr<ReplicaShard>> shards_;
   std::shared_ptr<SpaceWatch> space_watch_;

@@ -31,7 +31,7 @@ absl::Status StorageFull() {
 
 ReplicaShard::ReplicaShard(Executor* executor, NodeSeams seams,
                            std::shared_ptr<TopicCatalog> catalog, ShardSlot slot,
-                           std::shared_ptr<SpaceBudget> space,
+                           std::shared_ptr<SpaceBudget> space, std::shared_ptr<Losses> losses,
                            std::shared_ptr<CopyThrottle> throttle, int64_t read_bytes_max,
                            Duration replica_lag_max, ScrubPace scrub)
     : executor_(executor),
@@ -39,6 +39,7 @@ ReplicaShard::ReplicaShard(Executor* executor, NodeSeams seams,
       catalog_(std::move(catalog)),
       slot_(slot),
       space_(std::move(space)),
+      losses_(std::move(losses)),
       throttle_(std::move(throttle)),
       replica_lag_max_(replica_lag_max),
       scrub_(scrub),
@@ -180,6 +181,7 @@ ReplicaConfig ReplicaShard::ConfigOf(const CatalogTopic& topic,
   config.replica_lag_max = replica_lag_max_;
   config.throttle = throttle_;
   const metadata::ImageRef image = seams_.metadata->image();
+  config.keeps_aside = image->feature_level() >= metadata::kFeatureLevelOfAside;
   config.followers_serve_readers =
       std::any_of(state.replicas.begin(), state.replicas.end(), [&image](BrokerId id) {
         const auto broker = image->brokers().find(id);
@@ -253,8 +255,10 @@ void ReplicaShard::ApplyDelta(const metadata::ImageRef& image,
   }
   if (delta.configs != nullptr) {
     throttle_->SetRate(metadata::MoveBytesPerSecond(*delta.configs, catalog_->self()));
-    if (started_) ReapplyTopics();
   }
+  const bool is_upgraded =
+      std::exchange(feature_level_, image->feature_level()) != image->feature_level();
+  if (started_ && (!delta.configs_changed.empty() || is_upgraded)) ReapplyTopics();
   const bool somebody_serves_now =
       std::any_of(delta.brokers_updated.begin(), delta.brokers_updated.end(),
                   [](const metadata::BrokerInfo& broker) { return !broker.fenced; });
@@ -463,6 +467,7 @@ void ReplicaShard::Maintain(const ReplicaRef& replica, const Times& now) {
   MaybeTellLogEnd(replica);
   Drain(replica);
   CountSizes(*replica);
+  if (was_idle) losses_->Compare(*replica->core.log());
   // Records that wait for compaction count for its lag in every round.
   if (was_idle && replica->core.is_idle() && replica->dirty_bytes == 0) maintenance_.Rest(*replica);
 }

@@ -17,6 +17,7 @@
 #include "base/ids.h"
 #include "broker/peer/peer_sink.h"
 #include "broker/replica/core/replica_core.h"
+#include "broker/replica/driver/losses.h"
 #include "broker/replica/driver/maintenance_rounds.h"
 #include "broker/replica/driver/node_seams.h"
 #include "broker/replica/driver/read_window.h"
@@ -46,7 +47,7 @@ inline constexpr Duration kDeadlineResolution = std::chrono::milliseconds(1);
 class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<ReplicaShard> {
  public:
   ReplicaShard(Executor* executor, NodeSeams seams, std::shared_ptr<TopicCatalog> catalog,
-               ShardSlot slot, std::shared_ptr<SpaceBudget> space,
+               ShardSlot slot, std::shared_ptr<SpaceBudget> space, std::shared_ptr<Losses> losses,
                std::shared_ptr<CopyThrottle> throttle, int64_t read_bytes_max,
                Duration replica_lag_max, ScrubPace scrub);
 
@@ -92,7 +93,8 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
     // The replica's current part of the gauges.
     int64_t parked_reads = 0;
     bool open = false;
-    bool failed = false;  // until a restart, or until it is deleted or recreated
+    bool failed = false;                   // until a restart, or until it is deleted or recreated
+    std::optional<Unreadable> unreadable;  // as in losses_
     int64_t log_bytes = 0;
     int64_t lag_records = 0;  // of its followers
     int64_t cleanable_bytes = 0;
@@ -165,6 +167,7 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   const std::shared_ptr<TopicCatalog> catalog_;
   const ShardSlot slot_;
   const std::shared_ptr<SpaceBudget> space_;
+  const std::shared_ptr<Losses> losses_;
   const std::shared_ptr<CopyThrottle> throttle_;
   const Duration replica_lag_max_;
   const ScrubPace scrub_;
@@ -202,6 +205,7 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   std::atomic<int64_t> compaction_lag_ms_{0};
   int64_t compaction_lag_next_ms_ = 0;
   size_t opening_at_start_ = 0;
+  int32_t feature_level_ = 0;  // that the replicas are configured for
   bool started_ = false;
   std::shared_ptr<const std::vector<std::string>> directories_;  // until the first delta
   absl::AnyInvocable<void()> ready_;

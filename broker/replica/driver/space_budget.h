@@ -1,6 +1,7 @@
 // Limits writes of producers to the disk space above the reserve.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <limits>
@@ -24,11 +25,18 @@ class SpaceBudget {
   bool Take(int64_t bytes) {
     if (reserve_.load(std::memory_order_relaxed) == 0) return true;
     if (left_.load(std::memory_order_relaxed) < bytes) {
-      full_.store(true, std::memory_order_relaxed);
+      NoteRejected(bytes);
       return false;
     }
     left_.fetch_sub(bytes, std::memory_order_relaxed);
     return true;
+  }
+
+  // So many bytes found no room, here or on the disk itself. It counts as full until they would.
+  void NoteRejected(int64_t bytes) {
+    MutexLock lock(&mu_);
+    rejected_ = std::max(rejected_, bytes);
+    full_.store(true, std::memory_order_relaxed);
   }
 
   // `space` was measured just now. The bytes taken since the last refill might not be written yet,
@@ -42,10 +50,16 @@ class SpaceBudget {
         static_cast<int64_t>(space.free_bytes) - static_cast<int64_t>(reserve) - taken;
     granted_ = room;
     left_.store(room, std::memory_order_relaxed);
-    full_.store(reserve > 0 && room <= 0, std::memory_order_relaxed);
+    if (room >= rejected_) rejected_ = 0;
+    full_.store(rejected_ > 0 || (reserve > 0 && room <= 0), std::memory_order_relaxed);
   }
 
-  // Whether produce requests are rejected, or one was since the last refill.
+  // A log found no room for the few bytes that record a deletion.
+  void NoteMaintenanceRefused() { maintenance_refused_.store(true, std::memory_order_relaxed); }
+  // Whether that happened since the last call.
+  bool TakeMaintenanceRefused() { return maintenance_refused_.exchange(false); }
+
+  // Whether produce requests are rejected, or the largest one that was would be again.
   bool full() const { return full_.load(std::memory_order_relaxed); }
   // From the last refill; zeros before the first.
   FreeSpace space() {
@@ -59,8 +73,10 @@ class SpaceBudget {
   std::atomic<uint64_t> reserve_;
   std::atomic<int64_t> left_{kUnknownYet};
   std::atomic<bool> full_{false};
+  std::atomic<bool> maintenance_refused_{false};
   Mutex mu_;
   int64_t granted_ ABSL_GUARDED_BY(mu_) = kUnknownYet;
+  int64_t rejected_ ABSL_GUARDED_BY(mu_) = 0;
   FreeSpace space_ ABSL_GUARDED_BY(mu_);
 };
 

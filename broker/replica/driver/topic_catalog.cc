@@ -14,8 +14,6 @@ namespace {
 
 // With fewer entries, the cache isn't cleaned up.
 constexpr size_t kCacheSweepMin = 1'024;
-constexpr int64_t kIndexIntervalMin = 4 << 10;
-constexpr int64_t kIndexIntervalMax = 1 << 20;
 
 absl::Status UnknownTopic(std::string_view name) {
   return MakeError(Reason::kUnknownTopic,
@@ -59,17 +57,15 @@ ReplicaConfig ToReplicaConfig(const CatalogTopic& topic,
   if (config.compact) {
     replica.log.segment_ms = std::min(config.segment_ms, config.max_compaction_lag_ms);
   }
-  // Kafka's range is wider. With a lower value, an index could exceed its maximum file size. With a
-  // higher one, each read would scan a whole segment.
-  replica.log.index_interval_bytes =
-      std::clamp(config.index_interval_bytes, kIndexIntervalMin, kIndexIntervalMax);
+  replica.log.index_interval_bytes = config.index_interval_bytes;
   replica.log.timestamp_type =
       config.log_append_time ? TimestampType::kLogAppendTime : TimestampType::kCreateTime;
   replica.sync = config.durability_sync;
-  // As in metadata::MinInSync(): a default for the whole cluster must not block writes to topics
-  // with fewer replicas.
-  const auto counting = static_cast<int32_t>(metadata::SettledReplicas(partition).size());
-  replica.min_insync_replicas = std::min(config.min_insync_replicas, std::max(1, counting));
+  replica.flush_records = config.flush_ms == 0 ? 1 : config.flush_messages;
+  constexpr int64_t kYearMs = int64_t{365} * 86'400'000;  // more would overflow the clock
+  if (config.flush_ms < kYearMs) replica.flush_after = std::chrono::milliseconds(config.flush_ms);
+  replica.min_insync_replicas =
+      metadata::MinInSync(config.min_insync_replicas, metadata::SettledReplicas(partition).size());
   return replica;
 }
 

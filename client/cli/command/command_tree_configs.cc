@@ -6,17 +6,22 @@ namespace catamaran::cli {
 namespace {
 
 constexpr const char* kScopeExpected =
-    "scope: use cluster, broker/ID or topic/NAME, such as broker/2";
+    "scope: use cluster, broker/ID, topic/NAME or group/NAME, such as broker/2";
 
 std::optional<ConfigScope> ParseScope(std::string_view word) {
   constexpr std::string_view kBroker = "broker/";
   constexpr std::string_view kTopic = "topic/";
+  constexpr std::string_view kGroup = "group/";
   ConfigScope scope;
   if (word == "cluster") return scope;
   if (word.starts_with(kBroker)) {
     const std::optional<int64_t> id = ParseInt64(word.substr(kBroker.size()));
     if (!id.has_value() || *id < 0 || *id > INT32_MAX) return std::nullopt;
     scope.broker = BrokerId(static_cast<int32_t>(*id));
+    return scope;
+  }
+  if (word.starts_with(kGroup) && word.size() > kGroup.size()) {
+    scope.group = std::string(word.substr(kGroup.size()));
     return scope;
   }
   if (!word.starts_with(kTopic) || word.size() == kTopic.size()) return std::nullopt;
@@ -27,9 +32,10 @@ std::optional<ConfigScope> ParseScope(std::string_view word) {
 }  // namespace
 
 void CommandTree::AddScope(CLI::App* app, ConfigScope* scope) {
-  CLI::Option* option = AddParsed(app, "SCOPE", scope, ParseScope, "", kScopeExpected,
-                                  "What the settings belong to: cluster, broker/ID or topic/NAME");
-  choices_[option] = {"cluster", "broker/", "topic/"};
+  CLI::Option* option =
+      AddParsed(app, "SCOPE", scope, ParseScope, "", kScopeExpected,
+                "What the settings belong to: cluster, broker/ID, topic/NAME or group/NAME");
+  choices_[option] = {"cluster", "broker/", "topic/", "group/"};
   option->required();
 }
 
@@ -64,6 +70,7 @@ void CommandTree::AddConfigs() {
       "Change settings. They take effect immediately and survive restarts. If one value is "
       "invalid, nothing changes",
       "  catamaran config set cluster topic.retention.ms=86400000 limits.partitions=50000\n"
+      "  catamaran config set group/billing consumer.session.timeout.ms=20000\n"
       "  catamaran config set topic/cars retention.ms=3600000 --dry-run",
       [set, words]() -> absl::StatusOr<Command> {
         CATAMARAN_ASSIGN_OR_RETURN(set->change.set, ParseConfigs(*words));

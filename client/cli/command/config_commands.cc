@@ -4,6 +4,7 @@
 
 #include "client/cli/command/commands.h"
 #include "client/cli/command/session.h"
+#include "client/cli/command/setting_notes.h"
 #include "client/cli/report/config_report.h"
 
 namespace catamaran::cli {
@@ -19,19 +20,25 @@ absl::StatusOr<ConfigDescription> OfTopic(absl::StatusOr<client::TopicDescriptio
 
 absl::StatusOr<ConfigDescription> Describe(Admin* admin, const ConfigScope& scope) {
   if (!scope.topic.empty()) return OfTopic(admin->DescribeTopic(scope.topic));
+  if (!scope.group.empty()) return admin->DescribeGroupConfig(scope.group);
   if (scope.broker != kNoBroker) return admin->DescribeBrokerConfig(scope.broker);
   return admin->DescribeClusterConfig();
 }
 
-absl::StatusOr<ConfigDescription> Alter(Admin* admin, const ConfigSet& command) {
+absl::StatusOr<ConfigDescription> Alter(Admin* admin, const ConfigSet& command, Console* console) {
   const ConfigScope& scope = command.scope;
   if (!scope.topic.empty()) {
-    return OfTopic(admin->AlterTopicConfig(scope.topic, command.change, command.dry_run));
+    auto topic = admin->AlterTopicConfig(scope.topic, command.change, command.dry_run);
+    if (topic.ok()) WarnOfSettings(admin, *topic, console);
+    return OfTopic(std::move(topic));
   }
-  if (scope.broker != kNoBroker) {
-    return admin->AlterBrokerConfig(scope.broker, command.change, command.dry_run);
-  }
-  return admin->AlterClusterConfig(command.change, command.dry_run);
+  absl::StatusOr<ConfigDescription> config =
+      !scope.group.empty() ? admin->AlterGroupConfig(scope.group, command.change, command.dry_run)
+      : scope.broker != kNoBroker
+          ? admin->AlterBrokerConfig(scope.broker, command.change, command.dry_run)
+          : admin->AlterClusterConfig(command.change, command.dry_run);
+  if (config.ok()) WarnOfNotes(config->settings, "", console);
+  return config;
 }
 
 }  // namespace
@@ -41,22 +48,27 @@ absl::StatusOr<ExitCode> Run(const GlobalOptions& global, const ConfigList& comm
   CATAMARAN_ASSIGN_OR_RETURN(std::unique_ptr<Admin> admin, OpenAdmin(global));
   CATAMARAN_ASSIGN_OR_RETURN(const ConfigDescription config, Describe(admin.get(), command.scope));
   console->Show(ConfigListReport(command.scope, config));
+  WarnOfNotes(config.settings, "", console);
   return ExitCode::kOk;
 }
 
 absl::StatusOr<ExitCode> Run(const GlobalOptions& global, const ConfigGet& command,
                              Console* console) {
   CATAMARAN_ASSIGN_OR_RETURN(std::unique_ptr<Admin> admin, OpenAdmin(global));
-  CATAMARAN_ASSIGN_OR_RETURN(const ConfigDescription config, Describe(admin.get(), command.scope));
+  CATAMARAN_ASSIGN_OR_RETURN(ConfigDescription config, Describe(admin.get(), command.scope));
   CATAMARAN_ASSIGN_OR_RETURN(const Report report, ConfigGetReport(command, config));
   console->Show(report);
+  std::erase_if(config.settings, [&names = command.names](const client::ConfigValue& setting) {
+    return std::find(names.begin(), names.end(), setting.name) == names.end();
+  });
+  WarnOfNotes(config.settings, "", console);
   return ExitCode::kOk;
 }
 
 absl::StatusOr<ExitCode> Run(const GlobalOptions& global, const ConfigSet& command,
                              Console* console) {
   CATAMARAN_ASSIGN_OR_RETURN(std::unique_ptr<Admin> admin, OpenAdmin(global));
-  CATAMARAN_ASSIGN_OR_RETURN(const ConfigDescription config, Alter(admin.get(), command));
+  CATAMARAN_ASSIGN_OR_RETURN(const ConfigDescription config, Alter(admin.get(), command, console));
   console->Show(ConfigSetReport(command, config));
   for (const std::string& doubt : DoubtsOfSettings(command.change.set)) console->Warn(doubt);
   return ExitCode::kOk;

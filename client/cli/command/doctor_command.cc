@@ -139,6 +139,7 @@ void ListBrokers(ClusterFacts* facts) {
       one.id = broker.broker_id;
       one.address = broker.address;
       one.state = broker.state;
+      if (broker.listeners.contains("kafka")) one.kafka_address = broker.listeners.at("kafka");
       facts->brokers.push_back(std::move(one));
     }
     return;
@@ -156,7 +157,20 @@ void ListBrokers(ClusterFacts* facts) {
   }
 }
 
+void ConnectToKafkaAddresses(ClusterFacts* facts) {
+  Prober prober;
+  for (const BrokerFacts& broker : facts->brokers) {
+    if (!broker.kafka_address.empty()) prober.Begin(broker.kafka_address);
+  }
+  prober.WaitForAll(kConnectPatience);
+  for (BrokerFacts& broker : facts->brokers) {
+    if (broker.kafka_address.empty() || prober.connected(broker.kafka_address)) continue;
+    broker.kafka_trouble = prober.TroubleOf(broker.kafka_address, kConnectPatience);
+  }
+}
+
 void LookAtBrokers(Examiner* examiner, ClusterFacts* facts) {
+  ConnectToKafkaAddresses(facts);
   std::vector<std::string> addresses;
   for (BrokerFacts& broker : facts->brokers) {
     addresses.push_back(broker.address);
@@ -208,6 +222,11 @@ void LookAtWhole(const GlobalOptions& global, ClusterFacts* facts) {
   auto topics = (*admin)->ListTopics(/*include_internal=*/true);
   if (topics.ok()) {
     facts->topics = *std::move(topics);
+    for (client::TopicDescription& topic : *facts->topics) {  // the list has no settings
+      auto whole = (*admin)->DescribeTopic(topic.name);
+      if (whole.ok()) topic.configs = std::move(whole->configs);
+      if (!whole.ok() && ReasonOf(whole.status()) != Reason::kUnknownTopic) break;
+    }
   } else {
     facts->topics_trouble = TroubleOf(topics.status());
   }

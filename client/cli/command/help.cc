@@ -212,11 +212,14 @@ ok       quorum-leader    -               broker ... leads in term ...
 ok       quorum-voters    -               3 voters, tolerates 1 failure
 ok       partitions       -               1 partition, each with a leader and all replicas in sync
 warning  replication      -               1 topic with one replica: cars
+ok       kafka-address    broker 1        127.0.0.1:9092 accepts connections
+ok       kafka-address    broker 2        127.0.0.1:9093 accepts connections
+ok       kafka-address    broker 3        127.0.0.1:9094 accepts connections
 
 warning: replication
   Topics with one replica are unavailable while their broker restarts, and lost if its disk fails.
 
-Healthy: 0 failures, 1 warning, 13 ok.
+Healthy: 0 failures, 1 warning, 16 ok.
 $ kill -9 $(sed -n 's/.*"pid": //p' dev/cluster.json | sed -n '4s/,//p')
 $ catamaran cluster doctor
 ...

@@ -198,10 +198,11 @@ struct ClusterFinalizeUpgrade {
   bool dry_run = false;
 };
 
-// Selects the settings of a broker or a topic, or of the cluster if neither is set.
+// Selects the settings of a broker, a topic or a group, or of the cluster if none is set.
 struct ConfigScope {
   BrokerId broker = kNoBroker;
   std::string topic;
+  std::string group = {};
 };
 
 struct ConfigList {

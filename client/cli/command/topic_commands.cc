@@ -2,6 +2,7 @@
 #include "base/error.h"
 #include "client/cli/command/commands.h"
 #include "client/cli/command/session.h"
+#include "client/cli/command/setting_notes.h"
 #include "client/cli/report/config_report.h"
 #include "client/cli/report/topic_report.h"
 #include "client/cli/text.h"
@@ -183,8 +184,16 @@ std::string TrimSentence(const std::string& topic, const Trim& trim, bool dry_ru
              std::to_string(trim.before.value() - 1), ".");
 }
 
-absl::StatusOr<std::vector<Trim>> PlanTrims(Admin* admin, const TopicDeleteRecords& command) {
-  CATAMARAN_ASSIGN_OR_RETURN(TopicDescription topic, admin->DescribeTopic(command.topic));
+// Whether the topic promises to keep the last value of each key.
+bool IsOnlyCompacted(const TopicDescription& topic) {
+  return std::any_of(topic.configs.begin(), topic.configs.end(), [](const auto& setting) {
+    return setting.name == "cleanup.policy" && setting.value.find("compact") != std::string::npos &&
+           setting.value.find("delete") == std::string::npos;
+  });
+}
+
+absl::StatusOr<std::vector<Trim>> PlanTrims(Admin* admin, const TopicDeleteRecords& command,
+                                            const TopicDescription& topic) {
   CATAMARAN_ASSIGN_OR_RETURN(std::vector<PartitionIndex> partitions,
                              SelectPartitions(topic, command.partitions));
   CATAMARAN_ASSIGN_OR_RETURN(
@@ -261,6 +270,7 @@ absl::StatusOr<ExitCode> Run(const GlobalOptions& global, const TopicCreate& com
   std::vector<TopicOutcome> outcomes;
   for (const std::string& name : command.topics) {
     outcomes.push_back(CreateOne(admin.get(), command, name));
+    if (const auto& topic = outcomes.back().topic) WarnOfSettings(admin.get(), *topic, console);
   }
   std::string next = command.dry_run ? "repeat the command without --dry-run"
                                      : Cat("echo hello | catamaran produce ", command.topics[0]);
@@ -292,6 +302,9 @@ absl::StatusOr<ExitCode> Run(const GlobalOptions& global, const TopicDescribe& c
   }
   if (found.empty() && failures.size() == 1) return failures[0];
   console->Show(DescribeReport(found));
+  for (const TopicWithOffsets& each : found) {
+    WarnOfSettings(admin.get(), each.topic, console);
+  }
   for (const absl::Status& failure : failures) console->ShowFailure(failure);
   if (failures.empty()) return ExitCode::kOk;
   return found.empty() ? ExitCodeOf(failures[0]) : ExitCode::kPartial;
@@ -304,6 +317,7 @@ absl::StatusOr<ExitCode> Run(const GlobalOptions& global, const TopicAlter& comm
   CATAMARAN_ASSIGN_OR_RETURN(TopicDescription topic,
                              admin->AlterTopicConfig(command.topic, change, command.dry_run));
   for (const std::string& doubt : DoubtsOfSettings(command.set)) console->Warn(doubt);
+  WarnOfSettings(admin.get(), topic, console);
   std::vector<std::string> changes;
   for (const auto& [name, value] : command.set) changes.push_back(Cat(name, "=", value));
   for (const std::string& name : command.remove) changes.push_back(name + " reset to its default");
@@ -355,21 +369,31 @@ absl::StatusOr<ExitCode> Run(const GlobalOptions& global, const TopicDelete& com
 absl::StatusOr<ExitCode> Run(const GlobalOptions& global, const TopicDeleteRecords& command,
                              Console* console) {
   CATAMARAN_ASSIGN_OR_RETURN(std::unique_ptr<Admin> admin, OpenAdmin(global));
-  CATAMARAN_ASSIGN_OR_RETURN(std::vector<Trim> trims, PlanTrims(admin.get(), command));
+  CATAMARAN_ASSIGN_OR_RETURN(const TopicDescription topic, admin->DescribeTopic(command.topic));
+  CATAMARAN_ASSIGN_OR_RETURN(std::vector<Trim> trims, PlanTrims(admin.get(), command, topic));
   int64_t records = 0;
   for (const Trim& trim : trims) {
     records += std::max<int64_t>(0, std::min(trim.before, trim.bounds.end) - trim.bounds.start);
   }
+  const bool loses_values = records > 0 && IsOnlyCompacted(topic);
   if (records > 0 && !command.yes && !command.dry_run) {
     CATAMARAN_ASSIGN_OR_RETURN(
-        bool yes, console->Confirm(Cat("Delete permanently: ", Plural(records, "record"), " of ",
-                                       command.topic, "?")));
+        bool yes, console->Confirm(
+                      Cat("Delete permanently: ", Plural(records, "record"), " of ", command.topic,
+                          loses_values ? ", including the last values of their keys?" : "?")));
     if (!yes) {
       console->Note("Nothing was deleted.");
       return ExitCode::kFailure;
     }
   }
   for (Trim& trim : trims) ExecuteTrim(admin.get(), command, &trim);
+  if (loses_values) {
+    console->Warn(Cat(topic.name,
+                      " is compacted, to keep the last value of each key. Keys without a later "
+                      "record ",
+                      command.dry_run ? "would lose" : "have lost",
+                      " that value, and new consumers don't see them."));
+  }
   return ShowTrims(command, trims, console);
 }
 

@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "client/cli/doctor/machine_checks.h"
 #include "client/cli/report/health_report.h"
 #include "client/cli/text.h"
 
@@ -13,21 +14,9 @@ namespace {
 
 using client::BrokerState;
 using client::QuorumMember;
-using Findings = std::vector<Finding>;
 
 constexpr size_t kNamesShown = 5;
 
-Finding Ok(std::string subject, std::string found) {
-  return {"", std::move(subject), Level::kOk, std::move(found), ""};
-}
-Finding Warning(std::string subject, std::string found, std::string advice) {
-  return {"", std::move(subject), Level::kWarning, std::move(found), std::move(advice)};
-}
-Finding Failure(std::string subject, std::string found, std::string advice) {
-  return {"", std::move(subject), Level::kFailure, std::move(found), std::move(advice)};
-}
-
-std::string Number(int64_t number) { return std::to_string(number); }
 std::string BrokerText(BrokerId id) { return Cat("broker ", Number(id.value())); }
 
 // "a, b, c, d, e and 7 more".
@@ -36,103 +25,6 @@ std::string Names(const std::vector<std::string>& names) {
   const std::vector<std::string> shown(names.begin(), names.begin() + kNamesShown);
   return Cat(Join(shown, ", "), " and ", Number(static_cast<int64_t>(names.size() - kNamesShown)),
              " more");
-}
-
-// ---- this machine ----
-
-Findings JudgeOpenFiles(const DoctorFacts& facts) {
-  if (!facts.machine.has_value()) return {};
-  const int64_t hard = facts.machine->open_files.hard;
-  const std::string found = Cat("limit of ", FormatCount(hard), " open files");
-  if (hard >= kOpenFilesWanted) return {Ok("", found)};
-  const std::string advice =
-      Cat("Raise the hard limit to ", FormatCount(kOpenFilesWanted),
-          " or more for the broker: LimitNOFILE in systemd, ulimit -Hn in a shell.");
-  return {hard >= kOpenFilesMin ? Warning("", found, advice) : Failure("", found, advice)};
-}
-
-Findings JudgePorts(const DoctorFacts& facts) {
-  Findings findings;
-  if (!facts.machine.has_value()) return findings;
-  for (const PortFacts& port : facts.machine->ports) {
-    const std::string subject = Cat("port ", Number(port.port));
-    if (port.free) {
-      findings.push_back(Ok(subject, "free"));
-      continue;
-    }
-    const std::string found = port.listener.has_value()
-                                  ? Cat("used by ", ListenerText(*port.listener))
-                                  : "in use, or this user isn't allowed to listen on it";
-    if (port.listener.has_value() && port.listener->program == "catamarand") {
-      findings.push_back(Ok(subject, found));
-    } else {
-      findings.push_back(Failure(
-          subject, found, "Stop that process, or set another port for the broker in listen.*."));
-    }
-  }
-  return findings;
-}
-
-const DiskFacts* DiskOf(const DoctorFacts& facts) {
-  const bool known = facts.machine.has_value() && facts.machine->disk.has_value();
-  return known ? &*facts.machine->disk : nullptr;
-}
-
-Findings JudgeDiskSpace(const DoctorFacts& facts) {
-  const DiskFacts* disk = DiskOf(facts);
-  if (disk == nullptr) return {};
-  if (!disk->trouble.empty()) {
-    return {Failure(disk->directory, disk->trouble, "Pass a directory that the broker can use.")};
-  }
-  const double free = static_cast<double>(disk->free_bytes);
-  const double total = static_cast<double>(disk->total_bytes);
-  const double share = total > 0 ? free / total : 0;
-  const std::string found = Cat(FormatBytes(free), " of ", FormatBytes(total), " free (",
-                                FormatFixed(share * 100, 0), " %)");
-  const std::string advice =
-      "Free disk space, use a larger disk, or lower retention.ms or retention.bytes.";
-  if (disk->free_bytes < kFreeBytesMin) return {Failure(disk->directory, found, advice)};
-  if (share < kFreeShareWanted) return {Warning(disk->directory, found, advice)};
-  return {Ok(disk->directory, found)};
-}
-
-Findings JudgeFileSystem(const DoctorFacts& facts) {
-  const DiskFacts* disk = DiskOf(facts);
-  if (disk == nullptr || !disk->trouble.empty()) return {};
-  if (disk->file_system == "tmpfs") {
-    return {Warning(disk->directory,
-                    "tmpfs: this is memory, so all data is lost when the machine restarts",
-                    "Put the broker's data directory on a disk.")};
-  }
-  if (disk->file_system == "nfs") {
-    return {Warning(disk->directory, "nfs: locks and syncs depend on another machine",
-                    "Put the broker's data directory on a local disk.")};
-  }
-  if (disk->file_system == "fuse") {
-    return {Warning(disk->directory,
-                    "fuse: whether a sync makes data durable depends on the program that "
-                    "implements this file system",
-                    "Put the broker's data directory on ext4 or xfs.")};
-  }
-  return {};
-}
-
-Findings JudgeDiskSync(const DoctorFacts& facts) {
-  const DiskFacts* disk = DiskOf(facts);
-  if (disk == nullptr || !disk->trouble.empty()) return {};
-  if (!disk->sync_trouble.empty()) {
-    return {Failure(disk->directory, disk->sync_trouble,
-                    "Create the directory, and make the user that runs the broker its owner.")};
-  }
-  const std::string found = Cat("fdatasync: median ", FormatDuration(disk->sync_median),
-                                ", 99th percentile ", FormatDuration(disk->sync_p99), ", maximum ",
-                                FormatDuration(disk->sync_longest), " of ", Number(disk->syncs));
-  const std::string advice =
-      "Every acknowledgment of a durability=sync topic, and every change of the metadata, waits "
-      "for a sync. Use a faster disk, or one without other load.";
-  if (disk->sync_p99 > kSyncP99Max) return {Failure(disk->directory, found, advice)};
-  if (disk->sync_p99 > kSyncP99Wanted) return {Warning(disk->directory, found, advice)};
-  return {Ok(disk->directory, found)};
 }
 
 // ---- connections to the brokers ----
@@ -152,9 +44,9 @@ Findings JudgeBootstrap(const DoctorFacts& facts) {
                                  "Clients use another address from --brokers, as long as one "
                                  "answers. Start this broker, or remove its address."));
     } else {
-      findings.push_back(Failure(address.address, address.answer.trouble,
-                                 "Check that a broker is running there. Set its address with "
-                                 "--brokers or CATAMARAN_BROKERS."));
+      findings.push_back(Failed(address.address, address.answer.trouble,
+                                "Check that a broker is running there. Set its address with "
+                                "--brokers or CATAMARAN_BROKERS."));
     }
   }
   return findings;
@@ -170,19 +62,19 @@ Finding JudgeName(const ClusterFacts& cluster, const BrokerFacts& broker) {
   const std::vector<std::string>& addresses = broker.resolution.addresses;
   const std::string advice = Cat("Set advertised.client of ", subject,
                                  " to a name or address that all clients can reach.");
-  if (broker.address.empty()) return Failure(subject, "has no advertised address", advice);
+  if (broker.address.empty()) return Failed(subject, "has no advertised address", advice);
   if (addresses.empty()) {
-    return Failure(subject, Cat(broker.address, ": ", broker.resolution.trouble),
-                   Cat(advice, " Or fix the name resolution of this machine."));
+    return Failed(subject, Cat(broker.address, ": ", broker.resolution.trouble),
+                  Cat(advice, " Or fix the name resolution of this machine."));
   }
   const bool is_numeric = broker.address.find(addresses[0]) != broker.address.npos;
   const std::string found =
       is_numeric ? broker.address : Cat(broker.address, " resolves to ", Join(addresses, ", "));
   if (std::any_of(addresses.begin(), addresses.end(), IsWildcard)) {
-    return Failure(subject, Cat(found, ", which no other machine can reach"), advice);
+    return Failed(subject, Cat(found, ", which no other machine can reach"), advice);
   }
   if (!cluster.from_own_machine && std::all_of(addresses.begin(), addresses.end(), IsLoopback)) {
-    return Failure(subject, Cat(found, ", which is each client's own machine"), advice);
+    return Failed(subject, Cat(found, ", which is each client's own machine"), advice);
   }
   return Ok(subject, found);
 }
@@ -192,6 +84,61 @@ Findings JudgeNames(const DoctorFacts& facts) {
   if (!facts.cluster.has_value()) return findings;
   for (const BrokerFacts& broker : facts.cluster->brokers) {
     findings.push_back(JudgeName(*facts.cluster, broker));
+  }
+  return findings;
+}
+
+Findings JudgeKafkaAddresses(const DoctorFacts& facts) {
+  Findings findings;
+  if (!facts.cluster.has_value()) return findings;
+  for (const BrokerFacts& broker : facts.cluster->brokers) {
+    // `reachable` reports a broker that is down.
+    if (broker.kafka_address.empty() || !broker.answer.trouble.empty()) continue;
+    const std::string subject = BrokerText(broker.id);
+    if (broker.kafka_trouble.empty()) {
+      findings.push_back(Ok(subject, Cat(broker.kafka_address, " accepts connections")));
+      continue;
+    }
+    findings.push_back(
+        Failed(subject, Cat(broker.kafka_address, ": ", broker.kafka_trouble),
+               Cat("Kafka clients on this machine can't use ", subject,
+                   ". Check its listen.kafka and advertised.kafka, and the network in between.")));
+  }
+  return findings;
+}
+
+Findings JudgeSettings(const DoctorFacts& facts) {
+  if (!facts.cluster.has_value() || !facts.cluster->topics.has_value()) return {};
+  std::vector<std::string> misleading;
+  std::vector<std::string> weakened;
+  for (const client::TopicDescription& topic : *facts.cluster->topics) {
+    std::vector<std::string> noted;
+    bool is_async = false;
+    bool flushes = false;
+    for (const client::ConfigValue& setting : topic.configs) {
+      is_async |= setting.name == "durability" && setting.value == "async";
+      flushes |=
+          setting.name == "flush.messages" && setting.origin != client::ConfigOrigin::kDefault;
+      // More syncs than flush.* asks for keep its promise.
+      if (!setting.note.empty() && !setting.name.starts_with("flush."))
+        noted.push_back(setting.name);
+    }
+    if (topic.internal) continue;
+    if (!noted.empty()) misleading.push_back(Cat(topic.name, " (", Join(noted, ", "), ")"));
+    if (is_async && flushes) weakened.push_back(topic.name);
+  }
+  Findings findings;
+  if (!misleading.empty()) {
+    findings.push_back(Warning("",
+                               Cat("no effect, or counts as another value: ", Names(misleading)),
+                               "'catamaran topic describe TOPIC' says what counts."));
+  }
+  if (!weakened.empty()) {
+    findings.push_back(
+        Warning("", Cat("durability=async with flush.messages: ", Names(weakened)),
+                "Version 0.2.0 made a topic async when flush.messages was set. Unless you want "
+                "these topics to acknowledge unsynced records, run 'catamaran topic alter TOPIC "
+                "--set durability=sync'."));
   }
   return findings;
 }
@@ -206,10 +153,10 @@ Findings JudgeReachable(const DoctorFacts& facts) {
           Ok(subject, Cat(broker.address, " answers in ", FormatDuration(broker.answer.took))));
     } else {
       findings.push_back(
-          Failure(subject, Cat(broker.address, ": ", broker.answer.trouble),
-                  Cat("If ", subject,
-                      " is down, start it; its log shows why it stopped. If it is running, check "
-                      "the network between this machine and its advertised.client.")));
+          Failed(subject, Cat(broker.address, ": ", broker.answer.trouble),
+                 Cat("If ", subject,
+                     " is down, start it; its log shows why it stopped. If it is running, check "
+                     "the network between this machine and its advertised.client.")));
     }
   }
   return findings;
@@ -224,15 +171,15 @@ Findings JudgeIdentity(const DoctorFacts& facts) {
     const client::ClusterDescription& answer = *broker.answer.cluster;
     if (answer.cluster_id != facts.cluster->cluster_id) {
       findings.push_back(
-          Failure(BrokerText(broker.id),
-                  Cat(broker.address, " belongs to a broker of cluster ", answer.cluster_id),
-                  "Brokers of two clusters advertise this address. Correct advertised.client of "
-                  "one of them."));
+          Failed(BrokerText(broker.id),
+                 Cat(broker.address, " belongs to a broker of cluster ", answer.cluster_id),
+                 "Brokers of two clusters advertise this address. Correct advertised.client of "
+                 "one of them."));
     } else if (answer.answering_broker != broker.id) {
       findings.push_back(
-          Failure(BrokerText(broker.id),
-                  Cat(broker.address, " belongs to ", BrokerText(answer.answering_broker)),
-                  "Two brokers advertise this address. Correct advertised.client of one of them."));
+          Failed(BrokerText(broker.id),
+                 Cat(broker.address, " belongs to ", BrokerText(answer.answering_broker)),
+                 "Two brokers advertise this address. Correct advertised.client of one of them."));
     } else {
       ++fitting;
     }
@@ -268,8 +215,8 @@ Findings JudgeBrokers(const DoctorFacts& facts) {
   for (const BrokerFacts& broker : facts.cluster->brokers) {
     const std::string subject = BrokerText(broker.id);
     if (broker.state == BrokerState::kFenced) {
-      findings.push_back(Failure(subject, "fenced: it is down, unreachable or still starting",
-                                 Cat("Start ", subject, ", or wait until it has started.")));
+      findings.push_back(Failed(subject, "fenced: it is down, unreachable or still starting",
+                                Cat("Start ", subject, ", or wait until it has started.")));
     } else if (broker.state == BrokerState::kDraining) {
       findings.push_back(
           Warning(subject, "draining: its partition leadership moves to other brokers",
@@ -291,10 +238,10 @@ Findings JudgeLeader(const DoctorFacts& facts) {
   const std::optional<client::QuorumDescription>& quorum = facts.cluster->quorum;
   if (!quorum.has_value() || !quorum->leader.has_value()) {
     const std::string& why = facts.cluster->quorum_trouble;
-    return {Failure("", why.empty() ? "none" : why,
-                    "A majority of the voters must be running and must reach each other's peer "
-                    "ports. catamaran quorum status --stale shows the local view of a broker. If a "
-                    "majority is lost permanently, follow docs/quorum-recovery.md.")};
+    return {Failed("", why.empty() ? "none" : why,
+                   "A majority of the voters must be running and must reach each other's peer "
+                   "ports. catamaran quorum status --stale shows the local view of a broker. If a "
+                   "majority is lost permanently, follow docs/quorum-recovery.md.")};
   }
   return {Ok("", Cat("broker ", Number(quorum->leader->node_id.value()), " leads in term ",
                      Number(quorum->term)))};
@@ -326,7 +273,7 @@ Findings JudgeVoters(const DoctorFacts& facts) {
     const std::string advice =
         "Start these brokers. If one is lost permanently, replace it: catamaran quorum remove, "
         "then catamaran quorum add.";
-    return {spare > 0 ? Warning("", found, advice) : Failure("", found, advice)};
+    return {spare > 0 ? Warning("", found, advice) : Failed("", found, advice)};
   }
   const bool could_be_more = facts.cluster->brokers.size() > static_cast<size_t>(voters);
   const std::string found = Cat(Plural(voters, "voter"), ", tolerates ",
@@ -366,21 +313,21 @@ Findings JudgeLearners(const DoctorFacts& facts) {
 Findings JudgeNode(const std::string& subject, const client::QuorumDescription& node) {
   Findings findings;
   if (!node.failure.empty()) {
-    findings.push_back(Failure(
+    findings.push_back(Failed(
         subject, Cat("its part of the metadata quorum stopped after a failure: ", node.failure),
         "Fix this problem, then restart the broker."));
   }
   if (node.storage_full) {
-    findings.push_back(Failure(subject, "its disk is full, so it can't store new metadata",
-                               "Free space on its disk."));
+    findings.push_back(Failed(subject, "its disk is full, so it can't store new metadata",
+                              "Free space on its disk."));
   }
   if (node.removed) {
-    findings.push_back(Failure(subject, "it was removed from the quorum",
-                               "Stop this broker, or start it with an empty data directory."));
+    findings.push_back(Failed(subject, "it was removed from the quorum",
+                              "Stop this broker, or start it with an empty data directory."));
   }
   if (!node.founding.empty()) {
-    findings.push_back(Failure(subject, Cat("not in a cluster yet: ", node.founding),
-                               "Start the brokers that it is waiting for."));
+    findings.push_back(Failed(subject, Cat("not in a cluster yet: ", node.founding),
+                              "Start the brokers that it is waiting for."));
   }
   if (!node.last_refusal.empty()) {
     findings.push_back(Warning(subject,
@@ -454,25 +401,25 @@ Findings JudgePartitions(const DoctorFacts& facts) {
   const ClusterFacts& cluster = *facts.cluster;
   if (!cluster.topics.has_value()) {
     if (cluster.topics_trouble.empty()) return {};
-    return {Failure("", cluster.topics_trouble, "Repeat this check when a broker answers.")};
+    return {Failed("", cluster.topics_trouble, "Repeat this check when a broker answers.")};
   }
   const PartitionTroubles troubles = SortPartitions(cluster);
   Findings findings;
   if (!troubles.leaderless.empty()) {
-    findings.push_back(Failure("no leader", CountedNames(troubles.leaderless),
-                               "These partitions can't be read or written. Start the brokers of "
-                               "their replicas: catamaran topic describe lists them."));
+    findings.push_back(Failed("no leader", CountedNames(troubles.leaderless),
+                              "These partitions can't be read or written. Start the brokers of "
+                              "their replicas: catamaran topic describe lists them."));
   }
   if (!troubles.led_by_fenced.empty()) {
     findings.push_back(
-        Failure("leader fenced", CountedNames(troubles.led_by_fenced),
-                "These partitions can't be read or written until their leader is back."));
+        Failed("leader fenced", CountedNames(troubles.led_by_fenced),
+               "These partitions can't be read or written until their leader is back."));
   }
   if (!troubles.under_replicated.empty()) {
     findings.push_back(
-        Failure("under-replicated", CountedNames(troubles.under_replicated),
-                "One more failure might make these partitions unavailable. Start the brokers that "
-                "are missing in the column IN-SYNC of catamaran topic describe."));
+        Failed("under-replicated", CountedNames(troubles.under_replicated),
+               "One more failure might make these partitions unavailable. Start the brokers that "
+               "are missing in the column IN-SYNC of catamaran topic describe."));
   }
   if (findings.empty()) {
     findings.push_back(Ok("", Cat(Plural(troubles.partitions, "partition"),
@@ -535,7 +482,7 @@ Findings JudgeHealth(const DoctorFacts& facts) {
   for (const client::HealthFinding& finding : cluster.health->findings) {
     if (finding.severity == client::HealthSeverity::kInfo || HasOwnCheck(finding.kind)) continue;
     findings.push_back(
-        Failure(std::string(FindingKindText(finding.kind)), finding.message, finding.action));
+        Failed(std::string(FindingKindText(finding.kind)), finding.message, finding.action));
   }
   return findings;
 }
@@ -574,7 +521,8 @@ const std::vector<Check>& DoctorChecks() {
       {"broker-state", JudgeBrokers},    {"quorum-leader", JudgeLeader},
       {"quorum-voters", JudgeVoters},    {"quorum-learner", JudgeLearners},
       {"quorum-node", JudgeNodes},       {"partitions", JudgePartitions},
-      {"replication", JudgeReplication}, {"health", JudgeHealth},
+      {"replication", JudgeReplication}, {"kafka-address", JudgeKafkaAddresses},
+      {"settings", JudgeSettings},       {"health", JudgeHealth},
   };
   return *checks;
 }

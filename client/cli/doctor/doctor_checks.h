@@ -46,8 +46,10 @@ struct BrokerFacts {
   BrokerId id = kNoBroker;
   std::string address;  // the advertised one
   client::BrokerState state = client::BrokerState::kUnknown;
-  Resolution resolution;  // of the address's host
-  AnswerFacts answer;     // at the address
+  Resolution resolution;           // of the address's host
+  AnswerFacts answer;              // at the address
+  std::string kafka_address = {};  // empty: it has no listener for Kafka's clients
+  std::string kafka_trouble = {};  // why this machine can't connect to it; empty if it can
 };
 
 struct ClusterFacts {

@@ -22,6 +22,7 @@ Value SettingDocument(const ConfigValue& setting) {
   if (setting.origin != client::ConfigOrigin::kUnknown) document.Add("value", setting.value);
   document.Add("origin", OriginName(setting.origin));
   if (!setting.description.empty()) document.Add("description", setting.description);
+  if (!setting.note.empty()) document.Add("note", setting.note);
   return document;
 }
 
@@ -71,6 +72,8 @@ std::string_view OriginText(client::ConfigOrigin origin) {
       return "set on the topic";
     case client::ConfigOrigin::kBrokerOverride:
       return "set on the broker";
+    case client::ConfigOrigin::kGroup:
+      return "set on the group";
     case client::ConfigOrigin::kUnknown:
       break;
   }
@@ -102,12 +105,15 @@ std::string_view OriginName(client::ConfigOrigin origin) {
       return "topic";
     case client::ConfigOrigin::kBrokerOverride:
       return "broker_override";
+    case client::ConfigOrigin::kGroup:
+      return "group";
   }
   return "unknown";
 }
 
 std::string ScopeName(const ConfigScope& scope) {
   if (!scope.topic.empty()) return Cat("topic/", scope.topic);
+  if (!scope.group.empty()) return Cat("group/", Printable(scope.group));
   if (scope.broker == kNoBroker) return "cluster";
   return Cat("broker/", std::to_string(scope.broker.value()));
 }

@@ -212,6 +212,12 @@ std::string_view FindingKindText(HealthFindingKind kind) {
       return "data_outdated";
     case HealthFindingKind::kKafkaListenerMissing:
       return "kafka_listener_missing";
+    case HealthFindingKind::kRecordsUnreadable:
+      return "records_unreadable";
+    case HealthFindingKind::kCommittedDataMissing:
+      return "committed_data_missing";
+    case HealthFindingKind::kAddressUnreachable:
+      return "address_unreachable";
   }
   return "unknown";
 }

@@ -120,6 +120,7 @@ Value TopicDocument(const TopicWithOffsets& described) {
   for (const client::ConfigValue& config : topic.configs) {
     configs.push_back(Members(
         {{"name", config.name}, {"value", config.value}, {"origin", OriginName(config.origin)}}));
+    if (!config.note.empty()) configs.back().Add("note", config.note);
   }
   if (!configs.empty()) document.Add("configs", std::move(configs));
   document.Add("version", topic.version);

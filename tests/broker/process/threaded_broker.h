@@ -127,7 +127,7 @@ class ThreadedBroker final : private Front {
 
   BrokerMachine& machine_;
   const std::shared_ptr<Admission> admission_;
-  BrokerConfig config_;
+  BrokerConfig config_{.kafka_request_bytes = 16 << 20};
   Random random_{RandomSeedFromSystem()};
   ServingState state_;
   Latch ready_;

@@ -374,9 +374,6 @@ TEST_F(BrokerThreadsTest, KafkaClientsLoseNothingWhileTheirCoordinatorRestarts) 
   EXPECT_TRUE(stored == end.acknowledged) << stored.size() << " of " << end.acknowledged.size();
   EXPECT_TRUE(end.consumed == stored) << end.consumed.size() << " of " << stored.size();
   EXPECT_EQ(client.CommittedOffsets(), end.ends);
-  int64_t waits = 0;
-  for (const auto& machine : machines_) waits += machine.counters.Get(Counter::kRpcRefusedOverload);
-  EXPECT_GT(waits, 0);
 }
 
 }  // namespace

@@ -78,7 +78,7 @@ TEST(ProducerIdsTest, ABatchThatIsOvertakenWithinTheBrokerIsNotStored) {
   int overtaken = 0;
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     sim::SimNodeOptions options;
-    options.io.delay_max[static_cast<size_t>(IoLane::kRead)] = std::chrono::seconds(1);
+    options.io.delay_max[static_cast<size_t>(IoLane::kCompute)] = std::chrono::seconds(1);
     SimBroker broker(seed, options);
     ASSERT_TRUE(broker.Start().ok());
     ASSERT_TRUE(broker.CreateTopic("t").ok());
@@ -292,7 +292,7 @@ TEST_F(ProducerIdsOfACluster, ABrokerThatIsBehindAsksForPatience) {
   EXPECT_TRUE(world_.RunUntil([&] { return b.ids->Check(id, 0).ok(); }, std::chrono::seconds(60)));
 
   // What isn't known after a while never was.
-  const ProducerId bogus(1'000'000);
+  const ProducerId bogus(id.value() + 1'000'000);
   EXPECT_EQ(ReasonOf(b.ids->Check(bogus, 0)), Reason::kLeaderUnknown);
   world_.RunFor(kProducerIdLag);
   EXPECT_EQ(ReasonOf(b.ids->Check(bogus, 0)), Reason::kUnknownProducer);
@@ -304,9 +304,10 @@ TEST_F(ProducerIdsOfACluster, ABrokerThatIsBehindAsksForPatience) {
     const ProducerId other(bogus.value() + static_cast<int64_t>(i));
     EXPECT_EQ(ReasonOf(b.ids->Check(other, 0)), Reason::kLeaderUnknown);
   }
-  EXPECT_EQ(ReasonOf(b.ids->Check(ProducerId(3'000'000), 0)), Reason::kUnknownProducer);
+  EXPECT_EQ(ReasonOf(b.ids->Check(ProducerId(id.value() + 3'000'000), 0)),
+            Reason::kUnknownProducer);
   world_.RunFor(2 * kProducerIdLag);
-  EXPECT_EQ(ReasonOf(b.ids->Check(ProducerId(3'000'000), 0)), Reason::kLeaderUnknown);
+  EXPECT_EQ(ReasonOf(b.ids->Check(ProducerId(id.value() + 3'000'000), 0)), Reason::kLeaderUnknown);
 }
 
 }  // namespace

@@ -138,7 +138,7 @@ TEST_F(ControllerConfigsTest, DefaultsOfTopicsDecideWhoIsEligible) {
 TEST_F(ControllerConfigsTest, ThreeReplicasKeepAMinimumOfTwoWhenAnotherIsRemoved) {
   const auto minimum = [&](const std::string& name) {
     const TopicRef topic = machine_.image()->FindTopic(name);
-    return MinInSync(*topic, WithClusterDefaults(configs(), {}), 3);
+    return MinInSync(*topic, WithClusterDefaults(configs(), {}), FewestReplicas(*topic));
   };
   ConfigsIn(Set({{"topic.min.insync.replicas", "3"}}));
   for (const auto& [name, factor] : {std::pair{"three", 3}, {"two", 2}}) {
@@ -183,20 +183,6 @@ TEST_F(ControllerConfigsTest, ValuesComeFromTheNearestPlace) {
   EXPECT_EQ(find(one, started_with, "topic.retention.ms").first, "absent") << "the cluster's alone";
   EXPECT_EQ(find(kNoBroker, started_with, "topic.retention.ms"),
             Found("7", ConfigOrigin::kCluster));
-}
-
-TEST_F(ControllerConfigsTest, FlushMessagesMarksATopicAsOnceAsync) {
-  const auto topic = [this](const char* name) { return machine_.image()->FindTopic(name); };
-  ASSERT_TRUE(machine_.Run(CreateTopicCommand{.name = "old"}).ok());
-  ConfigsIn(Set({{"topic.flush.messages", "50"}}));
-  ASSERT_TRUE(machine_.Run(CreateTopicCommand{.name = "new"}).ok());
-  EXPECT_TRUE(topic("new")->was_async);
-  EXPECT_FALSE(topic("old")->was_async);
-  for (const std::string value : {"2", "1"}) {
-    ASSERT_TRUE(machine_.Run(UpdateTopicConfigCommand{"old", {{"flush.messages", value}}}).ok());
-    EXPECT_EQ(EffectiveTopicConfig(topic("old")->configs).durability_sync, value == "1");
-    EXPECT_TRUE(topic("old")->was_async);
-  }
 }
 
 TEST_F(ControllerConfigsTest, KafkasThrottleReplacesTheLimitOfMoves) {

@@ -48,7 +48,7 @@ TEST_F(ControllerTest, RefusesBadNames) {
   const std::string long_name(250, 'a');
   for (const std::string& name :
        {std::string(), std::string("."), std::string(".."), std::string("a/b"), std::string("a b"),
-        std::string("a\0b", 3), std::string("caf\xc3\xa9"), long_name, std::string("__internal"),
+        std::string("a\0b", 3), std::string("caf\xc3\xa9"), long_name, std::string("__catamaran"),
         std::string("-"), std::string("-f")}) {
     EXPECT_EQ(ReasonIn(machine_.Run(CreateTopic(name))), Reason::kInvalidTopicName) << name;
   }
@@ -242,14 +242,14 @@ TEST_F(ControllerTest, ValidateOnlyChangesNothing) {
 }
 
 TEST_F(ControllerTest, ProducerIdBlocksNeverOverlap) {
-  std::set<int64_t> firsts;
+  ProducerId next(0);
   for (int i = 0; i < 100; ++i) {
     absl::StatusOr<Answer> answer = machine_.Run(AllocateProducerIdsCommand{BrokerId(1)});
     ASSERT_TRUE(answer.ok()) << answer.status();
     ProducerIdBlock block = std::get<ProducerIdBlock>(*answer);
     EXPECT_EQ(block.count, 1'000);
-    EXPECT_EQ(block.first.value() % 1'000, 0);
-    EXPECT_TRUE(firsts.insert(block.first.value()).second);
+    EXPECT_GE(block.first, next);
+    next = ProducerId(block.first.value() + block.count);
   }
   EXPECT_EQ(ReasonIn(machine_.Run(AllocateProducerIdsCommand{BrokerId(7)})),
             Reason::kInvalidArgument);

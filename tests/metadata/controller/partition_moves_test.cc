@@ -23,7 +23,7 @@ class MovesTest : public ::testing::Test {
     for (int32_t id = 1; id <= 5; ++id) {
       machine_.RegisterBroker(id, DirectoryId{Uuid::FromRandom(9, static_cast<uint64_t>(id))});
     }
-    ASSERT_TRUE(machine_.Run(RaiseFeatureLevelCommand{}).ok());
+    ASSERT_TRUE(machine_.Run(RaiseFeatureLevelCommand{level_}).ok());
   }
   void Create(const std::string& name, Assignments assignments) {
     CreateTopicCommand command;
@@ -61,6 +61,13 @@ class MovesTest : public ::testing::Test {
     const absl::StatusOr<Answer> answer = machine_.Run(command);
     ASSERT_TRUE(answer.ok()) << answer.status();
   }
+  void Verify(const std::string& name, int32_t broker, int32_t partition_epoch) {
+    const TopicPartitionId id{machine_.image()->FindTopic(name)->id, PartitionIndex(0)};
+    const ReportLogEndsCommand command{BrokerId(broker),
+                                       machine_.EpochOf(broker),
+                                       {{id, LeaderEpoch(0), Offset(1), partition_epoch}}};
+    ASSERT_TRUE(machine_.Run(command).ok());
+  }
   void SetMinimum(const std::string& topic, const std::string& value) {
     UpdateTopicConfigCommand command;
     command.name = topic;
@@ -69,6 +76,13 @@ class MovesTest : public ::testing::Test {
   }
 
   Machine machine_;
+  int32_t level_ = kFeatureLevelMax;
+};
+
+// Until an upgrade is finalized, the controller stores min.insync.replicas=2 for the older brokers.
+class MovesWithStoredMinimumTest : public MovesTest {
+ protected:
+  MovesWithStoredMinimumTest() { level_ = kFeatureLevelOfComputedMinInSync - 1; }
 };
 
 // Any copy may be the one that an operator needs.
@@ -198,6 +212,10 @@ TEST_F(MovesTest, NeverTakesTheInSyncSetBelowTheMinimum) {
   EXPECT_EQ(At("a").replicas, Brokers({1, 2, 3})) << "without 3 only one would be in sync";
   machine_.Unfence(2);
   Report("a", Brokers({1, 2, 3}));
+  Verify("a", 3, At("a").partition_epoch);
+  Verify("a", 2, At("a").partition_epoch - 1);
+  EXPECT_EQ(At("a").replicas, Brokers({1, 2, 3})) << "none that stays is verified for this move";
+  Verify("a", 2, At("a").partition_epoch);
   EXPECT_EQ(At("a").replicas, Brokers({1, 2}));
 
   Create("b", {{BrokerId(1), BrokerId(2), BrokerId(3)}});
@@ -398,7 +416,7 @@ TEST_F(MovesTest, ADeadBrokerThatAloneHoldsRecordsStays) {
 }
 
 // Who is still being copied can't be needed.
-TEST_F(MovesTest, AThirdReplicaRaisesTheMinimumWhenItIsThere) {
+TEST_F(MovesWithStoredMinimumTest, AThirdReplicaRaisesTheMinimumWhenItIsThere) {
   Create("a", {{BrokerId(1), BrokerId(2)}, {BrokerId(1), BrokerId(2)}});
   const auto has_minimum = [this] {
     return machine_.image()->FindTopic("a")->configs.contains("min.insync.replicas");
@@ -425,6 +443,7 @@ TEST_F(MovesTest, TheClustersOwnTopicsShrinkWithIt) {
   }
   ASSERT_TRUE(machine_.Run(DecommissionBrokerCommand{BrokerId(3)}).ok());
   ASSERT_TRUE(machine_.Run(AdvanceMovesCommand{}).ok());
+  Verify("__own", 1, At("__own").partition_epoch);
   EXPECT_EQ(At("__own").replicas, Brokers({1, 2}));
   ASSERT_TRUE(machine_.Run(AdvanceMovesCommand{}).ok());
   EXPECT_FALSE(machine_.image()->FindTopic("__own")->configs.contains("min.insync.replicas"))
@@ -432,7 +451,7 @@ TEST_F(MovesTest, TheClustersOwnTopicsShrinkWithIt) {
 }
 
 // Two leave together, one of whom can be replaced.
-TEST_F(MovesTest, TheClustersOwnTopicsShrinkByNoMoreThanTheyMust) {
+TEST_F(MovesWithStoredMinimumTest, TheClustersOwnTopicsShrinkByNoMoreThanTheyMust) {
   ASSERT_TRUE(machine_.Run(DecommissionBrokerCommand{BrokerId(5)}).ok());
   CreateTopicCommand command;
   command.name = "__own";

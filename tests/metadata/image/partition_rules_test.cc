@@ -264,7 +264,8 @@ TEST_F(RulesTest, WhoseLogIsLostIsNotEligible) {
 
 TEST(MinInSyncTest, TopicBeforeDefaultsAndNeverMoreThanReplicas) {
   TopicState topic;
-  EXPECT_EQ(MinInSync(topic, {}, 3), 1);
+  EXPECT_EQ(MinInSync(topic, {}, 2), 1);
+  EXPECT_EQ(MinInSync(topic, {}, 3), 2);
   EXPECT_EQ(MinInSync(topic, {{"min.insync.replicas", "2"}}, 3), 2);
   topic.configs["min.insync.replicas"] = "3";
   EXPECT_EQ(MinInSync(topic, {{"min.insync.replicas", "2"}}, 3), 3);

@@ -72,7 +72,7 @@ TEST(TopicConfig, DefaultsInForce) {
   EXPECT_TRUE(config.durability_sync);
   EXPECT_TRUE(config.delete_old_segments);
   EXPECT_FALSE(config.log_append_time);
-  EXPECT_EQ(config.min_insync_replicas, 1);
+  EXPECT_EQ(config.min_insync_replicas, std::nullopt);
   EXPECT_EQ(config.timestamp_after_max_ms, 3'600'000);
 }
 

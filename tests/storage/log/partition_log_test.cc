@@ -302,7 +302,7 @@ TEST(PartitionLogTest, RetentionByTimeDoesNotTrustTimestampsFromTheFuture) {
   EXPECT_EQ(h.log().log_start(), Offset(0));
   h.now = h.now + 5'001;
   ASSERT_TRUE(h.Maintain().ok());
-  EXPECT_EQ(h.log().stats().segments, 1);
+  EXPECT_EQ(h.log().stats().segments, 0);
 }
 
 // A machine without power for its clock starts in the past, and sets it a moment later.

@@ -298,5 +298,26 @@ TEST_F(DeletionReport, SizeAndRequestsAreTold) {
   EXPECT_GE(deleted[0].actual, 100);
 }
 
+TEST_F(RetentionTest, AtTheLimitOfProducersTheIdlestMakesRoom) {
+  LogConfig large;
+  LogHarness h(disk_, large, "many-3");
+  ASSERT_TRUE(h.Open().ok());
+  const auto of = [](size_t id) {
+    return BatchSpec{.producer = ProducerId(static_cast<int64_t>(id))};
+  };
+  ASSERT_TRUE(h.Append(of(0)).ok());
+  h.now = h.now + 1'000;
+  std::vector<std::string> batches;
+  for (size_t id = 1; id < kProducersPerPartitionMax; ++id) batches.push_back(MakeBatch(of(id)));
+  absl::Status written;
+  h.AppendAll(std::move(batches), &written);
+  const BatchSpec newcomer = of(kProducersPerPartitionMax);
+  EXPECT_EQ(ReasonOf(h.Append(newcomer).status()), Reason::kLimitExceeded) << "all might retry";
+  h.now = h.now + kProducerIdleMinMs;
+  EXPECT_TRUE(h.Append(newcomer).ok());
+  EXPECT_FALSE(h.log().KnowsProducer(ProducerId(0)));
+  EXPECT_TRUE(h.Append(of(1))->duplicate);
+}
+
 }  // namespace
 }  // namespace catamaran::storage

@@ -64,6 +64,8 @@ void AddAdminHandlers(std::vector<Handler>* handlers) {
           Row(ServeDescribeQuorum, Operation::kDescribe, Resource::kCluster),
           Row(Refreshed<DescribeLogDirsRequest, ServeDescribeLogDirs>, Operation::kDescribe,
               Resource::kCluster),
+          Row(Refreshed<AlterReplicaLogDirsRequest, ServeAlterReplicaLogDirs>, Operation::kAlter,
+              Resource::kCluster),
           Row(ServeDescribeAcls, Operation::kDescribe, Resource::kCluster),
           Row(ServeCreateAcls, Operation::kAlter, Resource::kCluster),
           Row(ServeDeleteAcls, Operation::kAlter, Resource::kCluster),

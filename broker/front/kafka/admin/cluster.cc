@@ -1,4 +1,4 @@
-// DescribeCluster, DescribeQuorum and DescribeLogDirs.
+// DescribeCluster, DescribeQuorum, and the APIs of log directories.
 #include <set>
 
 #include "broker/config/config.h"
@@ -137,6 +137,29 @@ void ServeDescribeQuorum(const Call& call, DescribeQuorumRequest request,
   CallRemote(*context.remote_calls, controller, Method::kDescribeQuorum, call.caller,
              v1::DescribeQuorumRequest(), AdminDeadline(call, kAdminTimeoutMsMin),
              std::move(reply));
+}
+
+// A broker has one directory, so a replica is where it's asked to be, or can't get there.
+void ServeAlterReplicaLogDirs(const Call& call, AlterReplicaLogDirsRequest request,
+                              Respond<AlterReplicaLogDirsResponse> respond) {
+  AlterReplicaLogDirsResponse response;
+  for (const AlterReplicaLogDirsRequest::Dir& dir : request.dirs) {
+    const bool is_ours = dir.path == call.context->config->data_directory;
+    for (const AlterReplicaLogDirsRequest::Topic& asked : dir.topics) {
+      const auto topic = FindNamedTopic(call, Operation::kAlter, asked.name);
+      response.results.push_back({asked.name});
+      for (int32_t index : asked.partitions) {
+        const bool is_here =
+            topic.ok() && index >= 0 && index < std::ssize((*topic)->partitions) &&
+            metadata::Holds((*topic)->partitions[static_cast<size_t>(index)].replicas,
+                            call.context->self);
+        const ErrorCode code = is_here ? ErrorCode::kNone : ErrorCode::kReplicaNotAvailable;
+        response.results.back().partitions.push_back(
+            {index, is_ours ? code : ErrorCode::kLogDirNotFound});
+      }
+    }
+  }
+  respond(std::move(response));
 }
 
 void ServeDescribeLogDirs(const Call& call, DescribeLogDirsRequest request,

@@ -9,12 +9,14 @@
 #include "broker/front/kafka/admin/settings.h"
 #include "broker/service/access.h"
 #include "metadata/image/dynamic_config.h"
+#include "metadata/image/group_config.h"
 
 namespace catamaran::broker::kafka {
 namespace {
 
 constexpr int8_t kTopicResource = 2;
 constexpr int8_t kBrokerResource = 4;
+constexpr int8_t kGroupResource = 32;
 
 constexpr int8_t kSetValue = 0;
 constexpr int8_t kDeleteValue = 1;
@@ -26,9 +28,10 @@ constexpr int32_t kAlterConfigsTimeoutMs = 25'000;
 
 using Alteration = IncrementalAlterConfigsRequest::Resource;
 
-// Whose settings a request means: a topic's, else a broker's, else the cluster's.
+// Whose settings a request means: a topic's, else a group's, else a broker's, else the cluster's.
 struct SettingsOwner {
   metadata::TopicRef topic;
+  std::optional<std::string> group;
   BrokerId broker = kNoBroker;
 };
 
@@ -39,8 +42,13 @@ absl::StatusOr<SettingsOwner> FindOwner(const Call& call, Operation operation, i
     CATAMARAN_ASSIGN_OR_RETURN(owner.topic, FindNamedTopic(call, operation, name));
     return owner;
   }
+  if (type == kGroupResource) {
+    CATAMARAN_RETURN_IF_ERROR(metadata::CheckConfiguredGroupId(name));
+    owner.group = name;
+    return owner;
+  }
   if (type != kBrokerResource) {
-    return MakeError(Reason::kNotSupported, "Only topics and brokers have settings.");
+    return MakeError(Reason::kNotSupported, "Only topics, groups and brokers have settings.");
   }
   if (name.empty()) return owner;
   owner.broker = BrokerId(ParseNumber<int32_t>(name).value_or(kNoBroker.value()));
@@ -54,6 +62,7 @@ absl::StatusOr<SettingsOwner> FindOwner(const Call& call, Operation operation, i
 }
 
 std::vector<ListedSetting> ListSettingsOf(const Call& call, const SettingsOwner& owner) {
+  if (owner.group) return ListGroupSettings(*call.context, *owner.group);
   return owner.topic != nullptr ? ListTopicSettings(*call.context, *owner.topic)
                                 : ListBrokerSettings(*call.context, owner.broker);
 }
@@ -111,8 +120,17 @@ absl::StatusOr<std::string> EditList(const Call& call, const SettingsOwner& owne
 
 // Whether AlterConfigs keeps a setting that it doesn't name. The controller writes these into a
 // topic in the place of defaults, and the topic would be less safe or slower without them.
-bool StandsForDefault(const std::string& name, const std::string& value) {
-  return name == metadata::kDurabilityName || (name == "min.insync.replicas" && value == "2");
+bool StandsForDefault(const metadata::MetadataImage& image, const std::string& name,
+                      const std::string& value) {
+  const bool stores_minimum = image.feature_level() < metadata::kFeatureLevelOfComputedMinInSync;
+  return name == metadata::kDurabilityName ||
+         (stores_minimum && name == "min.insync.replicas" && value == "2");
+}
+
+absl::Status CheckSettingName(const SettingsOwner& owner, const std::string& name) {
+  if (owner.topic != nullptr) return metadata::CheckTopicConfigName(name);
+  if (owner.group) return metadata::FindGroupConfigDefinition(name).status();
+  return metadata::CheckDynamicConfigName(owner.broker, name);
 }
 
 // `replaces`: the settings that `asked` doesn't name are removed.
@@ -122,15 +140,16 @@ absl::StatusOr<metadata::Command> PlanAlteration(const Call& call, const Alterat
       const SettingsOwner owner,
       FindOwner(call, Operation::kAlterConfigs, asked.resource_type, asked.resource_name));
   const bool of_topic = owner.topic != nullptr;
+  const metadata::ImageRef image = call.context->metadata->image();
   const metadata::ScopedConfigs before =
-      of_topic ? metadata::ScopedConfigs{owner.topic->configs, owner.topic->version}
-               : call.context->metadata->image()->configs().Of(owner.broker);
-  metadata::UpdateConfigCommand update{.broker = owner.broker};
+      of_topic      ? metadata::ScopedConfigs{owner.topic->configs, owner.topic->version}
+      : owner.group ? image->configs().OfGroup(*owner.group)
+                    : image->configs().Of(owner.broker);
+  metadata::UpdateConfigCommand update{.broker = owner.broker, .group = owner.group};
   std::set<std::string> named;
   for (const IncrementalAlterConfigsRequest::Config& edit : asked.configs) {
     const std::string name = of_topic ? edit.name : OwnBrokerSettingName(edit.name);
-    CATAMARAN_RETURN_IF_ERROR(of_topic ? metadata::CheckTopicConfigName(name)
-                                       : metadata::CheckDynamicConfigName(owner.broker, name));
+    CATAMARAN_RETURN_IF_ERROR(CheckSettingName(owner, name));
     if (!named.insert(name).second) {
       return MakeError(Reason::kInvalidArgument,
                        Cat("The request names setting '", edit.name, "' twice."));
@@ -152,7 +171,8 @@ absl::StatusOr<metadata::Command> PlanAlteration(const Call& call, const Alterat
   if (replaces) {
     update.expected_version = before.version;
     for (const auto& [name, value] : before.values) {
-      if (!named.contains(name) && !StandsForDefault(name, value)) update.remove.push_back(name);
+      if (!named.contains(name) && !StandsForDefault(*image, name, value))
+        update.remove.push_back(name);
     }
   }
   if (!of_topic) return update;

@@ -39,6 +39,8 @@ void ServeDescribeCluster(const Call& call, DescribeClusterRequest request,
                           Respond<DescribeClusterResponse> respond);
 void ServeDescribeQuorum(const Call& call, DescribeQuorumRequest request,
                          Respond<DescribeQuorumResponse> respond);
+void ServeAlterReplicaLogDirs(const Call& call, AlterReplicaLogDirsRequest request,
+                              Respond<AlterReplicaLogDirsResponse> respond);
 void ServeDescribeLogDirs(const Call& call, DescribeLogDirsRequest request,
                           Respond<DescribeLogDirsResponse> respond);
 

@@ -9,7 +9,9 @@
 #include "broker/front/kafka/translate.h"
 #include "metadata/controller/placement.h"
 #include "metadata/image/dynamic_config.h"
+#include "metadata/image/group_config.h"
 #include "metadata/image/kafka_settings.h"
+#include "metadata/image/partition_rules.h"
 #include "metadata/service/metadata_service.h"
 
 namespace catamaran::broker::kafka {
@@ -120,12 +122,25 @@ std::string BuiltInValue(const Context& context, const metadata::MetadataImage& 
   if (definition.name == "cluster.default_replication_factor") {
     return Cat(std::min<size_t>(image.brokers().size(), metadata::kDefaultReplicationFactorMax));
   }
+  if (definition.name == "min.insync.replicas") {
+    return Cat(metadata::DefaultMinInSync(image.brokers().size()));
+  }
   if (definition.name != metadata::kFlushMessagesName) return std::string(definition.default_value);
   ConfigValues of_new_topic;
   metadata::SetFirstDurability(
       metadata::WithClusterDefaults(image.configs(), context.config->topic_defaults),
       &of_new_topic);
   return metadata::FlushMessagesOf(of_new_topic);
+}
+
+std::string DefaultIn(const metadata::TopicState& topic, const ConfigDefinition& definition) {
+  if (definition.name == "min.insync.replicas") {
+    return Cat(metadata::DefaultMinInSync(metadata::FewestReplicas(topic)));
+  }
+  // A tool that writes back what it has read must not change the durability.
+  if (definition.name == metadata::kFlushMessagesName)
+    return metadata::FlushMessagesOf(topic.configs);
+  return std::string(definition.default_value);
 }
 
 // What Kafka's tools read of a broker, and can't change here.
@@ -151,7 +166,8 @@ void AddFixedSettings(const Context& context, const metadata::MetadataImage& ima
   add("offsets.retention.minutes", ConfigType::kInt,
       Cat(config.groups_offsets_retention_ms / 60'000));
   add("process.roles", ConfigType::kList, "broker,controller");
-  add("socket.request.max.bytes", ConfigType::kInt, Cat(config.request_bytes));
+  add("socket.request.max.bytes", ConfigType::kInt,
+      Cat(std::max(config.kafka_request_bytes, config.request_bytes)));
 }
 
 }  // namespace
@@ -168,16 +184,10 @@ std::vector<ListedSetting> ListTopicSettings(const Context& context,
     const bool unlisted =
         std::count(std::begin(kUnlistedSettings), std::end(kUnlistedSettings), definition.name) > 0;
     const std::string of_broker = Cat(metadata::kTopicDefaultPrefix, definition.name);
-    if (definition.name == metadata::kFlushMessagesName) {
-      // A tool that writes back what it has read must not change the durability.
-      if (!setting.value.has_value()) {
-        AddLevel(KafkaNameOf(of_broker), metadata::FlushMessagesOf(topic.configs), kFromDefault,
-                 &setting);
-      }
-    } else if (!unlisted) {
+    if (!unlisted) {
       MaybeAddLevel(image->configs().cluster.values, of_broker, kFromCluster, &setting);
       MaybeAddLevel(file, of_broker, kFromFile, &setting);
-      AddLevel(KafkaNameOf(of_broker), definition.default_value, kFromDefault, &setting);
+      AddLevel(KafkaNameOf(of_broker), DefaultIn(topic, definition), kFromDefault, &setting);
     }
     if (setting.value.has_value()) all.push_back(std::move(setting));
   }
@@ -214,6 +224,18 @@ std::vector<ListedSetting> ListBrokerSettings(const Context& context, BrokerId b
   return all;
 }
 
+std::vector<ListedSetting> ListGroupSettings(const Context& context, const std::string& group) {
+  constexpr int8_t kFromGroup = 8;
+  const ConfigValues values = context.metadata->image()->configs().OfGroup(group).values;
+  std::vector<ListedSetting> all;
+  for (const ConfigDefinition& definition : metadata::GroupConfigDefinitions()) {
+    ListedSetting& setting = all.emplace_back(WithoutValue(definition.name, definition));
+    MaybeAddLevel(values, setting.name, kFromGroup, &setting);
+    AddLevel(setting.name, definition.default_value, kFromDefault, &setting);
+  }
+  return all;
+}
+
 std::string OwnBrokerSettingName(const std::string& kafka_name) {
   for (const auto& [own, kafka] : kBrokerSettingNames) {
     if (kafka == kafka_name) return std::string(own);
@@ -225,6 +247,8 @@ const ConfigDefinition* FindAnyDefinition(std::string_view name) {
   for (const metadata::DynamicSetting& setting : metadata::DynamicSettings()) {
     if (setting.definition.name == name) return &setting.definition;
   }
+  if (name.starts_with("consumer."))
+    return metadata::FindGroupConfigDefinition(name).value_or(nullptr);
   if (name.starts_with(metadata::kTopicDefaultPrefix))
     name.remove_prefix(metadata::kTopicDefaultPrefix.size());
   return metadata::FindTopicConfigDefinition(name);

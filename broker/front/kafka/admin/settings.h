@@ -20,11 +20,12 @@ std::vector<ListedSetting> ListTopicSettings(const Context& context,
                                              const metadata::TopicState& topic);
 // Of the cluster (kNoBroker) and of other brokers, only what was set at run time.
 std::vector<ListedSetting> ListBrokerSettings(const Context& context, BrokerId broker);
+std::vector<ListedSetting> ListGroupSettings(const Context& context, const std::string& group);
 
 // The name in metadata/image/dynamic_config.h of a broker's setting. Unknown names stay as they
 // are.
 std::string OwnBrokerSettingName(const std::string& kafka_name);
-// Of a topic's setting, or a broker's by its own name. Null: there is none.
+// Of a topic's or a group's setting, or a broker's by its own name. Null: there is none.
 const metadata::ConfigDefinition* FindAnyDefinition(std::string_view name);
 // Kafka ignores spaces around a value, a plus sign, and the case of true and false. kInvalidConfig
 // for null.

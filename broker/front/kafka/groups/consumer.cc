@@ -98,6 +98,7 @@ void ServeConsumerGroupHeartbeat(const Call& call, Beat request, Respond<BeatRes
                            .member_epoch = request.member_epoch,
                            .protocol = GroupProtocol::kKafkaConsumer,
                            .client_id = AsLabel(call.client_id)};
+  command.instance_id = request.instance_id.value_or("");
   SetSubscription(request, &command);
   if (request.topic_partitions.has_value()) command.owned = OwnedOf(*request.topic_partitions);
   // A client sends all fields after an error, and then expects its assignment.

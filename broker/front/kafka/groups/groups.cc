@@ -92,6 +92,8 @@ ErrorCode GroupCodeOf(const absl::Status& status) {
         return ErrorCode::kInconsistentGroupProtocol;
       case Refusal::kFencedInstance:
         return ErrorCode::kFencedInstanceId;
+      case Refusal::kInstanceInUse:
+        return ErrorCode::kUnreleasedInstanceId;
       case Refusal::kOtherGeneration:
         return ErrorCode::kIllegalGeneration;
       case Refusal::kRebalancing:

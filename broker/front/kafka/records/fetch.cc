@@ -25,6 +25,8 @@ using Reads = absl::StatusOr<std::vector<PartitionRead>>;
 ReadRequest ToRead(const Call& call, const FetchRequest& request, const Entries& entries) {
   ReadRequest read;
   read.partitions_max = kPartitionsMax;
+  read.needs_records = true;
+  read.follows_redirects = true;
   read.bytes_min = std::max(request.min_bytes, 0);
   read.bytes_max = std::max(request.max_bytes, 1);
   read.wait_max = std::chrono::milliseconds(std::clamp(request.max_wait_ms, 0, kFetchWaitMsMax));

@@ -18,7 +18,7 @@ std::string_view BatchOf(const ProduceRequest::PartitionData& data) {
   return data.records.has_value() ? data.records->parts.front().view() : "";
 }
 
-// Whether the request names a partition or a producer id that this broker doesn't know, or not yet.
+// Whether the request names a partition that this broker doesn't know, or not yet.
 bool IsAheadOfMetadata(const Call& call, const ProduceRequest& request) {
   const metadata::ImageRef image = call.context->metadata->image();
   for (const ProduceRequest::TopicData& topic : request.topic_data) {
@@ -28,9 +28,6 @@ bool IsAheadOfMetadata(const Call& call, const ProduceRequest& request) {
     for (const ProduceRequest::PartitionData& data : topic.partition_data) {
       if (data.index >= std::ssize(known->partitions)) return true;
     }
-    if (topic.partition_data.empty()) continue;
-    const auto header = ParseBatchHeader(BatchOf(topic.partition_data.front()));
-    if (header.ok() && header->producer_id >= image->next_producer_id()) return true;
   }
   return false;
 }
@@ -121,8 +118,11 @@ class Producing : public std::enable_shared_from_this<Producing> {
         sent.result->base_offset = outcome.appended.base_offset.value();
         sent.result->log_append_time_ms = outcome.appended.append_time.value();
         sent.result->log_start_offset = outcome.log_start.value();
-      } else if (const int64_t record = NumberIn(status, "record_index"); record >= 0) {
-        sent.result->record_errors.push_back({static_cast<int32_t>(record), MessageOf(status)});
+      }
+      for (int32_t record : InvalidRecordsOf(status))
+        sent.result->record_errors.push_back({record});
+      if (!sent.result->record_errors.empty()) {
+        sent.result->record_errors.front().batch_index_error_message = MessageOf(status);
       }
       if (sent.alone.has_value()) {
         call_.conversation->first_batches.OnOutcome(sent.partition, *sent.alone, status.ok());
@@ -149,7 +149,7 @@ class Producing : public std::enable_shared_from_this<Producing> {
   bool wants_answer_ = true;
   AppendRequest append_{.batches_max = kPartitionsMax,
                         .checked_here_bytes_max = kCheckedOnShardBytesMax,
-                        .corrects_max_timestamps = true};
+                        .dialect = Dialect::kKafka};
   std::vector<Sent> sent_;  // one for each batch of append_
   ProduceResponse response_;
 };

@@ -24,6 +24,8 @@ absl::StatusOr<TopicId> IdOfTopic(const Call& call, std::string_view name) {
 }
 
 ErrorCode CodeForReader(const absl::Status& status) {
+  // No replica has the records. Clients would retry a storage error without a word.
+  if (!status.ok() && ReasonOf(status) == Reason::kCorruptLog) return ErrorCode::kCorruptMessage;
   const ErrorCode code = CodeOf(status);
   const bool is_busy = code == ErrorCode::kRequestTimedOut || code == ErrorCode::kPolicyViolation;
   return is_busy ? ErrorCode::kNotLeaderOrFollower : code;

@@ -46,6 +46,7 @@ enum class ErrorCode : int16_t {
   kTransactionalIdAuthorizationFailed = 53,
   kSecurityDisabled = 54,
   kKafkaStorageError = 56,
+  kLogDirNotFound = 57,
   kUnknownProducerId = 59,
   kReassignmentInProgress = 60,
   kNonEmptyGroup = 68,

@@ -254,6 +254,14 @@ const (
 	HealthFindingKind_HEALTH_FINDING_KIND_DATA_OUTDATED HealthFindingKind = 21
 	// Running brokers without a listener for Kafka clients, while others have one.
 	HealthFindingKind_HEALTH_FINDING_KIND_KAFKA_LISTENER_MISSING HealthFindingKind = 22
+	// Partitions with records that can't be read, because they are damaged on every replica.
+	HealthFindingKind_HEALTH_FINDING_KIND_RECORDS_UNREADABLE HealthFindingKind = 23
+	// Brokers that have set aside committed records or metadata that the cluster lacks. It lasts
+	// until an operator confirms the loss.
+	HealthFindingKind_HEALTH_FINDING_KIND_COMMITTED_DATA_MISSING HealthFindingKind = 24
+	// Running brokers whose advertised address doesn't lead clients to them: it's also another
+	// broker's, or it's a loopback address while those of others aren't.
+	HealthFindingKind_HEALTH_FINDING_KIND_ADDRESS_UNREACHABLE HealthFindingKind = 25
 )
 
 // Enum value maps for HealthFindingKind.
@@ -282,6 +290,9 @@ var (
 		20: "HEALTH_FINDING_KIND_DISK_SLOW",
 		21: "HEALTH_FINDING_KIND_DATA_OUTDATED",
 		22: "HEALTH_FINDING_KIND_KAFKA_LISTENER_MISSING",
+		23: "HEALTH_FINDING_KIND_RECORDS_UNREADABLE",
+		24: "HEALTH_FINDING_KIND_COMMITTED_DATA_MISSING",
+		25: "HEALTH_FINDING_KIND_ADDRESS_UNREACHABLE",
 	}
 	HealthFindingKind_value = map[string]int32{
 		"HEALTH_FINDING_KIND_UNSPECIFIED":                 0,
@@ -307,6 +318,9 @@ var (
 		"HEALTH_FINDING_KIND_DISK_SLOW":                   20,
 		"HEALTH_FINDING_KIND_DATA_OUTDATED":               21,
 		"HEALTH_FINDING_KIND_KAFKA_LISTENER_MISSING":      22,
+		"HEALTH_FINDING_KIND_RECORDS_UNREADABLE":          23,
+		"HEALTH_FINDING_KIND_COMMITTED_DATA_MISSING":      24,
+		"HEALTH_FINDING_KIND_ADDRESS_UNREACHABLE":         25,
 	}
 )
 
@@ -603,7 +617,7 @@ func (x *Broker) GetDecommissioning() bool {
 // An address of a broker that isn't for clients.
 type BrokerListener struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Its purpose: "peer" (other brokers) or "http" (metrics and probes).
+	// Its purpose: "peer" (other brokers), "http" (metrics and probes) or "kafka" (Kafka's clients).
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// "host:port".
 	Address       string `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
@@ -2491,7 +2505,7 @@ const file_catamaran_v1_cluster_service_proto_rawDesc = "" +
 	"\x1bHEALTH_SEVERITY_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14HEALTH_SEVERITY_INFO\x10\x01\x12\x1b\n" +
 	"\x17HEALTH_SEVERITY_WARNING\x10\x02\x12\x1c\n" +
-	"\x18HEALTH_SEVERITY_CRITICAL\x10\x03*\xe0\a\n" +
+	"\x18HEALTH_SEVERITY_CRITICAL\x10\x03*\xe9\b\n" +
 	"\x11HealthFindingKind\x12#\n" +
 	"\x1fHEALTH_FINDING_KIND_UNSPECIFIED\x10\x00\x12%\n" +
 	"!HEALTH_FINDING_KIND_NO_CONTROLLER\x10\x01\x12(\n" +
@@ -2516,7 +2530,10 @@ const file_catamaran_v1_cluster_service_proto_rawDesc = "" +
 	"#HEALTH_FINDING_KIND_FILES_EXHAUSTED\x10\x13\x12!\n" +
 	"\x1dHEALTH_FINDING_KIND_DISK_SLOW\x10\x14\x12%\n" +
 	"!HEALTH_FINDING_KIND_DATA_OUTDATED\x10\x15\x12.\n" +
-	"*HEALTH_FINDING_KIND_KAFKA_LISTENER_MISSING\x10\x16*\xa3\x01\n" +
+	"*HEALTH_FINDING_KIND_KAFKA_LISTENER_MISSING\x10\x16\x12*\n" +
+	"&HEALTH_FINDING_KIND_RECORDS_UNREADABLE\x10\x17\x12.\n" +
+	"*HEALTH_FINDING_KIND_COMMITTED_DATA_MISSING\x10\x18\x12+\n" +
+	"'HEALTH_FINDING_KIND_ADDRESS_UNREACHABLE\x10\x19*\xa3\x01\n" +
 	"\n" +
 	"ClockState\x12\x1b\n" +
 	"\x17CLOCK_STATE_UNSPECIFIED\x10\x00\x12\x18\n" +

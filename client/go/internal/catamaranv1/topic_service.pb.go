@@ -39,6 +39,8 @@ const (
 	ConfigOrigin_CONFIG_ORIGIN_TOPIC ConfigOrigin = 4
 	// Set on the broker at run time (ConfigService).
 	ConfigOrigin_CONFIG_ORIGIN_BROKER_OVERRIDE ConfigOrigin = 5
+	// Set on the consumer group (ConfigService).
+	ConfigOrigin_CONFIG_ORIGIN_GROUP ConfigOrigin = 6
 )
 
 // Enum value maps for ConfigOrigin.
@@ -50,6 +52,7 @@ var (
 		3: "CONFIG_ORIGIN_BROKER",
 		4: "CONFIG_ORIGIN_TOPIC",
 		5: "CONFIG_ORIGIN_BROKER_OVERRIDE",
+		6: "CONFIG_ORIGIN_GROUP",
 	}
 	ConfigOrigin_value = map[string]int32{
 		"CONFIG_ORIGIN_UNSPECIFIED":     0,
@@ -58,6 +61,7 @@ var (
 		"CONFIG_ORIGIN_BROKER":          3,
 		"CONFIG_ORIGIN_TOPIC":           4,
 		"CONFIG_ORIGIN_BROKER_OVERRIDE": 5,
+		"CONFIG_ORIGIN_GROUP":           6,
 	}
 )
 
@@ -92,7 +96,8 @@ func (ConfigOrigin) EnumDescriptor() ([]byte, []int) {
 type Topic struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// 1 to 249 letters, digits, '.', '_' and '-'. It can't be "." or "..", and can't start with '-'.
-	// Names that start with "__" are for internal topics.
+	// "__consumer_offsets", "__transaction_state" and names that start with "__catamaran" are for
+	// internal topics.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// 16 bytes. It is never reused.
 	TopicId []byte `protobuf:"bytes,2,opt,name=topic_id,json=topicId,proto3" json:"topic_id,omitempty"`
@@ -291,7 +296,10 @@ type ConfigEntry struct {
 	// Its effective value.
 	Value string `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
 	// Where the value comes from.
-	Origin        ConfigOrigin `protobuf:"varint,3,opt,name=origin,proto3,enum=catamaran.v1.ConfigOrigin" json:"origin,omitempty"`
+	Origin ConfigOrigin `protobuf:"varint,3,opt,name=origin,proto3,enum=catamaran.v1.ConfigOrigin" json:"origin,omitempty"`
+	// For a person: why the value has no effect, or which one counts instead. Empty if it counts as
+	// it is.
+	Note          string `protobuf:"bytes,4,opt,name=note,proto3" json:"note,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -345,6 +353,13 @@ func (x *ConfigEntry) GetOrigin() ConfigOrigin {
 		return x.Origin
 	}
 	return ConfigOrigin_CONFIG_ORIGIN_UNSPECIFIED
+}
+
+func (x *ConfigEntry) GetNote() string {
+	if x != nil {
+		return x.Note
+	}
+	return ""
 }
 
 // The topic to create.
@@ -1281,11 +1296,12 @@ const file_catamaran_v1_topic_service_proto_rawDesc = "" +
 	"\breplicas\x18\x04 \x03(\x05R\breplicas\x12(\n" +
 	"\x10in_sync_replicas\x18\x05 \x03(\x05R\x0einSyncReplicas\x128\n" +
 	"\x18eligible_leader_replicas\x18\x06 \x03(\x05R\x16eligibleLeaderReplicas\x12'\n" +
-	"\x0ftarget_replicas\x18\a \x03(\x05R\x0etargetReplicas\"k\n" +
+	"\x0ftarget_replicas\x18\a \x03(\x05R\x0etargetReplicas\"\x7f\n" +
 	"\vConfigEntry\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\x122\n" +
-	"\x06origin\x18\x03 \x01(\x0e2\x1a.catamaran.v1.ConfigOriginR\x06origin\"\x8c\x03\n" +
+	"\x06origin\x18\x03 \x01(\x0e2\x1a.catamaran.v1.ConfigOriginR\x06origin\x12\x12\n" +
+	"\x04note\x18\x04 \x01(\tR\x04note\"\x8c\x03\n" +
 	"\x12CreateTopicRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12'\n" +
 	"\x0fpartition_count\x18\x02 \x01(\x05R\x0epartitionCount\x12-\n" +
@@ -1352,14 +1368,15 @@ const file_catamaran_v1_topic_service_proto_rawDesc = "" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12#\n" +
 	"\rbefore_offset\x18\x03 \x01(\x03R\fbeforeOffset\"A\n" +
 	"\x15DeleteRecordsResponse\x12(\n" +
-	"\x10log_start_offset\x18\x01 \x01(\x03R\x0elogStartOffset*\xb9\x01\n" +
+	"\x10log_start_offset\x18\x01 \x01(\x03R\x0elogStartOffset*\xd2\x01\n" +
 	"\fConfigOrigin\x12\x1d\n" +
 	"\x19CONFIG_ORIGIN_UNSPECIFIED\x10\x00\x12\x19\n" +
 	"\x15CONFIG_ORIGIN_DEFAULT\x10\x01\x12\x19\n" +
 	"\x15CONFIG_ORIGIN_CLUSTER\x10\x02\x12\x18\n" +
 	"\x14CONFIG_ORIGIN_BROKER\x10\x03\x12\x17\n" +
 	"\x13CONFIG_ORIGIN_TOPIC\x10\x04\x12!\n" +
-	"\x1dCONFIG_ORIGIN_BROKER_OVERRIDE\x10\x052\xf5\x04\n" +
+	"\x1dCONFIG_ORIGIN_BROKER_OVERRIDE\x10\x05\x12\x17\n" +
+	"\x13CONFIG_ORIGIN_GROUP\x10\x062\xf5\x04\n" +
 	"\fTopicService\x12R\n" +
 	"\vCreateTopic\x12 .catamaran.v1.CreateTopicRequest\x1a!.catamaran.v1.CreateTopicResponse\x12I\n" +
 	"\bGetTopic\x12\x1d.catamaran.v1.GetTopicRequest\x1a\x1e.catamaran.v1.GetTopicResponse\x12O\n" +

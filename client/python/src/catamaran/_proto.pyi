@@ -887,6 +887,7 @@ CONFIG_ORIGIN_CLUSTER: int
 CONFIG_ORIGIN_BROKER: int
 CONFIG_ORIGIN_TOPIC: int
 CONFIG_ORIGIN_BROKER_OVERRIDE: int
+CONFIG_ORIGIN_GROUP: int
 
 class Topic(Message):
     name: str
@@ -936,12 +937,14 @@ class ConfigEntry(Message):
     name: str
     value: str
     origin: int
+    note: str
     def __init__(
         self,
         *,
         name: str | None = ...,
         value: str | None = ...,
         origin: int | None = ...,
+        note: str | None = ...,
     ) -> None: ...
 
 class CreateTopicRequest(Message):
@@ -1158,6 +1161,9 @@ HEALTH_FINDING_KIND_FILES_EXHAUSTED: int
 HEALTH_FINDING_KIND_DISK_SLOW: int
 HEALTH_FINDING_KIND_DATA_OUTDATED: int
 HEALTH_FINDING_KIND_KAFKA_LISTENER_MISSING: int
+HEALTH_FINDING_KIND_RECORDS_UNREADABLE: int
+HEALTH_FINDING_KIND_COMMITTED_DATA_MISSING: int
+HEALTH_FINDING_KIND_ADDRESS_UNREACHABLE: int
 CLOCK_STATE_UNSPECIFIED: int
 CLOCK_STATE_SETTLING: int
 CLOCK_STATE_CONTRADICTED: int

@@ -95,6 +95,7 @@ class FuzzSeeds : public std::map<std::string, std::string> {
     Add(DescribeClusterRequest{});
     Add(DescribeQuorumRequest{{{"__cluster_metadata", {{0}}}}});
     Add(DescribeLogDirsRequest{});
+    Add(AlterReplicaLogDirsRequest{{{"/data", {{"t", {0}}}}}});
     Add(DescribeAclsRequest{2, "t"});
     Add(CreateAclsRequest{{{2, "t"}}});
     Add(DeleteAclsRequest{{{2, "t"}}});

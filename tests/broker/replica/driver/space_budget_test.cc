@@ -65,5 +65,17 @@ TEST(SpaceForecast, GoesByTheLastHour) {
   EXPECT_EQ(forecast.FullIn(), minutes(0));
 }
 
+TEST(SpaceBudget, ItIsFullUntilTheLargestRejectedBatchFits) {
+  for (const uint64_t reserve : {uint64_t{0}, uint64_t{100}}) {
+    SpaceBudget budget(reserve);
+    budget.Refill({.free_bytes = 600, .total_bytes = 2'000});
+    if (budget.Take(1'000)) budget.NoteRejected(1'000);  // by the disk itself
+    budget.Refill({.free_bytes = 900, .total_bytes = 2'000});
+    EXPECT_TRUE(budget.full());
+    budget.Refill({.free_bytes = 1'100, .total_bytes = 2'000});
+    EXPECT_FALSE(budget.full());
+  }
+}
+
 }  // namespace
 }  // namespace catamaran::broker

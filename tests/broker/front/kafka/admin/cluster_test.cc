@@ -58,5 +58,13 @@ TEST_F(KafkaAdminTest, DeleteAclsRefusesEachEntry) {
             Codes({kSecurityDisabled, kSecurityDisabled}));
 }
 
+TEST_F(KafkaAdminTest, AlterReplicaLogDirsAcceptsTheOneDirectory) {
+  const std::string ours = Ask(DescribeLogDirsRequest{}).results.at(0).log_dir;
+  const auto results =
+      Ask(AlterReplicaLogDirsRequest{{{ours, {{"t", {0, 7}}}}, {"/other", {{"t", {0}}}}}}).results;
+  EXPECT_EQ(CodesOf(results.at(0).partitions), Codes({kNone, kReplicaNotAvailable}));
+  EXPECT_EQ(CodesOf(results.at(1).partitions), Codes({kLogDirNotFound}));
+}
+
 }  // namespace
 }  // namespace catamaran::broker::kafka

@@ -75,5 +75,20 @@ TEST_F(KafkaAdminTest, IncrementalAlterConfigsTakesKafkasNamesForTheCluster) {
   EXPECT_EQ(Topic("u").partitions.size(), 4u);
 }
 
+TEST_F(KafkaAdminTest, IncrementalAlterConfigsTakesWhatKafkaTakes) {
+  const auto code = [&](int8_t type, const std::string& name, const std::string& value) {
+    const IncrementalAlterConfigsRequest request{{{type, "t", {{name, kSet, value}}}}};
+    return Ask(request).responses.at(0).error_code;
+  };
+  EXPECT_EQ(code(kOfTopic, "leader.replication.throttled.replicas", std::string(30'000, '1')),
+            kNone);
+  constexpr int8_t kOfGroup = 32, kFromGroup = 8;
+  EXPECT_EQ(Setting("consumer.session.timeout.ms", "t", kOfGroup).value, "45000");
+  EXPECT_EQ(code(kOfGroup, "consumer.session.timeout.ms", "50000"), kNone);
+  EXPECT_EQ(Setting("consumer.session.timeout.ms", "t", kOfGroup).config_source, kFromGroup);
+  EXPECT_EQ(code(kOfGroup, "consumer.heartbeat.interval.ms", "20000"), kInvalidConfig);
+  EXPECT_EQ(code(kOfGroup, "retention.ms", "1"), kInvalidConfig);
+}
+
 }  // namespace
 }  // namespace catamaran::broker::kafka

@@ -1,5 +1,6 @@
 // ConsumerGroupHeartbeat.
 #include "tests/broker/front/kafka/groups/groups_fixture.h"
+#include "tests/broker/sim_broker.h"
 
 namespace catamaran::broker::kafka {
 namespace {
@@ -58,6 +59,53 @@ TEST_F(KafkaGroupsTest, ConsumerGroupHeartbeatRefusesInvalidMembers) {
   EXPECT_EQ(Report("b", epoch, {}).error_code, kUnknownMemberId);
   EXPECT_EQ(Report("a", epoch + 1, {}).error_code, kFencedMemberEpoch);
   EXPECT_EQ(Ask(Joining(), 3).error_code, kInconsistentGroupProtocol);
+}
+
+TEST_F(KafkaGroupsTest, ConsumerGroupHeartbeatKeepsAnInstanceIdWithItsLiveMember) {
+  const auto join = [&](const std::string& member) {
+    ConsumerGroupHeartbeatRequest request = Subscribing(member);
+    request.instance_id = "i";
+    return Ask(request);
+  };
+  const int32_t epoch = join("a").member_epoch;
+  EXPECT_EQ(join("b").error_code, kUnreleasedInstanceId);
+  EXPECT_EQ(Ask(ConsumerGroupHeartbeatRequest{"g", "b", epoch, "i"}).error_code, kFencedInstanceId);
+  EXPECT_EQ(Report("a", epoch, {0, 1}).error_code, kNone);
+  EXPECT_EQ(Ask(ConsumerGroupHeartbeatRequest{"g", "a", -2, "i"}).error_code, kNone);
+  EXPECT_EQ(AssignedBy(join("b")), (Numbers{0, 1}));
+}
+
+TEST_F(KafkaGroupsTest, ConsumerGroupHeartbeatFollowsTheSettingsOfItsGroup) {
+  const int32_t epoch = Ask(Subscribing("a")).member_epoch;
+  const metadata::UpdateConfigCommand command{
+      .set = {{"consumer.session.timeout.ms", "6050"}, {"consumer.heartbeat.interval.ms", "700"}},
+      .group = "g"};
+  ASSERT_TRUE(broker().Submit(command).ok());
+  RunFor(std::chrono::seconds(1));
+  EXPECT_EQ(Report("a", epoch, {0, 1}).heartbeat_interval_ms, 700);
+  RunFor(std::chrono::seconds(6));
+  const DeleteGroupsRequest deletion{{"g"}};
+  EXPECT_EQ(Ask(deletion).results.at(0).error_code, kNonEmptyGroup);
+  RunFor(std::chrono::milliseconds(51));
+  EXPECT_EQ(Ask(deletion).results.at(0).error_code, kNone) << "without waiting for a tick";
+}
+
+TEST_F(KafkaGroupsTest, ConsumerGroupHeartbeatMatchesInternalTopics) {
+  ConsumerGroupHeartbeatRequest request = Subscribing("a");
+  request.subscribed_topic_names.reset();
+  request.subscribed_topic_regex = "__.*";
+  EXPECT_FALSE(AssignedBy(Ask(request)).empty());
+}
+
+TEST_F(KafkaGroupsTest, AGroupWithoutMembersAndOffsetsGoesWithinMinutes) {
+  Ask(Subscribing("a"));
+  Report("a", -1, {});
+  ASSERT_EQ(Commit(0, "", -1, "has-offsets"), kNone);
+  EXPECT_EQ(Ask(ListGroupsRequest{}).groups.size(), 2u);
+  RunFor(std::chrono::minutes(5));
+  const auto left = Ask(ListGroupsRequest{}).groups;
+  ASSERT_EQ(left.size(), 1u);
+  EXPECT_EQ(left[0].group_id, "has-offsets");
 }
 
 }  // namespace

@@ -3,8 +3,10 @@
 #include <gtest/gtest.h>
 
 #include "base/batch/filter.h"
+#include "broker/replica/driver/replica_shard.h"
 #include "tests/broker/front/kafka/kafka_fixture.h"
 #include "tests/broker/front/kafka/sim_connection.h"
+#include "tests/storage/log_harness.h"
 
 namespace catamaran::broker::kafka {
 namespace {
@@ -15,6 +17,13 @@ using ::testing::HasSubstr;
 std::string Batch(const std::vector<int64_t>& times, const BatchBuilderOptions& options = {}) {
   BatchBuilder builder(options);
   for (int64_t time : times) builder.Add(TimestampMs(time), "k", "v");
+  return *builder.Build();
+}
+
+std::string KeyedBatch(const std::vector<std::optional<std::string>>& keys,
+                       size_t value_bytes = 1) {
+  BatchBuilder builder({});
+  for (const auto& key : keys) builder.Add(TimestampMs(1), key, std::string(value_bytes, 'v'));
   return *builder.Build();
 }
 
@@ -33,6 +42,25 @@ class KafkaRecordsTest : public KafkaTest {
   }
   FetchResponse::Partition Fetch(const FetchRequest::Partition& asked) {
     return Ask(FetchRequest{.topics = {{"", topic_id_, {asked}}}}).responses.at(0).partitions.at(0);
+  }
+  void Configure(metadata::ConfigValues values) {
+    ASSERT_TRUE(broker().Submit(metadata::UpdateTopicConfigCommand{"t", std::move(values)}).ok());
+    RunFor(seconds(1));
+  }
+  // The offsets of the records that a fetch of one byte gets. -1: a batch without any.
+  std::vector<int64_t> FetchOffsets(int64_t from) {
+    const Buffer bytes =
+        JoinParts(Fetch({.fetch_offset = from, .partition_max_bytes = 1}).records->parts);
+    std::vector<int64_t> offsets;
+    for (std::string_view rest = bytes.view(); !rest.empty();) {
+      const size_t size = ParseBatchHeader(rest)->size_bytes();
+      const BatchRecords batch = *BatchRecords::Open(rest.substr(0, size), 1 << 20);
+      if (batch.header().record_count == 0) offsets.push_back(-1);
+      const std::vector<Record> records = *batch.ReadAll();
+      for (const Record& record : records) offsets.push_back(record.offset.value());
+      rest.remove_prefix(size);
+    }
+    return offsets;
   }
   int32_t Epoch() {
     return broker().metadata().image()->FindTopic("t")->partitions[0].leader_epoch.value();
@@ -81,7 +109,7 @@ TEST_F(KafkaRecordsTest, NorOneThatCameBeforeItsTopic) {
 TEST_F(KafkaRecordsTest, AFetchWithoutMemoryGetsItsRecordsLater) {
   Connect(/*inflight_bytes_max=*/100'000);
   Produce(Batch(std::vector<int64_t>(5'000, 1)));
-  StreamCredit other = client_->admission->Account("other", 90'000);
+  StreamCredit other = client_->admission->Account("other", 90'000, Work::kReading);
   EXPECT_EQ(Fetch({}).records->parts.at(0).size(), 0u);
   other = nullptr;
   EXPECT_GT(Fetch({}).records->parts.at(0).size(), 40'000u);
@@ -175,6 +203,8 @@ TEST_F(KafkaRecordsTest, AWaitingFetchEndsWithItsConnection) {
 TEST_F(KafkaRecordsTest, ARequestWaitsWhileOtherFrontsUseAllMemory) {
   Connect(/*inflight_bytes_max=*/1'000);
   StreamCredit other = client_->admission->Account("other", 1'000);
+  EXPECT_EQ(OffsetAt(-1), 0) << "only writes wait";
+  EXPECT_EQ(Fetch({}).error_code, kNone);
   Send(Producing(Batch({1})));
   EXPECT_FALSE(client_->Receive(seconds(5)).has_value());
   other = nullptr;
@@ -187,7 +217,7 @@ TEST_F(KafkaRecordsTest, SilenceEndsAConnectionSoonerInTheMiddleOfARequest) {
   client_->Receive(seconds(30));
   EXPECT_TRUE(client_->closed());
   Connect();
-  client_->session->OnPart(10);
+  client_->session->OnPart("0123456789");
   client_->Receive(seconds(45));
   EXPECT_THAT(client_->warning, HasSubstr("in the middle of a request"));
 }
@@ -235,6 +265,111 @@ TEST_F(KafkaRecordsTest, InitProducerIdNeverGivesAnIdTwice) {
   EXPECT_GT(Ask(InitProducerIdRequest{}).producer_id, second);
   EXPECT_EQ(Ask(InitProducerIdRequest{.transactional_id = "x"}).error_code,
             ErrorCode::kTransactionalIdAuthorizationFailed);
+}
+
+TEST_F(KafkaRecordsTest, AFetchOfACompactedLogHasTheNextRecordAndNoEmptyBatch) {
+  Configure({{"cleanup.policy", "compact"},
+             {"segment.bytes", "65536"},
+             {"segment.ms", "5000"},
+             {"min.cleanable.dirty.ratio", "0"}});
+  Produce(KeyedBatch({"stays", "again", "again"}));
+  for (int i = 0; i < 20; ++i) Produce(KeyedBatch({"again"}, 20'000));
+  RunFor(seconds(60));
+  EXPECT_EQ(FetchOffsets(0), (std::vector<int64_t>{0}));
+  EXPECT_EQ(FetchOffsets(1), (std::vector<int64_t>{0, 22})) << "the end of its batch is gone";
+  for (int64_t from = 3; from <= 22; ++from)
+    EXPECT_EQ(FetchOffsets(from), (std::vector<int64_t>{22}));
+}
+
+TEST_F(KafkaRecordsTest, AProducerOfAnotherClusterIsStoredAndTakenForNoOther) {
+  const auto of = [](int64_t id, int32_t sequence) {
+    return Batch({1}, {Codec::kNone, {}, ProducerId(id), ProducerEpoch(0), Sequence(sequence)});
+  };
+  EXPECT_EQ(Produce(of(0, 0)).base_offset, 0);
+  EXPECT_EQ(Produce(of(INT64_MAX, 77)).base_offset, 1);
+  EXPECT_EQ(Produce(of(INT64_MAX, 77)).base_offset, 1) << "a retry";
+  const int64_t ours = Ask(InitProducerIdRequest{}).producer_id;
+  EXPECT_GT(ours, int64_t{1} << 49);
+  EXPECT_LT(ours, int64_t{1} << 53);
+  EXPECT_EQ(Produce(of(ours, 0)).base_offset, 2);
+  BatchBuilderOptions transactional{Codec::kNone, {}, ProducerId(5), ProducerEpoch(0), Sequence(0)};
+  transactional.transactional = true;
+  EXPECT_NE(Produce(Batch({1}, transactional)).error_code, kNone);
+}
+
+TEST_F(KafkaRecordsTest, ProduceNamesEveryInvalidRecord) {
+  Configure({{"cleanup.policy", "compact"}});
+  const auto result = Produce(KeyedBatch({"a", std::nullopt, "b", std::nullopt}));
+  EXPECT_EQ(result.error_code, kInvalidRecord);
+  ASSERT_EQ(result.record_errors.size(), 2u);
+  EXPECT_EQ(result.record_errors[0].batch_index, 1);
+  EXPECT_EQ(result.record_errors[1].batch_index, 3);
+}
+
+TEST_F(KafkaRecordsTest, BatchesAreStoredInTheCodecOfTheirTopic) {
+  int64_t offset = 0;
+  for (const std::string type : {"zstd", "gzip", "lz4", "snappy", "uncompressed"}) {
+    Configure({{"compression.type", type}});
+    Produce(Batch({1}));
+    Produce(Batch({1}, {Codec::kGzip}));
+    ASSERT_TRUE(broker().Produce("t", "by gRPC").ok());
+    for (const int64_t end = offset + 3; offset < end; ++offset) {
+      const Buffer batch = JoinParts(Fetch({.fetch_offset = offset}).records->parts);
+      EXPECT_EQ(ParseBatchHeader(batch.view())->codec(),
+                CodecFromName(type).value_or(Codec::kNone));
+      EXPECT_EQ(FetchOffsets(offset), std::vector{offset});
+    }
+  }
+  Configure({{"max.message.bytes", "500"}});
+  EXPECT_EQ(Produce(Batch(std::vector<int64_t>(80, 1), {Codec::kGzip})).error_code,
+            kMessageTooLarge);
+}
+
+TEST_F(KafkaRecordsTest, ADamagedRecordIsAnErrorThatConsumersShow) {
+  Produce(KeyedBatch({"a"}, 100));
+  Produce(KeyedBatch({"b"}));
+  ASSERT_TRUE(broker().disk.FlipBit("t-0/00000000000000000000.log", 100, 0));
+  storage::DropCaches();
+  EXPECT_EQ(Fetch({}).error_code, kCorruptMessage);
+  RunFor(seconds(1));
+  const auto known = broker().node().replicas().losses()->view().unreadable;
+  ASSERT_EQ(known.size(), 1u);
+  EXPECT_EQ(known.begin()->second.range, (storage::DamagedRange{Offset(0), Offset(1)}));
+  EXPECT_EQ(FetchOffsets(1), (std::vector<int64_t>{1}));
+}
+
+TEST_F(KafkaRecordsTest, FlushSettingsBoundWhatAnAsyncTopicHasNotSynced) {
+  const auto synced_end = [&] {
+    Offset end(-1);
+    for (const auto& shard : broker().node().replicas().shards()) {
+      shard->ForEachReplica([&](const ReplicaCore& core) {
+        if (core.identity().directory == "t-0") end = core.log()->synced_end();
+      });
+    }
+    return end.value();
+  };
+  Configure({{"durability", "async"}, {"flush.messages", "3"}});
+  Produce(Batch({1, 1}));
+  RunFor(seconds(10));
+  EXPECT_EQ(synced_end(), 0);
+  Produce(Batch({1}));
+  EXPECT_EQ(synced_end(), 3) << "before the answer";
+  Configure({{"flush.ms", "500"}});
+  Produce(Batch({1}));
+  EXPECT_EQ(synced_end(), 3);
+  RunFor(seconds(1));
+  EXPECT_EQ(synced_end(), 4);
+}
+
+TEST_F(KafkaRecordsTest, AFetchThatIsSentToANearerReplicaIsAnsweredAtOnce) {
+  AddBroker();
+  metadata::CreateTopicCommand create{.name = "near", .assignments = {{BrokerId(0), BrokerId(1)}}};
+  ASSERT_TRUE(broker().Submit(create).ok());
+  const MonotonicTime before = broker().node_host.clock().Now();
+  const FetchRequest request{
+      .max_wait_ms = 2'000, .min_bytes = 1, .topics = {{"near", {}, {{}}}}, .rack_id = "r"};
+  EXPECT_EQ(Ask(request, 11).responses.at(0).partitions.at(0).preferred_read_replica, 1);
+  EXPECT_LT(broker().node_host.clock().Now() - before, seconds(1));
 }
 
 }  // namespace

@@ -1,0 +1,110 @@
+#include "broker/front/api/loss_findings.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "base/text.h"
+#include "broker/replica/driver/topic_catalog.h"
+
+namespace catamaran::broker {
+namespace {
+
+constexpr size_t kLossesNamedMax = 10;
+
+std::string Enumerated(const std::vector<std::string>& items) {
+  std::string text;
+  for (size_t i = 0; i < std::min(items.size(), kLossesNamedMax); ++i) {
+    text += Cat(i == 0 ? "" : "; ", items[i]);
+  }
+  if (items.size() > kLossesNamedMax)
+    text += Cat("; and ", items.size() - kLossesNamedMax, " more");
+  return text;
+}
+
+std::string OffsetsOf(std::string_view partition, Offset from, Offset to) {
+  if (to - from == 1) return Cat(partition, ", offset ", from.value());
+  return Cat(partition, ", offsets ", from.value(), " to ", to.value() - 1);
+}
+
+std::string WayPast(const metadata::TopicState& topic, PartitionIndex partition, Offset next) {
+  const std::string where = Cat(topic.name, " --partition ", partition.value());
+  return Cat(
+      "To let a group continue after these records, stop it and run 'catamaran group reset-offsets "
+      "GROUP --topic ",
+      where, " --to-offset ", next.value(),
+      "'. This finding lasts until they are repaired or deleted: 'catamaran topic delete-records ",
+      where, " --before ", next.value(),
+      "' deletes them and all earlier ones. Check whether the disk is failing.");
+}
+
+void AddUnreadable(const Losses::View& losses, const metadata::MetadataImage& image, BrokerId self,
+                   StorageTrouble* trouble) {
+  v1::HealthFinding finding;
+  std::vector<std::string> items;
+  for (const auto& [id, unreadable] : losses.unreadable) {
+    const metadata::TopicRef topic = image.FindTopic(id.topic);
+    if (topic == nullptr) continue;
+    const std::string name = PartitionName(topic->name, id.partition);
+    const auto& range = unreadable.range;
+    items.push_back(range ? OffsetsOf(name, range->from, range->to)
+                          : Cat(name, " (", Shown(FromAbsl(unreadable.cause.message())), ")"));
+    if (range && finding.action().empty())
+      finding.set_action(WayPast(*topic, id.partition, range->to));
+  }
+  if (items.empty()) return;
+  if (finding.action().empty()) {
+    finding.set_action(
+        "No other replica can take over. Fix the disk or restore the partition's directory, and "
+        "restart the broker. Otherwise delete the topic.");
+  }
+  finding.set_message(Cat("Damaged on broker ", self.value(), ": ", Enumerated(items), "."));
+  finding.set_count(std::ssize(items));
+  trouble->losses[v1::HEALTH_FINDING_KIND_RECORDS_UNREADABLE][self] = finding;
+}
+
+void AddMissing(const Losses::View& losses, const metadata::MetadataImage& image, BrokerId self,
+                StorageTrouble* trouble) {
+  if (!losses.has_metadata_aside && losses.aside.empty()) return;
+  std::vector<std::pair<bool, std::string>> missing;  // users' topics first
+  for (const auto& [id, kept] : losses.aside) {
+    const storage::AsideLog& log = kept.log;
+    const metadata::TopicRef topic = image.FindTopic(id.topic);
+    const Offset from = kept.missing_from.value_or(log.start);
+    if (log.damage.ok() && from >= log.end) continue;
+    std::string text = log.damage.ok() ? OffsetsOf(log.name, from, log.end) : log.name;
+    if (topic == nullptr) {
+      text += " (the cluster doesn't have this topic)";
+    } else if (!kept.missing_from.has_value()) {
+      text += " (not compared yet)";
+    }
+    missing.emplace_back(topic != nullptr && topic->internal, std::move(text));
+  }
+  std::sort(missing.begin(), missing.end());
+  std::vector<std::string> items;
+  if (losses.has_metadata_aside)
+    items.push_back("changes of the metadata, such as topics and settings");
+  for (auto& [internal, text] : missing) items.push_back(std::move(text));
+  if (items.empty()) items.push_back("records that the partitions have deleted since");
+  v1::HealthFinding& finding =
+      trouble->losses[v1::HEALTH_FINDING_KIND_COMMITTED_DATA_MISSING][self];
+  finding.set_message(
+      Cat("Broker ", self.value(),
+          " has set aside committed data that the cluster lacks: ", Enumerated(items), "."));
+  finding.set_action(
+      "Another broker has lost data, or runs on an older copy of its directory. On the broker's "
+      "machine, 'catamarand aside list DATA_DIRECTORY' shows what was kept, and 'catamarand aside "
+      "read' prints its records. Then confirm the loss with 'catamarand aside confirm "
+      "DATA_DIRECTORY'.");
+  finding.set_count(std::ssize(missing));
+}
+
+}  // namespace
+
+void AddLosses(const Losses::View& losses, const metadata::MetadataImage& image, BrokerId self,
+               StorageTrouble* trouble) {
+  AddUnreadable(losses, image, self, trouble);
+  AddMissing(losses, image, self, trouble);
+}
+
+}  // namespace catamaran::broker

@@ -1,0 +1,156 @@
+#include "broker/process/aside_command.h"
+
+#include <algorithm>
+#include <filesystem>
+
+#include "absl/strings/escaping.h"
+#include "base/error.h"
+#include "base/text.h"
+#include "storage/aside.h"
+
+namespace catamaran::broker {
+namespace {
+
+constexpr char kAsideHelp[] = R"(Usage: catamarand aside list DATA_DIRECTORY
+       catamarand aside read LOG_DIRECTORY [FIRST_OFFSET]
+       catamarand aside confirm DATA_DIRECTORY
+
+A broker sets committed data aside if the rest of the cluster lacks it. The broker can be running
+meanwhile. Run these commands as its user.
+
+  list     Prints the directory and the offsets of each log that was set aside.
+  read     Prints the records of one of these logs as JSON lines, for 'catamaran produce --json'.
+  confirm  Confirms the loss, so that the cluster is healthy again. Deletes nothing: remove the
+           directory that it names when you no longer need it.
+)";
+constexpr size_t kAsideReadBytes = 1 << 20;
+
+absl::Status Print(std::string_view text, std::FILE* out) {
+  if (std::fwrite(text.data(), 1, text.size(), out) == text.size() && std::fflush(out) == 0) {
+    return absl::OkStatus();
+  }
+  return MakeError(Reason::kStorageFailed, "The output couldn't be written, and is incomplete.");
+}
+
+absl::Status NotThere(const std::string& path, std::string_view what) {
+  return MakeError(Reason::kInvalidConfig,
+                   Cat("'", Shown(path), "' isn't ", what, ". See 'catamarand aside --help'."));
+}
+
+absl::StatusOr<std::unique_ptr<FileSystem>> OpenData(const std::string& data) {
+  std::error_code ignored;
+  if (!std::filesystem::exists(data + "/meta.properties", ignored)) {
+    return NotThere(data, "a data directory that you can read");
+  }
+  return OpenPosixFileSystem(data);
+}
+
+// Only text that needs no escapes is printed as it is.
+std::string JsonMember(std::string_view name, std::optional<std::string_view> bytes) {
+  if (!bytes.has_value()) return Cat("\"", name, "\":null");
+  const bool is_plain = std::all_of(bytes->begin(), bytes->end(), [](char c) {
+    return c >= ' ' && c < 127 && c != '"' && c != '\\';
+  });
+  if (is_plain) return Cat("\"", name, "\":\"", *bytes, "\"");
+  return Cat("\"", name, "_base64\":\"", absl::Base64Escape(ToAbsl(*bytes)), "\"");
+}
+
+std::string JsonLine(PartitionIndex partition, const Record& record) {
+  std::string line =
+      Cat("{\"partition\":", partition.value(), ",\"offset\":", record.offset.value());
+  if (record.timestamp.value() >= 0) line += Cat(",\"timestamp_ms\":", record.timestamp.value());
+  line += Cat(",", JsonMember("key", record.key), ",", JsonMember("value", record.value),
+              ",\"headers\":[");
+  for (const RecordHeader& header : record.headers) {
+    line += Cat(line.ends_with('[') ? "{" : ",{", JsonMember("key", header.key), ",",
+                JsonMember("value", header.value), "}");
+  }
+  return line + "]}\n";
+}
+
+absl::Status PrintBatches(std::string_view run, PartitionIndex partition, Offset from,
+                          std::FILE* out) {
+  while (!run.empty()) {
+    CATAMARAN_ASSIGN_OR_RETURN(const BatchHeader header, ParseBatchHeader(run));
+    CATAMARAN_ASSIGN_OR_RETURN(const BatchRecords batch,
+                               BatchRecords::Open(run.substr(0, header.size_bytes()), INT32_MAX));
+    CATAMARAN_ASSIGN_OR_RETURN(const std::vector<Record> records, batch.ReadAll());
+    std::string lines;
+    for (const Record& record : records) {
+      if (record.offset >= from) lines += JsonLine(partition, record);
+    }
+    CATAMARAN_RETURN_IF_ERROR(Print(lines, out));
+    run.remove_prefix(header.size_bytes());
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ReadAside(const std::string& given, Offset from, std::FILE* out) {
+  constexpr char kWhat[] = "the directory of a log that was set aside";
+  std::error_code error;
+  const std::filesystem::path path = std::filesystem::canonical(given, error);
+  // Opening a log can change it, which must not happen to one that a broker uses.
+  if (error || std::filesystem::exists(path.parent_path() / "meta.properties", error)) {
+    return NotThere(given, kWhat);
+  }
+  CATAMARAN_ASSIGN_OR_RETURN(const auto fs, OpenPosixFileSystem(path.parent_path()));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto id,
+                             storage::ReadLogDirectoryIdentity(*fs, path.filename()));
+  if (!id.has_value()) return NotThere(given, kWhat);
+  CATAMARAN_ASSIGN_OR_RETURN(
+      const auto log, storage::PartitionLog::Open(*fs, {path.filename(), *id}, {}, TimestampMs(0)));
+  for (Offset next = std::max(from, log->log_start()); next < log->end();) {
+    CATAMARAN_ASSIGN_OR_RETURN(storage::ReadJob job,
+                               log->PlanRead(next, kAsideReadBytes, log->end()));
+    CATAMARAN_ASSIGN_OR_RETURN(const storage::ReadResult read, job.Run());
+    for (const Buffer& run : read.batches_runs) {
+      CATAMARAN_RETURN_IF_ERROR(PrintBatches(run.view(), id->partition, next, out));
+    }
+    next = read.next_offset;
+  }
+  return absl::OkStatus();
+}
+
+absl::Status PrintAside(const std::string& data, std::FILE* out) {
+  CATAMARAN_ASSIGN_OR_RETURN(const auto fs, OpenData(data));
+  CATAMARAN_ASSIGN_OR_RETURN(const storage::Aside aside, storage::ListAside(*fs));
+  if (aside.logs.empty()) return Print("No records are set aside.\n", out);
+  std::string text;
+  for (const storage::AsideLog& log : aside.logs) {
+    text += Cat(data, "/", log.directory, "  ",
+                log.damage.ok() ? Cat("offsets ", log.start.value(), " to ", log.end.value() - 1)
+                                : std::string(log.damage.message()),
+                "\n");
+  }
+  return Print(text, out);
+}
+
+absl::Status ConfirmLoss(const std::string& data, std::FILE* out) {
+  CATAMARAN_ASSIGN_OR_RETURN(const auto fs, OpenData(data));
+  const absl::StatusOr<std::string> name = storage::ConfirmAside(*fs);
+  if (absl::IsNotFound(name.status())) return Print("Nothing is set aside.\n", out);
+  CATAMARAN_RETURN_IF_ERROR(name.status());
+  return Print(Cat("Confirmed the loss. The files are now in ", data, "/", *name, ".\n"), out);
+}
+
+}  // namespace
+
+absl::Status RunAsideCommand(const std::vector<std::string>& arguments, std::FILE* out) {
+  const auto has = [&](const char* word) {
+    return std::count(arguments.begin(), arguments.end(), word) > 0;
+  };
+  if (has("--help") || has("-h")) return Print(kAsideHelp, out);
+  const size_t count = arguments.size();
+  if (count == 2 && arguments[0] == "list") return PrintAside(arguments[1], out);
+  if (count == 2 && arguments[0] == "confirm") return ConfirmLoss(arguments[1], out);
+  if ((count == 2 || count == 3) && arguments[0] == "read") {
+    const std::optional<int64_t> from = count == 2 ? 0 : ParseNumber<int64_t>(arguments[2]);
+    if (!from.has_value()) return NotThere(arguments[2], "a valid offset");
+    return ReadAside(arguments[1], Offset(*from), out);
+  }
+  return MakeError(Reason::kInvalidConfig,
+                   "Use 'catamarand aside' with list, read or confirm, and a directory. See "
+                   "'catamarand aside --help'.");
+}
+
+}  // namespace catamaran::broker

@@ -1,0 +1,49 @@
+// The records that this broker knows to be out of its clients' reach, for the cluster's health.
+#pragma once
+
+#include <atomic>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/mutex.h"
+#include "broker/replica/core/scrubbing.h"
+#include "storage/aside.h"
+
+namespace catamaran::broker {
+
+// Thread-safe. The shards write it.
+class Losses {
+ public:
+  struct Kept {
+    storage::AsideLog log;
+    // From here on, the partition lacks the log's records. None: they weren't compared yet.
+    std::optional<Offset> missing_from;
+  };
+  struct View {
+    std::map<TopicPartitionId, Unreadable> unreadable;
+    bool has_metadata_aside = false;
+    std::multimap<TopicPartitionId, Kept> aside;
+  };
+
+  View view() const;
+  void SetUnreadable(TopicPartitionId partition, const std::optional<Unreadable>& what);
+
+  bool has_aside() const { return has_aside_; }
+  // More was set aside. Also true at first.
+  void NoteAside() { is_stale_ = true; }
+  // Blocking; one call at a time. Reads what is aside, if that has changed or was confirmed.
+  void LookAtAside(FileSystem& fs);
+  // `log` has all that the partition has committed.
+  void Compare(const storage::PartitionLog& log);
+
+ private:
+  std::atomic<bool> is_stale_{true};
+  std::atomic<bool> has_aside_{false};
+  mutable Mutex mu_;
+  View view_ ABSL_GUARDED_BY(mu_);
+};
+
+}  // namespace catamaran::broker

@@ -1,0 +1,93 @@
+#include "metadata/image/config_notes.h"
+
+#include "base/text.h"
+#include "metadata/image/partition_rules.h"
+
+namespace catamaran::metadata {
+namespace {
+
+std::string CountsAs(int64_t asked, int64_t counts, std::string_view why) {
+  return asked == counts ? "" : Cat("Counts as ", counts, ", ", why, ".");
+}
+
+// Of a setting that the topic's other settings make useless.
+std::string NoteOnUseless(std::string_view name, const TopicConfig& config) {
+  if (name.starts_with("retention.") && !config.delete_old_segments) {
+    return "Has no effect, because cleanup.policy doesn't have delete.";
+  }
+  const bool of_compaction = name.find(".compaction.") != std::string_view::npos ||
+                             name == "min.cleanable.dirty.ratio" || name == "delete.retention.ms";
+  if (of_compaction && !config.compact) {
+    return "Has no effect, because cleanup.policy doesn't have compact.";
+  }
+  const bool is_level = name.starts_with("compression.") && name.ends_with(".level");
+  if (is_level &&
+      name != Cat("compression.", CodecName(config.codec.value_or(Codec::kNone)), ".level")) {
+    return "Has no effect, because compression.type isn't this codec.";
+  }
+  return "";
+}
+
+std::string NoteInTopic(const DescribedConfig& setting, const TopicConfig& config,
+                        size_t replicas) {
+  const ConfigDefinition& definition = *FindTopicConfigDefinition(setting.name);
+  const std::string_view name = setting.name;
+  const int64_t asked = ParseNumber<int64_t>(setting.value).value_or(0);
+  if (name == "max.message.bytes" && config.max_message_bytes == config.segment_bytes) {
+    return CountsAs(asked, config.segment_bytes, "because a batch must fit into segment.bytes");
+  }
+  if (name == "min.insync.replicas") {
+    return CountsAs(asked, MinInSync(config.min_insync_replicas, replicas),
+                    "the number of replicas");
+  }
+  if (setting.value == definition.default_value) return "";
+  // A default is for all kinds of topics.
+  if (setting.origin == ConfigOrigin::kTopic) {
+    if (std::string note = NoteOnUseless(name, config); !note.empty()) return note;
+    if (name.starts_with("flush.") && config.durability_sync && asked > 1) {
+      return "Has no effect: with durability=sync, every record is synced before it's "
+             "acknowledged.";
+    }
+    if (name.starts_with("compression.") && config.compression_level.has_value() &&
+        name.ends_with(".level")) {
+      return CountsAs(asked, *config.compression_level, "the nearest level that the broker has");
+    }
+  }
+  return NoteOnValue(definition, setting.value);
+}
+
+}  // namespace
+
+std::string NoteOnValue(const ConfigDefinition& definition, std::string_view value) {
+  if (value == definition.default_value) return "";
+  if (definition.name == "remote.storage.enable") {
+    return "Has no effect. All segments stay on the brokers' disks until retention deletes them.";
+  }
+  if (!definition.has_effect) return "Has no effect. It's only stored.";
+  const int64_t asked = ParseNumber<int64_t>(value).value_or(0);
+  if (definition.name == "max.message.bytes" && asked > kMaxMessageBytesLimit) {
+    return CountsAs(asked, kMaxMessageBytesLimit, "the limit of 8 MiB for all topics");
+  }
+  if (definition.name != "index.interval.bytes") return "";
+  const TopicConfig alone = EffectiveTopicConfig({{"index.interval.bytes", std::string(value)}});
+  return CountsAs(asked, alone.index_interval_bytes, "the nearest value that the broker supports");
+}
+
+std::vector<DescribedConfig> DescribeTopic(const TopicState& topic, const TopicDefaults& own,
+                                           const TopicDefaults& cluster) {
+  TopicDefaults defaults = cluster;
+  defaults.insert(own.begin(), own.end());
+  const TopicConfig config = EffectiveTopicConfig(topic.configs, defaults);
+  const size_t replicas = topic.partitions.size() == 0 ? 1 : FewestReplicas(topic);
+  std::vector<DescribedConfig> all = DescribeTopicConfig(topic.configs, own, cluster);
+  for (DescribedConfig& setting : all) {
+    if (setting.origin != ConfigOrigin::kDefault) {
+      setting.note = NoteInTopic(setting, config, replicas);
+    } else if (setting.name == "min.insync.replicas") {
+      setting.value = Cat(DefaultMinInSync(replicas));
+    }
+  }
+  return all;
+}
+
+}  // namespace catamaran::metadata

@@ -1,0 +1,54 @@
+// Data that this broker knew to be committed, and that the cluster lacks. It's kept where nothing
+// deletes it, until an operator has looked at it:
+//
+// clang-format off
+//   aside/<n>/<topic>-<partition>/   a log like any other
+//   aside/<n>/metadata/              the quorum's store
+//   aside.confirmed.<n>/             an `aside` that an operator has confirmed
+// clang-format on
+//
+// All functions are blocking, and take the data directory as `fs`.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "base/file_system.h"
+#include "storage/log/partition_log.h"
+
+namespace catamaran::storage {
+
+inline constexpr char kAsideDirectory[] = "aside";
+
+struct AsideLog {
+  std::string directory;  // "aside/0/orders-3"
+  std::string name;       // "orders-3"
+  TopicPartitionId partition;
+  absl::Status damage;  // why it can't be opened. Its offsets are unknown then
+  Offset start{0};
+  Offset end{0};
+  std::vector<EpochStart> epochs;
+};
+struct Aside {
+  bool has_metadata = false;
+  std::vector<AsideLog> logs;  // without empty ones
+  bool empty() const { return !has_metadata && logs.empty(); }
+};
+absl::StatusOr<Aside> ListAside(FileSystem& fs);
+
+// The path for one more log with this name. Its parent exists. The path might have the remains of
+// an interrupted copy, which has no topic-id file.
+absl::StatusOr<std::string> MakePlaceAside(FileSystem& fs, const std::string& name);
+
+// Moves the quorum's store and all logs. Repeat it after a failure.
+absl::Status MoveAllAside(FileSystem& fs);
+
+// Renames `aside`, and returns its new name. kNotFound of absl: there is none.
+absl::StatusOr<std::string> ConfirmAside(FileSystem& fs);
+
+// The first offset from which `kept` has records that `log` neither has nor has deleted. kept.end:
+// there are none.
+Offset FirstMissing(const AsideLog& kept, const PartitionLog& log);
+
+}  // namespace catamaran::storage

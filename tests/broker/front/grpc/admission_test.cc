@@ -1,0 +1,95 @@
+// The reserves and the queue that all fronts share.
+#include "broker/front/admission.h"
+
+#include <gtest/gtest.h>
+
+#include <deque>
+
+namespace catamaran::broker {
+namespace {
+
+class AdmissionTest : public ::testing::Test {
+ protected:
+  struct Turn : Admission::Waiter {
+    void OnTurn(Admission::Ticket given) override {
+      has_come = true;
+      ticket = std::move(given);
+    }
+    bool has_come = false;
+    Admission::Ticket ticket;
+  };
+
+  std::shared_ptr<Turn> Queue(const std::string& peer, int64_t bytes, Work work = Work::kWriting) {
+    auto turn = std::make_shared<Turn>();
+    EXPECT_FALSE(*admission_->AdmitInTurn(peer, bytes, work, turn));
+    return turn;
+  }
+  absl::StatusOr<Admission::Ticket> Call(Work work, int64_t bytes) {
+    return admission_->AdmitCall("caller", {bytes, 0}, work);
+  }
+
+  Counters counters_;
+  const std::shared_ptr<Admission> admission_ = std::make_shared<Admission>(
+      AdmissionOptions{
+          .inflight_bytes_max = 800, .connection_inflight_bytes_max = 500, .calls_max = 8},
+      &counters_, &SystemClock());
+};
+
+TEST_F(AdmissionTest, WritesLeaveReadsAndControlRequestsTheirReserves) {
+  const StreamCredit writes = admission_->Account("writer", 5'000);
+  EXPECT_FALSE(Call(Work::kWriting, 1).ok());
+  const auto read = Call(Work::kReading, 200);
+  const auto heartbeat = Call(Work::kControl, 100);
+  EXPECT_TRUE(read.ok() && heartbeat.ok());
+  EXPECT_FALSE(Call(Work::kReading, 1).ok());
+  EXPECT_FALSE(Call(Work::kControl, 1).ok());
+}
+
+TEST_F(AdmissionTest, ControlRequestsHaveCallsOfTheirOwn) {
+  std::deque<Admission::Ticket> fetches;
+  for (int i = 0; i < 8; ++i) fetches.push_back(*Call(Work::kReading, 1));
+  const auto next = Queue("consumer", 1, Work::kReading);
+  EXPECT_TRUE(Call(Work::kControl, 1).ok());
+  EXPECT_FALSE(next->has_come);
+  admission_->SetLimit(CallLimit::kCalls, 9);
+  EXPECT_TRUE(next->ticket);
+}
+
+TEST_F(AdmissionTest, ReadsDoNotOvertakeAWriteThatWaitsForACall) {
+  std::deque<Admission::Ticket> fetches;
+  for (int i = 0; i < 8; ++i) fetches.push_back(*Call(Work::kReading, 1));
+  const auto write = Queue("producer", 1);
+  const auto read = Queue("consumer", 1, Work::kReading);
+  fetches.pop_back();
+  EXPECT_TRUE(write->has_come);
+  EXPECT_FALSE(read->has_come);
+}
+
+TEST_F(AdmissionTest, StreamsAndRequestsTakeTurnsAndWaitingIsNoRejection) {
+  StreamCredit writes = admission_->Account("writer", 800);
+  const auto large = Queue("a", 10'000);
+  const auto stream = std::make_shared<Turn>();
+  EXPECT_FALSE(admission_->MayRead("b", stream));
+  Queue("gone", 10'000);
+  const auto small = Queue("c", 1);
+  EXPECT_EQ(counters_.Get(Gauge::kAwaitingAdmission), 4);
+  writes = nullptr;
+  EXPECT_TRUE(large->ticket);
+  EXPECT_FALSE(stream->has_come || small->has_come);
+  large->ticket = Admission::Ticket();
+  EXPECT_TRUE(stream->has_come && small->ticket);
+  EXPECT_EQ(counters_.Get(Gauge::kAwaitingAdmission), 0);
+  EXPECT_EQ(counters_.Get(Counter::kRpcRefusedOverload), 0);
+}
+
+TEST_F(AdmissionTest, AConnectionAtItsOwnLimitHoldsUpNoOther) {
+  StreamCredit own = admission_->Account("a", 500);
+  const auto next = Queue("a", 1);
+  EXPECT_TRUE(*admission_->AdmitInTurn("b", 1, Work::kWriting, {}));
+  EXPECT_FALSE(next->has_come);
+  own = nullptr;
+  EXPECT_TRUE(next->ticket);
+}
+
+}  // namespace
+}  // namespace catamaran::broker
