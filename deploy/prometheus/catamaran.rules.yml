@@ -137,6 +137,22 @@ groups:
           summary: 'Broker {{ $labels.instance }} can''t write to its disk'
           description: '{{ $value }} partition logs or syncs failed. These partitions accept no writes on this broker until it is restarted.'
           runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranlogfailed
+      - alert: CatamaranRecordsUnreadable
+        expr: catamaran_partitions_unreadable > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Broker {{ $labels.instance }} has damaged records that no other replica has'
+          description: 'Consumers of {{ $value }} partitions stop at these records.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranrecordsunreadable
+      - alert: CatamaranCommittedDataMissing
+        expr: catamaran_committed_data_aside > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Broker {{ $labels.instance }} has committed data that the cluster lacks'
+          description: 'The broker has set the data aside. Read it out, then confirm the loss.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamarancommitteddatamissing
       - alert: CatamaranDiskSlow
         expr: catamaran_disk_sync_seconds and catamaran_disk_slow == 1
         for: 1m

@@ -186,6 +186,32 @@ tests:
         exp_samples:
           - labels: 'ALERTS{alertname="CatamaranLogFailed", alertstate="firing", severity="critical", instance="a:7401", job="catamaran"}'
             value: 1
+  - name: CatamaranRecordsUnreadable
+    interval: 1m
+    input_series:
+      - series: 'catamaran_partitions_unreadable{instance="a:7401", job="catamaran"}'
+        values: 1x60
+      - series: 'catamaran_partitions_unreadable{instance="b:7401", job="catamaran"}'
+        values: 0x60
+    promql_expr_test:
+      - expr: ALERTS{alertname="CatamaranRecordsUnreadable", alertstate="firing"}
+        eval_time: 30m
+        exp_samples:
+          - labels: 'ALERTS{alertname="CatamaranRecordsUnreadable", alertstate="firing", severity="critical", instance="a:7401", job="catamaran"}'
+            value: 1
+  - name: CatamaranCommittedDataMissing
+    interval: 1m
+    input_series:
+      - series: 'catamaran_committed_data_aside{instance="a:7401", job="catamaran"}'
+        values: 1x60
+      - series: 'catamaran_committed_data_aside{instance="b:7401", job="catamaran"}'
+        values: 0x60
+    promql_expr_test:
+      - expr: ALERTS{alertname="CatamaranCommittedDataMissing", alertstate="firing"}
+        eval_time: 30m
+        exp_samples:
+          - labels: 'ALERTS{alertname="CatamaranCommittedDataMissing", alertstate="firing", severity="critical", instance="a:7401", job="catamaran"}'
+            value: 1
   - name: CatamaranDiskSlow
     interval: 1m
     input_series:
