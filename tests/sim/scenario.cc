@@ -336,6 +336,9 @@ RunResult Scenario::Finish() {
     for (const std::string& warning : broker->warnings()) {
       if (warning.starts_with("a sync of ")) ++coverage_["sync failure latched"];
     }
+    if (broker->counters().Get(broker::Gauge::kDataAside) > 0) {
+      history_.Violate("a broker has set data aside, though the cluster lost none unnoticed");
+    }
   }
   if (history_.offsets_given_again() > 0) ++coverage_["unsynced tail lost and replaced"];
   RunResult result;
