@@ -19,6 +19,9 @@
 namespace catamaran::metadata {
 namespace {
 
+// From this level on, the names of users' topics can start with "__".
+constexpr int32_t kFeatureLevelOfFreeNames = 5;
+
 using internal::v1::PartitionRecord;
 
 // RequestResultRecord.command. Persisted, never renumber.
@@ -164,6 +167,13 @@ absl::Status CheckCounts(const CreateTopicCommand& command) {
 absl::StatusOr<Decision> Decide(const CreateTopicCommand& command, const MetadataImage& image,
                                 const ControllerLimits& limits, Random& random) {
   CATAMARAN_RETURN_IF_ERROR(ValidateTopicName(command.name, command.internal));
+  if (!command.internal && command.name.starts_with("__") &&
+      image.feature_level() < kFeatureLevelOfFreeNames) {
+    return MakeError(Reason::kUnsupportedVersion,
+                     "Older brokers can't delete a topic whose name starts with '__'. Upgrade all "
+                     "brokers, then run 'catamaran cluster finalize-upgrade'.",
+                     {{"feature_level", Cat(image.feature_level())}});
+  }
   // Stricter than Kafka: command lines, including ours, would take the name for a flag.
   if (command.name.starts_with('-')) {
     return MakeError(Reason::kInvalidTopicName,

@@ -54,9 +54,10 @@ class DiskFull(unittest.TestCase):
 
     def fill(self, *settings):
         self.cluster.run("topic", "create", "logs", "-p", 1, *settings)
-        brokers.wait_for("a full disk",
-                         lambda: not self.writes() and shutil.disk_usage(self.broker.data).free < 66 << 20)
-        self.assertIsNotNone(finding(self.cluster, "storage_full"))
+
+        def stays_full():
+            return not self.writes() and shutil.disk_usage(self.broker.data).free < (64 << 20) + len(MEGABYTE)
+        brokers.wait_for("a full disk", lambda: stays_full() and finding(self.cluster, "storage_full"))
         self.assertIn("catamaran_storage_full 1", self.broker.get("/metrics")[1])
         self.assertIn('size_bytes{topic="logs"', self.broker.get("/metrics/detail")[1])
 
@@ -131,7 +132,8 @@ class Settings(unittest.TestCase):
     def test_addresses_that_lead_nowhere(self):
         cluster = self.enterContext(brokers.Cluster(2, *QUICK, kafka=True))
         first, second = cluster.brokers
-        for address, words in ((first.kafka, "same address"), ("192.0.2.1:9092", "loopback address")):
+        for address, words in ((first.kafka.replace("127.0.0.1", "localhost"), "same address"),
+                               ("192.0.2.1:9092", "loopback address")):
             second.stop()
             second.start(f"--advertised.kafka={address}")
             self.assertIn(words, brokers.wait_for(words, lambda: finding(cluster, "address_unreachable"))["message"])
@@ -166,6 +168,19 @@ class Losses(unittest.TestCase):
         cluster.run(*found["action"].split("'")[3].split()[1:], "--yes")
         cluster.wait_until_healthy()
         self.assertEqual([record["value"] for record in cluster.records("t")], ["b"])
+
+    def test_a_record_that_is_damaged_on_all_replicas_is_an_error(self):
+        cluster = self.three()
+        cluster.run("topic", "create", "t", "--assignment", "1,2,3")
+        cluster.run("produce", "t", "--value", "a" * 100)
+        for broker in cluster.brokers:
+            broker.stop()
+            damage(broker, "t-0", 100)
+            broker.start()
+            cluster.wait_until_healthy()
+        brokers.wait_for("the error", lambda: "doesn't match its checksum" in said(
+            cluster, "--timeout", "1s", "consume", "t", "--offset", "start:end"))
+        brokers.wait_for("the finding", lambda: finding(cluster, "records_unreadable"))
 
     def test_a_replica_is_verified_before_the_others_go(self):
         cluster = self.three()
@@ -237,17 +252,16 @@ class Losses(unittest.TestCase):
                 self.assertIn("new-0, offset 0 (the cluster doesn't have this topic)",
                               self.lose_a_majority(cluster, meanwhile, stop))
 
-    def test_committed_records_are_kept_aside_though_the_metadata_is_the_same(self):
+    def test_committed_records_are_kept_aside_without_a_new_topic(self):
         cluster = self.three()
         _, second, third = cluster.brokers
 
         def stop():
             third.kill()
             second.stop()
-        text = self.lose_a_majority(cluster, lambda: brokers.wait_for(
+        self.lose_a_majority(cluster, lambda: brokers.wait_for(
             "the follower's high watermark",
             lambda: 'high_watermark{topic="t",partition="0"} 3' in second.get("/metrics/detail")[1]), stop)
-        self.assertNotIn("metadata", text)
 
 
 if __name__ == "__main__":

@@ -124,7 +124,8 @@ Words WordsOf(Kind kind, const Gathered& gathered) {
   const std::string unled = Cat(what, one ? " has" : " have", " no leader");
   const std::string names = NamesOf(gathered.brokers);
   constexpr const char* kBringBack =
-      "Start these brokers. Their replicas catch up automatically and are then in sync again.";
+      "Start these brokers, or see the other findings about them if they are running. Their "
+      "replicas then catch up automatically.";
   switch (kind) {
     case v1::HEALTH_FINDING_KIND_PARTITION_LOST:
       return {v1::HEALTH_SEVERITY_CRITICAL,
@@ -157,7 +158,9 @@ Words WordsOf(Kind kind, const Gathered& gathered) {
           v1::HEALTH_SEVERITY_CRITICAL,
           Cat(what, one ? " has" : " have", " fewer in-sync replicas than min.insync.replicas and ",
               one ? "rejects" : "reject",
-              " writes with acks=all. Reads still work. Not in sync: ", names, "."),
+              " writes with acks=all. Reads still work, but groups stop if this includes "
+              "__consumer_offsets. Not in sync: ",
+              names, "."),
           kBringBack};
     case v1::HEALTH_FINDING_KIND_PARTITION_UNDER_REPLICATED:
       return {v1::HEALTH_SEVERITY_WARNING,
@@ -172,8 +175,7 @@ Words WordsOf(Kind kind, const Gathered& gathered) {
 }
 
 bool IsLoopback(std::string_view address) {
-  return address.starts_with("127.") || address.starts_with("[::1]") ||
-         address.starts_with("localhost:");
+  return address.starts_with("127.") || address.starts_with("[::1]");
 }
 
 struct MisleadingAddresses {
@@ -190,7 +192,9 @@ MisleadingAddresses FindMisleadingAddresses(const metadata::MetadataImage& image
     for (const auto& [id, broker] : image.brokers()) {
       const auto kafka = broker.endpoints.find("kafka");
       if (broker.fenced || (of_kafka && kafka == broker.endpoints.end())) continue;
-      users[of_kafka ? kafka->second : broker.address].insert(id);
+      std::string address = of_kafka ? kafka->second : broker.address;
+      if (address.starts_with("localhost:")) address.replace(0, address.find(':'), "127.0.0.1");
+      users[address].insert(id);
     }
     const bool has_remote = std::any_of(users.begin(), users.end(),
                                         [](const auto& entry) { return !IsLoopback(entry.first); });
@@ -332,7 +336,7 @@ void Assessor::TellBrokers(Kind kind, const std::set<BrokerId>& brokers) {
     case v1::HEALTH_FINDING_KIND_BROKER_STOPPED:
       message = Cat(names, one ? " was" : " were", " stopped cleanly. Other brokers lead ",
                     one ? "its" : "their", " partitions where they can.");
-      action = "Start the broker again when the maintenance is done. No data was lost.";
+      action = "Start the broker again when the maintenance is done. The stop has lost no data.";
       break;
     case v1::HEALTH_FINDING_KIND_STORAGE_FULL:
       severity = v1::HEALTH_SEVERITY_CRITICAL;
@@ -340,8 +344,10 @@ void Assessor::TellBrokers(Kind kind, const std::set<BrokerId>& brokers) {
           names, one ? " rejects" : " reject",
           " writes: the free disk space is down to storage.free_bytes_reserve. Reads still work.");
       action =
-          "Lower retention.ms or retention.bytes, delete topics, move partitions to other brokers, "
-          "or use a larger disk. The broker then accepts writes again automatically.";
+          "Delete records or topics, lower retention.ms or retention.bytes, move partitions to "
+          "other brokers, "
+          "or use a larger disk. Only whole segments (segment.bytes) are freed. The broker then "
+          "accepts writes again automatically.";
       break;
     case v1::HEALTH_FINDING_KIND_STORAGE_FAILED:
       severity = v1::HEALTH_SEVERITY_CRITICAL;

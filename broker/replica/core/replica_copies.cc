@@ -96,6 +96,9 @@ void ReplicaCore::OnFollow(BrokerId from, int64_t broker_epoch, const FollowRequ
     return;
   }
   in_sync_.BeginSession(from, broker_epoch, request.session, end, now.mono);
+  // Damage counts as lost only after this follower was asked for it, too.
+  lost_ = {};
+  if (scrub_ != nullptr) scrub_->attempts = std::min(scrub_->attempts, 1);
   const Agreement agreement = AgreeWith(from, request.log);
   Copying copying;
   copying.to = from;

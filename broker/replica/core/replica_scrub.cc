@@ -117,6 +117,7 @@ absl::Status ReplicaCore::FinishScrubJob(storage::MaintenanceJob job) {
     }
     ++Out().damages_repaired;
     unreadable_.reset();
+    lost_ = {};
     scrub_->ask_again = MonotonicTime();
     scrub_->damage = std::nullopt;
     return status;
@@ -268,8 +269,9 @@ absl::Status ReplicaCore::RepairAfterRead(Offset at, const absl::Status& status,
     return passing ? RetryLater("has to be read from another replica") : status;
   }
   // Repair has failed here: report the error, unless an absent replica might have the records.
-  if (at >= lost_.from && at <= lost_.to && leading() && HoldersOf(at).empty()) {
-    Survey(at);
+  const bool is_lost = at >= lost_.from && at <= lost_.to && leading();
+  if (is_lost) Survey(at);
+  if (is_lost && HoldersOf(at).empty()) {
     return IsSomebodyAway() ? RetryLater("has to be read from a replica whose broker is down")
                             : status;
   }
@@ -280,6 +282,8 @@ absl::Status ReplicaCore::RepairAfterRead(Offset at, const absl::Status& status,
     BeginScrub(at, within ? sealed->second : high_watermark_, /*urgent=*/true);
     ScrubOn(now);
   }
+  // All followers were asked in vain. They are asked again, in case their disks recover.
+  if (is_lost && !IsSomebodyAway()) return status;
   return RetryLater("is being repaired from another replica");
 }
 

@@ -37,7 +37,16 @@ absl::StatusOr<ConfigDescription> Alter(Admin* admin, const ConfigSet& command, 
       : scope.broker != kNoBroker
           ? admin->AlterBrokerConfig(scope.broker, command.change, command.dry_run)
           : admin->AlterClusterConfig(command.change, command.dry_run);
-  if (config.ok()) WarnOfNotes(config->settings, "", console);
+  if (!config.ok()) return config;
+  WarnOfNotes(config->settings, "", console);
+  if (command.change.set.contains("topic.durability")) {
+    console->Warn("topic.durability applies only to topics that are created from now on.");
+  }
+  if (command.change.set.contains("topic.min.insync.replicas")) {
+    console->Warn(
+        "Topics from before version 0.3.0 can have min.insync.replicas=2 as their own value, which "
+        "comes first.");
+  }
   return config;
 }
 

@@ -8,12 +8,12 @@
 namespace catamaran::cli {
 namespace {
 
-// The setting with the lowest age at which the topic itself wants records to go. Null: none.
+// The setting with the lowest age at which a user wants the topic's records to go. Null: none.
 const client::ConfigValue* LowestAge(const client::TopicDescription& topic) {
   const client::ConfigValue* lowest = nullptr;
   for (const client::ConfigValue& setting : topic.configs) {
     const bool is_age = setting.name == "retention.ms" || setting.name == "max.compaction.lag.ms";
-    if (!is_age || setting.origin != client::ConfigOrigin::kTopic || !setting.note.empty())
+    if (!is_age || setting.origin == client::ConfigOrigin::kDefault || !setting.note.empty())
       continue;
     if (ParseInt64(setting.value).value_or(-1) < 0) continue;
     if (lowest == nullptr || ParseInt64(setting.value) < ParseInt64(lowest->value))

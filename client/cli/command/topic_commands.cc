@@ -387,7 +387,8 @@ absl::StatusOr<ExitCode> Run(const GlobalOptions& global, const TopicDeleteRecor
     }
   }
   for (Trim& trim : trims) ExecuteTrim(admin.get(), command, &trim);
-  if (loses_values) {
+  const auto is_done = [](const Trim& trim) { return trim.status.ok(); };
+  if (loses_values && std::any_of(trims.begin(), trims.end(), is_done)) {
     console->Warn(Cat(topic.name,
                       " is compacted, to keep the last value of each key. Keys without a later "
                       "record ",
