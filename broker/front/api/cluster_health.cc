@@ -124,8 +124,7 @@ Words WordsOf(Kind kind, const Gathered& gathered) {
   const std::string unled = Cat(what, one ? " has" : " have", " no leader");
   const std::string names = NamesOf(gathered.brokers);
   constexpr const char* kBringBack =
-      "Start these brokers, or see the other findings about them if they are running. Their "
-      "replicas then catch up automatically.";
+      "Start these brokers if they are down. Their replicas catch up automatically.";
   switch (kind) {
     case v1::HEALTH_FINDING_KIND_PARTITION_LOST:
       return {v1::HEALTH_SEVERITY_CRITICAL,
@@ -157,10 +156,7 @@ Words WordsOf(Kind kind, const Gathered& gathered) {
       return {
           v1::HEALTH_SEVERITY_CRITICAL,
           Cat(what, one ? " has" : " have", " fewer in-sync replicas than min.insync.replicas and ",
-              one ? "rejects" : "reject",
-              " writes with acks=all. Reads still work, but groups stop if this includes "
-              "__consumer_offsets. Not in sync: ",
-              names, "."),
+              one ? "rejects" : "reject", " writes with acks=all. Not in sync: ", names, "."),
           kBringBack};
     case v1::HEALTH_FINDING_KIND_PARTITION_UNDER_REPLICATED:
       return {v1::HEALTH_SEVERITY_WARNING,
@@ -180,8 +176,7 @@ bool IsLoopback(std::string_view address) {
 
 struct MisleadingAddresses {
   std::set<BrokerId> brokers;
-  std::string text;
-  std::string settings;
+  std::string text, settings;
 };
 
 // Of running brokers: one that is down might have left its address to another.
@@ -344,10 +339,8 @@ void Assessor::TellBrokers(Kind kind, const std::set<BrokerId>& brokers) {
           names, one ? " rejects" : " reject",
           " writes: the free disk space is down to storage.free_bytes_reserve. Reads still work.");
       action =
-          "Delete records or topics, lower retention.ms or retention.bytes, move partitions to "
-          "other brokers, "
-          "or use a larger disk. Only whole segments (segment.bytes) are freed. The broker then "
-          "accepts writes again automatically.";
+          "Delete records or topics, lower retention.ms or retention.bytes, move partitions, or "
+          "use a larger disk. Whole segments are freed, and writes then resume automatically.";
       break;
     case v1::HEALTH_FINDING_KIND_STORAGE_FAILED:
       severity = v1::HEALTH_SEVERITY_CRITICAL;
