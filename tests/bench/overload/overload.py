@@ -4,6 +4,9 @@
 share the topic, and `catamaran topic list` runs once a second. The exit code is 1 if the group rebalances, or if a
 `topic list` fails or takes more than a second.
 
+Linux shares the processors among sessions. The producers have one together, and the consumers and the command line
+have their own, as from another terminal. Otherwise their times would be those of their wait among the producers.
+
 Needs about 5 GiB of memory and 10 GiB in $TMPDIR. Run `tests/kafka/fetch.sh python` first, and then this file with
 build/kafka/venv/bin/python.
 """
@@ -14,6 +17,7 @@ import pathlib
 import re
 import shutil
 import statistics
+import subprocess
 import sys
 import time
 
@@ -60,17 +64,23 @@ def start(cluster: harness.Cluster, role: str) -> harness.Process:
     if role == "grpc":
         command = [brokers.CATAMARAN, "--brokers", cluster.addresses, "bench", "produce", TOPIC,
                    "--records", 10**9, "--size", RECORD_BYTES]
-    process = harness.Process(cluster.directory, role, command)
+    process = harness.Process(cluster.directory, role, ["setsid", *command] if role == "consume" else command)
     cluster.callback(process.kill)
     return process
+
+
+def list_topics(cluster: harness.Cluster, samples: Samples) -> None:
+    done = subprocess.run(["bash", "-c", 'TIMEFORMAT=%R; time "$0" topic list', brokers.CATAMARAN], check=False,
+                          capture_output=True, env=brokers.environment(cluster.addresses), start_new_session=True)
+    samples.failed_lists += done.returncode != 0
+    samples.list_seconds.append(float(done.stderr.split()[-1].replace(b",", b".")))
 
 
 def watch(cluster: harness.Cluster, producers: list[harness.Process], seconds: float) -> Samples:
     samples = Samples()
     end = time.monotonic() + seconds
     while (started := time.monotonic()) < end:
-        samples.failed_lists += brokers.run(cluster.addresses, "topic", "list").returncode != 0
-        samples.list_seconds.append(time.monotonic() - started)
+        list_topics(cluster, samples)
         samples.inflight_bytes.append(metric(cluster, "rpc_inflight_bytes"))
         check_space(cluster, FREE_BYTES_MIN)
         for index, producer in enumerate(producers):
