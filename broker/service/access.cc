@@ -19,8 +19,11 @@ absl::StatusOr<CatalogTopicRef> Checked(const Caller& caller, Operation operatio
 }  // namespace
 
 absl::Status CheckAccess(const Caller&, Operation operation, const metadata::TopicState& topic) {
-  const bool changes_records = operation == Operation::kWrite || operation == Operation::kDelete;
-  if (!topic.internal || !changes_records) return absl::OkStatus();
+  return operation == Operation::kWrite ? CheckNotInternal(topic) : absl::OkStatus();
+}
+
+absl::Status CheckNotInternal(const metadata::TopicState& topic) {
+  if (!topic.internal) return absl::OkStatus();
   return MakeError(
       Reason::kInvalidTopicName,
       absl::StrCat(

@@ -13,10 +13,11 @@
 
 namespace catamaran::broker {
 
-// Whether the caller can do that to the topic. kInvalidTopicName: no caller can write to internal
-// topics or delete records there by a request, since that would change what groups have committed.
+// Whether the caller can do that to the topic. No caller can write to internal topics.
 absl::Status CheckAccess(const Caller& caller, Operation operation,
                          const metadata::TopicState& topic);
+// kInvalidTopicName: a change of its records would change what groups have committed.
+absl::Status CheckNotInternal(const metadata::TopicState& topic);
 
 // Errors: those of TopicCatalog::FindByName and CheckAccess. `id` is optional.
 absl::StatusOr<CatalogTopicRef> FindTopic(const ServiceContext& context, const Caller& caller,

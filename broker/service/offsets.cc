@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "broker/replica/driver/losses.h"
 
 namespace catamaran::broker {
 namespace {
@@ -33,6 +34,20 @@ void SearchYoungest(const ServiceContext& context, const Caller& caller, OffsetQ
                SearchYoungest(context, caller, query, exists ? *found : best,
                               exists ? latest : middle - 1, std::move(reply));
              });
+}
+
+// An internal topic can only be rid of damage that stops its coordinator.
+absl::Status CheckDeletable(const ServiceContext& context, const metadata::TopicState& topic,
+                            const DeleteRecordsRequest& request) {
+  if (topic.internal && request.before.has_value()) {
+    const Losses::View losses = context.replicas->losses()->view();
+    const auto damage = losses.unreadable.find({topic.id, request.partition});
+    if (damage != losses.unreadable.end() && damage->second.range.has_value() &&
+        damage->second.range->to == *request.before) {
+      return absl::OkStatus();
+    }
+  }
+  return CheckNotInternal(topic);
 }
 
 }  // namespace
@@ -96,6 +111,9 @@ void DeleteRecords(const ServiceContext& context, const Caller& caller,
   if (!topic.ok()) return reply(topic.status());
   if (absl::Status leads = context.catalog->CheckLeader(**topic, request.partition); !leads.ok()) {
     return reply(leads);
+  }
+  if (absl::Status can = CheckDeletable(context, *(*topic)->topic, request); !can.ok()) {
+    return reply(can);
   }
   if (request.before.has_value() && request.before->value() < 0) {
     return reply(MakeError(Reason::kInvalidArgument,

@@ -117,6 +117,11 @@ class Settings(unittest.TestCase):
         self.assertIn("confirm-clock", cluster.brokers[0].log())
         self.assertIn("confirm-clock 1", said(cluster, "topic", "alter", "t", "--set", "retention.ms=1000"))
         self.assertIn("confirm-clock 1", said(cluster, "topic", "describe", "t"))
+        self.assertIn("from now on", said(cluster, "config", "set", "cluster", "topic.durability=async"))
+        self.assertIn("own value", said(cluster, "config", "set", "cluster", "topic.min.insync.replicas=1"))
+        cluster.run("config", "set", "cluster", "topic.retention.ms=1000")
+        self.assertIn("confirm-clock 1", said(cluster, "topic", "describe", "loose"))
+        cluster.run("config", "unset", "cluster", "topic.retention.ms")
         cluster.run("broker", "confirm-clock", 1, "--yes")
         self.assertNotIn("confirm-clock", said(cluster, "topic", "describe", "t"))
 
@@ -169,18 +174,47 @@ class Losses(unittest.TestCase):
         cluster.wait_until_healthy()
         self.assertEqual([record["value"] for record in cluster.records("t")], ["b"])
 
-    def test_a_record_that_is_damaged_on_all_replicas_is_an_error(self):
-        cluster = self.three()
-        cluster.run("topic", "create", "t", "--assignment", "1,2,3")
-        cluster.run("produce", "t", "--value", "a" * 100)
+    def damage_everywhere(self, cluster, partition):
         for broker in cluster.brokers:
             broker.stop()
-            damage(broker, "t-0", 100)
+            damage(broker, partition, 70)
             broker.start()
-            cluster.wait_until_healthy()
-        brokers.wait_for("the error", lambda: "doesn't match its checksum" in said(
-            cluster, "--timeout", "1s", "consume", "t", "--offset", "start:end"))
-        brokers.wait_for("the finding", lambda: finding(cluster, "records_unreadable"))
+            brokers.wait_for("three running brokers", lambda: not finding(cluster, "broker_fenced")
+                             and not finding(cluster, "broker_stopped"))
+
+    def follow_the_advice(self, cluster):
+        action = brokers.wait_for("the finding", lambda: finding(cluster, "records_unreadable"))["action"]
+        command = next(part for part in action.split("'") if "delete-records" in part)
+        cluster.run(*command.split()[1:], "--yes")
+        cluster.wait_until_healthy()
+
+    def test_a_record_that_is_damaged_on_all_replicas_is_an_error(self):
+        for policy in ("delete", "compact"):
+            with self.subTest(policy):
+                cluster = self.three()
+                cluster.run("topic", "create", "t", "--assignment", "1,2,3", "-c", f"cleanup.policy={policy}")
+                for key in "ab":
+                    cluster.run("produce", "t", "--key", key, "--value", "a" * 100)
+                self.damage_everywhere(cluster, "t-0")
+                brokers.wait_for("the error", lambda cluster=cluster: "doesn't match its checksum" in said(
+                    cluster, "--timeout", "1s", "consume", "t", "--offset", "start:end"))
+                self.follow_the_advice(cluster)
+                self.assertEqual([record["key"] for record in cluster.records("t")], ["b"])
+
+    def test_groups_get_past_damage_of_their_offsets(self):
+        cluster = self.three()
+        cluster.run("topic", "create", "t")
+        cluster.run("produce", "t", "--value", "a")
+        for where in ("--to-earliest", "--to-latest"):
+            cluster.run("group", "reset-offsets", "g", "--topic", "t", where, "--yes")
+        partition = next(log.parent.name for log in cluster.brokers[0].data.glob("__consumer_offsets-*/*.log")
+                         if log.stat().st_size > 0)
+        number = partition.split("-")[1]
+        self.assertIn("is internal", said(cluster, "topic", "delete-records", "__consumer_offsets", "-p", number,
+                                          "--before", 1, "--yes"))
+        self.damage_everywhere(cluster, partition)
+        self.follow_the_advice(cluster)
+        self.assertIn('"committed_offset":1', cluster.run("group", "describe", "g", "-o", "json").replace(" ", ""))
 
     def test_a_replica_is_verified_before_the_others_go(self):
         cluster = self.three()

@@ -29,6 +29,12 @@ std::string OffsetsOf(std::string_view partition, Offset from, Offset to) {
 
 std::string WayPast(const metadata::TopicState& topic, PartitionIndex partition, Offset next) {
   const std::string where = Cat(topic.name, " --partition ", partition.value());
+  if (topic.internal) {
+    return Cat("The groups that are stored there have stopped. 'catamaran topic delete-records ",
+               where, " --before ", next.value(),
+               "' lets them continue without the offsets that they committed up to the damage. "
+               "Set those with 'catamaran group reset-offsets' before you start their consumers.");
+  }
   return Cat(
       "To let a group continue after these records, stop it and run 'catamaran group reset-offsets "
       "GROUP --topic ",

@@ -92,6 +92,15 @@ void InSync::SetMinJoinOffset(BrokerId broker, Offset end) {
   if (FollowerState* follower = Find(broker)) follower->joins_at = end;
 }
 
+void InSync::SetStuck(BrokerId broker, Offset at) {
+  if (FollowerState* follower = Find(broker)) follower->stuck_at = at;
+}
+
+bool InSync::AreAllStuck() const {
+  return std::all_of(followers_.begin(), followers_.end(),
+                     [](const FollowerState& f) { return f.stuck_at.has_value(); });
+}
+
 void InSync::BeginRemoval(BrokerId broker, int64_t broker_epoch, uint64_t session, Offset end,
                           MonotonicTime now) {
   BeginSession(broker, broker_epoch, session, end, now);
@@ -116,6 +125,7 @@ bool InSync::Acknowledge(BrokerId broker, uint64_t session, Offset written_end, 
   follower->written_end = std::max(follower->written_end, std::min(written_end, end));
   follower->synced_end = std::max(follower->synced_end, std::min(synced_end, end));
   follower->log_start = std::max(follower->log_start, log_start);
+  if (follower->stuck_at < follower->written_end) follower->stuck_at.reset();
   if (Held(*follower, sync) >= follower->mark) {
     follower->caught_up = std::max(follower->caught_up, follower->marked);
     follower->mark = end;

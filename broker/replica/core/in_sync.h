@@ -40,6 +40,9 @@ struct FollowerState {
   Offset joins_at{0};
   // Its log is damaged and will be deleted: it must be removed from the in-sync set.
   bool leaves = false;
+  // Damage in its own log or in the leader's keeps it from getting past this offset, so it can't
+  // take over. Outlasts its sessions.
+  std::optional<Offset> stuck_at;
   // When it last had everything that the leader had then.
   MonotonicTime caught_up;
   // Once it has all records below `mark`, it counts as caught up at the time `marked`.
@@ -83,6 +86,8 @@ class InSync {
                     MonotonicTime now);
   void EndSession(BrokerId broker);
   void SetMinJoinOffset(BrokerId broker, Offset end);
+  void SetStuck(BrokerId broker, Offset at);
+  bool AreAllStuck() const;
   // A producer might have been told that all in-sync replicas have synced the records below `end`.
   // For the rest of this leader epoch, a follower must sync them before it joins the in-sync set,
   // even on an async topic.

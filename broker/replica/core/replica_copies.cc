@@ -242,6 +242,7 @@ void ReplicaCore::OnCopyRead(Output::CopyRead read, absl::StatusOr<storage::Read
       SendCopies(copying, *std::move(result), read.reserved, now);
       CopyMore(now);
     } else {
+      if (ReasonOf(result.status()) == Reason::kCorruptLog) in_sync_.SetStuck(read.to, read.from);
       copying->budget->GiveBack(read.reserved);
       SendToFollower(read.to, SessionEnd{read.session});
       EndCopying(read.to);

@@ -159,6 +159,7 @@ void ReplicaCore::FinishScrub() {
   const Scrubbing done = *scrub_;
   EndScrub();
   verified_for_move_ |= done.for_move;
+  if (done.begin <= log_->log_start() && done.to >= damaged_before_) damaged_before_ = Offset(0);
   if (DiffersFromOthers() || log_->log_start() > done.begin) return;
   if (done.expected.has_value() && *done.expected != done.digest) {
     ++Out().damages_found;
@@ -264,8 +265,7 @@ absl::Status ReplicaCore::RepairAfterRead(Offset at, const absl::Status& status,
     GiveUpIfOthersHaveIt(status);
     Survey(at);
     // The reader retries if another replica might serve it soon. Otherwise it gets the error.
-    const bool passing =
-        is_replicated() && (!log_->health().ok() || !followers_.empty() || IsSomebodyAway());
+    const bool passing = is_replicated() && (!log_->health().ok() || !in_sync_.AreAllStuck());
     return passing ? RetryLater("has to be read from another replica") : status;
   }
   // Repair has failed here: report the error, unless an absent replica might have the records.
@@ -345,9 +345,16 @@ void ReplicaCore::OnRebuildRequest(BrokerId from, int64_t broker_epoch,
                                    const RebuildRequest& request, const Times& now) {
   const bool leads = phase_ == ReplicaPhase::kServing && leading() && role_begun_ &&
                      request.leader_epoch == epoch_ && log_->health().ok();
+  if (!leads || !in_sync_.MayFollow(from, broker_epoch, request.session)) return;
   // Records that are damaged on this leader might be intact in the follower's log.
-  const bool is_damaged = log_ != nullptr && log_->log_start() < damaged_before_;
-  if (!leads || is_damaged || !in_sync_.MayFollow(from, broker_epoch, request.session)) return;
+  if (log_->log_start() < damaged_before_) {
+    in_sync_.SetStuck(from, Offset(0));
+    const bool is_deleted = unreadable_.has_value() && unreadable_->to <= log_->log_start();
+    if (!is_deleted || scrub_ != nullptr) return;
+    unreadable_.reset();
+    BeginScrub(log_->log_start(), damaged_before_, /*urgent=*/true);
+    return ScrubOn(now);
+  }
   EndCopying(from);
   in_sync_.BeginRemoval(from, broker_epoch, request.session, log_->end(), now.mono);
   if (in_sync_.IsRemoved(from)) {

@@ -2,6 +2,7 @@
 #include <memory>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "client/cli/command/commands.h"
 #include "client/cli/command/session.h"
 #include "client/cli/command/setting_notes.h"
@@ -46,6 +47,9 @@ absl::StatusOr<ConfigDescription> Alter(Admin* admin, const ConfigSet& command, 
     console->Warn(
         "Topics from before version 0.3.0 can have min.insync.replicas=2 as their own value, which "
         "comes first.");
+  }
+  if (absl::c_linear_search(command.change.remove, "topic.min.insync.replicas")) {
+    console->Note("Without a value of their own, topics with three or more replicas now use 2.");
   }
   return config;
 }

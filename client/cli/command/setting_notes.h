@@ -13,8 +13,8 @@ namespace catamaran::cli {
 void WarnOfNotes(const std::vector<client::ConfigValue>& settings, const std::string& owner,
                  Console* console);
 
-// The same for a topic. If the topic itself sets an age, also warns of a leader that deletes
-// nothing by age at present, unless no record reaches that age before the wait ends.
+// The same for a topic. If the topic or the cluster sets an age, also warns of a leader that
+// deletes nothing by age at present, unless no record reaches that age before the wait ends.
 void WarnOfSettings(client::Admin* admin, const client::TopicDescription& topic, Console* console);
 
 }  // namespace catamaran::cli

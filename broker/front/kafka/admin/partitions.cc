@@ -88,8 +88,8 @@ void ServeDeleteRecords(const Call& call, DeleteRecordsRequest request,
     // As in Kafka: such a topic is a table, and would lose the only records of some keys.
     const auto found =
         FindTopic(*call.context->service, call.caller, Operation::kDelete, topic.name);
-    const bool only_compacts =
-        found.ok() && (*found)->config.compact && !(*found)->config.delete_old_segments;
+    const bool only_compacts = found.ok() && !(*found)->topic->internal &&
+                               (*found)->config.compact && !(*found)->config.delete_old_segments;
     for (const DeleteRecordsRequest::Partition& asked : topic.partitions) {
       results.push_back({asked.partition_index, -1, kUnanswered});
       auto* out = &results.back();

@@ -266,6 +266,19 @@ TEST(ReplicaDamageTest, AReaderWaitsForWhoMayHaveWhatIsDamaged) {
   EXPECT_EQ(ReasonOf(pair.read), Reason::kOverloaded) << pair.read;
 }
 
+TEST(ReplicaDamageTest, AReaderDoesNotWaitForAFollowerThatNeedsTheSameRecords) {
+  Pair pair;
+  pair.Connect(false);
+  for (int i = 0; i < 10; ++i) pair.Write("k" + std::to_string(i), std::string(100, 'v'));
+  pair.Run(20);
+  pair.Restart(kFirst);
+  pair.Lead(kFirst);
+  ASSERT_TRUE(pair.disk(kFirst).FlipBit("t-0/00000000000000000000.log", 150, 3));
+  pair.Connect(true);
+  pair.Read(kFirst, Offset(0));
+  EXPECT_EQ(ReasonOf(pair.read), Reason::kCorruptLog) << pair.read;
+}
+
 TEST(ReplicaDamageTest, WhoGivesItsLogUpHasABetterLeader) {
   Pair pair;
   for (int i = 0; i < 10; ++i) pair.Write("k" + std::to_string(i), std::string(100, 'v'));
