@@ -19,7 +19,7 @@ catamaran_library(
   COLD command/broker_commands.cc command/cluster_command.cc command/completion_command.cc command/config_commands.cc
        command/dev_commands.cc command/doctor_command.cc command/group_commands.cc command/health_commands.cc
        command/partition_commands.cc command/quorum_commands.cc command/session.cc command/setting_notes.cc command/topic_commands.cc
-       dev/dev_start.cc report/topic_report.cc
+       dev/dev_start.cc doctor/facts.cc report/topic_report.cc
   DEPS catamaran_cli_text catamaran_client)
 target_compile_definitions(catamaran_cli_commands_cold PRIVATE CATAMARAN_VERSION="${PROJECT_VERSION}")
 catamaran_binary(NAME catamaran SOURCES main.cc LEVEL COLD DEPS catamaran_cli_commands)
