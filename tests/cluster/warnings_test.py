@@ -214,7 +214,7 @@ class Losses(unittest.TestCase):
                                           "--before", 1, "--yes"))
         self.damage_everywhere(cluster, partition)
         self.follow_the_advice(cluster)
-        self.assertIn('"committed_offset":1', cluster.run("group", "describe", "g", "-o", "json").replace(" ", ""))
+        self.assertEqual(cluster.ask("group", "describe", "g")["groups"][0]["offsets"][0]["offset"], 1)
 
     def test_a_replica_is_verified_before_the_others_go(self):
         cluster = self.three()
