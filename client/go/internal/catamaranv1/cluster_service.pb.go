@@ -468,6 +468,63 @@ func (ElectionType) EnumDescriptor() ([]byte, []int) {
 	return file_catamaran_v1_cluster_service_proto_rawDescGZIP(), []int{5}
 }
 
+// The outcome of a check.
+type CheckLevel int32
+
+const (
+	// Not known.
+	CheckLevel_CHECK_LEVEL_UNSPECIFIED CheckLevel = 0
+	// Nothing is wrong.
+	CheckLevel_CHECK_LEVEL_OK CheckLevel = 1
+	// The cluster works, but needs attention.
+	CheckLevel_CHECK_LEVEL_WARNING CheckLevel = 2
+	// Something doesn't work, or the next failure stops it.
+	CheckLevel_CHECK_LEVEL_FAILURE CheckLevel = 3
+)
+
+// Enum value maps for CheckLevel.
+var (
+	CheckLevel_name = map[int32]string{
+		0: "CHECK_LEVEL_UNSPECIFIED",
+		1: "CHECK_LEVEL_OK",
+		2: "CHECK_LEVEL_WARNING",
+		3: "CHECK_LEVEL_FAILURE",
+	}
+	CheckLevel_value = map[string]int32{
+		"CHECK_LEVEL_UNSPECIFIED": 0,
+		"CHECK_LEVEL_OK":          1,
+		"CHECK_LEVEL_WARNING":     2,
+		"CHECK_LEVEL_FAILURE":     3,
+	}
+)
+
+func (x CheckLevel) Enum() *CheckLevel {
+	p := new(CheckLevel)
+	*p = x
+	return p
+}
+
+func (x CheckLevel) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (CheckLevel) Descriptor() protoreflect.EnumDescriptor {
+	return file_catamaran_v1_cluster_service_proto_enumTypes[6].Descriptor()
+}
+
+func (CheckLevel) Type() protoreflect.EnumType {
+	return &file_catamaran_v1_cluster_service_proto_enumTypes[6]
+}
+
+func (x CheckLevel) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use CheckLevel.Descriptor instead.
+func (CheckLevel) EnumDescriptor() ([]byte, []int) {
+	return file_catamaran_v1_cluster_service_proto_rawDescGZIP(), []int{6}
+}
+
 // A broker.
 type Broker struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2191,6 +2248,171 @@ func (x *FinalizeUpgradeResponse) GetPreviousFeatureLevel() int32 {
 	return 0
 }
 
+// Asks for all checks.
+type DiagnoseClusterRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DiagnoseClusterRequest) Reset() {
+	*x = DiagnoseClusterRequest{}
+	mi := &file_catamaran_v1_cluster_service_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DiagnoseClusterRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DiagnoseClusterRequest) ProtoMessage() {}
+
+func (x *DiagnoseClusterRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_cluster_service_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DiagnoseClusterRequest.ProtoReflect.Descriptor instead.
+func (*DiagnoseClusterRequest) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_cluster_service_proto_rawDescGZIP(), []int{21}
+}
+
+// What one check found.
+type CheckResult struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The check's name, such as "quorum-voters". It never changes.
+	Check string `protobuf:"bytes,1,opt,name=check,proto3" json:"check,omitempty"`
+	// What was checked, such as "broker 2". Empty: the whole cluster.
+	Subject string `protobuf:"bytes,2,opt,name=subject,proto3" json:"subject,omitempty"`
+	// The outcome.
+	Level CheckLevel `protobuf:"varint,3,opt,name=level,proto3,enum=catamaran.v1.CheckLevel" json:"level,omitempty"`
+	// What was found, for people.
+	Found string `protobuf:"bytes,4,opt,name=found,proto3" json:"found,omitempty"`
+	// What to do. Empty if nothing is wrong.
+	Advice        string `protobuf:"bytes,5,opt,name=advice,proto3" json:"advice,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckResult) Reset() {
+	*x = CheckResult{}
+	mi := &file_catamaran_v1_cluster_service_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckResult) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckResult) ProtoMessage() {}
+
+func (x *CheckResult) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_cluster_service_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckResult.ProtoReflect.Descriptor instead.
+func (*CheckResult) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_cluster_service_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *CheckResult) GetCheck() string {
+	if x != nil {
+		return x.Check
+	}
+	return ""
+}
+
+func (x *CheckResult) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *CheckResult) GetLevel() CheckLevel {
+	if x != nil {
+		return x.Level
+	}
+	return CheckLevel_CHECK_LEVEL_UNSPECIFIED
+}
+
+func (x *CheckResult) GetFound() string {
+	if x != nil {
+		return x.Found
+	}
+	return ""
+}
+
+func (x *CheckResult) GetAdvice() string {
+	if x != nil {
+		return x.Advice
+	}
+	return ""
+}
+
+// The results of the checks.
+type DiagnoseClusterResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A check can have several results, or none.
+	Results       []*CheckResult `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DiagnoseClusterResponse) Reset() {
+	*x = DiagnoseClusterResponse{}
+	mi := &file_catamaran_v1_cluster_service_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DiagnoseClusterResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DiagnoseClusterResponse) ProtoMessage() {}
+
+func (x *DiagnoseClusterResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_cluster_service_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DiagnoseClusterResponse.ProtoReflect.Descriptor instead.
+func (*DiagnoseClusterResponse) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_cluster_service_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *DiagnoseClusterResponse) GetResults() []*CheckResult {
+	if x != nil {
+		return x.Results
+	}
+	return nil
+}
+
 // A deleted topic.
 type MetadataEvent_TopicRemoved struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2204,7 +2426,7 @@ type MetadataEvent_TopicRemoved struct {
 
 func (x *MetadataEvent_TopicRemoved) Reset() {
 	*x = MetadataEvent_TopicRemoved{}
-	mi := &file_catamaran_v1_cluster_service_proto_msgTypes[21]
+	mi := &file_catamaran_v1_cluster_service_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2216,7 +2438,7 @@ func (x *MetadataEvent_TopicRemoved) String() string {
 func (*MetadataEvent_TopicRemoved) ProtoMessage() {}
 
 func (x *MetadataEvent_TopicRemoved) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_cluster_service_proto_msgTypes[21]
+	mi := &file_catamaran_v1_cluster_service_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2257,7 +2479,7 @@ type MetadataEvent_BrokerRemoved struct {
 
 func (x *MetadataEvent_BrokerRemoved) Reset() {
 	*x = MetadataEvent_BrokerRemoved{}
-	mi := &file_catamaran_v1_cluster_service_proto_msgTypes[22]
+	mi := &file_catamaran_v1_cluster_service_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2269,7 +2491,7 @@ func (x *MetadataEvent_BrokerRemoved) String() string {
 func (*MetadataEvent_BrokerRemoved) ProtoMessage() {}
 
 func (x *MetadataEvent_BrokerRemoved) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_cluster_service_proto_msgTypes[22]
+	mi := &file_catamaran_v1_cluster_service_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2303,7 +2525,7 @@ type MetadataEvent_ConfigChanged struct {
 
 func (x *MetadataEvent_ConfigChanged) Reset() {
 	*x = MetadataEvent_ConfigChanged{}
-	mi := &file_catamaran_v1_cluster_service_proto_msgTypes[23]
+	mi := &file_catamaran_v1_cluster_service_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2315,7 +2537,7 @@ func (x *MetadataEvent_ConfigChanged) String() string {
 func (*MetadataEvent_ConfigChanged) ProtoMessage() {}
 
 func (x *MetadataEvent_ConfigChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_cluster_service_proto_msgTypes[23]
+	mi := &file_catamaran_v1_cluster_service_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2490,7 +2712,16 @@ const file_catamaran_v1_cluster_service_proto_rawDesc = "" +
 	"\rvalidate_only\x18\x02 \x01(\bR\fvalidateOnly\"t\n" +
 	"\x17FinalizeUpgradeResponse\x12#\n" +
 	"\rfeature_level\x18\x01 \x01(\x05R\ffeatureLevel\x124\n" +
-	"\x16previous_feature_level\x18\x02 \x01(\x05R\x14previousFeatureLevel*y\n" +
+	"\x16previous_feature_level\x18\x02 \x01(\x05R\x14previousFeatureLevel\"\x18\n" +
+	"\x16DiagnoseClusterRequest\"\x9b\x01\n" +
+	"\vCheckResult\x12\x14\n" +
+	"\x05check\x18\x01 \x01(\tR\x05check\x12\x18\n" +
+	"\asubject\x18\x02 \x01(\tR\asubject\x12.\n" +
+	"\x05level\x18\x03 \x01(\x0e2\x18.catamaran.v1.CheckLevelR\x05level\x12\x14\n" +
+	"\x05found\x18\x04 \x01(\tR\x05found\x12\x16\n" +
+	"\x06advice\x18\x05 \x01(\tR\x06advice\"N\n" +
+	"\x17DiagnoseClusterResponse\x123\n" +
+	"\aresults\x18\x01 \x03(\v2\x19.catamaran.v1.CheckResultR\aresults*y\n" +
 	"\vBrokerState\x12\x1c\n" +
 	"\x18BROKER_STATE_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14BROKER_STATE_RUNNING\x10\x01\x12\x17\n" +
@@ -2544,12 +2775,19 @@ const file_catamaran_v1_cluster_service_proto_rawDesc = "" +
 	"\fElectionType\x12\x1d\n" +
 	"\x19ELECTION_TYPE_UNSPECIFIED\x10\x00\x12\x1b\n" +
 	"\x17ELECTION_TYPE_PREFERRED\x10\x01\x12\x19\n" +
-	"\x15ELECTION_TYPE_UNCLEAN\x10\x022\xb7\x04\n" +
+	"\x15ELECTION_TYPE_UNCLEAN\x10\x02*o\n" +
+	"\n" +
+	"CheckLevel\x12\x1b\n" +
+	"\x17CHECK_LEVEL_UNSPECIFIED\x10\x00\x12\x12\n" +
+	"\x0eCHECK_LEVEL_OK\x10\x01\x12\x17\n" +
+	"\x13CHECK_LEVEL_WARNING\x10\x02\x12\x17\n" +
+	"\x13CHECK_LEVEL_FAILURE\x10\x032\x97\x05\n" +
 	"\x0eClusterService\x12[\n" +
 	"\x0eGetClusterInfo\x12#.catamaran.v1.GetClusterInfoRequest\x1a$.catamaran.v1.GetClusterInfoResponse\x12R\n" +
 	"\vGetMetadata\x12 .catamaran.v1.GetMetadataRequest\x1a!.catamaran.v1.GetMetadataResponse\x12Z\n" +
 	"\rWatchMetadata\x12\".catamaran.v1.WatchMetadataRequest\x1a#.catamaran.v1.WatchMetadataResponse0\x01\x12a\n" +
-	"\x10GetClusterHealth\x12%.catamaran.v1.GetClusterHealthRequest\x1a&.catamaran.v1.GetClusterHealthResponse\x12U\n" +
+	"\x10GetClusterHealth\x12%.catamaran.v1.GetClusterHealthRequest\x1a&.catamaran.v1.GetClusterHealthResponse\x12^\n" +
+	"\x0fDiagnoseCluster\x12$.catamaran.v1.DiagnoseClusterRequest\x1a%.catamaran.v1.DiagnoseClusterResponse\x12U\n" +
 	"\fElectLeaders\x12!.catamaran.v1.ElectLeadersRequest\x1a\".catamaran.v1.ElectLeadersResponse\x12^\n" +
 	"\x0fFinalizeUpgrade\x12$.catamaran.v1.FinalizeUpgradeRequest\x1a%.catamaran.v1.FinalizeUpgradeResponseBW\n" +
 	"\x0fio.catamaran.v1P\x01ZBgithub.com/catamaran-log/catamaran/gen/go/catamaran/v1;catamaranv1b\x06proto3"
@@ -2566,8 +2804,8 @@ func file_catamaran_v1_cluster_service_proto_rawDescGZIP() []byte {
 	return file_catamaran_v1_cluster_service_proto_rawDescData
 }
 
-var file_catamaran_v1_cluster_service_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_catamaran_v1_cluster_service_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_catamaran_v1_cluster_service_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
+var file_catamaran_v1_cluster_service_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 var file_catamaran_v1_cluster_service_proto_goTypes = []any{
 	(BrokerState)(0),                    // 0: catamaran.v1.BrokerState
 	(ClusterHealthStatus)(0),            // 1: catamaran.v1.ClusterHealthStatus
@@ -2575,73 +2813,81 @@ var file_catamaran_v1_cluster_service_proto_goTypes = []any{
 	(HealthFindingKind)(0),              // 3: catamaran.v1.HealthFindingKind
 	(ClockState)(0),                     // 4: catamaran.v1.ClockState
 	(ElectionType)(0),                   // 5: catamaran.v1.ElectionType
-	(*Broker)(nil),                      // 6: catamaran.v1.Broker
-	(*BrokerListener)(nil),              // 7: catamaran.v1.BrokerListener
-	(*GetClusterInfoRequest)(nil),       // 8: catamaran.v1.GetClusterInfoRequest
-	(*GetClusterInfoResponse)(nil),      // 9: catamaran.v1.GetClusterInfoResponse
-	(*Limits)(nil),                      // 10: catamaran.v1.Limits
-	(*GetMetadataRequest)(nil),          // 11: catamaran.v1.GetMetadataRequest
-	(*GetMetadataResponse)(nil),         // 12: catamaran.v1.GetMetadataResponse
-	(*WatchMetadataRequest)(nil),        // 13: catamaran.v1.WatchMetadataRequest
-	(*WatchMetadataResponse)(nil),       // 14: catamaran.v1.WatchMetadataResponse
-	(*MetadataEvent)(nil),               // 15: catamaran.v1.MetadataEvent
-	(*HealthFinding)(nil),               // 16: catamaran.v1.HealthFinding
-	(*BrokerDisk)(nil),                  // 17: catamaran.v1.BrokerDisk
-	(*BrokerClock)(nil),                 // 18: catamaran.v1.BrokerClock
-	(*PartitionHealth)(nil),             // 19: catamaran.v1.PartitionHealth
-	(*ClusterCounts)(nil),               // 20: catamaran.v1.ClusterCounts
-	(*GetClusterHealthRequest)(nil),     // 21: catamaran.v1.GetClusterHealthRequest
-	(*GetClusterHealthResponse)(nil),    // 22: catamaran.v1.GetClusterHealthResponse
-	(*ElectLeadersRequest)(nil),         // 23: catamaran.v1.ElectLeadersRequest
-	(*ElectLeadersResponse)(nil),        // 24: catamaran.v1.ElectLeadersResponse
-	(*FinalizeUpgradeRequest)(nil),      // 25: catamaran.v1.FinalizeUpgradeRequest
-	(*FinalizeUpgradeResponse)(nil),     // 26: catamaran.v1.FinalizeUpgradeResponse
-	(*MetadataEvent_TopicRemoved)(nil),  // 27: catamaran.v1.MetadataEvent.TopicRemoved
-	(*MetadataEvent_BrokerRemoved)(nil), // 28: catamaran.v1.MetadataEvent.BrokerRemoved
-	(*MetadataEvent_ConfigChanged)(nil), // 29: catamaran.v1.MetadataEvent.ConfigChanged
-	(*Topic)(nil),                       // 30: catamaran.v1.Topic
+	(CheckLevel)(0),                     // 6: catamaran.v1.CheckLevel
+	(*Broker)(nil),                      // 7: catamaran.v1.Broker
+	(*BrokerListener)(nil),              // 8: catamaran.v1.BrokerListener
+	(*GetClusterInfoRequest)(nil),       // 9: catamaran.v1.GetClusterInfoRequest
+	(*GetClusterInfoResponse)(nil),      // 10: catamaran.v1.GetClusterInfoResponse
+	(*Limits)(nil),                      // 11: catamaran.v1.Limits
+	(*GetMetadataRequest)(nil),          // 12: catamaran.v1.GetMetadataRequest
+	(*GetMetadataResponse)(nil),         // 13: catamaran.v1.GetMetadataResponse
+	(*WatchMetadataRequest)(nil),        // 14: catamaran.v1.WatchMetadataRequest
+	(*WatchMetadataResponse)(nil),       // 15: catamaran.v1.WatchMetadataResponse
+	(*MetadataEvent)(nil),               // 16: catamaran.v1.MetadataEvent
+	(*HealthFinding)(nil),               // 17: catamaran.v1.HealthFinding
+	(*BrokerDisk)(nil),                  // 18: catamaran.v1.BrokerDisk
+	(*BrokerClock)(nil),                 // 19: catamaran.v1.BrokerClock
+	(*PartitionHealth)(nil),             // 20: catamaran.v1.PartitionHealth
+	(*ClusterCounts)(nil),               // 21: catamaran.v1.ClusterCounts
+	(*GetClusterHealthRequest)(nil),     // 22: catamaran.v1.GetClusterHealthRequest
+	(*GetClusterHealthResponse)(nil),    // 23: catamaran.v1.GetClusterHealthResponse
+	(*ElectLeadersRequest)(nil),         // 24: catamaran.v1.ElectLeadersRequest
+	(*ElectLeadersResponse)(nil),        // 25: catamaran.v1.ElectLeadersResponse
+	(*FinalizeUpgradeRequest)(nil),      // 26: catamaran.v1.FinalizeUpgradeRequest
+	(*FinalizeUpgradeResponse)(nil),     // 27: catamaran.v1.FinalizeUpgradeResponse
+	(*DiagnoseClusterRequest)(nil),      // 28: catamaran.v1.DiagnoseClusterRequest
+	(*CheckResult)(nil),                 // 29: catamaran.v1.CheckResult
+	(*DiagnoseClusterResponse)(nil),     // 30: catamaran.v1.DiagnoseClusterResponse
+	(*MetadataEvent_TopicRemoved)(nil),  // 31: catamaran.v1.MetadataEvent.TopicRemoved
+	(*MetadataEvent_BrokerRemoved)(nil), // 32: catamaran.v1.MetadataEvent.BrokerRemoved
+	(*MetadataEvent_ConfigChanged)(nil), // 33: catamaran.v1.MetadataEvent.ConfigChanged
+	(*Topic)(nil),                       // 34: catamaran.v1.Topic
 }
 var file_catamaran_v1_cluster_service_proto_depIdxs = []int32{
 	0,  // 0: catamaran.v1.Broker.state:type_name -> catamaran.v1.BrokerState
-	7,  // 1: catamaran.v1.Broker.listeners:type_name -> catamaran.v1.BrokerListener
-	6,  // 2: catamaran.v1.GetClusterInfoResponse.brokers:type_name -> catamaran.v1.Broker
-	10, // 3: catamaran.v1.GetClusterInfoResponse.limits:type_name -> catamaran.v1.Limits
-	6,  // 4: catamaran.v1.GetMetadataResponse.brokers:type_name -> catamaran.v1.Broker
-	30, // 5: catamaran.v1.GetMetadataResponse.topics:type_name -> catamaran.v1.Topic
-	12, // 6: catamaran.v1.WatchMetadataResponse.snapshot:type_name -> catamaran.v1.GetMetadataResponse
-	15, // 7: catamaran.v1.WatchMetadataResponse.events:type_name -> catamaran.v1.MetadataEvent
-	30, // 8: catamaran.v1.MetadataEvent.topic_updated:type_name -> catamaran.v1.Topic
-	27, // 9: catamaran.v1.MetadataEvent.topic_removed:type_name -> catamaran.v1.MetadataEvent.TopicRemoved
-	6,  // 10: catamaran.v1.MetadataEvent.broker_updated:type_name -> catamaran.v1.Broker
-	28, // 11: catamaran.v1.MetadataEvent.broker_removed:type_name -> catamaran.v1.MetadataEvent.BrokerRemoved
-	29, // 12: catamaran.v1.MetadataEvent.config_changed:type_name -> catamaran.v1.MetadataEvent.ConfigChanged
+	8,  // 1: catamaran.v1.Broker.listeners:type_name -> catamaran.v1.BrokerListener
+	7,  // 2: catamaran.v1.GetClusterInfoResponse.brokers:type_name -> catamaran.v1.Broker
+	11, // 3: catamaran.v1.GetClusterInfoResponse.limits:type_name -> catamaran.v1.Limits
+	7,  // 4: catamaran.v1.GetMetadataResponse.brokers:type_name -> catamaran.v1.Broker
+	34, // 5: catamaran.v1.GetMetadataResponse.topics:type_name -> catamaran.v1.Topic
+	13, // 6: catamaran.v1.WatchMetadataResponse.snapshot:type_name -> catamaran.v1.GetMetadataResponse
+	16, // 7: catamaran.v1.WatchMetadataResponse.events:type_name -> catamaran.v1.MetadataEvent
+	34, // 8: catamaran.v1.MetadataEvent.topic_updated:type_name -> catamaran.v1.Topic
+	31, // 9: catamaran.v1.MetadataEvent.topic_removed:type_name -> catamaran.v1.MetadataEvent.TopicRemoved
+	7,  // 10: catamaran.v1.MetadataEvent.broker_updated:type_name -> catamaran.v1.Broker
+	32, // 11: catamaran.v1.MetadataEvent.broker_removed:type_name -> catamaran.v1.MetadataEvent.BrokerRemoved
+	33, // 12: catamaran.v1.MetadataEvent.config_changed:type_name -> catamaran.v1.MetadataEvent.ConfigChanged
 	3,  // 13: catamaran.v1.HealthFinding.kind:type_name -> catamaran.v1.HealthFindingKind
 	2,  // 14: catamaran.v1.HealthFinding.severity:type_name -> catamaran.v1.HealthSeverity
-	19, // 15: catamaran.v1.HealthFinding.partitions:type_name -> catamaran.v1.PartitionHealth
-	18, // 16: catamaran.v1.HealthFinding.clocks:type_name -> catamaran.v1.BrokerClock
-	17, // 17: catamaran.v1.HealthFinding.disks:type_name -> catamaran.v1.BrokerDisk
+	20, // 15: catamaran.v1.HealthFinding.partitions:type_name -> catamaran.v1.PartitionHealth
+	19, // 16: catamaran.v1.HealthFinding.clocks:type_name -> catamaran.v1.BrokerClock
+	18, // 17: catamaran.v1.HealthFinding.disks:type_name -> catamaran.v1.BrokerDisk
 	4,  // 18: catamaran.v1.BrokerClock.state:type_name -> catamaran.v1.ClockState
 	1,  // 19: catamaran.v1.GetClusterHealthResponse.status:type_name -> catamaran.v1.ClusterHealthStatus
-	16, // 20: catamaran.v1.GetClusterHealthResponse.findings:type_name -> catamaran.v1.HealthFinding
-	20, // 21: catamaran.v1.GetClusterHealthResponse.counts:type_name -> catamaran.v1.ClusterCounts
+	17, // 20: catamaran.v1.GetClusterHealthResponse.findings:type_name -> catamaran.v1.HealthFinding
+	21, // 21: catamaran.v1.GetClusterHealthResponse.counts:type_name -> catamaran.v1.ClusterCounts
 	5,  // 22: catamaran.v1.ElectLeadersRequest.election_type:type_name -> catamaran.v1.ElectionType
-	8,  // 23: catamaran.v1.ClusterService.GetClusterInfo:input_type -> catamaran.v1.GetClusterInfoRequest
-	11, // 24: catamaran.v1.ClusterService.GetMetadata:input_type -> catamaran.v1.GetMetadataRequest
-	13, // 25: catamaran.v1.ClusterService.WatchMetadata:input_type -> catamaran.v1.WatchMetadataRequest
-	21, // 26: catamaran.v1.ClusterService.GetClusterHealth:input_type -> catamaran.v1.GetClusterHealthRequest
-	23, // 27: catamaran.v1.ClusterService.ElectLeaders:input_type -> catamaran.v1.ElectLeadersRequest
-	25, // 28: catamaran.v1.ClusterService.FinalizeUpgrade:input_type -> catamaran.v1.FinalizeUpgradeRequest
-	9,  // 29: catamaran.v1.ClusterService.GetClusterInfo:output_type -> catamaran.v1.GetClusterInfoResponse
-	12, // 30: catamaran.v1.ClusterService.GetMetadata:output_type -> catamaran.v1.GetMetadataResponse
-	14, // 31: catamaran.v1.ClusterService.WatchMetadata:output_type -> catamaran.v1.WatchMetadataResponse
-	22, // 32: catamaran.v1.ClusterService.GetClusterHealth:output_type -> catamaran.v1.GetClusterHealthResponse
-	24, // 33: catamaran.v1.ClusterService.ElectLeaders:output_type -> catamaran.v1.ElectLeadersResponse
-	26, // 34: catamaran.v1.ClusterService.FinalizeUpgrade:output_type -> catamaran.v1.FinalizeUpgradeResponse
-	29, // [29:35] is the sub-list for method output_type
-	23, // [23:29] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	6,  // 23: catamaran.v1.CheckResult.level:type_name -> catamaran.v1.CheckLevel
+	29, // 24: catamaran.v1.DiagnoseClusterResponse.results:type_name -> catamaran.v1.CheckResult
+	9,  // 25: catamaran.v1.ClusterService.GetClusterInfo:input_type -> catamaran.v1.GetClusterInfoRequest
+	12, // 26: catamaran.v1.ClusterService.GetMetadata:input_type -> catamaran.v1.GetMetadataRequest
+	14, // 27: catamaran.v1.ClusterService.WatchMetadata:input_type -> catamaran.v1.WatchMetadataRequest
+	22, // 28: catamaran.v1.ClusterService.GetClusterHealth:input_type -> catamaran.v1.GetClusterHealthRequest
+	28, // 29: catamaran.v1.ClusterService.DiagnoseCluster:input_type -> catamaran.v1.DiagnoseClusterRequest
+	24, // 30: catamaran.v1.ClusterService.ElectLeaders:input_type -> catamaran.v1.ElectLeadersRequest
+	26, // 31: catamaran.v1.ClusterService.FinalizeUpgrade:input_type -> catamaran.v1.FinalizeUpgradeRequest
+	10, // 32: catamaran.v1.ClusterService.GetClusterInfo:output_type -> catamaran.v1.GetClusterInfoResponse
+	13, // 33: catamaran.v1.ClusterService.GetMetadata:output_type -> catamaran.v1.GetMetadataResponse
+	15, // 34: catamaran.v1.ClusterService.WatchMetadata:output_type -> catamaran.v1.WatchMetadataResponse
+	23, // 35: catamaran.v1.ClusterService.GetClusterHealth:output_type -> catamaran.v1.GetClusterHealthResponse
+	30, // 36: catamaran.v1.ClusterService.DiagnoseCluster:output_type -> catamaran.v1.DiagnoseClusterResponse
+	25, // 37: catamaran.v1.ClusterService.ElectLeaders:output_type -> catamaran.v1.ElectLeadersResponse
+	27, // 38: catamaran.v1.ClusterService.FinalizeUpgrade:output_type -> catamaran.v1.FinalizeUpgradeResponse
+	32, // [32:39] is the sub-list for method output_type
+	25, // [25:32] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_catamaran_v1_cluster_service_proto_init() }
@@ -2660,14 +2906,14 @@ func file_catamaran_v1_cluster_service_proto_init() {
 		(*MetadataEvent_ConfigChanged_)(nil),
 	}
 	file_catamaran_v1_cluster_service_proto_msgTypes[12].OneofWrappers = []any{}
-	file_catamaran_v1_cluster_service_proto_msgTypes[23].OneofWrappers = []any{}
+	file_catamaran_v1_cluster_service_proto_msgTypes[26].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_catamaran_v1_cluster_service_proto_rawDesc), len(file_catamaran_v1_cluster_service_proto_rawDesc)),
-			NumEnums:      6,
-			NumMessages:   24,
+			NumEnums:      7,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -25,6 +25,7 @@ const (
 	ClusterService_GetMetadata_FullMethodName      = "/catamaran.v1.ClusterService/GetMetadata"
 	ClusterService_WatchMetadata_FullMethodName    = "/catamaran.v1.ClusterService/WatchMetadata"
 	ClusterService_GetClusterHealth_FullMethodName = "/catamaran.v1.ClusterService/GetClusterHealth"
+	ClusterService_DiagnoseCluster_FullMethodName  = "/catamaran.v1.ClusterService/DiagnoseCluster"
 	ClusterService_ElectLeaders_FullMethodName     = "/catamaran.v1.ClusterService/ElectLeaders"
 	ClusterService_FinalizeUpgrade_FullMethodName  = "/catamaran.v1.ClusterService/FinalizeUpgrade"
 )
@@ -47,6 +48,9 @@ type ClusterServiceClient interface {
 	// Returns the cluster's health as the answering broker sees it: the problems, and how to fix
 	// them.
 	GetClusterHealth(ctx context.Context, in *GetClusterHealthRequest, opts ...grpc.CallOption) (*GetClusterHealthResponse, error)
+	// Checks brokers, quorum, partitions and settings, and also says what is in order. These are the
+	// checks of `catamaran cluster doctor` that don't depend on the client's machine.
+	DiagnoseCluster(ctx context.Context, in *DiagnoseClusterRequest, opts ...grpc.CallOption) (*DiagnoseClusterResponse, error)
 	// Elects the preferred leaders of partitions, or leaders for partitions that have none.
 	// Partitions for which this isn't possible stay unchanged and cause no error. The counts in the
 	// response show them. UNKNOWN_TOPIC, UNKNOWN_PARTITION.
@@ -115,6 +119,16 @@ func (c *clusterServiceClient) GetClusterHealth(ctx context.Context, in *GetClus
 	return out, nil
 }
 
+func (c *clusterServiceClient) DiagnoseCluster(ctx context.Context, in *DiagnoseClusterRequest, opts ...grpc.CallOption) (*DiagnoseClusterResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(DiagnoseClusterResponse)
+	err := c.cc.Invoke(ctx, ClusterService_DiagnoseCluster_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *clusterServiceClient) ElectLeaders(ctx context.Context, in *ElectLeadersRequest, opts ...grpc.CallOption) (*ElectLeadersResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ElectLeadersResponse)
@@ -153,6 +167,9 @@ type ClusterServiceServer interface {
 	// Returns the cluster's health as the answering broker sees it: the problems, and how to fix
 	// them.
 	GetClusterHealth(context.Context, *GetClusterHealthRequest) (*GetClusterHealthResponse, error)
+	// Checks brokers, quorum, partitions and settings, and also says what is in order. These are the
+	// checks of `catamaran cluster doctor` that don't depend on the client's machine.
+	DiagnoseCluster(context.Context, *DiagnoseClusterRequest) (*DiagnoseClusterResponse, error)
 	// Elects the preferred leaders of partitions, or leaders for partitions that have none.
 	// Partitions for which this isn't possible stay unchanged and cause no error. The counts in the
 	// response show them. UNKNOWN_TOPIC, UNKNOWN_PARTITION.
@@ -183,6 +200,9 @@ func (UnimplementedClusterServiceServer) WatchMetadata(*WatchMetadataRequest, gr
 }
 func (UnimplementedClusterServiceServer) GetClusterHealth(context.Context, *GetClusterHealthRequest) (*GetClusterHealthResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method GetClusterHealth not implemented")
+}
+func (UnimplementedClusterServiceServer) DiagnoseCluster(context.Context, *DiagnoseClusterRequest) (*DiagnoseClusterResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method DiagnoseCluster not implemented")
 }
 func (UnimplementedClusterServiceServer) ElectLeaders(context.Context, *ElectLeadersRequest) (*ElectLeadersResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method ElectLeaders not implemented")
@@ -276,6 +296,24 @@ func _ClusterService_GetClusterHealth_Handler(srv interface{}, ctx context.Conte
 	return interceptor(ctx, in, info, handler)
 }
 
+func _ClusterService_DiagnoseCluster_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(DiagnoseClusterRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ClusterServiceServer).DiagnoseCluster(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: ClusterService_DiagnoseCluster_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ClusterServiceServer).DiagnoseCluster(ctx, req.(*DiagnoseClusterRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _ClusterService_ElectLeaders_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ElectLeadersRequest)
 	if err := dec(in); err != nil {
@@ -330,6 +368,10 @@ var ClusterService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "GetClusterHealth",
 			Handler:    _ClusterService_GetClusterHealth_Handler,
+		},
+		{
+			MethodName: "DiagnoseCluster",
+			Handler:    _ClusterService_DiagnoseCluster_Handler,
 		},
 		{
 			MethodName: "ElectLeaders",

@@ -1172,6 +1172,10 @@ CLOCK_STATE_CONFIRMED_BY_OPERATOR: int
 ELECTION_TYPE_UNSPECIFIED: int
 ELECTION_TYPE_PREFERRED: int
 ELECTION_TYPE_UNCLEAN: int
+CHECK_LEVEL_UNSPECIFIED: int
+CHECK_LEVEL_OK: int
+CHECK_LEVEL_WARNING: int
+CHECK_LEVEL_FAILURE: int
 
 class Broker(Message):
     broker_id: int
@@ -1532,6 +1536,33 @@ class FinalizeUpgradeResponse(Message):
         *,
         feature_level: int | None = ...,
         previous_feature_level: int | None = ...,
+    ) -> None: ...
+
+class DiagnoseClusterRequest(Message): ...
+
+class CheckResult(Message):
+    check: str
+    subject: str
+    level: int
+    found: str
+    advice: str
+    def __init__(
+        self,
+        *,
+        check: str | None = ...,
+        subject: str | None = ...,
+        level: int | None = ...,
+        found: str | None = ...,
+        advice: str | None = ...,
+    ) -> None: ...
+
+class DiagnoseClusterResponse(Message):
+    @property
+    def results(self) -> RepeatedCompositeFieldContainer[CheckResult]: ...
+    def __init__(
+        self,
+        *,
+        results: Iterable[CheckResult] | None = ...,
     ) -> None: ...
 
 class Status(Message):
