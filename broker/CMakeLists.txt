@@ -19,9 +19,9 @@ catamaran_library(
   NAME catamaran_group
   SOURCES coordinator/group/assignor.cc coordinator/group/classic_group.cc coordinator/group/classic_members.cc
           coordinator/group/classic_storage.cc coordinator/group/consumer_protocol.cc coordinator/group/coordinator.cc
-          coordinator/group/group.cc coordinator/group/loading.cc coordinator/group/members.cc
-          coordinator/group/offsets.cc coordinator/group/records.cc coordinator/group/targets.cc
-          coordinator/group/types.cc
+          coordinator/group/consumer_group.cc coordinator/group/group.cc coordinator/group/loading.cc
+          coordinator/group/members.cc coordinator/group/offsets.cc coordinator/group/records.cc
+          coordinator/group/targets.cc coordinator/group/types.cc
   DEPS catamaran_metadata re2
   GRPC)
 # What brokers say to each other.

@@ -68,6 +68,7 @@ class ClassicGroup {
   size_t size() const { return members_.size(); }
   int64_t bytes() const { return bytes_; }
   ClassicPhase phase() const { return phase_; }
+  bool IsStable() const { return phase_ == ClassicPhase::kStable; }
   int32_t generation() const { return generation_; }
   const std::string& protocol_type() const { return protocol_type_; }
   const std::string& protocol() const { return protocol_; }

@@ -7,14 +7,15 @@
 
 namespace catamaran::broker {
 
-void GroupCoordinator::ChangeClassic(Group& group, const Times& now,
-                                     absl::FunctionRef<void(const ClassicGroup::Step&)> change) {
-  ClassicGroup& classic = group.classic;
+void GroupCoordinator::ChangeClassic(
+    Group& group, const Times& now,
+    absl::FunctionRef<void(ClassicGroup&, const ClassicGroup::Step&)> change) {
+  ClassicGroup& classic = *group.classic();
   const int64_t bytes = classic.bytes();
   const int32_t generation = classic.generation();
   const int64_t room =
       std::min(kClassicGroupBytesMax - bytes, options_.classic_bytes_max - classic_bytes_);
-  change({now.mono, std::max<int64_t>(room, 0), &output_.answers});
+  change(classic, {now.mono, std::max<int64_t>(room, 0), &output_.answers});
   classic_bytes_ += classic.bytes() - bytes;
   output_.rebalances += classic.generation() - generation;
   if (MemberCount(group) > 0) {
@@ -23,10 +24,6 @@ void GroupCoordinator::ChangeClassic(Group& group, const Times& now,
     WriteEmptySince(group, now);
   }
   classic.TakeRecords(group.name, &output_.records);
-}
-
-void GroupCoordinator::RemoveClassicMembers(Group& group, const Times& now) {
-  ChangeClassic(group, now, [&](const auto& step) { group.classic.RemoveAll(step); });
 }
 
 void GroupCoordinator::ClassicJoin(ClassicJoinCommand command, const Times& now) {
@@ -42,26 +39,29 @@ void GroupCoordinator::ClassicJoin(ClassicJoinCommand command, const Times& now)
       found.ok() ? CheckProtocol(**found, GroupProtocol::kKafkaClassic) : found.status();
   if (!valid.ok()) return Defer(&output_.answers, std::move(command.reply), valid);
   Group& group = **found;
+  if (group.classic() == nullptr) group.kind.emplace<ClassicGroup>();
   ChangeClassic(group, now,
-                [&](const auto& step) { group.classic.Join(std::move(command), step); });
-  if (IsGone(group)) groups_.erase(groups_.find(group.name));  // it's new, and the join failed
+                [&](auto& classic, const auto& step) { classic.Join(std::move(command), step); });
+  if (!group.classic()->exists()) group.kind.emplace<ConsumerGroup>();  // the first join failed
+  if (IsGone(group)) groups_.erase(groups_.find(group.name));
 }
 
 void GroupCoordinator::ClassicSync(ClassicSyncCommand command, const Times& now) {
   needs_proof_ = true;
   Group* group = Find(command.group);
-  if (group == nullptr) {
+  if (group == nullptr || group->classic() == nullptr) {
     return Defer(&output_.answers, std::move(command.reply),
                  UnknownMember(command.sender.member_id));
   }
   ChangeClassic(*group, now,
-                [&](const auto& step) { group->classic.Sync(std::move(command), step); });
+                [&](auto& classic, const auto& step) { classic.Sync(std::move(command), step); });
 }
 
 void GroupCoordinator::ClassicHeartbeat(ClassicHeartbeatCommand command, const Times& now) {
   Group* group = Find(command.group);
-  const absl::Status status = group == nullptr ? UnknownMember(command.sender.member_id)
-                                               : group->classic.Heartbeat(command.sender, now.mono);
+  ClassicGroup* const classic = group == nullptr ? nullptr : group->classic();
+  const absl::Status status = classic == nullptr ? UnknownMember(command.sender.member_id)
+                                                 : classic->Heartbeat(command.sender, now.mono);
   if (status.ok()) return Answer<bool>(std::move(command.reply), true);
   // A replaced coordinator must not make a member give up its partitions.
   if (RefusalOf(status) != Refusal::kRebalancing) needs_proof_ = true;
@@ -72,16 +72,18 @@ void GroupCoordinator::ClassicLeave(ClassicLeaveCommand command, const Times& no
   needs_proof_ = true;
   std::vector<absl::Status> results(command.members.size(), UnknownMember(""));
   Group* group = Find(command.group);
-  if (group != nullptr && group->classic.exists()) {
-    ChangeClassic(*group, now,
-                  [&](const auto& step) { results = group->classic.Leave(command.members, step); });
+  if (group != nullptr && group->classic() != nullptr) {
+    ChangeClassic(*group, now, [&](auto& classic, const auto& step) {
+      results = classic.Leave(command.members, step);
+    });
   } else if (group != nullptr) {
     // Kafka's tools remove members of every protocol with this request.
+    const auto& instances = group->consumers()->instances;
     for (size_t i = 0; i < results.size(); ++i) {
       std::string id = command.members[i].member_id;
-      const auto named = group->instances.find(command.members[i].instance_id);
-      if (id.empty() && named != group->instances.end()) id = named->second;
-      if (!group->members.contains(id)) continue;
+      const auto named = instances.find(command.members[i].instance_id);
+      if (id.empty() && named != instances.end()) id = named->second;
+      if (MemberOf(*group, id) == nullptr) continue;
       RemoveMember(*group, id, UnknownMember(id), now);
       results[i] = absl::OkStatus();
     }

@@ -119,9 +119,11 @@ void GroupCoordinator::SetTopics(metadata::ImageRef image, const std::vector<Top
       auto it = group.offsets.lower_bound({topic, PartitionIndex(INT32_MIN)});
       while (it != group.offsets.end() && it->first.topic == topic) Forget(group, (it++)->first);
     }
-    group.matches.clear();
-    if (group.members.empty()) continue;
-    group.targets_stale = true;
+    ConsumerGroup* const consumers = group.consumers();
+    if (consumers == nullptr) continue;
+    consumers->matches.clear();
+    if (consumers->members.empty()) continue;
+    consumers->targets_stale = true;
     MarkChanged(group);
   }
 }
@@ -147,11 +149,12 @@ void GroupCoordinator::Tick(const Times& now) {
 }
 
 void GroupCoordinator::TickGroup(Group& group, Duration unheard, const Times& now) {
-  if (group.classic.exists()) {
-    return ChangeClassic(group, now, [&](const auto& step) { group.classic.Tick(unheard, step); });
+  if (group.classic() != nullptr) {
+    return ChangeClassic(group, now,
+                         [&](auto& classic, const auto& step) { classic.Tick(unheard, step); });
   }
   std::vector<std::string> out;
-  for (auto& [id, member] : group.members) {
+  for (auto& [id, member] : group.consumers()->members) {
     const Duration gap = std::min(unheard, now.mono - member.heard);
     member.session_end = member.session_end + gap;
     if (member.revoke_end != kNever) member.revoke_end = member.revoke_end + gap;
@@ -207,16 +210,16 @@ void GroupCoordinator::ExpireGroups(const Times& now) {
 
 // ---- output ----
 
-void GroupCoordinator::Settle(Group& group, const Times& now) {
-  if (group.targets_stale) {
-    ComputeTargets(group, *image_);
+void GroupCoordinator::Settle(Group& group, ConsumerGroup& consumers, const Times& now) {
+  if (consumers.targets_stale) {
+    consumers.ComputeTargets(*image_);
     NoteTopics(group, *image_, created_);
     StoreStarts(group, now);
   }
   const MemberEpoch next = group.epoch + 1;
-  for (auto& [id, member] : group.members) {
+  for (auto& [id, member] : consumers.members) {
     if (member.is_kafka && !(member.waiting.has_value() && member.waiting->takes_change)) continue;
-    if (!Reconcile(group, member, next)) continue;
+    if (!consumers.Reconcile(member, next)) continue;
     if (group.epoch != next) ++output_.rebalances;
     group.epoch = next;
     if (member.waiting.has_value()) due_.emplace_back(group.name, id);
@@ -230,7 +233,8 @@ void GroupCoordinator::WriteChanges(Group& group) {
   if (std::exchange(group.write_group, false)) {
     write(GroupRecordType::kGroup, "", GroupValue{group.epoch, group.empty_since});
   }
-  for (auto& [id, member] : group.members) {
+  if (group.consumers() == nullptr) return;
+  for (auto& [id, member] : group.consumers()->members) {
     if (std::exchange(member.write_member, false)) {
       write(GroupRecordType::kMember, id,
             MemberValue{member.subscription, member.client_host, member.replaced_ids,
@@ -247,7 +251,7 @@ GroupCoordinator::Output GroupCoordinator::TakeOutput(const Times& now) {
   for (const std::string& name : changed_) {
     Group* group = Find(name);
     if (group == nullptr) continue;
-    Settle(*group, now);
+    if (ConsumerGroup* consumers = group->consumers()) Settle(*group, *consumers, now);
     WriteChanges(*group);
   }
   changed_.clear();
@@ -255,9 +259,7 @@ GroupCoordinator::Output GroupCoordinator::TakeOutput(const Times& now) {
   for (const auto& [name, id] : due_) {
     Group* group = Find(name);
     if (group == nullptr) continue;
-    if (const auto it = group->members.find(id); it != group->members.end()) {
-      AnswerHeartbeat(*group, it->second);
-    }
+    if (GroupMember* member = MemberOf(*group, id)) AnswerHeartbeat(*group, *member);
   }
   due_.clear();
   const bool too_long_ago = !output_.answers.empty() && now.mono - proved_ >= kProofInterval;
@@ -272,8 +274,12 @@ GroupCoordinator::Output GroupCoordinator::TakeOutput(const Times& now) {
 
 void GroupCoordinator::Close(const absl::Status& reason) {
   for (const std::string& name : live_) {
-    Find(name)->classic.RefuseAllWaiting(reason, {.now = ticked_, .answers = &output_.answers});
-    for (auto& [id, member] : Find(name)->members) {
+    Group& group = *Find(name);
+    if (ClassicGroup* classic = group.classic()) {
+      classic->RefuseAllWaiting(reason, {.now = ticked_, .answers = &output_.answers});
+      continue;
+    }
+    for (auto& [id, member] : group.consumers()->members) {
       if (!member.waiting.has_value()) continue;
       GroupReply<HeartbeatAnswer> reply = std::move(member.waiting->reply);
       member.waiting.reset();
@@ -289,7 +295,7 @@ void GroupCoordinator::CheckInvariants() const {
   int64_t classic_bytes = 0;
   for (const auto& [name, group] : groups_) {
     CheckGroup(group);
-    classic_bytes += group.classic.bytes();
+    if (const ClassicGroup* classic = group.classic()) classic_bytes += classic->bytes();
     for (const auto& [partition, offset] : group.offsets) bytes += PositionBytes(offset);
   }
   CATAMARAN_CHECK(bytes == position_bytes_, "what positions take");

@@ -130,7 +130,7 @@ class GroupCoordinator {
   void CheckInvariants() const;
 
  private:
-  void FinishGroup(Group& group, const Times& now);
+  void FinishGroup(Group& group, ClassicGroup classic, const Times& now);
   Group* Find(const std::string& name);
   absl::StatusOr<Group*> FindOrCreate(const std::string& name);
   // Returns nullptr and sets `refusal` to kUnknownMember or kFencedMemberEpoch.
@@ -155,10 +155,9 @@ class GroupCoordinator {
   // stored, the group would otherwise seem to have been empty for a long time.
   void WriteEmptySince(Group& group, const Times& now);
 
-  // Runs `change` on group.classic, accounts for it, and writes its records.
+  // Runs `change` on group.classic(), accounts for it, and writes its records.
   void ChangeClassic(Group& group, const Times& now,
-                     absl::FunctionRef<void(const ClassicGroup::Step&)> change);
-  void RemoveClassicMembers(Group& group, const Times& now);
+                     absl::FunctionRef<void(ClassicGroup&, const ClassicGroup::Step&)> change);
 
   // kLimitExceeded if the committed offsets would need too much memory after this growth.
   absl::Status CheckRoom(int64_t growth) const;
@@ -174,8 +173,10 @@ class GroupCoordinator {
   void RemoveLateMembers(const std::string& name, const Times& now);
   void TickGroup(Group& group, Duration unheard, const Times& now);
 
+  void FenceMembers(Group& group, const Times& now);
+
   void MarkChanged(const Group& group) { changed_.insert(group.name); }
-  void Settle(Group& group, const Times& now);
+  void Settle(Group& group, ConsumerGroup& consumers, const Times& now);
   void WriteChanges(Group& group);
   // The time to store in records. Advances steadily even if the machine's clock is set.
   TimestampMs WallTime(const Times& now) const;
@@ -198,6 +199,8 @@ class GroupCoordinator {
   std::set<std::string> changed_;                         // to be settled and written
   std::set<TopicId> created_;                             // topics, since the last output
   std::vector<std::pair<std::string, std::string>> due_;  // group and member that get an answer
+  // Until FinishLoading: the log can have records of both kinds for one group.
+  std::map<std::string, ClassicGroup> replayed_classic_;
   OfferedIds offered_ids_;
   Output output_;
   bool needs_proof_ = false;  // an answer requires proof that this is still the coordinator

@@ -1,8 +1,5 @@
 #include "broker/coordinator/group/group.h"
 
-#include <algorithm>
-#include <set>
-#include <string_view>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -12,83 +9,12 @@
 #include "broker/coordinator/group/refusal.h"
 
 namespace catamaran::broker {
-namespace {
 
-void SortByPartition(Holdings& holdings) {
-  std::sort(holdings.begin(), holdings.end(),
-            [](const Holding& a, const Holding& b) { return a.partition < b.partition; });
-}
-
-bool HasExactly(const Holdings& holdings, const PartitionSet& partitions) {
-  return std::equal(holdings.begin(), holdings.end(), partitions.begin(), partitions.end(),
-                    [](const Holding& a, const TopicPartitionId& b) { return a.partition == b; });
-}
-
-}  // namespace
-
-void SetHoldings(Group& group, GroupMember& member, Holdings assigned, Holdings revoking) {
-  for (const Holdings* before : {&member.assigned, &member.revoking}) {
-    for (const Holding& holding : *before) group.holders.erase(holding.partition);
-  }
-  // Set when the member knows about the revocation.
-  if (member.revoking != revoking) member.revoke_end = kNever;
-  member.assigned = std::move(assigned);
-  member.revoking = std::move(revoking);
-  for (const Holdings* now : {&member.assigned, &member.revoking}) {
-    for (const Holding& holding : *now) group.holders[holding.partition] = &member;
-  }
-  member.write_assignment = true;
-}
-
-bool Reconcile(Group& group, GroupMember& member, MemberEpoch next) {
-  if (HasExactly(member.assigned, member.target)) return false;
-  Holdings revoking;
-  for (const Holdings* held : {&member.assigned, &member.revoking}) {
-    for (const Holding& holding : *held) {
-      if (!Contains(member.target, holding.partition)) revoking.push_back(holding);
-    }
-  }
-  // Kafka's clients compare assignments by the topics' names. If a recreated topic replaced the
-  // deleted one in one step, they would keep their positions and skip records.
-  const bool grants = revoking.empty() || !member.is_kafka;
-  Holdings assigned;
-  for (const TopicPartitionId& partition : member.target) {
-    const Holding* held = FindHolding(member.assigned, partition);
-    if (held == nullptr) held = FindHolding(member.revoking, partition);
-    if (held != nullptr) {
-      // Partitions from before it joined again are assigned like new ones.
-      assigned.push_back({partition, held->since == kFormerLife ? next : held->since});
-    } else if (grants && !group.holders.contains(partition)) {
-      assigned.push_back({partition, next});
-    }
-  }
-  if (assigned == member.assigned) return false;  // its missing partitions must wait for a release
-  SortByPartition(revoking);
-  SetHoldings(group, member, std::move(assigned), std::move(revoking));
-  member.epoch = next;
-  return true;
-}
-
-bool ReleaseRevoked(Group& group, GroupMember& member, const std::optional<PartitionSet>& owned) {
-  Holdings left;
-  for (const Holding& holding : member.revoking) {
-    const bool holds = !owned.has_value() || Contains(*owned, holding.partition);
-    if (holds && holding.since != kFormerLife) left.push_back(holding);
-  }
-  if (left.size() == member.revoking.size()) return false;
-  SetHoldings(group, member, member.assigned, std::move(left));
-  return true;
-}
-
-void BeginLife(Group& group, GroupMember& member) {
-  group.epoch = group.epoch + 1;
-  member.epoch = group.epoch;
-  member.joined = group.epoch;
-  Holdings assigned = member.assigned;
-  Holdings revoking = member.revoking;
-  for (Holding& holding : assigned) holding.since = member.joined;
-  for (Holding& holding : revoking) holding.since = kFormerLife;
-  SetHoldings(group, member, std::move(assigned), std::move(revoking));
+GroupMember* MemberOf(Group& group, const std::string& id) {
+  ConsumerGroup* const consumers = group.consumers();
+  if (consumers == nullptr) return nullptr;
+  const auto it = consumers->members.find(id);
+  return it == consumers->members.end() ? nullptr : &it->second;
 }
 
 absl::Status UnknownGroup(const std::string& name) {
@@ -106,54 +32,16 @@ absl::Status UnknownMember(const std::string& id) {
                    {{"member_id", id}});
 }
 
-namespace {
-
-absl::Status CheckPattern(const Group& group, const std::string& pattern) {
-  if (pattern.empty()) return absl::OkStatus();
-  std::set<std::string_view> others;
-  for (const auto& [id, member] : group.members) {
-    const std::string& other = member.subscription.topic_pattern;
-    if (other == pattern) return absl::OkStatus();
-    if (!other.empty()) others.insert(other);
-  }
-  if (others.size() < kPatternsPerGroupMax) return absl::OkStatus();
-  return MakeError(Reason::kLimitExceeded,
-                   absl::StrCat("The members of group '", group.name, "' have ", others.size(),
-                                " different topic patterns, which is the limit. Use one of these "
-                                "patterns, or another group."),
-                   {{"group", group.name}, {"max", absl::StrCat(kPatternsPerGroupMax)}});
-}
-
-}  // namespace
-
-absl::Status CheckSubscription(const Group& group, const std::string& member_id,
-                               const Subscription& wanted) {
-  CATAMARAN_RETURN_IF_ERROR(CheckPattern(group, wanted.topic_pattern));
-  size_t names = wanted.topics.size();
-  for (const auto& [id, member] : group.members) {
-    if (id != member_id) names += member.subscription.topics.size();
-  }
-  const auto before = group.members.find(member_id);
-  const bool more = before == group.members.end() ||
-                    wanted.topics.size() > before->second.subscription.topics.size();
-  if (names <= kSubscribedTopicsPerGroupMax || !more) return absl::OkStatus();
-  return MakeError(
-      Reason::kLimitExceeded,
-      absl::StrCat("The members of group '", group.name, "' would subscribe to ", names,
-                   " topics together. The limit is ", kSubscribedTopicsPerGroupMax,
-                   ". Use a topic pattern, or another group."),
-      {{"group", group.name}, {"max", absl::StrCat(kSubscribedTopicsPerGroupMax)}});
-}
-
 absl::Status CheckProtocol(const Group& group, GroupProtocol protocol) {
+  if (MemberCount(group) == 0) return absl::OkStatus();
   GroupProtocol used = GroupProtocol::kKafkaClassic;
   const char* name = "Kafka's classic protocol";
-  if (!group.members.empty()) {
-    const bool is_kafka = group.members.begin()->second.is_kafka;
+  if (const ConsumerGroup* consumers = group.consumers()) {
+    const bool is_kafka = consumers->members.begin()->second.is_kafka;
     used = is_kafka ? GroupProtocol::kKafkaConsumer : GroupProtocol::kGrpc;
     name = is_kafka ? "Kafka's consumer protocol" : "Catamaran's gRPC API";
   }
-  if (MemberCount(group) == 0 || used == protocol) return absl::OkStatus();
+  if (used == protocol) return absl::OkStatus();
   return WithRefusal(Refusal::kOtherProtocol,
                      MakeError(Reason::kInvalidArgument,
                                absl::StrCat("The members of group '", group.name, "' use ", name,
@@ -162,40 +50,31 @@ absl::Status CheckProtocol(const Group& group, GroupProtocol protocol) {
                                {{"group", group.name}}));
 }
 
-size_t MemberCount(const Group& group) { return group.members.size() + group.classic.size(); }
+size_t MemberCount(const Group& group) {
+  return std::visit([](const auto& kind) { return kind.size(); }, group.kind);
+}
 
 GroupSummary SummaryOf(const Group& group) {
   GroupSummary summary{group.name, PhaseOf(group), static_cast<int32_t>(MemberCount(group))};
-  const bool is_classic = group.classic.exists() || group.epoch == MemberEpoch(0);
-  if (is_classic) summary.classic_phase = group.classic.phase();
-  summary.protocol_type = is_classic ? group.classic.protocol_type() : kConsumerProtocolType;
+  if (const ClassicGroup* classic = group.classic()) {
+    summary.classic_phase = classic->phase();
+    summary.protocol_type = classic->protocol_type();
+  } else if (group.epoch == MemberEpoch(0)) {  // as Kafka shows a group that never had members
+    summary.classic_phase = ClassicPhase::kEmpty;
+  } else {
+    summary.protocol_type = kConsumerProtocolType;
+  }
   return summary;
 }
 
-AssignorKind AssignorOf(const Group& group) {
-  size_t range = 0;
-  for (const auto& [id, member] : group.members) {
-    if (member.subscription.assignor == AssignorKind::kRange) ++range;
-  }
-  return range * 2 > group.members.size() ? AssignorKind::kRange : AssignorKind::kUniform;
-}
-
 GroupPhase PhaseOf(const Group& group) {
-  if (group.classic.phase() == ClassicPhase::kStable) return GroupPhase::kStable;
-  if (group.classic.size() > 0) return GroupPhase::kReconciling;
-  if (group.members.empty()) return GroupPhase::kEmpty;
-  const bool settled =
-      !group.targets_stale &&
-      std::all_of(group.members.begin(), group.members.end(), [](const auto& entry) {
-        const GroupMember& member = entry.second;
-        return member.revoking.empty() && member.owned == member.target &&
-               HasExactly(member.assigned, member.target);
-      });
-  return settled ? GroupPhase::kStable : GroupPhase::kReconciling;
+  if (MemberCount(group) == 0) return GroupPhase::kEmpty;
+  const bool is_stable = std::visit([](const auto& kind) { return kind.IsStable(); }, group.kind);
+  return is_stable ? GroupPhase::kStable : GroupPhase::kReconciling;
 }
 
 bool IsGone(const Group& group) {
-  return group.members.empty() && !group.classic.exists() && group.offsets.empty() &&
+  return group.classic() == nullptr && MemberCount(group) == 0 && group.offsets.empty() &&
          group.empty_since == kNoTimestamp;
 }
 
@@ -206,30 +85,19 @@ int64_t PositionBytes(const StoredOffset& offset) {
 }
 
 void CheckGroup(const Group& group) {
-  group.classic.CheckInvariants();
-  CATAMARAN_CHECK(group.members.empty() || !group.classic.exists(), "members of two protocols");
-  size_t held = 0;
-  for (const auto& [id, member] : group.members) {
-    CATAMARAN_CHECK(member.joined <= member.epoch && member.epoch <= group.epoch, group.name);
-    CATAMARAN_CHECK(!member.revoking.empty() || member.revoke_end == kNever, group.name);
-    for (const Holdings* holdings : {&member.assigned, &member.revoking}) {
-      held += holdings->size();
-      for (const Holding& holding : *holdings) {
-        CATAMARAN_CHECK(holding.since <= member.epoch, group.name);
-        const auto holder = group.holders.find(holding.partition);
-        CATAMARAN_CHECK(holder != group.holders.end() && holder->second == &member,
-                        "a partition that two members have");
-      }
-    }
-    const std::string& instance = member.subscription.instance_id;
-    CATAMARAN_CHECK(instance.empty() || group.instances.at(instance) == id, group.name);
+  std::visit([](const auto& kind) { kind.CheckInvariants(); }, group.kind);
+  if (const ClassicGroup* classic = group.classic()) {
+    CATAMARAN_CHECK(classic->exists(), group.name);
+    return;
   }
-  CATAMARAN_CHECK(held == group.holders.size(), "a partition without a member");
+  for (const auto& [id, member] : group.consumers()->members) {
+    CATAMARAN_CHECK(member.epoch <= group.epoch, group.name);
+  }
 }
 
 void NoteTopics(Group& group, const metadata::MetadataImage& image,
                 const std::set<TopicId>& created) {
-  for (const auto& [id, member] : group.members) {
+  for (const auto& [id, member] : group.consumers()->members) {
     TopicId last;
     for (const TopicPartitionId& partition : member.target) {
       if (partition.topic == std::exchange(last, partition.topic)) continue;

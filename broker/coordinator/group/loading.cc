@@ -8,20 +8,22 @@
 namespace catamaran::broker {
 namespace {
 
-// While a log is replayed, a member without an id has no record of its own: it comes later, or was
-// removed.
+// While a log is replayed, every group is a ConsumerGroup, and its classic records are kept apart.
+// A member without an id has no record of its own: it comes later, or was removed.
 
-void ReplayTombstone(const GroupRecordKey& key, Group& group) {
+using ClassicGroups = std::map<std::string, ClassicGroup>;
+
+void ReplayTombstone(const GroupRecordKey& key, Group& group, ClassicGroups& classic) {
   if (key.type == GroupRecordType::kOffset) {
     group.offsets.erase(key.partition);
   } else if (key.type == GroupRecordType::kGroup) {
     group.empty_since = kNoTimestamp;
   } else if (key.type == GroupRecordType::kClassicGroup) {
-    group.classic.Replay(std::nullopt);
+    classic[key.group].Replay(std::nullopt);
   } else if (key.type == GroupRecordType::kClassicMember) {
-    group.classic.Replay(key.member, std::nullopt);
-  } else if (const auto it = group.members.find(key.member); it != group.members.end()) {
-    GroupMember& member = it->second;
+    classic[key.group].Replay(key.member, std::nullopt);
+  } else if (GroupMember* found = MemberOf(group, key.member)) {
+    GroupMember& member = *found;
     if (key.type == GroupRecordType::kMember) {
       member.id.clear();
     } else {
@@ -34,6 +36,7 @@ void ReplayTombstone(const GroupRecordKey& key, Group& group) {
 struct ReplayValue {
   const GroupRecordKey& key;
   Group& group;
+  ClassicGroups& classic;
 
   void operator()(StoredOffset& value) const {
     group.last_commit = std::max(group.last_commit, value.committed_at);
@@ -44,7 +47,7 @@ struct ReplayValue {
     group.empty_since = value.empty_since;
   }
   void operator()(MemberValue& value) const {
-    GroupMember& member = group.members[key.member];
+    GroupMember& member = group.consumers()->members[key.member];
     member.id = key.member;
     member.subscription = std::move(value.subscription);
     member.client_host = std::move(value.client_host);
@@ -52,13 +55,13 @@ struct ReplayValue {
     member.is_kafka = value.is_kafka;
     member.client_id = std::move(value.client_id);
   }
-  void operator()(ClassicGroupValue& value) const { group.classic.Replay(std::move(value)); }
+  void operator()(ClassicGroupValue& value) const { classic[key.group].Replay(std::move(value)); }
   void operator()(ClassicMemberValue& value) const {
-    group.classic.Replay(key.member, std::move(value));
+    classic[key.group].Replay(key.member, std::move(value));
   }
   void operator()(AssignmentValue& value) const {
     group.epoch = std::max(group.epoch, value.epoch);
-    GroupMember& member = group.members[key.member];
+    GroupMember& member = group.consumers()->members[key.member];
     member.joined = value.joined;
     member.epoch = value.epoch;
     member.assigned = std::move(value.assigned);
@@ -86,12 +89,14 @@ absl::Status GroupCoordinator::Replay(std::string_view key, std::optional<std::s
   CATAMARAN_ASSIGN_OR_RETURN(std::optional<ParsedGroupRecord> record, ParseGroupRecord(key, value));
   if (!record.has_value() || record->key.type == GroupRecordType::kMark) return absl::OkStatus();
   if (!record->value.has_value()) {
-    if (Group* group = Find(record->key.group)) ReplayTombstone(record->key, *group);
+    if (Group* group = Find(record->key.group)) {
+      ReplayTombstone(record->key, *group, replayed_classic_);
+    }
     return absl::OkStatus();
   }
   Group& group = groups_[record->key.group];
   group.name = record->key.group;
-  std::visit(ReplayValue{record->key, group}, *record->value);
+  std::visit(ReplayValue{record->key, group, replayed_classic_}, *record->value);
   return absl::OkStatus();
 }
 
@@ -106,17 +111,19 @@ void GroupCoordinator::FinishLoading(metadata::ImageRef image, const Times& now)
   }
   for (auto it = groups_.begin(); it != groups_.end();) {
     Group& group = it->second;
-    FinishGroup(group, now);
+    auto classic = replayed_classic_.extract(group.name);
+    FinishGroup(group, classic.empty() ? ClassicGroup() : std::move(classic.mapped()), now);
     it = IsGone(group) ? groups_.erase(it) : std::next(it);
   }
 }
 
-void GroupCoordinator::FinishGroup(Group& group, const Times& now) {
+void GroupCoordinator::FinishGroup(Group& group, ClassicGroup classic, const Times& now) {
   ForgetUnknownTopics(group);
+  ConsumerGroup& consumers = *group.consumers();
   absl::flat_hash_map<TopicPartitionId, MemberEpoch> latest;
-  for (auto it = group.members.begin(); it != group.members.end();) {
+  for (auto it = consumers.members.begin(); it != consumers.members.end();) {
     if (it->second.id.empty()) {
-      it = group.members.erase(it);
+      it = consumers.members.erase(it);
       continue;
     }
     for (const Holdings* holdings : {&it->second.assigned, &it->second.revoking}) {
@@ -127,7 +134,7 @@ void GroupCoordinator::FinishGroup(Group& group, const Times& now) {
     }
     ++it;
   }
-  for (auto& [id, member] : group.members) {
+  for (auto& [id, member] : consumers.members) {
     // Removed from the member first: it isn't registered as an owner yet, and must not release
     // partitions that other members have now.
     Holdings assigned = std::exchange(member.assigned, {});
@@ -135,10 +142,10 @@ void GroupCoordinator::FinishGroup(Group& group, const Times& now) {
     const bool dropped = DropGivenUp(latest, assigned);
     member.write_assignment = DropGivenUp(latest, revoking) || dropped;
     const bool write = member.write_assignment;
-    SetHoldings(group, member, std::move(assigned), std::move(revoking));
+    consumers.SetHoldings(member, std::move(assigned), std::move(revoking));
     member.write_assignment = write;
     if (!member.subscription.instance_id.empty()) {
-      group.instances[member.subscription.instance_id] = id;
+      consumers.instances[member.subscription.instance_id] = id;
     }
     member.target = member.owned = PartitionsOf(member.assigned);
     // Each member gets a full session timeout, plus the time for which it might have been in
@@ -146,15 +153,19 @@ void GroupCoordinator::FinishGroup(Group& group, const Times& now) {
     member.heard = now.mono;
     member.session_end = now.mono + member.subscription.session_timeout + kProofInterval;
   }
-  group.classic.FinishLoading(now.mono, kProofInterval);
-  classic_bytes_ += group.classic.bytes();
+  classic.FinishLoading(now.mono, kProofInterval);
+  if (consumers.size() > 0) {
+    // If there are classic members, too, a version that doesn't know them has admitted the others.
+    classic.RemoveAll({.now = now.mono, .answers = &output_.answers});
+    classic.TakeRecords(group.name, &output_.records);
+    classic.Erase(group.name, &output_.records);
+    consumers.targets_stale = true;
+    MarkChanged(group);
+  } else if (classic.exists()) {
+    classic_bytes_ += classic.bytes();
+    group.kind = std::move(classic);
+  }
   if (MemberCount(group) > 0) live_.insert(group.name);
-  if (group.members.empty()) return;
-  // If there are classic members, too, a version that doesn't know them has admitted the others.
-  RemoveClassicMembers(group, now);
-  group.classic.Erase(group.name, &output_.records);
-  group.targets_stale = true;
-  MarkChanged(group);
 }
 
 }  // namespace catamaran::broker

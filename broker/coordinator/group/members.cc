@@ -66,15 +66,15 @@ GroupMember* GroupCoordinator::FindMember(Group* group, const std::string& membe
                                           absl::Status* refusal) {
   // A replaced coordinator might have an outdated state, so the answer must wait until this one has
   // proved that it is current.
-  if (group == nullptr || !group->members.contains(member_id)) {
+  GroupMember* const member = group == nullptr ? nullptr : MemberOf(*group, member_id);
+  if (member == nullptr) {
     needs_proof_ = true;
     *refusal = UnknownMember(member_id);
     return nullptr;
   }
-  GroupMember& member = group->members.at(member_id);
-  if (epoch >= member.joined.value() && epoch <= member.epoch.value()) return &member;
+  if (epoch >= member->joined.value() && epoch <= member->epoch.value()) return member;
   needs_proof_ = true;
-  *refusal = FencedEpoch(member, epoch);
+  *refusal = FencedEpoch(*member, epoch);
   return nullptr;
 }
 
@@ -101,11 +101,13 @@ void GroupCoordinator::Heartbeat(HeartbeatCommand command, const Times& now) {
   Group* group = Find(command.group);
   absl::Status refusal;
   GroupMember* member = FindMember(group, command.member_id, command.member_epoch, &refusal);
+  ConsumerGroup* const consumers = group == nullptr ? nullptr : group->consumers();
   if (member == nullptr) {
-    const bool is_replaced = group != nullptr && !group->members.contains(command.member_id) &&
-                             group->instances.contains(command.instance_id);
+    const bool is_replaced = consumers != nullptr &&
+                             !consumers->members.contains(command.member_id) &&
+                             consumers->instances.contains(command.instance_id);
     if (is_replaced) {
-      refusal = InstanceTaken(command.instance_id, group->instances.at(command.instance_id));
+      refusal = InstanceTaken(command.instance_id, consumers->instances.at(command.instance_id));
     }
     return Answer<HeartbeatAnswer>(std::move(command.reply), refusal);
   }
@@ -114,14 +116,15 @@ void GroupCoordinator::Heartbeat(HeartbeatCommand command, const Times& now) {
       command.subscription->session_timeout = member->subscription.session_timeout;
     }
     FillIn(command.unchanged, member->subscription, *command.subscription);
-    const absl::Status fits = CheckSubscription(*group, command.member_id, *command.subscription);
+    const absl::Status fits =
+        consumers->CheckSubscription(group->name, command.member_id, *command.subscription);
     if (!fits.ok()) return Answer<HeartbeatAnswer>(std::move(command.reply), fits);
   }
   const Duration timeout_before = member->subscription.session_timeout;
   if (command.subscription.has_value() && *command.subscription != member->subscription) {
     member->subscription = *std::move(command.subscription);
     member->write_member = true;
-    group->targets_stale = true;
+    consumers->targets_stale = true;
     MarkChanged(*group);
   }
   Hear(*group, *member, now);
@@ -130,7 +133,7 @@ void GroupCoordinator::Heartbeat(HeartbeatCommand command, const Times& now) {
   // Only a member with the current epoch knows which partitions were revoked. An earlier report can
   // be from before the member even got them.
   const bool is_current = command.member_epoch == member->epoch.value();
-  if (is_current && ReleaseRevoked(*group, *member, command.owned)) MarkChanged(*group);
+  if (is_current && consumers->ReleaseRevoked(*member, command.owned)) MarkChanged(*group);
   // The member's own timeout starts when it sends the heartbeat whose answer has the revocation,
   // which is before this heartbeat.
   if (is_current && !member->revoking.empty() && member->revoke_end == kNever) {
@@ -198,6 +201,7 @@ void GroupCoordinator::Join(HeartbeatCommand command, const Times& now) {
   Group& group = **found;
   absl::StatusOr<GroupMember*> admitted = Admit(group, command, now);
   if (!admitted.ok()) return Answer<HeartbeatAnswer>(std::move(command.reply), admitted.status());
+  ConsumerGroup& consumers = *group.consumers();
   GroupMember& member = **admitted;
   member.subscription = *std::move(command.subscription);
   member.client_host = std::move(command.client_host);
@@ -211,12 +215,13 @@ void GroupCoordinator::Join(HeartbeatCommand command, const Times& now) {
     // It starts with nothing, and wouldn't confirm the release of partitions that it never saw.
     Holdings former = member.revoking;
     Merge(member.assigned, former);
-    SetHoldings(group, member, {}, std::move(former));
+    consumers.SetHoldings(member, {}, std::move(former));
   }
-  BeginLife(group, member);
+  group.epoch = group.epoch + 1;
+  consumers.BeginLife(member, group.epoch);
   member.owned = Kept(std::move(command.owned).value_or(PartitionSet()), member);
   member.said_owned = true;
-  group.targets_stale = true;
+  consumers.targets_stale = true;
   live_.insert(group.name);
   MarkChanged(group);
   Hear(group, member, now);
@@ -230,16 +235,23 @@ absl::StatusOr<GroupMember*> GroupCoordinator::Admit(Group& group, const Heartbe
     needs_proof_ = true;
     return other;
   }
+  // Without members, none of the checks below fails.
+  if (ClassicGroup* classic = group.classic()) {
+    classic->Erase(group.name, &output_.records);
+    group.kind.emplace<ConsumerGroup>();
+  }
+  ConsumerGroup& consumers = *group.consumers();
   const std::string& instance = command.subscription->instance_id;
-  const auto other = instance.empty() ? group.instances.end() : group.instances.find(instance);
-  const bool takes_over = other != group.instances.end() && other->second != command.member_id;
+  const auto other =
+      instance.empty() ? consumers.instances.end() : consumers.instances.find(instance);
+  const bool takes_over = other != consumers.instances.end() && other->second != command.member_id;
   const std::string from = takes_over ? other->second : "";
-  if (takes_over && WasReplaced(command.member_id, group.members.at(from))) {
+  if (takes_over && WasReplaced(command.member_id, consumers.members.at(from))) {
     return InstanceTaken(instance, from);
   }
   // Kafka's members learn that they were replaced only at their next heartbeat, and read until
   // then.
-  if (takes_over && group.members.at(from).is_kafka && group.members.at(from).is_present) {
+  if (takes_over && consumers.members.at(from).is_kafka && consumers.members.at(from).is_present) {
     needs_proof_ = true;
     return WithRefusal(
         Refusal::kInstanceInUse,
@@ -248,23 +260,23 @@ absl::StatusOr<GroupMember*> GroupCoordinator::Admit(Group& group, const Heartbe
                                "'. Stop it first, or use a different instance id for each member."),
                   {{"instance_id", instance}, {"member_id", from}}));
   }
-  CATAMARAN_RETURN_IF_ERROR(CheckSubscription(group, command.member_id, *command.subscription));
-  const bool is_new = !group.members.contains(command.member_id);
-  if (is_new && !takes_over && group.members.size() >= kMembersPerGroupMax) {
+  CATAMARAN_RETURN_IF_ERROR(
+      consumers.CheckSubscription(group.name, command.member_id, *command.subscription));
+  const bool is_new = !consumers.members.contains(command.member_id);
+  if (is_new && !takes_over && consumers.members.size() >= kMembersPerGroupMax) {
     return MakeError(
         Reason::kLimitExceeded,
-        absl::StrCat("Group '", group.name, "' has ", group.members.size(),
+        absl::StrCat("Group '", group.name, "' has ", consumers.members.size(),
                      " members, which is the limit. Use another group, or stop members."),
         {{"group", group.name}, {"max", absl::StrCat(kMembersPerGroupMax)}});
   }
-  group.classic.Erase(group.name, &output_.records);
-  GroupMember& member = group.members[command.member_id];
+  GroupMember& member = consumers.members[command.member_id];
   member.id = command.member_id;
   if (const std::string& before = member.subscription.instance_id; !before.empty()) {
-    group.instances.erase(before);
+    consumers.instances.erase(before);
   }
   if (takes_over) TakeOver(group, from, member, now);
-  if (!instance.empty()) group.instances[instance] = member.id;
+  if (!instance.empty()) consumers.instances[instance] = member.id;
   return &member;
 }
 
@@ -272,7 +284,8 @@ absl::StatusOr<GroupMember*> GroupCoordinator::Admit(Group& group, const Heartbe
 // the old member is fenced.
 void GroupCoordinator::TakeOver(Group& group, const std::string& from, GroupMember& to,
                                 const Times& now) {
-  GroupMember& other = group.members.at(from);
+  ConsumerGroup& consumers = *group.consumers();
+  GroupMember& other = consumers.members.at(from);
   Holdings assigned = other.assigned;
   Holdings revoking = other.revoking;
   Merge(to.assigned, assigned);
@@ -283,7 +296,7 @@ void GroupCoordinator::TakeOver(Group& group, const std::string& from, GroupMemb
   to.replaced_ids.push_back(from);
   if (to.replaced_ids.size() > kReplacedIdsMax) to.replaced_ids.erase(to.replaced_ids.begin());
   RemoveMember(group, from, InstanceTaken(other.subscription.instance_id, to.id), now);
-  SetHoldings(group, to, std::move(assigned), std::move(revoking));
+  consumers.SetHoldings(to, std::move(assigned), std::move(revoking));
 }
 
 // ---- leaving ----
@@ -291,11 +304,11 @@ void GroupCoordinator::TakeOver(Group& group, const std::string& from, GroupMemb
 void GroupCoordinator::Leave(HeartbeatCommand command, const Times& now) {
   Group* group = Find(command.group);
   // An unknown member has already left. The first answer might have been lost.
-  if (group != nullptr && group->members.contains(command.member_id)) {
-    GroupMember& member = group->members.at(command.member_id);
+  if (GroupMember* found = group == nullptr ? nullptr : MemberOf(*group, command.member_id)) {
+    GroupMember& member = *found;
     if (command.member_epoch == kLeaveForNowEpoch && !member.subscription.instance_id.empty()) {
       // Its assignment is kept until it returns, but it no longer reads.
-      ReleaseRevoked(*group, member, PartitionSet());
+      group->consumers()->ReleaseRevoked(member, PartitionSet());
       member.owned.clear();
       RefuseWaiting(member, UnknownMember(member.id));
       Hear(*group, member, now);
@@ -311,24 +324,44 @@ void GroupCoordinator::Leave(HeartbeatCommand command, const Times& now) {
 
 void GroupCoordinator::RemoveMember(Group& group, const std::string& member_id,
                                     const absl::Status& reason, const Times& now) {
-  const auto it = group.members.find(member_id);
+  ConsumerGroup& consumers = *group.consumers();
+  const auto it = consumers.members.find(member_id);
   GroupMember& member = it->second;
   RefuseWaiting(member, reason);
-  SetHoldings(group, member, {}, {});
+  consumers.SetHoldings(member, {}, {});
   const std::string& instance = member.subscription.instance_id;
-  if (const auto named = group.instances.find(instance);
-      named != group.instances.end() && named->second == member_id) {
-    group.instances.erase(named);
+  if (const auto named = consumers.instances.find(instance);
+      named != consumers.instances.end() && named->second == member_id) {
+    consumers.instances.erase(named);
   }
-  if (group.members.size() == 1) WriteEmptySince(group, now);
+  if (consumers.members.size() == 1) WriteEmptySince(group, now);
   for (GroupRecordType type : {GroupRecordType::kMember, GroupRecordType::kAssignment}) {
     output_.records.push_back(EncodeGroupRecord({type, group.name, member_id, {}}, std::nullopt));
   }
-  group.members.erase(it);
-  if (group.members.empty()) live_.erase(group.name);
+  consumers.members.erase(it);
+  if (consumers.members.empty()) live_.erase(group.name);
   group.write_group = true;  // the epoch must remain after its member is gone
-  group.targets_stale = true;
+  consumers.targets_stale = true;
   MarkChanged(group);
+}
+
+// Classic members are removed. Others keep their partitions, but their requests are rejected until
+// they have joined again and read the committed offsets.
+void GroupCoordinator::FenceMembers(Group& group, const Times& now) {
+  ConsumerGroup* const consumers = group.consumers();
+  if (consumers == nullptr) {
+    return ChangeClassic(group, now,
+                         [](auto& classic, const auto& step) { classic.RemoveAll(step); });
+  }
+  for (auto& [id, member] : consumers->members) {
+    group.epoch = group.epoch + 1;
+    consumers->BeginLife(member, group.epoch);
+    RefuseWaiting(member, MakeError(Reason::kFencedMemberEpoch,
+                                    "The committed offsets of the group were changed. Join again "
+                                    "with epoch 0, and resume at the new offsets.",
+                                    {{"member_id", id}}));
+    MarkChanged(group);
+  }
 }
 
 void GroupCoordinator::WriteEmptySince(Group& group, const Times& now) {

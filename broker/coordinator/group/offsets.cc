@@ -67,7 +67,7 @@ void GroupCoordinator::Store(Group& group, const TopicPartitionId& partition, St
 // reset policy is. Otherwise, records that were written before the members knew the partition would
 // be skipped.
 void GroupCoordinator::StoreStarts(Group& group, const Times& now) {
-  for (const auto& [id, member] : group.members) {
+  for (const auto& [id, member] : group.consumers()->members) {
     if (member.is_kafka) continue;
     for (const TopicPartitionId& partition : member.target) {
       if (!CameLater(group, partition)) continue;
@@ -105,10 +105,11 @@ void GroupCoordinator::Commit(CommitCommand command, const Times& now) {
   Group* group = Find(command.group);
   GroupMember* member = nullptr;
   absl::Status refusal;
-  needs_proof_ |= group != nullptr && group->classic.exists();
-  if (!command.member_id.empty() && group != nullptr && group->classic.exists()) {
-    refusal = group->classic.AdmitCommit(
-        {command.member_id, command.instance_id, command.member_epoch}, now.mono);
+  ClassicGroup* const classic = group == nullptr ? nullptr : group->classic();
+  needs_proof_ |= classic != nullptr;
+  if (!command.member_id.empty() && classic != nullptr) {
+    refusal = classic->AdmitCommit({command.member_id, command.instance_id, command.member_epoch},
+                                   now.mono);
   } else if (!command.member_id.empty()) {
     member = FindMember(group, command.member_id, command.member_epoch, &refusal);
   } else if (group != nullptr && MemberCount(*group) > 0) {
@@ -224,17 +225,7 @@ void GroupCoordinator::AlterOffsets(AlterOffsetsCommand command, const Times& no
     if (!created.ok()) return Answer<bool>(std::move(command.reply), created.status());
     group = *created;
   }
-  RemoveClassicMembers(*group, now);
-  // Other members keep their partitions, but their requests are rejected until they have joined
-  // again and read the committed offsets.
-  for (auto& [id, member] : group->members) {
-    BeginLife(*group, member);
-    RefuseWaiting(member, MakeError(Reason::kFencedMemberEpoch,
-                                    "The committed offsets of the group were changed. Join again "
-                                    "with epoch 0, and resume at the new offsets.",
-                                    {{"member_id", id}}));
-    MarkChanged(*group);
-  }
+  FenceMembers(*group, now);
   for (auto& [partition, offset] : command.offsets) {
     offset.committed_at = WallTime(now);
     Store(*group, partition, std::move(offset));
@@ -253,21 +244,17 @@ void GroupCoordinator::DeleteOffsets(DeleteOffsetsCommand command) {
   if (group == nullptr) {
     return Answer<PartitionSet>(std::move(command.reply), UnknownGroup(command.group));
   }
-  std::optional<std::set<std::string>> subscribed = group->classic.Topics();
+  const std::optional<std::set<std::string>> subscribed =
+      std::visit([](const auto& kind) { return kind.Topics(); }, group->kind);
   if (!subscribed.has_value()) {
     return Answer<PartitionSet>(std::move(command.reply),
                                 NotEmpty(*group, "Stop all members first."));
   }
-  for (const auto& [id, member] : group->members) {
-    subscribed->insert(member.subscription.topics.begin(), member.subscription.topics.end());
-  }
-  for (const auto& [pattern, topics] : group->matches) {
-    for (const metadata::TopicRef& topic : topics) subscribed->insert(topic->name);
-  }
+  const ConsumerGroup* const consumers = group->consumers();
   PartitionSet kept;
   for (const TopicPartitionId& partition : command.partitions) {
     const metadata::TopicRef topic = image_->FindTopic(partition.topic);
-    if (group->holders.contains(partition) ||
+    if ((consumers != nullptr && consumers->holders.contains(partition)) ||
         (topic != nullptr && subscribed->contains(topic->name))) {
       kept.push_back(partition);
     } else if (group->offsets.contains(partition)) {
@@ -294,7 +281,7 @@ void GroupCoordinator::RemoveGroup(const std::string& name) {
   Group& group = *Find(name);
   while (!group.offsets.empty()) Forget(group, group.offsets.begin()->first);
   if (MemberCount(group) > 0) return;
-  group.classic.Erase(name, &output_.records);
+  if (ClassicGroup* classic = group.classic()) classic->Erase(name, &output_.records);
   output_.records.push_back(
       EncodeGroupRecord({GroupRecordType::kGroup, name, "", {}}, std::nullopt));
   groups_.erase(name);
@@ -308,18 +295,15 @@ void GroupCoordinator::Describe(DescribeGroupCommand command, const Times& now) 
   }
   GroupDescription description;
   description.summary = SummaryOf(*group);
-  description.epoch = group->epoch;
-  description.assignor = AssignorName(AssignorOf(*group));
-  if (group->classic.exists()) {
-    description.epoch = MemberEpoch(group->classic.generation());
-    description.assignor = group->classic.protocol();
-    description.members = group->classic.Describe(*image_, now.mono);
+  if (const ClassicGroup* classic = group->classic()) {
+    description.epoch = MemberEpoch(classic->generation());
+    description.assignor = classic->protocol();
+  } else {
+    description.epoch = group->epoch;
+    description.assignor = AssignorName(group->consumers()->Assignor());
   }
-  for (const auto& [id, member] : group->members) {
-    description.members.push_back({id, member.client_host, member.subscription, member.epoch,
-                                   member.owned, member.target, now.mono - member.heard,
-                                   member.client_id});
-  }
+  description.members =
+      std::visit([&](const auto& kind) { return kind.Describe(*image_, now.mono); }, group->kind);
   description.offsets.assign(group->offsets.begin(), group->offsets.end());
   Answer<GroupDescription>(std::move(command.reply), std::move(description));
 }

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "broker/coordinator/group/assignor.h"
-#include "broker/coordinator/group/group.h"
+#include "broker/coordinator/group/consumer_group.h"
 
 namespace catamaran::broker {
 namespace {
@@ -41,7 +41,7 @@ void SortOnce(Topics& topics) {
 }
 
 // The existing topics that each member subscribes to, in the order of members.
-std::vector<Topics> SubscribedTopics(Group& group, const MetadataImage& image) {
+std::vector<Topics> SubscribedTopics(ConsumerGroup& group, const MetadataImage& image) {
   std::vector<Topics> result;
   std::map<std::string, Topics> before = std::exchange(group.matches, {});
   for (const auto& [id, member] : group.members) {
@@ -97,7 +97,7 @@ struct Problem {
   std::vector<AssignorMember> members;
 };
 
-Problem MakeProblem(Group& group, const MetadataImage& image) {
+Problem MakeProblem(ConsumerGroup& group, const MetadataImage& image) {
   Problem problem;
   const std::vector<Topics> subscribed = SubscribedTopics(group, image);
   for (const Topics& topics : subscribed) {
@@ -133,14 +133,14 @@ Problem MakeProblem(Group& group, const MetadataImage& image) {
 
 }  // namespace
 
-void ComputeTargets(Group& group, const MetadataImage& image) {
-  group.targets_stale = false;
-  const Problem problem = MakeProblem(group, image);
-  const TopicSlots slots = AssignorOf(group) == AssignorKind::kRange
+void ConsumerGroup::ComputeTargets(const MetadataImage& image) {
+  targets_stale = false;
+  const Problem problem = MakeProblem(*this, image);
+  const TopicSlots slots = Assignor() == AssignorKind::kRange
                                ? AssignRange(problem.assignor_topics, problem.members)
                                : AssignUniform(problem.assignor_topics, problem.members);
   auto next = slots.begin();
-  for (auto& [id, member] : group.members) {
+  for (auto& [id, member] : members) {
     member.target.clear();
     for (const TopicSlot& slot : *next++) {
       member.target.push_back(

@@ -187,7 +187,7 @@ TEST_F(KafkaMembersTest, AConsumerSeesEachOfItsAssignments) {
   const HeartbeatAnswer all = Beat("a");
   Load();
   const HeartbeatAnswer none = Beat("b");
-  EXPECT_EQ(group().members.at("a").epoch, all.epoch);
+  EXPECT_EQ(group().consumers()->members.at("a").epoch, all.epoch);
   const HeartbeatAnswer half = Beat("a", all.epoch);
   ASSERT_EQ(half.assignment.value().size(), 1u);
   EXPECT_EQ(Beat("a", all.epoch, all.assignment).epoch, half.epoch) << "the answer was lost";
