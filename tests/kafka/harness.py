@@ -119,10 +119,9 @@ class ApacheKafka(brokers.Workspace):
     """One node of Apache Kafka: the one at `bootstrap`, or a new one."""
     size = 1
 
-    def __init__(self, bootstrap=None, request_log=False):
+    def __init__(self, bootstrap=None):
         super().__init__()
         self.bootstrap = bootstrap
-        self._request_level = "debug" if request_log else "off"
 
     def start(self):
         if self.bootstrap:
@@ -131,11 +130,9 @@ class ApacheKafka(brokers.Workspace):
         port = wait_for("two free ports in a row", self._reserve_ports)
         data = self.directory / "kafka"
         process = self.enter_context(Process(self.directory, "kafka", [
-            "env", f"KAFKA_REQUEST_LOG={self._request_level}", "JDK_JAVA_OPTIONS=-XX:TieredStopAtLevel=1",
-            KAFKA_SCRIPT, "start", 1, data, port]))
+            "env", "JDK_JAVA_OPTIONS=-XX:TieredStopAtLevel=1", KAFKA_SCRIPT, "start", 1, data, port]))
         process.wait_for("its start", (data / "brokers").exists)
         self.bootstrap = f"127.0.0.1:{port}"
-        self.log = data / "broker-1/log"
 
     def _reserve_ports(self):
         port = self.enter_context(reserved_port())
