@@ -2,7 +2,7 @@
 // linear. Knows nothing of the broker's insides: it hears what producers sent and were told, what
 // fetches brought (on the wire and from Poll), and which promises a fault has ended.
 //
-// What may be demanded (invariants.md P1, P13, X1-X3, H1-H8):
+// What may be demanded (invariants.md P1, P13, X1-X3):
 //   - a value that was refused ("rejected") never shows up; an unknown one may or may not;
 //   - one value per offset and one offset per value, for ever; leader epochs never fall;
 //   - what was acknowledged durably (topic `sync`, or raised by the producer) or seen on a sync
