@@ -1,6 +1,6 @@
 # The broker and the command line contain gRPC, protobuf and abseil, and the broker also RocksDB and jemalloc. As shared
 # libraries these are about fifty files, and each has its own pages and tables of jumps. A small write runs through most
-# of them, and costs more (ARCHITECTURE.md). OpenSSL, the codecs and all other libraries stay shared, so
+# of them, and costs more (README.md). OpenSSL, the codecs and all other libraries stay shared, so
 # that the system's security updates reach them.
 #
 # The archives stand first on the linker's command line, and the shared libraries that the targets name are then unused.

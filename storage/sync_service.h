@@ -1,5 +1,5 @@
 // Syncs the files of a data directory in groups. Requests that arrive during a sync share the next
-// one. The way of syncing is configurable, with measurements in docs/durability.md.
+// one. The way of syncing is configurable, with measurements in README.md.
 #pragma once
 
 #include <cstddef>
@@ -21,7 +21,7 @@ enum class SyncStrategy : uint8_t {
   kAdaptive,   // fdatasync up to kAdaptiveFilesMax distinct files, else syncfs
 };
 
-inline constexpr size_t kAdaptiveFilesMax = 2;  // docs/durability.md has the measurement
+inline constexpr size_t kAdaptiveFilesMax = 2;  // README.md has the measurement
 
 using SyncDone = absl::AnyInvocable<void(const absl::Status&)>;
 
