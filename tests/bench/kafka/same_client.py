@@ -14,7 +14,8 @@ Topics have three replicas and min.insync.replicas=2. The producer uses acks=all
   write        as fast as possible, with linger.ms=5
   latency      at --rate, with linger.ms=0: from the time at which a record is due until it's acknowledged
 
-Each run goes to standard error. The result is a Markdown table on standard output, with the medians of all rounds.
+Each run goes to standard error, with more figures. Standard output gets the table of docs/performance.md: the median of
+all rounds, and the lowest and highest in parentheses.
 """
 
 import argparse
@@ -23,6 +24,7 @@ import itertools
 import json
 import os
 import pathlib
+import shlex
 import shutil
 import signal
 import statistics
@@ -46,6 +48,9 @@ BOTH = {"rate": "records/s", "brokers": "brokers' processor time, µs/record",
         "client": "client's processor time, µs/record"}
 FIGURES = {"write": BOTH,
            "latency": {"50": "median, µs", "99": "99th percentile, µs", "99.9": "99.9th percentile, µs", **BOTH}}
+# The measurement, the name of its figure, the heading, and the figure's value for 1 in the table.
+COLUMNS = [("write", "rate", "records per second", 1), ("write", "brokers", "brokers' CPU time per record, µs", 1),
+           ("latency", "50", "median latency, ms", 1000), ("latency", "99", "99th percentile, ms", 1000)]
 
 
 @contextlib.contextmanager
@@ -106,18 +111,24 @@ def measure(options, system, rows, directory):
 
 
 def shown(value):
-    return f"{value:,.0f}" if value >= 100 else f"{value:.3g}"
+    """Three significant digits."""
+    return f"{float(f'{value:.3g}'):,.0f}" if value >= 100 else f"{value:.3g}"
+
+
+def with_spread(values: list[float]) -> str:
+    median = shown(statistics.median(values))
+    return median if len(values) == 1 else f"{median} ({shown(min(values))} to {shown(max(values))})"
 
 
 def table(rows, results):
-    both = len(results) == 2
-    head = ["measurement", "durability", "record", "figure", *map(str.title, results), *["Catamaran / Kafka"] * both]
-    lines = [head, ["---"] * len(head)]
-    for row in rows:
-        for name, label in FIGURES[row[0]].items():
-            medians = {system: statistics.median(run[name] for run in runs[row]) for system, runs in results.items()}
-            ratio = [f"{medians['catamaran'] / medians['kafka']:.2f}"] if both else []
-            lines.append([row[0], row[1], f"{row[2]} B", label, *map(shown, medians.values()), *ratio])
+    columns = [column for column in COLUMNS if any(column[0] == row[0] for row in rows)]
+    lines = [["durability", "record", "system", *(heading for _, _, heading, _ in columns)],
+             ["---"] * 3 + ["---:"] * len(columns)]
+    for durability, size in dict.fromkeys(row[1:] for row in rows):
+        for system, runs in sorted(results.items()):
+            cells = [with_spread([run[name] / unit for run in runs[measurement, durability, size]])
+                     for measurement, name, _, unit in columns]
+            lines.append([compare.CLASSES[durability], f"{size:,} B", system.title(), *cells])
     return "\n".join(f"| {' | '.join(line)} |" for line in lines)
 
 
@@ -167,9 +178,12 @@ def main():
         sys.exit(f"same_client.py: {failure}")
     except KeyboardInterrupt:
         sys.exit(130)
-    print(f"{'; '.join(versions.values())}. {machine.describe()}.\n"
-          f"Three brokers, {options.partitions} partitions, three replicas, acks=all. Medians of {options.rounds} runs "
-          f"of at most {options.seconds} s, after a warm-up of {options.warm_up} s.\n\n{table(rows, results)}")
+    print(f"{table(rows, results)}\n\n"
+          f"- Command: `{shlex.join(['tests/bench/kafka/same_client.py', *sys.argv[1:]])}`\n"
+          f"- Versions: {', '.join(sorted(versions.values(), reverse=True))}\n"
+          f"- Machine: {machine.describe()}\n"
+          f"- Runs: {options.rounds} for each cell, of at most {options.seconds} s, after a warm-up of "
+          f"{options.warm_up} s. A cell has their median, and the lowest and highest in parentheses.")
 
 
 if __name__ == "__main__":
