@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What operators do to a cluster, and do wrong: three real brokers, each case as docs/cluster.md says.
+"""What operators do to a cluster, and do wrong: three real brokers, each case as the manual says.
 
   operations_test.py --catamaran PATH --catamarand PATH [unittest arguments]
 """
