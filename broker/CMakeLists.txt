@@ -36,7 +36,8 @@ catamaran_library(
   NAME catamaran_broker_node
   SOURCES replica/driver/losses.cc replica/driver/replica_effects.cc replica/driver/replica_manager.cc replica/driver/replica_shard.cc
           replica/driver/replica_sweep.cc replica/driver/shard_peers.cc replica/driver/shard_scrub.cc
-          replica/driver/topic_catalog.cc service/access.cc service/append.cc service/groups.cc service/offsets.cc
+          replica/driver/topic_catalog.cc service/access.cc service/append.cc service/authorizer.cc
+          service/groups.cc service/offsets.cc
           service/producer_ids.cc service/read.cc service/read_partition.cc coordinator/coordinated_topic.cc
           coordinator/coordinator_finder.cc coordinator/coordinator_log.cc coordinator/group_coordinators.cc
           front/api/api_error.cc front/api/append_session.cc front/api/batch_api.cc front/api/consume_records.cc
@@ -45,9 +46,12 @@ catamaran_library(
           front/api/produce_api.cc front/api/produce_session.cc
   COLD front/api/clock_api.cc front/api/group_api.cc front/api/group_convert.cc front/api/group_lag.cc
        front/api/group_list.cc front/api/group_session.cc front/api/member_calls.cc front/api/offsets_api.cc
-       front/api/broker_api.cc front/api/cluster_api.cc front/api/cluster_health.cc front/api/cluster_tally.cc
-       front/api/config_api.cc front/api/partition_api.cc front/api/proto_convert.cc front/api/quorum_api.cc
-       front/api/loss_findings.cc front/api/restart_check.cc front/api/storage_trouble.cc front/api/topic_api.cc node/group_metrics.cc node/node.cc
+       front/api/broker_api.cc front/api/cluster_api.cc front/api/config_api.cc front/api/health_convert.cc
+       front/api/partition_api.cc front/api/proto_convert.cc front/api/quorum_api.cc front/api/remote_brokers.cc
+       front/api/topic_api.cc service/admin/brokers.cc service/admin/changes.cc service/admin/cluster_health.cc
+       service/admin/cluster_tally.cc service/admin/doctor.cc service/admin/health.cc service/admin/image_watch.cc
+       service/admin/loss_findings.cc service/admin/partitions.cc service/admin/quorum.cc
+       service/admin/restart_check.cc service/admin/settings.cc node/group_metrics.cc node/node.cc
        observe/quorum_state.cc process/broker.cc process/quorum_watch.cc process/registration.cc
   DEPS catamaran_group catamaran_member_core catamaran_peer
   GRPC)

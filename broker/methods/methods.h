@@ -1,6 +1,6 @@
 // The only list of the methods of the broker's API (proto/catamaran/v1). It makes the gRPC
 // services, the simulation's dispatch, the labels of metrics, the names of calls between brokers,
-// and what access control will check. A new method gets a row here and a handler.
+// and the right that each needs. A new method gets a row here and a handler.
 #pragma once
 
 #include <array>
@@ -70,6 +70,7 @@ constexpr Work WorkOf(Operation operation, Resource resource) {
   X(ClusterService, GetMetadata, Unary, cluster, Together, kDescribe, kTopic)        \
   X(ClusterService, WatchMetadata, Watch, cluster, Together, kDescribe, kTopic)      \
   X(ClusterService, GetClusterHealth, Unary, cluster, Together, kDescribe, kCluster) \
+  X(ClusterService, DiagnoseCluster, Unary, cluster, Together, kDescribe, kCluster)  \
   X(ClusterService, ElectLeaders, Unary, cluster, Together, kAlter, kCluster)        \
   X(ClusterService, FinalizeUpgrade, Unary, cluster, Together, kAlter, kCluster)
 #define CATAMARAN_QUORUM_SERVICE(X)                                              \

@@ -40,19 +40,33 @@ NodeSeams WithClocks(NodeSeams seams, std::shared_ptr<const ClockWatch> clocks) 
 
 BrokerNode::BrokerNode(NodeSeams seams, std::vector<Executor*> shards, NodeOptions options)
     : clocks_(MakeClockWatch(seams, shards.front(), options)),
-      catalog_(std::make_shared<TopicCatalog>(seams.metadata, options.self,
-                                              std::move(options.topic_defaults))),
+      catalog_(
+          std::make_shared<TopicCatalog>(seams.metadata, options.self, options.topic_defaults)),
       replicas_(shards, WithClocks(seams, clocks_), catalog_, options.replicas),
       producer_ids_(seams.metadata, options.self, seams.clock),
       random_(Random(options.seed)),
-      context_{{.clock = seams.clock,
+      tallies_(options.topic_defaults),
+      others_(options.remote_calls),
+      context_{{.self = options.self,
+                .authorizer = options.authorizer,
+                .metadata = seams.metadata,
+                .clock = seams.clock,
                 .pool = seams.pool,
                 .executor = shards.front(),
                 .catalog = catalog_.get(),
                 .replicas = &replicas_,
                 .producer_ids = &producer_ids_,
                 .counters = seams.counters,
-                .limits = options.limits}},
+                .limits = options.limits,
+                .topic_defaults = options.topic_defaults,
+                .own_config = options.own_config,
+                .tallies = &tallies_,
+                .clock_watch = clocks_.get(),
+                .quorum = options.quorum,
+                .others = options.remote_calls == nullptr ? nullptr : &others_,
+                .voters = options.voters,
+                .own_trouble = options.own_trouble},
+               options.version},
       groups_(std::make_shared<GroupCoordinators>(GroupCoordinatorsOptions{
           .executor = options.group_executor != nullptr ? options.group_executor : shards.front(),
           .clock = seams.clock,
@@ -69,12 +83,7 @@ BrokerNode::BrokerNode(NodeSeams seams, std::vector<Executor*> shards, NodeOptio
       offsets_api_(&context_),
       group_service_(&context_, groups_.get()),
       group_api_(&context_, &fetch_api_, &group_service_),
-      clock_api_(
-          options.self, clocks_, options.remote_calls,
-          [metadata = seams.metadata](BrokerId broker) {
-            return metadata->image()->brokers().contains(broker);
-          },
-          [this] { return replicas_.disk_full_in(); }),
+      quorum_api_(options.quorum),
       group_metrics_(std::make_shared<GroupMetrics>(
           &context_, &fetch_api_, groups_,
           options.group_executor != nullptr ? options.group_executor : shards.front())) {
@@ -83,6 +92,21 @@ BrokerNode::BrokerNode(NodeSeams seams, std::vector<Executor*> shards, NodeOptio
 }
 
 BrokerNode::~BrokerNode() = default;
+
+ApiHandlers BrokerNode::handlers() {
+  return {.produce = &produce_api_,
+          .fetch = &fetch_api_,
+          .batch = &batch_api_,
+          .offsets = &offsets_api_,
+          .groups = &group_api_,
+          .topics = &topic_api_,
+          .cluster = &cluster_api_,
+          .quorum = &quorum_api_,
+          .brokers = &broker_api_,
+          .clocks = &clock_api_,
+          .configs = &config_api_,
+          .partitions = &partition_api_};
+}
 
 void BrokerNode::Start(absl::AnyInvocable<void(absl::Status)> ready) {
   clocks_->Start();

@@ -1,4 +1,4 @@
-// The complete data plane of a broker. It's built from seams (interfaces) only, so the same object
+// A broker's data plane and services. It's built from seams (interfaces) only, so the same object
 // runs in the server and, many times, in the simulation.
 //
 //   BrokerNode node(seams, shards, options);
@@ -16,14 +16,11 @@
 #include "broker/clocks/clock_watch.h"
 #include "broker/coordinator/group_coordinators.h"
 #include "broker/front/api/api_context.h"
-#include "broker/front/api/batch_api.h"
-#include "broker/front/api/clock_api.h"
-#include "broker/front/api/fetch_api.h"
-#include "broker/front/api/group_api.h"
-#include "broker/front/api/offsets_api.h"
-#include "broker/front/api/produce_api.h"
+#include "broker/front/api/handlers.h"
+#include "broker/front/api/remote_brokers.h"
 #include "broker/node/group_metrics.h"
 #include "broker/replica/driver/replica_manager.h"
+#include "broker/service/admin/cluster_tally.h"
 #include "broker/service/groups.h"
 #include "broker/service/producer_ids.h"
 
@@ -43,6 +40,13 @@ struct NodeOptions {
   RemoteCalls* remote_calls = nullptr;
   ClockLimits clocks;
   bool first_start = false;  // the data directory was empty
+  std::string version;
+  // As in ServiceContext. They must outlive the node's calls.
+  const Authorizer* authorizer = AllowEverything();
+  metadata::ConfigValues own_config;
+  Quorum* quorum = nullptr;
+  std::function<std::vector<BrokerId>()> voters;
+  std::function<StorageTrouble()> own_trouble;
 };
 
 class BrokerNode {
@@ -65,6 +69,7 @@ class BrokerNode {
   // restart and reuse offsets that clients have seen, so the partition needs a new leader epoch.
   void Stop(absl::AnyInvocable<void(bool clean)> done);
 
+  ApiHandlers handlers();
   ProduceApi& produce_api() { return produce_api_; }
   FetchApi& fetch_api() { return fetch_api_; }
   BatchApi& batch_api() { return batch_api_; }
@@ -83,6 +88,8 @@ class BrokerNode {
   ReplicaManager replicas_;
   ProducerIds producer_ids_;
   SharedRandom random_;
+  TallyCache tallies_;
+  RemoteBrokers others_;
   ApiContext context_;
   const std::shared_ptr<GroupCoordinators> groups_;
   ProduceApi produce_api_;
@@ -91,7 +98,13 @@ class BrokerNode {
   OffsetsApi offsets_api_;
   Groups group_service_;
   GroupApi group_api_;
-  ClockApi clock_api_;
+  ClockApi clock_api_{&context_};
+  TopicApi topic_api_{&context_};
+  ClusterApi cluster_api_{&context_};
+  BrokerApi broker_api_{&context_};
+  ConfigApi config_api_{&context_};
+  PartitionApi partition_api_{&context_};
+  QuorumApi quorum_api_;
   const std::shared_ptr<GroupMetrics> group_metrics_;
 };
 

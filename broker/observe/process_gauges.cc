@@ -12,8 +12,9 @@
 #include <utility>
 
 #include "base/clock.h"
-#include "broker/front/api/cluster_tally.h"
 #include "broker/replica/driver/replica_shard.h"
+#include "broker/service/admin/brokers.h"
+#include "broker/service/admin/cluster_tally.h"
 
 namespace catamaran::broker {
 namespace {
@@ -155,38 +156,34 @@ std::vector<SampledGauge> MakeProcessGauges(const GaugeSources& sources) {
        "How long a sync of this broker's disk takes at present",
        [disk = sources.disk] { return std::chrono::duration<double>(disk->Latency()).count(); },
        {}});
-  const auto clock = [api = &sources.node->clock_api()](auto of) {
-    return [api, of] { return of(api->OwnClock()); };
+  const auto clock = [context = &sources.node->context()](auto of) {
+    return [context, of] { return of(OwnClock(*context)); };
   };
   gauges.push_back({"clock_contradicted",
                     "1 while the clocks of most other brokers contradict this broker's clock. It "
                     "then deletes no records by age",
-                    clock([](const v1::BrokerClock& own) {
-                      return own.state() == v1::CLOCK_STATE_CONTRADICTED ? 1.0 : 0.0;
+                    clock([](const BrokerClock& own) {
+                      return own.report.verdict.state == ClockState::kContradicted ? 1.0 : 0.0;
                     }),
                     {}});
-  gauges.push_back({"clock_confirmed",
-                    "1 while this broker deletes records by age (retention.ms)",
-                    clock([](const v1::BrokerClock& own) {
-                      return own.state() == v1::CLOCK_STATE_CONFIRMED ||
-                                     own.state() == v1::CLOCK_STATE_CONFIRMED_BY_OPERATOR
-                                 ? 1.0
-                                 : 0.0;
-                    }),
-                    {}});
+  gauges.push_back(
+      {"clock_confirmed",
+       "1 while this broker deletes records by age (retention.ms)",
+       clock([](const BrokerClock& own) { return own.report.verdict.may_age() ? 1.0 : 0.0; }),
+       {}});
   gauges.push_back({"clock_ahead_seconds",
                     "Seconds by which this broker's clock is ahead of the other brokers' clocks. "
                     "Negative if it is behind",
-                    clock([](const v1::BrokerClock& own) {
-                      return static_cast<double>(own.ahead_ms()) / 1000.0;
+                    clock([](const BrokerClock& own) {
+                      return static_cast<double>(own.report.verdict.ahead_ms) / 1000.0;
                     }),
                     {}});
   gauges.push_back({"storage_full_in_seconds",
                     "Seconds until the disk is full at the rate of the last hour. +Inf if that "
                     "takes more than a year",
-                    clock([](const v1::BrokerClock& own) {
-                      return own.has_disk_full_in_ms()
-                                 ? static_cast<double>(own.disk_full_in_ms()) / 1000.0
+                    clock([](const BrokerClock& own) {
+                      return own.disk_full_in.has_value()
+                                 ? static_cast<double>(ToMillis(*own.disk_full_in)) / 1000.0
                                  : std::numeric_limits<double>::infinity();
                     }),
                     {}});

@@ -1,7 +1,5 @@
 #include "broker/observe/quorum_state.h"
 
-#include <algorithm>
-
 #include "base/text.h"
 
 namespace catamaran::broker {
@@ -28,12 +26,6 @@ std::string QuorumWaitsFor(const raft::RaftNodeStatus& status) {
         refusal);
   }
   return Cat("it is loading the latest cluster metadata", refusal);
-}
-
-std::optional<int32_t> CountVoters(const raft::RaftNodeStatus& status) {
-  if (status.state != raft::NodeState::kRunning || status.members.empty()) return std::nullopt;
-  return static_cast<int32_t>(std::count_if(status.members.begin(), status.members.end(),
-                                            [](const auto& member) { return member.voter; }));
 }
 
 std::vector<BrokerId> VotersOf(const raft::RaftNodeStatus& status) {

@@ -1,8 +1,6 @@
 // What the status of this broker's quorum node means for operators and for other parts.
 #pragma once
 
-#include <cstdint>
-#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -15,8 +13,6 @@ namespace catamaran::broker {
 // What a node that can't take part yet is waiting for, for the log and the probes. Empty: nothing.
 std::string QuorumWaitsFor(const raft::RaftNodeStatus& status);
 
-// nullopt: this broker doesn't take part in the quorum.
-std::optional<int32_t> CountVoters(const raft::RaftNodeStatus& status);
 std::vector<BrokerId> VotersOf(const raft::RaftNodeStatus& status);
 // Members whose directories this broker rejects permanently.
 std::set<BrokerId> OutdatedOf(const raft::RaftNodeStatus& status);

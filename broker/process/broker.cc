@@ -48,19 +48,14 @@ Broker::Broker(BrokerSeams seams, BrokerOptions options, Random random)
       registration_(&metadata_, seams_.steps, seams_.clock, seams_.log),
       quorum_watch_(WatchOptions()),
       hub_(std::make_unique<ReplicationHub>(HubOptions())),
-      node_(MakeNode(options.node)),
-      topics_(&metadata_, options.node.topic_defaults),
-      cluster_(&metadata_, ClusterOptions(std::move(options.cluster))),
-      quorum_api_(
-          seams_.metadata, seams_.clock, metadata_.node(),
+      quorum_service_(
+          options.node.authorizer, seams_.metadata, seams_.clock, metadata_.node(),
           [this](BrokerId broker) { return AddressOf(broker); },
           [this](const raft::ReplicaId& member) {
             return metadata::CheckMayBeRemoved(member.node, member.directory, *metadata_.image(),
                                                metadata_.GoneBrokers());
           }),
-      brokers_(&metadata_, options.node.topic_defaults, [this] { return VotersOf(quorum()); }),
-      configs_(&metadata_, self(), std::move(options.own_config)),
-      partitions_(&metadata_, &node_->context()) {}
+      node_(MakeNode(std::move(options.node))) {}
 
 Broker::~Broker() {
   hub_.reset();  // its links refer to the node
@@ -122,16 +117,10 @@ std::unique_ptr<BrokerNode> Broker::MakeNode(NodeOptions options) {
   options.group_executor = seams_.groups;
   options.remote_calls = seams_.remote_calls;
   options.first_start = seams_.directory->was_empty();
+  options.quorum = &quorum_service_;
+  options.voters = [this] { return VotersOf(quorum()); };
   options.seed = random_.Next();
   return std::make_unique<BrokerNode>(std::move(node), seams_.shards, std::move(options));
-}
-
-ClusterApiOptions Broker::ClusterOptions(ClusterApiOptions options) {
-  options.broker = self();
-  options.quorum_voters = [this] { return CountVoters(quorum()); };
-  options.others = seams_.remote_calls;
-  options.clock = seams_.clock;
-  return options;
 }
 
 QuorumWatchOptions Broker::WatchOptions() {
@@ -163,21 +152,6 @@ std::string Broker::CallsAddressOf(BrokerId broker) const {
   if (known == image->brokers().end()) return "";
   const auto endpoint = known->second.endpoints.find(kCallsEndpoint);
   return endpoint == known->second.endpoints.end() ? "" : endpoint->second;
-}
-
-ApiHandlers Broker::handlers() {
-  return {.produce = &node_->produce_api(),
-          .fetch = &node_->fetch_api(),
-          .batch = &node_->batch_api(),
-          .offsets = &node_->offsets_api(),
-          .groups = &node_->group_api(),
-          .topics = &topics_,
-          .cluster = &cluster_,
-          .quorum = &quorum_api_,
-          .brokers = &brokers_,
-          .clocks = &node_->clock_api(),
-          .configs = &configs_,
-          .partitions = &partitions_};
 }
 
 bool Broker::IsUnfencedIn(const metadata::MetadataImage& image) const {
@@ -373,7 +347,7 @@ void Broker::StopMetadata() {
     // In a task of its own, since the node is still on the stack.
     seams_.metadata->Post([this] {
       seams_.disk->Stop();
-      quorum_api_.ForgetNode();
+      quorum_service_.ForgetNode();
       metadata_.DestroyNode();  // its connections and timers belong to this executor
       StopReplication();
     });

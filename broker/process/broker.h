@@ -26,6 +26,7 @@
 #include "broker/process/front.h"
 #include "broker/process/quorum_watch.h"
 #include "broker/process/registration.h"
+#include "broker/service/admin/quorum.h"
 #include "metadata/service/metadata_service.h"
 #include "metadata/service/service_options.h"
 #include "storage/data_directory.h"
@@ -88,9 +89,7 @@ struct BrokerSeams {
 struct BrokerOptions {
   NodeOptions node;
   metadata::MetadataServiceOptions metadata;
-  ClusterApiOptions cluster;
-  metadata::ConfigValues own_config;  // see ConfigApi
-  std::string replication_endpoint;   // to listen on
+  std::string replication_endpoint;  // to listen on
   // Completes the registration with addresses, rack and so on, on `steps`, after the front listens.
   // `replication`: the endpoint with the port that the system chose.
   std::function<void(const std::string& replication, metadata::RegisterBrokerCommand*)> describe;
@@ -123,7 +122,7 @@ class Broker {
   BrokerId self() const { return seams_.directory->identity().node; }
   metadata::MetadataService& metadata() { return metadata_; }
   BrokerNode& node() { return *node_; }
-  ApiHandlers handlers();  // for the fronts
+  ApiHandlers handlers() { return node_->handlers(); }  // for the fronts
 
   raft::RaftNodeStatus quorum() const { return quorum_watch_.Latest(); }  // a recent status
   int64_t epoch() const { return registration_.epoch(); }                 // 0: not registered yet
@@ -138,7 +137,6 @@ class Broker {
   metadata::MetadataServiceOptions MetadataOptions(metadata::MetadataServiceOptions options);
   ReplicationHubOptions HubOptions();
   std::unique_ptr<BrokerNode> MakeNode(NodeOptions options);
-  ClusterApiOptions ClusterOptions(ClusterApiOptions options);
   QuorumWatchOptions WatchOptions();
 
   // The start, step by step. On the steps' executor.
@@ -177,13 +175,8 @@ class Broker {
   Registration registration_;
   QuorumWatch quorum_watch_;
   std::unique_ptr<ReplicationHub> hub_;
+  Quorum quorum_service_;
   std::unique_ptr<BrokerNode> node_;
-  TopicApi topics_;
-  ClusterApi cluster_;
-  QuorumApi quorum_api_;
-  BrokerApi brokers_;
-  ConfigApi configs_;
-  PartitionApi partitions_;
 };
 
 }  // namespace catamaran::broker

@@ -19,14 +19,11 @@ absl::Status KafkaFront::Listen(const BrokerConfig* config, Broker* broker,
   address.port = LocalPortOf(sockets.front());
   advertised_ = JoinHostPort(AdvertisedKafka(*config, address));
   BrokerNode& node = broker->node();
-  api_ = broker->handlers();
   context_ = {.self = broker->self(),
               .service = &node.context(),
               .metadata = &broker->metadata(),
               .groups = &node.group_service(),
-              .api = &api_,
-              .config = config,
-              .remote_calls = node.context().remote_calls};
+              .config = config};
   kafka::SessionParts parts = {
       .context = &context_,
       .clock = node.context().clock,

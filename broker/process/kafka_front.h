@@ -22,7 +22,6 @@ class KafkaFront {
   void Stop();
 
  private:
-  ApiHandlers api_;
   kafka::Context context_;
   std::optional<kafka::Server> server_;
   std::string advertised_;

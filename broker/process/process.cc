@@ -15,7 +15,6 @@
 #include "base/thread_executor.h"
 #include "broker/config/quorum_setup.h"
 #include "broker/disks/disk_watch.h"
-#include "broker/front/api/loss_findings.h"
 #include "broker/front/grpc/forwarded_server.h"
 #include "broker/front/grpc/remote_channels.h"
 #include "broker/front/grpc/server.h"
@@ -45,6 +44,7 @@
 #include "broker/runtime/latch.h"
 #include "broker/runtime/listen.h"
 #include "broker/runtime/logging.h"
+#include "broker/service/admin/loss_findings.h"
 #include "storage/data_directory.h"
 #include "storage/sync_service.h"
 
@@ -94,7 +94,7 @@ class BrokerProcessImpl final : public BrokerProcess, private Front {
   absl::Status MakeBroker();
   BrokerSeams MakeSeams();
   metadata::MetadataServiceOptions MakeMetadataOptions();
-  ClusterApiOptions MakeClusterOptions();
+  StorageTrouble OwnTrouble();
   void DescribeSelf(const std::string& replication, metadata::RegisterBrokerCommand* command);
   RpcParts MakeRpcParts();
   absl::Status StartRpc();
@@ -247,20 +247,12 @@ metadata::MetadataServiceOptions BrokerProcessImpl::MakeMetadataOptions() {
   return options;
 }
 
-ClusterApiOptions BrokerProcessImpl::MakeClusterOptions() {
-  ClusterApiOptions options;
-  options.version = VersionText();
-  options.request_bytes_max = config_.request_bytes;
-  options.batch_bytes_max = metadata::kMaxMessageBytesLimit;
-  options.topic_defaults = config_.topic_defaults;
-  options.storage = [this] {
-    StorageTrouble trouble = TroubleOf(broker_->node(), counters_, *disk_watch_, broker_->self());
-    trouble.outdated = OutdatedOf(broker_->quorum());
-    AddLosses(broker_->node().replicas().losses()->view(), *broker_->metadata().image(),
-              broker_->self(), &trouble);
-    return trouble;
-  };
-  return options;
+StorageTrouble BrokerProcessImpl::OwnTrouble() {
+  StorageTrouble trouble = TroubleOf(broker_->node(), counters_, *disk_watch_, broker_->self());
+  trouble.outdated = OutdatedOf(broker_->quorum());
+  AddLosses(broker_->node().replicas().losses()->view(), *broker_->metadata().image(),
+            broker_->self(), &trouble);
+  return trouble;
 }
 
 BrokerSeams BrokerProcessImpl::MakeSeams() {
@@ -314,8 +306,9 @@ absl::Status BrokerProcessImpl::MakeBroker() {
   BrokerOptions options;
   options.node = MakeNodeOptions(config_);
   options.metadata = MakeMetadataOptions();
-  options.cluster = MakeClusterOptions();
-  options.own_config = LiveValuesOf(config_);
+  options.node.version = VersionText();
+  options.node.own_trouble = [this] { return OwnTrouble(); };
+  options.node.own_config = LiveValuesOf(config_);
   CATAMARAN_ASSIGN_OR_RETURN(options.replication_endpoint, ReplicationListenEndpoint(config_));
   options.describe = [this](const std::string& replication,
                             metadata::RegisterBrokerCommand* command) {

@@ -6,6 +6,7 @@
 
 #include "broker/observe/probes.h"
 #include "broker/runtime/logging.h"
+#include "broker/service/admin/brokers.h"
 
 namespace catamaran::broker {
 namespace {
@@ -78,13 +79,9 @@ StorageTrouble TroubleOf(BrokerNode& node, const Counters& counters, const DiskW
   if (node.replicas().storage_full()) trouble.full.insert(self);
   if (counters.Get(Counter::kLogSyncErrors) > 0) trouble.failed.insert(self);
   if (LacksOpenFiles(SystemClock().Now())) trouble.out_of_files.insert(self);
-  const v1::BrokerClock clock = node.clock_api().OwnClock();
-  if (clock.state() == v1::CLOCK_STATE_CONTRADICTED) trouble.clocks[self] = clock;
-  if (disk.Report().pace == metadata::DiskPace::kSlow) {
-    v1::BrokerDisk& slow = trouble.slow_disks[self];
-    slow.set_broker_id(self.value());
-    slow.set_sync_ms(disk.Latency() / std::chrono::milliseconds(1));
-  }
+  const BrokerClock clock = OwnClock(node.context());
+  if (clock.report.verdict.state == ClockState::kContradicted) trouble.clocks[self] = clock;
+  if (disk.Report().pace == metadata::DiskPace::kSlow) trouble.slow_disks[self] = disk.Latency();
   return trouble;
 }
 

@@ -7,9 +7,9 @@
 #include "base/ids.h"
 #include "broker/config/config.h"
 #include "broker/disks/disk_watch.h"
-#include "broker/front/api/storage_trouble.h"
 #include "broker/front/grpc/server.h"
 #include "broker/node/node.h"
+#include "broker/service/admin/findings.h"
 #include "storage/sync_service.h"
 
 namespace catamaran::broker {

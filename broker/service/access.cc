@@ -4,23 +4,36 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "base/text.h"
 
 namespace catamaran::broker {
 namespace {
 
-absl::StatusOr<CatalogTopicRef> Checked(const Caller& caller, Operation operation,
+// `topic`: null if none has the id. The denial doesn't tell the name, which the request lacks.
+absl::Status AuthorizeById(const ServiceContext& context, const Caller& caller, Operation operation,
+                           const metadata::TopicState* topic) {
+  constexpr NamedResource kAnyTopic = {Resource::kTopic, std::nullopt};
+  const bool may = context.authorizer->May(caller, operation,
+                                           topic == nullptr ? kAnyTopic : TopicNamed(topic->name));
+  return may ? absl::OkStatus() : Denial(caller, operation, kAnyTopic);
+}
+
+absl::StatusOr<CatalogTopicRef> Checked(Operation operation,
                                         absl::StatusOr<CatalogTopicRef> topic) {
-  if (topic.ok()) {
-    CATAMARAN_RETURN_IF_ERROR(CheckAccess(caller, operation, *(*topic)->topic));
+  if (topic.ok() && operation == Operation::kWrite) {
+    CATAMARAN_RETURN_IF_ERROR(CheckNotInternal(*(*topic)->topic));
   }
   return topic;
 }
 
-}  // namespace
-
-absl::Status CheckAccess(const Caller&, Operation operation, const metadata::TopicState& topic) {
-  return operation == Operation::kWrite ? CheckNotInternal(topic) : absl::OkStatus();
+absl::Status NoTopicInImage(std::string_view name_or_id) {
+  const std::string what = Shown(name_or_id.substr(0, metadata::kTopicNameBytesMax));
+  return MakeError(Reason::kUnknownTopic,
+                   Cat("There is no topic '", what, "'. List the topics, or create it first."),
+                   {{"topic", what}});
 }
+
+}  // namespace
 
 absl::Status CheckNotInternal(const metadata::TopicState& topic) {
   if (!topic.internal) return absl::OkStatus();
@@ -36,25 +49,69 @@ absl::Status CheckNotInternal(const metadata::TopicState& topic) {
 absl::StatusOr<CatalogTopicRef> FindTopic(const ServiceContext& context, const Caller& caller,
                                           Operation operation, std::string_view name,
                                           std::string_view id) {
-  return Checked(caller, operation, context.catalog->FindByName(name, id));
+  CATAMARAN_RETURN_IF_ERROR(context.authorizer->Authorize(caller, operation, TopicNamed(name)));
+  return Checked(operation, context.catalog->FindByName(name, id));
 }
 
 absl::StatusOr<CatalogTopicRef> FindTopic(const ServiceContext& context, const Caller& caller,
                                           Operation operation, TopicId id) {
-  return Checked(caller, operation, context.catalog->FindById(id));
+  absl::StatusOr<CatalogTopicRef> topic = context.catalog->FindById(id);
+  CATAMARAN_RETURN_IF_ERROR(
+      AuthorizeById(context, caller, operation, topic.ok() ? (*topic)->topic.get() : nullptr));
+  return Checked(operation, std::move(topic));
 }
 
-metadata::TopicRef FindTopic(const metadata::MetadataImage& image, const Caller& caller,
-                             Operation operation, std::string_view name) {
+absl::StatusOr<metadata::TopicRef> FindTopic(const ServiceContext& context,
+                                             const metadata::MetadataImage& image,
+                                             const Caller& caller, Operation operation,
+                                             std::string_view name) {
+  CATAMARAN_RETURN_IF_ERROR(context.authorizer->Authorize(caller, operation, TopicNamed(name)));
   metadata::TopicRef topic = image.FindTopic(name);
-  const bool found = topic != nullptr && CheckAccess(caller, operation, *topic).ok();
-  return found ? topic : nullptr;
+  if (topic == nullptr) return NoTopicInImage(name);
+  return topic;
 }
 
-metadata::TopicRef FindTopic(const metadata::MetadataImage& image, const Caller& caller,
-                             Operation operation, TopicId id) {
-  const metadata::TopicRef topic = image.FindTopic(id);
-  return topic == nullptr ? nullptr : FindTopic(image, caller, operation, topic->name);
+absl::StatusOr<metadata::TopicRef> FindTopic(const ServiceContext& context,
+                                             const metadata::MetadataImage& image,
+                                             const Caller& caller, Operation operation,
+                                             TopicId id) {
+  metadata::TopicRef topic = image.FindTopic(id);
+  CATAMARAN_RETURN_IF_ERROR(AuthorizeById(context, caller, operation, topic.get()));
+  if (topic == nullptr) return NoTopicInImage(id.uuid.ToString());
+  return topic;
+}
+
+absl::StatusOr<metadata::TopicRef> FindValidTopic(const ServiceContext& context,
+                                                  const metadata::MetadataImage& image,
+                                                  const Caller& caller, Operation operation,
+                                                  std::string_view name) {
+  absl::StatusOr<metadata::TopicRef> topic = FindTopic(context, image, caller, operation, name);
+  if (absl::IsNotFound(topic.status())) {
+    CATAMARAN_RETURN_IF_ERROR(metadata::ValidateTopicName(name, /*internal=*/true));
+  }
+  return topic;
+}
+
+std::vector<metadata::TopicRef> TopicsFor(const ServiceContext& context,
+                                          const metadata::MetadataImage& image,
+                                          const Caller& caller) {
+  std::vector<metadata::TopicRef> topics;
+  for (const auto& [name, topic] : image.topics()) {
+    if (context.authorizer->May(caller, Operation::kDescribe, TopicNamed(name)))
+      topics.push_back(topic);
+  }
+  return topics;
+}
+
+absl::Status AuthorizeTopic(const ServiceContext& context, const metadata::MetadataImage& image,
+                            const Caller& caller, Operation operation, TopicId id) {
+  return AuthorizeById(context, caller, operation, image.FindTopic(id).get());
+}
+
+absl::StatusOr<metadata::ImageRef> ImageFor(const ServiceContext& context, const Caller& caller,
+                                            Operation operation) {
+  CATAMARAN_RETURN_IF_ERROR(context.authorizer->Authorize(caller, operation, kTheCluster));
+  return context.metadata->image();
 }
 
 absl::StatusOr<FoundPartition> FindLedPartition(const ServiceContext& context, const Caller& caller,

@@ -1,9 +1,10 @@
-// From the name or id in a request to the topic: the only way, so that a caller's permissions are
-// checked in one place (tests/tidy rejects other uses of TopicCatalog's finders).
+// From the name or id in a request to the topic, for a caller and an operation. A denial comes
+// first, whether the topic exists or not. tests/tidy leaves the fronts no other way.
 #pragma once
 
 #include <optional>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -13,24 +14,42 @@
 
 namespace catamaran::broker {
 
-// Whether the caller can do that to the topic. No caller can write to internal topics.
-absl::Status CheckAccess(const Caller& caller, Operation operation,
-                         const metadata::TopicState& topic);
 // kInvalidTopicName: a change of its records would change what groups have committed.
 absl::Status CheckNotInternal(const metadata::TopicState& topic);
 
-// Errors: those of TopicCatalog::FindByName and CheckAccess. `id` is optional.
+// Errors: a denial, those of TopicCatalog::FindByName, and for a write those of CheckNotInternal.
+// `id` is optional.
 absl::StatusOr<CatalogTopicRef> FindTopic(const ServiceContext& context, const Caller& caller,
                                           Operation operation, std::string_view name,
                                           std::string_view id = {});
 absl::StatusOr<CatalogTopicRef> FindTopic(const ServiceContext& context, const Caller& caller,
                                           Operation operation, TopicId id);
 
-// For requests about the metadata itself. Null: there is no such topic for this caller.
-metadata::TopicRef FindTopic(const metadata::MetadataImage& image, const Caller& caller,
-                             Operation operation, std::string_view name);
-metadata::TopicRef FindTopic(const metadata::MetadataImage& image, const Caller& caller,
-                             Operation operation, TopicId id);
+// For requests about the metadata itself. Errors: a denial, kUnknownTopic.
+absl::StatusOr<metadata::TopicRef> FindTopic(const ServiceContext& context,
+                                             const metadata::MetadataImage& image,
+                                             const Caller& caller, Operation operation,
+                                             std::string_view name);
+absl::StatusOr<metadata::TopicRef> FindTopic(const ServiceContext& context,
+                                             const metadata::MetadataImage& image,
+                                             const Caller& caller, Operation operation, TopicId id);
+// The same, but kInvalidTopicName for a name that no topic can have.
+absl::StatusOr<metadata::TopicRef> FindValidTopic(const ServiceContext& context,
+                                                  const metadata::MetadataImage& image,
+                                                  const Caller& caller, Operation operation,
+                                                  std::string_view name);
+
+// The topics that the caller can describe, by name.
+std::vector<metadata::TopicRef> TopicsFor(const ServiceContext& context,
+                                          const metadata::MetadataImage& image,
+                                          const Caller& caller);
+// For an id that is stored or assigned, so that its topic might be gone.
+absl::Status AuthorizeTopic(const ServiceContext& context, const metadata::MetadataImage& image,
+                            const Caller& caller, Operation operation, TopicId id);
+
+// The metadata, for a caller that can do that to the cluster.
+absl::StatusOr<metadata::ImageRef> ImageFor(const ServiceContext& context, const Caller& caller,
+                                            Operation operation);
 
 // A partition as a request names it.
 struct PartitionAddress {

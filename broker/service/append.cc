@@ -184,6 +184,15 @@ absl::Status ValidateBatch(std::string_view batch, const metadata::TopicConfig& 
   return context.producer_ids->Check(header.producer_id, header.producer_epoch.value());
 }
 
+void IssueProducerId(const ServiceContext& context, const Caller& caller,
+                     const std::optional<ProducerIdentity>& current,
+                     Reply<ProducerIdentity> reply) {
+  const absl::Status allowed =
+      context.authorizer->Authorize(caller, Operation::kWrite, kTheCluster);
+  if (!allowed.ok()) return reply(allowed);
+  context.producer_ids->Issue(current, std::move(reply));
+}
+
 void CountAppend(Counters& counters, const absl::StatusOr<ProduceOutcome>& outcome, size_t bytes,
                  Duration took) {
   counters.Observe(Histogram::kProduce, took);

@@ -62,6 +62,10 @@ void AppendValid(const ServiceContext& context, const FoundPartition& partition,
 absl::Status ValidateBatch(std::string_view batch, const metadata::TopicConfig& config,
                            const ServiceContext& context, Dialect dialect = Dialect::kOurs);
 
+// ProducerIds::Issue, for a caller that can write to the cluster.
+void IssueProducerId(const ServiceContext& context, const Caller& caller,
+                     const std::optional<ProducerIdentity>& current, Reply<ProducerIdentity> reply);
+
 // Counts the outcome of one batch. `bytes`: of the batch.
 void CountAppend(Counters& counters, const absl::StatusOr<ProduceOutcome>& outcome, size_t bytes,
                  Duration took);

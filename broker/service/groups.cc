@@ -1,9 +1,20 @@
 #include "broker/service/groups.h"
 
+#include <re2/re2.h>
+
+#include <memory>
 #include <utility>
+
+#include "base/error.h"
+#include "base/text.h"
+#include "broker/service/access.h"
 
 namespace catamaran::broker {
 namespace {
+
+constexpr size_t kTopicPatternBytesMax = 1'000;
+// The memory limit of a compiled pattern.
+constexpr int64_t kPatternMemoryBytes = 1 << 20;
 
 // "ipv4:10.0.0.1:5000" -> "10.0.0.1"
 std::string HostOf(const std::string& address) {
@@ -16,14 +27,72 @@ std::string HostOf(const std::string& address) {
 
 }  // namespace
 
+absl::Status CheckTopicPattern(const std::string& pattern) {
+  const auto invalid = [](const std::string& what) {
+    return MakeError(Reason::kInvalidArgument, Cat("`topic_pattern` ", what),
+                     {{"field", "topic_pattern"}});
+  };
+  if (pattern.size() > kTopicPatternBytesMax) {
+    return invalid(Cat("is longer than ", kTopicPatternBytesMax, " bytes. Use a shorter pattern."));
+  }
+  re2::RE2::Options options(re2::RE2::Quiet);
+  options.set_max_mem(kPatternMemoryBytes);
+  const re2::RE2 matcher(pattern, options);
+  if (matcher.ok()) return absl::OkStatus();
+  return invalid(Cat("isn't a valid regular expression (RE2): ", matcher.error(), "."));
+}
+
+absl::Status Groups::Authorize(const CallContext& call, Operation operation,
+                               const std::string& group) const {
+  return context_->authorizer->Authorize(call.caller, operation, GroupNamed(group));
+}
+
+absl::Status Groups::AuthorizeTopics(const Caller& caller, Operation operation,
+                                     const PartitionSet& partitions) const {
+  const metadata::ImageRef image = context_->metadata->image();
+  for (size_t i = 0; i < partitions.size(); ++i) {
+    if (i > 0 && partitions[i].topic == partitions[i - 1].topic) continue;
+    CATAMARAN_RETURN_IF_ERROR(
+        AuthorizeTopic(*context_, *image, caller, operation, partitions[i].topic));
+  }
+  return absl::OkStatus();
+}
+
+void Groups::HideTopics(const Caller& caller, GroupDescription* group) const {
+  const metadata::ImageRef image = context_->metadata->image();
+  const auto is_hidden = [&](const TopicPartitionId& partition) {
+    return !AuthorizeTopic(*context_, *image, caller, Operation::kDescribe, partition.topic).ok();
+  };
+  std::erase_if(group->offsets, [&](const auto& offset) { return is_hidden(offset.first); });
+  for (MemberDescription& member : group->members) {
+    std::erase_if(member.owned, is_hidden);
+    std::erase_if(member.target, is_hidden);
+    std::erase_if(member.subscription.topics, [&](const std::string& name) {
+      return !context_->authorizer->May(caller, Operation::kDescribe, TopicNamed(name));
+    });
+  }
+}
+
 template <class Command>
-void Groups::Submit(Command command) {
+void Groups::Submit(const CallContext& call, Operation operation, Command command) {
   std::string group = command.group;
+  absl::Status allowed = Authorize(call, operation, group);
+  if constexpr (std::is_same_v<Command, HeartbeatCommand>) {
+    for (size_t i = 0; command.subscription && i < command.subscription->topics.size(); ++i) {
+      allowed.Update(context_->authorizer->Authorize(call.caller, Operation::kDescribe,
+                                                     TopicNamed(command.subscription->topics[i])));
+    }
+  } else if constexpr (std::is_same_v<Command, AlterOffsetsCommand>) {
+    allowed.Update(AuthorizeTopics(call.caller, Operation::kRead, command.removals));
+  }
+  if (!allowed.ok()) return command.reply(allowed);
   coordinators_->Submit(std::move(group), std::move(command));
 }
 
-void Groups::Locate(const CallContext& call, const std::string& group, bool create,
-                    absl::AnyInvocable<void(absl::StatusOr<BrokerId>)> found) {
+void Groups::Locate(const CallContext& call, Operation operation, const std::string& group,
+                    bool create, Reply<BrokerId> found) {
+  if (absl::Status allowed = Authorize(call, operation, group); !allowed.ok())
+    return found(allowed);
   coordinators_->Locate(
       group, create, call.deadline,
       [found = std::move(found)](const absl::StatusOr<GroupCoordinators::Place>& place) mutable {
@@ -32,64 +101,111 @@ void Groups::Locate(const CallContext& call, const std::string& group, bool crea
       });
 }
 
-void Groups::Heartbeat(const CallContext& call, HeartbeatCommand command) {
-  command.client_host = HostOf(call.caller.address);
-  Submit(std::move(command));
+std::set<BrokerId> Groups::Coordinators() const {
+  std::set<BrokerId> leaders;
+  if (const metadata::TopicRef topic = context_->metadata->image()->FindTopic(kOffsetsTopic)) {
+    for (const metadata::PartitionState& partition : topic->partitions)
+      leaders.insert(partition.leader);
+  }
+  return leaders;
 }
 
-void Groups::Commit(const CallContext&, CommitCommand command) {
+void Groups::Heartbeat(const CallContext& call, HeartbeatCommand command) {
+  command.client_host = HostOf(call.caller.address);
+  command.reply = [this, caller = call.caller, reply = std::move(command.reply)](
+                      absl::StatusOr<HeartbeatAnswer> answer) mutable {
+    if (answer.ok() && answer->assignment.has_value()) {  // a pattern can match any topic
+      const absl::Status allowed =
+          AuthorizeTopics(caller, Operation::kDescribe, *answer->assignment);
+      if (!allowed.ok()) return reply(allowed);
+    }
+    reply(std::move(answer));
+  };
+  Submit(call, Operation::kRead, std::move(command));
+}
+
+void Groups::Commit(const CallContext& call, CommitCommand command) {
   command.reply =
       [context = context_, start = context_->clock->Now(),
        reply = std::move(command.reply)](absl::StatusOr<std::vector<absl::Status>> stored) mutable {
         context->counters->Observe(Histogram::kGroupCommit, context->clock->Now() - start);
         reply(std::move(stored));
       };
-  Submit(std::move(command));
+  Submit(call, Operation::kRead, std::move(command));
 }
 
-void Groups::FetchOffsets(const CallContext&, FetchOffsetsCommand command) {
-  context_->catalog->service()->Refresh([this, command = std::move(command)](bool current) mutable {
+void Groups::FetchOffsets(const CallContext& call, FetchOffsetsCommand command) {
+  const absl::Status allowed = Authorize(call, Operation::kDescribe, command.group);
+  if (!allowed.ok()) return command.reply(allowed);
+  context_->metadata->Refresh([this, command = std::move(command)](bool current) mutable {
     const absl::StatusOr<GroupCoordinators::Place> place = coordinators_->Find(command.group);
     if (!current) {
       command.reply(CoordinatorMoves("this broker can't reach the controller"));
     } else if (place.ok() && place->leader != context_->catalog->self()) {
       command.reply(CoordinatorMoves("another broker is now the coordinator"));
     } else {
-      Submit(std::move(command));
+      std::string group = command.group;
+      coordinators_->Submit(std::move(group), std::move(command));
     }
   });
 }
 
-void Groups::AlterOffsets(const CallContext&, AlterOffsetsCommand command) {
-  Submit(std::move(command));
+void Groups::AlterOffsets(const CallContext& call, AlterOffsetsCommand command) {
+  Submit(call, Operation::kRead, std::move(command));
 }
 
-void Groups::DeleteOffsets(const CallContext&, DeleteOffsetsCommand command) {
-  Submit(std::move(command));
+void Groups::DeleteOffsets(const CallContext& call, DeleteOffsetsCommand command) {
+  Submit(call, Operation::kDelete, std::move(command));
 }
 
-void Groups::Describe(const CallContext&, DescribeGroupCommand command) {
-  Submit(std::move(command));
+void Groups::Describe(const CallContext& call, DescribeGroupCommand command) {
+  command.reply = [this, caller = call.caller, reply = std::move(command.reply)](
+                      absl::StatusOr<GroupDescription> group) mutable {
+    if (group.ok()) HideTopics(caller, &*group);
+    reply(std::move(group));
+  };
+  Submit(call, Operation::kDescribe, std::move(command));
 }
 
-void Groups::Delete(const CallContext&, DeleteGroupCommand command) { Submit(std::move(command)); }
+void Groups::Delete(const CallContext& call, DeleteGroupCommand command) {
+  Submit(call, Operation::kDelete, std::move(command));
+}
 
 void Groups::Join(const CallContext& call, ClassicJoinCommand command) {
   command.profile.client_host = HostOf(call.caller.address);
-  Submit(std::move(command));
+  Submit(call, Operation::kRead, std::move(command));
 }
 
-void Groups::Sync(const CallContext&, ClassicSyncCommand command) { Submit(std::move(command)); }
-
-void Groups::Heartbeat(const CallContext&, ClassicHeartbeatCommand command) {
-  Submit(std::move(command));
+void Groups::Sync(const CallContext& call, ClassicSyncCommand command) {
+  Submit(call, Operation::kRead, std::move(command));
 }
 
-void Groups::Leave(const CallContext&, ClassicLeaveCommand command) { Submit(std::move(command)); }
+void Groups::Heartbeat(const CallContext& call, ClassicHeartbeatCommand command) {
+  Submit(call, Operation::kRead, std::move(command));
+}
 
-void Groups::Visit(std::function<void(const GroupCoordinator&)> visit,
-                   absl::AnyInvocable<void(bool all)> done) {
-  coordinators_->Visit(std::move(visit), std::move(done));
+void Groups::Leave(const CallContext& call, ClassicLeaveCommand command) {
+  Submit(call, Operation::kRead, std::move(command));
+}
+
+void Groups::List(const CallContext& call, std::string after, size_t count_max,
+                  absl::AnyInvocable<void(GroupListing)> reply) {
+  const auto groups = std::make_shared<std::vector<GroupSummary>>();
+  coordinators_->Visit(
+      [this, groups, count_max, caller = call.caller,
+       after = std::move(after)](const GroupCoordinator& core) {
+        size_t count = 0;
+        for (auto it = core.groups().upper_bound(after);
+             it != core.groups().end() && count < count_max; ++it) {
+          if (!context_->authorizer->May(caller, Operation::kDescribe, GroupNamed(it->first)))
+            continue;
+          groups->push_back(SummaryOf(it->second));
+          ++count;
+        }
+      },
+      [groups, reply = std::move(reply)](bool all) mutable {
+        reply({std::move(*groups), all});
+      });
 }
 
 }  // namespace catamaran::broker

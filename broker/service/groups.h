@@ -2,8 +2,9 @@
 // coordinator (broker/coordinator/group/commands.h).
 #pragma once
 
-#include <functional>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
@@ -12,6 +13,14 @@
 
 namespace catamaran::broker {
 
+// kInvalidArgument unless it's a regular expression that a member can subscribe with.
+absl::Status CheckTopicPattern(const std::string& pattern);
+
+struct GroupListing {
+  std::vector<GroupSummary> groups;
+  bool is_whole = true;  // false: some groups are still being loaded
+};
+
 // Thread-safe. `context` and `coordinators` must outlive it and the calls. Each method calls the
 // command's reply exactly once. kLeaderUnknown: another broker coordinates the group (see Locate).
 class Groups {
@@ -19,12 +28,21 @@ class Groups {
   Groups(const ServiceContext* context, GroupCoordinators* coordinators)
       : context_(context), coordinators_(coordinators) {}
 
-  // Which broker coordinates a group. Waits for a while until there is one. `create`: the first
-  // group of a cluster creates the internal topic; without it, the error is kUnknownTopic.
-  void Locate(const CallContext& call, const std::string& group, bool create,
-              absl::AnyInvocable<void(absl::StatusOr<BrokerId>)> found);
+  // Every method begins with this. It's for fronts that look at a request's topics before they have
+  // a command.
+  absl::Status Authorize(const CallContext& call, Operation operation,
+                         const std::string& group) const;
 
-  // Adds the caller's host to the command.
+  // Which broker coordinates a group, for a caller that wants to do that to it. Waits for a while
+  // until there is one. `create`: the first group of a cluster creates the internal topic; without
+  // it, the error is kUnknownTopic.
+  void Locate(const CallContext& call, Operation operation, const std::string& group, bool create,
+              Reply<BrokerId> found);
+  // The brokers that coordinate groups, and kNoBroker if some groups have none.
+  std::set<BrokerId> Coordinators() const;
+
+  // Adds the caller's host to the command. The caller must be allowed to describe the topics that
+  // it subscribes to or is assigned.
   void Heartbeat(const CallContext& call, HeartbeatCommand command);
   void Commit(const CallContext& call, CommitCommand command);
   // Returns committed offsets only after the controller has confirmed that this broker is still the
@@ -33,6 +51,7 @@ class Groups {
   void FetchOffsets(const CallContext& call, FetchOffsetsCommand command);
   void AlterOffsets(const CallContext& call, AlterOffsetsCommand command);
   void DeleteOffsets(const CallContext& call, DeleteOffsetsCommand command);
+  // Leaves out the topics that the caller can't describe, except in the bytes of classic members.
   void Describe(const CallContext& call, DescribeGroupCommand command);
   void Delete(const CallContext& call, DeleteGroupCommand command);
   // Kafka's classic protocol. Join adds the caller's host to the command.
@@ -40,14 +59,17 @@ class Groups {
   void Sync(const CallContext& call, ClassicSyncCommand command);
   void Heartbeat(const CallContext& call, ClassicHeartbeatCommand command);
   void Leave(const CallContext& call, ClassicLeaveCommand command);
-  // Visits the groups of each partition that is coordinated here, then calls `done`. `all`: none of
-  // these partitions is still being loaded.
-  void Visit(std::function<void(const GroupCoordinator&)> visit,
-             absl::AnyInvocable<void(bool all)> done);
+  // The groups that are coordinated here and that the caller can describe. Of each partition, the
+  // first `count_max` whose names follow `after`.
+  void List(const CallContext& call, std::string after, size_t count_max,
+            absl::AnyInvocable<void(GroupListing)> reply);
 
  private:
   template <class Command>
-  void Submit(Command command);
+  void Submit(const CallContext& call, Operation operation, Command command);
+  absl::Status AuthorizeTopics(const Caller& caller, Operation operation,
+                               const PartitionSet& partitions) const;
+  void HideTopics(const Caller& caller, GroupDescription* group) const;
 
   const ServiceContext* const context_;
   GroupCoordinators* const coordinators_;

@@ -2,19 +2,31 @@
 // front (broker/front) nor a connection gets this far.
 #pragma once
 
+#include <functional>
+#include <vector>
+
 #include "base/clock.h"
 #include "base/executor.h"
 #include "broker/metrics/metrics.h"
 #include "broker/replica/driver/replica_manager.h"
 #include "broker/replica/driver/topic_catalog.h"
+#include "broker/service/admin/findings.h"
+#include "broker/service/authorizer.h"
 #include "broker/service/call.h"
 #include "broker/service/limits.h"
 #include "broker/service/producer_ids.h"
 
 namespace catamaran::broker {
 
+class OtherBrokers;
+class Quorum;
+class TallyCache;
+
 // Everything must outlive the calls.
 struct ServiceContext {
+  BrokerId self = kNoBroker;
+  const Authorizer* authorizer = AllowEverything();
+  metadata::MetadataService* metadata = nullptr;
   Clock* clock = nullptr;
   IoPool* pool = nullptr;
   Executor* executor = nullptr;  // any shard's: the pool reports the end of its jobs there
@@ -23,6 +35,18 @@ struct ServiceContext {
   ProducerIds* producer_ids = nullptr;
   Counters* counters = nullptr;
   ApiLimits limits;
+
+  // For administration.
+  metadata::TopicDefaults topic_defaults;
+  // What isn't default in this broker's configuration, by the names of dynamic_config.h.
+  metadata::ConfigValues own_config;
+  TallyCache* tallies = nullptr;
+  ClockWatch* clock_watch = nullptr;
+  Quorum* quorum = nullptr;
+  OtherBrokers* others = nullptr;  // null: they aren't asked
+  // Both are thread-safe and quick, and can be empty. No voters: they aren't known.
+  std::function<std::vector<BrokerId>()> voters;
+  std::function<StorageTrouble()> own_trouble;
 
   // Runs `work`, which can take long and doesn't use the disk, off the calling thread.
   void RunOnPool(Task work) const {

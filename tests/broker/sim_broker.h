@@ -9,11 +9,12 @@
 #include <vector>
 
 #include "base/check.h"
-#include "broker/front/api/topic_api.h"
 #include "broker/node/node.h"
 #include "broker/replica/driver/replica_shard.h"
+#include "broker/service/admin/quorum.h"
 #include "metadata/service/metadata_service.h"
 #include "storage/sync_service.h"
+#include "tests/broker/test_authorizer.h"
 #include "tests/metadata/sim_member.h"
 #include "tests/sim/sim_executor.h"
 #include "tests/sim/sim_file_system.h"
@@ -72,8 +73,12 @@ class SimBroker {
     options.self = kSelf;
     options.limits = limits;
     options.seed = 7;
+    options.authorizer = &authorizer;
+    life.quorum =
+        std::make_unique<Quorum>(&authorizer, life.metadata_executor.get(), &node_host.clock(),
+                                 life.metadata->node(), [](BrokerId) { return "sim:1"; });
+    options.quorum = life.quorum.get();
     life.node = std::make_unique<BrokerNode>(seams, shards, options);
-    life.topics = std::make_unique<TopicApi>(life.metadata.get(), metadata::TopicDefaults{});
     Register();
     std::optional<absl::Status> ready;
     life.node->Start([&](absl::Status status) { ready = std::move(status); });
@@ -123,14 +128,14 @@ class SimBroker {
     request.set_partition_count(partitions);
     for (const auto& [key, value] : configs) (*request.mutable_configs())[key] = value;
     return Await<v1::CreateTopicResponse>(
-               [&](auto reply) { life_->topics->CreateTopic({}, request, std::move(reply)); })
+               [&](auto reply) { topics().CreateTopic({}, request, std::move(reply)); })
         .status();
   }
   absl::Status DeleteTopic(const std::string& name) {
     v1::DeleteTopicRequest request;
     request.set_name(name);
     return Await<v1::DeleteTopicResponse>(
-               [&](auto reply) { life_->topics->DeleteTopic({}, request, std::move(reply)); })
+               [&](auto reply) { topics().DeleteTopic({}, request, std::move(reply)); })
         .status();
   }
   absl::StatusOr<v1::ProduceResponse> Produce(v1::ProduceRequest request) {
@@ -177,7 +182,7 @@ class SimBroker {
   BrokerNode& node() { return *life_->node; }
   metadata::MetadataService& metadata() { return *life_->metadata; }
   Executor* metadata_executor() { return life_->metadata_executor.get(); }
-  TopicApi& topics() { return *life_->topics; }
+  TopicApi& topics() { return *node().handlers().topics; }
   Counters& counters() { return life_->counters; }
 
   static constexpr BrokerId kSelf{0};
@@ -186,6 +191,7 @@ class SimBroker {
   sim::SimNode node_host;
   sim::SimFileSystem disk;
   metadata::SimMember member;  // its disk: the metadata's
+  TestAuthorizer authorizer;
   // These three apply from the next Start() on.
   ApiLimits limits;
   metadata::ControllerLimits controller_limits;
@@ -209,8 +215,8 @@ class SimBroker {
     std::unique_ptr<Transport> transport;
     std::unique_ptr<metadata::MetadataService> metadata;
     std::unique_ptr<storage::SyncService> sync;
+    std::unique_ptr<Quorum> quorum;
     std::unique_ptr<BrokerNode> node;
-    std::unique_ptr<TopicApi> topics;
   };
 
   void Register() {

@@ -6,14 +6,9 @@
 #include <cstdint>
 #include <iterator>
 #include <memory>
-#include <optional>
 #include <string>
 
 #include "base/check.h"
-#include "broker/front/api/broker_api.h"
-#include "broker/front/api/cluster_api.h"
-#include "broker/front/api/config_api.h"
-#include "broker/front/api/quorum_api.h"
 #include "tests/broker/sim_broker.h"
 
 namespace catamaran::broker {
@@ -31,12 +26,6 @@ class Fuzzed {
     CATAMARAN_CHECK(broker_.Start().ok(), "starts");
     CATAMARAN_CHECK(broker_.CreateTopic("t", 3).ok(), "creates");
     id_ = broker_.TopicIdOf("t");
-    metadata::MetadataService* service = &broker_.metadata();
-    configs_.emplace(service, SimBroker::kSelf, metadata::ConfigValues());
-    brokers_.emplace(service, metadata::TopicDefaults());
-    cluster_.emplace(service, ClusterApiOptions{.broker = SimBroker::kSelf, .version = "fuzz"});
-    quorum_.emplace(broker_.metadata_executor(), &broker_.node_host.clock(), service->node(),
-                    [](BrokerId) { return std::string("sim:1"); });
   }
 
   void Run(uint8_t method, std::string message) {
@@ -73,19 +62,19 @@ class Fuzzed {
   }
   template <auto kHandler>
   void Config(const std::string& bytes) {
-    Call<kHandler>(*configs_, kHandler, bytes);
+    Call<kHandler>(*broker_.node().handlers().configs, kHandler, bytes);
   }
   template <auto kHandler>
   void Broker(const std::string& bytes) {
-    Call<kHandler>(*brokers_, kHandler, bytes);
+    Call<kHandler>(*broker_.node().handlers().brokers, kHandler, bytes);
   }
   template <auto kHandler>
   void Quorum(const std::string& bytes) {
-    Call<kHandler>(*quorum_, kHandler, bytes);
+    Call<kHandler>(*broker_.node().handlers().quorum, kHandler, bytes);
   }
   template <auto kHandler>
   void Cluster(const std::string& bytes) {
-    Call<kHandler>(*cluster_, kHandler, bytes);
+    Call<kHandler>(*broker_.node().handlers().cluster, kHandler, bytes);
   }
   void DeleteRecords(const std::string& bytes) {
     Call<&OffsetsApi::DeleteRecords>(broker_.node().offsets_api(), &OffsetsApi::DeleteRecords,
@@ -121,14 +110,11 @@ class Fuzzed {
       &Fuzzed::Cluster<&ClusterApi::GetClusterHealth>,
       &Fuzzed::Cluster<&ClusterApi::ElectLeaders>,
       &Fuzzed::Cluster<&ClusterApi::FinalizeUpgrade>,
+      &Fuzzed::Cluster<&ClusterApi::DiagnoseCluster>,
   };
 
   SimBroker broker_{1};
   std::string id_;
-  std::optional<ConfigApi> configs_;
-  std::optional<BrokerApi> brokers_;
-  std::optional<ClusterApi> cluster_;
-  std::optional<QuorumApi> quorum_;
 };
 
 }  // namespace

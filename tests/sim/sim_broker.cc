@@ -159,7 +159,7 @@ void SimBroker::MakeBroker() {
   broker::BrokerOptions options;
   options.node = NodeOptions();
   options.metadata = MetadataOptions();
-  options.cluster.version = "sim";
+  options.node.version = "sim";
   options.replication_endpoint = ReplicationAddress(id_.value());
   options.describe = [this](const std::string& replication,
                             metadata::RegisterBrokerCommand* command) {

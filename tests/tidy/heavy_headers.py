@@ -22,8 +22,7 @@ HEAVY = {
     r"catamaran/internal/v1/metadata_records\.pb\.h": ["metadata", "broker/process"],
     r"raft/core/raft\.h": [
         "raft", "metadata/service/service_core.h", "metadata/service/service_options.h", "broker/process",
-        "broker/observe", "broker/config/quorum_setup.h", "broker/front/api/quorum_api.h",
-        "broker/front/api/handlers.h", "broker/front/grpc"
+        "broker/observe", "broker/config/quorum_setup.h", "broker/service/admin/quorum.h"
     ],
     r".*\.grpc\.pb\.h": ["client/rpc", "client/driver"],
     r"grpcpp/.*": ["broker/front/grpc", "client/rpc", "client/driver"],

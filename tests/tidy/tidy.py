@@ -47,11 +47,11 @@ ARROWS = {
     "broker/replica/driver": [*REPLICA, *METADATA, "storage", *BASE],
     "broker/coordinator/group": ["metadata/image", "proto", *BASE],
     "broker/coordinator": [*REPLICA, *GROUPS, *METADATA, "storage", "proto", *BASE],
-    "broker/service": ["broker/methods", *REPLICA, *GROUPS, *METADATA, "storage", *BASE],
+    "broker/service": ["broker/methods", *REPLICA, *GROUPS, *METADATA, "storage", "raft/driver", *BASE],
     "broker/front": ["broker/methods", "broker/metrics", "broker/service", *BASE],
     "broker/front/api": [
-        "broker/methods", "broker/service", *REPLICA, *GROUPS, *METADATA, "storage", "raft/core", "raft/driver",
-        "client", "client/member", "proto", *BASE
+        "broker/methods", "broker/service", *REPLICA, *GROUPS, *METADATA, "storage", "client", "client/member",
+        "proto", *BASE
     ],
     "broker/front/grpc": [
         "broker/methods", "broker/metrics", "broker/service", "broker/front", "broker/front/api", "broker/runtime",
@@ -60,13 +60,13 @@ ARROWS = {
     "broker/front/kafka/wire": ["base"],
     "broker/front/kafka": [
         "broker/front/kafka/wire", "broker/config", "broker/methods", "broker/runtime", "broker/service",
-        "broker/front", "broker/front/api", *REPLICA, *GROUPS, *METADATA, "proto", *BASE
+        "broker/front", *REPLICA, *GROUPS, *METADATA, *BASE
     ],
     "broker/front/http": ["broker/runtime", *BASE],
     "broker/node": ["broker/front/api", "broker/service", *REPLICA, *GROUPS, *METADATA, "storage", *BASE],
     "broker/observe": [
         "broker/config", "broker/disks", "broker/front/api", "broker/front/http", "broker/methods", "broker/node",
-        "broker/runtime", *REPLICA, *METADATA, "storage", "raft/driver", *BASE
+        "broker/runtime", "broker/service", *REPLICA, *METADATA, "storage", "raft/driver", *BASE
     ],
     "broker": [
         "broker/config", "broker/disks", "broker/front", "broker/front/api", "broker/front/grpc", "broker/front/http",
@@ -136,6 +136,14 @@ DETERMINISTIC = [
 TOPIC_FINDERS = r"(->|\.)FindBy(Name|Id)\("
 TOPIC_FINDERS_BANNED = ["broker/service", "broker/front"]
 
+# The fronts only translate. What they could do past the services, which authorize: rule, pattern, what to use.
+PAST_THE_SERVICES = [
+    ("front-submits", r"(?<!pool)(->|\.)(Submit|AllocateProducerIds|ChangeMembership|TransferLeadership)\(",
+     "use SubmitChange (broker/service/admin/changes.h) or another service"),
+    ("front-finds", r"(->|\.)FindTopic\(|\b(image|now)(\(\))?\)?(->|\.)topics\(\)|\bwatch_hub\(",
+     "use FindTopic, TopicsFor (broker/service/access.h) or ImageWatch"),
+]
+
 LINE_COLUMNS_MAX = 100
 SCRIPT_COLUMNS_MAX = 120
 HEADER_LINES_WARN = 300
@@ -158,6 +166,9 @@ class ExceptionRow:
 EXCEPTIONS = [
     ExceptionRow("topic-access", "broker/service/access.cc", "it is the one place"),
     ExceptionRow("topic-access", "broker/service/read_partition.cc", "it looks at a topic again that was found there"),
+    ExceptionRow("front-finds", "broker/front/api/group_convert.cc", "it names the ids that Groups has returned"),
+    ExceptionRow("front-finds", "broker/front/kafka/groups/administration.cc",
+                 "it names the ids that Groups has returned"),
     ExceptionRow("no-clock", "base/clock.cc", "it is the clock that everything else uses"),
     ExceptionRow("no-std-mutex", "base/mutex.h", "it is the mutex that everything else uses"),
     ExceptionRow("no-std-thread", "base/io_thread_pool.cc", "its threads run the jobs that may block"),
@@ -270,6 +281,10 @@ def check_cxx(root, path, text):
     if owner(path, TOPIC_FINDERS_BANNED):
         for match in re.finditer(TOPIC_FINDERS, code):
             yield Finding(path, line_of(code, match.start()), "topic-access", "use FindTopic (broker/service/access.h)")
+    if owner(path, ["broker/front"]):
+        for rule, pattern, advice in PAST_THE_SERVICES:
+            for match in re.finditer(pattern, code):
+                yield Finding(path, line_of(code, match.start()), rule, advice)
     if owner(path, DETERMINISTIC):
         for match in re.finditer(r"\bstd::unordered_\w+", code):
             yield Finding(path, line_of(code, match.start()), "no-unordered",

@@ -51,6 +51,16 @@ VIOLATIONS = [
     ("no-ranges-format-coroutine", "storage/a.cc", "void F() { std::ranges::sort(v); }\n"),
     ("no-throw", "storage/a.cc", "void F() { throw 1; }\n"),
     ("topic-access", "broker/front/api/a.cc", 'auto topic = catalog->FindByName("t");\n'),
+    ("include-arrow", "broker/service/admin/a.cc", '#include "catamaran/v1/common.pb.h"\n'),
+    ("include-arrow", "broker/service/admin/a.cc", '#include "broker/front/kafka/wire/wire.h"\n'),
+    ("include-arrow", "broker/front/kafka/admin/a.cc", '#include "broker/front/api/handlers.h"\n'),
+    ("include-arrow", "broker/front/kafka/admin/a.cc", '#include "catamaran/v1/common.pb.h"\n'),
+    ("include-arrow", "broker/front/api/a.cc", '#include "raft/driver/raft_node.h"\n'),
+    ("front-submits", "broker/front/api/a.cc", "void F() { context->metadata->Submit(command, {}, reply); }\n"),
+    ("front-submits", "broker/front/kafka/a.cc", "void F() { metadata.AllocateProducerIds(self, reply); }\n"),
+    ("front-finds", "broker/front/kafka/a.cc", 'auto topic = image->FindTopic("t");\n'),
+    ("front-finds", "broker/front/api/a.cc", "auto& all = metadata->image()->topics();\n"),
+    ("front-finds", "broker/front/api/a.cc", "auto& hub = metadata->watch_hub();\n"),
     ("no-unordered", "storage/a.cc", "std::unordered_map<int, int> map;\n"),
     ("pragma-once", "storage/a.h", "int F();\n"),
     ("header-length", "storage/a.h", HEADER + "\n" * tidy.HEADER_LINES_MAX),
@@ -75,6 +85,8 @@ CLEAN = [
     ("storage/a.cc", '#include "base/ids.h"\n#include "base/batch/batch.h"\n#include "absl/status/status.h"\n'),
     ("base/batch/a.cc", '#include "base/ids.h"\n#include <zstd.h>\n'),
     ("broker/service/a.cc", '#include "broker/replica/driver/topic_catalog.h"\n'),
+    ("broker/service/admin/a.cc", "void F() { context.metadata->Submit(command, {}, reply); }\n"),
+    ("broker/front/api/a.cc", "auto topic = FindTopic(context, caller, operation, request.topics()[0]);\n"),
     ("broker/process/a.cc", '#include "storage/log.h"\n#include "catamaran/v1/common.pb.h"\n'),
     ("broker/runtime/a.cc", "#include <spdlog/spdlog.h>\n"),
     ("client/core/a.cc", '#include "client/producer.h"\n'),
@@ -89,7 +101,8 @@ CLEAN = [
 NEIGHBOURS = [
     "base/ids.h", "base/batch/batch.h", "storage/log.h", "metadata/image/image.h", "broker/process/process.h",
     "broker/replica/driver/topic_catalog.h", "broker/service/node.h", "client/admin.h", "client/driver/admin_impl.h",
-    "client/producer.h", "elsewhere/a.h"
+    "client/producer.h", "elsewhere/a.h", "broker/front/kafka/wire/wire.h", "broker/front/api/handlers.h",
+    "raft/driver/raft_node.h"
 ]
 
 
@@ -120,7 +133,7 @@ class TidyTest(unittest.TestCase):
 
     def test_plants_every_rule_of_the_tables(self):
         planted = {rule for rule, _, _ in VIOLATIONS}
-        self.assertLessEqual({row[0] for row in tidy.BANNED + tidy.BANNED_INCLUDES}, planted)
+        self.assertLessEqual({row[0] for row in tidy.BANNED + tidy.BANNED_INCLUDES + tidy.PAST_THE_SERVICES}, planted)
 
     def test_an_exception_excuses_its_rule_in_its_file_only(self):
         row = tidy.ExceptionRow("no-sleep", "storage/a.cc", "test")

@@ -5,6 +5,7 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <string>
 
 #include "base/mutex.h"
 #include "base/random.h"
@@ -36,6 +37,7 @@ struct NodeActivity {
 
 // Everything must outlive the handlers and the calls.
 struct ApiContext : ServiceContext {
+  std::string version;  // of this program
   SharedRandom* random = nullptr;
   std::shared_ptr<NodeActivity> activity = std::make_shared<NodeActivity>();
   RemoteCalls* remote_calls = nullptr;  // null: this broker never forwards calls

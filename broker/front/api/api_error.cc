@@ -1,5 +1,6 @@
 #include "broker/front/api/api_error.h"
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <utility>
@@ -13,6 +14,19 @@ namespace catamaran::broker {
 absl::Status InvalidField(const char* field, const std::string& what) {
   return MakeError(Reason::kInvalidArgument, absl::StrCat("`", field, "` ", what),
                    {{"field", field}});
+}
+
+absl::StatusOr<int32_t> PageSizeOf(int32_t asked, int32_t by_default, int32_t max) {
+  if (asked >= 0) return asked == 0 ? by_default : std::min(asked, max);
+  return MakeError(Reason::kInvalidArgument,
+                   absl::StrCat("page_size is ", asked, ". Use 1 or more, or 0 for the default."),
+                   {{"page_size", absl::StrCat(asked)}});
+}
+
+absl::Status InvalidPageToken() {
+  return MakeError(Reason::kInvalidArgument,
+                   "The page token isn't valid. Pass next_page_token from the previous page, or "
+                   "leave it empty for the first page.");
 }
 
 int64_t RetryDelayMs(const absl::Status& status) {
@@ -40,13 +54,17 @@ int64_t RetryDelayMs(const absl::Status& status) {
   }
 }
 
+std::string ReasonNameOf(const absl::Status& status) {
+  return absl::IsPermissionDenied(status) ? "PERMISSION_DENIED"
+                                          : std::string(ReasonName(ReasonOf(status)));
+}
+
 void ToProto(const absl::Status& status, v1::Error* error) {
   error->set_code(static_cast<int32_t>(status.code()));
   error->set_message(std::string(status.message()));
   error->set_retry_delay_ms(RetryDelayMs(status));
   std::optional<ErrorDetail> detail = GetErrorDetail(status);
-  error->set_reason(
-      std::string(ReasonName(detail.has_value() ? detail->reason : Reason::kInternal)));
+  error->set_reason(ReasonNameOf(status));
   if (!detail.has_value()) return;
   for (const auto& [key, value] : detail->metadata) {
     if (key != kRetryDelayKey) (*error->mutable_metadata())[key] = value;

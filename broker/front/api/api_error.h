@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "catamaran/v1/common.pb.h"
 
 namespace catamaran::broker {
@@ -16,10 +17,17 @@ inline constexpr char kRetryDelayKey[] = "retry_delay_ms";
 // How long to wait before the next try, in milliseconds; 0 when waiting doesn't help.
 int64_t RetryDelayMs(const absl::Status& status);
 
+// For lists: the number of entries on a page. kInvalidArgument if `asked` is negative.
+absl::StatusOr<int32_t> PageSizeOf(int32_t asked, int32_t by_default, int32_t max);
+absl::Status InvalidPageToken();
+
 // INVALID_ARGUMENT for a field of a request: "`field` what".
 absl::Status InvalidField(const char* field, const std::string& what);
 
-// `status` isn't OK. One that carries no Reason becomes INTERNAL with its own code.
+// The name of its Reason. Without one: PERMISSION_DENIED for a denial, otherwise INTERNAL.
+std::string ReasonNameOf(const absl::Status& status);
+
+// `status` isn't OK. It keeps its code.
 void ToProto(const absl::Status& status, v1::Error* error);
 // The inverse, for another broker's answer. A reason that this version doesn't know is lost,
 // including what it says about the outcome.

@@ -1,21 +1,16 @@
 #include "broker/front/api/broker_api.h"
 
-#include <algorithm>
 #include <string>
 #include <utility>
 
-#include "absl/status/statusor.h"
-#include "base/error.h"
 #include "base/text.h"
+#include "broker/front/api/api_error.h"
+#include "broker/front/api/health_convert.h"
 #include "broker/front/api/proto_convert.h"
-#include "broker/front/api/restart_check.h"
-#include "metadata/controller/partition_moves.h"
+#include "broker/service/admin/brokers.h"
 
 namespace catamaran::broker {
 namespace {
-
-using metadata::BrokerInfo;
-using metadata::MetadataImage;
 
 // A token is a letter, to tell tokens from numbers, and then the id after which the page begins.
 constexpr char kBrokerTokenMark = 'b';
@@ -23,181 +18,118 @@ constexpr char kBrokerTokenMark = 'b';
 absl::StatusOr<BrokerId> AfterId(const std::string& token) {
   if (token.empty()) return kNoBroker;
   const auto id = ParseNumber<int32_t>(std::string_view(token).substr(1));
-  if (token[0] != kBrokerTokenMark || !id.has_value() || *id < 0) {
-    return MakeError(Reason::kInvalidArgument,
-                     "The page token isn't valid. Pass next_page_token from the previous page, or "
-                     "leave it empty for the first page.");
-  }
+  if (token[0] != kBrokerTokenMark || !id.has_value() || *id < 0) return InvalidPageToken();
   return BrokerId(*id);
 }
 
-template <class Request>
-absl::StatusOr<BrokerId> BrokerOf(const Request& request) {
-  if (request.has_broker_id() && request.broker_id() >= 0) return BrokerId(request.broker_id());
-  return MakeError(Reason::kInvalidArgument,
-                   "broker_id is missing or negative. Set it to the id of the broker.",
-                   {{"field", "broker_id"}, {"limit", "0"}});
+void SetSummary(const BrokerSummary& broker, v1::BrokerDescription* out) {
+  ToProto(broker.info, out->mutable_broker());
+  out->set_is_controller(broker.is_controller);
+  out->set_replica_count(broker.share.replicas);
+  out->set_in_sync_replica_count(broker.share.in_sync);
+  out->set_leader_count(broker.share.leaders);
+  out->set_preferred_leader_count(broker.share.preferred_leaders);
+  out->set_movable_leader_count(broker.share.movable_leaders);
+  out->set_leaderless_replica_count(broker.share.leaderless_replicas);
+  out->set_is_empty(broker.is_empty);
 }
 
-absl::StatusOr<const BrokerInfo*> FindBroker(BrokerId id, const MetadataImage& image) {
-  const auto it = image.brokers().find(id);
-  if (it != image.brokers().end()) return &it->second;
-  return MakeError(
-      Reason::kUnknownBroker,
-      Cat("There is no broker ", id.value(), ". List the brokers with 'catamaran broker list'."),
-      {{"broker_id", Cat(id.value())}});
+template <class Response>
+Reply<ChangedBroker> WithChangedBroker(Reply<Response> reply) {
+  return Translating<ChangedBroker>(std::move(reply),
+                                    [](const ChangedBroker& after, Response* out) {
+                                      out->set_changed(after.changed);
+                                      SetSummary(after.broker, out->mutable_broker());
+                                    });
 }
 
-// FENCED_EPOCH is meant for brokers and is retriable. A caller that names an old broker epoch must
-// first check whether it means the current one.
-absl::Status Explain(const absl::Status& status, BrokerId broker) {
-  if (ReasonOf(status) != Reason::kFencedEpoch) return status;
-  return MakeError(Reason::kVersionMismatch,
-                   Cat("Broker ", broker.value(),
-                       " was restarted after its broker_epoch was read. The request was rejected. "
-                       "Read the broker's state again, then repeat the request."),
-                   {{"broker_id", Cat(broker.value())}});
+template <class Request, class Response>
+void ServeDraining(const ServiceContext& context, const CallContext& call, bool draining,
+                   const Request& request, Reply<Response> reply) {
+  const absl::StatusOr<BrokerId> id = BrokerFromProto(request.has_broker_id(), request.broker_id());
+  if (!id.ok()) return reply(id.status());
+  metadata::DrainBrokerCommand command{*id, std::nullopt, draining};
+  if (request.has_broker_epoch()) command.epoch = request.broker_epoch();
+  SetDraining(context, call.caller, command, request.validate_only(),
+              WithChangedBroker(std::move(reply)));
+}
+
+template <class Request, class Response>
+void ServeDecommissioning(const ServiceContext& context, const CallContext& call, bool wanted,
+                          const Request& request, Reply<Response> reply) {
+  const absl::StatusOr<BrokerId> id = BrokerFromProto(request.has_broker_id(), request.broker_id());
+  if (!id.ok()) return reply(id.status());
+  SetDecommissioning(context, call.caller, {*id, wanted}, request.validate_only(),
+                     WithChangedBroker(std::move(reply)));
 }
 
 }  // namespace
 
-v1::BrokerDescription BrokerApi::Describe(const BrokerInfo& broker, const MetadataImage& image) {
-  const std::shared_ptr<const ClusterTally> tally = tallies_.Of(image);
-  const auto it = tally->shares.find(broker.id);
-  const BrokerShare share = it == tally->shares.end() ? BrokerShare() : it->second;
-  v1::BrokerDescription out;
-  ToProto(broker, out.mutable_broker());
-  out.set_is_controller(image.controller() == broker.id);
-  out.set_replica_count(share.replicas);
-  out.set_in_sync_replica_count(share.in_sync);
-  out.set_leader_count(share.leaders);
-  out.set_preferred_leader_count(share.preferred_leaders);
-  out.set_movable_leader_count(share.movable_leaders);
-  out.set_leaderless_replica_count(share.leaderless_replicas);
-  out.set_is_empty(metadata::IsEmptied(broker.id, image));
-  return out;
-}
-
-void BrokerApi::ListBrokers(const CallContext&, v1::ListBrokersRequest request,
+void BrokerApi::ListBrokers(const CallContext& call, v1::ListBrokersRequest request,
                             Reply<v1::ListBrokersResponse> reply) {
-  if (request.page_size() < 0) {
-    return reply(MakeError(
-        Reason::kInvalidArgument,
-        Cat("page_size is ", request.page_size(), ". Use 1 or more, or 0 for the default."),
-        {{"page_size", Cat(request.page_size())}}));
-  }
+  const auto page_size =
+      PageSizeOf(request.page_size(), kListBrokersPageSizeMax, kListBrokersPageSizeMax);
+  if (!page_size.ok()) return reply(page_size.status());
   const absl::StatusOr<BrokerId> after = AfterId(request.page_token());
   if (!after.ok()) return reply(after.status());
-  const int32_t page_size = request.page_size() == 0
-                                ? kListBrokersPageSizeMax
-                                : std::min(request.page_size(), kListBrokersPageSizeMax);
-  const metadata::ImageRef image = service_->image();
+  const absl::StatusOr<BrokerSummaries> all = DescribeBrokers(*context_, call.caller);
+  if (!all.ok()) return reply(all.status());
   v1::ListBrokersResponse response;
-  response.set_revision(image->revision().value());
-  for (auto it = image->brokers().upper_bound(*after); it != image->brokers().end(); ++it) {
-    if (response.brokers_size() == page_size) {
-      const int32_t last = response.brokers(page_size - 1).broker().broker_id();
+  response.set_revision(all->revision.value());
+  for (const BrokerSummary& broker : all->brokers) {
+    if (broker.info.id <= *after) continue;
+    if (response.brokers_size() == *page_size) {
+      const int32_t last = response.brokers(*page_size - 1).broker().broker_id();
       response.set_next_page_token(kBrokerTokenMark + Cat(last));
       break;
     }
-    *response.add_brokers() = Describe(it->second, *image);
+    SetSummary(broker, response.add_brokers());
   }
   reply(std::move(response));
 }
 
-void BrokerApi::DescribeBroker(const CallContext&, v1::DescribeBrokerRequest request,
+void BrokerApi::DescribeBroker(const CallContext& call, v1::DescribeBrokerRequest request,
                                Reply<v1::DescribeBrokerResponse> reply) {
-  const absl::StatusOr<BrokerId> id = BrokerOf(request);
+  const absl::StatusOr<BrokerId> id = BrokerFromProto(request.has_broker_id(), request.broker_id());
   if (!id.ok()) return reply(id.status());
-  const metadata::ImageRef image = service_->image();
-  const absl::StatusOr<const BrokerInfo*> broker = FindBroker(*id, *image);
-  if (!broker.ok()) return reply(broker.status());
+  const absl::StatusOr<BrokerSummaries> one = DescribeBrokers(*context_, call.caller, *id);
+  if (!one.ok()) return reply(one.status());
   v1::DescribeBrokerResponse response;
-  *response.mutable_broker() = Describe(**broker, *image);
-  response.set_revision(image->revision().value());
+  SetSummary(one->brokers.front(), response.mutable_broker());
+  response.set_revision(one->revision.value());
   reply(std::move(response));
 }
 
-void BrokerApi::CheckRestart(const CallContext&, v1::CheckRestartRequest request,
+void BrokerApi::CheckRestart(const CallContext& call, v1::CheckRestartRequest request,
                              Reply<v1::CheckRestartResponse> reply) {
-  const absl::StatusOr<BrokerId> id = BrokerOf(request);
+  const absl::StatusOr<BrokerId> id = BrokerFromProto(request.has_broker_id(), request.broker_id());
   if (!id.ok()) return reply(id.status());
-  const metadata::ImageRef image = service_->image();
-  const absl::StatusOr<const BrokerInfo*> broker = FindBroker(*id, *image);
-  if (!broker.ok()) return reply(broker.status());
-  const RestartInputs inputs = {.image = *image,
-                                .defaults = defaults_,
-                                .broker = **broker,
-                                .controller_known = service_->leadership().leader.has_value(),
-                                .voters = voters_ ? voters_() : std::vector<BrokerId>()};
-  reply(request.moment() == v1::RESTART_MOMENT_AFTER ? CheckAfterRestart(inputs)
-                                                     : CheckBeforeRestart(inputs));
+  const auto verdict =
+      JudgeRestart(*context_, call.caller, *id, request.moment() == v1::RESTART_MOMENT_AFTER);
+  if (!verdict.ok()) return reply(verdict.status());
+  v1::CheckRestartResponse response;
+  ToProto(*verdict, &response);
+  reply(std::move(response));
 }
 
-template <class Request, class Response>
-void BrokerApi::SetDraining(bool draining, const Request& request, Reply<Response> reply) {
-  const absl::StatusOr<BrokerId> id = BrokerOf(request);
-  if (!id.ok()) return reply(id.status());
-  metadata::DrainBrokerCommand command{*id, std::nullopt, draining};
-  if (request.has_broker_epoch()) command.epoch = request.broker_epoch();
-  const metadata::ImageRef before = service_->image();
-  const auto known = before->brokers().find(*id);
-  const bool changes = known == before->brokers().end() || known->second.draining != draining;
-  service_->Submit(command, {.request_id = "", .validate_only = request.validate_only()},
-                   [this, id = *id, changes, reply = std::move(reply)](
-                       const absl::StatusOr<metadata::Answer>& answer) mutable {
-                     if (!answer.ok()) return reply(Explain(answer.status(), id));
-                     const metadata::ImageRef image = service_->image();
-                     const absl::StatusOr<const BrokerInfo*> broker = FindBroker(id, *image);
-                     if (!broker.ok()) return reply(broker.status());
-                     Response response;
-                     response.set_changed(changes);
-                     *response.mutable_broker() = Describe(**broker, *image);
-                     reply(std::move(response));
-                   });
-}
-
-void BrokerApi::DrainBroker(const CallContext&, v1::DrainBrokerRequest request,
+void BrokerApi::DrainBroker(const CallContext& call, v1::DrainBrokerRequest request,
                             Reply<v1::DrainBrokerResponse> reply) {
-  SetDraining(true, request, std::move(reply));
+  ServeDraining(*context_, call, true, request, std::move(reply));
 }
-void BrokerApi::UndrainBroker(const CallContext&, v1::UndrainBrokerRequest request,
+
+void BrokerApi::UndrainBroker(const CallContext& call, v1::UndrainBrokerRequest request,
                               Reply<v1::UndrainBrokerResponse> reply) {
-  SetDraining(false, request, std::move(reply));
+  ServeDraining(*context_, call, false, request, std::move(reply));
 }
 
-template <class Request, class Response>
-void BrokerApi::SetDecommissioning(bool decommissioning, const Request& request,
-                                   Reply<Response> reply) {
-  const absl::StatusOr<BrokerId> id = BrokerOf(request);
-  if (!id.ok()) return reply(id.status());
-  const metadata::ImageRef before = service_->image();
-  service_->Submit(metadata::DecommissionBrokerCommand{*id, decommissioning},
-                   {.request_id = "", .validate_only = request.validate_only()},
-                   [this, id = *id, decommissioning, before, reply = std::move(reply)](
-                       const absl::StatusOr<metadata::Answer>& answer) mutable {
-                     if (!answer.ok()) return reply(answer.status());
-                     // A broker without replicas might have been removed already.
-                     metadata::ImageRef image = service_->image();
-                     if (!image->brokers().contains(id)) image = before;
-                     const absl::StatusOr<const BrokerInfo*> broker = FindBroker(id, *image);
-                     if (!broker.ok()) return reply(broker.status());
-                     const auto known = before->brokers().find(id);
-                     Response response;
-                     response.set_changed(known == before->brokers().end() ||
-                                          known->second.decommissioning != decommissioning);
-                     *response.mutable_broker() = Describe(**broker, *image);
-                     reply(std::move(response));
-                   });
-}
-
-void BrokerApi::DecommissionBroker(const CallContext&, v1::DecommissionBrokerRequest request,
+void BrokerApi::DecommissionBroker(const CallContext& call, v1::DecommissionBrokerRequest request,
                                    Reply<v1::DecommissionBrokerResponse> reply) {
-  SetDecommissioning(true, request, std::move(reply));
+  ServeDecommissioning(*context_, call, true, request, std::move(reply));
 }
-void BrokerApi::RecommissionBroker(const CallContext&, v1::RecommissionBrokerRequest request,
+
+void BrokerApi::RecommissionBroker(const CallContext& call, v1::RecommissionBrokerRequest request,
                                    Reply<v1::RecommissionBrokerResponse> reply) {
-  SetDecommissioning(false, request, std::move(reply));
+  ServeDecommissioning(*context_, call, false, request, std::move(reply));
 }
 
 }  // namespace catamaran::broker

@@ -1,74 +1,44 @@
 #include "broker/front/api/clock_api.h"
 
-#include <string>
 #include <utility>
 
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/front/api/health_convert.h"
+#include "broker/front/api/remote_calls.h"
+#include "broker/service/access.h"
+#include "broker/service/admin/brokers.h"
 
 namespace catamaran::broker {
 namespace {
 
-v1::ClockState StateOf(ClockState state) {
-  switch (state) {
-    case ClockState::kSettling:
-      return v1::CLOCK_STATE_SETTLING;
-    case ClockState::kContradicted:
-      return v1::CLOCK_STATE_CONTRADICTED;
-    case ClockState::kConfirmed:
-      return v1::CLOCK_STATE_CONFIRMED;
-    case ClockState::kConfirmedByOperator:
-      return v1::CLOCK_STATE_CONFIRMED_BY_OPERATOR;
+template <class Request, class Response>
+void PassOn(const ApiContext& context, const CallContext& call, Method method, BrokerId broker,
+            const Request& request, Reply<Response> reply) {
+  const auto image = ImageFor(context, call.caller, InfoOf(method).operation);
+  const absl::Status known = image.ok() ? FindBroker(**image, broker).status() : image.status();
+  if (!known.ok()) return reply(known);
+  if (call.forwarded || context.remote_calls == nullptr) {
+    return reply(
+        MakeError(Reason::kLeaderUnknown,
+                  Cat("The request was for broker ", broker.value(), ", but reached broker ",
+                      context.self.value(), ". Nothing was changed. Retry the request.")));
   }
-  return v1::CLOCK_STATE_UNSPECIFIED;
+  CallRemote<Response>(*context.remote_calls, broker, method, call.caller, request, call.deadline,
+                       std::move(reply));
 }
 
 }  // namespace
 
-v1::BrokerClock ClockApi::OwnClock() const {
-  const ClockReport report = watch_->Report();
-  v1::BrokerClock clock;
-  clock.set_broker_id(self_.value());
-  clock.set_time_ms(report.time.value());
-  clock.set_state(StateOf(report.verdict.state));
-  clock.set_ahead_ms(report.verdict.ahead_ms);
-  clock.set_asked_count(report.verdict.asked);
-  clock.set_agreeing_count(report.verdict.agreeing);
-  if (report.verdict.state == ClockState::kSettling) {
-    clock.set_settles_in_ms(ToMillis(report.verdict.settles_in));
-  }
-  if (const std::optional<Duration> full_in = disk_full_in_()) {
-    clock.set_disk_full_in_ms(ToMillis(*full_in));
-  }
-  return clock;
-}
-
-template <class Request, class Response>
-bool ClockApi::PassOn(const CallContext& call, Method method, BrokerId broker,
-                      const Request& request, Reply<Response>* reply) {
-  if (broker == self_) return false;
-  if (!is_known_(broker)) {
-    (*reply)(MakeError(Reason::kUnknownBroker,
-                       Cat("There is no broker ", broker.value(),
-                           ". List the brokers with 'catamaran broker list'."),
-                       {{"broker_id", Cat(broker.value())}}));
-  } else if (call.forwarded || others_ == nullptr) {
-    (*reply)(MakeError(Reason::kLeaderUnknown,
-                       Cat("The request was for broker ", broker.value(), ", but reached broker ",
-                           self_.value(), ". Nothing was changed. Retry the request.")));
-  } else {
-    CallRemote<Response>(*others_, broker, method, call.caller, request, call.deadline,
-                         std::move(*reply));
-  }
-  return true;
-}
-
 void ClockApi::DescribeClock(const CallContext& call, v1::DescribeClockRequest request,
                              Reply<v1::DescribeClockResponse> reply) {
-  const BrokerId broker = request.has_broker_id() ? BrokerId(request.broker_id()) : self_;
-  if (PassOn(call, Method::kDescribeClock, broker, request, &reply)) return;
+  const BrokerId id = request.has_broker_id() ? BrokerId(request.broker_id()) : context_->self;
+  if (id != context_->self)
+    return PassOn(*context_, call, Method::kDescribeClock, id, request, std::move(reply));
+  const absl::StatusOr<BrokerClock> clock = DescribeOwnClock(*context_, call.caller);
+  if (!clock.ok()) return reply(clock.status());
   v1::DescribeClockResponse response;
-  *response.mutable_clock() = OwnClock();
+  ToProto(id, *clock, response.mutable_clock());
   reply(std::move(response));
 }
 
@@ -80,22 +50,16 @@ void ClockApi::ConfirmClock(const CallContext& call, v1::ConfirmClockRequest req
                   "broker_id is missing. Set it to the id of the broker whose clock is right.",
                   {{"field", "broker_id"}}));
   }
-  if (PassOn(call, Method::kConfirmClock, BrokerId(request.broker_id()), request, &reply)) return;
+  const BrokerId id(request.broker_id());
+  if (id != context_->self)
+    return PassOn(*context_, call, Method::kConfirmClock, id, request, std::move(reply));
+  const absl::StatusOr<bool> changed =
+      ConfirmOwnClock(*context_, call.caller, request.validate_only());
+  if (!changed.ok()) return reply(changed.status());
   v1::ConfirmClockResponse response;
-  response.set_changed(!watch_->Report().verdict.may_age());
-  if (!request.validate_only()) watch_->Confirm();
-  *response.mutable_clock() = OwnClock();
+  response.set_changed(*changed);
+  ToProto(id, OwnClock(*context_), response.mutable_clock());
   reply(std::move(response));
-}
-
-void AskForTime(RemoteCalls& calls, BrokerId broker, MonotonicTime deadline,
-                ClockWatchOptions::Answer answer) {
-  CallRemote<v1::DescribeClockResponse>(
-      calls, broker, Method::kDescribeClock, BrokerItself(), v1::DescribeClockRequest(), deadline,
-      [answer = std::move(answer)](absl::StatusOr<v1::DescribeClockResponse> response) mutable {
-        if (!response.ok()) return answer(response.status());
-        answer(TimestampMs(response->clock().time_ms()));
-      });
 }
 
 }  // namespace catamaran::broker

@@ -72,6 +72,8 @@ absl::Status ConsumeSession::Apply(const v1::ConsumeRequest& message) {
 
 absl::Status ConsumeSession::Open(const v1::ConsumeRequest::Open& open) {
   CATAMARAN_RETURN_IF_ERROR(CheckGroupName(open.group()));
+  CATAMARAN_RETURN_IF_ERROR(
+      context_->authorizer->Authorize(call_.caller, Operation::kRead, GroupNamed(open.group())));
   CATAMARAN_RETURN_IF_ERROR(IsReadCommitted(open.isolation_level()).status());
   if (open.offset_reset() < v1::OFFSET_RESET_UNSPECIFIED ||
       open.offset_reset() > v1::OFFSET_RESET_ERROR) {

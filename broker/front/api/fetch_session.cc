@@ -113,7 +113,13 @@ void FetchSession::Pump() {
     Key key = *it;
     ready_.erase(it);
     last_served_ = key;
-    Read(key, &partitions_.at(key));
+    Partition& partition = partitions_.at(key);
+    // The right can be taken away while the stream runs.
+    const NamedResource topic = TopicNamed(partition.target.topic->topic->name);
+    if (!context_->authorizer->May(caller_, Operation::kRead, topic)) {
+      return FinishWith(Denial(caller_, Operation::kRead, {Resource::kTopic}));
+    }
+    Read(key, &partition);
   }
 }
 

@@ -16,6 +16,7 @@
 #include "broker/front/api/group_lag.h"
 #include "broker/front/api/group_session.h"
 #include "broker/front/api/remote_calls.h"
+#include "broker/service/access.h"
 
 namespace catamaran::broker {
 namespace {
@@ -44,12 +45,13 @@ struct CheckedOffsets {
   std::vector<absl::Status> refusals;  // OK: the next of `offsets`
 };
 
-CheckedOffsets Check(const google::protobuf::RepeatedPtrField<v1::PartitionOffset>& offsets,
+CheckedOffsets Check(const ServiceContext& context,
+                     const google::protobuf::RepeatedPtrField<v1::PartitionOffset>& offsets,
                      const Caller& caller, const metadata::MetadataImage& image) {
   CheckedOffsets checked;
   for (const v1::PartitionOffset& offset : offsets) {
-    const auto partition =
-        FindPartition(image, caller, offset.topic(), offset.topic_id(), offset.partition());
+    const auto partition = FindPartition(context, image, caller, offset.topic(), offset.topic_id(),
+                                         offset.partition());
     absl::StatusOr<StoredOffset> stored = ToStoredOffset(offset);
     if (partition.ok() && stored.ok()) {
       checked.offsets.emplace_back(*partition, *std::move(stored));
@@ -127,7 +129,7 @@ void GroupApi::Route(const CallContext& call, Method method, bool create, Reques
     if (absl::Status status = CheckGroupName(request.group()); !status.ok()) return reply(status);
   }
   const std::string group = request.group();
-  groups_->Locate(call, group, create,
+  groups_->Locate(call, InfoOf(method).operation, group, create,
                   [this, call, method, here, request = std::move(request),
                    reply = std::move(reply)](const absl::StatusOr<BrokerId>& coordinator) mutable {
                     if (!coordinator.ok()) return reply(coordinator.status());
@@ -173,7 +175,8 @@ void GroupApi::HeartbeatHere(const CallContext& call, const v1::GroupHeartbeatRe
     if (!subscription.ok()) return reply(subscription.status());
     command.subscription = *std::move(subscription);
   }
-  if (request.has_owned()) command.owned = ToPartitionSet(*image(), request.owned().topics());
+  if (request.has_owned())
+    command.owned = ToPartitionSet(*context_, call.caller, request.owned().topics());
   command.max_wait = std::chrono::milliseconds(request.max_wait_ms());
   command.reply = [this, id = request.member_id(), reply = std::move(reply)](
                       const absl::StatusOr<HeartbeatAnswer>& answer) mutable {
@@ -217,7 +220,7 @@ void GroupApi::CommitOffsets(const CallContext& call, v1::CommitOffsetsRequest r
 
 void GroupApi::CommitHere(const CallContext& call, const v1::CommitOffsetsRequest& request,
                           Reply<v1::CommitOffsetsResponse> reply) {
-  CheckedOffsets checked = Check(request.offsets(), call.caller, *image());
+  CheckedOffsets checked = Check(*context_, request.offsets(), call.caller, *image());
   CommitCommand command;
   command.group = request.group();
   command.member_id = request.member_id();
@@ -250,7 +253,7 @@ void GroupApi::FetchHere(const CallContext& call, const v1::FetchOffsetsRequest&
   FetchOffsetsCommand command;
   command.group = request.group();
   if (request.partitions_size() > 0) {
-    command.partitions = ToPartitionSet(*image(), request.partitions());
+    command.partitions = ToPartitionSet(*context_, call.caller, request.partitions());
   } else {
     absl::StatusOr<std::optional<TopicPartitionId>> after = ToPartition(request.page_token());
     if (!after.ok()) return reply(after.status());
@@ -258,7 +261,7 @@ void GroupApi::FetchHere(const CallContext& call, const v1::FetchOffsetsRequest&
     command.count_max = kOffsetsPageSizeMax + 1;  // one more than fits: so there's a next page
   }
   const size_t count_max = request.partitions_size() > 0 ? SIZE_MAX : kOffsetsPageSizeMax;
-  command.reply = [this, count_max, reply = std::move(reply)](
+  command.reply = [this, count_max, caller = call.caller, reply = std::move(reply)](
                       const absl::StatusOr<PartitionOffsets>& found) mutable {
     if (!found.ok()) return reply(found.status());
     v1::FetchOffsetsResponse response;
@@ -267,6 +270,8 @@ void GroupApi::FetchHere(const CallContext& call, const v1::FetchOffsetsRequest&
     const size_t count = std::min(found->size(), count_max);
     for (size_t i = 0; i < count; ++i) {
       const auto& [partition, offset] = (*found)[i];
+      if (!AuthorizeTopic(*context_, *now, caller, Operation::kDescribe, partition.topic).ok())
+        continue;
       ToProto(partition, offset, *now, response.add_offsets());
     }
     if (has_more) response.set_next_page_token(ToPageToken((*found)[count - 1].first));
@@ -283,7 +288,8 @@ void GroupApi::AlterOffsets(const CallContext& call, v1::AlterOffsetsRequest req
   const bool create = !request.validate_only() && request.offsets_size() > 0;
   if (request.validate_only()) {
     v1::AlterOffsetsResponse fine;
-    AddResults(request.offsets(), Check(request.offsets(), call.caller, *image()).refusals, &fine);
+    AddResults(request.offsets(),
+               Check(*context_, request.offsets(), call.caller, *image()).refusals, &fine);
     AddRemovals(request, &fine);
     reply = WithoutGroups<v1::AlterOffsetsResponse>(std::move(fine), std::move(reply));
   }
@@ -295,12 +301,12 @@ void GroupApi::AlterOffsets(const CallContext& call, v1::AlterOffsetsRequest req
 void GroupApi::AlterHere(const CallContext& call, const v1::AlterOffsetsRequest& request,
                          Reply<v1::AlterOffsetsResponse> reply) {
   const metadata::ImageRef now = image();
-  CheckedOffsets checked = Check(request.offsets(), call.caller, *now);
+  CheckedOffsets checked = Check(*context_, request.offsets(), call.caller, *now);
   v1::AlterOffsetsResponse response;
   AddResults(request.offsets(), checked.refusals, &response);
   AlterOffsetsCommand command;
   command.group = request.group();
-  command.removals = ToPartitionSet(*now, request.removals());
+  command.removals = ToPartitionSet(*context_, call.caller, request.removals());
   AddRemovals(request, &response);
   const bool all_fine = checked.offsets.size() == checked.refusals.size();
   command.offsets = std::move(checked.offsets);

@@ -66,7 +66,8 @@ class GroupApi {
                     Reply<v1::DescribeGroupResponse> reply);
   void DeleteHere(const CallContext& call, const v1::DeleteGroupRequest& request,
                   Reply<v1::DeleteGroupResponse> reply);
-  void ListHere(const v1::ListGroupsRequest& request, Reply<v1::ListGroupsResponse> reply);
+  void ListHere(const CallContext& call, const v1::ListGroupsRequest& request,
+                Reply<v1::ListGroupsResponse> reply);
 
   metadata::ImageRef image() const { return context_->catalog->service()->image(); }
 

@@ -1,7 +1,5 @@
 #include "broker/front/api/group_convert.h"
 
-#include <re2/re2.h>
-
 #include <algorithm>
 #include <chrono>
 #include <map>
@@ -12,6 +10,7 @@
 #include "base/error.h"
 #include "broker/front/api/api_error.h"
 #include "broker/service/access.h"
+#include "broker/service/groups.h"
 #include "metadata/image/commands.h"
 
 namespace catamaran::broker {
@@ -20,11 +19,8 @@ namespace {
 constexpr int32_t kTimeoutMsMin = 1'000;
 constexpr int32_t kSessionTimeoutMsMax = 1'800'000;
 constexpr int32_t kRebalanceTimeoutMsMax = 3'600'000;
-constexpr size_t kTopicPatternBytesMax = 1'000;
 constexpr size_t kInstanceIdBytesMax = 249;
 constexpr size_t kRackBytesMax = 128;
-// The memory limit of a compiled pattern.
-constexpr int64_t kPatternMemoryBytes = 1 << 20;
 
 absl::StatusOr<Duration> ToTimeout(const char* field, int32_t ms, Duration otherwise, int32_t max) {
   if (ms == 0) return otherwise;
@@ -53,20 +49,6 @@ absl::Status CheckGroupName(const std::string& name) {
   return InvalidField("group",
                       absl::StrCat("isn't a valid group name. Use 1 to ", kGroupNameBytesMax,
                                    " letters, digits, '.', '_' and '-'."));
-}
-
-absl::Status CheckTopicPattern(const std::string& pattern) {
-  if (pattern.size() > kTopicPatternBytesMax) {
-    return InvalidField("topic_pattern", absl::StrCat("is longer than ", kTopicPatternBytesMax,
-                                                      " bytes. Use a shorter pattern."));
-  }
-  re2::RE2::Options options(re2::RE2::Quiet);
-  options.set_max_mem(kPatternMemoryBytes);
-  const re2::RE2 matcher(pattern, options);
-  if (matcher.ok()) return absl::OkStatus();
-  return InvalidField(
-      "topic_pattern",
-      absl::StrCat("isn't a valid regular expression (RE2): ", matcher.error(), "."));
 }
 
 absl::StatusOr<Subscription> ToSubscription(
@@ -108,15 +90,16 @@ absl::StatusOr<Subscription> ToSubscription(
   return result;
 }
 
-absl::StatusOr<TopicPartitionId> FindPartition(const metadata::MetadataImage& image,
+absl::StatusOr<TopicPartitionId> FindPartition(const ServiceContext& context,
+                                               const metadata::MetadataImage& image,
                                                const Caller& caller, const std::string& topic,
                                                const std::string& topic_id, int32_t partition) {
-  metadata::TopicRef found;
+  absl::StatusOr<metadata::TopicRef> asked;
   if (topic_id.empty()) {
-    found = FindTopic(image, caller, Operation::kRead, topic);
+    asked = FindTopic(context, image, caller, Operation::kRead, topic);
   } else if (const std::optional<Uuid> id = Uuid::FromBytes(topic_id); id.has_value()) {
-    found = FindTopic(image, caller, Operation::kRead, TopicId{*id});
-    if (found != nullptr && !topic.empty() && found->name != topic) {
+    asked = FindTopic(context, image, caller, Operation::kRead, TopicId{*id});
+    if (asked.ok() && !topic.empty() && (*asked)->name != topic) {
       return MakeError(
           Reason::kTopicIdMismatch,
           absl::StrCat("Topic '", topic,
@@ -126,6 +109,8 @@ absl::StatusOr<TopicPartitionId> FindPartition(const metadata::MetadataImage& im
   } else {
     return InvalidField("topic_id", "must have 16 bytes.");
   }
+  if (absl::IsPermissionDenied(asked.status())) return asked.status();
+  const metadata::TopicRef found = asked.value_or(nullptr);
   if (found == nullptr) {
     return MakeError(
         Reason::kUnknownTopic,
@@ -143,11 +128,16 @@ absl::StatusOr<TopicPartitionId> FindPartition(const metadata::MetadataImage& im
   return TopicPartitionId{found->id, PartitionIndex(partition)};
 }
 
-PartitionSet ToPartitionSet(const metadata::MetadataImage& image, const ProtoPartitions& topics) {
+PartitionSet ToPartitionSet(const ServiceContext& context, const Caller& caller,
+                            const ProtoPartitions& topics) {
+  const metadata::ImageRef image = context.metadata->image();
   PartitionSet set;
   for (const v1::TopicPartitions& topic : topics) {
     const std::optional<Uuid> id = Uuid::FromBytes(topic.topic_id());
-    const metadata::TopicRef named = id.has_value() ? nullptr : image.FindTopic(topic.topic());
+    const metadata::TopicRef named =
+        id.has_value() ? nullptr
+                       : FindTopic(context, *image, caller, Operation::kDescribe, topic.topic())
+                             .value_or(nullptr);
     if (!id.has_value() && named == nullptr) continue;
     const TopicId of_topic = id.has_value() ? TopicId{*id} : named->id;
     for (int32_t partition : topic.partitions()) {

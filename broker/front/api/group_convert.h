@@ -6,7 +6,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "broker/coordinator/group/commands.h"
-#include "broker/service/call.h"
+#include "broker/service/service_context.h"
 #include "catamaran/v1/group_service.pb.h"
 #include "metadata/image/image.h"
 
@@ -19,14 +19,15 @@ absl::Status CheckGroupName(const std::string& name);
 // kInvalidArgument for an invalid subscription.
 absl::StatusOr<Subscription> ToSubscription(
     const v1::GroupHeartbeatRequest::Subscription& subscription);
-absl::Status CheckTopicPattern(const std::string& pattern);
 
-// Topics are found by id, or by name. kUnknownTopic, kTopicIdMismatch, kUnknownPartition.
-absl::StatusOr<TopicPartitionId> FindPartition(const metadata::MetadataImage& image,
+// Topics are found by id, or by name. A denial, kUnknownTopic, kTopicIdMismatch, kUnknownPartition.
+absl::StatusOr<TopicPartitionId> FindPartition(const ServiceContext& context,
+                                               const metadata::MetadataImage& image,
                                                const Caller& caller, const std::string& topic,
                                                const std::string& topic_id, int32_t partition);
-// Leaves out partitions that don't exist.
-PartitionSet ToPartitionSet(const metadata::MetadataImage& image, const ProtoPartitions& topics);
+// Leaves out names of topics that don't exist, or that the caller can't describe.
+PartitionSet ToPartitionSet(const ServiceContext& context, const Caller& caller,
+                            const ProtoPartitions& topics);
 
 // The name is empty for a topic that is gone.
 void ToProto(const PartitionSet& partitions, const metadata::MetadataImage& image,

@@ -21,24 +21,18 @@ constexpr Duration kListPatience = std::chrono::seconds(5);
 constexpr char kGroupTokenMark = 'a';
 
 absl::Status CheckPage(const v1::ListGroupsRequest& request) {
-  if (request.page_size() < 0) {
-    return MakeError(Reason::kInvalidArgument,
-                     absl::StrCat("page_size is ", request.page_size(),
-                                  ". Use 1 or more, or 0 for the default."),
-                     {{"page_size", absl::StrCat(request.page_size())}});
-  }
+  CATAMARAN_RETURN_IF_ERROR(
+      PageSizeOf(request.page_size(), kListGroupsPageSizeMax, kListGroupsPageSizeMax).status());
   const std::string& token = request.page_token();
   if (token.empty() || (token[0] == kGroupTokenMark && IsPrintableName(token.substr(1)))) {
     return absl::OkStatus();
   }
-  return MakeError(Reason::kInvalidArgument,
-                   "The page token isn't valid. Pass next_page_token from the previous page, or "
-                   "leave it empty for the first page.");
+  return InvalidPageToken();
 }
 
 size_t PageSize(const v1::ListGroupsRequest& request) {
-  const int32_t wanted = request.page_size() == 0 ? kListGroupsPageSizeMax : request.page_size();
-  return static_cast<size_t>(std::min(wanted, kListGroupsPageSizeMax));
+  return static_cast<size_t>(
+      *PageSizeOf(request.page_size(), kListGroupsPageSizeMax, kListGroupsPageSizeMax));
 }
 
 using Summaries = std::map<std::string, v1::ListGroupsResponse::Summary>;
@@ -100,14 +94,8 @@ void GroupApi::ListGroups(const CallContext& call, v1::ListGroupsRequest request
                           Reply<v1::ListGroupsResponse> reply) {
   if (absl::Status status = CheckPage(request); !status.ok()) return reply(status);
   RemoteCalls* const others = context_->remote_calls;
-  if (call.forwarded || others == nullptr) return ListHere(request, std::move(reply));
-  const metadata::TopicRef topic = image()->FindTopic(kOffsetsTopic);
-  std::set<BrokerId> leaders;
-  if (topic != nullptr) {
-    for (const metadata::PartitionState& partition : topic->partitions) {
-      leaders.insert(partition.leader);
-    }
-  }
+  if (call.forwarded || others == nullptr) return ListHere(call, request, std::move(reply));
+  const std::set<BrokerId> leaders = groups_->Coordinators();
   if (leaders.empty()) return reply(v1::ListGroupsResponse());
   auto gather =
       std::make_shared<GatheredGroups>(leaders.size(), PageSize(request), std::move(reply));
@@ -119,7 +107,7 @@ void GroupApi::ListGroups(const CallContext& call, v1::ListGroupsRequest request
     if (leader == kNoBroker) {
       add(CoordinatorMoves("some groups have no coordinator"));
     } else if (leader == context_->catalog->self()) {
-      ListHere(request, add);
+      ListHere(call, request, add);
     } else {
       CallRemote<v1::ListGroupsResponse>(*others, leader, Method::kListGroups, call.caller, request,
                                          deadline, add);
@@ -127,29 +115,28 @@ void GroupApi::ListGroups(const CallContext& call, v1::ListGroupsRequest request
   }
 }
 
-void GroupApi::ListHere(const v1::ListGroupsRequest& request, Reply<v1::ListGroupsResponse> reply) {
+void GroupApi::ListHere(const CallContext& call, const v1::ListGroupsRequest& request,
+                        Reply<v1::ListGroupsResponse> reply) {
   const std::string after = request.page_token().empty() ? "" : request.page_token().substr(1);
   const size_t size = PageSize(request);
-  auto groups = std::make_shared<Summaries>();
-  groups_->Visit(
-      [groups, after, size, self = context_->catalog->self()](const GroupCoordinator& core) {
-        size_t count = 0;
-        for (auto it = core.groups().upper_bound(after); it != core.groups().end(); ++it) {
-          if (++count > size + 1) break;  // one more than fits: so there's a next page
-          v1::ListGroupsResponse::Summary& summary = (*groups)[it->first];
-          summary.set_group(it->first);
-          summary.set_state(ToProto(PhaseOf(it->second)));
-          summary.set_member_count(static_cast<int32_t>(MemberCount(it->second)));
-          summary.set_coordinator_broker_id(self.value());
-        }
-      },
-      [groups, size, reply = std::move(reply)](bool all) mutable {
-        v1::ListGroupsResponse page = ToPage(*groups, size, /*has_more=*/false);
-        if (!all)
-          ToProto(CoordinatorMoves("some groups are still being loaded"),
-                  page.mutable_incomplete());
-        reply(std::move(page));
-      });
+  // One more than fits: so there's a next page.
+  groups_->List(call, after, size + 1,
+                [this, size, reply = std::move(reply)](const GroupListing& listing) mutable {
+                  Summaries groups;
+                  for (const GroupSummary& group : listing.groups) {
+                    v1::ListGroupsResponse::Summary& summary = groups[group.name];
+                    summary.set_group(group.name);
+                    summary.set_state(ToProto(group.phase));
+                    summary.set_member_count(group.member_count);
+                    summary.set_coordinator_broker_id(context_->self.value());
+                  }
+                  v1::ListGroupsResponse page = ToPage(groups, size, /*has_more=*/false);
+                  if (!listing.is_whole) {
+                    ToProto(CoordinatorMoves("some groups are still being loaded"),
+                            page.mutable_incomplete());
+                  }
+                  reply(std::move(page));
+                });
 }
 
 }  // namespace catamaran::broker

@@ -15,20 +15,20 @@
 
 namespace catamaran::broker {
 
-void ProduceApi::InitProducerId(const CallContext&, v1::InitProducerIdRequest request,
+void ProduceApi::InitProducerId(const CallContext& call, v1::InitProducerIdRequest request,
                                 Reply<v1::InitProducerIdResponse> reply) {
   std::optional<ProducerIdentity> current;
   if (request.has_current()) {
     current = {ProducerId(request.current().producer_id()), request.current().producer_epoch()};
   }
-  ids_->Issue(current,
-              [reply = std::move(reply)](absl::StatusOr<ProducerIdentity> identity) mutable {
-                if (!identity.ok()) return reply(identity.status());
-                v1::InitProducerIdResponse response;
-                response.mutable_producer()->set_producer_id(identity->id.value());
-                response.mutable_producer()->set_producer_epoch(identity->epoch);
-                reply(std::move(response));
-              });
+  IssueProducerId(*context_, call.caller, current,
+                  [reply = std::move(reply)](absl::StatusOr<ProducerIdentity> identity) mutable {
+                    if (!identity.ok()) return reply(identity.status());
+                    v1::InitProducerIdResponse response;
+                    response.mutable_producer()->set_producer_id(identity->id.value());
+                    response.mutable_producer()->set_producer_epoch(identity->epoch);
+                    reply(std::move(response));
+                  });
 }
 
 namespace {

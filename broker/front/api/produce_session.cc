@@ -68,6 +68,11 @@ void ProduceSessionHandler::OnMessage(v1::ProduceSessionRequest message) {
                        "The first message of a session must be `open`, and every later one `send`.",
                        {{"field", "kind"}}));
       return;
+    } else if (absl::Status allowed = context_->authorizer->Authorize(
+                   call_.caller, Operation::kWrite, TopicNamed(topic_->topic->name));
+               !allowed.ok()) {
+      Finish(allowed);  // the right was taken away
+      return;
     }
   }
   if (allocate) {

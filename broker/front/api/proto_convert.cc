@@ -2,8 +2,6 @@
 
 #include "base/error.h"
 #include "base/text.h"
-#include "metadata/image/config_notes.h"
-#include "metadata/image/dynamic_config.h"
 
 namespace catamaran::broker {
 v1::ConfigOrigin OriginToProto(metadata::ConfigOrigin origin) {
@@ -48,19 +46,6 @@ void ToProto(const metadata::TopicState& topic, v1::Topic* out) {
   }
 }
 
-void ToProtoWithConfigs(const metadata::TopicState& topic, const metadata::DynamicConfigs& configs,
-                        const metadata::TopicDefaults& own_defaults, v1::Topic* out) {
-  ToProto(topic, out);
-  for (const metadata::DescribedConfig& config :
-       metadata::DescribeTopic(topic, own_defaults, metadata::ClusterTopicDefaults(configs))) {
-    v1::ConfigEntry* entry = out->add_configs();
-    entry->set_name(std::string(config.name));
-    entry->set_value(config.value);
-    entry->set_origin(OriginToProto(config.origin));
-    entry->set_note(config.note);
-  }
-}
-
 void ToProto(const metadata::BrokerInfo& broker, v1::Broker* out) {
   out->set_broker_id(broker.id.value());
   out->set_address(broker.address);
@@ -85,12 +70,13 @@ void ToProto(const metadata::BrokerInfo& broker, v1::Broker* out) {
   out->set_decommissioning(broker.decommissioning);
 }
 
-void ToProto(const metadata::MetadataImage& image, v1::GetMetadataResponse* out) {
+void ToProto(const metadata::MetadataImage& image, const std::vector<metadata::TopicRef>& topics,
+             v1::GetMetadataResponse* out) {
   out->set_cluster_id(image.cluster_id().uuid.ToString());
   out->set_controller_id(image.controller().value());
   out->set_revision(image.revision().value());
   for (const auto& [id, broker] : image.brokers()) ToProto(broker, out->add_brokers());
-  for (const auto& [name, topic] : image.topics()) ToProto(*topic, out->add_topics());
+  for (const metadata::TopicRef& topic : topics) ToProto(*topic, out->add_topics());
 }
 
 void ToProto(const metadata::MetadataDelta& delta, const metadata::MetadataImage& image,
@@ -126,6 +112,19 @@ absl::StatusOr<TopicId> TopicIdFromProto(const std::string& bytes) {
                      {{"bytes", Cat(bytes.size())}});
   }
   return TopicId{*uuid};
+}
+
+std::vector<BrokerId> IdsFromProto(const ProtoIds& ids) {
+  std::vector<BrokerId> brokers;
+  for (int32_t id : ids) brokers.emplace_back(id);
+  return brokers;
+}
+
+absl::StatusOr<BrokerId> BrokerFromProto(bool is_set, int32_t broker_id) {
+  if (is_set && broker_id >= 0) return BrokerId(broker_id);
+  return MakeError(Reason::kInvalidArgument,
+                   "broker_id is missing or negative. Set it to the id of the broker.",
+                   {{"field", "broker_id"}, {"limit", "0"}});
 }
 
 }  // namespace catamaran::broker

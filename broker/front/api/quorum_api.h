@@ -1,54 +1,20 @@
-// QuorumService without gRPC: what this node's RaftNode knows, and changes of the membership.
+// QuorumService without gRPC.
 #pragma once
 
-#include <functional>
-#include <optional>
-#include <string>
-
-#include "absl/functional/any_invocable.h"
-#include "absl/status/status.h"
-#include "absl/status/statusor.h"
-#include "base/clock.h"
-#include "base/executor.h"
-#include "base/ids.h"
 #include "broker/service/call.h"
 #include "catamaran/v1/quorum.pb.h"
-#include "raft/driver/raft_node.h"
 
 namespace catamaran::broker {
 
-// The polling interval while a membership change or a leadership transfer is in progress.
-inline constexpr Duration kQuorumLookInterval = std::chrono::milliseconds(10);
-// A decided change is answered after this time, even if its last step isn't committed yet.
-inline constexpr Duration kQuorumSettleMax = std::chrono::seconds(2);
+class Quorum;
 
-// Thread-safe. `executor` is the node's, and all work is posted to it. Replies, `client_address`
-// and `may_remove` run on it. `client_address` returns a node's "host:port" for clients, or "" if
-// unknown. `may_remove` returns kBrokerNotEmpty while a member has data that is still needed; if
-// empty, any member can be removed. All of them outlive this, and this outlives the calls: destroy
-// it after the executor has stopped, or after all calls were answered.
-//
-// Answers NOT_LEADER with leader, leader_address and leader_epoch (the term) as metadata, so that
-// clients go there as they do for partitions (docs/errors.md).
+// Thread-safe. `quorum` must outlive it and the calls.
 class QuorumApi {
  public:
-  QuorumApi(Executor* executor, Clock* clock, raft::RaftNode* node,
-            std::function<std::string(BrokerId)> client_address,
-            std::function<absl::Status(const raft::ReplicaId&)> may_remove = nullptr)
-      : executor_(executor),
-        clock_(clock),
-        node_(node),
-        client_address_(std::move(client_address)),
-        may_remove_(std::move(may_remove)) {}
+  explicit QuorumApi(Quorum* quorum) : quorum_(quorum) {}
 
-  // kNotLeader and kLeaderUnknown unless `stale`; kShuttingDown when the node has stopped.
   void DescribeQuorum(const CallContext& call, v1::DescribeQuorumRequest request,
                       Reply<v1::DescribeQuorumResponse> reply);
-
-  // All four: kNotLeader, kLeaderUnknown, kShuttingDown; kInvalidArgument (no such member, one that
-  // is ambiguous, the last voter); kVersionMismatch (another change is under way); kOutcomeUnknown.
-  // Also kNotEnoughReplicas: the learner lags, or no majority of the new voters answers; and
-  // kBrokerNotEmpty.
   void PromoteMember(const CallContext& call, v1::PromoteMemberRequest request,
                      Reply<v1::PromoteMemberResponse> reply);
   void DemoteMember(const CallContext& call, v1::DemoteMemberRequest request,
@@ -58,53 +24,8 @@ class QuorumApi {
   void TransferLeadership(const CallContext& call, v1::TransferLeadershipRequest request,
                           Reply<v1::TransferLeadershipResponse> reply);
 
-  // On the executor, before the node is destroyed while calls can still arrive. They then fail.
-  void ForgetNode() { node_ = nullptr; }
-
  private:
-  enum class Verb : uint8_t { kPromote, kDemote, kRemove, kTransfer };
-  // What a request asks for, without its message.
-  struct Ask {
-    Verb verb = Verb::kPromote;
-    std::optional<BrokerId> node;
-    std::optional<DirectoryId> directory;
-    bool validate_only = false;
-    MonotonicTime deadline = kNever;
-  };
-  struct Outcome {
-    bool changed = false;
-    v1::Quorum quorum;
-  };
-  using Done = absl::AnyInvocable<void(absl::StatusOr<Outcome>)>;
-  // The action for a valid request. No target: the most up-to-date voter, or nothing to do.
-  struct Plan {
-    bool changes = false;
-    std::optional<raft::ReplicaId> target;
-  };
-
-  template <class Request, class Response>
-  void Serve(const CallContext& call, Verb verb, const Request& request, Reply<Response> reply);
-
-  // ---- on the executor ----
-  void Run(const Ask& ask, Done done);
-  absl::Status CheckLeads(const raft::RaftNodeStatus& status) const;
-  absl::StatusOr<Plan> Check(const Ask& ask, const raft::RaftNodeStatus& status) const;
-  absl::Status CheckIdle() const;
-  void Change(const Ask& ask, const raft::ReplicaId& member, Done done);
-  void Transfer(const Ask& ask, std::optional<raft::ReplicaId> target, Done done);
-  void AwaitSettled(MonotonicTime until, Done done);
-  void AwaitLeader(MonotonicTime until, std::optional<raft::ReplicaId> target, Done done);
-  // Adds the leader's client address to an error of the node that names the leader.
-  absl::Status Explain(const absl::Status& error) const;
-  absl::Status NotLeading(const raft::RaftNodeStatus& status) const;
-  v1::Quorum View(const raft::RaftNodeStatus& status) const;
-  void AddMembers(const raft::RaftNodeStatus& status, v1::Quorum* quorum) const;
-
-  Executor* const executor_;
-  Clock* const clock_;
-  raft::RaftNode* node_;  // on the executor; null after ForgetNode()
-  const std::function<std::string(BrokerId)> client_address_;
-  const std::function<absl::Status(const raft::ReplicaId&)> may_remove_;
+  Quorum* const quorum_;
 };
 
 }  // namespace catamaran::broker

@@ -1,54 +1,50 @@
 #include "broker/front/api/topic_api.h"
 
 #include <algorithm>
-#include <memory>
 #include <utility>
 
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/front/api/api_error.h"
 #include "broker/front/api/proto_convert.h"
 #include "broker/service/access.h"
+#include "broker/service/admin/changes.h"
+#include "broker/service/admin/settings.h"
 
 namespace catamaran::broker {
 namespace {
-
-template <class Request>
-metadata::CommandOptions OptionsOf(const CallContext& call, const Request& request) {
-  metadata::CommandOptions options;
-  options.request_id = request.request_id();
-  options.validate_only = request.validate_only();
-  options.caller_deadline = call.deadline;
-  return options;
-}
 
 metadata::Assignments AssignmentsOf(
     const google::protobuf::RepeatedPtrField<v1::ReplicaAssignment>& assignments) {
   metadata::Assignments result;
   for (const v1::ReplicaAssignment& assignment : assignments) {
-    std::vector<BrokerId>& replicas = result.emplace_back();
-    for (int32_t id : assignment.replicas()) replicas.emplace_back(id);
+    result.push_back(IdsFromProto(assignment.replicas()));
   }
   return result;
 }
 
-// A metadata reply that answers with the topic as it is now.
-template <class Response>
-metadata::MetadataService::Reply TopicReply(const metadata::MetadataService* service,
-                                            const metadata::TopicDefaults& defaults,
-                                            Reply<Response> reply) {
-  return [service, defaults,
-          reply = std::move(reply)](absl::StatusOr<metadata::Answer> answer) mutable {
-    if (!answer.ok()) return reply(answer.status());
-    Response response;
-    ToProtoWithConfigs(*std::get<metadata::TopicAnswer>(*answer).topic, service->image()->configs(),
-                       defaults, response.mutable_topic());
-    reply(std::move(response));
-  };
+void ToProtoWithSettings(const ServiceContext& context, const metadata::TopicState& topic,
+                         v1::Topic* out) {
+  ToProto(topic, out);
+  for (const metadata::DescribedConfig& config : SettingsOfTopic(context, topic)) {
+    v1::ConfigEntry* entry = out->add_configs();
+    entry->set_name(std::string(config.name));
+    entry->set_value(config.value);
+    entry->set_origin(OriginToProto(config.origin));
+    entry->set_note(config.note);
+  }
 }
 
-std::map<std::string, std::string> ConfigsOf(
-    const google::protobuf::Map<std::string, std::string>& configs) {
-  return {configs.begin(), configs.end()};
+// Answers with the topic as the command has left it.
+template <class Request, class Response>
+void ChangeTopic(const ServiceContext& context, const CallContext& call, const Request& request,
+                 AdminCommand command, Reply<Response> reply) {
+  const auto fill = [&context](const metadata::Answer& answer, Response* out) {
+    ToProtoWithSettings(context, *std::get<metadata::TopicAnswer>(answer).topic,
+                        out->mutable_topic());
+  };
+  SubmitChange(context, call.caller, std::move(command), OptionsOf(call, request),
+               Translating<metadata::Answer>(std::move(reply), fill));
 }
 
 // A token is a letter, to tell tokens from names, and then the name after which the page begins.
@@ -58,42 +54,32 @@ absl::StatusOr<std::string> AfterName(const std::string& token) {
   if (token.empty()) return std::string();
   std::string name = token.substr(1);
   if (token[0] != kTopicTokenMark || !metadata::ValidateTopicName(name, /*internal=*/true).ok()) {
-    return MakeError(Reason::kInvalidArgument,
-                     "The page token isn't valid. Pass next_page_token from the previous page, or "
-                     "leave it empty for the first page.");
+    return InvalidPageToken();
   }
   return name;
 }
 
-absl::Status UnknownTopic(const std::string& what) {
-  return MakeError(Reason::kUnknownTopic,
-                   Cat("There is no topic '", what, "'. List the topics, or create it first."),
-                   {{"topic", what}});
-}
-
-absl::StatusOr<metadata::TopicRef> FindAsked(const metadata::MetadataImage& image,
-                                             const Caller& caller,
+absl::StatusOr<metadata::TopicRef> FindAsked(const ServiceContext& context, const Caller& caller,
                                              const v1::GetTopicRequest& request) {
   if (request.name().empty() && request.topic_id().empty()) {
     return MakeError(Reason::kInvalidArgument,
                      "The topic is missing. Set its name or its topic_id.");
   }
+  const metadata::ImageRef image = context.metadata->image();
   metadata::TopicRef topic;
   if (!request.name().empty()) {
-    CATAMARAN_RETURN_IF_ERROR(metadata::ValidateTopicName(request.name(), /*internal=*/true));
-    topic = FindTopic(image, caller, Operation::kDescribe, request.name());
-    if (topic == nullptr) return UnknownTopic(request.name());
+    CATAMARAN_ASSIGN_OR_RETURN(
+        topic, FindValidTopic(context, *image, caller, Operation::kDescribe, request.name()));
   }
   if (request.topic_id().empty()) return topic;
   CATAMARAN_ASSIGN_OR_RETURN(TopicId id, TopicIdFromProto(request.topic_id()));
-  if (topic != nullptr && topic->id != id) {
+  if (topic == nullptr) return FindTopic(context, *image, caller, Operation::kDescribe, id);
+  if (topic->id != id) {
     return MakeError(Reason::kTopicIdMismatch,
                      Cat("Topic '", topic->name, "' has the id ", topic->id.uuid.ToString(),
                          ", not ", id.uuid.ToString(), "."),
                      {{"topic", topic->name}, {"topic_id", topic->id.uuid.ToString()}});
   }
-  if (topic == nullptr) topic = FindTopic(image, caller, Operation::kDescribe, id);
-  if (topic == nullptr) return UnknownTopic(id.uuid.ToString());
   return topic;
 }
 
@@ -105,50 +91,40 @@ void TopicApi::CreateTopic(const CallContext& call, v1::CreateTopicRequest reque
   command.name = request.name();
   command.partition_count = request.partition_count();
   command.replication_factor = request.replication_factor();
-  command.configs = ConfigsOf(request.configs());
+  command.configs = {request.configs().begin(), request.configs().end()};
   command.assignments = AssignmentsOf(request.assignments());
-  service_->Submit(std::move(command), OptionsOf(call, request),
-                   TopicReply(service_, defaults_, std::move(reply)));
+  ChangeTopic(*context_, call, request, std::move(command), std::move(reply));
 }
 
 void TopicApi::GetTopic(const CallContext& call, v1::GetTopicRequest request,
                         Reply<v1::GetTopicResponse> reply) {
-  metadata::ImageRef image = service_->image();
-  absl::StatusOr<metadata::TopicRef> topic = FindAsked(*image, call.caller, request);
+  const absl::StatusOr<metadata::TopicRef> topic = FindAsked(*context_, call.caller, request);
   if (!topic.ok()) return reply(topic.status());
   v1::GetTopicResponse response;
-  ToProtoWithConfigs(**topic, image->configs(), defaults_, response.mutable_topic());
+  ToProtoWithSettings(*context_, **topic, response.mutable_topic());
   reply(std::move(response));
 }
 
-void TopicApi::ListTopics(const CallContext&, v1::ListTopicsRequest request,
+void TopicApi::ListTopics(const CallContext& call, v1::ListTopicsRequest request,
                           Reply<v1::ListTopicsResponse> reply) {
-  if (request.page_size() < 0) {
-    return reply(MakeError(
-        Reason::kInvalidArgument,
-        Cat("page_size is ", request.page_size(), ". Use 1 or more, or 0 for the default."),
-        {{"page_size", Cat(request.page_size())}}));
-  }
-  absl::StatusOr<std::string> after = AfterName(request.page_token());
+  const auto page_size =
+      PageSizeOf(request.page_size(), kListTopicsPageSizeDefault, kListTopicsPageSizeMax);
+  if (!page_size.ok()) return reply(page_size.status());
+  const absl::StatusOr<std::string> after = AfterName(request.page_token());
   if (!after.ok()) return reply(after.status());
-  int32_t page_size = request.page_size() == 0
-                          ? kListTopicsPageSizeDefault
-                          : std::min(request.page_size(), kListTopicsPageSizeMax);
-  metadata::ImageRef image = service_->image();
   v1::ListTopicsResponse response;
   int64_t partitions = 0;
-  for (auto it = image->topics().upper_bound(*after); it != image->topics().end(); ++it) {
-    const metadata::TopicState& topic = *it->second;
-    if (topic.internal && !request.include_internal()) continue;
-    partitions += static_cast<int64_t>(topic.partitions.size());
-    bool is_full = response.topics_size() >= page_size ||
+  for (const auto& topic : TopicsFor(*context_, *context_->metadata->image(), call.caller)) {
+    if (topic->name <= *after || (topic->internal && !request.include_internal())) continue;
+    partitions += static_cast<int64_t>(topic->partitions.size());
+    bool is_full = response.topics_size() >= *page_size ||
                    (response.topics_size() > 0 && partitions > kListTopicsPartitionsPerPageMax);
     if (is_full) {
       const std::string& last = response.topics(response.topics_size() - 1).name();
       response.set_next_page_token(kTopicTokenMark + last);
       break;
     }
-    ToProto(topic, response.add_topics());
+    ToProto(*topic, response.add_topics());
   }
   reply(std::move(response));
 }
@@ -157,21 +133,15 @@ void TopicApi::UpdateTopicConfig(const CallContext& call, v1::UpdateTopicConfigR
                                  Reply<v1::UpdateTopicConfigResponse> reply) {
   metadata::UpdateTopicConfigCommand command;
   command.name = request.name();
-  command.set = ConfigsOf(request.set_configs());
-  command.remove = {request.remove_configs().begin(), request.remove_configs().end()};
-  if (request.has_expected_version()) {
-    command.expected_version = MetadataRevision(request.expected_version());
-  }
-  service_->Submit(std::move(command), OptionsOf(call, request),
-                   TopicReply(service_, defaults_, std::move(reply)));
+  SetEdits(request, &command);
+  ChangeTopic(*context_, call, request, std::move(command), std::move(reply));
 }
 
 void TopicApi::CreatePartitions(const CallContext& call, v1::CreatePartitionsRequest request,
                                 Reply<v1::CreatePartitionsResponse> reply) {
   metadata::CreatePartitionsCommand command{request.name(), request.partition_count(),
                                             AssignmentsOf(request.assignments())};
-  service_->Submit(std::move(command), OptionsOf(call, request),
-                   TopicReply(service_, defaults_, std::move(reply)));
+  ChangeTopic(*context_, call, request, std::move(command), std::move(reply));
 }
 
 void TopicApi::DeleteTopic(const CallContext& call, v1::DeleteTopicRequest request,
@@ -183,14 +153,11 @@ void TopicApi::DeleteTopic(const CallContext& call, v1::DeleteTopicRequest reque
     if (!id.ok()) return reply(id.status());
     command.id = *id;
   }
-  service_->Submit(std::move(command), OptionsOf(call, request),
-                   [reply = std::move(reply)](absl::StatusOr<metadata::Answer> answer) mutable {
-                     if (!answer.ok()) return reply(answer.status());
-                     v1::DeleteTopicResponse response;
-                     TopicId id = std::get<metadata::TopicDeletedAnswer>(*answer).id;
-                     response.set_topic_id(id.uuid.ToBytes());
-                     reply(std::move(response));
-                   });
+  const auto fill = [](const metadata::Answer& answer, v1::DeleteTopicResponse* out) {
+    out->set_topic_id(std::get<metadata::TopicDeletedAnswer>(answer).id.uuid.ToBytes());
+  };
+  SubmitChange(*context_, call.caller, std::move(command), OptionsOf(call, request),
+               Translating<metadata::Answer>(std::move(reply), fill));
 }
 
 }  // namespace catamaran::broker

@@ -1,11 +1,8 @@
-// TopicService without gRPC (all but DeleteRecords, which is the data plane's): checks requests,
-// turns them into metadata commands and images into answers.
+// TopicService without gRPC, except DeleteRecords (offsets_api.h).
 #pragma once
 
-#include "broker/service/call.h"
+#include "broker/front/api/api_context.h"
 #include "catamaran/v1/topic_service.pb.h"
-#include "metadata/image/topic_config.h"
-#include "metadata/service/metadata_service.h"
 
 namespace catamaran::broker {
 
@@ -14,12 +11,10 @@ inline constexpr int32_t kListTopicsPageSizeMax = 10'000;
 // An answer with all partitions of a topic must fit into a message: a page ends early at this many.
 inline constexpr int32_t kListTopicsPartitionsPerPageMax = 100'000;
 
-// Thread-safe; keeps no state of its own. `service` must outlive it and the calls. Replies come on
-// the caller's thread or on the metadata service's executor.
+// Thread-safe. `context` must outlive it and the calls.
 class TopicApi {
  public:
-  TopicApi(metadata::MetadataService* service, metadata::TopicDefaults defaults)
-      : service_(service), defaults_(std::move(defaults)) {}
+  explicit TopicApi(const ApiContext* context) : context_(context) {}
 
   void CreateTopic(const CallContext& call, v1::CreateTopicRequest request,
                    Reply<v1::CreateTopicResponse> reply);
@@ -35,8 +30,7 @@ class TopicApi {
                    Reply<v1::DeleteTopicResponse> reply);
 
  private:
-  metadata::MetadataService* const service_;
-  const metadata::TopicDefaults defaults_;
+  const ApiContext* const context_;
 };
 
 }  // namespace catamaran::broker

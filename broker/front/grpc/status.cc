@@ -38,7 +38,7 @@ std::string Details(const absl::Status& status, const std::string& message,
   rpc.set_code(static_cast<int>(status.code()));
   rpc.set_message(message);
   google::rpc::ErrorInfo info;
-  info.set_reason(std::string(ReasonName(detail.reason)));
+  info.set_reason(ReasonNameOf(status));
   info.set_domain(kErrorDomain);
   for (size_t i = 0; i < metadata_count; ++i) {
     const auto& [key, value] = detail.metadata[i];
@@ -83,6 +83,9 @@ grpc::Status ToGrpcStatus(const absl::Status& status) {
 
 std::optional<absl::Status> FromGrpcStatus(const grpc::Status& status) {
   if (status.ok()) return absl::OkStatus();
+  if (status.error_code() == grpc::StatusCode::PERMISSION_DENIED) {
+    return absl::PermissionDeniedError(status.error_message());
+  }
   google::rpc::Status details;
   if (status.error_details().empty() || !details.ParseFromString(status.error_details())) {
     return std::nullopt;

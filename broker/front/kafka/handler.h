@@ -20,10 +20,8 @@ class MetadataService;
 }  // namespace catamaran::metadata
 
 namespace catamaran::broker {
-struct ApiHandlers;
 struct BrokerConfig;
 class Groups;
-class RemoteCalls;
 struct ServiceContext;
 }  // namespace catamaran::broker
 
@@ -35,9 +33,7 @@ struct Context {
   const ServiceContext* service = nullptr;
   metadata::MetadataService* metadata = nullptr;
   Groups* groups = nullptr;
-  const ApiHandlers* api = nullptr;  // for administration that has no service of its own
   const BrokerConfig* config = nullptr;
-  RemoteCalls* remote_calls = nullptr;                      // null: this broker answers by itself
   std::function<uint64_t()> random = RandomSeedFromSystem;  // for member ids; on any shard
 };
 

@@ -11,6 +11,7 @@
 #include "broker/coordinator/group_coordinators.h"
 #include "broker/front/kafka/translate.h"
 #include "broker/service/access.h"
+#include "broker/service/admin/changes.h"
 
 namespace catamaran::broker::kafka {
 namespace {
@@ -19,11 +20,12 @@ using AskedTopic = MetadataRequest::Topic;
 // Why topics that the client asked to create might still be missing.
 using CreationErrors = std::map<std::string, ErrorCode>;
 
-metadata::TopicRef FindAsked(const Call& call, const metadata::MetadataImage& image,
-                             const AskedTopic& asked) {
-  return asked.topic_id.is_nil()
-             ? FindTopic(image, call.caller, Operation::kDescribe, asked.name.value_or(""))
-             : FindTopic(image, call.caller, Operation::kDescribe, TopicId{asked.topic_id});
+absl::StatusOr<metadata::TopicRef> FindAsked(const Call& call, const metadata::MetadataImage& image,
+                                             const AskedTopic& asked) {
+  return asked.topic_id.is_nil() ? FindTopic(*call.context->service, image, call.caller,
+                                             Operation::kDescribe, asked.name.value_or(""))
+                                 : FindTopic(*call.context->service, image, call.caller,
+                                             Operation::kDescribe, TopicId{asked.topic_id});
 }
 
 MetadataResponse::Topic DescribeTopic(const metadata::MetadataImage& image,
@@ -64,19 +66,19 @@ MetadataResponse DescribeAsked(const Call& call, const MetadataRequest& request,
   }
   const bool with_operations = request.include_topic_authorized_operations;
   if (!request.topics.has_value()) {
-    for (const auto& [name, topic] : image->topics()) {
-      if (!CheckAccess(call.caller, Operation::kDescribe, *topic).ok()) continue;
+    for (const auto& topic : TopicsFor(*call.context->service, *image, call.caller)) {
       response.topics.push_back(DescribeTopic(*image, *topic, with_operations));
     }
     return response;
   }
   std::set<TopicId> described;
   for (const AskedTopic& asked : *request.topics) {
-    const metadata::TopicRef topic = FindAsked(call, *image, asked);
-    if (topic == nullptr) {
-      response.topics.push_back({WhyMissing(asked, errors), asked.name, asked.topic_id});
-    } else if (described.insert(topic->id).second) {
-      response.topics.push_back(DescribeTopic(*image, *topic, with_operations));
+    const auto topic = FindAsked(call, *image, asked);
+    if (!topic.ok()) {
+      response.topics.push_back(
+          {DeniedOr(topic.status(), WhyMissing(asked, errors)), asked.name, asked.topic_id});
+    } else if (described.insert((*topic)->id).second) {
+      response.topics.push_back(DescribeTopic(*image, **topic, with_operations));
     }
   }
   return response;
@@ -111,16 +113,17 @@ class MissingTopics : public std::enable_shared_from_this<MissingTopics> {
     errors_[name] = valid ? ErrorCode::kLeaderNotAvailable : ErrorCode::kInvalidTopic;
     if (!valid || ++submitted_ > kTopicsCreatedMax) return;
     ++awaited_;
-    call_.context->metadata->Submit(
-        metadata::CreateTopicCommand{.name = name}, {},
-        OnShard<Created>(call_, [self = shared_from_this(), name](const Created& created) {
-          self->OnCreated(name, CodeOf(created.status()));
-        }));
+    SubmitChange(*call_.context->service, call_.caller, metadata::CreateTopicCommand{.name = name},
+                 {},
+                 OnShard<Created>(call_, [self = shared_from_this(), name](const Created& created) {
+                   self->OnCreated(name, CodeOf(created.status()));
+                 }));
   }
 
   void OnCreated(const std::string& name, ErrorCode code) {
     const bool lasts = code == ErrorCode::kInvalidTopic || code == ErrorCode::kPolicyViolation ||
-                       code == ErrorCode::kInvalidReplicationFactor;
+                       code == ErrorCode::kInvalidReplicationFactor ||
+                       code == ErrorCode::kTopicAuthorizationFailed;
     if (lasts && respond_ != nullptr) errors_[name] = code;
     if (--awaited_ == 0) Answer();
   }
@@ -150,7 +153,7 @@ void ServeMetadata(const Call& call, MetadataRequest request, Respond<MetadataRe
   std::set<std::string> missing;
   for (size_t i = 0; request.topics.has_value() && i < request.topics->size(); ++i) {
     const AskedTopic& asked = (*request.topics)[i];
-    if (FindAsked(call, *image, asked) != nullptr) continue;
+    if (!absl::IsNotFound(FindAsked(call, *image, asked).status())) continue;
     missing.insert(asked.topic_id.is_nil() ? asked.name.value_or("") : "");
   }
   if (request.topics.has_value() && missing.empty()) {

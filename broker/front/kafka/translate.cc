@@ -3,11 +3,18 @@
 #include "absl/strings/escaping.h"
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/service/authorizer.h"
 
 namespace catamaran::broker::kafka {
 
 ErrorCode CodeOf(const absl::Status& status) {
   if (status.ok()) return ErrorCode::kNone;
+  if (absl::IsPermissionDenied(status)) {
+    const Resource kind = DeniedKind(status);
+    if (kind == Resource::kCluster) return ErrorCode::kClusterAuthorizationFailed;
+    return kind == Resource::kTopic ? ErrorCode::kTopicAuthorizationFailed
+                                    : ErrorCode::kGroupAuthorizationFailed;
+  }
   switch (ReasonOf(status)) {
     case Reason::kInvalidArgument:
     case Reason::kUnknownBroker:
@@ -67,6 +74,10 @@ ErrorCode CodeOf(const absl::Status& status) {
     default:  // Kafka's code for an unknown outcome. UNKNOWN_SERVER_ERROR would end Streams.
       return ErrorCode::kRequestTimedOut;
   }
+}
+
+ErrorCode DeniedOr(const absl::Status& status, ErrorCode otherwise) {
+  return absl::IsPermissionDenied(status) ? CodeOf(status) : otherwise;
 }
 
 std::optional<std::string> MessageOf(const absl::Status& status) {

@@ -17,6 +17,8 @@ inline constexpr char kKafkaEndpoint[] = "kafka";
 // For an error about a topic or a partition. A failure that can pass gets a code that clients
 // retry.
 ErrorCode CodeOf(const absl::Status& status);
+// The code of a denial, or `otherwise` for every other status.
+ErrorCode DeniedOr(const absl::Status& status, ErrorCode otherwise);
 // Null for OK.
 std::optional<std::string> MessageOf(const absl::Status& status);
 

@@ -16,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "broker/front/api/quorum_api.h"
 #include "broker/front/grpc/server.h"
+#include "broker/service/admin/quorum.h"
 #include "gtest/gtest.h"
 #include "tests/raft/driver/real_group.h"
 
@@ -43,9 +44,10 @@ class QuorumServers : public ::testing::Test {
  protected:
   QuorumServers() : group_(MakeDirectory(), 3, [] { return std::make_unique<EmptyMachine>(); }) {
     for (int i = 0; i < 3; ++i) {
-      apis_.push_back(std::make_unique<broker::QuorumApi>(
-          group_.at(i).executor.get(), &SystemClock(), group_.at(i).node.get(),
-          [this](BrokerId node) { return AddressOf(node.value() - 1); }));
+      quorums_.push_back(std::make_unique<broker::Quorum>(
+          broker::AllowEverything(), group_.at(i).executor.get(), &SystemClock(),
+          group_.at(i).node.get(), [this](BrokerId node) { return AddressOf(node.value() - 1); }));
+      apis_.push_back(std::make_unique<broker::QuorumApi>(quorums_.back().get()));
       servers_.push_back(
           broker::RpcServer::Start({.listen_address = "127.0.0.1:0"},
                                    {.clock = &SystemClock(),
@@ -109,6 +111,7 @@ class QuorumServers : public ::testing::Test {
   broker::Counters counters_;
   std::array<std::atomic<int>, 3> ports_ = {};
   raft::RealGroup group_;
+  std::vector<std::unique_ptr<broker::Quorum>> quorums_;
   std::vector<std::unique_ptr<broker::QuorumApi>> apis_;
   std::vector<std::unique_ptr<broker::RpcServer>> servers_;
 };

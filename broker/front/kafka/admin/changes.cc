@@ -3,8 +3,6 @@
 #include <algorithm>
 
 #include "base/error.h"
-#include "base/text.h"
-#include "broker/service/access.h"
 #include "metadata/service/metadata_service.h"
 
 namespace catamaran::broker::kafka {
@@ -25,14 +23,13 @@ class ChangeQueue : public std::enable_shared_from_this<ChangeQueue> {
  private:
   void Begin(size_t index) {
     if (call_.context->service->clock->Now() >= options_.caller_deadline) return;
-    absl::StatusOr<metadata::Command> command = changes_[index].plan();
+    absl::StatusOr<AdminCommand> command = changes_[index].plan();
     if (!command.ok()) return End(index, command.status());
-    call_.context->metadata->Submit(
-        *std::move(command), options_,
-        OnShard<ChangeOutcome>(call_,
-                               [self = shared_from_this(), index](const ChangeOutcome& outcome) {
-                                 self->End(index, outcome);
-                               }));
+    SubmitChange(*call_.context->service, call_.caller, *std::move(command), options_,
+                 OnShard<ChangeOutcome>(
+                     call_, [self = shared_from_this(), index](const ChangeOutcome& outcome) {
+                       self->End(index, outcome);
+                     }));
   }
 
   void End(size_t index, const ChangeOutcome& outcome) {
@@ -100,11 +97,8 @@ std::vector<int32_t> ToBrokerNumbers(const metadata::BrokerList& brokers) {
 
 absl::StatusOr<metadata::TopicRef> FindNamedTopic(const Call& call, Operation operation,
                                                   const std::string& name) {
-  CATAMARAN_RETURN_IF_ERROR(metadata::ValidateTopicName(name, /*internal=*/true));
-  metadata::TopicRef topic =
-      FindTopic(*call.context->metadata->image(), call.caller, operation, name);
-  if (topic != nullptr) return topic;
-  return MakeError(Reason::kUnknownTopic, Cat("There is no topic '", name, "'."));
+  return FindValidTopic(*call.context->service, *call.context->metadata->image(), call.caller,
+                        operation, name);
 }
 
 }  // namespace catamaran::broker::kafka

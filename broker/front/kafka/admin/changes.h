@@ -7,7 +7,8 @@
 
 #include "broker/front/kafka/handler.h"
 #include "broker/front/kafka/translate.h"
-#include "metadata/image/commands.h"
+#include "broker/service/access.h"
+#include "broker/service/admin/changes.h"
 
 namespace catamaran::broker::kafka {
 
@@ -25,7 +26,7 @@ using ChangeOutcome = absl::StatusOr<metadata::Answer>;
 // Both run on the connection's shard.
 struct MetadataChange {
   // Called again, with a newer image in place, if the command's expected version was outdated.
-  absl::AnyInvocable<absl::StatusOr<metadata::Command>()> plan;
+  absl::AnyInvocable<absl::StatusOr<AdminCommand>()> plan;
   absl::AnyInvocable<void(const ChangeOutcome&)> done;
 };
 
@@ -71,7 +72,7 @@ std::vector<bool> RemoveRepeats(std::vector<Entry>* entries, KeyOf key_of) {
 std::vector<BrokerId> ToBrokerIds(const std::vector<int32_t>& numbers);
 std::vector<int32_t> ToBrokerNumbers(const metadata::BrokerList& brokers);
 
-// kInvalidTopicName, kUnknownTopic.
+// FindValidTopic in the current image.
 absl::StatusOr<metadata::TopicRef> FindNamedTopic(const Call& call, Operation operation,
                                                   const std::string& name);
 

@@ -2,10 +2,10 @@
 #include <set>
 
 #include "broker/config/config.h"
-#include "broker/front/api/handlers.h"
-#include "broker/front/api/remote_calls.h"
 #include "broker/front/kafka/admin/changes.h"
 #include "broker/front/kafka/admin/handlers.h"
+#include "broker/service/admin/partitions.h"
+#include "broker/service/admin/quorum.h"
 
 namespace catamaran::broker::kafka {
 namespace {
@@ -15,56 +15,50 @@ constexpr int8_t kControllerEndpoints = 2;
 // Kafka's name for the metadata log.
 constexpr char kQuorumTopic[] = "__cluster_metadata";
 
-DescribeQuorumResponse::ReplicaState DescribeQuorumMember(const v1::QuorumMember& member,
-                                                          bool leads, int64_t now_ms) {
+DescribeQuorumResponse::ReplicaState DescribeQuorumMember(const raft::MemberView& view, bool leads,
+                                                          int64_t now_ms) {
   DescribeQuorumResponse::ReplicaState out{
-      .replica_id = member.node_id(),
-      .replica_directory_id = Uuid::FromString(member.directory_id()).value_or(Uuid()),
+      .replica_id = view.member.id.node.value(),
+      .replica_directory_id = view.member.id.directory.uuid,
       // Raft counts from 1, so the index of the last entry is the offset after it.
-      .log_end_offset = member.has_match_index() ? member.match_index() : -1};
-  if (!leads && !member.has_silent_ms()) return out;
-  out.last_fetch_timestamp = now_ms - member.silent_ms();
-  out.last_caught_up_timestamp = now_ms - std::max(member.lag_ms(), member.silent_ms());
+      .log_end_offset = view.match.value()};
+  if (!leads && !view.silent_for.has_value()) return out;
+  const Duration silence = view.silent_for.value_or(Duration(0));
+  out.last_fetch_timestamp = now_ms - ToMillis(silence);
+  out.last_caught_up_timestamp = now_ms - ToMillis(std::max(view.lag_time, silence));
   return out;
 }
 
-DescribeQuorumResponse ToKafkaQuorum(const absl::StatusOr<v1::DescribeQuorumResponse>& answer,
-                                     int64_t now_ms) {
+DescribeQuorumResponse ToKafkaQuorum(const absl::StatusOr<QuorumView>& answer, int64_t now_ms) {
   DescribeQuorumResponse response;
   response.topics.push_back({kQuorumTopic});
   DescribeQuorumResponse::Partition& out = response.topics[0].partitions.emplace_back();
   out.error_code = CodeOf(answer.status());
   out.error_message = MessageOf(answer.status());
   if (!answer.ok()) return response;
-  const v1::Quorum& quorum = answer->quorum();
-  out.leader_id = quorum.node_id();
-  out.leader_epoch = static_cast<int32_t>(quorum.term());
-  out.high_watermark = quorum.commit_index();
-  for (const v1::QuorumMember& member : quorum.members()) {
-    const bool votes = member.membership() == v1::QUORUM_MEMBERSHIP_VOTER;
-    const bool leads = member.directory_id() == quorum.directory_id();
-    (votes ? out.current_voters : out.observers)
-        .push_back(DescribeQuorumMember(member, leads, now_ms));
+  const raft::RaftNodeStatus& quorum = answer->status;
+  out.leader_id = quorum.self.node.value();
+  out.leader_epoch = static_cast<int32_t>(quorum.term.value());
+  out.high_watermark = quorum.commit.value();
+  for (const raft::MemberView& view : quorum.members) {
+    (view.voter ? out.current_voters : out.observers)
+        .push_back(DescribeQuorumMember(view, view.member.id == quorum.self, now_ms));
     // A node can be a member with two directories.
-    const bool listed =
-        !response.nodes.empty() && response.nodes.back().node_id == member.node_id();
-    if (!votes || listed || member.endpoints().empty()) continue;
-    const absl::StatusOr<HostPort> peer = ParseHostPort(member.endpoints(0));
+    const int32_t node = view.member.id.node.value();
+    const bool listed = !response.nodes.empty() && response.nodes.back().node_id == node;
+    if (!view.voter || listed || view.member.endpoints.empty()) continue;
+    const absl::StatusOr<HostPort> peer = ParseHostPort(view.member.endpoints[0]);
     if (!peer.ok()) continue;
-    response.nodes.push_back(
-        {member.node_id(), {{"PEER", peer->host, static_cast<uint16_t>(peer->port)}}});
+    response.nodes.push_back({node, {{"PEER", peer->host, static_cast<uint16_t>(peer->port)}}});
   }
   return response;
 }
 
-DescribeLogDirsResponse::Result DescribeDataDirectory(
-    const Context& context, const DescribeLogDirsRequest& request,
-    const v1::ListReplicaSizesResponse& replicas) {
+DescribeLogDirsResponse::Result DescribeDataDirectory(const Call& call,
+                                                      const DescribeLogDirsRequest& request,
+                                                      ReplicaSizes sizes) {
   using Key = std::pair<std::string_view, int32_t>;
-  std::map<Key, int64_t> sizes;  // without empty replicas
-  for (const v1::ReplicaSize& size : replicas.replicas()) {
-    sizes[{size.topic(), size.partition()}] = size.size_bytes();
-  }
+  const Context& context = *call.context;
   std::set<Key> asked;
   if (request.topics.has_value()) {
     for (const auto& topic : *request.topics) {
@@ -75,14 +69,13 @@ DescribeLogDirsResponse::Result DescribeDataDirectory(
   DescribeLogDirsResponse::Result result{.log_dir = context.config->data_directory,
                                          .total_bytes = static_cast<int64_t>(space.total_bytes),
                                          .usable_bytes = static_cast<int64_t>(space.free_bytes)};
-  const metadata::ImageRef image = context.metadata->image();
-  for (const auto& [name, topic] : image->topics()) {
+  for (const auto& topic : TopicsFor(*context.service, *context.metadata->image(), call.caller)) {
     DescribeLogDirsResponse::Topic out{topic->name};
     for (size_t i = 0; i < topic->partitions.size(); ++i) {
       const Key key{topic->name, static_cast<int32_t>(i)};
       if (!metadata::Holds(topic->partitions[i].replicas, context.self)) continue;
       if (request.topics.has_value() && !asked.contains(key)) continue;
-      out.partitions.push_back({key.second, sizes[key]});
+      out.partitions.push_back({key.second, sizes[{topic->name, PartitionIndex(key.second)}]});
     }
     if (!out.partitions.empty()) result.topics.push_back(std::move(out));
   }
@@ -100,7 +93,9 @@ void ServeDescribeCluster(const Call& call, DescribeClusterRequest request,
                 "This is the address of a broker. Use it as a bootstrap server.", &response);
     return respond(std::move(response));
   }
-  const metadata::ImageRef image = call.context->metadata->image();
+  const auto allowed = ImageFor(*call.context->service, call.caller, Operation::kDescribe);
+  if (!allowed.ok()) return respond({.error_code = CodeOf(allowed.status())});
+  const metadata::ImageRef& image = *allowed;
   response.cluster_id = ClusterIdOf(*image);
   response.controller_id = ControllerFor(*image, call.context->self).value();
   if (request.include_cluster_authorized_operations) {
@@ -124,29 +119,24 @@ void ServeDescribeQuorum(const Call& call, DescribeQuorumRequest request,
       topics[0].partitions.size() != 1 || topics[0].partitions[0].partition_index != 0) {
     return respond({.error_code = ErrorCode::kUnknownTopicOrPartition});
   }
-  const Context& context = *call.context;
-  Reply<v1::DescribeQuorumResponse> reply =
-      [clock = context.service->clock, respond = std::move(respond)](const auto& answer) mutable {
+  const ServiceContext& service = *call.context->service;
+  DescribeQuorumAtLeader(
+      service, call, AdminDeadline(call, kAdminTimeoutMsMin),
+      [clock = service.clock, respond = std::move(respond)](const auto& answer) mutable {
         respond(ToKafkaQuorum(answer, clock->WallNow().value()));
-      };
-  // Only the controller knows how far the members are.
-  const BrokerId controller = context.metadata->image()->controller();
-  if (controller == context.self || context.remote_calls == nullptr) {
-    return context.api->quorum->DescribeQuorum(call, {}, std::move(reply));
-  }
-  CallRemote(*context.remote_calls, controller, Method::kDescribeQuorum, call.caller,
-             v1::DescribeQuorumRequest(), AdminDeadline(call, kAdminTimeoutMsMin),
-             std::move(reply));
+      });
 }
 
 // A broker has one directory, so a replica is where it's asked to be, or can't get there.
 void ServeAlterReplicaLogDirs(const Call& call, AlterReplicaLogDirsRequest request,
                               Respond<AlterReplicaLogDirsResponse> respond) {
+  const auto allowed = ImageFor(*call.context->service, call.caller, Operation::kAlter);
   AlterReplicaLogDirsResponse response;
   for (const AlterReplicaLogDirsRequest::Dir& dir : request.dirs) {
     const bool is_ours = dir.path == call.context->config->data_directory;
     for (const AlterReplicaLogDirsRequest::Topic& asked : dir.topics) {
-      const auto topic = FindNamedTopic(call, Operation::kAlter, asked.name);
+      const auto topic =
+          allowed.ok() ? FindNamedTopic(call, Operation::kDescribe, asked.name) : allowed.status();
       response.results.push_back({asked.name});
       for (int32_t index : asked.partitions) {
         const bool is_here =
@@ -155,7 +145,7 @@ void ServeAlterReplicaLogDirs(const Call& call, AlterReplicaLogDirsRequest reque
                             call.context->self);
         const ErrorCode code = is_here ? ErrorCode::kNone : ErrorCode::kReplicaNotAvailable;
         response.results.back().partitions.push_back(
-            {index, is_ours ? code : ErrorCode::kLogDirNotFound});
+            {index, DeniedOr(topic.status(), is_ours ? code : ErrorCode::kLogDirNotFound)});
       }
     }
   }
@@ -164,15 +154,14 @@ void ServeAlterReplicaLogDirs(const Call& call, AlterReplicaLogDirsRequest reque
 
 void ServeDescribeLogDirs(const Call& call, DescribeLogDirsRequest request,
                           Respond<DescribeLogDirsResponse> respond) {
-  call.context->api->partitions->ListReplicaSizes(
-      call, {},
-      [context = call.context, request = std::move(request),
-       respond = std::move(respond)](const auto& sizes) mutable {
-        DescribeLogDirsResponse response{.error_code = CodeOf(sizes.status())};
-        if (sizes.ok())
-          response.results.push_back(DescribeDataDirectory(*context, request, *sizes));
-        respond(std::move(response));
-      });
+  MeasureReplicas(*call.context->service, call.caller,
+                  [call, request = std::move(request),
+                   respond = std::move(respond)](const auto& sizes) mutable {
+                    DescribeLogDirsResponse response{.error_code = CodeOf(sizes.status())};
+                    if (sizes.ok())
+                      response.results.push_back(DescribeDataDirectory(call, request, *sizes));
+                    respond(std::move(response));
+                  });
 }
 
 }  // namespace catamaran::broker::kafka

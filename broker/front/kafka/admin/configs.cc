@@ -8,6 +8,7 @@
 #include "broker/front/kafka/admin/handlers.h"
 #include "broker/front/kafka/admin/settings.h"
 #include "broker/service/access.h"
+#include "broker/service/admin/settings.h"
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/group_config.h"
 
@@ -28,11 +29,9 @@ constexpr int32_t kAlterConfigsTimeoutMs = 25'000;
 
 using Alteration = IncrementalAlterConfigsRequest::Resource;
 
-// Whose settings a request means: a topic's, else a group's, else a broker's, else the cluster's.
-struct SettingsOwner {
+// Whose settings a request means: a topic's, else the scope's.
+struct SettingsOwner : SettingsScope {
   metadata::TopicRef topic;
-  std::optional<std::string> group;
-  BrokerId broker = kNoBroker;
 };
 
 absl::StatusOr<SettingsOwner> FindOwner(const Call& call, Operation operation, int8_t type,
@@ -42,19 +41,18 @@ absl::StatusOr<SettingsOwner> FindOwner(const Call& call, Operation operation, i
     CATAMARAN_ASSIGN_OR_RETURN(owner.topic, FindNamedTopic(call, operation, name));
     return owner;
   }
-  if (type == kGroupResource) {
-    CATAMARAN_RETURN_IF_ERROR(metadata::CheckConfiguredGroupId(name));
-    owner.group = name;
-    return owner;
-  }
-  if (type != kBrokerResource) {
+  if (type != kGroupResource && type != kBrokerResource) {
     return MakeError(Reason::kNotSupported, "Only topics, groups and brokers have settings.");
   }
-  if (name.empty()) return owner;
-  owner.broker = BrokerId(ParseNumber<int32_t>(name).value_or(kNoBroker.value()));
+  if (type == kGroupResource) {
+    owner.group = name;
+  } else {
+    owner.broker = BrokerId(ParseNumber<int32_t>(name).value_or(kNoBroker.value()));
+  }
+  CATAMARAN_RETURN_IF_ERROR(CheckScope(*call.context->service, call.caller, operation, owner));
+  if (owner.group || name.empty()) return owner;
   // One spelling for each broker, so that a request can't repeat it.
-  if (name != Cat(owner.broker.value()) ||
-      !call.context->metadata->image()->brokers().contains(owner.broker)) {
+  if (owner.broker == kNoBroker || name != Cat(owner.broker.value())) {
     return MakeError(Reason::kUnknownBroker,
                      Cat("There is no broker '", Shown(name.substr(0, 100)), "'."));
   }
@@ -134,8 +132,8 @@ absl::Status CheckSettingName(const SettingsOwner& owner, const std::string& nam
 }
 
 // `replaces`: the settings that `asked` doesn't name are removed.
-absl::StatusOr<metadata::Command> PlanAlteration(const Call& call, const Alteration& asked,
-                                                 bool replaces) {
+absl::StatusOr<AdminCommand> PlanAlteration(const Call& call, const Alteration& asked,
+                                            bool replaces) {
   CATAMARAN_ASSIGN_OR_RETURN(
       const SettingsOwner owner,
       FindOwner(call, Operation::kAlterConfigs, asked.resource_type, asked.resource_name));

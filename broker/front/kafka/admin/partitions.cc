@@ -26,14 +26,14 @@ bool NeedsElection(const metadata::PartitionState& state, bool unclean) {
 }
 
 std::vector<ElectLeadersRequest::TopicPartition> AllNeedingElection(
-    const metadata::MetadataImage& image, bool unclean) {
+    const std::vector<metadata::TopicRef>& topics, bool unclean) {
   std::vector<ElectLeadersRequest::TopicPartition> all;
-  for (const auto& [name, topic] : image.topics()) {
+  for (const metadata::TopicRef& topic : topics) {
     std::vector<int32_t> indexes;
     for (size_t i = 0; i < topic->partitions.size(); ++i) {
       if (NeedsElection(topic->partitions[i], unclean)) indexes.push_back(static_cast<int32_t>(i));
     }
-    if (!indexes.empty()) all.push_back({name, std::move(indexes)});
+    if (!indexes.empty()) all.push_back({topic->name, std::move(indexes)});
   }
   return all;
 }
@@ -113,12 +113,15 @@ void ServeDeleteRecords(const Call& call, DeleteRecordsRequest request,
 
 void ServeElectLeaders(const Call& call, ElectLeadersRequest request,
                        Respond<ElectLeadersResponse> respond) {
+  const auto allowed = ImageFor(*call.context->service, call.caller, Operation::kAlter);
+  if (!allowed.ok()) return respond({.error_code = CodeOf(allowed.status())});
   const bool unclean = request.election_type == kUncleanElection;
   if (!unclean && request.election_type != kPreferredElection) {
     return respond({.error_code = ErrorCode::kInvalidRequest});
   }
   if (!request.topic_partitions.has_value()) {
-    request.topic_partitions = AllNeedingElection(*call.context->metadata->image(), unclean);
+    request.topic_partitions =
+        AllNeedingElection(TopicsFor(*call.context->service, **allowed, call.caller), unclean);
   }
   const auto response = Gather(std::move(respond));
   response->replica_election_results.reserve(request.topic_partitions->size());
@@ -126,11 +129,12 @@ void ServeElectLeaders(const Call& call, ElectLeadersRequest request,
   for (const ElectLeadersRequest::TopicPartition& asked : *request.topic_partitions) {
     ElectionResult* result = &response->replica_election_results.emplace_back();
     result->topic = asked.topic;
-    const auto topic = FindNamedTopic(call, Operation::kAlter, asked.topic);
+    const auto topic = FindNamedTopic(call, Operation::kDescribe, asked.topic);
     metadata::ElectLeadersCommand command{.topic = asked.topic, .unclean = unclean};
     for (int32_t index : asked.partitions) {
       const metadata::PartitionState* state = StateAt(topic, index);
-      const ErrorCode code = state == nullptr                 ? ErrorCode::kUnknownTopicOrPartition
+      const ErrorCode code = state == nullptr
+                                 ? DeniedOr(topic.status(), ErrorCode::kUnknownTopicOrPartition)
                              : NeedsElection(*state, unclean) ? kUnanswered
                                                               : ErrorCode::kElectionNotNeeded;
       result->partition_result.push_back({index, code});
@@ -147,6 +151,8 @@ void ServeElectLeaders(const Call& call, ElectLeadersRequest request,
 
 void ServeAlterPartitionReassignments(const Call& call, AlterPartitionReassignmentsRequest request,
                                       Respond<AlterPartitionReassignmentsResponse> respond) {
+  const auto allowed = ImageFor(*call.context->service, call.caller, Operation::kAlter);
+  if (!allowed.ok()) return respond({.error_code = CodeOf(allowed.status())});
   const auto response = Gather(std::move(respond));
   response->responses.reserve(request.topics.size());
   std::vector<MetadataChange> changes;
@@ -154,13 +160,13 @@ void ServeAlterPartitionReassignments(const Call& call, AlterPartitionReassignme
     response->responses.push_back({topic.name});
     auto& results = response->responses.back().partitions;
     results.reserve(topic.partitions.size());
-    const auto found = FindNamedTopic(call, Operation::kAlter, topic.name);
+    const auto found = FindNamedTopic(call, Operation::kDescribe, topic.name);
     for (const AlterPartitionReassignmentsRequest::Partition& asked : topic.partitions) {
       results.push_back({asked.partition_index, kUnanswered});
       auto* out = &results.back();
       const bool cancels = !asked.replicas.has_value();
       if (StateAt(found, asked.partition_index) == nullptr) {
-        out->error_code = ErrorCode::kUnknownTopicOrPartition;
+        out->error_code = DeniedOr(found.status(), ErrorCode::kUnknownTopicOrPartition);
       } else if (!cancels && asked.replicas->empty()) {
         RejectEntry(ErrorCode::kInvalidReplicaAssignment, "The list of replicas is empty.", out);
       }
@@ -190,10 +196,14 @@ void ServeListPartitionReassignments(const Call& call, ListPartitionReassignment
       for (int32_t index : topic.partition_indexes) asked.emplace(topic.name, index);
     }
   }
-  const metadata::ImageRef image = call.context->metadata->image();
+  const auto allowed = ImageFor(*call.context->service, call.caller, Operation::kDescribe);
+  if (!allowed.ok()) return respond({.error_code = CodeOf(allowed.status())});
+  const metadata::ImageRef& image = *allowed;
   ListPartitionReassignmentsResponse response;
   for (const TopicPartitionId& id : image->moving()) {
-    const metadata::TopicRef topic = FindTopic(*image, call.caller, Operation::kDescribe, id.topic);
+    const metadata::TopicRef topic =
+        FindTopic(*call.context->service, *image, call.caller, Operation::kDescribe, id.topic)
+            .value_or(nullptr);
     const int32_t index = id.partition.value();
     if (topic == nullptr) continue;
     if (request.topics.has_value() && !asked.contains({topic->name, index})) continue;

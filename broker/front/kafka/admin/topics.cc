@@ -34,7 +34,7 @@ bool HasValidCounts(const CreateTopicsRequest::Topic& topic, CreateTopicsRespons
   return false;
 }
 
-absl::StatusOr<metadata::Command> PlanCreation(const CreateTopicsRequest::Topic& topic) {
+absl::StatusOr<AdminCommand> PlanCreation(const CreateTopicsRequest::Topic& topic) {
   metadata::CreateTopicCommand command{
       .name = topic.name,
       .partition_count = std::max(topic.num_partitions, 0),
@@ -137,12 +137,14 @@ void ServeDeleteTopics(const Call& call, DeleteTopicsRequest request,
     metadata::DeleteTopicCommand command;
     if (by_id) {
       command.id = TopicId{out->topic_id};
-      const auto topic = FindTopic(*image, call.caller, Operation::kDescribe, *command.id);
-      if (topic == nullptr) {
-        RejectEntry(ErrorCode::kUnknownTopicId, "There is no topic with this id.", out);
+      const auto topic =
+          FindTopic(*call.context->service, *image, call.caller, Operation::kDelete, *command.id);
+      if (!topic.ok()) {
+        RejectEntry(DeniedOr(topic.status(), ErrorCode::kUnknownTopicId),
+                    *MessageOf(topic.status()), out);
         continue;
       }
-      out->name = topic->name;
+      out->name = (*topic)->name;
     }
     command.name = *out->name;
     auto done = [response, out](const ChangeOutcome& outcome) {
@@ -198,8 +200,8 @@ void ServeDescribeTopicPartitions(const Call& call, DescribeTopicPartitionsReque
     return respond(std::move(response));
   }
   if (names.empty()) {
-    for (const auto& [name, topic] : image->topics()) {
-      if (CheckAccess(call.caller, Operation::kDescribe, *topic).ok()) names.insert(name);
+    for (const auto& topic : TopicsFor(*call.context->service, *image, call.caller)) {
+      names.insert(topic->name);
     }
   }
   int32_t room = std::clamp(request.response_partition_limit, 1, kDescribedPartitionsMax);

@@ -55,19 +55,17 @@ void ServeListGroups(const Call& call, ListGroupsRequest request,
                      Respond<ListGroupsResponse> respond) {
   const auto response = Gather(std::move(respond));
   response->error_code = kAskAgain;
-  call.context->groups->Visit(
+  call.context->groups->List(
+      call, "", SIZE_MAX,
       [response, states = NameFilter(request.states_filter),
-       types = NameFilter(request.types_filter)](const GroupCoordinator& core) {
-        for (const auto& [name, group] : core.groups()) {
-          const GroupSummary summary = SummaryOf(group);
-          const char* type = summary.classic_phase.has_value() ? "classic" : "consumer";
-          if (!states.Passes(StateOf(summary)) || !types.Passes(type)) continue;
-          response->groups.push_back({name, summary.protocol_type, StateOf(summary), type});
-        }
-      },
-      [response](bool all) {
-        if (!all) return response->groups.clear();
+       types = NameFilter(request.types_filter)](const GroupListing& listing) {
+        if (!listing.is_whole) return;
         response->error_code = ErrorCode::kNone;
+        for (const GroupSummary& group : listing.groups) {
+          const char* type = group.classic_phase.has_value() ? "classic" : "consumer";
+          if (!states.Passes(StateOf(group)) || !types.Passes(type)) continue;
+          response->groups.push_back({group.name, group.protocol_type, StateOf(group), type});
+        }
       });
 }
 

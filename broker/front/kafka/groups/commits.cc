@@ -9,12 +9,15 @@
 namespace catamaran::broker::kafka {
 namespace {
 
-std::optional<TopicPartitionId> PartitionNamed(const metadata::MetadataImage& image,
-                                               const Caller& caller, const std::string& name,
-                                               int32_t index) {
-  const metadata::TopicRef topic = FindTopic(image, caller, Operation::kRead, name);
-  if (topic == nullptr || index < 0 || static_cast<size_t>(index) >= topic->partitions.size()) {
-    return std::nullopt;
+absl::StatusOr<TopicPartitionId> PartitionNamed(const Call& call,
+                                                const metadata::MetadataImage& image,
+                                                Operation operation, const std::string& name,
+                                                int32_t index) {
+  CATAMARAN_ASSIGN_OR_RETURN(
+      const metadata::TopicRef topic,
+      FindTopic(*call.context->service, image, call.caller, operation, name));
+  if (index < 0 || static_cast<size_t>(index) >= topic->partitions.size()) {
+    return MakeError(Reason::kUnknownPartition, "The partition doesn't exist.");
   }
   return TopicPartitionId{topic->id, PartitionIndex(index)};
 }
@@ -23,19 +26,21 @@ std::optional<TopicPartitionId> PartitionNamed(const metadata::MetadataImage& im
 // `visit(partition, requested, error_code*)` for those that exist. Their code is kAskAgain until
 // the coordinator has answered, since Gather also sends a response whose callback was dropped.
 template <class Request, class Visit>
-void MirrorPartitions(const Call& call, const Request& request,
+void MirrorPartitions(const Call& call, Operation on_group, const Request& request,
                       typename Request::Response* response, Visit visit) {
   const metadata::ImageRef image = call.context->metadata->image();
+  const absl::Status allowed = call.context->groups->Authorize(call, on_group, request.group_id);
   response->topics.reserve(request.topics.size());
   for (const auto& topic : request.topics) {
     response->topics.push_back({topic.name});
     auto& entries = response->topics.back().partitions;
     entries.reserve(topic.partitions.size());  // the pointers must stay valid
     for (const auto& each : topic.partitions) {
-      const auto id = PartitionNamed(*image, call.caller, topic.name, each.partition_index);
-      entries.push_back(
-          {each.partition_index, id.has_value() ? kAskAgain : ErrorCode::kUnknownTopicOrPartition});
-      if (id.has_value()) visit(*id, each, &entries.back().error_code);
+      const auto id = allowed.ok() ? PartitionNamed(call, *image, Operation::kRead, topic.name,
+                                                    each.partition_index)
+                                   : allowed;
+      entries.push_back({each.partition_index, id.ok() ? kAskAgain : CodeOf(id.status())});
+      if (id.ok()) visit(*id, each, &entries.back().error_code);
     }
   }
 }
@@ -86,7 +91,7 @@ void ServeOffsetCommit(const Call& call, OffsetCommitRequest request,
     command.offsets.emplace_back(id, std::move(offset));
     codes.push_back(code);
   };
-  MirrorPartitions(call, request, response.get(), add);
+  MirrorPartitions(call, Operation::kRead, request, response.get(), add);
   if (codes.empty()) return;
   command.reply = [response, codes](const absl::StatusOr<std::vector<absl::Status>>& stored) {
     for (size_t i = 0; i < codes.size(); ++i) {
@@ -106,8 +111,8 @@ std::optional<PartitionSet> PartitionsIfAllKnown(const Call& call, const NamedOf
   PartitionSet ids;
   for (const auto& [name, partitions] : asked) {
     for (const auto& [index, offset] : partitions) {
-      const auto id = PartitionNamed(*image, call.caller, name, index);
-      if (!id.has_value()) return std::nullopt;
+      const auto id = PartitionNamed(call, *image, Operation::kDescribe, name, index);
+      if (!id.ok()) return std::nullopt;
       ids.push_back(*id);
     }
   }
@@ -115,8 +120,14 @@ std::optional<PartitionSet> PartitionsIfAllKnown(const Call& call, const NamedOf
 }
 
 template <class Topic>
-void ListOffsetsByTopic(const NamedOffsets& offsets, ErrorCode error, std::vector<Topic>* out) {
+void ListOffsetsByTopic(const ServiceContext& service, const Caller& caller,
+                        const NamedOffsets& offsets, ErrorCode of_group, std::vector<Topic>* out) {
   for (const auto& [name, partitions] : offsets) {
+    // Without an error, the consumer would take it for a partition without an offset.
+    const ErrorCode error =
+        of_group != ErrorCode::kNone
+            ? of_group
+            : CodeOf(service.authorizer->Authorize(caller, Operation::kDescribe, TopicNamed(name)));
     out->push_back({name});
     for (const auto& [index, found] : partitions) {
       const StoredOffset offset = found.value_or(StoredOffset{.offset = Offset(-1)});
@@ -148,14 +159,16 @@ void FetchOffsetsOfGroup(const Call& call, const Wanted& wanted, std::shared_ptr
     out->error_code = GroupCodeOf(found.status());
     const metadata::ImageRef image = context->metadata->image();
     for (auto& [id, offset] : std::move(found).value_or(PartitionOffsets())) {
-      const metadata::TopicRef topic = FindTopic(*image, caller, Operation::kDescribe, id.topic);
+      const metadata::TopicRef topic =
+          FindTopic(*context->service, *image, caller, Operation::kDescribe, id.topic)
+              .value_or(nullptr);
       if (topic == nullptr || !(wants_all || offsets.contains(topic->name))) continue;
       auto& partitions = offsets[topic->name];
       const int32_t index = id.partition.value();
       if (wants_all || partitions.contains(index)) partitions[index] = std::move(offset);
     }
     // Version 1 has errors only for partitions.
-    ListOffsetsByTopic(offsets, out->error_code, &out->topics);
+    ListOffsetsByTopic(*context->service, caller, offsets, out->error_code, &out->topics);
   };
   call.context->groups->FetchOffsets(call, std::move(command));
 }
@@ -184,7 +197,7 @@ void ServeOffsetDelete(const Call& call, OffsetDeleteRequest request,
   response->error_code = kAskAgain;
   std::vector<TopicPartitionId> ids;
   std::vector<ErrorCode*> codes;
-  MirrorPartitions(call, request, response.get(),
+  MirrorPartitions(call, Operation::kDelete, request, response.get(),
                    [&](const TopicPartitionId& id, const auto&, ErrorCode* code) {
                      ids.push_back(id);
                      codes.push_back(code);

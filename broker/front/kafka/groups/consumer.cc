@@ -3,7 +3,6 @@
 #include <chrono>
 
 #include "base/text.h"
-#include "broker/front/api/group_convert.h"
 #include "broker/front/kafka/groups/parts.h"
 
 namespace catamaran::broker::kafka {

@@ -24,6 +24,7 @@ void SetCoordinator(const metadata::MetadataImage& image, const absl::StatusOr<B
     out->error_code = ErrorCode::kNone;
     return;
   }
+  out->error_code = DeniedOr(broker.status(), out->error_code);
   out->error_message = broker.ok() ? Cat("Broker ", broker->value(),
                                          " coordinates the group, but has no listener for Kafka's "
                                          "protocol. Set `listen.kafka` on all brokers.")
@@ -66,7 +67,7 @@ void ServeFindCoordinator(const Call& call, FindCoordinatorRequest request,
       out->error_message = "Catamaran has coordinators only for consumer groups.";
     } else {
       call.context->groups->Locate(
-          call, out->key, /*create=*/true,
+          call, Operation::kDescribe, out->key, /*create=*/true,
           [response, out, context = call.context](const absl::StatusOr<BrokerId>& broker) {
             SetCoordinator(*context->metadata->image(), broker, out);
           });
@@ -85,7 +86,7 @@ void AddGroupHandlers(std::vector<Handler>* handlers) {
 }
 
 ErrorCode GroupCodeOf(const absl::Status& status) {
-  if (status.ok()) return ErrorCode::kNone;
+  if (status.ok() || absl::IsPermissionDenied(status)) return CodeOf(status);
   if (const std::optional<Refusal> refusal = RefusalOf(status)) {
     switch (*refusal) {
       case Refusal::kOtherProtocol:

@@ -35,9 +35,9 @@ ReadRequest ToRead(const Call& call, const FetchRequest& request, const Entries&
   read.partitions.reserve(entries.size());
   for (const FetchSession::Entry* entry : entries) {
     const FetchRequest::Partition& asked = entry->second.asked;
-    const absl::StatusOr<TopicId> topic = call.version >= kFetchByTopicIdFrom
-                                              ? TopicId{entry->first.topic_id}
-                                              : IdOfTopic(call, entry->first.topic);
+    const absl::StatusOr<TopicId> topic =
+        call.version >= kFetchByTopicIdFrom ? TopicId{entry->first.topic_id}
+                                            : IdOfTopic(call, Operation::kRead, entry->first.topic);
     read.partitions.push_back(
         {{topic, PartitionIndex(asked.partition), LeaderEpoch(asked.current_leader_epoch)},
          Offset(asked.fetch_offset),
@@ -84,7 +84,8 @@ FetchResponse ToFetchResponse(const Call& call, const Entries& entries, Reads re
   for (size_t i = 0; i < entries.size(); ++i) {
     const FetchSession::Key& key = entries[i]->first;
     PartitionRead read = reads.ok() ? std::move((*reads)[i]) : PartitionRead{reads.status()};
-    if (!reads.ok() || absl::IsNotFound(read.status)) ++unknown;
+    if (!reads.ok() || absl::IsNotFound(read.status) || absl::IsPermissionDenied(read.status))
+      ++unknown;
     FetchResponse::Partition result = ToFetched(key.partition, std::move(read), call.version);
     if (!session.Tell(entries[i], result)) continue;
     auto& topics = response.responses;

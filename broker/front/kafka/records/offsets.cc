@@ -30,7 +30,7 @@ void ServeListOffsets(const Call& call, ListOffsetsRequest request,
   response->topics.reserve(request.topics.size());
   std::set<std::pair<std::string_view, int32_t>> seen;
   for (const ListOffsetsRequest::Topic& topic : request.topics) {
-    const absl::StatusOr<TopicId> id = IdOfTopic(call, topic.name);
+    const absl::StatusOr<TopicId> id = IdOfTopic(call, Operation::kDescribe, topic.name);
     response->topics.push_back({topic.name});
     auto& results = response->topics.back().partitions;
     results.reserve(topic.partitions.size());
@@ -57,7 +57,7 @@ void ServeOffsetForLeaderEpoch(const Call& call, OffsetForLeaderEpochRequest req
   const auto response = Gather(std::move(respond));
   response->topics.reserve(request.topics.size());
   for (const OffsetForLeaderEpochRequest::Topic& topic : request.topics) {
-    const absl::StatusOr<TopicId> id = IdOfTopic(call, topic.topic);
+    const absl::StatusOr<TopicId> id = IdOfTopic(call, Operation::kDescribe, topic.topic);
     response->topics.push_back({topic.topic});
     auto& results = response->topics.back().partitions;
     results.reserve(topic.partitions.size());

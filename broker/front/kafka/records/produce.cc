@@ -22,11 +22,12 @@ std::string_view BatchOf(const ProduceRequest::PartitionData& data) {
 bool IsAheadOfMetadata(const Call& call, const ProduceRequest& request) {
   const metadata::ImageRef image = call.context->metadata->image();
   for (const ProduceRequest::TopicData& topic : request.topic_data) {
-    const metadata::TopicRef known =
-        FindTopic(*image, call.caller, Operation::kDescribe, topic.name);
-    if (known == nullptr) return true;
+    const auto known =
+        FindTopic(*call.context->service, *image, call.caller, Operation::kWrite, topic.name);
+    if (absl::IsNotFound(known.status())) return true;
+    if (!known.ok()) continue;
     for (const ProduceRequest::PartitionData& data : topic.partition_data) {
-      if (data.index >= std::ssize(known->partitions)) return true;
+      if (data.index >= std::ssize((*known)->partitions)) return true;
     }
   }
   return false;
@@ -71,7 +72,7 @@ class Producing : public std::enable_shared_from_this<Producing> {
   };
 
   void AddTopic(const ProduceRequest& request, const ProduceRequest::TopicData& topic) {
-    const absl::StatusOr<TopicId> id = IdOfTopic(call_, topic.name);
+    const absl::StatusOr<TopicId> id = IdOfTopic(call_, Operation::kWrite, topic.name);
     ErrorCode error =
         topic.name.size() > kKeptNameBytesMax ? ErrorCode::kInvalidTopic : ErrorCode::kNone;
     if (request.acks < -1 || request.acks > 1) error = ErrorCode::kInvalidRequiredAcks;
@@ -169,10 +170,11 @@ void ServeInitProducerId(const Call& call, InitProducerIdRequest request,
   if (!request.transactional_id.value_or("").empty()) {
     return respond({.error_code = ErrorCode::kTransactionalIdAuthorizationFailed});
   }
-  call.context->service->producer_ids->Next(
-      [respond = std::move(respond)](const absl::StatusOr<ProducerId>& id) mutable {
-        if (!id.ok()) return respond({.error_code = ErrorCode::kCoordinatorLoadInProgress});
-        respond({.producer_id = id->value()});
+  IssueProducerId(
+      *call.context->service, call.caller, std::nullopt,
+      [respond = std::move(respond)](const absl::StatusOr<ProducerIdentity>& producer) mutable {
+        if (producer.ok()) return respond({.producer_id = producer->id.value()});
+        respond({.error_code = DeniedOr(producer.status(), ErrorCode::kCoordinatorLoadInProgress)});
       });
 }
 

@@ -16,11 +16,11 @@ void AddRecordHandlers(std::vector<Handler>* handlers) {
                    });
 }
 
-absl::StatusOr<TopicId> IdOfTopic(const Call& call, std::string_view name) {
-  const metadata::TopicRef topic =
-      FindTopic(*call.context->metadata->image(), call.caller, Operation::kDescribe, name);
-  if (topic == nullptr) return MakeError(Reason::kUnknownTopic, "The topic doesn't exist.");
-  return topic->id;
+absl::StatusOr<TopicId> IdOfTopic(const Call& call, Operation operation, std::string_view name) {
+  const auto topic = FindTopic(*call.context->service, *call.context->metadata->image(),
+                               call.caller, operation, name);
+  if (!topic.ok()) return topic.status();
+  return (*topic)->id;
 }
 
 ErrorCode CodeForReader(const absl::Status& status) {

@@ -27,7 +27,7 @@ void ServeListOffsets(const Call& call, ListOffsetsRequest request,
 void ServeOffsetForLeaderEpoch(const Call& call, OffsetForLeaderEpochRequest request,
                                Respond<OffsetForLeaderEpochResponse> respond);
 
-absl::StatusOr<TopicId> IdOfTopic(const Call& call, std::string_view name);
+absl::StatusOr<TopicId> IdOfTopic(const Call& call, Operation operation, std::string_view name);
 // Like CodeOf, but only codes that consumers know for a partition. Java's throws at others.
 ErrorCode CodeForReader(const absl::Status& status);
 

@@ -1,5 +1,5 @@
 // A test per finding.
-#include "broker/front/api/cluster_health.h"
+#include "broker/service/admin/cluster_health.h"
 
 #include <algorithm>
 #include <memory>
@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "broker/front/api/health_convert.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/broker/image_fixture.h"
@@ -22,16 +23,19 @@ class ClusterHealthTest : public ImageTest {
  protected:
   v1::GetClusterHealthResponse Assess() {
     const ClusterTally tally = TallyCluster(*image_, {});
-    return AssessHealth({.image = *image_,
-                         .defaults = {},
-                         .tally = tally,
-                         .self = BrokerId(1),
-                         .controller = controller_,
-                         .metadata_health = metadata_health_,
-                         .state_differs = state_differs_,
-                         .voters = voters_,
-                         .feature_level_max = feature_level_max_,
-                         .storage = storage_});
+    const HealthReport report = AssessHealth({.image = *image_,
+                                              .defaults = {},
+                                              .tally = tally,
+                                              .self = BrokerId(1),
+                                              .controller = controller_,
+                                              .metadata_health = metadata_health_,
+                                              .state_differs = state_differs_,
+                                              .voters = voters_,
+                                              .feature_level_max = feature_level_max_,
+                                              .storage = storage_});
+    v1::GetClusterHealthResponse response;
+    ToProto(report, &response);
+    return response;
   }
   // The only finding, of this kind.
   v1::HealthFinding Only(v1::HealthFindingKind kind, v1::ClusterHealthStatus status) {
@@ -159,10 +163,8 @@ TEST_F(ClusterHealthTest, BrokersWithoutOpenFiles) {
 
 TEST_F(ClusterHealthTest, AClockThatOthersContradict) {
   Brokers(3);
-  v1::BrokerClock clock;
-  clock.set_broker_id(3);
-  clock.set_ahead_ms(int64_t{30} * 86'400'000);
-  clock.set_disk_full_in_ms(5 * 3'600'000);
+  BrokerClock clock{.disk_full_in = std::chrono::hours(5)};
+  clock.report.verdict.ahead_ms = int64_t{30} * 86'400'000;
   storage_.clocks[BrokerId(3)] = clock;
   const v1::HealthFinding finding =
       Only(v1::HEALTH_FINDING_KIND_CLOCK_CONTRADICTED, v1::CLUSTER_HEALTH_STATUS_DEGRADED);
@@ -172,15 +174,16 @@ TEST_F(ClusterHealthTest, AClockThatOthersContradict) {
             "will be full in 5 hours. This broker deletes no records by age (retention.ms).");
   EXPECT_THAT(finding.action(), HasSubstr("catamaran broker confirm-clock ID"));
   ASSERT_EQ(finding.clocks_size(), 1);
-  EXPECT_EQ(finding.clocks(0).ahead_ms(), clock.ahead_ms());
+  EXPECT_EQ(finding.clocks(0).ahead_ms(), clock.report.verdict.ahead_ms);
+  // Another broker reads it from this answer.
+  const BrokerClock read = FindingsFromProto(Assess()).at(0).clocks.at(BrokerId(3));
+  EXPECT_EQ(read.report.verdict.ahead_ms, clock.report.verdict.ahead_ms);
+  EXPECT_EQ(read.disk_full_in, clock.disk_full_in);
 }
 
 TEST_F(ClusterHealthTest, ASlowDiskIsNamedWithItsLatency) {
   Brokers(3);
-  v1::BrokerDisk disk;
-  disk.set_broker_id(2);
-  disk.set_sync_ms(1'240);
-  storage_.slow_disks[BrokerId(2)] = disk;
+  storage_.slow_disks[BrokerId(2)] = std::chrono::milliseconds(1'240);
   const v1::HealthFinding finding =
       Only(v1::HEALTH_FINDING_KIND_DISK_SLOW, v1::CLUSTER_HEALTH_STATUS_DEGRADED);
   EXPECT_THAT(finding.broker_ids(), ElementsAre(2));
@@ -325,7 +328,7 @@ TEST_F(ClusterHealthTest, ManyPartitionsAndBrokersMakeAFewLines) {
   EXPECT_EQ(health.findings_size(), 2);
   const auto finding = Find(health, v1::HEALTH_FINDING_KIND_PARTITION_AWAITS_ONE);
   EXPECT_EQ(finding.count(), 29 * 300);
-  EXPECT_EQ(finding.partitions_size(), kHealthPartitionsMax);
+  EXPECT_EQ(finding.partitions_size(), static_cast<int>(kHealthPartitionsMax));
   EXPECT_EQ(finding.broker_ids_size(), static_cast<int>(kHealthBrokersMax));
   EXPECT_THAT(finding.message(), HasSubstr("and 9 more"));
   EXPECT_LT(health.ByteSizeLong(), 4096u);

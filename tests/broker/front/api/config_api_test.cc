@@ -28,7 +28,7 @@ class ConfigApiTest : public ControlApiTest {
     return Call(configs_, &ConfigApi::UpdateClusterConfig, request);
   }
 
-  ConfigApi configs_{&service_, BrokerId(1), {{"log.level", "debug"}}};
+  ConfigApi configs_{&context_};
 };
 
 TEST_F(ConfigApiTest, TheClustersSettings) {
@@ -74,7 +74,10 @@ TEST_F(ConfigApiTest, ABrokersSettings) {
 }
 
 TEST_F(ConfigApiTest, AnotherBrokersConfigurationIsntGuessed) {
-  ConfigApi elsewhere(&service_, BrokerId(2), {{"log.level", "error"}});
+  ApiContext other = context_;
+  other.self = BrokerId(2);
+  other.own_config = {{"log.level", "error"}};
+  ConfigApi elsewhere(&other);
   v1::GetBrokerConfigRequest request;
   request.set_broker_id(1);
   const auto seen = Call(elsewhere, &ConfigApi::GetBrokerConfig, request);

@@ -12,6 +12,7 @@
 #include "broker/front/api/broker_api.h"
 #include "broker/front/api/cluster_api.h"
 #include "broker/front/api/topic_api.h"
+#include "broker/service/admin/cluster_tally.h"
 #include "gtest/gtest.h"
 #include "tests/metadata/sim_member.h"
 
@@ -26,10 +27,14 @@ class ControlApiTest : public ::testing::Test {
         executor_(node_.MakeExecutor("metadata")),
         pool_(node_.MakeIoPool()),
         transport_(network_.MakeTransport(member_.host)),
-        service_(Random(7), Options()),
-        topics_(&service_, {{"retention.ms", "99"}}),
-        cluster_(&service_, {.broker = BrokerId(1), .version = "1.2.3"}),
-        brokers_(&service_, {}) {}
+        service_(Random(7), Options()) {
+    context_.self = BrokerId(1);
+    context_.metadata = &service_;
+    context_.topic_defaults = {{"retention.ms", "99"}};
+    context_.own_config = {{"log.level", "debug"}};
+    context_.tallies = &tallies_;
+    context_.version = "1.2.3";
+  }
   ~ControlApiTest() override { node_.Kill(); }
 
   void SetUp() override {
@@ -87,9 +92,11 @@ class ControlApiTest : public ::testing::Test {
   std::unique_ptr<IoPool> pool_;
   std::unique_ptr<Transport> transport_;
   metadata::MetadataService service_;
-  TopicApi topics_;
-  ClusterApi cluster_;
-  BrokerApi brokers_;
+  TallyCache tallies_{metadata::TopicDefaults()};
+  ApiContext context_;
+  TopicApi topics_{&context_};
+  ClusterApi cluster_{&context_};
+  BrokerApi brokers_{&context_};
 };
 
 }  // namespace catamaran::broker

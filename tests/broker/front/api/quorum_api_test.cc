@@ -1,6 +1,7 @@
 // QuorumService handlers over a group of RaftNodes in virtual time.
 #include "broker/front/api/quorum_api.h"
 
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -10,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "broker/service/admin/quorum.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/raft/driver/driver_group.h"
@@ -61,9 +63,10 @@ class QuorumApiTest : public ::testing::Test {
   QuorumApi& ApiOf(SimReplica& replica) {
     std::unique_ptr<QuorumApi>& api = apis_[replica.raft.get()];
     if (api == nullptr) {
-      api = std::make_unique<QuorumApi>(replica.executor.get(), &replica.process->clock(),
-                                        replica.raft.get(), ClientAddress,
-                                        [this](const raft::ReplicaId& id) { return MayGo(id); });
+      quorums_.emplace_back(AllowEverything(), replica.executor.get(), &replica.process->clock(),
+                            replica.raft.get(), ClientAddress,
+                            [this](const raft::ReplicaId& id) { return MayGo(id); });
+      api = std::make_unique<QuorumApi>(&quorums_.back());
     }
     return *api;
   }
@@ -147,6 +150,7 @@ class QuorumApiTest : public ::testing::Test {
   }
 
   // Outlives the nodes, whose executors hold what was posted.
+  std::deque<Quorum> quorums_;
   std::map<const raft::RaftNode*, std::unique_ptr<QuorumApi>> apis_;
   int needed_ = -1;  // a node that mustn't be removed
   DriverGroup group_;

@@ -1,8 +1,9 @@
-#include "broker/front/api/restart_check.h"
+#include "broker/service/admin/restart_check.h"
 
 #include <string>
 #include <vector>
 
+#include "broker/front/api/health_convert.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/broker/image_fixture.h"
@@ -25,8 +26,8 @@ class RestartCheckTest : public ImageTest {
                                   .broker = image_->brokers().at(BrokerId(broker)),
                                   .controller_known = controller_known_,
                                   .voters = voters};
-    v1::CheckRestartResponse response =
-        after ? CheckAfterRestart(inputs) : CheckBeforeRestart(inputs);
+    v1::CheckRestartResponse response;
+    ToProto(after ? CheckAfterRestart(inputs) : CheckBeforeRestart(inputs), &response);
     EXPECT_EQ(response.may_go_on(), response.obstacles().empty());
     EXPECT_EQ(response.revision(), image_->revision().value());
     return response;

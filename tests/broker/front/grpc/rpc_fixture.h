@@ -14,8 +14,6 @@
 #include "base/loopback_transport.h"
 #include "base/mutex.h"
 #include "base/thread_executor.h"
-#include "broker/front/api/cluster_api.h"
-#include "broker/front/api/topic_api.h"
 #include "broker/front/grpc/server.h"
 #include "broker/node/node.h"
 #include "catamaran/v1/batch_service.grpc.pb.h"
@@ -85,8 +83,6 @@ class RealBroker {
     options.self = BrokerId(0);
     options.limits = limits;
     node_ = std::make_unique<BrokerNode>(seams, shards, options);
-    topics_ = std::make_unique<TopicApi>(metadata_.get(), metadata::TopicDefaults{});
-    cluster_ = std::make_unique<ClusterApi>(metadata_.get(), ClusterApiOptions{});
     Notification registered;
     metadata_->Submit(
         metadata::RegisterBrokerCommand{.broker = BrokerId(0),
@@ -171,8 +167,8 @@ class RealBroker {
                          .fetch = &node_->fetch_api(),
                          .batch = &node_->batch_api(),
                          .offsets = &node_->offsets_api(),
-                         .topics = topics_.get(),
-                         .cluster = cluster_.get()}};
+                         .topics = node_->handlers().topics,
+                         .cluster = node_->handlers().cluster}};
   }
   BrokerNode& node() { return *node_; }
   RpcServer& server() { return *server_; }
@@ -211,8 +207,6 @@ class RealBroker {
   std::unique_ptr<metadata::MetadataService> metadata_;
   std::unique_ptr<storage::SyncService> sync_;
   std::unique_ptr<BrokerNode> node_;
-  std::unique_ptr<TopicApi> topics_;
-  std::unique_ptr<ClusterApi> cluster_;
   std::shared_ptr<Admission> admission_;
   std::unique_ptr<RpcServer> server_;
 };

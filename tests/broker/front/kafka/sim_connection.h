@@ -4,7 +4,6 @@
 #include <deque>
 
 #include "broker/config/config.h"
-#include "broker/front/api/handlers.h"
 #include "broker/front/kafka/conversation.h"
 #include "broker/front/kafka/session_home.h"
 #include "tests/broker/sim_broker.h"
@@ -14,18 +13,13 @@ namespace catamaran::broker::kafka {
 class SimConnection {
  public:
   // It must end before the broker does, and the world must not run its requests afterwards.
-  explicit SimConnection(SimBroker* broker, const AdmissionOptions& limits = {})
-      : broker_(broker),
-        quorum_(broker->metadata_executor(), &broker->node_host.clock(), broker->metadata().node(),
-                [](BrokerId) { return ""; }),
-        partitions_(&broker->metadata(), &broker->node().context()) {
+  explicit SimConnection(SimBroker* broker, const AdmissionOptions& limits = {}) : broker_(broker) {
     admission =
         std::make_shared<Admission>(limits, &broker->counters(), &broker->node_host.clock());
     context_ = {.self = SimBroker::kSelf,
                 .service = &broker->node().context(),
                 .metadata = &broker->metadata(),
                 .groups = &broker->node().group_service(),
-                .api = &api_,
                 .config = &config,
                 .random = [broker] { return broker->world.random().Next(); }};
     home_ = std::make_shared<SessionHome>(
@@ -85,9 +79,6 @@ class SimConnection {
   }
 
   SimBroker* const broker_;
-  QuorumApi quorum_;
-  PartitionApi partitions_;
-  const ApiHandlers api_{.quorum = &quorum_, .partitions = &partitions_};
   Context context_;
   std::shared_ptr<SessionHome> home_;
   const std::shared_ptr<Stream> stream_ = std::make_shared<Stream>();

@@ -1,4 +1,4 @@
-#include "broker/front/api/cluster_health.h"
+#include "broker/service/admin/cluster_health.h"
 
 #include <algorithm>
 #include <map>
@@ -17,7 +17,6 @@ namespace {
 
 using metadata::BrokerInfo;
 using metadata::PartitionState;
-using Kind = v1::HealthFindingKind;
 
 // Three is the smallest number of voters that tolerates a failure.
 constexpr int32_t kVotersMin = 3;
@@ -47,54 +46,54 @@ std::string Capital(std::string text) {
 struct Gathered {
   int64_t count = 0;
   std::set<BrokerId> brokers;
-  std::vector<v1::PartitionHealth> examples;
+  std::vector<PartitionHealth> examples;
 };
 
 // The brokers that could lead the partition if they weren't fenced.
-const metadata::BrokerList& Awaited(const PartitionState& state, Kind kind) {
-  if (kind == v1::HEALTH_FINDING_KIND_PARTITION_AWAITS_ALL) return state.last_known_eligible;
+const metadata::BrokerList& Awaited(const PartitionState& state, HealthKind kind) {
+  if (kind == HealthKind::kPartitionAwaitsAll) return state.last_known_eligible;
   return state.in_sync_replicas.empty() ? state.eligible_leader_replicas : state.in_sync_replicas;
 }
 
 // Why it has no leader, by the rules of metadata/image/partition_rules.h.
-Kind LeaderlessKind(const PartitionState& state) {
+HealthKind LeaderlessKind(const PartitionState& state) {
   if (!state.in_sync_replicas.empty() || !state.eligible_leader_replicas.empty()) {
-    return v1::HEALTH_FINDING_KIND_PARTITION_AWAITS_ONE;
+    return HealthKind::kPartitionAwaitsOne;
   }
-  return state.last_known_eligible.empty() ? v1::HEALTH_FINDING_KIND_PARTITION_LOST
-                                           : v1::HEALTH_FINDING_KIND_PARTITION_AWAITS_ALL;
+  return state.last_known_eligible.empty() ? HealthKind::kPartitionLost
+                                           : HealthKind::kPartitionAwaitsAll;
 }
 
-// UNSPECIFIED: the partition has no problem to report.
-Kind KindOf(const WalkedPartition& partition) {
+// kUnspecified: the partition has no problem to report.
+HealthKind KindOf(const WalkedPartition& partition) {
   const PartitionState& state = partition.state;
   if (state.leader == kNoBroker) return LeaderlessKind(state);
   const size_t in_sync = state.in_sync_replicas.size();
   if (in_sync < static_cast<size_t>(partition.min_in_sync)) {
-    return v1::HEALTH_FINDING_KIND_PARTITION_BELOW_MIN_IN_SYNC;
+    return HealthKind::kPartitionBelowMinInSync;
   }
   if (in_sync < metadata::SettledReplicas(state).size()) {
-    return v1::HEALTH_FINDING_KIND_PARTITION_UNDER_REPLICATED;
+    return HealthKind::kPartitionUnderReplicated;
   }
-  return state.leader == state.replicas.front() ? v1::HEALTH_FINDING_KIND_UNSPECIFIED
-                                                : v1::HEALTH_FINDING_KIND_PARTITION_NOT_PREFERRED;
+  return state.leader == state.replicas.front() ? HealthKind::kUnspecified
+                                                : HealthKind::kPartitionNotPreferred;
 }
 
 // The brokers that a finding about this partition names.
-void AddBrokers(const PartitionState& state, Kind kind, const metadata::MetadataImage& image,
+void AddBrokers(const PartitionState& state, HealthKind kind, const metadata::MetadataImage& image,
                 std::set<BrokerId>* brokers) {
   switch (kind) {
-    case v1::HEALTH_FINDING_KIND_PARTITION_LOST:
+    case HealthKind::kPartitionLost:
       brokers->insert(state.replicas.begin(), state.replicas.end());
       return;
-    case v1::HEALTH_FINDING_KIND_PARTITION_AWAITS_ALL:
-    case v1::HEALTH_FINDING_KIND_PARTITION_AWAITS_ONE:
+    case HealthKind::kPartitionAwaitsAll:
+    case HealthKind::kPartitionAwaitsOne:
       for (BrokerId id : Awaited(state, kind)) {
         const auto it = image.brokers().find(id);
         if (it == image.brokers().end() || it->second.fenced) brokers->insert(id);
       }
       return;
-    case v1::HEALTH_FINDING_KIND_PARTITION_NOT_PREFERRED:
+    case HealthKind::kPartitionNotPreferred:
       brokers->insert(state.replicas.front());
       return;
     default:  // the replicas that aren't in sync
@@ -105,20 +104,20 @@ void AddBrokers(const PartitionState& state, Kind kind, const metadata::Metadata
   }
 }
 
-void NameBrokers(const std::set<BrokerId>& brokers, v1::HealthFinding* finding) {
+void NameBrokers(const std::set<BrokerId>& brokers, HealthFinding* finding) {
   for (BrokerId id : brokers) {
-    if (static_cast<size_t>(finding->broker_ids_size()) == kHealthBrokersMax) break;
-    finding->add_broker_ids(id.value());
+    if (finding->brokers.size() == kHealthBrokersMax) break;
+    finding->brokers.push_back(id);
   }
 }
 
 // The severity and texts of a finding about partitions of one kind.
 struct Words {
-  v1::HealthSeverity severity = v1::HEALTH_SEVERITY_CRITICAL;
+  HealthSeverity severity = HealthSeverity::kCritical;
   std::string message;
   std::string action;
 };
-Words WordsOf(Kind kind, const Gathered& gathered) {
+Words WordsOf(HealthKind kind, const Gathered& gathered) {
   const bool one = gathered.count == 1;
   const std::string what = Plural(gathered.count, "partition");
   const std::string unled = Cat(what, one ? " has" : " have", " no leader");
@@ -126,24 +125,24 @@ Words WordsOf(Kind kind, const Gathered& gathered) {
   constexpr const char* kBringBack =
       "Start these brokers if they are down. Their replicas catch up automatically.";
   switch (kind) {
-    case v1::HEALTH_FINDING_KIND_PARTITION_LOST:
-      return {v1::HEALTH_SEVERITY_CRITICAL,
+    case HealthKind::kPartitionLost:
+      return {HealthSeverity::kCritical,
               Cat(unled, ": every data directory with ", one ? "its" : "their",
                   " acknowledged records was lost. The replicas are on ", names, "."),
               "Delete the topic, or run 'catamaran partition elect-leaders --topic TOPIC "
               "--unclean'. It elects any running replica: records that this replica lacks, "
               "possibly all, are lost permanently."};
-    case v1::HEALTH_FINDING_KIND_PARTITION_AWAITS_ALL:
+    case HealthKind::kPartitionAwaitsAll:
       return {
-          v1::HEALTH_SEVERITY_CRITICAL,
+          HealthSeverity::kCritical,
           Cat(unled,
               ": the last in-sync replicas weren't shut down cleanly. All of them must be back "
               "before a leader can be elected. Missing: ",
               names, "."),
           "Start these brokers with their data directories. If one is lost permanently, run "
           "'catamaran partition elect-leaders --topic TOPIC --unclean', which might lose records."};
-    case v1::HEALTH_FINDING_KIND_PARTITION_AWAITS_ONE:
-      return {v1::HEALTH_SEVERITY_CRITICAL,
+    case HealthKind::kPartitionAwaitsOne:
+      return {HealthSeverity::kCritical,
               Cat(unled, " and can't be read or written. ",
                   one ? "It needs one broker that has all its"
                       : "Each needs one broker that has all its",
@@ -152,18 +151,18 @@ Words WordsOf(Kind kind, const Gathered& gathered) {
               "If all are lost permanently, run 'catamaran partition elect-leaders --topic TOPIC "
               "--unclean', which might lose records. If a partition has no replica left, first "
               "start one of these brokers with an empty directory and --data.accept_loss=true."};
-    case v1::HEALTH_FINDING_KIND_PARTITION_BELOW_MIN_IN_SYNC:
+    case HealthKind::kPartitionBelowMinInSync:
       return {
-          v1::HEALTH_SEVERITY_CRITICAL,
+          HealthSeverity::kCritical,
           Cat(what, one ? " has" : " have", " fewer in-sync replicas than min.insync.replicas and ",
               one ? "rejects" : "reject", " writes with acks=all. Not in sync: ", names, "."),
           kBringBack};
-    case v1::HEALTH_FINDING_KIND_PARTITION_UNDER_REPLICATED:
-      return {v1::HEALTH_SEVERITY_WARNING,
+    case HealthKind::kPartitionUnderReplicated:
+      return {HealthSeverity::kWarning,
               Cat(what, one ? " has" : " have", " a replica that isn't in sync, on ", names, "."),
               kBringBack};
     default:
-      return {v1::HEALTH_SEVERITY_INFO,
+      return {HealthSeverity::kInfo,
               Cat(what, one ? " is" : " are", " not led by the preferred leader (", names, ")."),
               "The preferred leader takes over automatically when it is running and in sync. "
               "'catamaran partition elect-leaders' does this now."};
@@ -215,7 +214,7 @@ class Assessor {
  public:
   explicit Assessor(const HealthInputs& inputs) : inputs_(inputs) {}
 
-  v1::GetClusterHealthResponse Run() {
+  HealthReport Run() {
     AssessController();
     AssessQuorum();
     AssessBrokers();
@@ -240,37 +239,33 @@ class Assessor {
   void AssessLosses();
   void AssessDisks();
   void AssessKafkaListeners();
-  void TellBrokers(Kind kind, const std::set<BrokerId>& brokers);
-  void TellPartitions(Kind kind, const Gathered& gathered);
-  v1::HealthFinding* Add(Kind kind, v1::HealthSeverity severity, std::string message,
-                         std::string action);
-  v1::GetClusterHealthResponse Finish();
+  void TellBrokers(HealthKind kind, const std::set<BrokerId>& brokers);
+  void TellPartitions(HealthKind kind, const Gathered& gathered);
+  HealthFinding* Add(HealthKind kind, HealthSeverity severity, std::string message,
+                     std::string action);
+  HealthReport Finish();
 
   const HealthInputs& inputs_;
-  std::vector<v1::HealthFinding> findings_;
+  std::vector<HealthFinding> findings_;
 };
 
-v1::HealthFinding* Assessor::Add(Kind kind, v1::HealthSeverity severity, std::string message,
-                                 std::string action) {
-  v1::HealthFinding& finding = findings_.emplace_back();
-  finding.set_kind(kind);
-  finding.set_severity(severity);
-  finding.set_message(std::move(message));
-  finding.set_action(std::move(action));
-  return &finding;
+HealthFinding* Assessor::Add(HealthKind kind, HealthSeverity severity, std::string message,
+                             std::string action) {
+  findings_.push_back({kind, severity, std::move(message), std::move(action)});
+  return &findings_.back();
 }
 
 void Assessor::AssessController() {
   const std::string self = Cat("broker ", inputs_.self.value());
   if (!inputs_.metadata_health.ok()) {
-    Add(v1::HEALTH_FINDING_KIND_METADATA_STOPPED, v1::HEALTH_SEVERITY_CRITICAL,
+    Add(HealthKind::kMetadataStopped, HealthSeverity::kCritical,
         Cat(Capital(self), " stopped taking part in the metadata quorum: ",
             FromAbsl(inputs_.metadata_health.message()),
             " It no longer receives metadata updates."),
         Cat("Fix this problem, then restart ", self, ". Use another broker until then."))
-        ->add_broker_ids(inputs_.self.value());
+        ->brokers = {inputs_.self};
   } else if (!inputs_.controller.has_value()) {
-    Add(v1::HEALTH_FINDING_KIND_NO_CONTROLLER, v1::HEALTH_SEVERITY_CRITICAL,
+    Add(HealthKind::kNoController, HealthSeverity::kCritical,
         Cat(Capital(self),
             " can't reach a controller: the metadata quorum has no majority. Partitions with a "
             "running leader still accept reads, and also writes if all their in-sync replicas are "
@@ -280,14 +275,14 @@ void Assessor::AssessController() {
         "fix the network between them.");
   }
   if (inputs_.state_differs.has_value()) {
-    Add(v1::HEALTH_FINDING_KIND_METADATA_DIFFERS, v1::HEALTH_SEVERITY_CRITICAL,
+    Add(HealthKind::kMetadataDiffers, HealthSeverity::kCritical,
         Cat("The metadata of ", self, " differs from the controller's (detected at revision ",
             inputs_.state_differs->value(), "). One of the two copies is damaged."),
         "Run 'catamaran -b HOST:PORT cluster health' for each broker. If only this broker differs, "
         "restart it. If all others differ, the controller's copy is damaged: restart the "
         "controller, then the others, which report this problem until their restart. Report this "
         "bug, and attach the broker's log.")
-        ->add_broker_ids(inputs_.self.value());
+        ->brokers = {inputs_.self};
   }
 }
 
@@ -296,31 +291,31 @@ void Assessor::AssessQuorum() {
   const int32_t voters = *inputs_.voters;
   const bool could_be_more = inputs_.image.brokers().size() >= static_cast<size_t>(kVotersMin);
   if (voters == 2 || (voters < kVotersMin && could_be_more)) {
-    Add(v1::HEALTH_FINDING_KIND_QUORUM_SMALL, v1::HEALTH_SEVERITY_WARNING,
+    Add(HealthKind::kQuorumSmall, HealthSeverity::kWarning,
         Cat("The metadata quorum has ", Plural(voters, "voter"), ". While ",
             voters == 1 ? "it" : "one of them",
             " is down, topics and settings can't be changed, and failed leaders aren't replaced."),
         "'catamaran quorum add BROKER' makes a learner a voter. The setting quorum.voters is the "
         "number of voters that the controller maintains.")
-        ->set_count(voters);
+        ->count = voters;
   } else if (voters > 2 && voters % 2 == 0) {
-    Add(v1::HEALTH_FINDING_KIND_QUORUM_EVEN, v1::HEALTH_SEVERITY_INFO,
+    Add(HealthKind::kQuorumEven, HealthSeverity::kInfo,
         Cat("The metadata quorum has ", voters, " voters, which tolerate no more failures than ",
             voters - 1, "."),
         "Set quorum.voters to an odd number.")
-        ->set_count(voters);
+        ->count = voters;
   }
 }
 
-void Assessor::TellBrokers(Kind kind, const std::set<BrokerId>& brokers) {
+void Assessor::TellBrokers(HealthKind kind, const std::set<BrokerId>& brokers) {
   if (brokers.empty()) return;
   const bool one = brokers.size() == 1;
   const std::string names = Capital(NamesOf(brokers));
-  v1::HealthSeverity severity = v1::HEALTH_SEVERITY_WARNING;
+  HealthSeverity severity = HealthSeverity::kWarning;
   std::string message;
   std::string action;
   switch (kind) {
-    case v1::HEALTH_FINDING_KIND_BROKER_FENCED:
+    case HealthKind::kBrokerFenced:
       message = Cat(names, one ? " is" : " are", " fenced: ", one ? "it is" : "they are",
                     " down, unreachable, hanging or still starting. Other brokers lead ",
                     one ? "its" : "their", " partitions where they can.");
@@ -328,13 +323,13 @@ void Assessor::TellBrokers(Kind kind, const std::set<BrokerId>& brokers) {
           "If the broker is running, /readyz on its HTTP port shows what it is waiting for. If it "
           "isn't running, start it again; its log shows why it stopped.";
       break;
-    case v1::HEALTH_FINDING_KIND_BROKER_STOPPED:
+    case HealthKind::kBrokerStopped:
       message = Cat(names, one ? " was" : " were", " stopped cleanly. Other brokers lead ",
                     one ? "its" : "their", " partitions where they can.");
       action = "Start the broker again when the maintenance is done. The stop has lost no data.";
       break;
-    case v1::HEALTH_FINDING_KIND_STORAGE_FULL:
-      severity = v1::HEALTH_SEVERITY_CRITICAL;
+    case HealthKind::kStorageFull:
+      severity = HealthSeverity::kCritical;
       message = Cat(
           names, one ? " rejects" : " reject",
           " writes: the free disk space is down to storage.free_bytes_reserve. Reads still work.");
@@ -342,15 +337,15 @@ void Assessor::TellBrokers(Kind kind, const std::set<BrokerId>& brokers) {
           "Delete records or topics, lower retention.ms or retention.bytes, move partitions, or "
           "use a larger disk. Whole segments are freed, and writes then resume automatically.";
       break;
-    case v1::HEALTH_FINDING_KIND_STORAGE_FAILED:
-      severity = v1::HEALTH_SEVERITY_CRITICAL;
+    case HealthKind::kStorageFailed:
+      severity = HealthSeverity::kCritical;
       message = Cat(names, one ? " rejects" : " reject", " all writes: a sync to disk failed.");
       action =
           "Check the broker's log and the kernel's log. Replace the disk if it is failing, then "
           "restart the broker.";
       break;
-    case v1::HEALTH_FINDING_KIND_FILES_EXHAUSTED:
-      severity = v1::HEALTH_SEVERITY_CRITICAL;
+    case HealthKind::kFilesExhausted:
+      severity = HealthSeverity::kCritical;
       message = Cat(names, one ? " has" : " have",
                     " reached the limit of open files. Partitions can't be opened there, and new "
                     "connections are refused.");
@@ -358,8 +353,8 @@ void Assessor::TellBrokers(Kind kind, const std::set<BrokerId>& brokers) {
           "Raise the limit of open files (LimitNOFILE, ulimit -n) and restart the broker, or "
           "reduce the number of client connections.";
       break;
-    case v1::HEALTH_FINDING_KIND_DATA_OUTDATED:
-      severity = v1::HEALTH_SEVERITY_WARNING;
+    case HealthKind::kDataOutdated:
+      severity = HealthSeverity::kWarning;
       message = Cat("The data of ", NamesOf(brokers),
                     " is outdated: it's an older copy, or the disk has lost data after a sync. The "
                     "other brokers reject it.");
@@ -369,53 +364,52 @@ void Assessor::TellBrokers(Kind kind, const std::set<BrokerId>& brokers) {
           "minutes, look at its log, or start it on an empty directory.";
       break;
     default:
-      severity = v1::HEALTH_SEVERITY_INFO;
+      severity = HealthSeverity::kInfo;
       message = Cat(names, one ? " is draining: it leads" : " are draining: they lead",
                     " only partitions that no other broker can lead.");
       action = "'catamaran broker undrain ID' ends the draining. A restart ends it, too.";
   }
-  v1::HealthFinding* finding = Add(kind, severity, std::move(message), std::move(action));
-  finding->set_count(static_cast<int64_t>(brokers.size()));
+  HealthFinding* finding = Add(kind, severity, std::move(message), std::move(action));
+  finding->count = static_cast<int64_t>(brokers.size());
   NameBrokers(brokers, finding);
 }
 
 void Assessor::AssessBrokers() {
-  std::map<Kind, std::set<BrokerId>> brokers;
+  std::map<HealthKind, std::set<BrokerId>> brokers;
   for (const auto& [id, broker] : inputs_.image.brokers()) {
     if (broker.fenced) {
-      brokers[broker.stopped_cleanly ? v1::HEALTH_FINDING_KIND_BROKER_STOPPED
-                                     : v1::HEALTH_FINDING_KIND_BROKER_FENCED]
+      brokers[broker.stopped_cleanly ? HealthKind::kBrokerStopped : HealthKind::kBrokerFenced]
           .insert(id);
     } else if (broker.draining) {
-      brokers[v1::HEALTH_FINDING_KIND_BROKER_DRAINING].insert(id);
+      brokers[HealthKind::kBrokerDraining].insert(id);
     }
   }
   for (const auto& [kind, ids] : brokers) TellBrokers(kind, ids);
-  TellBrokers(v1::HEALTH_FINDING_KIND_STORAGE_FULL, inputs_.storage.full);
-  TellBrokers(v1::HEALTH_FINDING_KIND_STORAGE_FAILED, inputs_.storage.failed);
-  TellBrokers(v1::HEALTH_FINDING_KIND_FILES_EXHAUSTED, inputs_.storage.out_of_files);
-  TellBrokers(v1::HEALTH_FINDING_KIND_DATA_OUTDATED, inputs_.storage.outdated);
+  TellBrokers(HealthKind::kStorageFull, inputs_.storage.full);
+  TellBrokers(HealthKind::kStorageFailed, inputs_.storage.failed);
+  TellBrokers(HealthKind::kFilesExhausted, inputs_.storage.out_of_files);
+  TellBrokers(HealthKind::kDataOutdated, inputs_.storage.outdated);
 }
 
-void Assessor::TellPartitions(Kind kind, const Gathered& gathered) {
+void Assessor::TellPartitions(HealthKind kind, const Gathered& gathered) {
   Words words = WordsOf(kind, gathered);
-  v1::HealthFinding* finding =
+  HealthFinding* finding =
       Add(kind, words.severity, std::move(words.message), std::move(words.action));
-  finding->set_count(gathered.count);
+  finding->count = gathered.count;
   NameBrokers(gathered.brokers, finding);
-  for (const v1::PartitionHealth& example : gathered.examples) *finding->add_partitions() = example;
+  finding->partitions = gathered.examples;
 }
 
 void Assessor::AssessPartitions() {
-  std::map<Kind, Gathered> gathered;
+  std::map<HealthKind, Gathered> gathered;
   WalkPartitions(inputs_.image, inputs_.defaults, [&](const WalkedPartition& partition) {
-    const Kind kind = KindOf(partition);
-    if (kind == v1::HEALTH_FINDING_KIND_UNSPECIFIED) return;
+    const HealthKind kind = KindOf(partition);
+    if (kind == HealthKind::kUnspecified) return;
     Gathered& all = gathered[kind];
     ++all.count;
     AddBrokers(partition.state, kind, inputs_.image, &all.brokers);
-    if (all.examples.size() < static_cast<size_t>(kHealthPartitionsMax)) {
-      all.examples.push_back(DescribePartition(partition));
+    if (all.examples.size() < kHealthPartitionsMax) {
+      all.examples.push_back(ExampleOf(partition));
     }
   });
   for (const auto& [kind, all] : gathered) TellPartitions(kind, all);
@@ -428,7 +422,7 @@ void Assessor::AssessUpgrade() {
   }
   const int32_t level = inputs_.image.feature_level();
   if (level == 0 || level >= highest) return;
-  Add(v1::HEALTH_FINDING_KIND_UPGRADE_NOT_FINALIZED, v1::HEALTH_SEVERITY_INFO,
+  Add(HealthKind::kUpgradeNotFinalized, HealthSeverity::kInfo,
       Cat("The cluster uses feature level ", level, ", and all brokers support ", highest, "."),
       "Run 'catamaran cluster finalize-upgrade' when you are sure that you won't downgrade.");
 }
@@ -440,60 +434,53 @@ void Assessor::AssessClocks() {
   for (const auto& [id, clock] : inputs_.storage.clocks) {
     brokers.insert(id);
     if (brokers.size() > kHealthBrokersMax) continue;
-    const bool ahead = clock.ahead_ms() >= 0;
+    const int64_t ahead_ms = clock.report.verdict.ahead_ms;
     message += Cat("The clock of broker ", id.value(), " is ",
-                   InWords(std::chrono::milliseconds(clock.ahead_ms())),
-                   ahead ? " ahead of" : " behind", " the other brokers' clocks",
-                   clock.has_disk_full_in_ms()
-                       ? Cat(", and its disk will be full in ",
-                             InWords(std::chrono::milliseconds(clock.disk_full_in_ms())), ". ")
+                   InWords(std::chrono::milliseconds(ahead_ms)),
+                   ahead_ms >= 0 ? " ahead of" : " behind", " the other brokers' clocks",
+                   clock.disk_full_in.has_value()
+                       ? Cat(", and its disk will be full in ", InWords(*clock.disk_full_in), ". ")
                        : std::string(". "));
   }
   message += brokers.size() == 1 ? "This broker deletes no records by age (retention.ms)."
                                  : "These brokers delete no records by age (retention.ms).";
-  v1::HealthFinding* finding = Add(
-      v1::HEALTH_FINDING_KIND_CLOCK_CONTRADICTED, v1::HEALTH_SEVERITY_WARNING, std::move(message),
+  HealthFinding* finding = Add(
+      HealthKind::kClockContradicted, HealthSeverity::kWarning, std::move(message),
       "Correct the clock, preferably with NTP. Deletion resumes 10 minutes later. If this clock is "
       "right and the others are wrong, run 'catamaran broker confirm-clock ID'.");
-  finding->set_count(static_cast<int64_t>(brokers.size()));
+  finding->count = static_cast<int64_t>(brokers.size());
   NameBrokers(brokers, finding);
-  for (BrokerId id : brokers) {
-    if (static_cast<size_t>(finding->clocks_size()) == kHealthBrokersMax) break;
-    *finding->add_clocks() = inputs_.storage.clocks.at(id);
-  }
+  for (BrokerId id : finding->brokers) finding->clocks[id] = inputs_.storage.clocks.at(id);
 }
 
 void Assessor::AssessDisks() {
-  std::map<BrokerId, v1::BrokerDisk> disks = inputs_.storage.slow_disks;
+  std::map<BrokerId, Duration> disks = inputs_.storage.slow_disks;
   for (const auto& [id, broker] : inputs_.image.brokers()) {
-    if (broker.slow_disk) disks[id].set_broker_id(id.value());  // it may not have answered
+    if (broker.slow_disk) disks.try_emplace(id);  // it may not have answered
   }
   if (disks.empty()) return;
   std::string message;
   std::set<BrokerId> brokers;
-  for (const auto& [id, disk] : disks) {
+  for (const auto& [id, sync_time] : disks) {
     brokers.insert(id);
     if (brokers.size() > kHealthBrokersMax) continue;
     message += Cat("The disk of broker ", id.value(), " is slow");
-    if (disk.sync_ms() > 0) {
-      message +=
-          absl::StrFormat(": a sync takes %.1f s", static_cast<double>(disk.sync_ms()) / 1000.0);
+    if (ToMillis(sync_time) > 0) {
+      message += absl::StrFormat(": a sync takes %.1f s",
+                                 static_cast<double>(ToMillis(sync_time)) / 1000.0);
     }
     message += ". ";
   }
   message +=
       "Partitions do without a slow disk where min.insync.replicas others are in sync. Otherwise "
       "writes wait for it.";
-  v1::HealthFinding* finding = Add(
-      v1::HEALTH_FINDING_KIND_DISK_SLOW, v1::HEALTH_SEVERITY_WARNING, std::move(message),
+  HealthFinding* finding = Add(
+      HealthKind::kDiskSlow, HealthSeverity::kWarning, std::move(message),
       "Check the disk and the kernel's log for errors, and look for other programs that use the "
       "disk. If the disk stays slow, replace it.");
-  finding->set_count(static_cast<int64_t>(brokers.size()));
+  finding->count = static_cast<int64_t>(brokers.size());
   NameBrokers(brokers, finding);
-  for (BrokerId id : brokers) {
-    if (static_cast<size_t>(finding->disks_size()) == kHealthBrokersMax) break;
-    *finding->add_disks() = disks.at(id);
-  }
+  for (BrokerId id : finding->brokers) finding->sync_times[id] = disks.at(id);
 }
 
 void Assessor::AssessKafkaListeners() {
@@ -503,27 +490,27 @@ void Assessor::AssessKafkaListeners() {
     if (!broker.fenced) (broker.endpoints.contains("kafka") ? with : without).insert(id);
   }
   if (with.empty() || without.empty()) return;
-  v1::HealthFinding* finding =
-      Add(v1::HEALTH_FINDING_KIND_KAFKA_LISTENER_MISSING, v1::HEALTH_SEVERITY_WARNING,
+  HealthFinding* finding =
+      Add(HealthKind::kKafkaListenerMissing, HealthSeverity::kWarning,
           Cat(Capital(NamesOf(without)), without.size() == 1 ? " has" : " have",
               " no listener for Kafka clients, unlike ", NamesOf(with),
               ". Kafka clients can't use a partition whose leader has no listener "
               "(LEADER_NOT_AVAILABLE), or a group whose coordinator has none."),
           "Set listen.kafka on all brokers or on none, and restart the changed ones.");
-  finding->set_count(static_cast<int64_t>(without.size()));
+  finding->count = static_cast<int64_t>(without.size());
   NameBrokers(without, finding);
 }
 
 void Assessor::AssessAddresses() {
   const MisleadingAddresses found = FindMisleadingAddresses(inputs_.image);
   if (found.brokers.empty()) return;
-  v1::HealthFinding* finding = Add(
-      v1::HEALTH_FINDING_KIND_ADDRESS_UNREACHABLE, v1::HEALTH_SEVERITY_WARNING,
+  HealthFinding* finding = Add(
+      HealthKind::kAddressUnreachable, HealthSeverity::kWarning,
       Cat(found.text, "Clients can't use the partitions of a broker that they don't reach."),
       Cat("Set ", found.settings,
           " on each broker to an address of its own that all clients can reach, and restart "
           "the changed ones. The address of a load balancer works only for the first contact."));
-  finding->set_count(std::ssize(found.brokers));
+  finding->count = std::ssize(found.brokers);
   NameBrokers(found.brokers, finding);
 }
 
@@ -534,65 +521,37 @@ void Assessor::AssessLosses() {
     int64_t count = 0;
     for (const auto& [id, own] : of_brokers) {
       brokers.insert(id);
-      count += own.count();
+      count += own.count;
       if (brokers.size() <= kHealthBrokersMax)
-        message += Cat(message.empty() ? "" : " ", own.message());
+        message += Cat(message.empty() ? "" : " ", own.message);
     }
-    v1::HealthFinding* finding = Add(kind, v1::HEALTH_SEVERITY_CRITICAL, std::move(message),
-                                     of_brokers.begin()->second.action());
-    finding->set_count(count);
+    HealthFinding* finding =
+        Add(kind, HealthSeverity::kCritical, std::move(message), of_brokers.begin()->second.action);
+    finding->count = count;
     NameBrokers(brokers, finding);
   }
 }
 
-v1::GetClusterHealthResponse Assessor::Finish() {
+HealthReport Assessor::Finish() {
   std::stable_sort(findings_.begin(), findings_.end(), [](const auto& a, const auto& b) {
-    return a.severity() != b.severity() ? a.severity() > b.severity() : a.kind() < b.kind();
+    return a.severity != b.severity ? a.severity > b.severity : a.kind < b.kind;
   });
-  v1::GetClusterHealthResponse response;
-  response.set_status(v1::CLUSTER_HEALTH_STATUS_HEALTHY);
-  if (!findings_.empty() && findings_[0].severity() == v1::HEALTH_SEVERITY_CRITICAL) {
-    response.set_status(v1::CLUSTER_HEALTH_STATUS_UNAVAILABLE);
-  } else if (!findings_.empty() && findings_[0].severity() == v1::HEALTH_SEVERITY_WARNING) {
-    response.set_status(v1::CLUSTER_HEALTH_STATUS_DEGRADED);
-  }
-  for (v1::HealthFinding& finding : findings_) *response.add_findings() = std::move(finding);
-  const ClusterTally& tally = inputs_.tally;
-  v1::ClusterCounts* counts = response.mutable_counts();
-  counts->set_brokers_running(tally.brokers_running);
-  counts->set_brokers_fenced(tally.brokers_fenced);
-  counts->set_brokers_draining(tally.brokers_draining);
-  counts->set_partitions(tally.partitions);
-  counts->set_partitions_leaderless(tally.leaderless);
-  counts->set_partitions_below_min_in_sync(tally.below_min_in_sync);
-  counts->set_partitions_at_min_in_sync(tally.at_min_in_sync);
-  counts->set_partitions_under_replicated(tally.under_replicated);
-  counts->set_partitions_not_preferred(tally.not_preferred);
-  counts->set_partitions_preferred_offline(tally.preferred_offline);
-  response.set_broker_id(inputs_.self.value());
-  response.set_controller_id(inputs_.controller.value_or(kNoBroker).value());
-  response.set_revision(inputs_.image.revision().value());
-  if (!inputs_.image.cluster_id().uuid.is_nil()) {
-    response.set_cluster_id(inputs_.image.cluster_id().uuid.ToString());
-  }
-  return response;
+  return {.findings = std::move(findings_),
+          .tally = inputs_.tally,
+          .self = inputs_.self,
+          .controller = inputs_.controller.value_or(kNoBroker),
+          .revision = inputs_.image.revision(),
+          .cluster = inputs_.image.cluster_id()};
 }
 
 }  // namespace
 
-v1::PartitionHealth DescribePartition(const WalkedPartition& partition) {
-  v1::PartitionHealth example;
-  example.set_topic(partition.topic.name);
-  example.set_partition(partition.index.value());
-  example.set_leader(partition.state.leader.value());
-  for (BrokerId id : partition.state.replicas) example.add_replicas(id.value());
-  for (BrokerId id : partition.state.in_sync_replicas) example.add_in_sync_replicas(id.value());
-  example.set_min_in_sync_replicas(partition.min_in_sync);
-  return example;
+PartitionHealth ExampleOf(const WalkedPartition& partition) {
+  const PartitionState& state = partition.state;
+  return {partition.topic.name, partition.index,        state.leader,
+          state.replicas,       state.in_sync_replicas, partition.min_in_sync};
 }
 
-v1::GetClusterHealthResponse AssessHealth(const HealthInputs& inputs) {
-  return Assessor(inputs).Run();
-}
+HealthReport AssessHealth(const HealthInputs& inputs) { return Assessor(inputs).Run(); }
 
 }  // namespace catamaran::broker

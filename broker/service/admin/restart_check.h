@@ -2,10 +2,11 @@
 // complete. Pure.
 #pragma once
 
+#include <string>
 #include <vector>
 
 #include "base/ids.h"
-#include "catamaran/v1/broker_service.pb.h"
+#include "broker/service/admin/findings.h"
 #include "metadata/image/image.h"
 #include "metadata/image/topic_config.h"
 
@@ -20,9 +21,31 @@ struct RestartInputs {
   std::vector<BrokerId> voters;  // of the quorum; empty: not known
 };
 
+// Numbered as RestartObstacleKind in proto/catamaran/v1/broker_service.proto.
+enum class ObstacleKind : uint8_t {
+  kNoController = 1,
+  kQuorumLosesMajority,
+  kPartitionLosesLeader,
+  kPartitionBelowMinInSync,
+  kBrokerNotServing,
+  kReplicaNotInSync,
+};
+
+struct RestartObstacle {
+  ObstacleKind kind;
+  std::string message;
+  int64_t count = 0;  // of partitions
+  std::vector<PartitionHealth> examples;
+};
+
+struct RestartVerdict {
+  std::vector<RestartObstacle> obstacles;
+  MetadataRevision revision{0};
+};
+
 // What would be missing while the broker is down.
-v1::CheckRestartResponse CheckBeforeRestart(const RestartInputs& inputs);
+RestartVerdict CheckBeforeRestart(const RestartInputs& inputs);
 // What hasn't recovered yet since the broker was down.
-v1::CheckRestartResponse CheckAfterRestart(const RestartInputs& inputs);
+RestartVerdict CheckAfterRestart(const RestartInputs& inputs);
 
 }  // namespace catamaran::broker

@@ -4,12 +4,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "base/ids.h"
-#include "broker/front/api/cluster_tally.h"
-#include "broker/front/api/storage_trouble.h"
-#include "catamaran/v1/cluster_service.pb.h"
+#include "broker/service/admin/cluster_tally.h"
+#include "broker/service/admin/findings.h"
 #include "metadata/image/image.h"
 #include "metadata/image/topic_config.h"
 
@@ -17,7 +17,7 @@ namespace catamaran::broker {
 
 // Limits for each finding, as documented in cluster_service.proto.
 inline constexpr size_t kHealthBrokersMax = 20;
-inline constexpr int kHealthPartitionsMax = 5;
+inline constexpr size_t kHealthPartitionsMax = 5;
 
 // What the answering broker knows.
 struct HealthInputs {
@@ -33,10 +33,18 @@ struct HealthInputs {
   StorageTrouble storage;
 };
 
-// Describes one partition as an example for a finding about many.
-v1::PartitionHealth DescribePartition(const WalkedPartition& partition);
+struct HealthReport {
+  std::vector<HealthFinding> findings;
+  ClusterTally tally;
+  BrokerId self = kNoBroker;
+  BrokerId controller = kNoBroker;
+  MetadataRevision revision{0};
+  ClusterId cluster;
+};
+
+PartitionHealth ExampleOf(const WalkedPartition& partition);
 
 // At most one finding of each kind, whatever the size of the cluster; the most severe first.
-v1::GetClusterHealthResponse AssessHealth(const HealthInputs& inputs);
+HealthReport AssessHealth(const HealthInputs& inputs);
 
 }  // namespace catamaran::broker

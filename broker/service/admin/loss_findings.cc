@@ -1,4 +1,4 @@
-#include "broker/front/api/loss_findings.h"
+#include "broker/service/admin/loss_findings.h"
 
 #include <algorithm>
 #include <string>
@@ -46,7 +46,7 @@ std::string WayPast(const metadata::TopicState& topic, PartitionIndex partition,
 
 void AddUnreadable(const Losses::View& losses, const metadata::MetadataImage& image, BrokerId self,
                    StorageTrouble* trouble) {
-  v1::HealthFinding finding;
+  HealthFinding finding;
   std::vector<std::string> items;
   for (const auto& [id, unreadable] : losses.unreadable) {
     const metadata::TopicRef topic = image.FindTopic(id.topic);
@@ -55,18 +55,17 @@ void AddUnreadable(const Losses::View& losses, const metadata::MetadataImage& im
     const auto& range = unreadable.range;
     items.push_back(range ? OffsetsOf(name, range->from, range->to)
                           : Cat(name, " (", Shown(FromAbsl(unreadable.cause.message())), ")"));
-    if (range && finding.action().empty())
-      finding.set_action(WayPast(*topic, id.partition, range->to));
+    if (range && finding.action.empty()) finding.action = WayPast(*topic, id.partition, range->to);
   }
   if (items.empty()) return;
-  if (finding.action().empty()) {
-    finding.set_action(
+  if (finding.action.empty()) {
+    finding.action =
         "No other replica can take over. Fix the disk or restore the partition's directory, and "
-        "restart the broker. Otherwise delete the topic.");
+        "restart the broker. Otherwise delete the topic.";
   }
-  finding.set_message(Cat("Damaged on broker ", self.value(), ": ", Enumerated(items), "."));
-  finding.set_count(std::ssize(items));
-  trouble->losses[v1::HEALTH_FINDING_KIND_RECORDS_UNREADABLE][self] = finding;
+  finding.message = Cat("Damaged on broker ", self.value(), ": ", Enumerated(items), ".");
+  finding.count = std::ssize(items);
+  trouble->losses[HealthKind::kRecordsUnreadable][self] = finding;
 }
 
 void AddMissing(const Losses::View& losses, const metadata::MetadataImage& image, BrokerId self,
@@ -92,17 +91,16 @@ void AddMissing(const Losses::View& losses, const metadata::MetadataImage& image
     items.push_back("changes of the metadata, such as topics and settings");
   for (auto& [internal, text] : missing) items.push_back(std::move(text));
   if (items.empty()) items.push_back("records that the partitions have deleted since");
-  v1::HealthFinding& finding =
-      trouble->losses[v1::HEALTH_FINDING_KIND_COMMITTED_DATA_MISSING][self];
-  finding.set_message(
+  HealthFinding& finding = trouble->losses[HealthKind::kCommittedDataMissing][self];
+  finding.message =
       Cat("Broker ", self.value(),
-          " has set aside committed data that the cluster lacks: ", Enumerated(items), "."));
-  finding.set_action(
+          " has set aside committed data that the cluster lacks: ", Enumerated(items), ".");
+  finding.action =
       "Another broker has lost data, or runs on an older copy of its directory. On the broker's "
       "machine, 'catamarand aside list DATA_DIRECTORY' shows what was kept, and 'catamarand aside "
       "read' prints its records. Then confirm the loss with 'catamarand aside confirm "
-      "DATA_DIRECTORY'.");
-  finding.set_count(std::ssize(missing));
+      "DATA_DIRECTORY'.";
+  finding.count = std::ssize(missing);
 }
 
 }  // namespace

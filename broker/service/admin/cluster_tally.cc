@@ -1,4 +1,4 @@
-#include "broker/front/api/cluster_tally.h"
+#include "broker/service/admin/cluster_tally.h"
 
 #include <algorithm>
 #include <vector>

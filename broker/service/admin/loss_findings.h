@@ -1,8 +1,8 @@
 // Puts a broker's losses into words for the cluster's health.
 #pragma once
 
-#include "broker/front/api/storage_trouble.h"
 #include "broker/replica/driver/losses.h"
+#include "broker/service/admin/findings.h"
 #include "metadata/image/image.h"
 
 namespace catamaran::broker {

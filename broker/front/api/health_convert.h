@@ -1,0 +1,26 @@
+// Health and the quorum as the public API's messages, and back for another broker's answer.
+#pragma once
+
+#include <vector>
+
+#include "broker/service/admin/cluster_health.h"
+#include "broker/service/admin/restart_check.h"
+#include "catamaran/v1/broker_service.pb.h"
+#include "catamaran/v1/cluster_service.pb.h"
+#include "catamaran/v1/quorum.pb.h"
+
+namespace catamaran::broker {
+
+struct QuorumView;
+
+void ToProto(BrokerId broker, const BrokerClock& clock, v1::BrokerClock* out);
+void ToProto(const HealthReport& report, v1::GetClusterHealthResponse* out);
+void ToProto(const RestartVerdict& verdict, v1::CheckRestartResponse* out);
+void ToProto(const QuorumView& view, v1::Quorum* out);
+
+// Without examples of partitions, which every broker finds in its own metadata.
+std::vector<HealthFinding> FindingsFromProto(const v1::GetClusterHealthResponse& health);
+// Of a leader: its term, its commit index, and the members.
+QuorumView LeaderViewFromProto(const v1::Quorum& quorum);
+
+}  // namespace catamaran::broker

@@ -1,0 +1,24 @@
+// Changes of topics, settings, partitions and brokers: the only way from a request to the
+// controller.
+#pragma once
+
+#include <variant>
+
+#include "broker/service/service_context.h"
+#include "metadata/image/commands.h"
+
+namespace catamaran::broker {
+
+// The commands that a client can cause.
+using AdminCommand =
+    std::variant<metadata::CreateTopicCommand, metadata::DeleteTopicCommand,
+                 metadata::CreatePartitionsCommand, metadata::UpdateTopicConfigCommand,
+                 metadata::UpdateConfigCommand, metadata::ElectLeadersCommand,
+                 metadata::ReassignPartitionsCommand, metadata::DrainBrokerCommand,
+                 metadata::DecommissionBrokerCommand, metadata::RaiseFeatureLevelCommand>;
+
+// Replies at once with a denial, or as MetadataService::Submit does.
+void SubmitChange(const ServiceContext& context, const Caller& caller, AdminCommand command,
+                  metadata::CommandOptions options, Reply<metadata::Answer> reply);
+
+}  // namespace catamaran::broker

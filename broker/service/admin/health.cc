@@ -1,0 +1,95 @@
+#include "broker/service/admin/health.h"
+
+#include <memory>
+#include <utility>
+
+#include "base/mutex.h"
+#include "broker/service/access.h"
+#include "broker/service/admin/other_brokers.h"
+
+namespace catamaran::broker {
+namespace {
+
+// Takes from a broker's finding what only that broker knows.
+void NoteTrouble(BrokerId broker, const HealthFinding& finding, StorageTrouble* trouble) {
+  const HealthKind kind = finding.kind;
+  if (kind == HealthKind::kStorageFull) trouble->full.insert(broker);
+  if (kind == HealthKind::kStorageFailed) trouble->failed.insert(broker);
+  if (kind == HealthKind::kFilesExhausted) trouble->out_of_files.insert(broker);
+  if (kind == HealthKind::kDataOutdated)
+    trouble->outdated.insert(finding.brokers.begin(), finding.brokers.end());
+  if (kind == HealthKind::kRecordsUnreadable || kind == HealthKind::kCommittedDataMissing) {
+    trouble->losses[kind][broker] = finding;
+  }
+  if (finding.clocks.contains(broker)) trouble->clocks[broker] = finding.clocks.at(broker);
+  if (finding.sync_times.contains(broker))
+    trouble->slow_disks[broker] = finding.sync_times.at(broker);
+}
+
+HealthReport AssessWith(const ServiceContext& context, StorageTrouble storage) {
+  const metadata::ImageRef image = context.metadata->image();
+  const std::shared_ptr<const ClusterTally> tally = context.tallies->Of(*image);
+  const raft::Leadership leadership = context.metadata->leadership();
+  HealthInputs inputs{.image = *image, .defaults = context.topic_defaults, .tally = *tally};
+  inputs.self = context.self;
+  if (leadership.leader.has_value()) inputs.controller = leadership.leader->node;
+  inputs.metadata_health = context.metadata->health();
+  inputs.state_differs = context.metadata->state_differs();
+  const size_t voters = context.voters && inputs.metadata_health.ok() ? context.voters().size() : 0;
+  if (voters > 0) inputs.voters = static_cast<int32_t>(voters);
+  inputs.storage = std::move(storage);
+  return AssessHealth(inputs);
+}
+
+// The last answer makes the report.
+class TroubleGatherer {
+ public:
+  TroubleGatherer(const ServiceContext* context, size_t waiting, StorageTrouble own,
+                  Reply<HealthReport> reply)
+      : context_(context), waiting_(waiting), trouble_(std::move(own)), reply_(std::move(reply)) {}
+
+  void Add(BrokerId broker, const std::vector<HealthFinding>& findings) {
+    StorageTrouble all;
+    {
+      MutexLock lock(&mu_);
+      for (const HealthFinding& finding : findings) NoteTrouble(broker, finding, &trouble_);
+      if (--waiting_ > 0) return;
+      all = std::move(trouble_);
+    }
+    reply_(AssessWith(*context_, std::move(all)));
+  }
+
+ private:
+  const ServiceContext* const context_;
+  Mutex mu_;
+  size_t waiting_ ABSL_GUARDED_BY(mu_);
+  StorageTrouble trouble_ ABSL_GUARDED_BY(mu_);
+  Reply<HealthReport> reply_;
+};
+
+}  // namespace
+
+void CheckHealth(const ServiceContext& context, const CallContext& call,
+                 Reply<HealthReport> reply) {
+  const auto image = ImageFor(context, call.caller, Operation::kDescribe);
+  if (!image.ok()) return reply(image.status());
+  StorageTrouble own = context.own_trouble ? context.own_trouble() : StorageTrouble();
+  std::vector<BrokerId> asked;
+  for (const auto& [id, broker] : (*image)->brokers()) {
+    // A broker with a very slow disk might be fenced for stale metadata, but can still answer.
+    const bool answers = !broker.fenced || (broker.slow_disk && !broker.stopped_cleanly);
+    if (id != context.self && answers) asked.push_back(id);
+  }
+  if (call.forwarded || context.others == nullptr || asked.empty())
+    return reply(AssessWith(context, std::move(own)));
+  const auto gatherer =
+      std::make_shared<TroubleGatherer>(&context, asked.size(), std::move(own), std::move(reply));
+  const MonotonicTime deadline = context.clock->Now() + kStorageTroubleWait;
+  for (BrokerId id : asked) {
+    context.others->AskForHealth(id, deadline, [gatherer, id](const auto& findings) {
+      gatherer->Add(id, findings.value_or(std::vector<HealthFinding>()));
+    });
+  }
+}
+
+}  // namespace catamaran::broker

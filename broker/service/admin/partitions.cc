@@ -1,0 +1,71 @@
+#include "broker/service/admin/partitions.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "base/mutex.h"
+#include "broker/replica/driver/replica_shard.h"
+#include "broker/service/access.h"
+
+namespace catamaran::broker {
+namespace {
+
+// Collects the sizes from all shards. The last shard sends the answer.
+class SizesGathering {
+ public:
+  SizesGathering(size_t shards, Reply<ReplicaSizes> reply)
+      : shards_(shards), reply_(std::move(reply)) {}
+
+  void Add(ReplicaSizes of_shard) {
+    {
+      MutexLock lock(&mu_);
+      sizes_.merge(of_shard);
+      if (--shards_ > 0) return;
+      of_shard = std::move(sizes_);
+    }
+    reply_(std::move(of_shard));
+  }
+
+ private:
+  Mutex mu_;
+  size_t shards_ ABSL_GUARDED_BY(mu_);
+  ReplicaSizes sizes_ ABSL_GUARDED_BY(mu_);
+  Reply<ReplicaSizes> reply_;
+};
+
+}  // namespace
+
+void PlanMoves(const ServiceContext& context, const Caller& caller, size_t copies_max,
+               Reply<std::vector<metadata::PlannedMove>> reply) {
+  const absl::StatusOr<metadata::ImageRef> image = ImageFor(context, caller, Operation::kDescribe);
+  if (!image.ok()) return reply(image.status());
+  size_t room = metadata::kMovesMax - std::min((*image)->moving().size(), metadata::kMovesMax);
+  if (copies_max > 0) room = std::min(room, copies_max);
+  // Many partitions take a while.
+  context.RunOnPool([image, room, reply = std::move(reply)]() mutable {
+    reply(metadata::PlanRebalance(**image, room));
+  });
+}
+
+void MeasureReplicas(const ServiceContext& context, const Caller& caller,
+                     Reply<ReplicaSizes> reply) {
+  const absl::StatusOr<metadata::ImageRef> image = ImageFor(context, caller, Operation::kDescribe);
+  if (!image.ok()) return reply(image.status());
+  const auto& shards = context.replicas->shards();
+  const auto gathering = std::make_shared<SizesGathering>(shards.size(), std::move(reply));
+  for (const std::shared_ptr<ReplicaShard>& shard : shards) {
+    shard->executor()->Post([&context, caller, gathering, shard, image] {
+      ReplicaSizes sizes;
+      shard->ForEachReplica([&](const ReplicaCore& core) {
+        const int64_t bytes = core.log() == nullptr ? 0 : core.log()->stats().size_bytes;
+        if (bytes == 0) return;
+        const TopicPartitionId id = core.identity().partition;
+        const auto topic = FindTopic(context, **image, caller, Operation::kDescribe, id.topic);
+        if (topic.ok()) sizes[{(*topic)->name, id.partition}] = bytes;
+      });
+      gathering->Add(std::move(sizes));
+    });
+  }
+}
+
+}  // namespace catamaran::broker

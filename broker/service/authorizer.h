@@ -1,0 +1,49 @@
+// Whether a caller can do something. Every service asks this first.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "absl/status/status.h"
+#include "broker/methods/methods.h"
+#include "broker/service/call.h"
+
+namespace catamaran::broker {
+
+struct NamedResource {
+  Resource kind;
+  // Absent: the cluster, or any topic. The latter stands for an id that no topic has.
+  std::optional<std::string_view> name;
+};
+inline constexpr NamedResource kTheCluster = {Resource::kCluster, std::nullopt};
+inline NamedResource TopicNamed(std::string_view name) { return {Resource::kTopic, name}; }
+inline NamedResource GroupNamed(std::string_view name) { return {Resource::kGroup, name}; }
+
+// The error for a caller that isn't allowed: absl::IsPermissionDenied. Nothing was changed.
+absl::Status Denial(const Caller& caller, Operation operation, const NamedResource& resource);
+// What a denial is about. One that another broker has sent counts as the cluster's.
+Resource DeniedKind(const absl::Status& denial);
+
+// Thread-safe. It's asked for every batch and every read, so it must be quick and never block.
+class Authorizer {
+ public:
+  virtual ~Authorizer() = default;
+
+  absl::Status Authorize(const Caller& caller, Operation operation,
+                         const NamedResource& resource) const {
+    return May(caller, operation, resource) ? absl::OkStatus()
+                                            : Denial(caller, operation, resource);
+  }
+  // For lists, which leave out what is denied. A broker that asks for itself can do everything.
+  bool May(const Caller& caller, Operation operation, const NamedResource& resource) const {
+    return caller.is_broker || Allows(caller, operation, resource);
+  }
+
+ private:
+  virtual bool Allows(const Caller& caller, Operation operation,
+                      const NamedResource& resource) const = 0;
+};
+
+const Authorizer* AllowEverything();
+
+}  // namespace catamaran::broker

@@ -1,0 +1,275 @@
+// Walks the table of methods with a caller that isn't allowed.
+#include <map>
+#include <string>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_replace.h"
+#include "base/batch/batch.h"
+#include "broker/front/api/api_error.h"
+#include "broker/front/grpc/status.h"
+#include "gmock/gmock.h"
+#include "google/protobuf/text_format.h"
+#include "gtest/gtest.h"
+#include "tests/broker/front/api/test_writer.h"
+#include "tests/broker/stored_state.h"
+
+namespace catamaran::broker {
+namespace {
+
+// A valid request of each method, for the topic "cars" with the id $ID, and the group "readers".
+const std::map<Method, std::string> kValidRequests = {
+    {Method::kInitProducerId, ""},
+    {Method::kProduce, "topic: 'cars' records { value: 'v' }"},
+    {Method::kProduceSession, "open { topic: 'cars' }"},
+    {Method::kFetch, "topic: 'cars'"},
+    {Method::kAppendBatches, "batches { partition { topic_id: $ID } batch: $BATCH }"},
+    {Method::kAppendStream, "append { batches { partition { topic_id: $ID } batch: $BATCH } }"},
+    {Method::kFetchBatches, "partitions { partition { topic_id: $ID } }"},
+    {Method::kFetchStream, "positions { partition { topic_id: $ID } } add_credit_bytes: 999"},
+    {Method::kListOffsets, "queries { partition { topic_id: $ID } }"},
+    {Method::kGroupHeartbeat, "group: 'readers' member_id: 'm' subscription { topics: 'cars' }"},
+    {Method::kCommitOffsets, "group: 'readers' offsets { topic: 'cars' offset: 1 }"},
+    {Method::kConsume, "open { group: 'readers' topics: 'cars' }"},
+    {Method::kGroupSession, "heartbeat { group: 'readers' member_id: 'm' subscription {} }"},
+    {Method::kFetchOffsets, "group: 'readers'"},
+    {Method::kAlterOffsets, "group: 'readers' offsets { topic: 'cars' offset: 1 }"},
+    {Method::kListGroups, ""},
+    {Method::kDescribeGroup, "group: 'readers'"},
+    {Method::kDeleteGroup, "group: 'readers'"},
+    {Method::kCreateTopic, "name: 'cars'"},
+    {Method::kGetTopic, "topic_id: $ID"},
+    {Method::kListTopics, "include_internal: true"},
+    {Method::kUpdateTopicConfig, "name: 'cars' set_configs { key: 'retention.ms' value: '9' }"},
+    {Method::kCreatePartitions, "name: 'cars' partition_count: 5"},
+    {Method::kDeleteTopic, "name: 'cars'"},
+    {Method::kDeleteRecords, "topic: 'cars' before_offset: -1"},
+    {Method::kGetClusterInfo, ""},
+    {Method::kGetMetadata, "all_topics: true"},
+    {Method::kWatchMetadata, ""},
+    {Method::kGetClusterHealth, ""},
+    {Method::kDiagnoseCluster, ""},
+    {Method::kElectLeaders, "topic: 'cars'"},
+    {Method::kFinalizeUpgrade, ""},
+    {Method::kDescribeQuorum, ""},
+    {Method::kPromoteMember, "node_id: 0"},
+    {Method::kDemoteMember, "node_id: 0"},
+    {Method::kRemoveMember, "node_id: 0"},
+    {Method::kTransferLeadership, "node_id: 0"},
+    {Method::kListBrokers, ""},
+    {Method::kDescribeBroker, "broker_id: 0"},
+    {Method::kDrainBroker, "broker_id: 0"},
+    {Method::kUndrainBroker, "broker_id: 0"},
+    {Method::kCheckRestart, "broker_id: 0"},
+    {Method::kDecommissionBroker, "broker_id: 0"},
+    {Method::kRecommissionBroker, "broker_id: 0"},
+    {Method::kDescribeClock, "broker_id: 7"},
+    {Method::kConfirmClock, "broker_id: 0"},
+    {Method::kGetClusterConfig, ""},
+    {Method::kUpdateClusterConfig, "set_configs { key: 'log.level' value: 'error' }"},
+    {Method::kGetBrokerConfig, "broker_id: 0"},
+    {Method::kUpdateBrokerConfig, "broker_id: 0 set_configs { key: 'log.level' value: 'error' }"},
+    {Method::kGetGroupConfig, "group_id: 'readers'"},
+    {Method::kUpdateGroupConfig,
+     "group_id: 'readers' remove_configs: 'consumer.session.timeout.ms'"},
+    {Method::kReassignPartitions, "assignments { topic: 'cars' replicas: 0 }"},
+    {Method::kPlanRebalance, ""},
+    {Method::kListReplicaSizes, ""},
+};
+
+// They leave out what is denied.
+const std::set<Method> kListingMethods = {Method::kListGroups, Method::kListTopics,
+                                          Method::kGetMetadata, Method::kWatchMetadata};
+
+class AuthorizationTest : public testing::Test {
+ protected:
+  using Right = TestAuthorizer::Right;
+
+  void SetUp() override { ASSERT_TRUE(broker_.Start().ok()); }
+
+  void CreateTopicAndGroup() {
+    ASSERT_TRUE(broker_.CreateTopic("cars").ok());
+    ASSERT_TRUE(broker_.Produce("cars", "private").ok());
+    id_ = broker_.TopicIdOf("cars");
+    ASSERT_FALSE(
+        IsDenial(Ask(Method::kCommitOffsets, "group: 'readers' offsets { topic: 'cars' }")));
+  }
+
+  // The bytes of all answers, or the text of the error.
+  std::string Ask(Method method, const std::string& request) {
+    const ApiHandlers handlers = broker_.node().handlers();
+#define CATAMARAN_ASK_Unary(method, api) \
+  Unary(api, &std::remove_pointer_t<decltype(api)>::method, request)
+#define CATAMARAN_ASK_Stream(method, api) \
+  Stream(api, &std::remove_pointer_t<decltype(api)>::method, request)
+#define CATAMARAN_ASK_Watch(method, api) FirstEvent(api, request)
+#define X(service, name, kind, handler, ...) \
+  if (method == Method::k##name) return CATAMARAN_ASK_##kind(name, handlers.handler);
+    CATAMARAN_METHODS(X)
+#undef X
+    return "";
+  }
+
+  static bool IsDenial(const std::string& answer) {
+    return answer.find("PERMISSION_DENIED") != std::string::npos;
+  }
+
+  void ExpectRefused(const MethodInfo& info) {
+    SCOPED_TRACE(info.full_name);
+    ASSERT_TRUE(kValidRequests.contains(info.method)) << "Add a request to kValidRequests.";
+    const std::string before = StoredStateOf(broker_);
+    const std::string answer = Ask(info.method, kValidRequests.at(info.method));
+    EXPECT_EQ(IsDenial(answer), !kListingMethods.contains(info.method)) << answer;
+    for (const std::string& name :
+         std::vector<std::string>{"cars", "readers", "private", "__consumer", id_}) {
+      if (sent_.find(name) == std::string::npos) {
+        EXPECT_THAT(answer, testing::Not(testing::HasSubstr(name)));
+      }
+    }
+    EXPECT_EQ(StoredStateOf(broker_), before);
+  }
+
+  template <class Request>
+  Request Parsed(const std::string& text) {
+    BatchBuilder batch({});
+    batch.Add(TimestampMs(1), "key", "value");
+    const auto quoted = [](const std::string& bytes) {
+      return Cat("'", absl::CEscape(bytes), "'");
+    };
+    Request request;
+    EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(
+        absl::StrReplaceAll(text, {{"$ID", quoted(id_)}, {"$BATCH", quoted(*batch.Build())}}),
+        &request))
+        << text;
+    sent_ = request.SerializeAsString();
+    return request;
+  }
+
+  template <class Api, class Request, class Response>
+  std::string Unary(Api* api, void (Api::*handler)(const CallContext&, Request, Reply<Response>),
+                    const std::string& text) {
+    const auto answer = broker_.Await<Response>(
+        [&](auto reply) { (api->*handler)({}, Parsed<Request>(text), std::move(reply)); });
+    return answer.ok() ? answer->SerializeAsString() : answer.status().ToString();
+  }
+
+  // `then`: a second message, before which the caller loses all rights.
+  template <class Api, class Request, class Response>
+  std::string Stream(Api* api,
+                     std::shared_ptr<StreamSession<Request>> (Api::*open)(
+                         const CallContext&, std::shared_ptr<StreamWriter<Response>>),
+                     const std::string& text, const std::string& then = "") {
+    const auto writer = std::make_shared<TestWriter<Response>>();
+    const auto session = (api->*open)({}, writer);
+    session->OnMessage(Parsed<Request>(text));
+    broker_.world.RunFor(std::chrono::seconds(1));
+    if (!then.empty()) {
+      EXPECT_FALSE(writer->finished.has_value());
+      broker_.authorizer.DenyAll();
+      session->OnMessage(Parsed<Request>(then));
+      broker_.world.RunFor(std::chrono::seconds(1));
+    }
+    std::string answers = writer->finished.value_or(absl::OkStatus()).ToString();
+    for (const auto& [response, bytes] : writer->queue) answers += response.SerializeAsString();
+    session->OnClosed();
+    return answers;
+  }
+
+  std::string FirstEvent(ClusterApi* api, const std::string& text) {
+    const auto watch = api->WatchMetadata({}, Parsed<v1::WatchMetadataRequest>(text));
+    const auto event = broker_.Await<v1::WatchMetadataResponse>(
+        [&](auto reply) { watch.value()->Next(std::move(reply)); });
+    return event.value().SerializeAsString();
+  }
+
+  SimBroker broker_{1};
+  std::string id_ = "0123456789abcdef";
+  std::string sent_;  // the last request
+};
+
+TEST_F(AuthorizationTest, ACallerWithoutRightsChangesAndLearnsNothing) {
+  CreateTopicAndGroup();
+  broker_.authorizer.DenyAll();
+  for (const MethodInfo& info : kMethods) ExpectRefused(info);
+}
+
+TEST_F(AuthorizationTest, WhatDoesNotExistIsDeniedToo) {
+  broker_.authorizer.DenyAll();
+  for (const MethodInfo& info : kMethods) ExpectRefused(info);
+}
+
+TEST_F(AuthorizationTest, EachMethodNeedsTheRightOfItsRow) {
+  CreateTopicAndGroup();
+  for (const MethodInfo& info : kMethods) {
+    const char* name = info.resource == Resource::kTopic   ? "cars"
+                       : info.resource == Resource::kGroup ? "readers"
+                                                           : "";
+    const Right needed(info.operation, info.resource, name);
+    broker_.authorizer.denies = [&](const Right& right) { return right == needed; };
+    broker_.authorizer.denied.clear();
+    const std::string answer = Ask(info.method, kValidRequests.at(info.method));
+    EXPECT_EQ(IsDenial(answer), !kListingMethods.contains(info.method)) << info.full_name;
+    EXPECT_EQ(broker_.authorizer.denied.size(), 1u) << info.full_name;
+  }
+  broker_.authorizer.denies = nullptr;
+}
+
+TEST_F(AuthorizationTest, AHiddenTopicShowsInNoGroupAndNoList) {
+  CreateTopicAndGroup();
+  const std::string after_now =
+      Cat("from_revision: ", broker_.metadata().image()->revision().value());
+  ASSERT_TRUE(broker_.Submit(metadata::CreatePartitionsCommand{"cars", 2}).ok());
+  for (const bool is_hidden : {false, true}) {
+    broker_.authorizer.denies = [is_hidden](const Right& right) {
+      return is_hidden && std::get<std::string>(right) == "cars";
+    };
+    for (Method method : {Method::kFetchOffsets, Method::kDescribeGroup, Method::kListReplicaSizes,
+                          Method::kDiagnoseCluster, Method::kWatchMetadata}) {
+      const std::string answer =
+          Ask(method, method == Method::kWatchMetadata ? after_now : kValidRequests.at(method));
+      EXPECT_FALSE(IsDenial(answer)) << InfoOf(method).full_name;
+      EXPECT_EQ(answer.find("cars") == std::string::npos, is_hidden) << InfoOf(method).full_name;
+    }
+  }
+  EXPECT_TRUE(IsDenial(Ask(Method::kGroupHeartbeat, kValidRequests.at(Method::kGroupHeartbeat))));
+  EXPECT_TRUE(
+      IsDenial(Ask(Method::kGroupHeartbeat,
+                   "group: 'readers' member_id: 'm' subscription { topic_pattern: 'c.*' }")));
+}
+
+TEST_F(AuthorizationTest, AStreamEndsWhenItsRightIsTakenAway) {
+  CreateTopicAndGroup();
+  const ApiHandlers handlers = broker_.node().handlers();
+  EXPECT_TRUE(IsDenial(Stream(handlers.produce, &ProduceApi::ProduceSession,
+                              kValidRequests.at(Method::kProduceSession),
+                              "send { records { value: 'v' } }")));
+  broker_.authorizer.denies = nullptr;
+  EXPECT_TRUE(
+      IsDenial(Stream(handlers.batch, &BatchApi::FetchStream,
+                      "positions { partition { topic_id: $ID } }", "add_credit_bytes: 999")));
+}
+
+TEST_F(AuthorizationTest, TheBrokerStillMeasuresTheLagForWhoCanOnlyDescribe) {
+  CreateTopicAndGroup();
+  broker_.authorizer.denies = [](const Right& right) {
+    return std::get<Operation>(right) != Operation::kDescribe;
+  };
+  v1::DescribeGroupResponse group;
+  ASSERT_TRUE(group.ParseFromString(Ask(Method::kDescribeGroup, "group: 'readers'")));
+  ASSERT_EQ(group.positions_size(), 1);
+  EXPECT_EQ(group.positions(0).lag_records(), 1);
+}
+
+TEST(DenialTest, StaysOneWhenAnotherBrokerPassesItOn) {
+  const absl::Status denial = Denial({}, Operation::kWrite, TopicNamed("cars"));
+  EXPECT_THAT(std::string(denial.message()),
+              testing::HasSubstr("isn't allowed to write to topic 'cars'"));
+  const grpc::Status sent = ToGrpcStatus(denial);
+  EXPECT_EQ(sent.error_code(), grpc::StatusCode::PERMISSION_DENIED);
+  EXPECT_TRUE(absl::IsPermissionDenied(FromGrpcStatus(sent).value_or(absl::OkStatus())));
+  v1::Error error;
+  ToProto(denial, &error);
+  EXPECT_TRUE(absl::IsPermissionDenied(FromProto(error)));
+}
+
+}  // namespace
+}  // namespace catamaran::broker
