@@ -153,6 +153,9 @@ class Admin {
   absl::StatusOr<ClusterDescription> DescribeCluster();
   // The cluster's health, as the answering broker sees it.
   absl::StatusOr<HealthReport> CheckHealth();
+  // The checks of `catamaran cluster doctor` that don't depend on this machine. kNotSupported: the
+  // broker has version 0.2.0.
+  absl::StatusOr<std::vector<CheckResult>> DiagnoseCluster();
 
   absl::StatusOr<ConfigDescription> DescribeClusterConfig();
   // kInvalidConfig, kNotSupported, kVersionMismatch, kUnsupportedVersion (an upgrade isn't

@@ -165,6 +165,18 @@ struct HealthReport {
   std::string cluster_id;
 };
 
+// Numbered as in cluster_service.proto. kUnknown: a level of a newer version.
+enum class CheckLevel : uint8_t { kUnknown = 0, kOk = 1, kWarning = 2, kFailure = 3 };
+
+// What one check of the cluster found.
+struct CheckResult {
+  std::string check;    // such as "quorum-voters"; never renamed
+  std::string subject;  // such as "broker 2"; empty: the whole cluster
+  CheckLevel level = CheckLevel::kUnknown;
+  std::string found;
+  std::string advice;  // empty if nothing is wrong
+};
+
 enum class RestartMoment : uint8_t { kBefore, kAfter };
 
 // Numbered as RestartObstacleKind in broker_service.proto. kUnknown: a kind of a newer version.

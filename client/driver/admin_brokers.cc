@@ -123,6 +123,23 @@ absl::StatusOr<HealthReport> Admin::CheckHealth() {
   return rpc::FromProto(response);
 }
 
+absl::StatusOr<std::vector<CheckResult>> Admin::DiagnoseCluster() {
+  CATAMARAN_ASSIGN_OR_RETURN(
+      v1::DiagnoseClusterResponse response,
+      impl_->Invoke<v1::DiagnoseClusterResponse>(
+          Impl::Repeat::kRead, [&](Impl::Peer& peer, grpc::ClientContext* context, auto* out) {
+            return peer.cluster->DiagnoseCluster(context, v1::DiagnoseClusterRequest(), out);
+          }));
+  std::vector<CheckResult> results;
+  for (const v1::CheckResult& result : response.results()) {
+    const CheckLevel level = v1::CheckLevel_IsValid(result.level())
+                                 ? static_cast<CheckLevel>(result.level())
+                                 : CheckLevel::kUnknown;
+    results.push_back({result.check(), result.subject(), level, result.found(), result.advice()});
+  }
+  return results;
+}
+
 absl::StatusOr<ElectionResult> Admin::ElectLeaders(const Election& election, bool validate_only) {
   v1::ElectLeadersRequest request;
   request.set_topic(election.topic);

@@ -1,5 +1,5 @@
 // The checks of `cluster doctor`. Each check is a small function from facts to findings. Pure:
-// doctor_command.cc collects the facts.
+// facts.h collects the facts. The brokers make the checks that need only what the cluster knows.
 #pragma once
 
 #include <cstdint>
@@ -44,8 +44,7 @@ struct AddressFacts {
 
 struct BrokerFacts {
   BrokerId id = kNoBroker;
-  std::string address;  // the advertised one
-  client::BrokerState state = client::BrokerState::kUnknown;
+  std::string address;             // the advertised one
   Resolution resolution;           // of the address's host
   AnswerFacts answer;              // at the address
   std::string kafka_address = {};  // empty: it has no listener for Kafka's clients
@@ -53,16 +52,15 @@ struct BrokerFacts {
 };
 
 struct ClusterFacts {
-  std::vector<AddressFacts> bootstrap;              // --brokers
-  bool from_own_machine = false;                    // one of them is a loopback address
-  std::string cluster_id;                           // empty: not known
-  std::vector<BrokerFacts> brokers;                 // by id; empty: not known
-  std::optional<client::QuorumDescription> quorum;  // the leader's view
-  std::string quorum_trouble;                       // why there is none
-  std::optional<std::vector<client::TopicDescription>> topics;
-  std::string topics_trouble;
-  std::optional<client::HealthReport> health;  // as cluster health shows it
-  std::string health_trouble;                  // why there is none
+  std::vector<AddressFacts> bootstrap;  // --brokers
+  bool from_own_machine = false;        // one of them is a loopback address
+  std::string cluster_id;               // empty: not known
+  std::vector<BrokerFacts> brokers;     // by id; empty: not known
+  std::string quorum_trouble;           // why no leader of the quorum answered; empty: one did
+  std::vector<client::CheckResult> diagnosis;  // of the brokers
+  std::string diagnosis_trouble;               // why there is none
+  // Instead of a diagnosis, from brokers that can't make one.
+  std::optional<client::HealthReport> health_of_old_brokers;
 };
 
 struct DoctorFacts {
@@ -84,8 +82,8 @@ struct Finding {
 };
 
 struct Check {
-  const char* name;  // never renamed: scripts select by it
-  std::vector<Finding> (*judge)(const DoctorFacts& facts);
+  const char* name;                                         // never renamed: scripts select by it
+  std::vector<Finding> (*judge)(const DoctorFacts& facts);  // null: only the brokers check
 };
 // In the order of the report. A check without facts returns no findings.
 const std::vector<Check>& DoctorChecks();
@@ -100,8 +98,6 @@ inline constexpr int64_t kFreeBytesMin = int64_t{1} << 30;  // a segment of the 
 inline constexpr double kFreeShareWanted = 0.15;
 inline constexpr Duration kSyncP99Wanted = std::chrono::milliseconds(50);
 inline constexpr Duration kSyncP99Max = std::chrono::milliseconds(500);
-inline constexpr Duration kSilenceMax = std::chrono::seconds(5);
-inline constexpr Duration kLagMax = std::chrono::seconds(10);
 static_assert(kOpenFilesMin < kOpenFilesWanted && kSyncP99Wanted < kSyncP99Max);
 
 }  // namespace catamaran::cli

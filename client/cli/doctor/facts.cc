@@ -127,7 +127,6 @@ void ListBrokers(ClusterFacts* facts) {
       BrokerFacts one;
       one.id = broker.broker_id;
       one.address = broker.address;
-      one.state = broker.state;
       if (broker.listeners.contains("kafka")) one.kafka_address = broker.listeners.at("kafka");
       facts->brokers.push_back(std::move(one));
     }
@@ -168,25 +167,23 @@ void LookAtBrokers(Examiner* examiner, ClusterFacts* facts) {
   }
   std::vector<AnswerFacts> answers = examiner->AskAll(addresses);
   for (size_t i = 0; i < answers.size(); ++i) facts->brokers[i].answer = std::move(answers[i]);
-  // One of them might have newer information than the first broker.
-  std::vector<const AnswerFacts*> all;
-  for (const BrokerFacts& broker : facts->brokers) all.push_back(&broker.answer);
-  const client::ClusterDescription* newest = NewestOf(all);
-  if (newest == nullptr || newest->cluster_id != facts->cluster_id) return;
-  for (BrokerFacts& broker : facts->brokers) {
-    for (const client::BrokerDescription& known : newest->brokers) {
-      if (known.broker_id == broker.id) broker.state = known.state;
-    }
-  }
 }
 
 // Facts that only a working cluster can report.
 void LookAtWhole(const GlobalOptions& global, ClusterFacts* facts) {
+  std::vector<const AnswerFacts*> answers;
+  for (const BrokerFacts& broker : facts->brokers) {
+    const auto& cluster = broker.answer.cluster;
+    if (cluster.has_value() && cluster->cluster_id == facts->cluster_id)
+      answers.push_back(&broker.answer);
+  }
+  // The broker with the newest metadata is asked first.
+  const client::ClusterDescription* newest = NewestOf(answers);
   std::vector<std::string> addresses;
   for (const BrokerFacts& broker : facts->brokers) {
-    if (broker.answer.trouble.empty() || broker.answer.quorum.has_value()) {
-      addresses.push_back(broker.address);
-    }
+    if (!broker.answer.trouble.empty() && !broker.answer.quorum.has_value()) continue;
+    const bool is_newest = broker.answer.cluster.has_value() && &*broker.answer.cluster == newest;
+    addresses.insert(is_newest ? addresses.begin() : addresses.end(), broker.address);
   }
   for (const AddressFacts& address : facts->bootstrap) {
     if (addresses.empty() && address.answer.quorum.has_value()) {
@@ -202,29 +199,19 @@ void LookAtWhole(const GlobalOptions& global, ClusterFacts* facts) {
     facts->quorum_trouble = TroubleOf(admin.status());
     return;
   }
-  absl::StatusOr<client::QuorumDescription> quorum = (*admin)->DescribeQuorum();
-  if (quorum.ok()) {
-    facts->quorum = *std::move(quorum);
-  } else {
-    facts->quorum_trouble = TroubleOf(quorum.status());
+  // Waits for an election, and needs no broker that serves.
+  const absl::Status leader = (*admin)->DescribeQuorum().status();
+  if (!leader.ok()) facts->quorum_trouble = TroubleOf(leader);
+  absl::StatusOr<std::vector<client::CheckResult>> diagnosis = (*admin)->DiagnoseCluster();
+  absl::Status status = diagnosis.status();
+  if (diagnosis.ok()) {
+    facts->diagnosis = *std::move(diagnosis);
+  } else if (ReasonOf(status) == Reason::kNotSupported) {
+    absl::StatusOr<client::HealthReport> health = (*admin)->CheckHealth();
+    status = health.status();
+    if (health.ok()) facts->health_of_old_brokers = *std::move(health);
   }
-  auto topics = (*admin)->ListTopics(/*include_internal=*/true);
-  if (topics.ok()) {
-    facts->topics = *std::move(topics);
-    for (client::TopicDescription& topic : *facts->topics) {  // the list has no settings
-      auto whole = (*admin)->DescribeTopic(topic.name);
-      if (whole.ok()) topic.configs = std::move(whole->configs);
-      if (!whole.ok() && ReasonOf(whole.status()) != Reason::kUnknownTopic) break;
-    }
-  } else {
-    facts->topics_trouble = TroubleOf(topics.status());
-  }
-  absl::StatusOr<client::HealthReport> health = (*admin)->CheckHealth();
-  if (health.ok()) {
-    facts->health = *std::move(health);
-  } else {
-    facts->health_trouble = TroubleOf(health.status());
-  }
+  if (!status.ok()) facts->diagnosis_trouble = TroubleOf(status);
 }
 
 bool IsOwnMachine(const std::string& address) {

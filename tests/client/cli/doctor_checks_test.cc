@@ -10,7 +10,7 @@
 namespace catamaran::cli {
 namespace {
 
-using client::BrokerState;
+using client::CheckLevel;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 using ::testing::AllOf;
@@ -21,23 +21,7 @@ using ::testing::Not;
 
 constexpr const char* kClusterId = "9f1c2f4e-8a56-4c5e-9c0d-0f6f5c8a2b11";
 
-DirectoryId DirectoryOf(int number) {
-  return DirectoryId{Uuid::FromRandom(1, static_cast<uint64_t>(number))};
-}
-
 std::string AddressOf(int id) { return "host" + std::to_string(id) + ":7400"; }
-
-client::TopicDescription Topic(const std::string& name, std::vector<BrokerId> replicas) {
-  client::TopicDescription topic;
-  topic.name = name;
-  client::PartitionDescription partition;
-  partition.partition = PartitionIndex(0);
-  partition.leader = replicas[0];
-  partition.replicas = replicas;
-  partition.in_sync_replicas = std::move(replicas);
-  topic.partitions = {partition};
-  return topic;
-}
 
 TEST(DoctorChecks, ANameThatGrpcDoesntKnowIsTold) {
   EXPECT_THAT(TroubleOfSilence("a.local", seconds(2), /*by_number=*/true),
@@ -50,7 +34,6 @@ BrokerFacts Broker(int id) {
   BrokerFacts broker;
   broker.id = BrokerId(id);
   broker.address = AddressOf(id);
-  broker.state = BrokerState::kRunning;
   broker.resolution.addresses = {"10.0.0." + std::to_string(id)};
   broker.answer.took = milliseconds(2);
   broker.answer.cluster.emplace();
@@ -61,17 +44,7 @@ BrokerFacts Broker(int id) {
   return broker;
 }
 
-client::QuorumMember Voter(int id, bool voter) {
-  client::QuorumMember member;
-  member.node_id = BrokerId(id);
-  member.directory_id = DirectoryOf(id);
-  member.voter = voter;
-  member.connected = true;
-  member.silent_for = milliseconds(90);
-  return member;
-}
-
-// Three brokers, all voters; node 1 leads; a topic of three replicas.
+// Three brokers. tests/broker/service has the checks that they make.
 DoctorFacts Healthy() {
   DoctorFacts facts;
   MachineFacts& machine = facts.machine.emplace();
@@ -90,15 +63,10 @@ DoctorFacts Healthy() {
   cluster.brokers = {Broker(1), Broker(2), Broker(3)};
   cluster.bootstrap = {{AddressOf(1), cluster.brokers[0].answer},
                        {AddressOf(2), cluster.brokers[1].answer}};
-  client::QuorumDescription& quorum = cluster.quorum.emplace();
-  quorum.node_id = BrokerId(1);
-  quorum.directory_id = DirectoryOf(1);
-  quorum.term = 7;
-  quorum.leader = client::QuorumLeader{BrokerId(1), DirectoryOf(1), AddressOf(1)};
-  quorum.members = {Voter(1, true), Voter(2, true), Voter(3, true)};
-  quorum.members[0].connected = false;
-  quorum.members[0].silent_for.reset();
-  cluster.topics = {Topic("cars", {BrokerId(1), BrokerId(2), BrokerId(3)})};
+  for (const char* check :
+       {"broker-state", "quorum-leader", "quorum-voters", "partitions", "replication"}) {
+    cluster.diagnosis.push_back({check, "", CheckLevel::kOk, "fine", ""});
+  }
   return facts;
 }
 
@@ -142,8 +110,8 @@ TEST(DoctorChecksTest, NamesAreDifferentAndWithoutFactsNothingIsFound) {
   std::set<std::string> names;
   for (const Check& check : DoctorChecks()) {
     EXPECT_TRUE(names.insert(check.name).second) << check.name;
-    EXPECT_THAT(check.judge(DoctorFacts()), IsEmpty()) << check.name;
   }
+  EXPECT_THAT(Examine(DoctorFacts()), IsEmpty());
 }
 
 TEST(DoctorChecksTest, OpenFiles) {
@@ -233,8 +201,8 @@ TEST(DoctorChecksTest, AdvertisedNames) {
 TEST(DoctorChecksTest, ABrokerIsDown) {
   DoctorFacts facts = Healthy();
   facts.cluster->brokers[1].answer = {"Connection refused", {}, {}, {}};
-  facts.cluster->brokers[1].state = BrokerState::kFenced;
-  facts.cluster->quorum->members[1].connected = false;
+  facts.cluster->diagnosis[0] = {"broker-state", "broker 2", CheckLevel::kFailure, "fenced"};
+  facts.cluster->diagnosis[2].level = CheckLevel::kWarning;
   EXPECT_THAT(Troubles(facts),
               ElementsAre("reachable/broker 2", "broker-state/broker 2", "quorum-voters/"));
   EXPECT_EQ(Only(facts, "identity").found, std::string("2 brokers of cluster ") + kClusterId);
@@ -258,60 +226,15 @@ TEST(DoctorChecksTest, VersionsDiffer) {
   EXPECT_EQ(Only(facts, "version").found, "0.1.0 (1, 2), 0.2.0 (3)");
 }
 
-TEST(DoctorChecksTest, Draining) {
-  DoctorFacts facts = Healthy();
-  facts.cluster->brokers[2].state = BrokerState::kDraining;
-  EXPECT_EQ(Only(facts, "broker-state").level, Level::kWarning);
-  EXPECT_EQ(Only(facts, "broker-state").subject, "broker 3");
-}
-
 TEST(DoctorChecksTest, NoLeader) {
   DoctorFacts facts = Healthy();
-  facts.cluster->quorum.reset();
+  facts.cluster->diagnosis = {{"quorum-leader", "", CheckLevel::kFailure, "I know none."}};
   facts.cluster->quorum_trouble = "There is no leader.";
   const Finding leader = Only(facts, "quorum-leader");
   EXPECT_EQ(leader.level, Level::kFailure);
   EXPECT_EQ(leader.found, "There is no leader.");
   EXPECT_THAT(leader.advice, HasSubstr("docs/quorum-recovery.md"));
   EXPECT_THAT(FindingsOf(facts, "quorum-voters"), IsEmpty());
-}
-
-TEST(DoctorChecksTest, VotersThatAreNotHeard) {
-  DoctorFacts facts = Healthy();
-  std::vector<client::QuorumMember>& members = facts.cluster->quorum->members;
-  members[2].silent_for = kSilenceMax + milliseconds(1);
-  EXPECT_EQ(Only(facts, "quorum-voters").level, Level::kFailure);
-  EXPECT_EQ(Only(facts, "quorum-voters").found,
-            "no contact with voter 3 (3 voters in all), tolerates 0 more failures");
-  members.push_back(Voter(4, true));
-  members.push_back(Voter(5, true));
-  EXPECT_EQ(Only(facts, "quorum-voters").level, Level::kWarning);
-  // Connected, but it has said nothing in this leadership.
-  members[2].silent_for.reset();
-  EXPECT_EQ(Only(facts, "quorum-voters").level, Level::kWarning);
-}
-
-TEST(DoctorChecksTest, TooFewVoters) {
-  DoctorFacts facts = Healthy();
-  std::vector<client::QuorumMember>& members = facts.cluster->quorum->members;
-  members.pop_back();
-  EXPECT_EQ(Only(facts, "quorum-voters").level, Level::kWarning);
-  EXPECT_EQ(Only(facts, "quorum-voters").found, "2 voters, tolerates no failure");
-  members.pop_back();
-  EXPECT_EQ(Only(facts, "quorum-voters").level, Level::kWarning);
-  // A single broker can't do better.
-  facts.cluster->brokers.resize(1);
-  EXPECT_EQ(Only(facts, "quorum-voters").level, Level::kOk);
-}
-
-TEST(DoctorChecksTest, Learners) {
-  DoctorFacts facts = Healthy();
-  facts.cluster->quorum->members.push_back(Voter(4, false));
-  EXPECT_EQ(Only(facts, "quorum-learner").level, Level::kOk);
-  facts.cluster->quorum->members[3].lag_time = seconds(11);
-  EXPECT_THAT(Only(facts, "quorum-learner").found, HasSubstr("lags by 11"));
-  facts.cluster->quorum->members[3].connected = false;
-  EXPECT_THAT(Only(facts, "quorum-learner").found, HasSubstr("no contact"));
 }
 
 TEST(DoctorChecksTest, WhatNodesSayOfThemselves) {
@@ -321,7 +244,7 @@ TEST(DoctorChecksTest, WhatNodesSayOfThemselves) {
   facts.cluster->brokers[2].answer.quorum->failure = "a sync failed";
   facts.cluster->brokers[2].answer.quorum->last_refusal = "another cluster";
   facts.cluster->brokers[2].answer.quorum->founding = "waits for 2@b:7402";
-  facts.cluster->quorum->joint = true;
+  facts.cluster->diagnosis.push_back({"quorum-node", "", CheckLevel::kWarning, "a change"});
   const std::vector<Finding> nodes = FindingsOf(facts, "quorum-node");
   ASSERT_EQ(nodes.size(), 6u);
   EXPECT_THAT(nodes[0].found, HasSubstr("full"));
@@ -329,64 +252,35 @@ TEST(DoctorChecksTest, WhatNodesSayOfThemselves) {
   EXPECT_EQ(nodes[5].level, Level::kWarning);
 }
 
-TEST(DoctorChecksTest, Partitions) {
+TEST(DoctorChecksTest, TheBrokersResultsStandInTheOrderOfTheChecks) {
   DoctorFacts facts = Healthy();
-  facts.cluster->brokers[2].state = BrokerState::kFenced;
-  std::vector<client::TopicDescription>& topics = *facts.cluster->topics;
-  topics.push_back(Topic("lost", {BrokerId(2), BrokerId(1)}));
-  topics[1].partitions[0].leader = kNoBroker;
-  topics.push_back(Topic("fenced", {BrokerId(3), BrokerId(1)}));
-  topics.push_back(Topic("thin", {BrokerId(1), BrokerId(3)}));
-  topics[3].partitions[0].in_sync_replicas.pop_back();
-  const std::vector<Finding> partitions = FindingsOf(facts, "partitions");
-  ASSERT_EQ(partitions.size(), 3u);
-  EXPECT_EQ(partitions[0].found, "1 partition: lost-0");
-  EXPECT_EQ(partitions[1].found, "1 partition: fenced-0");
-  EXPECT_EQ(partitions[2].found, "1 partition: thin-0");
-  for (const Finding& finding : partitions) EXPECT_EQ(finding.level, Level::kFailure);
-  facts.cluster->topics.reset();
-  facts.cluster->topics_trouble = "no answer";
+  facts.cluster->brokers[0].kafka_address = "host1:9092";
+  facts.cluster->brokers[0].kafka_trouble = "Connection refused";
+  facts.cluster->diagnosis = {{"newer", "x", CheckLevel::kUnknown},
+                              {"settings", "", CheckLevel::kWarning},
+                              {"partitions", "no leader", CheckLevel::kFailure}};
+  EXPECT_THAT(Troubles(facts), ElementsAre("partitions/no leader", "kafka-address/broker 1",
+                                           "settings/", "newer/x"));
+  facts.cluster->diagnosis.clear();
+  facts.cluster->diagnosis_trouble = "no answer";
   EXPECT_EQ(Only(facts, "partitions").level, Level::kFailure);
 }
 
-TEST(DoctorChecksTest, ManyNamesAreCut) {
-  DoctorFacts facts = Healthy();
-  facts.cluster->topics->clear();
-  for (int i = 0; i < 12; ++i) {
-    facts.cluster->topics->push_back(Topic("t" + std::to_string(i), {BrokerId(1)}));
-  }
-  EXPECT_EQ(Only(facts, "replication").level, Level::kWarning);
-  EXPECT_EQ(Only(facts, "replication").found,
-            "12 topics with one replica: t0, t1, t2, t3, t4 and 7 more");
-  facts.cluster->brokers.resize(1);
-  EXPECT_EQ(Only(facts, "replication").level, Level::kOk);
-}
-
-TEST(DoctorChecksTest, WhatOnlyTheBrokersKnow) {
+TEST(DoctorChecksTest, OldBrokersShowAllFindingsOfHealth) {
   using client::HealthSeverity;
   using Kind = client::HealthFindingKind;
   DoctorFacts facts = Healthy();
-  client::HealthReport& health = facts.cluster->health.emplace();
-  const auto add = [&health](Kind kind, HealthSeverity severity) {
-    client::HealthFinding& finding = health.findings.emplace_back();
-    finding.kind = kind;
-    finding.severity = severity;
-    finding.message = "It is so.";
-    finding.action = "Do this.";
-  };
-  add(Kind::kPartitionUnderReplicated, HealthSeverity::kWarning);  // has a check of its own
-  add(Kind::kUpgradeNotFinalized, HealthSeverity::kInfo);
-  EXPECT_THAT(Troubles(facts), IsEmpty());
-  add(Kind::kClockContradicted, HealthSeverity::kWarning);
-  const Finding clock = Only(facts, "health");
-  EXPECT_EQ(clock.subject, "clock_contradicted");
-  EXPECT_EQ(clock.found, "It is so.");
-  EXPECT_EQ(clock.advice, "Do this.");
+  facts.cluster->diagnosis.clear();
+  client::HealthReport& health = facts.cluster->health_of_old_brokers.emplace();
+  EXPECT_THAT(Only(facts, "health").found, HasSubstr("need newer brokers"));
+  health.findings.push_back({Kind::kBrokerDraining, HealthSeverity::kInfo});
+  health.findings.push_back({Kind::kQuorumSmall, HealthSeverity::kWarning});
+  EXPECT_TRUE(IsHealthy(Examine(facts)));
+  health.findings.push_back({Kind::kPartitionUnderReplicated, HealthSeverity::kWarning});
+  EXPECT_THAT(Troubles(facts),
+              ElementsAre("health/", "health/broker_draining", "health/quorum_small",
+                          "health/partition_under_replicated"));
   EXPECT_FALSE(IsHealthy(Examine(facts)));
-
-  facts.cluster->health.reset();
-  facts.cluster->health_trouble = "No answer.";
-  EXPECT_EQ(Only(facts, "health").level, Level::kWarning);
 }
 
 TEST(DoctorReportTest, AWarningIsHealthyAFailureIsNot) {
