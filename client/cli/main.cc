@@ -9,7 +9,6 @@
 
 #include "absl/synchronization/mutex.h"
 #include "client/cli/command/arguments.h"
-#include "client/cli/command/commands.h"
 #include "client/cli/console.h"
 
 namespace catamaran::cli {
@@ -23,9 +22,7 @@ bool ColourWanted(const GlobalOptions& global) {
 ExitCode RunInvocation(const Invocation& invocation) {
   Console console(
       {invocation.global.output, invocation.global.quiet, ColourWanted(invocation.global)});
-  absl::StatusOr<ExitCode> code =
-      std::visit([&](const auto& command) { return Run(invocation.global, command, &console); },
-                 invocation.command);
+  Outcome code = invocation.command->Execute(invocation.global, &console);
   console.FlushOut();
   if (code.ok() && !console.out_status().ok()) code = console.out_status();
   if (code.ok()) return *code;

@@ -2,6 +2,7 @@
 // and suggestions. Pure.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -15,6 +16,11 @@ namespace catamaran::cli {
 
 std::string Join(const std::vector<std::string>& parts, std::string_view separator);
 std::vector<std::string> Split(std::string_view text, char separator);
+
+template <class T>
+bool IsIn(const std::vector<T>& items, const T& item) {
+  return std::find(items.begin(), items.end(), item) != items.end();
+}
 
 // Whether `bytes` is well-formed UTF-8: no overlong forms, surrogates or values past U+10FFFF.
 bool IsUtf8(std::string_view bytes);

@@ -17,4 +17,4 @@ catamaran_test(
   GRPC)
 target_compile_definitions(client_test PRIVATE CATAMARAND="$<TARGET_FILE:catamarand>" CATAMARAN="$<TARGET_FILE:catamaran>")
 add_dependencies(client_test catamaran catamarand)
-catamaran_test(NAME cli_test FOLDERS cli DEPS catamaran_cli_text)
+catamaran_test(NAME cli_test FOLDERS cli DEPS catamaran_cli_commands)

@@ -31,9 +31,9 @@ std::vector<std::string> FlagsOf(const CLI::App* app) {
   return flags;
 }
 
-std::vector<std::string> CommandsOf(const CLI::App* app) {
+std::vector<std::string> CommandNamesOf(const CLI::App* app) {
   std::vector<std::string> names;
-  for (const CLI::App* command : app->get_subcommands([](const CLI::App*) { return true; })) {
+  for (const CLI::App* command : CommandsOf(app)) {
     names.push_back(command->get_name());
   }
   return names;
@@ -55,7 +55,7 @@ std::string ExplainParseError(const CLI::App& root, const CLI::ParseError& error
     if (word == "--bootstrap-server") return "Unknown flag --bootstrap-server. Use --brokers.";
     return Cat("Unknown flag ", Printable(word), ".", Suggestion(word, FlagsOf(app)));
   }
-  std::vector<std::string> commands = CommandsOf(app);
+  std::vector<std::string> commands = CommandNamesOf(app);
   if (!unknown.empty() && !commands.empty()) {
     return Cat("Unknown command \"", PathOf(app), " ", Printable(unknown[0]), "\".",
                Suggestion(unknown[0], commands));
@@ -96,13 +96,13 @@ OutputFormat GuessFormat(const std::vector<std::string>& words) {
 EarlyExit UsageError(const CLI::App& root, const std::vector<std::string>& words,
                      const absl::Status& why) {
   std::string hint = Cat(PathOf(DeepestParsed(root)), " --help shows the usage.");
-  absl::Status status = MakeFailure(absl::StatusCode::kInvalidArgument, "USAGE",
-                                    std::string(why.message().data(), why.message().size()), hint);
+  absl::Status status =
+      MakeFailure(absl::StatusCode::kInvalidArgument, "USAGE", FromAbsl(why.message()), hint);
   return {ExitCode::kUsage, "", RenderFailure(status, GuessFormat(words), false)};
 }
 
 const CLI::App* FindCommand(const CLI::App* app, const std::string& name) {
-  for (const CLI::App* command : app->get_subcommands([](const CLI::App*) { return true; })) {
+  for (const CLI::App* command : CommandsOf(app)) {
     if (command->get_name() == name) return command;
   }
   return nullptr;
@@ -168,9 +168,8 @@ absl::StatusOr<std::vector<std::string>> Prepare(const CLI::App& root,
   return prepared;
 }
 
-// Runs the parser. Absent: continue with tree->Take().
-std::optional<EarlyExit> RunParser(CommandTree* tree, const std::vector<std::string>& words) {
-  CLI::App& app = tree->app();
+// Runs the parser. Absent: a command was selected.
+std::optional<EarlyExit> RunParser(CLI::App& app, const std::vector<std::string>& words) {
   absl::StatusOr<std::vector<std::string>> prepared = Prepare(app, words);
   if (!prepared.ok()) return UsageError(app, words, prepared.status());
   std::reverse(prepared->begin(), prepared->end());  // CLI11 expects them in this order
@@ -215,72 +214,60 @@ Cursor WalkTo(const CLI::App& root, const std::vector<std::string>& words, Candi
   return cursor;
 }
 
-void AddPositional(const CommandTree& tree, const Cursor& cursor, Candidates* candidates) {
+// The argument at the cursor. Null: the command takes no more.
+const CLI::Option* ArgumentAt(const Cursor& cursor) {
   size_t position = 0;
   for (const CLI::Option* option : cursor.app->get_options()) {
     if (!option->get_positional()) continue;
-    bool many = option->get_items_expected_max() > 1;
-    if (position == cursor.arguments || (many && position <= cursor.arguments)) {
-      for (const std::string& word : tree.ChoicesOf(option)) candidates->words.push_back(word);
-      candidates->topics |= tree.TakesTopics(option);
-      candidates->groups |= tree.TakesGroups(option);
-      candidates->nodes |= tree.TakesNodes(option);
-    }
-    ++position;
+    if (position++ == cursor.arguments || option->get_items_expected_max() > 1) return option;
   }
+  return nullptr;
 }
 
 }  // namespace
 
 std::variant<Invocation, EarlyExit> ParseArguments(const std::vector<std::string>& words,
-                                                   TimestampMs now) {
-  if (!words.empty() && words[0] == "__complete") {
-    return Invocation{{}, Complete{{words.begin() + 1, words.end()}}};
-  }
-  if (!words.empty() && words[0] == "__reference") return Invocation{{}, Reference{}};
-  CommandTree tree(now);
-  if (words.empty()) return EarlyExit{ExitCode::kUsage, "", tree.app().help()};
-  std::optional<EarlyExit> early = RunParser(&tree, words);
-  if (early.has_value()) return *early;
-  absl::StatusOr<Command> command = tree.Take();
-  if (!command.ok()) return UsageError(tree.app(), words, command.status());
-  return Invocation{tree.global(), std::move(*command)};
+                                                   TimestampMs now,
+                                                   const std::vector<CommandEntry>& commands) {
+  const std::string first = words.empty() ? "" : words[0];
+  if (first == "__complete")
+    return EarlyExit{.out = CompletionsOf({words.begin() + 1, words.end()})};
+  if (first == "__reference") return EarlyExit{.out = ReferenceMarkdown()};
+  CommandTree tree(commands, now);
+  if (words.empty()) return EarlyExit{ExitCode::kUsage, "", tree.app.help()};
+  if (std::optional<EarlyExit> early = RunParser(tree.app, words)) return *early;
+  const CLI::App* app = DeepestParsed(tree.app);
+  std::unique_ptr<Command>& command = tree.commands[app];
+  const absl::Status valid =
+      command != nullptr ? command->Validate()
+                         : WrongUsage(Cat(PathOf(app), " needs a command. --help lists them."));
+  if (!valid.ok()) return UsageError(tree.app, words, valid);
+  return Invocation{tree.global, std::move(command)};
 }
 
 Candidates FindCandidates(const std::vector<std::string>& words) {
-  CommandTree tree{TimestampMs(0)};
+  CommandTree tree(kCommands, TimestampMs(0));
   Candidates candidates;
   const char* environment = std::getenv("CATAMARAN_BROKERS");
   if (environment != nullptr && *environment != '\0') {
     candidates.global.brokers = Split(environment, ',');
   }
   std::string last = words.empty() ? "" : words.back();
-  Cursor cursor = WalkTo(tree.app(), words, &candidates);
-  size_t equals = last.find('=');
+  const Cursor cursor = WalkTo(tree.app, words, &candidates);
+  const size_t equals = last.find('=');
+  std::vector<std::string>& offered = candidates.words;
   if (cursor.pending == nullptr && IsFlagWord(last) && equals != last.npos) {
-    const CLI::Option* option = FindOption(cursor.app, last);
-    if (option == nullptr) return candidates;
-    for (const std::string& choice : tree.ChoicesOf(option)) {
-      candidates.words.push_back(last.substr(0, equals + 1) + choice);
-    }
-  } else if (cursor.pending != nullptr) {
-    candidates.words = tree.ChoicesOf(cursor.pending);
-    candidates.topics = tree.TakesTopics(cursor.pending);
-    candidates.groups = tree.TakesGroups(cursor.pending);
-    candidates.files = tree.TakesFiles(cursor.pending);
-  } else if (!last.empty() && last[0] == '-') {
-    for (std::string& flag : FlagsOf(cursor.app)) {
-      if (flag.substr(0, 2) == "--") candidates.words.push_back(std::move(flag));
-    }
+    offered = tree.offers[FindOption(cursor.app, last)].words;
+    for (std::string& word : offered) word.insert(0, last, 0, equals + 1);
+  } else if (cursor.pending == nullptr && last.starts_with('-')) {
+    offered = FlagsOf(cursor.app);
+    std::erase_if(offered, [](const std::string& flag) { return !flag.starts_with("--"); });
   } else {
-    candidates.words = CommandsOf(cursor.app);
-    AddPositional(tree, cursor, &candidates);
+    const CLI::Option* option = cursor.pending != nullptr ? cursor.pending : ArgumentAt(cursor);
+    offered = option != nullptr ? tree.offers[option].words : CommandNamesOf(cursor.app);
+    candidates.names = tree.offers[option].names;
   }
-  std::vector<std::string> fitting;
-  for (std::string& word : candidates.words) {
-    if (word.substr(0, last.size()) == last) fitting.push_back(std::move(word));
-  }
-  candidates.words = std::move(fitting);
+  std::erase_if(offered, [&last](const std::string& word) { return !word.starts_with(last); });
   return candidates;
 }
 

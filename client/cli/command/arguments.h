@@ -5,11 +5,14 @@
 #include <variant>
 #include <vector>
 
-#include "base/ids.h"
-#include "client/cli/command/options.h"
-#include "client/cli/failure.h"
+#include "client/cli/command/command.h"
 
 namespace catamaran::cli {
+
+struct Invocation {
+  GlobalOptions global;
+  std::unique_ptr<Command> command;
+};
 
 // The command line needs no command to run: it asks for help, or has a usage error. Print the texts
 // and exit.
@@ -21,21 +24,21 @@ struct EarlyExit {
 
 // `words` are the arguments after the program's name. Global flags default to the CATAMARAN_*
 // environment variables. Relative times are relative to `now`.
-std::variant<Invocation, EarlyExit> ParseArguments(const std::vector<std::string>& words,
-                                                   TimestampMs now);
+std::variant<Invocation, EarlyExit> ParseArguments(
+    const std::vector<std::string>& words, TimestampMs now,
+    const std::vector<CommandEntry>& commands = kCommands);
 
 // Completions for the last of `words`: subcommands, flags and fixed values of flags.
 struct Candidates {
   std::vector<std::string> words;
-  bool topics = false;   // also names of topics
-  bool groups = false;   // also names of consumer groups
-  bool nodes = false;    // also ids of quorum members
-  bool files = false;    // file names, which the shell completes
-  GlobalOptions global;  // with --brokers as far as it can be read from the words
+  Names names = Names::kNone;  // also these; the shell completes file names
+  GlobalOptions global;        // with --brokers as far as it can be read from the words
 };
 Candidates FindCandidates(const std::vector<std::string>& words);
+// The output of `catamaran __complete WORDS...`, which can ask a broker for names.
+std::string CompletionsOf(const std::vector<std::string>& words);
 
-// docs/cli.md: the help of every command.
+// The output of `catamaran __reference`: the help of every command.
 std::string ReferenceMarkdown();
 
 }  // namespace catamaran::cli

@@ -30,7 +30,7 @@ constexpr Duration kSettlePause = std::chrono::milliseconds(10);
 std::string NamesOf(const std::vector<client::TopicPartition>& partitions) {
   std::vector<std::string> names;
   for (const client::TopicPartition& partition : partitions) {
-    names.push_back(Cat(partition.topic, "-", std::to_string(partition.partition.value())));
+    names.push_back(Cat(partition.topic, "-", partition.partition.value()));
   }
   return Join(names, ", ");
 }
@@ -71,7 +71,7 @@ class TroubleNotes {
 // returned.
 class GroupConsumeRun {
  public:
-  GroupConsumeRun(const GlobalOptions& global, const Consume& command, Console* console)
+  GroupConsumeRun(const GlobalOptions& global, const ConsumeOptions& command, Console* console)
       : global_(global), command_(command), console_(console), notes_(console) {}
 
   absl::StatusOr<ExitCode> Run();
@@ -99,7 +99,7 @@ class GroupConsumeRun {
   absl::Status Finish();
 
   const GlobalOptions& global_;
-  const Consume& command_;
+  const ConsumeOptions& command_;
   Console* const console_;
   TroubleNotes notes_;
   PrintedPositions positions_;
@@ -299,7 +299,7 @@ absl::StatusOr<ExitCode> GroupConsumeRun::Run() {
 
 }  // namespace
 
-absl::StatusOr<ExitCode> ConsumeInGroup(const GlobalOptions& global, const Consume& command,
+absl::StatusOr<ExitCode> ConsumeInGroup(const GlobalOptions& global, const ConsumeOptions& command,
                                         Console* console) {
   return GroupConsumeRun(global, command, console).Run();
 }

@@ -49,7 +49,7 @@ std::string AboutOf(const CLI::Option* option) {
 
 std::string UsageOf(const CLI::App* app) {
   std::string usage = Cat("Usage: ", PathOf(app));
-  if (!app->get_subcommands([](const CLI::App*) { return true; }).empty()) {
+  if (!CommandsOf(app).empty()) {
     return usage + " COMMAND [flags]";
   }
   for (const CLI::Option* option : app->get_options()) {
@@ -74,7 +74,7 @@ void AppendFlags(std::string* out, const CLI::App* app, const std::string& title
 
 void AppendReference(std::string* out, const CLI::App* app, const std::string& level) {
   out->append(Cat("\n", level, " ", PathOf(app), "\n\n```text\n", app->help(), "```\n"));
-  for (const CLI::App* command : app->get_subcommands([](const CLI::App*) { return true; })) {
+  for (const CLI::App* command : CommandsOf(app)) {
     AppendReference(out, command, app->get_parent() == nullptr ? "##" : "###");
   }
 }
@@ -241,15 +241,9 @@ ok       port        port 7500  free
 
 }  // namespace
 
-std::string PathOf(const CLI::App* app) {
-  const CLI::App* parent = app->get_parent();
-  return parent == nullptr ? app->get_name() : Cat(PathOf(parent), " ", app->get_name());
-}
-
 std::string HelpFormatter::make_help(const CLI::App* app, std::string, CLI::AppFormatMode) const {
   std::string out = Cat(app->get_description(), "\n\n", UsageOf(app), "\n");
-  std::vector<const CLI::App*> commands =
-      app->get_subcommands([](const CLI::App*) { return true; });
+  std::vector<const CLI::App*> commands = CommandsOf(app);
   if (!commands.empty()) out += "\nCommands:\n";
   for (const CLI::App* command : commands) {
     AppendEntry(&out, command->get_name(), command->get_description());
@@ -263,9 +257,9 @@ std::string HelpFormatter::make_help(const CLI::App* app, std::string, CLI::AppF
 }
 
 std::string ReferenceMarkdown() {
-  CommandTree tree{TimestampMs(0)};
+  CommandTree tree(kCommands, TimestampMs(0));
   std::string out = kReferenceHead;
-  AppendReference(&out, &tree.app(), "##");
+  AppendReference(&out, &tree.app, "##");
   return out;
 }
 

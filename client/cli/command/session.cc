@@ -75,11 +75,10 @@ absl::StatusOr<std::vector<PartitionIndex>> SelectPartitions(
   }
   for (int32_t number : partitions) {
     if (number < 0 || static_cast<size_t>(number) >= topic.partitions.size()) {
-      return MakeError(
-          Reason::kUnknownPartition,
-          Cat("Topic ", topic.name, " has no partition ", std::to_string(number), ": it has ",
-              std::to_string(topic.partitions.size()), ", numbered from 0."),
-          {{"topic", topic.name}, {"partition", std::to_string(number)}});
+      return MakeError(Reason::kUnknownPartition,
+                       Cat("Topic ", topic.name, " has no partition ", number, ": it has ",
+                           topic.partitions.size(), ", numbered from 0."),
+                       {{"topic", topic.name}, {"partition", std::to_string(number)}});
     }
     PartitionIndex partition(number);
     bool seen = std::find(selected.begin(), selected.end(), partition) != selected.end();
@@ -107,6 +106,35 @@ absl::StatusOr<std::vector<PartitionBounds>> LookUpBounds(
   return bounds;
 }
 
+std::vector<std::optional<PartitionBounds>> TryBounds(client::Admin* admin,
+                                                      const client::TopicDescription& topic,
+                                                      Console* console) {
+  std::vector<std::optional<PartitionBounds>> bounds(topic.partitions.size());
+  std::vector<client::OffsetQuery> queries;
+  std::vector<size_t> asked;
+  for (size_t i = 0; i < topic.partitions.size(); ++i) {
+    const client::PartitionDescription& partition = topic.partitions[i];
+    if (partition.leader == kNoBroker) continue;
+    client::TopicPartition where{topic.name, partition.partition};
+    queries.push_back({where, client::StartPosition::Earliest()});
+    queries.push_back({where, client::StartPosition::Latest()});
+    asked.push_back(i);
+  }
+  if (asked.empty()) return bounds;
+  auto answers = admin->ListOffsets(queries, client::IsolationLevel::kReadUncommitted);
+  if (!answers.ok()) {
+    console->Note(Cat("The offsets of ", topic.name,
+                      " can't be read: ", Printable(DescribeFailure(answers.status()).message)));
+    return bounds;
+  }
+  for (size_t i = 0; i < asked.size(); ++i) {
+    const client::OffsetAnswer& start = (*answers)[2 * i];
+    const client::OffsetAnswer& end = (*answers)[2 * i + 1];
+    if (start.status.ok() && end.status.ok()) bounds[asked[i]] = {start.offset, end.offset};
+  }
+  return bounds;
+}
+
 absl::StatusOr<std::vector<Offset>> ResolveAll(client::Admin* admin, const std::string& topic,
                                                const std::vector<PartitionIndex>& partitions,
                                                const std::vector<PartitionBounds>& bounds,
@@ -130,6 +158,22 @@ absl::StatusOr<std::vector<Offset>> ResolveAll(client::Admin* admin, const std::
     offsets.push_back(ResolvePoint(point, bounds[i], by_time[i]));
   }
   return offsets;
+}
+
+absl::StatusOr<std::vector<Located>> Locate(client::Admin* admin,
+                                            const client::TopicDescription& topic,
+                                            const std::vector<int32_t>& partitions,
+                                            const OffsetPoint& point,
+                                            client::IsolationLevel isolation) {
+  CATAMARAN_ASSIGN_OR_RETURN(const auto selected, SelectPartitions(topic, partitions));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto bounds,
+                             LookUpBounds(admin, topic.name, selected, isolation));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto offsets,
+                             ResolveAll(admin, topic.name, selected, bounds, point));
+  std::vector<Located> located;
+  for (size_t i = 0; i < selected.size(); ++i)
+    located.push_back({selected[i], bounds[i], offsets[i]});
+  return located;
 }
 
 }  // namespace catamaran::cli

@@ -10,9 +10,25 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "client/admin.h"
-#include "client/cli/command/options.h"
+#include "client/cli/console.h"
+#include "client/cli/record/offset_expression.h"
 
 namespace catamaran::cli {
+
+inline constexpr const char* kDefaultBroker = "localhost:7400";
+inline constexpr Duration kConnectTimeoutDefault = std::chrono::seconds(3);
+inline constexpr Duration kTimeoutDefault = std::chrono::seconds(30);
+
+inline constexpr int32_t kPartitionsMax = 10'000;  // of a topic
+
+struct GlobalOptions {
+  std::vector<std::string> brokers = {kDefaultBroker};
+  OutputFormat output = OutputFormat::kTable;
+  Duration timeout = kTimeoutDefault;  // of one call, or of one record's delivery
+  Duration connect_timeout = kConnectTimeoutDefault;
+  bool quiet = false;
+  bool no_colour = false;
+};
 
 client::ClientOptions MakeClientOptions(const GlobalOptions& global);
 
@@ -34,10 +50,28 @@ absl::StatusOr<std::vector<PartitionBounds>> LookUpBounds(
     client::Admin* admin, const std::string& topic, const std::vector<PartitionIndex>& partitions,
     client::IsolationLevel isolation);
 
+// The bounds of every partition. If they can't be read, they stay unknown, and the command doesn't
+// wait for a leader: users run it when a leader is missing.
+std::vector<std::optional<PartitionBounds>> TryBounds(client::Admin* admin,
+                                                      const client::TopicDescription& topic,
+                                                      Console* console);
+
 // Returns the offset of `point` in each of `partitions`. `bounds` has their start and end offsets.
 absl::StatusOr<std::vector<Offset>> ResolveAll(client::Admin* admin, const std::string& topic,
                                                const std::vector<PartitionIndex>& partitions,
                                                const std::vector<PartitionBounds>& bounds,
                                                const OffsetPoint& point);
+
+// A point in one partition.
+struct Located {
+  PartitionIndex partition;
+  PartitionBounds bounds;
+  Offset offset;
+};
+// SelectPartitions, LookUpBounds and ResolveAll in one.
+absl::StatusOr<std::vector<Located>> Locate(
+    client::Admin* admin, const client::TopicDescription& topic,
+    const std::vector<int32_t>& partitions, const OffsetPoint& point,
+    client::IsolationLevel isolation = client::IsolationLevel::kReadUncommitted);
 
 }  // namespace catamaran::cli

@@ -5,7 +5,6 @@
 
 #include "client/cli/failure.h"
 #include "client/cli/report/document.h"
-#include "client/cli/report/table.h"
 #include "client/cli/text.h"
 
 namespace catamaran::cli {
@@ -77,7 +76,7 @@ bool ReadCluster(const Value& value, DevCluster* cluster) {
   return true;
 }
 
-std::string Address(int port) { return Cat(kDevHost, ":", std::to_string(port)); }
+std::string Address(int port) { return Cat(kDevHost, ":", port); }
 
 std::string KafkaAddress(const DevBroker& broker) {
   return broker.kafka_port == 0 ? "" : Address(broker.kafka_port);
@@ -146,7 +145,7 @@ std::string DevStatePath(const std::string& directory) { return directory + "/cl
 std::string DevLockPath(const std::string& directory) { return directory + "/lock"; }
 
 std::string DevBrokerFolder(const std::string& directory, int id) {
-  return Cat(directory, "/broker-", std::to_string(id));
+  return Cat(directory, "/broker-", id);
 }
 
 std::string DevLogPath(const std::string& directory, int id) {
@@ -159,9 +158,9 @@ absl::StatusOr<int> PlanBrokerCount(std::optional<int> asked, const DevCluster& 
   if (*asked >= known) return *asked;
   return MakeFailure(
       absl::StatusCode::kFailedPrecondition, "FEWER_BROKERS",
-      Cat("This cluster has ", std::to_string(known),
-          " brokers, and its quorum and topics need all of them. It can't be started with ",
-          std::to_string(*asked), "."),
+      Cat("This cluster has ", known,
+          " brokers, and its quorum and topics need all of them. It can't be started with ", *asked,
+          "."),
       "Leave out -n, or use another directory with --data, or delete this cluster with catamaran "
       "dev reset.");
 }
@@ -191,7 +190,7 @@ std::vector<std::string> BrokerFlags(const DevCluster& cluster, const std::strin
   for (const DevBroker& other : cluster.brokers) {
     if (other.id != broker.id && !founds) seeds.push_back(PeerAddress(other));
   }
-  return {Cat("--node.id=", std::to_string(broker.id)),
+  return {Cat("--node.id=", broker.id),
           Cat("--data.directory=", DevBrokerFolder(directory, broker.id), "/data"),
           Cat("--listen.client=", ClientAddress(broker)),
           Cat("--listen.http=", HttpAddress(broker)),
@@ -225,45 +224,33 @@ std::vector<std::string> CatamarandCandidates(const std::string& own, const char
 
 Report DevReport(const std::string& directory, const DevCluster& cluster,
                  const std::vector<DevBrokerStatus>& brokers) {
-  Table table(
-      {{"BROKER", kRight}, {"STATE"}, {"CLIENTS"}, {"HTTP"}, {"KAFKA"}, {"PID", kRight}, {"LOG"}});
-  Report report;
-  Value::Array documents;
-  std::string details;
-  for (const DevBrokerStatus& status : brokers) {
+  Report report = Tabulate(brokers, [&](const DevBrokerStatus& status) {
     const DevBroker& broker = status.broker;
-    const std::string id = std::to_string(broker.id);
-    const std::string log = DevLogPath(directory, broker.id);
-    table.AddRow({id, status.state, ClientAddress(broker), HttpAddress(broker),
-                  KafkaAddress(broker),
-                  broker.process.pid > 0 ? std::to_string(broker.process.pid) : "", log});
-    if (!status.detail.empty()) {
-      details += Cat("Broker ", id, ": ", Printable(status.detail), "\n");
-    }
-    documents.push_back(
-        Members({{"broker_id", broker.id},
-                 {"state", status.state},
-                 {"detail", status.detail},
-                 {"client_address", ClientAddress(broker)},
-                 {"http_address", HttpAddress(broker)},
-                 {"peer_address", PeerAddress(broker)},
-                 {"kafka_address", KafkaAddress(broker)},
-                 {"pid", broker.process.pid > 0 ? Value(broker.process.pid) : Value()},
-                 {"log", log}}));
-    report.names.push_back(id);
-  }
+    return Row{Column("BROKER", "broker_id", broker.id),
+               Column("STATE", "state", status.state),
+               Field("detail", status.detail),
+               Column("CLIENTS", "client_address", ClientAddress(broker)),
+               Column("HTTP", "http_address", HttpAddress(broker)),
+               Field("peer_address", PeerAddress(broker)),
+               Column("KAFKA", "kafka_address", KafkaAddress(broker)),
+               Column("PID", "pid", broker.process.pid > 0 ? broker.process.pid : Value()).Right(),
+               Column("LOG", "log", DevLogPath(directory, broker.id))};
+  });
   report.document =
       Members({{"directory", directory},
                {"foreground", cluster.supervisor.pid > 0},
-               {"brokers", std::move(documents)},
+               {"brokers", report.document},
                {"environment", Members({{"CATAMARAN_BROKERS", BootstrapOf(cluster)}})}});
-  report.table = table.Render();
-  if (!details.empty()) report.table += Cat("\n", details);
-  const bool some_ready =
-      std::any_of(brokers.begin(), brokers.end(),
-                  [](const DevBrokerStatus& status) { return status.state == "ready"; });
-  if (!some_ready) return report;
-  report.table += Cat("\nexport CATAMARAN_BROKERS=", BootstrapOf(cluster), "\n");
+  std::string details;
+  bool some_ready = false;
+  for (const DevBrokerStatus& status : brokers) {
+    some_ready |= status.state == "ready";
+    if (status.detail.empty()) continue;
+    details += Cat("Broker ", status.broker.id, ": ", Printable(status.detail), "\n");
+  }
+  if (!details.empty()) report.Append({.table = details});
+  if (some_ready)
+    report.Append({.table = Cat("export CATAMARAN_BROKERS=", BootstrapOf(cluster), "\n")});
   return report;
 }
 

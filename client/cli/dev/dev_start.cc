@@ -141,6 +141,15 @@ bool IsProgram(const std::string& path) {
 
 }  // namespace
 
+std::vector<Process> RunningBrokers(const DevCluster& cluster) {
+  std::vector<Process> running;
+  for (const DevBroker& broker : cluster.brokers) {
+    std::optional<Process> process = Process::Open(broker.process);
+    if (process.has_value()) running.push_back(*std::move(process));
+  }
+  return running;
+}
+
 std::string ReadinessTrouble(const DevBroker& broker, Duration timeout) {
   const absl::StatusOr<HttpAnswer> answer = HttpGet(HttpAddress(broker), "/readyz", timeout);
   if (!answer.ok()) {
@@ -158,7 +167,8 @@ std::string ReadinessTrouble(const DevBroker& broker, Duration timeout) {
                         : Join(failed, "; ");
 }
 
-absl::StatusOr<DevStarter> DevStarter::Open(const std::string& directory, const DevStart& command) {
+absl::StatusOr<DevStarter> DevStarter::Open(const std::string& directory,
+                                            const DevOptions& command) {
   CATAMARAN_RETURN_IF_ERROR(PrepareDevDirectory(directory));
   CATAMARAN_ASSIGN_OR_RETURN(Descriptor lock, LockDevDirectory(directory));
   DevStarter starter(directory, command, std::move(lock));
@@ -318,14 +328,10 @@ void DevStarter::TellEnd(const DevBroker& broker, const std::string& end, Consol
 absl::Status DevStarter::Watch(Console* console) {
   // A single descriptor that becomes readable when any broker ends.
   const Descriptor any(epoll_create1(EPOLL_CLOEXEC));
-  std::vector<Process> running;
-  for (const DevBroker& broker : cluster_.brokers) {
-    std::optional<Process> process = Process::Open(broker.process);
-    if (!process.has_value()) continue;
-    epoll_event event{};
-    event.events = EPOLLIN;
-    epoll_ctl(any.get(), EPOLL_CTL_ADD, process->fd(), &event);
-    running.push_back(*std::move(process));
+  std::vector<Process> running = RunningBrokers(cluster_);
+  for (const Process& process : running) {
+    epoll_event event{.events = EPOLLIN};
+    epoll_ctl(any.get(), EPOLL_CTL_ADD, process.fd(), &event);
   }
   while (!Interrupted()) {
     bool some_run = false;
@@ -354,11 +360,7 @@ absl::Status DevStarter::Watch(Console* console) {
 }
 
 void DevStarter::StopAll(Console* console) {
-  std::vector<Process> running;
-  for (const DevBroker& broker : cluster_.brokers) {
-    std::optional<Process> process = Process::Open(broker.process);
-    if (process.has_value()) running.push_back(*std::move(process));
-  }
+  const std::vector<Process> running = RunningBrokers(cluster_);
   const int64_t count = static_cast<int64_t>(running.size());
   if (count > 0) console->Note(Cat("Stopping ", Plural(count, "broker"), " ..."));
   const std::vector<int> killed = EndAll(running, kDevStopGrace);

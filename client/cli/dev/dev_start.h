@@ -7,7 +7,6 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "base/clock.h"
-#include "client/cli/command/options.h"
 #include "client/cli/console.h"
 #include "client/cli/dev/dev_cluster.h"
 #include "client/cli/dev/dev_directory.h"
@@ -20,15 +19,26 @@ namespace catamaran::cli {
 // Longer than a broker's own limit (shutdown.timeout_ms), after which it exits automatically.
 inline constexpr Duration kDevStopGrace = std::chrono::seconds(40);
 
+std::vector<Process> RunningBrokers(const DevCluster& cluster);
+
 // Why a broker isn't ready, from its /readyz. Empty: it is ready.
 std::string ReadinessTrouble(const DevBroker& broker, Duration timeout);
+
+struct DevOptions {
+  std::optional<int32_t> brokers;    // absent: as many as there were, or three
+  std::string data;                  // empty: the default
+  std::optional<int32_t> base_port;  // 0: any free ports; absent: as before, or 7400 if free
+  std::string catamarand;            // empty: looked for
+  Duration wait = std::chrono::seconds(60);
+  bool detach = false;
+};
 
 // One run of `dev start`. It has the directory's lock, and its brokers inherit it, so a detached
 // cluster stays locked. One thread, which must be the process's first: see SpawnRequest.
 class DevStarter {
  public:
   // Locks the directory, chooses ports and finds catamarand. After an error, no broker was started.
-  static absl::StatusOr<DevStarter> Open(const std::string& directory, const DevStart& command);
+  static absl::StatusOr<DevStarter> Open(const std::string& directory, const DevOptions& command);
 
   // Starts the brokers. Waits until all are ready, and until a cluster of three tolerates the loss
   // of one. After an error, some might still be running.
@@ -41,7 +51,7 @@ class DevStarter {
   Report MakeReport() const;
 
  private:
-  DevStarter(std::string directory, const DevStart& command, Descriptor lock)
+  DevStarter(std::string directory, const DevOptions& command, Descriptor lock)
       : directory_(std::move(directory)), command_(command), lock_(std::move(lock)) {}
 
   absl::Status PlanBrokers();
@@ -55,7 +65,7 @@ class DevStarter {
   void TellEnd(const DevBroker& broker, const std::string& end, Console* console) const;
 
   std::string directory_;
-  DevStart command_;
+  DevOptions command_;
   Descriptor lock_;
   std::string program_;
   DevCluster cluster_;

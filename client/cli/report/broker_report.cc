@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "base/duration_text.h"
-#include "client/cli/report/table.h"
 #include "client/cli/text.h"
 
 namespace catamaran::cli {
@@ -29,113 +28,82 @@ std::string StateText(const BrokerDescription& broker) {
   return text;
 }
 
-Value BrokerDocument(const BrokerDetails& details) {
+std::optional<std::string> DirectoryText(const BrokerDescription& broker) {
+  if (!broker.directory_id.has_value()) return std::nullopt;
+  return broker.directory_id->uuid.ToString();
+}
+
+Row BrokerRow(const BrokerDetails& details) {
   const BrokerDescription& broker = details.broker;
   Value::Array listeners;
   for (const auto& [name, address] : broker.listeners) {
     listeners.push_back(Members({{"name", name}, {"address", address}}));
   }
-  return Members(
-      {{"broker_id", broker.broker_id.value()},
-       {"address", broker.address},
-       {"rack", broker.rack},
-       {"state", BrokerStateText(broker.state)},
-       {"broker_epoch", broker.broker_epoch},
-       {"listeners", std::move(listeners)},
-       {"directory_id",
-        broker.directory_id.has_value() ? Value(broker.directory_id->uuid.ToString()) : Value()},
-       {"feature_level_min", broker.feature_level_min},
-       {"feature_level_max", broker.feature_level_max},
-       {"draining", broker.draining},
-       {"stopped_cleanly", broker.stopped_cleanly},
-       {"decommissioning", broker.decommissioning},
-       {"is_controller", details.is_controller},
-       {"replica_count", details.replica_count},
-       {"in_sync_replica_count", details.in_sync_replica_count},
-       {"leader_count", details.leader_count},
-       {"preferred_leader_count", details.preferred_leader_count},
-       {"movable_leader_count", details.movable_leader_count},
-       {"leaderless_replica_count", details.leaderless_replica_count},
-       {"is_empty", details.is_empty}});
+  return {Column("BROKER", "broker_id", broker.broker_id),
+          Column("ADDRESS", "address", broker.address),
+          Field("rack", broker.rack),
+          Column("STATE", "state", BrokerStateText(broker.state)).As(StateText(broker)),
+          Column("RACK", broker.rack),
+          Field("broker_epoch", broker.broker_epoch),
+          Field("listeners", std::move(listeners)),
+          Field("directory_id", DirectoryText(broker)),
+          Field("feature_level_min", broker.feature_level_min),
+          Field("feature_level_max", broker.feature_level_max),
+          Field("draining", broker.draining),
+          Field("stopped_cleanly", broker.stopped_cleanly),
+          Field("decommissioning", broker.decommissioning),
+          Field("is_controller", details.is_controller),
+          Column("ROLE", details.is_controller ? "controller" : "broker"),
+          Count("REPLICAS", "replica_count", details.replica_count),
+          Field("in_sync_replica_count", details.in_sync_replica_count),
+          Count("LEADERS", "leader_count", details.leader_count),
+          Count("IN-SYNC", "", details.in_sync_replica_count).Wide(),
+          Count("PREFERRED", "preferred_leader_count", details.preferred_leader_count).Wide(),
+          Column("EPOCH", broker.broker_epoch).Wide(),
+          Column("FEATURES", Cat(broker.feature_level_min, "-", broker.feature_level_max))
+              .Right()
+              .Wide(),
+          Column("DIRECTORY", DirectoryText(broker).value_or("")).Wide(),
+          Field("movable_leader_count", details.movable_leader_count),
+          Field("leaderless_replica_count", details.leaderless_replica_count),
+          Field("is_empty", details.is_empty)};
 }
 
-Report Documents(const std::vector<BrokerDetails>& brokers) {
-  Report report;
-  Value::Array documents;
-  for (const BrokerDetails& broker : brokers) {
-    documents.push_back(BrokerDocument(broker));
-    report.names.push_back(IdText(broker));
-  }
-  report.document = Members({{"brokers", std::move(documents)}});
-  return report;
+Report BrokerChangeReport(const char* outcome, const BrokerDetails& broker, std::string text,
+                          std::string next = "") {
+  return {Members({{"outcome", outcome}, {"broker", DocumentOf(BrokerRow(broker))}}),
+          {IdText(broker)},
+          std::move(text),
+          "",
+          std::move(next)};
 }
 
-std::string ListTable(const std::vector<BrokerDetails>& brokers, bool wide) {
-  std::vector<Table::Column> columns = {{"BROKER", kRight}, {"ADDRESS"}, {"STATE"},
-                                        {"RACK"},           {"ROLE"},    {"REPLICAS", kRight},
-                                        {"LEADERS", kRight}};
-  if (wide) {
-    columns.insert(columns.end(), {{"IN-SYNC", kRight},
-                                   {"PREFERRED", kRight},
-                                   {"EPOCH", kRight},
-                                   {"FEATURES", kRight},
-                                   {"DIRECTORY"}});
-  }
-  Table table(columns);
-  for (const BrokerDetails& details : brokers) {
-    const BrokerDescription& broker = details.broker;
-    std::vector<std::string> row = {IdText(details),
-                                    broker.address,
-                                    StateText(broker),
-                                    broker.rack,
-                                    details.is_controller ? "controller" : "broker",
-                                    FormatCount(details.replica_count),
-                                    FormatCount(details.leader_count)};
-    if (wide) {
-      row.insert(row.end(),
-                 {FormatCount(details.in_sync_replica_count),
-                  FormatCount(details.preferred_leader_count), std::to_string(broker.broker_epoch),
-                  Cat(std::to_string(broker.feature_level_min), "-",
-                      std::to_string(broker.feature_level_max)),
-                  broker.directory_id.has_value() ? broker.directory_id->uuid.ToString() : ""});
-    }
-    table.AddRow(std::move(row));
-  }
-  return table.Render();
-}
-
-std::string DescribeText(const BrokerDetails& details) {
+Report DescribeBroker(const BrokerDetails& details) {
   const BrokerDescription& broker = details.broker;
-  std::vector<std::pair<std::string, std::string>> fields = {
-      {"Broker", Cat(IdText(details), details.is_controller ? ", the controller" : "")},
-      {"State", StateText(broker)},
-      {"Address", broker.address}};
+  Row row = {Column("Broker", broker.broker_id)
+                 .As(Cat(IdText(details), details.is_controller ? ", the controller" : "")),
+             Column("State", StateText(broker)), Column("Address", broker.address)};
   for (const auto& [name, address] : broker.listeners) {
-    if (!name.starts_with("shards-")) fields.push_back({Cat("  ", name), address});
+    if (!name.starts_with("shards-")) row.push_back(Column("  " + Printable(name), address));
   }
-  if (!broker.rack.empty()) fields.push_back({"Rack", broker.rack});
-  if (broker.directory_id.has_value()) {
-    fields.push_back({"Directory", broker.directory_id->uuid.ToString()});
-  }
-  fields.push_back({"Epoch", std::to_string(broker.broker_epoch)});
-  fields.push_back({"Features", Cat("level ", std::to_string(broker.feature_level_min), " to ",
-                                    std::to_string(broker.feature_level_max))});
-  fields.push_back({"Replicas", Cat(FormatCount(details.replica_count), ", ",
-                                    FormatCount(details.in_sync_replica_count), " in sync")});
-  fields.push_back({"Leaders", Cat(FormatCount(details.leader_count), ", ",
-                                   FormatCount(details.movable_leader_count),
-                                   " of them can move to other brokers")});
-  fields.push_back(
-      {"Preferred leader", Cat("of ", Plural(details.preferred_leader_count, "partition"))});
-  if (details.leaderless_replica_count > 0) {
-    fields.push_back({"Attention", Cat(FormatCount(details.leaderless_replica_count),
-                                       " of its partitions have no leader")});
-  }
-  for (auto& [name, value] : fields) {
-    name = Printable(name);
-    value = Printable(value);
-  }
-  return RenderFields(fields);
+  const Row rest = {
+      Column("Rack", broker.rack).If(!broker.rack.empty()),
+      Column("Directory", DirectoryText(broker)).If(broker.directory_id.has_value()),
+      Column("Epoch", broker.broker_epoch),
+      Column("Features", Cat("level ", broker.feature_level_min, " to ", broker.feature_level_max)),
+      Column("Replicas", Cat(FormatCount(details.replica_count), ", ",
+                             FormatCount(details.in_sync_replica_count), " in sync")),
+      Column("Leaders",
+             Cat(FormatCount(details.leader_count), ", ", FormatCount(details.movable_leader_count),
+                 " of them can move to other brokers")),
+      Column("Preferred leader", Cat("of ", Plural(details.preferred_leader_count, "partition"))),
+      Column("Attention", Cat(FormatCount(details.leaderless_replica_count),
+                              " of its partitions have no leader"))
+          .If(details.leaderless_replica_count > 0)};
+  row.insert(row.end(), rest.begin(), rest.end());
+  Report report = Itemize(row);
+  report.document = DocumentOf(BrokerRow(details));
+  return report;
 }
 
 }  // namespace
@@ -155,19 +123,13 @@ std::string_view BrokerStateText(BrokerState state) {
 }
 
 Report BrokerListReport(const std::vector<BrokerDetails>& brokers) {
-  Report report = Documents(brokers);
-  report.table = ListTable(brokers, /*wide=*/false);
-  report.wide = ListTable(brokers, /*wide=*/true);
-  return report;
+  return Within("brokers", Tabulate(brokers, BrokerRow));
 }
 
 Report BrokerDescribeReport(const std::vector<BrokerDetails>& brokers) {
-  Report report = Documents(brokers);
-  for (const BrokerDetails& broker : brokers) {
-    if (!report.table.empty()) report.table += "\n";
-    report.table += DescribeText(broker);
-  }
-  return report;
+  std::vector<Report> reports;
+  for (const BrokerDetails& broker : brokers) reports.push_back(DescribeBroker(broker));
+  return Within("brokers", Concatenate(reports));
 }
 
 std::string DrainProgress(const BrokerDetails& broker) {
@@ -192,13 +154,10 @@ Report DrainReport(const DrainRequest& request, const client::BrokerChange& chan
     outcome = "unchanged";
     sentence = Cat("Broker ", id, request.draining ? " is already draining." : " isn't draining.");
   }
-  Report report;
-  report.document = Members({{"outcome", outcome}, {"broker", BrokerDocument(change.broker)}});
-  report.names = {id};
-  report.table = sentence + "\n";
+  Report report = BrokerChangeReport(outcome, change.broker, sentence + "\n");
   if (!request.dry_run) report.table += DrainProgress(change.broker) + "\n";
   if (request.dry_run) {
-    report.next = "repeat the command without --dry-run";
+    report.next = kRepeatForReal;
   } else if (request.draining && change.broker.movable_leader_count > 0) {
     report.next = Cat("catamaran broker drain ", id, " --wait");
   } else if (request.draining && change.broker.leader_count > 0) {
@@ -232,8 +191,8 @@ const char* ClockStateText(client::ClockState state) {
 // "The clock of broker 3 says 2027-01-21T20:00:00.000Z, 30 days ahead of the other brokers'
 // clocks."
 std::string ClockText(const client::BrokerClock& clock) {
-  std::string text = Cat("The clock of broker ", std::to_string(clock.broker.value()), " shows ",
-                         FormatTimestamp(clock.time));
+  std::string text =
+      Cat("The clock of broker ", clock.broker.value(), " shows ", FormatTimestamp(clock.time));
   if (clock.asked_count < 2) return text + ".";
   return Cat(text, ", ", InWords(std::chrono::milliseconds(clock.ahead_ms)),
              clock.ahead_ms < 0 ? " behind" : " ahead of", " the other brokers' clocks.");
@@ -255,8 +214,8 @@ Report ClockReport(const client::ClockConfirmation& confirmation, bool dry_run) 
                         : dry_run             ? "would_confirm"
                                               : "confirmed";
   report.document = Members({{"outcome", outcome},
-                             {"broker_id", clock.broker.value()},
-                             {"time_ms", clock.time.value()},
+                             {"broker_id", clock.broker},
+                             {"time_ms", clock.time},
                              {"state", ClockStateText(clock.state)},
                              {"ahead_ms", clock.ahead_ms},
                              {"asked_count", clock.asked_count},
@@ -268,7 +227,7 @@ Report ClockReport(const client::ClockConfirmation& confirmation, bool dry_run) 
     report.table += Cat("Broker ", id, " already deletes records by age.\n");
   } else if (dry_run) {
     report.table += Cat("Would allow broker ", id, " to delete records by age.\n");
-    report.next = "repeat the command without --dry-run";
+    report.next = kRepeatForReal;
   } else {
     report.table += Cat("Broker ", id, " now deletes records by age.\n");
   }
@@ -288,40 +247,33 @@ std::string DecommissionQuestion(const BrokerDetails& broker) {
 }
 
 Report DecommissionReport(Leaving outcome, const client::BrokerChange& change) {
-  const std::string name = Cat("roker ", IdText(change.broker));
-  const std::string replicas = Plural(change.broker.replica_count, "replica");
-  Report report;
-  const char* word = "";
+  const BrokerDetails& broker = change.broker;
+  const std::string id = IdText(broker);
+  const std::string replicas = Plural(broker.replica_count, "replica");
   switch (outcome) {
     case Leaving::kWouldLeave:
-      word = "would_leave";
-      report.table = Cat("Would move ", replicas, " to other brokers and remove b", name,
-                         " from the cluster.\n");
-      report.next = "repeat the command without --dry-run";
-      break;
+      return BrokerChangeReport("would_leave", broker,
+                                Cat("Would move ", replicas, " to other brokers and remove broker ",
+                                    id, " from the cluster.\n"),
+                                kRepeatForReal);
     case Leaving::kLeaves:
-      word = "leaving";
-      report.table =
-          Cat("B", name, " is being removed: ", replicas, " to move to other brokers.\n");
-      report.next = Cat("catamaran broker decommission ", IdText(change.broker), " --wait");
-      break;
+      return BrokerChangeReport(
+          "leaving", broker,
+          Cat("Broker ", id, " is being removed: ", replicas, " to move to other brokers.\n"),
+          Cat("catamaran broker decommission ", id, " --wait"));
     case Leaving::kGone:
-      word = "removed";
-      report.table = Cat("B", name, " was removed from the cluster. Stop its process now.\n");
-      break;
+      return BrokerChangeReport(
+          "removed", broker,
+          Cat("Broker ", id, " was removed from the cluster. Stop its process now.\n"));
     case Leaving::kWouldStay:
-      word = "would_stay";
-      report.table = Cat("B", name, " would stay in the cluster.\n");
-      break;
+      return BrokerChangeReport("would_stay", broker,
+                                Cat("Broker ", id, " would stay in the cluster.\n"));
     case Leaving::kStays:
-      word = "staying";
-      report.table = Cat("B", name, " stays in the cluster, with ", replicas, ".\n");
-      report.next = "catamaran partition rebalance --dry-run";
       break;
   }
-  report.document = Members({{"outcome", word}, {"broker", BrokerDocument(change.broker)}});
-  report.names = {IdText(change.broker)};
-  return report;
+  return BrokerChangeReport("staying", broker,
+                            Cat("Broker ", id, " stays in the cluster, with ", replicas, ".\n"),
+                            "catamaran partition rebalance --dry-run");
 }
 
 }  // namespace catamaran::cli

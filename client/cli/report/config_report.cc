@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/error.h"
-#include "client/cli/report/table.h"
 #include "client/cli/text.h"
 
 namespace catamaran::cli {
@@ -17,34 +16,21 @@ std::string ShownValue(const ConfigValue& setting) {
   return setting.origin == client::ConfigOrigin::kUnknown ? "?" : setting.value;
 }
 
-Value SettingDocument(const ConfigValue& setting) {
-  Value document = Members({{"name", setting.name}});
-  if (setting.origin != client::ConfigOrigin::kUnknown) document.Add("value", setting.value);
-  document.Add("origin", OriginName(setting.origin));
-  if (!setting.description.empty()) document.Add("description", setting.description);
-  if (!setting.note.empty()) document.Add("note", setting.note);
-  return document;
-}
-
 Report SettingsReport(const ConfigScope& scope, const std::vector<ConfigValue>& settings,
                       int64_t version) {
-  Report report;
-  Value::Array documents;
-  Table table({{"SETTING"}, {"VALUE"}, {"FROM"}});
-  Table wide({{"SETTING"}, {"VALUE"}, {"FROM"}, {"MEANING"}});
-  for (const ConfigValue& setting : settings) {
-    documents.push_back(SettingDocument(setting));
-    report.names.push_back(setting.name);
-    const std::string origin(OriginName(setting.origin));
-    table.AddRow({setting.name, ShownValue(setting), origin});
-    wide.AddRow({setting.name, ShownValue(setting), origin, setting.description});
-  }
-  report.document = Members(
-      {{"scope", ScopeName(scope)}, {"settings", std::move(documents)}, {"version", version}});
-  report.table = table.Render();
   const bool explained = std::any_of(settings.begin(), settings.end(),
                                      [](const auto& each) { return !each.description.empty(); });
-  if (explained) report.wide = wide.Render();
+  Report report = Tabulate(settings, [&](const ConfigValue& setting) {
+    return Row{Column("SETTING", "name", setting.name),
+               Column("VALUE", ShownValue(setting)),
+               Field("value", setting.value).If(setting.origin != client::ConfigOrigin::kUnknown),
+               Column("FROM", "origin", OriginName(setting.origin)),
+               Column("MEANING", setting.description).Wide().If(explained),
+               Field("description", setting.description).If(!setting.description.empty()),
+               Field("note", setting.note).If(!setting.note.empty())};
+  });
+  report.document =
+      Members({{"scope", ScopeName(scope)}, {"settings", report.document}, {"version", version}});
   return report;
 }
 
@@ -115,7 +101,7 @@ std::string ScopeName(const ConfigScope& scope) {
   if (!scope.topic.empty()) return Cat("topic/", scope.topic);
   if (!scope.group.empty()) return Cat("group/", Printable(scope.group));
   if (scope.broker == kNoBroker) return "cluster";
-  return Cat("broker/", std::to_string(scope.broker.value()));
+  return Cat("broker/", scope.broker.value());
 }
 
 std::vector<std::string> DoubtsOfSettings(const std::map<std::string, std::string>& settings) {
@@ -129,7 +115,7 @@ std::vector<std::string> DoubtsOfSettings(const std::map<std::string, std::strin
     if (!name.ends_with(".ms") || !like_seconds) continue;
     doubts.push_back(Cat(name, "=", value, " is ", FormatDuration(std::chrono::milliseconds(ms)),
                          ". If you meant ", Plural(ms / kSecondsPerHour, "hour"), ", use ", name,
-                         "=", std::to_string(ms * kMsPerSecond), "."));
+                         "=", ms * kMsPerSecond, "."));
   }
   return doubts;
 }
@@ -138,7 +124,7 @@ Report ConfigListReport(const ConfigScope& scope, const client::ConfigDescriptio
   return SettingsReport(scope, config.settings, config.version);
 }
 
-absl::StatusOr<Report> ConfigGetReport(const ConfigGet& command,
+absl::StatusOr<Report> ConfigGetReport(const SettingsQuery& command,
                                        const client::ConfigDescription& config) {
   std::vector<ConfigValue> found;
   for (const std::string& name : command.names) {
@@ -148,28 +134,23 @@ absl::StatusOr<Report> ConfigGetReport(const ConfigGet& command,
     found.push_back(*it);
   }
   Report report = SettingsReport(command.scope, found, config.version);
-  if (found.size() > 1) return report;
-  if (report.wide.empty()) report.wide = report.table;
-  report.table = Printable(ShownValue(found[0])) + "\n";
+  if (found.size() == 1) report.table = Printable(ShownValue(found[0])) + "\n";
   return report;
 }
 
-Report ConfigSetReport(const ConfigSet& command, const client::ConfigDescription& config) {
+Report ConfigSetReport(const SettingsChange& command, const client::ConfigDescription& config) {
   std::vector<ConfigValue> changed;
   std::string sentences;
   for (const ConfigValue& setting : config.settings) {
-    const auto& removed = command.change.remove;
-    if (command.change.set.count(setting.name) == 0 &&
-        std::find(removed.begin(), removed.end(), setting.name) == removed.end()) {
-      continue;
-    }
+    const client::ConfigChange& change = command.change;
+    if (!change.set.contains(setting.name) && !IsIn(change.remove, setting.name)) continue;
     changed.push_back(setting);
     sentences += ChangeSentence(setting, command.dry_run);
   }
   Report report = SettingsReport(command.scope, changed, config.version);
   report.table = report.wide = sentences;
-  report.next = command.dry_run ? "repeat the command without --dry-run"
-                                : Cat("catamaran config list ", ScopeName(command.scope));
+  report.next =
+      command.dry_run ? kRepeatForReal : Cat("catamaran config list ", ScopeName(command.scope));
   return report;
 }
 

@@ -8,10 +8,27 @@
 
 #include "absl/status/statusor.h"
 #include "client/admin.h"
-#include "client/cli/command/options.h"
 #include "client/cli/report/report.h"
 
 namespace catamaran::cli {
+
+// Selects the settings of a broker, a topic or a group, or of the cluster if none is set.
+struct ConfigScope {
+  BrokerId broker = kNoBroker;
+  std::string topic;
+  std::string group = {};
+};
+
+struct SettingsQuery {
+  ConfigScope scope;
+  std::vector<std::string> names;
+};
+
+struct SettingsChange {
+  ConfigScope scope;
+  client::ConfigChange change;
+  bool dry_run = false;
+};
 
 // The source of a value: "default", "cluster", ...
 std::string_view OriginName(client::ConfigOrigin origin);
@@ -25,8 +42,8 @@ std::vector<std::string> DoubtsOfSettings(const std::map<std::string, std::strin
 Report ConfigListReport(const ConfigScope& scope, const client::ConfigDescription& config);
 // The settings with these names. For a single one, people get only the value. kInvalidConfig: an
 // unknown name. The message suggests the nearest one.
-absl::StatusOr<Report> ConfigGetReport(const ConfigGet& command,
+absl::StatusOr<Report> ConfigGetReport(const SettingsQuery& command,
                                        const client::ConfigDescription& config);
-Report ConfigSetReport(const ConfigSet& command, const client::ConfigDescription& config);
+Report ConfigSetReport(const SettingsChange& command, const client::ConfigDescription& config);
 
 }  // namespace catamaran::cli

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "client/cli/report/document.h"
-#include "client/cli/report/table.h"
 #include "client/cli/text.h"
 
 namespace catamaran::cli {
@@ -22,7 +21,7 @@ std::string Summary(const std::vector<Finding>& findings) {
   return Cat(IsHealthy(findings) ? "Healthy: " : "Unhealthy: ",
              Plural(CountOf(findings, Level::kFailure), "failure"), ", ",
              Plural(CountOf(findings, Level::kWarning), "warning"), ", ",
-             std::to_string(CountOf(findings, Level::kOk)), " ok.\n");
+             CountOf(findings, Level::kOk), " ok.\n");
 }
 
 // Advice for each finding that isn't ok, failures first.
@@ -45,25 +44,22 @@ bool IsHealthy(const std::vector<Finding>& findings) {
 }
 
 Report DoctorReport(const std::vector<Finding>& findings) {
-  Report report;
-  Value::Array checks;
-  Table table({{"LEVEL"}, {"CHECK"}, {"SUBJECT"}, {"FOUND"}});
+  Report report = Tabulate(findings, [](const Finding& finding) {
+    return Row{
+        Column("LEVEL", LevelName(finding.level)),     Column("CHECK", "check", finding.check),
+        Column("SUBJECT", "subject", finding.subject), Field("level", LevelName(finding.level)),
+        Column("FOUND", "found", finding.found),       Field("advice", finding.advice)};
+  });
+  report.names.clear();
   for (const Finding& finding : findings) {
-    table.AddRow(
-        {std::string(LevelName(finding.level)), finding.check, finding.subject, finding.found});
-    checks.push_back(Members({{"check", finding.check},
-                              {"subject", finding.subject},
-                              {"level", LevelName(finding.level)},
-                              {"found", finding.found},
-                              {"advice", finding.advice}}));
     if (finding.level != Level::kOk) report.names.push_back(finding.check);
   }
   report.names.erase(std::unique(report.names.begin(), report.names.end()), report.names.end());
   report.document = Members({{"healthy", IsHealthy(findings)},
                              {"failures", CountOf(findings, Level::kFailure)},
                              {"warnings", CountOf(findings, Level::kWarning)},
-                             {"checks", std::move(checks)}});
-  report.table = Cat(table.Render(), "\n", Advice(findings), Summary(findings));
+                             {"checks", report.document}});
+  report.Append({.table = Advice(findings) + Summary(findings)});
   return report;
 }
 

@@ -12,6 +12,8 @@
 #include <variant>
 #include <vector>
 
+#include "base/ids.h"
+
 namespace catamaran::cli {
 
 class Value {
@@ -36,6 +38,12 @@ class Value {
   Value(std::string_view value) : data_(std::string(value)) {}
   Value(Array value) : data_(std::move(value)) {}
   Value(Object value) : data_(std::move(value)) {}
+  template <class Tag, class Rep>
+  Value(StrongId<Tag, Rep> id) : Value(id.value()) {}
+  template <class T>
+  Value(const std::optional<T>& value) : Value(value.has_value() ? Value(*value) : Value()) {}
+  template <class T>
+  Value(const std::vector<T>& items) : Value(Array(items.begin(), items.end())) {}
 
   bool is_null() const { return std::holds_alternative<std::monostate>(data_); }
   const bool* boolean() const { return std::get_if<bool>(&data_); }

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/error.h"
-#include "client/cli/report/table.h"
 #include "client/cli/text.h"
 
 namespace catamaran::cli {
@@ -29,7 +28,7 @@ const GroupMember* FindMember(const GroupDescription& group, const std::string& 
 
 std::string NameOf(const client::TopicPartition& partition) {
   return Cat(partition.topic.empty() ? "(deleted)" : partition.topic, "-",
-             std::to_string(partition.partition.value()));
+             partition.partition.value());
 }
 
 // The instance id if there is one: member ids are long and say nothing to the user.
@@ -45,8 +44,6 @@ std::string ShortName(const GroupMember& member) {
 std::optional<int64_t> LagOf(const GroupProgress& position) {
   return position.log_end_offset == Offset(0) ? 0 : position.lag_records;
 }
-
-int64_t Milliseconds(Duration duration) { return duration / std::chrono::milliseconds(1); }
 
 std::string_view CauseText(LagCause cause) {
   switch (cause) {
@@ -71,126 +68,80 @@ std::string_view CauseText(LagCause cause) {
 Value PartitionArray(const std::vector<client::TopicPartition>& partitions) {
   Value::Array array;
   for (const client::TopicPartition& partition : partitions) {
-    array.push_back(
-        Members({{"topic", partition.topic}, {"partition", partition.partition.value()}}));
+    array.push_back(Members({{"topic", partition.topic}, {"partition", partition.partition}}));
   }
   return array;
 }
 
-Value MemberDocument(const GroupMember& member) {
-  Value::Array topics(member.topics.begin(), member.topics.end());
-  return Members({{"member_id", member.member_id},
-                  {"instance_id", member.instance_id},
-                  {"client_host", member.client_host},
-                  {"rack", member.rack},
-                  {"member_epoch", member.member_epoch},
-                  {"topics", std::move(topics)},
-                  {"topic_pattern", member.topic_pattern},
-                  {"owned", PartitionArray(member.owned)},
-                  {"target", PartitionArray(member.target)},
-                  {"last_heartbeat_ago_ms", Milliseconds(member.last_heartbeat_ago)}});
+Row MemberRow(const GroupMember& member) {
+  std::vector<std::string> reads;
+  for (const client::TopicPartition& partition : member.owned) reads.push_back(NameOf(partition));
+  const int64_t lacking = std::ssize(member.target) - std::ssize(member.owned);
+  if (lacking > 0) reads.push_back(Cat("+", lacking, " being assigned"));
+  return {Column("MEMBER", "member_id", member.member_id)
+              .As(ShortName(member))
+              .AsWide(member.member_id),
+          Field("instance_id", member.instance_id),
+          Column("HOST", "client_host", member.client_host),
+          Column("LAST-HEARTBEAT", Cat(FormatDuration(member.last_heartbeat_ago), " ago")),
+          Column("RACK", "rack", member.rack).Wide(),
+          Column("EPOCH", "member_epoch", member.member_epoch).Wide(),
+          Field("topics", member.topics),
+          Field("topic_pattern", member.topic_pattern),
+          Column("PARTITIONS", "owned", PartitionArray(member.owned))
+              .As(reads.empty() ? "none" : Join(reads, ", ")),
+          Field("target", PartitionArray(member.target)),
+          Field("last_heartbeat_ago_ms", InMilliseconds(member.last_heartbeat_ago))};
 }
 
-Value PositionDocument(const GroupDescription& group, const GroupProgress& position,
-                       TimestampMs now) {
+Row PositionRow(const GroupDescription& group, const GroupProgress& position, TimestampMs now) {
   const auto& committed = position.committed;
-  return Members(
-      {{"topic", position.partition.topic},
-       {"partition", position.partition.partition.value()},
-       {"offset", committed.has_value() ? Value(committed->offset.value()) : Value()},
-       {"leader_epoch", committed.has_value() ? Value(committed->leader_epoch.value()) : Value()},
-       {"metadata", committed.has_value() ? committed->metadata : ""},
-       {"committed_at_ms", committed.has_value() ? Value(position.committed_at.value()) : Value()},
-       {"log_end_offset",
-        position.log_end_offset.has_value() ? Value(position.log_end_offset->value()) : Value()},
-       {"lag_records", position.lag_records.has_value() ? Value(*position.lag_records) : Value()},
-       {"lag_ms", position.lag.has_value() ? Value(Milliseconds(*position.lag)) : Value()},
-       {"member_id", position.member_id},
-       {"lag_cause", LagCauseName(LagCauseOf(group, position, now))}});
+  const GroupMember* reader = FindMember(group, position.member_id);
+  const LagCause cause = LagCauseOf(group, position, now);
+  const bool lags = position.lag.has_value() && position.lag_records != 0;
+  return {
+      Column("PARTITION", NameOf(position.partition)),
+      Field("topic", position.partition.topic),
+      Field("partition", position.partition.partition),
+      Column("COMMITTED", "offset", committed.has_value() ? committed->offset : Value()).Right(),
+      Field("leader_epoch", committed.has_value() ? committed->leader_epoch : Value()),
+      Field("metadata", committed.has_value() ? committed->metadata : ""),
+      Field("committed_at_ms", committed.has_value() ? position.committed_at : Value()),
+      Column("END", "log_end_offset", position.log_end_offset),
+      Column("LAG", "lag_records", position.lag_records),
+      Column("LAG-TIME", "lag_ms", InMilliseconds(position.lag))
+          .As(lags ? FormatDuration(*position.lag) : ""),
+      Column("MEMBER", "member_id", position.member_id)
+          .As(reader == nullptr ? "" : ShortName(*reader)),
+      Column("CAUSE", "lag_cause", LagCauseName(cause)).As(std::string(CauseText(cause)))};
 }
 
-Value GroupDocument(const GroupDescription& group, TimestampMs now) {
-  Value::Array members, positions;
-  for (const GroupMember& member : group.members) members.push_back(MemberDocument(member));
-  for (const GroupProgress& position : group.positions) {
-    positions.push_back(PositionDocument(group, position, now));
-  }
+Report DescribeGroup(const GroupDescription& group, TimestampMs now) {
   const std::optional<int64_t> lag = TotalLag(group);
-  return Members(
-      {{"group", group.group},
-       {"state", GroupStateText(group.state)},
-       {"group_epoch", group.group_epoch},
-       {"assignor", group.assignor},
-       {"coordinator_broker_id", group.coordinator.value()},
-       {"lag_records", lag.has_value() ? Value(*lag) : Value()},
-       {"missing_topics", Value::Array(group.missing_topics.begin(), group.missing_topics.end())},
-       {"members", std::move(members)},
-       {"offsets", std::move(positions)}});
-}
-
-std::string MemberTable(const GroupDescription& group, bool wide) {
-  std::vector<Table::Column> columns = {{"MEMBER"}, {"HOST"}, {"LAST-HEARTBEAT"}, {"PARTITIONS"}};
-  if (wide) columns.insert(columns.end() - 1, {{"RACK"}, {"EPOCH", kRight}});
-  Table table(columns);
-  for (const GroupMember& member : group.members) {
-    std::vector<std::string> reads;
-    for (const client::TopicPartition& partition : member.owned) {
-      reads.push_back(NameOf(partition));
-    }
-    const size_t lacking =
-        member.target.size() > member.owned.size() ? member.target.size() - member.owned.size() : 0;
-    if (lacking > 0) reads.push_back(Cat("+", std::to_string(lacking), " being assigned"));
-    std::vector<std::string> row = {wide ? member.member_id : ShortName(member), member.client_host,
-                                    Cat(FormatDuration(member.last_heartbeat_ago), " ago"),
-                                    reads.empty() ? "none" : Join(reads, ", ")};
-    if (wide) {
-      row.insert(row.end() - 1, {member.rack, std::to_string(member.member_epoch)});
-    }
-    table.AddRow(std::move(row));
-  }
-  return table.Render();
-}
-
-std::string PositionTable(const GroupDescription& group, TimestampMs now) {
-  Table table({{"PARTITION"},
-               {"COMMITTED", kRight},
-               {"END", kRight},
-               {"LAG", kRight},
-               {"LAG-TIME", kRight},
-               {"MEMBER"},
-               {"CAUSE"}});
-  for (const GroupProgress& position : group.positions) {
-    const GroupMember* reader = FindMember(group, position.member_id);
-    table.AddRow(
-        {NameOf(position.partition),
-         position.committed.has_value() ? std::to_string(position.committed->offset.value()) : "",
-         position.log_end_offset.has_value() ? std::to_string(position.log_end_offset->value())
-                                             : "",
-         position.lag_records.has_value() ? std::to_string(*position.lag_records) : "",
-         position.lag.has_value() && position.lag_records != 0 ? FormatDuration(*position.lag) : "",
-         reader == nullptr ? "" : ShortName(*reader),
-         std::string(CauseText(LagCauseOf(group, position, now)))});
-  }
-  return table.Render();
-}
-
-std::string DescribeText(const GroupDescription& group, TimestampMs now, bool wide) {
-  const std::optional<int64_t> lag = TotalLag(group);
-  std::string text = RenderFields(
-      {{"Group", group.group},
-       {"State", Cat(GroupStateText(group.state), ", ",
-                     Plural(static_cast<int64_t>(group.members.size()), "member"))},
-       {"Coordinator", Cat("broker ", std::to_string(group.coordinator.value()))},
-       {"Lag", lag.has_value()
-                   ? Cat(Plural(*lag, "record"), " in ",
-                         Plural(static_cast<int64_t>(group.positions.size()), "partition"))
-                   : "unknown for some partitions"}});
-  if (!group.members.empty()) text += "\n" + MemberTable(group, wide);
+  const Report members = Tabulate(group.members, MemberRow);
+  const Report positions = Tabulate(group.positions, [&](const GroupProgress& position) {
+    return PositionRow(group, position, now);
+  });
+  Report report = Itemize(
+      {Column("Group", "group", group.group),
+       Column("State", "state", GroupStateText(group.state))
+           .As(Cat(GroupStateText(group.state), ", ", Plural(std::ssize(group.members), "member"))),
+       Field("group_epoch", group.group_epoch), Field("assignor", group.assignor),
+       Column("Coordinator", "coordinator_broker_id", group.coordinator)
+           .As(Cat("broker ", group.coordinator.value())),
+       Column("Lag", "lag_records", lag)
+           .As(lag.has_value() ? Cat(Plural(*lag, "record"), " in ",
+                                     Plural(std::ssize(group.positions), "partition"))
+                               : "unknown for some partitions"),
+       Field("missing_topics", group.missing_topics), Field("members", members.document),
+       Field("offsets", positions.document)});
+  if (!group.members.empty()) report.Append(members);
   for (const std::string& topic : group.missing_topics) {
-    text += Cat(MissingTopicText(topic), "\n");
+    report.table += MissingTopicText(topic) + "\n";
+    report.wide += MissingTopicText(topic) + "\n";
   }
-  if (!group.positions.empty()) text += "\n" + PositionTable(group, now);
-  return text;
+  if (!group.positions.empty()) report.Append(positions);
+  return report;
 }
 
 absl::Status NoOffsets(std::string_view why) {
@@ -273,64 +224,36 @@ std::string MissingTopicText(std::string_view topic) {
 }
 
 Report GroupListReport(const client::GroupList& list) {
-  Report report;
-  Value::Array documents;
-  Table table({{"GROUP"}, {"STATE"}, {"MEMBERS", kRight}, {"COORDINATOR", kRight}});
-  for (const client::GroupSummary& group : list.groups) {
-    documents.push_back(Members({{"group", group.group},
-                                 {"state", GroupStateText(group.state)},
-                                 {"member_count", group.member_count},
-                                 {"coordinator_broker_id", group.coordinator.value()}}));
-    report.names.push_back(group.group);
-    table.AddRow({group.group, std::string(GroupStateText(group.state)),
-                  std::to_string(group.member_count), std::to_string(group.coordinator.value())});
-  }
-  report.document = Members({{"groups", std::move(documents)}});
-  report.table = table.Render();
+  Report report = Tabulate(list.groups, [](const client::GroupSummary& group) {
+    return Row{Column("GROUP", "group", group.group),
+               Column("STATE", "state", GroupStateText(group.state)),
+               Column("MEMBERS", "member_count", group.member_count),
+               Column("COORDINATOR", "coordinator_broker_id", group.coordinator)};
+  });
   if (list.groups.empty()) report.next = "catamaran consume TOPIC --group NAME";
-  return report;
+  return Within("groups", report);
 }
 
 Report GroupDescribeReport(const std::vector<GroupDescription>& groups, TimestampMs now) {
-  Report report;
-  Value::Array documents;
-  for (const GroupDescription& group : groups) {
-    documents.push_back(GroupDocument(group, now));
-    report.names.push_back(group.group);
-    if (!report.table.empty()) {
-      report.table += "\n";
-      report.wide += "\n";
-    }
-    report.table += DescribeText(group, now, /*wide=*/false);
-    report.wide += DescribeText(group, now, /*wide=*/true);
-  }
-  report.document = Members({{"groups", std::move(documents)}});
-  return report;
+  std::vector<Report> reports;
+  for (const GroupDescription& group : groups) reports.push_back(DescribeGroup(group, now));
+  return Within("groups", Concatenate(reports));
 }
 
 Report ResetReport(const std::string& group, const std::vector<PositionMove>& moves, bool dry_run) {
-  Report report;
-  Value::Array documents;
-  Table table({{"PARTITION"}, {"FROM", kRight}, {"TO", kRight}, {"LAG", kRight}, {""}});
-  for (const PositionMove& move : moves) {
-    Value document =
-        Members({{"topic", move.partition.topic},
-                 {"partition", move.partition.partition.value()},
-                 {"offset", move.to.value()},
-                 {"previous_offset", move.from.has_value() ? Value(move.from->value()) : Value()}});
-    if (!move.status.ok()) document.Add("error", DescribeFailure(move.status).reason);
-    documents.push_back(std::move(document));
-    report.names.push_back(NameOf(move.partition));
-    table.AddRow({NameOf(move.partition),
-                  move.from.has_value() ? std::to_string(move.from->value()) : "",
-                  std::to_string(move.to.value()), std::to_string(move.log_end - move.to),
-                  move.status.ok() ? " " : "failed"});
-  }
-  report.document =
-      Members({{"group", group}, {"dry_run", dry_run}, {"offsets", std::move(documents)}});
-  report.table = table.Render();
-  report.next = dry_run ? "repeat the command without --dry-run"
-                        : Cat("catamaran group describe ", Printable(group));
+  Report report = Tabulate(moves, [](const PositionMove& move) {
+    return Row{Column("PARTITION", NameOf(move.partition)),
+               Field("topic", move.partition.topic),
+               Field("partition", move.partition.partition),
+               Field("offset", move.to),
+               Column("FROM", "previous_offset", move.from),
+               Column("TO", move.to),
+               Column("LAG", move.log_end - move.to),
+               Column("", move.status.ok() ? " " : "failed"),
+               Field("error", DescribeFailure(move.status).reason).If(!move.status.ok())};
+  });
+  report.document = Members({{"group", group}, {"dry_run", dry_run}, {"offsets", report.document}});
+  report.next = dry_run ? kRepeatForReal : Cat("catamaran group describe ", Printable(group));
   return report;
 }
 

@@ -3,7 +3,6 @@
 #include <utility>
 #include <vector>
 
-#include "client/cli/report/table.h"
 #include "client/cli/text.h"
 
 namespace catamaran::cli {
@@ -33,19 +32,13 @@ std::string_view SeverityText(HealthSeverity severity) {
 
 // ---- documents ----
 
-Value IdsDocument(const std::vector<BrokerId>& ids) {
-  Value::Array array;
-  for (BrokerId id : ids) array.emplace_back(id.value());
-  return array;
-}
-
 Value FindingDocument(const HealthFinding& finding) {
   return Members({{"kind", FindingKindText(finding.kind)},
                   {"severity", SeverityText(finding.severity)},
                   {"message", finding.message},
                   {"action", finding.action},
                   {"count", finding.count},
-                  {"broker_ids", IdsDocument(finding.brokers)},
+                  {"broker_ids", finding.brokers},
                   {"partitions", PartitionsDocument(finding.partitions)}});
 }
 
@@ -91,11 +84,7 @@ std::string PartitionsText(const ClusterCounts& counts) {
   return text;
 }
 
-std::string IdsText(const std::vector<BrokerId>& ids) {
-  std::vector<std::string> texts;
-  for (BrokerId id : ids) texts.push_back(std::to_string(id.value()));
-  return texts.empty() ? "none" : Join(texts, ",");
-}
+std::string IdsText(const std::vector<BrokerId>& ids) { return ids.empty() ? "none" : TextOf(ids); }
 
 std::string FindingText(const HealthFinding& finding, bool wide) {
   std::string text =
@@ -105,32 +94,11 @@ std::string FindingText(const HealthFinding& finding, bool wide) {
   if (!wide)
     return Cat(text, "  ", Printable(PartitionsInShort(finding.partitions, finding.count)), "\n");
   for (const PartitionHealth& partition : finding.partitions) {
-    const std::string leader =
-        partition.leader == kNoBroker ? "none" : std::to_string(partition.leader.value());
-    text += Cat("  ", Printable(partition.topic), "-", std::to_string(partition.partition.value()),
-                ": leader ", leader, ", replicas ", IdsText(partition.replicas), ", in sync ",
-                IdsText(partition.in_sync_replicas), " (min.insync.replicas ",
-                std::to_string(partition.min_in_sync_replicas), ")\n");
+    text += Cat("  ", Printable(partition.topic), "-", partition.partition.value(), ": leader ",
+                Leader(partition.leader).text, ", replicas ", IdsText(partition.replicas),
+                ", in sync ", IdsText(partition.in_sync_replicas), " (min.insync.replicas ",
+                partition.min_in_sync_replicas, ")\n");
   }
-  return text;
-}
-
-std::string HealthText(const HealthReport& health, bool wide) {
-  const std::string seen_by = std::to_string(health.answering_broker.value());
-  std::vector<std::pair<std::string, std::string>> fields = {
-      {"Health", std::string(HealthStatusText(health.status))},
-      {"Brokers", BrokersText(health.counts)},
-      {"Partitions", PartitionsText(health.counts)},
-      {"Controller", health.controller == kNoBroker
-                         ? "none"
-                         : Cat("broker ", std::to_string(health.controller.value()))}};
-  if (wide) {
-    fields.push_back({"Cluster", Printable(health.cluster_id)});
-    fields.push_back({"Seen by", Cat("broker ", seen_by, " at revision ",
-                                     std::to_string(health.revision.value()))});
-  }
-  std::string text = RenderFields(fields);
-  for (const HealthFinding& finding : health.findings) text += FindingText(finding, wide);
   return text;
 }
 
@@ -145,10 +113,10 @@ Value PartitionsDocument(const std::vector<PartitionHealth>& partitions) {
   Value::Array documents;
   for (const PartitionHealth& partition : partitions) {
     documents.push_back(Members({{"topic", partition.topic},
-                                 {"partition", partition.partition.value()},
-                                 {"leader", partition.leader.value()},
-                                 {"replicas", IdsDocument(partition.replicas)},
-                                 {"in_sync_replicas", IdsDocument(partition.in_sync_replicas)},
+                                 {"partition", partition.partition},
+                                 {"leader", partition.leader},
+                                 {"replicas", partition.replicas},
+                                 {"in_sync_replicas", partition.in_sync_replicas},
                                  {"min_in_sync_replicas", partition.min_in_sync_replicas}}));
   }
   return documents;
@@ -157,9 +125,9 @@ Value PartitionsDocument(const std::vector<PartitionHealth>& partitions) {
 std::string PartitionsInShort(const std::vector<PartitionHealth>& partitions, int64_t count) {
   std::vector<std::string> places;
   for (const PartitionHealth& partition : partitions) {
-    places.push_back(Cat(partition.topic, "-", std::to_string(partition.partition.value())));
+    places.push_back(Cat(partition.topic, "-", partition.partition.value()));
   }
-  const auto more = count - static_cast<int64_t>(places.size());
+  const auto more = count - std::ssize(places);
   std::string text = Join(places, ", ");
   return more > 0 ? Cat(text, " and ", FormatCount(more), " more") : text;
 }
@@ -237,19 +205,25 @@ std::string_view HealthStatusText(HealthStatus status) {
 }
 
 Report HealthShown(const HealthReport& health) {
-  Report report;
-  report.document = Members({{"status", HealthStatusText(health.status)},
-                             {"findings", FindingsDocument(health)},
-                             {"counts", CountsDocument(health.counts)},
-                             {"broker_id", health.answering_broker.value()},
-                             {"controller_id", health.controller.value()},
-                             {"revision", health.revision.value()},
-                             {"cluster_id", health.cluster_id}});
+  Report report = Itemize(
+      {Column("Health", "status", HealthStatusText(health.status)),
+       Field("findings", FindingsDocument(health)), Field("counts", CountsDocument(health.counts)),
+       Column("Brokers", BrokersText(health.counts)),
+       Column("Partitions", PartitionsText(health.counts)),
+       Field("broker_id", health.answering_broker),
+       Column("Controller", "controller_id", health.controller)
+           .As(health.controller == kNoBroker ? "none" : Cat("broker ", health.controller.value())),
+       Field("revision", health.revision),
+       Column("Cluster", "cluster_id", health.cluster_id).Wide(),
+       Column("Seen by", Cat("broker ", health.answering_broker.value(), " at revision ",
+                             health.revision.value()))
+           .Wide()});
+  report.names.clear();
   for (const HealthFinding& finding : health.findings) {
-    report.names.push_back(std::string(FindingKindText(finding.kind)));
+    report.names.emplace_back(FindingKindText(finding.kind));
+    report.table += FindingText(finding, /*wide=*/false);
+    report.wide += FindingText(finding, /*wide=*/true);
   }
-  report.table = HealthText(health, /*wide=*/false);
-  report.wide = HealthText(health, /*wide=*/true);
   return report;
 }
 
@@ -279,7 +253,7 @@ Report ElectionReport(const client::Election& election, bool dry_run,
                         result.leaderless_count == 1 ? " has" : " have", " no leader.\n");
     report.next = "catamaran cluster health";
   }
-  if (dry_run && result.changed_count > 0) report.next = "repeat the command without --dry-run";
+  if (dry_run && result.changed_count > 0) report.next = kRepeatForReal;
   return report;
 }
 
@@ -302,9 +276,9 @@ Report FeatureLevelReport(const client::FeatureLevelChange& change, bool dry_run
     report.table = Cat("The cluster already has feature level ", level, ".\n");
   } else {
     report.table = Cat(dry_run ? "Would raise" : "Raised", " the cluster's feature level from ",
-                       std::to_string(change.previous_feature_level), " to ", level, ".\n");
+                       change.previous_feature_level, " to ", level, ".\n");
   }
-  if (changes && dry_run) report.next = "repeat the command without --dry-run";
+  if (changes && dry_run) report.next = kRepeatForReal;
   return report;
 }
 
@@ -320,15 +294,13 @@ std::string UnfinishedUpgrade(const std::vector<client::BrokerDescription>& brok
     }
   }
   if (older.empty()) return "";
-  return Cat("The upgrade isn't finished: some brokers support level ", std::to_string(newest),
-             ", but broker ", Join(older, ", "),
-             " runs an older version. Upgrade it, then repeat this command.");
+  return Cat("The upgrade isn't finished: some brokers support level ", newest, ", but broker ",
+             Join(older, ", "), " runs an older version. Upgrade it, then repeat this command.");
 }
 
 std::string FinalizeQuestion(const client::FeatureLevelChange& change) {
-  return Cat("Raise the cluster's feature level from ",
-             std::to_string(change.previous_feature_level), " to ",
-             std::to_string(change.feature_level),
+  return Cat("Raise the cluster's feature level from ", change.previous_feature_level, " to ",
+             change.feature_level,
              "? Afterwards, brokers can't be downgraded to a version that doesn't support it.");
 }
 

@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "base/error.h"
-#include "client/cli/report/table.h"
 #include "client/cli/text.h"
 
 namespace catamaran::cli {
@@ -60,65 +59,6 @@ std::string_view MembershipText(const QuorumMember& member) {
   return member.voter ? "voter" : "learner";
 }
 
-// ---- documents ----
-
-Value OrNull(const std::optional<int64_t>& number) {
-  return number.has_value() ? Value(*number) : Value();
-}
-Value MillisecondsOrNull(const std::optional<Duration>& duration) {
-  return duration.has_value() ? Value(int64_t{*duration / std::chrono::milliseconds(1)}) : Value();
-}
-
-Value MemberDocument(const QuorumMember& member) {
-  Value::Array endpoints;
-  for (const std::string& endpoint : member.endpoints) endpoints.push_back(endpoint);
-  return Members({{"node_id", member.node_id.value()},
-                  {"directory_id", member.directory_id.uuid.ToString()},
-                  {"endpoints", std::move(endpoints)},
-                  {"address", member.address},
-                  {"membership", MembershipText(member)},
-                  {"connected", member.connected},
-                  {"caught_up", member.caught_up},
-                  {"match_index", OrNull(member.match_index)},
-                  {"lag_entries", OrNull(member.lag_entries)},
-                  {"lag_ms", MillisecondsOrNull(member.lag_time)},
-                  {"silent_ms", MillisecondsOrNull(member.silent_for)},
-                  {"phase", member.phase}});
-}
-
-Value QuorumDocument(const QuorumDescription& quorum) {
-  Value leader;
-  if (quorum.leader.has_value()) {
-    leader = Members({{"node_id", quorum.leader->node_id.value()},
-                      {"directory_id", quorum.leader->directory_id.uuid.ToString()},
-                      {"address", quorum.leader->address}});
-  }
-  Value::Array members;
-  for (const QuorumMember& member : quorum.members) members.push_back(MemberDocument(member));
-  return Members({{"node_id", quorum.node_id.value()},
-                  {"directory_id", quorum.directory_id.uuid.ToString()},
-                  {"cluster_id", quorum.cluster_id},
-                  {"state", StateText(quorum.state)},
-                  {"founding", quorum.founding},
-                  {"failure", quorum.failure},
-                  {"role", RoleText(quorum.role)},
-                  {"term", quorum.term},
-                  {"leader", std::move(leader)},
-                  {"leader_age_ms_max", MillisecondsOrNull(quorum.leader_age_max)},
-                  {"commit_index", quorum.commit_index},
-                  {"applied_index", quorum.applied_index},
-                  {"last_index", quorum.last_index},
-                  {"durable_index", quorum.durable_index},
-                  {"snapshot_index", quorum.snapshot_index},
-                  {"joint", quorum.joint},
-                  {"storage_full", quorum.storage_full},
-                  {"removed", quorum.removed},
-                  {"last_refusal", quorum.last_refusal},
-                  {"members", std::move(members)}});
-}
-
-// ---- for people ----
-
 // "0.3 s": a duration in tenths of a second.
 std::string Seconds(Duration duration) {
   return Cat(FormatFixed(std::chrono::duration<double>(duration).count(), 1), " s");
@@ -137,7 +77,7 @@ std::string VotersText(const std::vector<BrokerId>& voters) {
   std::vector<std::string> ids;
   for (BrokerId voter : voters) ids.push_back(NodeText(voter));
   const size_t spare = voters.empty() ? 0 : (voters.size() - 1) / 2;
-  const std::string count = Cat(std::to_string(voters.size()), " (", Join(ids, ", "), ")");
+  const std::string count = Cat(voters.size(), " (", Join(ids, ", "), ")");
 
   if (spare == 0) return Cat(count, ", tolerates no failure");
   return Cat(count, ", tolerates ", Plural(static_cast<int64_t>(spare), "failure"));
@@ -164,28 +104,26 @@ std::string LastContact(const QuorumDescription& quorum, const QuorumMember& mem
   return asked ? "never" : "";
 }
 
-std::string MemberTable(const QuorumDescription& quorum, bool wide) {
-  std::vector<Table::Column> columns = {
-      {"BROKER", kRight},       {"ROLE"}, {"MATCH", kRight}, {"LAG", kRight}, {"LAG-TIME", kRight},
-      {"LAST-CONTACT", kRight}, {"STATE"}};
-  if (wide) columns.insert(columns.end(), {{"DIRECTORY"}, {"ADDRESS"}, {"ENDPOINTS"}});
-  Table table(columns);
-  for (const QuorumMember& member : quorum.members) {
-    std::vector<std::string> row = {
-        NodeText(member.node_id),
-        IsLeader(quorum, member) ? "leader" : std::string(MembershipText(member)),
-        member.match_index.has_value() ? std::to_string(*member.match_index) : "",
-        member.lag_entries.has_value() ? std::to_string(*member.lag_entries) : "",
-        member.lag_time.has_value() ? Seconds(*member.lag_time) : "",
-        LastContact(quorum, member),
-        MemberState(quorum, member)};
-    if (wide) {
-      row.insert(row.end(), {member.directory_id.uuid.ToString(), member.address,
-                             Join(member.endpoints, ",")});
-    }
-    table.AddRow(std::move(row));
-  }
-  return table.Render();
+Row MemberRow(const QuorumDescription& quorum, const QuorumMember& member) {
+  const std::string directory = member.directory_id.uuid.ToString();
+  return {Column("BROKER", "node_id", member.node_id),
+          Field("directory_id", directory),
+          Field("endpoints", member.endpoints),
+          Field("address", member.address),
+          Field("membership", MembershipText(member)),
+          Column("ROLE", IsLeader(quorum, member) ? "leader" : MembershipText(member)),
+          Field("connected", member.connected),
+          Field("caught_up", member.caught_up),
+          Column("MATCH", "match_index", member.match_index),
+          Column("LAG", "lag_entries", member.lag_entries),
+          Column("LAG-TIME", "lag_ms", InMilliseconds(member.lag_time))
+              .As(member.lag_time.has_value() ? Seconds(*member.lag_time) : ""),
+          Column("LAST-CONTACT", "silent_ms", InMilliseconds(member.silent_for))
+              .As(LastContact(quorum, member)),
+          Column("STATE", "phase", member.phase).As(MemberState(quorum, member)),
+          Column("DIRECTORY", directory).Wide(),
+          Column("ADDRESS", member.address).Wide(),
+          Column("ENDPOINTS", member.endpoints).Wide()};
 }
 
 std::string LeaderText(const QuorumDescription& quorum) {
@@ -226,32 +164,6 @@ std::vector<std::string> Warnings(const QuorumDescription& quorum) {
     warnings.push_back(Cat("a connection was refused: ", quorum.last_refusal));
   }
   return warnings;
-}
-
-std::string StatusText(const QuorumDescription& quorum, bool stale, bool wide) {
-  std::vector<std::pair<std::string, std::string>> fields = {
-      {"Cluster", quorum.cluster_id.empty() ? "none yet" : quorum.cluster_id}};
-  if (stale) fields.push_back({"View", ViewText(quorum)});
-  if (quorum.state != QuorumNodeState::kRunning) {
-    fields.push_back({"State", std::string(StateText(quorum.state))});
-  }
-  if (quorum.term > 0 || !quorum.members.empty()) {
-    fields.push_back({"Leader", LeaderText(quorum)});
-    fields.push_back({"Term", std::to_string(quorum.term)});
-    fields.push_back({"Commit", Cat(std::to_string(quorum.commit_index), " of ",
-                                    std::to_string(quorum.last_index), " (applied ",
-                                    std::to_string(quorum.applied_index), ")")});
-    fields.push_back({"Voters", VotersText(VotersOf(quorum))});
-  }
-  if (wide) {
-    fields.push_back({"On disk", std::to_string(quorum.durable_index)});
-    fields.push_back({"Snapshot", std::to_string(quorum.snapshot_index)});
-  }
-  for (const std::string& warning : Warnings(quorum)) fields.push_back({"Attention", warning});
-  std::string text;
-  for (auto& [name, value] : fields) value = Printable(value);
-  text = RenderFields(fields);
-  return quorum.members.empty() ? text : Cat(text, "\n", MemberTable(quorum, wide));
 }
 
 std::vector<std::string> NamesOf(const QuorumDescription& quorum) {
@@ -299,8 +211,8 @@ std::string ChangeSentence(const QuorumRequest& request, const client::QuorumCha
       break;
   }
   if (!request.dry_run) {
-    return Cat("The new leader is ", LeaderText(change.quorum), ", in term ",
-               std::to_string(change.quorum.term), ".");
+    return Cat("The new leader is ", LeaderText(change.quorum), ", in term ", change.quorum.term,
+               ".");
   }
   return Cat(
       "Would transfer the leadership to ",
@@ -315,11 +227,48 @@ absl::Status Unfit(std::string_view reason, std::string_view message, std::strin
 }  // namespace
 
 Report QuorumStatusReport(const QuorumDescription& quorum, bool stale) {
-  Report report;
-  report.document = QuorumDocument(quorum);
-  report.names = NamesOf(quorum);
-  report.table = StatusText(quorum, stale, /*wide=*/false);
-  report.wide = StatusText(quorum, stale, /*wide=*/true);
+  Value leader;
+  if (quorum.leader.has_value()) {
+    leader = Members({{"node_id", quorum.leader->node_id},
+                      {"directory_id", quorum.leader->directory_id.uuid.ToString()},
+                      {"address", quorum.leader->address}});
+  }
+  const Report members = Tabulate(
+      quorum.members, [&](const QuorumMember& member) { return MemberRow(quorum, member); });
+  const bool founded = quorum.term > 0 || !quorum.members.empty();
+  Row row = {Field("node_id", quorum.node_id),
+             Field("directory_id", quorum.directory_id.uuid.ToString()),
+             Column("Cluster", "cluster_id", quorum.cluster_id)
+                 .As(quorum.cluster_id.empty() ? "none yet" : quorum.cluster_id),
+             Column("View", ViewText(quorum)).If(stale),
+             Field("state", StateText(quorum.state)),
+             Column("State", StateText(quorum.state)).If(quorum.state != QuorumNodeState::kRunning),
+             Field("founding", quorum.founding),
+             Field("failure", quorum.failure),
+             Field("role", RoleText(quorum.role)),
+             Field("term", quorum.term),
+             Field("leader", std::move(leader)),
+             Field("leader_age_ms_max", InMilliseconds(quorum.leader_age_max)),
+             Column("Leader", LeaderText(quorum)).If(founded),
+             Column("Term", quorum.term).If(founded),
+             Column("Commit", Cat(quorum.commit_index, " of ", quorum.last_index, " (applied ",
+                                  quorum.applied_index, ")"))
+                 .If(founded),
+             Column("Voters", VotersText(VotersOf(quorum))).If(founded),
+             Field("commit_index", quorum.commit_index),
+             Field("applied_index", quorum.applied_index),
+             Field("last_index", quorum.last_index),
+             Column("On disk", "durable_index", quorum.durable_index).Wide(),
+             Column("Snapshot", "snapshot_index", quorum.snapshot_index).Wide(),
+             Field("joint", quorum.joint),
+             Field("storage_full", quorum.storage_full),
+             Field("removed", quorum.removed),
+             Field("last_refusal", quorum.last_refusal),
+             Field("members", members.document)};
+  for (const std::string& warning : Warnings(quorum)) row.push_back(Column("Attention", warning));
+  Report report = Itemize(row);
+  report.names = members.names;
+  if (!quorum.members.empty()) report.Append(members);
   return report;
 }
 
@@ -340,14 +289,13 @@ Report QuorumChangeReport(const QuorumRequest& request, const client::QuorumChan
       Members({{"outcome", outcome},
                {"node_id", node == kNoBroker ? Value() : Value(node.value())},
                {"directory_id", node == kNoBroker ? Value() : Value(directory.uuid.ToString())},
-               {"quorum", QuorumDocument(change.quorum)}});
+               {"quorum", QuorumStatusReport(change.quorum, /*stale=*/false).document}});
   if (node != kNoBroker) report.names = {NodeText(node)};
   report.table = ChangeSentence(request, change) + "\n";
   if (change.changed && !request.dry_run && request.verb != QuorumVerb::kTransfer) {
     report.table += Cat("Voters: ", VotersText(VotersOf(change.quorum)), ".\n");
   }
-  report.next =
-      request.dry_run ? "repeat the command without --dry-run" : "catamaran quorum status";
+  report.next = request.dry_run ? kRepeatForReal : "catamaran quorum status";
   return report;
 }
 
@@ -422,10 +370,6 @@ std::string RemoveQuestion(const QuorumDescription& quorum, const QuorumMember& 
     if (other.voter && !same) rest.push_back(other.node_id);
   }
   return Cat(question, " The remaining voters: ", VotersText(rest), ".");
-}
-
-std::string DescribeMember(const QuorumMember& member) {
-  return Cat("broker ", NodeText(member.node_id), " (", MembershipText(member), ")");
 }
 
 absl::Status WithQuorumHint(const absl::Status& status) {

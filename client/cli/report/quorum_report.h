@@ -39,9 +39,6 @@ absl::Status CheckQuorumRequest(const client::QuorumDescription& quorum,
 std::string RemoveQuestion(const client::QuorumDescription& quorum,
                            const client::QuorumMember& member);
 
-// "node 4 (learner)".
-std::string DescribeMember(const client::QuorumMember& member);
-
 // Adds a hint to an error of a quorum command.
 absl::Status WithQuorumHint(const absl::Status& status);
 

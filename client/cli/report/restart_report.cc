@@ -33,7 +33,7 @@ std::string_view ObstacleKindText(RestartObstacleKind kind) {
 
 Report RestartReport(BrokerId id, RestartMoment moment, const client::RestartCheck& check) {
   const bool before = moment == RestartMoment::kBefore;
-  const std::string broker = Cat("Broker ", std::to_string(id.value()));
+  const std::string broker = Cat("Broker ", id.value());
   Report report;
   Value::Array obstacles;
   for (const RestartObstacle& obstacle : check.obstacles) {
@@ -43,7 +43,7 @@ Report RestartReport(BrokerId id, RestartMoment moment, const client::RestartChe
                                  {"partitions", PartitionsDocument(obstacle.partitions)}}));
     report.names.push_back(std::string(ObstacleKindText(obstacle.kind)));
   }
-  report.document = Members({{"broker_id", id.value()},
+  report.document = Members({{"broker_id", id},
                              {"moment", before ? "before" : "after"},
                              {"may_go_on", check.may_go_on},
                              {"obstacles", std::move(obstacles)}});

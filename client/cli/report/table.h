@@ -14,12 +14,11 @@ class Table {
     Align align = Align::kLeft;
   };
 
-  Table() = default;
   explicit Table(std::vector<Column> columns) : columns_(std::move(columns)) {}
 
   // One cell per column. An empty cell is shown as "-".
   void AddRow(std::vector<std::string> cells);
-  bool empty() const { return rows_.empty(); }
+
   // Cells are made printable. The last column isn't padded; two blanks stand between columns.
   std::string Render() const;
 
@@ -30,7 +29,5 @@ class Table {
 
 // "Name:   value" lines with the values aligned.
 std::string RenderFields(const std::vector<std::pair<std::string, std::string>>& fields);
-
-inline constexpr Table::Align kRight = Table::Align::kRight;
 
 }  // namespace catamaran::cli

@@ -1,173 +1,109 @@
 #include "client/cli/report/topic_report.h"
 
-#include <algorithm>
-
 #include "client/cli/report/config_report.h"
-#include "client/cli/report/table.h"
 #include "client/cli/text.h"
 
 namespace catamaran::cli {
 namespace {
 
-constexpr size_t kShortIdCharacters = 8;
+using client::TopicDescription;
 
-Value BrokerArray(const std::vector<BrokerId>& brokers) {
-  Value::Array array;
-  for (BrokerId broker : brokers) array.push_back(broker.value());
-  return array;
-}
+constexpr size_t kShortTopicIdCharacters = 8;
 
-std::string BrokerList(const std::vector<BrokerId>& brokers) {
-  std::vector<std::string> parts;
-  for (BrokerId broker : brokers) parts.push_back(std::to_string(broker.value()));
-  return Join(parts, ",");
-}
-
-Value PartitionDocument(const client::PartitionDescription& partition,
-                        const std::optional<PartitionBounds>& bounds) {
-  Value document =
-      Members({{"partition", partition.partition.value()},
-               {"leader", partition.leader.value()},
-               {"leader_epoch", partition.leader_epoch.value()},
-               {"replicas", BrokerArray(partition.replicas)},
-               {"in_sync_replicas", BrokerArray(partition.in_sync_replicas)},
-               {"eligible_leader_replicas", BrokerArray(partition.eligible_leader_replicas)}});
-  if (!partition.target_replicas.empty()) {
-    document.Add("target_replicas", BrokerArray(partition.target_replicas));
-  }
-  if (bounds.has_value()) {
-    document.Add("log_start_offset", bounds->start.value());
-    document.Add("high_watermark", bounds->end.value());
-  }
-  return document;
-}
-
-// Compaction removes records and leaves their offsets unused.
-bool IsCompacted(const client::TopicDescription& topic) {
-  return std::any_of(topic.configs.begin(), topic.configs.end(), [](const auto& config) {
-    return config.name == "cleanup.policy" && config.value.find("compact") != std::string::npos;
+Report PartitionsOf(const TopicWithOffsets& described) {
+  // Compaction removes records and leaves their offsets unused.
+  const char* counted = HasPolicy(described.topic, "compact") ? "OFFSETS" : "RECORDS";
+  return Tabulate(described.topic.partitions, [&](const client::PartitionDescription& partition) {
+    const auto i = static_cast<size_t>(partition.partition.value());
+    const bool known = i < described.bounds.size() && described.bounds[i].has_value();
+    const PartitionBounds bounds = known ? *described.bounds[i] : PartitionBounds();
+    const auto if_known = [known](auto number) {
+      return known ? std::optional(number) : std::nullopt;
+    };
+    return Row{
+        Column("PARTITION", "partition", partition.partition),
+        Leader(partition.leader),
+        Column("EPOCH", "leader_epoch", partition.leader_epoch).Wide(),
+        Column("REPLICAS", "replicas", partition.replicas),
+        Column("IN-SYNC", "in_sync_replicas", partition.in_sync_replicas),
+        Field("eligible_leader_replicas", partition.eligible_leader_replicas),
+        Field("target_replicas", partition.target_replicas).If(!partition.target_replicas.empty()),
+        Column("START", known ? "log_start_offset" : "", if_known(bounds.start)),
+        Column("END", known ? "high_watermark" : "", if_known(bounds.end)),
+        Column(counted, if_known(bounds.end - bounds.start))};
   });
 }
 
-std::string PartitionTable(const TopicWithOffsets& topic, bool wide) {
-  std::vector<Table::Column> columns = {{"PARTITION", kRight},
-                                        {"LEADER", kRight},
-                                        {"REPLICAS"},
-                                        {"IN-SYNC"},
-                                        {"START", kRight},
-                                        {"END", kRight},
-                                        {IsCompacted(topic.topic) ? "OFFSETS" : "RECORDS", kRight}};
-  if (wide) columns.insert(columns.begin() + 2, {"EPOCH", kRight});
-  Table table(columns);
-  for (size_t i = 0; i < topic.topic.partitions.size(); ++i) {
-    const client::PartitionDescription& partition = topic.topic.partitions[i];
-    bool known = i < topic.bounds.size() && topic.bounds[i].has_value();
-    PartitionBounds bounds = known ? *topic.bounds[i] : PartitionBounds{};
-    std::vector<std::string> row = {
-        std::to_string(partition.partition.value()),
-        partition.leader == kNoBroker ? "none" : std::to_string(partition.leader.value()),
-        BrokerList(partition.replicas),
-        BrokerList(partition.in_sync_replicas),
-        known ? std::to_string(bounds.start.value()) : "",
-        known ? std::to_string(bounds.end.value()) : "",
-        known ? std::to_string(bounds.end - bounds.start) : ""};
-    if (wide) row.insert(row.begin() + 2, std::to_string(partition.leader_epoch.value()));
-    table.AddRow(std::move(row));
-  }
-  return table.Render();
+Row TopicSettingRow(const client::ConfigValue& config) {
+  return {Column("SETTING", "name", config.name), Column("VALUE", "value", config.value),
+          Column("FROM", "origin", OriginName(config.origin)),
+          Field("note", config.note).If(!config.note.empty())};
 }
 
-// All settings that aren't defaults. All settings if `wide`.
-std::string ConfigTable(const client::TopicDescription& topic, bool wide) {
-  Table table({{"SETTING"}, {"VALUE"}, {"FROM"}});
-  for (const client::ConfigValue& config : topic.configs) {
-    if (!wide && config.origin == client::ConfigOrigin::kDefault) continue;
-    table.AddRow({config.name, config.value, std::string(OriginName(config.origin))});
-  }
-  if (table.empty()) return "All settings have their defaults; -o wide shows them.\n";
-  return table.Render();
+Row TopicRow(const TopicWithOffsets& described) {
+  const TopicDescription& topic = described.topic;
+  const std::string id = topic.topic_id.uuid.ToString();
+  return {Column("NAME", "name", topic.name),
+          Field("topic_id", id),
+          Field("partitions", PartitionsOf(described).document),
+          Column("PARTITIONS", std::ssize(topic.partitions)),
+          Column("REPLICAS", ReplicationFactorOf(topic)),
+          Field("configs", Tabulate(topic.configs, TopicSettingRow).document)
+              .If(!topic.configs.empty()),
+          Column("VERSION", "version", topic.version).Wide(),
+          Field("internal", topic.internal),
+          Column("INTERNAL", TextOf(topic.internal)).Wide(),
+          Column("ID", id.substr(0, kShortTopicIdCharacters)).AsWide(id)};
 }
 
-std::string DescribeText(const TopicWithOffsets& topic, bool wide) {
-  std::string text = RenderFields({{"Topic", topic.topic.name},
-                                   {"Id", topic.topic.topic_id.uuid.ToString()},
-                                   {"Version", std::to_string(topic.topic.version)},
-                                   {"Partitions", std::to_string(topic.topic.partitions.size())},
-                                   {"Replication", ReplicationFactorText(topic.topic)}});
-  text += Cat("\n", PartitionTable(topic, wide), "\n", ConfigTable(topic.topic, wide));
-  return text;
+// Only the wide form has the settings that are defaults.
+Report DescribeTopic(const TopicWithOffsets& described) {
+  const TopicDescription& topic = described.topic;
+  Report report =
+      Itemize({Column("Topic", topic.name), Column("Id", topic.topic_id.uuid.ToString()),
+               Column("Version", topic.version), Column("Partitions", std::ssize(topic.partitions)),
+               Column("Replication", ReplicationFactorOf(topic))});
+  report.document = DocumentOf(TopicRow(described));
+  report.Append(PartitionsOf(described));
+  std::vector<client::ConfigValue> own = topic.configs;
+  std::erase_if(own,
+                [](const auto& config) { return config.origin == client::ConfigOrigin::kDefault; });
+  report.Append({.table = own.empty() ? "All settings have their defaults; -o wide shows them.\n"
+                                      : Tabulate(own, TopicSettingRow).table,
+                 .wide = Tabulate(topic.configs, TopicSettingRow).wide});
+  return report;
 }
 
 }  // namespace
 
-std::string ReplicationFactorText(const client::TopicDescription& topic) {
-  size_t factor = topic.partitions.empty() ? 0 : topic.partitions[0].replicas.size();
-  return std::to_string(factor);
+bool HasPolicy(const TopicDescription& topic, std::string_view policy) {
+  return std::any_of(topic.configs.begin(), topic.configs.end(), [&](const auto& config) {
+    return config.name == "cleanup.policy" && config.value.find(policy) != std::string::npos;
+  });
 }
 
-Value TopicDocument(const TopicWithOffsets& described) {
-  const client::TopicDescription& topic = described.topic;
-  Value::Array partitions;
-  for (size_t i = 0; i < topic.partitions.size(); ++i) {
-    bool known = i < described.bounds.size();
-    partitions.push_back(
-        PartitionDocument(topic.partitions[i], known ? described.bounds[i] : std::nullopt));
-  }
-  Value document = Members({{"name", topic.name},
-                            {"topic_id", topic.topic_id.uuid.ToString()},
-                            {"partitions", std::move(partitions)}});
-  Value::Array configs;
-  for (const client::ConfigValue& config : topic.configs) {
-    configs.push_back(Members(
-        {{"name", config.name}, {"value", config.value}, {"origin", OriginName(config.origin)}}));
-    if (!config.note.empty()) configs.back().Add("note", config.note);
-  }
-  if (!configs.empty()) document.Add("configs", std::move(configs));
-  document.Add("version", topic.version);
-  document.Add("internal", topic.internal);
-  return document;
+int64_t ReplicationFactorOf(const TopicDescription& topic) {
+  return topic.partitions.empty() ? 0 : std::ssize(topic.partitions[0].replicas);
 }
 
-Report ListReport(const std::vector<client::TopicDescription>& topics) {
-  Report report;
-  Value::Array documents;
-  Table table({{"NAME"}, {"PARTITIONS", kRight}, {"REPLICAS", kRight}, {"ID"}});
-  Table wide({{"NAME"},
-              {"PARTITIONS", kRight},
-              {"REPLICAS", kRight},
-              {"VERSION", kRight},
-              {"INTERNAL"},
-              {"ID"}});
-  for (const client::TopicDescription& topic : topics) {
-    documents.push_back(TopicDocument({topic, {}}));
-    report.names.push_back(topic.name);
-    std::string count = std::to_string(topic.partitions.size());
-    std::string id = topic.topic_id.uuid.ToString();
-    table.AddRow(
-        {topic.name, count, ReplicationFactorText(topic), id.substr(0, kShortIdCharacters)});
-    wide.AddRow({topic.name, count, ReplicationFactorText(topic), std::to_string(topic.version),
-                 topic.internal ? "yes" : "no", id});
-  }
-  report.document = Members({{"topics", std::move(documents)}});
-  report.table = table.Render();
-  report.wide = wide.Render();
+Report ListReport(const std::vector<TopicDescription>& topics) {
+  Report report = Tabulate(topics, [](const TopicDescription& topic) { return TopicRow({topic}); });
   if (topics.empty()) report.next = "catamaran topic create NAME --partitions 3";
-  return report;
+  return Within("topics", std::move(report));
 }
 
 Report DescribeReport(const std::vector<TopicWithOffsets>& topics) {
-  Report report;
-  Value::Array documents;
-  for (const TopicWithOffsets& topic : topics) {
-    documents.push_back(TopicDocument(topic));
-    report.names.push_back(topic.topic.name);
-    if (!report.table.empty()) report.table += "\n";
-    report.table += DescribeText(topic, false);
-    if (!report.wide.empty()) report.wide += "\n";
-    report.wide += DescribeText(topic, true);
-  }
-  report.document = Members({{"topics", std::move(documents)}});
-  return report;
+  std::vector<Report> reports;
+  for (const TopicWithOffsets& topic : topics) reports.push_back(DescribeTopic(topic));
+  return Within("topics", Concatenate(reports));
+}
+
+Report ChangeReport(const TopicDescription& topic, const std::string& sentence) {
+  return {DocumentOf(TopicRow({topic})),
+          {topic.name},
+          sentence + "\n",
+          "",
+          Cat("catamaran topic describe ", topic.name)};
 }
 
 Report OutcomeReport(const std::vector<TopicOutcome>& outcomes, const std::string& next) {
@@ -175,7 +111,7 @@ Report OutcomeReport(const std::vector<TopicOutcome>& outcomes, const std::strin
   Value::Array documents;
   for (const TopicOutcome& outcome : outcomes) {
     Value document = Members({{"name", outcome.name}});
-    if (outcome.topic.has_value()) document = TopicDocument({*outcome.topic, {}});
+    if (outcome.topic.has_value()) document = DocumentOf(TopicRow({*outcome.topic}));
     document.Add("outcome", outcome.outcome);
     if (!outcome.status.ok()) {
       Failure failure = DescribeFailure(outcome.status);

@@ -17,7 +17,7 @@ struct TopicWithOffsets {
   std::vector<std::optional<PartitionBounds>> bounds;
 };
 
-Value TopicDocument(const TopicWithOffsets& topic);
+Report ChangeReport(const client::TopicDescription& topic, const std::string& sentence);
 Report ListReport(const std::vector<client::TopicDescription>& topics);
 Report DescribeReport(const std::vector<TopicWithOffsets>& topics);
 
@@ -31,6 +31,8 @@ struct TopicOutcome {
 };
 Report OutcomeReport(const std::vector<TopicOutcome>& outcomes, const std::string& next);
 
-std::string ReplicationFactorText(const client::TopicDescription& topic);
+int64_t ReplicationFactorOf(const client::TopicDescription& topic);
+// Whether its cleanup.policy includes `policy`.
+bool HasPolicy(const client::TopicDescription& topic, std::string_view policy);
 
 }  // namespace catamaran::cli

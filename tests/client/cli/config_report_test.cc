@@ -58,7 +58,7 @@ TEST(ConfigReport, OneValueAloneIsForScripts) {
 }
 
 TEST(ConfigReport, TellsWhatIsNow) {
-  ConfigSet command{kBroker, {{{"log.level", "debug"}}, {"storage.reserve"}, {}}, false};
+  SettingsChange command{kBroker, {{{"log.level", "debug"}}, {"storage.reserve"}, {}}, false};
   EXPECT_EQ(ConfigSetReport(command, Config()).table,
             "log.level is now debug (set on the broker).\n"
             "storage.reserve is now reset to the value that the broker was started with.\n");

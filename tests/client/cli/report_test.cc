@@ -20,6 +20,25 @@ TEST(Report, EveryFormat) {
             "{\n  \"topics\": [\n    {\n      \"name\": \"cars\"\n    }\n  ]\n}\n");
 }
 
+TEST(Report, OneListOfColumnsGivesEveryFormat) {
+  const auto row_of = [](int number) {
+    return Row{Column("NAME", "name", "t" + std::to_string(number)),
+               Count("RECORDS", "records", number * 1000),
+               Field("even", number % 2 == 0),
+               Column("ID", "abc").AsWide("abcdef"),
+               Bytes("SIZE", "bytes", std::nullopt).Wide(),
+               Field("hidden", 1).If(false)};
+  };
+  const Report report = Within("topics", Tabulate(std::vector{2}, row_of));
+  EXPECT_EQ(report.table, "NAME  RECORDS  ID\nt2      2,000  abc\n");
+  EXPECT_EQ(report.wide, "NAME  RECORDS  ID      SIZE\nt2      2,000  abcdef     -\n");
+  EXPECT_EQ(WriteJsonLine(report.document),
+            R"({"topics":[{"name":"t2","records":2000,"even":true,"bytes":null}]})");
+  EXPECT_EQ(RenderReport(report, OutputFormat::kName), "t2\n");
+  EXPECT_EQ(Tabulate(std::vector<int>(), row_of).table, "NAME  RECORDS  ID\n");
+  EXPECT_EQ(Itemize(row_of(1)).table, "NAME:     t1\nRECORDS:  1,000\nID:       abc\n");
+}
+
 TEST(Failure, JsonHasAllItsFields) {
   absl::Status status =
       MakeError(Reason::kUnknownTopic, "There is no topic \"x\".", {{"topic", "x"}});

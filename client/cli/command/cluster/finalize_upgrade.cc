@@ -1,0 +1,42 @@
+#include "client/cli/command/command.h"
+#include "client/cli/report/health_report.h"
+
+namespace catamaran::cli {
+
+class ClusterFinalizeUpgrade : public AdminCommand {
+  void Define(Flags& flags) override {
+    flags.Help(
+        "Enable the features of a new version after all brokers are upgraded. Afterwards, brokers "
+        "can't be downgraded",
+        "  catamaran cluster finalize-upgrade --dry-run\n"
+        "  catamaran cluster finalize-upgrade --yes");
+    flags.Number("--level", &level_, 1, kLevelMax,
+                 "New feature level. Default: the highest level that all brokers support");
+    flags.Yes(&yes_);
+    flags.DryRun(&dry_run_);
+  }
+
+  Outcome Run() override {
+    CATAMARAN_ASSIGN_OR_RETURN(auto change,
+                               admin_->FinalizeUpgrade(level_, /*validate_only=*/true));
+    const bool changes = change.feature_level != change.previous_feature_level;
+    if (changes && !dry_run_) {
+      CATAMARAN_RETURN_IF_ERROR(Confirm(FinalizeQuestion(change)));
+      // Only up to the level that the user has confirmed, even if a higher one is possible by now.
+      CATAMARAN_ASSIGN_OR_RETURN(change, admin_->FinalizeUpgrade(change.feature_level));
+    }
+    Show(FeatureLevelReport(change, dry_run_));
+    CATAMARAN_ASSIGN_OR_RETURN(const auto cluster, admin_->DescribeCluster());
+    const std::string rest = UnfinishedUpgrade(cluster.brokers);
+    if (!changes && !rest.empty()) console_->Warn(rest);
+    return ExitCode::kOk;
+  }
+
+  static constexpr int32_t kLevelMax = 1'000'000;
+
+  int32_t level_ = 0;  // 0: the highest that all brokers support
+};
+
+template std::unique_ptr<Command> New<ClusterFinalizeUpgrade>();
+
+}  // namespace catamaran::cli

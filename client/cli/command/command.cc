@@ -1,0 +1,61 @@
+#include "client/cli/command/command.h"
+
+namespace catamaran::cli {
+
+Outcome Command::Execute(const GlobalOptions& global, Console* console) {
+  global_ = global;
+  console_ = console;
+  CATAMARAN_RETURN_IF_ERROR(Prepare());
+  const Outcome outcome = Run();
+  return declined_ ? Outcome(ExitCode::kFailure) : outcome;
+}
+
+absl::Status Command::Connect() {
+  CATAMARAN_ASSIGN_OR_RETURN(admin_, OpenAdmin(global_));
+  return absl::OkStatus();
+}
+
+ExitCode Command::Show(const Report& report, ExitCode code) {
+  console_->EndProgress();
+  console_->Show(report);
+  return code;
+}
+
+Outcome Command::ShowSeveral(const Report& report, size_t count,
+                             const std::vector<absl::Status>& failures, Decides decides) {
+  if (count == 1 && !failures.empty()) return failures.front();
+  Show(report);
+  for (const absl::Status& failure : failures) console_->ShowFailure(failure);
+  if (failures.empty()) return ExitCode::kOk;
+  if (failures.size() < count) return ExitCode::kPartial;
+  return ExitCodeOf(decides == Decides::kFirst ? failures.front() : failures.back());
+}
+
+absl::Status Command::Confirm(std::string_view question, std::string_view done) {
+  if (!asks()) return absl::OkStatus();
+  CATAMARAN_ASSIGN_OR_RETURN(const bool yes, console_->Confirm(question));
+  if (yes) return absl::OkStatus();
+  console_->Note(Cat("Nothing was ", done, "."));
+  declined_ = true;
+  return absl::CancelledError("declined");
+}
+
+bool Command::Pause(MonotonicTime deadline, std::string_view progress) {
+  const Duration left = deadline - SystemClock().Now();
+  if (left <= Duration(0)) return false;
+  if (!progress.empty()) console_->Progress(Printable(progress));
+  WaitInterruptible(std::min(kLookAgainAfter, left));
+  return true;
+}
+
+absl::Status NotFinished(std::string_view reason, Duration wait, std::string_view progress,
+                         std::string_view hint) {
+  return MakeFailure(absl::StatusCode::kDeadlineExceeded, reason,
+                     Cat("Not finished within ", FormatDuration(wait), progress), hint);
+}
+
+absl::Status WrongUsage(std::string_view message) {
+  return MakeError(Reason::kInvalidArgument, message);
+}
+
+}  // namespace catamaran::cli

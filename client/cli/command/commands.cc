@@ -1,0 +1,83 @@
+#include "client/cli/command/commands.h"
+
+namespace catamaran::cli {
+
+const std::vector<CommandEntry> kCommands = {
+    {"topic", nullptr, "Create, list, change and delete topics",
+     "  catamaran topic list\n"
+     "  catamaran topic describe cars -o wide"},
+    {"topic create", New<class TopicCreate>},
+    {"topic list", New<class TopicList>},
+    {"topic describe", New<class TopicDescribe>},
+    {"topic alter", New<class TopicAlter>},
+    {"topic add-partitions", New<class TopicAddPartitions>},
+    {"topic delete", New<class TopicDelete>},
+    {"topic delete-records", New<class TopicDeleteRecords>},
+    {"produce", New<class Produce>},
+    {"consume", New<class Consume>},
+    {"group", nullptr, "Show consumer groups, and change where they resume",
+     "  catamaran group list\n"
+     "  catamaran group describe billing"},
+    {"group list", New<class GroupList>},
+    {"group describe", New<class GroupDescribe>},
+    {"group reset-offsets", New<class GroupResetOffsets>},
+    {"group delete", New<class GroupDelete>},
+    {"cluster", nullptr, "Show the cluster and check its health",
+     "  catamaran cluster info\n"
+     "  catamaran cluster doctor\n"
+     "  catamaran cluster health"},
+    {"cluster info", New<class ClusterInfo>},
+    {"cluster doctor", New<class ClusterDoctor>},
+    {"cluster health", New<class ClusterHealth>},
+    {"cluster finalize-upgrade", New<class ClusterFinalizeUpgrade>},
+    {"completion", New<class Completion>},
+    {"version", New<class Version>},
+    {"config", nullptr, "Show and change settings without a restart",
+     "  catamaran config list cluster\n"
+     "  catamaran config set cluster topic.retention.ms=86400000\n"
+     "  catamaran config set broker/2 log.level=debug"},
+    {"config list", New<class ConfigList>},
+    {"config get", New<class ConfigGet>},
+    {"config set", New<class ConfigSet>},
+    {"config unset", New<class ConfigUnset>},
+    {"broker", nullptr, "Show brokers, and prepare them for a restart or removal",
+     "  catamaran broker list\n"
+     "  catamaran broker drain 2 --wait"},
+    {"broker list", New<class BrokerList>},
+    {"broker describe", New<class BrokerDescribe>},
+    {"broker drain", New<class BrokerDrain>},
+    {"broker undrain", New<class BrokerUndrain>},
+    {"broker check-restart", New<class BrokerCheckRestart>},
+    {"broker decommission", New<class BrokerDecommission>},
+    {"broker confirm-clock", New<class BrokerConfirmClock>},
+    {"partition", nullptr, "Show partitions, move them to other brokers, and elect their leaders",
+     "  catamaran partition describe --moving\n"
+     "  catamaran partition rebalance --dry-run"},
+    {"partition describe", New<class PartitionDescribe>},
+    {"partition reassign", New<class PartitionReassign>},
+    {"partition rebalance", New<class PartitionRebalance>},
+    {"partition elect-leaders", New<class PartitionElectLeaders>},
+    {"quorum", nullptr,
+     "Show and change the metadata quorum: the brokers that replicate the cluster metadata",
+     "  catamaran quorum status\n"
+     "  catamaran quorum add 4 --wait"},
+    {"quorum status", New<class QuorumStatus>},
+    {"quorum add", New<class QuorumAdd>},
+    {"quorum demote", New<class QuorumDemote>},
+    {"quorum remove", New<class QuorumRemove>},
+    {"quorum transfer", New<class QuorumTransfer>},
+    {"bench", nullptr, "Measure throughput and latency",
+     "  catamaran bench produce speed --records 1000000 --size 100\n"
+     "  catamaran bench consume speed"},
+    {"bench produce", New<class BenchProduce>},
+    {"bench consume", New<class BenchConsume>},
+    {"dev", nullptr, "Run a cluster on this machine for development",
+     "  catamaran dev start\n"
+     "  catamaran dev stop"},
+    {"dev start", New<class DevStart>},
+    {"dev status", New<class DevStatus>},
+    {"dev stop", New<class DevStop>},
+    {"dev reset", New<class DevReset>},
+};
+
+}  // namespace catamaran::cli

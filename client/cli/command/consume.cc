@@ -1,0 +1,318 @@
+#include "client/cli/command/command.h"
+#include "client/cli/command/group_consume.h"
+#include "client/cli/command/template_flag.h"
+#include "client/cli/record/record_printer.h"
+#include "client/consumer.h"
+
+namespace catamaran::cli {
+namespace {
+
+// If a broker is unavailable for this long, the user gets a note.
+constexpr Duration kTroubleNoteAfter = std::chrono::seconds(2);
+// Output is written in pieces of about this size, so that a signal doesn't have to wait for more.
+constexpr size_t kWriteBytes = 64u << 10;
+
+}  // namespace
+
+class Consume : public Command {
+  void Define(Flags& flags) override {
+    flags.Help(
+        "Print records, then wait for new ones until Ctrl-C. --offset A:B and --num stop earlier",
+        "  catamaran consume cars                            # all records, then new ones\n"
+        "  catamaran consume cars --offset start:end         # all records\n"
+        "  catamaran consume cars --offset -10:end -o wide   # the last ten of each partition\n"
+        "  catamaran consume cars --offset @-1h -f '%T{iso} %k %v\\n'\n"
+        "  catamaran consume cars --offset 100:200 -o json   # one JSON object a line\n"
+        "  catamaran consume cars bikes --group billing      # shares the partitions with other "
+        "members");
+    flags.Topic(&options_.topics);
+    flags
+        .Plain("-g,--group", "GROUP", &options_.group,
+               "Read as a member of this consumer group: resume at its committed offsets, and "
+               "commit the offsets of printed records. A new group starts at --offset start or end")
+        .Completes(Names::kGroups);
+    const auto parse = [now = flags.now(), rule = flags.AnyTime()](std::string_view word) {
+      return ParseOffsetRange(word, now, rule());
+    };
+    flags.Parsed("--offset", "RANGE", &options_.offsets, parse,
+                 "Where to start: start, end, an offset, -N (the last N records of each partition) "
+                 "or @TIME. A range A:B stops before B. Default: start");
+    flags.Number("-n,--num", &options_.num, 1, INT64_MAX, "Stop after this many records",
+                 "number of records: use 1 or more");
+    DefineTemplate(flags, &options_.format,
+                   "Format of a printed record, such as '%p %o %k{hex} %v\\n'. Default: '%v\\n'");
+    flags.Partitions(&options_.partitions);
+    flags.Choice("--isolation", &options_.isolation,
+                 {{"read_committed", client::IsolationLevel::kReadCommitted},
+                  {"read_uncommitted", client::IsolationLevel::kReadUncommitted}},
+                 "Whether to print records of open and aborted transactions (read_uncommitted). "
+                 "Default: read_committed");
+  }
+
+  absl::Status Validate() override {
+    options_.topic = options_.topics.front();
+    if (options_.group.empty()) {
+      if (options_.topics.size() == 1) return absl::OkStatus();
+      return WrongUsage(
+          "Only a consumer group can read several topics at once. Pass --group, or a single "
+          "topic.");
+    }
+    const OffsetPoint::Kind from = options_.offsets.from.kind;
+    const bool begins = from == OffsetPoint::Kind::kStart || from == OffsetPoint::Kind::kEnd;
+    if (begins && !bounded() && options_.partitions.empty()) return absl::OkStatus();
+    return WrongUsage(
+        "--group can't be combined with --partition, and takes only --offset start or end: the "
+        "group assigns partitions, and resumes at its committed offsets. To change those, use "
+        "catamaran group reset-offsets.");
+  }
+
+  Outcome Run() override {
+    if (!options_.group.empty()) return ConsumeInGroup(global_, options_, console_);
+    CATAMARAN_RETURN_IF_ERROR(Open());
+    SetInterruptMode(InterruptMode::kFinish);
+    if (!bounded() && !options_.num.has_value()) {
+      console_->Note(
+          Cat("Reading ", options_.topic,
+              ", then waiting for new records. Ctrl-C stops. (--offset start:end stops at the "
+              "current end, --num N after N records.)"));
+    }
+    while (!Done()) {
+      int64_t left =
+          options_.num.has_value() ? *options_.num - shown_ : client::kPollRecordsDefault;
+      auto records = consumer_->Poll(
+          kTick, static_cast<int32_t>(std::min<int64_t>(left, client::kPollRecordsDefault)));
+      if (!records.ok()) return WithStart(records.status());
+      CATAMARAN_RETURN_IF_ERROR(Print(*records));
+      Retire();
+      CATAMARAN_RETURN_IF_ERROR(CheckTrouble(!records->empty()));
+    }
+    return Interrupted() ? ExitCode::kInterrupted : ExitCode::kOk;
+  }
+
+  absl::Status Open() {
+    CATAMARAN_ASSIGN_OR_RETURN(const auto admin, OpenAdmin(global_));
+    CATAMARAN_ASSIGN_OR_RETURN(client::TopicDescription topic,
+                               admin->DescribeTopic(options_.topic));
+    CATAMARAN_ASSIGN_OR_RETURN(std::vector<PartitionIndex> partitions,
+                               SelectPartitions(topic, options_.partitions));
+    LeaveOutLeaderless(topic, partitions);
+    CATAMARAN_ASSIGN_OR_RETURN(
+        std::vector<PartitionBounds> bounds,
+        LookUpBounds(admin.get(), options_.topic, partitions, options_.isolation));
+    CATAMARAN_ASSIGN_OR_RETURN(
+        std::vector<Offset> from,
+        ResolveAll(admin.get(), options_.topic, partitions, bounds, options_.offsets.from));
+    CATAMARAN_RETURN_IF_ERROR(CheckStart(bounds));
+    std::optional<std::vector<Offset>> until;
+    if (bounded()) {
+      const OffsetPoint end = {OffsetPoint::Kind::kEnd, 0};
+      CATAMARAN_ASSIGN_OR_RETURN(until, ResolveAll(admin.get(), options_.topic, partitions, bounds,
+                                                   ends_at_time() ? end : *options_.offsets.until));
+    }
+    std::vector<client::Consumer::Assignment> assignments = Assign(partitions, bounds, from, until);
+    if (assignments.empty()) return absl::OkStatus();
+    client::ConsumerOptions options;
+    options.isolation_level = options_.isolation;
+    // Requesting an offset that doesn't exist is the user's mistake. It isn't if records are
+    // deleted while others are being read.
+    const bool exists =
+        partitions.size() > 1 || (from[0] >= bounds[0].start && from[0] <= bounds[0].end);
+    options.auto_reset = exists ? client::OffsetReset::kEarliest : client::OffsetReset::kError;
+    CATAMARAN_ASSIGN_OR_RETURN(consumer_,
+                               client::Consumer::Create(MakeClientOptions(global_), options));
+    CATAMARAN_RETURN_IF_ERROR(consumer_->Assign(std::move(assignments)));
+    if (bounded() || !options_.partitions.empty()) return absl::OkStatus();
+    return consumer_->FollowNewPartitions(options_.topic,
+                                          static_cast<int32_t>(topic.partitions.size()));
+  }
+
+  // From a whole topic, reads only partitions with a leader, instead of waiting for a leader that
+  // might never come back.
+  void LeaveOutLeaderless(const client::TopicDescription& topic,
+                          std::vector<PartitionIndex>& partitions) {
+    if (!options_.partitions.empty()) return;
+    std::vector<PartitionIndex> led;
+    std::string left_out;
+    for (PartitionIndex partition : partitions) {
+      if (topic.partitions[static_cast<size_t>(partition.value())].leader != kNoBroker) {
+        led.push_back(partition);
+      } else {
+        left_out += Cat(left_out.empty() ? "" : ", ", partition.value());
+      }
+    }
+    if (led.empty() || left_out.empty()) return;
+    console_->Note(Cat("Skipped, because it has no leader: partition ", left_out,
+                       ". 'catamaran cluster health' shows the cause."));
+    partitions = std::move(led);
+  }
+
+  // Some partitions can be shorter than the requested offset, and are read from their end. If all
+  // are, no existing record would be read, which is an error.
+  absl::Status CheckStart(const std::vector<PartitionBounds>& bounds) const {
+    const OffsetPoint& from = options_.offsets.from;
+    const auto ends_before = [&from](const PartitionBounds& partition) {
+      return partition.end.value() < from.value;
+    };
+    if (from.kind != OffsetPoint::Kind::kOffset ||
+        !std::all_of(bounds.begin(), bounds.end(), ends_before)) {
+      return absl::OkStatus();
+    }
+    const std::string offset = std::to_string(from.value);
+    const bool like_time = DoubtOfTime(from.value).empty();
+    return MakeError(Reason::kOffsetOutOfRange,
+                     Cat("There is nothing to read: all requested partitions of ", options_.topic,
+                         " end before offset ", offset, ".",
+                         like_time ? Cat(" If this is a time, use @", offset, ".") : ""),
+                     {{"topic", options_.topic}, {"offset", offset}});
+  }
+
+  // Leaves out partitions without records to read.
+  std::vector<client::Consumer::Assignment> Assign(
+      const std::vector<PartitionIndex>& partitions, const std::vector<PartitionBounds>& bounds,
+      const std::vector<Offset>& from, const std::optional<std::vector<Offset>>& until) {
+    std::vector<client::Consumer::Assignment> assignments;
+    int64_t deleted = 0;  // partitions that no longer have the requested offset
+    for (size_t i = 0; i < partitions.size(); ++i) {
+      Offset start = from[i];
+      if (start > Offset(0) && start < bounds[i].start) ++deleted;
+      // If there are several partitions, some can be shorter than the requested offset. For a
+      // single one it's a mistake, which the broker reports.
+      if (partitions.size() > 1) start = std::clamp(start, bounds[i].start, bounds[i].end);
+      std::optional<Offset> end;
+      if (until.has_value()) end = (*until)[i];
+      bool inside = start >= bounds[i].start && start <= bounds[i].end;
+      if (end.has_value() && *end <= start && inside) {
+        // Reported only if it can't be intended. It's normal that all records were read, or that
+        // one of several partitions has none.
+        if (*end < start && partitions.size() == 1) {
+          console_->Note(Cat("Nothing to read: the range starts at offset ", start.value(),
+                             " but ends at offset ", end->value(), "."));
+        }
+        continue;
+      }
+      readings_.push_back({partitions[i], end});
+      assignments.push_back({{options_.topic, partitions[i]}, client::StartPosition::At(start)});
+    }
+    if (deleted > 0 && partitions.size() > 1) {
+      console_->Warn(Cat("Offset ", options_.offsets.from.value, " was deleted in ",
+                         Plural(deleted, "partition"),
+                         ". Reading starts at the first record that is left."));
+    }
+    return assignments;
+  }
+
+  bool IsWanted(const client::ConsumedRecord& record) const {
+    if (ends_at_time() && record.timestamp.value() >= options_.offsets.until->value) return false;
+    if (!bounded()) return true;  // includes partitions that were added later
+    auto reading = std::find_if(readings_.begin(), readings_.end(), [&](const Reading& candidate) {
+      return candidate.partition == record.partition;
+    });
+    if (reading == readings_.end()) return false;
+    return !reading->until.has_value() || record.offset < *reading->until;
+  }
+
+  absl::Status Print(const client::PolledRecords& records) {
+    for (const client::ReadGap& gap : records.gaps()) console_->Warn(DescribeGap(gap));
+    std::string out;
+    for (const client::ConsumedRecord& record : records) {
+      if (options_.num.has_value() && shown_ >= *options_.num) break;
+      if (!IsWanted(record)) continue;
+      PrintRecord(&out, options_.format, console_->format(), record);
+      ++shown_;
+      if (out.size() < kWriteBytes) continue;
+      console_->WriteOut(out);
+      out.clear();
+      if (!console_->FlushOut() || Interrupted()) return console_->out_status();
+    }
+    console_->WriteOut(out);
+    console_->FlushOut();
+    return console_->out_status();
+  }
+
+  // Removes partitions that were read to their end.
+  void Retire() {
+    if (!bounded()) return;
+    for (const client::PartitionProgress& progress : consumer_->ProgressOfAll()) {
+      auto reading =
+          std::find_if(readings_.begin(), readings_.end(), [&](const Reading& candidate) {
+            return candidate.partition == progress.partition.partition;
+          });
+      if (reading == readings_.end() || !progress.position.has_value()) continue;
+      if (*progress.position < *reading->until) continue;
+      readings_.erase(reading);
+      // It fails only if the partition isn't assigned, which is the goal.
+      consumer_->RemoveAssignment(progress.partition).IgnoreError();
+    }
+  }
+
+  // With --num or an end offset, the user might not know that there are fewer records.
+  void TellToWait(bool progress) {
+    const MonotonicTime now = SystemClock().Now();
+    if (progress || read_at_ == MonotonicTime()) read_at_ = now;
+    const bool told = told_to_wait_ || (!bounded() && !options_.num.has_value());
+    if (told || now - read_at_ < kTroubleNoteAfter) return;
+    told_to_wait_ = true;
+    console_->Note(
+        "Waiting for new records. Ctrl-C stops. (--offset start:end stops at the current end.)");
+  }
+
+  absl::Status CheckTrouble(bool progress) {
+    absl::Status trouble = progress ? absl::OkStatus() : consumer_->trouble();
+    if (trouble.ok()) {
+      if (!trouble_told_.empty()) console_->Note("Reading resumed.");
+      trouble_since_.reset();
+      trouble_told_.clear();
+      TellToWait(progress);
+      return absl::OkStatus();
+    }
+    MonotonicTime now = SystemClock().Now();
+    if (!trouble_since_.has_value()) trouble_since_ = now;
+    Duration lasting = now - *trouble_since_;
+    if (bounded() && lasting > global_.timeout) return trouble;
+    std::string message(trouble.message().data(), trouble.message().size());
+    if (lasting > kTroubleNoteAfter && trouble_told_.empty()) {
+      console_->Note(WaitingNote(trouble));
+      trouble_told_ = message;
+    }
+    return absl::OkStatus();
+  }
+
+  // If the requested offset was deleted, adds the command that reads the remaining records.
+  absl::Status WithStart(const absl::Status& status) const {
+    const int64_t start = NumberIn(status, "log_start");
+    if (ReasonOf(status) != Reason::kOffsetOutOfRange || start < 0) return status;
+    return WithHint(status, Cat("catamaran consume ", options_.topic, " --partition ",
+                                NumberIn(status, "partition"), " --offset ", start,
+                                " reads the remaining records."));
+  }
+
+  bool Done() const {
+    return readings_.empty() || (options_.num.has_value() && shown_ >= *options_.num) ||
+           console_->out_broken() || Interrupted();
+  }
+  bool bounded() const { return options_.offsets.until.has_value(); }
+  // For a range that ends at a time. Records aren't necessarily in the order of their timestamps,
+  // so all must be checked.
+  bool ends_at_time() const {
+    return bounded() && options_.offsets.until->kind == OffsetPoint::Kind::kTime;
+  }
+
+  // One partition of the run.
+  struct Reading {
+    PartitionIndex partition;
+    std::optional<Offset> until;  // exclusive
+  };
+
+  ConsumeOptions options_;
+  std::unique_ptr<client::Consumer> consumer_;
+  std::vector<Reading> readings_;
+  int64_t shown_ = 0;
+  std::optional<MonotonicTime> trouble_since_;
+  std::string trouble_told_;
+  MonotonicTime read_at_;  // when the last records were read
+  bool told_to_wait_ = false;
+};
+
+template std::unique_ptr<Command> New<Consume>();
+
+}  // namespace catamaran::cli

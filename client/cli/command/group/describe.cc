@@ -1,0 +1,51 @@
+#include "client/cli/command/command.h"
+#include "client/cli/report/group_report.h"
+
+namespace catamaran::cli {
+
+class GroupDescribe : public AdminCommand {
+  void Define(Flags& flags) override {
+    flags.Help(
+        "Show the members of consumer groups, their partitions, and their lag with its cause",
+        "  catamaran group describe billing\n"
+        "  catamaran group describe billing --exit-when-read=5m   # exit code 7 if records are "
+        "left");
+    flags.Argument("GROUP", &names_).Completes(Names::kGroups);
+    flags.Wait("--exit-when-read", &until_read_, "1m",
+               "Keep running until the group has read all records");
+  }
+
+  Outcome Run() override {
+    const MonotonicTime deadline = DeadlineIn(until_read_);
+    while (true) {
+      std::vector<client::GroupDescription> groups;
+      std::optional<int64_t> lag = 0;  // nullopt: unknown for a partition
+      for (const std::string& name : names_) {
+        CATAMARAN_ASSIGN_OR_RETURN(groups.emplace_back(), admin_->DescribeGroup(name));
+        const std::optional<int64_t> more = TotalLag(groups.back());
+        lag = lag.has_value() && more.has_value() ? std::optional(*lag + *more) : std::nullopt;
+      }
+      const bool done = !until_read_.has_value() ||
+                        (lag == 0 && std::all_of(groups.begin(), groups.end(), IsSettled));
+      const std::string progress = lag > 0 ? Cat(Plural(*lag, "record"), " left to read")
+                                           : "The lag of some partitions isn't known";
+      if (!done && Pause(deadline, progress)) continue;
+      return Show(GroupDescribeReport(groups, SystemClock().WallNow()),
+                  done ? ExitCode::kOk : ExitCode::kDeadline);
+    }
+  }
+
+  // During a rebalance, some partitions aren't listed.
+  static bool IsSettled(const client::GroupDescription& group) {
+    const bool settled =
+        group.state == client::GroupState::kStable || group.state == client::GroupState::kEmpty;
+    return settled && !group.positions.empty();
+  }
+
+  std::vector<std::string> names_;
+  std::optional<Duration> until_read_;
+};
+
+template std::unique_ptr<Command> New<GroupDescribe>();
+
+}  // namespace catamaran::cli

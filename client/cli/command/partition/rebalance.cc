@@ -1,0 +1,38 @@
+#include "client/cli/command/partition/moves.h"
+
+namespace catamaran::cli {
+
+class PartitionRebalance : public MoveCommand {
+  void Define(Flags& flags) override {
+    flags.Help(
+        "Distribute replicas and leaders evenly over brokers and racks, with few moves. Shows the "
+        "moves and asks for confirmation",
+        "  catamaran partition rebalance --dry-run\n"
+        "  catamaran partition rebalance --max 10 --yes --wait\n"
+        "  catamaran partition rebalance --cancel");
+    flags.Number("--max", &copies_max_, 1, kMovesMax,
+                 "Maximum number of partitions to copy. Default: no maximum");
+    flags.Switch("--cancel", &cancel_,
+                 "Cancel all moves: the partitions keep their previous replicas");
+    DefineMove(flags);
+  }
+
+  Outcome Run() override {
+    if (cancel_) return Cancel([](const auto&, const auto&) { return true; });
+    CATAMARAN_ASSIGN_OR_RETURN(auto plan, admin_->PlanRebalance(copies_max_));
+    CATAMARAN_ASSIGN_OR_RETURN(const auto moves, Measure(std::move(plan)));
+    if (!moves.empty() && asks()) {
+      console_->Note(MoveReport(MoveOutcome::kWould, moves).table);
+      CATAMARAN_RETURN_IF_ERROR(Confirm(Cat("Move ", DescribeMoves(moves), "?")));
+    }
+    return Carry(moves, /*replaces=*/false);
+  }
+
+  static constexpr int32_t kMovesMax = 10'000;
+
+  int32_t copies_max_ = 0;  // 0: no limit
+};
+
+template std::unique_ptr<Command> New<PartitionRebalance>();
+
+}  // namespace catamaran::cli

@@ -1,0 +1,54 @@
+#include "client/cli/command/sending.h"
+
+#include "client/cli/record/record_reader.h"
+
+namespace catamaran::cli {
+
+void SendingCommand::DefinePartition(Flags& flags, const std::string& about) {
+  flags.Number("-p,--partition", &partition_, 0, INT32_MAX, about, "partition number");
+}
+
+void SendingCommand::DefineSending(Flags& flags) {
+  using client::Acks;
+  using client::Durability;
+  flags.Choice("--acks", &options_.acks,
+               {{"all", Acks::kAll}, {"leader", Acks::kLeader}, {"none", Acks::kNone}},
+               "Replicas that must have a record before it is acknowledged: all in-sync replicas, "
+               "only the leader, or none. Default: all");
+  flags.Choice("--durability", &options_.durability,
+               {{"topic", Durability::kTopicDefault},
+                {"sync", Durability::kSync},
+                {"async", Durability::kAsync}},
+               "When a record counts as stored: after a sync to disk (sync), after a write "
+               "(async), or as the topic is configured (topic). Default: topic");
+  flags.Choice("--compression", &options_.compression,
+               {{"none", Codec::kNone},
+                {"gzip", Codec::kGzip},
+                {"snappy", Codec::kSnappy},
+                {"lz4", Codec::kLz4},
+                {"zstd", Codec::kZstd}},
+               "Compression of batches. Default: none");
+  flags.Period("--linger", &options_.linger,
+               "How long a batch waits for more records. Default: 5ms");
+  flags.Number("--batch-bytes", &options_.batch_bytes, 1 << 10, 16 << 20,
+               "Send a batch when it reaches this size. Default: 256k", "size: use 1k to 16m",
+               "BYTES");
+}
+
+absl::Status SendingCommand::OpenProducer() {
+  CATAMARAN_RETURN_IF_ERROR(Connect());
+  CATAMARAN_ASSIGN_OR_RETURN(const client::TopicDescription topic, admin_->DescribeTopic(topic_));
+  admin_.reset();
+  if (partition_.has_value())
+    CATAMARAN_RETURN_IF_ERROR(SelectPartitions(topic, {*partition_}).status());
+  options_.delivery_timeout = global_.timeout;
+  options_.block_max = global_.timeout;
+  options_.request_bytes_max = std::max(options_.request_bytes_max, options_.batch_bytes);
+  // Room for a record of the maximum size, and for the same amount after it.
+  options_.buffer_bytes_max = std::max(2 * kRecordTextBytesMax, 8 * options_.batch_bytes);
+  CATAMARAN_ASSIGN_OR_RETURN(
+      producer_, client::Producer::Create(MakeClientOptions(global_), std::move(options_)));
+  return absl::OkStatus();
+}
+
+}  // namespace catamaran::cli

@@ -1,0 +1,183 @@
+#include "client/cli/command/settings.h"
+
+#include <set>
+
+#include "absl/algorithm/container.h"
+
+namespace catamaran::cli {
+namespace {
+
+using client::ConfigDescription;
+
+// The setting with the lowest age at which a user wants the topic's records to go. Null: none.
+const client::ConfigValue* LowestAge(const client::TopicDescription& topic) {
+  const client::ConfigValue* lowest = nullptr;
+  for (const client::ConfigValue& setting : topic.configs) {
+    const bool is_age = setting.name == "retention.ms" || setting.name == "max.compaction.lag.ms";
+    if (!is_age || setting.origin == client::ConfigOrigin::kDefault || !setting.note.empty())
+      continue;
+    if (ParseInt64(setting.value).value_or(-1) < 0) continue;
+    if (lowest == nullptr || ParseInt64(setting.value) < ParseInt64(lowest->value))
+      lowest = &setting;
+  }
+  return lowest;
+}
+
+// Whether a partition begins with a record from before `time`. True if that's unknown.
+bool HasRecordsBefore(client::Admin* admin, const client::TopicDescription& topic,
+                      TimestampMs time) {
+  std::vector<client::OffsetQuery> queries;
+  for (const client::PartitionDescription& each : topic.partitions) {
+    if (each.leader == kNoBroker) continue;
+    queries.push_back(
+        {{topic.name, each.partition}, client::StartPosition::AtTime(TimestampMs(0))});
+  }
+  const auto firsts = admin->ListOffsets(queries);
+  return !firsts.ok() || std::any_of(firsts->begin(), firsts->end(), [&](const auto& first) {
+    return !first.status.ok() || (first.offset.value() >= 0 && first.timestamp < time);
+  });
+}
+
+void WarnOfClocks(client::Admin* admin, const client::TopicDescription& topic, Console* console) {
+  const client::ConfigValue* const age = LowestAge(topic);
+  if (age == nullptr) return;
+  std::set<BrokerId> leaders;
+  for (const client::PartitionDescription& partition : topic.partitions) {
+    if (partition.leader != kNoBroker) leaders.insert(partition.leader);
+  }
+  std::vector<std::string> waiting;
+  int64_t wait_ms = 0;
+  TimestampMs now{0};
+  bool is_contradicted = false;
+  for (BrokerId leader : leaders) {
+    const absl::StatusOr<client::BrokerClock> clock = admin->DescribeClock(leader);
+    if (!clock.ok()) break;  // the next one might take as long to fail
+    const bool settles = clock->state == client::ClockState::kSettling;
+    if (!settles && clock->state != client::ClockState::kContradicted) continue;
+    is_contradicted |= !settles;
+    wait_ms = std::max(wait_ms, clock->settles_in_ms);
+    now = clock->time;
+    waiting.push_back(std::to_string(leader.value()));
+  }
+  if (waiting.empty()) return;
+  // The wait matters only if a record becomes old enough before it ends.
+  const int64_t spare_ms = *ParseInt64(age->value) - wait_ms;
+  if (!is_contradicted && spare_ms >= 0 && !HasRecordsBefore(admin, topic, now - spare_ms)) return;
+  const std::string brokers =
+      Cat(waiting.size() == 1 ? "broker " : "brokers ", Join(waiting, ", "));
+  console->Warn(
+      Cat(topic.name, ": ", age->name, " deletes nothing on ", brokers,
+          is_contradicted
+              ? " until the clock agrees with those of other brokers."
+              : Cat(" for the next ", FormatDuration(std::chrono::seconds((wait_ms + 999) / 1000)),
+                    ", since a clock isn't trusted right after a start."),
+          " If the clock is right, run 'catamaran broker confirm-clock ",
+          waiting.size() == 1 ? waiting[0] : "ID", "'."));
+}
+
+absl::StatusOr<ConfigDescription> OfTopic(absl::StatusOr<client::TopicDescription> topic) {
+  if (!topic.ok()) return topic.status();
+  return ConfigDescription{std::move(topic->configs), topic->version};
+}
+
+std::optional<ConfigScope> ParseScope(std::string_view word) {
+  if (word == "cluster") return ConfigScope();
+  const std::string_view kind = word.substr(0, word.find('/') + 1);
+  const std::string name(word.substr(kind.size()));
+  if (name.empty()) return std::nullopt;
+  if (kind == "topic/") return ConfigScope{.topic = name};
+  if (kind == "group/") return ConfigScope{.group = name};
+  const std::optional<BrokerId> broker = ParseBrokerId(name);
+  if (kind == "broker/" && broker.has_value()) return ConfigScope{.broker = *broker};
+  return std::nullopt;
+}
+
+}  // namespace
+
+absl::Status ParseSettings(const std::vector<std::string>& words,
+                           std::map<std::string, std::string>* settings) {
+  for (const std::string& word : words) {
+    const size_t equals = word.find('=');
+    if (equals == word.npos || equals == 0) {
+      return WrongUsage(
+          Cat("\"", Printable(word),
+              "\" isn't a valid setting: use NAME=VALUE, such as retention.ms=3600000."));
+    }
+    const std::string name = word.substr(0, equals);
+    if (!settings->emplace(name, word.substr(equals + 1)).second) {
+      return WrongUsage(Cat("Setting ", name, " is given twice. Pass it once."));
+    }
+  }
+  return absl::OkStatus();
+}
+
+void WarnOfNotes(const std::vector<client::ConfigValue>& settings, const std::string& owner,
+                 Console* console) {
+  constexpr size_t kValueShownMax = 40;
+  for (const client::ConfigValue& setting : settings) {
+    if (setting.note.empty()) continue;
+    const bool is_long = setting.value.size() > kValueShownMax;
+    console->Warn(Printable(Cat(owner, owner.empty() ? "" : ": ", setting.name,
+                                is_long ? "" : "=" + setting.value, ": ", setting.note)));
+  }
+}
+
+void WarnOfSettings(client::Admin* admin, const client::TopicDescription& topic, Console* console) {
+  WarnOfNotes(topic.configs, topic.name, console);
+  WarnOfClocks(admin, topic, console);
+}
+
+void ConfigCommand::DefineScope(Flags& flags) {
+  flags
+      .Parsed("SCOPE", "", &scope_, ParseScope, "",
+              "scope: use cluster, broker/ID, topic/NAME or group/NAME, such as broker/2")
+      .Completes({"cluster", "broker/", "topic/", "group/"});
+}
+
+void ConfigCommand::DefineChange(Flags& flags) {
+  flags.Plain("--expected-version", "N", &change_.expected_version,
+              "Change the settings only if they still have this version (see config list -o json)");
+  flags.DryRun(&dry_run_);
+}
+
+absl::StatusOr<ConfigDescription> ConfigCommand::Describe() {
+  if (!scope_.topic.empty()) return OfTopic(admin_->DescribeTopic(scope_.topic));
+  if (!scope_.group.empty()) return admin_->DescribeGroupConfig(scope_.group);
+  if (scope_.broker != kNoBroker) return admin_->DescribeBrokerConfig(scope_.broker);
+  return admin_->DescribeClusterConfig();
+}
+
+absl::StatusOr<ConfigDescription> ConfigCommand::Alter() {
+  if (!scope_.topic.empty()) {
+    auto topic = admin_->AlterTopicConfig(scope_.topic, change_, dry_run_);
+    if (topic.ok()) WarnOfSettings(admin_.get(), *topic, console_);
+    return OfTopic(std::move(topic));
+  }
+  absl::StatusOr<ConfigDescription> config =
+      !scope_.group.empty()        ? admin_->AlterGroupConfig(scope_.group, change_, dry_run_)
+      : scope_.broker != kNoBroker ? admin_->AlterBrokerConfig(scope_.broker, change_, dry_run_)
+                                   : admin_->AlterClusterConfig(change_, dry_run_);
+  if (!config.ok()) return config;
+  WarnOfNotes(config->settings, "", console_);
+  if (change_.set.contains("topic.durability")) {
+    console_->Warn("topic.durability applies only to topics that are created from now on.");
+  }
+  if (change_.set.contains("topic.min.insync.replicas")) {
+    console_->Warn(
+        "Topics from before version 0.3.0 can have min.insync.replicas=2 as their own value, which "
+        "comes first.");
+  }
+  if (absl::c_linear_search(change_.remove, "topic.min.insync.replicas")) {
+    console_->Note("Without a value of their own, topics with three or more replicas now use 2.");
+  }
+  return config;
+}
+
+Outcome ConfigCommand::Change() {
+  CATAMARAN_ASSIGN_OR_RETURN(const ConfigDescription config, Alter());
+  Show(ConfigSetReport({scope_, change_, dry_run_}, config));
+  for (const std::string& doubt : DoubtsOfSettings(change_.set)) console_->Warn(doubt);
+  return ExitCode::kOk;
+}
+
+}  // namespace catamaran::cli

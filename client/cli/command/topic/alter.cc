@@ -1,0 +1,47 @@
+#include "client/cli/command/command.h"
+#include "client/cli/command/settings.h"
+#include "client/cli/report/topic_report.h"
+
+namespace catamaran::cli {
+
+class TopicAlter : public AdminCommand {
+  void Define(Flags& flags) override {
+    flags.Help("Change the settings of a topic",
+               "  catamaran topic alter cars --set retention.ms=3600000\n"
+               "  catamaran topic alter cars --unset retention.ms --dry-run");
+    flags.Topic(&topic_);
+    flags.Plain("--set", "NAME=VALUE", &settings_, "New value of a setting");
+    flags.Plain("--unset", "NAME", &change_.remove, "Reset a setting to its default");
+    flags.Plain("--expected-version", "N", &change_.expected_version,
+                "Change the topic only if it still has this version (see topic describe -o json)");
+    flags.DryRun(&dry_run_);
+  }
+
+  absl::Status Validate() override {
+    if (settings_.empty() && change_.remove.empty()) {
+      return WrongUsage("There is nothing to change. Pass --set or --unset.");
+    }
+    return ParseSettings(settings_, &change_.set);
+  }
+
+  Outcome Run() override {
+    CATAMARAN_ASSIGN_OR_RETURN(const auto topic,
+                               admin_->AlterTopicConfig(topic_, change_, dry_run_));
+    for (const std::string& doubt : DoubtsOfSettings(change_.set)) console_->Warn(doubt);
+    WarnOfSettings(admin_.get(), topic, console_);
+    std::vector<std::string> changes;
+    for (const auto& [name, value] : change_.set) changes.push_back(Cat(name, "=", value));
+    for (const std::string& name : change_.remove)
+      changes.push_back(name + " reset to its default");
+    return Show(ChangeReport(topic, Cat(dry_run_ ? "Would change topic " : "Changed topic ",
+                                        topic.name, ": ", Printable(Join(changes, ", ")), ".")));
+  }
+
+  std::string topic_;
+  std::vector<std::string> settings_;
+  client::ConfigChange change_;
+};
+
+template std::unique_ptr<Command> New<TopicAlter>();
+
+}  // namespace catamaran::cli

@@ -1,0 +1,32 @@
+#include "client/cli/command/command.h"
+#include "client/cli/command/settings.h"
+#include "client/cli/report/topic_report.h"
+
+namespace catamaran::cli {
+
+class TopicDescribe : public AdminCommand {
+  void Define(Flags& flags) override {
+    flags.Help("Show the partitions, offsets and settings of topics",
+               "  catamaran topic describe cars\n"
+               "  catamaran topic describe cars -o wide");
+    flags.Topic(&topics_);
+  }
+
+  Outcome Run() override {
+    std::vector<TopicWithOffsets> found;
+    std::vector<absl::Status> failures;
+    for (const std::string& name : topics_) {
+      const auto topic = admin_->DescribeTopic(name);
+      if (topic.ok()) found.push_back({*topic, TryBounds(admin_.get(), *topic, console_)});
+      if (!topic.ok()) failures.push_back(topic.status());
+    }
+    for (const TopicWithOffsets& each : found) WarnOfSettings(admin_.get(), each.topic, console_);
+    return ShowSeveral(DescribeReport(found), topics_.size(), failures);
+  }
+
+  std::vector<std::string> topics_;
+};
+
+template std::unique_ptr<Command> New<TopicDescribe>();
+
+}  // namespace catamaran::cli
