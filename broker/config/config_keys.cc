@@ -365,6 +365,8 @@ KeyHint HintForKey(std::string_view full_name) {
   if (!is_near && !of_section.empty()) {
     return {"", Cat("The keys of [", section, "] are ", of_section, ".")};
   }
+  if (!is_near && metadata::DidYouMean(full_name, nearest).empty())
+    return {"", "catamarand --help lists all keys."};
   return {std::string(nearest), Cat("Did you mean '", nearest, "'?")};
 }
 

@@ -5,13 +5,13 @@
 
 namespace catamaran::broker {
 
-void LeadershipLog::OnLeadership(const raft::Leadership& now) {
+void LeadershipLog::OnLeadership(const raft::Leadership& now, bool stopping) {
   const raft::Leadership before = told_;
   told_ = now;
   if (!now.leader) {
     if (!before.leader) return;
     lost_at_ = clock_->Now();
-    Log(LogLevel::kWarning, "quorum_without_leader",
+    Log(stopping ? LogLevel::kInfo : LogLevel::kWarning, "quorum_without_leader",
         "The metadata quorum has no leader. Changes of topics and settings wait until it has one.",
         {{"term", Cat(now.term.value())}});
     return;

@@ -12,8 +12,8 @@ class LeadershipLog {
  public:
   LeadershipLog(Clock* clock, Counters* counters) : clock_(clock), counters_(counters) {}
 
-  // Call it at each change.
-  void OnLeadership(const raft::Leadership& now);
+  // Call it at each change. A broker that is `stopping` expects to lose the leader.
+  void OnLeadership(const raft::Leadership& now, bool stopping);
 
  private:
   Clock* const clock_;

@@ -232,7 +232,7 @@ metadata::MetadataServiceOptions BrokerProcessImpl::MakeMetadataOptions() {
   options.watch.watchers_max = static_cast<size_t>(config_.metadata_watches);
   options.quorum = MakeQuorumOptions(config_, directory_.get());
   options.quorum.on_leadership = [this](const raft::Leadership& now) {
-    leadership_log_.OnLeadership(now);
+    leadership_log_.OnLeadership(now, state_.stopping);
   };
   options.sessions.timeout = std::chrono::milliseconds(config_.cluster_session_timeout_ms);
   options.leader_rebalance_interval =

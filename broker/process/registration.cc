@@ -131,7 +131,7 @@ void Registration::End(bool clean, MonotonicTime deadline, Task done) {
   Ask(metadata::FenceBrokerCommand{broker_, epoch_, true}, deadline,
       [this, done = std::move(done)](const absl::Status& status) mutable {
         if (!status.ok()) {
-          log_(LogLevel::kWarning, "stop_not_recorded",
+          log_(LogLevel::kInfo, "stop_not_recorded",
                "No controller could record this stop, which is normal for the last brokers of a "
                "cluster. The logs are closed, but elections after the next start won't rely on it.",
                {{"error", std::string(FromAbsl(status.message()))}});

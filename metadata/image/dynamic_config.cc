@@ -100,8 +100,8 @@ absl::Status NoSuchSetting(BrokerId broker, std::string_view name) {
   const std::string shown = Shown(name.substr(0, 100));
   return MakeError(Reason::kInvalidConfig,
                    Cat("'", shown, "' isn't a setting that can be changed at run time",
-                       broker == kNoBroker ? "" : " for a broker", ". Did you mean '", nearest,
-                       "'? Other settings are in the brokers' configuration files and take effect "
+                       broker == kNoBroker ? "" : " for a broker", ".", DidYouMean(name, nearest),
+                       " Other settings are in the brokers' configuration files and take effect "
                        "when a broker starts."),
                    {{"config", shown}, {"nearest", nearest}});
 }

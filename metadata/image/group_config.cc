@@ -40,7 +40,7 @@ absl::StatusOr<const ConfigDefinition*> FindGroupConfigDefinition(std::string_vi
   const std::string nearest(NearestName(name, names));
   const std::string shown = Shown(name.substr(0, 100));
   return MakeError(Reason::kInvalidConfig,
-                   Cat("'", shown, "' isn't a group setting. Did you mean '", nearest, "'?"),
+                   Cat("'", shown, "' isn't a group setting.", DidYouMean(name, nearest)),
                    {{"config", shown}, {"nearest", nearest}});
 }
 

@@ -43,4 +43,10 @@ std::string_view NearestName(std::string_view name, std::span<const std::string_
   return nearest;
 }
 
+std::string DidYouMean(std::string_view name, std::string_view nearest) {
+  const bool is_near = nearest.starts_with(name) || nearest.ends_with(name) ||
+                       EditDistance(name, nearest) <= name.size() / 3;
+  return is_near ? " Did you mean '" + std::string(nearest) + "'?" : "";
+}
+
 }  // namespace catamaran::metadata

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <span>
+#include <string>
 #include <string_view>
 
 namespace catamaran::metadata {
@@ -11,5 +12,8 @@ size_t EditDistance(std::string_view a, std::string_view b);
 
 // The candidate with the smallest distance, the first of equals; empty when `candidates` is.
 std::string_view NearestName(std::string_view name, std::span<const std::string_view> candidates);
+
+// " Did you mean 'nearest'?", or nothing if the two names are unrelated.
+std::string DidYouMean(std::string_view name, std::string_view nearest);
 
 }  // namespace catamaran::metadata

@@ -156,12 +156,13 @@ absl::Status CheckNumber(const ConfigDefinition& definition, std::string_view va
   if (number && *number >= definition.min && *number <= definition.max) {
     return absl::OkStatus();
   }
-  const std::string_view unit = definition.name.ends_with(".ms")      ? "of milliseconds "
-                                : definition.name.ends_with(".bytes") ? "of bytes "
+  const std::string_view unit = definition.name.ends_with(".ms")      ? " of milliseconds"
+                                : definition.name.ends_with(".bytes") ? " of bytes"
                                                                       : "";
-  return Invalid(
-      definition.name, value,
-      Cat("use a whole number ", unit, "from ", definition.min, " to ", definition.max, "."));
+  // The limits of the type say nothing to a person.
+  const std::string from = definition.min == INT64_MIN ? "" : Cat(" from ", definition.min);
+  const std::string to = definition.max == INT64_MAX ? "" : Cat(" to ", definition.max);
+  return Invalid(definition.name, value, Cat("use a whole number", unit, from, to, "."));
 }
 
 absl::Status CheckAllowed(const ConfigDefinition& definition, std::string_view value) {
@@ -213,10 +214,10 @@ absl::Status CheckTopicConfigName(std::string_view name) {
   for (const ConfigDefinition& definition : kDefinitions) names.push_back(definition.name);
   std::string nearest(NearestName(name, names));
   const std::string shown = Shown(name.substr(0, 100));
-  const bool is_near = nearest.starts_with(name) || EditDistance(name, nearest) <= name.size() / 2;
-  const std::string advice =
-      is_near ? Cat("Did you mean '", nearest, "'?") : "docs/configuration.md lists all settings.";
-  return MakeError(Reason::kInvalidConfig, Cat("'", shown, "' isn't a topic setting. ", advice),
+  std::string advice = DidYouMean(name, nearest);
+  if (advice.empty())
+    advice = " 'catamaran config list cluster' lists them, with the prefix 'topic.'.";
+  return MakeError(Reason::kInvalidConfig, Cat("'", shown, "' isn't a topic setting.", advice),
                    {{"config", shown}, {"nearest", nearest}});
 }
 

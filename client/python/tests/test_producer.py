@@ -6,7 +6,7 @@ import unittest
 
 from mock_broker import WAIT_SECONDS, MockBroker, Stream
 
-from catamaran import CatamaranError, OutcomeUnknownError, Producer, RecordMetadata, UnknownTopicError, _proto
+from catamaran import CatamaranError, OutcomeUnknownError, Producer, RecordMetadata, UnknownTopicError, _proto, _session
 
 
 def open_session(stream: Stream) -> _proto.ProduceSessionRequest.Open:
@@ -97,6 +97,12 @@ class ProducerTest(unittest.TestCase):
             open_session(stream)
             self.assertIsNotNone(stream.receive())
             self.assertIsInstance(future.exception(WAIT_SECONDS), OutcomeUnknownError)
+
+    def test_an_unknown_outcome_is_not_called_rejected(self) -> None:
+        session = _session.Session("cars", _session.Limits(1, 0, 1))
+        error = session._unknown("cars-0 has no leader. The request was rejected. Retry after a short pause.")
+        self.assertRegex(str(error), r"might have been stored.*Cause: cars-0 has no leader\.")
+        self.assertNotIn("rejected", str(error))
 
     def test_a_timeout_names_the_broker(self) -> None:
         self.broker.close()

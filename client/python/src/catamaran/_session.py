@@ -308,6 +308,8 @@ class Session:
         return make_error("DEADLINE_EXCEEDED", f"{text} Last error: {self.trouble}" if self.trouble else text)
 
     def _unknown(self, cause: str) -> CatamaranError:
+        # The broker's verdict and advice concern only the last attempt. An earlier one got no answer.
+        cause = cause.partition(" The request was rejected")[0]
         return make_error(
             "OUTCOME_UNKNOWN",
             f"The records for {self._topic} might have been stored. Read the topic before you send them again. "
