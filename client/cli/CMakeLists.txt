@@ -3,14 +3,16 @@ catamaran_library(
   NAME catamaran_cli_text
   SOURCES record/deliveries.cc record/input_notes.cc record/json_splitter.cc record/latency.cc
           record/offset_expression.cc record/printed_positions.cc record/record_json.cc record/record_printer.cc
-          record/record_reader.cc record/record_template.cc report/json_reader.cc standard_output.cc text.cc time_text.cc
+          record/record_filter.cc record/record_reader.cc record/record_template.cc
+          report/json_reader.cc standard_output.cc text.cc time_text.cc
   COLD report/broker_report.cc report/config_report.cc report/doctor_report.cc report/document.cc report/group_report.cc
        report/health_report.cc report/partition_report.cc report/quorum_report.cc report/report.cc
-       report/restart_report.cc report/table.cc report/topic_report.cc console.cc failure.cc interrupts.cc
+       report/restart_report.cc report/setting_units.cc
+       report/table.cc report/topic_report.cc console.cc failure.cc interrupts.cc
        dev/dev_cluster.cc
        dev/dev_directory.cc dev/port_claims.cc dev/process.cc doctor/doctor_checks.cc doctor/local_ports.cc
        doctor/machine.cc doctor/machine_checks.cc doctor/prober.cc
-  DEPS catamaran_base)
+  DEPS catamaran_base re2)
 catamaran_library(
   NAME catamaran_cli_commands
   SOURCES command/bench/consume.cc command/bench/produce.cc command/bench/report.cc command/consume.cc
@@ -20,14 +22,15 @@ catamaran_library(
        command/broker/drain.cc command/broker/list.cc command/broker/undrain.cc command/cluster/doctor.cc
        command/cluster/finalize_upgrade.cc command/cluster/health.cc command/cluster/info.cc command/command.cc
        command/commands.cc command/completion.cc command/config/get.cc command/config/list.cc command/config/set.cc
-       command/config/unset.cc command/dev/reset.cc command/dev/start.cc command/dev/status.cc command/dev/stop.cc
-       command/group/delete.cc command/group/describe.cc command/group/list.cc command/group/reset_offsets.cc
-       command/partition/describe.cc command/partition/elect_leaders.cc command/partition/moves.cc
-       command/partition/reassign.cc command/partition/rebalance.cc command/quorum/add.cc command/quorum/change.cc
-       command/quorum/demote.cc command/quorum/remove.cc command/quorum/status.cc command/quorum/transfer.cc
-       command/session.cc command/settings.cc command/topic/add_partitions.cc command/topic/alter.cc
-       command/topic/create.cc command/topic/delete.cc command/topic/delete_records.cc command/topic/describe.cc
-       command/topic/list.cc command/version.cc dev/dev_start.cc doctor/facts.cc
+       command/config/unset.cc command/dev/kill.cc command/dev/reset.cc command/dev/restart.cc command/dev/start.cc
+       command/dev/status.cc command/dev/stop.cc command/group/delete.cc command/group/describe.cc
+       command/group/list.cc command/group/reset_offsets.cc command/partition/describe.cc
+       command/partition/elect_leaders.cc command/partition/moves.cc command/partition/reassign.cc
+       command/partition/rebalance.cc command/quorum/add.cc command/quorum/change.cc command/quorum/demote.cc
+       command/quorum/remove.cc command/quorum/status.cc command/quorum/transfer.cc command/session.cc
+       command/settings.cc command/topic/add_partitions.cc command/topic/alter.cc command/topic/create.cc
+       command/topic/delete.cc command/topic/delete_records.cc command/topic/describe.cc command/topic/list.cc
+       command/version.cc dev/dev_start.cc doctor/facts.cc
   DEPS catamaran_cli_text catamaran_client)
 # The list names the commands' classes without their definitions, so it must not see the definition of New.
 set_source_files_properties(command/commands.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

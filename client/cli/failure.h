@@ -9,7 +9,7 @@
 
 namespace catamaran::cli {
 
-// Scripts depend on these (docs/cli.md), so never renumber them.
+// Scripts depend on these (command/help.cc lists them), so never renumber them.
 enum class ExitCode : int {
   kOk = 0,
   kFailure = 1,      // any error without its own code

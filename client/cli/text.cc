@@ -294,18 +294,19 @@ std::optional<Duration> ParseDuration(std::string_view text) {
 }
 
 std::optional<int64_t> ParseByteSize(std::string_view text) {
-  size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
-  std::optional<int64_t> count = ParseInt64(text.substr(0, digits));
+  const size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
+  const std::optional<int64_t> count = ParseInt64(text.substr(0, digits));
   if (!count.has_value()) return std::nullopt;
   std::string unit(text.substr(digits));
   for (char& c : unit) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c + 32 : c);
-  int shift = unit.empty() || unit == "b"    ? 0
-              : unit == "k" || unit == "kib" ? 10
-              : unit == "m" || unit == "mib" ? 20
-              : unit == "g" || unit == "gib" ? 30
-                                             : -1;
-  if (shift < 0 || *count > INT64_MAX >> shift) return std::nullopt;
-  return *count << shift;
+  if (unit.empty() || unit == "b") return count;
+  const size_t power = std::string_view("kmgt").find(unit[0]);
+  const std::string rest = unit.substr(1);
+  if (power == unit.npos || (!rest.empty() && rest != "ib" && rest != "b")) return std::nullopt;
+  int64_t factor = 1;
+  for (size_t i = 0; i <= power; ++i) factor *= rest == "b" ? 1000 : 1024;
+  if (*count > INT64_MAX / factor) return std::nullopt;
+  return *count * factor;
 }
 
 std::string FormatDuration(Duration duration) {
@@ -366,7 +367,9 @@ size_t EditDistance(std::string_view a, std::string_view b) {
 std::optional<std::string> Nearest(std::string_view word,
                                    const std::vector<std::string>& candidates) {
   std::optional<std::string> nearest;
-  size_t best = std::max<size_t>(1, word.size() / 3) + 1;
+  // Dashes say nothing about the meaning, and every word of two letters is near many others.
+  const size_t letters = word.size() - std::min(word.size(), word.find_first_not_of('-'));
+  size_t best = letters < 3 ? 0 : std::max<size_t>(1, letters / 4) + 1;
   for (const std::string& candidate : candidates) {
     size_t distance = EditDistance(word, candidate);
     if (distance < best) {

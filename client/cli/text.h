@@ -52,7 +52,7 @@ std::optional<std::string> Unescape(std::string_view text);
 std::optional<int64_t> ParseInt64(std::string_view text);
 // A whole number and a unit: "250ms", "3s", "5m", "2h", "7d"; a bare number is seconds.
 std::optional<Duration> ParseDuration(std::string_view text);
-// A whole number of bytes, alone or with k, m, g (1024-based) or their KiB, MiB, GiB.
+// A whole number of bytes, alone or with KiB to TiB or k, m, g, t (1024-based), or kB to TB.
 std::optional<int64_t> ParseByteSize(std::string_view text);
 // RFC 3339 ("2026-11-21T13:00:00Z", "...+01:00", fractions allowed, "2026-11-21" is midnight UTC)
 // or milliseconds since 1970.

@@ -72,12 +72,14 @@ absl::StatusOr<std::vector<PartitionAssignment>> Admin::PlanRebalance(int32_t co
 }
 
 absl::StatusOr<std::map<BrokerId, ReplicaSizes>> Admin::ListReplicaSizes() {
+  const MonotonicTime deadline = SystemClock().Now() + impl_->options().request_timeout;
   CATAMARAN_ASSIGN_OR_RETURN(const std::vector<BrokerDetails> brokers, ListBrokers());
-  const Duration wait =
-      std::min(impl_->options().connect_timeout, impl_->options().request_timeout);
   std::map<BrokerId, ReplicaSizes> all;
   for (const BrokerDetails& broker : brokers) {
     if (broker.broker.state == BrokerState::kFenced) continue;
+    // A broker that hangs leaves time for the others.
+    const Duration wait =
+        std::min(impl_->options().connect_timeout, (deadline - SystemClock().Now()) / 2);
     const auto response = impl_->InvokeAt<v1::ListReplicaSizesResponse>(
         broker.broker.address, SystemClock().Now() + wait,
         [](Impl::Peer& peer, grpc::ClientContext* context, auto* out) {

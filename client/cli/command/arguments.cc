@@ -39,8 +39,56 @@ std::vector<std::string> CommandNamesOf(const CLI::App* app) {
   return names;
 }
 
-std::string Suggestion(const std::string& word, const std::vector<std::string>& candidates) {
-  std::optional<std::string> nearest = Nearest(word.substr(0, word.find('=')), candidates);
+// The commands called `word` anywhere below `app`.
+void FindPaths(const CLI::App* app, const std::string& word, std::vector<std::string>* paths) {
+  for (const CLI::App* command : CommandsOf(app)) {
+    if (command->get_name() == word) return paths->push_back(PathOf(command));
+  }
+  for (const CLI::App* command : CommandsOf(app)) FindPaths(command, word, paths);
+}
+
+std::string AdviceOnCommand(const CLI::App& root, const CLI::App* app, const std::string& word) {
+  const std::vector<std::string> names = CommandNamesOf(app);
+  std::vector<std::string> meant;
+  FindPaths(&root, word, &meant);
+  // A command of another group is about something else: "group create" isn't "topic create".
+  if (app != &root && !IsIn(CommandNamesOf(&root), word)) meant.clear();
+  for (const std::string& name : names) {
+    if (meant.empty() && word.starts_with(name + "-")) meant = {name};
+  }
+  if (const auto nearest = Nearest(word, names); nearest.has_value() && meant.size() < 2) {
+    if (meant.empty() || IsIn(names, meant[0])) meant = {*nearest};
+  }
+  if (meant.empty()) return Cat(" Use one of: ", Join(names, ", "), ".");
+  return Cat(" Did you mean ", Join(meant, " or "), "?");
+}
+
+// Mostly for what users of Kafka's tools try first.
+std::string AdviceOnFlag(const CLI::App* app, const std::string& word) {
+  constexpr std::pair<std::string_view, std::string_view> kCounterparts[] = {
+      {"--from-beginning", "--offset start"},
+      {"--bootstrap-server", "--brokers"},
+      {"--max-messages", "--num"},
+      {"--add-config", "--set"},
+      {"--delete-config", "--unset"}};
+  const std::string flag = word.substr(0, word.find('='));
+  const std::string name = flag.substr(std::min(flag.size(), flag.find_first_not_of('-')));
+  const std::vector<std::string> flags = FlagsOf(app);
+  for (const auto& [theirs, ours] : kCounterparts) {
+    if (flag == theirs && IsIn(flags, Split(ours, ' ')[0])) return Cat(" Use ", ours, ".");
+  }
+  if (flag == "--execute") {
+    return Cat(" Leave it out: commands make their change at once.",
+               IsIn<std::string>(flags, "--dry-run") ? " --dry-run only shows it." : "",
+               IsIn<std::string>(flags, "--yes") ? " --yes skips the question." : "");
+  }
+  if (IsIn(CommandNamesOf(app), name)) return Cat(" Use ", PathOf(app), " ", name, ".");
+  for (const CLI::Option* option : app->get_options()) {
+    const std::string argument = option->get_positional() ? option->get_name(true) : "";
+    if (argument.empty() || CLI::detail::to_lower(argument) != name) continue;
+    return Cat(" Pass the ", name, " without a flag: ", PathOf(app), " ", argument, ".");
+  }
+  const std::optional<std::string> nearest = Nearest(flag, flags);
   return nearest.has_value() ? Cat(" Did you mean ", *nearest, "?") : "";
 }
 
@@ -48,17 +96,15 @@ std::string Suggestion(const std::string& word, const std::vector<std::string>& 
 std::string ExplainParseError(const CLI::App& root, const CLI::ParseError& error) {
   const CLI::App* app = DeepestParsed(root);
   std::vector<std::string> unknown = root.remaining(true);
-  for (const std::string& word : unknown) {
-    if (!IsFlagWord(word)) continue;
-    // What users of Kafka's tools try first.
-    if (word == "--from-beginning") return "Unknown flag --from-beginning. Use --offset start.";
-    if (word == "--bootstrap-server") return "Unknown flag --bootstrap-server. Use --brokers.";
-    return Cat("Unknown flag ", Printable(word), ".", Suggestion(word, FlagsOf(app)));
-  }
-  std::vector<std::string> commands = CommandNamesOf(app);
-  if (!unknown.empty() && !commands.empty()) {
+  const std::vector<std::string> commands = CommandNamesOf(app);
+  // The flags of an unknown command can't be known either.
+  if (!unknown.empty() && !commands.empty() && !IsFlagWord(unknown[0])) {
     return Cat("Unknown command \"", PathOf(app), " ", Printable(unknown[0]), "\".",
-               Suggestion(unknown[0], commands));
+               AdviceOnCommand(root, app, unknown[0]));
+  }
+  for (const std::string& word : unknown) {
+    if (IsFlagWord(word))
+      return Cat("Unknown flag ", Printable(word), ".", AdviceOnFlag(app, word));
   }
   if (!unknown.empty()) return Cat("Unexpected argument \"", Printable(unknown[0]), "\".");
   if (!commands.empty()) {

@@ -34,7 +34,7 @@ const std::vector<CommandEntry> kCommands = {
     {"version", New<class Version>},
     {"config", nullptr, "Show and change settings without a restart",
      "  catamaran config list cluster\n"
-     "  catamaran config set cluster topic.retention.ms=86400000\n"
+     "  catamaran config set cluster topic.retention.ms=1d\n"
      "  catamaran config set broker/2 log.level=debug"},
     {"config list", New<class ConfigList>},
     {"config get", New<class ConfigGet>},
@@ -78,6 +78,8 @@ const std::vector<CommandEntry> kCommands = {
     {"dev status", New<class DevStatus>},
     {"dev stop", New<class DevStop>},
     {"dev reset", New<class DevReset>},
+    {"dev restart", New<class DevRestart>},
+    {"dev kill", New<class DevKill>},
 };
 
 }  // namespace catamaran::cli

@@ -1,6 +1,7 @@
 #include "client/cli/command/command.h"
 #include "client/cli/command/group_consume.h"
 #include "client/cli/command/template_flag.h"
+#include "client/cli/record/record_filter.h"
 #include "client/cli/record/record_printer.h"
 #include "client/consumer.h"
 
@@ -24,7 +25,9 @@ class Consume : public Command {
         "  catamaran consume cars --offset @-1h -f '%T{iso} %k %v\\n'\n"
         "  catamaran consume cars --offset 100:200 -o json   # one JSON object a line\n"
         "  catamaran consume cars bikes --group billing      # shares the partitions with other "
-        "members");
+        "members\n"
+        "  catamaran consume cars --key car-7 --offset start:end\n"
+        "  catamaran consume cars --grep '(?i)error' -H source=gps --offset -1h:end");
     flags.Topic(&options_.topics);
     flags
         .Plain("-g,--group", "GROUP", &options_.group,
@@ -42,6 +45,15 @@ class Consume : public Command {
     DefineTemplate(flags, &options_.format,
                    "Format of a printed record, such as '%p %o %k{hex} %v\\n'. Default: '%v\\n'");
     flags.Partitions(&options_.partitions);
+    flags.Plain(
+        "-k,--key", "TEXT", &filter_.key,
+        "Only records with this key. Reads only the partition that producers choose for it today");
+    flags.Switch("--all-partitions", &all_partitions_,
+                 "Search all partitions for --key. Use it if partitions were added, or if "
+                 "producers choose partitions in another way");
+    flags.Parsed("--grep", "REGEX", &filter_.pattern, CompilePattern,
+                 "Only records whose key, value or a header's value contains a match (RE2 syntax)");
+    flags.Plain("-H,--header", "NAME[=VALUE]", &filter_.headers, "Only records with this header");
     flags.Choice("--isolation", &options_.isolation,
                  {{"read_committed", client::IsolationLevel::kReadCommitted},
                   {"read_uncommitted", client::IsolationLevel::kReadUncommitted}},
@@ -51,6 +63,13 @@ class Consume : public Command {
 
   absl::Status Validate() override {
     options_.topic = options_.topics.front();
+    if (all_partitions_ && !options_.partitions.empty())
+      return WrongUsage("Pass --partition or --all-partitions, not both.");
+    if (!options_.group.empty() && !filter_.empty()) {
+      return WrongUsage(
+          "--group can't be combined with --key, --grep or --header: the group would skip the "
+          "other records permanently.");
+    }
     if (options_.group.empty()) {
       if (options_.topics.size() == 1) return absl::OkStatus();
       return WrongUsage(
@@ -76,15 +95,21 @@ class Consume : public Command {
               ", then waiting for new records. Ctrl-C stops. (--offset start:end stops at the "
               "current end, --num N after N records.)"));
     }
+    console_->WriteOut(RecordHeadings(options_.format, console_->format()));
     while (!Done()) {
-      int64_t left =
-          options_.num.has_value() ? *options_.num - shown_ : client::kPollRecordsDefault;
+      const bool counts = options_.num.has_value() && filter_.empty();
+      const int64_t left = counts ? *options_.num - shown_ : client::kPollRecordsDefault;
       auto records = consumer_->Poll(
           kTick, static_cast<int32_t>(std::min<int64_t>(left, client::kPollRecordsDefault)));
       if (!records.ok()) return WithStart(records.status());
       CATAMARAN_RETURN_IF_ERROR(Print(*records));
       Retire();
       CATAMARAN_RETURN_IF_ERROR(CheckTrouble(!records->empty()));
+    }
+    if (narrowed_ && shown_ == 0) {
+      console_->Warn(Cat("No record was found in partition ", options_.partitions[0],
+                         ". If partitions were added, or if producers choose partitions in another "
+                         "way, pass --all-partitions."));
     }
     return Interrupted() ? ExitCode::kInterrupted : ExitCode::kOk;
   }
@@ -93,6 +118,7 @@ class Consume : public Command {
     CATAMARAN_ASSIGN_OR_RETURN(const auto admin, OpenAdmin(global_));
     CATAMARAN_ASSIGN_OR_RETURN(client::TopicDescription topic,
                                admin->DescribeTopic(options_.topic));
+    NarrowToKey(static_cast<int32_t>(topic.partitions.size()));
     CATAMARAN_ASSIGN_OR_RETURN(std::vector<PartitionIndex> partitions,
                                SelectPartitions(topic, options_.partitions));
     LeaveOutLeaderless(topic, partitions);
@@ -124,6 +150,15 @@ class Consume : public Command {
     if (bounded() || !options_.partitions.empty()) return absl::OkStatus();
     return consumer_->FollowNewPartitions(options_.topic,
                                           static_cast<int32_t>(topic.partitions.size()));
+  }
+
+  void NarrowToKey(int32_t partition_count) {
+    narrowed_ = filter_.key.has_value() && !all_partitions_ && options_.partitions.empty() &&
+                partition_count > 1;
+    if (!narrowed_) return;
+    options_.partitions = {PartitionForKey(*filter_.key, partition_count).value()};
+    console_->Note(Cat("Reading only partition ", options_.partitions[0],
+                       ", where this key goes today. --all-partitions searches all."));
   }
 
   // From a whole topic, reads only partitions with a leader, instead of waiting for a leader that
@@ -216,7 +251,7 @@ class Consume : public Command {
     std::string out;
     for (const client::ConsumedRecord& record : records) {
       if (options_.num.has_value() && shown_ >= *options_.num) break;
-      if (!IsWanted(record)) continue;
+      if (!IsWanted(record) || !filter_.Accepts(record)) continue;
       PrintRecord(&out, options_.format, console_->format(), record);
       ++shown_;
       if (out.size() < kWriteBytes) continue;
@@ -304,6 +339,9 @@ class Consume : public Command {
   };
 
   ConsumeOptions options_;
+  RecordFilter filter_;
+  bool all_partitions_ = false;
+  bool narrowed_ = false;  // to the partition of the key
   std::unique_ptr<client::Consumer> consumer_;
   std::vector<Reading> readings_;
   int64_t shown_ = 0;

@@ -289,6 +289,7 @@ absl::StatusOr<ExitCode> GroupConsumeRun::Run() {
     console_->Note(Cat("Reading as member ", consumer_->member_id(), " of group ", command_.group,
                        ". Ctrl-C stops. (--num N stops after N records.)"));
   }
+  console_->WriteOut(RecordHeadings(command_.format, console_->format()));
   const absl::Status read = ReadAll();
   const absl::Status stored = Finish();
   CATAMARAN_RETURN_IF_ERROR(read);

@@ -301,6 +301,10 @@ class Produce : public SendingCommand {
   Outcome Conclude(const absl::Status& failure) {
     absl::Status first = deliveries_->first_failure();
     if (first.ok()) first = failure;
+    if (ReasonOf(first) == Reason::kInvalidRecord &&
+        first.message().find("has no key,") != absl::string_view::npos) {
+      first = WithHint(first, "Pass --key, or --key-separator if each line begins with its key.");
+    }
     DeliveryCounts counts = deliveries_->counts();
     if (receipts_) {
       if (IsForPeople(console_->format())) {

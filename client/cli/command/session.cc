@@ -67,6 +67,20 @@ absl::StatusOr<std::unique_ptr<client::Admin>> OpenAdmin(const GlobalOptions& gl
   return client::Admin::Create(MakeClientOptions(global));
 }
 
+absl::StatusOr<std::unique_ptr<client::Admin>> OpenImpatientAdmin(GlobalOptions global,
+                                                                  Duration patience) {
+  global.timeout = std::min(global.timeout, patience);
+  global.connect_timeout = std::min(global.connect_timeout, patience);
+  return client::Admin::Create(MakeClientOptions(global));
+}
+
+std::map<BrokerId, client::ReplicaSizes> TrySizes(const GlobalOptions& global) {
+  if (global.output == OutputFormat::kName) return {};
+  const auto admin = OpenImpatientAdmin(global, std::chrono::milliseconds(500));
+  if (!admin.ok()) return {};
+  return (*admin)->ListReplicaSizes().value_or(std::map<BrokerId, client::ReplicaSizes>());
+}
+
 absl::StatusOr<std::vector<PartitionIndex>> SelectPartitions(
     const client::TopicDescription& topic, const std::vector<int32_t>& partitions) {
   std::vector<PartitionIndex> selected;

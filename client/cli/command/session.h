@@ -40,6 +40,14 @@ absl::Status CheckReachable(const GlobalOptions& global);
 // CheckReachable, then an Admin.
 absl::StatusOr<std::unique_ptr<client::Admin>> OpenAdmin(const GlobalOptions& global);
 
+// A second Admin, for values that an answer can do without. Each call gives up after `patience`.
+absl::StatusOr<std::unique_ptr<client::Admin>> OpenImpatientAdmin(GlobalOptions global,
+                                                                  Duration patience);
+
+// The sizes that brokers report within half a second, so that a list stays quick when a broker
+// hangs or is overloaded.
+std::map<BrokerId, client::ReplicaSizes> TrySizes(const GlobalOptions& global);
+
 // Returns `partitions`, or all partitions of the topic if that is empty. kUnknownPartition: the
 // topic doesn't have one of them.
 absl::StatusOr<std::vector<PartitionIndex>> SelectPartitions(

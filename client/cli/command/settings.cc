@@ -3,6 +3,7 @@
 #include <set>
 
 #include "absl/algorithm/container.h"
+#include "client/cli/report/setting_units.h"
 
 namespace catamaran::cli {
 namespace {
@@ -99,12 +100,12 @@ absl::Status ParseSettings(const std::vector<std::string>& words,
   for (const std::string& word : words) {
     const size_t equals = word.find('=');
     if (equals == word.npos || equals == 0) {
-      return WrongUsage(
-          Cat("\"", Printable(word),
-              "\" isn't a valid setting: use NAME=VALUE, such as retention.ms=3600000."));
+      return WrongUsage(Cat("\"", Printable(word),
+                            "\" isn't a valid setting: use NAME=VALUE, such as retention.ms=7d."));
     }
     const std::string name = word.substr(0, equals);
-    if (!settings->emplace(name, word.substr(equals + 1)).second) {
+    CATAMARAN_ASSIGN_OR_RETURN(const std::string value, WithoutUnit(name, word.substr(equals + 1)));
+    if (!settings->emplace(name, value).second) {
       return WrongUsage(Cat("Setting ", name, " is given twice. Pass it once."));
     }
   }

@@ -6,7 +6,7 @@
 
 namespace catamaran::cli {
 
-// "name=value" words as a map.
+// "name=value" words as a map, with times and sizes as plain numbers.
 absl::Status ParseSettings(const std::vector<std::string>& words,
                            std::map<std::string, std::string>* settings);
 

@@ -1,10 +1,11 @@
 // A developer's cluster on this machine: the state in its directory, and the settings of its
-// brokers. Pure except for reading and writing the directory. dev_commands.cc runs the cluster.
+// brokers. Pure except for reading and writing the directory. dev_start.h runs the cluster.
 //
 // clang-format off
 //   DIR/cluster.json       the DevCluster of this file
 //   DIR/lock               locked by the process that runs the brokers, and by the brokers
 //   DIR/broker-1/log       log of the last start; log.old has the previous one
+//   DIR/broker-1/restart   exists while `dev restart` waits for the command in the foreground
 //   DIR/broker-1/data/     data directory of the broker
 // clang-format on
 #pragma once

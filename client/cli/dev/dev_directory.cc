@@ -26,6 +26,10 @@ absl::Status DirectoryFailed(const std::string& path, std::string_view why) {
                      "--data selects another directory.");
 }
 
+std::string RestartPath(const std::string& directory, int id) {
+  return DevBrokerFolder(directory, id) + "/restart";
+}
+
 }  // namespace
 
 bool HasDevCluster(const std::string& directory) {
@@ -80,13 +84,40 @@ absl::StatusOr<Descriptor> LockDevDirectory(const std::string& directory) {
   const std::string path = DevLockPath(directory);
   Descriptor fd(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
   if (!fd.is_open()) return DirectoryFailed(path, std::strerror(errno));
-  if (flock(fd.get(), LOCK_EX | LOCK_NB) == 0) return fd;
+  // The lock then becomes a shared one, so that a restarted broker can have it, too.
+  if (flock(fd.get(), LOCK_EX | LOCK_NB) == 0 && flock(fd.get(), LOCK_SH | LOCK_NB) == 0) return fd;
   if (errno != EWOULDBLOCK) return DirectoryFailed(path, std::strerror(errno));
   return MakeFailure(
       absl::StatusCode::kAlreadyExists, "ALREADY_RUNNING",
       Cat("A cluster is already running in ", Printable(directory), "."),
       Cat("catamaran dev status --data ", Printable(directory),
           " shows it, and catamaran dev stop --data ", Printable(directory), " stops it."));
+}
+
+absl::StatusOr<DevShare> ShareDevDirectory(const std::string& directory) {
+  DevShare share{Descriptor(open(DevLockPath(directory).c_str(), O_RDWR | O_CLOEXEC)),
+                 Descriptor(open(directory.c_str(), O_RDONLY | O_CLOEXEC))};
+  if (!share.lock.is_open() || !share.turn.is_open())
+    return DirectoryFailed(directory, std::strerror(errno));
+  if (flock(share.turn.get(), LOCK_EX | LOCK_NB) != 0) {
+    return MakeFailure(absl::StatusCode::kAborted, "RESTART_IN_PROGRESS",
+                       "Another broker of this cluster is being restarted.",
+                       "Repeat the command when that restart is done.");
+  }
+  if (flock(share.lock.get(), LOCK_SH | LOCK_NB) == 0) return share;
+  return MakeFailure(
+      absl::StatusCode::kFailedPrecondition, "STARTED_BY_OLDER_VERSION",
+      "An older version of catamaran started this cluster, so one broker can't be restarted.",
+      "Stop the cluster with catamaran dev stop, and start it again.");
+}
+
+absl::Status AskForRestart(const std::string& directory, int id) {
+  const std::string path = RestartPath(directory, id);
+  return std::ofstream(path) ? absl::OkStatus() : DirectoryFailed(path, std::strerror(errno));
+}
+
+bool TakeRestart(const std::string& directory, int id) {
+  return unlink(RestartPath(directory, id).c_str()) == 0;
 }
 
 absl::Status PrepareBrokerFolder(const std::string& directory, int id) {

@@ -25,6 +25,18 @@ absl::Status PrepareDevDirectory(const std::string& directory);
 // process has the lock.
 absl::StatusOr<Descriptor> LockDevDirectory(const std::string& directory);
 
+// The locks for starting one broker of a running cluster.
+struct DevShare {
+  Descriptor lock;  // a share of LockDevDirectory's, for the broker to inherit
+  Descriptor turn;  // keeps two restarts from overwriting each other's cluster.json
+};
+absl::StatusOr<DevShare> ShareDevDirectory(const std::string& directory);
+
+// Asks the command in the foreground to start broker `id` again as soon as it isn't running.
+absl::Status AskForRestart(const std::string& directory, int id);
+// Whether that was asked for since the last call.
+bool TakeRestart(const std::string& directory, int id);
+
 // Creates the folder of broker `id`, and renames the log of its last run.
 absl::Status PrepareBrokerFolder(const std::string& directory, int id);
 

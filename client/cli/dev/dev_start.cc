@@ -1,6 +1,5 @@
 #include "client/cli/dev/dev_start.h"
 
-#include <sys/epoll.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -178,6 +177,14 @@ absl::StatusOr<DevStarter> DevStarter::Open(const std::string& directory,
   return starter;
 }
 
+absl::StatusOr<DevStarter> DevStarter::Reopen(const std::string& directory,
+                                              const DevOptions& command, Descriptor lock) {
+  DevStarter starter(directory, command, std::move(lock));
+  CATAMARAN_ASSIGN_OR_RETURN(starter.cluster_, LoadDevCluster(directory));
+  CATAMARAN_RETURN_IF_ERROR(starter.FindProgram());
+  return starter;
+}
+
 absl::Status DevStarter::PlanBrokers() {
   CATAMARAN_ASSIGN_OR_RETURN(const int count, PlanBrokerCount(command_.brokers, cluster_));
   const size_t known = cluster_.brokers.size();
@@ -225,6 +232,7 @@ absl::Status DevStarter::FindProgram() {
 
 absl::Status DevStarter::Launch(DevBroker* broker) {
   CATAMARAN_RETURN_IF_ERROR(PrepareBrokerFolder(directory_, broker->id));
+  TakeRestart(directory_, broker->id);  // of a command that was interrupted
   SpawnRequest request;
   request.program = program_;
   request.arguments = BrokerFlags(cluster_, directory_, *broker);
@@ -326,23 +334,15 @@ void DevStarter::TellEnd(const DevBroker& broker, const std::string& end, Consol
 }
 
 absl::Status DevStarter::Watch(Console* console) {
-  // A single descriptor that becomes readable when any broker ends.
-  const Descriptor any(epoll_create1(EPOLL_CLOEXEC));
-  std::vector<Process> running = RunningBrokers(cluster_);
-  for (const Process& process : running) {
-    epoll_event event{.events = EPOLLIN};
-    epoll_ctl(any.get(), EPOLL_CTL_ADD, process.fd(), &event);
-  }
   while (!Interrupted()) {
     bool some_run = false;
     for (DevBroker& broker : cluster_.brokers) {
-      const std::string end = TakeEnd(broker.process);
-      if (!end.empty()) {
-        const int pid = std::exchange(broker.process, ProcessId()).pid;
-        running.erase(
-            std::remove_if(running.begin(), running.end(),
-                           [pid](const Process& process) { return process.id().pid == pid; }),
-            running.end());
+      const std::string end = broker.process.pid > 0 ? TakeEnd(broker.process) : "";
+      if (!end.empty()) broker.process = ProcessId();
+      if (broker.process.pid <= 0 && TakeRestart(directory_, broker.id)) {
+        console->Note(Cat("Restarting broker ", broker.id, " ..."));
+        CATAMARAN_RETURN_IF_ERROR(Launch(&broker));
+      } else if (!end.empty()) {
         TellEnd(broker, end, console);
         CATAMARAN_RETURN_IF_ERROR(Save());
       }
@@ -353,8 +353,7 @@ absl::Status DevStarter::Watch(Console* console) {
                          "No broker is running anymore: all of them exited.",
                          "catamaran dev start starts them again on the same data.");
     }
-    // With a timeout: a broker that was just ending when this started might have no descriptor.
-    WaitReadable(any.get(), std::chrono::seconds(1));
+    WaitInterruptible(kLookAgainAfter);
   }
   return absl::OkStatus();
 }

@@ -40,10 +40,17 @@ class DevStarter {
   // Locks the directory, chooses ports and finds catamarand. After an error, no broker was started.
   static absl::StatusOr<DevStarter> Open(const std::string& directory, const DevOptions& command);
 
+  // For a cluster that was started before, with a share of its lock.
+  static absl::StatusOr<DevStarter> Reopen(const std::string& directory, const DevOptions& command,
+                                           Descriptor lock);
+  // Starts a broker that isn't running, with its old ports.
+  absl::Status StartOne(int id) { return Launch(&cluster_.brokers[static_cast<size_t>(id - 1)]); }
+
   // Starts the brokers. Waits until all are ready, and until a cluster of three tolerates the loss
   // of one. After an error, some might still be running.
   absl::Status StartAll(Console* console);
-  // Waits until Ctrl-C (returns OK) or until no broker is running. Reports each broker that ends.
+  // Waits until Ctrl-C (returns OK) or until no broker is running. Reports each broker that ends,
+  // unless `dev restart` asks to start it again.
   absl::Status Watch(Console* console);
   // Stops the running brokers, and reports it.
   void StopAll(Console* console);

@@ -151,13 +151,15 @@ bool Process::WaitForEnd(Duration timeout) const {
   const MonotonicTime deadline = SystemClock().Now() + timeout;
   while (true) {
     const Duration left = std::max(deadline - SystemClock().Now(), Duration(0));
-    pollfd wait{fd(), POLLIN, 0};
+    pollfd wait{fd_.get(), POLLIN, 0};
     const int ready = poll(&wait, 1, static_cast<int>(left / std::chrono::milliseconds(1)));
     if (ready >= 0 || errno != EINTR) return ready > 0;
   }
 }
 
-void Process::Signal(int number) const { syscall(SYS_pidfd_send_signal, fd(), number, nullptr, 0); }
+void Process::Signal(int number) const {
+  syscall(SYS_pidfd_send_signal, fd_.get(), number, nullptr, 0);
+}
 
 std::vector<int> EndAll(const std::vector<Process>& processes, Duration grace) {
   auto wait = [&processes](Duration timeout) {

@@ -49,8 +49,6 @@ class Process {
   // Waits up to `timeout` for its end, also if signals arrive. Returns whether it has ended.
   bool WaitForEnd(Duration timeout) const;
   void Signal(int number) const;
-  // For poll(): readable after the process has ended.
-  int fd() const { return fd_.get(); }
 
  private:
   Process(ProcessId id, Descriptor fd) : id_(std::move(id)), fd_(std::move(fd)) {}

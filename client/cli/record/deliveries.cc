@@ -30,7 +30,13 @@ absl::Status NameRecord(const absl::Status& status, int64_t record, int64_t line
   if (std::optional<ErrorDetail> detail = GetErrorDetail(status)) metadata = detail->metadata;
   metadata.emplace_back("record_number", std::to_string(record));
   if (line > 0) metadata.emplace_back("line_number", std::to_string(line));
-  const std::string message(status.message().data(), status.message().size());
+  std::string message(status.message());
+  // The broker counts the records of a batch, which the user has never seen.
+  const std::string in_batch = Cat("Record ", NumberIn(status, "record_index"), " of the batch");
+  if (message.starts_with(in_batch)) {
+    message.replace(0, in_batch.size(), "It");
+    message.resize(std::min(message.size(), message.find(" The whole batch was")));
+  }
   return MakeError(ReasonOf(status), Cat(NameInput(record, line), " was rejected. ", message),
                    std::move(metadata));
 }

@@ -26,6 +26,8 @@ std::optional<OffsetPoint> TryParsePoint(std::string_view text, TimestampMs now)
   if (text == "start") return OffsetPoint{Kind::kStart, 0};
   if (text == "end") return OffsetPoint{Kind::kEnd, 0};
   if (!text.empty() && text[0] == '@') return ParseTimePoint(text.substr(1), now);
+  // Only a plain number needs the "@" to be a time.
+  if (!ParseInt64(text).has_value()) return ParseTimePoint(text, now);
   if (text.size() > 1 && text[0] == '-') {
     std::optional<int64_t> count = ParseInt64(text.substr(1));
     if (!count.has_value() || *count < 0) return std::nullopt;
@@ -48,7 +50,7 @@ absl::Status CheckZone(std::string_view time) {
 }
 
 absl::Status NotUnderstood(std::string_view text, std::string_view forms) {
-  if (text.starts_with('@')) CATAMARAN_RETURN_IF_ERROR(CheckZone(text.substr(1)));
+  CATAMARAN_RETURN_IF_ERROR(CheckZone(text.substr(text.starts_with('@') ? 1 : 0)));
   return MakeError(Reason::kInvalidArgument,
                    Cat("\"", Printable(text), "\" isn't a valid offset: use ", forms, "."));
 }
@@ -100,6 +102,17 @@ absl::StatusOr<TimestampMs> ParseTime(std::string_view text, TimeRule rule) {
   }
   CATAMARAN_RETURN_IF_ERROR(CheckTime(text, rule));
   return *time;
+}
+
+absl::StatusOr<TimestampMs> ParseTimeOrAgo(std::string_view text, TimestampMs now, TimeRule rule) {
+  const std::optional<OffsetPoint> point = TryParsePoint(text, now);
+  const std::string_view time = text.substr(text.starts_with('@') ? 1 : 0);
+  if (!time.starts_with('-')) return ParseTime(time, rule);
+  if (point.has_value() && point->kind == Kind::kTime) return TimestampMs(point->value);
+  return MakeError(
+      Reason::kInvalidArgument,
+      Cat("\"", Printable(text),
+          "\" isn't a valid time: use a number with a unit (ms, s, m, h or d), such as -1h."));
 }
 
 absl::StatusOr<OffsetPoint> ParseOffsetPoint(std::string_view text, TimestampMs now,

@@ -1,5 +1,6 @@
 // Parses where to read: "start", "end", "1500", "-10", "@2026-11-21T13:00:00Z", "@-1h", and ranges
-// such as "start:end", "100:200", "@-1h:end" and "500:".
+// such as "start:end", "100:200", "@-1h:end" and "500:". Only a time that is a plain number needs
+// "@".
 #pragma once
 
 #include <cstdint>
@@ -44,6 +45,9 @@ absl::StatusOr<OffsetRange> ParseOffsetRange(std::string_view text, TimestampMs 
                                              TimeRule rule = TimeRule::kPlausible);
 // A time alone, without "@".
 absl::StatusOr<TimestampMs> ParseTime(std::string_view text, TimeRule rule = TimeRule::kPlausible);
+
+// The same with or without "@", or a time before `now` such as "-1h".
+absl::StatusOr<TimestampMs> ParseTimeOrAgo(std::string_view text, TimestampMs now, TimeRule rule);
 
 // What a point means in one partition.
 struct PartitionBounds {

@@ -24,6 +24,11 @@ void PrintRecord(std::string* out, const std::optional<RecordTemplate>& format, 
   }
 }
 
+std::string_view RecordHeadings(const std::optional<RecordTemplate>& format, OutputFormat output) {
+  if (format.has_value() || output != OutputFormat::kWide) return "";
+  return "PART  OFFSET      TIME                      KEY           VALUE  [HEADERS]\n";
+}
+
 std::string DescribeGap(const client::ReadGap& gap) {
   const std::string partition =
       Cat(gap.partition.topic, "-", std::to_string(gap.partition.partition.value()), ": ");

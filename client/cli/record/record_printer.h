@@ -14,6 +14,9 @@ namespace catamaran::cli {
 void PrintRecord(std::string* out, const std::optional<RecordTemplate>& format, OutputFormat output,
                  const client::ConsumedRecord& record);
 
+// The line above the records of -o wide. Empty for other formats.
+std::string_view RecordHeadings(const std::optional<RecordTemplate>& format, OutputFormat output);
+
 // "cars-0: 12 records were deleted before they were read. Reading resumes at offset 40."
 std::string DescribeGap(const client::ReadGap& gap);
 

@@ -78,7 +78,37 @@ Report BrokerChangeReport(const char* outcome, const BrokerDetails& broker, std:
           std::move(next)};
 }
 
-Report DescribeBroker(const BrokerDetails& details) {
+// What fills a broker's disk: the sum, and the largest topics.
+Row SizeCells(const client::ReplicaSizes* replicas) {
+  constexpr size_t kLargestShown = 5;
+  if (replicas == nullptr)
+    return {Field("size_bytes", Value()),
+            Column("Size", "unknown: the broker didn't answer at once"),
+            Field("topic_sizes", Value())};
+  std::vector<std::pair<std::string, int64_t>> topics;
+  int64_t sum = 0;
+  for (const auto& [partition, bytes] : *replicas) {
+    if (topics.empty() || topics.back().first != partition.first)
+      topics.push_back({partition.first, 0});
+    topics.back().second += bytes;
+    sum += bytes;
+  }
+  std::stable_sort(topics.begin(), topics.end(),
+                   [](const auto& a, const auto& b) { return a.second > b.second; });
+  Value::Array documents;
+  std::vector<std::string> largest;
+  for (const auto& [topic, bytes] : topics) {
+    documents.push_back(Members({{"topic", topic}, {"size_bytes", bytes}}));
+    if (bytes == 0 || largest.size() == kLargestShown) continue;
+    largest.push_back(Cat(topic, " (", FormatBytes(static_cast<double>(bytes)), ")"));
+  }
+  return {Bytes("Size", "size_bytes", sum),
+          Column("Largest topics", Join(largest, ", ")).If(!largest.empty()),
+          Field("topic_sizes", std::move(documents))};
+}
+
+Report DescribeBroker(const BrokerDetails& details,
+                      const std::map<BrokerId, client::ReplicaSizes>& sizes) {
   const BrokerDescription& broker = details.broker;
   Row row = {Column("Broker", broker.broker_id)
                  .As(Cat(IdText(details), details.is_controller ? ", the controller" : "")),
@@ -101,8 +131,14 @@ Report DescribeBroker(const BrokerDetails& details) {
                               " of its partitions have no leader"))
           .If(details.leaderless_replica_count > 0)};
   row.insert(row.end(), rest.begin(), rest.end());
+  Row fields = BrokerRow(details);
+  for (const Cell& cell :
+       SizeCells(sizes.contains(broker.broker_id) ? &sizes.at(broker.broker_id) : nullptr)) {
+    row.push_back(cell);
+    fields.push_back(cell);
+  }
   Report report = Itemize(row);
-  report.document = DocumentOf(BrokerRow(details));
+  report.document = DocumentOf(fields);
   return report;
 }
 
@@ -126,9 +162,10 @@ Report BrokerListReport(const std::vector<BrokerDetails>& brokers) {
   return Within("brokers", Tabulate(brokers, BrokerRow));
 }
 
-Report BrokerDescribeReport(const std::vector<BrokerDetails>& brokers) {
+Report BrokerDescribeReport(const std::vector<BrokerDetails>& brokers,
+                            const std::map<BrokerId, client::ReplicaSizes>& sizes) {
   std::vector<Report> reports;
-  for (const BrokerDetails& broker : brokers) reports.push_back(DescribeBroker(broker));
+  for (const BrokerDetails& broker : brokers) reports.push_back(DescribeBroker(broker, sizes));
   return Within("brokers", Concatenate(reports));
 }
 

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "client/admin.h"
 #include "client/cli/report/report.h"
 #include "client/cluster.h"
 
@@ -14,7 +15,8 @@ namespace catamaran::cli {
 std::string_view BrokerStateText(client::BrokerState state);
 
 Report BrokerListReport(const std::vector<client::BrokerDetails>& brokers);
-Report BrokerDescribeReport(const std::vector<client::BrokerDetails>& brokers);
+Report BrokerDescribeReport(const std::vector<client::BrokerDetails>& brokers,
+                            const std::map<BrokerId, client::ReplicaSizes>& sizes = {});
 
 // The result of `broker drain` or `broker undrain`.
 struct DrainRequest {

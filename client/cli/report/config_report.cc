@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "client/cli/report/setting_units.h"
 #include "client/cli/text.h"
 
 namespace catamaran::cli {
@@ -20,6 +21,7 @@ Report SettingsReport(const ConfigScope& scope, const std::vector<ConfigValue>& 
                       int64_t version) {
   const bool explained = std::any_of(settings.begin(), settings.end(),
                                      [](const auto& each) { return !each.description.empty(); });
+  const bool has_units = HasUnits(settings);
   Report report = Tabulate(settings, [&](const ConfigValue& setting) {
     return Row{Column("SETTING", "name", setting.name),
                Column("VALUE", ShownValue(setting)),
@@ -27,7 +29,8 @@ Report SettingsReport(const ConfigScope& scope, const std::vector<ConfigValue>& 
                Column("FROM", "origin", OriginName(setting.origin)),
                Column("MEANING", setting.description).Wide().If(explained),
                Field("description", setting.description).If(!setting.description.empty()),
-               Field("note", setting.note).If(!setting.note.empty())};
+               Field("note", setting.note).If(!setting.note.empty()),
+               Column("WITH-UNIT", WithUnit(setting.name, setting.value)).If(has_units)};
   });
   report.document =
       Members({{"scope", ScopeName(scope)}, {"settings", report.document}, {"version", version}});
@@ -95,6 +98,12 @@ std::string_view OriginName(client::ConfigOrigin origin) {
       return "group";
   }
   return "unknown";
+}
+
+bool HasUnits(const std::vector<ConfigValue>& settings) {
+  return std::any_of(settings.begin(), settings.end(), [](const ConfigValue& setting) {
+    return !WithUnit(setting.name, setting.value).empty();
+  });
 }
 
 std::string ScopeName(const ConfigScope& scope) {

@@ -32,6 +32,8 @@ struct SettingsChange {
 
 // The source of a value: "default", "cluster", ...
 std::string_view OriginName(client::ConfigOrigin origin);
+// Whether a table of these settings needs the column WITH-UNIT.
+bool HasUnits(const std::vector<client::ConfigValue>& settings);
 // "cluster", "broker/2", "topic/cars": as on the command line.
 std::string ScopeName(const ConfigScope& scope);
 

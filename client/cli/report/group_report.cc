@@ -1,6 +1,7 @@
 #include "client/cli/report/group_report.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/error.h"
@@ -16,8 +17,10 @@ using client::GroupState;
 
 constexpr size_t kShortIdCharacters = 8;
 constexpr size_t kUuidCharacters = 36;
+constexpr size_t kEntryColumnsMax = 80;
 // Members send heartbeats and commit offsets every few seconds.
 constexpr Duration kSilentAfter = std::chrono::seconds(10);
+constexpr Duration kUsualLagMax = std::chrono::seconds(15);
 constexpr int64_t kNothingStoredAfterMs = 60'000;
 
 const GroupMember* FindMember(const GroupDescription& group, const std::string& member_id) {
@@ -144,9 +147,24 @@ Report DescribeGroup(const GroupDescription& group, TimestampMs now) {
   return report;
 }
 
+// What is wrong with an entry of a file of offsets. Empty: nothing.
+std::string FaultOf(const Value& entry) {
+  for (const char* name : {"topic", "partition", "offset"}) {
+    if (entry.Find(name) == nullptr) return Cat("has no \"", name, "\"");
+  }
+  if (entry.Find("topic")->string() == nullptr) return "needs a string as \"topic\"";
+  for (const auto& [name, max] :
+       {std::pair<const char*, int64_t>{"partition", INT32_MAX}, {"offset", INT64_MAX}}) {
+    const int64_t* number = entry.Find(name)->integer();
+    if (number == nullptr || *number < 0 || *number > max)
+      return Cat("needs a whole number from 0 as \"", name, "\"");
+  }
+  return "";
+}
+
 absl::Status NoOffsets(std::string_view why) {
   return MakeError(Reason::kInvalidArgument,
-                   Cat("The file has no valid offsets: ", why,
+                   Cat("The file of offsets isn't valid:  ", why,
                        ". Use {\"offsets\":[{\"topic\":\"cars\",\"partition\":0,\"offset\":12}]}, "
                        "or the output of group describe -o json or reset-offsets -o json. Nothing "
                        "was changed."));
@@ -181,6 +199,8 @@ LagCause LagCauseOf(const GroupDescription& group, const GroupProgress& progress
     return comes ? LagCause::kChangesHands : LagCause::kNobodyReads;
   }
   if (reader->last_heartbeat_ago > kSilentAfter) return LagCause::kMemberSilent;
+  // The records arrived so lately that a healthy member might not have committed them yet.
+  if (progress.lag.has_value() && *progress.lag <= kUsualLagMax) return LagCause::kNone;
   const bool stores =
       progress.committed.has_value() && now - progress.committed_at <= kNothingStoredAfterMs;
   return stores ? LagCause::kReadsTooSlowly : LagCause::kNothingStored;
@@ -223,12 +243,25 @@ std::string MissingTopicText(std::string_view topic) {
              " doesn't exist. The group reads it as soon as it is created.");
 }
 
-Report GroupListReport(const client::GroupList& list) {
-  Report report = Tabulate(list.groups, [](const client::GroupSummary& group) {
+GroupLag LagOfGroup(const GroupDescription& group) {
+  GroupLag lag{TotalLag(group), std::nullopt};
+  for (const GroupProgress& position : group.positions) {
+    if (position.lag_records > 0) lag.time = std::max(lag.time, position.lag);
+  }
+  if (lag.records == 0) lag.time = Duration(0);
+  return lag;
+}
+
+Report GroupListReport(const client::GroupList& list, const std::map<std::string, GroupLag>& lags) {
+  Report report = Tabulate(list.groups, [&](const client::GroupSummary& group) {
+    const GroupLag lag = lags.contains(group.group) ? lags.at(group.group) : GroupLag();
     return Row{Column("GROUP", "group", group.group),
                Column("STATE", "state", GroupStateText(group.state)),
                Column("MEMBERS", "member_count", group.member_count),
-               Column("COORDINATOR", "coordinator_broker_id", group.coordinator)};
+               Column("COORDINATOR", "coordinator_broker_id", group.coordinator),
+               Column("LAG", "lag_records", lag.records),
+               Column("LAG-TIME", "lag_ms", InMilliseconds(lag.time))
+                   .As(lag.time > Duration(0) ? FormatDuration(*lag.time) : "")};
   });
   if (list.groups.empty()) report.next = "catamaran consume TOPIC --group NAME";
   return Within("groups", report);
@@ -269,20 +302,19 @@ absl::StatusOr<std::vector<PositionMove>> ReadMoves(std::string_view json) {
   const Value* offsets = holder->Find("offsets");
   if (offsets == nullptr || offsets->array() == nullptr) return NoOffsets("\"offsets\" is missing");
   std::vector<PositionMove> moves;
+  std::set<client::TopicPartition> seen;
+  int64_t number = 0;
   for (const Value& entry : *offsets->array()) {
-    const Value* topic = entry.Find("topic");
-    const Value* partition = entry.Find("partition");
+    const std::string where =
+        Cat("entry ", ++number, ", ", PrintableCut(WriteJsonLine(entry), kEntryColumnsMax), ", ");
     const Value* offset = entry.Find("offset");
     if (offset != nullptr && offset->is_null()) continue;  // no offset was committed there
-    const bool whole = topic != nullptr && topic->string() != nullptr && partition != nullptr &&
-                       partition->integer() != nullptr && *partition->integer() >= 0 &&
-                       *partition->integer() <= INT32_MAX && offset != nullptr &&
-                       offset->integer() != nullptr && *offset->integer() >= 0;
-    if (!whole) return NoOffsets("each entry needs a topic, a partition and an offset");
-    PositionMove& move = moves.emplace_back();
-    move.partition = {*topic->string(),
-                      PartitionIndex(static_cast<int32_t>(*partition->integer()))};
-    move.to = Offset(*offset->integer());
+    if (const std::string fault = FaultOf(entry); !fault.empty()) return NoOffsets(where + fault);
+    const auto index = static_cast<int32_t>(*entry.Find("partition")->integer());
+    moves.push_back({.partition = {*entry.Find("topic")->string(), PartitionIndex(index)},
+                     .to = Offset(*offset->integer())});
+    if (!seen.insert(moves.back().partition).second)
+      return NoOffsets(where + "repeats a partition");
   }
   return moves;
 }

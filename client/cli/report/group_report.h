@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -17,7 +18,7 @@ std::string_view GroupStateText(client::GroupState state);
 
 // Why a group lags in a partition, as far as known.
 enum class LagCause : uint8_t {
-  kNone,            // it doesn't lag
+  kNone,            // it doesn't lag, or no more than between two commits
   kNoLeader,        // the partition's leader can't be reached
   kNobodyReads,     // no member has the partition
   kChangesHands,    // the partition is being assigned to a member
@@ -35,7 +36,14 @@ std::optional<int64_t> TotalLag(const client::GroupDescription& group);
 // "Topic cars doesn't exist. The group reads it as soon as it is created."
 std::string MissingTopicText(std::string_view topic);
 
-Report GroupListReport(const client::GroupList& list);
+// nullopt: not known.
+struct GroupLag {
+  std::optional<int64_t> records;
+  std::optional<Duration> time;  // the age of the oldest record that it still has to read
+};
+GroupLag LagOfGroup(const client::GroupDescription& group);
+
+Report GroupListReport(const client::GroupList& list, const std::map<std::string, GroupLag>& lags);
 Report GroupDescribeReport(const std::vector<client::GroupDescription>& groups, TimestampMs now);
 
 // The change of a group's committed offset in one partition.

@@ -219,6 +219,10 @@ Report HealthShown(const HealthReport& health) {
                              health.revision.value()))
            .Wide()});
   report.names.clear();
+  if (health.counts.partitions_under_replicated > 0)
+    report.next = "catamaran partition describe --under-replicated";
+  if (health.counts.partitions_leaderless > 0)
+    report.next = "catamaran partition describe --leaderless";
   for (const HealthFinding& finding : health.findings) {
     report.names.emplace_back(FindingKindText(finding.kind));
     report.table += FindingText(finding, /*wide=*/false);

@@ -1,6 +1,7 @@
 #include "client/cli/report/topic_report.h"
 
 #include "client/cli/report/config_report.h"
+#include "client/cli/report/setting_units.h"
 #include "client/cli/text.h"
 
 namespace catamaran::cli {
@@ -34,10 +35,14 @@ Report PartitionsOf(const TopicWithOffsets& described) {
   });
 }
 
-Row TopicSettingRow(const client::ConfigValue& config) {
-  return {Column("SETTING", "name", config.name), Column("VALUE", "value", config.value),
-          Column("FROM", "origin", OriginName(config.origin)),
-          Field("note", config.note).If(!config.note.empty())};
+Report SettingsOf(const std::vector<client::ConfigValue>& configs) {
+  const bool has_units = HasUnits(configs);
+  return Tabulate(configs, [&](const client::ConfigValue& config) {
+    return Row{Column("SETTING", "name", config.name), Column("VALUE", "value", config.value),
+               Column("FROM", "origin", OriginName(config.origin)),
+               Field("note", config.note).If(!config.note.empty()),
+               Column("WITH-UNIT", WithUnit(config.name, config.value)).If(has_units)};
+  });
 }
 
 Row TopicRow(const TopicWithOffsets& described) {
@@ -48,12 +53,28 @@ Row TopicRow(const TopicWithOffsets& described) {
           Field("partitions", PartitionsOf(described).document),
           Column("PARTITIONS", std::ssize(topic.partitions)),
           Column("REPLICAS", ReplicationFactorOf(topic)),
-          Field("configs", Tabulate(topic.configs, TopicSettingRow).document)
-              .If(!topic.configs.empty()),
+          Field("configs", SettingsOf(topic.configs).document).If(!topic.configs.empty()),
           Column("VERSION", "version", topic.version).Wide(),
           Field("internal", topic.internal),
           Column("INTERNAL", TextOf(topic.internal)).Wide(),
           Column("ID", id.substr(0, kShortTopicIdCharacters)).AsWide(id)};
+}
+
+// The bytes of the replicas on the brokers in `sizes`, and whether those are all replicas.
+std::pair<std::optional<int64_t>, bool> SizeOf(
+    const TopicDescription& topic, const std::map<BrokerId, client::ReplicaSizes>& sizes) {
+  std::optional<int64_t> bytes;
+  bool complete = true;
+  for (const client::PartitionDescription& partition : topic.partitions) {
+    for (BrokerId broker : partition.replicas) {
+      const auto held = sizes.find(broker);
+      complete &= held != sizes.end();
+      if (held == sizes.end()) continue;
+      const auto size = held->second.find({topic.name, partition.partition});
+      bytes = bytes.value_or(0) + (size == held->second.end() ? 0 : size->second);
+    }
+  }
+  return {bytes, complete};
 }
 
 // Only the wide form has the settings that are defaults.
@@ -69,8 +90,8 @@ Report DescribeTopic(const TopicWithOffsets& described) {
   std::erase_if(own,
                 [](const auto& config) { return config.origin == client::ConfigOrigin::kDefault; });
   report.Append({.table = own.empty() ? "All settings have their defaults; -o wide shows them.\n"
-                                      : Tabulate(own, TopicSettingRow).table,
-                 .wide = Tabulate(topic.configs, TopicSettingRow).wide});
+                                      : SettingsOf(own).table,
+                 .wide = SettingsOf(topic.configs).wide});
   return report;
 }
 
@@ -86,8 +107,16 @@ int64_t ReplicationFactorOf(const TopicDescription& topic) {
   return topic.partitions.empty() ? 0 : std::ssize(topic.partitions[0].replicas);
 }
 
-Report ListReport(const std::vector<TopicDescription>& topics) {
-  Report report = Tabulate(topics, [](const TopicDescription& topic) { return TopicRow({topic}); });
+Report ListReport(const std::vector<TopicDescription>& topics,
+                  const std::map<BrokerId, client::ReplicaSizes>& sizes) {
+  Report report = Tabulate(topics, [&](const TopicDescription& topic) {
+    const auto [bytes, complete] = SizeOf(topic, sizes);
+    Row row = TopicRow({topic});
+    row.push_back(Bytes("SIZE", "size_bytes", bytes));
+    if (bytes.has_value() && !complete) row.back().text.insert(0, ">=");
+    row.push_back(Field("size_is_complete", complete));
+    return row;
+  });
   if (topics.empty()) report.next = "catamaran topic create NAME --partitions 3";
   return Within("topics", std::move(report));
 }

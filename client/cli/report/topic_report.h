@@ -18,7 +18,9 @@ struct TopicWithOffsets {
 };
 
 Report ChangeReport(const client::TopicDescription& topic, const std::string& sentence);
-Report ListReport(const std::vector<client::TopicDescription>& topics);
+// A size counts all replicas. It is incomplete if one of their brokers is missing from `sizes`.
+Report ListReport(const std::vector<client::TopicDescription>& topics,
+                  const std::map<BrokerId, client::ReplicaSizes>& sizes);
 Report DescribeReport(const std::vector<TopicWithOffsets>& topics);
 
 // The result for one of several topics.

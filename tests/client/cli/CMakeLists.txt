@@ -1,6 +1,5 @@
 set(programs --catamaran $<TARGET_FILE:catamaran> --catamarand $<TARGET_FILE:catamarand>)
-catamaran_check(NAME cli_reference_test COMMAND python3 tests/client/cli/reference_test.py $<TARGET_FILE:catamaran>)
-foreach(name end_to_end brokers groups)
+foreach(name end_to_end brokers groups everyday)
   catamaran_check(NAME cli_${name}_test COMMAND python3 tests/client/cli/${name}_test.py ${programs} TIMEOUT 300)
 endforeach()
 foreach(class ThreeBrokersTest OneBrokerTest)

@@ -220,6 +220,26 @@ TEST_F(ArgumentsTest, UsageErrorsAreTwoAndSayWhatWasMeant) {
            Case{"topic create a --partitons 3",
                 "Unknown flag --partitons. Did you mean --partitions?"},
            Case{"topic list --outptu json", "Unknown flag --outptu. Did you mean --output?"},
+           Case{"topic alter-config t --set a=b",
+                "Unknown command \"catamaran topic alter-config\". Did you mean alter?"},
+           Case{"topic consume t", "Did you mean catamaran consume?"},
+           Case{"drain 1", "Did you mean catamaran broker drain?"},
+           Case{"group create g", "create\". Use one of: list, describe"},
+           Case{"topic --list", "Use catamaran topic list."},
+           Case{"consume --topic t", "Pass the topic without a flag: catamaran consume TOPIC."},
+           Case{"group describe --group=g", "Pass the group without a flag"},
+           Case{"group reset-offsets g --to-latest --execute",
+                "Leave it out: commands make their change at once. --dry-run only shows it. --yes"},
+           Case{"consume t --from-beginning", "Use --offset start."},
+           Case{"topic list --from-beginning", "Unknown flag --from-beginning.\n"},
+           Case{"topic list -c", "Unknown flag -c.\n"},
+           Case{"topic delete t --set", "Unknown flag --set.\n"},
+           Case{"topic alter t -c retention.ms=1GB", "such as 7d"},
+           Case{"topic delete-records t --before end", "--all-partitions"},
+           Case{"topic delete-records t --before end -p 0 --all-partitions", "excludes"},
+           Case{"consume t --grep (", "isn't a valid regular expression"},
+           Case{"consume t -g g --key k", "skip the other records"},
+           Case{"consume t --key k -p 0 --all-partitions", "not both"},
            Case{"topic list extra", "Unexpected argument \"extra\"."},
            Case{"topic create", "TOPIC is required"},
            Case{"topic create a -p 0", "whole number from 1 to 10000"},
@@ -402,6 +422,15 @@ TEST_F(ArgumentsTest, Completion) {
   EXPECT_EQ(FindCandidates(Words("cluster doctor --data _")).names, Names::kFiles);
   EXPECT_THAT(words("dev st"), ElementsAre("start", "status", "stop"));
   EXPECT_THAT(FindCandidates(Words("-b h:1 consume _")).global.brokers, ElementsAre("h:1"));
+}
+
+TEST_F(ArgumentsTest, TheReferenceHasTheHelpOfEveryCommand) {
+  const std::string reference = Refused("__reference").out;
+  for (const CommandEntry& entry : kCommands) {
+    const std::string help = Refused(Cat(entry.path, " --help")).out;
+    EXPECT_THAT(help, HasSubstr("Examples:\n  ")) << entry.path;
+    EXPECT_NE(reference.find(help), reference.npos) << entry.path;
+  }
 }
 
 TEST_F(ArgumentsTest, CompleteTakesAnyWords) {

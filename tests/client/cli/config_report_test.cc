@@ -2,6 +2,7 @@
 
 #include "base/error.h"
 #include "client/cli/report/document.h"
+#include "client/cli/report/setting_units.h"
 #include "gmock/gmock.h"
 
 namespace catamaran::cli {
@@ -71,6 +72,35 @@ TEST(ConfigReport, NamesScopesAsTheCommandLineTakesThem) {
   EXPECT_EQ(ScopeName({}), "cluster");
   EXPECT_EQ(ScopeName(kBroker), "broker/2");
   EXPECT_EQ(ScopeName({kNoBroker, "cars"}), "topic/cars");
+}
+
+TEST(SettingUnits, TimesAndSizesGoBothWays) {
+  struct Case {
+    const char *name, *shown, *raw;
+  };
+  for (const Case& c :
+       {Case{"retention.ms", "7d", "604800000"}, Case{"topic.segment.ms", "90m", "5400000"},
+        Case{"cluster.leader_rebalance_interval_ms", "1500ms", "1500"},
+        Case{"retention.bytes", "1GB", "1000000000"},
+        Case{"retention.bytes", "2TiB", "2199023255552"},
+        Case{"moves.bytes_per_second", "50MiB", "52428800"},
+        Case{"leader.replication.throttled.rate", "10MB", "10000000"}}) {
+    EXPECT_EQ(WithoutUnit(c.name, c.shown).value_or("?"), c.raw);
+    EXPECT_EQ(WithUnit(c.name, c.raw), c.shown);
+  }
+  EXPECT_EQ(WithUnit("retention.ms", "-1"), "no limit");
+  EXPECT_EQ(WithUnit("max.message.bytes", "1048588"), "~1.00 MiB");
+  EXPECT_EQ(WithUnit("limits.calls", "1000"), "");
+}
+
+TEST(SettingUnits, NothingIsGuessed) {
+  for (const char* value : {"5", "-1", "", "soon"})
+    EXPECT_EQ(*WithoutUnit("retention.ms", value), value);
+  EXPECT_EQ(*WithoutUnit("flush.messages", "1k"), "1k");
+  for (const char* value : {"1GB", "1.5h", "1us", "1M", "7 d", "99999999999d"})
+    EXPECT_FALSE(WithoutUnit("retention.ms", value).ok()) << value;
+  for (const char* value : {"7d", "1.5GB", "1Gbit", "99999999999TB"})
+    EXPECT_FALSE(WithoutUnit("retention.bytes", value).ok()) << value;
 }
 
 }  // namespace

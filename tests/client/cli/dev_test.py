@@ -98,6 +98,16 @@ class DevTest(unittest.TestCase):
 
 class ThreeBrokersTest(DevTest):
 
+    def test_a_clean_stop_logs_no_warning(self):
+        self.start("-n", "3", "--base-port", "0")
+        controller = json.loads(self.run_cli("cluster", "info", "-o", "json").stdout)["controller_id"]
+        self.dev("stop")
+        logs = {node: (self.directory / f"broker-{node}/log").read_text().partition("broker_stopping")[2]
+                for node in (1, 2, 3)}
+        self.assertNotRegex("".join(logs.values()), "warning .*stop_not_recorded")
+        # Another broker might lose the leader before it handles its own signal.
+        self.assertRegex(logs[controller], "info .*quorum_without_leader")
+
     def test_a_cluster_to_develop_with(self):
         started = self.start("-n", "3", "--base-port", "0")
         self.assertEqual([broker["state"] for broker in started["brokers"]], ["ready"] * 3)
@@ -147,6 +157,30 @@ class ThreeBrokersTest(DevTest):
 
 
 class OneBrokerTest(DevTest):
+
+    def test_a_detached_broker_is_killed_and_restarted(self):
+        self.start("-n", "1", "--base-port", "0")
+        self.run_cli("topic", "create", "cars")
+        self.run_cli("produce", "cars", stdin=b"kept\n")
+        self.dev("kill", "2", code=3)
+        self.dev("kill", "1")
+        self.dev("status", code=10)
+        for _ in ("after the kill", "while it runs"):
+            before = self.remembered_pids()[0]
+            self.dev("restart", "1", "--catamarand", brokers.CATAMARAND)
+            self.assertTrue(has_ended(before))
+            self.assertEqual(self.run_cli("consume", "cars", "-n", "1").stdout, b"kept\n")
+        self.dev("reset", "--yes", code=4)  # the new process has the lock
+        self.dev("stop")
+        self.dev("restart", "1", code=4)
+
+    def test_a_restarted_broker_ends_with_the_foreground(self):
+        process, before = self.start_in_foreground()
+        self.dev("restart", "1")
+        after = self.remembered_pids()[0]
+        self.assertNotEqual(after, before)
+        process.kill()
+        brokers.wait_for("the broker's end", lambda: has_ended(after))
 
     def test_stops_on_ctrl_c(self):
         process, pid = self.start_in_foreground()

@@ -35,7 +35,7 @@ GroupDescription Billing() {
   read.committed_at = kReportTime - 1'000;
   read.log_end_offset = Offset(15);
   read.lag_records = 5;
-  read.lag = seconds(2);
+  read.lag = seconds(20);
   read.member_id = member.member_id;
   GroupProgress unread;
   unread.partition = P(1);
@@ -79,7 +79,7 @@ TEST(GroupReport, DescribesWhoReadsWhat) {
 
 TEST(GroupReport, NothingIsBehindWhereAllIsRead) {
   GroupDescription group = Billing();
-  EXPECT_THAT(GroupDescribeReport({group}, kReportTime).table, HasSubstr("2.00 s"));
+  EXPECT_THAT(GroupDescribeReport({group}, kReportTime).table, HasSubstr("20.0 s"));
   group.positions[0].lag_records = 0;
   group.positions[0].lag = seconds(0);
   EXPECT_THAT(GroupDescribeReport({group}, kReportTime).table, Not(HasSubstr("0 ns")));
@@ -130,6 +130,35 @@ TEST(GroupReport, AFailedMoveShows) {
   EXPECT_THAT(ResetReport("g", {move}, false).table, Not(HasSubstr("failed")));
   move.status = MakeError(Reason::kUnknownPartition, "gone");
   EXPECT_THAT(ResetReport("g", {move}, false).table, HasSubstr("failed"));
+}
+
+TEST(GroupReport, AMemberIsNotBlamedForRecordsThatJustArrived) {
+  GroupDescription group = Billing();
+  group.positions[0].lag = seconds(2);
+  EXPECT_EQ(CauseOf(group), LagCause::kNone);
+  group.positions[0].committed_at = kReportTime - 100'000;  // the topic was idle
+  EXPECT_EQ(CauseOf(group), LagCause::kNone);
+}
+
+TEST(GroupReport, TheListHasTheLagWhereItIsKnown) {
+  const Report report =
+      GroupListReport({{{"billing"}, {"other"}}}, {{"billing", LagOfGroup(Billing())}});
+  EXPECT_THAT(report.table, HasSubstr("  8    20.0 s\n"));
+  EXPECT_THAT(WriteJsonLine(report.document), HasSubstr(R"("lag_records":null,"lag_ms":null)"));
+}
+
+TEST(GroupReport, AnErrorOfAFileNamesTheEntryAndItsFault) {
+  const std::pair<std::string, std::string> cases[] = {
+      {R"({"topic":"a","partition":1})", "has no \"offset\""},
+      {R"({"topic":"a","partition":"1","offset":2})",
+       "needs a whole number from 0 as \"partition\""},
+      {R"({"topic":"a","partition":0,"offset":2})", "repeats a partition"}};
+  for (const auto& [entry, fault] : cases) {
+    const auto moves =
+        ReadMoves(R"({"offsets":[{"topic":"a","partition":0,"offset":1},)" + entry + "]}");
+    EXPECT_THAT(std::string(moves.status().message()),
+                HasSubstr("entry 2, " + entry + ", " + fault));
+  }
 }
 
 }  // namespace

@@ -117,5 +117,21 @@ TEST(ResolvePoint, StaysWithinTheLog) {
   EXPECT_EQ(ResolvePoint({Kind::kTime, 1}, bounds, {}), Offset(50));
 }
 
+TEST(Times, HaveOneSyntaxEverywhere) {
+  const std::pair<std::string, int64_t> cases[] = {{"-1h", kThen.value() - 3'600'000},
+                                                   {"2023-11-14", 1'699'920'000'000},
+                                                   {"2023-11-14T22:13:20Z", 1'700'000'000'000}};
+  for (const auto& [time, ms] : cases) {
+    for (const std::string& text : {time, "@" + time}) {
+      EXPECT_EQ(ParseTimeOrAgo(text, kThen, TimeRule::kPlausible).value_or(kNoTimestamp),
+                TimestampMs(ms));
+      EXPECT_EQ(ParseOffsetRange(text + ":end", kThen).value_or(OffsetRange()).from,
+                (OffsetPoint{OffsetPoint::Kind::kTime, ms}))
+          << text;
+    }
+  }
+  EXPECT_FALSE(ParseTimeOrAgo("-1", kThen, TimeRule::kAny).ok());
+}
+
 }  // namespace
 }  // namespace catamaran::cli

@@ -5,7 +5,7 @@ namespace catamaran::cli {
 
 class BrokerDescribe : public AdminCommand {
   void Define(Flags& flags) override {
-    flags.Help("Show addresses, data directory, replicas and leaders of brokers",
+    flags.Help("Show addresses, data directory, replicas, leaders and used space of brokers",
                "  catamaran broker describe 1\n"
                "  catamaran broker describe 1 2 -o json");
     flags.Brokers(&ids_);
@@ -24,7 +24,8 @@ class BrokerDescribe : public AdminCommand {
       console_->ShowFailure(failed);
     }
     if (brokers.empty()) return ExitCodeOf(failed);
-    return Show(BrokerDescribeReport(brokers), failed.ok() ? ExitCode::kOk : ExitCode::kPartial);
+    return Show(BrokerDescribeReport(brokers, TrySizes(global_)),
+                failed.ok() ? ExitCode::kOk : ExitCode::kPartial);
   }
 
   std::vector<BrokerId> ids_;

@@ -6,10 +6,10 @@ class ConfigSet : public ConfigCommand {
   void Define(Flags& flags) override {
     flags.Help(
         "Change settings. They take effect immediately and survive restarts. If one value is "
-        "invalid, nothing changes",
-        "  catamaran config set cluster topic.retention.ms=86400000 limits.partitions=50000\n"
-        "  catamaran config set group/billing consumer.session.timeout.ms=20000\n"
-        "  catamaran config set topic/cars retention.ms=3600000 --dry-run");
+        "invalid, nothing changes. Times and sizes can have a unit, such as 7d or 1GB",
+        "  catamaran config set cluster topic.retention.ms=1d limits.partitions=50000\n"
+        "  catamaran config set group/billing consumer.session.timeout.ms=20s\n"
+        "  catamaran config set topic/cars retention.bytes=1GB --dry-run");
     DefineScope(flags);
     flags.Argument("NAME=VALUE", &words_);
     DefineChange(flags);

@@ -31,6 +31,27 @@ class DevCommand : public Command {
     return Cat("catamaran dev start", is_usual ? "" : " --data " + Printable(directory_));
   }
 
+  // Broker `id` of a cluster that was started and hasn't been stopped.
+  absl::StatusOr<DevBroker> FindBroker(BrokerId id) const {
+    CATAMARAN_RETURN_IF_ERROR(CheckExists());
+    CATAMARAN_ASSIGN_OR_RETURN(const DevCluster cluster, LoadDevCluster(directory_));
+    if (id.value() < 1 || id.value() > std::ssize(cluster.brokers)) {
+      return MakeFailure(absl::StatusCode::kNotFound, "UNKNOWN_BROKER",
+                         Cat("This cluster has no broker ", id.value(), ": it has ",
+                             cluster.brokers.size(), ", numbered from 1."));
+    }
+    if (cluster.started) return cluster.brokers[static_cast<size_t>(id.value() - 1)];
+    return MakeFailure(absl::StatusCode::kFailedPrecondition, "NOT_RUNNING",
+                       Cat("The cluster in ", Printable(directory_), " isn't running."),
+                       Cat(StartCommand(), " starts it."));
+  }
+
+  Report BrokerReport(BrokerId id, const char* outcome, const std::string& sentence) const {
+    return {Members({{"directory", directory_}, {"broker_id", id}, {"outcome", outcome}}),
+            {TextOf(id)},
+            sentence + "\n"};
+  }
+
   std::string data_;       // as typed
   std::string directory_;  // absolute
 

@@ -12,7 +12,8 @@ class GroupResetOffsets : public AdminCommand {
         "  catamaran group reset-offsets billing --topic cars --to-datetime 2026-11-21T13:00:00Z\n"
         "  catamaran group reset-offsets billing --shift-by -100 --fence --yes\n"
         "  catamaran group describe billing -o json > offsets.json\n"
-        "  catamaran group reset-offsets billing --from-file offsets.json");
+        "  catamaran group reset-offsets billing --from-file offsets.json\n"
+        "  catamaran group reset-offsets billing --to-datetime -1h   # read the last hour again");
     flags.Argument("GROUP", &group_).Completes(Names::kGroups);
     const Flag topic = flags
                            .Plain("-t,--topic", "TOPIC", &topics_,
@@ -23,11 +24,12 @@ class GroupResetOffsets : public AdminCommand {
         flags.Switch("--to-earliest", &to_earliest_,
                      "Read again from the first record that is stored"),
         flags.Switch("--to-latest", &to_latest_, "Skip to the end: read only new records")};
-    const auto parse = [rule = flags.AnyTime()](std::string_view word) {
-      return ParseTime(word, rule());
+    const auto parse = [now = flags.now(), rule = flags.AnyTime()](std::string_view word) {
+      return ParseTimeOrAgo(word, now, rule());
     };
     ways.push_back(flags.Parsed("--to-datetime", "TIME", &to_time_, parse,
-                                "Resume at the first record at or after this time"));
+                                "Resume at the first record at or after this time: -1h (an hour "
+                                "ago), 2026-11-21T13:00:00Z, or milliseconds since 1970"));
     ways.push_back(flags.Number("--to-offset", &to_offset_, 0, INT64_MAX, "Resume at this offset",
                                 "offset: use a whole number, such as 1500"));
     ways.push_back(
@@ -119,11 +121,16 @@ class GroupResetOffsets : public AdminCommand {
     CATAMARAN_ASSIGN_OR_RETURN(const std::string text, ReadWholeFile(file_, kFileBytesMax));
     CATAMARAN_ASSIGN_OR_RETURN(const std::vector<PositionMove> wanted, ReadMoves(text));
     for (const PositionMove& move : wanted) {
-      CATAMARAN_ASSIGN_OR_RETURN(
-          const auto bounds,
+      const auto bounds =
           LookUpBounds(admin_.get(), move.partition.topic, {move.partition.partition},
-                       client::IsolationLevel::kReadUncommitted));
-      Plan(move.partition, move.to, bounds[0]);
+                       client::IsolationLevel::kReadUncommitted);
+      if (!bounds.ok()) {
+        console_->Warn(Printable(Cat("The file's entry for ", move.partition.topic, "-",
+                                     move.partition.partition.value(),
+                                     " can't be used. Nothing was changed.")));
+        return bounds.status();
+      }
+      Plan(move.partition, move.to, bounds->front());
     }
     return absl::OkStatus();
   }

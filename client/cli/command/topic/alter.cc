@@ -7,10 +7,12 @@ namespace catamaran::cli {
 class TopicAlter : public AdminCommand {
   void Define(Flags& flags) override {
     flags.Help("Change the settings of a topic",
-               "  catamaran topic alter cars --set retention.ms=3600000\n"
+               "  catamaran topic alter cars --set retention.ms=7d --set retention.bytes=1GB\n"
                "  catamaran topic alter cars --unset retention.ms --dry-run");
     flags.Topic(&topic_);
-    flags.Plain("--set", "NAME=VALUE", &settings_, "New value of a setting");
+    flags.Plain("-c,--set,--config", "NAME=VALUE", &settings_,
+                "New value of a setting. Times and sizes can have a unit: ms, s, m, h, d; kB to TB "
+                "(powers of 1000), KiB to TiB (powers of 1024)");
     flags.Plain("--unset", "NAME", &change_.remove, "Reset a setting to its default");
     flags.Plain("--expected-version", "N", &change_.expected_version,
                 "Change the topic only if it still has this version (see topic describe -o json)");

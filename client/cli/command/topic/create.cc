@@ -6,11 +6,11 @@ namespace catamaran::cli {
 
 class TopicCreate : public AdminCommand {
   void Define(Flags& flags) override {
-    flags.Help("Create topics",
-               "  catamaran topic create cars --partitions 3\n"
-               "  catamaran topic create cars --if-not-exists -c retention.ms=86400000 -c "
-               "durability=async\n"
-               "  catamaran topic create cars --assignment 1,2 --assignment 2,3");
+    flags.Help(
+        "Create topics",
+        "  catamaran topic create cars --partitions 3\n"
+        "  catamaran topic create cars --if-not-exists -c retention.ms=1d -c durability=async\n"
+        "  catamaran topic create cars --assignment 1,2 --assignment 2,3");
     flags.Argument("TOPIC", &names_);
     flags.Number(
         "-p,--partitions", &topic_.partition_count, 1, kPartitionsMax,
@@ -20,7 +20,7 @@ class TopicCreate : public AdminCommand {
                  "cluster.default_replication_factor");
     flags.Replicas("--assignment", &topic_.assignments);
     flags.Plain("-c,--config", "NAME=VALUE", &settings_,
-                "A topic setting, such as retention.ms=3600000");
+                "A topic setting, such as retention.ms=7d or retention.bytes=1GB");
     flags.Switch("--if-not-exists", &if_not_exists_,
                  "Succeed if the topic already exists, and leave it unchanged");
     flags.DryRun(&dry_run_);
@@ -35,8 +35,11 @@ class TopicCreate : public AdminCommand {
       if (const auto& topic = outcomes.back().topic) WarnOfSettings(admin_.get(), *topic, console_);
     }
     for (const std::string& doubt : DoubtsOfSettings(topic_.configs)) console_->Warn(doubt);
-    const std::string next =
-        dry_run_ ? kRepeatForReal : Cat("echo hello | catamaran produce ", names_[0]);
+    const auto& first = outcomes[0].topic;
+    const bool needs_key = first.has_value() && HasPolicy(*first, "compact");
+    const std::string next = dry_run_ ? kRepeatForReal
+                                      : Cat("echo hello | catamaran produce ", names_[0],
+                                            needs_key ? " --key greeting" : "");
     return ShowSeveral(OutcomeReport(outcomes, next), outcomes.size(), FailuresOf(outcomes));
   }
 

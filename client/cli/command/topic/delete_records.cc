@@ -7,9 +7,13 @@ class TopicDeleteRecords : public AdminCommand {
   void Define(Flags& flags) override {
     flags.Help("Delete the oldest records of partitions permanently",
                "  catamaran topic delete-records cars -p 0 --before 1500\n"
-               "  catamaran topic delete-records cars -p 0 -p 1 --before @-7d --yes");
+               "  catamaran topic delete-records cars -p 0 -p 1 --before @-7d --yes\n"
+               "  catamaran topic delete-records cars --all-partitions --before end   # empties "
+               "the topic");
     flags.Topic(&topic_);
-    flags.Partitions(&partitions_, "Partition number").Required();
+    Flag partition = flags.Partitions(&partitions_, "Partition number");
+    partition.Excludes(
+        {flags.Switch("--all-partitions", &all_partitions_, "All partitions of the topic")});
     const auto parse = [now = flags.now(), rule = flags.AnyTime()](std::string_view word) {
       return ParseOffsetPoint(word, now, rule());
     };
@@ -20,6 +24,11 @@ class TopicDeleteRecords : public AdminCommand {
         .Required();
     flags.Yes(&yes_);
     flags.DryRun(&dry_run_);
+  }
+
+  absl::Status Validate() override {
+    if (all_partitions_ || !partitions_.empty()) return absl::OkStatus();
+    return WrongUsage("Pass --partition N, or --all-partitions for the whole topic.");
   }
 
   Outcome Run() override {
@@ -90,6 +99,7 @@ class TopicDeleteRecords : public AdminCommand {
 
   std::string topic_;
   std::vector<int32_t> partitions_;
+  bool all_partitions_ = false;
   OffsetPoint before_;
 };
 

@@ -5,15 +5,17 @@ namespace catamaran::cli {
 
 class TopicList : public AdminCommand {
   void Define(Flags& flags) override {
-    flags.Help("List topics",
-               "  catamaran topic list\n"
-               "  catamaran topic list -o name | grep '^orders-'");
+    flags.Help(
+        "List topics with their size on the disks of all replicas. A size with >= lacks a broker "
+        "that didn't answer at once: partition describe waits longer",
+        "  catamaran topic list\n"
+        "  catamaran topic list -o name | grep '^orders-'");
     flags.Switch("--internal", &internal_, "Include internal topics, such as __consumer_offsets");
   }
 
   Outcome Run() override {
     CATAMARAN_ASSIGN_OR_RETURN(const auto topics, admin_->ListTopics(internal_));
-    return Show(ListReport(topics));
+    return Show(ListReport(topics, TrySizes(global_)));
   }
 
   bool internal_ = false;

@@ -1,0 +1,19 @@
+// Units for the settings that are times or sizes. Brokers take and return only the numbers. Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+
+namespace catamaran::cli {
+
+// The number of milliseconds or bytes for "7d" or "1GB". Values of other settings, and those that
+// aren't a number with a unit, stay as they are. kInvalidConfig: the unit doesn't fit the setting.
+absl::StatusOr<std::string> WithoutUnit(std::string_view name, std::string_view value);
+
+// "7d", "1GiB", "no limit", or "~1.00 MiB" if no unit is exact. Empty: the setting has no unit, or
+// the value isn't a quantity.
+std::string WithUnit(std::string_view name, std::string_view value);
+
+}  // namespace catamaran::cli
