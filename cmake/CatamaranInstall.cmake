@@ -1,5 +1,5 @@
 # What `cmake --install` installs, in three components that are also the Debian packages:
-#   cli     catamaran: the command line, with completions and a man page
+#   cli     catamaran: the command line, with completions, its reference and a man page
 #   broker  catamarand, its service and its configuration
 #   dev     the client library: archives, headers, CMake package and pkg-config file
 include(GNUInstallDirs)
@@ -42,6 +42,7 @@ if(TARGET catamaran)
                   "zsh ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions/_catamaran"
                   "fish ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d/catamaran.fish")
   install(CODE "set(program \"$<TARGET_FILE:catamaran>\")\nset(completions \"${completions}\")" COMPONENT cli)
+  install(CODE "set(reference \"${CMAKE_INSTALL_DATADIR}/doc/catamaran/cli.md\")" COMPONENT cli)
   install(SCRIPT ${PROJECT_SOURCE_DIR}/cmake/install_completions.cmake COMPONENT cli)
 endif()
 
