@@ -2,6 +2,7 @@
 // and suggestions. Pure.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -15,6 +16,11 @@ namespace catamaran::cli {
 
 std::string Join(const std::vector<std::string>& parts, std::string_view separator);
 std::vector<std::string> Split(std::string_view text, char separator);
+
+template <class T>
+bool IsIn(const std::vector<T>& items, const T& item) {
+  return std::find(items.begin(), items.end(), item) != items.end();
+}
 
 // Whether `bytes` is well-formed UTF-8: no overlong forms, surrogates or values past U+10FFFF.
 bool IsUtf8(std::string_view bytes);
@@ -46,7 +52,7 @@ std::optional<std::string> Unescape(std::string_view text);
 std::optional<int64_t> ParseInt64(std::string_view text);
 // A whole number and a unit: "250ms", "3s", "5m", "2h", "7d"; a bare number is seconds.
 std::optional<Duration> ParseDuration(std::string_view text);
-// A whole number of bytes, alone or with k, m, g (1024-based) or their KiB, MiB, GiB.
+// A whole number of bytes, alone or with KiB to TiB or k, m, g, t (1024-based), or kB to TB.
 std::optional<int64_t> ParseByteSize(std::string_view text);
 // RFC 3339 ("2026-11-21T13:00:00Z", "...+01:00", fractions allowed, "2026-11-21" is midnight UTC)
 // or milliseconds since 1970.

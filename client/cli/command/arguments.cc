@@ -31,16 +31,64 @@ std::vector<std::string> FlagsOf(const CLI::App* app) {
   return flags;
 }
 
-std::vector<std::string> CommandsOf(const CLI::App* app) {
+std::vector<std::string> CommandNamesOf(const CLI::App* app) {
   std::vector<std::string> names;
-  for (const CLI::App* command : app->get_subcommands([](const CLI::App*) { return true; })) {
+  for (const CLI::App* command : CommandsOf(app)) {
     names.push_back(command->get_name());
   }
   return names;
 }
 
-std::string Suggestion(const std::string& word, const std::vector<std::string>& candidates) {
-  std::optional<std::string> nearest = Nearest(word.substr(0, word.find('=')), candidates);
+// The commands called `word` anywhere below `app`.
+void FindPaths(const CLI::App* app, const std::string& word, std::vector<std::string>* paths) {
+  for (const CLI::App* command : CommandsOf(app)) {
+    if (command->get_name() == word) return paths->push_back(PathOf(command));
+  }
+  for (const CLI::App* command : CommandsOf(app)) FindPaths(command, word, paths);
+}
+
+std::string AdviceOnCommand(const CLI::App& root, const CLI::App* app, const std::string& word) {
+  const std::vector<std::string> names = CommandNamesOf(app);
+  std::vector<std::string> meant;
+  FindPaths(&root, word, &meant);
+  // A command of another group is about something else: "group create" isn't "topic create".
+  if (app != &root && !IsIn(CommandNamesOf(&root), word)) meant.clear();
+  for (const std::string& name : names) {
+    if (meant.empty() && word.starts_with(name + "-")) meant = {name};
+  }
+  if (const auto nearest = Nearest(word, names); nearest.has_value() && meant.size() < 2) {
+    if (meant.empty() || IsIn(names, meant[0])) meant = {*nearest};
+  }
+  if (meant.empty()) return Cat(" Use one of: ", Join(names, ", "), ".");
+  return Cat(" Did you mean ", Join(meant, " or "), "?");
+}
+
+// Mostly for what users of Kafka's tools try first.
+std::string AdviceOnFlag(const CLI::App* app, const std::string& word) {
+  constexpr std::pair<std::string_view, std::string_view> kCounterparts[] = {
+      {"--from-beginning", "--offset start"},
+      {"--bootstrap-server", "--brokers"},
+      {"--max-messages", "--num"},
+      {"--add-config", "--set"},
+      {"--delete-config", "--unset"}};
+  const std::string flag = word.substr(0, word.find('='));
+  const std::string name = flag.substr(std::min(flag.size(), flag.find_first_not_of('-')));
+  const std::vector<std::string> flags = FlagsOf(app);
+  for (const auto& [theirs, ours] : kCounterparts) {
+    if (flag == theirs && IsIn(flags, Split(ours, ' ')[0])) return Cat(" Use ", ours, ".");
+  }
+  if (flag == "--execute") {
+    return Cat(" Leave it out: commands make their change at once.",
+               IsIn<std::string>(flags, "--dry-run") ? " --dry-run only shows it." : "",
+               IsIn<std::string>(flags, "--yes") ? " --yes skips the question." : "");
+  }
+  if (IsIn(CommandNamesOf(app), name)) return Cat(" Use ", PathOf(app), " ", name, ".");
+  for (const CLI::Option* option : app->get_options()) {
+    const std::string argument = option->get_positional() ? option->get_name(true) : "";
+    if (argument.empty() || CLI::detail::to_lower(argument) != name) continue;
+    return Cat(" Pass the ", name, " without a flag: ", PathOf(app), " ", argument, ".");
+  }
+  const std::optional<std::string> nearest = Nearest(flag, flags);
   return nearest.has_value() ? Cat(" Did you mean ", *nearest, "?") : "";
 }
 
@@ -48,17 +96,15 @@ std::string Suggestion(const std::string& word, const std::vector<std::string>& 
 std::string ExplainParseError(const CLI::App& root, const CLI::ParseError& error) {
   const CLI::App* app = DeepestParsed(root);
   std::vector<std::string> unknown = root.remaining(true);
-  for (const std::string& word : unknown) {
-    if (!IsFlagWord(word)) continue;
-    // What users of Kafka's tools try first.
-    if (word == "--from-beginning") return "Unknown flag --from-beginning. Use --offset start.";
-    if (word == "--bootstrap-server") return "Unknown flag --bootstrap-server. Use --brokers.";
-    return Cat("Unknown flag ", Printable(word), ".", Suggestion(word, FlagsOf(app)));
-  }
-  std::vector<std::string> commands = CommandsOf(app);
-  if (!unknown.empty() && !commands.empty()) {
+  const std::vector<std::string> commands = CommandNamesOf(app);
+  // The flags of an unknown command can't be known either.
+  if (!unknown.empty() && !commands.empty() && !IsFlagWord(unknown[0])) {
     return Cat("Unknown command \"", PathOf(app), " ", Printable(unknown[0]), "\".",
-               Suggestion(unknown[0], commands));
+               AdviceOnCommand(root, app, unknown[0]));
+  }
+  for (const std::string& word : unknown) {
+    if (IsFlagWord(word))
+      return Cat("Unknown flag ", Printable(word), ".", AdviceOnFlag(app, word));
   }
   if (!unknown.empty()) return Cat("Unexpected argument \"", Printable(unknown[0]), "\".");
   if (!commands.empty()) {
@@ -96,13 +142,13 @@ OutputFormat GuessFormat(const std::vector<std::string>& words) {
 EarlyExit UsageError(const CLI::App& root, const std::vector<std::string>& words,
                      const absl::Status& why) {
   std::string hint = Cat(PathOf(DeepestParsed(root)), " --help shows the usage.");
-  absl::Status status = MakeFailure(absl::StatusCode::kInvalidArgument, "USAGE",
-                                    std::string(why.message().data(), why.message().size()), hint);
+  absl::Status status =
+      MakeFailure(absl::StatusCode::kInvalidArgument, "USAGE", FromAbsl(why.message()), hint);
   return {ExitCode::kUsage, "", RenderFailure(status, GuessFormat(words), false)};
 }
 
 const CLI::App* FindCommand(const CLI::App* app, const std::string& name) {
-  for (const CLI::App* command : app->get_subcommands([](const CLI::App*) { return true; })) {
+  for (const CLI::App* command : CommandsOf(app)) {
     if (command->get_name() == name) return command;
   }
   return nullptr;
@@ -168,9 +214,8 @@ absl::StatusOr<std::vector<std::string>> Prepare(const CLI::App& root,
   return prepared;
 }
 
-// Runs the parser. Absent: continue with tree->Take().
-std::optional<EarlyExit> RunParser(CommandTree* tree, const std::vector<std::string>& words) {
-  CLI::App& app = tree->app();
+// Runs the parser. Absent: a command was selected.
+std::optional<EarlyExit> RunParser(CLI::App& app, const std::vector<std::string>& words) {
   absl::StatusOr<std::vector<std::string>> prepared = Prepare(app, words);
   if (!prepared.ok()) return UsageError(app, words, prepared.status());
   std::reverse(prepared->begin(), prepared->end());  // CLI11 expects them in this order
@@ -215,72 +260,60 @@ Cursor WalkTo(const CLI::App& root, const std::vector<std::string>& words, Candi
   return cursor;
 }
 
-void AddPositional(const CommandTree& tree, const Cursor& cursor, Candidates* candidates) {
+// The argument at the cursor. Null: the command takes no more.
+const CLI::Option* ArgumentAt(const Cursor& cursor) {
   size_t position = 0;
   for (const CLI::Option* option : cursor.app->get_options()) {
     if (!option->get_positional()) continue;
-    bool many = option->get_items_expected_max() > 1;
-    if (position == cursor.arguments || (many && position <= cursor.arguments)) {
-      for (const std::string& word : tree.ChoicesOf(option)) candidates->words.push_back(word);
-      candidates->topics |= tree.TakesTopics(option);
-      candidates->groups |= tree.TakesGroups(option);
-      candidates->nodes |= tree.TakesNodes(option);
-    }
-    ++position;
+    if (position++ == cursor.arguments || option->get_items_expected_max() > 1) return option;
   }
+  return nullptr;
 }
 
 }  // namespace
 
 std::variant<Invocation, EarlyExit> ParseArguments(const std::vector<std::string>& words,
-                                                   TimestampMs now) {
-  if (!words.empty() && words[0] == "__complete") {
-    return Invocation{{}, Complete{{words.begin() + 1, words.end()}}};
-  }
-  if (!words.empty() && words[0] == "__reference") return Invocation{{}, Reference{}};
-  CommandTree tree(now);
-  if (words.empty()) return EarlyExit{ExitCode::kUsage, "", tree.app().help()};
-  std::optional<EarlyExit> early = RunParser(&tree, words);
-  if (early.has_value()) return *early;
-  absl::StatusOr<Command> command = tree.Take();
-  if (!command.ok()) return UsageError(tree.app(), words, command.status());
-  return Invocation{tree.global(), std::move(*command)};
+                                                   TimestampMs now,
+                                                   const std::vector<CommandEntry>& commands) {
+  const std::string first = words.empty() ? "" : words[0];
+  if (first == "__complete")
+    return EarlyExit{.out = CompletionsOf({words.begin() + 1, words.end()})};
+  if (first == "__reference") return EarlyExit{.out = ReferenceMarkdown()};
+  CommandTree tree(commands, now);
+  if (words.empty()) return EarlyExit{ExitCode::kUsage, "", tree.app.help()};
+  if (std::optional<EarlyExit> early = RunParser(tree.app, words)) return *early;
+  const CLI::App* app = DeepestParsed(tree.app);
+  std::unique_ptr<Command>& command = tree.commands[app];
+  const absl::Status valid =
+      command != nullptr ? command->Validate()
+                         : WrongUsage(Cat(PathOf(app), " needs a command. --help lists them."));
+  if (!valid.ok()) return UsageError(tree.app, words, valid);
+  return Invocation{tree.global, std::move(command)};
 }
 
 Candidates FindCandidates(const std::vector<std::string>& words) {
-  CommandTree tree{TimestampMs(0)};
+  CommandTree tree(kCommands, TimestampMs(0));
   Candidates candidates;
   const char* environment = std::getenv("CATAMARAN_BROKERS");
   if (environment != nullptr && *environment != '\0') {
     candidates.global.brokers = Split(environment, ',');
   }
   std::string last = words.empty() ? "" : words.back();
-  Cursor cursor = WalkTo(tree.app(), words, &candidates);
-  size_t equals = last.find('=');
+  const Cursor cursor = WalkTo(tree.app, words, &candidates);
+  const size_t equals = last.find('=');
+  std::vector<std::string>& offered = candidates.words;
   if (cursor.pending == nullptr && IsFlagWord(last) && equals != last.npos) {
-    const CLI::Option* option = FindOption(cursor.app, last);
-    if (option == nullptr) return candidates;
-    for (const std::string& choice : tree.ChoicesOf(option)) {
-      candidates.words.push_back(last.substr(0, equals + 1) + choice);
-    }
-  } else if (cursor.pending != nullptr) {
-    candidates.words = tree.ChoicesOf(cursor.pending);
-    candidates.topics = tree.TakesTopics(cursor.pending);
-    candidates.groups = tree.TakesGroups(cursor.pending);
-    candidates.files = tree.TakesFiles(cursor.pending);
-  } else if (!last.empty() && last[0] == '-') {
-    for (std::string& flag : FlagsOf(cursor.app)) {
-      if (flag.substr(0, 2) == "--") candidates.words.push_back(std::move(flag));
-    }
+    offered = tree.offers[FindOption(cursor.app, last)].words;
+    for (std::string& word : offered) word.insert(0, last, 0, equals + 1);
+  } else if (cursor.pending == nullptr && last.starts_with('-')) {
+    offered = FlagsOf(cursor.app);
+    std::erase_if(offered, [](const std::string& flag) { return !flag.starts_with("--"); });
   } else {
-    candidates.words = CommandsOf(cursor.app);
-    AddPositional(tree, cursor, &candidates);
+    const CLI::Option* option = cursor.pending != nullptr ? cursor.pending : ArgumentAt(cursor);
+    offered = option != nullptr ? tree.offers[option].words : CommandNamesOf(cursor.app);
+    candidates.names = tree.offers[option].names;
   }
-  std::vector<std::string> fitting;
-  for (std::string& word : candidates.words) {
-    if (word.substr(0, last.size()) == last) fitting.push_back(std::move(word));
-  }
-  candidates.words = std::move(fitting);
+  std::erase_if(offered, [&last](const std::string& word) { return !word.starts_with(last); });
   return candidates;
 }
 

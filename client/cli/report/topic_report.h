@@ -17,8 +17,10 @@ struct TopicWithOffsets {
   std::vector<std::optional<PartitionBounds>> bounds;
 };
 
-Value TopicDocument(const TopicWithOffsets& topic);
-Report ListReport(const std::vector<client::TopicDescription>& topics);
+Report ChangeReport(const client::TopicDescription& topic, const std::string& sentence);
+// A size counts all replicas. It is incomplete if one of their brokers is missing from `sizes`.
+Report ListReport(const std::vector<client::TopicDescription>& topics,
+                  const std::map<BrokerId, client::ReplicaSizes>& sizes);
 Report DescribeReport(const std::vector<TopicWithOffsets>& topics);
 
 // The result for one of several topics.
@@ -31,6 +33,8 @@ struct TopicOutcome {
 };
 Report OutcomeReport(const std::vector<TopicOutcome>& outcomes, const std::string& next);
 
-std::string ReplicationFactorText(const client::TopicDescription& topic);
+int64_t ReplicationFactorOf(const client::TopicDescription& topic);
+// Whether its cleanup.policy includes `policy`.
+bool HasPolicy(const client::TopicDescription& topic, std::string_view policy);
 
 }  // namespace catamaran::cli
