@@ -10,10 +10,11 @@ catamaran_library(
   DEPS catamaran_net)
 catamaran_library(
   NAME catamaran_replica
-  SOURCES replica/core/agreement.cc replica/core/in_sync.cc replica/core/not_leading.cc replica/core/pending_acks.cc
-          replica/core/producer_successors.cc replica/core/replica_copies.cc replica/core/replica_core.cc
-          replica/core/replica_deletions.cc replica/core/replica_follow.cc replica/core/replica_maintenance.cc
-          replica/core/replica_produce.cc replica/core/replica_read.cc replica/core/replica_scrub.cc
+  SOURCES replica/core/agreement.cc replica/core/follower.cc replica/core/in_sync.cc replica/core/leader.cc
+          replica/core/leader_sessions.cc replica/core/maintainer.cc replica/core/not_leading.cc
+          replica/core/pending_acks.cc replica/core/producer_successors.cc replica/core/produces.cc
+          replica/core/readers.cc replica/core/rebuilder.cc replica/core/replica_core.cc replica/core/replica_parts.cc
+          replica/core/replica_state.cc replica/core/scrubber.cc
   DEPS catamaran_storage)
 catamaran_library(
   NAME catamaran_group

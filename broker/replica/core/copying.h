@@ -1,5 +1,4 @@
-// The two ends of a follower's session (broker/replica/core/peer_messages.h), as a ReplicaCore
-// keeps them.
+// A follower's session (peer_messages.h), as its leader keeps it.
 #pragma once
 
 #include <cstdint>
@@ -9,14 +8,11 @@
 
 #include "base/clock.h"
 #include "base/ids.h"
-#include "broker/replica/core/agreement.h"
 #include "broker/replica/core/commands.h"
-#include "broker/replica/core/peer_messages.h"
 #include "broker/replica/core/replica_limits.h"
 
 namespace catamaran::broker {
 
-// The leader's state of one follower's session.
 struct Copying {
   BrokerId to = kNoBroker;
   uint64_t session = 0;
@@ -42,30 +38,6 @@ struct Copying {
   Offset log_start{-1};
   Offset sync_before{-1};
   MonotonicTime told;
-};
-
-// The phases of a follower's session:
-//
-//   waiting --asked the leader--> asked --answered--> cutting --cut--> copying
-//      ^                                               cut, and lacks producers--> learning--^
-//      `---- refused, connection or session lost, damage, another epoch
-enum class FollowPhase : uint8_t { kWaiting, kAsked, kCutting, kLearning, kCopying };
-
-struct Following {
-  FollowPhase phase = FollowPhase::kWaiting;
-  uint64_t session = 0;
-  MonotonicTime again;                    // when to ask, in kWaiting
-  Agreement agreement;                    // in kCutting
-  bool begins_anew = false;               // it asks again once its log is empty
-  ProducerId learned_to = kNoProducerId;  // in kLearning
-  bool learned = false;                   // has all producers; they must be made durable
-  std::vector<CopiedBatches> copies;      // arrived and not staged
-  Offset high_watermark{0};               // the leader's
-  Offset log_start{0};
-  Offset sync_before{0};
-  Offset told_end{-1};  // the last position sent to the leader
-  Offset told_synced{-1};
-  Offset told_log_start{-1};
 };
 
 }  // namespace catamaran::broker

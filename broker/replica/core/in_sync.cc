@@ -213,7 +213,9 @@ std::optional<InSyncProposal> InSync::Propose(Offset log_start, Offset high_wate
     if (has_all) follower.caught_up = std::max(follower.caught_up, now);
   }
   if (asking_.has_value()) return std::nullopt;
-  InSyncProposal proposal{committed_.leader_epoch, committed_.partition_epoch, {{self_, 0}}, {}};
+  InSyncProposal proposal{committed_.leader_epoch, committed_.partition_epoch, {}, {}};
+  proposal.members.reserve(followers_.size() + 1);
+  proposal.members.push_back({self_, 0});
   bool changes = !unresolved_.empty();
   for (const FollowerState& follower : followers_) {
     const bool was_in = Holds(committed_.in_sync_replicas, follower.broker);

@@ -1,488 +1,327 @@
+// Passes each event to the role or the part that takes it. At() makes Advance() follow the event.
+// Events that come without the time only answer or start a read, so nothing can follow from them.
 #include "broker/replica/core/replica_core.h"
 
 #include <algorithm>
+#include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "base/error.h"
-#include "broker/replica/core/not_leading.h"
+#include "broker/replica/core/replica_parts.h"
+#include "metadata/image/partition_rules.h"
 
 namespace catamaran::broker {
 
-std::string_view ReplicaPhaseName(ReplicaPhase phase) {
-  switch (phase) {
-    case ReplicaPhase::kUnopened:
-      return "unopened";
-    case ReplicaPhase::kOpening:
-      return "opening";
-    case ReplicaPhase::kServing:
-      return "serving";
-    case ReplicaPhase::kFailed:
-      return "failed";
-    case ReplicaPhase::kClosing:
-      return "closing";
-    case ReplicaPhase::kClosed:
-      return "closed";
-  }
-  return "?";
-}
-
-namespace {
-
-// Rows: from; columns: to, in the order of ReplicaPhase.
-constexpr bool kTransitions[6][6] = {
-    /* unopened */ {false, true, false, false, false, true},
-    /* opening  */ {true, false, true, true, true, true},
-    /* serving  */ {false, false, false, false, true, false},
-    /* failed   */ {true, false, false, false, false, true},
-    /* closing  */ {false, false, false, false, false, true},
-    /* closed   */ {false, false, false, false, false, false},
-};
-
-}  // namespace
-
 ReplicaCore::ReplicaCore(BrokerId self, storage::LogIdentity identity, ReplicaConfig config,
                          uint64_t first_session)
-    : self_(self),
-      identity_(std::move(identity)),
-      config_(config),
-      in_sync_(self),
-      last_session_(first_session) {}
+    : parts_(std::make_unique<ReplicaParts>(self, std::move(identity), std::move(config),
+                                            first_session)) {}
 
-void ReplicaCore::Become(ReplicaPhase phase) {
-  CATAMARAN_CHECK(kTransitions[static_cast<int>(phase_)][static_cast<int>(phase)],
-                  absl::StrCat(identity_.directory, ": ", std::string(ReplicaPhaseName(phase_)),
-                               " to ", std::string(ReplicaPhaseName(phase))));
-  phase_ = phase;
+ReplicaCore::~ReplicaCore() = default;
+
+// ---- requests ----
+
+void ReplicaCore::Produce(ProduceCommand command, const Times& now) {
+  const auto event = parts_->At(now);
+  if (Leader* leader = event->Admit(command)) leader->Produce(std::move(command));
 }
 
-void ReplicaCore::Answer(absl::AnyInvocable<void()> call) {
-  Out().answers.push_back(std::move(call));
-}
-
-ReplicaCore::Output& ReplicaCore::Out() {
-  if (output_ == nullptr) output_ = std::make_unique<Output>();
-  return *output_;
-}
-
-absl::Status ReplicaCore::NotLeading() const {
-  return NotLeadingError(self_, identity_.directory, state_, leader_address_);
-}
-
-void ReplicaCore::WakeBy(MonotonicTime deadline) {
-  next_deadline_ = std::min(next_deadline_, deadline);
-}
-
-PartitionView ReplicaCore::view() const {
-  PartitionView view;
-  view.leader_epoch = epoch_;
-  if (log_ == nullptr) return view;
-  view.log_start = std::max(log_->log_start(), inherited_start_);
-  view.high_watermark = high_watermark_;
-  // The first open transaction's first offset, once there are transactions.
-  view.last_stable = high_watermark_;
-  view.log_end = log_->end();
-  view.end_known = !leading() || high_watermark_ >= leadership_start_;
-  if (leading() && config_.log.compact) view.tombstones_from = log_->tombstones_complete_from();
-  return view;
-}
-
-absl::Status ReplicaCore::CheckEpoch(std::optional<LeaderEpoch> expected) const {
-  if (!expected.has_value() || expected->value() < 0 || *expected == epoch_) {
-    return absl::OkStatus();
+void ReplicaCore::Read(ReadCommand command, const Times& now) {
+  const auto event = parts_->At(now);
+  const ReplicaState& replica = event->replica;
+  if (command.from_follower && replica.following()) {
+    if (event->follower() == nullptr || !event->follower()->MayServeReaders()) {
+      return event->readers.Answer(
+          command, replica.refusal.ok() ? replica.NotLeading() : replica.WhyRefused());
+    }
+  } else if (event->Admit(command) == nullptr) {
+    return;
   }
-  ErrorMetadata metadata = {{"partition", identity_.directory},
-                            {"leader_epoch", absl::StrCat(epoch_.value())},
-                            {"request_epoch", absl::StrCat(expected->value())}};
-  if (*expected < epoch_) {
-    return MakeError(
-        Reason::kFencedEpoch,
-        absl::StrCat("Partition ", identity_.directory, " has a new leader: the leader epoch is ",
-                     epoch_.value(), ", not ", expected->value(),
-                     ". The request was rejected. Refresh the metadata and send it again."),
-        std::move(metadata));
+  event->readers.ServeRead(std::move(command));
+}
+
+void ReplicaCore::CancelReads(uint64_t token) {
+  parts_->readers.Cancel(token);
+  if (Idle* idle = std::get_if<Idle>(&parts_->role))
+    parts_->readers.Cancel(token, idle->waiting_reads());
+}
+
+void ReplicaCore::ListOffset(OffsetCommand command) {
+  if (parts_->Admit(command) != nullptr) parts_->readers.ServeOffset(std::move(command));
+}
+
+void ReplicaCore::DeleteRecords(DeleteRecordsCommand command, const Times& now) {
+  const auto event = parts_->At(now);
+  if (Leader* leader = event->Admit(command)) leader->DeleteRecords(std::move(command));
+}
+
+// ---- from followers ----
+
+void ReplicaCore::OnFollow(BrokerId from, int64_t broker_epoch, const FollowRequest& request,
+                           std::shared_ptr<ReadBudget> budget, const Times& now) {
+  const auto event = parts_->At(now);
+  if (leading()) event->Open();
+  Leader* leader = event->leader();
+  if (leader == nullptr || !leader->OnFollow(from, broker_epoch, request, std::move(budget))) {
+    event->replica.SendToFollower(from, SessionEnd{request.session});
   }
-  return MakeError(
-      Reason::kLeaderUnknown,
-      absl::StrCat("This broker doesn't know leader epoch ", expected->value(), " of partition ",
-                   identity_.directory, " yet, only ", epoch_.value(),
-                   ". The request was rejected. Retry after a short pause."),
-      std::move(metadata));
 }
 
-absl::Status ReplicaCore::AboutToLead() const {
-  return MakeError(
-      Reason::kLeaderUnknown,
-      absl::StrCat("This broker is becoming the leader of partition ", identity_.directory,
-                   ". The request was rejected. Retry after a short pause."),
-      {{"partition", identity_.directory}});
+void ReplicaCore::OnProducersRequest(BrokerId from, const ProducersRequest& request) {
+  Leader* leader = parts_->leader();
+  if (leader == nullptr || !leader->OnProducersRequest(from, request)) {
+    parts_->replica.SendToFollower(from, SessionEnd{request.session});
+  }
 }
 
-absl::Status ReplicaCore::Overloaded(std::string_view what, size_t limit) const {
-  return MakeError(Reason::kOverloaded,
-                   absl::StrCat("Partition ", identity_.directory, " is overloaded: too many ",
-                                std::string(what), " (limit ", limit,
-                                "). The request was rejected. Retry after a short pause."),
-                   {{"partition", identity_.directory},
-                    {"limit", absl::StrCat(limit)},
-                    {"retry_delay_ms", absl::StrCat(kOverloadedRetryMs)}});
+void ReplicaCore::OnPosition(BrokerId from, const FollowerPosition& position, const Times& now) {
+  const auto event = parts_->At(now);
+  Leader* leader = event->leader();
+  if (leader == nullptr || !leader->OnPosition(from, position)) {
+    event->replica.SendToFollower(from, SessionEnd{position.session});
+  }
 }
 
-// ---- opening ----
-
-void ReplicaCore::Open() {
-  if (phase_ != ReplicaPhase::kUnopened) return;
-  Become(ReplicaPhase::kOpening);
-  might_lose_tail_ = true;
-  Out().open = true;
+void ReplicaCore::OnRebuildRequest(BrokerId from, int64_t broker_epoch,
+                                   const RebuildRequest& request, const Times& now) {
+  const auto event = parts_->At(now);
+  if (Leader* leader = event->leader()) leader->OnRebuildRequest(from, broker_epoch, request);
 }
+
+// ---- from the leader ----
+
+void ReplicaCore::OnFollowAnswer(BrokerId from, const FollowAnswer& answer, const Times& now) {
+  const auto event = parts_->At(now);
+  if (Follower* follower = event->follower_of(from)) follower->OnFollowAnswer(answer);
+}
+
+void ReplicaCore::OnProducers(BrokerId from, const ProducersAnswer& answer, const Times& now) {
+  const auto event = parts_->At(now);
+  if (Follower* follower = event->follower_of(from)) follower->OnProducers(answer);
+}
+
+void ReplicaCore::OnCopies(BrokerId from, CopiedBatches copies, const Times& now) {
+  const auto event = parts_->At(now);
+  const uint64_t session = copies.session;
+  Follower* follower = event->follower_of(from);
+  if (follower == nullptr || !follower->OnCopies(std::move(copies))) {
+    event->replica.SendToLeader(from, SessionEnd{session});
+  }
+}
+
+void ReplicaCore::StopCopying(uint64_t session, const Times& now) {
+  const auto event = parts_->At(now);
+  if (Follower* follower = event->follower()) follower->StopCopying(session);
+}
+
+void ReplicaCore::OnLogDigest(BrokerId from, const LogDigest& digest) {
+  if (Follower* follower = parts_->follower_of(from)) follower->OnLogDigest(digest);
+}
+
+void ReplicaCore::OnRebuildAnswer(BrokerId from, const RebuildAnswer& answer) {
+  parts_->rebuilder.OnRebuildAnswer(from, answer);
+}
+
+// ---- from either ----
+
+void ReplicaCore::OnRepairRequest(BrokerId from, bool is_follower, const RepairRequest& request) {
+  parts_->scrubber.OnRepairRequest(from, is_follower, request);
+}
+
+void ReplicaCore::OnRepairAnswer(RepairAnswer answer, const Times& now) {
+  parts_->At(now)->scrubber.OnRepairAnswer(std::move(answer));
+}
+
+void ReplicaCore::OnSessionEnd(BrokerId from, bool is_follower, uint64_t session,
+                               const Times& now) {
+  const auto event = parts_->At(now);
+  if (is_follower) {
+    if (Leader* leader = event->leader()) leader->OnSessionEnd(from, session);
+  } else if (Follower* follower = event->follower_of(from)) {
+    follower->OnSessionEnd(session);
+  }
+}
+
+void ReplicaCore::OnPeerLost(BrokerId peer, bool was_leader, const Times& now) {
+  const auto event = parts_->At(now);
+  if (!was_leader) {
+    if (Leader* leader = event->leader()) leader->OnFollowerLost(peer);
+  } else if (Follower* follower = event->follower_of(peer)) {
+    follower->OnLeaderLost();
+  }
+}
+
+void ReplicaCore::OnPeerReady(BrokerId peer, const Times& now) {
+  const auto event = parts_->At(now);
+  if (Follower* follower = event->follower_of(peer)) follower->OnLeaderReady();
+}
+
+// ---- completed effects ----
 
 void ReplicaCore::OnOpened(absl::StatusOr<std::unique_ptr<storage::PartitionLog>> log,
                            const Times& now, std::optional<Times> as_of) {
-  CATAMARAN_CHECK(phase_ == ReplicaPhase::kOpening, identity_.directory);
-  looked_at_clock_ = as_of.value_or(now);
-  if (!log.ok()) {
-    FailOpening(log.status());
-    return;
-  }
-  log_ = *std::move(log);
-  sync_requested_ = log_->synced_end();
-  if (!refusal_.ok()) {  // closed while it opened
-    Become(ReplicaPhase::kClosing);
-    MaybeFinishClosing();
-    return;
-  }
-  // Whatever was readable before a crash must be readable after it, so recovery has synced it all.
-  CATAMARAN_CHECK(!log_->needs_sync(), identity_.directory);
-  StartServing(now);
+  // The role begins at the end of this event. Each request that waited is then an event of its own.
+  Idle::Requests waiting = parts_->At(now)->OnOpened(std::move(log), as_of.value_or(now));
+  for (ProduceCommand& command : waiting.produces.commands) Produce(std::move(command), now);
+  for (ReadCommand& command : waiting.reads) Read(std::move(command), now);
+  for (OffsetCommand& command : waiting.offsets) ListOffset(std::move(command));
+  for (DeleteRecordsCommand& command : waiting.deletions) DeleteRecords(std::move(command), now);
 }
 
-void ReplicaCore::FailOpening(const absl::Status& status) {
-  Reason reason = ReasonOf(status);
-  // A full disk or a lack of file descriptors is temporary: the next request tries again.
-  bool passing = reason == Reason::kStorageFull || reason == Reason::kLimitExceeded;
-  if (reason == Reason::kStorageFailed) ++failed_openings_;
-  if (!refusal_.ok()) {
-    Become(ReplicaPhase::kClosed);
-    Out().closed = true;
-  } else if (passing) {
-    log_ = nullptr;
-    Become(ReplicaPhase::kUnopened);
-  } else {
-    refusal_ = status;
-    Become(ReplicaPhase::kFailed);
-  }
-  if (reason != Reason::kLimitExceeded) return RefuseWaiting(refusal_.ok() ? status : WhyRefused());
-  RefuseWaiting(MakeError(Reason::kOverloaded,
-                          absl::StrCat("The log of partition ", identity_.directory,
-                                       " can't be opened: ", status.message()),
-                          {{"partition", identity_.directory}}));
+void ReplicaCore::OnWriteDone(storage::WriteJob job, const Times& now) {
+  parts_->At(now)->OnWriteDone(std::move(job));
 }
 
-void ReplicaCore::RefuseWaiting(const absl::Status& status) {
-  std::unique_ptr<Waiting> waiting = std::move(waiting_);
-  if (waiting == nullptr) return;
-  queued_bytes_ = 0;
-  for (ProduceCommand& command : waiting->produces) Refuse(&command, status);
-  for (ReadCommand& command : waiting->reads) Refuse(&command, status);
-  for (OffsetCommand& command : waiting->offsets) Refuse(&command, status);
-  for (DeleteRecordsCommand& command : waiting->deletions) Refuse(&command, status);
+void ReplicaCore::OnSyncDone(const storage::SyncTarget& target, const absl::Status& status,
+                             const Times& now) {
+  const auto event = parts_->At(now);
+  event->syncer.OnSyncDone(target, status);
+  Leader* leader = AsLeader(event->role);  // also while it closes
+  if (leader != nullptr && !status.ok()) leader->OnSyncFailed(status);
 }
 
-void ReplicaCore::StartServing(const Times& now) {
-  failed_openings_ = 0;
-  rebuild_first_asked_ = rebuild_asked_ = 0;  // it could be read after all
-  rebuild_granted_ = false;
-  Become(ReplicaPhase::kServing);
-  log_->SetConfig(config_.log);  // it may have changed meanwhile
-  log_->SetAging(now.may_age);
-  high_watermark_ = log_->known_high_watermark();
-  BeginRole(now);
-  std::unique_ptr<Waiting> waiting = std::move(waiting_);
-  if (waiting == nullptr) return;
-  queued_bytes_ = 0;
-  for (ProduceCommand& command : waiting->produces) Produce(std::move(command), now);
-  for (ReadCommand& command : waiting->reads) Read(std::move(command), now);
-  for (OffsetCommand& command : waiting->offsets) ListOffset(std::move(command));
-  for (DeleteRecordsCommand& command : waiting->deletions) DeleteRecords(std::move(command), now);
+void ReplicaCore::OnReadDone(Output::Read read, absl::StatusOr<storage::ReadResult> result,
+                             const Times& now) {
+  const auto event = parts_->At(now);
+  event->replica.EndRead();
+  event->readers.FinishRead(std::move(read), std::move(result));
 }
 
-template <class Command>
-bool ReplicaCore::DeferOrRefuse(Command* command) {
-  const bool serving = phase_ == ReplicaPhase::kServing;
-  if (serving && leading() && role_begun_) return false;
-  if (!refusal_.ok() || !leading() || serving) {
-    Refuse(command, !refusal_.ok() ? WhyRefused() : leading() ? AboutToLead() : NotLeading());
-    return true;
-  }
-  if (waiting_ == nullptr) waiting_ = std::make_unique<Waiting>();
-  if (waiting_->size() >= kWaitingForOpenMax) {
-    Refuse(command, Overloaded("requests while its log is being opened", kWaitingForOpenMax));
-    return true;
-  }
-  Keep(std::move(*command));
-  Open();
-  return true;
-}
-template bool ReplicaCore::DeferOrRefuse(ProduceCommand*);
-template bool ReplicaCore::DeferOrRefuse(ReadCommand*);
-template bool ReplicaCore::DeferOrRefuse(OffsetCommand*);
-template bool ReplicaCore::DeferOrRefuse(DeleteRecordsCommand*);
-
-void ReplicaCore::Keep(ProduceCommand command) {
-  if (queued_bytes_ + command.batch.size() > kQueuedProduceBytesMax) {
-    Refuse(&command, Overloaded("queued bytes", kQueuedProduceBytesMax));
-    return;
-  }
-  queued_bytes_ += command.batch.size();
-  WakeBy(command.deadline);
-  waiting_->produces.push_back(std::move(command));
-}
-void ReplicaCore::Keep(ReadCommand command) { waiting_->reads.push_back(std::move(command)); }
-void ReplicaCore::Keep(OffsetCommand command) { waiting_->offsets.push_back(std::move(command)); }
-void ReplicaCore::Keep(DeleteRecordsCommand command) {
-  waiting_->deletions.push_back(std::move(command));
+void ReplicaCore::OnLookupDone(Output::Lookup lookup,
+                               absl::StatusOr<std::optional<storage::OffsetAndTimestamp>> result,
+                               const Times& now) {
+  const auto event = parts_->At(now);
+  event->replica.EndRead();
+  event->readers.FinishLookup(std::move(lookup), std::move(result));
 }
 
-void ReplicaCore::Refuse(ProduceCommand* command, const absl::Status& status) {
-  if (command->reply == nullptr) return;
-  Answer([reply = std::move(command->reply), status]() mutable { reply(status); });
-}
-void ReplicaCore::Refuse(ReadCommand* command, const absl::Status& status) {
-  AnswerRead(command, status, {});
-}
-void ReplicaCore::Refuse(OffsetCommand* command, const absl::Status& status) {
-  Answer([reply = std::move(command->reply), status]() mutable { reply(status); });
-}
-void ReplicaCore::Refuse(DeleteRecordsCommand* command, const absl::Status& status) {
-  Answer([reply = std::move(command->reply), status]() mutable { reply(status); });
+void ReplicaCore::OnCopyRead(Output::CopyRead read, absl::StatusOr<storage::ReadResult> result,
+                             const Times& now) {
+  const auto event = parts_->At(now);
+  event->replica.EndRead();
+  if (!result.ok()) event->scrubber.RepairAfterRead(read.from, result.status()).IgnoreError();
+  Leader* leader = event->leader();
+  if (leader == nullptr || !leader->OnCopyRead(read, std::move(result)))
+    read.budget->GiveBack(read.reserved);
 }
 
-// ---- settings and time ----
+void ReplicaCore::OnReadTaskDone(Output::ReadTask task, const Times& now) {
+  const auto event = parts_->At(now);
+  event->replica.EndRead();
+  if (event->replica.serving()) task.then(now);
+}
+
+void ReplicaCore::OnMaintenanceDone(storage::MaintenanceJob job, const Times& now) {
+  parts_->At(now)->OnMaintenanceDone(std::move(job));
+}
+
+void ReplicaCore::OnProposalAnswered(const InSyncProposal& proposal, const absl::Status& status,
+                                     const Times& now) {
+  parts_->At(now)->OnProposalAnswered(proposal, status);
+}
+
+// ---- time, settings, lifecycle ----
+
+void ReplicaCore::Open() { parts_->Open(); }
+void ReplicaCore::Maintain(const Times& now) { parts_->At(now)->Maintain(); }
+bool ReplicaCore::Scrub(const Times& now) { return parts_->At(now)->scrubber.Step(); }
+
+void ReplicaCore::Tick(const Times& now) {
+  if (now.mono >= next_deadline()) parts_->At(now)->Tick();
+}
 
 void ReplicaCore::SetConfig(const ReplicaConfig& config, const Times& now) {
-  // What was acknowledged so far was promised as synced.
-  if (config_.sync && !config.sync) in_sync_.PromiseSynced(high_watermark_);
-  config_ = config;
-  if (log_ == nullptr || phase_ != ReplicaPhase::kServing) return;
-  log_->SetConfig(config.log);
-  if (!role_begun_) return;
-  AdvanceHighWatermark(now);  // async now: what is written may be read
-  flush_at_ = kNever;
-  BoundUnsynced(now);
-  MaybeSync();  // sync now: what is written must be synced
-  CopyMore(now);
-  MaybePropose(now);  // a lower minimum: others needn't be eligible
+  parts_->At(now)->SetConfig(config);
 }
-
-// ---- roles ----
 
 void ReplicaCore::SetPartition(const metadata::PartitionState& state, std::string leader_address,
                                const Times& now) {
-  CATAMARAN_CHECK(state.leader_epoch >= epoch_, "leader epochs rise");
-  const bool is_replica = metadata::Holds(state.replicas, self_);
-  // A replica that was removed and added again also starts a new role.
-  const bool new_epoch =
-      state.leader_epoch != epoch_ || state.leader != state_.leader || is_replica != is_replica_;
-  if (new_epoch && role_begun_) {
-    EndRole(state.leader == self_
-                ? MakeError(Reason::kLeaderUnknown, "The partition's leader changed. Retry.")
-                : NotLeadingError(self_, identity_.directory, state, leader_address));
-  }
-  if (new_epoch) {
-    rebuild_first_asked_ = rebuild_asked_ = 0;
-    rebuild_granted_ = false;
-  }
-  if (state.move != state_.move) {
-    verified_for_move_ = false;
-    verify_again_ = MonotonicTime();
-    if (scrub_ != nullptr) scrub_->for_move = false;
-  }
-  state_ = state;
-  epoch_ = state.leader_epoch;
-  leader_address_ = std::move(leader_address);
-  is_replica_ = is_replica;
-  if (phase_ != ReplicaPhase::kServing) {
-    if (!leading()) RefuseWaiting(NotLeading());
-    return;
-  }
-  if (!role_begun_) {
-    if (!truncating_) BeginRole(now);  // otherwise after the truncation
-  } else if (leading()) {
-    in_sync_.Commit(state_, log_->end(), now.mono);
-    EndOldCopying();
-    AdvanceHighWatermark(now);
-    MaybeMoveLogStart();
-    AnswerDeletions();
-    MaybePropose(now);
-  } else if (!MayServeReaders()) {
-    RejectWaitingReads();
-  }
+  parts_->At(now)->SetPartition(state, std::move(leader_address));
 }
 
-void ReplicaCore::BeginRole(const Times& now) {
-  if (state_.leader == kNoBroker && !is_replica_) return;  // nothing is known yet
-  role_begun_ = true;
-  if (leading()) {
-    log_->TrustProducers();
-    in_sync_.Commit(state_, log_->end(), now.mono);
-    in_sync_.PromiseSynced(log_->synced_end());  // earlier leaders might have promised it
-    // Records that it started to delete as a follower count as deleted.
-    inherited_start_ = deleting_to_;
-    wanted_log_start_ = std::max(log_->log_start(), inherited_start_);
-    leadership_start_ = log_->end();
-    AdvanceHighWatermark(now);
-    MaybePropose(now);
-    MaybeSync();  // records that it copied while the topic was async
-  } else {
-    MaybeFollow(now);
-  }
+void ReplicaCore::ReconsiderInSync(const Times& now) {
+  const auto event = parts_->At(now);
+  if (Leader* leader = event->leader()) leader->ReconsiderInSync();
 }
 
-// The outcome of staged batches is unknown: the next leader might keep or truncate them.
-void ReplicaCore::EndRole(const absl::Status& reason) {
-  role_begun_ = false;
-  inherited_start_ = Offset(0);
-  follow_ = Following();
-  while (!followers_.empty()) EndCopying(followers_.back().to);
-  began_anew_.clear();
-  for (ProduceCommand& command : std::exchange(queue_, {})) Refuse(&command, reason);
-  queued_bytes_ = 0;
-  for (ReadCommand& read : std::exchange(parked_, {})) AnswerRead(&read, reason, {});
-  GiveUpDeletions();
-  const absl::Status unknown = MakeError(
-      Reason::kOutcomeUnknown,
-      absl::StrCat(
-          "The leader of partition ", identity_.directory,
-          " changed before the batch was acknowledged. The batch might have been stored. Retry "
-          "only with a producer id and sequence number, or read the partition first."),
-      {{"partition", identity_.directory}});
-  for (Waiter& waiter : writing_) FailProduce(&waiter, unknown);
-  FailWaiting(unknown);
-}
-
-void ReplicaCore::Tick(const Times& now) {
-  if (now.mono < next_deadline_) return;
-  next_deadline_ = kNever;
-  if (waiting_ != nullptr) ExpireQueue(&waiting_->produces, now);
-  ExpireQueue(&queue_, now);
-  for (Waiter& waiter : writing_) Expire(&waiter, now);
-  for (Waiter& waiter : awaiting_sync_) Expire(&waiter, now);
-  for (Waiter& waiter : awaiting_sync_by_all_) Expire(&waiter, now);
-  for (Waiter& waiter : awaiting_high_watermark_) Expire(&waiter, now);
-  auto expired =
-      std::stable_partition(parked_.begin(), parked_.end(),
-                            [&](const ReadCommand& read) { return read.deadline > now.mono; });
-  std::vector<ReadCommand> over(std::make_move_iterator(expired),
-                                std::make_move_iterator(parked_.end()));
-  parked_.erase(expired, parked_.end());
-  for (ReadCommand& read : over) AnswerRead(&read, absl::OkStatus(), {});
-  for (const ReadCommand& read : parked_) WakeBy(read.deadline);
-  ExpireDeletions(now);
-  if (phase_ != ReplicaPhase::kServing) return;
-  if (flush_at_ != kNever) {
-    BoundUnsynced(now);
-    MaybeSync();
-  }
-  if (scrub_ != nullptr && scrub_->damage.has_value()) ScrubOn(now);
-  if (leading()) {
-    CopyMore(now);
-    MaybePropose(now);
-  } else {
-    MaybeFollow(now);
-  }
-  if (log_->compacting()) MaybeCompact(now);
-}
-
-// ---- closing ----
-
+// A close waits for jobs and not for time, so the time of the last event will do.
 void ReplicaCore::Close(bool remove, const absl::Status& reason) {
-  CATAMARAN_CHECK(!reason.ok(), "requests after the close need an answer");
-  remove_ = remove_ || remove;
-  if (phase_ == ReplicaPhase::kClosing || phase_ == ReplicaPhase::kClosed) return;
-  refusal_ = reason;
-  RefuseWaiting(reason);
-  for (ProduceCommand& command : queue_) Refuse(&command, reason);
-  queue_.clear();
-  queued_bytes_ = 0;
-  for (ReadCommand& read : std::exchange(parked_, {})) AnswerRead(&read, reason, {});
-  GiveUpDeletions();
-  while (!followers_.empty()) EndCopying(followers_.back().to);
-  follow_ = Following();
-  scrub_ = nullptr;
-  if (phase_ == ReplicaPhase::kOpening) return;  // OnOpened continues the close
-  if (phase_ != ReplicaPhase::kServing) {
-    Become(ReplicaPhase::kClosed);
-    Out().closed = true;
-    return;
-  }
-  Become(ReplicaPhase::kClosing);
-  MaybeFinishClosing();
+  parts_->At(parts_->replica.now)->Close(remove, reason);
 }
 
-void ReplicaCore::MaybeFinishClosing() {
-  if (phase_ != ReplicaPhase::kClosing || closing_job_in_flight_) return;
-  if (write_in_flight_ || syncs_in_flight_ > 0 || maintenance_in_flight_) return;
-  if (log_->health().ok() && WantsSync()) {
-    MaybeSync();
-    return;
+// ---- state ----
+
+ReplicaOutput ReplicaCore::TakeOutput() {
+  return has_output() ? std::move(*std::exchange(parts_->replica.output, {})) : Output();
+}
+
+bool ReplicaCore::has_output() const { return parts_->replica.output != nullptr; }
+bool ReplicaCore::leading() const { return parts_->replica.leading(); }
+const InSync& ReplicaCore::in_sync() const { return InSyncOf(parts_->role); }
+std::optional<Unreadable> ReplicaCore::unreadable() const { return parts_->scrubber.unreadable(); }
+bool ReplicaCore::needs_rebuild() const { return parts_->rebuilder.needs_rebuild(); }
+bool ReplicaCore::is_dispensable() const { return parts_->rebuilder.is_dispensable(); }
+bool ReplicaCore::copying() const { return parts_->follower() && parts_->follower()->copying(); }
+MonotonicTime ReplicaCore::next_deadline() const { return parts_->replica.next_deadline; }
+ReplicaPhase ReplicaCore::phase() const { return parts_->replica.phase; }
+const storage::LogIdentity& ReplicaCore::identity() const { return parts_->replica.identity; }
+const ReplicaConfig& ReplicaCore::config() const { return parts_->replica.config; }
+PartitionView ReplicaCore::view() const { return parts_->readers.view(); }
+const storage::PartitionLog* ReplicaCore::log() const { return parts_->replica.log.get(); }
+size_t ReplicaCore::parked_reads() const { return parts_->readers.parked(); }
+int64_t ReplicaCore::produced_records() const { return parts_->produced_records; }
+bool ReplicaCore::removed() const { return parts_->removes; }
+bool ReplicaCore::closed_uncleanly() const { return parts_->might_lose_tail && !parts_->removes; }
+
+uint64_t ReplicaCore::follow_session() const {
+  return parts_->follower() != nullptr ? parts_->follower()->session() : 0;
+}
+
+std::optional<metadata::LogEnd> ReplicaCore::LogEndToTell(int64_t broker_epoch) const {
+  const ReplicaState& replica = parts_->replica;
+  if (!replica.serving() || replica.truncating() || replica.writing() || !log()->health().ok() ||
+      replica.partition.leader != kNoBroker || !metadata::Counts(replica.self, replica.partition)) {
+    return std::nullopt;
   }
-  // Appended batches that wait for followers stay in the log, and might still be committed.
-  FailWaiting(
-      remove_ ? refusal_
-              : MakeError(Reason::kOutcomeUnknown,
-                          absl::StrCat(
-                              "The broker stopped before all in-sync replicas of partition ",
-                              identity_.directory,
-                              " had the batch. The batch might have been stored. Retry only with a "
-                              "producer id and sequence number, or read the partition first."),
-                          {{"partition", identity_.directory}}));
-  // A recreated topic has its files at the same paths. A late read would find those files, and
-  // report the log as damaged or leave its index among them.
-  if (reads_in_flight_ > 0) return;
-  closing_job_in_flight_ = true;
-  log_->SetHighWatermark(high_watermark_);
-  TakeMaintenanceJob(remove_ ? log_->Delete() : log_->Close(/*may_learn_producers=*/true));
+  const metadata::LogEnd end{replica.self, broker_epoch, log()->last_epoch(), log()->end()};
+  const auto& told = replica.partition.log_ends;
+  if (std::find(told.begin(), told.end(), end) != told.end()) return std::nullopt;
+  return end;
+}
+
+std::optional<int32_t> ReplicaCore::VerifiedAt() const {
+  const bool verified =
+      parts_->scrubber.verified_for_move() && parts_->replica.serving() && log()->health().ok();
+  return verified ? std::optional(parts_->replica.partition.partition_epoch) : std::nullopt;
+}
+
+bool ReplicaCore::is_idle() const {
+  const ReplicaState& replica = parts_->replica;
+  if (!replica.serving() || !log()->health().ok() || replica.partition.move) return false;
+  if (replica.writing() || replica.maintaining() || !parts_->maintainer.is_idle()) return false;
+  if (replica.partition.in_sync_replicas.size() != replica.partition.replicas.size()) return false;
+  if (replica.high_watermark != log()->end()) return false;
+  return parts_->leader() != nullptr ? parts_->leader()->is_idle() : copying();
 }
 
 void ReplicaCore::CheckInvariants() const {
-  const std::string& name = identity_.directory;
-  CATAMARAN_CHECK(write_in_flight_ || (queue_.empty() && writing_.empty()), name);
-  CATAMARAN_CHECK(reads_in_flight_ == 0 || (log_ != nullptr && !closing_job_in_flight_ &&
-                                            phase_ != ReplicaPhase::kClosed),
+  const ReplicaState& replica = parts_->replica;
+  const std::string& name = replica.name();
+  const bool readable =
+      log() != nullptr && replica.job != JobKind::kClose && phase() != ReplicaPhase::kClosed;
+  CATAMARAN_CHECK(replica.reads_in_flight == 0 || readable, name);
+  CATAMARAN_CHECK(replica.syncs_in_flight >= 0 && replica.syncs_in_flight <= kSyncsInFlightMax,
                   name);
-  CATAMARAN_CHECK(syncs_in_flight_ >= 0 && syncs_in_flight_ <= kSyncsInFlightMax, name);
-  size_t bytes = 0;
-  for (const ProduceCommand& command : queue_) bytes += command.batch.size();
-  if (waiting_ != nullptr) {
-    for (const ProduceCommand& command : waiting_->produces) bytes += command.batch.size();
-  }
-  CATAMARAN_CHECK(bytes == queued_bytes_ && bytes <= kQueuedProduceBytesMax, name);
-  CATAMARAN_CHECK(phase_ != ReplicaPhase::kServing || (log_ != nullptr && waiting_ == nullptr),
+  if (const Idle* idle = std::get_if<Idle>(&parts_->role)) idle->CheckInvariants();
+  if (const Leader* leader = AsLeader(parts_->role)) leader->CheckInvariants();
+  CATAMARAN_CHECK(parts_->follower() == nullptr || (replica.following() && replica.serving()),
                   name);
-  for (const PendingAcks* room :
-       {&awaiting_sync_, &awaiting_sync_by_all_, &awaiting_high_watermark_}) {
-    CATAMARAN_CHECK(std::is_sorted(room->begin(), room->end(),
-                                   [](const Waiter& a, const Waiter& b) {
-                                     return a.appended.last_offset < b.appended.last_offset;
-                                   }),
-                    name);
-  }
-  if (log_ == nullptr || phase_ != ReplicaPhase::kServing) return;
-  log_->CheckInvariants();
-  CATAMARAN_CHECK(log_->write_in_flight() == (write_in_flight_ || truncating_), name);
-  if (truncating_) return;
-  CATAMARAN_CHECK(log_->log_start() <= high_watermark_ && high_watermark_ <= log_->end(), name);
-  for (const ReadCommand& read : parked_) {
-    CATAMARAN_CHECK(read.offset >= ReadLimit(read.read_committed), name);
-  }
-  CATAMARAN_CHECK(leading() || (queue_.empty() && followers_.empty()), name);
-  CATAMARAN_CHECK(leading() || following() || parked_.empty(), name);
-  for (const Copying& copying : followers_) {
-    int64_t sent = 0;
-    for (const Copying::Sent& each : copying.sent) sent += each.bytes;
-    CATAMARAN_CHECK(sent == copying.in_flight && copying.next <= log_->end(), name);
-  }
+  parts_->readers.CheckInvariants();
+  if (!replica.serving()) return;
+  log()->CheckInvariants();
+  CATAMARAN_CHECK(log()->write_in_flight() == (replica.writing() || replica.truncating()), name);
+  if (replica.truncating()) return;
+  CATAMARAN_CHECK(
+      log()->log_start() <= replica.high_watermark && replica.high_watermark <= log()->end(), name);
 }
 
 }  // namespace catamaran::broker

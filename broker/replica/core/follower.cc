@@ -1,0 +1,243 @@
+#include "broker/replica/core/follower.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/replica/core/readers.h"
+#include "broker/replica/core/replica_limits.h"
+#include "broker/replica/core/scrubber.h"
+#include "storage/segment/binding.h"
+
+namespace catamaran::broker {
+
+// Each step can lead to the phase of a later one.
+void Follower::Advance() {
+  if (session_.phase == Phase::kCutting) MaybeTruncate();
+  if (session_.phase == Phase::kLearning) MaybeKeepProducers();
+  if (session_.phase == Phase::kCopying) MaybeStageCopies();
+  if (session_.phase == Phase::kCopying) {
+    // Only over records that it has copied (P9 in docs/invariants.md).
+    const Offset committed = std::min(session_.high_watermark, log_.end());
+    replica_.high_watermark = std::max(replica_.high_watermark, committed);
+    MaybeSendPosition();
+  }
+  if (session_.phase == Phase::kWaiting) MaybeAsk();
+}
+
+void Follower::Send(decltype(PeerMessage::body) body) {
+  replica_.SendToLeader(replica_.partition.leader, std::move(body));
+}
+
+void Follower::OnMaintenanceDone(JobKind kind, const absl::Status& status) {
+  if (kind == JobKind::kTruncation) OnTruncated(status);
+  if (kind == JobKind::kKeepAside && !status.ok()) FollowAgain(kKeepAsideAgainAfter);
+  if (session_.phase == Phase::kLearning && !status.ok()) FollowAgain(kFollowAgainAfterDamage);
+  // A failed log can't delete records either, and the leader must not wait for that.
+  if (copying() && !log_.health().ok()) AbandonSession();
+}
+
+// A follower serves only records below the high watermark that the leader sent, and only while it
+// is copying (P13 in docs/invariants.md). Other reads are redirected to the leader.
+bool Follower::MayServeReaders() const {
+  return copying() && log_.health().ok() &&
+         metadata::Holds(replica_.partition.in_sync_replicas, replica_.self);
+}
+
+void Follower::OnPartitionChanged() {
+  if (!MayServeReaders()) readers_.RejectParked(replica_.NotLeading());
+}
+
+// ---- asking ----
+
+// No write, truncation or retention can run between the request and the truncation that follows.
+void Follower::MaybeAsk() {
+  if (!log_.health().ok() || replica_.writing() || replica_.maintaining()) return;
+  if (replica_.now.mono < session_.again) {
+    replica_.WakeBy(session_.again);
+    return;
+  }
+  FollowRequest request;
+  request.session = ++replica_.last_session;
+  request.leader_epoch = replica_.epoch();
+  request.partition_epoch = replica_.partition.partition_epoch;
+  request.log = {log_.log_start(), log_.end(), log_.epochs()};
+  if (request.log.epochs.size() > kOutlineEpochsMax) {
+    request.log.epochs.erase(request.log.epochs.begin(),
+                             request.log.epochs.end() - kOutlineEpochsMax);
+  }
+  session_ = Session();
+  session_.phase = Phase::kAsked;
+  session_.number = request.session;
+  Send(std::move(request));
+}
+
+void Follower::FollowAgain(Duration after) {
+  readers_.RejectParked(replica_.NotLeading());
+  session_ = Session();
+  session_.again = replica_.now.mono + after;
+}
+
+void Follower::AbandonSession() {
+  Send(SessionEnd{session_.number});
+  FollowAgain(kFollowAgainAfterDamage);
+}
+
+void Follower::OnSessionEnd(uint64_t session) {
+  if (session == session_.number) OnLeaderLost();
+}
+
+void Follower::OnLeaderLost() {
+  if (!replica_.truncating()) FollowAgain(kFollowAgainAfter);
+}
+
+// An earlier request used another connection, or was never sent.
+void Follower::OnLeaderReady() {
+  if (!replica_.truncating()) session_ = Session();
+}
+
+// ---- truncating ----
+
+void Follower::OnFollowAnswer(const FollowAnswer& answer) {
+  if (session_.phase != Phase::kAsked || answer.session != session_.number) return;
+  session_.phase = Phase::kCutting;
+  session_.agreement = answer.agreement;
+}
+
+// Waits for reads of the records to be truncated. Also waits for syncs: an earlier sync would
+// otherwise count for the records that replace them.
+void Follower::MaybeTruncate() {
+  if (replica_.writing() || replica_.maintaining()) return;
+  if (replica_.reads_in_flight > 0 || replica_.syncs_in_flight > 0) return;
+  const Agreement& agreement = session_.agreement;
+  const bool whole = !agreement.reset && agreement.next >= log_.end();
+  if (whole) return OnTruncated(absl::OkStatus());
+  if (MustKeepAside() && log_.health().ok()) {
+    replica_.kept_aside_from = agreement.next;
+    return replica_.StartJob(JobKind::kKeepAside, log_.KeepAside(agreement.next));
+  }
+  // The truncated records might have replaced older values that compaction removed. Then the
+  // remaining log is incomplete, so the whole log is copied again.
+  session_.begins_anew =
+      !agreement.reset && agreement.next < replica_.high_watermark && log_.is_compacted();
+  const Offset to = session_.begins_anew ? log_.log_start() : agreement.next;
+  absl::StatusOr<storage::MaintenanceJob> job = agreement.reset || session_.begins_anew
+                                                    ? log_.ResetTo(to, replica_.now.wall)
+                                                    : log_.TruncateTo(to, replica_.now.wall);
+  if (!job.ok()) return FollowAgain(kFollowAgainAfterDamage);
+  if (agreement.next < replica_.high_watermark) ++replica_.Out().cuts_below_high_watermark;
+  readers_.RejectParked(replica_.NotLeading());
+  replica_.StartJob(JobKind::kTruncation, *std::move(job));
+}
+
+// Whether the leader lacks committed records, though no election since they were written was
+// allowed to lose any. A replica has then lost its data unnoticed, and this log has the last copy.
+bool Follower::MustKeepAside() const {
+  const Offset from = std::max(session_.agreement.next, log_.log_start());
+  if (!replica_.config.keeps_aside || session_.agreement.reset) return false;
+  if (from >= replica_.high_watermark) return false;
+  if (replica_.kept_aside_from.has_value() && *replica_.kept_aside_from <= from) return false;
+  const LeaderEpoch before(replica_.partition.unclean_epoch.value() - 1);
+  return log_.EndOfEpoch(before).start_offset < replica_.high_watermark;
+}
+
+void Follower::OnTruncated(const absl::Status& status) {
+  if (!status.ok()) return FollowAgain(kFollowAgainAfterDamage);
+  if (session_.begins_anew) return FollowAgain(Duration(0));
+  if (!log_.lacks_producers()) return BeginCopying();
+  session_.phase = Phase::kLearning;
+  Send(ProducersRequest{session_.number, kNoProducerId});
+}
+
+void Follower::BeginCopying() {
+  session_.phase = Phase::kCopying;
+  replica_.kept_aside_from.reset();
+}
+
+// ---- fetching producer state ----
+
+// A producer might retry a batch that retention has deleted, and every leader must detect that (X1
+// in docs/invariants.md). So this replica reports no position until it has the producer state.
+void Follower::OnProducers(const ProducersAnswer& answer) {
+  if (session_.phase != Phase::kLearning || answer.session != session_.number) return;
+  const bool more = answer.next != kNoProducerId;
+  const bool rises = !more || answer.next > session_.learned_to;
+  if (!rises || !log_.LearnProducers(answer.producers.view()).ok()) return AbandonSession();
+  if (more) {
+    session_.learned_to = answer.next;
+    Send(ProducersRequest{answer.session, answer.next});
+    return;
+  }
+  session_.learned = true;
+}
+
+void Follower::MaybeKeepProducers() {
+  if (!session_.learned || replica_.maintaining()) return;
+  if (!log_.lacks_producers()) return BeginCopying();
+  if (log_.health().ok()) replica_.StartJob(JobKind::kRoutine, log_.KeepProducers());
+}
+
+// ---- copying ----
+
+bool Follower::OnCopies(CopiedBatches&& copies) {
+  if (!copying() || copies.session != session_.number) return false;
+  session_.high_watermark = std::max(session_.high_watermark, copies.high_watermark);
+  session_.log_start = std::max(session_.log_start, copies.log_start);
+  session_.sync_before = std::max(session_.sync_before, copies.sync_before);
+  if (!copies.runs.empty()) session_.copies.push_back(std::move(copies));
+  return true;
+}
+
+void Follower::MaybeStageCopies() {
+  if (session_.copies.empty() || replica_.writing()) return;
+  std::vector<Buffer> runs;
+  size_t bytes = 0;
+  size_t count = 0;
+  for (CopiedBatches& copies : session_.copies) {
+    size_t more = 0;
+    for (const Buffer& run : copies.runs) more += run.size();
+    if (count > 0 && bytes + more > storage::kStageBytesMax) break;
+    if (storage::BindingOfRuns(replica_.identity.partition, copies.runs) != copies.binding) {
+      return AbandonSession();  // the batches have the wrong offsets or are damaged
+    }
+    runs.insert(runs.end(), copies.runs.begin(), copies.runs.end());
+    bytes += more;
+    ++count;
+  }
+  session_.copies.erase(session_.copies.begin(),
+                        session_.copies.begin() + static_cast<ptrdiff_t>(count));
+  absl::StatusOr<storage::WriteJob> job =
+      log_.StageCopies(runs, replica_.epoch(), replica_.now.wall, session_.high_watermark);
+  if (!job.ok()) return AbandonSession();
+  replica_.StartWrite(WriteKind::kCopies, *std::move(job));
+}
+
+// A full disk or a damaged copy changed nothing: ask again, from where the log ends.
+void Follower::OnCopiesWritten(const absl::Status& status) {
+  if (!status.ok()) StopCopying(session_.number);
+}
+
+void Follower::StopCopying(uint64_t session) {
+  if (copying() && session == session_.number) AbandonSession();
+}
+
+// Reports this log's position to the leader, at the requested durability: records that must be
+// synced are reported only after the sync.
+void Follower::MaybeSendPosition() {
+  const bool first = session_.told_end < Offset(0);
+  const bool syncs = log_.synced_end() < std::min(session_.sync_before, log_.end());
+  FollowerPosition position{session_.number, log_.end(), log_.synced_end(), log_.log_start()};
+  const bool news = position.synced_end > session_.told_synced ||
+                    position.log_start > session_.told_log_start ||
+                    (!syncs && position.written_end > session_.told_end);
+  if (!first && !news) return;
+  session_.told_end = position.written_end;
+  session_.told_synced = position.synced_end;
+  session_.told_log_start = position.log_start;
+  Send(position);
+}
+
+void Follower::OnLogDigest(const LogDigest& digest) {
+  if (copying() && digest.session == session_.number) scrubber_.Compare(digest);
+}
+
+}  // namespace catamaran::broker

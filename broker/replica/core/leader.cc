@@ -1,0 +1,197 @@
+#include "broker/replica/core/leader.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "broker/replica/core/scrubber.h"
+
+namespace catamaran::broker {
+
+Leader::Leader(ReplicaState& replica, Scrubber& scrubber, Offset deleting_to)
+    : replica_(replica),
+      log_(*replica.log),
+      scrubber_(scrubber),
+      first_offset_(log_.end()),
+      inherited_log_start_(deleting_to),
+      in_sync_(replica.self),
+      produces_(replica, in_sync_),
+      wanted_log_start_(std::max(log_.log_start(), deleting_to)) {
+  log_.TrustProducers();
+  in_sync_.Commit(replica_.partition, log_.end(), replica_.now.mono);
+  in_sync_.PromiseSynced(log_.synced_end());  // earlier leaders might have promised it
+}
+
+// The high watermark comes early: produces wait for it, a follower must have reached it to join the
+// in-sync set, and the batches for the followers carry it.
+void Leader::Advance() {
+  produces_.ReleaseSynced();  // first, so that a retry isn't answered before its original
+  RaiseHighWatermark();
+  produces_.Advance();
+  if (!replica_.serving()) return;
+  if (!deletions_.empty()) AnswerDeletions();
+  if (std::exchange(reconsider_, false)) ProposeInSync();
+  CopyMore();
+}
+
+void Leader::RaiseHighWatermark() {
+  const Offset own = replica_.config.sync ? log_.synced_end() : log_.end();
+  if (own <= replica_.high_watermark) return;
+  if (!in_sync_.MayCommit(replica_.config.min_insync_replicas)) return;
+  const Offset all = replica_.config.sync ? in_sync_.SyncedByAll(own) : in_sync_.WrittenByAll(own);
+  replica_.high_watermark = std::max(replica_.high_watermark, all);
+}
+
+void Leader::ProposeInSync() {
+  // This replica was about to give up its damaged log, but no other replica can lead any more.
+  if (!OthersMayLead(replica_.partition) && log_.ServeDamaged()) scrubber_.NoteDamage();
+  if (!replica_.is_replicated()) return;
+  const ReplicaConfig& config = replica_.config;
+  std::optional<InSyncProposal> proposal =
+      log_.health().ok()
+          ? in_sync_.Propose(wanted_log_start_, replica_.high_watermark, log_.end(), config.sync,
+                             config.min_insync_replicas, config.replica_lag_max, replica_.now.mono)
+          : in_sync_.Resign();
+  if (proposal.has_value()) replica_.Out().proposal = std::move(proposal);
+}
+
+void Leader::OnPartitionChanged() {
+  in_sync_.Commit(replica_.partition, log_.end(), replica_.now.mono);
+  // The change might have ended sessions. A follower that is still a replica asks again.
+  DismissFollowersIf([this](const Copying& copying) {
+    const FollowerState* follower = in_sync().Find(copying.to);
+    return follower == nullptr || follower->session != copying.session;
+  });
+  ReconsiderInSync();
+}
+
+void Leader::OnTick() {
+  produces_.OnTick();
+  ExpireDeletions();
+  ReconsiderInSync();
+}
+
+void Leader::OnMaintenanceDone(JobKind kind, const absl::Status& status, Offset forgotten) {
+  if (status.ok() && forgotten > Offset(0)) OnDeletionsForgotten(forgotten);
+  if (!status.ok() && (kind == JobKind::kRoutine || kind == JobKind::kDeletion)) {
+    // Otherwise the deletion is retried: other replicas might have started it.
+    const bool ends =
+        !log_.health().ok() || (kind == JobKind::kDeletion && !replica_.is_replicated() &&
+                                ReasonOf(status) != Reason::kLimitExceeded);
+    if (ends) {
+      for (auto& command : std::exchange(deletions_, {})) replica_.Refuse(command, status);
+      if (!replica_.is_replicated()) wanted_log_start_ = log_.log_start();
+    }
+  }
+  DeleteBefore(log_.log_start());
+}
+
+void Leader::StopServing(const absl::Status& reason) {
+  while (!followers_.empty()) EndCopying(followers_.back().to);
+  produces_.RefuseQueued(reason);
+  GiveUpDeletions();
+}
+
+// The outcome of staged batches is unknown: the next leader might keep or truncate them.
+void Leader::End(const absl::Status& reason) {
+  StopServing(reason);
+  const absl::Status unknown = MakeError(
+      Reason::kOutcomeUnknown,
+      absl::StrCat(
+          "The leader of partition ", replica_.name(),
+          " changed before the batch was acknowledged. The batch might have been stored. Retry "
+          "only with a producer id and sequence number, or read the partition first."),
+      {{"partition", replica_.name()}});
+  FailStaged(unknown);
+}
+
+bool Leader::is_idle() const {
+  const auto started = std::count_if(followers_.begin(), followers_.end(),
+                                     [](const Copying& copying) { return copying.started; });
+  return static_cast<size_t>(started) + 1 == replica_.partition.replicas.size() &&
+         in_sync_.unresolved().empty() && wanted_log_start_ <= log_.log_start();
+}
+
+void Leader::CheckInvariants() const {
+  CATAMARAN_CHECK(replica_.leading() && !replica_.truncating(), replica_.name());
+  produces_.CheckInvariants();
+  for (const Copying& copying : followers_) {
+    int64_t sent = 0;
+    for (const Copying::Sent& each : copying.sent) sent += each.bytes;
+    CATAMARAN_CHECK(sent == copying.in_flight && copying.next <= log_.end(), replica_.name());
+  }
+}
+
+// ---- deleting records ----
+
+void Leader::DeleteRecords(DeleteRecordsCommand command) {
+  const Offset before = command.before.value_or(replica_.high_watermark);
+  absl::Status status = log_.health();
+  if (status.ok()) status = log_.CheckDeletable(before, replica_.high_watermark);
+  if (!status.ok()) {
+    replica_.Refuse(command, status);
+    return;
+  }
+  if (deletions_.size() >= kWaitingDeletionsMax) {
+    replica_.Refuse(command, replica_.Overloaded("waiting deletions", kWaitingDeletionsMax));
+    return;
+  }
+  command.before = before;
+  replica_.WakeBy(command.deadline);
+  deletions_.push_back(std::move(command));
+  DeleteBefore(before);
+}
+
+// The in-sync followers first: see wanted_log_start_.
+Offset Leader::LogStartDue() const { return in_sync_.LogStartOfAll(wanted_log_start_); }
+
+// Under an earlier leader, this replica might have deleted records that others still have.
+void Leader::AnswerDeletions() {
+  const Offset start = in_sync_.LogStartOfAll(log_.log_start());
+  std::erase_if(deletions_, [this, start](DeleteRecordsCommand& command) {
+    if (*command.before > start) return false;
+    replica_.Answer([reply = std::move(command.reply), start]() mutable { reply(start); });
+    return true;
+  });
+}
+
+// A deletion waits while a replica that can become the leader still has the records.
+void Leader::ExpireDeletions() {
+  std::erase_if(deletions_, [&](DeleteRecordsCommand& command) {
+    if (command.deadline > replica_.now.mono) {
+      replica_.WakeBy(command.deadline);
+      return false;
+    }
+    replica_.Refuse(
+        command,
+        MakeError(Reason::kOutcomeUnknown,
+                  absl::StrCat("The records of partition ", replica_.name(), " before offset ",
+                               command.before->value(),
+                               " aren't deleted yet on all replicas that can become the leader. "
+                               "Repeat the request when all replicas are in sync."),
+                  {{"partition", replica_.name()},
+                   {"before_offset", absl::StrCat(command.before->value())}}));
+    return true;
+  });
+}
+
+// Followers might have started to delete. Retrying a request for all records isn't harmless: by
+// then, there are newer records.
+void Leader::GiveUpDeletions() {
+  for (DeleteRecordsCommand& command : std::exchange(deletions_, {})) {
+    replica_.Refuse(
+        command,
+        MakeError(
+            Reason::kOutcomeUnknown,
+            absl::StrCat("The leader of partition ", replica_.name(),
+                         " changed before all replicas had deleted the records before offset ",
+                         command.before->value(),
+                         ". The records might have been deleted. Repeat the request."),
+            {{"partition", replica_.name()},
+             {"before_offset", absl::StrCat(command.before->value())}}));
+  }
+}
+
+}  // namespace catamaran::broker

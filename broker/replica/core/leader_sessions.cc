@@ -1,0 +1,320 @@
+// Leader: the followers' sessions, and the batches sent to them.
+#include <algorithm>
+#include <utility>
+
+#include "base/error.h"
+#include "broker/replica/core/leader.h"
+#include "broker/replica/core/scrubber.h"
+#include "storage/segment/binding.h"
+
+namespace catamaran::broker {
+namespace {
+
+// The bytes that can be in flight to a follower that isn't in sync.
+int64_t CatchUpWindow(const Copying& copying) {
+  if (copying.round_trip == Duration::max()) return copying.catch_up_window;
+  const double seconds = std::chrono::duration<double>(copying.round_trip).count();
+  const auto distance = static_cast<int64_t>(seconds * kCatchUpBytesPerSecond);
+  return std::min(std::max(copying.catch_up_window, distance), kCopyWindowBytes);
+}
+
+}  // namespace
+
+// ---- sessions ----
+
+Copying* Leader::FindCopying(BrokerId to, uint64_t session) {
+  for (Copying& copying : followers_) {
+    if (copying.to == to && copying.session == session) return &copying;
+  }
+  return nullptr;
+}
+
+void Leader::EndCopying(BrokerId to) {
+  const auto it = std::find_if(followers_.begin(), followers_.end(),
+                               [to](const Copying& copying) { return copying.to == to; });
+  if (it == followers_.end()) return;
+  it->budget->GiveBack(it->in_flight);
+  followers_.erase(it);
+  in_sync_.EndSession(to);
+}
+
+void Leader::DismissFollower(const Copying& copying) {
+  replica_.SendToFollower(copying.to, SessionEnd{copying.session});
+  EndCopying(copying.to);
+}
+
+void Leader::DismissFollowersIf(absl::FunctionRef<bool(const Copying&)> ends) {
+  while (true) {
+    const auto it = std::find_if(followers_.begin(), followers_.end(), ends);
+    if (it == followers_.end()) return;
+    DismissFollower(*it);
+  }
+}
+
+void Leader::OnSessionEnd(BrokerId from, uint64_t session) {
+  if (FindCopying(from, session) != nullptr) EndCopying(from);
+}
+
+// Finds where the two logs diverge. A follower that misses tombstones which compaction has removed
+// here might still have the deleted records. It starts over, unless it copied its whole log from
+// this log after that compaction.
+Agreement Leader::AgreeWith(BrokerId follower, const LogOutline& log) {
+  const bool held = metadata::Holds(replica_.partition.in_sync_replicas, follower) ||
+                    metadata::Holds(replica_.partition.eligible_leader_replicas, follower);
+  Agreement agreement = Agree({log_.log_start(), log_.end(), log_.epochs()}, log, held);
+  const Offset tombstones_complete_from = log_.tombstones_complete_from();
+  const auto it = began_anew_.find(follower);
+  const bool knows = agreement.next >= tombstones_complete_from ||
+                     (it != began_anew_.end() && agreement.next >= it->second);
+  if (agreement.next > log.start && !knows) agreement = {log_.log_start(), true};
+  return agreement;
+}
+
+// Whether the follower's log lacks committed records that the metadata says it has. Then it is an
+// older copy, or its disk has lost synced data.
+bool Leader::HasForgotten(BrokerId follower, const LogOutline& log) const {
+  const bool held = metadata::Holds(replica_.partition.in_sync_replicas, follower) ||
+                    metadata::Holds(replica_.partition.eligible_leader_replicas, follower);
+  return held && log.end < replica_.high_watermark;
+}
+
+bool Leader::OnFollow(BrokerId from, int64_t broker_epoch, const FollowRequest& request,
+                      std::shared_ptr<ReadBudget> budget) {
+  // A request from another epoch isn't told where the logs diverge: only the leader of that epoch
+  // can answer it (KIP-320, P7 in docs/invariants.md).
+  const bool same_epoch = request.leader_epoch == replica_.epoch();
+  const bool leads = same_epoch && log_.health().ok();
+  const FollowerState* follower = in_sync().Find(from);
+  const bool knows = follower != nullptr && request.partition_epoch >= follower->added_at;
+  if (!leads || !knows || !in_sync_.MayFollow(from, broker_epoch, request.session)) return false;
+  const Offset end = log_.end();
+  EndCopying(from);
+  if (HasForgotten(from, request.log)) {
+    // The follower must not lead with this log. It asks again, and copies once it is neither in
+    // sync nor eligible.
+    in_sync_.BeginRemoval(from, broker_epoch, request.session, end, replica_.now.mono);
+    ReconsiderInSync();
+    return false;
+  }
+  in_sync_.BeginSession(from, broker_epoch, request.session, end, replica_.now.mono);
+  scrubber_.OnNewFollower();
+  const Agreement agreement = AgreeWith(from, request.log);
+  Copying copying;
+  copying.to = from;
+  copying.session = request.session;
+  copying.next = agreement.next;
+  copying.begins_anew = agreement.reset || agreement.next == request.log.start;
+  copying.begin = agreement.next;
+  copying.budget = std::move(budget);
+  followers_.push_back(std::move(copying));
+  replica_.SendToFollower(from, FollowAnswer{request.session, agreement});
+  return true;
+}
+
+// Sends the current producer state, limited to the offset where the follower starts to copy.
+bool Leader::OnProducersRequest(BrokerId from, const ProducersRequest& request) {
+  const Copying* copying = FindCopying(from, request.session);
+  if (copying == nullptr || copying->started) return false;
+  in_sync_.SetMinJoinOffset(from, log_.end());
+  storage::ProducerPage page = log_.ProducersPast(request.after, copying->next);
+  replica_.SendToFollower(from, ProducersAnswer{request.session, page.next,
+                                                Buffer::FromString(std::move(page.producers))});
+  return true;
+}
+
+bool Leader::OnPosition(BrokerId from, const FollowerPosition& position) {
+  Copying* copying = FindCopying(from, position.session);
+  if (copying == nullptr) return false;
+  // The first position confirms that the follower has truncated its log as told.
+  if (!copying->started && copying->begins_anew) began_anew_[from] = Offset(0);
+  copying->started = true;
+  while (!copying->sent.empty() && copying->sent.front().end <= position.written_end) {
+    const Copying::Sent& first = copying->sent.front();
+    copying->round_trip = std::min(copying->round_trip, replica_.now.mono - first.at);
+    copying->budget->GiveBack(first.bytes);
+    copying->in_flight -= first.bytes;
+    copying->sent.erase(copying->sent.begin());
+  }
+  in_sync_.Acknowledge(from, position.session, position.written_end, position.synced_end,
+                       position.log_start, log_.end(), replica_.config.sync, replica_.now.mono);
+  ReconsiderInSync();
+  return true;
+}
+
+void Leader::OnRebuildRequest(BrokerId from, int64_t broker_epoch, const RebuildRequest& request) {
+  const bool leads = request.leader_epoch == replica_.epoch() && log_.health().ok();
+  if (!leads || !in_sync_.MayFollow(from, broker_epoch, request.session)) return;
+  // Records that are damaged on this leader might be intact in the follower's log.
+  if (scrubber_.knows_damage()) {
+    in_sync_.SetStuck(from, Offset(0));
+    return scrubber_.VerifyIfDamageIsDeleted();
+  }
+  EndCopying(from);
+  in_sync_.BeginRemoval(from, broker_epoch, request.session, log_.end(), replica_.now.mono);
+  if (in_sync_.IsRemoved(from)) {
+    replica_.SendToFollower(from, RebuildAnswer{request.session});
+  } else {
+    ReconsiderInSync();
+  }
+}
+
+// Ends the sessions of nonempty followers that miss removed tombstones. AgreeWith() then decides.
+void Leader::OnDeletionsForgotten(Offset before) {
+  for (auto& [follower, from] : began_anew_) from = std::max(from, before);
+  DismissFollowersIf([before](const Copying& copying) {
+    const bool is_empty = copying.begins_anew && copying.next == copying.begin && !copying.reading;
+    return copying.next < before && !is_empty;
+  });
+}
+
+void Leader::SendDigest(Offset from, Offset to, uint32_t digest) {
+  for (const Copying& copying : followers_) {
+    if (!copying.started) continue;
+    replica_.SendToFollower(copying.to, LogDigest{copying.session, from, to, digest});
+  }
+}
+
+// ---- batches ----
+
+Offset Leader::SentToAll() const {
+  Offset sent = replica_.high_watermark;
+  for (const Copying& copying : followers_) sent = std::min(sent, copying.next);
+  return sent;
+}
+
+void Leader::CopyMore() {
+  for (size_t i = 0; i < followers_.size();) {
+    const BrokerId to = followers_[i].to;
+    const auto goes_on = [&] { return i < followers_.size() && followers_[i].to == to; };
+    while (goes_on() && CopyOnce(&followers_[i])) {
+    }
+    if (!goes_on()) continue;  // the session ended: another one has this index now
+    MaybeTell(&followers_[i]);
+    ++i;
+  }
+}
+
+// True for a reassignment's new replica that hasn't caught up and that no producer waits for.
+bool Leader::IsThrottled(BrokerId follower) const {
+  const auto in_sync = static_cast<int32_t>(replica_.partition.in_sync_replicas.size());
+  return replica_.config.throttle != nullptr && in_sync >= replica_.config.min_insync_replicas &&
+         replica_.partition.move && !metadata::Holds(replica_.partition.move->origin, follower) &&
+         !metadata::Holds(replica_.partition.in_sync_replicas, follower);
+}
+
+// True when there may be more to do at once.
+bool Leader::CopyOnce(Copying* copying) {
+  if (!copying->started || copying->reading || copying->next >= log_.end()) return false;
+  // Copy at full speed if producers wait for this follower.
+  const auto in_sync = static_cast<int32_t>(replica_.partition.in_sync_replicas.size());
+  const bool hurries = in_sync < replica_.config.min_insync_replicas ||
+                       metadata::Holds(replica_.partition.in_sync_replicas, copying->to);
+  const int64_t window = hurries ? kCopyWindowBytes : CatchUpWindow(*copying);
+  const int64_t message =
+      std::min(hurries ? kCopyWindowBytes : copying->catch_up_window, kCopyMessageBytes);
+  if (copying->in_flight > 0 && copying->in_flight + message > window) return false;
+  if (IsThrottled(copying->to)) {
+    const MonotonicTime free_at = replica_.config.throttle->FreeAt();
+    if (free_at > replica_.now.mono) {
+      replica_.WakeBy(free_at);
+      return false;
+    }
+  }
+  const int64_t reserved = copying->budget->Take(message);
+  if (reserved == 0) {
+    replica_.WakeBy(replica_.now.mono + kCopyAgainAfter);
+    return false;
+  }
+  absl::StatusOr<storage::ReadJob> job =
+      log_.PlanRead(copying->next, static_cast<size_t>(reserved), log_.end());
+  if (!job.ok()) {  // retention deleted the next batch: the follower must start over
+    copying->budget->GiveBack(reserved);
+    DismissFollower(*copying);
+    return false;
+  }
+  if (job->in_memory()) {
+    SendCopies(copying, *job->Run(), reserved);
+    return true;
+  }
+  copying->reading = true;
+  ++replica_.reads_in_flight;
+  replica_.Out().copy_reads.push_back(
+      {*std::move(job), copying->to, copying->session, reserved, copying->budget, copying->next});
+  return false;
+}
+
+bool Leader::OnCopyRead(const ReplicaOutput::CopyRead& read,
+                        absl::StatusOr<storage::ReadResult> result) {
+  // A restarted follower reuses session numbers, but has another budget.
+  Copying* copying = FindCopying(read.to, read.session);
+  if (copying == nullptr || copying->budget != read.budget) return false;
+  copying->reading = false;
+  if (result.ok()) {
+    SendCopies(copying, *std::move(result), read.reserved);
+  } else {
+    if (ReasonOf(result.status()) == Reason::kCorruptLog) in_sync_.SetStuck(read.to, read.from);
+    copying->budget->GiveBack(read.reserved);
+    DismissFollower(*copying);
+  }
+  return true;
+}
+
+void Leader::SendCopies(Copying* copying, storage::ReadResult result, int64_t reserved) {
+  const auto bytes = static_cast<int64_t>(result.bytes);
+  copying->budget->GiveBack(reserved - bytes);
+  if (IsThrottled(copying->to)) {
+    replica_.config.throttle->Charge(bytes, replica_.now.mono);
+  }
+  copying->in_flight += bytes;
+  copying->next = result.next_offset;
+  copying->sent.push_back({result.next_offset, bytes, replica_.now.mono});
+  const int64_t behind = log_.end() - copying->next;
+  if (behind > copying->behind) {
+    copying->catch_up_window = std::min(2 * copying->catch_up_window, kCopyWindowBytes);
+  }
+  copying->behind = behind;
+  CopiedBatches copies = MakeCopies(copying);
+  copies.binding = storage::BindingOfRuns(replica_.identity.partition, result.batches_runs);
+  copies.runs = std::move(result.batches_runs);
+  replica_.SendToFollower(copying->to, std::move(copies));
+}
+
+CopiedBatches Leader::MakeCopies(Copying* copying) {
+  const bool sync = produces_.wants_followers_synced();
+  copying->high_watermark = replica_.high_watermark;
+  copying->log_start = wanted_log_start_;
+  const Offset promised = std::min(in_sync_.promised_synced(), copying->next);
+  copying->sync_before = sync ? copying->next : std::max(copying->sync_before, promised);
+  copying->told = replica_.now.mono;
+  CopiedBatches copies;
+  copies.session = copying->session;
+  copies.high_watermark = copying->high_watermark;
+  copies.log_start = copying->log_start;
+  copies.sync_before = copying->sync_before;
+  return copies;
+}
+
+// Sends new offsets without batches, after a short delay in which a batch might carry them.
+void Leader::MaybeTell(Copying* copying) {
+  if (!copying->started) return;
+  const bool sync = produces_.wants_followers_synced() && copying->sync_before < copying->next &&
+                    copying->next > Offset(0);
+  const bool news = copying->high_watermark < replica_.high_watermark ||
+                    copying->log_start < wanted_log_start_ ||
+                    copying->sync_before < std::min(in_sync_.promised_synced(), copying->next);
+  if (!sync && !news) return;
+  const MonotonicTime due = WhenToTell(*copying);
+  if (!sync && replica_.now.mono < due) {
+    replica_.WakeBy(due);
+    return;
+  }
+  replica_.SendToFollower(copying->to, MakeCopies(copying));
+}
+
+MonotonicTime Leader::WhenToTell(const Copying& copying) const {
+  const bool awaited =
+      replica_.config.followers_serve_readers || copying.log_start < wanted_log_start_;
+  return copying.told + (awaited ? kTellFollowersAfter : kTellUnreadFollowersAfter);
+}
+
+}  // namespace catamaran::broker

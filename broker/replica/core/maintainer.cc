@@ -1,0 +1,94 @@
+#include "broker/replica/core/maintainer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/replica/core/role.h"
+
+namespace catamaran::broker {
+
+// A machine can start with a clock that is years off and set it a moment later. Returns false if
+// the clock was set but the log can't be told yet: the write in flight has old timestamps.
+bool Maintainer::HandleClockStep() {
+  const Duration passed = replica_.now.mono - looked_at_clock_.mono;
+  const int64_t step = replica_.now.wall - looked_at_clock_.wall -
+                       std::chrono::duration_cast<std::chrono::milliseconds>(passed).count();
+  const bool is_set = std::abs(step) >= kClockStepMs;
+  if (is_set && (replica_.writing() || replica_.truncating())) return false;
+  looked_at_clock_ = replica_.now;
+  if (is_set) replica_.log->OnClockStep(replica_.now.wall, step);
+  return true;
+}
+
+void Maintainer::TakeTurn(bool scrubbing) {
+  storage::PartitionLog& log = *replica_.log;
+  turned_away_ = scrubbing;
+  if (replica_.maintaining() || log.lacks_producers()) return;
+  // Jobs that free space come first, but not twice in a row, so that checkpoints get a turn.
+  if (!std::exchange(made_room_, false)) {
+    if (Leader* leader = AsLeader(role_); leader != nullptr && replica_.is_replicated()) {
+      const auto start = log.RetentionStart(replica_.now.wall, replica_.high_watermark);
+      if (start.has_value()) leader->DeleteBefore(*start);
+    }
+    deletion_failed_ = false;
+    MaybeMoveLogStart();
+    made_room_ = replica_.maintaining();
+    if (made_room_) return;
+  }
+  std::optional<storage::MaintenanceJob> job =
+      log.TakeMaintenance(replica_.now.wall, replica_.high_watermark, !replica_.is_replicated());
+  if (job.has_value()) return replica_.StartJob(JobKind::kRoutine, *std::move(job));
+  MaybeCompact();
+}
+
+void Maintainer::OnMaintenanceDone(JobKind kind, const absl::Status& status) {
+  deleting_to_ = Offset(0);
+  if (!status.ok() && (kind == JobKind::kRoutine || kind == JobKind::kDeletion)) {
+    deletion_failed_ = kind == JobKind::kDeletion;
+  }
+  // The next job frees the space of deleted records, which a full disk might be waiting for.
+  round_due_ = turned_away_ || (status.ok() && replica_.log->has_deleted_segments());
+}
+
+void Maintainer::OnTick() {
+  if (replica_.serving() && replica_.log->compacting()) MaybeCompact();
+}
+
+bool Maintainer::Advance() {
+  MaybeMoveLogStart();
+  // The timer starts the next step, so that other jobs get a turn in between.
+  if (replica_.log->compacting() && MayCompact()) replica_.WakeBy(compact_again_);
+  return std::exchange(round_due_, false) && !replica_.maintaining();
+}
+
+void Maintainer::MaybeMoveLogStart() {
+  if (replica_.maintaining() || deletion_failed_) return;
+  Offset start(0);
+  if (const Leader* leader = AsLeader(role_)) start = leader->LogStartDue();
+  if (const Follower* follower = AsFollower(role_)) start = follower->LogStartDue();
+  if (start <= replica_.log->log_start()) return;
+  absl::StatusOr<storage::MaintenanceJob> job =
+      replica_.log->DeleteRecordsBefore(start, replica_.high_watermark);
+  if (!job.ok()) return;
+  deleting_to_ = start;
+  replica_.StartJob(JobKind::kDeletion, *std::move(job));
+}
+
+bool Maintainer::MayCompact() const {
+  return !replica_.maintaining() && replica_.knows_partition() && !replica_.log->lacks_producers();
+}
+
+// Runs one step, at 80 MiB/s at most, so that appends come first. Each replica compacts its own
+// log. Tombstones that a follower has yet to copy stay.
+void Maintainer::MaybeCompact() {
+  if (!MayCompact() || replica_.now.mono < compact_again_) return;
+  const Leader* leader = AsLeader(role_);
+  const Offset copied = leader != nullptr ? leader->SentToAll() : replica_.high_watermark;
+  std::optional<storage::MaintenanceJob> job = replica_.log->TakeCompaction(
+      replica_.now.wall, {replica_.high_watermark, replica_.last_stable(), copied});
+  if (!job.has_value()) return;
+  compact_again_ = replica_.now.mono + std::chrono::milliseconds(100);
+  replica_.StartJob(JobKind::kRoutine, *std::move(job));
+}
+
+}  // namespace catamaran::broker

@@ -1,0 +1,44 @@
+// The work on an open log that no request asks for, in any role: moving the log start, retention,
+// checkpoints and compaction. One maintenance job runs at a time, so they take turns.
+#pragma once
+
+#include "broker/replica/core/replica_state.h"
+
+namespace catamaran::broker {
+
+class Maintainer {
+ public:
+  Maintainer(ReplicaState& replica, Role& role) : replica_(replica), role_(role) {}
+
+  void OnOpened(const Times& as_of) { looked_at_clock_ = as_of; }
+  // Returns false if the clock was set but the log can't be told yet.
+  bool HandleClockStep();
+  // Takes the next job that is due, if none is in flight. `scrubbing`: the scrub had a job in
+  // flight when this round began.
+  void TakeTurn(bool scrubbing);
+  void OnMaintenanceDone(JobKind kind, const absl::Status& status);
+  void OnTick();
+  // Moves the log start as far as the role allows. Returns true if a round of maintenance is due
+  // ahead of its time.
+  bool Advance();
+
+  Offset deleting_to() const { return deleting_to_; }
+  bool is_idle() const { return !made_room_ && !replica_.log->compacting(); }
+
+ private:
+  void MaybeMoveLogStart();
+  bool MayCompact() const;
+  void MaybeCompact();
+
+  ReplicaState& replica_;
+  Role& role_;
+  Times looked_at_clock_;
+  MonotonicTime compact_again_;
+  Offset deleting_to_{0};         // the log start that the job in flight sets; 0: none
+  bool made_room_ = false;        // in the last round
+  bool deletion_failed_ = false;  // the next round tries again
+  bool turned_away_ = false;      // a scrub job blocked the last round
+  bool round_due_ = false;        // at the end of this event
+};
+
+}  // namespace catamaran::broker

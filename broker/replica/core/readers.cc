@@ -1,0 +1,275 @@
+#include "broker/replica/core/readers.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "broker/replica/core/role.h"
+#include "broker/replica/core/scrubber.h"
+
+namespace catamaran::broker {
+namespace {
+
+// Where this log diverged from one with a record of `epoch` before `offset`, and the epoch that
+// ends there (KIP-320). nullopt: this log has or had that record. One leader writes each epoch, in
+// one order, so all older records are then the same, too.
+std::optional<storage::EpochStart> FindParting(const storage::PartitionLog& log, Offset offset,
+                                               LeaderEpoch epoch) {
+  if (offset <= log.log_start()) return std::nullopt;
+  const storage::EpochStart end = log.EndOfEpoch(epoch);
+  if (end.start_offset < offset) return end;
+  if (end.epoch == epoch) return std::nullopt;
+  // The record before `offset` has another epoch here: the logs diverged in it at the latest.
+  storage::EpochStart parting{kNoLeaderEpoch, log.log_start()};
+  LeaderEpoch before = kNoLeaderEpoch;
+  for (const storage::EpochStart& here : log.epochs()) {
+    if (here.start_offset >= offset) break;
+    parting = {before, here.start_offset};
+    before = here.epoch;
+  }
+  return parting;
+}
+
+}  // namespace
+
+int64_t ReadBudget::Take(int64_t wanted) {
+  int64_t left = left_.load(std::memory_order_relaxed);
+  while (left > 0) {
+    int64_t taken = std::min(left, wanted);
+    if (left_.compare_exchange_weak(left, left - taken, std::memory_order_relaxed)) return taken;
+  }
+  return 0;
+}
+
+// ---- bounds ----
+
+PartitionView Readers::view() const {
+  PartitionView view;
+  view.leader_epoch = replica_.epoch();
+  if (replica_.log == nullptr) return view;
+  const Leader* leader = AsLeader(role_);
+  view.log_start = replica_.log->log_start();
+  if (leader != nullptr) view.log_start = std::max(view.log_start, leader->inherited_log_start());
+  view.high_watermark = replica_.high_watermark;
+  view.last_stable = replica_.last_stable();
+  view.log_end = replica_.log->end();
+  view.end_known = leader != nullptr ? leader->knows_end() : !replica_.leading();
+  if (replica_.leading() && replica_.config.log.compact)
+    view.tombstones_from = replica_.log->tombstones_complete_from();
+  return view;
+}
+
+Offset Readers::ReadLimit(bool read_committed) const {
+  return read_committed ? replica_.last_stable() : replica_.high_watermark;
+}
+
+// False while another in-sync replica, which might lead next, still has records that this one has
+// deleted. Clients don't see the new log start offset until then (P15 in docs/invariants.md).
+bool Readers::IsStartKnown() const {
+  const Offset start = view().log_start;
+  return !replica_.leading() || start == Offset(0) || InSyncOf(role_).AllBeginAt(start);
+}
+
+// A record that a follower lacks might exist on the leader. A new leader reports neither an end
+// that it doesn't know yet, nor a start that the next leader might not have.
+absl::Status Readers::WhyNotReadable(Offset offset, const absl::Status& why) const {
+  if (!replica_.leading()) return replica_.NotLeading();
+  if (ReasonOf(why) != Reason::kOffsetOutOfRange) return why;
+  const PartitionView bounds = view();
+  const bool deleted = offset < bounds.log_start;
+  if (!(deleted ? IsStartKnown() : bounds.end_known)) return replica_.AboutToLead();
+  if (!deleted) return why;
+  const std::string start = absl::StrCat(bounds.log_start.value());
+  ErrorMetadata metadata = {{"log_start", start}};
+  if (bounds.end_known) {
+    metadata.emplace_back("log_end", absl::StrCat(bounds.high_watermark.value()));
+  }
+  return MakeError(
+      Reason::kOffsetOutOfRange,
+      absl::StrCat("The records from offset ", offset.value(), " to ", bounds.log_start.value() - 1,
+                   " were deleted. Resume at offset ", start, "."),
+      std::move(metadata));
+}
+
+// A reader that has read of a later epoch knows a later leader than this one.
+absl::Status Readers::CheckLastRead(Offset offset, LeaderEpoch epoch) const {
+  if (epoch.value() < 0) return absl::OkStatus();
+  if (epoch > replica_.epoch()) return replica_.CheckEpoch(epoch);
+  const std::optional<storage::EpochStart> parting = FindParting(*replica_.log, offset, epoch);
+  if (!parting.has_value()) return absl::OkStatus();
+  if (!replica_.leading()) return replica_.NotLeading();
+  const std::string at = absl::StrCat(parting->start_offset.value());
+  return MakeError(
+      Reason::kOffsetOutOfRange,
+      absl::StrCat("The log was truncated after the client read it: records from offset ", at,
+                   " to ", offset.value() - 1, " were lost. Resume at offset ", at, "."),
+      {{"diverged_at", at}, {"diverged_epoch", absl::StrCat(parting->epoch.value())}});
+}
+
+// ---- reads ----
+
+void Readers::Answer(ReadCommand& command, const absl::Status& status, storage::ReadResult data) {
+  ReadOutcome outcome;
+  outcome.view = view();
+  outcome.past_end =
+      ReasonOf(status) == Reason::kOffsetOutOfRange && command.offset > outcome.view.high_watermark;
+  outcome.data = std::move(data);
+  if (outcome.data.batches_runs.empty()) outcome.data.next_offset = command.offset;
+  replica_.Answer([reply = std::move(command.reply), status,
+                   outcome = std::move(outcome)]() mutable { reply(status, std::move(outcome)); });
+}
+
+void Readers::ServeRead(ReadCommand command) {
+  if (absl::Status status = replica_.CheckEpoch(command.expected_epoch); !status.ok()) {
+    Answer(command, status);
+    return;
+  }
+  if (absl::Status status = CheckLastRead(command.offset, command.last_read_epoch); !status.ok()) {
+    Answer(command, status);
+    return;
+  }
+  const Offset limit = ReadLimit(command.read_committed);
+  // Reads past the limit wait, too: a new leader might not know yet that all in-sync replicas have
+  // the records that the reader has seen (KIP-207).
+  const bool ahead = command.offset > limit && command.offset <= replica_.log->end();
+  if (ahead && command.deadline <= replica_.now.mono) {
+    Answer(command, absl::OkStatus());
+    return;
+  }
+  if ((ahead || command.offset == limit) && command.deadline > replica_.now.mono) {
+    if (parked_.size() >= kParkedReadsMax) {
+      Answer(command, replica_.Overloaded("waiting reads", kParkedReadsMax));
+      return;
+    }
+    replica_.WakeBy(command.deadline);
+    lowest_parked_ = parked_.empty() ? command.offset : std::min(lowest_parked_, command.offset);
+    parked_.push_back(std::move(command));
+    return;
+  }
+  int64_t reserved = 0;
+  size_t bytes_max = command.bytes_max;
+  if (command.budget != nullptr && command.offset < limit) {
+    reserved = command.budget->Take(static_cast<int64_t>(command.bytes_max));
+    if (reserved == 0) {  // the answer is full; the reader asks again
+      Answer(command, absl::OkStatus());
+      return;
+    }
+    bytes_max = static_cast<size_t>(reserved);
+  }
+  absl::StatusOr<storage::ReadJob> job = replica_.log->PlanRead(command.offset, bytes_max, limit);
+  if (!job.ok()) {
+    if (command.budget != nullptr) command.budget->GiveBack(reserved);
+    Answer(command, WhyNotReadable(command.offset, job.status()));
+    return;
+  }
+  ReplicaOutput::Read read{*std::move(job), std::move(command), reserved};
+  if (read.job.in_memory()) {
+    ++replica_.Out().memory_reads;
+    absl::StatusOr<storage::ReadResult> result = read.job.Run();
+    FinishRead(std::move(read), std::move(result));
+    return;
+  }
+  ++replica_.reads_in_flight;
+  replica_.Out().reads.push_back(std::move(read));
+}
+
+void Readers::FinishRead(ReplicaOutput::Read read, absl::StatusOr<storage::ReadResult> result) {
+  ReadCommand& command = read.command;
+  if (!result.ok()) {
+    if (command.budget != nullptr) command.budget->GiveBack(read.reserved);
+    absl::Status status = scrubber_.RepairAfterRead(command.offset, result.status());
+    if (ReasonOf(status) == Reason::kOffsetOutOfRange) {  // it was deleted meanwhile
+      status = WhyNotReadable(command.offset, status);
+    }
+    Answer(command, status);
+    return;
+  }
+  if (command.budget != nullptr) {
+    command.budget->GiveBack(read.reserved - static_cast<int64_t>(result->bytes));
+  }
+  if (result->from_disk) scrubber_.OnReadFromDisk(command.offset, result->next_offset);
+  Answer(command, absl::OkStatus(), *std::move(result));
+}
+
+void Readers::WakeParked() {
+  lowest_parked_ = replica_.last_stable();
+  // ServeRead() parks no read below its limit, so it doesn't change `parked_` here.
+  std::erase_if(parked_, [this](ReadCommand& read) {
+    if (read.offset >= ReadLimit(read.read_committed)) return false;
+    ServeRead(std::move(read));
+    return true;
+  });
+}
+
+void Readers::Cancel(uint64_t token, std::vector<ReadCommand>& reads) {
+  std::erase_if(reads, [&](ReadCommand& read) {
+    if (read.token == token) Answer(read, absl::OkStatus());
+    return read.token == token;
+  });
+}
+
+void Readers::RejectParked(const absl::Status& reason) {
+  for (ReadCommand& read : std::exchange(parked_, {})) Answer(read, reason);
+}
+
+void Readers::OnTick() {
+  std::erase_if(parked_, [this](ReadCommand& read) {
+    if (read.deadline > replica_.now.mono) {
+      replica_.WakeBy(read.deadline);
+      return false;
+    }
+    Answer(read, absl::OkStatus());
+    return true;
+  });
+}
+
+void Readers::CheckInvariants() const {
+  CATAMARAN_CHECK(parked_.empty() || !std::holds_alternative<Idle>(role_), replica_.name());
+  for (const ReadCommand& read : parked_) {
+    CATAMARAN_CHECK(read.offset >= std::max(lowest_parked_, ReadLimit(read.read_committed)),
+                    replica_.name());
+  }
+}
+
+// ---- offsets ----
+
+void Readers::ServeOffset(OffsetCommand command) {
+  if (absl::Status status = replica_.CheckEpoch(command.expected_epoch); !status.ok()) {
+    replica_.Refuse(command, status);
+    return;
+  }
+  // As in ServeRead(): a new leader doesn't know yet what all in-sync replicas have (KIP-207).
+  if (!(command.wants_end ? view().end_known : IsStartKnown())) {
+    replica_.Refuse(command, replica_.AboutToLead());
+    return;
+  }
+  if (!command.at_or_after.has_value()) {
+    replica_.Answer([reply = std::move(command.reply),
+                     answer = OffsetAnswer{view(), std::nullopt,
+                                           replica_.log->EndOfEpoch(command.end_of)}]() mutable {
+      reply(std::move(answer));
+    });
+    return;
+  }
+  ++replica_.reads_in_flight;
+  replica_.Out().lookups.push_back(
+      {replica_.log->PlanTimestampLookup(*command.at_or_after, ReadLimit(command.read_committed)),
+       std::move(command.reply)});
+}
+
+void Readers::FinishLookup(ReplicaOutput::Lookup lookup,
+                           absl::StatusOr<std::optional<storage::OffsetAndTimestamp>> result) {
+  if (!result.ok()) {
+    // The lookup doesn't report where it found damage, so it can be anywhere.
+    const Offset from = replica_.log->log_start();
+    replica_.Refuse(lookup, scrubber_.RepairAfterRead(from, result.status(), /*anywhere=*/true));
+  } else {
+    replica_.Answer(
+        [reply = std::move(lookup.reply), answer = OffsetAnswer{view(), *result}]() mutable {
+          reply(std::move(answer));
+        });
+  }
+}
+
+}  // namespace catamaran::broker

@@ -1,0 +1,55 @@
+// A replica's reads, long polls and offset look-ups, as a leader or as a follower. A read from disk
+// can outlive the role that admitted it, and is answered all the same.
+#pragma once
+
+#include <vector>
+
+#include "broker/replica/core/commands.h"
+#include "broker/replica/core/replica_state.h"
+
+namespace catamaran::broker {
+
+class Scrubber;
+
+class Readers {
+ public:
+  Readers(ReplicaState& replica, const Role& role, Scrubber& scrubber)
+      : replica_(replica), role_(role), scrubber_(scrubber) {}
+
+  // For requests that the role has admitted.
+  void ServeRead(ReadCommand command);
+  void ServeOffset(OffsetCommand command);
+  void FinishRead(ReplicaOutput::Read read, absl::StatusOr<storage::ReadResult> result);
+  void FinishLookup(ReplicaOutput::Lookup lookup,
+                    absl::StatusOr<std::optional<storage::OffsetAndTimestamp>> result);
+  void Answer(ReadCommand& command, const absl::Status& status, storage::ReadResult data = {});
+
+  // Answers the reads of this token with no bytes: the parked ones, or those in `reads`.
+  void Cancel(uint64_t token) { Cancel(token, parked_); }
+  void Cancel(uint64_t token, std::vector<ReadCommand>& reads);
+  void RejectParked(const absl::Status& reason);
+  void OnTick();
+  // Serves the parked reads that the high watermark has passed.
+  void Advance() {
+    if (!parked_.empty() && lowest_parked_ < ReadLimit(/*read_committed=*/false)) WakeParked();
+  }
+
+  PartitionView view() const;
+  Offset ReadLimit(bool read_committed) const;
+  size_t parked() const { return parked_.size(); }
+  void CheckInvariants() const;
+
+ private:
+  void WakeParked();
+  bool IsStartKnown() const;
+  absl::Status WhyNotReadable(Offset offset, const absl::Status& why) const;
+  absl::Status CheckLastRead(Offset offset, LeaderEpoch epoch) const;
+
+  ReplicaState& replica_;
+  const Role& role_;
+  Scrubber& scrubber_;
+  std::vector<ReadCommand> parked_;  // Invariant: empty while the role is Idle
+  Offset lowest_parked_{0};          // Invariant: no parked read has a lower offset
+};
+
+}  // namespace catamaran::broker

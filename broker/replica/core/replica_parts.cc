@@ -1,0 +1,291 @@
+#include "broker/replica/core/replica_parts.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "broker/replica/core/not_leading.h"
+
+namespace catamaran::broker {
+
+// A step can enable later steps, but not earlier ones. The exception is a round of maintenance,
+// which is due only once for each finished job. Steps that need the maintenance job get it in this
+// order.
+void ReplicaParts::Advance() {
+  const bool open = replica.serving() || replica.phase == ReplicaPhase::kClosing;
+  if (!open || replica.truncating() || replica.job == JobKind::kClose) return;
+  if (std::holds_alternative<Idle>(role) && replica.serving()) BeginRole();
+  if (Leader* leads = AsLeader(role)) leads->Advance();
+  if (Follower* follows = AsFollower(role)) follows->Advance();
+  if (replica.truncating()) return;
+  readers.Advance();
+  syncer.Advance(WantsSync());
+  if (!replica.serving()) return MaybeFinishClosing();
+  if (maintainer.Advance()) {
+    Maintain();
+    return Advance();
+  }
+  scrubber.Advance();
+}
+
+bool ReplicaParts::WantsSync() const {
+  if (const Leader* leads = AsLeader(role)) return leads->wants_sync();
+  if (const Follower* follows = AsFollower(role)) return follows->wants_sync();
+  return !replica.serving() && replica.config.sync;
+}
+
+// ---- roles ----
+
+void ReplicaParts::BeginRole() {
+  if (replica.leading()) {
+    role.emplace<Leader>(replica, scrubber, maintainer.deleting_to());
+  } else if (replica.following()) {
+    role.emplace<Follower>(replica, readers, scrubber);
+  }
+}
+
+// The role's jobs continue. Their completions go to the parts, and to the role of that time.
+void ReplicaParts::EndRole(const absl::Status& reason) {
+  if (Leader* leads = AsLeader(role)) leads->End(reason);
+  role.emplace<Idle>(replica);
+  readers.RejectParked(reason);
+}
+
+void ReplicaParts::SetPartition(const metadata::PartitionState& state, std::string leader_address) {
+  CATAMARAN_CHECK(state.leader_epoch >= replica.epoch(), "leader epochs rise");
+  // A replica that was removed and added again also starts a new role.
+  const bool new_epoch = state.leader_epoch != replica.epoch() ||
+                         state.leader != replica.partition.leader ||
+                         metadata::Holds(state.replicas, replica.self) != replica.is_replica();
+  if (new_epoch && !std::holds_alternative<Idle>(role)) {
+    EndRole(state.leader == replica.self
+                ? MakeError(Reason::kLeaderUnknown, "The partition's leader changed. Retry.")
+                : NotLeadingError(replica.self, replica.name(), state, leader_address));
+  }
+  if (new_epoch) rebuilder.OnNewEpoch();
+  if (state.move != replica.partition.move) scrubber.OnMoveChanged();
+  replica.partition = state;
+  replica.leader_address = std::move(leader_address);
+  if (Leader* leads = leader()) leads->OnPartitionChanged();
+  if (Follower* follows = follower()) follows->OnPartitionChanged();
+  if (replica.phase == ReplicaPhase::kOpening && !replica.leading()) {
+    RefuseWaiting(replica.NotLeading());
+  }
+}
+
+void ReplicaParts::SetConfig(const ReplicaConfig& config) {
+  Leader* leads = AsLeader(role);
+  if (leads != nullptr && replica.config.sync && !config.sync) leads->OnAsyncNow();
+  replica.config = config;
+  if (!replica.serving()) return;
+  replica.log->SetConfig(config.log);
+  syncer.OnConfigChanged();
+  if (leads != nullptr) leads->ReconsiderInSync();  // a lower minimum: others needn't be eligible
+}
+
+// ---- completed effects ----
+
+void ReplicaParts::OnWriteDone(storage::WriteJob job) {
+  CATAMARAN_CHECK(replica.writing(), replica.name());
+  const bool copies = std::exchange(replica.write, WriteKind::kNone) == WriteKind::kCopies;
+  const Offset end_before = replica.log->end();
+  const bool expects_readers = !copies || replica.config.followers_serve_readers;
+  const absl::Status status = replica.log->FinishWrite(std::move(job), expects_readers);
+  if (!copies) produced_records += replica.log->end() - end_before;
+  if (Leader* leads = AsLeader(role)) leads->OnWriteDone(status);
+  if (copies && follower() != nullptr) follower()->OnCopiesWritten(status);
+  maintainer.HandleClockStep();  // a busy log has no other moment for it
+}
+
+void ReplicaParts::OnMaintenanceDone(storage::MaintenanceJob job) {
+  CATAMARAN_CHECK(replica.maintaining(), replica.name());
+  storage::PartitionLog& log = *replica.log;
+  const JobKind kind = std::exchange(replica.job, JobKind::kNone);
+  const Offset forgotten = job.compaction().forgotten_before;
+  const absl::Status status = kind == JobKind::kScrub ? scrubber.FinishJob(std::move(job))
+                                                      : log.FinishMaintenance(std::move(job));
+  if (kind == JobKind::kClose) {
+    // Nothing more can be done about a failed close: the next start recovers as after a crash.
+    might_lose_tail = !status.ok() || !log.health().ok();
+    return replica.Become(ReplicaPhase::kClosed);
+  }
+  // Compaction found damage and left it unchanged.
+  if (kind != JobKind::kScrub && ReasonOf(status) == Reason::kCorruptLog && log.health().ok()) {
+    scrubber.GiveUpIfOthersHaveIt(status);
+  }
+  replica.high_watermark = std::clamp(replica.high_watermark, log.log_start(), log.end());
+  if (kind == JobKind::kTruncation) {
+    syncer.OnTruncated();
+    scrubber.OnTruncated();
+  } else if (kind == JobKind::kKeepAside) {
+    replica.Out().kept_aside = status.ok();
+    if (!status.ok()) replica.kept_aside_from.reset();
+  }
+  maintainer.OnMaintenanceDone(kind, status);
+  if (Leader* leads = leader()) leads->OnMaintenanceDone(kind, status, forgotten);
+  if (Follower* follows = follower()) follows->OnMaintenanceDone(kind, status);
+}
+
+// A granted proposal ends when the metadata shows it. Otherwise, the timer checks again.
+void ReplicaParts::OnProposalAnswered(const InSyncProposal& proposal, const absl::Status& status) {
+  if (status.ok()) return;
+  replica.WakeBy(replica.now.mono + kProposeAgainAfter);
+  // A proposal is sent again when the controller changes, so a rejection might come after it was
+  // granted, which only the metadata shows. But the controller rejects the proposed members only if
+  // the partition epoch is unchanged, so these two reasons are final.
+  const Reason reason = ReasonOf(status);
+  const bool refused = reason == Reason::kNotEnoughReplicas || reason == Reason::kInvalidArgument;
+  if (refused) rebuilder.OnProposalRefused();
+  const auto tell = [&](auto* proposer) {
+    if (proposer == nullptr) return;
+    refused ? proposer->OnProposalRefused(proposal) : proposer->OnProposalUnknown();
+  };
+  tell(AsLeader(role));
+  tell(std::get_if<Idle>(&role));
+}
+
+// ---- time ----
+
+// Each wait that continues sets its deadline again, here or in Advance().
+void ReplicaParts::Tick() {
+  replica.next_deadline = kNever;
+  if (Idle* idle = std::get_if<Idle>(&role)) idle->OnTick();
+  if (Leader* leads = AsLeader(role)) leads->OnTick();
+  readers.OnTick();
+  maintainer.OnTick();
+}
+
+void ReplicaParts::Maintain() {
+  rebuilder.MaybeAskForRebuild();
+  if (replica.phase == ReplicaPhase::kFailed && replica.is_replicated()) {
+    // A disk error might be temporary. If it isn't, the log is copied again.
+    if (rebuilder.MayOpenAgain()) {
+      rebuilder.OnOpeningAgain();
+      EndRole(std::exchange(replica.refusal, absl::OkStatus()));  // and with it, the resignation
+      replica.Become(ReplicaPhase::kUnopened);
+    } else if (replica.leading()) {
+      std::get<Idle>(role).Resign();
+    }
+  }
+  // The log of a replicated partition is always open: the other replicas depend on it.
+  if (replica.is_replicated() && replica.is_replica()) Open();
+  if (!replica.serving() || !maintainer.HandleClockStep()) return;
+  replica.log->SetAging(replica.now.may_age);
+  if (!replica.knows_partition()) return replica.log->StopCompaction();
+  if (Leader* leads = leader()) leads->ReconsiderInSync();
+  const bool scrubbing = replica.job == JobKind::kScrub;
+  scrubber.MaybeVerifyForMove();
+  maintainer.TakeTurn(scrubbing);
+}
+
+// ---- opening ----
+
+absl::Status ReplicaParts::WhyNotServed() const {
+  if (!replica.refusal.ok()) return replica.WhyRefused();
+  if (!replica.leading()) return replica.NotLeading();
+  return replica.serving() ? replica.AboutToLead() : absl::OkStatus();
+}
+
+void ReplicaParts::Open() {
+  if (replica.phase != ReplicaPhase::kUnopened) return;
+  replica.Become(ReplicaPhase::kOpening);
+  might_lose_tail = true;
+  replica.Out().open = true;
+}
+
+Idle::Requests ReplicaParts::OnOpened(absl::StatusOr<std::unique_ptr<storage::PartitionLog>> log,
+                                      const Times& as_of) {
+  CATAMARAN_CHECK(replica.phase == ReplicaPhase::kOpening, replica.name());
+  if (!log.ok()) {
+    FailOpening(log.status());
+    return {};
+  }
+  replica.log = *std::move(log);
+  maintainer.OnOpened(as_of);
+  if (!replica.refusal.ok()) {  // closed while it opened
+    replica.Become(ReplicaPhase::kClosing);
+    return {};
+  }
+  // Whatever was readable before a crash must be readable after it, so recovery has synced it all.
+  CATAMARAN_CHECK(!replica.log->needs_sync(), replica.name());
+  rebuilder.OnOpened();
+  replica.Become(ReplicaPhase::kServing);
+  replica.log->SetConfig(replica.config.log);  // it may have changed meanwhile
+  replica.log->SetAging(replica.now.may_age);
+  replica.high_watermark = replica.log->known_high_watermark();
+  return std::get<Idle>(role).TakeWaiting();
+}
+
+void ReplicaParts::FailOpening(const absl::Status& status) {
+  const Reason reason = ReasonOf(status);
+  if (reason == Reason::kStorageFailed) rebuilder.OnDiskErrorAtOpening();
+  if (!replica.refusal.ok()) return replica.Become(ReplicaPhase::kClosed);
+  // A full disk or a lack of file descriptors is temporary: the next request tries again.
+  if (reason == Reason::kStorageFull) {
+    replica.Become(ReplicaPhase::kUnopened);
+    RefuseWaiting(status);
+  } else if (reason == Reason::kLimitExceeded) {
+    replica.Become(ReplicaPhase::kUnopened);
+    RefuseWaiting(MakeError(Reason::kOverloaded,
+                            absl::StrCat("The log of partition ", replica.name(),
+                                         " can't be opened: ", status.message()),
+                            {{"partition", replica.name()}}));
+  } else {
+    replica.refusal = status;
+    replica.Become(ReplicaPhase::kFailed);
+    RefuseWaiting(replica.WhyRefused());
+  }
+}
+
+void ReplicaParts::RefuseWaiting(const absl::Status& status) {
+  Idle::Requests waiting = std::get<Idle>(role).TakeWaiting();
+  waiting.produces.RefuseAll(replica, status);
+  for (ReadCommand& command : waiting.reads) readers.Answer(command, status);
+  for (OffsetCommand& command : waiting.offsets) replica.Refuse(command, status);
+  for (DeleteRecordsCommand& command : waiting.deletions) replica.Refuse(command, status);
+}
+
+// ---- closing ----
+
+void ReplicaParts::Close(bool remove, const absl::Status& reason) {
+  CATAMARAN_CHECK(!reason.ok(), "requests after the close need an answer");
+  removes = removes || remove;
+  if (replica.phase == ReplicaPhase::kClosing || replica.phase == ReplicaPhase::kClosed) return;
+  replica.refusal = reason;
+  scrubber.Stop();
+  if (replica.phase == ReplicaPhase::kOpening) return RefuseWaiting(reason);  // OnOpened continues
+  if (Leader* leads = leader()) {
+    leads->StopServing(reason);
+    readers.RejectParked(reason);
+  } else {
+    EndRole(reason);
+  }
+  replica.Become(replica.serving() ? ReplicaPhase::kClosing : ReplicaPhase::kClosed);
+}
+
+void ReplicaParts::MaybeFinishClosing() {
+  if (replica.writing() || replica.syncs_in_flight > 0 || replica.maintaining()) return;
+  // Appended batches that wait for followers stay in the log, and might still be committed.
+  if (Leader* leads = AsLeader(role)) {
+    leads->FailStaged(
+        removes
+            ? replica.refusal
+            : MakeError(Reason::kOutcomeUnknown,
+                        absl::StrCat(
+                            "The broker stopped before all in-sync replicas of partition ",
+                            replica.name(),
+                            " had the batch. The batch might have been stored. Retry only with a "
+                            "producer id and sequence number, or read the partition first."),
+                        {{"partition", replica.name()}}));
+  }
+  // A recreated topic has its files at the same paths. A late read would find those files, and
+  // report the log as damaged or leave its index among them.
+  if (replica.reads_in_flight > 0) return;
+  storage::PartitionLog& log = *replica.log;
+  log.SetHighWatermark(replica.high_watermark);
+  replica.StartJob(JobKind::kClose,
+                   removes ? log.Delete() : log.Close(/*may_learn_producers=*/true));
+}
+
+}  // namespace catamaran::broker

@@ -1,0 +1,151 @@
+#include "broker/replica/core/replica_state.h"
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "broker/replica/core/not_leading.h"
+#include "broker/replica/core/replica_limits.h"
+
+namespace catamaran::broker {
+namespace {
+
+// Rows: from; columns: to, in the order of ReplicaPhase.
+constexpr bool kTransitions[6][6] = {
+    /* unopened */ {false, true, false, false, false, true},
+    /* opening  */ {true, false, true, true, true, true},
+    /* serving  */ {false, false, false, false, true, false},
+    /* failed   */ {true, false, false, false, false, true},
+    /* closing  */ {false, false, false, false, false, true},
+    /* closed   */ {false, false, false, false, false, false},
+};
+
+// How soon a reader retries after it hit damage.
+constexpr int64_t kRepairRetryMs = 100;
+
+}  // namespace
+
+std::string_view ReplicaPhaseName(ReplicaPhase phase) {
+  switch (phase) {
+    case ReplicaPhase::kUnopened:
+      return "unopened";
+    case ReplicaPhase::kOpening:
+      return "opening";
+    case ReplicaPhase::kServing:
+      return "serving";
+    case ReplicaPhase::kFailed:
+      return "failed";
+    case ReplicaPhase::kClosing:
+      return "closing";
+    case ReplicaPhase::kClosed:
+      return "closed";
+  }
+  return "?";
+}
+
+void ReplicaState::Become(ReplicaPhase next) {
+  CATAMARAN_CHECK(kTransitions[static_cast<int>(phase)][static_cast<int>(next)],
+                  absl::StrCat(name(), ": ", std::string(ReplicaPhaseName(phase)), " to ",
+                               std::string(ReplicaPhaseName(next))));
+  phase = next;
+  if (phase == ReplicaPhase::kClosed) Out().closed = true;
+}
+
+// ---- effects ----
+
+ReplicaOutput& ReplicaState::Out() {
+  if (output == nullptr) output = std::make_unique<ReplicaOutput>();
+  return *output;
+}
+
+void ReplicaState::SendToLeader(BrokerId leader, decltype(PeerMessage::body) body) {
+  Out().messages.push_back({leader, true, {identity.partition, std::move(body)}});
+}
+
+void ReplicaState::SendToFollower(BrokerId follower, decltype(PeerMessage::body) body) {
+  Out().messages.push_back({follower, false, {identity.partition, std::move(body)}});
+}
+
+void ReplicaState::StartWrite(WriteKind kind, storage::WriteJob work) {
+  CATAMARAN_CHECK(!writing(), name());
+  write = kind;
+  Out().write = std::move(work);
+}
+
+void ReplicaState::StartJob(JobKind kind, storage::MaintenanceJob work) {
+  CATAMARAN_CHECK(!maintaining(), name());
+  job = kind;
+  Out().maintenance = std::move(work);
+}
+
+void ReplicaState::EndRead() {
+  CATAMARAN_CHECK(reads_in_flight > 0 && job != JobKind::kClose, name());
+  --reads_in_flight;
+}
+
+// ---- errors ----
+
+absl::Status ReplicaState::CheckEpoch(std::optional<LeaderEpoch> expected) const {
+  if (!expected.has_value() || expected->value() < 0 || *expected == epoch()) {
+    return absl::OkStatus();
+  }
+  ErrorMetadata metadata = {{"partition", name()},
+                            {"leader_epoch", absl::StrCat(epoch().value())},
+                            {"request_epoch", absl::StrCat(expected->value())}};
+  if (*expected < epoch()) {
+    return MakeError(
+        Reason::kFencedEpoch,
+        absl::StrCat("Partition ", name(), " has a new leader: the leader epoch is ",
+                     epoch().value(), ", not ", expected->value(),
+                     ". The request was rejected. Refresh the metadata and send it again."),
+        std::move(metadata));
+  }
+  return MakeError(Reason::kLeaderUnknown,
+                   absl::StrCat("This broker doesn't know leader epoch ", expected->value(),
+                                " of partition ", name(), " yet, only ", epoch().value(),
+                                ". The request was rejected. Retry after a short pause."),
+                   std::move(metadata));
+}
+
+absl::Status ReplicaState::AboutToLead() const {
+  return MakeError(Reason::kLeaderUnknown,
+                   absl::StrCat("This broker is becoming the leader of partition ", name(),
+                                ". The request was rejected. Retry after a short pause."),
+                   {{"partition", name()}});
+}
+
+absl::Status ReplicaState::NotLeading() const {
+  return NotLeadingError(self, name(), partition, leader_address);
+}
+
+absl::Status ReplicaState::Overloaded(std::string_view what, size_t limit) const {
+  return MakeError(
+      Reason::kOverloaded,
+      absl::StrCat("Partition ", name(), " is overloaded: too many ", std::string(what), " (limit ",
+                   limit, "). The request was rejected. Retry after a short pause."),
+      {{"partition", name()},
+       {"limit", absl::StrCat(limit)},
+       {"retry_delay_ms", absl::StrCat(kOverloadedRetryMs)}});
+}
+
+absl::Status ReplicaState::RetryLater(std::string_view what) const {
+  return MakeError(Reason::kOverloaded,
+                   absl::StrCat("A damaged place of ", name(), " ", std::string(what),
+                                ". Retry after a short pause."),
+                   {{"partition", name()}, {"retry_delay_ms", absl::StrCat(kRepairRetryMs)}});
+}
+
+// If a corrupt log can't be opened and another replica has the records, the client can retry.
+absl::Status ReplicaState::WhyRefused() const {
+  bool others = false;
+  for (const metadata::BrokerList* holders :
+       {&partition.in_sync_replicas, &partition.eligible_leader_replicas,
+        &partition.last_known_eligible}) {
+    others = others || std::any_of(holders->begin(), holders->end(),
+                                   [this](BrokerId id) { return id != self; });
+  }
+  return others && ReasonOf(refusal) == Reason::kCorruptLog
+             ? RetryLater("has to be read from another replica")
+             : refusal;
+}
+
+}  // namespace catamaran::broker

@@ -1,0 +1,107 @@
+// What the roles and parts of a replica share (replica_parts.h): the metadata, the log, the jobs in
+// flight on it, and the output. Nothing here ends with a role.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <variant>
+
+#include "broker/replica/core/commands.h"
+#include "broker/replica/core/replica_output.h"
+#include "broker/replica/core/replica_phase.h"
+#include "metadata/image/image.h"
+#include "storage/log/partition_log.h"
+
+namespace catamaran::broker {
+
+class Idle;
+class Leader;
+class Follower;
+using Role = std::variant<Idle, Leader, Follower>;  // role.h
+
+// What the write in flight has, and what the maintenance job in flight does. A job can outlive the
+// role that started it.
+enum class WriteKind : uint8_t { kNone, kProduces, kCopies };
+enum class JobKind : uint8_t {
+  kNone,
+  kRoutine,   // checkpoints, compaction, removal of files
+  kDeletion,  // moves the log start
+  kScrub,
+  kKeepAside,   // copies what is truncated next
+  kTruncation,  // nothing else touches the log meanwhile
+  kClose,
+};
+
+struct ReplicaState {
+  const std::string& name() const { return identity.directory; }
+  LeaderEpoch epoch() const { return partition.leader_epoch; }
+  // According to the metadata. The role begins only when the log is ready for it.
+  bool leading() const { return partition.leader == self; }
+  bool following() const { return partition.leader != kNoBroker && !leading() && is_replica(); }
+  bool is_replica() const { return metadata::Holds(partition.replicas, self); }
+  bool is_replicated() const { return partition.replicas.size() > 1; }
+  bool knows_partition() const { return partition.leader != kNoBroker || is_replica(); }
+
+  bool serving() const { return phase == ReplicaPhase::kServing; }
+  bool writing() const { return write != WriteKind::kNone; }
+  bool maintaining() const { return job != JobKind::kNone; }
+  bool truncating() const { return job == JobKind::kTruncation; }
+  // The first open transaction's first offset, once there are transactions.
+  Offset last_stable() const { return high_watermark; }
+  void Become(ReplicaPhase next);  // CHECKs the transition
+
+  // ---- effects ----
+  ReplicaOutput& Out();
+  void Answer(absl::AnyInvocable<void()> call) { Out().answers.push_back(std::move(call)); }
+  // Answers a request with an error, unless it has its answer. Reads: Readers::Answer().
+  template <class Request>
+  void Refuse(Request& request, const absl::Status& status) {
+    if (request.reply == nullptr) return;
+    Answer([reply = std::exchange(request.reply, nullptr), status]() mutable { reply(status); });
+  }
+  // Send on the connection for followers' messages or on that for leaders' messages, regardless of
+  // the recipient's and this replica's current role.
+  void SendToLeader(BrokerId leader, decltype(PeerMessage::body) body);
+  void SendToFollower(BrokerId follower, decltype(PeerMessage::body) body);
+  void StartWrite(WriteKind kind, storage::WriteJob work);
+  void StartJob(JobKind kind, storage::MaintenanceJob work);
+  void EndRead();  // one of `reads_in_flight`
+  void WakeBy(MonotonicTime deadline) { next_deadline = std::min(next_deadline, deadline); }
+
+  // ---- errors ----
+  absl::Status CheckEpoch(std::optional<LeaderEpoch> expected) const;
+  absl::Status AboutToLead() const;
+  absl::Status NotLeading() const;
+  absl::Status Overloaded(std::string_view what, size_t limit) const;
+  absl::Status RetryLater(std::string_view what) const;  // because of damage
+  absl::Status WhyRefused() const;                       // `refusal`, for a client
+
+  const BrokerId self;
+  const storage::LogIdentity identity;
+  ReplicaConfig config;
+  uint64_t last_session = 0;           // also numbers the requests for repairs and rebuilds
+  metadata::PartitionState partition;  // Invariant: its epochs only rise
+  std::string leader_address;
+  Times now;  // of the latest event
+
+  ReplicaPhase phase = ReplicaPhase::kUnopened;
+  WriteKind write = WriteKind::kNone;
+  JobKind job = JobKind::kNone;
+  int syncs_in_flight = 0;     // Invariant: <= kSyncsInFlightMax
+  size_t reads_in_flight = 0;  // from disk, look-ups too. Invariant: 0 from the closing job on
+  absl::Status refusal;        // Invariant: not OK in kFailed, kClosing, kClosed
+
+  std::unique_ptr<storage::PartitionLog> log;  // Invariant: set in kServing and kClosing
+  Offset high_watermark{0};  // Invariant: in [log start, log end]; only a truncation lowers it
+  std::optional<Offset> kept_aside_from;  // until the log is truncated
+
+  MonotonicTime next_deadline = kNever;
+  std::unique_ptr<ReplicaOutput> output;  // null between events, since most replicas are idle
+};
+
+}  // namespace catamaran::broker

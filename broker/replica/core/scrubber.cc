@@ -1,0 +1,378 @@
+#include "broker/replica/core/scrubber.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/error.h"
+#include "broker/replica/core/role.h"
+#include "metadata/image/partition_rules.h"
+#include "storage/segment/binding.h"
+
+namespace catamaran::broker {
+
+void Scrubber::AddReadTask(absl::AnyInvocable<void()> read,
+                           absl::AnyInvocable<void(const Times&)> then) {
+  ++replica_.reads_in_flight;
+  replica_.Out().read_tasks.push_back({std::move(read), std::move(then)});
+}
+
+// ---- verifying ----
+
+bool Scrubber::Step() {
+  if (!replica_.serving() || !replica_.knows_partition() || !log().health().ok()) return false;
+  if (scrub_ == nullptr) {
+    const auto sealed = log().NextSealed(scrubbed_to_, replica_.high_watermark);
+    if (!sealed.has_value()) {
+      // A full round passed the known damage and left nothing damaged.
+      const bool is_clean = !std::exchange(met_damage_, false) && scrubbed_to_ >= damaged_before_;
+      if (is_clean) damaged_before_ = Offset(0);
+      scrubbed_to_ = Offset(0);
+      return false;
+    }
+    BeginScrub(sealed->first, sealed->second, /*urgent=*/false);
+  }
+  ScrubOn();
+  return true;
+}
+
+void Scrubber::BeginScrub(Offset from, Offset to, bool urgent) {
+  scrub_ = std::make_unique<Scrubbing>();
+  scrub_->begin = scrub_->from = from;
+  scrub_->to = to;
+  scrub_->urgent = urgent;
+}
+
+void Scrubber::MaybeVerifyForMove() {
+  const metadata::PartitionState& state = replica_.partition;
+  if (!replica_.config.keeps_aside || !metadata::AwaitsVerification(state)) return;
+  if (verified_for_move_ || replica_.now.mono < verify_again_ || !log().health().ok()) return;
+  if (!metadata::Holds(state.move->target, replica_.self)) return;
+  if (!metadata::Holds(state.in_sync_replicas, replica_.self)) return;
+  if (replica_.maintaining() || (scrub_ != nullptr && (scrub_->urgent || scrub_->damage))) return;
+  verified_for_move_ = log().log_start() == log().end();
+  if (verified_for_move_) return;
+  verify_again_ = replica_.now.mono + kVerifyAgainAfter;
+  BeginScrub(log().log_start(), log().end(), /*urgent=*/true);
+  scrub_->for_move = true;
+  ScrubOn();
+}
+
+void Scrubber::OnMoveChanged() {
+  verified_for_move_ = false;
+  verify_again_ = MonotonicTime();
+  if (scrub_ != nullptr) scrub_->for_move = false;
+}
+
+void Scrubber::VerifyIfDamageIsDeleted() {
+  const Offset start = log().log_start();
+  if (!unreadable_.has_value() || unreadable_->to > start || scrub_ != nullptr) return;
+  unreadable_.reset();
+  BeginScrub(start, damaged_before_, /*urgent=*/true);
+}
+
+void Scrubber::EndScrub() {
+  if (!scrub_->urgent) scrubbed_to_ = scrub_->to;
+  scrub_ = nullptr;
+}
+
+void Scrubber::ScrubOn() {
+  if (replica_.maintaining()) return;
+  std::optional<storage::MaintenanceJob> job;
+  if (!scrub_->damage.has_value()) {
+    job = log().TakeScrub(scrub_->from, scrub_->to, kScrubStepBytes, scrub_->digest);
+  } else if (scrub_->batches.empty()) {
+    return AskForBatches();
+  } else {
+    job = log().RepairFrom(*scrub_->damage, std::exchange(scrub_->batches, {}));
+  }
+  if (!job.has_value()) return EndScrub();  // deleted since, or the log has failed
+  replica_.StartJob(JobKind::kScrub, *std::move(job));
+}
+
+absl::Status Scrubber::FinishJob(storage::MaintenanceJob job) {
+  std::optional<storage::ScrubResult> found;
+  if (job.scrubbed() != nullptr) found = *job.scrubbed();
+  const absl::Status status = log().FinishMaintenance(std::move(job));
+  if (found.has_value()) replica_.Out().scrubbed_bytes += static_cast<int64_t>(found->bytes);
+  if (scrub_ == nullptr) return status;  // closed meanwhile
+  if (!found.has_value()) {
+    if (!status.ok()) {
+      EndScrub();
+      return status;
+    }
+    ++replica_.Out().damages_repaired;
+    unreadable_.reset();
+    lost_ = {};
+    scrub_->ask_again = MonotonicTime();
+    scrub_->damage = std::nullopt;
+    return status;
+  }
+  if (!status.ok()) {  // a read error: a waiting reader or the next round tries again
+    scrub_ = nullptr;
+    return status;
+  }
+  if (found->next > scrub_->from) scrub_->attempts = 0;
+  scrub_->from = std::max(scrub_->from, found->next);
+  scrub_->digest = found->digest;
+  if (found->damaged) {
+    if (scrub_->attempts == 0) ++replica_.Out().damages_found;
+    // No replica has deleted records, but damage among them can hide all records that follow.
+    if (CanRepair(found->next) && found->next >= log().log_start()) {
+      scrub_->damage = *found;
+    } else {
+      GiveUpIfOthersHaveIt(DamageAt(found->next));
+      Survey(std::max(found->next, log().log_start()));
+      EndScrub();
+    }
+  } else if (scrub_->from >= scrub_->to) {
+    FinishScrub();
+  }
+  return status;
+}
+
+absl::Status Scrubber::DamageAt(Offset offset) const {
+  return MakeError(
+      Reason::kCorruptLog,
+      absl::StrCat("The log in ", replica_.name(), " is damaged at offset ", offset.value(),
+                   ". The replica has to be copied again from another replica."),
+      {{"directory", replica_.name()}});
+}
+
+// The whole range is intact here. The followers compare their bindings to check that it is the same
+// everywhere (S11 in docs/invariants.md).
+void Scrubber::FinishScrub() {
+  const Scrubbing done = *scrub_;
+  EndScrub();
+  verified_for_move_ |= done.for_move;
+  if (done.begin <= log().log_start() && done.to >= damaged_before_) damaged_before_ = Offset(0);
+  if (DiffersFromOthers() || log().log_start() > done.begin) return;
+  if (done.expected.has_value() && *done.expected != done.digest) {
+    ++replica_.Out().damages_found;
+    log().ReportCorruption(MakeError(
+        Reason::kCorruptLog,
+        absl::StrCat("The log in ", replica_.name(), " has different batches than its leader's ",
+                     "between offsets ", done.begin.value(), " and ", done.to.value(),
+                     ". The replica has to be copied again from another replica."),
+        {{"directory", replica_.name()}}));
+    return;
+  }
+  Leader* leader = AsLeader(role_);
+  if (leader != nullptr && !done.urgent) leader->SendDigest(done.begin, done.to, done.digest);
+}
+
+void Scrubber::Compare(const LogDigest& digest) {
+  if (DiffersFromOthers() || digest.from < log().log_start() || digest.from >= digest.to ||
+      digest.to > log().end()) {
+    return;
+  }
+  auto found = std::make_shared<absl::StatusOr<uint32_t>>(absl::CancelledError());
+  AddReadTask(
+      [found, plan = log().PlanDigest(digest.from, digest.to)]() mutable { *found = plan(); },
+      [this, digest, found](const Times&) {
+        const bool same = !found->ok() || **found == digest.digest;
+        if (same || scrub_ != nullptr || digest.from < log().log_start()) return;
+        BeginScrub(digest.from, digest.to, /*urgent=*/true);
+        scrub_->expected = digest.digest;
+      });
+}
+
+// ---- repairing ----
+
+// Each replica compacts its own log. Compacted logs still differ after the policy changes.
+bool Scrubber::DiffersFromOthers() const {
+  return replica_.config.log.compact || log().is_compacted();
+}
+
+// Records past the high watermark might exist on no other replica.
+bool Scrubber::CanRepair(Offset damaged) const {
+  return replica_.is_replicated() && !DiffersFromOthers() && damaged < replica_.high_watermark;
+}
+
+absl::Status Scrubber::RepairAfterRead(Offset at, const absl::Status& status, bool anywhere) {
+  // An unreadable sector often becomes readable when it is rewritten.
+  const bool unreadable =
+      ReasonOf(status) == Reason::kStorageFailed && CanRepair(at) && replica_.serving();
+  if (ReasonOf(status) != Reason::kCorruptLog && !unreadable) {
+    if (ReasonOf(status) == Reason::kStorageFailed) Survey(at);
+    return status;
+  }
+  if (!replica_.serving()) {  // the log was given up meanwhile and is copied again
+    return replica_.is_replicated() ? replica_.RetryLater("has to be read from another replica")
+                                    : status;
+  }
+  // This log can't be rewritten, and no other replica could answer.
+  if (replica_.leading() && !log().health().ok() && !OthersMayLead(replica_.partition) &&
+      !IsSomebodyAway()) {
+    return status;
+  }
+  if (!CanRepair(at)) {
+    if (!replica_.is_replicated() && at >= log().recovery_point()) log().MoveRecoveryPoint();
+    GiveUpIfOthersHaveIt(status);
+    Survey(at);
+    // The reader retries if another replica might serve it soon. Otherwise it gets the error.
+    const bool passing =
+        replica_.is_replicated() && (!log().health().ok() || !InSyncOf(role_).AreAllStuck());
+    return passing ? replica_.RetryLater("has to be read from another replica") : status;
+  }
+  // Repair has failed here: report the error, unless an absent replica might have the records.
+  const bool is_lost = at >= lost_.from && at <= lost_.to && replica_.leading();
+  if (is_lost) Survey(at);
+  if (is_lost && HoldersOf(at).empty()) {
+    return IsSomebodyAway()
+               ? replica_.RetryLater("has to be read from a replica whose broker is down")
+               : status;
+  }
+  const bool mends = scrub_ != nullptr && (scrub_->urgent || replica_.job == JobKind::kScrub);
+  if (!mends) {
+    const auto sealed = log().NextSealed(at, replica_.high_watermark);
+    const bool within = sealed.has_value() && !anywhere;
+    BeginScrub(at, within ? sealed->second : replica_.high_watermark, /*urgent=*/true);
+  }
+  // All followers were asked in vain. They are asked again, in case their disks recover.
+  if (is_lost && !IsSomebodyAway()) return status;
+  return replica_.RetryLater("is being repaired from another replica");
+}
+
+std::vector<BrokerId> Scrubber::HoldersOf(Offset offset) const {
+  std::vector<BrokerId> holders;
+  for (const FollowerState& follower : InSyncOf(role_).followers()) {
+    if (follower.session != 0 && follower.written_end > offset) holders.push_back(follower.broker);
+  }
+  return holders;
+}
+
+// Whether a replica that isn't following now might have the damaged records. A reader that got a
+// final error would skip records that are available again when that broker returns.
+bool Scrubber::IsSomebodyAway() const {
+  const std::vector<FollowerState>& others = InSyncOf(role_).followers();
+  return replica_.leading() &&
+         std::any_of(others.begin(), others.end(),
+                     [](const FollowerState& other) { return other.session == 0; });
+}
+
+// Damage counts as lost only after this follower was asked for it, too.
+void Scrubber::OnNewFollower() {
+  lost_ = {};
+  if (scrub_ != nullptr) scrub_->attempts = std::min(scrub_->attempts, 1);
+}
+
+void Scrubber::AskForBatches() {
+  if (replica_.now.mono < scrub_->ask_again) return replica_.WakeBy(scrub_->ask_again);
+  if (++scrub_->attempts > kRepairAttemptsMax) {
+    lost_ = {scrub_->damage->next, std::max(scrub_->damage->next, scrub_->begin)};
+    NoteDamage();
+    Survey(lost_.to);
+    return EndScrub();
+  }
+  scrub_->ask_again = replica_.now.mono + kRepairAgainAfter;
+  replica_.WakeBy(scrub_->ask_again);
+  scrub_->request = ++replica_.last_session;
+  const RepairRequest request{scrub_->request, scrub_->damage->next};
+  if (replica_.following()) return replica_.SendToLeader(replica_.partition.leader, request);
+  const std::vector<BrokerId> able = HoldersOf(request.from);
+  if (able.empty()) return;
+  replica_.SendToFollower(able[static_cast<size_t>(scrub_->attempts) % able.size()], request);
+}
+
+void Scrubber::OnRepairRequest(BrokerId from, bool is_follower, const RepairRequest& request) {
+  if (!replica_.serving() || !log().health().ok()) return;
+  if (DiffersFromOthers()) {
+    RepairAnswer cannot{
+        request.session, storage::BindingOfRuns(replica_.identity.partition, {}), {}};
+    return is_follower ? replica_.SendToFollower(from, std::move(cannot))
+                       : replica_.SendToLeader(from, std::move(cannot));
+  }
+  absl::StatusOr<storage::ReadJob> job = log().PlanRead(request.from, kRepairBytes, log().end());
+  if (!job.ok()) return;
+  struct Reading {
+    storage::ReadJob job;
+    absl::StatusOr<storage::ReadResult> result = absl::CancelledError();
+  };
+  auto reading = std::make_shared<Reading>(Reading{*std::move(job)});
+  AddReadTask([reading] { reading->result = reading->job.Run(); },
+              [this, reading, from, is_follower, request](const Times&) {
+                if (!reading->result.ok()) {
+                  RepairAfterRead(request.from, reading->result.status()).IgnoreError();
+                  return;
+                }
+                std::vector<Buffer> runs = std::move(reading->result->batches_runs);
+                if (runs.empty()) return;
+                RepairAnswer answer{request.session,
+                                    storage::BindingOfRuns(replica_.identity.partition, runs),
+                                    runs};
+                if (is_follower) {
+                  replica_.SendToFollower(from, std::move(answer));
+                } else {
+                  replica_.SendToLeader(from, std::move(answer));
+                }
+              });
+}
+
+void Scrubber::OnRepairAnswer(RepairAnswer answer) {
+  if (scrub_ == nullptr || !scrub_->damage.has_value() || answer.session != scrub_->request ||
+      storage::BindingOfRuns(replica_.identity.partition, answer.runs) != answer.binding) {
+    return;
+  }
+  scrub_->request = 0;
+  if (answer.runs.empty()) {  // the peer has compacted its log and will never have these batches
+    GiveUpIfOthersHaveIt(DamageAt(scrub_->damage->next));
+    return EndScrub();
+  }
+  scrub_->batches = std::move(answer.runs);
+}
+
+// ---- damage that stays ----
+
+// Marks the log as corrupt: a leader resigns, and the log is copied again. The only in-sync replica
+// instead continues to serve what it has.
+void Scrubber::GiveUpIfOthersHaveIt(const absl::Status& damage) {
+  const bool others = replica_.leading() ? replica_.partition.in_sync_replicas.size() > 1
+                                         : replica_.is_replicated();
+  if (others) return log().ReportCorruption(damage);
+  NoteDamage();
+}
+
+// Records that the log has damage, at an unknown offset, that no replica could repair.
+void Scrubber::NoteDamage() {
+  damaged_before_ = log().end();
+  met_damage_ = true;
+}
+
+// Finds out which offsets a reader can't get here, for the operator.
+void Scrubber::Survey(Offset at) {
+  const bool is_known =
+      unreadable_.has_value() && at >= unreadable_->from && unreadable_->to > log().log_start();
+  if (is_known || !replica_.serving() || replica_.truncating() || !log().health().ok()) return;
+  if (std::exchange(surveying_, true)) return;
+  auto found = std::make_shared<std::optional<storage::DamagedRange>>();
+  AddReadTask([found, survey = log().PlanDamageSurvey(at)]() mutable { *found = survey(); },
+              [this, found](const Times&) {
+                surveying_ = false;
+                if (found->has_value()) unreadable_ = *found;
+              });
+}
+
+void Scrubber::OnReadFromDisk(Offset from, Offset to) {
+  if (unreadable_.has_value() && from <= unreadable_->from && to >= unreadable_->to) {
+    unreadable_.reset();  // the disk has recovered
+  }
+}
+
+void Scrubber::OnTruncated() {
+  const Offset end = log().end();
+  if (unreadable_.has_value() && unreadable_->to > end) unreadable_.reset();
+  damaged_before_ = std::min(damaged_before_, end);
+}
+
+std::optional<Unreadable> Scrubber::unreadable() const {
+  if (!replica_.leading()) return std::nullopt;
+  const bool alone = !OthersMayLead(replica_.partition);
+  if (replica_.phase == ReplicaPhase::kFailed && alone) return Unreadable{{}, replica_.refusal};
+  if (!replica_.serving()) return std::nullopt;
+  if (!log().health().ok() && alone) return Unreadable{{}, log().health()};
+  if (!unreadable_.has_value() || unreadable_->to <= log().log_start()) return std::nullopt;
+  return Unreadable{unreadable_, absl::OkStatus()};
+}
+
+}  // namespace catamaran::broker

@@ -1,0 +1,103 @@
+// Verifies a replica's stored log and repairs it from other replicas, in any role. Logs are
+// identical byte for byte, so damage is overwritten with another replica's batches. Clients are at
+// most told to retry after a moment. Compacted logs differ, so a damaged one is marked as corrupt,
+// and then copied again (rebuilder.h).
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "broker/replica/core/replica_state.h"
+#include "broker/replica/core/scrubbing.h"
+
+namespace catamaran::broker {
+
+class Scrubber {
+ public:
+  Scrubber(ReplicaState& replica, Role& role) : replica_(replica), role_(role) {}
+
+  // ---- verifying ----
+  bool Step();  // see ReplicaCore::Scrub()
+  void MaybeVerifyForMove();
+  void OnMoveChanged();
+  // Compares this log with the leader's digest of a range, and verifies the range if they differ.
+  void Compare(const LogDigest& digest);
+  // Verifies the damaged part again if the known unreadable records were deleted.
+  void VerifyIfDamageIsDeleted();
+  absl::Status FinishJob(storage::MaintenanceJob job);
+  // Continues work that doesn't wait for Step(): a repair, or an urgent range.
+  void Advance() {
+    if (scrub_ != nullptr && (scrub_->urgent || scrub_->damage.has_value())) ScrubOn();
+  }
+  void Stop() { scrub_ = nullptr; }
+
+  // ---- repairing ----
+  // Handles a failed read from `at`: starts a repair if the cause is damage, and returns the status
+  // for the reader. Unless `anywhere` is set, the damage is in the segment of `at`.
+  absl::Status RepairAfterRead(Offset at, const absl::Status& status, bool anywhere = false);
+  void OnRepairRequest(BrokerId from, bool is_follower, const RepairRequest& request);
+  void OnRepairAnswer(RepairAnswer answer);
+  void OnNewFollower();
+
+  // ---- damage that stays ----
+  void GiveUpIfOthersHaveIt(const absl::Status& damage);
+  void NoteDamage();
+  void OnReadFromDisk(Offset from, Offset to);
+  void OnTruncated();
+
+  bool knows_damage() const { return log().log_start() < damaged_before_; }
+  bool verified_for_move() const { return verified_for_move_; }
+  std::optional<Unreadable> unreadable() const;  // see ReplicaCore::unreadable()
+
+ private:
+  // A range that is being verified, and the state of its repair.
+  struct Scrubbing {
+    Offset begin{0};
+    Offset from{0};  // everything in [begin, from) is intact. Invariant: begin <= from
+    Offset to{0};
+    uint32_t digest = 0;                         // of [begin, from)
+    std::optional<uint32_t> expected;            // what the leader has in [begin, to)
+    bool urgent = false;                         // a reader waits: continue without pauses
+    bool for_move = false;                       // see metadata::AwaitsVerification
+    std::optional<storage::ScrubResult> damage;  // at `from`, or before it on the way there
+    uint64_t request = 0;                        // the outstanding RepairRequest; 0: none
+    MonotonicTime ask_again;
+    int attempts = 0;             // since the last successful repair
+    std::vector<Buffer> batches;  // received, not written yet
+  };
+  // Damage that no other replica could repair: from the start of the batch to where it was found.
+  struct LostPlace {
+    Offset from{-1};
+    Offset to{-1};
+  };
+
+  storage::PartitionLog& log() const { return *replica_.log; }
+  void AddReadTask(absl::AnyInvocable<void()> read, absl::AnyInvocable<void(const Times&)> then);
+  void BeginScrub(Offset from, Offset to, bool urgent);
+  void ScrubOn();
+  void FinishScrub();
+  void EndScrub();
+  bool DiffersFromOthers() const;
+  bool CanRepair(Offset damaged) const;
+  absl::Status DamageAt(Offset offset) const;
+  void Survey(Offset at);
+  void AskForBatches();
+  std::vector<BrokerId> HoldersOf(Offset offset) const;  // followers that have it
+  bool IsSomebodyAway() const;
+
+  ReplicaState& replica_;
+  Role& role_;
+  std::unique_ptr<Scrubbing> scrub_;  // null: nothing is being verified
+  Offset scrubbed_to_{0};             // in this round
+  LostPlace lost_;                    // the latest damage that couldn't be repaired
+  Offset damaged_before_{0};          // unrepaired damage is somewhere below it; 0: none known
+  std::optional<storage::DamagedRange> unreadable_;  // the first that is known
+  bool met_damage_ = false;                          // in this round
+  bool surveying_ = false;
+  bool verified_for_move_ = false;  // since the partition's present move began
+  MonotonicTime verify_again_;
+};
+
+}  // namespace catamaran::broker
