@@ -49,6 +49,11 @@ class Pair {
     ++leader_epoch_;
     Tell(leader, both);
   }
+  // The election was allowed to lose committed records.
+  void LeadUncleanly(BrokerId leader) {
+    unclean_epoch_ = leader_epoch_ + 1;
+    Lead(leader);
+  }
   // Both are in sync, under the same leader.
   void Admit() { Tell(leader_, true); }
   void SetMinimum(int32_t in_sync) {
@@ -62,6 +67,7 @@ class Pair {
       metadata::PartitionState state;
       state.leader = leader;
       state.leader_epoch = LeaderEpoch(leader_epoch_);
+      state.unclean_epoch = LeaderEpoch(unclean_epoch_);
       state.partition_epoch = epoch_;
       state.replicas = {kFirst, kSecond};
       state.in_sync_replicas = {leader};
@@ -183,7 +189,8 @@ class Pair {
   // Followers go while batches are read from disk for them.
   bool loses_readers = false;
   int readers_lost = 0;
-  int answers_lost = 0;  // so many of the next ones to followers that ask how to begin
+  int failures_expected = 0;  // of maintenance jobs
+  int answers_lost = 0;       // so many of the next ones to followers that ask how to begin
   void MakeAsync(bool async) {
     ReplicaConfig config = Compacted();
     config.sync = !async;
@@ -277,7 +284,8 @@ class Pair {
     }
     if (out.maintenance.has_value()) {
       out.maintenance->Run();
-      EXPECT_TRUE(out.maintenance->status().ok()) << out.maintenance->status();
+      const absl::Status& status = out.maintenance->status();
+      EXPECT_TRUE(status.ok() || failures_expected-- > 0) << status;
       core.OnMaintenanceDone(*std::move(out.maintenance), now_);
     }
     for (auto& each : out.reads) {
@@ -348,6 +356,7 @@ class Pair {
   BrokerId leader_ = kFirst;
   int32_t epoch_ = 0;
   int32_t leader_epoch_ = 0;
+  int32_t unclean_epoch_ = 0;
   bool connected_ = true;
   std::vector<Sent> on_their_way_;
 };
