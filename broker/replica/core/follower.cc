@@ -14,7 +14,7 @@ namespace catamaran::broker {
 void Follower::Advance() {
   if (session_.phase == Phase::kCutting) MaybeTruncate();
   if (session_.phase == Phase::kLearning) MaybeKeepProducers();
-  if (session_.phase == Phase::kCopying) MaybeStageCopies();
+  if (!session_.copies.empty() && !replica_.writing()) StageCopies();
   if (session_.phase == Phase::kCopying) {
     // Only over records that it has copied (P9 in docs/invariants.md).
     const Offset committed = std::min(session_.high_watermark, log_.end());
@@ -187,8 +187,7 @@ bool Follower::OnCopies(CopiedBatches&& copies) {
   return true;
 }
 
-void Follower::MaybeStageCopies() {
-  if (session_.copies.empty() || replica_.writing()) return;
+void Follower::StageCopies() {
   std::vector<Buffer> runs;
   size_t bytes = 0;
   size_t count = 0;
@@ -223,9 +222,9 @@ void Follower::StopCopying(uint64_t session) {
 // Reports this log's position to the leader, at the requested durability: records that must be
 // synced are reported only after the sync.
 void Follower::MaybeSendPosition() {
-  const bool first = session_.told_end < Offset(0);
-  const bool syncs = log_.synced_end() < std::min(session_.sync_before, log_.end());
   FollowerPosition position{session_.number, log_.end(), log_.synced_end(), log_.log_start()};
+  const bool first = session_.told_end < Offset(0);
+  const bool syncs = position.synced_end < std::min(session_.sync_before, position.written_end);
   const bool news = position.synced_end > session_.told_synced ||
                     position.log_start > session_.told_log_start ||
                     (!syncs && position.written_end > session_.told_end);

@@ -59,7 +59,7 @@ class Follower {
     bool begins_anew = false;               // it asks again once its log is empty
     ProducerId learned_to = kNoProducerId;  // in kLearning
     bool learned = false;                   // has all producers; they must be made durable
-    std::vector<CopiedBatches> copies;      // arrived and not staged
+    std::vector<CopiedBatches> copies;      // in kCopying: arrived and not staged
     Offset high_watermark{0};               // the leader's
     Offset log_start{0};
     Offset sync_before{0};
@@ -76,7 +76,7 @@ class Follower {
   void OnTruncated(const absl::Status& status);
   void MaybeKeepProducers();
   void BeginCopying();
-  void MaybeStageCopies();
+  void StageCopies();
   void MaybeSendPosition();
   void Send(decltype(PeerMessage::body) body);
 

@@ -213,21 +213,17 @@ std::optional<InSyncProposal> InSync::Propose(Offset log_start, Offset high_wate
     if (has_all) follower.caught_up = std::max(follower.caught_up, now);
   }
   if (asking_.has_value()) return std::nullopt;
-  InSyncProposal proposal{committed_.leader_epoch, committed_.partition_epoch, {}, {}};
-  proposal.members.reserve(followers_.size() + 1);
-  proposal.members.push_back({self_, 0});
+  const auto is_member = [&](const FollowerState& follower, bool was_in) {
+    return was_in ? !follower.leaves && now - follower.caught_up <= lag_max
+                  : HasCaughtUp(follower, log_start, high_watermark, sync);
+  };
+  const auto is_lost = [this](const FollowerState& follower) {
+    return follower.leaves && CountsSomehow(follower.broker);
+  };
   bool changes = !unresolved_.empty();
   for (const FollowerState& follower : followers_) {
     const bool was_in = Holds(committed_.in_sync_replicas, follower.broker);
-    const bool stays = was_in && !follower.leaves && now - follower.caught_up <= lag_max;
-    const bool joins = !was_in && HasCaughtUp(follower, log_start, high_watermark, sync);
-    if (stays) proposal.members.push_back({follower.broker, 0});
-    if (joins) proposal.members.push_back({follower.broker, follower.broker_epoch});
-    changes |= stays != was_in || joins;
-    if (follower.leaves && CountsSomehow(follower.broker)) {
-      proposal.lost.push_back(follower.broker);
-      changes = true;
-    }
+    changes |= is_member(follower, was_in) != was_in || is_lost(follower);
   }
   // With the minimum in sync, no other replica needs to be eligible. The controller clears them
   // when it gets a proposal, so one is sent even if only a lower minimum made the set enough.
@@ -239,6 +235,14 @@ std::optional<InSyncProposal> InSync::Propose(Offset log_start, Offset high_wate
     const bool asked = asked_to_forget_at_.has_value() && now - *asked_to_forget_at_ < lag_max;
     if (!enough || !others || asked) return std::nullopt;
     asked_to_forget_at_ = now;
+  }
+  InSyncProposal proposal{committed_.leader_epoch, committed_.partition_epoch, {{self_, 0}}, {}};
+  for (const FollowerState& follower : followers_) {
+    const bool was_in = Holds(committed_.in_sync_replicas, follower.broker);
+    if (is_member(follower, was_in)) {
+      proposal.members.push_back({follower.broker, was_in ? 0 : follower.broker_epoch});
+    }
+    if (is_lost(follower)) proposal.lost.push_back(follower.broker);
   }
   asking_ = proposal;
   return proposal;

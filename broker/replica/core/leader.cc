@@ -145,7 +145,10 @@ void Leader::DeleteRecords(DeleteRecordsCommand command) {
 }
 
 // The in-sync followers first: see wanted_log_start_.
-Offset Leader::LogStartDue() const { return in_sync_.LogStartOfAll(wanted_log_start_); }
+Offset Leader::LogStartDue() const {
+  if (wanted_log_start_ <= log_.log_start()) return Offset(0);
+  return in_sync_.LogStartOfAll(wanted_log_start_);
+}
 
 // Under an earlier leader, this replica might have deleted records that others still have.
 void Leader::AnswerDeletions() {

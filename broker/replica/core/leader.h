@@ -70,7 +70,7 @@ class Leader {
   // Does what is due after an event.
   void Advance();
   bool wants_sync() const { return produces_.wants_own_sync(); }
-  Offset LogStartDue() const;  // up to where this log can delete now
+  Offset LogStartDue() const;  // up to where this log can delete now; 0: nothing
   Offset SentToAll() const;    // the high watermark at most
 
   const InSync& in_sync() const { return in_sync_; }
@@ -102,7 +102,9 @@ class Leader {
   bool CopyOnce(Copying* copying);
   void SendCopies(Copying* copying, storage::ReadResult result, int64_t reserved);
   CopiedBatches MakeCopies(Copying* copying);
-  void MaybeTell(Copying* copying);
+  bool MustSync(const Copying& copying) const;
+  bool HasNews(const Copying& copying) const;
+  void Tell(Copying* copying);
   MonotonicTime WhenToTell(const Copying& copying) const;
 
   ReplicaState& replica_;

@@ -183,13 +183,14 @@ Offset Leader::SentToAll() const {
 }
 
 void Leader::CopyMore() {
+  const Offset end = log_.end();
   for (size_t i = 0; i < followers_.size();) {
     const BrokerId to = followers_[i].to;
     const auto goes_on = [&] { return i < followers_.size() && followers_[i].to == to; };
-    while (goes_on() && CopyOnce(&followers_[i])) {
+    while (goes_on() && followers_[i].next < end && CopyOnce(&followers_[i])) {
     }
     if (!goes_on()) continue;  // the session ended: another one has this index now
-    MaybeTell(&followers_[i]);
+    if (MustSync(followers_[i]) || HasNews(followers_[i])) Tell(&followers_[i]);
     ++i;
   }
 }
@@ -204,7 +205,7 @@ bool Leader::IsThrottled(BrokerId follower) const {
 
 // True when there may be more to do at once.
 bool Leader::CopyOnce(Copying* copying) {
-  if (!copying->started || copying->reading || copying->next >= log_.end()) return false;
+  if (!copying->started || copying->reading) return false;
   // Copy at full speed if producers wait for this follower.
   const auto in_sync = static_cast<int32_t>(replica_.partition.in_sync_replicas.size());
   const bool hurries = in_sync < replica_.config.min_insync_replicas ||
@@ -294,20 +295,23 @@ CopiedBatches Leader::MakeCopies(Copying* copying) {
   return copies;
 }
 
+// Whether the follower has yet to be told to sync what it was sent.
+bool Leader::MustSync(const Copying& copying) const {
+  return copying.sync_before < copying.next && copying.next > Offset(0) &&
+         produces_.wants_followers_synced();
+}
+
+bool Leader::HasNews(const Copying& copying) const {
+  return copying.high_watermark < replica_.high_watermark ||
+         copying.log_start < wanted_log_start_ ||
+         copying.sync_before < std::min(in_sync_.promised_synced(), copying.next);
+}
+
 // Sends new offsets without batches, after a short delay in which a batch might carry them.
-void Leader::MaybeTell(Copying* copying) {
+void Leader::Tell(Copying* copying) {
   if (!copying->started) return;
-  const bool sync = produces_.wants_followers_synced() && copying->sync_before < copying->next &&
-                    copying->next > Offset(0);
-  const bool news = copying->high_watermark < replica_.high_watermark ||
-                    copying->log_start < wanted_log_start_ ||
-                    copying->sync_before < std::min(in_sync_.promised_synced(), copying->next);
-  if (!sync && !news) return;
   const MonotonicTime due = WhenToTell(*copying);
-  if (!sync && replica_.now.mono < due) {
-    replica_.WakeBy(due);
-    return;
-  }
+  if (!MustSync(*copying) && replica_.now.mono < due) return replica_.WakeBy(due);
   replica_.SendToFollower(copying->to, MakeCopies(copying));
 }
 

@@ -38,7 +38,7 @@ void Maintainer::TakeTurn(bool scrubbing) {
   std::optional<storage::MaintenanceJob> job =
       log.TakeMaintenance(replica_.now.wall, replica_.high_watermark, !replica_.is_replicated());
   if (job.has_value()) return replica_.StartJob(JobKind::kRoutine, *std::move(job));
-  MaybeCompact();
+  if (replica_.config.log.compact || log.compacting()) MaybeCompact();
 }
 
 void Maintainer::OnMaintenanceDone(JobKind kind, const absl::Status& status) {
@@ -66,7 +66,10 @@ void Maintainer::MaybeMoveLogStart() {
   Offset start(0);
   if (const Leader* leader = AsLeader(role_)) start = leader->LogStartDue();
   if (const Follower* follower = AsFollower(role_)) start = follower->LogStartDue();
-  if (start <= replica_.log->log_start()) return;
+  if (start > Offset(0) && start > replica_.log->log_start()) MoveLogStart(start);
+}
+
+void Maintainer::MoveLogStart(Offset start) {
   absl::StatusOr<storage::MaintenanceJob> job =
       replica_.log->DeleteRecordsBefore(start, replica_.high_watermark);
   if (!job.ok()) return;

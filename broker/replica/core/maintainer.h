@@ -27,6 +27,7 @@ class Maintainer {
 
  private:
   void MaybeMoveLogStart();
+  void MoveLogStart(Offset start);
   bool MayCompact() const;
   void MaybeCompact();
 

@@ -128,11 +128,10 @@ void Produces::Add(ProduceCommand&& command) {
 }
 
 void Produces::ReleaseSynced() {
-  const Offset synced = log_.synced_end();
-  Release(awaiting_sync_, synced);
+  if (!awaiting_sync_.empty()) Release(awaiting_sync_, log_.synced_end());
   if (!awaiting_sync_by_all_.empty()) {
     Release(awaiting_sync_by_all_,
-            in_sync_.SyncedByEnough(synced, replica_.config.min_insync_replicas));
+            in_sync_.SyncedByEnough(log_.synced_end(), replica_.config.min_insync_replicas));
   }
 }
 

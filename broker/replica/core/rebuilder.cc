@@ -32,7 +32,7 @@ bool Rebuilder::IsDamaged() const {
 // The leader might be about to add this replica to the in-sync set, based on its earlier reports.
 // So the leader must discard those reports before the log is deleted.
 void Rebuilder::MaybeAskForRebuild() {
-  if (!IsDamaged() || !replica_.following() || consent_.granted) return;
+  if (!IsDamaged() || consent_.granted) return;
   consent_.last_asked = ++replica_.last_session;
   if (consent_.first_asked == 0) consent_.first_asked = consent_.last_asked;
   replica_.SendToLeader(replica_.partition.leader,

@@ -20,7 +20,7 @@ class Rebuilder {
   void OnOpeningAgain() { nobody_takes_over_ = false; }
   void OnProposalRefused() { nobody_takes_over_ = IsUnreadable(); }
   void OnNewEpoch() { consent_ = {}; }
-  void MaybeAskForRebuild();
+  void MaybeAskForRebuild();  // while another replica leads
   void OnRebuildAnswer(BrokerId from, const RebuildAnswer& answer);
 
   bool MayOpenAgain() const;

@@ -1,5 +1,6 @@
 // Passes each event to the role or the part that takes it. At() makes Advance() follow the event.
-// Events that come without the time only answer or start a read, so nothing can follow from them.
+// Reads, and the events that come without the time, need none: they only answer, wait or start a
+// read, and nothing can follow from that.
 #include "broker/replica/core/replica_core.h"
 
 #include <algorithm>
@@ -26,17 +27,17 @@ void ReplicaCore::Produce(ProduceCommand command, const Times& now) {
 }
 
 void ReplicaCore::Read(ReadCommand command, const Times& now) {
-  const auto event = parts_->At(now);
-  const ReplicaState& replica = event->replica;
+  ReplicaState& replica = parts_->replica;
+  replica.now = now;
   if (command.from_follower && replica.following()) {
-    if (event->follower() == nullptr || !event->follower()->MayServeReaders()) {
-      return event->readers.Answer(
+    if (parts_->follower() == nullptr || !parts_->follower()->MayServeReaders()) {
+      return parts_->readers.Answer(
           command, replica.refusal.ok() ? replica.NotLeading() : replica.WhyRefused());
     }
-  } else if (event->Admit(command) == nullptr) {
+  } else if (parts_->Admit(command) == nullptr) {
     return;
   }
-  event->readers.ServeRead(std::move(command));
+  parts_->readers.ServeRead(std::move(command));
 }
 
 void ReplicaCore::CancelReads(uint64_t token) {

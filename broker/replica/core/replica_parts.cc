@@ -54,10 +54,11 @@ void ReplicaParts::EndRole(const absl::Status& reason) {
 
 void ReplicaParts::SetPartition(const metadata::PartitionState& state, std::string leader_address) {
   CATAMARAN_CHECK(state.leader_epoch >= replica.epoch(), "leader epochs rise");
+  const bool is_replica = metadata::Holds(state.replicas, replica.self);
   // A replica that was removed and added again also starts a new role.
   const bool new_epoch = state.leader_epoch != replica.epoch() ||
                          state.leader != replica.partition.leader ||
-                         metadata::Holds(state.replicas, replica.self) != replica.is_replica();
+                         is_replica != replica.is_replica;
   if (new_epoch && !std::holds_alternative<Idle>(role)) {
     EndRole(state.leader == replica.self
                 ? MakeError(Reason::kLeaderUnknown, "The partition's leader changed. Retry.")
@@ -66,6 +67,7 @@ void ReplicaParts::SetPartition(const metadata::PartitionState& state, std::stri
   if (new_epoch) rebuilder.OnNewEpoch();
   if (state.move != replica.partition.move) scrubber.OnMoveChanged();
   replica.partition = state;
+  replica.is_replica = is_replica;
   replica.leader_address = std::move(leader_address);
   if (Leader* leads = leader()) leads->OnPartitionChanged();
   if (Follower* follows = follower()) follows->OnPartitionChanged();
@@ -157,7 +159,7 @@ void ReplicaParts::Tick() {
 }
 
 void ReplicaParts::Maintain() {
-  rebuilder.MaybeAskForRebuild();
+  if (replica.following()) rebuilder.MaybeAskForRebuild();
   if (replica.phase == ReplicaPhase::kFailed && replica.is_replicated()) {
     // A disk error might be temporary. If it isn't, the log is copied again.
     if (rebuilder.MayOpenAgain()) {
@@ -169,7 +171,7 @@ void ReplicaParts::Maintain() {
     }
   }
   // The log of a replicated partition is always open: the other replicas depend on it.
-  if (replica.is_replicated() && replica.is_replica()) Open();
+  if (replica.is_replica && replica.is_replicated()) Open();
   if (!replica.serving() || !maintainer.HandleClockStep()) return;
   replica.log->SetAging(replica.now.may_age);
   if (!replica.knows_partition()) return replica.log->StopCompaction();

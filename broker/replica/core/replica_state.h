@@ -42,10 +42,9 @@ struct ReplicaState {
   LeaderEpoch epoch() const { return partition.leader_epoch; }
   // According to the metadata. The role begins only when the log is ready for it.
   bool leading() const { return partition.leader == self; }
-  bool following() const { return partition.leader != kNoBroker && !leading() && is_replica(); }
-  bool is_replica() const { return metadata::Holds(partition.replicas, self); }
+  bool following() const { return partition.leader != kNoBroker && !leading() && is_replica; }
   bool is_replicated() const { return partition.replicas.size() > 1; }
-  bool knows_partition() const { return partition.leader != kNoBroker || is_replica(); }
+  bool knows_partition() const { return partition.leader != kNoBroker || is_replica; }
 
   bool serving() const { return phase == ReplicaPhase::kServing; }
   bool writing() const { return write != WriteKind::kNone; }
@@ -89,6 +88,7 @@ struct ReplicaState {
   std::string leader_address;
   Times now;  // of the latest event
 
+  bool is_replica = false;  // Invariant: `partition` lists this broker
   ReplicaPhase phase = ReplicaPhase::kUnopened;
   WriteKind write = WriteKind::kNone;
   JobKind job = JobKind::kNone;
