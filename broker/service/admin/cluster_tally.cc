@@ -70,12 +70,15 @@ void WalkPartitions(const MetadataImage& image, const metadata::TopicDefaults& d
                     const std::function<void(const WalkedPartition&)>& visit) {
   // The setting is read once per topic, since that takes a search in two maps.
   const metadata::TopicDefaults in_force = metadata::WithClusterDefaults(image.configs(), defaults);
-  for (const auto& [name, topic] : image.topics()) {
-    const std::optional<int32_t> wanted = metadata::ConfiguredMinInSync(*topic, in_force);
-    for (size_t i = 0; i < topic->partitions.size(); ++i) {
-      const PartitionState& state = topic->partitions[i];
-      visit({*topic, PartitionIndex(static_cast<int32_t>(i)), state,
-             metadata::MinInSync(wanted, metadata::SettledReplicas(state).size())});
+  for (const bool internal : {false, true}) {  // findings name users' topics first
+    for (const auto& [name, topic] : image.topics()) {
+      if (topic->internal != internal) continue;
+      const std::optional<int32_t> wanted = metadata::ConfiguredMinInSync(*topic, in_force);
+      for (size_t i = 0; i < topic->partitions.size(); ++i) {
+        const PartitionState& state = topic->partitions[i];
+        visit({*topic, PartitionIndex(static_cast<int32_t>(i)), state,
+               metadata::MinInSync(wanted, metadata::SettledReplicas(state).size())});
+      }
     }
   }
 }

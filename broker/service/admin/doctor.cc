@@ -74,7 +74,7 @@ Results JudgeLeader(const DoctorInputs& inputs) {
     return {Failed("", std::string(inputs.quorum.status().message()),
                    "A majority of the voters must be running and must reach each other's peer "
                    "ports. catamaran quorum status --stale shows the local view of a broker. If a "
-                   "majority is lost permanently, follow docs/quorum-recovery.md.")};
+                   "majority is lost permanently, see catamarand recover-quorum --help.")};
   }
   const raft::RaftNodeStatus& quorum = inputs.quorum->status;
   return {

@@ -175,7 +175,7 @@ Findings JudgeLeader(const DoctorFacts& facts) {
   return {Failed("", facts.cluster->quorum_trouble,
                  "A majority of the voters must be running and must reach each other's peer "
                  "ports. catamaran quorum status --stale shows the local view of a broker. If a "
-                 "majority is lost permanently, follow docs/quorum-recovery.md.")};
+                 "majority is lost permanently, see catamarand recover-quorum --help.")};
 }
 
 // Problems in a node's view of itself.
