@@ -75,6 +75,7 @@ class ImageTest : public ::testing::Test {
              const std::string& min_in_sync = "1") {
     metadata::TopicState topic;
     topic.name = name;
+    topic.internal = name == "__consumer_offsets";
     topic.id = TopicId{random_.NextUuid()};
     topic.configs = {{"min.insync.replicas", min_in_sync}};
     metadata::PartitionState partition;

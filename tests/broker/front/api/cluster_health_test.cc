@@ -334,6 +334,15 @@ TEST_F(ClusterHealthTest, ManyPartitionsAndBrokersMakeAFewLines) {
   EXPECT_LT(health.ByteSizeLong(), 4096u);
 }
 
+TEST_F(ClusterHealthTest, TopicsOfUsersAreNamedFirst) {
+  Brokers(2);
+  Topic("__consumer_offsets", 50, {2});
+  Topic("cars", 1, {2});
+  Fence(2);
+  const auto finding = Find(Assess(), v1::HEALTH_FINDING_KIND_PARTITION_AWAITS_ONE);
+  EXPECT_EQ(finding.partitions(0).topic(), "cars");
+}
+
 TEST_F(ClusterHealthTest, SharesOfBrokers) {
   Brokers(3);
   Topic("cars", 2, {2, 3});
