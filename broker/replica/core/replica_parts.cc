@@ -39,6 +39,7 @@ bool ReplicaParts::WantsSync() const {
 
 void ReplicaParts::BeginRole() {
   if (replica.leading()) {
+    replica.kept_aside_from.reset();  // the copy will lack what this leader commits
     role.emplace<Leader>(replica, scrubber, maintainer.deleting_to());
   } else if (replica.following()) {
     role.emplace<Follower>(replica, readers, scrubber);

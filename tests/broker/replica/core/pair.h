@@ -191,6 +191,13 @@ class Pair {
   int readers_lost = 0;
   int failures_expected = 0;  // of maintenance jobs
   int answers_lost = 0;       // so many of the next ones to followers that ask how to begin
+  // The end of this replica's next maintenance job waits for FinishHeldJob().
+  BrokerId holds_job = kNoBroker;
+  void FinishHeldJob() {
+    ASSERT_TRUE(held_job_.has_value());
+    core(std::exchange(holds_job, kNoBroker)).OnMaintenanceDone(*std::move(held_job_), now_);
+    Run(1);
+  }
   void MakeAsync(bool async) {
     ReplicaConfig config = Compacted();
     config.sync = !async;
@@ -286,7 +293,11 @@ class Pair {
       out.maintenance->Run();
       const absl::Status& status = out.maintenance->status();
       EXPECT_TRUE(status.ok() || failures_expected-- > 0) << status;
-      core.OnMaintenanceDone(*std::move(out.maintenance), now_);
+      if (id == holds_job) {
+        held_job_.emplace(*std::move(out.maintenance));
+      } else {
+        core.OnMaintenanceDone(*std::move(out.maintenance), now_);
+      }
     }
     for (auto& each : out.reads) {
       auto result = each.job.Run();
@@ -359,6 +370,7 @@ class Pair {
   int32_t unclean_epoch_ = 0;
   bool connected_ = true;
   std::vector<Sent> on_their_way_;
+  std::optional<storage::MaintenanceJob> held_job_;
 };
 
 }  // namespace catamaran::broker

@@ -561,6 +561,25 @@ TEST(ReplicaAsideTest, AFollowerKeepsCommittedRecordsBeforeItTruncatesThem) {
   ExpectTruncatedAndKeptAside(pair);
 }
 
+TEST(ReplicaAsideTest, WhatItCommitsAfterTheCopyIsKeptToo) {
+  Pair pair;
+  CommitOnTheFirstAlone(pair);
+  pair.Lead(kSecond);
+  pair.holds_job = kFirst;
+  pair.Connect(true);
+  pair.Connect(false);
+  pair.Lead(kFirst);
+  pair.FinishHeldJob();
+  pair.Write("first", "3");
+  pair.Lead(kSecond);
+  pair.Connect(true);
+  EXPECT_EQ(pair.core(kFirst).log()->end(), Offset(1));
+  const absl::StatusOr<storage::Aside> aside = storage::ListAside(pair.disk(kFirst));
+  ASSERT_TRUE(aside.ok()) << aside.status();
+  ASSERT_EQ(aside->logs.size(), 2u);
+  EXPECT_EQ(std::max(aside->logs[0].end, aside->logs[1].end), Offset(4));
+}
+
 TEST(ReplicaAsideTest, NothingIsKeptAfterAnUncleanElection) {
   Pair pair;
   CommitOnTheFirstAlone(pair);
