@@ -205,8 +205,9 @@ void GroupCoordinator::AlterOffsets(AlterOffsetsCommand command, const Times& no
   if (group != nullptr && MemberCount(*group) > 0 && !command.fence_members) {
     return Answer<bool>(
         std::move(command.reply),
-        NotEmpty(*group,
-                 "Stop all members first, or fence them, so that they resume at the new offsets."));
+        NotEmpty(*group, command.offsets.empty() ? "Stop all members first."
+                                                 : "Stop all members first, or fence them, so that "
+                                                   "they resume at the new offsets."));
   }
   int64_t growth = 0;
   for (const auto& [partition, offset] : command.offsets) {

@@ -163,7 +163,10 @@ struct PartitionTroubles {
 
 PartitionTroubles SortPartitions(const DoctorInputs& inputs) {
   PartitionTroubles troubles;
-  for (const metadata::TopicRef& topic : inputs.topics) {
+  std::vector<metadata::TopicRef> topics = inputs.topics;  // those of users first
+  std::stable_partition(topics.begin(), topics.end(),
+                        [](const auto& each) { return !each->internal; });
+  for (const metadata::TopicRef& topic : topics) {
     for (size_t i = 0; i < topic->partitions.size(); ++i) {
       const metadata::PartitionState& state = topic->partitions[i];
       ++troubles.partitions;
@@ -191,9 +194,10 @@ Results JudgePartitions(const DoctorInputs& inputs) {
   const PartitionTroubles troubles = SortPartitions(inputs);
   Results results;
   if (!troubles.leaderless.empty()) {
-    results.push_back(Failed("no leader", CountedNames(troubles.leaderless),
-                             "These partitions can't be read or written. Start the brokers of "
-                             "their replicas: catamaran topic describe lists them."));
+    results.push_back(
+        Failed("no leader", CountedNames(troubles.leaderless),
+               "These partitions can't be read or written. Start the brokers of "
+               "their replicas: catamaran partition describe --leaderless lists them."));
   }
   if (!troubles.led_by_fenced.empty()) {
     results.push_back(
@@ -204,7 +208,8 @@ Results JudgePartitions(const DoctorInputs& inputs) {
     results.push_back(
         Failed("under-replicated", CountedNames(troubles.under_replicated),
                "One more failure might make these partitions unavailable. Start the brokers that "
-               "are missing in the column IN-SYNC of catamaran topic describe."));
+               "are missing in the column IN-SYNC of catamaran partition describe "
+               "--under-replicated."));
   }
   if (results.empty()) {
     results.push_back(Passed("", Cat(Counted(troubles.partitions, "partition"),

@@ -323,7 +323,7 @@ absl::Status Quorum::NotLeading(const RaftNodeStatus& status) const {
   if (!status.leader.has_value() || *status.leader == status.self) {
     return MakeError(Reason::kLeaderUnknown,
                      "This broker doesn't know a leader of the metadata quorum at the moment. "
-                     "Retry after a short pause, or set `stale` for its local view.",
+                     "Retry after a short pause, or ask for its stale local view.",
                      {{"term", term}});
   }
   const std::string node = absl::StrCat(status.leader->node.value());

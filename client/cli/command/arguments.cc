@@ -111,6 +111,9 @@ std::string ExplainParseError(const CLI::App& root, const CLI::ParseError& error
     return Cat(PathOf(app), " needs a command. Use one of: ", Join(commands, ", "), ".");
   }
   std::string what = error.what();
+  if (const size_t repeated = what.find(": At Most 1 required"); repeated != what.npos) {
+    return Cat("Pass ", what.substr(0, repeated), " only once.");
+  }
   return !what.empty() && what.back() == '.' ? what : what + ".";
 }
 

@@ -52,7 +52,8 @@ class Consume : public Command {
                  "Search all partitions for --key. Use it if partitions were added, or if "
                  "producers choose partitions in another way");
     flags.Parsed("--grep", "REGEX", &filter_.pattern, CompilePattern,
-                 "Only records whose key, value or a header's value contains a match (RE2 syntax)");
+                 "Only records whose key, value or a header's value contains a match (RE2 syntax). "
+                 "Patterns are UTF-8: in binary data, \\C matches any byte");
     flags.Plain("-H,--header", "NAME[=VALUE]", &filter_.headers, "Only records with this header");
     flags.Choice("--isolation", &options_.isolation,
                  {{"read_committed", client::IsolationLevel::kReadCommitted},
@@ -176,7 +177,7 @@ class Consume : public Command {
       }
     }
     if (led.empty() || left_out.empty()) return;
-    console_->Note(Cat("Skipped, because it has no leader: partition ", left_out,
+    console_->Warn(Cat("Skipped, because it has no leader: partition ", left_out,
                        ". 'catamaran cluster health' shows the cause."));
     partitions = std::move(led);
   }

@@ -206,6 +206,7 @@ std::string HelpFormatter::make_help(const CLI::App* app, std::string, CLI::AppF
   while (root->get_parent() != nullptr) root = root->get_parent();
   AppendFlags(&out, root, "Global flags");
   if (!app->get_footer().empty()) out += Cat("\nExamples:\n", app->get_footer(), "\n");
+  if (app == root) out += "\ncatamaran __reference prints exit codes, formats and all help.\n";
   return out;
 }
 

@@ -107,12 +107,14 @@ absl::StatusOr<TimestampMs> ParseTime(std::string_view text, TimeRule rule) {
 absl::StatusOr<TimestampMs> ParseTimeOrAgo(std::string_view text, TimestampMs now, TimeRule rule) {
   const std::optional<OffsetPoint> point = TryParsePoint(text, now);
   const std::string_view time = text.substr(text.starts_with('@') ? 1 : 0);
-  if (!time.starts_with('-')) return ParseTime(time, rule);
+  const bool is_date = !time.starts_with('-') && (ParseTimestamp(time) || !CheckZone(time).ok());
+  if (is_date) return ParseTime(time, rule);
   if (point.has_value() && point->kind == Kind::kTime) return TimestampMs(point->value);
   return MakeError(
       Reason::kInvalidArgument,
       Cat("\"", Printable(text),
-          "\" isn't a valid time: use a number with a unit (ms, s, m, h or d), such as -1h."));
+          "\" isn't a valid time: use a date with its time zone, such as 2026-11-21T13:00:00Z, "
+          "milliseconds since 1970, or a time ago with a unit (ms, s, m, h or d), such as -1h."));
 }
 
 absl::StatusOr<OffsetPoint> ParseOffsetPoint(std::string_view text, TimestampMs now,

@@ -164,7 +164,7 @@ std::string FaultOf(const Value& entry) {
 
 absl::Status NoOffsets(std::string_view why) {
   return MakeError(Reason::kInvalidArgument,
-                   Cat("The file of offsets isn't valid:  ", why,
+                   Cat("The file of offsets isn't valid: ", why,
                        ". Use {\"offsets\":[{\"topic\":\"cars\",\"partition\":0,\"offset\":12}]}, "
                        "or the output of group describe -o json or reset-offsets -o json. Nothing "
                        "was changed."));
@@ -246,6 +246,7 @@ std::string MissingTopicText(std::string_view topic) {
 GroupLag LagOfGroup(const GroupDescription& group) {
   GroupLag lag{TotalLag(group), std::nullopt};
   for (const GroupProgress& position : group.positions) {
+    lag.known_records += LagOf(position).value_or(0);
     if (position.lag_records > 0) lag.time = std::max(lag.time, position.lag);
   }
   if (lag.records == 0) lag.time = Duration(0);
@@ -255,11 +256,15 @@ GroupLag LagOfGroup(const GroupDescription& group) {
 Report GroupListReport(const client::GroupList& list, const std::map<std::string, GroupLag>& lags) {
   Report report = Tabulate(list.groups, [&](const client::GroupSummary& group) {
     const GroupLag lag = lags.contains(group.group) ? lags.at(group.group) : GroupLag();
+    Cell records = Column("LAG", "lag_records", lag.records);
+    if (!lag.records.has_value() && lag.known_records > 0) {
+      records = std::move(records).As(Cat(">=", lag.known_records));
+    }
     return Row{Column("GROUP", "group", group.group),
                Column("STATE", "state", GroupStateText(group.state)),
                Column("MEMBERS", "member_count", group.member_count),
                Column("COORDINATOR", "coordinator_broker_id", group.coordinator),
-               Column("LAG", "lag_records", lag.records),
+               std::move(records),
                Column("LAG-TIME", "lag_ms", InMilliseconds(lag.time))
                    .As(lag.time > Duration(0) ? FormatDuration(*lag.time) : "")};
   });

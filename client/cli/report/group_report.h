@@ -40,6 +40,7 @@ std::string MissingTopicText(std::string_view topic);
 struct GroupLag {
   std::optional<int64_t> records;
   std::optional<Duration> time;  // the age of the oldest record that it still has to read
+  int64_t known_records = 0;     // of the partitions whose lag is known
 };
 GroupLag LagOfGroup(const client::GroupDescription& group);
 

@@ -40,6 +40,7 @@ class Everyday(unittest.TestCase):
         self.run_cli("produce found -H source=gps -k other --value ERROR")
         find = "consume found --offset start:end "
         self.assertEqual(self.out(find + "--key k1"), "v1\n")
+        self.assertIn(b"Pass --key only once.", self.run_cli(find + "--key a --key b", code=2).stderr)
         self.assertEqual(sorted(self.out(find + "--grep ^v1[89]$").split()), ["v18", "v19"])
         for words in ("--grep (?i)error", "--grep gps", "--grep othe", "-H source", "-H source=gps -n 1"):
             self.assertEqual(self.out(find + words), "ERROR\n", words)
@@ -80,6 +81,10 @@ class Everyday(unittest.TestCase):
         self.run_cli("topic create emptied -p 2")
         for partition in (0, 1):
             self.run_cli(f"produce emptied -p {partition} --value x")
+        self.run_cli("produce emptied -p 0 --value y")
+        partly = self.run_cli("topic delete-records emptied --all-partitions --before 2 --yes", code=8).stderr
+        self.assertIn(b"Partition 1 of emptied ends at offset 1.", partly)
+        self.assertNotIn(b"Nothing was deleted", partly)
         self.run_cli("topic delete-records emptied --all-partitions --before end --yes")
         self.assertEqual(self.out("consume emptied --offset start:end"), "")
 
@@ -91,6 +96,7 @@ class Everyday(unittest.TestCase):
         group = self.listed("group", "group", "readers", "--wait 60s")
         self.assertEqual(group["lag_records"], 2)
         self.assertGreater(group["lag_ms"], 3_600_000)
+        self.assertIn(b"such as -1h", self.run_cli("group reset-offsets readers --to-datetime 1h", code=2).stderr)
         self.run_cli("group reset-offsets readers --to-datetime -1h --yes")
         self.assertEqual(self.listed("group", "group", "readers", "--wait 60s")["lag_records"], 1)
 
@@ -109,6 +115,9 @@ class Everyday(unittest.TestCase):
         self.assertEqual(largest["topic"], "sized")
         self.assertEqual(self.out("partition describe sized --under-replicated"), "No partition matches.\n")
 
+        self.run_cli("topic create split --assignment 1 --assignment 2")
+        self.run_cli("produce split -p 0 --value x")
+        self.run_cli("group reset-offsets splitters -t split --to-earliest --yes")
         hanging = self.cluster.brokers[1].process
         hanging.send_signal(signal.SIGSTOP)
         self.addCleanup(self.cluster.wait_until_healthy)
@@ -121,6 +130,9 @@ class Everyday(unittest.TestCase):
 
         internal = [name.startswith("__") for name in brokers.wait_for("replicas out of sync", both_kinds)]
         self.assertEqual(internal, sorted(internal))
+        self.assertIn(b"Skipped", self.run_cli("-q consume split --offset start:end").stderr)
+        self.assertRegex(self.out("cluster doctor", code=10), r"under-replicated.*partitions: [a-z]")
+        brokers.wait_for("the known lag", lambda: ">=1" in self.out("group list --wait 60s"))
 
 
 if __name__ == "__main__":

@@ -11,8 +11,10 @@ class DevRestart : public DevCommand {
     flags.Broker(&id_);
     DefineData(flags);
     flags
-        .Plain("--catamarand", "FILE", &options_.catamarand,
-               "Path of the catamarand program, for a detached cluster. Default: as for dev start")
+        .Plain(
+            "--catamarand", "FILE", &options_.catamarand,
+            "Path of the catamarand program, for a detached cluster. Default: the one next to this "
+            "program, in its build tree, or in PATH, even if the broker ran another one")
         .Path();
     flags.Period("--wait", &options_.wait,
                  "How long to wait until the broker is ready. Default: 60s");

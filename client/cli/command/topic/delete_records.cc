@@ -53,7 +53,8 @@ class TopicDeleteRecords : public AdminCommand {
     std::vector<absl::Status> failures;
     for (const Located& trim : trims) {
       const bool has_records = trim.offset > trim.bounds.start;
-      const absl::StatusOr<Offset> start = has_records ? Delete(trim) : trim.bounds.start;
+      const absl::StatusOr<Offset> start =
+          has_records ? Delete(trim, trims.size() > 1) : trim.bounds.start;
       const char* done = dry_run_ ? "would_be_deleted" : "deleted";
       documents.push_back(Members({{"partition", trim.partition},
                                    {"outcome", !start.ok()   ? "failed"
@@ -78,13 +79,15 @@ class TopicDeleteRecords : public AdminCommand {
   }
 
   // Returns the log start offset afterwards.
-  absl::StatusOr<Offset> Delete(const Located& trim) {
-    if (!dry_run_) return admin_->DeleteRecords({topic_, trim.partition}, trim.offset);
-    if (trim.offset <= trim.bounds.end) return trim.bounds.start;
-    // The broker would reject it, too.
-    return MakeError(Reason::kOffsetOutOfRange,
-                     Cat("Partition ", trim.partition.value(), " of ", topic_, " ends at offset ",
-                         trim.bounds.end.value(), "."));
+  absl::StatusOr<Offset> Delete(const Located& trim, bool is_one_of_several) {
+    // The broker would reject it, too, but with "Nothing was deleted".
+    if (trim.offset > trim.bounds.end && (dry_run_ || is_one_of_several)) {
+      return MakeError(Reason::kOffsetOutOfRange,
+                       Cat("Partition ", trim.partition.value(), " of ", topic_, " ends at offset ",
+                           trim.bounds.end.value(), "."));
+    }
+    if (dry_run_) return trim.bounds.start;
+    return admin_->DeleteRecords({topic_, trim.partition}, trim.offset);
   }
 
   std::string SentenceOf(const Located& trim) const {
