@@ -233,7 +233,7 @@ TEST(DoctorChecksTest, NoLeader) {
   const Finding leader = Only(facts, "quorum-leader");
   EXPECT_EQ(leader.level, Level::kFailure);
   EXPECT_EQ(leader.found, "There is no leader.");
-  EXPECT_THAT(leader.advice, HasSubstr("docs/quorum-recovery.md"));
+  EXPECT_THAT(leader.advice, HasSubstr("recover-quorum --help"));
   EXPECT_THAT(FindingsOf(facts, "quorum-voters"), IsEmpty());
 }
 
