@@ -74,9 +74,12 @@ absl::StatusOr<std::unique_ptr<client::Admin>> OpenImpatientAdmin(GlobalOptions 
   return client::Admin::Create(MakeClientOptions(global));
 }
 
-std::map<BrokerId, client::ReplicaSizes> TrySizes(const GlobalOptions& global) {
+std::map<BrokerId, client::ReplicaSizes> TrySizes(const GlobalOptions& global, Duration spent) {
   if (global.output == OutputFormat::kName) return {};
-  const auto admin = OpenImpatientAdmin(global, std::chrono::milliseconds(500));
+  // A cluster that was slow to answer the command itself is given up sooner.
+  const Duration patience =
+      std::max<Duration>(std::chrono::milliseconds(500) - spent, std::chrono::milliseconds(50));
+  const auto admin = OpenImpatientAdmin(global, patience);
   if (!admin.ok()) return {};
   return (*admin)->ListReplicaSizes().value_or(std::map<BrokerId, client::ReplicaSizes>());
 }

@@ -46,7 +46,8 @@ absl::StatusOr<std::unique_ptr<client::Admin>> OpenImpatientAdmin(GlobalOptions 
 
 // The sizes that brokers report within half a second, so that a list stays quick when a broker
 // hangs or is overloaded.
-std::map<BrokerId, client::ReplicaSizes> TrySizes(const GlobalOptions& global);
+std::map<BrokerId, client::ReplicaSizes> TrySizes(const GlobalOptions& global,
+                                                  Duration spent = Duration(0));
 
 // Returns `partitions`, or all partitions of the topic if that is empty. kUnknownPartition: the
 // topic doesn't have one of them.

@@ -14,8 +14,9 @@ class TopicList : public AdminCommand {
   }
 
   Outcome Run() override {
+    const MonotonicTime began = SystemClock().Now();
     CATAMARAN_ASSIGN_OR_RETURN(const auto topics, admin_->ListTopics(internal_));
-    return Show(ListReport(topics, TrySizes(global_)));
+    return Show(ListReport(topics, TrySizes(global_, SystemClock().Now() - began)));
   }
 
   bool internal_ = false;
