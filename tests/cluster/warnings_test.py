@@ -182,10 +182,13 @@ class Losses(unittest.TestCase):
             brokers.wait_for("three running brokers", lambda: not finding(cluster, "broker_fenced")
                              and not finding(cluster, "broker_stopped"))
 
-    def follow_the_advice(self, cluster):
-        action = brokers.wait_for("the finding", lambda: finding(cluster, "records_unreadable"))["action"]
-        command = next(part for part in action.split("'") if "delete-records" in part)
-        cluster.run(*command.split()[1:], "--yes")
+    def follow_the_advice(self, cluster, topic):
+        def succeeds():  # the lead can still pass to a replica that hasn't met its damage
+            said(cluster, "--timeout", "1s", "consume", topic, "--offset", "start:end")
+            action = (finding(cluster, "records_unreadable") or {}).get("action", "")
+            commands = [part.split()[1:] for part in action.split("'") if "delete-records" in part]
+            return commands and brokers.run(cluster.addresses, *commands[0], "--yes").returncode == 0
+        brokers.wait_for("advice that works", succeeds)
         cluster.wait_until_healthy()
 
     def test_a_record_that_is_damaged_on_all_replicas_is_an_error(self):
@@ -198,7 +201,7 @@ class Losses(unittest.TestCase):
                 self.damage_everywhere(cluster, "t-0")
                 brokers.wait_for("the error", lambda cluster=cluster: "doesn't match its checksum" in said(
                     cluster, "--timeout", "1s", "consume", "t", "--offset", "start:end"))
-                self.follow_the_advice(cluster)
+                self.follow_the_advice(cluster, "t")
                 self.assertEqual([record["key"] for record in cluster.records("t")], ["b"])
 
     def test_groups_get_past_damage_of_their_offsets(self):
@@ -213,7 +216,7 @@ class Losses(unittest.TestCase):
         self.assertIn("is internal", said(cluster, "topic", "delete-records", "__consumer_offsets", "-p", number,
                                           "--before", 1, "--yes"))
         self.damage_everywhere(cluster, partition)
-        self.follow_the_advice(cluster)
+        self.follow_the_advice(cluster, "__consumer_offsets")
         self.assertEqual(cluster.ask("group", "describe", "g")["groups"][0]["offsets"][0]["offset"], 1)
 
     def test_a_replica_is_verified_before_the_others_go(self):

@@ -129,6 +129,13 @@ void Leader::CheckInvariants() const {
 void Leader::DeleteRecords(DeleteRecordsCommand command) {
   const Offset before = command.before.value_or(replica_.high_watermark);
   absl::Status status = log_.health();
+  if (!status.ok() && OthersMayLead(replica_.partition)) {
+    status =
+        MakeError(Reason::kLeaderUnknown,
+                  absl::StrCat("Partition ", replica_.name(),
+                               " is failing over. Nothing was deleted. Retry after a short pause."),
+                  {{"partition", replica_.name()}});
+  }
   if (status.ok()) status = log_.CheckDeletable(before, replica_.high_watermark);
   if (!status.ok()) {
     replica_.Refuse(command, status);

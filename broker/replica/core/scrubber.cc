@@ -370,7 +370,10 @@ std::optional<Unreadable> Scrubber::unreadable() const {
   const bool alone = !OthersMayLead(replica_.partition);
   if (replica_.phase == ReplicaPhase::kFailed && alone) return Unreadable{{}, replica_.refusal};
   if (!replica_.serving()) return std::nullopt;
-  if (!log().health().ok() && alone) return Unreadable{{}, log().health()};
+  if (!log().health().ok()) {
+    if (alone) return Unreadable{{}, log().health()};
+    return std::nullopt;  // the next leader might have the records
+  }
   if (!unreadable_.has_value() || unreadable_->to <= log().log_start()) return std::nullopt;
   return Unreadable{unreadable_, absl::OkStatus()};
 }

@@ -311,6 +311,8 @@ TEST(ReplicaDamageTest, AWholeLogIsGivenUpWhereTheOtherIsCompacted) {
     pair.Run(1);
   }
   EXPECT_EQ(ReasonOf(pair.core(kFirst).log()->health()), Reason::kCorruptLog);
+  pair.DeleteBefore(Offset(1));
+  EXPECT_EQ(ReasonOf(pair.deletion), Reason::kLeaderUnknown) << "the next leader can do that";
 }
 
 TEST(ReplicaDamageTest, ALeaderThatNobodyReplacesTriesItsDiskAgain) {
