@@ -14,9 +14,10 @@ readonly FETCH_SECONDS_MAX=900
 
 make_programs() {
   timeout --verbose "$FETCH_SECONDS_MAX" "$out/venv/bin/python" - "$out/programs" "${PROGRAMS[@]}" <<'PYTHON'
-import asyncio, sys, rattler
+import asyncio, os, sys, rattler
 records = asyncio.run(rattler.solve(["conda-forge"], sys.argv[2:], virtual_packages=rattler.VirtualPackage.detect()))
 asyncio.run(rattler.install(records, sys.argv[1], show_progress=False))
+os._exit(0)  # rattler has threads that can crash while Python shuts down
 PYTHON
 }
 
