@@ -439,7 +439,8 @@ void ConsumerCore::HandleError(const TopicPartition& name, Partition* partition,
     LeaveNear(partition, now);
     return;
   }
-  if (metadata_.Redirect(name.topic, name.partition, asked, status)) return;
+  const TopicPartitionId id = {partition->topic_id.value_or(TopicId()), name.partition};
+  if (metadata_.Redirect(name.topic, id, asked, status)) return;
   const bool deposed = MayBeDeposed(partition, status, now);
   if (ReasonOf(status) == Reason::kOffsetOutOfRange && !deposed) {
     HandleOutOfRange(name, partition, status);

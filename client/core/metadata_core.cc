@@ -99,14 +99,15 @@ bool MetadataCore::AwaitsLeader(Topic* topic, MonotonicTime now) {
   return !topic->awaited.empty();
 }
 
-bool MetadataCore::Redirect(const std::string& topic, PartitionIndex partition, BrokerId asked,
+bool MetadataCore::Redirect(const std::string& topic, TopicPartitionId partition, BrokerId asked,
                             const absl::Status& refusal) {
   auto it = topics_.find(topic);
-  if (ReasonOf(refusal) != Reason::kNotLeader || it == topics_.end() || !it->second.known) {
+  if (ReasonOf(refusal) != Reason::kNotLeader || it == topics_.end() || !it->second.known ||
+      it->second.info.id != partition.topic) {
     return false;
   }
   std::vector<PartitionInfo>& partitions = it->second.info.partitions;
-  const auto index = static_cast<size_t>(partition.value());
+  const auto index = static_cast<size_t>(partition.partition.value());
   if (index >= partitions.size()) return false;
   PartitionInfo& known = partitions[index];
   std::optional<LeaderHint> hint = LeaderHintOf(refusal);

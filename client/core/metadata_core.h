@@ -74,8 +74,9 @@ class MetadataCore {
   // Broker `asked` rejected a request for the partition. Adopts the leader that `refusal` names, if
   // its leader epoch is newer than the known one. True: the known leader is now a different broker
   // than `asked`, so the request can be retried immediately. Each such retry needs a newer epoch,
-  // so they end.
-  bool Redirect(const std::string& topic, PartitionIndex partition, BrokerId asked,
+  // so they end. `partition` has the id that the request named: the epochs of a deleted topic say
+  // nothing about a new one with its name.
+  bool Redirect(const std::string& topic, TopicPartitionId partition, BrokerId asked,
                 const absl::Status& refusal);
 
   // The request to send now, if one is due. At most one is in flight.

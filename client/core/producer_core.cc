@@ -217,8 +217,8 @@ void ProducerCore::Settle(Request request, const AppendAnswer& answer, Monotonic
   for (size_t i = 0; i < request.batches.size(); ++i) {
     const auto& [queue, batch_id] = request.batches[i];
     const AppendResult& result = failed.status.ok() ? (*answer)[i] : failed;
-    const bool redirected =
-        metadata_.Redirect(queue->topic(), queue->partition(), request.broker, result.status);
+    const bool redirected = metadata_.Redirect(
+        queue->topic(), {queue->topic_id(), queue->partition()}, request.broker, result.status);
     PartitionQueue::Verdict verdict = queue->OnResult(batch_id, result, redirected, now, random_);
     if (verdict.refresh_metadata) {
       metadata_.AwaitLeader(queue->topic(), queue->partition(), now);

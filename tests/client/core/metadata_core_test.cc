@@ -58,6 +58,20 @@ class MetadataCoreTest : public testing::Test {
   MonotonicTime now_{seconds(100)};
 };
 
+TEST_F(MetadataCoreTest, ALateHintOfADeletedTopicDoesNotMoveItsSuccessor) {
+  core_.Want(kTopic, now_);
+  ASSERT_TRUE(Ask(Answer(10, {Topic(1, 0, 2)})).has_value());
+  const absl::Status hint =
+      MakeError(Reason::kNotLeader, "Ask 2.", {{"leader", "2"}, {"leader_epoch", "7"}});
+  const auto of_topic = [](uint64_t id) {
+    return TopicPartitionId{Topic(1, 0, id).id, PartitionIndex(0)};
+  };
+  EXPECT_FALSE(core_.Redirect(kTopic, of_topic(1), BrokerId(1), hint));
+  EXPECT_EQ(Leader(), 1);
+  EXPECT_TRUE(core_.Redirect(kTopic, of_topic(2), BrokerId(1), hint));
+  EXPECT_EQ(Leader(), 2);
+}
+
 TEST_F(MetadataCoreTest, ASilentBrokerIsAskedUnderNoneOfItsNames) {
   ASSERT_EQ(Open().address, "boot:1");
   for (int round = 0; round < 4; ++round) {
