@@ -100,13 +100,11 @@ class ThreeBrokersTest(DevTest):
 
     def test_a_clean_stop_logs_no_warning(self):
         self.start("-n", "3", "--base-port", "0")
-        controller = json.loads(self.run_cli("cluster", "info", "-o", "json").stdout)["controller_id"]
         self.dev("stop")
-        logs = {node: (self.directory / f"broker-{node}/log").read_text().partition("broker_stopping")[2]
-                for node in (1, 2, 3)}
-        self.assertNotRegex("".join(logs.values()), "warning .*stop_not_recorded")
-        # Another broker might lose the leader before it handles its own signal.
-        self.assertRegex(logs[controller], "info .*quorum_without_leader")
+        for node in (1, 2, 3):
+            log = (self.directory / f"broker-{node}/log").read_text()
+            self.assertRegex(log, "info .*broker_stopped")
+            self.assertNotRegex(log, "warning .*stop_not_recorded")
 
     def test_a_cluster_to_develop_with(self):
         started = self.start("-n", "3", "--base-port", "0")
