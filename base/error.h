@@ -73,7 +73,13 @@ enum class Outcome : uint8_t {
   X(kAddressInUse, "ADDRESS_IN_USE", kFailedPrecondition, false, kRejected)                     \
   X(kUnsupportedVersion, "UNSUPPORTED_VERSION", kFailedPrecondition, false, kRejected)          \
   X(kNotSupported, "NOT_SUPPORTED", kUnimplemented, false, kRejected)                           \
-  X(kCancelled, "CANCELLED", kCancelled, false, kUnknown)
+  X(kCancelled, "CANCELLED", kCancelled, false, kUnknown)                                       \
+  X(kUnauthenticated, "UNAUTHENTICATED", kUnauthenticated, false, kRejected)                    \
+  X(kLoginExpired, "LOGIN_EXPIRED", kUnauthenticated, true, kRejected)                          \
+  X(kPermissionDenied, "PERMISSION_DENIED", kPermissionDenied, false, kRejected)                \
+  X(kTlsFailed, "TLS_FAILED", kUnavailable, false, kRejected)                                   \
+  X(kUnknownUser, "UNKNOWN_USER", kNotFound, false, kRejected)                                  \
+  X(kUserExists, "USER_EXISTS", kAlreadyExists, false, kRejected)
 
 enum class Reason : uint8_t {
 #define X(enumerator, name, code, retriable, outcome) enumerator,

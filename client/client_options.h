@@ -9,6 +9,7 @@
 #include "absl/status/status.h"
 #include "base/clock.h"
 #include "base/ids.h"
+#include "client/security_options.h"
 
 namespace catamaran::client {
 
@@ -58,6 +59,8 @@ struct ClientOptions {
   // largest batch (8 MiB) might not fit into an answer, and its partition couldn't be read any
   // further.
   int message_bytes_max = kMessageBytesMaxDefault;
+  TlsOptions tls = {};
+  LoginOptions login = {};
 };
 
 // Returns OK, or kInvalidArgument with the name of the invalid field.

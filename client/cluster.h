@@ -118,8 +118,11 @@ enum class HealthFindingKind : uint8_t {
   kRecordsUnreadable = 23,
   kCommittedDataMissing = 24,
   kAddressUnreachable = 25,
+  kCertificateExpiring = 26,
+  kPermissionsNotEnforced = 27,
+  kListenerMissing = 28,
 };
-inline constexpr HealthFindingKind kHealthFindingKindLast = HealthFindingKind::kAddressUnreachable;
+inline constexpr HealthFindingKind kHealthFindingKindLast = HealthFindingKind::kListenerMissing;
 
 struct PartitionHealth {
   std::string topic;

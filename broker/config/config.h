@@ -47,6 +47,51 @@ struct BrokerConfig {
   std::string advertised_replication;  // empty: derived from both
   std::string listen_kafka;            // empty: off
   std::string advertised_kafka;        // empty: derived from listen_kafka
+  // listeners
+  struct Listener {
+    std::string protocol;
+    std::string listen;
+    std::string advertised;
+    std::string tls;         // empty: that of the protocol's default listener
+    std::string login;       // empty: security.login
+    std::string mechanisms;  // empty: security.mechanisms
+  };
+  std::map<std::string, Listener> listeners;
+  // tls
+  std::string tls_certificate;
+  std::string tls_key;
+  std::string tls_ca;
+  std::string tls_client;
+  std::string tls_kafka;
+  std::string tls_http;
+  std::string tls_brokers;
+  std::string tls_broker_name;
+  std::string tls_broker_certificate;  // empty: tls_certificate, and so on
+  std::string tls_broker_key;
+  std::string tls_broker_ca;
+  // security
+  std::string security_profile;
+  std::string security_login;
+  std::string security_mechanisms;
+  std::string security_permissions;
+  std::string security_admins;
+  std::string security_admin_user;
+  std::string security_admin_password_file;
+  std::string admin_password;  // from the environment; it has no key, so that nothing prints it
+  int64_t security_token_lifetime_ms = 0;
+  int64_t security_stale_after_ms = 0;
+  bool security_metrics_login = false;
+  // oidc
+  std::string oidc_issuer;
+  std::string oidc_audience;
+  std::string oidc_keys_url;
+  std::string oidc_ca;
+  std::string oidc_user_claim;
+  std::string oidc_groups_claim;
+  // audit
+  std::string audit_file;
+  int64_t audit_file_bytes = 0;
+  int64_t audit_files = 0;
   // kafka
   bool kafka_auto_create_topics = true;
   int64_t kafka_request_bytes = 0;
@@ -58,6 +103,8 @@ struct BrokerConfig {
   int64_t connection_inflight_bytes = 0;
   int64_t inflight_bytes = 0;
   int64_t connections = 0;
+  int64_t connections_per_address = 0;
+  int64_t login_timeout_ms = 0;
   int64_t streams_per_connection = 0;
   int64_t streams = 0;
   int64_t calls = 0;

@@ -20,6 +20,7 @@ enum class Operation : uint8_t {
   kDescribe,
   kDescribeConfigs,
   kAlterConfigs,
+  kIdempotentWrite,  // on the cluster; whoever can write to some topic has it
 };
 enum class Resource : uint8_t { kTopic, kGroup, kCluster };
 
@@ -36,9 +37,9 @@ constexpr Work WorkOf(Operation operation, Resource resource) {
 //   kind     Unary, Stream (both ways) or Watch (the server's messages only)
 //   handler  the member of ApiHandlers (broker/front/api/handlers.h) that serves the method
 //   metric   Alone: counted under its own name; Together: with the service's other such methods
-#define CATAMARAN_PRODUCER_SERVICE(X)                                         \
-  X(ProducerService, InitProducerId, Unary, produce, Alone, kWrite, kCluster) \
-  X(ProducerService, Produce, Unary, produce, Alone, kWrite, kTopic)          \
+#define CATAMARAN_PRODUCER_SERVICE(X)                                                   \
+  X(ProducerService, InitProducerId, Unary, produce, Alone, kIdempotentWrite, kCluster) \
+  X(ProducerService, Produce, Unary, produce, Alone, kWrite, kTopic)                    \
   X(ProducerService, ProduceSession, Stream, produce, Alone, kWrite, kTopic)
 #define CATAMARAN_CONSUMER_SERVICE(X) X(ConsumerService, Fetch, Unary, fetch, Alone, kRead, kTopic)
 #define CATAMARAN_BATCH_SERVICE(X)                                    \
@@ -100,18 +101,31 @@ constexpr Work WorkOf(Operation operation, Resource resource) {
   X(PartitionService, ReassignPartitions, Unary, partitions, Together, kAlter, kCluster) \
   X(PartitionService, PlanRebalance, Unary, partitions, Together, kDescribe, kCluster)   \
   X(PartitionService, ListReplicaSizes, Unary, partitions, Together, kDescribe, kCluster)
+// Login needs no right, nor does CheckAccess about the caller itself.
+#define CATAMARAN_SECURITY_SERVICE(X)                                                   \
+  X(SecurityService, Login, Unary, security, Together, kDescribe, kCluster)             \
+  X(SecurityService, ListUsers, Unary, security, Together, kDescribe, kCluster)         \
+  X(SecurityService, UpdateUser, Unary, security, Together, kAlter, kCluster)           \
+  X(SecurityService, DeleteUser, Unary, security, Together, kAlter, kCluster)           \
+  X(SecurityService, ListAcls, Unary, security, Together, kDescribe, kCluster)          \
+  X(SecurityService, CreateAcls, Unary, security, Together, kAlter, kCluster)           \
+  X(SecurityService, DeleteAcls, Unary, security, Together, kAlter, kCluster)           \
+  X(SecurityService, CheckAccess, Unary, security, Together, kDescribe, kCluster)       \
+  X(SecurityService, ListQuotas, Unary, security, Together, kDescribeConfigs, kCluster) \
+  X(SecurityService, UpdateQuota, Unary, security, Together, kAlterConfigs, kCluster)
 
-#define CATAMARAN_METHODS(X)    \
-  CATAMARAN_PRODUCER_SERVICE(X) \
-  CATAMARAN_CONSUMER_SERVICE(X) \
-  CATAMARAN_BATCH_SERVICE(X)    \
-  CATAMARAN_GROUP_SERVICE(X)    \
-  CATAMARAN_TOPIC_SERVICE(X)    \
-  CATAMARAN_CLUSTER_SERVICE(X)  \
-  CATAMARAN_QUORUM_SERVICE(X)   \
-  CATAMARAN_BROKER_SERVICE(X)   \
-  CATAMARAN_CONFIG_SERVICE(X)   \
-  CATAMARAN_PARTITION_SERVICE(X)
+#define CATAMARAN_METHODS(X)     \
+  CATAMARAN_PRODUCER_SERVICE(X)  \
+  CATAMARAN_CONSUMER_SERVICE(X)  \
+  CATAMARAN_BATCH_SERVICE(X)     \
+  CATAMARAN_GROUP_SERVICE(X)     \
+  CATAMARAN_TOPIC_SERVICE(X)     \
+  CATAMARAN_CLUSTER_SERVICE(X)   \
+  CATAMARAN_QUORUM_SERVICE(X)    \
+  CATAMARAN_BROKER_SERVICE(X)    \
+  CATAMARAN_CONFIG_SERVICE(X)    \
+  CATAMARAN_PARTITION_SERVICE(X) \
+  CATAMARAN_SECURITY_SERVICE(X)
 
 enum class Method : uint8_t {
 #define X(service, method, ...) k##method,

@@ -72,7 +72,21 @@ namespace catamaran::broker {
   X(kKafkaDisconnects, "kafka_disconnects_total", "",                                              \
     "Connections of Kafka clients that the broker closed because of an error or a limit")          \
   X(kQuorumLeaderChanges, "quorum_leader_changes_total", "",                                       \
-    "Changes of the metadata quorum's leader that this broker noticed")
+    "Changes of the metadata quorum's leader that this broker noticed")                            \
+  X(kTlsFailures, "tls_handshake_failures_total", "",                                              \
+    "TLS handshakes that failed or took too long")                                                 \
+  X(kCertificatesRefused, "tls_certificates_refused_total", "",                                    \
+    "Replaced certificate files that were refused, so that the old ones stay in use")              \
+  X(kConnectionsRefused, "connections_refused_total", "",                                          \
+    "Connections that were closed because of a limit on their address or on the time to log in")   \
+  X(kLogins, "logins_total", "", "Logins that succeeded")                                          \
+  X(kLoginFailures, "login_failures_total", "", "Logins that failed")                              \
+  X(kDenials, "permission_denials_total", "",                                                      \
+    "Requests that the ACLs deny, whether that is enforced or only logged")                        \
+  X(kThrottled, "quota_throttled_total", "",                                                       \
+    "Requests after which a client had to pause because of its quota")                             \
+  X(kAuditDropped, "audit_dropped_total", "",                                                      \
+    "Events that are missing in the audit log, because they came too fast or the file failed")
 
 enum class Counter : uint8_t {
 #define X(enumerator, name, label, help) enumerator,

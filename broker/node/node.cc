@@ -49,6 +49,7 @@ BrokerNode::BrokerNode(NodeSeams seams, std::vector<Executor*> shards, NodeOptio
       others_(options.remote_calls),
       context_{{.self = options.self,
                 .authorizer = options.authorizer,
+                .guards = options.guards,
                 .metadata = seams.metadata,
                 .clock = seams.clock,
                 .pool = seams.pool,
@@ -105,7 +106,8 @@ ApiHandlers BrokerNode::handlers() {
           .brokers = &broker_api_,
           .clocks = &clock_api_,
           .configs = &config_api_,
-          .partitions = &partition_api_};
+          .partitions = &partition_api_,
+          .security = &security_api_};
 }
 
 void BrokerNode::Start(absl::AnyInvocable<void(absl::Status)> ready) {

@@ -43,6 +43,7 @@ struct NodeOptions {
   std::string version;
   // As in ServiceContext. They must outlive the node's calls.
   const Authorizer* authorizer = AllowEverything();
+  Guards guards;
   metadata::ConfigValues own_config;
   Quorum* quorum = nullptr;
   std::function<std::vector<BrokerId>()> voters;
@@ -104,6 +105,7 @@ class BrokerNode {
   BrokerApi broker_api_{&context_};
   ConfigApi config_api_{&context_};
   PartitionApi partition_api_{&context_};
+  SecurityApi security_api_{&context_};
   QuorumApi quorum_api_;
   const std::shared_ptr<GroupMetrics> group_metrics_;
 };

@@ -16,9 +16,10 @@ constexpr const char* kOperationWords[] = {"read",
                                            "alter",
                                            "describe",
                                            "describe the settings of",
-                                           "alter the settings of"};
+                                           "alter the settings of",
+                                           "get a producer id from"};
 constexpr const char* kResourceWords[] = {"topic", "group", "cluster"};
-static_assert(std::size(kOperationWords) == static_cast<size_t>(Operation::kAlterConfigs) + 1);
+static_assert(std::size(kOperationWords) == static_cast<size_t>(Operation::kIdempotentWrite) + 1);
 static_assert(std::size(kResourceWords) == static_cast<size_t>(Resource::kCluster) + 1);
 
 class OpenAuthorizer final : public Authorizer {
@@ -46,6 +47,17 @@ Resource DeniedKind(const absl::Status& denial) {
     if (kind == kResourceWords[static_cast<size_t>(each)]) return each;
   }
   return Resource::kCluster;
+}
+
+AccessExplanation Authorizer::Explain(const Caller& caller, Operation operation,
+                                      const NamedResource& resource) const {
+  return {.allowed = May(caller, operation, resource), .text = "This broker checks no ACLs."};
+}
+
+absl::Status Authorizer::Decide(const Caller& caller, Operation operation,
+                                const NamedResource& resource) const {
+  return Allows(caller, operation, resource) ? absl::OkStatus()
+                                             : Denial(caller, operation, resource);
 }
 
 const Authorizer* AllowEverything() {

@@ -2,11 +2,14 @@
 #pragma once
 
 #include <optional>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "broker/methods/methods.h"
 #include "broker/service/call.h"
+#include "metadata/image/security.h"
 
 namespace catamaran::broker {
 
@@ -19,10 +22,17 @@ inline constexpr NamedResource kTheCluster = {Resource::kCluster, std::nullopt};
 inline NamedResource TopicNamed(std::string_view name) { return {Resource::kTopic, name}; }
 inline NamedResource GroupNamed(std::string_view name) { return {Resource::kGroup, name}; }
 
-// The error for a caller that isn't allowed: absl::IsPermissionDenied. Nothing was changed.
+// The error for a caller that isn't allowed: kPermissionDenied.
 absl::Status Denial(const Caller& caller, Operation operation, const NamedResource& resource);
 // What a denial is about. One that another broker has sent counts as the cluster's.
 Resource DeniedKind(const absl::Status& denial);
+
+struct AccessExplanation {
+  bool allowed = true;
+  bool enforced = false;
+  std::string text;
+  std::vector<metadata::Acl> acls;  // that decide it
+};
 
 // Thread-safe. It's asked for every batch and every read, so it must be quick and never block.
 class Authorizer {
@@ -31,15 +41,21 @@ class Authorizer {
 
   absl::Status Authorize(const Caller& caller, Operation operation,
                          const NamedResource& resource) const {
-    return May(caller, operation, resource) ? absl::OkStatus()
-                                            : Denial(caller, operation, resource);
+    return caller.is_broker ? absl::OkStatus() : Decide(caller, operation, resource);
   }
   // For lists, which leave out what is denied. A broker that asks for itself can do everything.
   bool May(const Caller& caller, Operation operation, const NamedResource& resource) const {
     return caller.is_broker || Allows(caller, operation, resource);
   }
 
+  // What the ACLs say, and why, whether they are enforced or not.
+  virtual AccessExplanation Explain(const Caller& caller, Operation operation,
+                                    const NamedResource& resource) const;
+
  private:
+  // Unlike Allows, it can count and audit a denial.
+  virtual absl::Status Decide(const Caller& caller, Operation operation,
+                              const NamedResource& resource) const;
   virtual bool Allows(const Caller& caller, Operation operation,
                       const NamedResource& resource) const = 0;
 };

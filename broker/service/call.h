@@ -5,7 +5,9 @@
 
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
@@ -59,7 +61,24 @@ struct Caller {
   std::string principal = kAnonymous;
   std::string address;     // "ipv4:127.0.0.1:53412"
   bool is_broker = false;  // a broker asks for itself
+  std::string listener;    // its name, which chooses the addresses in answers. Empty: the default
+  std::string client_id;   // what the client calls itself: for quotas, never for rights
+  std::vector<std::string> groups;  // "Group:ops", from a token. Stored users' are in the metadata
+  int64_t password_version = 0;     // of a stored user's login, by password or by token for it
+  TimestampMs expires{0};           // when the login ends. 0: never
+  bool sent_password = false;       // with this call
 };
+
+// "127.0.0.1" or "::1", of an address as Caller has it.
+inline std::string_view HostOfCaller(std::string_view address) {
+  const size_t begin = address.find(':') + 1;
+  std::string_view host = address.substr(begin, address.rfind(':') - begin);
+  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+  if (host.starts_with("::ffff:") && host.find('.') != std::string_view::npos) {
+    host.remove_prefix(7);
+  }
+  return host;
+}
 
 // The caller of what a broker asks for itself, such as the time or a group's lag.
 inline Caller BrokerItself() {

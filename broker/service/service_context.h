@@ -10,6 +10,7 @@
 #include "broker/metrics/metrics.h"
 #include "broker/replica/driver/replica_manager.h"
 #include "broker/replica/driver/topic_catalog.h"
+#include "broker/security/guards.h"
 #include "broker/service/admin/findings.h"
 #include "broker/service/authorizer.h"
 #include "broker/service/call.h"
@@ -26,6 +27,7 @@ class TallyCache;
 struct ServiceContext {
   BrokerId self = kNoBroker;
   const Authorizer* authorizer = AllowEverything();
+  Guards guards;
   metadata::MetadataService* metadata = nullptr;
   Clock* clock = nullptr;
   IoPool* pool = nullptr;

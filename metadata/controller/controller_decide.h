@@ -49,6 +49,8 @@ absl::StatusOr<Decision> Decide(const RemoveBrokerCommand& command, const Metada
                                 const ControllerLimits& limits, Random& random);
 absl::StatusOr<Decision> Decide(const MarkSlowDisksCommand& command, const MetadataImage& image,
                                 const ControllerLimits& limits, Random& random);
+absl::StatusOr<Decision> Decide(const UpdateSecurityCommand& command, const MetadataImage& image,
+                                const ControllerLimits& limits, Random& random);
 // `limits` are the broker's own here; everywhere else they have what the cluster has set.
 absl::StatusOr<Decision> Decide(const UpdateConfigCommand& command, const MetadataImage& image,
                                 const ControllerLimits& limits, Random& random);

@@ -225,7 +225,7 @@ using Command =
                  FenceBrokerCommand, DrainBrokerCommand, ElectLeadersCommand, AlterPartitionCommand,
                  ReportLogEndsCommand, ReassignPartitionsCommand, DecommissionBrokerCommand,
                  AdvanceMovesCommand, RemoveBrokerCommand, RaiseFeatureLevelCommand,
-                 PublishStateHashCommand, MarkSlowDisksCommand>;
+                 PublishStateHashCommand, MarkSlowDisksCommand, UpdateSecurityCommand>;
 
 struct CommandOptions {
   // At most kRequestIdBytesMax. A repeated request with the same id gets the first answer, or is
@@ -271,7 +271,7 @@ struct ConfigAnswer {
 };
 using Answer =
     std::variant<TopicAnswer, TopicDeletedAnswer, ProducerIdBlock, BrokerAnswer, ElectionAnswer,
-                 PartitionAnswer, MovesAnswer, FeatureLevelAnswer, ConfigAnswer>;
+                 PartitionAnswer, MovesAnswer, FeatureLevelAnswer, ConfigAnswer, SecurityAnswer>;
 
 // Limits, as in docs/configuration.md.
 inline constexpr size_t kTopicNameBytesMax = 249;
@@ -282,6 +282,8 @@ inline constexpr int64_t kProducerIdsPerBlock = 1'000;
 inline constexpr size_t kBrokerAddressBytesMax = 300;
 inline constexpr size_t kBrokerRackBytesMax = 128;
 inline constexpr size_t kBrokerEndpointsMax = 8;
+// From kFeatureLevelOfSecurity on.
+inline constexpr size_t kBrokerEndpointsWithListenersMax = 32;
 inline constexpr size_t kMovesMax = 10'000;  // in progress or waiting, and in one command
 inline constexpr size_t kReplicasPerPartitionMax = 100;
 

@@ -84,6 +84,7 @@ MetadataImage::MetadataImage()
       brokers_(std::make_shared<std::map<BrokerId, BrokerInfo>>()),
       replica_counts_(std::make_shared<std::map<BrokerId, ReplicaCount>>()),
       configs_(std::make_shared<DynamicConfigs>()),
+      security_(std::make_shared<SecurityState>()),
       moving_(std::make_shared<std::set<TopicPartitionId>>()) {}
 
 TopicRef MetadataImage::FindTopic(std::string_view name) const { return topics_->Get(name); }

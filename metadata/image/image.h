@@ -17,6 +17,7 @@
 #include "metadata/image/broker_list.h"
 #include "metadata/image/chunked_list.h"
 #include "metadata/image/config_values.h"
+#include "metadata/image/security.h"
 #include "metadata/image/topic_index.h"
 
 namespace catamaran::metadata {
@@ -119,7 +120,7 @@ struct ReplicaCount {
 // The feature levels of the metadata that this version supports. Each level adds record types.
 // Records of a level above the cluster's are never written (FeatureLevelRecord).
 inline constexpr int32_t kFeatureLevelMin = 1;
-inline constexpr int32_t kFeatureLevelMax = 5;
+inline constexpr int32_t kFeatureLevelMax = 6;
 // From this level on, settings can be changed at run time.
 inline constexpr int32_t kFeatureLevelOfConfigs = 2;
 // From this level on, partitions can be reassigned, brokers can be removed, and the metadata lists
@@ -137,6 +138,8 @@ inline constexpr int32_t kFeatureLevelOfAside = 5;
 // topics.
 inline constexpr int32_t kFeatureLevelOfGroupConfigs = 5;
 inline constexpr int32_t kFeatureLevelOfComputedMinInSync = 5;
+// From this level on, the metadata has users, ACLs and quotas.
+inline constexpr int32_t kFeatureLevelOfSecurity = 6;
 
 struct BrokerInfo {
   BrokerId id = kNoBroker;
@@ -195,6 +198,8 @@ class MetadataImage {
   // Settings of the cluster and of brokers. The same object until a setting changes.
   const DynamicConfigs& configs() const { return *configs_; }
   const std::shared_ptr<const DynamicConfigs>& shared_configs() const { return configs_; }
+  // The same object until a user, an ACL or a quota changes.
+  const std::shared_ptr<const SecurityState>& security() const { return security_; }
   // Producer ids below this were allocated to brokers, in blocks (M7 in docs/invariants.md).
   ProducerId next_producer_id() const { return next_producer_id_; }
 
@@ -234,6 +239,7 @@ class MetadataImage {
   std::shared_ptr<const std::map<BrokerId, BrokerInfo>> brokers_;
   std::shared_ptr<const std::map<BrokerId, ReplicaCount>> replica_counts_;
   std::shared_ptr<const DynamicConfigs> configs_;
+  std::shared_ptr<const SecurityState> security_;
   int64_t partition_count_ = 0;
   // Oldest first. All chunks except the last are full, so only the last is ever copied.
   using ResultChunk = std::vector<RequestResult>;

@@ -194,6 +194,7 @@ void Write(const DecommissionBrokerCommand& command, MetadataCall* call) {
 void Write(const RaiseFeatureLevelCommand& command, MetadataCall* call) {
   call->mutable_raise_feature_level()->set_metadata_level(command.level);
 }
+void Write(const UpdateSecurityCommand&, MetadataCall* call) { call->mutable_update_security(); }
 void Write(const AdvanceMovesCommand&, MetadataCall*) {
   CATAMARAN_CHECK(false, "a leader looks after moves itself");
 }
@@ -423,6 +424,7 @@ void Write(const MovesAnswer& answer, MetadataReply* reply) {
 void Write(const FeatureLevelAnswer& answer, MetadataReply* reply) {
   reply->set_metadata_level(answer.level);
 }
+void Write(const SecurityAnswer&, MetadataReply* reply) { reply->mutable_security(); }
 void Write(const ConfigAnswer& answer, MetadataReply* reply) {
   WriteConfigs(answer.configs.values, reply->mutable_config()->mutable_values());
   reply->mutable_config()->set_version(answer.configs.version.value());

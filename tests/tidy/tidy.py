@@ -39,7 +39,8 @@ ARROWS = {
     "broker/clocks": BASE,
     "broker/disks": [*METADATA, *BASE],
     "broker/runtime": BASE,
-    "broker/config": ["broker/runtime", *METADATA, "storage", "raft/store", "raft/driver", *BASE],
+    "broker/security": ["broker/methods", "broker/metrics", "broker/runtime", "broker/service", *METADATA, *BASE],
+    "broker/config": ["broker/runtime", "broker/security", *METADATA, "storage", "raft/store", "raft/driver", *BASE],
     "broker/replica/core": ["metadata/image", "storage", *BASE],
     "broker/peer": [
         "broker/runtime", "broker/config", "broker/replica/core", *METADATA, "raft/driver", "proto", *BASE
@@ -47,32 +48,34 @@ ARROWS = {
     "broker/replica/driver": [*REPLICA, *METADATA, "storage", *BASE],
     "broker/coordinator/group": ["metadata/image", "proto", *BASE],
     "broker/coordinator": [*REPLICA, *GROUPS, *METADATA, "storage", "proto", *BASE],
-    "broker/service": ["broker/methods", *REPLICA, *GROUPS, *METADATA, "storage", "raft/driver", *BASE],
-    "broker/front": ["broker/methods", "broker/metrics", "broker/service", *BASE],
+    "broker/service": [
+        "broker/methods", "broker/security", *REPLICA, *GROUPS, *METADATA, "storage", "raft/driver", *BASE
+    ],
+    "broker/front": ["broker/methods", "broker/metrics", "broker/security", "broker/service", *BASE],
     "broker/front/api": [
         "broker/methods", "broker/service", *REPLICA, *GROUPS, *METADATA, "storage", "client", "client/member",
-        "proto", *BASE
+        "broker/security", "proto", *BASE
     ],
     "broker/front/grpc": [
         "broker/methods", "broker/metrics", "broker/service", "broker/front", "broker/front/api", "broker/runtime",
-        "proto", *BASE
+        "broker/security", "proto", *BASE
     ],
     "broker/front/kafka/wire": ["base"],
     "broker/front/kafka": [
         "broker/front/kafka/wire", "broker/config", "broker/methods", "broker/runtime", "broker/service",
-        "broker/front", *REPLICA, *GROUPS, *METADATA, *BASE
+        "broker/front", "broker/security", *REPLICA, *GROUPS, *METADATA, *BASE
     ],
-    "broker/front/http": ["broker/runtime", *BASE],
+    "broker/front/http": ["broker/metrics", "broker/runtime", "broker/security", *BASE],
     "broker/node": ["broker/front/api", "broker/service", *REPLICA, *GROUPS, *METADATA, "storage", *BASE],
     "broker/observe": [
         "broker/config", "broker/disks", "broker/front/api", "broker/front/http", "broker/methods", "broker/node",
-        "broker/runtime", "broker/service", *REPLICA, *METADATA, "storage", "raft/driver", *BASE
+        "broker/runtime", "broker/security", "broker/service", *REPLICA, *METADATA, "storage", "raft/driver", *BASE
     ],
     "broker": [
         "broker/config", "broker/disks", "broker/front", "broker/front/api", "broker/front/grpc", "broker/front/http",
         "broker/methods", "broker/node", "broker/observe", "broker/runtime", "broker/service", *REPLICA, *GROUPS,
         "broker/front/kafka", *METADATA, "storage", "raft/core", "raft/store", "raft/driver", "raft/recovery", "proto",
-        *BASE
+        "broker/security", *BASE
     ],
     "client": BASE,
     "client/member": ["client", *BASE],

@@ -13,6 +13,7 @@
 #include "broker/front/api/partition_api.h"
 #include "broker/front/api/produce_api.h"
 #include "broker/front/api/quorum_api.h"
+#include "broker/front/api/security_api.h"
 #include "broker/front/api/topic_api.h"
 
 namespace catamaran::broker {
@@ -31,6 +32,7 @@ struct ApiHandlers {
   ClockApi* clocks = nullptr;
   ConfigApi* configs = nullptr;
   PartitionApi* partitions = nullptr;
+  SecurityApi* security = nullptr;
 };
 
 }  // namespace catamaran::broker

@@ -42,6 +42,9 @@ enum class HealthKind : uint8_t {
   kRecordsUnreadable,
   kCommittedDataMissing,
   kAddressUnreachable,
+  kCertificateExpiring,
+  kPermissionsNotEnforced,
+  kListenerMissing,
 };
 enum class HealthSeverity : uint8_t { kInfo = 1, kWarning, kCritical };
 
@@ -79,7 +82,7 @@ struct StorageTrouble {
   std::set<BrokerId> out_of_files;          // had no file descriptor left a moment ago
   std::map<BrokerId, BrokerClock> clocks;   // that others contradict
   std::map<BrokerId, Duration> slow_disks;  // how long a sync takes
-  // kRecordsUnreadable and kCommittedDataMissing, in each broker's own words.
+  // Findings in each broker's own words, such as kRecordsUnreadable and kCertificateExpiring.
   std::map<HealthKind, std::map<BrokerId, HealthFinding>> losses;
   // Brokers whose data directories the controller rejects.
   std::set<BrokerId> outdated;

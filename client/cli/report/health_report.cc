@@ -186,6 +186,12 @@ std::string_view FindingKindText(HealthFindingKind kind) {
       return "committed_data_missing";
     case HealthFindingKind::kAddressUnreachable:
       return "address_unreachable";
+    case HealthFindingKind::kCertificateExpiring:
+      return "certificate_expiring";
+    case HealthFindingKind::kPermissionsNotEnforced:
+      return "permissions_not_enforced";
+    case HealthFindingKind::kListenerMissing:
+      return "listener_missing";
   }
   return "unknown";
 }

@@ -42,6 +42,7 @@ struct Namer {
   const char* operator()(const metadata::RemoveBrokerCommand&) { return "remove broker"; }
   const char* operator()(const metadata::RaiseFeatureLevelCommand&) { return "raise level"; }
   const char* operator()(const metadata::PublishStateHashCommand&) { return "publish hash"; }
+  const char* operator()(const metadata::UpdateSecurityCommand&) { return "update security"; }
   const char* operator()(const metadata::MarkSlowDisksCommand&) { return "mark slow disks"; }
 };
 

@@ -1,0 +1,73 @@
+// A TCP connection, plain or with TLS. It belongs to no loop, so it can move between threads.
+#pragma once
+
+#include <sys/uio.h>
+
+#include <cstddef>
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/statusor.h"
+#include "base/net/descriptor.h"
+#include "base/net/event_loop.h"
+#include "base/net/tls.h"
+
+namespace catamaran {
+
+// Of a certificate that the authorities have verified.
+struct PeerCertificate {
+  std::string subject;             // as in RFC 2253: "CN=ada,O=example". Empty: it showed none
+  std::vector<std::string> names;  // its DNS names
+  TimestampMs expires{0};
+};
+
+// Use it on one thread at a time. No call blocks.
+class Channel {
+ public:
+  struct Progress {
+    enum Next { kGoOn, kAwaitReadable, kAwaitWritable, kEnded, kBroken };
+    size_t bytes = 0;
+    Next next = kGoOn;
+  };
+
+  Channel();
+  Channel(Descriptor plain);  // must be non-blocking
+  Channel(Channel&&) noexcept;
+  Channel& operator=(Channel&&) noexcept;
+  ~Channel();
+
+  bool is_open() const { return descriptor_.get() >= 0; }
+  bool encrypted() const { return tls_ != nullptr; }
+  const Descriptor& descriptor() const { return descriptor_; }
+  PeerCertificate peer() const;
+
+  // Read until it says kAwaitReadable before you wait: TLS can hold bytes that the socket has
+  // given.
+  Progress Read(char* into, size_t bytes_max);
+  // Bytes that it hasn't counted must be offered again.
+  Progress Write(std::span<const iovec> pieces);
+  // Tells the other side that nothing more follows.
+  void EndWriting();
+
+ private:
+  friend class TlsHandshake;
+  struct Tls;
+
+  Descriptor descriptor_;
+  std::unique_ptr<Tls> tls_;
+};
+
+// Call these on `loop`, which does the handshake's arithmetic: so it shouldn't be a shard. `done`
+// runs there, never within the call. If the loop ends first, `done` is destroyed without a call.
+using Secured = absl::AnyInvocable<void(absl::StatusOr<Channel>)>;
+// A client needn't show a certificate, but one that it shows must be valid.
+void AcceptTls(EventLoop& loop, Descriptor connection, std::shared_ptr<const TlsContext> context,
+               MonotonicTime deadline, Secured done);
+// The server's certificate must be valid for the DNS name `name`.
+void ConnectTls(EventLoop& loop, Descriptor connection, std::shared_ptr<const TlsContext> context,
+                std::string name, MonotonicTime deadline, Secured done);
+
+}  // namespace catamaran

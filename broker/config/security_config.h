@@ -1,0 +1,24 @@
+// Listeners and security, from the configuration's texts to plain values.
+#pragma once
+
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "broker/config/config.h"
+#include "broker/security/options.h"
+
+namespace catamaran::broker {
+
+// kInvalidConfig: keys that contradict each other, or what the production profile misses. Pure.
+absl::Status CheckSecurity(const BrokerConfig& config);
+
+// These take a configuration that has passed CheckSecurity.
+// The default one first, if it's on.
+std::vector<ListenerOptions> ListenersOf(const BrokerConfig& config,
+                                         ListenerOptions::Protocol protocol);
+TlsMode TlsModeOf(std::string_view text);
+// Reads the first administrator's password. kInvalidConfig if that fails.
+absl::StatusOr<SecurityOptions> LoadSecurityOptions(const BrokerConfig& config);
+
+}  // namespace catamaran::broker

@@ -1,0 +1,63 @@
+// Limits on connections whose client isn't known yet, for all listeners of clients together.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "base/clock.h"
+#include "base/mutex.h"
+#include "broker/metrics/metrics.h"
+
+namespace catamaran::broker {
+
+// The largest request before a login.
+inline constexpr size_t kBytesBeforeLoginMax = 64 << 10;
+
+struct DoorLimits {
+  int64_t per_address = 0;  // open connections. 0: no limit
+  // Connections that are in a handshake or haven't logged in, in all and from one address.
+  int64_t strangers = 10'000;
+  int64_t strangers_per_address = 1'000;
+  Duration login_timeout = std::chrono::seconds(10);  // the handshake included
+};
+
+// Thread-safe.
+class Doorman : public std::enable_shared_from_this<Doorman> {
+ public:
+  // A connection counts until its pass is destroyed.
+  class Pass {
+   public:
+    Pass(std::shared_ptr<Doorman> doorman, std::string host);
+    ~Pass();
+    // The connection has logged in, or needs no login. It's no stranger any more.
+    void Identified();
+
+   private:
+    const std::shared_ptr<Doorman> doorman_;
+    const std::string host_;
+    bool stranger_ = true;
+  };
+
+  Doorman(DoorLimits limits, Counters* counters) : limits_(limits), counters_(counters) {}
+
+  // `address` as Caller::address. Null: close the connection. That is counted.
+  std::shared_ptr<Pass> Admit(std::string_view address);
+  const DoorLimits& limits() const { return limits_; }
+
+ private:
+  struct Count {
+    int64_t open = 0;
+    int64_t strangers = 0;
+  };
+
+  const DoorLimits limits_;
+  Counters* const counters_;
+  Mutex mu_;
+  std::map<std::string, Count> by_host_ ABSL_GUARDED_BY(mu_);
+  int64_t strangers_ ABSL_GUARDED_BY(mu_) = 0;
+};
+
+}  // namespace catamaran::broker
