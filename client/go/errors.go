@@ -50,7 +50,7 @@ func (e *Error) Error() string { return fmt.Sprintf("catamaran: %s: %s", e.Reaso
 var (
 	retriableReasons = map[string]bool{
 		"NOT_LEADER": true, "LEADER_UNKNOWN": true, "FENCED_EPOCH": true, "NOT_ENOUGH_REPLICAS": true, "OVERLOADED": true,
-		"QUOTA_EXCEEDED": true, "STORAGE_FULL": true, "DEADLINE_EXCEEDED": true, "SHUTTING_DOWN": true,
+		"QUOTA_EXCEEDED": true, "STORAGE_FULL": true, "DEADLINE_EXCEEDED": true, "SHUTTING_DOWN": true, "LOGIN_EXPIRED": true,
 	}
 	unknownReasons = map[string]bool{
 		"INTERNAL": true, "STORAGE_FAILED": true, "OUTCOME_UNKNOWN": true, "CANCELLED": true,

@@ -5,7 +5,7 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 
 readonly PACKAGE=github.com/catamaran-log/catamaran/client/go/internal/catamaranv1
-readonly FILES=(common records producer_service group_service topic_service cluster_service)
+readonly FILES=(common records producer_service group_service topic_service cluster_service security_service)
 
 plugins=$(mktemp -d)
 trap 'rm -rf "$plugins"' EXIT

@@ -55,7 +55,9 @@ func TestStubsAreCurrent(t *testing.T) {
 	if _, err := exec.LookPath("protoc"); err != nil {
 		t.Skip("protoc isn't installed")
 	}
-	names := []string{"common", "records", "producer_service", "group_service", "topic_service", "cluster_service"}
+	names := []string{
+		"common", "records", "producer_service", "group_service", "topic_service", "cluster_service", "security_service",
+	}
 	output := filepath.Join(t.TempDir(), "descriptors")
 	arguments := []string{"-I", "../../proto", "-o", output}
 	for _, name := range names {

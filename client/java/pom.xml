@@ -76,6 +76,7 @@
             <include>catamaran/v1/group_service.proto</include>
             <include>catamaran/v1/topic_service.proto</include>
             <include>catamaran/v1/cluster_service.proto</include>
+            <include>catamaran/v1/security_service.proto</include>
           </includes>
           <binaryMavenPlugins>
             <binaryMavenPlugin>

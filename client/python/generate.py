@@ -25,12 +25,13 @@ from google.protobuf import descriptor_pb2
 HERE = pathlib.Path(__file__).resolve().parent
 PROTOS = HERE.parents[1] / "proto"
 OUTPUT = HERE / "src" / "catamaran" / "_proto.py"
-SERVICES = ["producer_service", "consumer_service", "group_service", "topic_service", "cluster_service"]
+SERVICES = [f"{name}_service" for name in ("producer", "consumer", "group", "topic", "cluster", "security")]
 
 Field = descriptor_pb2.FieldDescriptorProto
 SCALARS = {
     Field.TYPE_BOOL: "bool",
     Field.TYPE_BYTES: "bytes",
+    Field.TYPE_DOUBLE: "float",
     Field.TYPE_ENUM: "int",
     Field.TYPE_INT32: "int",
     Field.TYPE_INT64: "int",

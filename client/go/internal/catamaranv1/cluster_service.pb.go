@@ -262,6 +262,12 @@ const (
 	// Running brokers whose advertised address doesn't lead clients to them: it's also another
 	// broker's, or it's a loopback address while those of others aren't.
 	HealthFindingKind_HEALTH_FINDING_KIND_ADDRESS_UNREACHABLE HealthFindingKind = 25
+	// Brokers with a certificate that has expired or will soon, or that refuse its replacement.
+	HealthFindingKind_HEALTH_FINDING_KIND_CERTIFICATE_EXPIRING HealthFindingKind = 26
+	// The cluster has ACLs, and these brokers don't enforce them.
+	HealthFindingKind_HEALTH_FINDING_KIND_PERMISSIONS_NOT_ENFORCED HealthFindingKind = 27
+	// Running brokers that lack a named listener which other brokers have.
+	HealthFindingKind_HEALTH_FINDING_KIND_LISTENER_MISSING HealthFindingKind = 28
 )
 
 // Enum value maps for HealthFindingKind.
@@ -293,6 +299,9 @@ var (
 		23: "HEALTH_FINDING_KIND_RECORDS_UNREADABLE",
 		24: "HEALTH_FINDING_KIND_COMMITTED_DATA_MISSING",
 		25: "HEALTH_FINDING_KIND_ADDRESS_UNREACHABLE",
+		26: "HEALTH_FINDING_KIND_CERTIFICATE_EXPIRING",
+		27: "HEALTH_FINDING_KIND_PERMISSIONS_NOT_ENFORCED",
+		28: "HEALTH_FINDING_KIND_LISTENER_MISSING",
 	}
 	HealthFindingKind_value = map[string]int32{
 		"HEALTH_FINDING_KIND_UNSPECIFIED":                 0,
@@ -321,6 +330,9 @@ var (
 		"HEALTH_FINDING_KIND_RECORDS_UNREADABLE":          23,
 		"HEALTH_FINDING_KIND_COMMITTED_DATA_MISSING":      24,
 		"HEALTH_FINDING_KIND_ADDRESS_UNREACHABLE":         25,
+		"HEALTH_FINDING_KIND_CERTIFICATE_EXPIRING":        26,
+		"HEALTH_FINDING_KIND_PERMISSIONS_NOT_ENFORCED":    27,
+		"HEALTH_FINDING_KIND_LISTENER_MISSING":            28,
 	}
 )
 
@@ -2736,7 +2748,7 @@ const file_catamaran_v1_cluster_service_proto_rawDesc = "" +
 	"\x1bHEALTH_SEVERITY_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14HEALTH_SEVERITY_INFO\x10\x01\x12\x1b\n" +
 	"\x17HEALTH_SEVERITY_WARNING\x10\x02\x12\x1c\n" +
-	"\x18HEALTH_SEVERITY_CRITICAL\x10\x03*\xe9\b\n" +
+	"\x18HEALTH_SEVERITY_CRITICAL\x10\x03*\xf3\t\n" +
 	"\x11HealthFindingKind\x12#\n" +
 	"\x1fHEALTH_FINDING_KIND_UNSPECIFIED\x10\x00\x12%\n" +
 	"!HEALTH_FINDING_KIND_NO_CONTROLLER\x10\x01\x12(\n" +
@@ -2764,7 +2776,10 @@ const file_catamaran_v1_cluster_service_proto_rawDesc = "" +
 	"*HEALTH_FINDING_KIND_KAFKA_LISTENER_MISSING\x10\x16\x12*\n" +
 	"&HEALTH_FINDING_KIND_RECORDS_UNREADABLE\x10\x17\x12.\n" +
 	"*HEALTH_FINDING_KIND_COMMITTED_DATA_MISSING\x10\x18\x12+\n" +
-	"'HEALTH_FINDING_KIND_ADDRESS_UNREACHABLE\x10\x19*\xa3\x01\n" +
+	"'HEALTH_FINDING_KIND_ADDRESS_UNREACHABLE\x10\x19\x12,\n" +
+	"(HEALTH_FINDING_KIND_CERTIFICATE_EXPIRING\x10\x1a\x120\n" +
+	",HEALTH_FINDING_KIND_PERMISSIONS_NOT_ENFORCED\x10\x1b\x12(\n" +
+	"$HEALTH_FINDING_KIND_LISTENER_MISSING\x10\x1c*\xa3\x01\n" +
 	"\n" +
 	"ClockState\x12\x1b\n" +
 	"\x17CLOCK_STATE_UNSPECIFIED\x10\x00\x12\x18\n" +

@@ -1164,6 +1164,9 @@ HEALTH_FINDING_KIND_KAFKA_LISTENER_MISSING: int
 HEALTH_FINDING_KIND_RECORDS_UNREADABLE: int
 HEALTH_FINDING_KIND_COMMITTED_DATA_MISSING: int
 HEALTH_FINDING_KIND_ADDRESS_UNREACHABLE: int
+HEALTH_FINDING_KIND_CERTIFICATE_EXPIRING: int
+HEALTH_FINDING_KIND_PERMISSIONS_NOT_ENFORCED: int
+HEALTH_FINDING_KIND_LISTENER_MISSING: int
 CLOCK_STATE_UNSPECIFIED: int
 CLOCK_STATE_SETTLING: int
 CLOCK_STATE_CONTRADICTED: int
@@ -1563,6 +1566,281 @@ class DiagnoseClusterResponse(Message):
         self,
         *,
         results: Iterable[CheckResult] | None = ...,
+    ) -> None: ...
+
+USER_EXPECTATION_UNSPECIFIED: int
+USER_EXPECTATION_NEW: int
+USER_EXPECTATION_EXISTING: int
+ACL_RESOURCE_UNSPECIFIED: int
+ACL_RESOURCE_TOPIC: int
+ACL_RESOURCE_GROUP: int
+ACL_RESOURCE_CLUSTER: int
+ACL_RESOURCE_TRANSACTIONAL_ID: int
+ACL_PATTERN_UNSPECIFIED: int
+ACL_PATTERN_MATCH: int
+ACL_PATTERN_LITERAL: int
+ACL_PATTERN_PREFIXED: int
+ACL_OPERATION_UNSPECIFIED: int
+ACL_OPERATION_ALL: int
+ACL_OPERATION_READ: int
+ACL_OPERATION_WRITE: int
+ACL_OPERATION_CREATE: int
+ACL_OPERATION_DELETE: int
+ACL_OPERATION_ALTER: int
+ACL_OPERATION_DESCRIBE: int
+ACL_OPERATION_CLUSTER_ACTION: int
+ACL_OPERATION_DESCRIBE_CONFIGS: int
+ACL_OPERATION_ALTER_CONFIGS: int
+ACL_OPERATION_IDEMPOTENT_WRITE: int
+ACL_EFFECT_UNSPECIFIED: int
+ACL_EFFECT_DENY: int
+ACL_EFFECT_ALLOW: int
+
+class LoginRequest(Message): ...
+
+class LoginResponse(Message):
+    principal: str
+    @property
+    def groups(self) -> RepeatedScalarFieldContainer[str]: ...
+    token: str
+    expires_at_ms: int
+    def __init__(
+        self,
+        *,
+        principal: str | None = ...,
+        groups: Iterable[str] | None = ...,
+        token: str | None = ...,
+        expires_at_ms: int | None = ...,
+    ) -> None: ...
+
+class User(Message):
+    name: str
+    @property
+    def groups(self) -> RepeatedScalarFieldContainer[str]: ...
+    @property
+    def mechanisms(self) -> RepeatedScalarFieldContainer[str]: ...
+    def __init__(
+        self,
+        *,
+        name: str | None = ...,
+        groups: Iterable[str] | None = ...,
+        mechanisms: Iterable[str] | None = ...,
+    ) -> None: ...
+
+class ListUsersRequest(Message): ...
+
+class ListUsersResponse(Message):
+    @property
+    def users(self) -> RepeatedCompositeFieldContainer[User]: ...
+    def __init__(
+        self,
+        *,
+        users: Iterable[User] | None = ...,
+    ) -> None: ...
+
+class UpdateUserRequest(Message):
+    name: str
+    password: str
+    @property
+    def add_groups(self) -> RepeatedScalarFieldContainer[str]: ...
+    @property
+    def remove_groups(self) -> RepeatedScalarFieldContainer[str]: ...
+    expectation: int
+    request_id: str
+    def __init__(
+        self,
+        *,
+        name: str | None = ...,
+        password: str | None = ...,
+        add_groups: Iterable[str] | None = ...,
+        remove_groups: Iterable[str] | None = ...,
+        expectation: int | None = ...,
+        request_id: str | None = ...,
+    ) -> None: ...
+
+class UpdateUserResponse(Message):
+    @property
+    def user(self) -> User: ...
+    def __init__(
+        self,
+        *,
+        user: User | None = ...,
+    ) -> None: ...
+
+class DeleteUserRequest(Message):
+    name: str
+    request_id: str
+    def __init__(
+        self,
+        *,
+        name: str | None = ...,
+        request_id: str | None = ...,
+    ) -> None: ...
+
+class DeleteUserResponse(Message): ...
+
+class Acl(Message):
+    resource: int
+    name: str
+    pattern: int
+    principal: str
+    host: str
+    operation: int
+    effect: int
+    def __init__(
+        self,
+        *,
+        resource: int | None = ...,
+        name: str | None = ...,
+        pattern: int | None = ...,
+        principal: str | None = ...,
+        host: str | None = ...,
+        operation: int | None = ...,
+        effect: int | None = ...,
+    ) -> None: ...
+
+class ListAclsRequest(Message):
+    @property
+    def filter(self) -> Acl: ...
+    def __init__(
+        self,
+        *,
+        filter: Acl | None = ...,
+    ) -> None: ...
+
+class ListAclsResponse(Message):
+    @property
+    def acls(self) -> RepeatedCompositeFieldContainer[Acl]: ...
+    def __init__(
+        self,
+        *,
+        acls: Iterable[Acl] | None = ...,
+    ) -> None: ...
+
+class CreateAclsRequest(Message):
+    @property
+    def acls(self) -> RepeatedCompositeFieldContainer[Acl]: ...
+    def __init__(
+        self,
+        *,
+        acls: Iterable[Acl] | None = ...,
+    ) -> None: ...
+
+class CreateAclsResponse(Message):
+    created: int
+    def __init__(
+        self,
+        *,
+        created: int | None = ...,
+    ) -> None: ...
+
+class DeleteAclsRequest(Message):
+    @property
+    def filters(self) -> RepeatedCompositeFieldContainer[Acl]: ...
+    def __init__(
+        self,
+        *,
+        filters: Iterable[Acl] | None = ...,
+    ) -> None: ...
+
+class DeleteAclsResponse(Message):
+    @property
+    def acls(self) -> RepeatedCompositeFieldContainer[Acl]: ...
+    def __init__(
+        self,
+        *,
+        acls: Iterable[Acl] | None = ...,
+    ) -> None: ...
+
+class CheckAccessRequest(Message):
+    principal: str
+    @property
+    def groups(self) -> RepeatedScalarFieldContainer[str]: ...
+    host: str
+    operation: int
+    resource: int
+    name: str
+    def __init__(
+        self,
+        *,
+        principal: str | None = ...,
+        groups: Iterable[str] | None = ...,
+        host: str | None = ...,
+        operation: int | None = ...,
+        resource: int | None = ...,
+        name: str | None = ...,
+    ) -> None: ...
+
+class CheckAccessResponse(Message):
+    allowed: bool
+    explanation: str
+    @property
+    def acls(self) -> RepeatedCompositeFieldContainer[Acl]: ...
+    enforced: bool
+    def __init__(
+        self,
+        *,
+        allowed: bool | None = ...,
+        explanation: str | None = ...,
+        acls: Iterable[Acl] | None = ...,
+        enforced: bool | None = ...,
+    ) -> None: ...
+
+class QuotaEntity(Message):
+    user: str
+    client_id: str
+    def __init__(
+        self,
+        *,
+        user: str | None = ...,
+        client_id: str | None = ...,
+    ) -> None: ...
+
+class Quota(Message):
+    @property
+    def entity(self) -> QuotaEntity: ...
+    @property
+    def limits(self) -> MutableMapping[str, float]: ...
+    def __init__(
+        self,
+        *,
+        entity: QuotaEntity | None = ...,
+        limits: Mapping[str, float] | None = ...,
+    ) -> None: ...
+
+class ListQuotasRequest(Message): ...
+
+class ListQuotasResponse(Message):
+    @property
+    def quotas(self) -> RepeatedCompositeFieldContainer[Quota]: ...
+    def __init__(
+        self,
+        *,
+        quotas: Iterable[Quota] | None = ...,
+    ) -> None: ...
+
+class UpdateQuotaRequest(Message):
+    @property
+    def entity(self) -> QuotaEntity: ...
+    @property
+    def set(self) -> MutableMapping[str, float]: ...
+    @property
+    def remove(self) -> RepeatedScalarFieldContainer[str]: ...
+    def __init__(
+        self,
+        *,
+        entity: QuotaEntity | None = ...,
+        set: Mapping[str, float] | None = ...,
+        remove: Iterable[str] | None = ...,
+    ) -> None: ...
+
+class UpdateQuotaResponse(Message):
+    @property
+    def quota(self) -> Quota: ...
+    def __init__(
+        self,
+        *,
+        quota: Quota | None = ...,
     ) -> None: ...
 
 class Status(Message):

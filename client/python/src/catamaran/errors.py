@@ -27,6 +27,7 @@ _RETRIABLE = frozenset(
         "STORAGE_FULL",
         "DEADLINE_EXCEEDED",
         "SHUTTING_DOWN",
+        "LOGIN_EXPIRED",
     }
 )
 

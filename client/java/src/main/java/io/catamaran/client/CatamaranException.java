@@ -25,7 +25,7 @@ public final class CatamaranException extends RuntimeException {
   // The columns "retriable" and "outcome" of docs/errors.md. A test compares them.
   private static final Set<String> RETRIABLE =
       Set.of("NOT_LEADER", "LEADER_UNKNOWN", "FENCED_EPOCH", "NOT_ENOUGH_REPLICAS", "OVERLOADED",
-          "QUOTA_EXCEEDED", "STORAGE_FULL", "DEADLINE_EXCEEDED", "SHUTTING_DOWN");
+          "QUOTA_EXCEEDED", "STORAGE_FULL", "DEADLINE_EXCEEDED", "SHUTTING_DOWN", "LOGIN_EXPIRED");
   private static final Set<String> UNKNOWN =
       Set.of("INTERNAL", "STORAGE_FAILED", OUTCOME_UNKNOWN, "CANCELLED");
 
