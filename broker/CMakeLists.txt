@@ -61,7 +61,7 @@ catamaran_library(
   NAME catamaran_broker_rpc
   SOURCES front/grpc/callers.cc front/grpc/message_codec.cc front/grpc/message_sizes.cc front/grpc/remote_channels.cc
           front/grpc/forwarded_server.cc front/grpc/server.cc front/grpc/services.cc front/grpc/status.cc
-          front/grpc/unary_call.cc
+          front/grpc/tls_credentials.cc front/grpc/unary_call.cc
   DEPS catamaran_broker_node catamaran_grpc_pollers gRPC::grpc++_reflection
   GRPC)
 catamaran_library(
