@@ -32,6 +32,14 @@ catamaran_library(
           peer/tcp_connection.cc
   DEPS catamaran_broker_base catamaran_metadata catamaran_replica
   GRPC)
+catamaran_library(NAME catamaran_logging COLD runtime/logging.cc DEPS catamaran_base spdlog::spdlog)
+# Identities, permissions, quotas and the audit log.
+catamaran_library(
+  NAME catamaran_security
+  SOURCES security/doorman.cc
+          security/quotas.cc
+  COLD security/audit_file.cc
+  DEPS catamaran_broker_base catamaran_logging catamaran_metadata)
 # One broker, put together from seams, with its API but without gRPC: the server process and the simulation link it.
 catamaran_library(
   NAME catamaran_broker_node
@@ -54,7 +62,7 @@ catamaran_library(
        service/admin/loss_findings.cc service/admin/partitions.cc service/admin/quorum.cc
        service/admin/restart_check.cc service/admin/settings.cc node/group_metrics.cc node/node.cc
        observe/quorum_state.cc process/broker.cc process/quorum_watch.cc process/registration.cc
-  DEPS catamaran_group catamaran_member_core catamaran_peer
+  DEPS catamaran_group catamaran_member_core catamaran_peer catamaran_security
   GRPC)
 catamaran_library(NAME catamaran_grpc_pollers SOURCES runtime/grpc_pollers.cc DEPS catamaran_net GRPC)
 catamaran_library(
@@ -66,15 +74,15 @@ catamaran_library(
   GRPC)
 catamaran_library(
   NAME catamaran_broker_config
-  COLD config/config.cc config/config_keys.cc config/config_peers.cc config/config_reference.cc config/config_toml.cc
-       config/live_settings.cc
+  COLD config/config.cc config/config_keys.cc config/config_peers.cc config/config_reference.cc config/config_table.cc
+       config/config_toml.cc config/listener_keys.cc config/live_settings.cc config/security_config.cc
   DEPS catamaran_broker_base catamaran_metadata
   GRPC)
 add_subdirectory(front/kafka)
 catamaran_library(
   NAME catamaran_broker_http
-  COLD front/http/http.cc front/http/http_loop.cc front/http/http_message.cc runtime/logging.cc
-  DEPS catamaran_broker_base spdlog::spdlog)
+  COLD front/http/http.cc front/http/http_loop.cc front/http/http_message.cc
+  DEPS catamaran_broker_base catamaran_logging)
 # What only the server process has.
 catamaran_library(
   NAME catamaran_broker_process
@@ -82,7 +90,7 @@ catamaran_library(
        observe/metrics_export.cc observe/partition_metrics.cc observe/probes.cc observe/process_gauges.cc
        peer/replication_setup.cc process/accept.cc process/aside_command.cc process/displaced.cc process/grpc_setup.cc process/kafka_front.cc
        process/live_appliers.cc process/process.cc process/process_options.cc process/recover_quorum.cc
-       process/restart.cc process/service_manager.cc process/stop_signals.cc process/version.cc runtime/heartbeat.cc
+       process/restart.cc process/security.cc process/service_manager.cc process/stop_signals.cc process/version.cc runtime/heartbeat.cc
        config/quorum_setup.cc
   DEPS catamaran_broker_http catamaran_broker_rpc catamaran_kafka catamaran_raft_recovery catamaran_raft_rocks
        prometheus-cpp::core

@@ -8,6 +8,8 @@
 #include "base/text.h"
 #include "broker/config/config_keys.h"
 #include "broker/config/config_toml.h"
+#include "broker/config/listener_keys.h"
+#include "broker/config/security_config.h"
 #include "metadata/image/commands.h"
 #include "metadata/image/topic_config.h"
 
@@ -29,18 +31,12 @@ std::string TopicSetting(std::string_view key) {
   return std::string(key.substr(kTopicSection.size() + 1));
 }
 
+bool IsOfListener(std::string_view key) { return key.starts_with(Cat(kListenersSection, ".")); }
+
 bool IsKnown(std::string_view key) {
-  if (FindKey(key) != nullptr) return true;
+  if (FindKey(key) != nullptr || IsOfListener(key)) return true;
   std::string setting = TopicSetting(key);
   return !setting.empty() && metadata::FindTopicConfigDefinition(setting) != nullptr;
-}
-
-std::string Lower(std::string_view text) {
-  std::string lower(text);
-  for (char& c : lower) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return lower;
 }
 
 // `meant`: the key that was probably intended, if known.
@@ -76,7 +72,7 @@ std::map<std::string, std::string> KeysByVariable() {
 
 // The key of a variable that is named after a flag, such as cluster.seeds for --seeds. Empty: none.
 std::string_view KeyOfShortFlag(std::string_view variable) {
-  std::string flag = Lower(variable.substr(kEnvironmentPrefix.size()));
+  std::string flag = LowerCase(variable.substr(kEnvironmentPrefix.size()));
   std::replace(flag.begin(), flag.end(), '_', '-');
   while (KeyOfFriendlyFlag(flag).empty() && flag.find('-') != std::string::npos) {
     flag.resize(flag.rfind('-'));
@@ -123,12 +119,16 @@ absl::Status TakeEnvironment(const std::map<std::string, std::string>& environme
                              std::map<std::string, RawValue>* raw) {
   std::map<std::string, std::string> keys = KeysByVariable();
   for (const auto& [variable, text] : environment) {
-    if (!IsOurs(variable)) continue;
     std::string origin = Cat("environment ", variable.substr(0, 100));
+    const std::string of_listener = ListenerKeyOfVariable(variable);
+    if (!of_listener.empty() && !IsMadeByKubernetes(variable, text)) {
+      (*raw)[of_listener] = {text, origin};
+    }
+    if (!IsOurs(variable)) continue;
     auto it = keys.find(variable);
     if (it == keys.end() && IsMadeByKubernetes(variable, text)) continue;
     if (it == keys.end()) {
-      std::string guess = Lower(std::string_view(variable).substr(kEnvironmentPrefix.size()));
+      std::string guess = LowerCase(std::string_view(variable).substr(kEnvironmentPrefix.size()));
       size_t underscore = guess.find('_');
       if (underscore != std::string::npos) guess[underscore] = '.';
       return UnknownKey(guess, origin, KeyOfShortFlag(variable));
@@ -176,9 +176,6 @@ absl::Status CheckTogether(const BrokerConfig& config) {
         "'advertised.kafka' is set, but 'listen.kafka' isn't, so the broker would serve no Kafka "
         "clients. Set 'listen.kafka', such as 0.0.0.0:9092, or remove 'advertised.kafka'.");
   }
-  if (config.listen_client == config.listen_http && !config.listen_client.ends_with(":0")) {
-    return refuse("'listen.client' and 'listen.http' have the same address. Use different ports.");
-  }
   const HostPort peer = PeerListenAddress(config);
   for (const auto& [name, address] : {std::pair{"listen.client", &config.listen_client},
                                       std::pair{"listen.http", &config.listen_http}}) {
@@ -215,6 +212,11 @@ absl::StatusOr<LoadedConfig> LoadConfig(const ConfigSources& sources) {
     loaded.values.push_back({name, AsToml(key, loaded.config), AsNote(key, loaded.config), origin});
   }
   for (const auto& [name, value] : raw) {
+    if (IsOfListener(name)) {
+      const absl::Status stored = StoreListenerKey(name, value.text, &loaded.config);
+      if (!stored.ok()) return WithOrigin(stored, value.origin);
+      loaded.values.push_back({name, QuoteToml(value.text), "", value.origin});
+    }
     std::string setting = TopicSetting(name);
     if (setting.empty()) continue;
     absl::Status valid = metadata::ValidateTopicConfig(setting, value.text);
@@ -222,7 +224,11 @@ absl::StatusOr<LoadedConfig> LoadConfig(const ConfigSources& sources) {
     loaded.config.topic_defaults[setting] = value.text;
     loaded.values.push_back({name, QuoteToml(value.text), "", value.origin});
   }
+  const auto password = sources.environment.find(std::string(kAdminPasswordVariable));
+  if (password != sources.environment.end()) loaded.config.admin_password = password->second;
   CATAMARAN_RETURN_IF_ERROR(CheckTogether(loaded.config));
+  CATAMARAN_RETURN_IF_ERROR(CheckNamedListeners(loaded.config));
+  CATAMARAN_RETURN_IF_ERROR(CheckSecurity(loaded.config));
   return loaded;
 }
 
@@ -238,7 +244,7 @@ std::string PrintConfig(const LoadedConfig& loaded) {
   std::string out;
   std::string section;
   for (const LoadedConfig::Value& value : loaded.values) {
-    size_t dot = value.key.find('.');
+    size_t dot = IsOfListener(value.key) ? value.key.rfind('.') : value.key.find('.');
     std::string_view key(value.key);
     if (section != key.substr(0, dot)) {
       section = std::string(key.substr(0, dot));

@@ -11,9 +11,16 @@
 
 namespace catamaran::broker {
 
+inline constexpr int64_t kKiB = 1 << 10;
+inline constexpr int64_t kMiB = 1 << 20;
+inline constexpr int64_t kGiB = 1 << 30;
+
 inline constexpr std::string_view kTopicSection = "topic";
+inline constexpr std::string_view kListenersSection = "listeners";
+inline constexpr std::string_view kAdminPasswordVariable = "CATAMARAN_ADMIN_PASSWORD";
 inline constexpr std::string_view kEnvironmentPrefix = "CATAMARAN_";
 
+std::string LowerCase(std::string_view text);
 std::string FullName(const ConfigKey& key);               // "limits.request_bytes"
 std::string EnvironmentName(std::string_view full_name);  // "CATAMARAN_LIMITS_REQUEST_BYTES"
 const ConfigKey* FindKey(std::string_view full_name);

@@ -1,9 +1,11 @@
 // Generates texts from the table of keys: --help and the tables of docs/configuration.md.
 #include <string>
+#include <vector>
 
 #include "base/text.h"
 #include "broker/config/config.h"
 #include "broker/config/config_keys.h"
+#include "broker/config/listener_keys.h"
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/topic_config.h"
 
@@ -97,6 +99,12 @@ std::string SampleValue(std::string_view value, bool is_plain) {
   return is_plain && !value.empty() ? std::string(value) : QuoteToml(value);
 }
 
+std::vector<ConfigKey> KeysWithListeners() {
+  std::vector<ConfigKey> keys(ConfigKeys().begin(), ConfigKeys().end());
+  for (const ListenerKey& listener : ListenerKeys()) keys.push_back(listener.key);
+  return keys;
+}
+
 }  // namespace
 
 std::string SampleConfig() {
@@ -114,6 +122,14 @@ std::string SampleConfig() {
                ? "kafka = \"127.0.0.1:9092\"\n"
                : Cat("#", key.name, " = ", SampleValue(key.default_value, is_plain), "\n");
   }
+  out +=
+      "\n# A further listener, such as one for clients outside a container "
+      "network.\n#[listeners.outside]\n";
+  for (const ListenerKey& listener : ListenerKeys()) {
+    const ConfigKey& key = listener.key;
+    out += Comment(key.meaning) + Comment(Cat("Values: ", Range(key))) +
+           Cat("#", key.name, " = \"\"\n");
+  }
   out += "\n# Defaults for topics that don't set these values.\n[topic]\n";
   for (const metadata::ConfigDefinition& definition : metadata::TopicConfigDefinitions()) {
     if (!definition.has_effect) continue;
@@ -130,7 +146,7 @@ std::string ConfigReference() {
   std::string out =
       "| key | meaning | values | default | environment |\n"
       "| --- | --- | --- | --- | --- |\n";
-  for (const ConfigKey& key : ConfigKeys()) {
+  for (const ConfigKey& key : KeysWithListeners()) {
     std::string name = FullName(key);
     out +=
         Cat("| `", name, "` | ", EscapeCell(key.meaning), " | ", EscapeCell(Range(key)), " | ",
@@ -192,7 +208,7 @@ std::string HelpText() {
       "use.\n"
       "\n"
       "Keys (file and --section.key; the environment variable is CATAMARAN_SECTION_KEY):\n";
-  for (const ConfigKey& key : ConfigKeys()) {
+  for (const ConfigKey& key : KeysWithListeners()) {
     std::string name = FullName(key);
     name.resize(std::max<size_t>(name.size() + 1, 34), ' ');
     out += Cat("  ", name, key.default_value.empty() ? "(empty)" : key.default_value, "\n");

@@ -1,6 +1,9 @@
 // Listeners and security, from the configuration's texts to plain values.
 #pragma once
 
+#include <optional>
+#include <set>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -12,6 +15,9 @@ namespace catamaran::broker {
 
 // kInvalidConfig: keys that contradict each other, or what the production profile misses. Pure.
 absl::Status CheckSecurity(const BrokerConfig& config);
+
+// "scram-sha-512, plain"; nullopt if one is unknown.
+std::optional<std::set<Mechanism>> ParseMechanisms(std::string_view text);
 
 // These take a configuration that has passed CheckSecurity.
 // The default one first, if it's on.

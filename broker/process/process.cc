@@ -39,6 +39,7 @@
 #include "broker/process/kafka_front.h"
 #include "broker/process/live_appliers.h"
 #include "broker/process/process_options.h"
+#include "broker/process/security.h"
 #include "broker/process/version.h"
 #include "broker/runtime/heartbeat.h"
 #include "broker/runtime/latch.h"
@@ -113,6 +114,7 @@ class BrokerProcessImpl final : public BrokerProcess, private Front {
   const std::function<bool()> interrupted_;
   Random random_{RandomSeedFromSystem()};
   Counters counters_;
+  Security security_{&config_, &counters_};
   Heartbeats heartbeats_{&SystemClock()};
   ServingState state_;
   InSyncGate in_sync_{&SystemClock(),
@@ -306,6 +308,8 @@ absl::Status BrokerProcessImpl::MakeBroker() {
   BrokerOptions options;
   options.node = MakeNodeOptions(config_);
   options.metadata = MakeMetadataOptions();
+  options.node.authorizer = security_.authorizer();
+  options.node.guards = security_.guards();
   options.node.version = VersionText();
   options.node.own_trouble = [this] { return OwnTrouble(); };
   options.node.own_config = LiveValuesOf(config_);
@@ -342,6 +346,7 @@ void BrokerProcessImpl::WatchImage() {
                    const metadata::ImageRef& image,
                    const std::shared_ptr<const metadata::MetadataDelta>& delta) mutable {
     live_settings_->OnImage(*image);
+    security_.OnImage(*image);
     for (const metadata::BrokerInfo& broker : delta->brokers_updated) {
       if (broker.fenced && !broker.stopped_cleanly) remote_calls_->CancelCallsTo(broker.id);
     }
@@ -433,6 +438,7 @@ void BrokerProcessImpl::Shutdown(MonotonicTime deadline, Task done) {
 
 absl::Status BrokerProcessImpl::Run() {
   SetUpGrpc();
+  CATAMARAN_RETURN_IF_ERROR(security_.Load());
   CATAMARAN_RETURN_IF_ERROR(OpenDirectory());
   const HostPort peer = PeerListenAddress(config_);
   CATAMARAN_RETURN_IF_ERROR(CheckListenable(peer.host, peer.port, "listen.peer"));

@@ -42,17 +42,6 @@ std::string_view LevelName(LogLevel level) {
   return "?";
 }
 
-std::string TimeText(int64_t wall_ms) {
-  std::time_t seconds = static_cast<std::time_t>(wall_ms / kMillisPerSecond);
-  std::tm utc{};
-  gmtime_r(&seconds, &utc);
-  char text[48];
-  std::snprintf(text, sizeof(text), "%04d-%02d-%02dT%02d:%02d:%02d.%03dZ", utc.tm_year + 1900,
-                utc.tm_mon + 1, utc.tm_mday, utc.tm_hour, utc.tm_min, utc.tm_sec,
-                static_cast<int>(wall_ms % kMillisPerSecond));
-  return text;
-}
-
 // A JSON string, or a quoted value of a text line: control characters and quotes escaped, non-ASCII
 // bytes are kept if they can be UTF-8.
 std::string Quoted(std::string_view text) {
@@ -101,6 +90,17 @@ spdlog::level::level_enum SpdLevel(LogLevel level) {
 
 }  // namespace
 
+std::string LogTimeText(int64_t wall_ms) {
+  std::time_t seconds = static_cast<std::time_t>(wall_ms / kMillisPerSecond);
+  std::tm utc{};
+  gmtime_r(&seconds, &utc);
+  char text[48];
+  std::snprintf(text, sizeof(text), "%04d-%02d-%02dT%02d:%02d:%02d.%03dZ", utc.tm_year + 1900,
+                utc.tm_mon + 1, utc.tm_mday, utc.tm_hour, utc.tm_min, utc.tm_sec,
+                static_cast<int>(wall_ms % kMillisPerSecond));
+  return text;
+}
+
 std::string FormatLogLine(LogFormat format, int64_t wall_ms, LogLevel level, int32_t node,
                           std::string_view event, std::string_view message,
                           const std::pair<std::string_view, std::string>* fields,
@@ -108,14 +108,15 @@ std::string FormatLogLine(LogFormat format, int64_t wall_ms, LogLevel level, int
   std::string line;
   if (format == LogFormat::kJson) {
     line =
-        Cat("{\"time\":\"", TimeText(wall_ms), "\",\"level\":\"", LevelName(level),
+        Cat("{\"time\":\"", LogTimeText(wall_ms), "\",\"level\":\"", LevelName(level),
             "\",\"node\":", node, ",\"event\":", Quoted(event), ",\"message\":", Quoted(message));
     for (size_t i = 0; i < field_count; ++i) {
       line += Cat(",", Quoted(fields[i].first), ":", Quoted(fields[i].second));
     }
     return line + "}";
   }
-  line = Cat(TimeText(wall_ms), " ", LevelName(level), " node=", node, " ", event, ": ", message);
+  line =
+      Cat(LogTimeText(wall_ms), " ", LevelName(level), " node=", node, " ", event, ": ", message);
   for (char& c : line) {
     if (static_cast<unsigned char>(c) < ' ') c = ' ';  // one event, one line
   }

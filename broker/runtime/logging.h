@@ -39,6 +39,9 @@ void LogEach(LogLevel level, std::string_view event, std::string_view message,
 // Flushes. Later lines go to stderr unbuffered.
 void StopLogging();
 
+// "2026-01-02T03:04:05.678Z"
+std::string LogTimeText(int64_t wall_ms);
+
 // Returns the line as written, without its newline (for tests).
 std::string FormatLogLine(LogFormat format, int64_t wall_ms, LogLevel level, int32_t node,
                           std::string_view event, std::string_view message,

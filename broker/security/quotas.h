@@ -1,8 +1,8 @@
 // How long a caller must pause because it has used more than its quota.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
 #include <string>

@@ -94,7 +94,7 @@ LIBRARIES = [
     (r"spdlog/|fmt/", ["broker/runtime"]),
     (r"toml\+\+/|toml\.hpp", ["broker/config", "client/cli"]),
     (r"CLI/", ["broker", "client/cli", "client/examples"]),
-    (r"nlohmann/", ["broker", "client/cli", "client/examples"]),
+    (r"nlohmann/", ["broker", "broker/security", "client/cli", "client/examples"]),
     (r"grpcpp/|grpc\+\+/|grpc/", [
         "broker", "broker/front/grpc", "broker/runtime", "client/rpc", "client/driver", "client/cli",
         "client/examples"

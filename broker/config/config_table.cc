@@ -1,0 +1,298 @@
+// The table of keys.
+#include "broker/config/config_keys.h"
+
+namespace catamaran::broker {
+namespace {
+
+using Config = BrokerConfig;
+using enum KeyType;
+
+constexpr ConfigKey Number(std::string_view section, std::string_view name, KeyType type,
+                           std::string_view default_value, int64_t min, int64_t max,
+                           std::string_view meaning, int64_t Config::*member) {
+  return {section, name, type, default_value, min, max, "", meaning, member, nullptr, nullptr};
+}
+constexpr ConfigKey Text(std::string_view section, std::string_view name, KeyType type,
+                         std::string_view default_value, std::string_view allowed,
+                         std::string_view meaning, std::string Config::*member) {
+  return {section, name, type, default_value, 0, 0, allowed, meaning, nullptr, member, nullptr};
+}
+constexpr ConfigKey Flag(std::string_view section, std::string_view name,
+                         std::string_view default_value, std::string_view meaning,
+                         bool Config::*member) {
+  return {section, name, kBool, default_value, 0, 0, "", meaning, nullptr, nullptr, member};
+}
+
+constexpr ConfigKey kKeys[] = {
+    Number("node", "id", kInteger, "1", 0, 2'147'483'647,
+           "Id of this broker, unique in the cluster. A data directory keeps the id that it was "
+           "created with.",
+           &Config::node_id),
+    Text("node", "rack", kString, "", "",
+         "Location of the broker, such as an availability zone. The replicas of a partition are "
+         "placed on brokers in different racks.",
+         &Config::node_rack),
+    Text("cluster", "id", kString, "", "",
+         "UUID of the cluster that this broker must belong to. If it is set, a new broker joins "
+         "only this cluster and doesn't create one. Empty: any cluster.",
+         &Config::cluster_id),
+    Text("cluster", "founders", kString, "", "",
+         "The first voters of a new cluster, such as '1@a:7402,2@b:7402,3@c:7402'. Use the same "
+         "list on each of them. It is read only at the first start. If it and cluster.seeds are "
+         "empty, the broker creates a cluster of its own.",
+         &Config::cluster_founders),
+    Text("cluster", "seeds", kString, "", "",
+         "Peer addresses of some brokers of an existing cluster, such as 'a:7402,b:7402'. A new "
+         "broker joins through them. A broker also uses them to find the others after their "
+         "addresses changed.",
+         &Config::cluster_seeds),
+    Number("cluster", "session_timeout_ms", kMilliseconds, "3s", 200, 300'000,
+           "The controller fences a broker that sends no heartbeat for this long, and the broker's "
+           "partitions fail over. If its connection was closed, one sixth of this time is enough. "
+           "Use the same value on all brokers.",
+           &Config::cluster_session_timeout_ms),
+    Number("cluster", "leader_rebalance_interval_ms", kMilliseconds, "60s", 0, 86'400'000,
+           "How often leadership moves back to the preferred leaders, which are the first replicas "
+           "of the partitions. 0: never.",
+           &Config::cluster_leader_rebalance_interval_ms),
+    Number("quorum", "voters", kInteger, "0", 0, 7,
+           "Number of voters in the metadata quorum: 1, 3, 5 or 7. The controller makes brokers "
+           "voters as they join. 0: keeps the current number, rounded up to an odd number of at "
+           "least 3.",
+           &Config::quorum_voters),
+    Number("quorum", "dead_after_ms", kMilliseconds, "30s", 1'000, 86'400'000,
+           "If a voter doesn't answer for this long, another broker replaces it as a voter.",
+           &Config::quorum_dead_after_ms),
+    Number("quorum", "election_timeout_ms", kMilliseconds, "1s", 100, 60'000,
+           "How long a voter waits for a heartbeat of the quorum's leader before it starts an "
+           "election. The leader sends ten heartbeats in this time. Use the same value on all "
+           "brokers.",
+           &Config::quorum_election_timeout_ms),
+    Text("data", "directory", kString, "./catamaran-data", "",
+         "Directory of all data. It is created if it is missing. Only one process can use it at a "
+         "time.",
+         &Config::data_directory),
+    Flag("data", "accept_loss", "false",
+         "Confirms that the broker's previous data directory is lost permanently. Without this, a "
+         "broker doesn't start with an empty directory while the previous one has the only copy of "
+         "a partition, because a volume might just not be mounted.",
+         &Config::data_accept_loss),
+    Text("listen", "client", kAddress, "127.0.0.1:7400", "",
+         "Address and port of the gRPC API. Port 0: any free port.", &Config::listen_client),
+    Text("listen", "http", kAddress, "127.0.0.1:7401", "",
+         "Address and port of /metrics, /livez, /readyz and /startupz. Port 0: any free port.",
+         &Config::listen_http),
+    Text("listen", "peer", kString, "", "",
+         "Address and port for other brokers. Without tls.brokers, use "
+         "it only on a trusted network. Empty: the address of listen.client, with its port plus 2. "
+         "Port 0: any free port.",
+         &Config::listen_peer),
+    Text("listen", "replication", kString, "", "",
+         "Address and port at which other brokers copy partitions and forward requests of clients. "
+         "tls.brokers protects it. Empty: the address of "
+         "listen.peer, with its port plus 1 or a free port. Port 0: any free port.",
+         &Config::listen_replication),
+    Text("listen", "kafka", kString, "", "",
+         "Address and port for clients that use Kafka's protocol, such as 127.0.0.1:9092. Set it "
+         "on all brokers or on none. Empty: off. Port 0: any free port.",
+         &Config::listen_kafka),
+    Text("advertised", "client", kString, "", "",
+         "HOST:PORT at which clients connect to this broker. Empty: listen.client, or this "
+         "machine's name if that is a wildcard address. Port 0: the port that the broker listens "
+         "on.",
+         &Config::advertised_client),
+    Text("advertised", "peer", kString, "", "",
+         "HOST:PORT at which other brokers connect to this broker. Empty: listen.peer, or this "
+         "machine's name if that is a wildcard address. Port 0: the port that the broker listens "
+         "on.",
+         &Config::advertised_peer),
+    Text("advertised", "replication", kString, "", "",
+         "HOST:PORT at which other brokers copy partitions and forward requests of clients. Empty: "
+         "the host of advertised.peer, with the port of listen.replication. Port 0: the port that "
+         "the broker listens on.",
+         &Config::advertised_replication),
+    Text("advertised", "kafka", kString, "", "",
+         "HOST:PORT at which Kafka clients connect to this broker. Empty: listen.kafka, or the "
+         "host of advertised.client if that is a wildcard address. Port 0: the port that the "
+         "broker listens on.",
+         &Config::advertised_kafka),
+    Text("tls", "certificate", kString, "", "",
+         "PEM file with this broker's certificate, then those that issued it. The broker notices "
+         "within seconds when the files of this section are replaced.",
+         &Config::tls_certificate),
+    Text("tls", "key", kString, "", "",
+         "PEM file with the certificate's private key, without a passphrase.", &Config::tls_key),
+    Text("tls", "ca", kString, "", "",
+         "PEM file with the authorities that issue the certificates of clients and brokers. Empty: "
+         "clients can't log in by certificate.",
+         &Config::tls_ca),
+    Text("tls", "client", kEnum, "off", "off|optional|required",
+         "TLS on listen.client. optional: with and without it, on the same port.",
+         &Config::tls_client),
+    Text("tls", "kafka", kEnum, "off", "off|optional|required", "TLS on listen.kafka.",
+         &Config::tls_kafka),
+    Text("tls", "http", kEnum, "off", "off|optional|required", "TLS on listen.http.",
+         &Config::tls_http),
+    Text("tls", "brokers", kEnum, "off", "off|optional|required",
+         "Mutual TLS on listen.peer and listen.replication. A running cluster goes to optional on "
+         "all brokers first.",
+         &Config::tls_brokers),
+    Text(
+        "tls", "broker_name", kString, "broker.catamaran.internal", "",
+        "A DNS name that each broker's certificate must have, and no client's. It needn't resolve.",
+        &Config::tls_broker_name),
+    Text("tls", "broker_certificate", kString, "", "",
+         "The certificate for other brokers. Empty: tls.certificate.",
+         &Config::tls_broker_certificate),
+    Text("tls", "broker_key", kString, "", "", "Its private key.", &Config::tls_broker_key),
+    Text("tls", "broker_ca", kString, "", "",
+         "The authorities of the brokers' certificates. Empty: tls.ca.", &Config::tls_broker_ca),
+    Text("security", "profile", kEnum, "open", "open|production",
+         "production: the broker doesn't start while a listener beyond loopback lacks TLS, logins "
+         "or permissions.",
+         &Config::security_profile),
+    Text("security", "login", kEnum, "off", "off|optional|required",
+         "Whether clients log in. optional: a client without a login is User:ANONYMOUS.",
+         &Config::security_login),
+    Text("security", "mechanisms", kString,
+         "certificate,scram-sha-256,scram-sha-512,plain,oauthbearer", "",
+         "The kinds of login, separated by commas. On gRPC and HTTP, plain is a password and "
+         "oauthbearer is an OIDC token.",
+         &Config::security_mechanisms),
+    Text("security", "permissions", kEnum, "off", "off|log|enforce",
+         "Whether ACLs decide what a client can do. log: allows everything, and counts and audits "
+         "what enforce would deny.",
+         &Config::security_permissions),
+    Text(
+        "security", "admins", kString, "", "",
+        "Principals that can do everything, separated by semicolons, such as 'User:ada;Group:ops'.",
+        &Config::security_admins),
+    Text("security", "admin_user", kString, "admin", "",
+         "Name of the first administrator, who exists while there is a password for it.",
+         &Config::security_admin_user),
+    Text("security", "admin_password_file", kString, "", "",
+         "File with the first administrator's password. Or set the variable "
+         "CATAMARAN_ADMIN_PASSWORD. Use the same password on all brokers.",
+         &Config::security_admin_password_file),
+    Number("security", "token_lifetime_ms", kMilliseconds, "15min", 1'000, 86'400'000,
+           "How long the tokens of the call Login are valid.", &Config::security_token_lifetime_ms),
+    Number("security", "stale_after_ms", kMilliseconds, "5min", 5'000, 604'800'000,
+           "A broker that enforces permissions and has had no contact with the controller for this "
+           "long refuses all but administrators, since their rights might have changed.",
+           &Config::security_stale_after_ms),
+    Flag("security", "metrics_login", "false",
+         "Whether /metrics needs a login, and the right to describe the cluster. Probes answer "
+         "anybody.",
+         &Config::security_metrics_login),
+    Text("oidc", "issuer", kString, "", "",
+         "URL of the OIDC provider whose tokens are logins, exactly as in their claim iss. Empty: "
+         "off.",
+         &Config::oidc_issuer),
+    Text("oidc", "audience", kString, "", "", "What a token's claim aud must contain.",
+         &Config::oidc_audience),
+    Text("oidc", "keys_url", kString, "", "",
+         "URL of the provider's keys (JWKS). Empty: the one that the issuer names.",
+         &Config::oidc_keys_url),
+    Text("oidc", "ca", kString, "", "",
+         "PEM file with the authorities of the provider's certificate. Empty: the system's.",
+         &Config::oidc_ca),
+    Text("oidc", "user_claim", kString, "sub", "", "The claim with the user's name.",
+         &Config::oidc_user_claim),
+    Text("oidc", "groups_claim", kString, "groups", "", "The claim with the user's groups.",
+         &Config::oidc_groups_claim),
+    Text("audit", "file", kString, "", "",
+         "File of the audit log, which has JSON lines. '-': standard output. Empty: off.",
+         &Config::audit_file),
+    Number("audit", "file_bytes", kBytes, "100MiB", 64 * kKiB, 1024 * kGiB,
+           "Size at which the file is renamed to FILE.1, and a new one begins.",
+           &Config::audit_file_bytes),
+    Number("audit", "files", kInteger, "10", 2, 1'000, "Number of files to keep.",
+           &Config::audit_files),
+    Flag("kafka", "auto_create_topics", "true",
+         "Creates a topic with the default settings when a Kafka client uses it and allows that.",
+         &Config::kafka_auto_create_topics),
+    Number(
+        "kafka", "request_bytes", kBytes, "100MiB", 9 * kMiB, kGiB,
+        "Maximum size of a request of a Kafka client. limits.request_bytes counts if it's higher.",
+        &Config::kafka_request_bytes),
+    Text("log", "level", kEnum, "info", "debug|info|warning|error",
+         "Lowest severity that is logged.", &Config::log_level),
+    Text("log", "format", kEnum, "text", "text|json",
+         "Format of the log, which has one line per event on standard error.", &Config::log_format),
+    Number("limits", "request_bytes", kBytes, "16MiB", 9 * kMiB, 64 * kMiB,
+           "Maximum size of a gRPC message, sent or received. It must be higher than the largest "
+           "batch (8 MiB).",
+           &Config::request_bytes),
+    Number("limits", "connection_inflight_bytes", kBytes, "64MiB", kMiB, 4 * kGiB,
+           "Limit for the bytes of one connection: requests in progress, and records that were "
+           "sent but not yet received. Above it, requests are rejected (OVERLOADED) or wait.",
+           &Config::connection_inflight_bytes),
+    Number("limits", "inflight_bytes", kBytes, "256MiB", kMiB, 64 * kGiB,
+           "The same limit for all connections together. When writes have filled it, reads have a "
+           "quarter more, and other requests an eighth. It also limits, separately, the records "
+           "that were read from the logs but not yet sent, and Kafka requests that haven't begun.",
+           &Config::inflight_bytes),
+    Number("limits", "connections", kInteger, "10000", 1, 1'000'000,
+           "Maximum number of connections that have a request or stream in progress.",
+           &Config::connections),
+    Number("limits", "connections_per_address", kInteger, "0", 0, 1'000'000,
+           "Maximum number of open connections of clients from one IP address. 0: no limit.",
+           &Config::connections_per_address),
+    Number("limits", "login_timeout_ms", kMilliseconds, "10s", 100, 600'000,
+           "Time that a new connection has for its TLS handshake and its login.",
+           &Config::login_timeout_ms),
+    Number("limits", "streams_per_connection", kInteger, "1000", 1, 100'000,
+           "Maximum number of open streams per connection.", &Config::streams_per_connection),
+    Number("limits", "streams", kInteger, "10000", 1, 1'000'000,
+           "Maximum number of open streams, for all connections together.", &Config::streams),
+    Number("limits", "calls", kInteger, "50000", 1, 1'000'000,
+           "Maximum number of concurrent requests and streams, for all connections together.",
+           &Config::calls),
+    Number("limits", "partitions", kInteger, "20000", 1, 1'000'000,
+           "Maximum number of partitions in the cluster.", &Config::partitions),
+    Number("limits", "metadata_watches", kInteger, "1000", 1, 100'000,
+           "Maximum number of concurrent WatchMetadata streams.", &Config::metadata_watches),
+    Number("limits", "decompressed_bytes", kBytes, "64MiB", kMiB, kGiB,
+           "Maximum size of a batch after decompression. Larger batches are rejected.",
+           &Config::decompressed_bytes),
+    Number("threads", "shards", kInteger, "0", 0, 64,
+           "Number of threads that manage partitions. 0: one per processor core, at most 64.",
+           &Config::shards),
+    Number("threads", "io", kInteger, "2", 1, 64,
+           "Number of threads for writes, for syncs and for reads from disk: this many for each.",
+           &Config::io_threads),
+    Text("durability", "sync_strategy", kEnum, "adaptive", "fdatasync|syncfs|adaptive",
+         "How a group of writes is synced to disk. fdatasync: one call per file. syncfs: one call "
+         "for the whole file system. adaptive: fdatasync for few files, syncfs for many.",
+         &Config::sync_strategy),
+    Number("storage", "free_bytes_reserve", kBytes, "64MiB", 0, 1024 * kGiB,
+           "Free space to keep on the disk of the data directory. When less would be left, writes "
+           "are rejected (STORAGE_FULL), while reads, deletion and metadata changes still work. 0: "
+           "writes are rejected only when the disk is full.",
+           &Config::free_bytes_reserve),
+    Number("storage", "scrub_bytes_per_second", kBytes, "16MiB", 0, 1024 * kGiB,
+           "Speed at which stored records are verified once a day, in bytes per second. 0: they "
+           "aren't verified.",
+           &Config::scrub_bytes_per_second),
+    Number("groups", "offsets_retention_ms", kMilliseconds, "168h", 60'000, 315'360'000'000,
+           "A consumer group without members is deleted, with its committed offsets, if it has "
+           "committed none for this long. Use the same value on all brokers.",
+           &Config::groups_offsets_retention_ms),
+    Number("startup", "in_sync_timeout_ms", kMilliseconds, "600s", 0, 86'400'000,
+           "How long /readyz fails after a start while the broker's replicas aren't in sync yet. A "
+           "rolling restart waits for this. 0: /readyz doesn't wait for the replicas.",
+           &Config::startup_in_sync_timeout_ms),
+    Number("shutdown", "timeout_ms", kMilliseconds, "30s", 100, 600'000,
+           "Time limit for a clean stop after SIGTERM or SIGINT. When it is over, the process "
+           "exits immediately, as in a crash.",
+           &Config::shutdown_timeout_ms),
+    Flag("rpc", "reflection", "true",
+         "Whether the broker serves gRPC reflection (v1alpha), for tools such as grpcurl.",
+         &Config::reflection),
+};
+
+}  // namespace
+
+std::span<const ConfigKey> ConfigKeys() { return kKeys; }
+
+}  // namespace catamaran::broker

@@ -1,0 +1,297 @@
+#include "broker/config/security_config.h"
+
+#include <arpa/inet.h>
+
+#include <algorithm>
+#include <fstream>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "base/error.h"
+#include "base/text.h"
+#include "broker/config/config_keys.h"
+
+namespace catamaran::broker {
+namespace {
+
+using Protocol = ListenerOptions::Protocol;
+
+constexpr size_t kAdminPasswordBytesMin = 8;
+constexpr size_t kAdminPasswordBytesMax = 1024;
+constexpr std::pair<std::string_view, Mechanism> kMechanismNames[] = {
+    {"certificate", Mechanism::kCertificate},   {"scram-sha-256", Mechanism::kScramSha256},
+    {"scram-sha-512", Mechanism::kScramSha512}, {"plain", Mechanism::kPlain},
+    {"oauthbearer", Mechanism::kOAuthBearer},
+};
+
+absl::Status Contradiction(std::string_view what) {
+  return MakeError(Reason::kInvalidConfig, what);
+}
+
+LoginMode LoginModeOf(std::string_view text) {
+  if (text == "off") return LoginMode::kOff;
+  return text == "optional" ? LoginMode::kOptional : LoginMode::kRequired;
+}
+
+bool IsOnLoopback(const HostPort& address) {
+  in_addr four{};
+  if (inet_pton(AF_INET, address.host.c_str(), &four) == 1) return ntohl(four.s_addr) >> 24 == 127;
+  return address.host == "::1" || address.host == "localhost";
+}
+
+bool BrokersAreOnLoopback(const BrokerConfig& config) {
+  return IsOnLoopback(PeerListenAddress(config)) && IsOnLoopback(ReplicationListenAddress(config));
+}
+
+bool HasFirstAdmin(const BrokerConfig& config) {
+  return !config.admin_password.empty() || !config.security_admin_password_file.empty();
+}
+
+std::vector<ListenerOptions> AllListeners(const BrokerConfig& config) {
+  std::vector<ListenerOptions> all;
+  for (Protocol protocol : {Protocol::kGrpc, Protocol::kKafka, Protocol::kHttp}) {
+    for (ListenerOptions& one : ListenersOf(config, protocol)) all.push_back(std::move(one));
+  }
+  return all;
+}
+
+// "tls.kafka" for "listen.kafka".
+std::string TlsKeyOf(const ListenerOptions& listener) {
+  return listener.name.empty() ? Cat("tls", listener.key.substr(listener.key.find('.')))
+                               : Cat(kListenersSection, ".", listener.name, ".tls");
+}
+std::string LoginKeyOf(const ListenerOptions& listener) {
+  if (listener.protocol == Protocol::kHttp) return "security.metrics_login";
+  return listener.name.empty() ? "security.login"
+                               : Cat(kListenersSection, ".", listener.name, ".login");
+}
+
+absl::Status CheckListeners(const BrokerConfig& config) {
+  std::map<std::string, std::string> keys_by_address;
+  for (const ListenerOptions& listener : AllListeners(config)) {
+    const auto [other, added] = keys_by_address.emplace(listener.listen, listener.key);
+    if (!added && !listener.listen.ends_with(":0")) {
+      return Contradiction(Cat("'", other->second, "' and '", listener.key,
+                               "' have the same address. Use different ports."));
+    }
+    if (listener.tls != TlsMode::kOff && config.tls_certificate.empty()) {
+      return Contradiction(Cat("'", TlsKeyOf(listener),
+                               "' turns TLS on, but there is no certificate. Set 'tls.certificate' "
+                               "and 'tls.key'."));
+    }
+    const bool has_scram = listener.protocol == Protocol::kKafka &&
+                           (listener.mechanisms.contains(Mechanism::kScramSha256) ||
+                            listener.mechanisms.contains(Mechanism::kScramSha512));
+    if (listener.login == LoginMode::kRequired && listener.tls == TlsMode::kOff && !has_scram) {
+      return Contradiction(Cat("'", LoginKeyOf(listener), "' requires a login on '", listener.key,
+                               "', where nobody can log in without TLS. Set '", TlsKeyOf(listener),
+                               "' to required."));
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckCertificateKeys(const BrokerConfig& config) {
+  if (config.tls_certificate.empty() != config.tls_key.empty()) {
+    return Contradiction("Set both 'tls.certificate' and 'tls.key', or neither.");
+  }
+  if (config.tls_broker_certificate.empty() != config.tls_broker_key.empty()) {
+    return Contradiction("Set both 'tls.broker_certificate' and 'tls.broker_key', or neither.");
+  }
+  if (config.tls_brokers == "off") return absl::OkStatus();
+  if (config.tls_certificate.empty() && config.tls_broker_certificate.empty()) {
+    return Contradiction(
+        "'tls.brokers' turns TLS on, but there is no certificate. Set 'tls.certificate' and "
+        "'tls.key'.");
+  }
+  if (config.tls_ca.empty() && config.tls_broker_ca.empty()) {
+    return Contradiction(
+        "'tls.brokers' turns TLS on, but nothing says who issues the brokers' certificates. Set "
+        "'tls.ca' or 'tls.broker_ca'.");
+  }
+  if (config.tls_broker_name.empty() || config.tls_broker_name.starts_with('.') ||
+      config.tls_broker_name.find('*') != std::string::npos) {
+    return Contradiction("'tls.broker_name' must be a DNS name without a wildcard.");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckIdentityKeys(const BrokerConfig& config) {
+  if (!config.admin_password.empty() && !config.security_admin_password_file.empty()) {
+    return Contradiction(Cat("Both 'security.admin_password_file' and ", kAdminPasswordVariable,
+                             " are set. Remove one of them."));
+  }
+  if (config.security_admin_user.empty() || config.security_admin_user == "ANONYMOUS") {
+    return Contradiction("'security.admin_user' must be a name, and not ANONYMOUS.");
+  }
+  for (std::string_view admin : Split(config.security_admins, ';')) {
+    admin = StripSpaces(admin);
+    if (admin.empty() || admin.starts_with("User:") || admin.starts_with("Group:")) continue;
+    return Contradiction(Cat("'security.admins' has '", admin,
+                             "'. Use User:NAME or Group:NAME, separated by semicolons."));
+  }
+  if (config.oidc_issuer.empty() != config.oidc_audience.empty() ||
+      (config.oidc_issuer.empty() && !config.oidc_keys_url.empty())) {
+    return Contradiction(
+        "Set both 'oidc.issuer' and 'oidc.audience', or neither. Without an audience, every token "
+        "of the provider would be valid here.");
+  }
+  if (config.security_permissions == "off") return absl::OkStatus();
+  if (config.tls_brokers != "required" && !BrokersAreOnLoopback(config)) {
+    return Contradiction(
+        "'security.permissions' is on, but whoever reaches the ports for brokers could act as any "
+        "user. Set 'tls.brokers' to required first.");
+  }
+  if (config.security_permissions == "enforce" && !HasFirstAdmin(config) &&
+      StripSpaces(config.security_admins).empty()) {
+    return Contradiction(
+        "'security.permissions' is enforce, but there is no administrator. Set "
+        "'security.admin_password_file' or 'security.admins'.");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckProductionProfile(const BrokerConfig& config) {
+  std::vector<std::string> missing;
+  const auto need = [&missing](bool has, const std::string& setting) {
+    if (!has && std::find(missing.begin(), missing.end(), setting) == missing.end()) {
+      missing.push_back(setting);
+    }
+  };
+  for (const ListenerOptions& listener : AllListeners(config)) {
+    if (IsOnLoopback(*ParseHostPort(listener.listen))) continue;
+    if (listener.protocol == Protocol::kHttp) {  // probes can come without TLS
+      need(listener.tls != TlsMode::kOff, "tls.http=required");
+      need(listener.login == LoginMode::kRequired, "security.metrics_login=true");
+    } else {
+      need(listener.tls == TlsMode::kRequired, TlsKeyOf(listener) + "=required");
+      need(listener.login == LoginMode::kRequired, LoginKeyOf(listener) + "=required");
+    }
+    need(config.security_permissions == "enforce", "security.permissions=enforce");
+  }
+  need(config.tls_brokers == "required" || BrokersAreOnLoopback(config), "tls.brokers=required");
+  if (missing.empty()) return absl::OkStatus();
+  std::string listed;
+  for (const std::string& setting : missing) listed += Cat(listed.empty() ? "" : ", ", setting);
+  return Contradiction(
+      Cat("'security.profile' is production, but listeners beyond loopback are "
+          "open. Set ",
+          listed, "."));
+}
+
+absl::StatusOr<std::string> ReadAdminPassword(const BrokerConfig& config) {
+  std::string password = config.admin_password;
+  const std::string& path = config.security_admin_password_file;
+  if (!path.empty()) {
+    std::ifstream file(path, std::ios::binary);
+    password.resize(2 * kAdminPasswordBytesMax);
+    file.read(password.data(), static_cast<std::streamsize>(password.size()));
+    if (!file.is_open() || file.bad()) {
+      return Contradiction(Cat("'security.admin_password_file' (", path,
+                               ") can't be read. Check its name and permissions."));
+    }
+    password.resize(static_cast<size_t>(file.gcount()));
+    if (password.starts_with("\xEF\xBB\xBF")) password.erase(0, 3);
+    password.erase(password.find_last_not_of("\r\n") + 1);
+  }
+  if (password.size() < kAdminPasswordBytesMin || password.size() > kAdminPasswordBytesMax ||
+      password.find_first_of(std::string_view("\n\0", 2)) != std::string::npos) {
+    return Contradiction(Cat("The administrator's password in ",
+                             path.empty() ? std::string(kAdminPasswordVariable) : path,
+                             " must be one line of 8 to 1,024 bytes."));
+  }
+  return password;
+}
+
+}  // namespace
+
+std::optional<std::set<Mechanism>> ParseMechanisms(std::string_view text) {
+  std::set<Mechanism> mechanisms;
+  for (std::string_view part : Split(text, ',')) {
+    const std::string name = LowerCase(StripSpaces(part));
+    const auto* const found = std::find_if(std::begin(kMechanismNames), std::end(kMechanismNames),
+                                           [&name](const auto& one) { return one.first == name; });
+    if (found == std::end(kMechanismNames)) return std::nullopt;
+    mechanisms.insert(found->second);
+  }
+  return mechanisms;
+}
+
+TlsMode TlsModeOf(std::string_view text) {
+  if (text == "off" || text.empty()) return TlsMode::kOff;
+  return text == "optional" ? TlsMode::kOptional : TlsMode::kRequired;
+}
+
+std::vector<ListenerOptions> ListenersOf(const BrokerConfig& config, Protocol protocol) {
+  ListenerOptions first = {
+      .protocol = protocol,
+      .login = config.security_login.empty() ? LoginMode::kOff : LoginModeOf(config.security_login),
+      .mechanisms = ParseMechanisms(config.security_mechanisms).value_or(std::set<Mechanism>())};
+  const auto set = [&first](const char* key, const std::string& listen,
+                            const std::string& advertised, const std::string& tls) {
+    first.key = key;
+    first.listen = listen;
+    first.advertised = advertised;
+    first.tls = TlsModeOf(tls);
+  };
+  if (protocol == Protocol::kHttp) {
+    set("listen.http", config.listen_http, "", config.tls_http);
+    first.login = config.security_metrics_login ? LoginMode::kRequired : LoginMode::kOff;
+    return {first};
+  }
+  if (protocol == Protocol::kGrpc) {
+    set("listen.client", config.listen_client, config.advertised_client, config.tls_client);
+  } else {
+    set("listen.kafka", config.listen_kafka, config.advertised_kafka, config.tls_kafka);
+  }
+  std::vector<ListenerOptions> listeners;
+  if (!first.listen.empty()) listeners.push_back(first);
+  for (const auto& [name, named] : config.listeners) {
+    if ((named.protocol == "grpc") != (protocol == Protocol::kGrpc)) continue;
+    ListenerOptions& listener = listeners.emplace_back(first);
+    listener.name = name;
+    listener.key = Cat(kListenersSection, ".", name, ".listen");
+    listener.listen = named.listen;
+    listener.advertised = named.advertised;
+    if (!named.tls.empty()) listener.tls = TlsModeOf(named.tls);
+    if (!named.login.empty()) listener.login = LoginModeOf(named.login);
+    if (!named.mechanisms.empty()) listener.mechanisms = *ParseMechanisms(named.mechanisms);
+  }
+  return listeners;
+}
+
+absl::Status CheckSecurity(const BrokerConfig& config) {
+  if (config.security_profile == "production") {
+    CATAMARAN_RETURN_IF_ERROR(CheckProductionProfile(config));
+  }
+  CATAMARAN_RETURN_IF_ERROR(CheckCertificateKeys(config));
+  CATAMARAN_RETURN_IF_ERROR(CheckListeners(config));
+  return CheckIdentityKeys(config);
+}
+
+absl::StatusOr<SecurityOptions> LoadSecurityOptions(const BrokerConfig& config) {
+  SecurityOptions options = {
+      .admin_user = config.security_admin_user,
+      .token_lifetime = std::chrono::milliseconds(config.security_token_lifetime_ms),
+      .stale_after = std::chrono::milliseconds(config.security_stale_after_ms),
+      .oidc = {.issuer = config.oidc_issuer,
+               .audience = config.oidc_audience,
+               .keys_url = config.oidc_keys_url,
+               .ca_file = config.oidc_ca,
+               .user_claim = config.oidc_user_claim,
+               .groups_claim = config.oidc_groups_claim}};
+  if (config.security_permissions == "log") options.permissions = PermissionMode::kLog;
+  if (config.security_permissions == "enforce") options.permissions = PermissionMode::kEnforce;
+  for (std::string_view admin : Split(config.security_admins, ';')) {
+    if (!StripSpaces(admin).empty()) options.admins.emplace_back(StripSpaces(admin));
+  }
+  if (HasFirstAdmin(config)) {
+    CATAMARAN_ASSIGN_OR_RETURN(options.admin_password, ReadAdminPassword(config));
+    options.admins.push_back(Cat("User:", options.admin_user));
+  }
+  return options;
+}
+
+}  // namespace catamaran::broker

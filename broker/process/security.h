@@ -1,0 +1,43 @@
+// Puts the guards of a broker together from its configuration, and owns them.
+#pragma once
+
+#include <memory>
+
+#include "absl/status/status.h"
+#include "broker/config/config.h"
+#include "broker/metrics/metrics.h"
+#include "broker/security/audit.h"
+#include "broker/security/guards.h"
+#include "broker/security/options.h"
+#include "broker/security/quotas.h"
+#include "broker/service/authorizer.h"
+#include "metadata/image/image.h"
+
+namespace catamaran::broker {
+
+// Must outlive everything that got one of its parts.
+class Security {
+ public:
+  Security(const BrokerConfig* config, Counters* counters);
+
+  // Reads the files that the configuration names. Once, before anything else. kInvalidConfig.
+  absl::Status Load();
+  // On the metadata executor, with each image.
+  void OnImage(const metadata::MetadataImage& image);
+
+  const SecurityOptions& options() const { return options_; }
+  const Guards& guards() const { return guards_; }
+  const Authorizer* authorizer() const { return authorizer_; }
+
+ private:
+  const BrokerConfig& config_;
+  Counters* const counters_;
+  SecurityOptions options_;
+  Guards guards_;
+  const Authorizer* authorizer_ = AllowEverything();
+
+  std::unique_ptr<Audit> audit_;
+  Quotas quotas_;
+};
+
+}  // namespace catamaran::broker
