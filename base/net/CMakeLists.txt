@@ -1,4 +1,6 @@
+find_package(OpenSSL 3 REQUIRED GLOBAL)
+
 catamaran_library(
   NAME catamaran_net
-  SOURCES accept.cc dial.cc event_loop.cc frame_stream.cc resolver.cc socket.cc
-  DEPS catamaran_base)
+  SOURCES accept.cc channel.cc dial.cc event_loop.cc frame_stream.cc resolver.cc socket.cc tls.cc
+  DEPS catamaran_base OpenSSL::SSL)

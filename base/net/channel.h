@@ -30,7 +30,7 @@ class Channel {
   struct Progress {
     enum Next { kGoOn, kAwaitReadable, kAwaitWritable, kEnded, kBroken };
     size_t bytes = 0;
-    Next next = kGoOn;
+    Next next = kGoOn;  // always kGoOn if there are bytes
   };
 
   Channel();
@@ -43,9 +43,11 @@ class Channel {
   bool encrypted() const { return tls_ != nullptr; }
   const Descriptor& descriptor() const { return descriptor_; }
   PeerCertificate peer() const;
+  // With TLS: why Read has said kEnded or kBroken.
+  std::string tls_failure() const;
 
   // Read until it says kAwaitReadable before you wait: TLS can hold bytes that the socket has
-  // given.
+  // given. Wait for the state, as Asio's async_wait does, and not for a change of it.
   Progress Read(char* into, size_t bytes_max);
   // Bytes that it hasn't counted must be offered again.
   Progress Write(std::span<const iovec> pieces);
@@ -62,11 +64,12 @@ class Channel {
 
 // Call these on `loop`, which does the handshake's arithmetic: so it shouldn't be a shard. `done`
 // runs there, never within the call. If the loop ends first, `done` is destroyed without a call.
+// Its error is kTlsFailed.
 using Secured = absl::AnyInvocable<void(absl::StatusOr<Channel>)>;
 // A client needn't show a certificate, but one that it shows must be valid.
 void AcceptTls(EventLoop& loop, Descriptor connection, std::shared_ptr<const TlsContext> context,
                MonotonicTime deadline, Secured done);
-// The server's certificate must be valid for the DNS name `name`.
+// The server's certificate must have exactly the DNS name `name`; a wildcard doesn't count.
 void ConnectTls(EventLoop& loop, Descriptor connection, std::shared_ptr<const TlsContext> context,
                 std::string name, MonotonicTime deadline, Secured done);
 

@@ -4,7 +4,6 @@
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <cstring>
 #include <deque>
 
@@ -32,15 +31,12 @@ class SendQueue {
     bytes_ += size;
   }
 
-  // One system call. False: the connection is broken.
-  bool WriteTo(int socket) {
+  // One system call without TLS. False: the connection is broken.
+  bool WriteTo(Channel& channel) {
     iovec pieces[kPiecesPerWriteMax];
-    msghdr message{};
-    message.msg_iov = pieces;
-    message.msg_iovlen = Gather(pieces);
-    const ssize_t written = sendmsg(socket, &message, MSG_NOSIGNAL);
-    if (written < 0) return errno == EAGAIN || errno == EINTR;
-    written_ += static_cast<size_t>(written);
+    const Channel::Progress progress = channel.Write({pieces, Gather(pieces)});
+    if (progress.next == Channel::Progress::kBroken) return false;
+    written_ += progress.bytes;
     while (!frames_.empty() && written_ >= kLengthBytes + frames_.front().size) {
       written_ -= kLengthBytes + frames_.front().size;
       bytes_ -= frames_.front().size;
@@ -86,8 +82,8 @@ class SendQueue {
 // read. That keeps the stream alive.
 class SocketStream final : public FrameStream, public std::enable_shared_from_this<SocketStream> {
  public:
-  SocketStream(EventLoop& loop, Descriptor connection, std::shared_ptr<FrameReceiver> receiver)
-      : loop_(loop), socket_(Watch(loop, std::move(connection))), receiver_(std::move(receiver)) {}
+  SocketStream(EventLoop& loop, Channel connection, std::shared_ptr<FrameReceiver> receiver)
+      : loop_(loop), watched_(loop, std::move(connection)), receiver_(std::move(receiver)) {}
 
   void Send(const std::vector<Buffer>& parts) override {
     if (receiver_ == nullptr) return;
@@ -111,10 +107,10 @@ class SocketStream final : public FrameStream, public std::enable_shared_from_th
     if (std::exchange(paused_, false)) loop_.Post([self = shared_from_this()] { self->Deliver(); });
   }
 
-  Descriptor Detach() override {
-    if (begin_ != end_ || queue_.frames() > 0) return Descriptor();
+  Channel Detach() override {
+    if (begin_ != end_ || queue_.frames() > 0) return Channel();
     receiver_ = nullptr;
-    return Unwatch(socket_);
+    return watched_.Release();
   }
 
   void ReadAhead() {
@@ -126,7 +122,8 @@ class SocketStream final : public FrameStream, public std::enable_shared_from_th
  private:
   // Adds the number of bytes that arrive to the member `filled`.
   void Read(char* into, size_t bytes_max, size_t* filled) {
-    socket_.async_read_some(
+    if (watched_.channel().encrypted()) return Decrypt(into, bytes_max, filled, /*waited=*/false);
+    watched_.socket().async_read_some(
         asio::buffer(into, bytes_max),
         [self = shared_from_this(), filled](const asio::error_code& error, size_t bytes) {
           if (error == asio::error::eof) return self->End("the other side closed the connection");
@@ -136,10 +133,29 @@ class SocketStream final : public FrameStream, public std::enable_shared_from_th
         });
   }
 
+  // As Asio reads: it tries at once, but only a handler of its own calls the receiver.
+  void Decrypt(char* into, size_t bytes_max, size_t* filled, bool waited) {
+    const Channel::Progress progress = watched_.channel().Read(into, bytes_max);
+    if (progress.next == Channel::Progress::kAwaitReadable) {
+      return watched_.socket().async_wait(
+          Socket::wait_read,
+          [self = shared_from_this(), into, bytes_max, filled](const asio::error_code& error) {
+            if (error || !self->watched_.is_open()) return self->End(error.message());
+            self->Decrypt(into, bytes_max, filled, /*waited=*/true);
+          });
+    }
+    *filled += progress.bytes;
+    auto proceed = [self = shared_from_this(), ended = progress.bytes == 0] {
+      ended ? self->End(self->watched_.channel().tls_failure()) : self->Deliver();
+    };
+    if (waited) return proceed();
+    asio::post(loop_.io(), std::move(proceed));
+  }
+
   void Deliver() {
     const std::shared_ptr<FrameReceiver> receiver = receiver_;  // it might close the stream
     for (int count = 0; count < kFramesPerTurnMax; ++count) {
-      if (!socket_.is_open()) return;
+      if (!watched_.is_open()) return;
       if (receiver_ == nullptr) {
         begin_ = end_;
         return ReadAhead();
@@ -188,31 +204,32 @@ class SocketStream final : public FrameStream, public std::enable_shared_from_th
   }
 
   void Write() {
-    if (!socket_.is_open()) return;
-    if (queue_.frames() > 0 && !queue_.WriteTo(socket_.native_handle())) {
-      shutdown(socket_.native_handle(), SHUT_RDWR);  // reads end after what has arrived
+    if (!watched_.is_open()) return;
+    if (queue_.frames() > 0 && !queue_.WriteTo(watched_.channel())) {
+      shutdown(watched_.socket().native_handle(), SHUT_RDWR);  // reads end after what has arrived
       queue_ = SendQueue();
     }
     if (queue_.frames() > 0) {
       awaits_room_ = true;
-      socket_.async_wait(Socket::wait_write, [self = shared_from_this()](const asio::error_code&) {
-        self->awaits_room_ = false;
-        self->Write();
-      });
+      watched_.socket().async_wait(Socket::wait_write,
+                                   [self = shared_from_this()](const asio::error_code&) {
+                                     self->awaits_room_ = false;
+                                     self->Write();
+                                   });
     } else if (receiver_ == nullptr) {
-      shutdown(socket_.native_handle(), SHUT_WR);
+      watched_.channel().EndWriting();
     }
     if (const std::shared_ptr<FrameReceiver> receiver = receiver_) receiver->OnSent();
   }
 
   void End(const std::string& why) {
-    CloseSocket(socket_);
+    watched_.Release();
     loop_.Cancel(linger_);
     if (const auto receiver = std::exchange(receiver_, nullptr)) receiver->OnClosed(why);
   }
 
   EventLoop& loop_;
-  Socket socket_;
+  WatchedChannel watched_;
   std::shared_ptr<FrameReceiver> receiver_;  // null: closed
   TimerId linger_ = kNoTimer;
 
@@ -231,7 +248,7 @@ class SocketStream final : public FrameStream, public std::enable_shared_from_th
 
 }  // namespace
 
-std::shared_ptr<FrameStream> FrameStream::Start(EventLoop& loop, Descriptor connection,
+std::shared_ptr<FrameStream> FrameStream::Start(EventLoop& loop, Channel connection,
                                                 std::shared_ptr<FrameReceiver> receiver) {
   auto stream = std::make_shared<SocketStream>(loop, std::move(connection), std::move(receiver));
   stream->ReadAhead();

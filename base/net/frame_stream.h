@@ -1,4 +1,4 @@
-// A TCP connection that carries frames: a length (32 bits, big-endian) and so many bytes.
+// A channel that carries frames: a length (32 bits, big-endian) and so many bytes.
 //
 // Use it on its loop only. The loop owns the stream, and the stream owns its receiver, until the
 // connection has ended. No other reference must outlive the loop.
@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/buffer.h"
-#include "base/net/descriptor.h"
+#include "base/net/channel.h"
 #include "base/net/event_loop.h"
 
 namespace catamaran {
@@ -42,8 +42,7 @@ class FrameReceiver {
 
 class FrameStream {
  public:
-  // `connection` must be non-blocking.
-  static std::shared_ptr<FrameStream> Start(EventLoop& loop, Descriptor connection,
+  static std::shared_ptr<FrameStream> Start(EventLoop& loop, Channel connection,
                                             std::shared_ptr<FrameReceiver> receiver);
   virtual ~FrameStream() = default;
 
@@ -60,7 +59,7 @@ class FrameStream {
   virtual void Close(Duration linger) = 0;
   // Ends the stream and returns its connection, for another loop. Call it within OnFrame. Returns
   // none, and changes nothing, if more than this frame has arrived or frames are queued.
-  virtual Descriptor Detach() = 0;
+  virtual Channel Detach() = 0;
 };
 
 }  // namespace catamaran

@@ -24,6 +24,17 @@ void CloseSocket(Socket& socket) {
   socket.close(ignored);
 }
 
+WatchedChannel::WatchedChannel(EventLoop& loop, Channel channel) : socket_(loop.io()) {
+  asio::error_code error;
+  socket_.assign(asio::ip::tcp::v6(), channel.descriptor().get(), error);
+  if (!error) channel_ = std::move(channel);
+}
+
+Channel WatchedChannel::Release() {
+  Unwatch(socket_).Release();
+  return std::move(channel_);
+}
+
 void SetUpConnection(const Descriptor& descriptor) {
   const auto set = [&](int level, int option, int value) {
     setsockopt(descriptor.get(), level, option, &value, sizeof(value));

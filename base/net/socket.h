@@ -5,7 +5,9 @@
 // After <utility>, which Asio 1.22 uses without including it.
 #include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
+#include <asio/post.hpp>
 
+#include "base/net/channel.h"
 #include "base/net/descriptor.h"
 #include "base/net/event_loop.h"
 
@@ -18,6 +20,24 @@ Socket Watch(EventLoop& loop, Descriptor descriptor);
 Descriptor Unwatch(Socket& socket);
 // Operations that wait end with an error.
 void CloseSocket(Socket& socket);
+
+// A channel that a loop can wait for. If that fails, it isn't open.
+class WatchedChannel {
+ public:
+  WatchedChannel(EventLoop& loop, Channel channel);
+  ~WatchedChannel() { Release(); }
+
+  bool is_open() const { return channel_.is_open(); }
+  Channel& channel() { return channel_; }
+  Socket& socket() { return socket_; }  // only borrows the descriptor: don't close it
+
+  // Operations that wait end with an error. Drop the result to close the connection.
+  Channel Release();
+
+ private:
+  Channel channel_;
+  Socket socket_;
+};
 
 // Sends small messages at once, and breaks the connection 30 s after the other machine vanished.
 void SetUpConnection(const Descriptor& descriptor);

@@ -8,7 +8,7 @@
 
 namespace catamaran::broker {
 
-struct PeerPort::Channel {
+struct PeerPort::Listening {
   EventLoop* executor = nullptr;
   Acceptor acceptor;                                        // the executor's
   bool listens = true;                                      // the executor's
@@ -32,14 +32,14 @@ class PeerPort::Stranger final : public FrameReceiver {
     port_->loop_.Cancel(timeout_);
     const std::optional<Opening> opening = ParseOpening(frame.view());
     if (!opening.has_value()) return stream_->Close(Duration(0));
-    const absl::StatusOr<std::shared_ptr<Channel>> admitted = port_->Admit(opening->text);
+    const absl::StatusOr<std::shared_ptr<Listening>> admitted = port_->Admit(opening->text);
     if (!admitted.ok()) {
       stream_->Send({EncodeOpening({std::string(admitted.status().message())})});
       return stream_->Close(Duration(0));
     }
-    Descriptor socket = stream_->Detach();
-    if (socket.get() < 0) return stream_->Close(Duration(0));
-    const std::shared_ptr<Channel>& to = *admitted;
+    Channel socket = stream_->Detach();
+    if (!socket.is_open()) return stream_->Close(Duration(0));
+    const std::shared_ptr<Listening>& to = *admitted;
     to->executor->Post(
         [to, place = to->places, options = &port_->options_, socket = std::move(socket)]() mutable {
           if (!to->listens) return;
@@ -64,7 +64,7 @@ PeerPort::PeerPort(EventLoop& loop, const PeerTransportOptions& options,
 }
 
 bool PeerPort::AddListener(const std::string& channel, EventLoop* executor, Acceptor acceptor) {
-  auto listener = std::make_shared<Channel>(Channel{executor, std::move(acceptor)});
+  auto listener = std::make_shared<Listening>(Listening{executor, std::move(acceptor)});
   return channels_.emplace(channel, std::move(listener)).second;
 }
 
@@ -87,7 +87,7 @@ void PeerPort::OnAccepted(Descriptor socket) {
                 });
 }
 
-absl::StatusOr<std::shared_ptr<PeerPort::Channel>> PeerPort::Admit(
+absl::StatusOr<std::shared_ptr<PeerPort::Listening>> PeerPort::Admit(
     const std::string& channel) const {
   const auto it = channels_.find(channel);
   if (it == channels_.end()) return absl::UnavailableError("no listener at this address");

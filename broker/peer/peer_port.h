@@ -29,17 +29,17 @@ class PeerPort {
   void Close() { accepting_.clear(); }
 
  private:
-  struct Channel;
+  struct Listening;
   class Stranger;
 
   void OnAccepted(Descriptor socket);
   // The channel's listener, if it takes one more connection. The error is for the other side.
-  absl::StatusOr<std::shared_ptr<Channel>> Admit(const std::string& channel) const;
+  absl::StatusOr<std::shared_ptr<Listening>> Admit(const std::string& channel) const;
 
   EventLoop& loop_;
   const PeerTransportOptions& options_;
   std::list<Accepting> accepting_;
-  std::map<std::string, std::shared_ptr<Channel>> channels_;
+  std::map<std::string, std::shared_ptr<Listening>> channels_;
   // Each connection that hasn't said what it wants has a copy.
   const std::shared_ptr<void> strangers_ = std::make_shared<bool>();
 };

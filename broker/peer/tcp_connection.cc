@@ -41,7 +41,7 @@ class TcpSide final : public FrameReceiver, public std::enable_shared_from_this<
                self->loop_.PostAt(deadline, [self] { self->Fail("no answer in time"); });
          });
   }
-  void Accept(Descriptor socket) {
+  void Accept(Channel socket) {
     SendOpening(std::move(socket), "");
     open_ = true;
   }
@@ -83,7 +83,7 @@ class TcpSide final : public FrameReceiver, public std::enable_shared_from_this<
   }
 
  private:
-  void SendOpening(Descriptor socket, const std::string& text) {
+  void SendOpening(Channel socket, const std::string& text) {
     const auto stream = FrameStream::Start(loop_, std::move(socket), shared_from_this());
     stream->Send({EncodeOpening({text})});
     stream_ = stream;
@@ -189,7 +189,7 @@ std::unique_ptr<Connection> ConnectByTcp(EventLoop& loop, const PeerTransportOpt
   return std::make_unique<TcpConnection>(std::move(side), nullptr);
 }
 
-void AcceptByTcp(EventLoop& loop, const PeerTransportOptions& options, Descriptor socket,
+void AcceptByTcp(EventLoop& loop, const PeerTransportOptions& options, Channel socket,
                  std::shared_ptr<void> place, Acceptor& acceptor) {
   const auto side = std::make_shared<TcpSide>(loop, options, "the broker that connected");
   side->Accept(std::move(socket));

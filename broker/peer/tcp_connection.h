@@ -4,7 +4,7 @@
 #include <memory>
 #include <string>
 
-#include "base/net/descriptor.h"
+#include "base/net/channel.h"
 #include "base/net/event_loop.h"
 #include "broker/peer/peer_transport.h"
 #include "broker/runtime/host_port.h"
@@ -22,7 +22,7 @@ std::unique_ptr<Connection> ConnectByTcp(EventLoop& loop, const PeerTransportOpt
 
 // Answers the opening that was read from `socket`, and gives the connection to `acceptor`. The
 // connection keeps `place` until it's destroyed.
-void AcceptByTcp(EventLoop& loop, const PeerTransportOptions& options, Descriptor socket,
+void AcceptByTcp(EventLoop& loop, const PeerTransportOptions& options, Channel socket,
                  std::shared_ptr<void> place, Acceptor& acceptor);
 
 }  // namespace catamaran::broker

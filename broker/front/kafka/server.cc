@@ -12,7 +12,7 @@ Server::Server(SessionParts parts, const std::vector<Executor*>& shards,
                std::vector<Descriptor> sockets) {
   const AdmissionOptions& limits = parts.admission->options();
   parts.held_bytes_max = static_cast<size_t>(limits.inflight_bytes_max) / shards.size();
-  parts.move = [this](size_t shard, Descriptor socket, Client client, Buffer request) {
+  parts.move = [this](size_t shard, Channel socket, Client client, Buffer request) {
     Serve(shard, std::move(socket), std::move(client), std::move(request));
   };
   for (Executor* shard : shards) {
@@ -42,7 +42,7 @@ void Server::OnAccepted(Descriptor socket) {
         std::nullopt);
 }
 
-void Server::Serve(size_t shard, Descriptor socket, Client client, std::optional<Buffer> request) {
+void Server::Serve(size_t shard, Channel socket, Client client, std::optional<Buffer> request) {
   homes_[shard]->Post([home = homes_[shard], loop = loops_[shard], socket = std::move(socket),
                        client = std::move(client), request = std::move(request)]() mutable {
     if (!home->IsCurrent()) return;  // it has stopped meanwhile

@@ -25,7 +25,7 @@ class Server {
 
  private:
   void OnAccepted(Descriptor socket);
-  void Serve(size_t shard, Descriptor socket, Client client, std::optional<Buffer> request);
+  void Serve(size_t shard, Channel socket, Client client, std::optional<Buffer> request);
 
   std::vector<EventLoop*> loops_;
   std::vector<std::shared_ptr<SessionHome>> homes_;

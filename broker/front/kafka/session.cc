@@ -125,8 +125,8 @@ void Session::OnFrame(Buffer frame) {
 bool Session::MaybeMove(const Buffer& frame) {
   const size_t shard = client_.conversation->favorite_shard().value_or(home_->shard());
   if (shard == home_->shard() || !running_.empty()) return false;
-  Descriptor socket = stream_->Detach();
-  if (socket.get() < 0) return false;
+  Channel socket = stream_->Detach();
+  if (!socket.is_open()) return false;
   stream_ = nullptr;
   home_->parts().move(shard, std::move(socket), client_, frame);
   home_->Remove(this);

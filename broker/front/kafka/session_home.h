@@ -13,6 +13,7 @@
 #include <string>
 
 #include "base/mutex.h"
+#include "base/net/channel.h"
 #include "broker/front/kafka/session.h"
 
 namespace catamaran::broker::kafka {
@@ -29,7 +30,7 @@ struct SessionParts {
   // the connection that has held memory for longest is closed.
   size_t held_bytes_max = 0;
   // Continues a connection on another shard, with a request that has arrived.
-  std::function<void(size_t shard, Descriptor, Client, Buffer request)> move;
+  std::function<void(size_t shard, Channel, Client, Buffer request)> move;
 };
 
 // As an Executor, it's the shard until Stop(), and drops tasks afterwards: a handler can respond

@@ -51,7 +51,7 @@ class SimFrameStream final : public FrameStream,
     unread_.clear();
     has_unread_end_ = false;
   }
-  Descriptor Detach() override { return Descriptor(); }
+  Channel Detach() override { return Channel(); }
 
  private:
   void Read() {

@@ -68,7 +68,7 @@ class SimConnection {
     size_t queued_frames() const override { return 0; }
     void Resume() override {}
     void Close(Duration) override { closed = true; }
-    Descriptor Detach() override { return Descriptor(); }
+    Channel Detach() override { return Channel(); }
 
     std::deque<Buffer> frames;
     bool closed = false;
