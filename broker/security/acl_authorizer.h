@@ -59,7 +59,7 @@ class AclAuthorizer final : public Authorizer {
   Counters* const counters_;
   Audit* const audit_;
 
-  std::atomic<MonotonicTime> confirmed_until_{MonotonicTime::min()};
+  std::atomic<MonotonicTime> confirmed_until_{MonotonicTime{Duration::min()}};
   std::atomic<int64_t> revision_{0};  // of the last image
   std::atomic<uint64_t> view_id_{0};  // of `view_`
   mutable Mutex mu_;
