@@ -36,10 +36,18 @@ catamaran_library(NAME catamaran_logging COLD runtime/logging.cc DEPS catamaran_
 # Identities, permissions, quotas and the audit log.
 catamaran_library(
   NAME catamaran_security
-  SOURCES security/doorman.cc
+  SOURCES security/accounts.cc
+          security/doorman.cc
+          security/login_cache.cc
+          security/logins.cc
           security/quotas.cc
+          security/sasl_messages.cc
+          security/scram.cc
   COLD security/audit_file.cc
-  DEPS catamaran_broker_base catamaran_logging catamaran_metadata)
+       security/login_limiter.cc
+       security/oidc.cc
+       security/oidc_fetch.cc
+  DEPS cjose jansson catamaran_broker_base catamaran_logging catamaran_metadata)
 # One broker, put together from seams, with its API but without gRPC: the server process and the simulation link it.
 catamaran_library(
   NAME catamaran_broker_node

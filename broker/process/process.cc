@@ -438,7 +438,11 @@ void BrokerProcessImpl::Shutdown(MonotonicTime deadline, Task done) {
 
 absl::Status BrokerProcessImpl::Run() {
   SetUpGrpc();
-  CATAMARAN_RETURN_IF_ERROR(security_.Load());
+  CATAMARAN_RETURN_IF_ERROR(security_.Load([this] {
+    const bool loaded = state_.metadata_loaded;  // first, so that the image is at least as new
+    const metadata::ImageRef image = broker_->metadata().image();
+    return KnownSecurity{image->security(), image->revision(), loaded};
+  }));
   CATAMARAN_RETURN_IF_ERROR(OpenDirectory());
   const HostPort peer = PeerListenAddress(config_);
   CATAMARAN_RETURN_IF_ERROR(CheckListenable(peer.host, peer.port, "listen.peer"));

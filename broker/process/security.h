@@ -6,8 +6,10 @@
 #include "absl/status/status.h"
 #include "broker/config/config.h"
 #include "broker/metrics/metrics.h"
+#include "broker/security/accounts.h"
 #include "broker/security/audit.h"
 #include "broker/security/guards.h"
+#include "broker/security/oidc_fetch.h"
 #include "broker/security/options.h"
 #include "broker/security/quotas.h"
 #include "broker/service/authorizer.h"
@@ -21,7 +23,7 @@ class Security {
   Security(const BrokerConfig* config, Counters* counters);
 
   // Reads the files that the configuration names. Once, before anything else. kInvalidConfig.
-  absl::Status Load();
+  absl::Status Load(KnownSecuritySource known);
   // On the metadata executor, with each image.
   void OnImage(const metadata::MetadataImage& image);
 
@@ -30,6 +32,8 @@ class Security {
   const Authorizer* authorizer() const { return authorizer_; }
 
  private:
+  absl::Status LoadLogins(KnownSecuritySource known);
+
   const BrokerConfig& config_;
   Counters* const counters_;
   SecurityOptions options_;
@@ -37,6 +41,8 @@ class Security {
   const Authorizer* authorizer_ = AllowEverything();
 
   std::unique_ptr<Audit> audit_;
+  std::unique_ptr<OidcProvider> oidc_;
+  std::unique_ptr<Authenticator> authenticator_;
   Quotas quotas_;
 };
 

@@ -26,7 +26,6 @@ const unsigned char* Octets(std::string_view text) {
 unsigned char* OctetsToFill(std::string& text) {
   return reinterpret_cast<unsigned char*>(text.data());
 }
-void Wipe(std::string& secret) { OPENSSL_cleanse(secret.data(), secret.size()); }
 
 }  // namespace
 
@@ -86,5 +85,7 @@ std::string Hmac(ScramHash hash, std::string_view key, std::string_view bytes) {
 bool SameSecret(std::string_view a, std::string_view b) {
   return a.size() == b.size() && CRYPTO_memcmp(Octets(a), Octets(b), a.size()) == 0;
 }
+
+void Wipe(std::string& secret) { OPENSSL_cleanse(secret.data(), secret.size()); }
 
 }  // namespace catamaran::broker

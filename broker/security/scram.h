@@ -33,5 +33,7 @@ std::string Digest(ScramHash hash, std::string_view bytes);
 std::string Hmac(ScramHash hash, std::string_view key, std::string_view bytes);
 // Its time depends only on the sizes.
 bool SameSecret(std::string_view a, std::string_view b);
+// Overwrites it, which the compiler can't leave out.
+void Wipe(std::string& secret);
 
 }  // namespace catamaran::broker

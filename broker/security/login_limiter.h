@@ -1,0 +1,42 @@
+// Limits failed logins by address, so that wrong passwords can't use up the processor.
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "base/clock.h"
+#include "base/mutex.h"
+
+namespace catamaran::broker {
+
+// Thread-safe. L6 in README.md has the rules. Addresses are as Caller::address.
+class LoginLimiter {
+ public:
+  struct Rate {
+    int at_once;
+    Duration interval;
+  };
+  static constexpr Rate kOfAddress = {50, std::chrono::milliseconds(500)};
+  static constexpr Rate kOfAll = {500, std::chrono::milliseconds(20)};
+  // While this many are remembered, every other address counts as one that has failed.
+  static constexpr size_t kAddressesMax = 10'000;
+  static constexpr Duration kRemembered = std::chrono::minutes(1);
+
+  explicit LoginLimiter(const Clock* clock) : clock_(clock) {}
+
+  bool Admits(std::string_view address);
+  void CountFailure(std::string_view address);
+
+ private:
+  void MaybeForget(MonotonicTime now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+
+  const Clock* const clock_;
+  Mutex mu_;
+  // A failure is a debt of one interval. These are the times at which all debts are paid.
+  std::map<std::string, MonotonicTime> paid_at_ ABSL_GUARDED_BY(mu_);
+  MonotonicTime all_paid_at_ ABSL_GUARDED_BY(mu_);
+  MonotonicTime forgot_at_ ABSL_GUARDED_BY(mu_);
+};
+
+}  // namespace catamaran::broker
