@@ -106,12 +106,15 @@ class RotatedFile {
 
 class AuditFile final : public Audit {
  public:
-  AuditFile(RotatedFile file, int32_t node, Clock* clock, Counters* counters)
-      : file_(std::move(file)), node_(node), clock_(clock), counters_(counters) {}
+  AuditFile(const AuditOptions& options, Clock* clock, Counters* counters)
+      : file_(options), node_(options.node), clock_(clock), counters_(counters) {}
   ~AuditFile() override {
     writer_.reset();
-    TellOfDropped();
+    Write(true);
   }
+
+  // Before the first event.
+  bool Open() { return file_.Open(); }
 
   void Record(const Caller& caller, const AuditEvent& event) override {
     const bool is_attempt = event.action == "login" || IsAuditRefusal(event.outcome);
@@ -123,11 +126,11 @@ class AuditFile final : public Audit {
     if (line.empty() || queue_.size() >= kAuditQueueBytesMax / (is_attempt ? 2 : 1)) {
       counters_->Add(Counter::kAuditDropped);
       if (dropped_++ == 0) {
-        writer_->PostAt(SystemClock().Now() + std::chrono::seconds(1), [this] { TellOfDropped(); });
+        writer_->PostAt(SystemClock().Now() + std::chrono::seconds(1), [this] { Write(true); });
       }
       return;
     }
-    if (queue_.empty()) writer_->Post([this] { Write(); });
+    if (queue_.empty()) writer_->Post([this] { Write(false); });
     queue_ += line;
   }
 
@@ -142,41 +145,34 @@ class AuditFile final : public Audit {
     return ++attempts_[succeeded] <= kAuditAttemptsPerSecondMax;
   }
 
-  void TellOfDropped() {
-    {
-      MutexLock lock(&mu_);
-      const int64_t dropped = std::exchange(dropped_, 0) + std::exchange(unwritten_, 0);
-      if (dropped > 0) {
-        queue_ += AuditLine(clock_->WallNow(), node_, {.principal = ""},
-                            {.action = "drop_events", .detail = Cat(dropped)});
-      }
-    }
-    Write();
-  }
-
-  void Write() {
+  // Events that the file didn't take are told of with the next ones that it takes.
+  void Write(bool tells_of_dropped) {
     std::string lines;
     {
       MutexLock lock(&mu_);
       lines.swap(queue_);
+      if (tells_of_dropped) untold_ += std::exchange(dropped_, 0);
     }
-    if (lines.empty()) return;
-    if (file_.Append(lines)) {
-      if (unwritten_ > 0) TellOfDropped();
+    const int64_t events = std::count(lines.begin(), lines.end(), '\n');
+    if (untold_ > 0) {
+      lines += AuditLine(clock_->WallNow(), node_, {.principal = ""},
+                         {.action = "drop_events", .detail = Cat(untold_)});
+    }
+    if (lines.empty() || file_.Append(lines)) {
+      untold_ = 0;
       return;
     }
-    if (unwritten_ == 0) {
+    if (untold_ == 0) {
       Log(LogLevel::kError, "audit_failed",
           "The audit log can't be written, so events are lost. Check audit.file and its disk.",
           {{"error", std::strerror(errno)}});
     }
-    const int64_t count = std::count(lines.begin(), lines.end(), '\n');
-    unwritten_ += count;
-    counters_->Add(Counter::kAuditDropped, count);
+    untold_ += events;
+    counters_->Add(Counter::kAuditDropped, events);
   }
 
-  RotatedFile file_;       // on the writer
-  int64_t unwritten_ = 0;  // on the writer
+  RotatedFile file_;    // on the writer
+  int64_t untold_ = 0;  // on the writer
   const int32_t node_;
   Clock* const clock_;
   Counters* const counters_;
@@ -192,13 +188,13 @@ class AuditFile final : public Audit {
 
 absl::StatusOr<std::unique_ptr<Audit>> OpenAuditFile(AuditOptions options, Clock* clock,
                                                      Counters* counters) {
-  RotatedFile file(options);
-  if (!file.Open()) {
+  auto audit = std::make_unique<AuditFile>(options, clock, counters);
+  if (!audit->Open()) {
     return MakeError(Reason::kInvalidConfig, Cat("'audit.file' (", options.path,
                                                  ") can't be opened: ", std::strerror(errno),
                                                  ". Check its directory and permissions."));
   }
-  return std::make_unique<AuditFile>(std::move(file), options.node, clock, counters);
+  return audit;
 }
 
 }  // namespace catamaran::broker
