@@ -29,7 +29,7 @@ catamaran_library(
 catamaran_library(
   NAME catamaran_peer
   SOURCES peer/frames.cc peer/handshake.cc peer/hub.cc peer/shard_links.cc peer/peer_port.cc peer/peer_transport.cc
-          peer/tcp_connection.cc
+          peer/dial_peer.cc peer/opening.cc peer/tcp_connection.cc
   DEPS catamaran_broker_base catamaran_metadata catamaran_replica
   GRPC)
 catamaran_library(NAME catamaran_logging COLD runtime/logging.cc DEPS catamaran_base spdlog::spdlog)
@@ -44,6 +44,7 @@ catamaran_library(
           security/sasl_messages.cc
           security/scram.cc
   COLD security/audit_file.cc
+       security/certificates.cc
        security/login_limiter.cc
        security/oidc.cc
        security/oidc_fetch.cc
@@ -99,7 +100,7 @@ catamaran_library(
        peer/replication_setup.cc process/accept.cc process/aside_command.cc process/displaced.cc process/grpc_setup.cc process/kafka_front.cc
        process/live_appliers.cc process/process.cc process/process_options.cc process/recover_quorum.cc
        process/restart.cc process/security.cc process/service_manager.cc process/stop_signals.cc process/version.cc runtime/heartbeat.cc
-       config/quorum_setup.cc
+       config/quorum_setup.cc observe/peer_tls_log.cc
   DEPS catamaran_broker_http catamaran_broker_rpc catamaran_kafka catamaran_raft_recovery catamaran_raft_rocks
        prometheus-cpp::core
   GRPC)

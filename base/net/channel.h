@@ -7,6 +7,7 @@
 #include <memory>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
@@ -42,6 +43,8 @@ class Channel {
   bool is_open() const { return descriptor_.get() >= 0; }
   bool encrypted() const { return tls_ != nullptr; }
   const Descriptor& descriptor() const { return descriptor_; }
+  // Of a channel without TLS, to start TLS on it.
+  Descriptor TakeDescriptor() && { return std::move(descriptor_); }
   PeerCertificate peer() const;
   // With TLS: why Read has said kEnded or kBroken.
   std::string tls_failure() const;

@@ -1,5 +1,5 @@
 // The first frame of a TCP connection between brokers, in each direction (docs/formats.md). The
-// side that connects sends nothing else before the answer, so a later version can start TLS there.
+// side that connects sends nothing else before the answer, so TLS can start there.
 #pragma once
 
 #include <cstdint>
@@ -7,13 +7,22 @@
 #include <string>
 #include <string_view>
 
+#include "absl/functional/any_invocable.h"
+#include "absl/status/statusor.h"
 #include "base/buffer.h"
+#include "base/net/channel.h"
 #include "base/text.h"
 
 namespace catamaran::broker {
 
 inline constexpr std::string_view kOpeningMagic = "CTMR";
 inline constexpr uint8_t kOpeningVersion = 1;
+// After an answer with this version TLS follows, and the openings are repeated inside of it.
+inline constexpr uint8_t kOpeningWithTls = 2;
+// The start of a refusal that is about TLS.
+inline constexpr std::string_view kRefusalOfTls = "TLS: ";
+// With TLS, this channel carries gRPC instead of frames.
+inline constexpr std::string_view kCallsChannel = "calls";
 inline constexpr size_t kOpeningBytesMax = 512;
 // A connection starts with the length of its opening, so with a zero. gRPC starts with this.
 inline constexpr char kFirstByteOfHttp2 = 'P';
@@ -36,5 +45,13 @@ inline std::optional<Opening> ParseOpening(std::string_view frame) {
   if (frame.size() <= at || !frame.starts_with(kOpeningMagic) || frame[at] == 0) return {};
   return Opening{Shown(frame.substr(at + 1)), static_cast<uint8_t>(frame[at])};
 }
+
+// A new connection has room for it. If it's broken, the next read says so.
+void WriteOpening(Channel& channel, const Opening& opening);
+
+// Reads no byte past the opening. Call it on `loop`; `done` runs there, at `deadline` at the latest
+// and never within the call. With an error, the channel is closed.
+using OpeningRead = absl::AnyInvocable<void(absl::StatusOr<Opening>, Channel)>;
+void ReadOpening(EventLoop& loop, Channel channel, MonotonicTime deadline, OpeningRead done);
 
 }  // namespace catamaran::broker

@@ -1,8 +1,9 @@
 #include "broker/peer/peer_port.h"
 
+#include <algorithm>
 #include <utility>
 
-#include "base/net/frame_stream.h"
+#include "absl/strings/match.h"
 #include "broker/peer/opening.h"
 #include "broker/peer/tcp_connection.h"
 
@@ -15,43 +16,113 @@ struct PeerPort::Listening {
   std::shared_ptr<void> places = std::make_shared<bool>();  // each connection has a copy
 };
 
-// A connection until its opening has arrived.
-class PeerPort::Stranger final : public FrameReceiver {
+// A connection until it's known what it wants, and with TLS who it is. Owned by the step that it
+// waits for. All steps share one deadline.
+class PeerPort::Stranger : public std::enable_shared_from_this<Stranger> {
  public:
-  Stranger(PeerPort* port, std::shared_ptr<void> place) : port_(port), place_(std::move(place)) {}
+  Stranger(PeerPort* port, std::string address)
+      : port_(port), options_(port->options_), address_(std::move(address)) {}
 
-  void Await(const std::shared_ptr<FrameStream>& stream, MonotonicTime deadline) {
-    stream_ = stream.get();
-    timeout_ = port_->loop_.PostAt(deadline, [stream] { stream->Close(Duration(0)); });
+  void Start(Descriptor socket) {
+    PeekFirstByte(port_->loop_, std::move(socket), deadline_,
+                  [self = shared_from_this()](Descriptor unread, char first) {
+                    self->OnFirstByte(std::move(unread), first);
+                  });
   }
 
  private:
-  size_t FrameBytesMax() const override { return kOpeningBytesMax; }
-  void OnClosed(const std::string&) override { port_->loop_.Cancel(timeout_); }
-  void OnFrame(Buffer frame) override {
-    port_->loop_.Cancel(timeout_);
-    const std::optional<Opening> opening = ParseOpening(frame.view());
-    if (!opening.has_value()) return stream_->Close(Duration(0));
-    const absl::StatusOr<std::shared_ptr<Listening>> admitted = port_->Admit(opening->text);
-    if (!admitted.ok()) {
-      stream_->Send({EncodeOpening({std::string(admitted.status().message())})});
-      return stream_->Close(Duration(0));
+  void OnFirstByte(Descriptor socket, char first) {
+    if (port_->accepting_.empty()) return;
+    if (first == kTlsFirstByte) return Report("it starts TLS as a client does, not as a broker");
+    if (first != kFirstByteOfHttp2) return AwaitOpening(std::move(socket));
+    if (TakesPlaintext() && options_.on_grpc) options_.on_grpc(std::move(socket));
+  }
+
+  void AwaitOpening(Channel channel) {
+    ReadOpening(port_->loop_, std::move(channel), deadline_,
+                [self = shared_from_this()](absl::StatusOr<Opening> opening, Channel rest) {
+                  // The other side must wait for the answer.
+                  if (char early = 0; !opening.ok() || rest.Read(&early, 1).bytes > 0) return;
+                  self->OnOpening(*opening, std::move(rest));
+                });
+  }
+
+  void OnOpening(const Opening& opening, Channel channel) {
+    if (channel.encrypted()) {
+      if (IsBroker(channel.peer())) return HandOver(opening.text, std::move(channel));
+      Refuse(channel, Cat(kRefusalOfTls, "it takes only certificates with the DNS name ",
+                          options_.tls.name));
+    } else if (options_.tls.mode != TlsMode::kOff && opening.version >= kOpeningWithTls) {
+      StartTls(std::move(channel));
+    } else if (TakesPlaintext()) {
+      HandOver(opening.text, std::move(channel));
+    } else {
+      Refuse(channel, Cat(kRefusalOfTls, "it requires TLS, and tls.brokers is off here"));
     }
-    Channel socket = stream_->Detach();
-    if (!socket.is_open()) return stream_->Close(Duration(0));
+  }
+
+  void StartTls(Channel channel) {
+    WriteOpening(channel, {"", kOpeningWithTls});
+    AcceptTls(port_->loop_, std::move(channel).TakeDescriptor(), options_.tls.source->Current(),
+              deadline_, [self = shared_from_this()](absl::StatusOr<Channel> secured) {
+                if (!secured.ok()) return self->Report(std::string(secured.status().message()));
+                self->AwaitOpening(*std::move(secured));
+              });
+  }
+
+  void HandOver(const std::string& name, Channel channel) {
+    if (port_->accepting_.empty()) return;
+    if (channel.encrypted() && name == kCallsChannel && options_.on_calls) {
+      WriteOpening(channel, {"", kOpeningWithTls});
+      return options_.on_calls(std::move(channel));
+    }
+    const absl::StatusOr<std::shared_ptr<Listening>> admitted = port_->Admit(name);
+    if (!admitted.ok()) return Refuse(channel, std::string(admitted.status().message()));
     const std::shared_ptr<Listening>& to = *admitted;
     to->executor->Post(
-        [to, place = to->places, options = &port_->options_, socket = std::move(socket)]() mutable {
+        [to, place = to->places, options = &options_, channel = std::move(channel)]() mutable {
           if (!to->listens) return;
           // A second copy of `place` would count as another connection.
-          AcceptByTcp(*to->executor, *options, std::move(socket), std::move(place), to->acceptor);
+          AcceptByTcp(*to->executor, *options, std::move(channel), std::move(place), to->acceptor);
         });
   }
 
+  // These two tell the operator what they find.
+  bool IsBroker(const PeerCertificate& shown) const {
+    const auto is_ours = [this](const std::string& name) {
+      return absl::EqualsIgnoreCase(name, options_.tls.name);
+    };
+    if (std::any_of(shown.names.begin(), shown.names.end(), is_ours)) return true;
+    Report(shown.expires == TimestampMs(0)
+               ? "it showed no certificate"
+               : Cat("its certificate \"", shown.subject.substr(0, kOpeningBytesMax),
+                     "\" doesn't have the DNS name ", options_.tls.name));
+    return false;
+  }
+  bool TakesPlaintext() const {
+    if (options_.tls.mode == TlsMode::kRequired) {
+      Report("it has no TLS, and this broker requires TLS");
+      return false;
+    }
+    if (options_.tls.mode == TlsMode::kOptional) {
+      options_.tls.report({PeerTlsEvent::kPlaintext, /*incoming=*/true, address_, ""});
+    }
+    return true;
+  }
+
+  void Report(std::string why) const {
+    options_.tls.report({PeerTlsEvent::kRefused, /*incoming=*/true, address_, std::move(why)});
+  }
+  static void Refuse(Channel& channel, std::string why) {
+    WriteOpening(channel,
+                 {std::move(why), channel.encrypted() ? kOpeningWithTls : kOpeningVersion});
+  }
+
   PeerPort* const port_;
-  const std::shared_ptr<void> place_;
-  FrameStream* stream_ = nullptr;  // owns this object
-  TimerId timeout_ = kNoTimer;
+  const PeerTransportOptions& options_;
+  const std::string address_;
+  const std::shared_ptr<void> place_ = port_->strangers_;
+  const MonotonicTime deadline_ = port_->loop_.Now() + options_.connect_timeout;
 };
 
 PeerPort::PeerPort(EventLoop& loop, const PeerTransportOptions& options,
@@ -74,17 +145,8 @@ void PeerPort::RemoveListener(const std::string& channel) {
 
 void PeerPort::OnAccepted(Descriptor socket) {
   if (strangers_.use_count() > options_.connections_max) return;
-  const MonotonicTime deadline = loop_.Now() + options_.connect_timeout;
-  PeekFirstByte(loop_, std::move(socket), deadline,
-                [this, deadline, place = strangers_](Descriptor unread, char first) {
-                  if (accepting_.empty()) return;
-                  if (first == kFirstByteOfHttp2) {
-                    if (options_.on_grpc) options_.on_grpc(std::move(unread));
-                    return;
-                  }
-                  const auto stranger = std::make_shared<Stranger>(this, place);
-                  stranger->Await(FrameStream::Start(loop_, std::move(unread), stranger), deadline);
-                });
+  const auto stranger = std::make_shared<Stranger>(this, PeerAddressOf(socket));
+  stranger->Start(std::move(socket));
 }
 
 absl::StatusOr<std::shared_ptr<PeerPort::Listening>> PeerPort::Admit(

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/peer/dial_peer.h"
 #include "broker/peer/peer_port.h"
 #include "broker/peer/tcp_connection.h"
 #include "broker/runtime/listen.h"
@@ -37,7 +38,7 @@ class PeerTransport final : public Transport {
 
   std::unique_ptr<Connection> Connect(const std::string& endpoint, Executor* executor,
                                       ConnectionEvents events) override {
-    return ConnectByTcp(EventLoop::Of(executor), options_, endpoint, std::move(events));
+    return ConnectByTcp(EventLoop::Of(executor), loop_, options_, endpoint, std::move(events));
   }
 
  private:

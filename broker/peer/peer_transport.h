@@ -3,7 +3,7 @@
 //
 // An endpoint is "host:port", or "host:port/channel" for one of several listeners on that port.
 //
-// Plaintext, and the other side isn't authenticated: whoever reaches the port can speak as a peer.
+// Unless TLS is required, whoever reaches the port can speak as a peer.
 #pragma once
 
 #include <chrono>
@@ -11,8 +11,9 @@
 #include <functional>
 #include <memory>
 
-#include "base/net/descriptor.h"
+#include "base/net/channel.h"
 #include "base/transport.h"
+#include "broker/peer/peer_tls.h"
 
 namespace catamaran::broker {
 
@@ -26,7 +27,7 @@ struct PeerTransportOptions {
   // In flight on one connection.
   size_t send_bytes_max = kConnectionSendBytesMaxDefault;
   // Accepted connections of one listener at a time; more are refused. Also the connections of a
-  // port that haven't said yet what they want.
+  // port that haven't said yet what they want, or are in their TLS handshake.
   int32_t connections_max = 1'000;
   // Both sides give a connection up that isn't open after this. It is above the time that a lost
   // SYN takes to be sent again.
@@ -34,13 +35,16 @@ struct PeerTransportOptions {
   // After Close, what was sent before has so long to be taken by the other side.
   Duration close_linger = std::chrono::seconds(30);
   // Gets a connection that begins as gRPC does, unread, on the transport's thread. Empty: such a
-  // connection is closed.
+  // connection is closed, as it is if TLS is required.
   std::function<void(Descriptor)> on_grpc;
+  // The same for gRPC inside of TLS, from a broker that has proved itself.
+  std::function<void(Channel)> on_calls;
+  PeerTls tls;
 };
 
-// Has one thread, which accepts connections and hands them to the listeners' loops. Listen() and
-// the destructor of a listener wait for it, briefly. A port is open while it has a listener; port 0
-// takes a free one. absl::AlreadyExistsError also if another process has the port.
+// Has one thread, which opens connections, with their handshakes, and hands them to their loops.
+// Listen() and the destructor of a listener wait for it, briefly. A port is open while it has a
+// listener; port 0 takes a free one. absl::AlreadyExistsError also if another process has the port.
 //
 // All connections and listeners must be gone at its end.
 std::unique_ptr<Transport> MakePeerTransport(const PeerTransportOptions& options = {});

@@ -5,9 +5,7 @@
 
 namespace catamaran::broker {
 
-std::unique_ptr<Transport> MakeReplicationTransport(std::function<void(Descriptor)> on_grpc) {
-  PeerTransportOptions options;
-  options.on_grpc = std::move(on_grpc);
+std::unique_ptr<Transport> MakeReplicationTransport(PeerTransportOptions options) {
   options.message_bytes_max = kReplicationMessageBytesMax;
   options.send_bytes_max = 2 * kReplicationMessageBytesMax;
   return MakePeerTransport(options);

@@ -1,7 +1,6 @@
 // Where this broker copies partitions from and to, from the configuration.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <string>
 
@@ -16,8 +15,8 @@ namespace catamaran::broker {
 inline constexpr size_t kReplicationMessageBytesMax = kBatchBytesLimit + (4u << 20);
 
 // For batches: with connections of its own, so that they never delay the quorum.
-// `on_grpc`: see PeerTransportOptions.
-std::unique_ptr<Transport> MakeReplicationTransport(std::function<void(Descriptor)> on_grpc);
+// Sets the sizes in `options`.
+std::unique_ptr<Transport> MakeReplicationTransport(PeerTransportOptions options);
 
 // "host:port" to listen on. Port 0 if the configuration requires no port and the default one is
 // taken: other brokers learn any port from the metadata. Errors as of CheckListenable.

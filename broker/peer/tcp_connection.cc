@@ -5,12 +5,31 @@
 #include <vector>
 
 #include "base/error.h"
-#include "base/net/dial.h"
+#include "base/mutex.h"
 #include "base/net/frame_stream.h"
+#include "broker/peer/dial_peer.h"
 #include "broker/peer/opening.h"
 
 namespace catamaran::broker {
 namespace {
+
+// Takes tasks for a loop that might end before the thread that posts them. Thread-safe.
+class WayBack {
+ public:
+  explicit WayBack(EventLoop* loop) : loop_(loop) {}
+  void Post(Task task) {
+    MutexLock lock(&mu_);
+    if (loop_ != nullptr) loop_->Post(std::move(task));
+  }
+  void Close() {
+    MutexLock lock(&mu_);
+    loop_ = nullptr;
+  }
+
+ private:
+  Mutex mu_;
+  EventLoop* loop_ ABSL_GUARDED_BY(mu_);
+};
 
 //   opening --answered--> open --broke, or closed--> ended
 //      `--refused, or no answer in time--> ended
@@ -29,21 +48,26 @@ class TcpSide final : public FrameReceiver, public std::enable_shared_from_this<
     if (!closed_) events_ = std::make_shared<ConnectionEvents>(std::move(events));
   }
 
-  void Connect(MonotonicTime deadline) {
-    const auto self = shared_from_this();
-    const absl::StatusOr<PeerEndpoint> to = ParsePeerEndpoint(peer_);
-    if (!to.ok()) return loop_.Post([self] { self->Fail("that isn't a valid address"); });
-    Dial(loop_, to->address.host, to->address.port, deadline,
-         [self, deadline, channel = to->channel](absl::StatusOr<Descriptor> socket) {
-           if (!socket.ok()) return self->Fail(std::string(socket.status().message()));
-           self->SendOpening(*std::move(socket), channel);
-           self->timeout_ =
-               self->loop_.PostAt(deadline, [self] { self->Fail("no answer in time"); });
-         });
+  void Connect(EventLoop& dialing, const PeerTls& tls, MonotonicTime deadline) {
+    const auto way_back = std::make_shared<WayBack>(&loop_);
+    // Only the timer has `closer`, so the way closes before `loop_` is gone.
+    std::shared_ptr<void> closer(nullptr, [way_back](void*) { way_back->Close(); });
+    timeout_ = loop_.PostAt(deadline, [self = shared_from_this(), closer = std::move(closer)] {
+      self->Fail("no answer in time");
+    });
+    Secured dialed = [way_back, weak = weak_from_this()](absl::StatusOr<Channel> channel) {
+      way_back->Post([weak, channel = std::move(channel)]() mutable {
+        if (const auto self = weak.lock()) self->OnDialed(std::move(channel));
+      });
+    };
+    dialing.Post([&dialing, &tls, to = peer_, deadline, dialed = std::move(dialed)]() mutable {
+      DialPeer(dialing, tls, to, deadline, std::move(dialed));
+    });
   }
-  void Accept(Channel socket) {
-    SendOpening(std::move(socket), "");
-    open_ = true;
+  void Accept(Channel channel) {
+    const uint8_t version = channel.encrypted() ? kOpeningWithTls : kOpeningVersion;
+    waiting_.push_back({EncodeOpening({"", version})});
+    Open(std::move(channel));
   }
 
   absl::Status Send(const std::vector<Buffer>& parts) {
@@ -83,45 +107,37 @@ class TcpSide final : public FrameReceiver, public std::enable_shared_from_this<
   }
 
  private:
-  void SendOpening(Channel socket, const std::string& text) {
-    const auto stream = FrameStream::Start(loop_, std::move(socket), shared_from_this());
-    stream->Send({EncodeOpening({text})});
+  void OnDialed(absl::StatusOr<Channel> channel) {
+    if (!loop_.Cancel(timeout_)) return;
+    if (!channel.ok()) return Fail(std::string(channel.status().message()));
+    Open(*std::move(channel));
+    if (closed_) Close();
+  }
+  void Open(Channel channel) {
+    const auto stream = FrameStream::Start(loop_, std::move(channel), shared_from_this());
+    for (const auto& parts : std::exchange(waiting_, {})) stream->Send(parts);
     stream_ = stream;
+    open_ = true;
   }
   void CloseStream(Duration linger) {
     if (const auto stream = std::exchange(stream_, {}).lock()) stream->Close(linger);
   }
 
-  size_t FrameBytesMax() const override { return open_ ? message_bytes_max_ : kOpeningBytesMax; }
+  size_t FrameBytesMax() const override { return message_bytes_max_; }
   bool OnPart(std::string_view) override {
     Tell(&ConnectionEvents::on_progress);
     return true;
   }
-  void OnFrame(Buffer frame) override {
-    if (!open_) return OnAnswer(ParseOpening(frame.view()));
-    Tell(&ConnectionEvents::on_message, std::move(frame));
-  }
+  void OnFrame(Buffer frame) override { Tell(&ConnectionEvents::on_message, std::move(frame)); }
   void OnSent() override {
-    if (!open_ || !refused_) return;
+    if (!refused_) return;
     const auto stream = stream_.lock();
     if (stream->queued_bytes() > send_bytes_max_ / 2) return;
     if (stream->queued_frames() > kPeerMessagesMax / 2) return;
     refused_ = false;
     Tell(&ConnectionEvents::on_writable);
   }
-  void OnClosed(const std::string& why) override { open_ ? Fail(why) : OnAnswer(std::nullopt); }
-
-  void OnAnswer(const std::optional<Opening>& answer) {
-    loop_.Cancel(timeout_);
-    if (!answer.has_value()) {
-      return Fail("the other side doesn't answer as a broker of version 0.2.0 or later does");
-    }
-    if (!answer->text.empty()) return Fail(answer->text);
-    if (answer->version != kOpeningVersion) return Fail("the other side speaks another version");
-    open_ = true;
-    for (const auto& parts : std::exchange(waiting_, {})) stream_.lock()->Send(parts);
-    if (closed_) Close();
-  }
+  void OnClosed(const std::string& why) override { Fail(why); }
 
   void Fail(const std::string& why) {
     CloseStream(Duration(0));
@@ -173,19 +189,12 @@ class TcpConnection final : public Connection {
 
 }  // namespace
 
-absl::StatusOr<PeerEndpoint> ParsePeerEndpoint(std::string_view text) {
-  const size_t slash = text.find('/');
-  PeerEndpoint endpoint;
-  CATAMARAN_ASSIGN_OR_RETURN(endpoint.address, ParseHostPort(text.substr(0, slash)));
-  if (slash != std::string_view::npos) endpoint.channel = text.substr(slash + 1);
-  return endpoint;
-}
-
-std::unique_ptr<Connection> ConnectByTcp(EventLoop& loop, const PeerTransportOptions& options,
+std::unique_ptr<Connection> ConnectByTcp(EventLoop& loop, EventLoop& dialing,
+                                         const PeerTransportOptions& options,
                                          const std::string& endpoint, ConnectionEvents events) {
   auto side = std::make_shared<TcpSide>(loop, options, endpoint);
   side->SetEvents(std::move(events));
-  side->Connect(loop.Now() + options.connect_timeout);
+  side->Connect(dialing, options.tls, loop.Now() + options.connect_timeout);
   return std::make_unique<TcpConnection>(std::move(side), nullptr);
 }
 

@@ -7,17 +7,12 @@
 #include "base/net/channel.h"
 #include "base/net/event_loop.h"
 #include "broker/peer/peer_transport.h"
-#include "broker/runtime/host_port.h"
 
 namespace catamaran::broker {
 
-struct PeerEndpoint {
-  HostPort address;
-  std::string channel;  // can be empty
-};
-absl::StatusOr<PeerEndpoint> ParsePeerEndpoint(std::string_view text);
-
-std::unique_ptr<Connection> ConnectByTcp(EventLoop& loop, const PeerTransportOptions& options,
+// `dialing` opens the connection, and must end before `options`.
+std::unique_ptr<Connection> ConnectByTcp(EventLoop& loop, EventLoop& dialing,
+                                         const PeerTransportOptions& options,
                                          const std::string& endpoint, ConnectionEvents events);
 
 // Answers the opening that was read from `socket`, and gives the connection to `acceptor`. The

@@ -31,6 +31,7 @@
 #include "broker/observe/process_gauges.h"
 #include "broker/observe/quorum_state.h"
 #include "broker/observe/sync_meter.h"
+#include "broker/peer/call_tunnels.h"
 #include "broker/peer/peer_transport.h"
 #include "broker/peer/replication_setup.h"
 #include "broker/process/broker.h"
@@ -92,6 +93,7 @@ class BrokerProcessImpl final : public BrokerProcess, private Front {
   absl::Status OpenDirectory();
   void MakeDisk();
   std::vector<Executor*> MakeExecutors();
+  void MakeLinks();
   absl::Status MakeBroker();
   BrokerSeams MakeSeams();
   metadata::MetadataServiceOptions MakeMetadataOptions();
@@ -138,6 +140,7 @@ class BrokerProcessImpl final : public BrokerProcess, private Front {
   std::unique_ptr<Executor> group_executor_;
   std::vector<std::unique_ptr<Executor>> shards_;
   std::unique_ptr<Transport> quorum_transport_;
+  std::unique_ptr<CallTunnels> call_tunnels_;  // null without TLS between brokers
   // Started by its first connection, on the thread of the transport.
   std::unique_ptr<ForwardedServer> forwarded_server_;
   std::unique_ptr<Transport> replication_transport_;
@@ -293,18 +296,33 @@ BrokerSeams BrokerProcessImpl::MakeSeams() {
   return seams;
 }
 
-absl::Status BrokerProcessImpl::MakeBroker() {
-  quorum_transport_ = MakePeerTransport({.on_grpc = LogOldBrokers(&SystemClock())});
-  replication_transport_ = MakeReplicationTransport([this](Descriptor connection) {
+void BrokerProcessImpl::MakeLinks() {
+  const PeerTls& tls = security_.peer_tls();
+  quorum_transport_ = MakePeerTransport({.on_grpc = LogOldBrokers(&SystemClock()), .tls = tls});
+  const auto serve = [this](Descriptor connection) {
     if (forwarded_server_ == nullptr) {
       forwarded_server_ = ForwardedServer::Start(MakeRpcParts(), kReplicationMessageBytesMax);
     }
     forwarded_server_->Serve(std::move(connection));
-  });
+  };
+  PeerTransportOptions replication = {.on_grpc = serve, .tls = tls};
   RemoteChannelsOptions remote;
   remote.address_of = [this](BrokerId broker) { return broker_->CallsAddressOf(broker); };
   remote.inflight_bytes_max = config_.inflight_bytes;
+  if (tls.mode != TlsMode::kOff) {
+    call_tunnels_ = std::make_unique<CallTunnels>(tls);
+    remote.tunnel_to = [this](const std::string& address) { return call_tunnels_->To(address); };
+    replication.on_calls = [this, serve](Channel channel) {
+      absl::StatusOr<Tunnel> tunnel = call_tunnels_->From(std::move(channel));
+      if (tunnel.ok()) serve(std::move(tunnel->entrance));
+    };
+  }
+  replication_transport_ = MakeReplicationTransport(std::move(replication));
   remote_calls_ = std::make_unique<RemoteChannels>(&SystemClock(), std::move(remote));
+}
+
+absl::Status BrokerProcessImpl::MakeBroker() {
+  MakeLinks();
   BrokerOptions options;
   options.node = MakeNodeOptions(config_);
   options.metadata = MakeMetadataOptions();

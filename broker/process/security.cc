@@ -4,7 +4,9 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "base/thread_executor.h"
 #include "broker/config/security_config.h"
+#include "broker/observe/peer_tls_log.h"
 #include "broker/runtime/logging.h"
 #include "broker/security/audit_file.h"
 #include "broker/security/doorman.h"
@@ -13,11 +15,11 @@
 namespace catamaran::broker {
 namespace {
 
-bool AnyListenerHasLogins(const BrokerConfig& config) {
+bool AnyListener(const BrokerConfig& config, bool (*matches)(const ListenerOptions&)) {
   using Protocol = ListenerOptions::Protocol;
   for (Protocol protocol : {Protocol::kGrpc, Protocol::kKafka, Protocol::kHttp}) {
     for (const ListenerOptions& listener : ListenersOf(config, protocol)) {
-      if (listener.login != LoginMode::kOff) return true;
+      if (matches(listener)) return true;
     }
   }
   return false;
@@ -41,6 +43,7 @@ Security::Security(const BrokerConfig* config, Counters* counters)
 
 absl::Status Security::Load(KnownSecuritySource known) {
   CATAMARAN_ASSIGN_OR_RETURN(options_, LoadSecurityOptions(config_));
+  CATAMARAN_RETURN_IF_ERROR(LoadCertificates());
   if (!config_.audit_file.empty()) {
     const AuditOptions audit = {.path = config_.audit_file,
                                 .file_bytes = config_.audit_file_bytes,
@@ -60,7 +63,8 @@ absl::Status Security::Load(KnownSecuritySource known) {
 }
 
 absl::Status Security::LoadLogins(KnownSecuritySource known) {
-  if (!AnyListenerHasLogins(config_)) return absl::OkStatus();
+  const auto has_logins = [](const ListenerOptions& one) { return one.login != LoginMode::kOff; };
+  if (!AnyListener(config_, has_logins)) return absl::OkStatus();
   AuthenticatorParts parts = {&SystemClock(), counters_, std::move(known), audit_.get()};
   if (const OidcOptions& oidc = options_.oidc; !oidc.issuer.empty()) {
     if (!IsSafeProviderUrl(oidc.keys_url.empty() ? oidc.issuer : oidc.keys_url)) {
@@ -74,6 +78,36 @@ absl::Status Security::LoadLogins(KnownSecuritySource known) {
   authenticator_ = MakeAuthenticator(options_, std::move(parts));
   guards_.authenticator = authenticator_.get();
   return absl::OkStatus();
+}
+
+absl::Status Security::LoadCertificates() {
+  CertificateFiles files = {config_.tls_certificate, config_.tls_key, config_.tls_ca};
+  if (AnyListener(config_, [](const ListenerOptions& one) { return one.tls != TlsMode::kOff; })) {
+    CATAMARAN_ASSIGN_OR_RETURN(guards_.tls, Follow(files));
+  }
+
+  peer_tls_ = {.mode = TlsModeOf(config_.tls_brokers),
+               .name = config_.tls_broker_name,
+               .report = LogPeerTls(&SystemClock(), counters_)};
+  if (peer_tls_.mode == TlsMode::kOff) return absl::OkStatus();
+  if (!config_.tls_broker_certificate.empty()) {
+    files.certificate = config_.tls_broker_certificate;
+    files.key = config_.tls_broker_key;
+  }
+  if (!config_.tls_broker_ca.empty()) files.authorities = config_.tls_broker_ca;
+  files.broker_name = config_.tls_broker_name;
+  CATAMARAN_ASSIGN_OR_RETURN(peer_tls_.source, Follow(files));
+  return absl::OkStatus();
+}
+
+absl::StatusOr<const TlsSource*> Security::Follow(CertificateFiles files) {
+  CATAMARAN_ASSIGN_OR_RETURN(auto loaded,
+                             Certificates::Load(std::move(files), &SystemClock(), counters_));
+  if (certificates_.empty()) {
+    certificates_thread_ = MakeThreadExecutor("certificates", SystemClock());
+  }
+  loaded->Watch(certificates_thread_.get());
+  return certificates_.emplace_back(std::move(loaded)).get();
 }
 
 void Security::OnImage(const metadata::MetadataImage& image) {

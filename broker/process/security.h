@@ -2,12 +2,15 @@
 #pragma once
 
 #include <memory>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "broker/config/config.h"
 #include "broker/metrics/metrics.h"
+#include "broker/peer/peer_tls.h"
 #include "broker/security/accounts.h"
 #include "broker/security/audit.h"
+#include "broker/security/certificates.h"
 #include "broker/security/guards.h"
 #include "broker/security/oidc_fetch.h"
 #include "broker/security/options.h"
@@ -30,9 +33,14 @@ class Security {
   const SecurityOptions& options() const { return options_; }
   const Guards& guards() const { return guards_; }
   const Authorizer* authorizer() const { return authorizer_; }
+  const PeerTls& peer_tls() const { return peer_tls_; }
+  // Those for clients and those for brokers, as far as they are in use.
+  const std::vector<std::unique_ptr<Certificates>>& certificates() const { return certificates_; }
 
  private:
   absl::Status LoadLogins(KnownSecuritySource known);
+  absl::Status LoadCertificates();
+  absl::StatusOr<const TlsSource*> Follow(CertificateFiles files);
 
   const BrokerConfig& config_;
   Counters* const counters_;
@@ -40,6 +48,9 @@ class Security {
   Guards guards_;
   const Authorizer* authorizer_ = AllowEverything();
 
+  PeerTls peer_tls_;
+  std::vector<std::unique_ptr<Certificates>> certificates_;
+  std::unique_ptr<Executor> certificates_thread_;  // ends before them
   std::unique_ptr<Audit> audit_;
   std::unique_ptr<OidcProvider> oidc_;
   std::unique_ptr<Authenticator> authenticator_;

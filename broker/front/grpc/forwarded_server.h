@@ -16,7 +16,8 @@ class ForwardedServer {
   static std::unique_ptr<ForwardedServer> Start(const RpcParts& parts, size_t message_bytes_max);
   virtual ~ForwardedServer() = default;
 
-  // Takes a connection from which nothing was read.
+  // Takes a connection from which nothing was read, and believes the callers that it names. So if
+  // tls.brokers is required, it must be a tunnel from a broker that has proved itself.
   virtual void Serve(Descriptor connection) = 0;
 };
 

@@ -1,6 +1,7 @@
 #include "broker/front/grpc/remote_channels.h"
 
 #include <algorithm>
+#include <atomic>
 #include <optional>
 #include <utility>
 
@@ -9,6 +10,7 @@
 #include "base/text.h"
 #include "broker/front/grpc/callers.h"
 #include "broker/front/grpc/status.h"
+#include "grpcpp/create_channel_posix.h"
 #include "grpcpp/generic/generic_stub.h"
 #include "grpcpp/grpcpp.h"
 
@@ -31,7 +33,7 @@ constexpr int kBrokerLookaheadBytes = 4 << 20;
 constexpr int kCloseIdleMs = 15'000;
 constexpr int kBrokerFrameBytesMax = 1 << 20;
 
-std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address) {
+grpc::ChannelArguments ArgumentsForBrokers() {
   grpc::ChannelArguments arguments;
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, kReconnectBackoffInitialMs);
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, kReconnectBackoffMaxMs);
@@ -51,7 +53,7 @@ std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address) {
   // Both are bounded by the brokers' own limits.
   arguments.SetMaxReceiveMessageSize(-1);
   arguments.SetMaxSendMessageSize(-1);
-  return grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(), arguments);
+  return arguments;
 }
 
 std::string Flat(const grpc::ByteBuffer& buffer) {
@@ -84,8 +86,17 @@ absl::Status Unreached(BrokerId broker, const std::string& why) {
 }  // namespace
 
 struct RemoteChannels::Connection {
-  // Whether the name should be looked up again before it's used.
+  // Whether a new one should be made: to look the name up again, or since a tunnel is one
+  // connection, which gRPC doesn't make again.
   bool IsStale(MonotonicTime now) const {
+    if (tunnel != nullptr) {
+      const Tunnel::Phase phase = tunnel->phase;
+      if (phase == Tunnel::kFailed) {
+        return now - made > std::chrono::milliseconds(kReconnectBackoffInitialMs);
+      }
+      const bool idle = calls == 0 && now - used > std::chrono::milliseconds(kCloseIdleMs);
+      return phase == Tunnel::kEnded || broken || idle;
+    }
     const grpc_connectivity_state state = channel->GetState(/*try_to_connect=*/false);
     const bool unconnected = state == GRPC_CHANNEL_IDLE || state == GRPC_CHANNEL_TRANSIENT_FAILURE;
     return unconnected && now - made > kLookUpAgain;
@@ -94,7 +105,11 @@ struct RemoteChannels::Connection {
   std::string address;
   MonotonicTime made;
   std::shared_ptr<grpc::Channel> channel;
-  int calls = 0;  // under the lock of the owner
+  std::shared_ptr<const Tunnel::State> tunnel;  // can be null
+  std::atomic<bool> broken{false};              // a call has found it so
+  // Under the lock of the owner.
+  int calls = 0;
+  MonotonicTime used;
 };
 
 struct RemoteChannels::OneCall {
@@ -103,6 +118,10 @@ struct RemoteChannels::OneCall {
     if (status.ok()) return Flat(response);
     if (std::optional<absl::Status> typed = FromGrpcStatus(status)) return *std::move(typed);
     if (NeverLeft(status)) return Unreached(broker, status.error_message());
+    if (connection->tunnel != nullptr && connection->tunnel->phase == Tunnel::kFailed) {
+      return Unreached(broker, connection->tunnel->failure);
+    }
+    if (status.error_code() == grpc::StatusCode::UNAVAILABLE) connection->broken = true;
     // Rejected before any handler saw it. Other shortages can occur after the call took effect.
     if (status.error_code() == grpc::StatusCode::RESOURCE_EXHAUSTED &&
         status.error_message().find("message larger than max") != std::string::npos) {
@@ -141,7 +160,7 @@ RemoteChannels::RemoteChannels(Clock* clock, RemoteChannelsOptions options)
 
 RemoteChannels::~RemoteChannels() { Shutdown(Duration(0)); }
 
-std::shared_ptr<RemoteChannels::Connection> RemoteChannels::ConnectionTo(
+absl::StatusOr<std::shared_ptr<RemoteChannels::Connection>> RemoteChannels::ConnectionTo(
     BrokerId broker, const std::string& address) {
   const MonotonicTime now = clock_->Now();
   auto& connections = connections_[broker];
@@ -154,7 +173,16 @@ std::shared_ptr<RemoteChannels::Connection> RemoteChannels::ConnectionTo(
     chosen = std::make_shared<Connection>();
     chosen->address = address;
     chosen->made = now;
-    chosen->channel = MakeChannel(address);
+    if (options_.tunnel_to) {
+      absl::StatusOr<Tunnel> tunnel = options_.tunnel_to(address);
+      if (!tunnel.ok()) return Unreached(broker, std::string(tunnel.status().message()));
+      chosen->tunnel = tunnel->state;
+      chosen->channel = grpc::CreateCustomInsecureChannelFromFd(address, tunnel->entrance.Release(),
+                                                                ArgumentsForBrokers());
+    } else {
+      chosen->channel = grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(),
+                                                  ArgumentsForBrokers());
+    }
     connections.push_back(chosen);
   }
   // Drops idle connections: to former addresses, or left over from higher load.
@@ -178,7 +206,7 @@ absl::Status RemoteChannels::Admit(BrokerId broker, const std::string& address, 
         "Retry after a short pause, or send it to the partition's leader.",
         {{"calls", absl::StrCat(calls_.size())}, {"bytes", absl::StrCat(bytes_)}});
   }
-  call->connection = ConnectionTo(broker, address);
+  CATAMARAN_ASSIGN_OR_RETURN(call->connection, ConnectionTo(broker, address));
   ++call->connection->calls;
   bytes_ += call->bytes;
   return absl::OkStatus();
@@ -231,6 +259,7 @@ void RemoteChannels::End(OneCall* call) {
   calls_.erase(it);
   bytes_ -= call->bytes;
   --call->connection->calls;
+  call->connection->used = clock_->Now();
   ended_.SignalAll();
 }
 

@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "base/clock.h"
 #include "base/mutex.h"
+#include "base/net/tunnel.h"
 #include "broker/front/api/remote_calls.h"
 
 namespace catamaran::broker {
@@ -18,6 +19,8 @@ namespace catamaran::broker {
 struct RemoteChannelsOptions {
   // "host:port" where the broker takes forwarded calls; empty when it isn't known. Any thread.
   std::function<std::string(BrokerId)> address_of;
+  // Makes the connection to an address, with TLS. Empty: gRPC connects, in plaintext. Any thread.
+  std::function<absl::StatusOr<Tunnel>(const std::string&)> tunnel_to;
   // Calls under way, and the bytes of their requests.
   size_t calls_max = 10'000;
   int64_t inflight_bytes_max = 256 << 20;
@@ -49,7 +52,8 @@ class RemoteChannels final : public RemoteCalls {
   struct OneCall;
   absl::Status Admit(BrokerId broker, const std::string& address, OneCall* call)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  std::shared_ptr<Connection> ConnectionTo(BrokerId broker, const std::string& address)
+  absl::StatusOr<std::shared_ptr<Connection>> ConnectionTo(BrokerId broker,
+                                                           const std::string& address)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void End(OneCall* call);
 
