@@ -14,6 +14,7 @@
 #include "metadata/image/hash.h"
 #include "metadata/image/kafka_settings.h"
 #include "metadata/image/producer_id_ranges.h"
+#include "metadata/image/security_records.h"
 #include "metadata/image/topic_config.h"
 
 namespace catamaran::metadata {
@@ -31,6 +32,7 @@ enum class CommandNumber : int32_t {
   kCreatePartitions = 3,
   kUpdateTopicConfig = 4,
   kUpdateConfig = 5,
+  kUpdateSecurity = 6,
 };
 
 absl::Status UnknownTopic(std::string_view name) {
@@ -444,6 +446,12 @@ Fingerprint FingerprintOf(const UpdateConfigCommand& command) {
   return result;
 }
 
+Fingerprint FingerprintOf(const UpdateSecurityCommand& command) {
+  Fingerprint result = Begin(CommandNumber::kUpdateSecurity, "security");
+  HashSecurityChange(command, result.hash);
+  return result;
+}
+
 // The cluster's own commands aren't repeated by request id.
 template <class ClusterCommand>
 std::optional<Fingerprint> FingerprintOf(const ClusterCommand&) {
@@ -465,6 +473,8 @@ absl::StatusOr<Decision> AnswerRepeated(const RequestResult& result, const Finge
   if (const auto* settings = std::get_if<UpdateConfigCommand>(&command)) {
     decision.configs_of = settings->broker;
     decision.configs_of_group = settings->group;
+  } else if (fingerprint.number == CommandNumber::kUpdateSecurity) {
+    decision.answer = SecurityAnswer{};
   } else if (fingerprint.number == CommandNumber::kDeleteTopic) {
     decision.answer = TopicDeletedAnswer{result.topic};
   } else if (image.FindTopic(result.topic) == nullptr) {

@@ -35,8 +35,7 @@ absl::Status CheckBounds(const RegisterBrokerCommand& command) {
   };
   bool ok = command.broker.value() >= 0 && !command.directory.uuid.is_nil() &&
             !command.incarnation.uuid.is_nil() && fits(command.address) &&
-            command.rack.size() <= kBrokerRackBytesMax &&
-            command.endpoints.size() <= kBrokerEndpointsMax;
+            command.rack.size() <= kBrokerRackBytesMax;
   for (const auto& [listener, address] : command.endpoints) {
     ok = ok && fits(listener) && fits(address);
   }
@@ -47,8 +46,27 @@ absl::Status CheckBounds(const RegisterBrokerCommand& command) {
       "id, an incarnation id, and addresses and a rack within their length limits.");
 }
 
+absl::Status CheckEndpointCount(const RegisterBrokerCommand& command, int32_t level) {
+  const size_t count = command.endpoints.size();
+  const bool is_early = count <= kBrokerEndpointsWithListenersMax;
+  if (count <= kBrokerEndpointsMax || (is_early && level >= kFeatureLevelOfSecurity)) {
+    return absl::OkStatus();
+  }
+  const size_t max = is_early ? kBrokerEndpointsMax : kBrokerEndpointsWithListenersMax;
+  return MakeError(
+      is_early ? Reason::kUnsupportedVersion : Reason::kInvalidArgument,
+      Cat("Broker ", command.broker.value(), " has ", count,
+          " addresses besides the default one for clients, and the limit is ", max,
+          is_early ? Cat(" at feature level ", level,
+                         ". Start it with fewer listeners, upgrade all brokers, and run 'catamaran "
+                         "cluster finalize-upgrade'. Then add the others.")
+                   : ". Start it with fewer listeners."),
+      {{"feature_level", Cat(level)}, {"max", Cat(max)}});
+}
+
 absl::Status CheckRegistration(const RegisterBrokerCommand& command, const MetadataImage& image) {
   CATAMARAN_RETURN_IF_ERROR(CheckBounds(command));
+  CATAMARAN_RETURN_IF_ERROR(CheckEndpointCount(command, image.feature_level()));
   const ClusterId cluster = image.cluster_id();
   if (!cluster.uuid.is_nil() && command.cluster != cluster) {
     return MakeError(Reason::kDirectoryMismatch,

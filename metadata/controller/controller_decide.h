@@ -1,6 +1,7 @@
 // Internal parts of Handle(), with one function per command. controller.cc has the commands for
 // topics, controller_brokers.cc for brokers, controller_partitions.cc for leaders,
-// controller_configs.cc for settings, and controller_moves.cc for moves of partitions.
+// controller_configs.cc for settings, controller_moves.cc for moves of partitions, and
+// controller_security.cc for users, ACLs and quotas.
 #pragma once
 
 #include <functional>

@@ -1,11 +1,163 @@
+// The command for users, ACLs and quotas. It looks only at the entries that it names, except for
+// filters without a name.
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
 #include "base/error.h"
+#include "base/text.h"
 #include "metadata/controller/controller_decide.h"
+#include "metadata/image/security_records.h"
+#include "metadata/image/security_rules.h"
 
 namespace catamaran::metadata {
+namespace {
 
-absl::StatusOr<Decision> Decide(const UpdateSecurityCommand&, const MetadataImage&,
+// The answer lists the removed ACLs, and must fit into one message between brokers.
+constexpr size_t kRemovedAclBytesMax = 3 << 20;
+// The controller does nothing else while it compares the filters of one command.
+constexpr size_t kAclComparisonsMax = 20 * kAclsMax;
+
+absl::Status CheckRoom(size_t count, size_t max, std::string_view what) {
+  if (count <= max) return absl::OkStatus();
+  return MakeError(Reason::kLimitExceeded,
+                   Cat("There would be ", count, " ", what, ", and the limit is ", max,
+                       ". Nothing was changed. Remove some first."),
+                   {{"max", Cat(max)}});
+}
+
+// Without credentials and groups, a user doesn't exist.
+bool Exists(const User& user) { return !user.credentials.empty() || !user.groups.empty(); }
+
+absl::Status ChangeUser(const UserChange& change, User& user) {
+  if (change.expect == UserChange::Expect::kNew && Exists(user)) {
+    return MakeError(Reason::kUserExists, Cat("User '", Shown(user.name), "' already exists."),
+                     {{"user", Shown(user.name)}});
+  }
+  if (change.expect == UserChange::Expect::kExisting && !Exists(user)) {
+    return MakeError(Reason::kUnknownUser,
+                     Cat("There is no user '", Shown(user.name),
+                         "'. List the users with 'catamaran user list'."),
+                     {{"user", Shown(user.name)}});
+  }
+  for (const auto& [hash, credential] : change.credentials) {
+    user.credentials.erase(hash);
+    if (credential) user.credentials[hash] = *credential;
+  }
+  user.groups.insert(change.add_groups.begin(), change.add_groups.end());
+  for (const std::string& group : change.remove_groups) user.groups.erase(group);
+  if (change.remove) user = {.name = change.name};
+  if (change.expect == UserChange::Expect::kNew && !Exists(user)) {
+    return MakeError(Reason::kInvalidArgument, "A new user needs a password or a group.");
+  }
+  return CheckRoom(user.groups.size(), kGroupsPerUserMax, "groups of one user");
+}
+
+absl::Status DecideUsers(const std::vector<UserChange>& changes, const SecurityState::Users& users,
+                         std::vector<Record>* records) {
+  SecurityState::Users changed;
+  for (const UserChange& change : changes) {
+    const auto before = users.find(change.name);
+    const auto entry = changed.try_emplace(
+        change.name, before == users.end() ? User{.name = change.name} : before->second);
+    CATAMARAN_RETURN_IF_ERROR(ChangeUser(change, entry.first->second));
+  }
+  size_t count = users.size();
+  for (const auto& [name, user] : changed) {
+    const auto before = users.find(name);
+    const bool existed = before != users.end();
+    if (existed ? before->second == user : !Exists(user)) continue;
+    count = count + Exists(user) - existed;
+    auto* record = records->emplace_back().mutable_user();
+    WriteUser(user, record);
+    record->set_removed(!Exists(user));
+  }
+  return CheckRoom(count, kUsersMax, "users");
+}
+
+absl::Status FiltersTooWide() {
+  return MakeError(Reason::kLimitExceeded,
+                   "The filters cover too many ACLs for one request. Nothing was changed. Send "
+                   "fewer filters at a time, or narrower ones, such as one for each principal.");
+}
+
+// Removes first, then adds.
+absl::StatusOr<SecurityAnswer> DecideAcls(const UpdateSecurityCommand& command,
+                                          const SecurityState::Acls& acls,
+                                          std::vector<Record>* records) {
+  std::set<const Acl*> matched;
+  size_t compared = 0;
+  for (const Acl& filter : command.remove_acls) {
+    compared += ForEachMatch(acls, filter, [&matched](const Acl& acl) { matched.insert(&acl); });
+    if (compared > kAclComparisonsMax) return FiltersTooWide();
+  }
+  std::set<Acl> removed;
+  for (const Acl* acl : matched) removed.insert(*acl);
+  size_t bytes = 0;
+  for (const Acl& acl : removed) {
+    auto* record = records->emplace_back().mutable_acl();
+    WriteAcl(acl, record);
+    record->set_removed(true);
+    bytes += record->ByteSizeLong();
+    if (bytes > kRemovedAclBytesMax) return FiltersTooWide();
+  }
+  std::set<Acl> added;
+  for (const Acl& acl : command.add_acls) {
+    if (!acls.contains(acl) || removed.contains(acl)) added.insert(acl);
+  }
+  CATAMARAN_RETURN_IF_ERROR(
+      CheckRoom(acls.size() - removed.size() + added.size(), kAclsMax, "ACLs"));
+  for (const Acl& acl : added) WriteAcl(acl, records->emplace_back().mutable_acl());
+  return SecurityAnswer{static_cast<int32_t>(added.size()), {removed.begin(), removed.end()}};
+}
+
+absl::Status DecideQuotas(const std::vector<QuotaChange>& changes,
+                          const SecurityState::Quotas& quotas, std::vector<Record>* records) {
+  const auto stored = [&quotas](const QuotaEntity& entity) {
+    const auto found = quotas.find(entity);
+    return found == quotas.end() ? QuotaLimits() : found->second;
+  };
+  SecurityState::Quotas changed;
+  for (const QuotaChange& change : changes) {
+    QuotaLimits& limits = changed.try_emplace(change.entity, stored(change.entity)).first->second;
+    for (const auto& [kind, limit] : change.limits) {
+      limits.erase(kind);
+      if (limit) limits[kind] = *limit;
+    }
+  }
+  size_t count = quotas.size();
+  for (const auto& [entity, limits] : changed) {
+    if (limits == stored(entity)) continue;
+    count = count + !limits.empty() - quotas.count(entity);
+    WriteQuota({entity, {limits.begin(), limits.end()}}, records->emplace_back().mutable_quota());
+  }
+  return CheckRoom(count, kQuotasMax, "quotas");
+}
+
+}  // namespace
+
+absl::StatusOr<Decision> Decide(const UpdateSecurityCommand& command, const MetadataImage& image,
                                 const ControllerLimits&, Random&) {
-  return MakeError(Reason::kNotSupported, "This version stores no users, ACLs or quotas.");
+  if (image.feature_level() < kFeatureLevelOfSecurity) {
+    return MakeError(Reason::kUnsupportedVersion,
+                     Cat("Users, ACLs and quotas need feature level ", kFeatureLevelOfSecurity,
+                         ", and the cluster uses ", image.feature_level(),
+                         ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."),
+                     {{"feature_level", Cat(image.feature_level())}});
+  }
+  CATAMARAN_RETURN_IF_ERROR(CheckSecurityCommand(command));
+  const SecurityState& security = *image.security();
+  Decision decision;
+  if (security.secret.empty() && !command.secret.empty()) {
+    decision.records.emplace_back().mutable_secret()->set_secret(command.secret);
+  }
+  CATAMARAN_RETURN_IF_ERROR(DecideUsers(command.users, *security.users, &decision.records));
+  CATAMARAN_RETURN_IF_ERROR(DecideQuotas(command.quotas, *security.quotas, &decision.records));
+  CATAMARAN_ASSIGN_OR_RETURN(decision.answer,
+                             DecideAcls(command, *security.acls, &decision.records));
+  return decision;
 }
 
 }  // namespace catamaran::metadata

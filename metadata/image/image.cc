@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "metadata/image/hash.h"
+#include "metadata/image/security_records.h"
 
 namespace catamaran::metadata {
 namespace {
@@ -157,6 +158,7 @@ uint64_t MetadataImage::StateHash() const {
       HashConfigs(configs, hash);
     }
   }
+  HashSecurity(*security_, hash);
   return hash.value();
 }
 
@@ -168,7 +170,7 @@ bool MetadataImage::operator==(const MetadataImage& other) const {
          partition_count_ == other.partition_count_ && *brokers_ == *other.brokers_ &&
          *replica_counts_ == *other.replica_counts_ && *topics_ == *other.topics_ &&
          *topics_by_id_ == *other.topics_by_id_ && *configs_ == *other.configs_ &&
-         *moving_ == *other.moving_ &&
+         *moving_ == *other.moving_ && SameSecurity(*security_, *other.security_) &&
          std::equal(removed_topics_.begin(), removed_topics_.end(), other.removed_topics_.begin(),
                     other.removed_topics_.end(), same_chunk) &&
          std::equal(request_results_.begin(), request_results_.end(),

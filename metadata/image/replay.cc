@@ -7,7 +7,9 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "metadata/image/commands.h"
+#include "metadata/image/latest_list.h"
 #include "metadata/image/partition_codec.h"
+#include "metadata/image/security_records.h"
 #include "metadata/image/topic_config.h"
 
 namespace catamaran::metadata {
@@ -19,24 +21,6 @@ std::optional<TopicId> ReadTopicId(const std::string& bytes) {
   std::optional<Uuid> uuid = Uuid::FromBytes(bytes);
   if (!uuid || uuid->is_nil()) return std::nullopt;
   return TopicId{*uuid};
-}
-
-// Appends to a list of the latest elements, stored in chunks. Keeps at least `kept_min` elements.
-// All chunks except the last are full. `last`: the last chunk if it can be changed, else null.
-template <class Element>
-void AddLatest(Element element, size_t per_chunk, size_t kept_min,
-               std::vector<std::shared_ptr<const std::vector<Element>>>& chunks,
-               std::shared_ptr<std::vector<Element>>& last) {
-  if (chunks.empty() || chunks.back()->size() >= per_chunk) {
-    last = std::make_shared<std::vector<Element>>();
-    chunks.push_back(last);
-    // The incomplete chunk doesn't count, so that at least the minimum is kept.
-    if ((chunks.size() - 1) * per_chunk > kept_min) chunks.erase(chunks.begin());
-  } else if (last == nullptr) {
-    last = std::make_shared<std::vector<Element>>(*chunks.back());
-    chunks.back() = last;
-  }
-  last->push_back(std::move(element));
 }
 
 // A topic with pending changes.
@@ -72,6 +56,7 @@ struct ImageBuilder::State {
   std::shared_ptr<std::set<TopicPartitionId>> moving;
   std::shared_ptr<DynamicConfigs> configs;
   std::map<TopicId, std::shared_ptr<TopicEdit>> touched;
+  SecurityEdit security;
 
   // For the delta.
   std::vector<TopicId> updated_topics;
@@ -161,6 +146,7 @@ struct ImageBuilder::State {
   absl::Status Replay(const internal::v1::ClusterRecord& record);
   absl::Status Replay(const internal::v1::FeatureLevelRecord& record);
   absl::Status Replay(const internal::v1::StateHashRecord& record);
+  absl::Status ReplaySecurity(const Record& record);
   std::shared_ptr<const MetadataDelta> MakeDelta() const;
 };
 
@@ -469,6 +455,13 @@ absl::Status ImageBuilder::State::Replay(const internal::v1::StateHashRecord& re
   return absl::OkStatus();
 }
 
+absl::Status ImageBuilder::State::ReplaySecurity(const Record& record) {
+  if (next.feature_level_ < kFeatureLevelOfSecurity) return Corrupt("its feature level isn't set");
+  const auto revision = loading_snapshot ? std::nullopt : std::optional(next.revision_);
+  if (security.Replay(record, revision, &next.security_)) return absl::OkStatus();
+  return Corrupt("a user, an ACL, a quota or the secret is malformed or doesn't fit");
+}
+
 absl::Status ImageBuilder::State::Dispatch(const Record& record) {
   switch (record.record_case()) {
     case MetadataRecord::kBeginBatch:
@@ -522,6 +515,11 @@ absl::Status ImageBuilder::State::Dispatch(const Record& record) {
       return Replay(record.feature_level());
     case MetadataRecord::kStateHash:
       return Replay(record.state_hash());
+    case MetadataRecord::kQuota:
+    case MetadataRecord::kUser:
+    case MetadataRecord::kAcl:
+    case MetadataRecord::kSecret:
+      return ReplaySecurity(record);
     case MetadataRecord::kControllerChange:
       next.controller_ = BrokerId(record.controller_change().controller_id());
       return absl::OkStatus();

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "metadata/image/partition_codec.h"
 #include "metadata/image/replay.h"
+#include "metadata/image/security_records.h"
 
 namespace catamaran::metadata {
 namespace {
@@ -89,6 +90,20 @@ void WriteConfigs(const DynamicConfigs& configs, Sink& sink) {
 }
 
 template <class Sink>
+void WriteSecurity(const SecurityState& security, Sink& sink) {
+  if (!security.secret.empty()) sink.Next().mutable_secret()->set_secret(security.secret);
+  for (const auto& [name, user] : *security.users) {
+    auto* record = sink.Next().mutable_user();
+    WriteUser(user, record);
+    record->set_password_version(user.password_version.value());
+  }
+  for (const Acl& acl : *security.acls) WriteAcl(acl, sink.Next().mutable_acl());
+  for (const auto& [entity, limits] : *security.quotas) {
+    WriteQuota({entity, {limits.begin(), limits.end()}}, sink.Next().mutable_quota());
+  }
+}
+
+template <class Sink>
 void WriteImage(const MetadataImage& image, Sink& sink) {
   if (!image.cluster_id().uuid.is_nil()) {
     sink.Next().mutable_cluster()->set_cluster_id(image.cluster_id().uuid.ToBytes());
@@ -119,6 +134,7 @@ void WriteImage(const MetadataImage& image, Sink& sink) {
     record->set_slow_disk(broker.slow_disk);
   }
   WriteConfigs(image.configs(), sink);
+  WriteSecurity(*image.security(), sink);
   for (const auto& [name, topic] : image.topics()) WriteTopic(*topic, sink);
   const std::vector<TopicId> removed = image.removed_topics();
   if (!removed.empty()) {

@@ -1,5 +1,6 @@
 // What a valid user, ACL and quota is, how many the metadata takes, and which ACLs a filter
-// matches. Each check is about one entry, and its error is kInvalidArgument.
+// matches. Each check is about one entry, and its error is kInvalidArgument. Replay checks stored
+// entries, too, so a rule can never become stricter.
 //
 // Thread-safe (pure).
 #pragma once
@@ -39,6 +40,8 @@ absl::Status CheckUserChange(const UserChange& change);
 absl::Status CheckAcl(const Acl& acl);
 absl::Status CheckAclFilter(const Acl& filter);
 absl::Status CheckQuotaChange(const QuotaChange& change);
+// All its entries, and their number.
+absl::Status CheckSecurityCommand(const UpdateSecurityCommand& command);
 // By one of kQuotaNames.
 absl::StatusOr<QuotaKind> QuotaKindNamed(std::string_view name);
 
@@ -52,7 +55,7 @@ size_t ForEachMatch(const SecurityState::Acls& acls, const Acl& filter,
 using HostAddress = std::array<uint8_t, 16>;
 std::optional<HostAddress> ParseHost(std::string_view text);
 
-// For people: "allow User:ada to read on topic 'cars' from any host". Takes filters, too.
+// For people: "allow User:ada: read on topic 'cars' from 10.0.0.1". Takes filters, too.
 std::string Describe(const Acl& acl);
 // "user 'ada', default client id".
 std::string Describe(const QuotaEntity& entity);

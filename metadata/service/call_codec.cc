@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "metadata/image/replay.h"
+#include "metadata/service/security_calls.h"
 
 namespace catamaran::metadata {
 namespace {
@@ -194,7 +195,9 @@ void Write(const DecommissionBrokerCommand& command, MetadataCall* call) {
 void Write(const RaiseFeatureLevelCommand& command, MetadataCall* call) {
   call->mutable_raise_feature_level()->set_metadata_level(command.level);
 }
-void Write(const UpdateSecurityCommand&, MetadataCall* call) { call->mutable_update_security(); }
+void Write(const UpdateSecurityCommand& command, MetadataCall* call) {
+  WriteSecurityCall(command, call->mutable_update_security());
+}
 void Write(const AdvanceMovesCommand&, MetadataCall*) {
   CATAMARAN_CHECK(false, "a leader looks after moves itself");
 }
@@ -385,6 +388,9 @@ absl::StatusOr<Command> ReadCommand(const MetadataCall& call) {
                                        call.decommission_broker().decommissioning()};
     case MetadataCall::kRaiseFeatureLevel:
       return RaiseFeatureLevelCommand{call.raise_feature_level().metadata_level()};
+    case MetadataCall::kUpdateSecurity:
+      if (auto command = ReadSecurityCall(call.update_security())) return *std::move(command);
+      return Malformed("a user");
     case MetadataCall::COMMAND_NOT_SET:
       break;
   }
@@ -424,7 +430,9 @@ void Write(const MovesAnswer& answer, MetadataReply* reply) {
 void Write(const FeatureLevelAnswer& answer, MetadataReply* reply) {
   reply->set_metadata_level(answer.level);
 }
-void Write(const SecurityAnswer&, MetadataReply* reply) { reply->mutable_security(); }
+void Write(const SecurityAnswer& answer, MetadataReply* reply) {
+  WriteSecurityAnswer(answer, reply->mutable_security());
+}
 void Write(const ConfigAnswer& answer, MetadataReply* reply) {
   WriteConfigs(answer.configs.values, reply->mutable_config()->mutable_values());
   reply->mutable_config()->set_version(answer.configs.version.value());
@@ -541,6 +549,8 @@ absl::StatusOr<Answer> DecodeReply(const MetadataReply& reply) {
     case MetadataReply::kConfig:
       return ConfigAnswer{
           {ReadConfigs(reply.config().values()), MetadataRevision(reply.config().version())}};
+    case MetadataReply::kSecurity:
+      return ReadSecurityAnswer(reply.security());
     case MetadataReply::ANSWER_NOT_SET:
       break;
   }

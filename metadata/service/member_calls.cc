@@ -15,7 +15,8 @@ bool TakesRequestId(const Command& command) {
          std::holds_alternative<DeleteTopicCommand>(command) ||
          std::holds_alternative<CreatePartitionsCommand>(command) ||
          std::holds_alternative<UpdateTopicConfigCommand>(command) ||
-         std::holds_alternative<UpdateConfigCommand>(command);
+         std::holds_alternative<UpdateConfigCommand>(command) ||
+         std::holds_alternative<UpdateSecurityCommand>(command);
 }
 
 }  // namespace

@@ -153,6 +153,8 @@ void MetadataService::Impl::ProposeQueued() {
       bytes += entry.size();
       proposals.emplace_back(proposed_.size() - 1, std::move(entry));
     }
+    // It can have copied all ACLs. Many in a row would delay the quorum's heartbeats.
+    if (std::holds_alternative<UpdateSecurityCommand>(proposed_.back().pending.command)) break;
   }
   proposed_entries_ = proposals.size();
   if (proposals.empty()) return ConfirmLeadership();

@@ -178,6 +178,7 @@ void MetadataService::Impl::MaybeLead() {
 // ---- images ----
 
 void MetadataService::Impl::OnImage(const ImageBuilder::Built& built) {
+  if (options_.on_image) options_.on_image(built.image);
   {
     MutexLock lock(&mu);
     image = built.image;

@@ -29,6 +29,8 @@ struct MetadataServiceOptions {
   std::function<bool()> serving;
   // Asked before each heartbeat, on the executor: how the broker's disk keeps up. Empty: not known.
   std::function<DiskReport()> disk;
+  // Gets each image on the executor, before image() or an answer shows it. Can be empty.
+  std::function<void(const ImageRef&)> on_image;
   // How often the controller looks for partitions that their preferred leader could lead, and has
   // them led by it, unless the cluster has set it. 0: never.
   Duration leader_rebalance_interval = std::chrono::minutes(1);
