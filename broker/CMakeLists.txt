@@ -37,6 +37,9 @@ catamaran_library(NAME catamaran_logging COLD runtime/logging.cc DEPS catamaran_
 catamaran_library(
   NAME catamaran_security
   SOURCES security/accounts.cc
+          security/acl_authorizer.cc
+          security/acl_index.cc
+          service/authorizer.cc
           security/doorman.cc
           security/login_cache.cc
           security/logins.cc
@@ -54,7 +57,7 @@ catamaran_library(
   NAME catamaran_broker_node
   SOURCES replica/driver/losses.cc replica/driver/replica_effects.cc replica/driver/replica_manager.cc replica/driver/replica_shard.cc
           replica/driver/replica_sweep.cc replica/driver/shard_peers.cc replica/driver/shard_scrub.cc
-          replica/driver/topic_catalog.cc service/access.cc service/append.cc service/authorizer.cc
+          replica/driver/topic_catalog.cc service/access.cc service/append.cc
           service/groups.cc service/offsets.cc
           service/producer_ids.cc service/read.cc service/read_partition.cc coordinator/coordinated_topic.cc
           coordinator/coordinator_finder.cc coordinator/coordinator_log.cc coordinator/group_coordinators.cc
@@ -69,7 +72,7 @@ catamaran_library(
        front/api/security_api.cc front/api/topic_api.cc service/admin/brokers.cc service/admin/changes.cc service/admin/cluster_health.cc
        service/admin/cluster_tally.cc service/admin/doctor.cc service/admin/health.cc service/admin/image_watch.cc
        service/admin/loss_findings.cc service/admin/partitions.cc service/admin/quorum.cc
-       service/admin/restart_check.cc service/admin/settings.cc node/group_metrics.cc node/node.cc
+       service/admin/restart_check.cc service/admin/security.cc service/admin/settings.cc node/group_metrics.cc node/node.cc
        observe/quorum_state.cc process/broker.cc process/quorum_watch.cc process/registration.cc
   DEPS catamaran_group catamaran_member_core catamaran_peer catamaran_security
   GRPC)

@@ -326,6 +326,9 @@ absl::Status BrokerProcessImpl::MakeBroker() {
   BrokerOptions options;
   options.node = MakeNodeOptions(config_);
   options.metadata = MakeMetadataOptions();
+  options.metadata.on_image = [this](const metadata::ImageRef& image) {
+    security_.OnImage(*image);
+  };
   options.node.authorizer = security_.authorizer();
   options.node.guards = security_.guards();
   options.node.version = VersionText();
@@ -358,13 +361,13 @@ void BrokerProcessImpl::DescribeSelf(const std::string& replication,
 // On the metadata executor: applies settings, stops waiting for failed brokers, and updates the
 // gauge of the partitions that this broker leads.
 void BrokerProcessImpl::WatchImage() {
+  security_.KeepConfirming(&broker_->metadata(), metadata_executor_.get());
   live_settings_ =
       MakeLiveSettings(broker_->self(), config_, &broker_->node().replicas(), admission_.get());
   auto count = [this, self = broker_->self(), led = LedPartitions(broker_->self())](
                    const metadata::ImageRef& image,
                    const std::shared_ptr<const metadata::MetadataDelta>& delta) mutable {
     live_settings_->OnImage(*image);
-    security_.OnImage(*image);
     for (const metadata::BrokerInfo& broker : delta->brokers_updated) {
       if (broker.fenced && !broker.stopped_cleanly) remote_calls_->CancelCallsTo(broker.id);
     }

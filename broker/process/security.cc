@@ -1,8 +1,10 @@
 #include "broker/process/security.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/error.h"
+#include "base/periodic.h"
 #include "base/text.h"
 #include "base/thread_executor.h"
 #include "broker/config/security_config.h"
@@ -52,6 +54,7 @@ absl::Status Security::Load(KnownSecuritySource known) {
     CATAMARAN_ASSIGN_OR_RETURN(audit_, OpenAuditFile(audit, &SystemClock(), counters_));
   }
   guards_.audit = audit_.get();
+  authorizer_ = std::make_unique<AclAuthorizer>(options_, &SystemClock(), counters_, audit_.get());
   CATAMARAN_RETURN_IF_ERROR(LoadLogins(std::move(known)));
 
   guards_.quotas = &quotas_;
@@ -112,6 +115,27 @@ absl::StatusOr<const TlsSource*> Security::Follow(CertificateFiles files) {
 
 void Security::OnImage(const metadata::MetadataImage& image) {
   quotas_.Set(image.security()->quotas);
+  authorizer_->OnImage(image);
+  // A new image comes from a controller. So a broker that starts is confirmed before it serves.
+  if (metadata_ != nullptr && !confirmed_) Confirm();
+}
+
+void Security::KeepConfirming(metadata::MetadataService* metadata, Executor* executor) {
+  if (options_.permissions != PermissionMode::kEnforce) return;
+  const Duration interval = std::min<Duration>(options_.stale_after / 4, std::chrono::seconds(1));
+  executor->Post([this, metadata, executor, interval] {
+    metadata_ = metadata;
+    Confirm();
+    executor->PostAt(NextPeriod(SystemClock().Now(), interval),
+                     [this, metadata, executor] { KeepConfirming(metadata, executor); });
+  });
+}
+
+void Security::Confirm() {
+  metadata_->Refresh([this, asked = SystemClock().Now()](bool current) {
+    confirmed_ = current;
+    if (current) authorizer_->Confirm(asked);
+  });
 }
 
 }  // namespace catamaran::broker

@@ -9,6 +9,7 @@
 #include "broker/metrics/metrics.h"
 #include "broker/peer/peer_tls.h"
 #include "broker/security/accounts.h"
+#include "broker/security/acl_authorizer.h"
 #include "broker/security/audit.h"
 #include "broker/security/certificates.h"
 #include "broker/security/guards.h"
@@ -17,6 +18,7 @@
 #include "broker/security/quotas.h"
 #include "broker/service/authorizer.h"
 #include "metadata/image/image.h"
+#include "metadata/service/metadata_service.h"
 
 namespace catamaran::broker {
 
@@ -27,12 +29,15 @@ class Security {
 
   // Reads the files that the configuration names. Once, before anything else. kInvalidConfig.
   absl::Status Load(KnownSecuritySource known);
-  // On the metadata executor, with each image.
+  // On the metadata executor, with each image, before anything else sees it.
   void OnImage(const metadata::MetadataImage& image);
+  // From now on, asks the controller again and again whether the metadata is current, if
+  // permissions are enforced. `executor` is the metadata's.
+  void KeepConfirming(metadata::MetadataService* metadata, Executor* executor);
 
   const SecurityOptions& options() const { return options_; }
   const Guards& guards() const { return guards_; }
-  const Authorizer* authorizer() const { return authorizer_; }
+  const Authorizer* authorizer() const { return authorizer_.get(); }
   const PeerTls& peer_tls() const { return peer_tls_; }
   // Those for clients and those for brokers, as far as they are in use.
   const std::vector<std::unique_ptr<Certificates>>& certificates() const { return certificates_; }
@@ -41,12 +46,12 @@ class Security {
   absl::Status LoadLogins(KnownSecuritySource known);
   absl::Status LoadCertificates();
   absl::StatusOr<const TlsSource*> Follow(CertificateFiles files);
+  void Confirm();
 
   const BrokerConfig& config_;
   Counters* const counters_;
   SecurityOptions options_;
   Guards guards_;
-  const Authorizer* authorizer_ = AllowEverything();
 
   PeerTls peer_tls_;
   std::vector<std::unique_ptr<Certificates>> certificates_;
@@ -54,7 +59,12 @@ class Security {
   std::unique_ptr<Audit> audit_;
   std::unique_ptr<OidcProvider> oidc_;
   std::unique_ptr<Authenticator> authenticator_;
+  std::unique_ptr<AclAuthorizer> authorizer_;
   Quotas quotas_;
+
+  // On the metadata executor.
+  metadata::MetadataService* metadata_ = nullptr;  // null: no confirmation is needed
+  bool confirmed_ = false;                         // at the last question
 };
 
 }  // namespace catamaran::broker

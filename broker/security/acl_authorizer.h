@@ -18,9 +18,10 @@
 namespace catamaran::broker {
 
 // In this order:
-// 1. A login that has ended gets kLoginExpired, also with PermissionMode::kLog.
+// 1. A login that has ended gets kLoginExpired, in every PermissionMode. kOff checks no more.
 // 2. An administrator can do everything.
-// 3. While the metadata isn't confirmed, everybody else gets kLeaderUnknown, which is retriable.
+// 3. With kEnforce, everybody else gets the retriable kLeaderUnknown while the metadata isn't
+//    confirmed.
 // 4. The ACLs decide. A denial is counted and audited, and with kLog it's then let through.
 //
 // Thread-safe. A question takes a lock only if it's its thread's first one after a change.
@@ -52,7 +53,7 @@ class AclAuthorizer final : public Authorizer {
   // Valid until this thread's next call.
   const View& CurrentView() const;
 
-  const bool enforces_;
+  const PermissionMode mode_;
   const std::vector<std::string> admins_;
   const Duration stale_after_;
   const Clock* const clock_;

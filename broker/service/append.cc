@@ -188,7 +188,7 @@ void IssueProducerId(const ServiceContext& context, const Caller& caller,
                      const std::optional<ProducerIdentity>& current,
                      Reply<ProducerIdentity> reply) {
   const absl::Status allowed =
-      context.authorizer->Authorize(caller, Operation::kWrite, kTheCluster);
+      context.authorizer->Authorize(caller, Operation::kIdempotentWrite, kTheCluster);
   if (!allowed.ok()) return reply(allowed);
   context.producer_ids->Issue(current, std::move(reply));
 }

@@ -154,7 +154,8 @@ bool SecurityEdit::ReplayUser(const internal::v1::UserRecord& record,
   if (!revision) {
     after.password_version = MetadataRevision(record.password_version());
   } else {
-    after.password_version = after.credentials == user.credentials ? user.password_version : *revision;
+    after.password_version =
+        after.credentials == user.credentials ? user.password_version : *revision;
   }
   user = std::move(after);
   return true;

@@ -198,7 +198,8 @@ absl::Status CheckSecurityCommand(const UpdateSecurityCommand& command) {
   for (const UserChange& user : command.users) CATAMARAN_RETURN_IF_ERROR(CheckUserChange(user));
   for (const Acl& acl : command.add_acls) CATAMARAN_RETURN_IF_ERROR(CheckAcl(acl));
   for (const Acl& filter : command.remove_acls) CATAMARAN_RETURN_IF_ERROR(CheckAclFilter(filter));
-  for (const QuotaChange& quota : command.quotas) CATAMARAN_RETURN_IF_ERROR(CheckQuotaChange(quota));
+  for (const QuotaChange& quota : command.quotas)
+    CATAMARAN_RETURN_IF_ERROR(CheckQuotaChange(quota));
   return absl::OkStatus();
 }
 
@@ -215,9 +216,10 @@ bool Matches(const Acl& filter, const Acl& acl) {
   const auto same_text = [](const std::string& wanted, const std::string& is) {
     return wanted.empty() || wanted == is;
   };
-  const bool same_name = filter.pattern == AclPattern::kMatch
-                             ? filter.name.empty() || Covers(acl, filter.name)
-                             : same(filter.pattern, acl.pattern) && same_text(filter.name, acl.name);
+  const bool same_name =
+      filter.pattern == AclPattern::kMatch
+          ? filter.name.empty() || Covers(acl, filter.name)
+          : same(filter.pattern, acl.pattern) && same_text(filter.name, acl.name);
   return same_name && same(filter.resource, acl.resource) &&
          same(filter.operation, acl.operation) && same(filter.effect, acl.effect) &&
          same_text(filter.principal, acl.principal) && same_text(filter.host, acl.host);

@@ -55,6 +55,9 @@ size_t ForEachMatch(const SecurityState::Acls& acls, const Acl& filter,
 using HostAddress = std::array<uint8_t, 16>;
 std::optional<HostAddress> ParseHost(std::string_view text);
 
+inline const char* MechanismName(ScramHash hash) {
+  return hash == ScramHash::kSha256 ? "SCRAM-SHA-256" : "SCRAM-SHA-512";
+}
 // For people: "allow User:ada: read on topic 'cars' from 10.0.0.1". Takes filters, too.
 std::string Describe(const Acl& acl);
 // "user 'ada', default client id".

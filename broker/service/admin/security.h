@@ -6,6 +6,7 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,9 @@ inline constexpr size_t kPasswordBytesMax = 1024;
 using UsersRef = std::shared_ptr<const metadata::SecurityState::Users>;
 using QuotasRef = std::shared_ptr<const metadata::SecurityState::Quotas>;
 
+// The caller's groups, as principals: its token's and the stored user's. Needs no right.
+absl::StatusOr<std::set<std::string>> OwnGroups(const ServiceContext& context,
+                                                const Caller& caller);
 // Needs Describe on the cluster.
 absl::StatusOr<UsersRef> ListUsers(const ServiceContext& context, const Caller& caller);
 // Creates, changes and deletes users, in order. broker/security/scram.h makes credentials from a

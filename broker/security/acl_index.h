@@ -1,0 +1,71 @@
+// Answers from a set of ACLs, by Kafka's rules:
+// - An ACL applies to its principal, to the members of its group, or with "User:*" to everybody.
+// - It applies to its name, to every name with "*", or to the names with its prefix.
+// - Nothing is allowed without an ACL that allows it, and an ACL that denies it wins.
+// - To allow Read, Write, Delete or Alter is to allow Describe, and to allow AlterConfigs is to
+//   allow DescribeConfigs. A denial implies nothing.
+// - Create on the cluster allows to create topics. Unlike in Kafka, a topic's denial still wins.
+// - Whoever can write to some topic can get a producer id.
+//
+// An answer takes a few lookups for each of the caller's principals, and one more for each length
+// of that principal's prefixes. Immutable, and so thread-safe.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/container/inlined_vector.h"
+#include "absl/strings/string_view.h"
+#include "broker/service/authorizer.h"
+#include "metadata/image/security_rules.h"
+
+namespace catamaran::broker {
+
+struct AclSubject {
+  absl::InlinedVector<std::string_view, 8> principals;  // the user and its groups
+  // As Caller::address. If it has no IP address, a denial applies whatever its host is.
+  std::string_view address;
+};
+
+// nullopt: no call asks about it.
+std::optional<Operation> OperationOf(metadata::AclOperation operation);
+std::optional<Resource> ResourceOf(metadata::AclResource resource);
+
+class AclIndex {
+ public:
+  explicit AclIndex(std::shared_ptr<const metadata::SecurityState::Acls> acls);
+
+  // Without a name, for a topic or a group: whether there can be one for which it's allowed.
+  // `deciding`, if not null, gets ACLs that allow it, or else the ACLs that deny it.
+  bool Allows(const AclSubject& subject, Operation operation, const NamedResource& resource,
+              std::vector<const metadata::Acl*>* deciding = nullptr) const;
+
+ private:
+  struct Rule {
+    const metadata::Acl* acl;
+    uint16_t operations;  // a bit for each Operation
+    bool denies;
+    std::optional<metadata::HostAddress> host;  // nullopt: any
+  };
+  using Rules = absl::InlinedVector<Rule, 1>;
+  // Of one principal, about one kind of resource.
+  struct Grants {
+    Rules every_name;
+    absl::flat_hash_map<absl::string_view, Rules> by_name;
+    absl::flat_hash_map<absl::string_view, Rules> by_prefix;
+    std::vector<size_t> prefix_lengths;  // sorted
+    std::vector<Rule> allowing;          // in the order of the ACLs
+  };
+  class Question;
+
+  const std::shared_ptr<const metadata::SecurityState::Acls> acls_;  // owns the texts
+  // By Resource, then by principal.
+  std::array<absl::flat_hash_map<absl::string_view, Grants>, 3> grants_;
+};
+
+}  // namespace catamaran::broker
