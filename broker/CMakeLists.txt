@@ -25,12 +25,13 @@ catamaran_library(
           coordinator/group/targets.cc coordinator/group/types.cc
   DEPS catamaran_metadata re2
   GRPC)
-# What brokers say to each other.
+# What brokers say to each other. The opening uses Asio, which needs exceptions.
+catamaran_library(NAME catamaran_peer_opening COLD peer/opening.cc DEPS catamaran_net)
 catamaran_library(
   NAME catamaran_peer
   SOURCES peer/frames.cc peer/handshake.cc peer/hub.cc peer/shard_links.cc peer/peer_port.cc peer/peer_transport.cc
-          peer/dial_peer.cc peer/opening.cc peer/tcp_connection.cc
-  DEPS catamaran_broker_base catamaran_metadata catamaran_replica
+          peer/dial_peer.cc peer/tcp_connection.cc
+  DEPS catamaran_broker_base catamaran_metadata catamaran_peer_opening catamaran_replica
   GRPC)
 catamaran_library(NAME catamaran_logging COLD runtime/logging.cc DEPS catamaran_base spdlog::spdlog)
 # Identities, permissions, quotas and the audit log.
