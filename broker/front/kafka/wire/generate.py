@@ -10,7 +10,8 @@ import sys
 
 SCALARS = {
     "bool": "bool", "i8": "int8_t", "i16": "int16_t", "u16": "uint16_t", "i32": "int32_t", "i64": "int64_t",
-    "error": "ErrorCode", "uuid": "Uuid", "string": "std::string", "bytes": "Bytes", "records": "Records",
+    "f64": "double", "error": "ErrorCode", "uuid": "Uuid", "string": "std::string", "bytes": "Bytes",
+    "records": "Records",
 }
 
 

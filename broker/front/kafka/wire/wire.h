@@ -2,6 +2,7 @@
 // are the same walk, so they can't disagree.
 #pragma once
 
+#include <bit>
 #include <cstdint>
 #include <initializer_list>
 #include <optional>
@@ -95,6 +96,8 @@ class Wire {
   void Value(T& value) {
     if constexpr (kIsStruct<T>) {
       value.Transfer(*this);
+    } else if constexpr (std::is_same_v<T, double>) {
+      value = std::bit_cast<double>(Number(std::bit_cast<int64_t>(value), sizeof(T)));
     } else {
       value = static_cast<T>(Number(static_cast<int64_t>(value), sizeof(T)));
     }

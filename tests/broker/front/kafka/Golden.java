@@ -45,6 +45,7 @@ public class Golden {
       case "UINT16" -> number & 0xffff;
       case "INT32" -> number;
       case "INT64" -> (long) number;
+      case "FLOAT64" -> Double.longBitsToDouble(number);
       case "UUID" -> new Uuid(number, 1);
       case "STRING" -> text;
       case "BYTES" -> ByteBuffer.wrap(text.getBytes());
