@@ -50,9 +50,9 @@ HostPort AdvertisedClient(const BrokerConfig& config, const HostPort& listening)
   return address;
 }
 
-HostPort AdvertisedKafka(const BrokerConfig& config, const HostPort& listening) {
+HostPort AdvertisedKafka(const BrokerConfig& config, const std::string& advertised, const HostPort& listening) {
   HostPort address = listening;
-  if (!config.advertised_kafka.empty()) address = *ParseHostPort(config.advertised_kafka);
+  if (!advertised.empty()) address = *ParseHostPort(advertised);
   if (IsWildcard(address.host)) address.host = AdvertisedClient(config, listening).host;
   if (address.port == 0) address.port = listening.port;
   return address;

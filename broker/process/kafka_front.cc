@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "broker/config/quorum_setup.h"
+#include "broker/config/security_config.h"
 #include "broker/front/kafka/translate.h"
 #include "broker/replica/driver/replica_shard.h"
 #include "broker/runtime/listen.h"
@@ -12,12 +13,20 @@ namespace catamaran::broker {
 
 absl::Status KafkaFront::Listen(const BrokerConfig* config, Broker* broker,
                                 std::shared_ptr<Admission> admission) {
-  if (config->listen_kafka.empty()) return absl::OkStatus();
-  HostPort address = *ParseHostPort(config->listen_kafka);
-  CATAMARAN_ASSIGN_OR_RETURN(std::vector<Descriptor> sockets,
-                             ListenOnEach(address.host, address.port, "listen.kafka"));
-  address.port = LocalPortOf(sockets.front());
-  advertised_ = JoinHostPort(AdvertisedKafka(*config, address));
+  std::vector<kafka::Port> ports;
+  std::vector<std::pair<std::string, std::string>> addresses;  // listening, advertised
+  for (ListenerOptions& listener : ListenersOf(*config, ListenerOptions::Protocol::kKafka)) {
+    HostPort address = *ParseHostPort(listener.listen);
+    CATAMARAN_ASSIGN_OR_RETURN(std::vector<Descriptor> sockets,
+                               ListenOnEach(address.host, address.port, listener.key));
+    address.port = LocalPortOf(sockets.front());
+    const std::string advertised = JoinHostPort(AdvertisedKafka(*config, listener.advertised, address));
+    endpoints_[kafka::EndpointOf(listener.name)] = advertised;
+    if (listener.name.empty()) advertised_ = advertised;
+    addresses.emplace_back(JoinHostPort(address), advertised);
+    ports.push_back({std::move(listener), std::move(sockets)});
+  }
+  if (ports.empty()) return absl::OkStatus();
   BrokerNode& node = broker->node();
   context_ = {.self = broker->self(),
               .service = &node.context(),
@@ -34,14 +43,16 @@ absl::Status KafkaFront::Listen(const BrokerConfig* config, Broker* broker,
           static_cast<size_t>(std::max(config->kafka_request_bytes, config->request_bytes))};
   std::vector<Executor*> shards;
   for (const auto& shard : node.replicas().shards()) shards.push_back(shard->executor());
-  server_.emplace(std::move(parts), shards, std::move(sockets));
-  Log(LogLevel::kInfo, "kafka_listening", "Listening for Kafka clients.",
-      {{"address", JoinHostPort(address)}, {"advertised", advertised_}});
+  server_.emplace(std::move(parts), shards, std::move(ports));
+  for (const auto& [address, advertised] : addresses) {
+    Log(LogLevel::kInfo, "kafka_listening", "Listening for Kafka clients.",
+      {{"address", address}, {"advertised", advertised}});
+  }
   return absl::OkStatus();
 }
 
 void KafkaFront::Describe(metadata::RegisterBrokerCommand* command) const {
-  if (server_.has_value()) command->endpoints[kafka::kKafkaEndpoint] = advertised_;
+  for (const auto& [name, address] : endpoints_) command->endpoints[name] = address;
 }
 
 void KafkaFront::Stop() {

@@ -1,6 +1,7 @@
-// Puts the listener for Kafka's protocol together, from a broker and its configuration.
+// Puts the listeners for Kafka's protocol together, from a broker and its configuration.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -14,17 +15,18 @@ namespace catamaran::broker {
 // Must outlive the broker's executors.
 class KafkaFront {
  public:
-  // Does nothing unless listen.kafka is set.
+  // Does nothing if the configuration has none.
   absl::Status Listen(const BrokerConfig* config, Broker* broker,
                       std::shared_ptr<Admission> admission);
   void Describe(metadata::RegisterBrokerCommand* command) const;
-  const std::string& advertised() const { return advertised_; }  // empty: off
+  const std::string& advertised() const { return advertised_; }  // of listen.kafka; empty: off
   void Stop();
 
  private:
   kafka::Context context_;
   std::optional<kafka::Server> server_;
   std::string advertised_;
+  std::map<std::string, std::string> endpoints_;  // of the registration
 };
 
 }  // namespace catamaran::broker

@@ -18,6 +18,13 @@ constexpr Duration kQuotaDebtMax = std::chrono::hours(1);
 constexpr size_t kQuotaAccountsMax = 100'000;
 constexpr size_t kQuotaClientIdBytesMax = 255;
 
+std::string QuotaUserOf(const Caller& caller) {
+  return caller.principal.substr(caller.principal.find(':') + 1);
+}
+std::string QuotaClientOf(const Caller& caller) {
+  return caller.client_id.substr(0, kQuotaClientIdBytesMax);
+}
+
 struct FoundQuota {
   const QuotaEntity* entity;
   double limit;
@@ -49,10 +56,17 @@ void Quotas::Set(std::shared_ptr<const metadata::SecurityState::Quotas> quotas) 
   paid_at_.clear();  // so that a raised limit helps at once
 }
 
+std::optional<double> Quotas::LimitOf(const Caller& caller, QuotaKind kind) {
+  if (!any() || caller.is_broker) return std::nullopt;
+  MutexLock lock(&mu_);
+  const auto quota = FindQuota(*quotas_, QuotaUserOf(caller), QuotaClientOf(caller), kind);
+  return quota.has_value() ? std::optional(quota->limit) : std::nullopt;
+}
+
 Duration Quotas::Charge(const Caller& caller, QuotaKind kind, double amount) {
   if (!any() || caller.is_broker) return Duration(0);
-  std::string user = caller.principal.substr(caller.principal.find(':') + 1);
-  std::string client_id = caller.client_id.substr(0, kQuotaClientIdBytesMax);
+  std::string user = QuotaUserOf(caller);
+  std::string client_id = QuotaClientOf(caller);
   const MonotonicTime now = clock_->Now();
   const MonotonicTime idle = now + -kQuotaBurst;
 

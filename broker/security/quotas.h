@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <tuple>
 
@@ -32,6 +33,8 @@ class Quotas {
   // Counts `amount`: bytes, seconds of a thread's time, or partitions that are created or deleted.
   // Returns how long the caller's next request must wait. With 0, it only asks.
   Duration Charge(const Caller& caller, QuotaKind kind, double amount);
+  // What the caller can use in a second, in the unit of the setting. nullopt: it has no limit.
+  std::optional<double> LimitOf(const Caller& caller, QuotaKind kind);
 
  private:
   using Key = std::tuple<QuotaKind, std::string, std::string>;

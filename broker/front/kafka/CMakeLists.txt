@@ -1,9 +1,10 @@
 add_subdirectory(wire)
 catamaran_library(
   NAME catamaran_kafka
-  SOURCES apis.cc groups/commits.cc metadata.cc records/fetch.cc records/fetch_session.cc records/offsets.cc
+  SOURCES apis.cc groups/commits.cc login.cc metadata.cc records/fetch.cc records/fetch_session.cc records/offsets.cc
           records/produce.cc records/records.cc server.cc session.cc session_home.cc translate.cc
-  COLD admin/admin.cc admin/changes.cc admin/cluster.cc admin/configs.cc admin/partitions.cc admin/settings.cc
-       admin/topics.cc groups/administration.cc groups/classic.cc groups/consumer.cc groups/groups.cc
+  COLD admin/acls.cc admin/admin.cc admin/changes.cc admin/client_quotas.cc admin/cluster.cc admin/configs.cc
+       admin/partitions.cc admin/settings.cc admin/topics.cc admin/users.cc groups/administration.cc groups/classic.cc
+       groups/consumer.cc groups/groups.cc
   DEPS catamaran_broker_config catamaran_broker_node catamaran_kafka_wire
   GRPC)

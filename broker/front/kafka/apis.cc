@@ -6,12 +6,16 @@
 #include "base/text.h"
 #include "broker/front/kafka/admin/admin.h"
 #include "broker/front/kafka/groups/groups.h"
+#include "broker/front/kafka/login.h"
 #include "broker/front/kafka/metadata.h"
 #include "broker/front/kafka/records/records.h"
 #include "broker/front/kafka/wire/codec.h"
+#include "broker/security/quotas.h"
 
 namespace catamaran::broker::kafka {
 namespace {
+
+constexpr size_t kClientIdBytesMax = 255;
 
 ApiVersionsResponse Advertised(ErrorCode error) {
   ApiVersionsResponse response{.error_code = error};
@@ -30,12 +34,15 @@ void ServeApiVersions(const Call&, ApiVersionsRequest, Respond<ApiVersionsRespon
 
 // In version 0, which every client reads. The client then asks again with a version of the list.
 void RefuseApiVersions(const Call&, Handler::Answer answer) {
-  answer([](Wire& out) { Advertised(ErrorCode::kUnsupportedVersion).Transfer(out); });
+  ApiVersionsResponse response = Advertised(ErrorCode::kUnsupportedVersion);
+  answer([&](Wire& out) { response.Transfer(out); }, response.throttle_time_ms);
 }
 
 std::vector<Handler> MakeHandlers() {
   std::vector<Handler> all = {
-      Row(ServeApiVersions, Operation::kDescribe, Resource::kCluster),
+      RowWithoutRight(ServeApiVersions),
+      RowWithoutRight(ServeSaslHandshake),
+      RowWithoutRight(ServeSaslAuthenticate),
       Row(ServeMetadata, Operation::kDescribe, Resource::kTopic),
   };
   AddGroupHandlers(&all);
@@ -44,6 +51,13 @@ std::vector<Handler> MakeHandlers() {
   std::sort(all.begin(), all.end(),
             [](const Handler& a, const Handler& b) { return a.api.key < b.api.key; });
   return all;
+}
+
+// Null: there is none.
+const Handler* FindHandler(int16_t key) {
+  const auto handler = std::find_if(Handlers().begin(), Handlers().end(),
+                                    [key](const Handler& each) { return each.api.key == key; });
+  return handler == Handlers().end() ? nullptr : &*handler;
 }
 
 absl::Status Unreadable(const std::string& why) { return MakeError(Reason::kInvalidArgument, why); }
@@ -66,11 +80,13 @@ absl::StatusOr<ParsedRequest> ParseRequest(const Buffer& frame) {
   header.Field("client_id", client_id, /*nullable=*/true);
   CATAMARAN_RETURN_IF_ERROR(header.status());
   request.client_id = std::move(client_id).value_or("");
+  if (request.client_id.size() > kClientIdBytesMax) {
+    request.client_id = Shown(request.client_id.substr(0, kClientIdBytesMax));
+  }
 
-  const auto handler = std::find_if(Handlers().begin(), Handlers().end(),
-                                    [key](const Handler& each) { return each.api.key == key; });
-  if (handler == Handlers().end()) return Unreadable(Cat("API ", key, " isn't supported."));
-  request.handler = &*handler;
+  const Handler* handler = FindHandler(key);
+  if (handler == nullptr) return Unreadable(Cat("API ", key, " isn't supported."));
+  request.handler = handler;
   const Api& api = handler->api;
   if (request.version < api.version_min || request.version > api.version_max) {
     if (key != ApiVersionsRequest::kApi.key) {
@@ -89,6 +105,14 @@ absl::StatusOr<ParsedRequest> ParseRequest(const Buffer& frame) {
   return request;
 }
 
+ParsedRequest ParseBareToken(const Buffer& frame) {
+  return {.handler = FindHandler(SaslAuthenticateRequest::kApi.key),
+          .bytes = frame.size(),
+          .run = [frame](const Call& call, Handler::Answer) {
+            ServeBareToken(call, std::string(frame.view()));
+          }};
+}
+
 std::vector<Buffer> EncodeResponse(const ParsedRequest& request, Handler::Transfer response) {
   const Api& api = request.handler->api;
   WireWriter out(request.version, request.version >= api.flexible_from);
@@ -98,6 +122,12 @@ std::vector<Buffer> EncodeResponse(const ParsedRequest& request, Handler::Transf
   if (api.key != ApiVersionsRequest::kApi.key) out.EndStruct({});
   response(out);
   return out.Finish();
+}
+
+Duration Charge(const Call& call, QuotaKind kind, size_t amount) {
+  Quotas* const quotas = call.context->service->guards.quotas;
+  if (quotas == nullptr) return Duration(0);
+  return quotas->Charge(call.caller, kind, static_cast<double>(amount));
 }
 
 }  // namespace catamaran::broker::kafka

@@ -23,6 +23,8 @@ struct ParsedRequest {
 
 // The protocol has no answer to a request that can't be read: close the connection.
 absl::StatusOr<ParsedRequest> ParseRequest(const Buffer& frame);
+// A frame that is a token of SASL, as a request of SaslAuthenticate.
+ParsedRequest ParseBareToken(const Buffer& frame);
 std::vector<Buffer> EncodeResponse(const ParsedRequest& request, Handler::Transfer response);
 
 }  // namespace catamaran::broker::kafka

@@ -1,9 +1,11 @@
-// What a connection remembers from one request to the next.
+// What a connection remembers from one request to the next, also when it moves to another shard.
 #pragma once
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
+#include "broker/front/kafka/login.h"
 #include "broker/front/kafka/records/fetch_session.h"
 #include "broker/front/kafka/records/first_batches.h"
 
@@ -11,6 +13,9 @@ namespace catamaran::broker::kafka {
 
 class Conversation {
  public:
+  explicit Conversation(Login first) : login(std::move(first)) {}
+
+  Login login;
   FetchSession fetch_session;
   FirstBatches first_batches;
 

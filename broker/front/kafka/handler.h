@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,6 +15,7 @@
 #include "broker/front/kafka/wire/wire.h"
 #include "broker/methods/methods.h"
 #include "broker/service/call.h"
+#include "metadata/image/security.h"
 
 namespace catamaran::metadata {
 class MetadataService;
@@ -49,6 +51,7 @@ class Turn {
   virtual bool Reserve(size_t bytes) = 0;
   // Each of these takes the place of the response.
   virtual void EndWithoutResponse() = 0;
+  virtual void EndWithFrame(Buffer frame) = 0;
   virtual void Disconnect(const std::string& why) = 0;
 };
 
@@ -56,7 +59,6 @@ class Turn {
 struct Call : CallContext {
   const Context* context = nullptr;
   int16_t version = 0;
-  std::string client_id;
   std::shared_ptr<Turn> turn;
   std::shared_ptr<Executor> executor;          // the connection's shard
   std::shared_ptr<Conversation> conversation;  // use it on `executor`
@@ -78,30 +80,51 @@ Respond<Value> OnShard(const Call& call, Respond<Value> then) {
 // A row of the table of APIs, without the types of its messages.
 struct Handler {
   using Transfer = absl::FunctionRef<void(Wire&)>;
-  using Answer = absl::AnyInvocable<void(Transfer response)>;
+  // `throttle_time_ms` is a field of the response: set it before the transfer.
+  using Answer = absl::AnyInvocable<void(Transfer response, int32_t& throttle_time_ms)>;
   using Run = absl::AnyInvocable<void(const Call&, Answer)>;
 
   Api api;
   Operation operation;  // as in broker/methods/methods.h
   Resource resource;
   std::function<Run(Wire& request)> read;
+  std::optional<metadata::QuotaKind> quota;  // what it uses besides time
+  bool needs_right = true;                   // false: `operation` only says how urgent it is
 };
 
 template <class Request>
 Handler Row(void (*serve)(const Call&, Request, Respond<typename Request::Response>),
-            Operation operation, Resource resource) {
+            Operation operation, Resource resource,
+ std::optional<metadata::QuotaKind> quota = std::nullopt) {
   auto read = [serve](Wire& in) -> Handler::Run {
     Request request;
     request.Transfer(in);
     return [serve, request = std::move(request)](const Call& call, Handler::Answer answer) mutable {
       serve(call, std::move(request),
             [answer = std::move(answer)](typename Request::Response response) mutable {
-              answer([&response](Wire& out) { response.Transfer(out); });
+              const auto transfer = [&response](Wire& out) { response.Transfer(out); };
+              if constexpr (requires { response.throttle_time_ms; }) {
+                answer(transfer, response.throttle_time_ms);
+              } else {
+                int32_t unused = 0;
+                answer(transfer, unused);
+              }
             });
     };
   };
-  return {Request::kApi, operation, resource, std::move(read)};
+  return {Request::kApi, operation, resource, std::move(read), quota};
 }
+
+template <class Request>
+Handler RowWithoutRight(void (*serve)(const Call&, Request, Respond<typename Request::Response>)) {
+  Handler row = Row(serve, Operation::kDescribe, Resource::kCluster);
+  row.needs_right = false;
+  return row;
+}
+
+// Counts `amount` towards a quota of the caller, and returns how long the caller must pause. The
+// session reports that pause if `kind` is the quota of the request's row.
+Duration Charge(const Call& call, metadata::QuotaKind kind, size_t amount);
 
 // A response that is sent when the last copy of this pointer is gone. Size its lists first. Then
 // callbacks on any threads can each fill in their own entry.

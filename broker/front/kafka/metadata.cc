@@ -28,20 +28,24 @@ absl::StatusOr<metadata::TopicRef> FindAsked(const Call& call, const metadata::M
                                              Operation::kDescribe, TopicId{asked.topic_id});
 }
 
-MetadataResponse::Topic DescribeTopic(const metadata::MetadataImage& image,
+MetadataResponse::Topic DescribeTopic(const Call& call, const metadata::MetadataImage& image,
                                       const metadata::TopicState& topic, bool with_operations) {
   MetadataResponse::Topic out{
       .name = topic.name, .topic_id = topic.id.uuid, .is_internal = topic.internal};
-  if (with_operations) out.topic_authorized_operations = kAllTopicOperations;
+  if (with_operations) {
+    out.topic_authorized_operations = AuthorizedOperations(*call.context->service->authorizer, call.caller, TopicNamed(topic.name));
+  }
   int32_t index = 0;
   for (const metadata::PartitionState& state : topic.partitions) {
     out.partitions.push_back({.partition_index = index++});
-    DescribePartition(image, state, &out.partitions.back());
+    DescribePartition(image, state, call.caller.listener, &out.partitions.back());
   }
   return out;
 }
 
-ErrorCode WhyMissing(const AskedTopic& asked, const CreationErrors& errors) {
+ErrorCode WhyMissing(const AskedTopic& asked, const absl::Status& status, const CreationErrors& errors) {
+  // Also a broker that can't decide about rights must not say that the topic is gone.
+  if (!absl::IsNotFound(status)) return DeniedOr(status, ErrorCode::kLeaderNotAvailable);
   if (!asked.topic_id.is_nil()) return ErrorCode::kUnknownTopicId;
   const std::string name = asked.name.value_or("");
   if (const auto it = errors.find(name); it != errors.end()) return it->second;
@@ -53,13 +57,14 @@ ErrorCode WhyMissing(const AskedTopic& asked, const CreationErrors& errors) {
 MetadataResponse DescribeAsked(const Call& call, const MetadataRequest& request,
                                const CreationErrors& errors) {
   const metadata::ImageRef image = call.context->metadata->image();
+  const std::string& listener = call.caller.listener;
   MetadataResponse response{.cluster_id = ClusterIdOf(*image),
-                            .controller_id = ControllerFor(*image, call.context->self).value()};
+                            .controller_id = ControllerFor(*image, call.context->self, listener).value()};
   if (request.include_cluster_authorized_operations) {
-    response.cluster_authorized_operations = kAllClusterOperations;
+    response.cluster_authorized_operations = AuthorizedOperations(*call.context->service->authorizer, call.caller, kTheCluster);
   }
   for (const auto& [id, broker] : image->brokers()) {
-    const std::optional<HostPort> address = AddressOf(*image, id);
+    const std::optional<HostPort> address = AddressOf(*image, id, listener);
     if (!address.has_value()) continue;
     response.brokers.push_back({id.value(), address->host, address->port});
     if (!broker.rack.empty()) response.brokers.back().rack = broker.rack;
@@ -67,7 +72,7 @@ MetadataResponse DescribeAsked(const Call& call, const MetadataRequest& request,
   const bool with_operations = request.include_topic_authorized_operations;
   if (!request.topics.has_value()) {
     for (const auto& topic : TopicsFor(*call.context->service, *image, call.caller)) {
-      response.topics.push_back(DescribeTopic(*image, *topic, with_operations));
+      response.topics.push_back(DescribeTopic(call, *image, *topic, with_operations));
     }
     return response;
   }
@@ -76,9 +81,9 @@ MetadataResponse DescribeAsked(const Call& call, const MetadataRequest& request,
     const auto topic = FindAsked(call, *image, asked);
     if (!topic.ok()) {
       response.topics.push_back(
-          {DeniedOr(topic.status(), WhyMissing(asked, errors)), asked.name, asked.topic_id});
+          {WhyMissing(asked, topic.status(), errors), asked.name, asked.topic_id});
     } else if (described.insert((*topic)->id).second) {
-      response.topics.push_back(DescribeTopic(*image, **topic, with_operations));
+      response.topics.push_back(DescribeTopic(call, *image, **topic, with_operations));
     }
   }
   return response;
@@ -112,10 +117,16 @@ class MissingTopics : public std::enable_shared_from_this<MissingTopics> {
     const bool valid = metadata::ValidateTopicName(name, /*internal=*/false).ok();
     errors_[name] = valid ? ErrorCode::kLeaderNotAvailable : ErrorCode::kInvalidTopic;
     if (!valid || ++submitted_ > kTopicsCreatedMax) return;
+    // Past its quota, the client asks again. Its other topics must not wait for that.
+    if (Charge(call_, metadata::QuotaKind::kMutations, 0) > Duration(0)) return;
     ++awaited_;
     SubmitChange(*call_.context->service, call_.caller, metadata::CreateTopicCommand{.name = name},
                  {},
                  OnShard<Created>(call_, [self = shared_from_this(), name](const Created& created) {
+                   if (created.ok()) {
+                     Charge(self->call_, metadata::QuotaKind::kMutations,
+                            std::get<metadata::TopicAnswer>(*created).topic->partitions.size());
+                   }
                    self->OnCreated(name, CodeOf(created.status()));
                  }));
   }

@@ -3,51 +3,120 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/text.h"
 #include "broker/front/kafka/conversation.h"
+#include "broker/front/kafka/translate.h"
+#include "broker/service/service_context.h"
 
 namespace catamaran::broker::kafka {
 
-Server::Server(SessionParts parts, const std::vector<Executor*>& shards,
-               std::vector<Descriptor> sockets) {
+Server::Server(SessionParts parts, const std::vector<Executor*>& shards, std::vector<Port> ports)
+    : guards_(parts.context->service->guards), ports_(std::move(ports)) {
   const AdmissionOptions& limits = parts.admission->options();
   parts.held_bytes_max = static_cast<size_t>(limits.inflight_bytes_max) / shards.size();
-  parts.move = [this](size_t shard, Channel socket, Client client, Buffer request) {
-    Serve(shard, std::move(socket), std::move(client), std::move(request));
+  parts.move = [this](size_t shard, Channel channel, std::shared_ptr<Conversation> conversation,
+                      Buffer request) {
+    Serve(shard, std::move(channel), std::move(conversation), std::move(request));
   };
   for (Executor* shard : shards) {
     homes_.push_back(std::make_shared<SessionHome>(parts, loops_.size(), shard));
     loops_.push_back(&EventLoop::Of(shard));
   }
+  const auto has_tls = [](const Port& port) { return port.options.tls != TlsMode::kOff; };
+  if (std::any_of(ports_.begin(), ports_.end(), has_tls)) {
+    CATAMARAN_CHECK(guards_.tls != nullptr, "a listener with TLS has a certificate");
+    handshakes_.emplace("kafka-tls", *parts.clock);
+  }
   loops_.front()->Call([&] {
-    for (Descriptor& socket : sockets) {
-      accepting_.emplace_back(*loops_.front(), std::move(socket),
-                              [this](Descriptor accepted) { OnAccepted(std::move(accepted)); });
+    for (Port& port : ports_) {
+      for (Descriptor& socket : port.sockets) {
+        accepting_.emplace_back(
+            *loops_.front(), std::move(socket),
+            [this, &port](Descriptor accepted) { OnAccepted(port.options, std::move(accepted)); });
+      }
     }
   });
 }
 
 void Server::Stop() {
   loops_.front()->Call([this] { accepting_.clear(); });
+  handshakes_.reset();
   for (size_t i = 0; i < loops_.size(); ++i) loops_[i]->Call([&] { homes_[i]->Stop(); });
 }
 
-void Server::OnAccepted(Descriptor socket) {
-  const Caller caller{.address = PeerAddressOf(socket)};
+void Server::OnAccepted(const ListenerOptions& listener, Descriptor socket) {
   SessionHome& here = *homes_.front();
+  Entrance entrance{.arrival = {&listener, PeerAddressOf(socket)},
+                    .authenticator = guards_.authenticator,
+                    .accepted_at = here.Now()};
+  const std::string& address = entrance.arrival.address;
   if (here.parts().counters->Get(Gauge::kKafkaConnections) >= kConnectionsMax) {
-    return here.Report(caller, Cat("The broker has ", kConnectionsMax, " connections already."));
+    return here.Report(address, Cat("The broker has ", kConnectionsMax, " connections already."));
   }
-  Serve(accepted_++ % homes_.size(), std::move(socket), {caller, std::make_shared<Conversation>()},
+  if (guards_.doorman != nullptr) {
+    entrance.login_timeout = guards_.doorman->limits().login_timeout;
+    entrance.pass = guards_.doorman->Admit(address);
+    if (entrance.pass == nullptr) {
+      return here.Report(address,
+                         "Its address has reached limits.connections_per_address, or too many "
+                         "connections haven't logged in yet.");
+    }
+  }
+  const size_t shard = accepted_++ % homes_.size();
+  if (listener.tls == TlsMode::kOff) return Enter(shard, std::move(socket), std::move(entrance));
+  handshakes_->Post([this, shard, socket = std::move(socket), entrance]() mutable {
+    PeekFirstByte(*EventLoop::Current(), std::move(socket),
+                  entrance.accepted_at + entrance.login_timeout,
+                  [this, shard, entrance](Descriptor peeked, char first) {
+                    OnFirstByte(shard, std::move(peeked), first, entrance);
+                  });
+  });
+}
+
+void Server::OnFirstByte(size_t shard, Descriptor socket, char first, Entrance entrance) {
+  const ListenerOptions& listener = *entrance.arrival.listener;
+  if (first != kTlsFirstByte) {
+    if (listener.tls != TlsMode::kRequired) {
+      return Enter(shard, std::move(socket), std::move(entrance));
+    }
+    return Report(entrance.arrival.address,
+                  Cat("It doesn't use TLS, which ", TlsKeyOf(listener.name),
+                      " requires. In the client, set security.protocol to SSL or SASL_SSL."));
+  }
+  AcceptTls(*EventLoop::Current(), std::move(socket), guards_.tls->Current(),
+            entrance.accepted_at + entrance.login_timeout,
+            [this, shard, entrance](absl::StatusOr<Channel> channel) mutable {
+              if (channel.ok()) return Enter(shard, *std::move(channel), std::move(entrance));
+              homes_.front()->parts().counters->Add(Counter::kTlsFailures);
+              Report(entrance.arrival.address, std::string(channel.status().message()));
+            });
+}
+
+void Server::Report(std::string address, std::string why) {
+  homes_.front()->Post([home = homes_.front(), address = std::move(address),
+                        why = std::move(why)] { home->Report(address, why); });
+}
+
+void Server::Enter(size_t shard, Channel channel, Entrance entrance) {
+  if (channel.encrypted()) {
+    PeerCertificate peer = channel.peer();
+    entrance.arrival.encrypted = true;
+    entrance.arrival.certificate_subject = std::move(peer.subject);
+    entrance.arrival.certificate_expires = peer.expires;
+  }
+  Serve(shard, std::move(channel), std::make_shared<Conversation>(Login(std::move(entrance))),
         std::nullopt);
 }
 
-void Server::Serve(size_t shard, Channel socket, Client client, std::optional<Buffer> request) {
-  homes_[shard]->Post([home = homes_[shard], loop = loops_[shard], socket = std::move(socket),
-                       client = std::move(client), request = std::move(request)]() mutable {
+void Server::Serve(size_t shard, Channel channel, std::shared_ptr<Conversation> conversation,
+                   std::optional<Buffer> request) {
+  homes_[shard]->Post([home = homes_[shard], loop = loops_[shard], channel = std::move(channel),
+                       conversation = std::move(conversation),
+                       request = std::move(request)]() mutable {
     if (!home->IsCurrent()) return;  // it has stopped meanwhile
-    const auto session = std::make_shared<Session>(home, std::move(client));
-    session->Attach(FrameStream::Start(*loop, std::move(socket), session));
+    const auto session = std::make_shared<Session>(home, std::move(conversation));
+    session->Attach(FrameStream::Start(*loop, std::move(channel), session));
     if (request.has_value()) session->OnFrame(*request);
   });
 }

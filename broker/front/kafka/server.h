@@ -1,37 +1,54 @@
-// The listener for Kafka's protocol. Its connections are on the shards' event loops.
+// The listeners for Kafka's protocol. Their connections are on the shards' event loops.
 #pragma once
 
 #include <list>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "base/net/accept.h"
+#include "broker/front/kafka/login.h"
 #include "broker/front/kafka/session_home.h"
+#include "broker/security/guards.h"
 
 namespace catamaran::broker::kafka {
 
 // Open at a time, whether they are used or not. More are closed at once.
 inline constexpr int64_t kConnectionsMax = 50'000;
 
+struct Port {
+  ListenerOptions options;
+  std::vector<Descriptor> sockets;
+};
+
 class Server {
  public:
   // `shards` must be EventLoops. Sets the fields of `parts` that are about shards.
-  Server(SessionParts parts, const std::vector<Executor*>& shards, std::vector<Descriptor> sockets);
+  Server(SessionParts parts, const std::vector<Executor*>& shards, std::vector<Port> ports);
 
-  // Closes the port and all connections, and waits for that. Call it before the shards end, from
+  // Closes the ports and all connections, and waits for that. Call it before the shards end, from
   // another thread.
   void Stop();
 
  private:
-  void OnAccepted(Descriptor socket);
-  void Serve(size_t shard, Channel socket, Client client, std::optional<Buffer> request);
+  void OnAccepted(const ListenerOptions& listener, Descriptor socket);
+  // These two run on `handshakes_`.
+  void OnFirstByte(size_t shard, Descriptor socket, char first, Entrance entrance);
+  void Report(std::string address, std::string why);
+  void Enter(size_t shard, Channel channel, Entrance entrance);
+  void Serve(size_t shard, Channel channel, std::shared_ptr<Conversation> conversation,
+             std::optional<Buffer> request);
 
+  const Guards guards_;
+  std::vector<Port> ports_;  // connections point to their options
   std::vector<EventLoop*> loops_;
   std::vector<std::shared_ptr<SessionHome>> homes_;
   // On the first shard.
   std::list<Accepting> accepting_;
   size_t accepted_ = 0;
+
+  std::optional<EventLoop> handshakes_;  // if a listener has TLS
 };
 
 }  // namespace catamaran::broker::kafka

@@ -6,6 +6,7 @@
 
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "base/net/frame_stream.h"
@@ -18,32 +19,26 @@ inline constexpr size_t kOverlappingRequestsMax = 64;
 
 class SessionHome;
 
-// What stays when a connection moves to another shard.
-struct Client {
-  Caller caller;
-  std::shared_ptr<Conversation> conversation;
-};
-
 // Use it on its home's executor.
 class Session final : public FrameReceiver,
                       public Admission::Untaken,
                       public Admission::Waiter,
                       public std::enable_shared_from_this<Session> {
  public:
-  Session(std::shared_ptr<SessionHome> home, Client client);
+  Session(std::shared_ptr<SessionHome> home, std::shared_ptr<Conversation> conversation);
 
   void Attach(std::shared_ptr<FrameStream> stream);
   // Closes the connection. If `why` isn't empty, logs it and counts it.
   void Disconnect(const std::string& why);
-  // Closes the connection if it has been silent for too long.
-  void CheckSilence(MonotonicTime now);
+  // Closes the connection if it has been silent for too long, or has no login any more.
+  void CheckTime(MonotonicTime now);
   // For its home, which lacks memory. Whether the memory of the next request is held up by the
   // broker, not by the client.
   bool waits_for_broker() const;
   void ResumeReading();
 
   size_t FrameBytesMax() const override;
-  bool TakesFrame() const override { return waiting_ == nullptr; }
+  bool TakesFrame() const override;
   bool OnPart(std::string_view arrived) override;
   void OnFrame(Buffer frame) override;
   void OnSent() override;
@@ -61,9 +56,14 @@ class Session final : public FrameReceiver,
   void SendAnswer(Request& request);
   bool MayBegin() const;
   void Begin();
+  bool Meter(Request& request);
+  void Run(const std::shared_ptr<Request>& request);
+  void Mute(Duration pause);
+  void UnmuteLater();
+  const Caller& caller() const;
 
   const std::shared_ptr<SessionHome> home_;
-  const Client client_;
+  const std::shared_ptr<Conversation> conversation_;
   std::shared_ptr<FrameStream> stream_;           // null: the connection has ended
   std::shared_ptr<Request> waiting_;              // has arrived, and hasn't begun
   std::deque<std::shared_ptr<Request>> running_;  // have begun, and aren't answered
@@ -71,6 +71,7 @@ class Session final : public FrameReceiver,
   bool paused_ = false;                           // in a request, until the home has memory
   bool in_frame_ = false;                         // a part of a request has arrived
   MonotonicTime active_at_;
+  std::optional<MonotonicTime> muted_until_;  // by a quota; a timer is set
 };
 
 }  // namespace catamaran::broker::kafka

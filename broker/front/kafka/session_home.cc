@@ -5,11 +5,13 @@
 #include <utility>
 
 #include "base/text.h"
+#include "broker/service/service_context.h"
 
 namespace catamaran::broker::kafka {
 namespace {
 
 constexpr Duration kSilenceCheckInterval = std::chrono::seconds(10);
+constexpr Duration kLoginCheckInterval = std::chrono::seconds(1);
 // While memory is short, a client must send so much of its request in each such interval.
 constexpr Duration kStalledCheckInterval = std::chrono::seconds(1);
 constexpr size_t kProgressBytesMin = 16 << 10;
@@ -68,7 +70,7 @@ std::vector<std::shared_ptr<Session>> SessionHome::All() const {
 void SessionHome::Add(std::shared_ptr<Session> session) {
   places_[session.get()] = sessions_.insert(sessions_.end(), session);
   parts_.counters->Change(Gauge::kKafkaConnections, 1);
-  CheckSilenceLater();
+  CheckTimesLater();
 }
 
 void SessionHome::Remove(Session* session) {
@@ -139,19 +141,21 @@ void SessionHome::CloseStalledLater() {
   });
 }
 
-void SessionHome::Report(const Caller& caller, const std::string& why) {
+void SessionHome::Report(const std::string& address, const std::string& why) {
   parts_.counters->Add(Counter::kKafkaDisconnects);
   if (Now() < report_from_) return;
   report_from_ = Now() + kReportInterval;
-  parts_.warn(Cat("Closed the connection of the Kafka client at ", caller.address, ". ", why));
+  parts_.warn(Cat("Closed the connection of the Kafka client at ", address, ". ", why));
 }
 
-void SessionHome::CheckSilenceLater() {
-  if (sessions_.empty() || std::exchange(checks_silence_, true)) return;
-  PostAt(Now() + kSilenceCheckInterval, [self = shared_from_this()] {
-    for (const auto& session : self->All()) session->CheckSilence(self->Now());
-    self->checks_silence_ = false;
-    self->CheckSilenceLater();
+void SessionHome::CheckTimesLater() {
+  if (sessions_.empty() || std::exchange(checks_times_, true)) return;
+  const bool has_logins = parts_.context->service->guards.authenticator != nullptr;
+  const Duration interval = has_logins ? kLoginCheckInterval : kSilenceCheckInterval;
+  PostAt(Now() + interval, [self = shared_from_this()] {
+    for (const auto& session : self->All()) session->CheckTime(self->Now());
+    self->checks_times_ = false;
+    self->CheckTimesLater();
   });
 }
 

@@ -30,7 +30,7 @@ struct SessionParts {
   // the connection that has held memory for longest is closed.
   size_t held_bytes_max = 0;
   // Continues a connection on another shard, with a request that has arrived.
-  std::function<void(size_t shard, Channel, Client, Buffer request)> move;
+  std::function<void(size_t shard, Channel, std::shared_ptr<Conversation>, Buffer request)> move;
 };
 
 // As an Executor, it's the shard until Stop(), and drops tasks afterwards: a handler can respond
@@ -58,7 +58,7 @@ class SessionHome final : public Executor, public std::enable_shared_from_this<S
   void Hold(Session* session, size_t bytes);  // from now on; can disconnect any session
   // True: the session must stop reading until ResumeReading(). Call it after Hold.
   bool Pauses(Session* session);
-  void Report(const Caller& caller, const std::string& why);
+  void Report(const std::string& address, const std::string& why);
 
  private:
   struct Held {
@@ -69,7 +69,7 @@ class SessionHome final : public Executor, public std::enable_shared_from_this<S
 
   Executor* executor() const;  // null after Stop()
   std::vector<std::shared_ptr<Session>> All() const;
-  void CheckSilenceLater();
+  void CheckTimesLater();
   void ResumePaused();
   void CloseStalledLater();
 
@@ -86,7 +86,7 @@ class SessionHome final : public Executor, public std::enable_shared_from_this<S
   size_t held_bytes_ = 0;          // Invariant: their sum
   bool checks_stalled_ = false;    // a timer is set
   uint64_t last_held_ = 0;
-  bool checks_silence_ = false;  // a timer is set
+  bool checks_times_ = false;  // a timer is set
   MonotonicTime report_from_;
 };
 

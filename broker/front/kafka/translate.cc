@@ -3,9 +3,32 @@
 #include "absl/strings/escaping.h"
 #include "base/error.h"
 #include "base/text.h"
-#include "broker/service/authorizer.h"
 
 namespace catamaran::broker::kafka {
+namespace {
+
+using metadata::AclOperation;
+
+constexpr int32_t BitOf(AclOperation operation) { return 1 << static_cast<int>(operation); }
+
+// In the order of Operation.
+constexpr AclOperation kAclOperations[] = {
+    AclOperation::kRead,  AclOperation::kWrite, AclOperation::kCreate, AclOperation::kDelete,
+    AclOperation::kAlter, AclOperation::kDescribe, AclOperation::kDescribeConfigs,
+    AclOperation::kAlterConfigs, AclOperation::kIdempotentWrite};
+static_assert(std::size(kAclOperations) == static_cast<size_t>(Operation::kIdempotentWrite) + 1);
+// The operations that Kafka has for each Resource, in its order.
+constexpr int32_t kOperationsOf[] = {0b1101'1111'1000, 0b1101'0100'1000, 0b1'1111'1010'0000};
+
+}  // namespace
+
+std::string EndpointOf(const std::string& listener) {
+  return listener.empty() ? kKafkaEndpoint : Cat(kKafkaEndpoint, "/", listener);
+}
+
+std::string TlsKeyOf(const std::string& listener) {
+  return listener.empty() ? "tls.kafka" : Cat("listeners.", listener, ".tls");
+}
 
 ErrorCode CodeOf(const absl::Status& status) {
   if (status.ok()) return ErrorCode::kNone;
@@ -85,22 +108,34 @@ std::optional<std::string> MessageOf(const absl::Status& status) {
   return Shown(FromAbsl(status.message()));
 }
 
-std::optional<HostPort> AddressOf(const metadata::MetadataImage& image, BrokerId broker) {
+std::optional<HostPort> AddressOf(const metadata::MetadataImage& image, BrokerId broker, const std::string& listener) {
   const auto known = image.brokers().find(broker);
   if (known == image.brokers().end() || known->second.fenced) return std::nullopt;
-  const auto endpoint = known->second.endpoints.find(kKafkaEndpoint);
+  const auto endpoint = known->second.endpoints.find(EndpointOf(listener));
   if (endpoint == known->second.endpoints.end()) return std::nullopt;
   absl::StatusOr<HostPort> address = ParseHostPort(endpoint->second);
   if (!address.ok()) return std::nullopt;
   return *std::move(address);
 }
 
-BrokerId ControllerFor(const metadata::MetadataImage& image, BrokerId self) {
-  return AddressOf(image, image.controller()).has_value() ? image.controller() : self;
+BrokerId ControllerFor(const metadata::MetadataImage& image, BrokerId self, const std::string& listener) {
+  return AddressOf(image, image.controller(), listener).has_value() ? image.controller() : self;
 }
 
 std::string ClusterIdOf(const metadata::MetadataImage& image) {
   return absl::WebSafeBase64Escape(ToAbsl(image.cluster_id().uuid.ToBytes()));
+}
+
+int32_t AuthorizedOperations(const Authorizer& authorizer, const Caller& caller,
+                             const NamedResource& resource) {
+  const int32_t all = kOperationsOf[static_cast<size_t>(resource.kind)];
+  int32_t allowed = 0;
+  for (size_t i = 0; i < std::size(kAclOperations); ++i) {
+    const int32_t bit = BitOf(kAclOperations[i]) & all;
+    if (bit != 0 && authorizer.May(caller, static_cast<Operation>(i), resource)) allowed |= bit;
+  }
+  // No API here needs ClusterAction. A caller that can do everything else has it.
+  return allowed == (all & ~BitOf(AclOperation::kClusterAction)) ? all : allowed;
 }
 
 }  // namespace catamaran::broker::kafka

@@ -7,12 +7,17 @@
 #include "absl/status/status.h"
 #include "broker/front/kafka/wire/error_code.h"
 #include "broker/runtime/host_port.h"
+#include "broker/service/authorizer.h"
 #include "metadata/image/image.h"
 
 namespace catamaran::broker::kafka {
 
-// The listener's name in a broker's registration.
+// The default listener's name in a broker's registration.
 inline constexpr char kKafkaEndpoint[] = "kafka";
+// `listener` as in Caller.
+std::string EndpointOf(const std::string& listener);
+// The key of the configuration that turns TLS on.
+std::string TlsKeyOf(const std::string& listener);
 
 // For an error about a topic or a partition. A failure that can pass gets a code that clients
 // retry.
@@ -22,18 +27,18 @@ ErrorCode DeniedOr(const absl::Status& status, ErrorCode otherwise);
 // Null for OK.
 std::optional<std::string> MessageOf(const absl::Status& status);
 
-// Where Kafka's clients reach a broker. None: it's unknown or fenced, or has no such listener.
-std::optional<HostPort> AddressOf(const metadata::MetadataImage& image, BrokerId broker);
+// Where the clients of a listener reach a broker. None: it's unknown or fenced, or has no such listener.
+std::optional<HostPort> AddressOf(const metadata::MetadataImage& image, BrokerId broker, const std::string& listener);
 // The controller if clients can reach it, otherwise `self`. Every broker takes its requests.
-BrokerId ControllerFor(const metadata::MetadataImage& image, BrokerId self);
+BrokerId ControllerFor(const metadata::MetadataImage& image, BrokerId self, const std::string& listener);
 // Base64 for URLs, as Kafka prints ids.
 std::string ClusterIdOf(const metadata::MetadataImage& image);
 
 // Sets what Metadata and DescribeTopicPartitions both say of a partition.
 template <class Partition>
 void DescribePartition(const metadata::MetadataImage& image, const metadata::PartitionState& state,
-                       Partition* out) {
-  const bool reachable = AddressOf(image, state.leader).has_value();
+                       const std::string& listener, Partition* out) {
+  const bool reachable = AddressOf(image, state.leader, listener).has_value();
   if (!reachable) out->error_code = ErrorCode::kLeaderNotAvailable;
   out->leader_id = (reachable ? state.leader : kNoBroker).value();
   out->leader_epoch = state.leader_epoch.value();
@@ -47,9 +52,8 @@ void DescribePartition(const metadata::MetadataImage& image, const metadata::Par
   }
 }
 
-// Bits by the numbers of Kafka's ACL operations. Without access control, callers can do all.
-inline constexpr int32_t kAllTopicOperations = 0b1101'1111'1000;
-inline constexpr int32_t kAllGroupOperations = 0b1101'0100'1000;
-inline constexpr int32_t kAllClusterOperations = 0b1'1111'1010'0000;
+// What the caller can do, as bits by the numbers of Kafka's ACL operations.
+int32_t AuthorizedOperations(const Authorizer& authorizer, const Caller& caller,
+                             const NamedResource& resource);
 
 }  // namespace catamaran::broker::kafka

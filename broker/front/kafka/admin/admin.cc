@@ -16,34 +16,16 @@ void Refreshed(const Call& call, Request request, Respond<typename Request::Resp
       }));
 }
 
-constexpr char kNoAcls[] = "This cluster has no access control.";
-
-void ServeDescribeAcls(const Call&, DescribeAclsRequest, Respond<DescribeAclsResponse> respond) {
-  respond({.error_code = ErrorCode::kSecurityDisabled, .error_message = kNoAcls});
-}
-
-void ServeCreateAcls(const Call&, CreateAclsRequest request, Respond<CreateAclsResponse> respond) {
-  CreateAclsResponse response;
-  response.results.assign(request.creations.size(), {ErrorCode::kSecurityDisabled, kNoAcls});
-  respond(std::move(response));
-}
-
-void ServeDeleteAcls(const Call&, DeleteAclsRequest request, Respond<DeleteAclsResponse> respond) {
-  DeleteAclsResponse response;
-  response.filter_results.assign(request.filters.size(), {ErrorCode::kSecurityDisabled, kNoAcls});
-  respond(std::move(response));
-}
-
 }  // namespace
 
 void AddAdminHandlers(std::vector<Handler>* handlers) {
+  constexpr metadata::QuotaKind kMutations = metadata::QuotaKind::kMutations;
   handlers->insert(
       handlers->end(),
       {
-          Row(ServeCreateTopics, Operation::kCreate, Resource::kTopic),
-          Row(Refreshed<DeleteTopicsRequest, ServeDeleteTopics>, Operation::kDelete,
-              Resource::kTopic),
-          Row(ServeCreatePartitions, Operation::kAlter, Resource::kTopic),
+          Row(ServeCreateTopics, Operation::kCreate, Resource::kTopic, kMutations),
+          Row(Refreshed<DeleteTopicsRequest, ServeDeleteTopics>, Operation::kDelete, Resource::kTopic, kMutations),
+          Row(ServeCreatePartitions, Operation::kAlter, Resource::kTopic, kMutations),
           Row(Refreshed<DescribeTopicPartitionsRequest, ServeDescribeTopicPartitions>,
               Operation::kDescribe, Resource::kTopic),
           Row(ServeDeleteRecords, Operation::kDelete, Resource::kTopic),
@@ -59,16 +41,19 @@ void AddAdminHandlers(std::vector<Handler>* handlers) {
               Resource::kTopic),
           Row(Refreshed<IncrementalAlterConfigsRequest, ServeIncrementalAlterConfigs>,
               Operation::kAlterConfigs, Resource::kTopic),
-          Row(Refreshed<DescribeClusterRequest, ServeDescribeCluster>, Operation::kDescribe,
-              Resource::kCluster),
+          RowWithoutRight(Refreshed<DescribeClusterRequest, ServeDescribeCluster>),
           Row(ServeDescribeQuorum, Operation::kDescribe, Resource::kCluster),
           Row(Refreshed<DescribeLogDirsRequest, ServeDescribeLogDirs>, Operation::kDescribe,
               Resource::kCluster),
           Row(Refreshed<AlterReplicaLogDirsRequest, ServeAlterReplicaLogDirs>, Operation::kAlter,
               Resource::kCluster),
-          Row(ServeDescribeAcls, Operation::kDescribe, Resource::kCluster),
+          Row(Refreshed<DescribeAclsRequest, ServeDescribeAcls>, Operation::kDescribe, Resource::kCluster),
           Row(ServeCreateAcls, Operation::kAlter, Resource::kCluster),
           Row(ServeDeleteAcls, Operation::kAlter, Resource::kCluster),
+Row(Refreshed<DescribeUserScramCredentialsRequest, ServeDescribeUserScramCredentials>, Operation::kDescribe, Resource::kCluster),
+Row(Refreshed<AlterUserScramCredentialsRequest, ServeAlterUserScramCredentials>, Operation::kAlter, Resource::kCluster),
+Row(Refreshed<DescribeClientQuotasRequest, ServeDescribeClientQuotas>, Operation::kDescribeConfigs, Resource::kCluster),
+Row(ServeAlterClientQuotas, Operation::kAlterConfigs, Resource::kCluster),
       });
 }
 

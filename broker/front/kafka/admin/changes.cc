@@ -8,6 +8,26 @@
 namespace catamaran::broker::kafka {
 namespace {
 
+// How many partitions the command's topic has now. None: the command doesn't change that number.
+std::optional<size_t> PartitionsBefore(const Call& call, const AdminCommand& command) {
+  const auto present = [&](const std::string& name) {
+    const auto topic = FindTopicOfCluster(call, name);
+    return topic.ok() ? (*topic)->partitions.size() : 0;
+  };
+  if (std::holds_alternative<metadata::CreateTopicCommand>(command)) return 0;
+  if (auto* one = std::get_if<metadata::DeleteTopicCommand>(&command)) return present(one->name);
+  if (auto* one = std::get_if<metadata::CreatePartitionsCommand>(&command)) {
+    return present(one->name);
+  }
+  return std::nullopt;
+}
+
+void ChargeMutations(const Call& call, size_t before, const metadata::Answer& answer) {
+  const auto* kept = std::get_if<metadata::TopicAnswer>(&answer);
+  const size_t after = kept == nullptr ? 0 : kept->topic->partitions.size();
+  Charge(call, metadata::QuotaKind::kMutations, std::max(before, after) - std::min(before, after));
+}
+
 // Lives on the connection's shard, as long as one of its commands is in flight.
 class ChangeQueue : public std::enable_shared_from_this<ChangeQueue> {
  public:
@@ -25,9 +45,11 @@ class ChangeQueue : public std::enable_shared_from_this<ChangeQueue> {
     if (call_.context->service->clock->Now() >= options_.caller_deadline) return;
     absl::StatusOr<AdminCommand> command = changes_[index].plan();
     if (!command.ok()) return End(index, command.status());
+    const auto before = options_.validate_only ? std::nullopt : PartitionsBefore(call_, *command);
     SubmitChange(*call_.context->service, call_.caller, *std::move(command), options_,
                  OnShard<ChangeOutcome>(
-                     call_, [self = shared_from_this(), index](const ChangeOutcome& outcome) {
+                     call_, [self = shared_from_this(), index, before](const ChangeOutcome& outcome) {
+  if (before && outcome.ok()) ChargeMutations(self->call_, *before, *outcome);
                        self->End(index, outcome);
                      }));
   }
@@ -53,6 +75,10 @@ class ChangeQueue : public std::enable_shared_from_this<ChangeQueue> {
 MonotonicTime AdminDeadline(const Call& call, int32_t timeout_ms) {
   return call.context->service->clock->Now() +
          std::chrono::milliseconds(std::clamp(timeout_ms, kAdminTimeoutMsMin, kAdminTimeoutMsMax));
+}
+
+metadata::CommandOptions OptionsWithoutTimeout(const Call& call) {
+  return {.caller_deadline = AdminDeadline(call, kAdminTimeoutMsDefault)};
 }
 
 void SubmitChanges(const Call& call, std::vector<MetadataChange> changes, int32_t timeout_ms,
@@ -99,6 +125,11 @@ absl::StatusOr<metadata::TopicRef> FindNamedTopic(const Call& call, Operation op
                                                   const std::string& name) {
   return FindValidTopic(*call.context->service, *call.context->metadata->image(), call.caller,
                         operation, name);
+}
+
+absl::StatusOr<metadata::TopicRef> FindTopicOfCluster(const Call& call, const std::string& name) {
+  return FindValidTopic(*call.context->service, *call.context->metadata->image(), BrokerItself(),
+                        Operation::kDescribe, name);
 }
 
 }  // namespace catamaran::broker::kafka

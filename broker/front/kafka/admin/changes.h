@@ -17,6 +17,8 @@ inline constexpr size_t kChangesInFlightMax = 64;
 // Bounds of a request's timeout_ms. Some clients send 0 and still expect the outcome.
 inline constexpr int32_t kAdminTimeoutMsMin = 5'000;
 inline constexpr int32_t kAdminTimeoutMsMax = 60'000;
+// For requests without a timeout. Clients wait for 30 seconds by default.
+inline constexpr int32_t kAdminTimeoutMsDefault = 25'000;
 
 // What an entry of a response says until its outcome is known.
 inline constexpr ErrorCode kUnanswered = ErrorCode::kRequestTimedOut;
@@ -31,6 +33,7 @@ struct MetadataChange {
 };
 
 MonotonicTime AdminDeadline(const Call& call, int32_t timeout_ms);
+metadata::CommandOptions OptionsWithoutTimeout(const Call& call);
 
 // Changes that haven't begun at the deadline are dropped, without a call of `done`.
 void SubmitChanges(const Call& call, std::vector<MetadataChange> changes, int32_t timeout_ms,
@@ -51,6 +54,38 @@ void RejectEntry(ErrorCode code, std::string message, Entry* entry) {
   entry->error_code = code;
   entry->error_message = std::move(message);
 }
+
+// The valid entries of a request that become one command, and so have one outcome.
+template <class Entry>
+class JointChange {
+ public:
+  // `operation` on the cluster is needed. `invalid`: as for CodeOfChange.
+  JointChange(const Call& call, Operation operation, ErrorCode invalid = ErrorCode::kInvalidRequest)
+      : allowed_(ImageFor(*call.context->service, call.caller, operation).status()),
+        invalid_(invalid) {}
+
+  // False: `entry` has its error, and isn't a part of the command. A denial comes first.
+  bool Add(const absl::Status& valid, Entry* entry) {
+    const absl::Status& status = allowed_.ok() ? valid : allowed_;
+    if (status.ok()) {
+      entries_.push_back(entry);
+    } else {
+      SetOutcome(status, entry, invalid_);
+    }
+    return status.ok();
+  }
+  void End(const absl::Status& outcome) const {
+    for (Entry* entry : entries_) SetOutcome(outcome, entry, invalid_);
+  }
+
+  const absl::Status& allowed() const { return allowed_; }
+  const std::vector<Entry*>& entries() const { return entries_; }
+
+ private:
+  absl::Status allowed_;
+  ErrorCode invalid_;
+  std::vector<Entry*> entries_;
+};
 
 inline constexpr char kNamedTwice[] = "The request has this entry more than once.";
 
@@ -75,5 +110,7 @@ std::vector<int32_t> ToBrokerNumbers(const metadata::BrokerList& brokers);
 // FindValidTopic in the current image.
 absl::StatusOr<metadata::TopicRef> FindNamedTopic(const Call& call, Operation operation,
                                                   const std::string& name);
+// The same, after a right on the cluster was checked. As in Kafka, that covers all topics.
+absl::StatusOr<metadata::TopicRef> FindTopicOfCluster(const Call& call, const std::string& name);
 
 }  // namespace catamaran::broker::kafka

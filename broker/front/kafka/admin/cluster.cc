@@ -69,7 +69,7 @@ DescribeLogDirsResponse::Result DescribeDataDirectory(const Call& call,
   DescribeLogDirsResponse::Result result{.log_dir = context.config->data_directory,
                                          .total_bytes = static_cast<int64_t>(space.total_bytes),
                                          .usable_bytes = static_cast<int64_t>(space.free_bytes)};
-  for (const auto& topic : TopicsFor(*context.service, *context.metadata->image(), call.caller)) {
+  for (const auto& topic : TopicsFor(*context.service, *context.metadata->image(), BrokerItself())) {
     DescribeLogDirsResponse::Topic out{topic->name};
     for (size_t i = 0; i < topic->partitions.size(); ++i) {
       const Key key{topic->name, static_cast<int32_t>(i)};
@@ -93,16 +93,14 @@ void ServeDescribeCluster(const Call& call, DescribeClusterRequest request,
                 "This is the address of a broker. Use it as a bootstrap server.", &response);
     return respond(std::move(response));
   }
-  const auto allowed = ImageFor(*call.context->service, call.caller, Operation::kDescribe);
-  if (!allowed.ok()) return respond({.error_code = CodeOf(allowed.status())});
-  const metadata::ImageRef& image = *allowed;
+  const metadata::ImageRef image = call.context->metadata->image();
   response.cluster_id = ClusterIdOf(*image);
-  response.controller_id = ControllerFor(*image, call.context->self).value();
+  response.controller_id = ControllerFor(*image, call.context->self, call.caller.listener).value();
   if (request.include_cluster_authorized_operations) {
-    response.cluster_authorized_operations = kAllClusterOperations;
+    response.cluster_authorized_operations = AuthorizedOperations(*call.context->service->authorizer, call.caller, kTheCluster);
   }
   for (const auto& [id, broker] : image->brokers()) {
-    const auto endpoint = broker.endpoints.find(kKafkaEndpoint);
+    const auto endpoint = broker.endpoints.find(EndpointOf(call.caller.listener));
     if (endpoint == broker.endpoints.end()) continue;
     const absl::StatusOr<HostPort> address = ParseHostPort(endpoint->second);
     if (!address.ok() || (broker.fenced && !request.include_fenced_brokers)) continue;
@@ -136,7 +134,7 @@ void ServeAlterReplicaLogDirs(const Call& call, AlterReplicaLogDirsRequest reque
     const bool is_ours = dir.path == call.context->config->data_directory;
     for (const AlterReplicaLogDirsRequest::Topic& asked : dir.topics) {
       const auto topic =
-          allowed.ok() ? FindNamedTopic(call, Operation::kDescribe, asked.name) : allowed.status();
+          allowed.ok() ? FindTopicOfCluster(call, asked.name) : allowed.status();
       response.results.push_back({asked.name});
       for (int32_t index : asked.partitions) {
         const bool is_here =

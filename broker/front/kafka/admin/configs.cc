@@ -24,9 +24,6 @@ constexpr int8_t kDeleteValue = 1;
 constexpr int8_t kAppendItems = 2;
 constexpr int8_t kSubtractItems = 3;
 
-// These requests have no timeout. Clients wait for 30 seconds by default.
-constexpr int32_t kAlterConfigsTimeoutMs = 25'000;
-
 using Alteration = IncrementalAlterConfigsRequest::Resource;
 
 // Whose settings a request means: a topic's, else the scope's.
@@ -202,7 +199,7 @@ void AlterResources(const Call& call, IncrementalAlterConfigsRequest request, bo
     };
     changes.push_back({std::move(plan), std::move(done)});
   }
-  SubmitChanges(call, std::move(changes), kAlterConfigsTimeoutMs, request.validate_only);
+  SubmitChanges(call, std::move(changes), kAdminTimeoutMsDefault, request.validate_only);
 }
 
 }  // namespace

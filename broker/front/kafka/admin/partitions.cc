@@ -41,7 +41,7 @@ std::vector<ElectLeadersRequest::TopicPartition> AllNeedingElection(
 // The controller only counts the new leaders. The image shows which partitions have one.
 void ReportElection(const Call& call, const absl::Status& status, bool unclean,
                     ElectionResult* result) {
-  const auto topic = FindNamedTopic(call, Operation::kDescribe, result->topic);
+  const auto topic = FindTopicOfCluster(call, result->topic);
   for (ElectLeadersResponse::PartitionResult& out : result->partition_result) {
     if (out.error_code != kUnanswered) continue;
     SetOutcome(status, &out);
@@ -121,7 +121,7 @@ void ServeElectLeaders(const Call& call, ElectLeadersRequest request,
   }
   if (!request.topic_partitions.has_value()) {
     request.topic_partitions =
-        AllNeedingElection(TopicsFor(*call.context->service, **allowed, call.caller), unclean);
+        AllNeedingElection(TopicsFor(*call.context->service, **allowed, BrokerItself()), unclean);
   }
   const auto response = Gather(std::move(respond));
   response->replica_election_results.reserve(request.topic_partitions->size());
@@ -129,12 +129,12 @@ void ServeElectLeaders(const Call& call, ElectLeadersRequest request,
   for (const ElectLeadersRequest::TopicPartition& asked : *request.topic_partitions) {
     ElectionResult* result = &response->replica_election_results.emplace_back();
     result->topic = asked.topic;
-    const auto topic = FindNamedTopic(call, Operation::kDescribe, asked.topic);
+    const auto topic = FindTopicOfCluster(call, asked.topic);
     metadata::ElectLeadersCommand command{.topic = asked.topic, .unclean = unclean};
     for (int32_t index : asked.partitions) {
       const metadata::PartitionState* state = StateAt(topic, index);
       const ErrorCode code = state == nullptr
-                                 ? DeniedOr(topic.status(), ErrorCode::kUnknownTopicOrPartition)
+                                 ? ErrorCode::kUnknownTopicOrPartition
                              : NeedsElection(*state, unclean) ? kUnanswered
                                                               : ErrorCode::kElectionNotNeeded;
       result->partition_result.push_back({index, code});
@@ -160,13 +160,13 @@ void ServeAlterPartitionReassignments(const Call& call, AlterPartitionReassignme
     response->responses.push_back({topic.name});
     auto& results = response->responses.back().partitions;
     results.reserve(topic.partitions.size());
-    const auto found = FindNamedTopic(call, Operation::kDescribe, topic.name);
+    const auto found = FindTopicOfCluster(call, topic.name);
     for (const AlterPartitionReassignmentsRequest::Partition& asked : topic.partitions) {
       results.push_back({asked.partition_index, kUnanswered});
       auto* out = &results.back();
       const bool cancels = !asked.replicas.has_value();
       if (StateAt(found, asked.partition_index) == nullptr) {
-        out->error_code = DeniedOr(found.status(), ErrorCode::kUnknownTopicOrPartition);
+        out->error_code = ErrorCode::kUnknownTopicOrPartition;
       } else if (!cancels && asked.replicas->empty()) {
         RejectEntry(ErrorCode::kInvalidReplicaAssignment, "The list of replicas is empty.", out);
       }
@@ -202,7 +202,7 @@ void ServeListPartitionReassignments(const Call& call, ListPartitionReassignment
   ListPartitionReassignmentsResponse response;
   for (const TopicPartitionId& id : image->moving()) {
     const metadata::TopicRef topic =
-        FindTopic(*call.context->service, *image, call.caller, Operation::kDescribe, id.topic)
+        FindTopic(*call.context->service, *image, BrokerItself(), Operation::kDescribe, id.topic)
             .value_or(nullptr);
     const int32_t index = id.partition.value();
     if (topic == nullptr) continue;

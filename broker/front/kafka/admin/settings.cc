@@ -3,9 +3,11 @@
 #include <algorithm>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_join.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/config/live_settings.h"
+#include "broker/config/security_config.h"
 #include "broker/front/kafka/translate.h"
 #include "metadata/controller/placement.h"
 #include "metadata/image/dynamic_config.h"
@@ -143,6 +145,13 @@ std::string DefaultIn(const metadata::TopicState& topic, const ConfigDefinition&
   return std::string(definition.default_value);
 }
 
+// As in Kafka, a listener without a name is called after its security.protocol.
+std::string KafkaNameOf(const ListenerOptions& listener) {
+  if (!listener.name.empty()) return absl::AsciiStrToUpper(listener.name);
+  return Cat(listener.login == LoginMode::kOff ? "" : "SASL_",
+             listener.tls == TlsMode::kOff ? "PLAINTEXT" : "SSL");
+}
+
 // What Kafka's tools read of a broker, and can't change here.
 void AddFixedSettings(const Context& context, const metadata::MetadataImage& image,
                       std::vector<ListedSetting>* all) {
@@ -151,16 +160,22 @@ void AddFixedSettings(const Context& context, const metadata::MetadataImage& ima
     AddLevel(name, value, kFromFile, &all->back());
   };
   const BrokerConfig& config = *context.config;
-  if (const std::optional<HostPort> address = AddressOf(image, context.self)) {
-    add("advertised.listeners", ConfigType::kList, "PLAINTEXT://" + JoinHostPort(*address));
+  std::vector<std::string> listening;
+  std::vector<std::string> advertised;
+  for (const ListenerOptions& each : ListenersOf(config, ListenerOptions::Protocol::kKafka)) {
+    listening.push_back(Cat(KafkaNameOf(each), "://", each.listen));
+    if (const std::optional<HostPort> address = AddressOf(image, context.self, each.name)) {
+      advertised.push_back(Cat(KafkaNameOf(each), "://", JoinHostPort(*address)));
+    }
   }
+  add("advertised.listeners", ConfigType::kList, absl::StrJoin(advertised, ","));
   add("auto.create.topics.enable", ConfigType::kBool,
       config.kafka_auto_create_topics ? "true" : "false");
   add("broker.id", ConfigType::kInt, Cat(config.node_id));
   if (!config.node_rack.empty()) add("broker.rack", ConfigType::kString, config.node_rack);
   add("broker.session.timeout.ms", ConfigType::kInt, Cat(config.cluster_session_timeout_ms));
   add("delete.topic.enable", ConfigType::kBool, "true");
-  add("listeners", ConfigType::kList, "PLAINTEXT://" + config.listen_kafka);
+  add("listeners", ConfigType::kList, absl::StrJoin(listening, ","));
   add("log.dirs", ConfigType::kList, config.data_directory);
   add("node.id", ConfigType::kInt, Cat(config.node_id));
   add("offsets.retention.minutes", ConfigType::kInt,

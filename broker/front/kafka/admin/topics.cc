@@ -56,9 +56,14 @@ absl::StatusOr<AdminCommand> PlanCreation(const CreateTopicsRequest::Topic& topi
   return command;
 }
 
-void DescribeCreated(const Context& context, const metadata::TopicState& topic,
+void DescribeCreated(const Call& call, const metadata::TopicState& topic,
                      CreateTopicsResponse::Topic* out) {
+  const Context& context = *call.context;
   out->topic_id = topic.id.uuid;
+  if (!context.service->authorizer->May(call.caller, Operation::kDescribeConfigs, TopicNamed(topic.name))) {
+    out->topic_config_error_code = ErrorCode::kTopicAuthorizationFailed;
+    return;
+  }
   out->num_partitions = static_cast<int32_t>(topic.partitions.size());
   out->replication_factor = static_cast<int16_t>(topic.partitions[0].replicas.size());
   out->configs.emplace();
@@ -74,10 +79,10 @@ constexpr size_t kCreatedTopicsMax = 10'000;
 
 DescribeTopicPartitionsResponse::Partition DescribeAt(const metadata::MetadataImage& image,
                                                       const metadata::TopicState& topic,
-                                                      int32_t index) {
+                                                      int32_t index, const std::string& listener) {
   const metadata::PartitionState& state = topic.partitions[static_cast<size_t>(index)];
   DescribeTopicPartitionsResponse::Partition out{.partition_index = index};
-  DescribePartition(image, state, &out);
+  DescribePartition(image, state, listener, &out);
   out.eligible_leader_replicas = ToBrokerNumbers(state.eligible_leader_replicas);
   out.last_known_elr = ToBrokerNumbers(state.last_known_eligible);
   return out;
@@ -90,6 +95,7 @@ void ServeCreateTopics(const Call& call, CreateTopicsRequest request,
   const auto repeated =
       RemoveRepeats(&request.topics, [](const auto& topic) { return topic.name; });
   const auto response = Gather(std::move(respond));
+  const auto shared_call = std::make_shared<const Call>(call);
   response->topics.resize(request.topics.size(), {.error_code = kUnanswered});
   std::vector<MetadataChange> changes;
   for (size_t i = 0; i < request.topics.size(); ++i) {
@@ -104,10 +110,10 @@ void ServeCreateTopics(const Call& call, CreateTopicsRequest request,
     } else if (HasValidCounts(topic, out)) {
       const ErrorCode invalid = topic.assignments.empty() ? ErrorCode::kInvalidPartitions
                                                           : ErrorCode::kInvalidReplicaAssignment;
-      auto done = [context = call.context, response, out, invalid](const ChangeOutcome& outcome) {
+      auto done = [shared_call, response, out, invalid](const ChangeOutcome& outcome) {
         SetOutcome(outcome.status(), out, invalid);
         if (!outcome.ok()) return;
-        DescribeCreated(*context, *std::get<metadata::TopicAnswer>(*outcome).topic, out);
+        DescribeCreated(*shared_call, *std::get<metadata::TopicAnswer>(*outcome).topic, out);
       };
       changes.push_back(
           {[topic = std::move(topic)] { return PlanCreation(topic); }, std::move(done)});
@@ -218,11 +224,11 @@ void ServeDescribeTopicPartitions(const Call& call, DescribeTopicPartitionsReque
     DescribeTopicPartitionsResponse::Topic& out = response.topics.back();
     out.topic_id = topic.id.uuid;
     out.is_internal = topic.internal;
-    out.topic_authorized_operations = kAllTopicOperations;
+    out.topic_authorized_operations = AuthorizedOperations(*call.context->service->authorizer, call.caller, TopicNamed(topic.name));
     const auto count = static_cast<int32_t>(topic.partitions.size());
     int32_t index = *name == cursor.topic_name ? cursor.partition_index : 0;
     for (; index < count && room > 0; ++index, --room) {
-      out.partitions.push_back(DescribeAt(*image, topic, index));
+      out.partitions.push_back(DescribeAt(*image, topic, index, call.caller.listener));
     }
     if (index < count) response.next_cursor = {*name, index};
   }

@@ -139,7 +139,9 @@ void DescribeEachGroup(const Call& call, const std::vector<std::string>& names,
                        bool with_operations, ErrorCode if_unknown, Respond<Response> respond) {
   const auto response = Gather(std::move(respond));
   for (auto* out : EntriesFor(names, &response->groups)) {
-    if (with_operations) out->authorized_operations = kAllGroupOperations;
+    if (with_operations) {
+      out->authorized_operations = AuthorizedOperations(*call.context->service->authorizer, call.caller, GroupNamed(out->group_id));
+    }
     DescribeGroupCommand command{out->group_id};
     command.reply = [response, out, if_unknown,
                      context = call.context](absl::StatusOr<GroupDescription> group) {

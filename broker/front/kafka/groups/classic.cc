@@ -77,12 +77,12 @@ void ServeJoinGroup(const Call& call, JoinGroupRequest request,
                              .protocol_type = request.protocol_type};
   if (request.member_id.empty()) {
     // As in Kafka. Assignors sort members by id, so users influence the order with these names.
-    command.fresh_id = Cat(AsLabel(request.group_instance_id.value_or(call.client_id)), "-",
+    command.fresh_id = Cat(AsLabel(request.group_instance_id.value_or(call.caller.client_id)), "-",
                            NewMemberId(*call.context));
   }
   ClassicProfile& profile = command.profile;
   profile.instance_id = request.group_instance_id.value_or("");
-  profile.client_id = AsLabel(call.client_id);
+  profile.client_id = AsLabel(call.caller.client_id);
   profile.session_timeout = std::chrono::milliseconds(request.session_timeout_ms);
   profile.rebalance_timeout = std::chrono::milliseconds(
       request.rebalance_timeout_ms > 0 ? request.rebalance_timeout_ms : request.session_timeout_ms);

@@ -96,7 +96,7 @@ void ServeConsumerGroupHeartbeat(const Call& call, Beat request, Respond<BeatRes
                            .member_id = request.member_id,
                            .member_epoch = request.member_epoch,
                            .protocol = GroupProtocol::kKafkaConsumer,
-                           .client_id = AsLabel(call.client_id)};
+                           .client_id = AsLabel(call.caller.client_id)};
   command.instance_id = request.instance_id.value_or("");
   SetSubscription(request, &command);
   if (request.topic_partitions.has_value()) command.owned = OwnedOf(*request.topic_partitions);

@@ -5,7 +5,9 @@
 #include "base/error.h"
 #include "broker/front/kafka/conversation.h"
 #include "broker/front/kafka/records/records.h"
+#include "broker/front/kafka/translate.h"
 #include "broker/replica/driver/read_window.h"
+#include "broker/security/quotas.h"
 #include "broker/service/read.h"
 
 namespace catamaran::broker::kafka {
@@ -22,16 +24,33 @@ constexpr Duration kFetchAgainAfter = std::chrono::milliseconds(100);
 using Entries = std::vector<FetchSession::Entry*>;
 using Reads = absl::StatusOr<std::vector<PartitionRead>>;
 
+// At most what the quota allows in a second, so that the client's pauses stay short.
+int64_t FetchedBytesMax(const Call& call, int32_t asked) {
+  Quotas* const quotas = call.context->service->guards.quotas;
+  const std::optional<double> rate =
+      quotas == nullptr ? std::nullopt : quotas->LimitOf(call.caller, QuotaKind::kConsumedBytes);
+  return std::max<int64_t>(rate && *rate < asked ? static_cast<int64_t>(*rate) : asked, 1);
+}
+
+// A consumer must not be sent to a broker that its listener doesn't know.
+bool CanReachRack(const Call& call, const std::string& rack) {
+  const metadata::ImageRef image = call.context->metadata->image();
+  const std::string endpoint = EndpointOf(call.caller.listener);
+  return std::none_of(image->brokers().begin(), image->brokers().end(), [&](const auto& each) {
+    return each.second.rack == rack && !each.second.endpoints.contains(endpoint);
+  });
+}
+
 ReadRequest ToRead(const Call& call, const FetchRequest& request, const Entries& entries) {
   ReadRequest read;
   read.partitions_max = kPartitionsMax;
   read.needs_records = true;
   read.follows_redirects = true;
   read.bytes_min = std::max(request.min_bytes, 0);
-  read.bytes_max = std::max(request.max_bytes, 1);
+  read.bytes_max = FetchedBytesMax(call, request.max_bytes);
   read.wait_max = std::chrono::milliseconds(std::clamp(request.max_wait_ms, 0, kFetchWaitMsMax));
   read.read_committed = request.isolation_level == 1;
-  read.rack = request.rack_id;
+  if (!request.rack_id.empty() && CanReachRack(call, request.rack_id)) read.rack = request.rack_id;
   read.partitions.reserve(entries.size());
   for (const FetchSession::Entry* entry : entries) {
     const FetchRequest::Partition& asked = entry->second.asked;
@@ -105,7 +124,10 @@ void AnswerFetch(const Call& call, const Entries& entries, Reads reads,
                  Respond<FetchResponse> respond) {
   size_t bytes = 0;
   for (size_t i = 0; reads.ok() && i < reads->size(); ++i) bytes += (*reads)[i].outcome.data.bytes;
-  if (call.turn->Reserve(bytes)) return respond(ToFetchResponse(call, entries, std::move(reads)));
+  if (call.turn->Reserve(bytes)) {
+    Charge(call, QuotaKind::kConsumedBytes, bytes);
+    return respond(ToFetchResponse(call, entries, std::move(reads)));
+  }
   for (PartitionRead& read : *reads) read.outcome.data = {};
   call.executor->PostAt(call.context->service->clock->Now() + kFetchAgainAfter,
                         [response = ToFetchResponse(call, entries, std::move(reads)),

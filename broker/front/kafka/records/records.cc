@@ -8,9 +8,9 @@ namespace catamaran::broker::kafka {
 void AddRecordHandlers(std::vector<Handler>* handlers) {
   handlers->insert(handlers->end(),
                    {
-                       Row(ServeProduce, Operation::kWrite, Resource::kTopic),
-                       Row(ServeInitProducerId, Operation::kWrite, Resource::kCluster),
-                       Row(ServeFetch, Operation::kRead, Resource::kTopic),
+                       Row(ServeProduce, Operation::kWrite, Resource::kTopic, metadata::QuotaKind::kProducedBytes),
+                       Row(ServeInitProducerId, Operation::kIdempotentWrite, Resource::kCluster),
+                       Row(ServeFetch, Operation::kRead, Resource::kTopic, metadata::QuotaKind::kConsumedBytes),
                        Row(ServeListOffsets, Operation::kDescribe, Resource::kTopic),
                        Row(ServeOffsetForLeaderEpoch, Operation::kDescribe, Resource::kTopic),
                    });
