@@ -4,7 +4,7 @@
 // Each input has a new broker, so it can be reproduced alone. The broker has the topic "t" with two
 // partitions and a record, and has issued a producer id. If the input has a request of groups, it
 // also has the classic group "g" in generation 1 with a committed offset, and the consumer group
-// "h" with the member "a".
+// "h" with the member "a". If it has a request of SASL, its connections need a login (fake_logins.h).
 #include <algorithm>
 #include <list>
 
@@ -15,6 +15,7 @@
 #include "broker/front/kafka/wire/admin.h"
 #include "broker/front/kafka/wire/discovery.h"
 #include "broker/front/kafka/wire/groups.h"
+#include "tests/broker/front/kafka/fake_logins.h"
 #include "tests/broker/front/kafka/fuzz_input.h"
 #include "tests/broker/front/kafka/requests.h"
 #include "tests/broker/front/kafka/sim_connection.h"
@@ -46,6 +47,7 @@ bool IsAnswer(const Buffer& frame, const ParsedRequest& to, std::tuple<Requests.
 
 using AllRequests = decltype(std::tuple_cat(AdminRequests(), DiscoveryRequests(), GroupsRequests(),
                                             RecordsRequests()));
+using SaslRequests = std::tuple<SaslHandshakeRequest, SaslAuthenticateRequest>;
 using WaitingRequests = std::tuple<FetchRequest, JoinGroupRequest, SyncGroupRequest>;
 template <class Tuple>
 constexpr Tuple* kAllOf = nullptr;
@@ -65,7 +67,7 @@ bool IsWithoutAcks(const Buffer& frame, const ParsedRequest& parsed) {
 
 class Trial {
  public:
-  explicit Trial(bool with_groups) {
+  Trial(bool with_groups, bool with_login) {
     broker_.endpoints[kKafkaEndpoint] = "sim:9092";
     broker_.controller_limits.partitions_max = kClusterPartitionsMax;
     broker_.limits.decompressed_bytes_max = kDecompressedBytesMax;
@@ -76,16 +78,29 @@ class Trial {
     Connect();
     CATAMARAN_CHECK(Ask(InitProducerIdRequest{}).producer_id > 0, "a producer id");
     if (with_groups) MakeGroups();
+    if (!with_login) return;
+    door_ = {.guards = {.authenticator = &logins_}, .listener = &listener_};
+    Connect();
   }
 
   void Run(std::string_view bytes) {
     const Buffer frame = Buffer::FromString(absl::StrReplaceAll(ToAbsl(bytes), ids_));
     if (connections_.back().closed()) Connect();
     SimConnection& connection = connections_.back();
+    const bool is_token = connection.login().awaits_bare_token();
+    const bool is_stranger = !connection.login().is_served();
     connection.Send(frame);
+    if (is_token) {
+      CATAMARAN_CHECK(connection.Receive().has_value() || connection.closed(), "a token is answered");
+      return;
+    }
     absl::StatusOr<ParsedRequest> request = ParseRequest(frame);
     if (!request.ok()) {
       CATAMARAN_CHECK(connection.closed(), "an unreadable request ends its connection");
+      return;
+    }
+    if (is_stranger && !IsOfLogin(request->handler->api.key)) {
+      CATAMARAN_CHECK(connection.closed() && !connection.Receive().has_value(), "a stranger isn't served");
       return;
     }
     if (IsWithoutAcks(frame, *request)) {
@@ -108,6 +123,7 @@ class Trial {
       if (!connection.closed()) connection.session->OnClosed("");
       AwaitEnd(connection);
     }
+    door_ = {};
     Connect();
     CATAMARAN_CHECK(Ask(MetadataRequest{}).brokers.size() == 1 && broker_.metadata().health().ok(),
                     "the broker still serves");
@@ -120,7 +136,7 @@ class Trial {
   }
 
  private:
-  void Connect() { connections_.emplace_back(&broker_); }
+  void Connect() { connections_.emplace_back(&broker_, AdmissionOptions(), door_); }
 
   template <class Request>
   typename Request::Response Ask(Request request, int16_t version = Request::kApi.version_max) {
@@ -164,6 +180,9 @@ class Trial {
   }
 
   SimBroker broker_{1};
+  FakeLogins logins_{&broker_.node_host.clock()};
+  const ListenerOptions listener_{.login = LoginMode::kRequired};
+  SimDoor door_;
   std::vector<std::pair<std::string, std::string>> ids_;  // what stands for each, and the id
   std::list<SimConnection> connections_;                  // the last one gets the next request
   std::vector<std::pair<SimConnection*, ParsedRequest>> waiting_;
@@ -175,13 +194,15 @@ void Try(std::string_view input) {
       absl::StrSplit(ToAbsl(input), absl::MaxSplits(ToAbsl(kFuzzSeparator), kRequestsMax - 1));
   bool any_readable = false;
   bool with_groups = false;
+  bool with_login = false;
   for (const std::string& frame : frames) {
     const absl::StatusOr<ParsedRequest> request = ParseRequest(Buffer::Copy(frame));
     any_readable |= request.ok();
     with_groups |= request.ok() && IsOneOf(request->handler->api, kAllOf<GroupsRequests>);
+    with_login |= request.ok() && IsOneOf(request->handler->api, kAllOf<SaslRequests>);
   }
   if (!any_readable) return;
-  Trial trial(with_groups);
+  Trial trial(with_groups, with_login);
   for (const std::string& frame : frames) trial.Run(frame);
   trial.Finish();
 }

@@ -172,12 +172,15 @@ void ServeSaslAuthenticate(const Call& call, SaslAuthenticateRequest request,
   }
   auto then = OnShard<Stepped>(call, [call, respond = std::move(respond)](Stepped turn) mutable {
     const Clock& clock = *call.context->service->clock;
+    // Clients give up after an error, and connect again after a closed connection.
+    const bool is_final = absl::IsUnauthenticated(turn.status()) || turn.ok();
     SaslAuthenticateResponse response =
         call.conversation->login.OnStep(std::move(turn), clock.WallNow());
     if (response.error_code == ErrorCode::kNone) return respond(std::move(response));
-    call.executor->PostAt(
-        clock.Now() + kFailedLoginDelay,
-        [response, send = std::move(respond)]() mutable { send(std::move(response)); });
+    call.executor->PostAt(clock.Now() + kFailedLoginDelay,
+                          [call, is_final, response, send = std::move(respond)]() mutable {
+                            is_final ? send(std::move(response)) : call.turn->EndWithoutResponse();
+                          });
   });
   call.context->service->RunOnPool(
       [exchange = std::move(exchange), token = std::move(request.auth_bytes.value),

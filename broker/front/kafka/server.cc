@@ -89,7 +89,7 @@ void Server::OnFirstByte(size_t shard, Descriptor socket, char first, Entrance e
             [this, shard, entrance](absl::StatusOr<Channel> channel) mutable {
               if (channel.ok()) return Enter(shard, *std::move(channel), std::move(entrance));
               homes_.front()->parts().counters->Add(Counter::kTlsFailures);
-              Report(entrance.arrival.address, std::string(channel.status().message()));
+              Report(entrance.arrival.address, Cat("Check both sides' certificates and authorities, since ", channel.status().message(), "."));
             });
 }
 

@@ -37,7 +37,7 @@ void CallHandler(const Context& context, Request request, typename Request::Resp
   call.context = &context;
   call.version = parsed.version;
   Handler::Run run = std::move(parsed.run);
-  run(call, [response, parsed = std::move(parsed)](Handler::Transfer transfer) {
+  run(call, [response, parsed = std::move(parsed)](Handler::Transfer transfer, int32_t&) {
     *response = DecodeResponse<Request>(JoinParts(EncodeResponse(parsed, transfer)), 0).value();
   });
 }

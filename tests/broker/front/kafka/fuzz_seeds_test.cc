@@ -9,6 +9,7 @@
 #include "base/batch/batch.h"
 #include "base/text.h"
 #include "broker/front/kafka/apis.h"
+#include "tests/broker/front/kafka/fake_logins.h"
 #include "tests/broker/front/kafka/fuzz_input.h"
 #include "tests/broker/front/kafka/kafka_fixture.h"
 
@@ -22,6 +23,9 @@ class FuzzSeeds : public std::map<std::string, std::string> {
     AddRecords();
     AddGroups();
     AddAdministration();
+    AddSecurity();
+    Chain("login", {"ApiVersions", "SaslHandshake", "SaslAuthenticate", "SaslAuthenticate.v1", "Produce", "SaslHandshake", "SaslAuthenticate"});
+    Chain("login-bare", {"SaslHandshake.v0", "token", "token", "Metadata"});
     Chain("fetch-waits", {"Fetch.v4", "Produce", "DeleteRecords", "DeleteTopics"});
     Chain("rebalance", {"JoinGroup.v3", "Heartbeat", "OffsetCommit", "JoinGroup", "SyncGroup"});
     Chain("group-ends", {"LeaveGroup", "OffsetDelete", "DeleteGroups", "ListGroups"});
@@ -96,9 +100,21 @@ class FuzzSeeds : public std::map<std::string, std::string> {
     Add(DescribeQuorumRequest{{{"__cluster_metadata", {{0}}}}});
     Add(DescribeLogDirsRequest{});
     Add(AlterReplicaLogDirsRequest{{{"/data", {{"t", {0}}}}}});
-    Add(DescribeAclsRequest{2, "t"});
-    Add(CreateAclsRequest{{{2, "t"}}});
-    Add(DeleteAclsRequest{{{2, "t"}}});
+  }
+
+  void AddSecurity() {
+    Add(SaslHandshakeRequest{"ONE"});
+    Add(SaslHandshakeRequest{"ONE"}, 0);
+    Add(SaslAuthenticateRequest{{kFirstToken}});
+    Add(SaslAuthenticateRequest{{"ada"}}, 1);
+    (*this)["token"] = kFirstToken;
+    Add(DescribeAclsRequest{2, "t", 2, {}, {}, 1, 1});
+    Add(CreateAclsRequest{{{2, "t", 3, "User:ada", "*", 3, 3}}});
+    Add(DeleteAclsRequest{{{2, "t", 1, {}, {}, 1, 1}}});
+    Add(DescribeUserScramCredentialsRequest{});
+    Add(AlterUserScramCredentialsRequest{{{"bob", 2}}, {{"ada", 1, 4096, {"salt"}, {std::string(32, 'p')}}}});
+    Add(DescribeClientQuotasRequest{{{"user", 0, "ada"}}});
+    Add(AlterClientQuotasRequest{{{{{"user", "ada"}, {"client-id"}}, {{"producer_byte_rate", 1e6}}}}});
   }
 
   const Uuid id_ = *Uuid::FromBytes(kFuzzTopicId);

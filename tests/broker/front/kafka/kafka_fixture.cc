@@ -66,8 +66,12 @@ ErrorCode KafkaTest::ProduceRecords(int count, const std::string& topic) {
 }
 
 SimConnection* KafkaTest::Connect(int64_t inflight_bytes_max) {
+  return Connect(SimDoor(), inflight_bytes_max);
+}
+
+SimConnection* KafkaTest::Connect(const SimDoor& door, int64_t inflight_bytes_max) {
   const AdmissionOptions limits{.inflight_bytes_max = inflight_bytes_max};
-  return client_ = &parts_->connections.emplace_back(&broker(), limits);
+  return client_ = &parts_->connections.emplace_back(&broker(), limits, door);
 }
 
 void KafkaTest::RunFor(Duration time) { broker().world.RunFor(time); }

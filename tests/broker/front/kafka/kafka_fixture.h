@@ -23,6 +23,7 @@ class SimBroker;
 namespace catamaran::broker::kafka {
 
 class SimConnection;
+struct SimDoor;
 
 inline void PrintTo(ErrorCode code, std::ostream* out) { *out << static_cast<int>(code); }
 
@@ -67,6 +68,7 @@ class KafkaTest : public ::testing::Test {
 
   // Opens another connection, which becomes `client_`.
   SimConnection* Connect(int64_t inflight_bytes_max = 1 << 20);
+  SimConnection* Connect(const SimDoor& door, int64_t inflight_bytes_max = 1 << 20);
   void RunFor(Duration time);
   // Kills and starts the broker. Only a new `client_` is connected afterwards.
   void Restart();

@@ -10,14 +10,24 @@
 
 namespace catamaran::broker::kafka {
 
+// How a connection arrives.
+struct SimDoor {
+  Guards guards;
+  const ListenerOptions* listener = nullptr;  // null: `caller` needs no login
+  std::shared_ptr<Doorman::Pass> pass;
+  Caller caller;
+};
+
 class SimConnection {
  public:
   // It must end before the broker does, and the world must not run its requests afterwards.
-  explicit SimConnection(SimBroker* broker, const AdmissionOptions& limits = {}) : broker_(broker) {
+  explicit SimConnection(SimBroker* broker, const AdmissionOptions& limits = {}, const SimDoor& door = {})
+ : broker_(broker), service_(broker->node().context()) {
+ service_.guards = door.guards;
     admission =
         std::make_shared<Admission>(limits, &broker->counters(), &broker->node_host.clock());
     context_ = {.self = SimBroker::kSelf,
-                .service = &broker->node().context(),
+                .service = &service_,
                 .metadata = &broker->metadata(),
                 .groups = &broker->node().group_service(),
                 .config = &config,
@@ -30,7 +40,12 @@ class SimConnection {
                      .warn = [this](const std::string& text) { warning = text; },
                      .held_bytes_max = 1 << 20},
         0, broker->node().context().executor);
-    session = std::make_shared<Session>(home_, Client{{}, std::make_shared<Conversation>()});
+    const Entrance entrance{.arrival = {door.listener},
+                            .authenticator = door.guards.authenticator,
+                            .pass = door.pass,
+                            .accepted_at = home_->Now()};
+    conversation_ = std::make_shared<Conversation>(door.listener == nullptr ? Login(door.caller) : Login(entrance));
+    session = std::make_shared<Session>(home_, conversation_);
     session->Attach(stream_);
   }
   ~SimConnection() { home_->Stop(); }
@@ -38,7 +53,10 @@ class SimConnection {
   // Returns when the broker has read it, or has closed the connection.
   void Send(const Buffer& frame) {
     Await([&] { return session->TakesFrame(); });
-    if (!closed()) session->OnFrame(frame);
+    if (closed()) return;
+    if (frame.size() <= session->FrameBytesMax()) return session->OnFrame(frame);
+    session->OnTooLarge(frame.size());
+    session->Disconnect("");
   }
   // None: the connection was closed, or nothing came in time.
   std::optional<Buffer> Receive(Duration patience = kPatience) {
@@ -49,6 +67,7 @@ class SimConnection {
     return frame;
   }
   const Context& context() const { return context_; }
+  const Login& login() const { return conversation_->login; }
   bool closed() const { return stream_->closed; }
 
   BrokerConfig config;
@@ -79,7 +98,9 @@ class SimConnection {
   }
 
   SimBroker* const broker_;
+  ServiceContext service_;
   Context context_;
+  std::shared_ptr<Conversation> conversation_;
   std::shared_ptr<SessionHome> home_;
   const std::shared_ptr<Stream> stream_ = std::make_shared<Stream>();
 };

@@ -44,20 +44,6 @@ TEST_F(KafkaAdminTest, DescribeLogDirsHasTheSizesOfReplicas) {
   EXPECT_EQ(asked.topics[0].partitions.at(0).partition_index, 1);
 }
 
-TEST_F(KafkaAdminTest, DescribeAclsFindsSecurityDisabled) {
-  EXPECT_EQ(Ask(DescribeAclsRequest{}).error_code, kSecurityDisabled);
-}
-
-TEST_F(KafkaAdminTest, CreateAclsRefusesEachEntry) {
-  EXPECT_EQ(CodesOf(Ask(CreateAclsRequest{{{kOfTopic, "t"}, {kOfTopic, "u"}}}).results),
-            Codes({kSecurityDisabled, kSecurityDisabled}));
-}
-
-TEST_F(KafkaAdminTest, DeleteAclsRefusesEachEntry) {
-  EXPECT_EQ(CodesOf(Ask(DeleteAclsRequest{{{kOfTopic, "t"}, {kOfTopic, "u"}}}).filter_results),
-            Codes({kSecurityDisabled, kSecurityDisabled}));
-}
-
 TEST_F(KafkaAdminTest, AlterReplicaLogDirsAcceptsTheOneDirectory) {
   const std::string ours = Ask(DescribeLogDirsRequest{}).results.at(0).log_dir;
   const auto results =
