@@ -50,7 +50,8 @@ HostPort AdvertisedClient(const BrokerConfig& config, const HostPort& listening)
   return address;
 }
 
-HostPort AdvertisedKafka(const BrokerConfig& config, const std::string& advertised, const HostPort& listening) {
+HostPort AdvertisedKafka(const BrokerConfig& config, const std::string& advertised,
+                         const HostPort& listening) {
   HostPort address = listening;
   if (!advertised.empty()) address = *ParseHostPort(advertised);
   if (IsWildcard(address.host)) address.host = AdvertisedClient(config, listening).host;

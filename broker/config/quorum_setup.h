@@ -14,7 +14,8 @@ namespace catamaran::broker {
 // The address that clients get, given where this broker listens.
 HostPort AdvertisedClient(const BrokerConfig& config, const HostPort& listening);
 // `advertised`: what the configuration says for this listener. Can be empty.
-HostPort AdvertisedKafka(const BrokerConfig& config, const std::string& advertised, const HostPort& listening);
+HostPort AdvertisedKafka(const BrokerConfig& config, const std::string& advertised,
+                         const HostPort& listening);
 // The host that others get if the configuration has none: `listening`, or this machine's name if
 // that is a wildcard.
 std::string AdvertisedHost(const std::string& listening);

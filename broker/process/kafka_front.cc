@@ -20,7 +20,8 @@ absl::Status KafkaFront::Listen(const BrokerConfig* config, Broker* broker,
     CATAMARAN_ASSIGN_OR_RETURN(std::vector<Descriptor> sockets,
                                ListenOnEach(address.host, address.port, listener.key));
     address.port = LocalPortOf(sockets.front());
-    const std::string advertised = JoinHostPort(AdvertisedKafka(*config, listener.advertised, address));
+    const std::string advertised =
+        JoinHostPort(AdvertisedKafka(*config, listener.advertised, address));
     endpoints_[kafka::EndpointOf(listener.name)] = advertised;
     if (listener.name.empty()) advertised_ = advertised;
     addresses.emplace_back(JoinHostPort(address), advertised);
@@ -46,7 +47,7 @@ absl::Status KafkaFront::Listen(const BrokerConfig* config, Broker* broker,
   server_.emplace(std::move(parts), shards, std::move(ports));
   for (const auto& [address, advertised] : addresses) {
     Log(LogLevel::kInfo, "kafka_listening", "Listening for Kafka clients.",
-      {{"address", address}, {"advertised", advertised}});
+        {{"address", address}, {"advertised", advertised}});
   }
   return absl::OkStatus();
 }

@@ -73,10 +73,10 @@ class SimBroker {
     options.self = kSelf;
     options.limits = limits;
     options.seed = 7;
-    options.authorizer = &authorizer;
-    life.quorum =
-        std::make_unique<Quorum>(&authorizer, life.metadata_executor.get(), &node_host.clock(),
-                                 life.metadata->node(), [](BrokerId) { return "sim:1"; });
+    options.authorizer = authorizer_in_use;
+    life.quorum = std::make_unique<Quorum>(authorizer_in_use, life.metadata_executor.get(),
+                                           &node_host.clock(), life.metadata->node(),
+                                           [](BrokerId) { return "sim:1"; });
     options.quorum = life.quorum.get();
     life.node = std::make_unique<BrokerNode>(seams, shards, options);
     Register();
@@ -192,7 +192,8 @@ class SimBroker {
   sim::SimFileSystem disk;
   metadata::SimMember member;  // its disk: the metadata's
   TestAuthorizer authorizer;
-  // These three apply from the next Start() on.
+  // These four apply from the next Start() on.
+  const Authorizer* authorizer_in_use = &authorizer;
   ApiLimits limits;
   metadata::ControllerLimits controller_limits;
   std::map<std::string, std::string> endpoints;  // of its registration

@@ -4,7 +4,8 @@
 // Each input has a new broker, so it can be reproduced alone. The broker has the topic "t" with two
 // partitions and a record, and has issued a producer id. If the input has a request of groups, it
 // also has the classic group "g" in generation 1 with a committed offset, and the consumer group
-// "h" with the member "a". If it has a request of SASL, its connections need a login (fake_logins.h).
+// "h" with the member "a". If it has a request of SASL, its connections need a login
+// (fake_logins.h).
 #include <algorithm>
 #include <list>
 
@@ -91,7 +92,8 @@ class Trial {
     const bool is_stranger = !connection.login().is_served();
     connection.Send(frame);
     if (is_token) {
-      CATAMARAN_CHECK(connection.Receive().has_value() || connection.closed(), "a token is answered");
+      CATAMARAN_CHECK(connection.Receive().has_value() || connection.closed(),
+                      "a token is answered");
       return;
     }
     absl::StatusOr<ParsedRequest> request = ParseRequest(frame);
@@ -100,7 +102,8 @@ class Trial {
       return;
     }
     if (is_stranger && !IsOfLogin(request->handler->api.key)) {
-      CATAMARAN_CHECK(connection.closed() && !connection.Receive().has_value(), "a stranger isn't served");
+      CATAMARAN_CHECK(connection.closed() && !connection.Receive().has_value(),
+                      "a stranger isn't served");
       return;
     }
     if (IsWithoutAcks(frame, *request)) {

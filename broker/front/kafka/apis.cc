@@ -11,6 +11,7 @@
 #include "broker/front/kafka/records/records.h"
 #include "broker/front/kafka/wire/codec.h"
 #include "broker/security/quotas.h"
+#include "broker/service/rights.h"
 
 namespace catamaran::broker::kafka {
 namespace {
@@ -122,6 +123,12 @@ std::vector<Buffer> EncodeResponse(const ParsedRequest& request, Handler::Transf
   if (api.key != ApiVersionsRequest::kApi.key) out.EndStruct({});
   response(out);
   return out.Finish();
+}
+
+bool DisconnectIfUndecided(const Call& call) {
+  const absl::Status admitted = CheckAdmitted(*call.context->service->authorizer, call.caller);
+  if (!admitted.ok()) call.turn->Disconnect(std::string(admitted.message()));
+  return !admitted.ok();
 }
 
 Duration Charge(const Call& call, QuotaKind kind, size_t amount) {

@@ -95,7 +95,7 @@ struct Handler {
 template <class Request>
 Handler Row(void (*serve)(const Call&, Request, Respond<typename Request::Response>),
             Operation operation, Resource resource,
- std::optional<metadata::QuotaKind> quota = std::nullopt) {
+            std::optional<metadata::QuotaKind> quota = std::nullopt) {
   auto read = [serve](Wire& in) -> Handler::Run {
     Request request;
     request.Transfer(in);
@@ -121,6 +121,10 @@ Handler RowWithoutRight(void (*serve)(const Call&, Request, Respond<typename Req
   row.needs_right = false;
   return row;
 }
+
+// For a list that leaves out what is denied, and has no place for an error. True: the broker can't
+// decide about this caller at present, so it has closed the connection in the place of a response.
+bool DisconnectIfUndecided(const Call& call);
 
 // Counts `amount` towards a quota of the caller, and returns how long the caller must pause. The
 // session reports that pause if `kind` is the quota of the request's row.

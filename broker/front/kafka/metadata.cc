@@ -33,7 +33,8 @@ MetadataResponse::Topic DescribeTopic(const Call& call, const metadata::Metadata
   MetadataResponse::Topic out{
       .name = topic.name, .topic_id = topic.id.uuid, .is_internal = topic.internal};
   if (with_operations) {
-    out.topic_authorized_operations = AuthorizedOperations(*call.context->service->authorizer, call.caller, TopicNamed(topic.name));
+    out.topic_authorized_operations = AuthorizedOperations(*call.context->service->authorizer,
+                                                           call.caller, TopicNamed(topic.name));
   }
   int32_t index = 0;
   for (const metadata::PartitionState& state : topic.partitions) {
@@ -43,7 +44,8 @@ MetadataResponse::Topic DescribeTopic(const Call& call, const metadata::Metadata
   return out;
 }
 
-ErrorCode WhyMissing(const AskedTopic& asked, const absl::Status& status, const CreationErrors& errors) {
+ErrorCode WhyMissing(const AskedTopic& asked, const absl::Status& status,
+                     const CreationErrors& errors) {
   // Also a broker that can't decide about rights must not say that the topic is gone.
   if (!absl::IsNotFound(status)) return DeniedOr(status, ErrorCode::kLeaderNotAvailable);
   if (!asked.topic_id.is_nil()) return ErrorCode::kUnknownTopicId;
@@ -58,10 +60,12 @@ MetadataResponse DescribeAsked(const Call& call, const MetadataRequest& request,
                                const CreationErrors& errors) {
   const metadata::ImageRef image = call.context->metadata->image();
   const std::string& listener = call.caller.listener;
-  MetadataResponse response{.cluster_id = ClusterIdOf(*image),
-                            .controller_id = ControllerFor(*image, call.context->self, listener).value()};
+  MetadataResponse response{
+      .cluster_id = ClusterIdOf(*image),
+      .controller_id = ControllerFor(*image, call.context->self, listener).value()};
   if (request.include_cluster_authorized_operations) {
-    response.cluster_authorized_operations = AuthorizedOperations(*call.context->service->authorizer, call.caller, kTheCluster);
+    response.cluster_authorized_operations =
+        AuthorizedOperations(*call.context->service->authorizer, call.caller, kTheCluster);
   }
   for (const auto& [id, broker] : image->brokers()) {
     const std::optional<HostPort> address = AddressOf(*image, id, listener);
@@ -160,6 +164,7 @@ class MissingTopics : public std::enable_shared_from_this<MissingTopics> {
 
 void ServeMetadata(const Call& call, MetadataRequest request, Respond<MetadataResponse> respond) {
   if (call.version == 0 && request.topics->empty()) request.topics.reset();  // all
+  if (!request.topics.has_value() && DisconnectIfUndecided(call)) return;
   const metadata::ImageRef image = call.context->metadata->image();
   std::set<std::string> missing;
   for (size_t i = 0; request.topics.has_value() && i < request.topics->size(); ++i) {

@@ -89,13 +89,16 @@ void Server::OnFirstByte(size_t shard, Descriptor socket, char first, Entrance e
             [this, shard, entrance](absl::StatusOr<Channel> channel) mutable {
               if (channel.ok()) return Enter(shard, *std::move(channel), std::move(entrance));
               homes_.front()->parts().counters->Add(Counter::kTlsFailures);
-              Report(entrance.arrival.address, Cat("Check both sides' certificates and authorities, since ", channel.status().message(), "."));
+              Report(entrance.arrival.address,
+                     Cat("Check both sides' certificates and authorities, since ",
+                         channel.status().message(), "."));
             });
 }
 
 void Server::Report(std::string address, std::string why) {
-  homes_.front()->Post([home = homes_.front(), address = std::move(address),
-                        why = std::move(why)] { home->Report(address, why); });
+  homes_.front()->Post([home = homes_.front(), address = std::move(address), why = std::move(why)] {
+    home->Report(address, why);
+  });
 }
 
 void Server::Enter(size_t shard, Channel channel, Entrance entrance) {

@@ -49,8 +49,8 @@ class Session::Request final : public Turn, public std::enable_shared_from_this<
     const Work answer_work = is_produce() ? Work::kControl : work();
     credit = home_->parts()
                  .admission
-                 ->AdmitAnswer(session->caller().address, static_cast<int64_t>(bytes),
-                               answer_work, session_)
+                 ->AdmitAnswer(session->caller().address, static_cast<int64_t>(bytes), answer_work,
+                               session_)
                  .value_or(nullptr);
     return credit != nullptr;
   }
@@ -71,7 +71,7 @@ class Session::Request final : public Turn, public std::enable_shared_from_this<
   Admission::Ticket ticket;
   std::shared_ptr<CallCancellation> cancellation;
   std::optional<Throttle> throttle;  // while the cluster has quotas
-  StreamCredit credit;  // for the answer
+  StreamCredit credit;               // for the answer
   bool lets_next_begin = false;
   std::optional<std::vector<Buffer>> answer;
 

@@ -12,10 +12,15 @@ using metadata::AclOperation;
 constexpr int32_t BitOf(AclOperation operation) { return 1 << static_cast<int>(operation); }
 
 // In the order of Operation.
-constexpr AclOperation kAclOperations[] = {
-    AclOperation::kRead,  AclOperation::kWrite, AclOperation::kCreate, AclOperation::kDelete,
-    AclOperation::kAlter, AclOperation::kDescribe, AclOperation::kDescribeConfigs,
-    AclOperation::kAlterConfigs, AclOperation::kIdempotentWrite};
+constexpr AclOperation kAclOperations[] = {AclOperation::kRead,
+                                           AclOperation::kWrite,
+                                           AclOperation::kCreate,
+                                           AclOperation::kDelete,
+                                           AclOperation::kAlter,
+                                           AclOperation::kDescribe,
+                                           AclOperation::kDescribeConfigs,
+                                           AclOperation::kAlterConfigs,
+                                           AclOperation::kIdempotentWrite};
 static_assert(std::size(kAclOperations) == static_cast<size_t>(Operation::kIdempotentWrite) + 1);
 // The operations that Kafka has for each Resource, in its order.
 constexpr int32_t kOperationsOf[] = {0b1101'1111'1000, 0b1101'0100'1000, 0b1'1111'1010'0000};
@@ -108,7 +113,8 @@ std::optional<std::string> MessageOf(const absl::Status& status) {
   return Shown(FromAbsl(status.message()));
 }
 
-std::optional<HostPort> AddressOf(const metadata::MetadataImage& image, BrokerId broker, const std::string& listener) {
+std::optional<HostPort> AddressOf(const metadata::MetadataImage& image, BrokerId broker,
+                                  const std::string& listener) {
   const auto known = image.brokers().find(broker);
   if (known == image.brokers().end() || known->second.fenced) return std::nullopt;
   const auto endpoint = known->second.endpoints.find(EndpointOf(listener));
@@ -118,7 +124,8 @@ std::optional<HostPort> AddressOf(const metadata::MetadataImage& image, BrokerId
   return *std::move(address);
 }
 
-BrokerId ControllerFor(const metadata::MetadataImage& image, BrokerId self, const std::string& listener) {
+BrokerId ControllerFor(const metadata::MetadataImage& image, BrokerId self,
+                       const std::string& listener) {
   return AddressOf(image, image.controller(), listener).has_value() ? image.controller() : self;
 }
 

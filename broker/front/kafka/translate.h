@@ -27,10 +27,13 @@ ErrorCode DeniedOr(const absl::Status& status, ErrorCode otherwise);
 // Null for OK.
 std::optional<std::string> MessageOf(const absl::Status& status);
 
-// Where the clients of a listener reach a broker. None: it's unknown or fenced, or has no such listener.
-std::optional<HostPort> AddressOf(const metadata::MetadataImage& image, BrokerId broker, const std::string& listener);
+// Where the clients of a listener reach a broker. None: it's unknown or fenced, or has no such
+// listener.
+std::optional<HostPort> AddressOf(const metadata::MetadataImage& image, BrokerId broker,
+                                  const std::string& listener);
 // The controller if clients can reach it, otherwise `self`. Every broker takes its requests.
-BrokerId ControllerFor(const metadata::MetadataImage& image, BrokerId self, const std::string& listener);
+BrokerId ControllerFor(const metadata::MetadataImage& image, BrokerId self,
+                       const std::string& listener);
 // Base64 for URLs, as Kafka prints ids.
 std::string ClusterIdOf(const metadata::MetadataImage& image);
 

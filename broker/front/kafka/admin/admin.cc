@@ -24,7 +24,8 @@ void AddAdminHandlers(std::vector<Handler>* handlers) {
       handlers->end(),
       {
           Row(ServeCreateTopics, Operation::kCreate, Resource::kTopic, kMutations),
-          Row(Refreshed<DeleteTopicsRequest, ServeDeleteTopics>, Operation::kDelete, Resource::kTopic, kMutations),
+          Row(Refreshed<DeleteTopicsRequest, ServeDeleteTopics>, Operation::kDelete,
+              Resource::kTopic, kMutations),
           Row(ServeCreatePartitions, Operation::kAlter, Resource::kTopic, kMutations),
           Row(Refreshed<DescribeTopicPartitionsRequest, ServeDescribeTopicPartitions>,
               Operation::kDescribe, Resource::kTopic),
@@ -47,13 +48,17 @@ void AddAdminHandlers(std::vector<Handler>* handlers) {
               Resource::kCluster),
           Row(Refreshed<AlterReplicaLogDirsRequest, ServeAlterReplicaLogDirs>, Operation::kAlter,
               Resource::kCluster),
-          Row(Refreshed<DescribeAclsRequest, ServeDescribeAcls>, Operation::kDescribe, Resource::kCluster),
+          Row(Refreshed<DescribeAclsRequest, ServeDescribeAcls>, Operation::kDescribe,
+              Resource::kCluster),
           Row(ServeCreateAcls, Operation::kAlter, Resource::kCluster),
           Row(ServeDeleteAcls, Operation::kAlter, Resource::kCluster),
-Row(Refreshed<DescribeUserScramCredentialsRequest, ServeDescribeUserScramCredentials>, Operation::kDescribe, Resource::kCluster),
-Row(Refreshed<AlterUserScramCredentialsRequest, ServeAlterUserScramCredentials>, Operation::kAlter, Resource::kCluster),
-Row(Refreshed<DescribeClientQuotasRequest, ServeDescribeClientQuotas>, Operation::kDescribeConfigs, Resource::kCluster),
-Row(ServeAlterClientQuotas, Operation::kAlterConfigs, Resource::kCluster),
+          Row(Refreshed<DescribeUserScramCredentialsRequest, ServeDescribeUserScramCredentials>,
+              Operation::kDescribe, Resource::kCluster),
+          Row(Refreshed<AlterUserScramCredentialsRequest, ServeAlterUserScramCredentials>,
+              Operation::kAlter, Resource::kCluster),
+          Row(Refreshed<DescribeClientQuotasRequest, ServeDescribeClientQuotas>,
+              Operation::kDescribeConfigs, Resource::kCluster),
+          Row(ServeAlterClientQuotas, Operation::kAlterConfigs, Resource::kCluster),
       });
 }
 

@@ -47,11 +47,11 @@ class ChangeQueue : public std::enable_shared_from_this<ChangeQueue> {
     if (!command.ok()) return End(index, command.status());
     const auto before = options_.validate_only ? std::nullopt : PartitionsBefore(call_, *command);
     SubmitChange(*call_.context->service, call_.caller, *std::move(command), options_,
-                 OnShard<ChangeOutcome>(
-                     call_, [self = shared_from_this(), index, before](const ChangeOutcome& outcome) {
-  if (before && outcome.ok()) ChargeMutations(self->call_, *before, *outcome);
-                       self->End(index, outcome);
-                     }));
+                 OnShard<ChangeOutcome>(call_, [self = shared_from_this(), index,
+                                                before](const ChangeOutcome& outcome) {
+                   if (before && outcome.ok()) ChargeMutations(self->call_, *before, *outcome);
+                   self->End(index, outcome);
+                 }));
   }
 
   void End(size_t index, const ChangeOutcome& outcome) {

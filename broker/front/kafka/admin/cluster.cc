@@ -69,7 +69,8 @@ DescribeLogDirsResponse::Result DescribeDataDirectory(const Call& call,
   DescribeLogDirsResponse::Result result{.log_dir = context.config->data_directory,
                                          .total_bytes = static_cast<int64_t>(space.total_bytes),
                                          .usable_bytes = static_cast<int64_t>(space.free_bytes)};
-  for (const auto& topic : TopicsFor(*context.service, *context.metadata->image(), BrokerItself())) {
+  for (const auto& topic :
+       TopicsFor(*context.service, *context.metadata->image(), BrokerItself())) {
     DescribeLogDirsResponse::Topic out{topic->name};
     for (size_t i = 0; i < topic->partitions.size(); ++i) {
       const Key key{topic->name, static_cast<int32_t>(i)};
@@ -97,7 +98,8 @@ void ServeDescribeCluster(const Call& call, DescribeClusterRequest request,
   response.cluster_id = ClusterIdOf(*image);
   response.controller_id = ControllerFor(*image, call.context->self, call.caller.listener).value();
   if (request.include_cluster_authorized_operations) {
-    response.cluster_authorized_operations = AuthorizedOperations(*call.context->service->authorizer, call.caller, kTheCluster);
+    response.cluster_authorized_operations =
+        AuthorizedOperations(*call.context->service->authorizer, call.caller, kTheCluster);
   }
   for (const auto& [id, broker] : image->brokers()) {
     const auto endpoint = broker.endpoints.find(EndpointOf(call.caller.listener));
@@ -133,8 +135,7 @@ void ServeAlterReplicaLogDirs(const Call& call, AlterReplicaLogDirsRequest reque
   for (const AlterReplicaLogDirsRequest::Dir& dir : request.dirs) {
     const bool is_ours = dir.path == call.context->config->data_directory;
     for (const AlterReplicaLogDirsRequest::Topic& asked : dir.topics) {
-      const auto topic =
-          allowed.ok() ? FindTopicOfCluster(call, asked.name) : allowed.status();
+      const auto topic = allowed.ok() ? FindTopicOfCluster(call, asked.name) : allowed.status();
       response.results.push_back({asked.name});
       for (int32_t index : asked.partitions) {
         const bool is_here =

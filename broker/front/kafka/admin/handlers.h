@@ -45,16 +45,24 @@ void ServeDescribeLogDirs(const Call& call, DescribeLogDirsRequest request,
                           Respond<DescribeLogDirsResponse> respond);
 
 // acls.cc
-void ServeDescribeAcls(const Call& call, DescribeAclsRequest request, Respond<DescribeAclsResponse> respond);
-void ServeCreateAcls(const Call& call, CreateAclsRequest request, Respond<CreateAclsResponse> respond);
-void ServeDeleteAcls(const Call& call, DeleteAclsRequest request, Respond<DeleteAclsResponse> respond);
+void ServeDescribeAcls(const Call& call, DescribeAclsRequest request,
+                       Respond<DescribeAclsResponse> respond);
+void ServeCreateAcls(const Call& call, CreateAclsRequest request,
+                     Respond<CreateAclsResponse> respond);
+void ServeDeleteAcls(const Call& call, DeleteAclsRequest request,
+                     Respond<DeleteAclsResponse> respond);
 
 // users.cc
-void ServeDescribeUserScramCredentials(const Call& call, DescribeUserScramCredentialsRequest request, Respond<DescribeUserScramCredentialsResponse> respond);
-void ServeAlterUserScramCredentials(const Call& call, AlterUserScramCredentialsRequest request, Respond<AlterUserScramCredentialsResponse> respond);
+void ServeDescribeUserScramCredentials(const Call& call,
+                                       DescribeUserScramCredentialsRequest request,
+                                       Respond<DescribeUserScramCredentialsResponse> respond);
+void ServeAlterUserScramCredentials(const Call& call, AlterUserScramCredentialsRequest request,
+                                    Respond<AlterUserScramCredentialsResponse> respond);
 
 // client_quotas.cc
-void ServeDescribeClientQuotas(const Call& call, DescribeClientQuotasRequest request, Respond<DescribeClientQuotasResponse> respond);
-void ServeAlterClientQuotas(const Call& call, AlterClientQuotasRequest request, Respond<AlterClientQuotasResponse> respond);
+void ServeDescribeClientQuotas(const Call& call, DescribeClientQuotasRequest request,
+                               Respond<DescribeClientQuotasResponse> respond);
+void ServeAlterClientQuotas(const Call& call, AlterClientQuotasRequest request,
+                            Respond<AlterClientQuotasResponse> respond);
 
 }  // namespace catamaran::broker::kafka

@@ -133,8 +133,7 @@ void ServeElectLeaders(const Call& call, ElectLeadersRequest request,
     metadata::ElectLeadersCommand command{.topic = asked.topic, .unclean = unclean};
     for (int32_t index : asked.partitions) {
       const metadata::PartitionState* state = StateAt(topic, index);
-      const ErrorCode code = state == nullptr
-                                 ? ErrorCode::kUnknownTopicOrPartition
+      const ErrorCode code = state == nullptr                 ? ErrorCode::kUnknownTopicOrPartition
                              : NeedsElection(*state, unclean) ? kUnanswered
                                                               : ErrorCode::kElectionNotNeeded;
       result->partition_result.push_back({index, code});

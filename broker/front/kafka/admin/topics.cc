@@ -60,7 +60,8 @@ void DescribeCreated(const Call& call, const metadata::TopicState& topic,
                      CreateTopicsResponse::Topic* out) {
   const Context& context = *call.context;
   out->topic_id = topic.id.uuid;
-  if (!context.service->authorizer->May(call.caller, Operation::kDescribeConfigs, TopicNamed(topic.name))) {
+  if (!context.service->authorizer->May(call.caller, Operation::kDescribeConfigs,
+                                        TopicNamed(topic.name))) {
     out->topic_config_error_code = ErrorCode::kTopicAuthorizationFailed;
     return;
   }
@@ -206,6 +207,7 @@ void ServeDescribeTopicPartitions(const Call& call, DescribeTopicPartitionsReque
     return respond(std::move(response));
   }
   if (names.empty()) {
+    if (DisconnectIfUndecided(call)) return;
     for (const auto& topic : TopicsFor(*call.context->service, *image, call.caller)) {
       names.insert(topic->name);
     }
@@ -224,7 +226,8 @@ void ServeDescribeTopicPartitions(const Call& call, DescribeTopicPartitionsReque
     DescribeTopicPartitionsResponse::Topic& out = response.topics.back();
     out.topic_id = topic.id.uuid;
     out.is_internal = topic.internal;
-    out.topic_authorized_operations = AuthorizedOperations(*call.context->service->authorizer, call.caller, TopicNamed(topic.name));
+    out.topic_authorized_operations = AuthorizedOperations(*call.context->service->authorizer,
+                                                           call.caller, TopicNamed(topic.name));
     const auto count = static_cast<int32_t>(topic.partitions.size());
     int32_t index = *name == cursor.topic_name ? cursor.partition_index : 0;
     for (; index < count && room > 0; ++index, --room) {

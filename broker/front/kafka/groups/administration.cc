@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "broker/coordinator/group/consumer_protocol.h"
 #include "broker/front/kafka/groups/parts.h"
+#include "broker/service/rights.h"
 
 namespace catamaran::broker::kafka {
 namespace {
@@ -55,6 +56,7 @@ void ServeListGroups(const Call& call, ListGroupsRequest request,
                      Respond<ListGroupsResponse> respond) {
   const auto response = Gather(std::move(respond));
   response->error_code = kAskAgain;
+  if (!CheckAdmitted(*call.context->service->authorizer, call.caller).ok()) return;
   call.context->groups->List(
       call, "", SIZE_MAX,
       [response, states = NameFilter(request.states_filter),
@@ -140,7 +142,8 @@ void DescribeEachGroup(const Call& call, const std::vector<std::string>& names,
   const auto response = Gather(std::move(respond));
   for (auto* out : EntriesFor(names, &response->groups)) {
     if (with_operations) {
-      out->authorized_operations = AuthorizedOperations(*call.context->service->authorizer, call.caller, GroupNamed(out->group_id));
+      out->authorized_operations = AuthorizedOperations(*call.context->service->authorizer,
+                                                        call.caller, GroupNamed(out->group_id));
     }
     DescribeGroupCommand command{out->group_id};
     command.reply = [response, out, if_unknown,

@@ -15,7 +15,7 @@ constexpr int8_t kTransactionKey = 1;
 constexpr size_t kLabelBytesMax = 200;
 
 void SetCoordinator(const metadata::MetadataImage& image, const absl::StatusOr<BrokerId>& broker,
- const std::string& listener,                    FoundCoordinator* out) {
+                    const std::string& listener, FoundCoordinator* out) {
   const std::optional<HostPort> address = AddressOf(image, broker.value_or(kNoBroker), listener);
   if (address.has_value()) {
     out->node_id = broker->value();
@@ -28,7 +28,8 @@ void SetCoordinator(const metadata::MetadataImage& image, const absl::StatusOr<B
   const std::string key = listener.empty() ? "listen.kafka" : Cat("listeners.", listener);
   out->error_message = broker.ok() ? Cat("Broker ", broker->value(),
                                          " coordinates the group, but has no such listener for "
-                                         "Kafka's protocol. Set `", key, "` on all brokers.")
+                                         "Kafka's protocol. Set `",
+                                         key, "` on all brokers.")
                                    : MessageOf(broker.status());
 }
 
@@ -69,7 +70,8 @@ void ServeFindCoordinator(const Call& call, FindCoordinatorRequest request,
     } else {
       call.context->groups->Locate(
           call, Operation::kDescribe, out->key, /*create=*/true,
-          [response, out, context = call.context, listener = call.caller.listener](const absl::StatusOr<BrokerId>& broker) {
+          [response, out, context = call.context,
+           listener = call.caller.listener](const absl::StatusOr<BrokerId>& broker) {
             SetCoordinator(*context->metadata->image(), broker, listener, out);
           });
     }

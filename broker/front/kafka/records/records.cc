@@ -6,14 +6,16 @@
 namespace catamaran::broker::kafka {
 
 void AddRecordHandlers(std::vector<Handler>* handlers) {
-  handlers->insert(handlers->end(),
-                   {
-                       Row(ServeProduce, Operation::kWrite, Resource::kTopic, metadata::QuotaKind::kProducedBytes),
-                       Row(ServeInitProducerId, Operation::kIdempotentWrite, Resource::kCluster),
-                       Row(ServeFetch, Operation::kRead, Resource::kTopic, metadata::QuotaKind::kConsumedBytes),
-                       Row(ServeListOffsets, Operation::kDescribe, Resource::kTopic),
-                       Row(ServeOffsetForLeaderEpoch, Operation::kDescribe, Resource::kTopic),
-                   });
+  handlers->insert(
+      handlers->end(),
+      {
+          Row(ServeProduce, Operation::kWrite, Resource::kTopic,
+              metadata::QuotaKind::kProducedBytes),
+          Row(ServeInitProducerId, Operation::kIdempotentWrite, Resource::kCluster),
+          Row(ServeFetch, Operation::kRead, Resource::kTopic, metadata::QuotaKind::kConsumedBytes),
+          Row(ServeListOffsets, Operation::kDescribe, Resource::kTopic),
+          Row(ServeOffsetForLeaderEpoch, Operation::kDescribe, Resource::kTopic),
+      });
 }
 
 absl::StatusOr<TopicId> IdOfTopic(const Call& call, Operation operation, std::string_view name) {

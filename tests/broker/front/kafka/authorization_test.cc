@@ -1,11 +1,14 @@
-// Walks the table of APIs with a caller that isn't allowed.
+// Walks the table of APIs with callers that have no login, no right, or just enough.
 #include <gmock/gmock.h>
 
 #include <map>
 #include <set>
 
 #include "base/batch/batch.h"
+#include "broker/coordinator/group/consumer_protocol.h"
 #include "broker/front/kafka/apis.h"
+#include "broker/security/acl_authorizer.h"
+#include "tests/broker/front/kafka/fake_logins.h"
 #include "tests/broker/front/kafka/kafka_fixture.h"
 #include "tests/broker/front/kafka/sim_connection.h"
 #include "tests/broker/stored_state.h"
@@ -13,9 +16,59 @@
 namespace catamaran::broker::kafka {
 namespace {
 
-// They use no service.
-const std::set<std::string_view> kApisForEverybody = {"ApiVersions", "DescribeAcls", "CreateAcls",
-                                                      "DeleteAcls"};
+// What Kafka asks for each API. A request is about the topic "cars" and the group "readers".
+using metadata::AclOperation;
+using metadata::AclResource;
+using Need = std::pair<AclOperation, AclResource>;
+constexpr Need OnTopic(AclOperation operation) { return {operation, AclResource::kTopic}; }
+constexpr Need OnGroup(AclOperation operation) { return {operation, AclResource::kGroup}; }
+constexpr Need OnCluster(AclOperation operation) { return {operation, AclResource::kCluster}; }
+const std::map<std::string_view, std::vector<Need>> kNeeds = {
+    {"ApiVersions", {}},
+    {"SaslHandshake", {}},
+    {"SaslAuthenticate", {}},
+    {"DescribeCluster", {}},
+    {"Produce", {OnTopic(AclOperation::kWrite)}},
+    {"InitProducerId", {OnCluster(AclOperation::kIdempotentWrite)}},
+    {"Fetch", {OnTopic(AclOperation::kRead)}},
+    {"Metadata", {OnTopic(AclOperation::kDescribe)}},
+    {"ListOffsets", {OnTopic(AclOperation::kDescribe)}},
+    {"OffsetForLeaderEpoch", {OnTopic(AclOperation::kDescribe)}},
+    {"DescribeTopicPartitions", {OnTopic(AclOperation::kDescribe)}},
+    {"CreateTopics", {OnTopic(AclOperation::kCreate)}},
+    {"DeleteTopics", {OnTopic(AclOperation::kDelete)}},
+    {"DeleteRecords", {OnTopic(AclOperation::kDelete)}},
+    {"CreatePartitions", {OnTopic(AclOperation::kAlter)}},
+    {"DescribeConfigs", {OnTopic(AclOperation::kDescribeConfigs)}},
+    {"AlterConfigs", {OnTopic(AclOperation::kAlterConfigs)}},
+    {"IncrementalAlterConfigs", {OnTopic(AclOperation::kAlterConfigs)}},
+    {"FindCoordinator", {OnGroup(AclOperation::kDescribe)}},
+    {"DescribeGroups", {OnGroup(AclOperation::kDescribe)}},
+    {"ListGroups", {OnGroup(AclOperation::kDescribe)}},
+    {"ConsumerGroupDescribe", {OnGroup(AclOperation::kDescribe)}},
+    {"OffsetFetch", {OnGroup(AclOperation::kDescribe)}},
+    {"JoinGroup", {OnGroup(AclOperation::kRead)}},
+    {"SyncGroup", {OnGroup(AclOperation::kRead)}},
+    {"LeaveGroup", {OnGroup(AclOperation::kRead)}},
+    {"Heartbeat", {OnGroup(AclOperation::kRead)}},
+    {"ConsumerGroupHeartbeat", {OnGroup(AclOperation::kRead), OnTopic(AclOperation::kDescribe)}},
+    {"OffsetCommit", {OnGroup(AclOperation::kRead), OnTopic(AclOperation::kRead)}},
+    {"OffsetDelete", {OnGroup(AclOperation::kDelete), OnTopic(AclOperation::kRead)}},
+    {"DeleteGroups", {OnGroup(AclOperation::kDelete)}},
+    {"DescribeAcls", {OnCluster(AclOperation::kDescribe)}},
+    {"DescribeUserScramCredentials", {OnCluster(AclOperation::kDescribe)}},
+    {"DescribeLogDirs", {OnCluster(AclOperation::kDescribe)}},
+    {"DescribeQuorum", {OnCluster(AclOperation::kDescribe)}},
+    {"ListPartitionReassignments", {OnCluster(AclOperation::kDescribe)}},
+    {"CreateAcls", {OnCluster(AclOperation::kAlter)}},
+    {"DeleteAcls", {OnCluster(AclOperation::kAlter)}},
+    {"AlterUserScramCredentials", {OnCluster(AclOperation::kAlter)}},
+    {"ElectLeaders", {OnCluster(AclOperation::kAlter)}},
+    {"AlterPartitionReassignments", {OnCluster(AclOperation::kAlter)}},
+    {"AlterReplicaLogDirs", {OnCluster(AclOperation::kAlter)}},
+    {"DescribeClientQuotas", {OnCluster(AclOperation::kDescribeConfigs)}},
+    {"AlterClientQuotas", {OnCluster(AclOperation::kAlterConfigs)}},
+};
 
 // Has valid requests for the topic "cars" and the group "readers".
 class KafkaAuthorizationTest : public KafkaTest {
@@ -81,7 +134,10 @@ class KafkaAuthorizationTest : public KafkaTest {
     Add(LeaveGroupRequest{"readers", "", {{"m"}}}, CODE_OF());
     Add(Committing(1), CODE_OF(.topics.at(0).partitions.at(0)));
     Add(OffsetFetchRequest{.groups = {{"readers"}}}, CODE_OF(.groups.at(0)));
-    Add(OffsetDeleteRequest{"readers", {{"cars", {{0}}}}}, CODE_OF());
+    Add(OffsetDeleteRequest{"readers", {{"cars", {{0}}}}}, [](const auto& response) {
+      return response.topics.empty() ? response.error_code
+                                     : response.topics[0].partitions.at(0).error_code;
+    });
     Add(
         ConsumerGroupHeartbeatRequest{
             "readers", "m", 0, {}, {}, 9'000, std::vector<std::string>{"cars"}},
@@ -111,6 +167,19 @@ class KafkaAuthorizationTest : public KafkaTest {
     Add(DescribeLogDirsRequest{}, CODE_OF());
     Add(AlterReplicaLogDirsRequest{{{"/data", {{"cars", {0}}}}}},
         CODE_OF(.results.at(0).partitions.at(0)));
+    Add(ApiVersionsRequest{}, CODE_OF());
+    Add(SaslHandshakeRequest{"ONE"}, CODE_OF());
+    Add(SaslAuthenticateRequest{}, CODE_OF());
+    Add(DescribeAclsRequest{1, {}, 1, {}, {}, 1, 1}, CODE_OF());
+    Add(CreateAclsRequest{{{2, "t", 3, "User:eve", "*", 3, 3}}}, CODE_OF(.results.at(0)));
+    Add(DeleteAclsRequest{{{1, {}, 1, "User:eve", {}, 1, 1}}}, CODE_OF(.filter_results.at(0)));
+    Add(DescribeUserScramCredentialsRequest{}, CODE_OF());
+    Add(AlterUserScramCredentialsRequest{{}, {{"eve", 1, 4096, {"salt"}, {std::string(32, 'p')}}}},
+        CODE_OF(.results.at(0)));
+    Add(AlterUserScramCredentialsRequest{{{"nobody", 1}}}, CODE_OF(.results.at(0)));
+    Add(DescribeClientQuotasRequest{}, CODE_OF());
+    Add(AlterClientQuotasRequest{{{{{"user", "eve"}}, {{"producer_byte_rate", 1e6}}}}},
+        CODE_OF(.entries.at(0)));
 #undef CODE_OF
   }
 
@@ -118,7 +187,7 @@ class KafkaAuthorizationTest : public KafkaTest {
   void ExpectAllRefused(bool only_its_right) {
     AddCases();
     for (const Handler& handler : Handlers()) {
-      if (kApisForEverybody.contains(handler.api.name)) continue;
+      if (!handler.needs_right) continue;
       SCOPED_TRACE(handler.api.name);
       EXPECT_TRUE(cases_.contains(handler.api.name)) << "Add a request to AddCases.";
       const auto kind = static_cast<size_t>(handler.resource);
@@ -138,20 +207,25 @@ class KafkaAuthorizationTest : public KafkaTest {
     }
   }
 
+  // Returns the code and the bytes of the answer.
+  std::pair<std::optional<ErrorCode>, std::string> Try(const Api& api, const Case& one) {
+    client_->Send(EncodeRequestOf(api, 1, one.version, one.request));
+    const Buffer answer = client_->Receive().value_or(Buffer());
+    std::optional<ErrorCode> code;
+    EXPECT_TRUE(
+        DecodeResponseOf(api, answer, 1, one.version, [&](Wire& in) { code = one.code(in); }));
+    return {code, std::string(answer.view())};
+  }
+
   void ExpectRefused(const Api& api, const Case& one, ErrorCode expected, bool hides_names) {
     const std::string before = StoredStateOf(broker());
     const Buffer request = EncodeRequestOf(api, 1, one.version, one.request);
-    client_->Send(request);
-    const std::optional<Buffer> answer = client_->Receive();
-    ASSERT_TRUE(answer.has_value()) << client_->warning;
-    std::optional<ErrorCode> code;
-    EXPECT_TRUE(
-        DecodeResponseOf(api, *answer, 1, one.version, [&](Wire& in) { code = one.code(in); }));
+    const auto [code, answer] = Try(api, one);
     EXPECT_EQ(code.value_or(expected), expected);
     for (const std::string& name :
          std::vector<std::string>{"cars", "readers", "private", "__consumer", id_.ToBytes()}) {
       const bool is_new = hides_names && request.view().find(name) == std::string::npos;
-      EXPECT_FALSE(is_new && answer->view().find(name) != std::string::npos) << name;
+      EXPECT_FALSE(is_new && answer.find(name) != std::string::npos) << name;
     }
     EXPECT_EQ(StoredStateOf(broker()), before);
   }
@@ -203,6 +277,216 @@ TEST_F(KafkaAuthorizationTest, SettingsOfBrokersAndGroupsHaveTheirOwnCodes) {
   EXPECT_EQ(
       CodesOf(Ask(DescribeConfigsRequest{{{4, "0"}, {4, "7"}, {32, "readers"}}}).results),
       Codes({kClusterAuthorizationFailed, kClusterAuthorizationFailed, kGroupAuthorizationFailed}));
+}
+
+// ---- with ACLs ----
+
+class KafkaAclTest : public KafkaAuthorizationTest {
+ protected:
+  KafkaAclTest() {
+    CreateTopicAndGroup();
+    AddCases();
+    broker().authorizer_in_use = &acls_;
+    Restart();
+    RunFor(std::chrono::seconds(1));
+    ConnectAsAda();
+  }
+  ~KafkaAclTest() override {
+    broker().authorizer_in_use = &broker().authorizer;
+    Restart();
+  }
+
+  void ConnectAsAda() { Connect({.caller = {.principal = "User:ada"}}); }
+  static metadata::Acl Allowing(Need need) {
+    const char* name = need.second == AclResource::kTopic   ? "cars"
+                       : need.second == AclResource::kGroup ? "readers"
+                                                            : metadata::kClusterResourceName;
+    return {need.second, metadata::AclPattern::kLiteral, name, "User:ada", "*",
+            need.first,  metadata::AclEffect::kAllow};
+  }
+  static std::vector<metadata::Acl> AllowingAll(const std::vector<Need>& needs) {
+    std::vector<metadata::Acl> acls;
+    for (const Need& need : needs) acls.push_back(Allowing(need));
+    return acls;
+  }
+  void SetAcls(std::vector<metadata::Acl> acls) {
+    metadata::UpdateSecurityCommand command{.add_acls = std::move(acls)};
+    ASSERT_TRUE(
+        broker().Submit(metadata::UpdateSecurityCommand{.remove_acls = {metadata::Acl()}}).ok());
+    if (!command.add_acls.empty()) {
+      ASSERT_TRUE(broker().Submit(std::move(command)).ok());
+    }
+    acls_.OnImage(*broker().metadata().image());
+    acls_.Confirm(broker().node_host.clock().Now());
+  }
+  static ErrorCode DenialOf(Need need) {
+    if (need.second == AclResource::kCluster) return kClusterAuthorizationFailed;
+    return need.second == AclResource::kTopic ? kTopicAuthorizationFailed
+                                              : kGroupAuthorizationFailed;
+  }
+
+  // The topic is deleted last.
+  void ForEachCase(
+      const std::function<void(const Api&, const Case&, const std::vector<Need>&)>& visit) {
+    std::vector<Handler> handlers = Handlers();
+    std::stable_partition(handlers.begin(), handlers.end(),
+                          [](const Handler& each) { return each.api.name != "DeleteTopics"; });
+    for (const Handler& handler : handlers) {
+      const std::string_view name = handler.api.name;
+      SCOPED_TRACE(name);
+      ASSERT_TRUE(kNeeds.contains(name) && cases_.contains(name))
+          << "Add it to kNeeds and AddCases.";
+      EXPECT_EQ(handler.needs_right, !kNeeds.at(name).empty());
+      for (auto [it, end] = cases_.equal_range(name); it != end; ++it) {
+        visit(handler.api, it->second, kNeeds.at(name));
+      }
+    }
+  }
+
+  Counters counters_;
+  AclAuthorizer acls_{
+      {.permissions = PermissionMode::kEnforce}, &broker().node_host.clock(), &counters_, nullptr};
+};
+
+TEST_F(KafkaAclTest, WithoutALoginOnlyTheLoginIsServed) {
+  FakeLogins logins(&broker().node_host.clock());
+  const ListenerOptions listener{.login = LoginMode::kRequired};
+  const std::set<std::string_view> of_login = {"ApiVersions", "SaslHandshake", "SaslAuthenticate"};
+  ForEachCase([&](const Api& api, const Case& one, const std::vector<Need>& needs) {
+    std::vector<metadata::Acl> acls = AllowingAll(needs);
+    for (metadata::Acl& acl : acls) acl.principal = "User:*";
+    SetAcls(acls);
+    const std::string before = StoredStateOf(broker());
+    Connect({.guards = {.authenticator = &logins}, .listener = &listener});
+    client_->Send(EncodeRequestOf(api, 1, one.version, one.request));
+    EXPECT_EQ(client_->Receive().has_value(), of_login.contains(api.name));
+    EXPECT_EQ(StoredStateOf(broker()), before);
+    client_->session->Disconnect("");
+  });
+}
+
+TEST_F(KafkaAclTest, EachRightIsNeededAndNoSimilarNameHelps) {
+  ForEachCase([&](const Api& api, const Case& one, const std::vector<Need>& needs) {
+    for (size_t i = 0; i < needs.size(); ++i) {
+      std::vector<metadata::Acl> acls = AllowingAll(needs);
+      const metadata::Acl missing = acls[i];
+      acls.erase(acls.begin() + static_cast<ptrdiff_t>(i));
+      SetAcls(acls);
+      ExpectRefused(api, one, DenialOf(needs[i]), /*hides_names=*/true);
+
+      acls.emplace_back(missing).principal = "User:ad";
+      acls.emplace_back(missing).principal = "User:ada2";
+      if (missing.resource != AclResource::kCluster) {
+        acls.emplace_back(missing).name.pop_back();
+        acls.emplace_back(missing).name += "2";
+        acls.emplace_back(acls.back()).pattern = metadata::AclPattern::kPrefixed;
+      }
+      SetAcls(acls);
+      ExpectRefused(api, one, DenialOf(needs[i]), /*hides_names=*/true);
+    }
+  });
+}
+
+TEST_F(KafkaAclTest, TheRightsOfKafkaAreEnough) {
+  ForEachCase([&](const Api& api, const Case& one, const std::vector<Need>& needs) {
+    SetAcls(AllowingAll(needs));
+    ConnectAsAda();
+    const auto [code, answer] = Try(api, one);
+    if (code.has_value()) {
+      EXPECT_THAT(*code, ::testing::Not(::testing::AnyOf(kTopicAuthorizationFailed,
+                                                         kGroupAuthorizationFailed,
+                                                         kClusterAuthorizationFailed)));
+    } else {
+      EXPECT_THAT(answer, ::testing::HasSubstr(Allowing(needs.at(0)).name));
+    }
+  });
+}
+
+TEST_F(KafkaAclTest, AWriterGetsAProducerIdAndTheClustersDescriberAllGroups) {
+  SetAcls({Allowing(OnTopic(AclOperation::kWrite))});
+  EXPECT_EQ(Ask(InitProducerIdRequest{}).error_code, kNone);
+  SetAcls({Allowing(OnCluster(AclOperation::kDescribe))});
+  EXPECT_EQ(Ask(ListGroupsRequest{}).groups.size(), 1u);
+}
+
+TEST_F(KafkaAclTest, AuthorizedOperationsAreTheCallers) {
+  SetAcls(AllowingAll({OnTopic(AclOperation::kRead), OnGroup(AclOperation::kDelete),
+                       OnCluster(AclOperation::kAlterConfigs)}));
+  const MetadataRequest all{.include_topic_authorized_operations = true};
+  EXPECT_EQ(Ask(all).topics.at(0).topic_authorized_operations, 1 << 3 | 1 << 8);
+  EXPECT_EQ(Ask(DescribeTopicPartitionsRequest{}).topics.at(0).topic_authorized_operations,
+            1 << 3 | 1 << 8);
+  EXPECT_EQ(Ask(DescribeGroupsRequest{{"readers"}, true}).groups.at(0).authorized_operations,
+            1 << 6 | 1 << 8);
+  EXPECT_EQ(Ask(DescribeClusterRequest{true}).cluster_authorized_operations, 1 << 10 | 1 << 11);
+}
+
+TEST_F(KafkaAclTest, TheCreatorOfATopicSeesItsSettingsOnlyWithThatRight) {
+  SetAcls({Allowing(OnCluster(AclOperation::kCreate))});
+  const auto created = Ask(CreateTopicsRequest{{{"new", 1, 1}}}).topics.at(0);
+  EXPECT_EQ(created.error_code, kNone);
+  EXPECT_EQ(created.topic_config_error_code, kTopicAuthorizationFailed);
+  EXPECT_FALSE(created.configs.has_value());
+}
+
+TEST_F(KafkaAclTest, AWaitingFetchAndItsSessionLoseAccess) {
+  SetAcls({Allowing(OnTopic(AclOperation::kRead))});
+  const int32_t session =
+      Ask(FetchRequest{.session_epoch = 0, .topics = {{"", id_, {{0, -1, 1}}}}}).session_id;
+  FetchRequest next{
+      .max_wait_ms = 60'000, .min_bytes = 1, .session_id = session, .session_epoch = 1};
+  Send(next);
+  RunFor(std::chrono::milliseconds(10));
+  SetAcls({});
+  const MonotonicTime revoked = broker().node_host.clock().Now();
+  FetchResponse response = Receive<FetchRequest>();
+  if (++next.session_epoch; response.responses.empty()) response = Ask(next);
+  EXPECT_EQ(response.responses.at(0).partitions.at(0).error_code, kTopicAuthorizationFailed);
+  EXPECT_LE(broker().node_host.clock().Now() - revoked, std::chrono::seconds(5));
+}
+
+TEST_F(KafkaAclTest, AGroupShowsNoForbiddenTopic) {  // KAFKA-18813
+  std::vector<metadata::Acl> acls =
+      AllowingAll({OnGroup(AclOperation::kRead), OnTopic(AclOperation::kRead)});
+  acls[0].name = "*";
+  SetAcls(acls);
+  const Bytes topics{EncodeConsumerTopics({"cars"})};
+  const Bytes owned{
+      EncodeConsumerAssignment({{TopicId{id_}, PartitionIndex(0)}}, *broker().metadata().image())};
+  const std::string member =
+      Ask(JoinGroupRequest{"old", 10'000, 10'000, "", {}, "consumer", {{"range", topics}}}, 3)
+          .member_id;
+  ASSERT_EQ(Ask(SyncGroupRequest{"old", 1, member, {}, {}, {}, {{member, owned}}}).error_code,
+            kNone);
+  ASSERT_EQ(Ask(ConsumerGroupHeartbeatRequest{
+                    "new", "m", 0, {}, {}, 9'000, std::vector<std::string>{"cars"}})
+                .error_code,
+            kNone);
+  const auto shows_topic = [&](auto request) {
+    Send(std::move(request));
+    ++client_->received;
+    return client_->Receive().value().view().find("cars") != std::string::npos;
+  };
+  for (const bool allowed : {true, false}) {
+    EXPECT_EQ(shows_topic(DescribeGroupsRequest{{"old"}}), allowed);
+    EXPECT_EQ(shows_topic(DescribeGroupsRequest{{"new"}}), allowed);
+    EXPECT_EQ(shows_topic(ConsumerGroupDescribeRequest{{"new"}}), allowed);
+    SetAcls({acls[0]});
+  }
+  const auto joined = Ask(ConsumerGroupHeartbeatRequest{"other", "m", 0, {}, {}, 9'000, {}, "c.*"});
+  EXPECT_TRUE(!joined.assignment.has_value() || joined.assignment->topic_partitions.empty());
+}
+
+TEST_F(KafkaAclTest, ABrokerThatCannotDecideNeverSaysThatTopicsAreGone) {
+  SetAcls({Allowing(OnTopic(AclOperation::kRead))});
+  RunFor(SecurityOptions().stale_after + std::chrono::seconds(1));
+  EXPECT_EQ(Ask(MetadataRequest{std::vector<MetadataRequest::Topic>{{{}, "cars"}}})
+                .topics.at(0)
+                .error_code,
+            kLeaderNotAvailable);
+  EXPECT_EQ(Ask(ListGroupsRequest{}).error_code, kCoordinatorLoadInProgress);
+  Send(MetadataRequest{});
+  EXPECT_FALSE(client_->Receive().has_value());
 }
 
 }  // namespace

@@ -1,6 +1,6 @@
 // An authenticator with the mechanisms "ONE" and "TWO", whose logins a test can end. A login sends
-// kFirstToken, gets kChallenge, and sends a user's name. The name "wrong" fails, and "early" gets an
-// error that can pass.
+// kFirstToken, gets kChallenge, and sends a user's name. The name "wrong" fails, and "early" gets
+// an error that can pass.
 #pragma once
 
 #include "base/error.h"

@@ -24,7 +24,8 @@ class FuzzSeeds : public std::map<std::string, std::string> {
     AddGroups();
     AddAdministration();
     AddSecurity();
-    Chain("login", {"ApiVersions", "SaslHandshake", "SaslAuthenticate", "SaslAuthenticate.v1", "Produce", "SaslHandshake", "SaslAuthenticate"});
+    Chain("login", {"ApiVersions", "SaslHandshake", "SaslAuthenticate", "SaslAuthenticate.v1",
+                    "Produce", "SaslHandshake", "SaslAuthenticate"});
     Chain("login-bare", {"SaslHandshake.v0", "token", "token", "Metadata"});
     Chain("fetch-waits", {"Fetch.v4", "Produce", "DeleteRecords", "DeleteTopics"});
     Chain("rebalance", {"JoinGroup.v3", "Heartbeat", "OffsetCommit", "JoinGroup", "SyncGroup"});
@@ -112,9 +113,11 @@ class FuzzSeeds : public std::map<std::string, std::string> {
     Add(CreateAclsRequest{{{2, "t", 3, "User:ada", "*", 3, 3}}});
     Add(DeleteAclsRequest{{{2, "t", 1, {}, {}, 1, 1}}});
     Add(DescribeUserScramCredentialsRequest{});
-    Add(AlterUserScramCredentialsRequest{{{"bob", 2}}, {{"ada", 1, 4096, {"salt"}, {std::string(32, 'p')}}}});
+    Add(AlterUserScramCredentialsRequest{{{"bob", 2}},
+                                         {{"ada", 1, 4096, {"salt"}, {std::string(32, 'p')}}}});
     Add(DescribeClientQuotasRequest{{{"user", 0, "ada"}}});
-    Add(AlterClientQuotasRequest{{{{{"user", "ada"}, {"client-id"}}, {{"producer_byte_rate", 1e6}}}}});
+    Add(AlterClientQuotasRequest{
+        {{{{"user", "ada"}, {"client-id"}}, {{"producer_byte_rate", 1e6}}}}});
   }
 
   const Uuid id_ = *Uuid::FromBytes(kFuzzTopicId);

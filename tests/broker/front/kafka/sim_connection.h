@@ -21,9 +21,10 @@ struct SimDoor {
 class SimConnection {
  public:
   // It must end before the broker does, and the world must not run its requests afterwards.
-  explicit SimConnection(SimBroker* broker, const AdmissionOptions& limits = {}, const SimDoor& door = {})
- : broker_(broker), service_(broker->node().context()) {
- service_.guards = door.guards;
+  explicit SimConnection(SimBroker* broker, const AdmissionOptions& limits = {},
+                         const SimDoor& door = {})
+      : broker_(broker), service_(broker->node().context()) {
+    service_.guards = door.guards;
     admission =
         std::make_shared<Admission>(limits, &broker->counters(), &broker->node_host.clock());
     context_ = {.self = SimBroker::kSelf,
@@ -44,7 +45,8 @@ class SimConnection {
                             .authenticator = door.guards.authenticator,
                             .pass = door.pass,
                             .accepted_at = home_->Now()};
-    conversation_ = std::make_shared<Conversation>(door.listener == nullptr ? Login(door.caller) : Login(entrance));
+    conversation_ = std::make_shared<Conversation>(door.listener == nullptr ? Login(door.caller)
+                                                                            : Login(entrance));
     session = std::make_shared<Session>(home_, conversation_);
     session->Attach(stream_);
   }

@@ -57,7 +57,8 @@ TEST_F(KafkaThrottleTest, NewConnectionsDoNotGetPastTheQuota) {
     ConnectAs("User:ada");
     EXPECT_EQ(Ask(Producing(30'000)).throttle_time_ms, 10'000);
   }
-  EXPECT_NEAR(Seconds() - start, 9 * 30 - 10, 5) << "all but the last request and the longest pause";
+  EXPECT_NEAR(Seconds() - start, 9 * 30 - 10, 5)
+      << "all but the last request and the longest pause";
 }
 
 TEST_F(KafkaThrottleTest, AConsumerGetsItsRateAlsoWithLargeFetches) {
@@ -72,7 +73,8 @@ TEST_F(KafkaThrottleTest, AConsumerGetsItsRateAlsoWithLargeFetches) {
     EXPECT_LE(response.throttle_time_ms, 1'100);
     std::string_view batches = response.responses.at(0).partitions.at(0).records->parts[0].view();
     ASSERT_FALSE(batches.empty());
-    for (; !batches.empty(); ++offset) batches.remove_prefix(ParseBatchHeader(batches)->size_bytes());
+    for (; !batches.empty(); ++offset)
+      batches.remove_prefix(ParseBatchHeader(batches)->size_bytes());
   }
   EXPECT_NEAR(Seconds() - start, 50, 5);
 }
