@@ -65,12 +65,13 @@ catamaran_library(
           front/api/api_error.cc front/api/append_session.cc front/api/batch_api.cc front/api/consume_records.cc
           front/api/consume_session.cc front/api/data_convert.cc front/api/encode.cc front/api/fetch_answer.cc
           front/api/fetch_api.cc front/api/fetch_session.cc front/api/leader_append.cc front/api/leader_call.cc
-          front/api/produce_api.cc front/api/produce_session.cc
+          front/api/produce_api.cc front/api/produce_session.cc front/api/held_rights.cc front/api/listener_addresses.cc
   COLD front/api/clock_api.cc front/api/group_api.cc front/api/group_convert.cc front/api/group_lag.cc
        front/api/group_list.cc front/api/group_session.cc front/api/member_calls.cc front/api/offsets_api.cc
        front/api/broker_api.cc front/api/cluster_api.cc front/api/config_api.cc front/api/health_convert.cc
        front/api/partition_api.cc front/api/proto_convert.cc front/api/quorum_api.cc front/api/remote_brokers.cc
-       front/api/security_api.cc front/api/topic_api.cc service/admin/brokers.cc service/admin/changes.cc service/admin/cluster_health.cc
+       front/api/metadata_watch.cc front/api/security_api.cc
+       front/api/topic_api.cc service/admin/brokers.cc service/admin/changes.cc service/admin/cluster_health.cc
        service/admin/cluster_tally.cc service/admin/doctor.cc service/admin/health.cc service/admin/image_watch.cc
        service/admin/loss_findings.cc service/admin/partitions.cc service/admin/quorum.cc
        service/admin/restart_check.cc service/admin/security.cc service/admin/settings.cc node/group_metrics.cc node/node.cc
@@ -82,7 +83,7 @@ catamaran_library(
   NAME catamaran_broker_rpc
   SOURCES front/grpc/callers.cc front/grpc/message_codec.cc front/grpc/message_sizes.cc front/grpc/remote_channels.cc
           front/grpc/forwarded_server.cc front/grpc/server.cc front/grpc/services.cc front/grpc/status.cc
-          front/grpc/tls_credentials.cc front/grpc/unary_call.cc
+          front/grpc/entrance.cc front/grpc/gate.cc front/grpc/tls_credentials.cc front/grpc/unary_call.cc
   DEPS catamaran_broker_node catamaran_grpc_pollers gRPC::grpc++_reflection
   GRPC)
 catamaran_library(
@@ -104,7 +105,7 @@ catamaran_library(
        peer/replication_setup.cc process/accept.cc process/aside_command.cc process/displaced.cc process/grpc_setup.cc process/kafka_front.cc
        process/live_appliers.cc process/process.cc process/process_options.cc process/recover_quorum.cc
        process/restart.cc process/security.cc process/service_manager.cc process/stop_signals.cc process/version.cc runtime/heartbeat.cc
-       config/quorum_setup.cc observe/peer_tls_log.cc
+       config/quorum_setup.cc process/grpc_front.cc observe/peer_tls_log.cc
   DEPS catamaran_broker_http catamaran_broker_rpc catamaran_kafka catamaran_raft_recovery catamaran_raft_rocks
        prometheus-cpp::core
   GRPC)

@@ -17,7 +17,6 @@
 #include "broker/disks/disk_watch.h"
 #include "broker/front/grpc/forwarded_server.h"
 #include "broker/front/grpc/remote_channels.h"
-#include "broker/front/grpc/server.h"
 #include "broker/front/http/http.h"
 #include "broker/observe/deletion_log.h"
 #include "broker/observe/fencing_log.h"
@@ -36,6 +35,7 @@
 #include "broker/peer/replication_setup.h"
 #include "broker/process/broker.h"
 #include "broker/process/displaced.h"
+#include "broker/process/grpc_front.h"
 #include "broker/process/grpc_setup.h"
 #include "broker/process/kafka_front.h"
 #include "broker/process/live_appliers.h"
@@ -81,7 +81,7 @@ class BrokerProcessImpl final : public BrokerProcess, private Front {
   absl::Status Run();
   bool IsAlive() const override { return probes_.Live()[0].ok; }
   bool Stop(Duration timeout) override;
-  HostPort client_address() const override { return client_address_; }
+  HostPort client_address() const override { return grpc_.address(); }
   HostPort http_address() const override { return http_address_; }
   std::string kafka_address() const override { return kafka_.advertised(); }
   std::string peer_address() const override {
@@ -100,7 +100,6 @@ class BrokerProcessImpl final : public BrokerProcess, private Front {
   StorageTrouble OwnTrouble();
   void DescribeSelf(const std::string& replication, metadata::RegisterBrokerCommand* command);
   RpcParts MakeRpcParts();
-  absl::Status StartRpc();
   absl::Status StartHttp();
   void WatchImage();
   ProbeSources MakeProbeSources() const;
@@ -109,7 +108,7 @@ class BrokerProcessImpl final : public BrokerProcess, private Front {
   absl::Status Listen() override;
   void Open() override;
   void Leave() override { admission_->Leave(); }
-  void AnnounceStop() override { rpc_->SetServing(false); }
+  void AnnounceStop() override { grpc_.SetServing(false); }
   void Shutdown(MonotonicTime deadline, Task done) override;
 
   const BrokerConfig config_;
@@ -124,7 +123,6 @@ class BrokerProcessImpl final : public BrokerProcess, private Front {
   const Probes probes_{MakeProbeSources()};
   const std::shared_ptr<Admission> admission_ =
       std::make_shared<Admission>(MakeAdmissionOptions(config_), &counters_, &SystemClock());
-  HostPort client_address_;
   HostPort http_address_;
 
   // In the order of creation.
@@ -148,7 +146,7 @@ class BrokerProcessImpl final : public BrokerProcess, private Front {
   LeadershipLog leadership_log_{&SystemClock(), &counters_};
   std::unique_ptr<Broker> broker_;
   std::unique_ptr<MetricsExport> metrics_;
-  std::unique_ptr<RpcServer> rpc_;
+  GrpcFront grpc_;
   KafkaFront kafka_;
   std::unique_ptr<LiveSettings> live_settings_;  // used on the metadata executor
   std::unique_ptr<HttpServer> http_;
@@ -162,7 +160,7 @@ BrokerProcessImpl::~BrokerProcessImpl() {
   forwarded_server_.reset();
   pool_.reset();
   metadata_executor_.reset();
-  rpc_.reset();
+  grpc_.Destroy();
   shards_.clear();
   group_executor_.reset();
   steps_executor_.reset();
@@ -345,7 +343,7 @@ absl::Status BrokerProcessImpl::MakeBroker() {
 
 void BrokerProcessImpl::DescribeSelf(const std::string& replication,
                                      metadata::RegisterBrokerCommand* command) {
-  command->address = JoinHostPort(AdvertisedClient(config_, client_address_));
+  grpc_.Describe(command);
   command->endpoints["peer"] = peer_address();
   command->endpoints[kReplicationEndpoint] =
       AdvertisedReplication(config_, peer_address(), replication);
@@ -392,7 +390,7 @@ ProbeSources BrokerProcessImpl::MakeProbeSources() const {
 // ---- the front ----
 
 absl::Status BrokerProcessImpl::Listen() {
-  CATAMARAN_RETURN_IF_ERROR(StartRpc());
+  CATAMARAN_RETURN_IF_ERROR(grpc_.Listen(config_, MakeRpcParts()));
   CATAMARAN_RETURN_IF_ERROR(kafka_.Listen(&config_, broker_.get(), admission_));
   return StartHttp();
 }
@@ -401,17 +399,8 @@ RpcParts BrokerProcessImpl::MakeRpcParts() {
   return {.clock = &SystemClock(),
           .counters = &counters_,
           .admission = admission_,
-          .handlers = broker_->handlers()};
-}
-
-absl::Status BrokerProcessImpl::StartRpc() {
-  // Checked here, since gRPC's error doesn't contain the cause.
-  const HostPort listen = *ParseHostPort(config_.listen_client);
-  CATAMARAN_RETURN_IF_ERROR(CheckListenable(listen.host, listen.port, "listen.client"));
-  CATAMARAN_ASSIGN_OR_RETURN(rpc_, RpcServer::Start(MakeRpcOptions(config_), MakeRpcParts()));
-  client_address_ = listen;
-  client_address_.port = rpc_->port();
-  return absl::OkStatus();
+          .handlers = broker_->handlers(),
+          .service = &broker_->node().context()};
 }
 
 absl::Status BrokerProcessImpl::StartHttp() {
@@ -443,7 +432,7 @@ absl::Status BrokerProcessImpl::StartHttp() {
 
 void BrokerProcessImpl::Open() {
   admission_->Open();
-  rpc_->SetServing(true);
+  grpc_.SetServing(true);
 }
 
 // Blocks the steps' executor. Calls to other brokers are first, since client calls can be waiting
@@ -451,7 +440,7 @@ void BrokerProcessImpl::Open() {
 void BrokerProcessImpl::Shutdown(MonotonicTime deadline, Task done) {
   remote_calls_->Shutdown(RpcGrace(deadline));
   kafka_.Stop();
-  rpc_->Shutdown(RpcGrace(deadline));
+  grpc_.Shutdown(RpcGrace(deadline));
   done();
 }
 

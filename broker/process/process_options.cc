@@ -38,7 +38,6 @@ NodeOptions MakeNodeOptions(const BrokerConfig& config) {
 
 RpcOptions MakeRpcOptions(const BrokerConfig& config) {
   RpcOptions options;
-  options.listen_address = config.listen_client;
   options.streams_per_connection_max = static_cast<int32_t>(config.streams_per_connection);
   options.reflection = config.reflection;
   return options;

@@ -3,8 +3,14 @@
 #include <utility>
 
 #include "broker/front/api/batch_api.h"
+#include "broker/front/api/held_rights.h"
 
 namespace catamaran::broker {
+namespace {
+
+constexpr size_t kAppendTopicsKeptMax = 1'000;
+
+}  // namespace
 
 AppendSession::AppendSession(const ApiContext* context, CallContext call,
                              std::shared_ptr<Writer> writer)
@@ -27,7 +33,8 @@ void AppendSession::OnMessage(v1::AppendStreamRequest message) {
   }
   {
     MutexLock lock(&mu_);
-    if (writer_ == nullptr || finished_) return;
+    if (writer_ == nullptr || finished_ || !end_.ok()) return;
+    if (ChecksRights(*context_)) NoteTopics(message.append());
     unanswered_bytes_ += slot->bytes;
     slot->credit = writer_->Account(slot->bytes);
     slots_.push_back(std::move(owned));
@@ -41,6 +48,32 @@ void AppendSession::OnMessage(v1::AppendStreamRequest message) {
   Append(
       *context_, call_, *std::move(append), [self]() { self->OnDispatched(); },
       [self, slot](const absl::StatusOr<AppendAnswer>& answer) { self->OnAnswer(slot, answer); });
+}
+
+void AppendSession::NoteTopics(const v1::AppendBatchesRequest& append) {
+  for (const auto& batch : append.batches()) {
+    const std::string& id = batch.partition().topic_id();
+    if (topics_.contains(id) || topics_.size() >= kAppendTopicsKeptMax) continue;
+    if (auto name = AllowedTopicName(*context_, call_.caller, Operation::kWrite, id)) {
+      topics_.emplace(id, *std::move(name));
+    }
+  }
+}
+
+// Each batch is authorized by itself. So the stream stays while it's of use for one of its topics.
+void AppendSession::Recheck(const absl::Status& login) {
+  std::vector<StreamCredit> freed;
+  MutexLock lock(&mu_);
+  if (finished_ || !end_.ok()) return;
+  end_ = login;
+  if (end_.ok() && !topics_.empty()) {
+    for (const auto& [id, name] : topics_) {
+      if (context_->authorizer->May(call_.caller, Operation::kWrite, TopicNamed(name))) return;
+    }
+    end_ = CheckStillAllowed(*context_, call_.caller, Operation::kWrite,
+                             TopicNamed(topics_.begin()->second));
+  }
+  Flush(&freed);
 }
 
 void AppendSession::OnDispatched() {
@@ -78,9 +111,9 @@ void AppendSession::Flush(std::vector<StreamCredit>* freed) {
     slot->response.set_credit_bytes(context_->limits.stream_window_bytes);
     writer_->Send(std::move(slot->response), 0);
   }
-  if (reads_done_ && slots_.empty() && !finished_ && writer_ != nullptr) {
+  if ((reads_done_ || !end_.ok()) && slots_.empty() && !finished_ && writer_ != nullptr) {
     finished_ = true;
-    writer_->Finish(absl::OkStatus());
+    writer_->Finish(end_);
   }
 }
 

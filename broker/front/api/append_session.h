@@ -2,7 +2,9 @@
 #pragma once
 
 #include <deque>
+#include <map>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "base/mutex.h"
@@ -29,6 +31,7 @@ class AppendSession final : public StreamSession<v1::AppendStreamRequest>,
   void OnReadsDone() override;
   void OnSent(size_t bytes) override;
   void OnClosed() override;
+  void Recheck(const absl::Status& login) override;
 
  private:
   // A request in its place in the order; `response` is set when it has its answer.
@@ -41,6 +44,7 @@ class AppendSession final : public StreamSession<v1::AppendStreamRequest>,
     StreamCredit credit;  // of the request's bytes
   };
 
+  void NoteTopics(const v1::AppendBatchesRequest& append) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void OnDispatched();
   void OnAnswer(Slot* slot, const absl::StatusOr<AppendAnswer>& answer);
   // The credits of what is answered go to `freed`, to be let go outside of the lock.
@@ -56,6 +60,9 @@ class AppendSession final : public StreamSession<v1::AppendStreamRequest>,
   bool wants_read_ ABSL_GUARDED_BY(mu_) = false;  // dispatched, but not asked for the next yet
   bool reads_done_ ABSL_GUARDED_BY(mu_) = false;
   bool finished_ ABSL_GUARDED_BY(mu_) = false;
+  absl::Status end_ ABSL_GUARDED_BY(mu_);  // an error: no more requests are taken
+  // The names of topics that it was allowed to write to, by id. Only if rights are checked.
+  std::map<std::string, std::string> topics_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace catamaran::broker

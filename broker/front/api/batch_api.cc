@@ -6,6 +6,7 @@
 #include "broker/front/api/api_error.h"
 #include "broker/front/api/append_session.h"
 #include "broker/front/api/fetch_session.h"
+#include "broker/front/api/listener_addresses.h"
 #include "broker/replica/driver/read_window.h"
 
 namespace catamaran::broker {
@@ -79,7 +80,7 @@ void BatchApi::FetchBatches(const CallContext& call, v1::FetchBatchesRequest req
   if (!read_committed.ok()) return reply(read_committed.status());
   ReadRequest read = ToRead(request, *read_committed);
   Read(*context_, call, std::move(read),
-       [request = std::move(request),
+       [this, listener = call.caller.listener, request = std::move(request),
         reply = std::move(reply)](absl::StatusOr<std::vector<PartitionRead>> answer) mutable {
          if (!answer.ok()) return reply(answer.status());
          FetchAnswer response;
@@ -90,6 +91,9 @@ void BatchApi::FetchBatches(const CallContext& call, v1::FetchBatchesRequest req
            v1::PartitionData data;
            data.set_topic_id(request.partitions(i).partition().topic_id());
            data.set_partition(request.partitions(i).partition().partition());
+           if (!part.status.ok() && !listener.empty()) {  // the gate can't look into a FetchAnswer
+             UseAddressesOf(listener, *context_->metadata->image(), &part.status);
+           }
            ToProto(part.status, part.outcome, &data);
            if (part.preferred != kNoBroker) data.set_preferred_read_replica(part.preferred.value());
            response.AddPartition(data, runs);

@@ -73,15 +73,6 @@ absl::StatusOr<std::vector<metadata::TopicRef>> AskedTopics(const ServiceContext
 
 }  // namespace
 
-void MetadataWatch::Next(Reply<v1::WatchMetadataResponse> on_event) {
-  const auto fill = [](const ImageEvent& event, v1::WatchMetadataResponse* out) {
-    if (!event.is_snapshot) return ToProto(event.delta, *event.image, out);
-    out->set_revision(event.delta.to.value());
-    ToProto(*event.image, event.delta.topics_updated, out->mutable_snapshot());
-  };
-  watch_->Next(Translating<ImageEvent>(std::move(on_event), fill));
-}
-
 void ClusterApi::GetClusterInfo(const CallContext& call, v1::GetClusterInfoRequest,
                                 Reply<v1::GetClusterInfoResponse> reply) {
   const auto allowed = ImageFor(*context_, call.caller, Operation::kDescribe);
@@ -140,8 +131,7 @@ absl::StatusOr<std::unique_ptr<MetadataWatch>> ClusterApi::WatchMetadata(
     }
     from = MetadataRevision(request.from_revision());
   }
-  CATAMARAN_ASSIGN_OR_RETURN(auto watch, ImageWatch::Start(*context_, call.caller, from));
-  return std::make_unique<MetadataWatch>(std::move(watch));
+  return MetadataWatch::Start(context_, &rights_changes_, call.caller, from);
 }
 
 void ClusterApi::GetClusterHealth(const CallContext& call, v1::GetClusterHealthRequest,

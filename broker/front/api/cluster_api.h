@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "broker/front/api/api_context.h"
-#include "broker/service/admin/image_watch.h"
+#include "broker/front/api/metadata_watch.h"
 #include "catamaran/v1/cluster_service.pb.h"
 
 namespace catamaran::broker {
@@ -14,17 +14,6 @@ namespace catamaran::broker {
 inline constexpr int kMetadataTopicsPerRequestMax = 10'000;
 // Partitions in one ElectLeaders; more are kInvalidArgument.
 inline constexpr int kElectPartitionsPerRequestMax = 10'000;
-
-// One running WatchMetadata: an ImageWatch whose events are messages.
-class MetadataWatch {
- public:
-  explicit MetadataWatch(std::unique_ptr<ImageWatch> watch) : watch_(std::move(watch)) {}
-  void Next(Reply<v1::WatchMetadataResponse> on_event);
-  void Cancel() { watch_->Cancel(); }
-
- private:
-  const std::unique_ptr<ImageWatch> watch_;
-};
 
 // Thread-safe. `context` must outlive it and the calls.
 class ClusterApi {
@@ -48,6 +37,7 @@ class ClusterApi {
 
  private:
   const ApiContext* const context_;
+  RightsChanges rights_changes_;
 };
 
 }  // namespace catamaran::broker

@@ -126,6 +126,8 @@ void ConsumeSession::OnFetched(const Name& name, Claim claim, int64_t turn,
   const bool earliest = options_.offset_reset() == v1::OFFSET_RESET_EARLIEST;
   if (ReasonOf(response.status()) == Reason::kOffsetOutOfRange) {
     OnOutOfRange(name, reader, response.status());
+  } else if (absl::IsPermissionDenied(response.status()) && !leaving_) {
+    return Refuse(Denial(call_.caller, Operation::kRead, {Resource::kTopic}));
   } else if (IsForGood(response.status())) {
     Stop(name, reader, response.status());
   } else if (!response.ok()) {

@@ -8,6 +8,7 @@
 #include "broker/front/api/api_error.h"
 #include "broker/front/api/data_convert.h"
 #include "broker/front/api/group_convert.h"
+#include "broker/front/api/held_rights.h"
 
 namespace catamaran::broker {
 namespace {
@@ -17,6 +18,7 @@ constexpr int64_t kCreditBytesDefault = 4 << 20;
 constexpr Duration kSessionMin = std::chrono::seconds(1);
 constexpr Duration kSessionMax = std::chrono::minutes(30);
 constexpr Duration kLeaveTime = std::chrono::seconds(10);
+constexpr Duration kRefusedLeaveTime = std::chrono::seconds(2);
 // Acknowledged offsets are committed this soon, so that little is read again after a failure.
 constexpr Duration kCommitInterval = std::chrono::milliseconds(200);
 
@@ -227,7 +229,7 @@ void ConsumeSession::Advance() {
   }
   for (const auto& outcome : output.committed) SendCommitted(outcome);
   Call(output);
-  if (core_->is_out()) return Finish(core_->status());
+  if (core_->is_out()) return Finish(refusal_.ok() ? core_->status() : refusal_);
   // Report the partitions that were released above at once.
   WakeAt(output.revoked.empty() ? output.wake_at : context_->clock->Now());
   Pump();
@@ -336,16 +338,50 @@ void ConsumeSession::WakeAt(MonotonicTime when) {
 
 void ConsumeSession::OnReadsDone() {
   context_->executor->Post([self = shared_from_this()] {
-    if (self->writer_ == nullptr || self->leaving_) return;
-    if (!self->core_.has_value()) return self->Finish(absl::OkStatus());
-    self->leaving_ = true;
-    const MonotonicTime now = self->context_->clock->Now();
-    self->core_->Leave(/*keep_place=*/!self->options_.instance_id().empty(), now, now + kLeaveTime);
-    for (auto& [name, reader] : std::map(self->readers_)) {
-      if (reader.finishing) self->MaybeRelease(name, self->readers_.at(name));
-    }
-    self->Advance();
+    if (self->writer_ != nullptr && !self->leaving_) self->Leave(kLeaveTime);
   });
+}
+
+void ConsumeSession::Recheck(const absl::Status& login) {
+  context_->executor->Post([self = shared_from_this(), login] {
+    if (self->writer_ == nullptr || self->leaving_) return;
+    const absl::Status end = login.ok() ? self->CheckRights() : login;
+    if (!end.ok()) self->Refuse(end);
+  });
+}
+
+absl::Status ConsumeSession::CheckRights() const {
+  if (!core_.has_value()) return absl::OkStatus();
+  CATAMARAN_RETURN_IF_ERROR(
+      CheckStillAllowed(*context_, call_.caller, Operation::kRead, GroupNamed(options_.group())));
+  for (const auto& [name, reader] : readers_) {
+    CATAMARAN_RETURN_IF_ERROR(
+        CheckStillAllowed(*context_, call_.caller, Operation::kRead, TopicNamed(name.topic)));
+  }
+  return absl::OkStatus();
+}
+
+// If only a token has expired, the member still commits what was acknowledged and leaves. Otherwise
+// its successor with a fresh token would wait for the partitions until the session ends.
+void ConsumeSession::Refuse(const absl::Status& why) {
+  refusal_ = why;
+  if (core_.has_value() && ReasonOf(why) == Reason::kLoginExpired) {
+    Caller leaver = call_.caller;
+    leaver.expires = TimestampMs(0);
+    calls_.emplace(groups_, context_->clock, leaver, options_.group(), member_id_);
+  }
+  Leave(kRefusedLeaveTime);
+}
+
+void ConsumeSession::Leave(Duration patience) {
+  if (!core_.has_value()) return Finish(refusal_);
+  leaving_ = true;
+  const MonotonicTime now = context_->clock->Now();
+  core_->Leave(/*keep_place=*/!options_.instance_id().empty(), now, now + patience);
+  for (auto& [name, reader] : std::map(readers_)) {
+    if (reader.finishing) MaybeRelease(name, readers_.at(name));
+  }
+  Advance();
 }
 
 void ConsumeSession::Finish(const absl::Status& status) {

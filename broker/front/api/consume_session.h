@@ -43,6 +43,7 @@ class ConsumeSession final : public StreamSession<v1::ConsumeRequest>,
   void OnReadsDone() override;
   void OnSent(size_t bytes) override;
   void OnClosed() override;
+  void Recheck(const absl::Status& login) override;
 
  private:
   using Name = client::TopicPartition;
@@ -121,6 +122,10 @@ class ConsumeSession final : public StreamSession<v1::ConsumeRequest>,
   void Stop(const Name& name, Reader& reader, const absl::Status& status);
   // `id`: of a message of records, else 0.
   void Send(v1::ConsumeResponse response, int64_t id, int64_t bytes);
+  absl::Status CheckRights() const;
+  // Leaves the group within `patience`, and then ends the stream.
+  void Leave(Duration patience);
+  void Refuse(const absl::Status& why);
   void Finish(const absl::Status& status);
   void StoreLast();
 
@@ -137,7 +142,8 @@ class ConsumeSession final : public StreamSession<v1::ConsumeRequest>,
   std::string member_id_;
   v1::ConsumeRequest::Open options_;
   bool leaving_ = false;
-  bool broken_ = false;  // the connection broke: only acknowledged offsets remain to be committed
+  absl::Status refusal_;  // why it leaves, if the login or a right has ended
+  bool broken_ = false;   // the connection broke: only acknowledged offsets remain to be committed
   bool told_assignment_ = false;
   std::map<Name, Reader> readers_;
   Name last_served_;

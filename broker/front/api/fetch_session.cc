@@ -9,6 +9,7 @@
 #include "broker/front/api/api_error.h"
 #include "broker/front/api/batch_api.h"
 #include "broker/front/api/data_convert.h"
+#include "broker/front/api/held_rights.h"
 #include "broker/service/read.h"
 
 namespace catamaran::broker {
@@ -114,13 +115,23 @@ void FetchSession::Pump() {
     ready_.erase(it);
     last_served_ = key;
     Partition& partition = partitions_.at(key);
-    // The right can be taken away while the stream runs.
-    const NamedResource topic = TopicNamed(partition.target.topic->topic->name);
-    if (!context_->authorizer->May(caller_, Operation::kRead, topic)) {
-      return FinishWith(Denial(caller_, Operation::kRead, {Resource::kTopic}));
-    }
+    if (absl::Status right = CheckRight(partition); !right.ok()) return FinishWith(right);
     Read(key, &partition);
   }
+}
+
+absl::Status FetchSession::CheckRight(const Partition& partition) const {
+  return CheckStillAllowed(*context_, caller_, Operation::kRead,
+                           TopicNamed(partition.target.topic->topic->name));
+}
+
+void FetchSession::Recheck(const absl::Status& login) {
+  MutexLock lock(&mu_);
+  absl::Status end = login;
+  for (auto it = partitions_.begin(); end.ok() && it != partitions_.end(); ++it) {
+    end = CheckRight(it->second);
+  }
+  if (!end.ok() && !finished_) FinishWith(end);
 }
 
 void FetchSession::Read(const Key& key, Partition* partition) {

@@ -27,6 +27,7 @@ class FetchSession final : public StreamSession<v1::FetchStreamRequest>,
   void OnReadsDone() override;
   void OnSent(size_t bytes) override;
   void OnClosed() override;
+  void Recheck(const absl::Status& login) override;
 
  private:
   using Key = std::pair<std::string, int32_t>;  // topic id's bytes, partition
@@ -46,6 +47,7 @@ class FetchSession final : public StreamSession<v1::FetchStreamRequest>,
   void Remove(const Key& key) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Starts all possible reads, beginning after the partition that was served last.
   void Pump() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  absl::Status CheckRight(const Partition& partition) const;
   void Read(const Key& key, Partition* partition) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void OnRead(const Key& key, uint64_t serial, absl::Status status, ReadOutcome outcome);
   void SendError(const Key& key, int64_t generation, const absl::Status& status,

@@ -197,7 +197,7 @@ void GroupApi::HeartbeatHere(const CallContext& call, const v1::GroupHeartbeatRe
 
 std::shared_ptr<StreamSession<v1::GroupSessionRequest>> GroupApi::GroupSession(
     const CallContext& call, std::shared_ptr<StreamWriter<v1::GroupSessionResponse>> writer) {
-  return std::make_shared<broker::GroupSession>(this, call, std::move(writer));
+  return std::make_shared<broker::GroupSession>(context_, this, call, std::move(writer));
 }
 
 std::shared_ptr<StreamSession<v1::ConsumeRequest>> GroupApi::Consume(

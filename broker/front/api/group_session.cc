@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "broker/front/api/held_rights.h"
 
 namespace catamaran::broker {
 namespace {
@@ -19,7 +20,10 @@ void GroupSession::OnMessage(v1::GroupSessionRequest message) {
     MutexLock lock(&mu_);
     if (writer_ == nullptr) return;
     const std::string member = heartbeat.group() + "/" + heartbeat.member_id();
-    if (member_.empty()) member_ = member;
+    if (member_.empty()) {
+      group_ = heartbeat.group();
+      member_ = member;
+    }
     if (member_ != member) {
       std::exchange(writer_, nullptr)
           ->Finish(MakeError(Reason::kInvalidArgument,
@@ -68,6 +72,16 @@ void GroupSession::OnReadsDone() {
   if (writer_ != nullptr && under_way_ == 0) {
     std::exchange(writer_, nullptr)->Finish(absl::OkStatus());
   }
+}
+
+void GroupSession::Recheck(const absl::Status& login) {
+  MutexLock lock(&mu_);
+  if (writer_ == nullptr) return;
+  absl::Status end = login;
+  if (end.ok() && !group_.empty()) {
+    end = CheckStillAllowed(*context_, call_.caller, Operation::kRead, GroupNamed(group_));
+  }
+  if (!end.ok()) std::exchange(writer_, nullptr)->Finish(end);
 }
 
 void GroupSession::OnClosed() {

@@ -13,27 +13,30 @@
 
 namespace catamaran::broker {
 
-// Thread-safe. `api` must outlive it.
+// Thread-safe. `context` and `api` must outlive it.
 class GroupSession final : public StreamSession<v1::GroupSessionRequest>,
                            public std::enable_shared_from_this<GroupSession> {
  public:
   using Writer = std::shared_ptr<StreamWriter<v1::GroupSessionResponse>>;
-  GroupSession(GroupApi* api, CallContext call, Writer writer)
-      : api_(api), call_(std::move(call)), writer_(std::move(writer)) {}
+  GroupSession(const ApiContext* context, GroupApi* api, CallContext call, Writer writer)
+      : context_(context), api_(api), call_(std::move(call)), writer_(std::move(writer)) {}
 
   void OnMessage(v1::GroupSessionRequest message) override;
   void OnReadsDone() override;
   void OnSent(size_t) override {}
   void OnClosed() override;
+  void Recheck(const absl::Status& login) override;
 
  private:
   void OnAnswer(absl::StatusOr<v1::GroupHeartbeatResponse> answer);
   void MaybeRead() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
+  const ApiContext* const context_;
   GroupApi* const api_;
   const CallContext call_;
   Mutex mu_;
   Writer writer_ ABSL_GUARDED_BY(mu_);  // null once the stream has ended
+  std::string group_ ABSL_GUARDED_BY(mu_);
   std::string member_ ABSL_GUARDED_BY(mu_);
   int under_way_ ABSL_GUARDED_BY(mu_) = 0;
   bool wants_message_ ABSL_GUARDED_BY(mu_) = false;

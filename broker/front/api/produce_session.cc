@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "broker/front/api/api_error.h"
 #include "broker/front/api/data_convert.h"
+#include "broker/front/api/held_rights.h"
 #include "broker/front/api/leader_append.h"
 #include "broker/front/api/leader_call.h"
 
@@ -67,11 +68,6 @@ void ProduceSessionHandler::OnMessage(v1::ProduceSessionRequest message) {
       Finish(MakeError(Reason::kInvalidArgument,
                        "The first message of a session must be `open`, and every later one `send`.",
                        {{"field", "kind"}}));
-      return;
-    } else if (absl::Status allowed = context_->authorizer->Authorize(
-                   call_.caller, Operation::kWrite, TopicNamed(topic_->topic->name));
-               !allowed.ok()) {
-      Finish(allowed);  // the right was taken away
       return;
     }
   }
@@ -205,6 +201,7 @@ void ProduceSessionHandler::OnSend(v1::ProduceSessionRequest::Send send) {
   std::vector<StreamCredit> freed;  // declared before the lock, so destroyed after it
   {
     MutexLock lock(&mu_);
+    if (refused_) return;
     absl::StatusOr<std::vector<PartitionRecords>> parts = Accept(send);
     if (!parts.ok()) {
       // Earlier messages still get their answers.
@@ -236,8 +233,10 @@ void ProduceSessionHandler::Pump(bool may_encode) {
   while (true) {
     Round round;
     {
+      std::vector<StreamCredit> freed;
       MutexLock lock(&mu_);
       if (handing_over_) return;
+      if (!waiting_.empty()) MaybeRefuse(absl::OkStatus(), &freed);
       round = TakeRound();
       if (round.messages.empty()) {
         MaybeRead();
@@ -254,6 +253,32 @@ void ProduceSessionHandler::Pump(bool may_encode) {
     }
     HandOver(std::move(round));
   }
+}
+
+void ProduceSessionHandler::Recheck(const absl::Status& login) {
+  std::vector<StreamCredit> freed;
+  MutexLock lock(&mu_);
+  MaybeRefuse(login, &freed);
+}
+
+void ProduceSessionHandler::MaybeRefuse(const absl::Status& login,
+                                        std::vector<StreamCredit>* freed) {
+  if (refused_ || finished_ || writer_ == nullptr) return;
+  absl::Status end = login;
+  if (end.ok() && topic_ != nullptr) {
+    end = CheckStillAllowed(*context_, call_.caller, Operation::kWrite,
+                            TopicNamed(topic_->topic->name));
+  }
+  if (end.ok()) return;
+  refused_ = true;
+  // A slot without parts ends the stream. It takes the place of the first message that waits.
+  Slot* const last = waiting_.empty() ? slots_.emplace_back(std::make_unique<Slot>()).get()
+                                      : waiting_.front().slot;
+  waiting_.clear();
+  last->answered = true;
+  last->parts.clear();
+  last->statuses = {end};
+  Flush(freed);
 }
 
 bool ProduceSessionHandler::IsServedHere(const Slot& slot) const {
@@ -299,9 +324,10 @@ void ProduceSessionHandler::NoteBegun(const Slot& slot) {
 ProduceSessionHandler::Round ProduceSessionHandler::TakeRound() {
   Round round;
   if (waiting_.empty() || away_ || failed_ || finished_ || writer_ == nullptr) return round;
-  // Use the current leaders or, if the topic was deleted, the last known ones.
+  // Use the current leaders or, if the topic was deleted, the last known ones. MaybeRefuse has
+  // checked the caller's right.
   if (absl::StatusOr<CatalogTopicRef> now =
-          FindTopic(*context_, call_.caller, Operation::kWrite, topic_->topic->id);
+          FindTopic(*context_, BrokerItself(), Operation::kWrite, topic_->topic->id);
       now.ok()) {
     topic_ = *std::move(now);
   }

@@ -38,6 +38,7 @@ class ProduceSessionHandler final : public StreamSession<v1::ProduceSessionReque
   void OnReadsDone() override;
   void OnSent(size_t) override {}
   void OnClosed() override;
+  void Recheck(const absl::Status& login) override;
 
  private:
   struct Slot {
@@ -72,6 +73,10 @@ class ProduceSessionHandler final : public StreamSession<v1::ProduceSessionReque
   // Hands over the messages that are ready. Encodes on this thread only if `may_encode`.
   void Pump(bool may_encode);
   Round TakeRound() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // If `login` is an error or the right is gone, no more messages are handed over, and the stream
+  // ends after the answers to those that were.
+  void MaybeRefuse(const absl::Status& login, std::vector<StreamCredit>* freed)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void TakeAway(std::vector<Message>* messages) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool IsServedHere(const Slot& slot) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   LeaderEpoch EpochOf(int32_t partition) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -100,6 +105,7 @@ class ProduceSessionHandler final : public StreamSession<v1::ProduceSessionReque
   bool wants_read_ ABSL_GUARDED_BY(mu_) = false;
   bool handing_over_ ABSL_GUARDED_BY(mu_) = false;  // a thread is in the middle of it
   bool failed_ ABSL_GUARDED_BY(mu_) = false;        // nothing more is handed over
+  bool refused_ ABSL_GUARDED_BY(mu_) = false;       // by MaybeRefuse
   bool resumed_ ABSL_GUARDED_BY(mu_) = false;       // the first messages might be duplicates
 
   // Set by Open.

@@ -42,6 +42,10 @@ class StreamSession {
   virtual void OnReadsDone() = 0;         // the client sends nothing more
   virtual void OnSent(size_t bytes) = 0;  // room for more
   virtual void OnClosed() = 0;            // answers are no longer read
+  // Ends the stream if `login` is an error, or if the caller has lost a right that the stream uses.
+  // Records that are being stored get their answers first. Called regularly if logins or rights can
+  // end: on any thread, and perhaps after OnClosed.
+  virtual void Recheck(const absl::Status& login) = 0;
 };
 
 }  // namespace catamaran::broker

@@ -1,12 +1,15 @@
 #include "broker/front/api/topic_api.h"
 
 #include <algorithm>
+#include <cstdlib>
+#include <type_traits>
 #include <utility>
 
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/front/api/api_error.h"
 #include "broker/front/api/proto_convert.h"
+#include "broker/security/quotas.h"
 #include "broker/service/access.h"
 #include "broker/service/admin/changes.h"
 #include "broker/service/admin/settings.h"
@@ -45,6 +48,26 @@ void ChangeTopic(const ServiceContext& context, const CallContext& call, const R
   };
   SubmitChange(context, call.caller, std::move(command), OptionsOf(call, request),
                Translating<metadata::Answer>(std::move(reply), fill));
+}
+
+// Charges the partitions that the topic gains or loses, if the change succeeds.
+template <class Request, class Response>
+Reply<Response> ChargingPartitions(const ServiceContext& context, const Caller& caller,
+                                   const Request& request, Reply<Response> reply) {
+  Quotas* const quotas = context.guards.quotas;
+  if (quotas == nullptr || !quotas->any() || request.validate_only()) return reply;
+  const auto before = FindTopic(context, *context.metadata->image(), BrokerItself(),
+                                Operation::kDescribe, request.name());
+  const int had = before.ok() ? static_cast<int>((*before)->partitions.size()) : 0;
+  return [quotas, caller, had, reply = std::move(reply)](absl::StatusOr<Response> answer) mutable {
+    if (!answer.ok()) return reply(std::move(answer));
+    int has = 0;
+    if constexpr (!std::is_same_v<Response, v1::DeleteTopicResponse>) {
+      has = answer->topic().partitions_size();
+    }
+    quotas->Charge(caller, QuotaKind::kMutations, std::abs(has - had));
+    reply(std::move(answer));
+  };
 }
 
 // A token is a letter, to tell tokens from names, and then the name after which the page begins.
@@ -87,6 +110,7 @@ absl::StatusOr<metadata::TopicRef> FindAsked(const ServiceContext& context, cons
 
 void TopicApi::CreateTopic(const CallContext& call, v1::CreateTopicRequest request,
                            Reply<v1::CreateTopicResponse> reply) {
+  reply = ChargingPartitions(*context_, call.caller, request, std::move(reply));
   metadata::CreateTopicCommand command;
   command.name = request.name();
   command.partition_count = request.partition_count();
@@ -139,6 +163,7 @@ void TopicApi::UpdateTopicConfig(const CallContext& call, v1::UpdateTopicConfigR
 
 void TopicApi::CreatePartitions(const CallContext& call, v1::CreatePartitionsRequest request,
                                 Reply<v1::CreatePartitionsResponse> reply) {
+  reply = ChargingPartitions(*context_, call.caller, request, std::move(reply));
   metadata::CreatePartitionsCommand command{request.name(), request.partition_count(),
                                             AssignmentsOf(request.assignments())};
   ChangeTopic(*context_, call, request, std::move(command), std::move(reply));
@@ -146,6 +171,7 @@ void TopicApi::CreatePartitions(const CallContext& call, v1::CreatePartitionsReq
 
 void TopicApi::DeleteTopic(const CallContext& call, v1::DeleteTopicRequest request,
                            Reply<v1::DeleteTopicResponse> reply) {
+  reply = ChargingPartitions(*context_, call.caller, request, std::move(reply));
   metadata::DeleteTopicCommand command;
   command.name = request.name();
   if (!request.topic_id().empty()) {

@@ -5,10 +5,16 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "base/check.h"
 #include "base/error.h"
 #include "broker/front/admission.h"
+#include "broker/front/api/held_rights.h"
+#include "broker/front/grpc/entrance.h"
 #include "broker/front/grpc/services.h"
+#include "broker/front/grpc/tls_credentials.h"
 #include "broker/runtime/grpc_pollers.h"
+#include "broker/runtime/host_port.h"
+#include "broker/runtime/listen.h"
 #include "grpcpp/ext/proto_server_reflection_plugin.h"
 #include "grpcpp/grpcpp.h"
 #include "grpcpp/health_check_service_interface.h"
@@ -32,6 +38,12 @@ constexpr int kKeepaliveTimeoutMs = 60'000;
 // A backstop above our own accounting, loose enough that gRPC doesn't shrink its windows.
 constexpr int64_t kQuotaPerInflight = 4;
 
+// Otherwise gRPC accepts the connections itself.
+bool NeedsEntrance(const Guards& guards) {
+  return guards.tls != nullptr || guards.authenticator != nullptr ||
+         (guards.doorman != nullptr && guards.doorman->limits().per_address > 0);
+}
+
 class RpcServerImpl final : public RpcServer {
  public:
   ~RpcServerImpl() override { Shutdown(Duration(0)); }
@@ -40,10 +52,33 @@ class RpcServerImpl final : public RpcServer {
     StartGrpcPollers();
     grpc::EnableDefaultHealthCheckService(true);
     if (options.reflection) grpc::reflection::InitProtoReflectionServerBuilderPlugin();
-    services_ = MakeServices(parts, Listener::kClients);
+    const Guards guards = parts.service == nullptr ? Guards() : parts.service->guards;
+    CATAMARAN_CHECK(options.listener.tls == TlsMode::kOff || guards.tls != nullptr,
+                    "a listener with TLS has a certificate");
+    CATAMARAN_CHECK(options.listener.login == LoginMode::kOff || guards.authenticator != nullptr,
+                    "a listener with logins can check them");
+    const bool rechecks = guards.authenticator != nullptr ||
+                          (parts.service != nullptr && ChecksRights(*parts.service));
+    if (rechecks || NeedsEntrance(guards)) {
+      loop_ = std::make_unique<EventLoop>("grpc-gate", *parts.clock);
+    }
 
     grpc::ServerBuilder builder;
-    builder.AddListeningPort(options.listen_address, grpc::InsecureServerCredentials(), &port_);
+    std::vector<Descriptor> sockets;
+    if (NeedsEntrance(guards)) {
+      CATAMARAN_ASSIGN_OR_RETURN(const HostPort address, ParseHostPort(options.listen_address));
+      CATAMARAN_ASSIGN_OR_RETURN(sockets,
+                                 ListenOnEach(address.host, address.port, options.listener.key));
+      port_ = LocalPortOf(sockets.front());
+      MakeEntrance(options.listener, guards, parts.counters, &builder);
+    } else {
+      builder.AddListeningPort(options.listen_address, grpc::InsecureServerCredentials(), &port_);
+    }
+    services_ = MakeServices(parts, Listener::kClients,
+                             {.listener = options.listener,
+                              .service = parts.service,
+                              .checks = rechecks ? loop_.get() : nullptr,
+                              .entrance = entrance_.get()});
     for (const auto& service : services_) builder.RegisterService(service.get());
     Configure(options, parts.admission->options(), &builder);
     server_ = builder.BuildAndStart();
@@ -56,6 +91,7 @@ class RpcServerImpl final : public RpcServer {
           {{"address", options.listen_address}});
     }
     SetServing(false);
+    if (entrance_ != nullptr) entrance_->Open(std::move(sockets));
     return absl::OkStatus();
   }
 
@@ -67,15 +103,39 @@ class RpcServerImpl final : public RpcServer {
 
   void Shutdown(Duration grace) override {
     if (server_ == nullptr) return;
+    if (entrance_ != nullptr) entrance_->Close();
     if (auto* health = server_->GetHealthCheckService()) health->Shutdown();
     gpr_timespec deadline = gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC),
                                          gpr_time_from_nanos(grace.count(), GPR_TIMESPAN));
     server_->Shutdown(deadline);
     server_->Wait();
+    loop_ = nullptr;
     server_ = nullptr;
   }
 
  private:
+  void MakeEntrance(const ListenerOptions& listener, const Guards& guards, Counters* counters,
+                    grpc::ServerBuilder* builder) {
+    const auto acceptor = [builder](std::shared_ptr<grpc::ServerCredentials> credentials) {
+      return builder->experimental().AddExternalConnectionAcceptor(
+          grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD,
+          std::move(credentials));
+    };
+    Entrance::Parts parts = {
+        .listener = listener, .loop = loop_.get(), .counters = counters, .doorman = guards.doorman};
+    if (parts.doorman == nullptr) parts.doorman = std::make_shared<Doorman>(DoorLimits(), counters);
+    if (listener.tls != TlsMode::kRequired) {
+      parts.plain = acceptor(grpc::InsecureServerCredentials());
+    }
+    if (listener.tls != TlsMode::kOff) {
+      parts.encrypted = acceptor(MakeTlsCredentials(guards.tls, PeerCertificate::kOptional));
+    }
+    builder->AddChannelArgument(
+        GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS,
+        static_cast<int>(parts.doorman->limits().login_timeout / std::chrono::milliseconds(1)));
+    entrance_ = std::make_unique<Entrance>(std::move(parts));
+  }
+
   static void Configure(const RpcOptions& options, const AdmissionOptions& limits,
                         grpc::ServerBuilder* builder) {
     const int message_max = static_cast<int>(limits.message_bytes_max + kMessageSlackBytes);
@@ -107,6 +167,8 @@ class RpcServerImpl final : public RpcServer {
     builder->SetSyncServerOption(grpc::ServerBuilder::SyncServerOption::MAX_POLLERS, 1);
   }
 
+  std::unique_ptr<Entrance> entrance_;  // null: gRPC accepts the connections
+  std::unique_ptr<EventLoop> loop_;     // of the entrance and the gate's checks; can be null
   std::vector<std::unique_ptr<grpc::Service>> services_;
   std::unique_ptr<grpc::Server> server_;  // after the services: it ends first
   int port_ = 0;

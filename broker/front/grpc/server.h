@@ -11,6 +11,7 @@
 #include "broker/front/admission.h"
 #include "broker/front/api/handlers.h"
 #include "broker/metrics/metrics.h"
+#include "broker/security/options.h"
 
 namespace catamaran::broker {
 
@@ -18,6 +19,7 @@ struct RpcOptions {
   std::string listen_address = "127.0.0.1:9192";  // "host:port"; port 0 takes a free one
   int32_t streams_per_connection_max = 1'000;
   bool reflection = true;
+  ListenerOptions listener;  // its name and its security
 };
 
 // The server's dependencies. All must outlive it.
@@ -26,6 +28,7 @@ struct RpcParts {
   Counters* counters = nullptr;
   std::shared_ptr<Admission> admission;  // its message size limit is also the server's
   ApiHandlers handlers;
+  const ServiceContext* service = nullptr;  // null: no guards and no named listener
 };
 
 // Thread-safe.

@@ -84,13 +84,16 @@ class BytesService final : public grpc::Service {
     services.push_back(std::move(added));                \
   }
 
-std::vector<std::unique_ptr<grpc::Service>> MakeServices(const RpcParts& parts, Listener listener) {
+std::vector<std::unique_ptr<grpc::Service>> MakeServices(const RpcParts& parts, Listener listener,
+                                                         Gate::Parts gate) {
   const ApiHandlers& handlers = parts.handlers;
-  const auto shared = std::make_shared<const RpcShared>(RpcShared{.clock = parts.clock,
-                                                                  .counters = parts.counters,
-                                                                  .handlers = handlers,
-                                                                  .admission = parts.admission,
-                                                                  .listener = listener});
+  const auto shared =
+      std::make_shared<const RpcShared>(RpcShared{.clock = parts.clock,
+                                                  .counters = parts.counters,
+                                                  .handlers = handlers,
+                                                  .admission = parts.admission,
+                                                  .listener = listener,
+                                                  .gate = std::make_shared<Gate>(std::move(gate))});
   std::vector<std::unique_ptr<grpc::Service>> services;
   CATAMARAN_ADD_SERVICE(CATAMARAN_PRODUCER_SERVICE)
   CATAMARAN_ADD_SERVICE(CATAMARAN_CONSUMER_SERVICE)

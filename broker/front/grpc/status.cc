@@ -83,7 +83,8 @@ grpc::Status ToGrpcStatus(const absl::Status& status) {
 
 std::optional<absl::Status> FromGrpcStatus(const grpc::Status& status) {
   if (status.ok()) return absl::OkStatus();
-  if (status.error_code() == grpc::StatusCode::PERMISSION_DENIED) {
+  if (status.error_code() == grpc::StatusCode::PERMISSION_DENIED &&
+      status.error_details().empty()) {
     return absl::PermissionDeniedError(status.error_message());
   }
   google::rpc::Status details;

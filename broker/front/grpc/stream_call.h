@@ -26,10 +26,17 @@ class StreamCarrier final : public StreamWriter<Response>,
                             public std::enable_shared_from_this<StreamCarrier<Response>> {
  public:
   using Reactor = grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>;
-  StreamCarrier(Reactor* reactor, std::shared_ptr<Admission> admission, std::string peer, Work work)
-      : reactor_(reactor), admission_(std::move(admission)), peer_(std::move(peer)), work_(work) {}
+  StreamCarrier(Reactor* reactor, const RpcShared& shared, Method method, std::string peer,
+                Caller caller)
+      : reactor_(reactor),
+        admission_(shared.admission),
+        gate_(shared.gate),
+        method_(method),
+        peer_(std::move(peer)),
+        caller_(std::move(caller)) {}
 
   void Send(Response response, size_t bytes) override {
+    gate_->UseOwnAddresses(&response);
     {
       MutexLock lock(&mu_);
       if (finish_.has_value()) return;
@@ -72,6 +79,13 @@ class StreamCarrier final : public StreamWriter<Response>,
     }
     Pump();
   }
+  const Caller& caller() const { return caller_; }
+  // The next read waits until the caller's quotas allow it.
+  void ChargeRequest(size_t bytes) {
+    if (!gate_->has_quotas()) return;
+    MutexLock lock(&mu_);
+    Pause(Way::kReads, bytes);
+  }
   // Events of the reactor.
   grpc::ByteBuffer* request() { return &request_; }
   void OnReadDone() {
@@ -103,29 +117,62 @@ class StreamCarrier final : public StreamWriter<Response>,
     size_t bytes = 0;          // as the session counts them
     size_t held = 0;           // as they lie in memory, about
     grpc::ByteBuffer encoded;  // in place of the response, once its write begins
+    bool charged = false;
   };
   enum class Step { kNone, kRead, kWrite, kWriteMore, kFinish };
 
+  enum class Way { kReads, kWrites };
+
+  bool& Paused(Way way) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    return way == Way::kReads ? reads_paused_ : writes_paused_;
+  }
+  // Charges `bytes`. Unlike a unary call, a stream waits for all of its debt.
+  void Pause(Way way, size_t bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    const Duration pause = way == Way::kReads ? gate_->ChargeRequest(caller_, method_, bytes)
+                                              : gate_->ChargeAnswer(caller_, method_, bytes);
+    Paused(way) = pause > Duration(0);
+    if (!Paused(way)) return;
+    gate_->RunAfter(pause, [weak = this->weak_from_this(), way, more = pause >= kThrottleMax] {
+      if (const auto self = weak.lock()) self->Resume(way, more);
+    });
+  }
+  void Resume(Way way, bool owes_more) {
+    {
+      MutexLock lock(&mu_);
+      Paused(way) = false;
+      if (owes_more) Pause(way, 0);
+    }
+    Pump();
+  }
+
   Step NextStep() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     if (finished_) return Step::kNone;
-    if (!writing_ && !queue_.empty()) {
+    if (!writing_ && !queue_.empty() && !std::exchange(queue_.front().charged, true)) {
+      Pause(Way::kWrites, queue_.front().held);
+    }
+    // An error doesn't wait for a quota. Only streams of fetched records pause their writes.
+    if (writes_paused_ && finish_.has_value() && !finish_->ok()) queue_.clear();
+    if (!writing_ && !queue_.empty() && !writes_paused_) {
       current_ = std::move(queue_.front());
       queue_.pop_front();
       writing_ = true;
       // The first write carries the initial metadata, and gRPC 1.51 sits on both when it's told
       // that more follows.
-      const bool more = std::exchange(has_written_, true) && !queue_.empty();
+      const bool more =
+          std::exchange(has_written_, true) && !queue_.empty() && !gate_->has_quotas();
       return more ? Step::kWriteMore : Step::kWrite;
     }
     if (finish_.has_value()) {
-      if (writing_) return Step::kNone;
+      if (writing_ || !queue_.empty()) return Step::kNone;
       finished_ = true;
       return Step::kFinish;
     }
+    if (reads_paused_) return Step::kNone;
     // Who reads no answers gets to ask no more questions.
     if (wants_read_ && !reading_ && !awaits_room_ && queued_bytes_ < kStreamQueuedBytesMax) {
       // The messages of other streams are small: credits, heartbeats, commits.
-      const bool may_read = work_ != Work::kWriting || std::exchange(has_turn_, false);
+      const bool may_read =
+          InfoOf(method_).work() != Work::kWriting || std::exchange(has_turn_, false);
       awaits_room_ = !may_read && !admission_->MayRead(peer_, this->weak_from_this());
       if (awaits_room_) return Step::kNone;
       wants_read_ = false;
@@ -163,7 +210,7 @@ class StreamCarrier final : public StreamWriter<Response>,
           WriteCurrent(grpc::WriteOptions().set_buffer_hint());
           break;
         case Step::kFinish:
-          reactor_->Finish(ToGrpcStatus(final_status()));
+          reactor_->Finish(gate_->ToGrpc(final_status()));
           break;
         case Step::kNone:
           break;
@@ -176,8 +223,10 @@ class StreamCarrier final : public StreamWriter<Response>,
 
   Reactor* const reactor_;  // valid until Finish() was called
   const std::shared_ptr<Admission> admission_;
+  const std::shared_ptr<Gate> gate_;
+  const Method method_;
   const std::string peer_;
-  const Work work_;
+  const Caller caller_;
   grpc::ByteBuffer request_;  // owned by the outstanding read, else by the reactor's event
   Mutex mu_;
   Message current_;                      // owned by the outstanding write
@@ -187,6 +236,8 @@ class StreamCarrier final : public StreamWriter<Response>,
   bool wants_read_ ABSL_GUARDED_BY(mu_) = false;
   bool awaits_room_ ABSL_GUARDED_BY(mu_) = false;  // OnTurn() comes
   bool has_turn_ ABSL_GUARDED_BY(mu_) = false;
+  bool reads_paused_ ABSL_GUARDED_BY(mu_) = false;  // by a quota; Resume() comes
+  bool writes_paused_ ABSL_GUARDED_BY(mu_) = false;
   bool reading_ ABSL_GUARDED_BY(mu_) = false;
   bool writing_ ABSL_GUARDED_BY(mu_) = false;
   bool has_written_ ABSL_GUARDED_BY(mu_) = false;
@@ -205,19 +256,25 @@ class StreamReactor final : public grpc::ServerBidiReactor<grpc::ByteBuffer, grp
 
   StreamReactor(std::shared_ptr<const RpcShared> shared, Method method,
                 grpc::CallbackServerContext* context, Open open)
-      : shared_(std::move(shared)),
-        method_(method),
-        start_(shared_->clock->Now()),
-        carrier_(std::make_shared<StreamCarrier<Response>>(
-            this, shared_->admission, context->peer(), InfoOf(method).work())) {
-    CallContext call = shared_->CallOf(*context);
-    absl::StatusOr<Admission::Ticket> ticket = shared_->AdmitStream(context->peer());
+      : shared_(std::move(shared)), method_(method), start_(shared_->clock->Now()) {
+    CallContext call;
+    const absl::Status identified = shared_->Identify(*context, &call);
+    carrier_ = std::make_shared<StreamCarrier<Response>>(this, *shared_, method, context->peer(),
+                                                         call.caller);
+    absl::StatusOr<Admission::Ticket> ticket =
+        identified.ok() ? shared_->AdmitStream(context->peer()) : identified;
     if (!ticket.ok()) {
       carrier_->Finish(ticket.status());
       return;
     }
     ticket_ = *std::move(ticket);
     session_ = open(call, carrier_);
+    if (shared_->gate->rechecks()) {
+      checking_ = shared_->gate->KeepChecking(
+          call.caller,
+          [session = session_](const absl::Status& login) { session->Recheck(login); });
+    }
+    carrier_->ChargeRequest(0);  // a new stream doesn't escape a debt
     carrier_->ReadMore();
   }
 
@@ -228,6 +285,9 @@ class StreamReactor final : public grpc::ServerBidiReactor<grpc::ByteBuffer, grp
       session_->OnReadsDone();
       return;
     }
+    const bool has_quotas = shared_->gate->has_quotas();
+    const MonotonicTime begun = has_quotas ? shared_->clock->Now() : start_;
+    carrier_->ChargeRequest(carrier_->request()->Length());
     absl::StatusOr<Request> request =
         DecodeStreamed<Request>(*shared_->admission, carrier_->request());
     if (!request.ok()) {
@@ -235,6 +295,7 @@ class StreamReactor final : public grpc::ServerBidiReactor<grpc::ByteBuffer, grp
       return;
     }
     session_->OnMessage(*std::move(request));
+    if (has_quotas) shared_->gate->ChargeTime(carrier_->caller(), begun);
   }
   void OnWriteDone(bool ok) override {
     auto session = session_;  // Pump() may finish the stream
@@ -253,9 +314,10 @@ class StreamReactor final : public grpc::ServerBidiReactor<grpc::ByteBuffer, grp
   const std::shared_ptr<const RpcShared> shared_;
   const Method method_;
   const MonotonicTime start_;
-  const std::shared_ptr<StreamCarrier<Response>> carrier_;
+  std::shared_ptr<StreamCarrier<Response>> carrier_;
   Admission::Ticket ticket_;
   std::shared_ptr<Session> session_;  // null when the stream wasn't admitted
+  std::shared_ptr<const void> checking_;
 };
 
 }  // namespace catamaran::broker

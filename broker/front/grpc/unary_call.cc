@@ -37,44 +37,88 @@ UnaryCall::UnaryCall(std::shared_ptr<const RpcShared> shared, Method method,
       start_(shared_->clock->Now()),
       connection_(context->peer()) {}
 
-std::optional<CallContext> UnaryCall::Begin(const MessageSizes& sizes, grpc::ByteBuffer* bytes,
-                                            google::protobuf::Message* request) {
+bool UnaryCall::Begin(const MessageSizes& sizes, grpc::ByteBuffer* bytes,
+                      google::protobuf::Message* request) {
   const absl::Status taken = [&]() -> absl::Status {
+    CATAMARAN_RETURN_IF_ERROR(shared_->Identify(*context_, &call_));
+    identified_ = shared_->gate->has_quotas() ? shared_->clock->Now() : start_;
+    CATAMARAN_RETURN_IF_ERROR(CheckDebt());
     Admission& admission = *shared_->admission;
     CATAMARAN_RETURN_IF_ERROR(Inflate(admission.message_bytes_max(), bytes));
     const auto needs =
         InfoOf(method_).needs_metadata ? Admission::Needs::kMetadata : Admission::Needs::kNothing;
     CATAMARAN_ASSIGN_OR_RETURN(ticket_, admission.AdmitCall(connection_, SizeOf(sizes, bytes),
                                                             InfoOf(method_).work(), needs));
+    Owe(shared_->gate->ChargeRequest(call_.caller, method_, bytes->Length()));
     return Decode(bytes, request);
   }();
-  if (!taken.ok()) {
-    End(taken);
-    return std::nullopt;
-  }
-  CallContext call = shared_->CallOf(*context_);
-  call.cancellation = cancellation_;
-  return call;
+  call_.cancellation = cancellation_;
+  if (!taken.ok()) End(taken);
+  return taken.ok();
 }
 
-void UnaryCall::Answer(grpc::ByteBuffer bytes) {
+UnaryCall::Claim UnaryCall::WhileAllowed(WaitingRead read) {
+  const auto claim = std::make_shared<std::atomic<UnaryCall*>>(this);
+  checking_ = shared_->gate->KeepChecking(
+      call_.caller, [claim, read = std::move(read), service = &shared_->gate->service(),
+                     caller = call_.caller](const absl::Status& login) {
+        const absl::Status end = login.ok() ? read.Check(*service, caller) : login;
+        UnaryCall* const unary = end.ok() ? nullptr : claim->exchange(nullptr);
+        if (unary == nullptr) return;
+        unary->cancellation_->Cancel();
+        unary->End(end);
+      });
+  return claim;
+}
+
+// A pause has a limit, so pauses alone wouldn't slow a client that makes many calls at a time.
+absl::Status UnaryCall::CheckDebt() const {
+  const Gate& gate = *shared_->gate;
+  if (gate.ChargeRequest(call_.caller, method_, 0) < kThrottleMax &&
+      gate.ChargeAnswer(call_.caller, method_, 0) < kThrottleMax) {
+    return absl::OkStatus();
+  }
+  return MakeError(Reason::kQuotaExceeded,
+                   "The client is far above its quota. The request was rejected. Retry after a "
+                   "pause and send less, or ask an administrator for a higher quota.");
+}
+
+void UnaryCall::Owe(Duration pause) {
+  if (pause <= Duration(0)) return;
+  const MonotonicTime now = shared_->clock->Now();
+  // Well before the deadline, so that the client learns the outcome. The rest stays as a debt.
+  if (call_.deadline != kNever) pause = std::min(pause, (call_.deadline - now) * 3 / 4);
+  answer_at_ = std::max(answer_at_.value_or(now), now + pause);
+}
+
+void UnaryCall::Send(grpc::ByteBuffer bytes) {
   // These answers can be large, and can be withheld since the call has no effect.
   if (method_ == Method::kFetch || method_ == Method::kFetchBatches) {
+    if (const absl::Status debt = CheckDebt(); !debt.ok()) return End(debt);
     untaken_ = std::make_shared<UntakenAnswer>(context_);
     absl::StatusOr<StreamCredit> held = shared_->admission->AdmitAnswer(
         connection_, static_cast<int64_t>(bytes.Length()), Work::kReading, untaken_);
     if (!held.ok()) return End(held.status());
     answer_ = *std::move(held);
   }
+  Owe(shared_->gate->ChargeAnswer(call_.caller, method_, bytes.Length()));
   response_->Swap(&bytes);
   End(absl::OkStatus());
 }
 
 void UnaryCall::End(const absl::Status& status) {
-  shared_->counters->CountCall(method_, static_cast<int>(status.code()),
-                               shared_->clock->Now() - start_);
+  const MonotonicTime now = shared_->clock->Now();
+  shared_->counters->CountCall(method_, static_cast<int>(status.code()), now - start_);
   ticket_.reset();  // the credit is back before the client can know that the call has ended
-  Finish(status.ok() ? grpc::Status::OK : ToGrpcStatus(status));
+  const grpc::Status end = shared_->gate->ToGrpc(status);
+  const Duration pause = answer_at_.value_or(now) - now;
+  if (pause <= Duration(0)) return Finish(end);
+  const auto finish = [end, claim = std::make_shared<std::atomic<UnaryCall*>>(this)] {
+    if (UnaryCall* const unary = claim->exchange(nullptr)) unary->Finish(end);
+  };
+  const std::shared_ptr<Gate> gate = shared_->gate;
+  pause_.OnCancel(finish);  // from here on, the call can be gone
+  gate->RunAfter(pause, finish);
 }
 
 void UnaryCall::OnDone() {

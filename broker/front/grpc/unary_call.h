@@ -1,17 +1,22 @@
-// A unary call: decode, take a credit, hand over; the reply comes back on any thread.
+// A unary call: identify the caller, take a credit, decode, hand over; the reply comes back on any
+// thread.
 #pragma once
 
 #include <algorithm>
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
 
 #include "base/error.h"
 #include "broker/front/admission.h"
 #include "broker/front/api/handlers.h"
+#include "broker/front/api/held_rights.h"
 #include "broker/front/api/remote_calls.h"
 #include "broker/front/grpc/callers.h"
+#include "broker/front/grpc/gate.h"
 #include "broker/front/grpc/message_codec.h"
 #include "broker/front/grpc/status.h"
 #include "broker/metrics/metrics.h"
@@ -35,6 +40,7 @@ struct RpcShared {
   ApiHandlers handlers;
   std::shared_ptr<Admission> admission;
   Listener listener = Listener::kClients;
+  std::shared_ptr<Gate> gate;
 
   // Brokers forward no streams: on their listener, one would outlast the calls at a stop.
   absl::StatusOr<Admission::Ticket> AdmitStream(const std::string& connection) const {
@@ -43,35 +49,58 @@ struct RpcShared {
                      "This port is for other brokers, and takes no streams. Use the port for "
                      "clients.");
   }
-  CallContext CallOf(grpc::ServerContextBase& context) const {
-    CallContext call;
-    call.deadline = DeadlineOf(context, *clock);
-    call.caller = CallerOf(context, listener);
-    call.forwarded = listener == Listener::kBrokers;
-    return call;
+  // Before anything else is done for a call. An error: its caller isn't let in.
+  absl::Status Identify(grpc::ServerContextBase& context, CallContext* call) const {
+    call->deadline = DeadlineOf(context, *clock);
+    call->caller = CallerOf(context, listener);
+    call->forwarded = listener == Listener::kBrokers;
+    return call->forwarded ? absl::OkStatus() : gate->Identify(context, &call->caller);
   }
 };
 
-// Owned by gRPC: deletes itself in OnDone, after Answer() or End().
+// Owned by gRPC: deletes itself in OnDone, after Answer() or End(), and after gRPC has got it.
 class UnaryCall final : public grpc::ServerUnaryReactor {
  public:
+  // For two that could end the call: only the first to exchange it for null does.
+  using Claim = std::shared_ptr<std::atomic<UnaryCall*>>;
+
   UnaryCall(std::shared_ptr<const RpcShared> shared, Method method,
             grpc::CallbackServerContext* context, grpc::ByteBuffer* response);
 
-  // Takes a credit, decodes `bytes` and frees them. nullopt: the call was refused, and has ended.
-  std::optional<CallContext> Begin(const MessageSizes& sizes, grpc::ByteBuffer* bytes,
-                                   google::protobuf::Message* request);
+  // Takes a credit, decodes `bytes` and frees them. False: the call was refused, and has ended.
+  bool Begin(const MessageSizes& sizes, grpc::ByteBuffer* bytes,
+             google::protobuf::Message* request);
+  const CallContext& call() const { return call_; }
+  // Ends the call if its login or the right to `read` ends before the handler's reply.
+  Claim WhileAllowed(WaitingRead read);
+  // The handler has returned.
+  void Dispatched() const { shared_->gate->ChargeTime(call_.caller, identified_); }
+
   // One of these, once, on any thread.
-  void Answer(grpc::ByteBuffer bytes);
+  template <class Response>
+  void Answer(absl::StatusOr<Response> result) {
+    if (!result.ok()) return End(result.status());
+    if constexpr (std::is_base_of_v<google::protobuf::Message, Response>) {
+      shared_->gate->UseOwnAddresses(&*result);
+    }
+    Send(Encode(*std::move(result)));
+  }
   void End(const absl::Status& status);
 
   // Neither reaction blocks. Otherwise gRPC would wake one more thread for each.
   bool InternalInlineable() override { return true; }
-  void OnCancel() override { cancellation_->Cancel(); }
+  void OnCancel() override {
+    cancellation_->Cancel();
+    pause_.Cancel();
+  }
   void OnDone() override;
 
  private:
   class UntakenAnswer;
+
+  absl::Status CheckDebt() const;
+  void Owe(Duration pause);
+  void Send(grpc::ByteBuffer bytes);
 
   const std::shared_ptr<const RpcShared> shared_;
   const Method method_;
@@ -80,6 +109,11 @@ class UnaryCall final : public grpc::ServerUnaryReactor {
   const MonotonicTime start_;
   const std::string connection_;
   const std::shared_ptr<CallCancellation> cancellation_ = std::make_shared<CallCancellation>();
+  CallContext call_;
+  MonotonicTime identified_;
+  std::shared_ptr<const void> checking_;
+  std::optional<MonotonicTime> answer_at_;  // because of a quota
+  CallCancellation pause_;                  // ends the wait for that
   std::optional<Admission::Ticket> ticket_;
   // An answer with records is accounted until gRPC has handed it to the connection.
   std::shared_ptr<UntakenAnswer> untaken_;
@@ -95,12 +129,24 @@ grpc::ServerUnaryReactor* ServeUnary(
     Api* api, void (Api::*handler)(const CallContext&, Request, Reply<Response>)) {
   auto* const unary = new UnaryCall(shared, method, context, response);
   Request request;
-  if (const auto call =
-          unary->Begin(SizesOf<Request>(), const_cast<grpc::ByteBuffer*>(bytes), &request)) {
-    (api->*handler)(*call, std::move(request), [unary](absl::StatusOr<Response> result) {
-      result.ok() ? unary->Answer(Encode(*std::move(result))) : unary->End(result.status());
-    });
+  if (!unary->Begin(SizesOf<Request>(), const_cast<grpc::ByteBuffer*>(bytes), &request)) {
+    return unary;
   }
+  UnaryCall::Claim claim;
+  if constexpr (requires { request.max_wait_ms(); }) {
+    if (shared->gate->rechecks()) {
+      if (auto read = WaitingReadOf(shared->gate->service(), unary->call().caller, request)) {
+        claim = unary->WhileAllowed(*std::move(read));
+      }
+    }
+  }
+  (api->*handler)(unary->call(), std::move(request),
+                  [unary, claim](absl::StatusOr<Response> result) {
+                    if (claim == nullptr || claim->exchange(nullptr) != nullptr) {
+                      unary->Answer(std::move(result));
+                    }
+                  });
+  unary->Dispatched();
   return unary;
 }
 

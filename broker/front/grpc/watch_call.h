@@ -17,8 +17,10 @@ class WatchReactor final : public grpc::ServerWriteReactor<grpc::ByteBuffer> {
   WatchReactor(std::shared_ptr<const RpcShared> shared, grpc::CallbackServerContext* context,
                grpc::ByteBuffer* bytes)
       : shared_(std::move(shared)), start_(shared_->clock->Now()) {
-    CallContext call = shared_->CallOf(*context);
-    absl::StatusOr<Admission::Ticket> ticket = shared_->AdmitStream(context->peer());
+    CallContext call;
+    const absl::Status identified = shared_->Identify(*context, &call);
+    absl::StatusOr<Admission::Ticket> ticket =
+        identified.ok() ? shared_->AdmitStream(context->peer()) : identified;
     if (!ticket.ok()) {
       End(ticket.status());
       return;
@@ -36,6 +38,10 @@ class WatchReactor final : public grpc::ServerWriteReactor<grpc::ByteBuffer> {
       return;
     }
     watch_ = *std::move(watch);
+    if (shared_->gate->rechecks()) {
+      checking_ = shared_->gate->KeepChecking(
+          call.caller, [checked = watch_](const absl::Status& login) { checked->Recheck(login); });
+    }
     Next();
   }
 
@@ -61,6 +67,7 @@ class WatchReactor final : public grpc::ServerWriteReactor<grpc::ByteBuffer> {
         End(event.status());
         return;
       }
+      shared_->gate->UseOwnAddresses(&*event);
       response_ = Encode(*event);
       StartWrite(&response_);
     });
@@ -73,7 +80,8 @@ class WatchReactor final : public grpc::ServerWriteReactor<grpc::ByteBuffer> {
   const std::shared_ptr<const RpcShared> shared_;
   const MonotonicTime start_;
   Admission::Ticket ticket_;
-  std::unique_ptr<MetadataWatch> watch_;
+  std::shared_ptr<MetadataWatch> watch_;
+  std::shared_ptr<const void> checking_;
   grpc::ByteBuffer response_;  // owned by the outstanding write
   int code_ = 0;
 };

@@ -1,0 +1,44 @@
+// Rights that a stream or a waiting call was given when it began, and that can be taken away.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "broker/service/service_context.h"
+#include "catamaran/v1/batch_service.pb.h"
+#include "catamaran/v1/consumer_service.pb.h"
+#include "catamaran/v1/group_service.pb.h"
+
+namespace catamaran::broker {
+
+// False: everybody can do everything, and that can't change.
+bool ChecksRights(const ServiceContext& context);
+
+// As Authorizer::Authorize, but a denial doesn't name the resource: the caller might know only its
+// id. A denial that is only logged isn't logged again.
+absl::Status CheckStillAllowed(const ServiceContext& context, const Caller& caller,
+                               Operation operation, const NamedResource& resource);
+
+// What a unary call reads while it waits.
+struct WaitingRead {
+  Resource kind = Resource::kTopic;
+  std::vector<std::string> names;
+
+  absl::Status Check(const ServiceContext& context, const Caller& caller) const;
+};
+
+// nullopt: the request doesn't wait.
+std::optional<WaitingRead> WaitingReadOf(const ServiceContext& context, const Caller& caller,
+                                         const v1::FetchRequest& request);
+std::optional<WaitingRead> WaitingReadOf(const ServiceContext& context, const Caller& caller,
+                                         const v1::FetchBatchesRequest& request);
+std::optional<WaitingRead> WaitingReadOf(const ServiceContext& context, const Caller& caller,
+                                         const v1::GroupHeartbeatRequest& request);
+
+// The name of the topic with this id, if the caller can do that to it. Audits nothing.
+std::optional<std::string> AllowedTopicName(const ServiceContext& context, const Caller& caller,
+                                            Operation operation, const std::string& id);
+
+}  // namespace catamaran::broker

@@ -1,0 +1,147 @@
+#include "broker/front/grpc/entrance.h"
+
+#include <fcntl.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+
+#include <utility>
+
+#include "absl/strings/str_replace.h"
+#include "base/text.h"
+#include "broker/runtime/logging.h"
+
+namespace catamaran::broker {
+namespace {
+
+constexpr Duration kSweepInterval = std::chrono::seconds(1);
+constexpr Duration kMismatchWarningInterval = std::chrono::seconds(10);
+
+// 0: it's closed, or something else.
+ino_t SocketBehind(int descriptor) {
+  struct stat about {};
+  return fstat(descriptor, &about) == 0 && S_ISSOCK(about.st_mode) ? about.st_ino : 0;
+}
+
+// Through a copy, since gRPC can close the descriptor at any time and another file can get its
+// number. gRPC then sees the end of the connection.
+bool ShutDownSocket(int descriptor, ino_t socket) {
+  const Descriptor copy(fcntl(descriptor, F_DUPFD_CLOEXEC, 0));
+  return SocketBehind(copy.get()) == socket && shutdown(copy.get(), SHUT_RDWR) == 0;
+}
+
+}  // namespace
+
+std::string PlainAddress(std::string address) {
+  if (address.find('%') == std::string::npos) return address;
+  absl::StrReplaceAll({{"%5B", "["}, {"%5D", "]"}}, &address);
+  const size_t zone = address.find('%');
+  if (zone != std::string::npos) address.erase(zone, address.rfind(']') - zone);
+  return address;
+}
+
+void Entrance::Open(std::vector<Descriptor> sockets) {
+  parts_.loop->Call([&] {
+    for (Descriptor& socket : sockets) {
+      accepting_.emplace_back(*parts_.loop, std::move(socket),
+                              [this](Descriptor accepted) { OnAccepted(std::move(accepted)); });
+    }
+    SweepRegularly();
+  });
+}
+
+void Entrance::Close() {
+  parts_.loop->Call([this] { accepting_.clear(); });
+}
+
+void Entrance::OnAccepted(Descriptor socket) {
+  const std::string address = PlainAddress(PeerAddressOf(socket));
+  const DoorLimits& limits = parts_.doorman->limits();
+  // So that a client at its limit can replace a connection at once.
+  if (limits.per_address > 0) Sweep(address.substr(0, address.rfind(':') + 1));
+  Connection connection = {.descriptor = socket.get(),
+                           .socket = SocketBehind(socket.get()),
+                           .pass = parts_.doorman->Admit(address),
+                           .login_by = parts_.loop->Now() + limits.login_timeout};
+  if (connection.pass == nullptr) return;
+  const MonotonicTime swept_by = connection.login_by + 2 * kSweepInterval;
+  {
+    MutexLock lock(&mu_);
+    connections_.emplace(address, std::move(connection));
+    ++strangers_;
+  }
+  PeekFirstByte(*parts_.loop, std::move(socket), swept_by,
+                [this, address](Descriptor spoken, char byte) {
+                  OnFirstByte(address, std::move(spoken), byte);
+                });
+}
+
+void Entrance::OnFirstByte(const std::string& address, Descriptor socket, char byte) {
+  if (accepting_.empty()) return;
+  const bool encrypted = byte == kTlsFirstByte;
+  Acceptor* const acceptor = encrypted ? parts_.encrypted.get() : parts_.plain.get();
+  if (acceptor == nullptr) return WarnOfMismatch(address, encrypted);
+  {
+    MutexLock lock(&mu_);
+    for (auto [it, end] = connections_.equal_range(address); it != end; ++it) {
+      if (it->second.stage == Stage::kSilent) it->second.stage = Stage::kStranger;
+    }
+  }
+  Acceptor::NewConnectionParameters parameters;
+  parameters.fd = socket.Release();
+  acceptor->HandleNewConnection(&parameters);
+}
+
+void Entrance::WarnOfMismatch(const std::string& address, bool encrypted) {
+  parts_.counters->Add(Counter::kTlsFailures);
+  const MonotonicTime now = parts_.loop->Now();
+  if (now < warn_from_) return;
+  warn_from_ = now + kMismatchWarningInterval;
+  const std::string& name = parts_.listener.name;
+  const std::string key = name.empty() ? "tls.client" : Cat("listeners.", name, ".tls");
+  Log(LogLevel::kWarning, "tls_mismatch",
+      Cat(encrypted ? "Closed the connection of a gRPC client that uses TLS, since this port has "
+                      "none. Turn TLS off in the client, or set "
+                    : "Closed the connection of a gRPC client that doesn't use TLS, since this "
+                      "port requires it. Turn TLS on in the client, or set ",
+          key, " to optional."),
+      {{"from", address}, {"listener", parts_.listener.listen}});
+}
+
+void Entrance::Identified(const std::string& address) {
+  if (strangers_ == 0) return;
+  MutexLock lock(&mu_);
+  for (auto [it, end] = connections_.equal_range(address); it != end; ++it) Identify(it->second);
+}
+
+void Entrance::Identify(Connection& connection) {
+  if (std::exchange(connection.stage, Stage::kIdentified) == Stage::kIdentified) return;
+  connection.pass->Identified();
+  --strangers_;
+}
+
+void Entrance::SweepRegularly() {
+  Sweep("");
+  parts_.loop->PostAt(parts_.loop->Now() + kSweepInterval, [this] { SweepRegularly(); });
+}
+
+void Entrance::Sweep(const std::string& prefix) {
+  const MonotonicTime now = parts_.loop->Now();
+  MutexLock lock(&mu_);
+  auto it = connections_.lower_bound(prefix);
+  while (it != connections_.end() && it->first.starts_with(prefix)) {
+    Connection& connection = it->second;
+    bool ended = SocketBehind(connection.descriptor) != connection.socket;
+    if (!ended && connection.stage != Stage::kIdentified && now >= connection.login_by) {
+      if (connection.stage == Stage::kStranger && parts_.listener.login != LoginMode::kRequired) {
+        Identify(connection);  // gRPC itself ends a handshake that takes this long
+      } else if (ShutDownSocket(connection.descriptor, connection.socket)) {
+        parts_.counters->Add(Counter::kConnectionsRefused);
+        ended = true;
+      }
+    }
+    if (ended) Identify(connection);
+    it = ended ? connections_.erase(it) : std::next(it);
+  }
+}
+
+}  // namespace catamaran::broker

@@ -1,0 +1,82 @@
+// Accepts the connections of a gRPC listener, where TLS or limits need that. It applies the
+// Doorman's limits, chooses by the first byte between TLS and plaintext, and then hands the
+// connection to gRPC.
+//
+// gRPC doesn't report the end of a connection. So the entrance looks at the descriptor once a
+// second, and a connection has ended when the descriptor is no longer the same socket.
+#pragma once
+
+#include <sys/types.h>
+
+#include <atomic>
+#include <list>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/mutex.h"
+#include "base/net/accept.h"
+#include "broker/metrics/metrics.h"
+#include "broker/security/doorman.h"
+#include "broker/security/options.h"
+#include "grpcpp/server_builder.h"
+
+namespace catamaran::broker {
+
+// Thread-safe. Destroy the loop first.
+class Entrance {
+ public:
+  using Acceptor = grpc::experimental::ExternalConnectionAcceptor;
+  struct Parts {
+    ListenerOptions listener;
+    EventLoop* loop = nullptr;
+    Counters* counters = nullptr;
+    std::shared_ptr<Doorman> doorman;
+    // Null: such connections are closed.
+    std::unique_ptr<Acceptor> plain;
+    std::unique_ptr<Acceptor> encrypted;
+  };
+
+  explicit Entrance(Parts parts) : parts_(std::move(parts)) {}
+
+  // After the server has started, and before it shuts down. Both block briefly.
+  void Open(std::vector<Descriptor> sockets);
+  void Close();
+  // The connection from `address` has made a call with a valid login, or needs none.
+  void Identified(const std::string& address);
+
+ private:
+  enum class Stage : uint8_t { kSilent, kStranger, kIdentified };
+  struct Connection {
+    int descriptor = -1;  // gRPC closes it
+    ino_t socket = 0;
+    std::shared_ptr<Doorman::Pass> pass;
+    MonotonicTime login_by;
+    Stage stage = Stage::kSilent;
+  };
+  // By address. Several local addresses can have a connection from the same one.
+  using Connections = std::multimap<std::string, Connection>;
+
+  void OnAccepted(Descriptor socket);
+  void OnFirstByte(const std::string& address, Descriptor socket, char byte);
+  void WarnOfMismatch(const std::string& address, bool encrypted);
+  void SweepRegularly();
+  // Forgets those that have ended, and ends those that are late, among the addresses with `prefix`.
+  void Sweep(const std::string& prefix);
+  void Identify(Connection& connection) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+
+  const Parts parts_;
+  // On the loop.
+  std::list<Accepting> accepting_;
+  MonotonicTime warn_from_;
+
+  std::atomic<int64_t> strangers_{0};  // those of connections_ that aren't identified
+  Mutex mu_;
+  Connections connections_ ABSL_GUARDED_BY(mu_);
+};
+
+// `address` without the zone of an IPv6 address, and without gRPC's percent signs.
+std::string PlainAddress(std::string address);
+
+}  // namespace catamaran::broker

@@ -1,0 +1,182 @@
+#include "broker/front/grpc/gate.h"
+
+#include <openssl/pem.h>
+
+#include <algorithm>
+#include <ctime>
+#include <utility>
+
+#include "base/error.h"
+#include "base/text.h"
+#include "broker/front/api/listener_addresses.h"
+#include "broker/front/grpc/entrance.h"
+#include "broker/front/grpc/status.h"
+#include "grpc/grpc_security_constants.h"
+
+namespace catamaran::broker {
+namespace {
+
+constexpr size_t kClientIdBytesMax = 255;
+constexpr size_t kCertificatesKeptMax = 4'096;
+
+std::string_view ViewOfRef(const grpc::string_ref& text) { return {text.data(), text.size()}; }
+
+std::string_view HeaderOf(const grpc::ServerContextBase& context, const char* key) {
+  const auto found = context.client_metadata().find(key);
+  return found == context.client_metadata().end() ? std::string_view() : ViewOfRef(found->second);
+}
+
+std::string_view PropertyOf(const grpc::AuthContext& connection, const char* name) {
+  const std::vector<grpc::string_ref> values = connection.FindPropertyValues(name);
+  return values.empty() ? std::string_view() : ViewOfRef(values.front());
+}
+
+// Else what a program has put before gRPC's own part of the user agent.
+std::string_view ClientIdOf(const grpc::ServerContextBase& context) {
+  if (const std::string_view id = HeaderOf(context, kClientIdKey); !id.empty()) return id;
+  const std::string_view agent = HeaderOf(context, "user-agent");
+  return agent.starts_with("grpc-") ? std::string_view() : agent.substr(0, agent.find(" grpc-"));
+}
+
+// One that can't be read has expired.
+TimestampMs ParseExpiry(std::string_view pem) {
+  const std::unique_ptr<BIO, decltype(&BIO_free)> text(
+      BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())), BIO_free);
+  const std::unique_ptr<X509, decltype(&X509_free)> certificate(
+      PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr), X509_free);
+  std::tm end{};
+  if (certificate == nullptr || ASN1_TIME_to_tm(X509_get0_notAfter(certificate.get()), &end) != 1) {
+    return TimestampMs(1);
+  }
+  return TimestampMs(int64_t{timegm(&end)} * 1'000);
+}
+
+}  // namespace
+
+Gate::Gate(Parts parts)
+    : parts_(std::move(parts)),
+      authenticator_(parts_.service == nullptr ? nullptr : parts_.service->guards.authenticator),
+      quotas_(parts_.service == nullptr ? nullptr : parts_.service->guards.quotas) {}
+
+absl::Status Gate::Identify(const grpc::ServerContextBase& context, Caller* caller) {
+  caller->address = PlainAddress(std::move(caller->address));
+  if (authenticator_ != nullptr) {
+    const Arrival arrival = ArrivalOf(context, caller->address);
+    const std::string_view login = HeaderOf(context, kAuthorizationKey);
+    if (!login.empty() && !arrival.encrypted) {
+      parts_.service->counters->Add(Counter::kLoginFailures);
+      return MakeError(Reason::kUnauthenticated,
+                       "The password or token was sent without TLS, so it was refused. Turn TLS on "
+                       "in the client, and replace the secret if others could have read it.");
+    }
+    CATAMARAN_ASSIGN_OR_RETURN(*caller, authenticator_->WithHeader(arrival, login));
+  }
+  caller->listener = parts_.listener.name;
+  caller->client_id = Shown(ClientIdOf(context).substr(0, kClientIdBytesMax));
+  if (parts_.entrance != nullptr) parts_.entrance->Identified(caller->address);
+  return absl::OkStatus();
+}
+
+Arrival Gate::ArrivalOf(const grpc::ServerContextBase& context, const std::string& address) {
+  Arrival arrival = {.listener = &parts_.listener, .address = address};
+  if (parts_.listener.tls == TlsMode::kOff) return arrival;
+  const std::shared_ptr<const grpc::AuthContext> connection = context.auth_context();
+  arrival.encrypted = connection != nullptr &&
+                      PropertyOf(*connection, GRPC_TRANSPORT_SECURITY_TYPE_PROPERTY_NAME) ==
+                          GRPC_SSL_TRANSPORT_SECURITY_TYPE;
+  if (!arrival.encrypted) return arrival;
+  // gRPC writes it as RFC 2253 says, and only for a certificate that it has verified.
+  arrival.certificate_subject = PropertyOf(*connection, GRPC_X509_SUBJECT_PROPERTY_NAME);
+  if (arrival.certificate_subject.empty()) return arrival;
+  arrival.certificate_expires = ExpiryOf(PropertyOf(*connection, GRPC_X509_PEM_CERT_PROPERTY_NAME));
+  return arrival;
+}
+
+TimestampMs Gate::ExpiryOf(std::string_view certificate) {
+  MutexLock lock(&mu_);
+  if (const auto known = expiries_.find(certificate); known != expiries_.end()) {
+    return known->second;
+  }
+  if (expiries_.size() >= kCertificatesKeptMax) expiries_.clear();
+  return expiries_.emplace(certificate, ParseExpiry(certificate)).first->second;
+}
+
+// ---- calls that last ----
+
+std::shared_ptr<const void> Gate::KeepChecking(const Caller& caller, Recheck recheck) {
+  const auto lasting = std::make_shared<const Lasting>(Lasting{caller, std::move(recheck)});
+  MutexLock lock(&mu_);
+  lasting_.push_back(lasting);
+  RecheckSoon();
+  return lasting;
+}
+
+void Gate::RecheckSoon() {
+  if (lasting_.empty() || std::exchange(recheck_is_due_, true)) return;
+  parts_.checks->PostAt(service().clock->Now() + kRecheckInterval,
+                        [self = shared_from_this()] { self->RecheckAll(); });
+}
+
+void Gate::RecheckAll() {
+  std::vector<std::weak_ptr<const Lasting>> all;
+  {
+    MutexLock lock(&mu_);
+    std::erase_if(lasting_, [](const auto& call) { return call.expired(); });
+    all = lasting_;
+    recheck_is_due_ = false;
+    RecheckSoon();
+  }
+  for (const auto& weak : all) {
+    const std::shared_ptr<const Lasting> call = weak.lock();
+    if (call == nullptr) continue;
+    call->recheck(authenticator_ == nullptr ? absl::OkStatus()
+                                            : authenticator_->CheckStillValid(call->caller));
+  }
+}
+
+// ---- quotas ----
+
+Duration Gate::ChargeRequest(const Caller& caller, Method method, size_t bytes) const {
+  if (!has_quotas()) return Duration(0);
+  const Duration for_time = quotas_->Charge(caller, QuotaKind::kRequestTime, 0);
+  if (InfoOf(method).work() != Work::kWriting) return for_time;
+  return std::max(for_time,
+                  quotas_->Charge(caller, QuotaKind::kProducedBytes, static_cast<double>(bytes)));
+}
+
+Duration Gate::ChargeAnswer(const Caller& caller, Method method, size_t bytes) const {
+  if (!has_quotas()) return Duration(0);
+  if (InfoOf(method).work() == Work::kReading || method == Method::kConsume) {
+    return quotas_->Charge(caller, QuotaKind::kConsumedBytes, static_cast<double>(bytes));
+  }
+  // TopicApi has counted the partitions.
+  const bool mutates = method == Method::kCreateTopic || method == Method::kCreatePartitions ||
+                       method == Method::kDeleteTopic;
+  return mutates ? quotas_->Charge(caller, QuotaKind::kMutations, 0) : Duration(0);
+}
+
+void Gate::ChargeTime(const Caller& caller, MonotonicTime since) const {
+  if (!has_quotas()) return;
+  const std::chrono::duration<double> seconds = service().clock->Now() - since;
+  quotas_->Charge(caller, QuotaKind::kRequestTime, seconds.count());
+}
+
+void Gate::RunAfter(Duration pause, Task task) const {
+  service().executor->PostAt(service().clock->Now() + pause, std::move(task));
+}
+
+// ---- addresses ----
+
+void Gate::UseOwnAddresses(google::protobuf::Message* answer) const {
+  if (parts_.listener.name.empty()) return;
+  UseAddressesOf(parts_.listener.name, *service().metadata->image(), answer);
+}
+
+grpc::Status Gate::ToGrpc(absl::Status status) const {
+  if (!status.ok() && !parts_.listener.name.empty()) {
+    UseAddressesOf(parts_.listener.name, *service().metadata->image(), &status);
+  }
+  return ToGrpcStatus(status);
+}
+
+}  // namespace catamaran::broker

@@ -1,0 +1,86 @@
+// What one listener does for each call besides carrying it: it finds out who calls, keeps checking
+// calls that last, charges quotas, and gives answers its own addresses.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "base/executor.h"
+#include "base/mutex.h"
+#include "broker/security/authenticator.h"
+#include "broker/security/quotas.h"
+#include "broker/service/service_context.h"
+#include "google/protobuf/message.h"
+#include "grpcpp/grpcpp.h"
+
+namespace catamaran::broker {
+
+class Entrance;
+
+inline constexpr char kAuthorizationKey[] = "authorization";
+inline constexpr char kClientIdKey[] = "catamaran-client-id";
+inline constexpr Duration kRecheckInterval = std::chrono::seconds(1);
+
+// Thread-safe.
+class Gate : public std::enable_shared_from_this<Gate> {
+ public:
+  // All must outlive the calls. With the defaults, the gate does nothing.
+  struct Parts {
+    ListenerOptions listener;
+    const ServiceContext* service = nullptr;
+    Executor* checks = nullptr;    // null: neither logins nor rights can end
+    Entrance* entrance = nullptr;  // null: gRPC accepts the connections
+  };
+  explicit Gate(Parts parts);
+
+  // Completes a caller that has only its address. The errors are those of Authenticator.
+  absl::Status Identify(const grpc::ServerContextBase& context, Caller* caller);
+
+  // ---- calls that last ----
+  using Recheck = std::function<void(const absl::Status& login)>;
+  bool rechecks() const { return parts_.checks != nullptr; }
+  const ServiceContext& service() const { return *parts_.service; }
+  // Calls `recheck` every kRecheckInterval while the result lives, and perhaps once more.
+  std::shared_ptr<const void> KeepChecking(const Caller& caller, Recheck recheck);
+
+  // ---- quotas ----
+  bool has_quotas() const { return quotas_ != nullptr && quotas_->any(); }
+  // Both return how long the caller must pause. With 0 bytes, they only ask.
+  Duration ChargeRequest(const Caller& caller, Method method, size_t bytes) const;
+  Duration ChargeAnswer(const Caller& caller, Method method, size_t bytes) const;
+  // For this thread's work on a request.
+  void ChargeTime(const Caller& caller, MonotonicTime since) const;
+  // At the end of a pause, on a shard.
+  void RunAfter(Duration pause, Task task) const;
+
+  // ---- addresses ----
+  void UseOwnAddresses(google::protobuf::Message* answer) const;
+  grpc::Status ToGrpc(absl::Status status) const;
+
+ private:
+  struct Lasting {
+    Caller caller;
+    Recheck recheck;
+  };
+
+  Arrival ArrivalOf(const grpc::ServerContextBase& context, const std::string& address);
+  TimestampMs ExpiryOf(std::string_view certificate);
+  void RecheckAll();
+  void RecheckSoon() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+
+  const Parts parts_;
+  Authenticator* const authenticator_;
+  Quotas* const quotas_;
+
+  Mutex mu_;
+  std::vector<std::weak_ptr<const Lasting>> lasting_ ABSL_GUARDED_BY(mu_);
+  bool recheck_is_due_ ABSL_GUARDED_BY(mu_) = false;
+  // By PEM. To parse a certificate takes longer than most calls.
+  std::map<std::string, TimestampMs, std::less<>> expiries_ ABSL_GUARDED_BY(mu_);
+};
+
+}  // namespace catamaran::broker
