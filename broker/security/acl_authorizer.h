@@ -37,7 +37,7 @@ class AclAuthorizer final : public Authorizer {
   void OnImage(const metadata::MetadataImage& image);
   // The last image has everything that was committed before `at`.
   void Confirm(MonotonicTime at);
-  bool enforces() const { return enforces_; }
+  bool enforces() const { return mode_ == PermissionMode::kEnforce; }
 
   AccessExplanation Explain(const Caller& caller, Operation operation,
                             const NamedResource& resource) const override;
