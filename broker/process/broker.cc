@@ -54,7 +54,8 @@ Broker::Broker(BrokerSeams seams, BrokerOptions options, Random random)
           [this](const raft::ReplicaId& member) {
             return metadata::CheckMayBeRemoved(member.node, member.directory, *metadata_.image(),
                                                metadata_.GoneBrokers());
-          }),
+          },
+          options.node.guards.audit),
       node_(MakeNode(std::move(options.node))) {}
 
 Broker::~Broker() {

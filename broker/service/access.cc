@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/service/rights.h"
 
 namespace catamaran::broker {
 namespace {
@@ -12,10 +13,27 @@ namespace {
 // `topic`: null if none has the id. The denial doesn't tell the name, which the request lacks.
 absl::Status AuthorizeById(const ServiceContext& context, const Caller& caller, Operation operation,
                            const metadata::TopicState* topic) {
-  constexpr NamedResource kAnyTopic = {Resource::kTopic, std::nullopt};
-  const bool may = context.authorizer->May(caller, operation,
-                                           topic == nullptr ? kAnyTopic : TopicNamed(topic->name));
-  return may ? absl::OkStatus() : Denial(caller, operation, kAnyTopic);
+  const absl::Status status = context.authorizer->Authorize(
+      caller, operation, topic == nullptr ? kAnyTopic : TopicNamed(topic->name));
+  return absl::IsPermissionDenied(status) ? Denial(caller, operation, kAnyTopic) : status;
+}
+
+absl::Status NoTopicWithId(TopicId id) {
+  return MakeError(Reason::kUnknownTopic,
+                   Cat("There is no topic with the id ", id.uuid.ToString(),
+                       ": it was deleted, this broker doesn't know it yet, or the caller isn't "
+                       "allowed to see it. Refresh the metadata."),
+                   {{"topic_id", id.uuid.ToString()}});
+}
+
+absl::Status CheckFoundById(const ServiceContext& context, const Caller& caller,
+                            Operation operation, TopicId id, const metadata::TopicState* topic) {
+  const absl::Status status = AuthorizeById(context, caller, operation, topic);
+  if (topic == nullptr) return status.ok() ? NoTopicWithId(id) : status;
+  const bool is_hidden =
+      absl::IsPermissionDenied(status) && context.authorizer->May(caller, operation, kAnyTopic) &&
+      !context.authorizer->May(caller, Operation::kDescribe, TopicNamed(topic->name));
+  return is_hidden ? NoTopicWithId(id) : status;
 }
 
 absl::StatusOr<CatalogTopicRef> Checked(Operation operation,
@@ -26,8 +44,8 @@ absl::StatusOr<CatalogTopicRef> Checked(Operation operation,
   return topic;
 }
 
-absl::Status NoTopicInImage(std::string_view name_or_id) {
-  const std::string what = Shown(name_or_id.substr(0, metadata::kTopicNameBytesMax));
+absl::Status NoTopicInImage(std::string_view name) {
+  const std::string what = Shown(name.substr(0, metadata::kTopicNameBytesMax));
   return MakeError(Reason::kUnknownTopic,
                    Cat("There is no topic '", what, "'. List the topics, or create it first."),
                    {{"topic", what}});
@@ -57,7 +75,7 @@ absl::StatusOr<CatalogTopicRef> FindTopic(const ServiceContext& context, const C
                                           Operation operation, TopicId id) {
   absl::StatusOr<CatalogTopicRef> topic = context.catalog->FindById(id);
   CATAMARAN_RETURN_IF_ERROR(
-      AuthorizeById(context, caller, operation, topic.ok() ? (*topic)->topic.get() : nullptr));
+      CheckFoundById(context, caller, operation, id, topic.ok() ? (*topic)->topic.get() : nullptr));
   return Checked(operation, std::move(topic));
 }
 
@@ -76,8 +94,7 @@ absl::StatusOr<metadata::TopicRef> FindTopic(const ServiceContext& context,
                                              const Caller& caller, Operation operation,
                                              TopicId id) {
   metadata::TopicRef topic = image.FindTopic(id);
-  CATAMARAN_RETURN_IF_ERROR(AuthorizeById(context, caller, operation, topic.get()));
-  if (topic == nullptr) return NoTopicInImage(id.uuid.ToString());
+  CATAMARAN_RETURN_IF_ERROR(CheckFoundById(context, caller, operation, id, topic.get()));
   return topic;
 }
 
@@ -106,6 +123,13 @@ std::vector<metadata::TopicRef> TopicsFor(const ServiceContext& context,
 absl::Status AuthorizeTopic(const ServiceContext& context, const metadata::MetadataImage& image,
                             const Caller& caller, Operation operation, TopicId id) {
   return AuthorizeById(context, caller, operation, image.FindTopic(id).get());
+}
+
+bool MayDescribe(const ServiceContext& context, const metadata::MetadataImage& image,
+                 const Caller& caller, TopicId id) {
+  const metadata::TopicRef topic = image.FindTopic(id);
+  return context.authorizer->May(caller, Operation::kDescribe,
+                                 topic == nullptr ? kAnyTopic : TopicNamed(topic->name));
 }
 
 absl::StatusOr<metadata::ImageRef> ImageFor(const ServiceContext& context, const Caller& caller,

@@ -1,5 +1,9 @@
 // From the name or id in a request to the topic, for a caller and an operation. A denial comes
 // first, whether the topic exists or not. tests/tidy leaves the fronts no other way.
+//
+// An id that no topic has, and the id of a topic that the caller can't even describe, get the same
+// answer: a denial if the caller has that right on no topic at all, and otherwise kUnknownTopic.
+// Clients give up at a denial, so it must not hit one whose topic was just created or recreated.
 #pragma once
 
 #include <optional>
@@ -39,13 +43,16 @@ absl::StatusOr<metadata::TopicRef> FindValidTopic(const ServiceContext& context,
                                                   const Caller& caller, Operation operation,
                                                   std::string_view name);
 
-// The topics that the caller can describe, by name.
+// The topics that the caller can describe, by name. Call CheckAdmitted (rights.h) first.
 std::vector<metadata::TopicRef> TopicsFor(const ServiceContext& context,
                                           const metadata::MetadataImage& image,
                                           const Caller& caller);
 // For an id that is stored or assigned, so that its topic might be gone.
 absl::Status AuthorizeTopic(const ServiceContext& context, const metadata::MetadataImage& image,
                             const Caller& caller, Operation operation, TopicId id);
+// The same for lists: it counts and audits nothing.
+bool MayDescribe(const ServiceContext& context, const metadata::MetadataImage& image,
+                 const Caller& caller, TopicId id);
 
 // The metadata, for a caller that can do that to the cluster.
 absl::StatusOr<metadata::ImageRef> ImageFor(const ServiceContext& context, const Caller& caller,

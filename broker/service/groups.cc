@@ -5,9 +5,13 @@
 #include <memory>
 #include <utility>
 
+#include "absl/strings/str_join.h"
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/coordinator/group/consumer_protocol.h"
 #include "broker/service/access.h"
+#include "broker/service/admin/audited.h"
+#include "broker/service/rights.h"
 
 namespace catamaran::broker {
 namespace {
@@ -23,6 +27,36 @@ std::string HostOf(const std::string& address) {
   return family == std::string::npos || port <= family
              ? address
              : address.substr(family + 1, port - family - 1);
+}
+
+std::string AuditedPartition(const TopicPartitionId& id, const metadata::MetadataImage& image) {
+  const metadata::TopicRef topic = image.FindTopic(id.topic);
+  return PartitionName(topic ? topic->name : id.topic.uuid.ToString(), id.partition);
+}
+
+// The commands that are administrative changes.
+std::vector<AuditedChange> ChangesOfGroup(const AlterOffsetsCommand& command,
+                                          const metadata::MetadataImage& image) {
+  if (command.validate_only) return {};
+  std::vector<std::string> parts;
+  if (command.fence_members) parts.push_back("fence members");
+  for (const auto& [id, stored] : command.offsets) {
+    parts.push_back(Cat(AuditedPartition(id, image), "=", stored.offset.value()));
+  }
+  for (const auto& id : command.removals)
+    parts.push_back(Cat("remove ", AuditedPartition(id, image)));
+  return {{"alter_offsets", "group", command.group, absl::StrJoin(parts, ", ")}};
+}
+std::vector<AuditedChange> ChangesOfGroup(const DeleteOffsetsCommand& command,
+                                          const metadata::MetadataImage& image) {
+  std::vector<std::string> parts;
+  for (const auto& id : command.partitions) parts.push_back(AuditedPartition(id, image));
+  return {{"delete_offsets", "group", command.group, absl::StrJoin(parts, ", ")}};
+}
+std::vector<AuditedChange> ChangesOfGroup(const DeleteGroupCommand& command,
+                                          const metadata::MetadataImage&) {
+  if (command.validate_only) return {};
+  return {{"delete_group", "group", command.group}};
 }
 
 }  // namespace
@@ -61,15 +95,19 @@ absl::Status Groups::AuthorizeTopics(const Caller& caller, Operation operation,
 void Groups::HideTopics(const Caller& caller, GroupDescription* group) const {
   const metadata::ImageRef image = context_->metadata->image();
   const auto is_hidden = [&](const TopicPartitionId& partition) {
-    return !AuthorizeTopic(*context_, *image, caller, Operation::kDescribe, partition.topic).ok();
+    return !MayDescribe(*context_, *image, caller, partition.topic);
   };
   std::erase_if(group->offsets, [&](const auto& offset) { return is_hidden(offset.first); });
   for (MemberDescription& member : group->members) {
-    std::erase_if(member.owned, is_hidden);
     std::erase_if(member.target, is_hidden);
-    std::erase_if(member.subscription.topics, [&](const std::string& name) {
-      return !context_->authorizer->May(caller, Operation::kDescribe, TopicNamed(name));
-    });
+    const size_t hidden =
+        std::erase_if(member.owned, is_hidden) +
+        std::erase_if(member.subscription.topics, [&](const std::string& name) {
+          return !context_->authorizer->May(caller, Operation::kDescribe, TopicNamed(name));
+        });
+    if (hidden == 0 || member.classic_metadata.empty()) continue;
+    member.classic_metadata = EncodeConsumerTopics(member.subscription.topics);
+    member.classic_assignment = EncodeConsumerAssignment(member.owned, *image);
   }
 }
 
@@ -86,6 +124,11 @@ void Groups::Submit(const CallContext& call, Operation operation, Command comman
     allowed.Update(AuthorizeTopics(call.caller, Operation::kRead, command.removals));
   }
   if (!allowed.ok()) return command.reply(allowed);
+  if constexpr (requires { ChangesOfGroup(command, *context_->metadata->image()); }) {
+    command.reply =
+        Audited(context_->guards.audit, call.caller,
+                ChangesOfGroup(command, *context_->metadata->image()), std::move(command.reply));
+  }
   coordinators_->Submit(std::move(group), std::move(command));
 }
 
@@ -112,11 +155,15 @@ std::set<BrokerId> Groups::Coordinators() const {
 
 void Groups::Heartbeat(const CallContext& call, HeartbeatCommand command) {
   command.client_host = HostOf(call.caller.address);
-  command.reply = [this, caller = call.caller, reply = std::move(command.reply)](
+  const auto caller = std::make_shared<const Caller>(call.caller);
+  command.may_describe = [authorizer = context_->authorizer, caller](std::string_view topic) {
+    return authorizer->May(*caller, Operation::kDescribe, TopicNamed(topic));
+  };
+  command.reply = [this, caller, reply = std::move(command.reply)](
                       absl::StatusOr<HeartbeatAnswer> answer) mutable {
-    if (answer.ok() && answer->assignment.has_value()) {  // a pattern can match any topic
+    if (answer.ok() && answer->assignment.has_value()) {  // it can be older than a change of ACLs
       const absl::Status allowed =
-          AuthorizeTopics(caller, Operation::kDescribe, *answer->assignment);
+          AuthorizeTopics(*caller, Operation::kDescribe, *answer->assignment);
       if (!allowed.ok()) return reply(allowed);
     }
     reply(std::move(answer));
@@ -190,14 +237,17 @@ void Groups::Leave(const CallContext& call, ClassicLeaveCommand command) {
 
 void Groups::List(const CallContext& call, std::string after, size_t count_max,
                   absl::AnyInvocable<void(GroupListing)> reply) {
+  if (!CheckAdmitted(*context_->authorizer, call.caller).ok()) return reply({.is_whole = false});
+  const bool sees_all = context_->authorizer->May(call.caller, Operation::kDescribe, kTheCluster);
   const auto groups = std::make_shared<std::vector<GroupSummary>>();
   coordinators_->Visit(
-      [this, groups, count_max, caller = call.caller,
+      [this, groups, count_max, sees_all, caller = call.caller,
        after = std::move(after)](const GroupCoordinator& core) {
         size_t count = 0;
         for (auto it = core.groups().upper_bound(after);
              it != core.groups().end() && count < count_max; ++it) {
-          if (!context_->authorizer->May(caller, Operation::kDescribe, GroupNamed(it->first)))
+          if (!sees_all &&
+              !context_->authorizer->May(caller, Operation::kDescribe, GroupNamed(it->first)))
             continue;
           groups->push_back(SummaryOf(it->second));
           ++count;

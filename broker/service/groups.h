@@ -18,7 +18,7 @@ absl::Status CheckTopicPattern(const std::string& pattern);
 
 struct GroupListing {
   std::vector<GroupSummary> groups;
-  bool is_whole = true;  // false: some groups are still being loaded
+  bool is_whole = true;  // false: some groups are still being loaded, or rights aren't known
 };
 
 // Thread-safe. `context` and `coordinators` must outlive it and the calls. Each method calls the
@@ -42,7 +42,7 @@ class Groups {
   std::set<BrokerId> Coordinators() const;
 
   // Adds the caller's host to the command. The caller must be allowed to describe the topics that
-  // it subscribes to or is assigned.
+  // it subscribes to by name or is assigned. Its pattern matches no others.
   void Heartbeat(const CallContext& call, HeartbeatCommand command);
   void Commit(const CallContext& call, CommitCommand command);
   // Returns committed offsets only after the controller has confirmed that this broker is still the
@@ -51,7 +51,7 @@ class Groups {
   void FetchOffsets(const CallContext& call, FetchOffsetsCommand command);
   void AlterOffsets(const CallContext& call, AlterOffsetsCommand command);
   void DeleteOffsets(const CallContext& call, DeleteOffsetsCommand command);
-  // Leaves out the topics that the caller can't describe, except in the bytes of classic members.
+  // Leaves out the topics that the caller can't describe.
   void Describe(const CallContext& call, DescribeGroupCommand command);
   void Delete(const CallContext& call, DeleteGroupCommand command);
   // Kafka's classic protocol. Join adds the caller's host to the command.
@@ -59,8 +59,9 @@ class Groups {
   void Sync(const CallContext& call, ClassicSyncCommand command);
   void Heartbeat(const CallContext& call, ClassicHeartbeatCommand command);
   void Leave(const CallContext& call, ClassicLeaveCommand command);
-  // The groups that are coordinated here and that the caller can describe. Of each partition, the
-  // first `count_max` whose names follow `after`.
+  // The groups that are coordinated here and that the caller can describe: as in Kafka, all of them
+  // if it can describe the cluster. Of each partition, the first `count_max` whose names follow
+  // `after`.
   void List(const CallContext& call, std::string after, size_t count_max,
             absl::AnyInvocable<void(GroupListing)> reply);
 

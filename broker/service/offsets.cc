@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "broker/replica/driver/losses.h"
+#include "broker/service/admin/audited.h"
 
 namespace catamaran::broker {
 namespace {
@@ -112,6 +113,11 @@ void DeleteRecords(const ServiceContext& context, const Caller& caller,
   if (absl::Status leads = context.catalog->CheckLeader(**topic, request.partition); !leads.ok()) {
     return reply(leads);
   }
+  const std::string detail =
+      absl::StrCat("partition ", request.partition.value(), ", before ",
+                   request.before ? absl::StrCat(request.before->value()) : "the high watermark");
+  reply = Audited(context.guards.audit, caller,
+                  {{"delete_records", "topic", (*topic)->topic->name, detail}}, std::move(reply));
   if (absl::Status can = CheckDeletable(context, *(*topic)->topic, request); !can.ok()) {
     return reply(can);
   }

@@ -33,6 +33,7 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
       : context_(context), request_(std::move(request)), reply_(std::move(reply)) {}
 
   void Start(const CallContext& call) {
+    caller_ = std::make_shared<const Caller>(call.caller);
     const MonotonicTime now = context_->clock->Now();
     bytes_max_ = request_.bytes_max == 0
                      ? kFetchBatchesBytesDefault
@@ -111,7 +112,7 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
     command.reply = [self = shared_from_this(), i](absl::Status status, ReadOutcome outcome) {
       self->OnRead(i, std::move(status), std::move(outcome), /*counted=*/true);
     };
-    ReadPartition(*context_, part.target.topic, part.target.partition, std::move(command));
+    ReadPartition(*context_, caller_, part.target.topic, part.target.partition, std::move(command));
     // The cancel of Complete() may have overtaken this read.
     if (full_.load()) {
       context_->replicas->CancelReads(*part.target.topic, part.target.partition, part.token);
@@ -220,6 +221,7 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
   const ServiceContext* const context_;
   const ReadRequest request_;
   Reply<std::vector<PartitionRead>> reply_;
+  std::shared_ptr<const Caller> caller_;
   int64_t bytes_max_ = 0;
   MonotonicTime deadline_;
   std::shared_ptr<ReadBudget> budget_;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -48,9 +49,10 @@ void Read(const ServiceContext& context, const CallContext& call, ReadRequest re
 
 // Reads one partition that this broker serves. Returns kOffsetOutOfRange for an offset past the end
 // only after the controller has confirmed that this broker is still the leader. Otherwise, a new
-// leader might have records there, and the error is kNotLeader or kLeaderUnknown.
-void ReadPartition(const ServiceContext& context, const CatalogTopicRef& topic,
-                   PartitionIndex partition, ReadCommand command);
+// leader might have records there, and the error is kNotLeader or kLeaderUnknown. If `caller` has
+// lost its right while the read waited, the outcome has only the bytes that the budget gave for it.
+void ReadPartition(const ServiceContext& context, std::shared_ptr<const Caller> caller,
+                   const CatalogTopicRef& topic, PartitionIndex partition, ReadCommand command);
 
 void CountRead(Counters& counters, const absl::Status& status, size_t bytes);
 

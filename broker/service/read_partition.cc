@@ -1,4 +1,5 @@
-// ReadPartition: reads, and confirms the leadership before it reports an offset past the end.
+// ReadPartition: reads, checks the caller's right again, and confirms the leadership before it
+// reports an offset past the end.
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -21,16 +22,30 @@ absl::Status CheckStillLeads(TopicCatalog& catalog, TopicId topic, PartitionInde
                                 "pause."));
 }
 
+absl::Status CheckStillMayRead(const Authorizer& authorizer, const Caller& caller,
+                               const CatalogTopic& topic) {
+  const NamedResource resource = TopicNamed(topic.topic->name);
+  // A denial that is only logged was logged when the read began.
+  if (authorizer.May(caller, Operation::kRead, resource)) return absl::OkStatus();
+  return authorizer.Authorize(caller, Operation::kRead, resource);
+}
+
 }  // namespace
 
-void ReadPartition(const ServiceContext& context, const CatalogTopicRef& topic,
-                   PartitionIndex partition, ReadCommand command) {
-  command.reply = [catalog = context.catalog, id = topic->topic->id, partition,
+void ReadPartition(const ServiceContext& context, std::shared_ptr<const Caller> caller,
+                   const CatalogTopicRef& topic, PartitionIndex partition, ReadCommand command) {
+  command.reply = [&context, caller = std::move(caller), topic, partition,
                    reply = std::move(command.reply)](absl::Status status,
                                                      ReadOutcome outcome) mutable {
+    if (absl::Status lost = CheckStillMayRead(*context.authorizer, *caller, *topic); !lost.ok()) {
+      ReadOutcome withheld;
+      withheld.data.bytes = outcome.data.bytes;
+      return reply(std::move(lost), std::move(withheld));
+    }
     if (!outcome.past_end) return reply(std::move(status), std::move(outcome));
-    catalog->service()->Refresh([catalog, id, partition, reply = std::move(reply),
-                                 status = std::move(status),
+    TopicCatalog* const catalog = context.catalog;
+    catalog->service()->Refresh([catalog, id = topic->topic->id, partition,
+                                 reply = std::move(reply), status = std::move(status),
                                  outcome = std::move(outcome)](bool current) mutable {
       if (!current) {
         status = MakeError(Reason::kLeaderUnknown,

@@ -3,9 +3,11 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -44,6 +46,9 @@ struct HeartbeatAnswer {
   std::optional<PartitionSet> assignment;
 };
 
+// Whether a member is allowed to know about a topic. Empty: about all.
+using TopicFilter = std::function<bool(std::string_view topic)>;
+
 // Errors: kUnknownMember, kFencedMemberEpoch: the member has no partitions any more, and can join
 // again. kInvalidArgument: another member runs with the same instance id, or the members use
 // another protocol. kLimitExceeded.
@@ -68,7 +73,8 @@ struct HeartbeatCommand {
     bool rebalance_timeout = false;
   };
   Unchanged unchanged;
-  std::string instance_id = {};  // that one of Kafka's members names, also without `subscription`
+  std::string instance_id = {};   // that one of Kafka's members names, also without `subscription`
+  TopicFilter may_describe = {};  // limits what its pattern matches
 };
 
 using PartitionOffsets = std::vector<std::pair<TopicPartitionId, StoredOffset>>;

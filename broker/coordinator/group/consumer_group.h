@@ -45,9 +45,11 @@ struct GroupMember {
 
   // Not stored.
   PartitionSet target;
-  PartitionSet owned;       // from its last heartbeat
-  bool said_owned = false;  // since the coordinator was loaded; otherwise `owned` is a guess
-  bool is_present = false;  // was heard since then, and hasn't left for now
+  TopicFilter may_describe;     // from its last heartbeat
+  std::vector<TopicId> hidden;  // what that has kept out of `target`, although its pattern matches
+  PartitionSet owned;           // from its last heartbeat
+  bool said_owned = false;      // since the coordinator was loaded; otherwise `owned` is a guess
+  bool is_present = false;      // was heard since then, and hasn't left for now
   MonotonicTime heard;
   MonotonicTime session_end = kNever;
   // When the rebalance timeout ends. Starts when the member is known to have received all
@@ -76,6 +78,8 @@ struct ConsumerGroup {
   bool ReleaseRevoked(GroupMember& member, const std::optional<PartitionSet>& owned);
   // The member joins again. The epoch `next` fences all its earlier requests.
   void BeginLife(GroupMember& member, MemberEpoch next);
+  // Takes the filter of a heartbeat. Returns true if the targets are now stale.
+  bool SetTopicFilter(GroupMember& member, TopicFilter may_describe);
   // Computes the target assignment of every member for the topics in `image`.
   void ComputeTargets(const metadata::MetadataImage& image);
 

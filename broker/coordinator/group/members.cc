@@ -127,6 +127,7 @@ void GroupCoordinator::Heartbeat(HeartbeatCommand command, const Times& now) {
     consumers->targets_stale = true;
     MarkChanged(*group);
   }
+  if (consumers->SetTopicFilter(*member, std::move(command.may_describe))) MarkChanged(*group);
   Hear(*group, *member, now);
   // A member that asks for another timeout keeps to the old one until it has the answer.
   if (!member->is_kafka) member->session_end = now.mono + timeout_before;
@@ -206,6 +207,7 @@ void GroupCoordinator::Join(HeartbeatCommand command, const Times& now) {
   member.subscription = *std::move(command.subscription);
   member.client_host = std::move(command.client_host);
   member.client_id = std::move(command.client_id);
+  member.may_describe = std::move(command.may_describe);
   member.is_kafka = command.protocol == GroupProtocol::kKafkaConsumer;
   member.write_member = true;
   // This can be a delayed message. So the member keeps its partitions until it knows its new epoch,

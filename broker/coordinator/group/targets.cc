@@ -40,11 +40,28 @@ void SortOnce(Topics& topics) {
   topics.erase(std::unique(topics.begin(), topics.end()), topics.end());
 }
 
+// The matches of the member's pattern that it must not know about. `visible`, if not null, gets
+// the others.
+std::vector<TopicId> HiddenMatches(const ConsumerGroup& group, const GroupMember& member,
+                                   Topics* visible) {
+  std::vector<TopicId> hidden;
+  const auto matches = group.matches.find(member.subscription.topic_pattern);
+  if (matches == group.matches.end()) return hidden;
+  for (const TopicRef& topic : matches->second) {
+    if (member.may_describe && !member.may_describe(topic->name)) {
+      hidden.push_back(topic->id);
+    } else if (visible != nullptr) {
+      visible->push_back(topic);
+    }
+  }
+  return hidden;
+}
+
 // The existing topics that each member subscribes to, in the order of members.
 std::vector<Topics> SubscribedTopics(ConsumerGroup& group, const MetadataImage& image) {
   std::vector<Topics> result;
   std::map<std::string, Topics> before = std::exchange(group.matches, {});
-  for (const auto& [id, member] : group.members) {
+  for (auto& [id, member] : group.members) {
     Topics& topics = result.emplace_back();
     for (const std::string& name : member.subscription.topics) {
       if (TopicRef topic = image.FindTopic(name); topic != nullptr) topics.push_back(topic);
@@ -57,9 +74,8 @@ std::vector<Topics> SubscribedTopics(ConsumerGroup& group, const MetadataImage& 
                                      ? MatchingTopics(pattern, member.is_kafka, image)
                                      : std::move(known->second);
       }
-      const Topics& matches = group.matches.at(pattern);
-      topics.insert(topics.end(), matches.begin(), matches.end());
     }
+    member.hidden = HiddenMatches(group, member, &topics);
     SortOnce(topics);
   }
   return result;
@@ -132,6 +148,13 @@ Problem MakeProblem(ConsumerGroup& group, const MetadataImage& image) {
 }
 
 }  // namespace
+
+bool ConsumerGroup::SetTopicFilter(GroupMember& member, TopicFilter may_describe) {
+  member.may_describe = std::move(may_describe);
+  if (HiddenMatches(*this, member, nullptr) == member.hidden) return false;
+  targets_stale = true;
+  return true;
+}
 
 void ConsumerGroup::ComputeTargets(const MetadataImage& image) {
   targets_stale = false;

@@ -11,6 +11,7 @@
 #include "broker/service/admin/changes.h"
 #include "broker/service/admin/doctor.h"
 #include "broker/service/admin/health.h"
+#include "broker/service/rights.h"
 
 namespace catamaran::broker {
 namespace {
@@ -55,6 +56,7 @@ absl::StatusOr<std::vector<metadata::TopicRef>> AskedTopics(const ServiceContext
                                                             const metadata::MetadataImage& image,
                                                             const Caller& caller,
                                                             const v1::GetMetadataRequest& request) {
+  CATAMARAN_RETURN_IF_ERROR(CheckAdmitted(*context.authorizer, caller));
   if (request.all_topics()) return TopicsFor(context, image, caller);
   std::map<std::string, metadata::TopicRef> wanted;
   for (const std::string& name : request.topics()) {
@@ -75,9 +77,10 @@ absl::StatusOr<std::vector<metadata::TopicRef>> AskedTopics(const ServiceContext
 
 void ClusterApi::GetClusterInfo(const CallContext& call, v1::GetClusterInfoRequest,
                                 Reply<v1::GetClusterInfoResponse> reply) {
-  const auto allowed = ImageFor(*context_, call.caller, Operation::kDescribe);
-  if (!allowed.ok()) return reply(allowed.status());
-  const metadata::ImageRef& image = *allowed;
+  // Every client needs the limits, and GetMetadata tells the brokers, too.
+  const absl::Status admitted = CheckAdmitted(*context_->authorizer, call.caller);
+  if (!admitted.ok()) return reply(admitted);
+  const metadata::ImageRef image = context_->metadata->image();
   v1::GetClusterInfoResponse response;
   response.set_cluster_id(image->cluster_id().uuid.ToString());
   response.set_broker_id(context_->self.value());

@@ -197,7 +197,8 @@ void FetchHere(const ApiContext* context, const CallContext& call, const v1::Fet
     }
   };
   PartitionIndex partition(request.partition());
-  ReadPartition(*context, topic, partition, std::move(command));
+  ReadPartition(*context, std::make_shared<const Caller>(call.caller), topic, partition,
+                std::move(command));
   if (call.cancellation != nullptr) {
     call.cancellation->OnCancel([replicas = context->replicas, topic, partition, token] {
       replicas->CancelReads(*topic, partition, token);

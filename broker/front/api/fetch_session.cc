@@ -152,8 +152,8 @@ void FetchSession::Read(const Key& key, Partition* partition) {
                       absl::Status status, ReadOutcome outcome) {
     self->OnRead(key, serial, std::move(status), std::move(outcome));
   };
-  ReadPartition(*context_, partition->target.topic, partition->target.partition,
-                std::move(command));
+  ReadPartition(*context_, {shared_from_this(), &caller_}, partition->target.topic,
+                partition->target.partition, std::move(command));
 }
 
 void FetchSession::OnRead(const Key& key, uint64_t serial, absl::Status status,

@@ -270,8 +270,7 @@ void GroupApi::FetchHere(const CallContext& call, const v1::FetchOffsetsRequest&
     const size_t count = std::min(found->size(), count_max);
     for (size_t i = 0; i < count; ++i) {
       const auto& [partition, offset] = (*found)[i];
-      if (!AuthorizeTopic(*context_, *now, caller, Operation::kDescribe, partition.topic).ok())
-        continue;
+      if (!MayDescribe(*context_, *now, caller, partition.topic)) continue;
       ToProto(partition, offset, *now, response.add_offsets());
     }
     if (has_more) response.set_next_page_token(ToPageToken((*found)[count - 1].first));

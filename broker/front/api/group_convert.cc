@@ -109,7 +109,7 @@ absl::StatusOr<TopicPartitionId> FindPartition(const ServiceContext& context,
   } else {
     return InvalidField("topic_id", "must have 16 bytes.");
   }
-  if (absl::IsPermissionDenied(asked.status())) return asked.status();
+  if (!asked.ok() && !absl::IsNotFound(asked.status())) return asked.status();
   const metadata::TopicRef found = asked.value_or(nullptr);
   if (found == nullptr) {
     return MakeError(

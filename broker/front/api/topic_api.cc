@@ -13,6 +13,7 @@
 #include "broker/service/access.h"
 #include "broker/service/admin/changes.h"
 #include "broker/service/admin/settings.h"
+#include "broker/service/rights.h"
 
 namespace catamaran::broker {
 namespace {
@@ -26,10 +27,10 @@ metadata::Assignments AssignmentsOf(
   return result;
 }
 
-void ToProtoWithSettings(const ServiceContext& context, const metadata::TopicState& topic,
-                         v1::Topic* out) {
+void ToProtoWithSettings(const ServiceContext& context, const Caller& caller,
+                         const metadata::TopicState& topic, v1::Topic* out) {
   ToProto(topic, out);
-  for (const metadata::DescribedConfig& config : SettingsOfTopic(context, topic)) {
+  for (const metadata::DescribedConfig& config : SettingsOfTopic(context, caller, topic)) {
     v1::ConfigEntry* entry = out->add_configs();
     entry->set_name(std::string(config.name));
     entry->set_value(config.value);
@@ -42,8 +43,9 @@ void ToProtoWithSettings(const ServiceContext& context, const metadata::TopicSta
 template <class Request, class Response>
 void ChangeTopic(const ServiceContext& context, const CallContext& call, const Request& request,
                  AdminCommand command, Reply<Response> reply) {
-  const auto fill = [&context](const metadata::Answer& answer, Response* out) {
-    ToProtoWithSettings(context, *std::get<metadata::TopicAnswer>(answer).topic,
+  const auto fill = [&context, caller = call.caller](const metadata::Answer& answer,
+                                                     Response* out) {
+    ToProtoWithSettings(context, caller, *std::get<metadata::TopicAnswer>(answer).topic,
                         out->mutable_topic());
   };
   SubmitChange(context, call.caller, std::move(command), OptionsOf(call, request),
@@ -125,7 +127,7 @@ void TopicApi::GetTopic(const CallContext& call, v1::GetTopicRequest request,
   const absl::StatusOr<metadata::TopicRef> topic = FindAsked(*context_, call.caller, request);
   if (!topic.ok()) return reply(topic.status());
   v1::GetTopicResponse response;
-  ToProtoWithSettings(*context_, **topic, response.mutable_topic());
+  ToProtoWithSettings(*context_, call.caller, **topic, response.mutable_topic());
   reply(std::move(response));
 }
 
@@ -136,6 +138,8 @@ void TopicApi::ListTopics(const CallContext& call, v1::ListTopicsRequest request
   if (!page_size.ok()) return reply(page_size.status());
   const absl::StatusOr<std::string> after = AfterName(request.page_token());
   if (!after.ok()) return reply(after.status());
+  const absl::Status admitted = CheckAdmitted(*context_->authorizer, call.caller);
+  if (!admitted.ok()) return reply(admitted);
   v1::ListTopicsResponse response;
   int64_t partitions = 0;
   for (const auto& topic : TopicsFor(*context_, *context_->metadata->image(), call.caller)) {

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/error.h"
 #include "broker/security/audit.h"
 #include "broker/service/call.h"
 
@@ -20,13 +21,15 @@ struct AuditedChange {
   std::string detail;
 };
 
-// A reply that records `changes`, and then calls `reply`. `audit` can be null.
+// A reply that records `changes`, and then calls `reply`. `audit` can be null. kNotLeader isn't
+// recorded: the request goes to the leader next.
 template <class Value>
 Reply<Value> Audited(Audit* audit, const Caller& caller, std::vector<AuditedChange> changes,
                      Reply<Value> reply) {
-  if (audit == nullptr || caller.is_broker) return reply;
+  if (audit == nullptr || caller.is_broker || changes.empty()) return reply;
   return [audit, caller, changes = std::move(changes),
           reply = std::move(reply)](absl::StatusOr<Value> outcome) mutable {
+    if (!outcome.ok() && ReasonOf(outcome.status()) == Reason::kNotLeader) changes.clear();
     for (const AuditedChange& change : changes) {
       audit->Record(caller,
                     {change.action, change.resource, change.name, change.detail, outcome.status()});

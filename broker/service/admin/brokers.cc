@@ -4,8 +4,10 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/security/audit.h"
 #include "broker/service/access.h"
 #include "broker/service/admin/changes.h"
+#include "broker/service/admin/health.h"
 #include "metadata/controller/partition_moves.h"
 
 namespace catamaran::broker {
@@ -87,7 +89,10 @@ absl::StatusOr<RestartVerdict> JudgeRestart(const ServiceContext& context, const
       .broker = *info,
       .controller_known = context.metadata->leadership().leader.has_value(),
       .voters = context.voters ? context.voters() : std::vector<BrokerId>()};
-  return is_after ? CheckAfterRestart(inputs) : CheckBeforeRestart(inputs);
+  RestartVerdict verdict = is_after ? CheckAfterRestart(inputs) : CheckBeforeRestart(inputs);
+  for (RestartObstacle& obstacle : verdict.obstacles)
+    HideExamples(context, caller, &obstacle.examples);
+  return verdict;
 }
 
 void SetDraining(const ServiceContext& context, const Caller& caller,
@@ -118,7 +123,12 @@ absl::StatusOr<bool> ConfirmOwnClock(const ServiceContext& context, const Caller
                                      bool validate_only) {
   CATAMARAN_RETURN_IF_ERROR(context.authorizer->Authorize(caller, Operation::kAlter, kTheCluster));
   const bool changes = !context.clock_watch->Report().verdict.may_age();
-  if (!validate_only) context.clock_watch->Confirm();
+  if (validate_only) return changes;
+  context.clock_watch->Confirm();
+  if (context.guards.audit != nullptr) {
+    context.guards.audit->Record(
+        caller, {"confirm_clock", "cluster", Cat("broker ", context.self.value())});
+  }
   return changes;
 }
 

@@ -1,6 +1,14 @@
 #include "broker/service/admin/changes.h"
 
+#include <string>
 #include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_join.h"
+#include "base/error.h"
+#include "base/text.h"
+#include "broker/service/admin/audited.h"
 
 namespace catamaran::broker {
 namespace {
@@ -29,6 +37,88 @@ struct NeededRight {
   }
 };
 
+// No setting of ours is a secret, but a tool can try to set one of Kafka's.
+bool LooksSecret(const std::string& name) {
+  const std::string lower = absl::AsciiStrToLower(name);
+  for (const char* word : {"password", "secret", "jaas", "key", "token"}) {
+    if (lower.find(word) != std::string::npos) return true;
+  }
+  return false;
+}
+
+std::string AuditedSettings(const std::map<std::string, std::string>& set,
+                            const std::vector<std::string>& remove = {}) {
+  std::vector<std::string> parts;
+  for (const auto& [name, value] : set) {
+    parts.push_back(Cat(name, "=", LooksSecret(name) ? "(hidden)" : value));
+  }
+  for (const std::string& name : remove) parts.push_back(Cat("remove ", name));
+  return absl::StrJoin(parts, ", ");
+}
+
+// What the audit log says about each command.
+struct ChangesOfCommand {
+  using Changes = std::vector<AuditedChange>;
+  static std::string NameOfBroker(BrokerId id) { return Cat("broker ", id.value()); }
+
+  Changes operator()(const metadata::CreateTopicCommand& command) const {
+    return {{"create_topic", "topic", command.name, AuditedSettings(command.configs)}};
+  }
+  Changes operator()(const metadata::DeleteTopicCommand& command) const {
+    return {{"delete_topic", "topic", command.name}};
+  }
+  Changes operator()(const metadata::CreatePartitionsCommand& command) const {
+    return {{"create_partitions", "topic", command.name, Cat(command.partition_count, " in all")}};
+  }
+  Changes operator()(const metadata::UpdateTopicConfigCommand& command) const {
+    return {{"update_config", "topic", command.name, AuditedSettings(command.set, command.remove)}};
+  }
+  Changes operator()(const metadata::UpdateConfigCommand& command) const {
+    const std::string broker = command.broker == kNoBroker ? "" : NameOfBroker(command.broker);
+    return {{"update_config", command.group ? "group" : "cluster", command.group.value_or(broker),
+             AuditedSettings(command.set, command.remove)}};
+  }
+  Changes operator()(const metadata::ElectLeadersCommand& command) const {
+    std::string detail = command.unclean ? "unclean" : "preferred";
+    for (PartitionIndex index : command.partitions) detail += Cat(", partition ", index.value());
+    return {{"elect_leaders", command.topic.empty() ? "cluster" : "topic", command.topic, detail}};
+  }
+  Changes operator()(const metadata::ReassignPartitionsCommand& command) const {
+    Changes changes;
+    for (const metadata::ReassignPartitionsCommand::Target& target : command.targets) {
+      std::string detail = Cat("partition ", target.partition.value(),
+                               target.replicas.empty() ? ": cancel" : " to brokers");
+      for (BrokerId id : target.replicas) detail += Cat(" ", id.value());
+      changes.push_back({"reassign_partition", "topic", target.topic, detail});
+    }
+    return changes;
+  }
+  Changes operator()(const metadata::DrainBrokerCommand& command) const {
+    return {{command.draining ? "drain_broker" : "undrain_broker", "cluster",
+             NameOfBroker(command.broker)}};
+  }
+  Changes operator()(const metadata::DecommissionBrokerCommand& command) const {
+    return {{command.decommissioning ? "decommission_broker" : "recommission_broker", "cluster",
+             NameOfBroker(command.broker)}};
+  }
+  Changes operator()(const metadata::RaiseFeatureLevelCommand& command) const {
+    return {{"finalize_upgrade", "cluster", "",
+             command.level == 0 ? "" : Cat("level ", command.level)}};
+  }
+};
+
+// The controller's refusal of a name can tell the name of another topic.
+absl::Status HideOtherTopic(const Authorizer& authorizer, const Caller& caller,
+                            const absl::Status& refusal) {
+  const ErrorDetail detail = GetErrorDetail(refusal).value_or(ErrorDetail());
+  for (const auto& [key, name] : detail.metadata) {
+    if (key != "existing" || authorizer.May(caller, Operation::kDescribe, TopicNamed(name)))
+      continue;
+    return MakeError(detail.reason, "The topic's name isn't available. Use another name.");
+  }
+  return refusal;
+}
+
 }  // namespace
 
 void SubmitChange(const ServiceContext& context, const Caller& caller, AdminCommand command,
@@ -36,9 +126,19 @@ void SubmitChange(const ServiceContext& context, const Caller& caller, AdminComm
   const auto [operation, resource] = std::visit(NeededRight(), command);
   const absl::Status allowed = context.authorizer->Authorize(caller, operation, resource);
   if (!allowed.ok()) return reply(allowed);
+  if (context.guards.audit != nullptr && !options.validate_only) {
+    reply = Audited(context.guards.audit, caller, std::visit(ChangesOfCommand(), command),
+                    std::move(reply));
+  }
   context.metadata->Submit(
       std::visit([](auto& one) { return metadata::Command(std::move(one)); }, command),
-      std::move(options), std::move(reply));
+      std::move(options),
+      [&context, caller,
+       reply = std::move(reply)](absl::StatusOr<metadata::Answer> answer) mutable {
+        if (!answer.ok())
+          return reply(HideOtherTopic(*context.authorizer, caller, answer.status()));
+        reply(std::move(answer));
+      });
 }
 
 }  // namespace catamaran::broker

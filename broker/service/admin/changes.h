@@ -17,7 +17,7 @@ using AdminCommand =
                  metadata::ReassignPartitionsCommand, metadata::DrainBrokerCommand,
                  metadata::DecommissionBrokerCommand, metadata::RaiseFeatureLevelCommand>;
 
-// Replies at once with a denial, or as MetadataService::Submit does.
+// Replies at once with a denial, or as MetadataService::Submit does. The outcome is audited.
 void SubmitChange(const ServiceContext& context, const Caller& caller, AdminCommand command,
                   metadata::CommandOptions options, Reply<metadata::Answer> reply);
 

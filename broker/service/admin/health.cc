@@ -67,12 +67,39 @@ class TroubleGatherer {
   Reply<HealthReport> reply_;
 };
 
+// Counts stay as they are. Texts about losses come from other brokers, and can name any topic.
+void HideTopicsOfFindings(const ServiceContext& context, const Caller& caller,
+                          HealthReport* report) {
+  const metadata::ImageRef image = context.metadata->image();
+  for (HealthFinding& finding : report->findings) {
+    HideExamples(context, caller, &finding.partitions);
+    const bool is_damage = finding.kind == HealthKind::kRecordsUnreadable;
+    if (!is_damage && finding.kind != HealthKind::kCommittedDataMissing) continue;
+    if (TopicsFor(context, *image, caller).size() == image->topics().size()) continue;
+    finding.message = is_damage ? "Some records are damaged, and can't be read."
+                                : "A broker has set aside committed data that the cluster lacks.";
+    finding.action = "For the details, ask again as a user who can describe all topics.";
+  }
+}
+
 }  // namespace
+
+void HideExamples(const ServiceContext& context, const Caller& caller,
+                  std::vector<PartitionHealth>* examples) {
+  std::erase_if(*examples, [&](const PartitionHealth& example) {
+    return !context.authorizer->May(caller, Operation::kDescribe, TopicNamed(example.topic));
+  });
+}
 
 void CheckHealth(const ServiceContext& context, const CallContext& call,
                  Reply<HealthReport> reply) {
   const auto image = ImageFor(context, call.caller, Operation::kDescribe);
   if (!image.ok()) return reply(image.status());
+  reply = [&context, caller = call.caller,
+           whole = std::move(reply)](absl::StatusOr<HealthReport> report) mutable {
+    if (report.ok()) HideTopicsOfFindings(context, caller, &*report);
+    whole(std::move(report));
+  };
   StorageTrouble own = context.own_trouble ? context.own_trouble() : StorageTrouble();
   std::vector<BrokerId> asked;
   for (const auto& [id, broker] : (*image)->brokers()) {

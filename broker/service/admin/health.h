@@ -15,4 +15,8 @@ inline constexpr Duration kStorageTroubleWait = std::chrono::seconds(2);
 // which also shows the names of affected topics.
 void CheckHealth(const ServiceContext& context, const CallContext& call, Reply<HealthReport> reply);
 
+// Removes the partitions of topics that the caller can't describe.
+void HideExamples(const ServiceContext& context, const Caller& caller,
+                  std::vector<PartitionHealth>* examples);
+
 }  // namespace catamaran::broker

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/mutex.h"
 #include "broker/service/access.h"
+#include "broker/service/rights.h"
 
 namespace catamaran::broker {
 
@@ -28,7 +29,11 @@ struct ImageWatch::State {
       on_event = std::exchange(waiting, nullptr);
     }
     if (!event.ok()) return on_event(event.status());
-    on_event(AsSeen(**event));
+    ImageEvent seen = AsSeen(**event);
+    // Otherwise the caller would miss changes without knowing it.
+    const absl::Status admitted = CheckAdmitted(*context->authorizer, caller);
+    if (!admitted.ok()) return on_event(admitted);
+    on_event(std::move(seen));
   }
 
   ImageEvent AsSeen(const WatchHub::Event& event) const {
@@ -57,6 +62,7 @@ struct ImageWatch::State {
 
 absl::StatusOr<std::unique_ptr<ImageWatch>> ImageWatch::Start(
     const ServiceContext& context, const Caller& caller, std::optional<MetadataRevision> from) {
+  CATAMARAN_RETURN_IF_ERROR(CheckAdmitted(*context.authorizer, caller));
   auto state = std::make_shared<State>();
   state->context = &context;
   state->caller = caller;

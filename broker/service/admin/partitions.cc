@@ -42,8 +42,12 @@ void PlanMoves(const ServiceContext& context, const Caller& caller, size_t copie
   size_t room = metadata::kMovesMax - std::min((*image)->moving().size(), metadata::kMovesMax);
   if (copies_max > 0) room = std::min(room, copies_max);
   // Many partitions take a while.
-  context.RunOnPool([image, room, reply = std::move(reply)]() mutable {
-    reply(metadata::PlanRebalance(**image, room));
+  context.RunOnPool([&context, caller, image, room, reply = std::move(reply)]() mutable {
+    std::vector<metadata::PlannedMove> moves = metadata::PlanRebalance(**image, room);
+    std::erase_if(moves, [&](const metadata::PlannedMove& move) {
+      return !context.authorizer->May(caller, Operation::kDescribe, TopicNamed(move.topic));
+    });
+    reply(std::move(moves));
   });
 }
 
@@ -60,8 +64,9 @@ void MeasureReplicas(const ServiceContext& context, const Caller& caller,
         const int64_t bytes = core.log() == nullptr ? 0 : core.log()->stats().size_bytes;
         if (bytes == 0) return;
         const TopicPartitionId id = core.identity().partition;
-        const auto topic = FindTopic(context, **image, caller, Operation::kDescribe, id.topic);
-        if (topic.ok()) sizes[{(*topic)->name, id.partition}] = bytes;
+        const metadata::TopicRef topic = (*image)->FindTopic(id.topic);
+        if (topic == nullptr || !MayDescribe(context, **image, caller, id.topic)) return;
+        sizes[{topic->name, id.partition}] = bytes;
       });
       gathering->Add(std::move(sizes));
     });

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/error.h"
+#include "broker/service/admin/audited.h"
 #include "broker/service/admin/other_brokers.h"
 #include "broker/service/service_context.h"
 
@@ -110,6 +111,15 @@ void Quorum::Alter(const CallContext& call, const QuorumRequest& request,
   if (request.node.has_value() ? request.node->value() < 0 : must_name) {
     return reply(Invalid("node_id is missing or negative. Set it to the broker id of the member.",
                          {{"field", "node_id"}, {"limit", "0"}}));
+  }
+  if (!request.validate_only) {
+    // In the order of Verb.
+    constexpr const char* kActions[] = {"promote_member", "demote_member", "remove_member",
+                                        "transfer_leadership"};
+    const std::string name = request.node ? absl::StrCat("broker ", request.node->value()) : "";
+    reply =
+        Audited(audit_, call.caller,
+                {{kActions[static_cast<size_t>(request.verb)], "cluster", name}}, std::move(reply));
   }
   executor_->Post([this, ask = Ask{request, call.deadline}, reply = std::move(reply)]() mutable {
     Run(ask, std::move(reply));

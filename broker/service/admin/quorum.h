@@ -23,6 +23,7 @@ inline constexpr Duration kQuorumLookInterval = std::chrono::milliseconds(10);
 // A decided change is answered after this time, even if its last step isn't committed yet.
 inline constexpr Duration kQuorumSettleMax = std::chrono::seconds(2);
 
+class Audit;
 struct ServiceContext;
 
 struct QuorumView {
@@ -58,13 +59,15 @@ class Quorum {
  public:
   Quorum(const Authorizer* authorizer, Executor* executor, Clock* clock, raft::RaftNode* node,
          std::function<std::string(BrokerId)> client_address,
-         std::function<absl::Status(const raft::ReplicaId&)> may_remove = nullptr)
+         std::function<absl::Status(const raft::ReplicaId&)> may_remove = nullptr,
+         Audit* audit = nullptr)
       : authorizer_(authorizer),
         executor_(executor),
         clock_(clock),
         node_(node),
         client_address_(std::move(client_address)),
-        may_remove_(std::move(may_remove)) {}
+        may_remove_(std::move(may_remove)),
+        audit_(audit) {}
 
   // kNotLeader and kLeaderUnknown unless `stale`; kShuttingDown when the node has stopped.
   void Describe(const CallContext& call, bool stale, Reply<QuorumView> reply);
@@ -110,6 +113,7 @@ class Quorum {
   raft::RaftNode* node_;  // on the executor; null after ForgetNode()
   const std::function<std::string(BrokerId)> client_address_;
   const std::function<absl::Status(const raft::ReplicaId&)> may_remove_;
+  Audit* const audit_;  // can be null
 };
 
 // The view of the quorum's leader, whichever broker that is. Errors: as Quorum::Describe.

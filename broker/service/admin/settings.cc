@@ -57,7 +57,10 @@ void UpdateSettings(const ServiceContext& context, const Caller& caller,
 }
 
 std::vector<metadata::DescribedConfig> SettingsOfTopic(const ServiceContext& context,
+                                                       const Caller& caller,
                                                        const metadata::TopicState& topic) {
+  if (!context.authorizer->May(caller, Operation::kDescribeConfigs, TopicNamed(topic.name)))
+    return {};
   return metadata::DescribeTopic(
       topic, context.topic_defaults,
       metadata::ClusterTopicDefaults(context.metadata->image()->configs()));

@@ -34,8 +34,10 @@ void UpdateSettings(const ServiceContext& context, const Caller& caller,
                     metadata::UpdateConfigCommand command, metadata::CommandOptions options,
                     Reply<DescribedSettings> reply);
 
-// Of a topic that was found for the caller: the effective values and their origins.
+// Of a topic that was found for the caller: the effective values and their origins. None unless the
+// caller can describe its settings.
 std::vector<metadata::DescribedConfig> SettingsOfTopic(const ServiceContext& context,
+                                                       const Caller& caller,
                                                        const metadata::TopicState& topic);
 
 }  // namespace catamaran::broker
