@@ -9,6 +9,11 @@ catamaran_test(
   LABELS threads
   GRPC)
 catamaran_test(
+  NAME logins_test
+  FOLDERS security/logins
+  DEPS catamaran_security cpp-httplib
+  LABELS threads)
+catamaran_test(
   NAME replica_test
   FOLDERS replica/core replica/driver
   DEPS catamaran_peer catamaran_sim

@@ -12,3 +12,4 @@ foreach(name config group_record kafka_request metadata_record operator_request 
   catamaran_fuzzer(NAME ${name}_fuzz SOURCES ${name}_fuzz.cc DEPS catamaran_kafka catamaran_raft_sim_store catamaran_sim
                    GRPC)
 endforeach()
+catamaran_fuzzer(NAME login_fuzz SOURCES login_fuzz.cc DEPS catamaran_security)
