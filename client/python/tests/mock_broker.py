@@ -20,6 +20,10 @@ STREAMS: dict[str, Any] = {
 CALLS: dict[str, Any] = {
     "ClusterService/GetMetadata": _proto.GetMetadataRequest,
     "ConsumerService/Fetch": _proto.FetchRequest,
+    "SecurityService/CreateAcls": _proto.CreateAclsRequest,
+    "SecurityService/DeleteAcls": _proto.DeleteAclsRequest,
+    "SecurityService/UpdateQuota": _proto.UpdateQuotaRequest,
+    "SecurityService/UpdateUser": _proto.UpdateUserRequest,
     "TopicService/CreateTopic": _proto.CreateTopicRequest,
     "TopicService/GetTopic": _proto.GetTopicRequest,
     "TopicService/ListTopics": _proto.ListTopicsRequest,
@@ -68,7 +72,7 @@ class MockBroker:
 
     codes = grpc.StatusCode
 
-    def __init__(self) -> None:
+    def __init__(self, tls: grpc.ServerCredentials | None = None) -> None:
         self.closed = threading.Event()
         self.addresses: list[str] = []
         self.topics: list[str] = []
@@ -92,7 +96,9 @@ class MockBroker:
         for service, methods in handlers.items():
             generic = grpc.method_handlers_generic_handler(f"catamaran.v1.{service}", methods)
             self._server.add_generic_rpc_handlers([generic])
-        self.address = f"127.0.0.1:{self._server.add_insecure_port('127.0.0.1:0')}"
+        any_port = "127.0.0.1:0"
+        port = self._server.add_insecure_port(any_port) if tls is None else self._server.add_secure_port(any_port, tls)
+        self.address = f"127.0.0.1:{port}"
         self._server.start()
 
     def next_stream(self) -> Stream:

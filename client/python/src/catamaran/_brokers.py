@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import random
 import re
 import threading
@@ -14,13 +15,15 @@ import grpc
 from google.protobuf.message import Message
 
 from catamaran import _proto
-from catamaran.errors import CatamaranError, describe, from_rpc, make_error
+from catamaran.errors import REJECTED, CatamaranError, describe, from_rpc, make_error
+from catamaran.security import NO_TOKEN, Credentials, Security
 
 Request = TypeVar("Request", bound=Message)
 Response = TypeVar("Response", bound=Message)
 Answer = TypeVar("Answer", covariant=True)
 Bootstrap = Union[str, Iterable[str]]
 
+CLIENT_ID = "catamaran-python"
 CONNECT_SECONDS_MAX = 3.0
 RETRY_SECONDS_MIN = 0.05
 RETRY_SECONDS_MAX = 1.0
@@ -40,6 +43,10 @@ OPTIONS = [
     ("grpc.min_reconnect_backoff_ms", int(CONNECT_SECONDS_MAX * 1000)),
     ("grpc.use_local_subchannel_pool", 1),
 ]
+
+# gRPC tells these causes apart only in its texts.
+_HANDSHAKE_FAILED = re.compile("SSL_ERROR_SSL|Hostname Verification|is not in peer certificate")
+_CLOSED_AT_ONCE = re.compile("failed to connect.*(closed|reset|End of TCP|Broken pipe|handshake)", re.IGNORECASE)
 
 
 class Backoff:
@@ -69,6 +76,11 @@ def parse(bootstrap: Bootstrap) -> list[str]:
     return addresses
 
 
+def _is_about_the_request(error: CatamaranError) -> bool:
+    """Whether another broker would answer the same."""
+    return error.reason == "LOGIN_EXPIRED" or (error.outcome == REJECTED and not error.retriable)
+
+
 class Brokers:
     """One channel to each broker, used one at a time. Thread-safe.
 
@@ -76,11 +88,18 @@ class Brokers:
     So given and reported addresses take turns after failures.
     """
 
-    def __init__(self, bootstrap: Bootstrap, options: Iterable[tuple[str, object]] = ()) -> None:
+    def __init__(
+        self, bootstrap: Bootstrap, options: Iterable[tuple[str, object]], security: Security | None, client_id: str
+    ) -> None:
         addresses = parse(bootstrap)
+        if not re.fullmatch(r"[!-~]{1,64}", client_id):
+            raise ValueError(f'client_id "{client_id}" isn\'t valid: use 1 to 64 visible ASCII characters')
+        self._metadata = (("catamaran-client-id", client_id),)
+        self._credentials = None if security is None else Credentials(security)
         self._given = deque(random.sample(addresses, len(addresses)))
         self._learned: deque[str] = deque()  # without the given ones
         self._learn_at = 0.0
+        self._unreached: set[str] = set()  # since a broker last answered
         self._options = [*OPTIONS, *options]
         self._lock = threading.Lock()
         self._channels: dict[str, grpc.Channel] = {}
@@ -95,9 +114,12 @@ class Brokers:
         with self._lock:
             if self._closed:
                 raise RuntimeError("the client is closed")
+            if self._credentials is not None and self._credentials.reload():
+                self._channels.clear()  # gRPC closes each one after its last call
             address = self._current
             if address not in self._channels:
-                self._channels[address] = grpc.insecure_channel(address, options=self._options)
+                open_channel = grpc.insecure_channel if self._credentials is None else self._credentials.open
+                self._channels[address] = open_channel(address, self._options)
             return self._channels[address]
 
     def learn(self) -> None:
@@ -118,37 +140,54 @@ class Brokers:
             if not call.cancelled() and call.exception() is None:
                 on_answer(call.result())
 
-        try:
-            method = unary(self._channel(), "ClusterService/GetMetadata", request, _proto.GetMetadataResponse)
-            method.future(request, timeout=LEARN_TIMEOUT_SECONDS).add_done_callback(on_done)
-        except (RuntimeError, ValueError):
-            pass  # closed meanwhile
+        method, response = "ClusterService/GetMetadata", _proto.GetMetadataResponse
+        with contextlib.suppress(RuntimeError, ValueError):  # closed meanwhile
+            self.start(self._channel(), method, request, response, LEARN_TIMEOUT_SECONDS).add_done_callback(on_done)
 
     def _on_metadata(self, metadata: _proto.GetMetadataResponse) -> None:
         with self._lock:
             self._learn_at = time.monotonic() + LEARN_SECONDS
+            self._unreached.clear()
             learned = {broker.address for broker in metadata.brokers if broker.address} - set(self._given)
             if learned != set(self._learned):
                 self._learned = deque(random.sample(sorted(learned), len(learned)))
 
-    def avoid(self, channel: grpc.Channel) -> None:
-        """After a failure: later calls use the next broker, unless they already do."""
+    def on_failure(self, channel: grpc.Channel, failure: grpc.RpcError) -> tuple[CatamaranError | None, str]:
+        """Returns the error, or None if the connection failed, and a text in both cases.
+
+        Later calls use the next broker, unless they already do.
+        """
+        error = from_rpc(failure)
         with self._lock:
-            if self._channels.get(self._current) is channel:
+            address = next((address for address, one in self._channels.items() if one is channel), "a broker")
+            if error is None:
+                self._unreached.add(address)
+                error, text = self._explain(address, failure)
+            else:
+                self._unreached.clear()
+                text = str(error)
+            if address == self._current and not (error and _is_about_the_request(error)):
                 others = self._learned if self._learned and self._current in self._given else self._given
                 others.rotate(-1)
                 self._current = others[0]
                 self._learn_at = 0.0
+        return error, text
 
-    def explain(self, channel: grpc.Channel, failure: grpc.RpcError) -> str:
-        """The broker's address, and what gRPC says about a call without a reason."""
-        with self._lock:
-            address = next((address for address, one in self._channels.items() if one is channel), "a broker")
-        is_silent = getattr(failure, "code", lambda: None)() in (
-            grpc.StatusCode.CANCELLED,
-            grpc.StatusCode.DEADLINE_EXCEEDED,
-        )
-        return f"{address} didn't answer in time" if is_silent else f"{address}: {describe(failure)}"
+    def _explain(self, address: str, failure: grpc.RpcError) -> tuple[CatamaranError | None, str]:
+        """A failure without a reason. Needs the lock."""
+        if getattr(failure, "code", lambda: None)() in (grpc.StatusCode.CANCELLED, grpc.StatusCode.DEADLINE_EXCEEDED):
+            return None, f"{address} didn't answer in time"
+        text = f"{address}: {describe(failure)}"
+        if NO_TOKEN in text:
+            return make_error("UNAUTHENTICATED", text[text.index(NO_TOKEN) :]), text
+        if _HANDSHAKE_FAILED.search(text):
+            text = f"The TLS handshake failed. Check the CA, the server name and that the port uses TLS. Cause: {text}"
+            # One broker with a bad certificate is like one that is down.
+            is_final = self._unreached.issuperset([*self._given, *self._learned])
+            return make_error("TLS_FAILED", text) if is_final else None, text
+        if _CLOSED_AT_ONCE.search(text):
+            text += ". Check that both sides use TLS or neither does, and the client's certificate"
+        return None, text
 
     def close(self) -> None:
         with self._lock:
@@ -167,19 +206,17 @@ class Brokers:
         while True:
             channel = self.channel()
             remaining = max(deadline - time.monotonic(), 0.001)
-            future = unary(channel, method, request, response).future(request, timeout=remaining)
+            future = self.start(channel, method, request, response, remaining)
             try:
                 return future.result()
             except grpc.RpcError as failure:
-                error = from_rpc(failure)
-                text = str(error) if error else self.explain(channel, failure)
+                error, text = self.on_failure(channel, failure)
             except BaseException:  # KeyboardInterrupt
                 future.cancel()
                 raise
             if error and not error.retriable:
                 raise error
             in_doubt = in_doubt or (changes and error is None)
-            self.avoid(channel)
             pause = backoff.seconds(error)
             if time.monotonic() + pause < deadline:
                 time.sleep(pause)
@@ -190,15 +227,31 @@ class Brokers:
             else:
                 raise make_error("DEADLINE_EXCEEDED", f"No broker answered within {timeout:g} s. Last error: {text}")
 
+    def start(
+        self, channel: grpc.Channel, method: str, request: Request, response: type[Response], timeout: float
+    ) -> grpc.Future[Response]:
+        """Starts one attempt of a call."""
+        call: grpc.UnaryUnaryMultiCallable[Request, Response] = channel.unary_unary(
+            f"/catamaran.v1.{method}",
+            request_serializer=type(request).SerializeToString,
+            response_deserializer=response.FromString,
+        )
+        return call.future(request, timeout=timeout, metadata=self._metadata)
 
-def unary(
-    channel: grpc.Channel, method: str, request: Request, response: type[Response]
-) -> grpc.UnaryUnaryMultiCallable[Request, Response]:
-    return channel.unary_unary(
-        f"/catamaran.v1.{method}",
-        request_serializer=type(request).SerializeToString,
-        response_deserializer=response.FromString,
-    )
+    def stream(
+        self,
+        channel: grpc.Channel,
+        method: str,
+        requests: Iterator[Request],
+        kind: type[Request],
+        response: type[Response],
+    ) -> Call[Response]:
+        open_call = channel.stream_stream(
+            f"/catamaran.v1.{method}",
+            request_serializer=kind.SerializeToString,
+            response_deserializer=response.FromString,
+        )
+        return open_call(requests, metadata=self._metadata)
 
 
 class Call(Protocol[Answer]):
@@ -207,14 +260,3 @@ class Call(Protocol[Answer]):
     def __iter__(self) -> Iterator[Answer]: ...
 
     def cancel(self) -> bool: ...
-
-
-def stream(
-    channel: grpc.Channel, method: str, requests: Iterator[Request], kind: type[Request], response: type[Response]
-) -> Call[Response]:
-    open_call = channel.stream_stream(
-        f"/catamaran.v1.{method}",
-        request_serializer=kind.SerializeToString,
-        response_deserializer=response.FromString,
-    )
-    return open_call(requests)

@@ -11,8 +11,8 @@ from typing import Optional
 import grpc
 
 from catamaran import _proto
-from catamaran._brokers import Backoff, Brokers, Call, stream
-from catamaran.errors import REJECTED, CatamaranError, from_message, from_rpc, logger, make_error
+from catamaran._brokers import Backoff, Brokers, Call
+from catamaran.errors import REJECTED, CatamaranError, from_message, logger, make_error
 
 LEAVE_SECONDS_MAX = 15.0  # the broker commits and leaves the group within 10 s
 WARN_SECONDS = 60.0  # between two warnings with the same cause
@@ -149,7 +149,7 @@ class Member:
         has_joined = False
         requests.put(_proto.ConsumeRequest(open=self._settings))
         try:
-            self._call = stream(
+            self._call = self._brokers.stream(
                 channel, "GroupService/Consume", iter(requests.get, None), _proto.ConsumeRequest, _proto.ConsumeResponse
             )
             for response in self._call:
@@ -157,14 +157,12 @@ class Member:
                 has_joined = True
                 self._take(response)
         except grpc.RpcError as failure:
-            error = from_rpc(failure)
+            error, cause = self._brokers.on_failure(channel, failure)
             if not self._closing:
-                group, cause = self._settings.group, error or self._brokers.explain(channel, failure)
                 if has_joined:
-                    logger.info("The stream of a member of group %s ended and will be resumed: %s", group, cause)
+                    logger.info("The stream of a member of group %s ended: %s", self._settings.group, cause)
                 elif error is None or not self._is_final(error):  # else it is raised
                     self._warn(error.reason if error else "", f"can't join, and will retry. Cause: {cause}")
-            self._brokers.avoid(channel)
             return error
         return None
 

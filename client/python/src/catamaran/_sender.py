@@ -9,9 +9,9 @@ from collections.abc import Iterator
 import grpc
 
 from catamaran import _proto
-from catamaran._brokers import Backoff, Brokers, Call, stream
+from catamaran._brokers import Backoff, Brokers, Call
 from catamaran._session import Limits, Results, Session
-from catamaran.errors import CatamaranError, from_rpc, logger
+from catamaran.errors import CatamaranError, logger
 
 
 def complete(results: Results, topic: str) -> None:
@@ -107,7 +107,7 @@ class Sender:
         answers = 0
         error = None
         try:
-            self._call = stream(
+            self._call = self._brokers.stream(
                 channel,
                 "ProducerService/ProduceSession",
                 self._requests(first, self._streams),
@@ -122,10 +122,8 @@ class Sender:
                 answers += 1
                 complete(results, self._topic)
         except grpc.RpcError as failure:
-            error = from_rpc(failure)
-            trouble = self._brokers.explain(channel, failure)
-            logger.info("The session for %s ended and will be resumed: %s", self._topic, error or trouble)
-            self._brokers.avoid(channel)
+            error, trouble = self._brokers.on_failure(channel, failure)
+            logger.info("The session for %s ended: %s", self._topic, trouble)
             if error is None:
                 with self._lock:
                     self.session.trouble = trouble

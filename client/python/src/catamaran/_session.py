@@ -34,6 +34,8 @@ _CERTAIN_REASONS = {*_RECORD_REASONS, "INVALID_ARGUMENT", "UNKNOWN_PARTITION"}
 _LOST_SESSION_REASONS = {"OUT_OF_ORDER_SEQUENCE", "PRODUCER_FENCED", "UNKNOWN_PRODUCER"}
 # The first message without an answer wasn't appended, nor later ones for its partition.
 _NOT_APPENDED_REASONS = {"NOT_ENOUGH_REPLICAS", "STORAGE_FULL"}
+# About the client, not about a message. Before such an end, the broker answers all messages that it has stored.
+_ACCESS_REASONS = {"UNAUTHENTICATED", "PERMISSION_DENIED"}
 
 
 @dataclass
@@ -199,7 +201,14 @@ class Session:
 
     def on_end(self, error: CatamaranError | None, now: float) -> Results:
         """The stream has ended. `error` is None if the broker gave no reason."""
-        results: Results = []
+        if error is not None and (error.reason in _ACCESS_REASONS or error.reason == "TLS_FAILED"):
+            while self._sent and error.reason in _ACCESS_REASONS:
+                self._waiting.appendleft(self._sent.pop())
+            self._last_error = error
+            results = self._fail_all(error)
+            self._last_error = None
+            return results
+        results = []
         self._is_open = False
         sent, self._sent, self._sent_bytes = self._sent, deque(), 0
         is_final = error is not None and error.outcome == REJECTED and not error.retriable
@@ -270,10 +279,15 @@ class Session:
 
     def give_up_all(self) -> Results:
         """For a producer that is closed before all its records have a result."""
+        return self._fail_all(
+            make_error("DEADLINE_EXCEEDED", "The producer was closed before it could send the record.")
+        )
+
+    def _fail_all(self, error: CatamaranError) -> Results:
+        """`error` is for the records that surely weren't stored."""
         results: Results = []
         self.seal()
         self._give_up(results)
-        error = make_error("DEADLINE_EXCEEDED", "The producer was closed before it could send the record.")
         while self._waiting:
             self._fail(self._waiting.popleft(), error, results)
         return results

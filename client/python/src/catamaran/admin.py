@@ -1,4 +1,4 @@
-"""Manages topics, and shows consumer groups."""
+"""Manages topics, users, ACLs and quotas, and shows consumer groups."""
 
 from __future__ import annotations
 
@@ -9,8 +9,10 @@ from types import TracebackType
 from typing import Any
 
 from catamaran import _proto
-from catamaran._brokers import Bootstrap, Brokers
+from catamaran._brokers import CLIENT_ID, Bootstrap, Brokers
+from catamaran.access import Acl, Quota, User, from_acl, to_acl, to_quota, to_user
 from catamaran.errors import from_message
+from catamaran.security import Security
 
 
 @dataclass(frozen=True)
@@ -81,11 +83,19 @@ _STATES = {
 class Admin:
     """Thread-safe. Each call is sent to other brokers until one answers, or `timeout` seconds have passed.
 
-    A change is made only once, however often it is sent.
+    A change is made only once, however often it is sent. `security` and `client_id` are as in `Producer`.
     """
 
-    def __init__(self, bootstrap: Bootstrap, *, timeout: float = 30.0, options: Iterable[tuple[str, Any]] = ()) -> None:
-        self._brokers = Brokers(bootstrap, options)
+    def __init__(
+        self,
+        bootstrap: Bootstrap,
+        *,
+        timeout: float = 30.0,
+        security: Security | None = None,
+        client_id: str = CLIENT_ID,
+        options: Iterable[tuple[str, Any]] = (),
+    ) -> None:
+        self._brokers = Brokers(bootstrap, options, security, client_id)
         self._timeout = timeout
 
     def create_topic(
@@ -170,6 +180,58 @@ class Admin:
         ]
         return Group(answer.group, _state(answer.state), members, offsets)
 
+    def create_user(self, name: str, password: str | None = None, groups: Iterable[str] = ()) -> User:
+        """Creates a user. One that logs in with a certificate or a token needs no password. Reason: USER_EXISTS."""
+        return self._update_user(name, password, groups, (), _proto.USER_EXPECTATION_NEW)
+
+    def update_user(
+        self, name: str, password: str | None = None, add_groups: Iterable[str] = (), remove_groups: Iterable[str] = ()
+    ) -> User:
+        """Changes a user. A new password ends its connections and tokens. Reason: UNKNOWN_USER."""
+        return self._update_user(name, password, add_groups, remove_groups, _proto.USER_EXPECTATION_EXISTING)
+
+    def delete_user(self, name: str) -> None:
+        """Deletes a user, and ends its connections and tokens. Its ACLs and quotas stay. Reason: UNKNOWN_USER."""
+        request = _proto.DeleteUserRequest(name=name, request_id=str(uuid.uuid4()))
+        self._change("SecurityService/DeleteUser", request, _proto.DeleteUserResponse)
+
+    def list_users(self) -> list[User]:
+        """Returns all users, sorted by name."""
+        answer = self._read("SecurityService/ListUsers", _proto.ListUsersRequest(), _proto.ListUsersResponse)
+        return [to_user(user) for user in answer.users]
+
+    def create_acls(self, *acls: Acl) -> None:
+        """Adds ACLs, all or none. One that exists is no error."""
+        request = _proto.CreateAclsRequest(acls=[from_acl(acl) for acl in acls])
+        self._change("SecurityService/CreateAcls", request, _proto.CreateAclsResponse)
+
+    def delete_acls(self, *filters: Acl) -> list[Acl]:
+        """Removes the ACLs that match any of the filters. Returns those that the last attempt removed."""
+        request = _proto.DeleteAclsRequest(filters=[from_acl(acl) for acl in filters])
+        answer = self._change("SecurityService/DeleteAcls", request, _proto.DeleteAclsResponse)
+        return [to_acl(acl) for acl in answer.acls]
+
+    def list_acls(self, matching: Acl | None = None) -> list[Acl]:
+        """Returns the ACLs that match a filter, or all."""
+        request = _proto.ListAclsRequest(filter=from_acl(matching or Acl()))
+        return [to_acl(acl) for acl in self._read("SecurityService/ListAcls", request, _proto.ListAclsResponse).acls]
+
+    def update_quota(
+        self, limits: Mapping[str, float | None], *, user: str | None = None, client_id: str | None = None
+    ) -> Quota:
+        """Sets limits, such as "producer_byte_rate", for a user, a client id or both. None removes a limit."""
+        request = _proto.UpdateQuotaRequest(
+            entity=_proto.QuotaEntity(user=user, client_id=client_id),
+            set={name: value for name, value in limits.items() if value is not None},
+            remove=[name for name, value in limits.items() if value is None],
+        )
+        return to_quota(self._change("SecurityService/UpdateQuota", request, _proto.UpdateQuotaResponse).quota)
+
+    def list_quotas(self) -> list[Quota]:
+        """Returns all quotas."""
+        answer = self._read("SecurityService/ListQuotas", _proto.ListQuotasRequest(), _proto.ListQuotasResponse)
+        return [to_quota(quota) for quota in answer.quotas]
+
     def close(self) -> None:
         self._brokers.close()
 
@@ -180,6 +242,19 @@ class Admin:
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
         self.close()
+
+    def _update_user(
+        self, name: str, password: str | None, add: Iterable[str], remove: Iterable[str], expectation: int
+    ) -> User:
+        request = _proto.UpdateUserRequest(
+            name=name,
+            password=password,
+            add_groups=[add] if isinstance(add, str) else add,
+            remove_groups=[remove] if isinstance(remove, str) else remove,
+            expectation=expectation,
+            request_id=str(uuid.uuid4()),
+        )
+        return to_user(self._change("SecurityService/UpdateUser", request, _proto.UpdateUserResponse).user)
 
     def _read(self, method: str, request: Any, response: type[Any]) -> Any:
         return self._brokers.call(method, request, response, self._timeout)

@@ -9,11 +9,12 @@ from types import TracebackType
 from typing import Any
 
 from catamaran import _proto
-from catamaran._brokers import Bootstrap, Brokers
+from catamaran._brokers import CLIENT_ID, Bootstrap, Brokers
 from catamaran._forks import ForkCheck
 from catamaran._member import Member
 from catamaran.errors import from_message, in_partition, logger
 from catamaran.records import Gap, Record, to_records
+from catamaran.security import Security
 
 _STARTS = {
     "earliest": _proto.OFFSET_RESET_EARLIEST,
@@ -53,6 +54,8 @@ class Consumer:
     prefetch_records, prefetch_bytes: how much the broker sends before records are processed. Use few records if each
         takes long: a revoked partition waits until those that were sent are processed.
     session_timeout: after how many seconds without a connection the group excludes this member.
+    security: TLS and the login. Default: neither.
+    client_id: the name of this client for the brokers' quotas.
     options: more gRPC channel options.
     """
 
@@ -69,6 +72,8 @@ class Consumer:
         prefetch_records: int = 2_000,
         prefetch_bytes: int = 32 << 20,
         session_timeout: float = 45.0,
+        security: Security | None = None,
+        client_id: str = CLIENT_ID,
         options: Iterable[tuple[str, Any]] = (),
     ) -> None:
         if start not in _STARTS:
@@ -83,7 +88,7 @@ class Consumer:
             report_gaps=True,
         )
         self._on_gap = on_gap
-        self._member = Member(Brokers(bootstrap, options), settings)
+        self._member = Member(Brokers(bootstrap, options, security, client_id), settings)
         # Leaves the group when the consumer is dropped or the program ends, so that others needn't wait.
         self._leave = weakref.finalize(self, self._member.close)
         self._fork = ForkCheck()

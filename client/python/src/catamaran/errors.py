@@ -80,7 +80,23 @@ class RecordTooLargeError(CatamaranError):
     """The record exceeds the topic's `max.message.bytes`, or the broker's limit for a request."""
 
 
+class UnauthenticatedError(CatamaranError):
+    """The login is missing, wrong or expired, or the token callback failed."""
+
+
+class PermissionDeniedError(CatamaranError):
+    """The user lacks a right."""
+
+
+class TlsError(CatamaranError):
+    """The TLS handshake failed, and no other broker can be reached."""
+
+
 _CLASSES: dict[str, type[CatamaranError]] = {
+    "UNAUTHENTICATED": UnauthenticatedError,
+    "LOGIN_EXPIRED": UnauthenticatedError,
+    "PERMISSION_DENIED": PermissionDeniedError,
+    "TLS_FAILED": TlsError,
     "UNKNOWN_TOPIC": UnknownTopicError,
     "TOPIC_EXISTS": TopicExistsError,
     "UNKNOWN_GROUP": UnknownGroupError,

@@ -11,11 +11,12 @@ from typing import Any, Union
 import grpc
 
 from catamaran import _proto
-from catamaran._brokers import Backoff, Bootstrap, Brokers, unary
+from catamaran._brokers import CLIENT_ID, Backoff, Bootstrap, Brokers
 from catamaran._forks import ForkCheck
 from catamaran.consumer import log_gap
-from catamaran.errors import CatamaranError, from_rpc, in_partition, logger, make_error
+from catamaran.errors import CatamaranError, in_partition, logger, make_error
 from catamaran.records import Gap, Record, to_records
+from catamaran.security import Security
 
 Offset = Union[int, str]
 
@@ -49,6 +50,8 @@ class PartitionConsumer:
     stop_at_end: whether to end after the records that exist now. Otherwise the iterator waits for new records.
     on_gap: called when records can't be read any more. Default: a warning of the logger `catamaran`.
     timeout: after how many seconds without an answer for a partition an error is raised.
+    security: TLS and the login. Default: neither.
+    client_id: the name of this client for the brokers' quotas.
     options: more gRPC channel options.
     """
 
@@ -61,6 +64,8 @@ class PartitionConsumer:
         stop_at_end: bool = False,
         on_gap: Callable[[Gap], object] = log_gap,
         timeout: float = 30.0,
+        security: Security | None = None,
+        client_id: str = CLIENT_ID,
         options: Iterable[tuple[str, Any]] = (),
     ) -> None:
         for offset in offsets.values() if isinstance(offsets, Mapping) else [offsets]:
@@ -70,7 +75,7 @@ class PartitionConsumer:
         self._stop_at_end = stop_at_end
         self._on_gap = on_gap
         self._timeout = timeout
-        self._brokers = Brokers(bootstrap, options)
+        self._brokers = Brokers(bootstrap, options, security, client_id)
         self._fork = ForkCheck()
         if not isinstance(offsets, Mapping):
             request = _proto.GetTopicRequest(name=topic)
@@ -153,16 +158,17 @@ class PartitionConsumer:
             last_read_epoch=position.epoch,
         )
         position.channel = self._brokers.channel()
-        method = unary(position.channel, "ConsumerService/Fetch", request, _proto.FetchResponse)
-        position.call = method.future(request, timeout=FETCH_WAIT_MS / 1000 + self._timeout / 3)
+        timeout = FETCH_WAIT_MS / 1000 + self._timeout / 3
+        position.call = self._brokers.start(
+            position.channel, "ConsumerService/Fetch", request, _proto.FetchResponse, timeout
+        )
         position.call.add_done_callback(lambda call: self._answered.put((position, call)))
 
     def _take(self, position: _Position, call: Any) -> None:
         try:
             response: _proto.FetchResponse = call.result()
         except grpc.RpcError as failure:
-            assert position.channel is not None
-            self._fail(position, from_rpc(failure), self._brokers.explain(position.channel, failure))
+            self._fail(position, failure)
             return
         self._silent_since = time.monotonic()
         position.backoff.reset()
@@ -181,7 +187,9 @@ class PartitionConsumer:
         else:
             self._fetch(position)  # while the user processes these records
 
-    def _fail(self, position: _Position, error: CatamaranError | None, cause: str) -> None:
+    def _fail(self, position: _Position, failure: grpc.RpcError) -> None:
+        assert position.channel is not None
+        error, cause = self._brokers.on_failure(position.channel, failure)
         if error is not None and error.reason == "OFFSET_OUT_OF_RANGE" and self._resume(position, error):
             return
         if error is not None:
@@ -189,8 +197,6 @@ class PartitionConsumer:
             if not error.retriable:
                 raise error
         logger.info("%s-%d: reading will be retried: %s", self._topic, position.partition, error or cause)
-        assert position.channel is not None
-        self._brokers.avoid(position.channel)
         now = time.monotonic()
         position.retry_at = now + position.backoff.seconds(error)
         if now - self._silent_since > self._timeout:

@@ -12,11 +12,12 @@ from typing import Any, Optional, Union
 
 from catamaran import _proto
 from catamaran._batch import RecordMetadata, size_of
-from catamaran._brokers import Bootstrap, Brokers
+from catamaran._brokers import CLIENT_ID, Bootstrap, Brokers
 from catamaran._forks import ForkCheck
 from catamaran._sender import Sender, complete
 from catamaran._session import Limits
 from catamaran.errors import make_error
+from catamaran.security import Security
 
 Bytes = Union[bytes, bytearray, memoryview, str]
 HeadersArgument = Union[Mapping[str, Optional[Bytes]], Iterable[tuple[str, Optional[Bytes]]]]
@@ -52,6 +53,8 @@ class Producer:
     batch_bytes: the maximum size of a batch.
     buffer_bytes: the maximum size of all records without a result. `send` waits while the buffer is full.
     delivery_timeout: the longest time in seconds from `send` to the result of the record.
+    security: TLS and the login. Default: neither.
+    client_id: the name of this client for the brokers' quotas.
     options: more gRPC channel options.
     """
 
@@ -65,6 +68,8 @@ class Producer:
         batch_bytes: int = 256 << 10,
         buffer_bytes: int = 32 << 20,
         delivery_timeout: float = 120.0,
+        security: Security | None = None,
+        client_id: str = CLIENT_ID,
         options: Iterable[tuple[str, Any]] = (),
     ) -> None:
         if acks not in _ACKS:
@@ -73,7 +78,7 @@ class Producer:
             raise ValueError(f'compression "{compression}" isn\'t valid: use "gzip", "snappy", "lz4", "zstd" or None')
         if delivery_timeout <= 0:
             raise ValueError(f"delivery_timeout {delivery_timeout} isn't valid: use a number of seconds above 0")
-        self._brokers = Brokers(bootstrap, options)
+        self._brokers = Brokers(bootstrap, options, security, client_id)
         self._acks = _ACKS[acks]
         self._compression = _COMPRESSIONS[compression]
         self._buffer_bytes = buffer_bytes
