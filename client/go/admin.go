@@ -22,13 +22,25 @@ type Topic struct {
 	Configs           map[string]string // Settings for a new topic, such as "retention.ms". Topics doesn't return them.
 }
 
-// Admin manages topics. It retries calls until their context is done, or for 30 seconds if the context has no deadline.
-// A retry never makes a change twice. All methods are safe for concurrent use.
+// AdminOptions are the settings of an Admin. Only Brokers is required.
+type AdminOptions struct {
+	Brokers  []string  // Addresses of one or more brokers, such as "127.0.0.1:7400".
+	ClientID string    // The name of this client for the brokers' quotas. Empty: "catamaran-go".
+	Security *Security // TLS and the login. Nil: neither.
+}
+
+// Admin manages topics, users, ACLs and quotas. It retries calls until their context is done, or for 30 seconds if the
+// context has no deadline. A retry never makes a change twice. All methods are safe for concurrent use.
 type Admin struct{ connections *connections }
 
 // NewAdmin returns an admin client for the cluster of these brokers ("host:port"). It finds the others.
 func NewAdmin(brokers ...string) (*Admin, error) {
-	connections, err := connect(brokers)
+	return NewAdminWithOptions(AdminOptions{Brokers: brokers})
+}
+
+// NewAdminWithOptions is like NewAdmin, and can use TLS and log in.
+func NewAdminWithOptions(options AdminOptions) (*Admin, error) {
+	connections, err := connect(options.Brokers, options.ClientID, options.Security)
 	if err != nil {
 		return nil, err
 	}
@@ -47,8 +59,8 @@ func (a *Admin) CreateTopic(ctx context.Context, topic Topic) error {
 		Configs:           topic.Configs,
 		RequestId:         newRequestID(),
 	}
-	return a.call(ctx, func(ctx context.Context, client v1.TopicServiceClient) error {
-		_, err := client.CreateTopic(ctx, request)
+	return a.call(ctx, func(ctx context.Context, connection *grpc.ClientConn) error {
+		_, err := v1.NewTopicServiceClient(connection).CreateTopic(ctx, request)
 		return err
 	})
 }
@@ -56,8 +68,8 @@ func (a *Admin) CreateTopic(ctx context.Context, topic Topic) error {
 // DeleteTopic deletes a topic and its records permanently.
 func (a *Admin) DeleteTopic(ctx context.Context, name string) error {
 	request := &v1.DeleteTopicRequest{Name: name, RequestId: newRequestID()}
-	return a.call(ctx, func(ctx context.Context, client v1.TopicServiceClient) error {
-		_, err := client.DeleteTopic(ctx, request)
+	return a.call(ctx, func(ctx context.Context, connection *grpc.ClientConn) error {
+		_, err := v1.NewTopicServiceClient(connection).DeleteTopic(ctx, request)
 		return err
 	})
 }
@@ -68,8 +80,8 @@ func (a *Admin) Topics(ctx context.Context) ([]Topic, error) {
 	request := &v1.ListTopicsRequest{}
 	for {
 		var page *v1.ListTopicsResponse
-		err := a.call(ctx, func(ctx context.Context, client v1.TopicServiceClient) (err error) {
-			page, err = client.ListTopics(ctx, request)
+		err := a.call(ctx, func(ctx context.Context, connection *grpc.ClientConn) (err error) {
+			page, err = v1.NewTopicServiceClient(connection).ListTopics(ctx, request)
 			return err
 		})
 		if err != nil {
@@ -88,7 +100,7 @@ func (a *Admin) Topics(ctx context.Context) ([]Topic, error) {
 	}
 }
 
-func (a *Admin) call(ctx context.Context, attempt func(context.Context, v1.TopicServiceClient) error) error {
+func (a *Admin) call(ctx context.Context, attempt func(context.Context, *grpc.ClientConn) error) error {
 	if _, limited := ctx.Deadline(); !limited {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, adminTimeout)
@@ -98,7 +110,7 @@ func (a *Admin) call(ctx context.Context, attempt func(context.Context, v1.Topic
 	var uncertain *Error // An earlier attempt might have made the change.
 	for {
 		attemptCtx, cancel := context.WithTimeout(ctx, answerTimeout)
-		err := attempt(attemptCtx, v1.NewTopicServiceClient(route.connection()))
+		err := attempt(attemptCtx, route.connection())
 		cancel()
 		if err == nil {
 			route.succeeded()
@@ -107,7 +119,7 @@ func (a *Admin) call(ctx context.Context, attempt func(context.Context, v1.Topic
 		if err == grpc.ErrClientConnClosing {
 			return ErrClosed
 		}
-		failure := errorFromCall(err)
+		failure := route.explain(err)
 		if failure.Outcome == Unknown {
 			uncertain = failure
 		}

@@ -12,7 +12,6 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/connectivity"
-	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/keepalive"
 
 	v1 "github.com/catamaran-log/catamaran/client/go/internal/catamaranv1"
@@ -32,7 +31,6 @@ const (
 
 // The gRPC options that docs/consuming.md requires.
 var dialOptions = []grpc.DialOption{
-	grpc.WithTransportCredentials(insecure.NewCredentials()),
 	grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(math.MaxInt32), grpc.MaxCallSendMsgSize(math.MaxInt32)),
 	grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 20 * time.Second, Timeout: 10 * time.Second}),
 	grpc.WithNoProxy(),
@@ -46,6 +44,7 @@ var dialOptions = []grpc.DialOption{
 // connections has a connection to each known broker: the given ones, and those that the cluster reports. gRPC opens a
 // connection when it is first used.
 type connections struct {
+	options  []grpc.DialOption
 	given    []*grpc.ClientConn
 	outdated atomic.Bool           // The brokers are learned after the next contact.
 	contacts chan *grpc.ClientConn // A connection with an answer, for learn.
@@ -57,11 +56,16 @@ type connections struct {
 	byAddress map[string]*grpc.ClientConn
 }
 
-func connect(brokers []string) (*connections, error) {
+func connect(brokers []string, clientID string, security *Security) (*connections, error) {
 	if len(brokers) == 0 {
 		return nil, invalid("brokers", "Brokers is empty. Set the address of at least one broker, such as 127.0.0.1:7400.")
 	}
+	identity, err := identityOptions(clientID, security)
+	if err != nil {
+		return nil, err
+	}
 	c := &connections{
+		options:  slices.Concat(dialOptions, identity),
 		contacts: make(chan *grpc.ClientConn, 1), done: make(chan struct{}), byAddress: map[string]*grpc.ClientConn{},
 	}
 	for _, address := range brokers {
@@ -87,7 +91,7 @@ func (c *connections) open(address string) (*grpc.ClientConn, error) {
 	if connection := c.byAddress[address]; connection != nil {
 		return connection, nil
 	}
-	connection, err := grpc.NewClient("passthrough:///"+address, dialOptions...)
+	connection, err := grpc.NewClient("passthrough:///"+address, c.options...)
 	if err == nil {
 		c.byAddress[address] = connection
 	}
@@ -191,6 +195,7 @@ type route struct {
 	connections *connections
 	current     *grpc.ClientConn
 	failures    int // Since the last success.
+	unreached   int // Brokers in a row that couldn't be reached.
 }
 
 func newRoute(c *connections) route { return route{connections: c, current: c.first()} }
@@ -198,16 +203,32 @@ func newRoute(c *connections) route { return route{connections: c, current: c.fi
 func (r *route) connection() *grpc.ClientConn { return r.current }
 
 func (r *route) succeeded() {
-	r.failures = 0
+	r.failures, r.unreached = 0, 0
 	r.connections.contacted(r.current)
+}
+
+// explain converts the error of an attempt. A broker with a bad certificate is like one that is down, unless no other
+// broker can be reached.
+func (r *route) explain(err error) *Error {
+	e := errorFromCall(err)
+	if e.Reason != ReasonTLSFailed && e.Reason != ReasonOutcomeUnknown {
+		r.unreached = 0
+		return e
+	}
+	if r.unreached++; r.unreached < len(r.connections.list()) && e.Reason == ReasonTLSFailed {
+		return newError(ReasonOutcomeUnknown, e.Message, nil)
+	}
+	return e
 }
 
 // failed moves on to the next broker after a pause, which grows when all brokers fail. Returns
 // false if ctx is done.
 func (r *route) failed(ctx context.Context, err *Error) bool {
-	r.connections.outdated.Store(true)
 	all := r.connections.list()
-	r.current = all[(slices.Index(all, r.current)+1)%len(all)]
+	if err.Reason != ReasonLoginExpired { // That isn't the broker's fault.
+		r.connections.outdated.Store(true)
+		r.current = all[(slices.Index(all, r.current)+1)%len(all)]
+	}
 	rounds := r.failures / len(all)
 	r.failures++
 	delay := min(retryDelayMin<<min(rounds, 10), retryDelayMax)

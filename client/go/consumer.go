@@ -9,6 +9,9 @@ import (
 	v1 "github.com/catamaran-log/catamaran/client/go/internal/catamaranv1"
 )
 
+// A consumer that can't join logs a warning when it has tried all brokers, and again after so many failures.
+const joinFailuresPerWarning = 100
+
 // ConsumerOptions are the settings of a Consumer. Brokers, Group and Topics are required.
 type ConsumerOptions struct {
 	Brokers []string // Addresses of one or more brokers, such as "127.0.0.1:7400".
@@ -19,6 +22,9 @@ type ConsumerOptions struct {
 	InstanceID     string        // A name that this member keeps across restarts, so that it keeps its partitions.
 	SessionTimeout time.Duration // If the connection is broken for this long, other members get the partitions. 0: 45 s.
 	OnGap          func(Gap)     // Called by Next when records can't be read any more. Default: logs a warning.
+
+	ClientID string    // The name of this client for the brokers' quotas. Empty: "catamaran-go".
+	Security *Security // TLS and the login. Nil: neither.
 }
 
 // Gap reports records that the group can't read any more. docs/consuming.md explains the causes.
@@ -61,7 +67,7 @@ func NewConsumer(options ConsumerOptions) (*Consumer, error) {
 	if options.OnGap == nil {
 		options.OnGap = func(gap Gap) { slog.Warn("catamaran: records can't be read any more", "gap", gap) }
 	}
-	connections, err := connect(options.Brokers)
+	connections, err := connect(options.Brokers, options.ClientID, options.Security)
 	if err != nil {
 		return nil, err
 	}
@@ -173,7 +179,7 @@ func (c *Consumer) run(ctx context.Context) {
 	route := newRoute(c.connections)
 	for {
 		err := c.read(ctx, &route)
-		failure := errorFromCall(err)
+		failure := route.explain(err)
 		c.mu.Lock()
 		c.missed = c.member.end() || c.missed
 		c.member = nil
@@ -184,7 +190,13 @@ func (c *Consumer) run(ctx context.Context) {
 		}
 		c.mu.Unlock()
 		c.notify()
-		if ended || !route.failed(ctx, failure) {
+		if ended {
+			return
+		}
+		if extra := route.failures - len(c.connections.list()); extra >= 0 && extra%joinFailuresPerWarning == 0 {
+			slog.Warn("catamaran: the consumer can't join its group, and will retry", "group", c.options.Group, "cause", failure.Message)
+		}
+		if !route.failed(ctx, failure) {
 			return
 		}
 	}

@@ -3,6 +3,7 @@ package catamaran
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"time"
 
 	"google.golang.org/genproto/googleapis/rpc/errdetails"
@@ -28,9 +29,13 @@ const (
 // Reasons that programs often handle. docs/errors.md lists all reasons.
 const (
 	ReasonDeadlineExceeded = "DEADLINE_EXCEEDED"
+	ReasonLoginExpired     = "LOGIN_EXPIRED"
 	ReasonOutcomeUnknown   = "OUTCOME_UNKNOWN"
+	ReasonPermissionDenied = "PERMISSION_DENIED"
 	ReasonRecordTooLarge   = "RECORD_TOO_LARGE"
+	ReasonTLSFailed        = "TLS_FAILED"
 	ReasonTopicExists      = "TOPIC_EXISTS"
+	ReasonUnauthenticated  = "UNAUTHENTICATED"
 	ReasonUnknownTopic     = "UNKNOWN_TOPIC"
 )
 
@@ -92,12 +97,31 @@ func errorFromCall(err error) *Error {
 		}
 	}
 	if result == nil {
-		reason := ReasonOutcomeUnknown
-		if answer.Code() == codes.Unimplemented {
-			reason = "NOT_SUPPORTED"
-		}
-		result = newError(reason, answer.Message(), nil)
+		result = errorWithoutDetails(answer.Code(), answer.Message())
 	}
 	result.RetryDelay = delay
 	return result
+}
+
+// gRPC tells these causes apart only in its texts.
+var (
+	handshakeFailed = regexp.MustCompile(`handshake failed: tls:|remote error: tls:`)
+	closedAtOnce    = regexp.MustCompile(`handshake failed|preface|write: (broken pipe|connection reset)`)
+)
+
+func errorWithoutDetails(code codes.Code, message string) *Error {
+	switch {
+	case code == codes.Unimplemented:
+		return newError("NOT_SUPPORTED", message, nil)
+	case code == codes.Unauthenticated:
+		return newError(ReasonUnauthenticated, message, nil)
+	case code == codes.PermissionDenied:
+		return newError(ReasonPermissionDenied, message, nil)
+	case handshakeFailed.MatchString(message):
+		return newError(ReasonTLSFailed,
+			"The TLS handshake failed. Check the CA, the server name and that the port uses TLS. Cause: "+message, nil)
+	case closedAtOnce.MatchString(message):
+		message += ". Check that both sides use TLS or neither does, and the client's certificate."
+	}
+	return newError(ReasonOutcomeUnknown, message, nil)
 }

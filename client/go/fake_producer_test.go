@@ -27,13 +27,13 @@ func testContext(t *testing.T) context.Context {
 }
 
 // serve starts a server with some services and returns its address.
-func serve(t *testing.T, register func(*grpc.Server)) string {
+func serve(t *testing.T, register func(*grpc.Server), options ...grpc.ServerOption) string {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := grpc.NewServer(grpc.MaxRecvMsgSize(64 << 20))
+	server := grpc.NewServer(append(options, grpc.MaxRecvMsgSize(64<<20))...)
 	register(server)
 	ended := make(chan struct{})
 	go func() {

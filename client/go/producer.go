@@ -18,6 +18,9 @@ type ProducerOptions struct {
 	Brokers         []string      // Addresses of one or more brokers, such as "127.0.0.1:7400".
 	DeliveryTimeout time.Duration // The longest time from Send to the record's result. 0: 2 minutes.
 	BufferBytes     int64         // The limit for records without a result. Send waits when it is reached. 0: 32 MiB.
+
+	ClientID string    // The name of this client for the brokers' quotas. Empty: "catamaran-go".
+	Security *Security // TLS and the login. Nil: neither.
 }
 
 // Producer stores records. It sends them in batches, retries them when a broker fails, and stores none of them twice. The
@@ -70,7 +73,7 @@ func NewProducer(options ProducerOptions) (*Producer, error) {
 	if options.BufferBytes <= 0 {
 		options.BufferBytes = bufferBytesDefault
 	}
-	connections, err := connect(options.Brokers)
+	connections, err := connect(options.Brokers, options.ClientID, options.Security)
 	if err != nil {
 		return nil, err
 	}

@@ -344,6 +344,16 @@ func (s *session) broke(e *Error) bool {
 	defer s.mu.Unlock()
 	wasOpen := s.streaming
 	s.lastError = e
+	if deniesAccess[e.Reason] {
+		if e.Reason != ReasonTLSFailed { // The broker has answered all batches that it has stored.
+			s.sent = 0
+		}
+		s.endStream(-1)
+		s.startOver(e)
+		s.failArrived(e)
+		s.lastError = nil
+		return false
+	}
 	final := !e.Retriable && e.Outcome == Rejected
 	if s.sent > 0 && (final || refusesFirst[e.Reason]) {
 		first := s.batches[0]
@@ -375,10 +385,20 @@ func (s *session) broke(e *Error) bool {
 		return true
 	}
 	s.unknownAt = time.Time{}
-	s.each(func(p *pending, doubtful bool) { s.fail(p, doubtful, e) })
-	s.arrived = nil
+	s.failArrived(e)
 	return true
 }
+
+// failArrived fails all records while there is no session.
+func (s *session) failArrived(e *Error) {
+	for _, p := range s.arrived {
+		s.finish(p, e)
+	}
+	s.arrived = nil
+}
+
+// Errors about the client, not about a batch.
+var deniesAccess = map[string]bool{ReasonUnauthenticated: true, ReasonPermissionDenied: true, ReasonTLSFailed: true}
 
 // Retriable errors that a stream ends with only if its first batch without an answer wasn't stored.
 var refusesFirst = map[string]bool{

@@ -34,7 +34,7 @@ func (s *session) run() {
 		if err == nil { // A batch was refused. The session continues on a new stream.
 			continue
 		}
-		failure := errorFromCall(err)
+		failure := route.explain(err)
 		if !s.broke(failure) && !route.failed(ctx, failure) {
 			return
 		}

@@ -18,6 +18,7 @@ type command struct {
 	Do                string            `json:"do"`
 	Bootstrap         []string          `json:"bootstrap"`
 	DeliveryTimeoutMs int64             `json:"delivery_timeout_ms"`
+	Security          *security         `json:"security"`
 	Topic             string            `json:"topic"`
 	Partitions        int               `json:"partitions"`
 	ReplicationFactor int               `json:"replication_factor"`
@@ -29,6 +30,33 @@ type command struct {
 	Topics            []string          `json:"topics"`
 	Count             int               `json:"count"`
 	TimeoutMs         int64             `json:"timeout_ms"`
+}
+
+type security struct {
+	CAFile          string `json:"ca_file"`
+	ServerName      string `json:"server_name"`
+	CertificateFile string `json:"certificate_file"`
+	KeyFile         string `json:"key_file"`
+	User            string `json:"user"`
+	Password        string `json:"password"`
+	TokenFile       string `json:"token_file"`
+}
+
+func (s *security) options() *catamaran.Security {
+	if s == nil {
+		return nil
+	}
+	options := &catamaran.Security{
+		CAFile: s.CAFile, ServerName: s.ServerName, CertificateFile: s.CertificateFile, KeyFile: s.KeyFile,
+		User: s.User, Password: s.Password,
+	}
+	if s.TokenFile != "" {
+		options.Token = func(context.Context) (string, error) {
+			token, err := os.ReadFile(s.TokenFile)
+			return string(token), err
+		}
+	}
+	return options
 }
 
 type record struct {
@@ -87,6 +115,7 @@ func (c content) MarshalJSON() ([]byte, error) {
 
 type driver struct {
 	bootstrap  []string
+	security   *catamaran.Security
 	producer   *catamaran.Producer
 	admin      *catamaran.Admin
 	deliveries []*catamaran.Delivery
@@ -142,11 +171,13 @@ func (d *driver) run(ctx context.Context, c *command) (answer, error) {
 	case "flush":
 		return answer{"results": d.flush(ctx)}, nil
 	case "subscribe":
-		reader, err := catamaran.NewConsumer(catamaran.ConsumerOptions{Brokers: d.bootstrap, Group: c.Group, Topics: c.Topics})
+		reader, err := catamaran.NewConsumer(catamaran.ConsumerOptions{
+			Brokers: d.bootstrap, Security: d.security, Group: c.Group, Topics: c.Topics,
+		})
 		d.readers[c.Reader] = reader
 		return answer{}, err
 	case "read":
-		records, err := read(ctx, d.readers[c.Reader], c)
+		records, err := d.read(ctx, c)
 		return answer{"records": records}, err
 	case "close_reader":
 		reader := d.readers[c.Reader]
@@ -157,12 +188,12 @@ func (d *driver) run(ctx context.Context, c *command) (answer, error) {
 }
 
 func (d *driver) connect(c *command) (err error) {
-	d.bootstrap = c.Bootstrap
-	if d.admin, err = catamaran.NewAdmin(c.Bootstrap...); err != nil {
+	d.bootstrap, d.security = c.Bootstrap, c.Security.options()
+	if d.admin, err = catamaran.NewAdminWithOptions(catamaran.AdminOptions{Brokers: c.Bootstrap, Security: d.security}); err != nil {
 		return err
 	}
 	d.producer, err = catamaran.NewProducer(catamaran.ProducerOptions{
-		Brokers: c.Bootstrap, DeliveryTimeout: time.Duration(c.DeliveryTimeoutMs) * time.Millisecond,
+		Brokers: c.Bootstrap, Security: d.security, DeliveryTimeout: time.Duration(c.DeliveryTimeoutMs) * time.Millisecond,
 	})
 	return err
 }
@@ -196,7 +227,8 @@ func (d *driver) flush(ctx context.Context) []answer {
 	return results
 }
 
-func read(ctx context.Context, reader *catamaran.Consumer, c *command) ([]record, error) {
+func (d *driver) read(ctx context.Context, c *command) ([]record, error) {
+	reader := d.readers[c.Reader]
 	limited, cancel := context.WithTimeout(ctx, time.Duration(c.TimeoutMs)*time.Millisecond)
 	defer cancel()
 	records := []record{}
@@ -214,7 +246,12 @@ func read(ctx context.Context, reader *catamaran.Consumer, c *command) ([]record
 		}
 		records = append(records, got)
 	}
-	return records, reader.Commit(ctx)
+	err := reader.Commit(ctx)
+	var e *catamaran.Error
+	if d.security != nil && d.security.Token != nil && errors.As(err, &e) && e.Outcome == catamaran.Unknown {
+		err = nil // The token has expired before the commit, so the records come again.
+	}
+	return records, err
 }
 
 func (d *driver) close() {
