@@ -1,13 +1,29 @@
 package io.catamaran.client;
 
+import io.catamaran.v1.Acl;
+import io.catamaran.v1.CreateAclsRequest;
 import io.catamaran.v1.CreateTopicRequest;
+import io.catamaran.v1.DeleteAclsRequest;
 import io.catamaran.v1.DeleteTopicRequest;
+import io.catamaran.v1.DeleteUserRequest;
+import io.catamaran.v1.ListAclsRequest;
+import io.catamaran.v1.ListQuotasRequest;
 import io.catamaran.v1.ListTopicsRequest;
 import io.catamaran.v1.ListTopicsResponse;
+import io.catamaran.v1.ListUsersRequest;
+import io.catamaran.v1.Quota;
+import io.catamaran.v1.QuotaEntity;
+import io.catamaran.v1.SecurityServiceGrpc;
+import io.catamaran.v1.SecurityServiceGrpc.SecurityServiceBlockingStub;
 import io.catamaran.v1.Topic;
 import io.catamaran.v1.TopicServiceGrpc;
 import io.catamaran.v1.TopicServiceGrpc.TopicServiceBlockingStub;
+import io.catamaran.v1.UpdateQuotaRequest;
+import io.catamaran.v1.UpdateUserRequest;
+import io.catamaran.v1.User;
+import io.catamaran.v1.UserExpectation;
 import io.grpc.ManagedChannel;
+import io.grpc.stub.AbstractStub;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +32,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * Creates, deletes and lists topics. Thread-safe. Each call retries on all brokers for up to 30 seconds,
+ * Manages topics, users, ACLs and quotas. Thread-safe. Each call retries on all brokers for up to 30 seconds,
  * makes its change at most once, and then throws a {@link CatamaranException}.
  */
 public final class Admin {
@@ -27,7 +43,11 @@ public final class Admin {
 
   /** Addresses of one or more brokers as {@code host:port}, separated by commas. */
   public Admin(String bootstrap) {
-    this(new Brokers(bootstrap));
+    this(bootstrap, new AdminOptions());
+  }
+
+  public Admin(String bootstrap, AdminOptions options) {
+    this(new Brokers(bootstrap, new Channels(options.clientId, options.security)::to));
   }
 
   Admin(Brokers brokers) {
@@ -44,14 +64,14 @@ public final class Admin {
     CreateTopicRequest request = CreateTopicRequest.newBuilder()
         .setName(name).setPartitionCount(partitions).setReplicationFactor(replicationFactor)
         .putAllConfigs(configs).setRequestId(UUID.randomUUID().toString()).build();
-    call(stub -> stub.createTopic(request));
+    callTopics(stub -> stub.createTopic(request));
   }
 
   /** Deletes a topic and its records. */
   public void deleteTopic(String name) {
     DeleteTopicRequest request = DeleteTopicRequest.newBuilder()
         .setName(name).setRequestId(UUID.randomUUID().toString()).build();
-    call(stub -> stub.deleteTopic(request));
+    callTopics(stub -> stub.deleteTopic(request));
   }
 
   /** The names of all topics, sorted, without internal ones. */
@@ -60,26 +80,92 @@ public final class Admin {
     String token = "";
     do {
       ListTopicsRequest request = ListTopicsRequest.newBuilder().setPageToken(token).build();
-      ListTopicsResponse page = call(stub -> stub.listTopics(request));
+      ListTopicsResponse page = callTopics(stub -> stub.listTopics(request));
       for (Topic topic : page.getTopicsList()) names.add(topic.getName());
       token = page.getNextPageToken();
     } while (!token.isEmpty());
     return names;
   }
 
-  private <T> T call(Function<TopicServiceBlockingStub, T> request) {
+  /** Creates a user. One that logs in with a certificate or a token needs no password: pass null. */
+  public User createUser(String name, String password, List<String> groups) {
+    return updateUser(name, password, groups, List.of(), UserExpectation.USER_EXPECTATION_NEW);
+  }
+
+  /** Changes a user. A new password ends its connections and tokens; null keeps the old one. */
+  public User updateUser(String name, String password, List<String> addGroups, List<String> removeGroups) {
+    return updateUser(name, password, addGroups, removeGroups, UserExpectation.USER_EXPECTATION_EXISTING);
+  }
+
+  private User updateUser(
+      String name, String password, List<String> addGroups, List<String> removeGroups, UserExpectation expectation) {
+    UpdateUserRequest.Builder request = UpdateUserRequest.newBuilder()
+        .setName(name).addAllAddGroups(addGroups).addAllRemoveGroups(removeGroups)
+        .setExpectation(expectation).setRequestId(UUID.randomUUID().toString());
+    if (password != null) request.setPassword(password);
+    return callSecurity(stub -> stub.updateUser(request.build())).getUser();
+  }
+
+  /** Deletes a user, and ends its connections and tokens. Its ACLs and quotas stay. */
+  public void deleteUser(String name) {
+    DeleteUserRequest request = DeleteUserRequest.newBuilder()
+        .setName(name).setRequestId(UUID.randomUUID().toString()).build();
+    callSecurity(stub -> stub.deleteUser(request));
+  }
+
+  /** All users, sorted by name. */
+  public List<User> listUsers() {
+    return callSecurity(stub -> stub.listUsers(ListUsersRequest.getDefaultInstance())).getUsersList();
+  }
+
+  /** Adds ACLs, all or none. One that exists is no error. */
+  public void createAcls(List<Acl> acls) {
+    callSecurity(stub -> stub.createAcls(CreateAclsRequest.newBuilder().addAllAcls(acls).build()));
+  }
+
+  /** Removes the ACLs that match any of the filters. Returns those that the last attempt removed. */
+  public List<Acl> deleteAcls(List<Acl> filters) {
+    return callSecurity(stub -> stub.deleteAcls(DeleteAclsRequest.newBuilder().addAllFilters(filters).build()))
+        .getAclsList();
+  }
+
+  /** The ACLs that match a filter, in which each field that isn't set matches anything. */
+  public List<Acl> listAcls(Acl filter) {
+    return callSecurity(stub -> stub.listAcls(ListAclsRequest.newBuilder().setFilter(filter).build())).getAclsList();
+  }
+
+  /** Sets and removes limits of a quota. They have Kafka's names, such as {@code producer_byte_rate}. */
+  public Quota updateQuota(QuotaEntity entity, Map<String, Double> set, List<String> remove) {
+    UpdateQuotaRequest request =
+        UpdateQuotaRequest.newBuilder().setEntity(entity).putAllSet(set).addAllRemove(remove).build();
+    return callSecurity(stub -> stub.updateQuota(request)).getQuota();
+  }
+
+  /** All quotas. */
+  public List<Quota> listQuotas() {
+    return callSecurity(stub -> stub.listQuotas(ListQuotasRequest.getDefaultInstance())).getQuotasList();
+  }
+
+  private <T> T callTopics(Function<TopicServiceBlockingStub, T> request) {
+    return call(TopicServiceGrpc::newBlockingStub, request);
+  }
+
+  private <T> T callSecurity(Function<SecurityServiceBlockingStub, T> request) {
+    return call(SecurityServiceGrpc::newBlockingStub, request);
+  }
+
+  private <S extends AbstractStub<S>, T> T call(Function<ManagedChannel, S> service, Function<S, T> request) {
     long deadline = System.nanoTime() + TIMEOUT_NANOS;
     String broker = brokers.first();
     for (int attempt = 0;; attempt++) {
       ManagedChannel channel = brokers.connect(broker);
       try {
         long left = Math.min(deadline - System.nanoTime(), ANSWER_NANOS_MAX);
-        T answer = request.apply(
-            TopicServiceGrpc.newBlockingStub(channel).withDeadlineAfter(left, TimeUnit.NANOSECONDS));
+        T answer = request.apply(service.apply(channel).withDeadlineAfter(left, TimeUnit.NANOSECONDS));
         brokers.answered(broker, channel);
         return answer;
       } catch (io.grpc.StatusRuntimeException e) {
-        CatamaranException error = CatamaranException.from(e);
+        CatamaranException error = brokers.judge(broker, CatamaranException.from(e));
         // The request id makes it safe to repeat a change whose outcome is unknown.
         boolean canRetry = error.isRetriable() || error.reason().equals(CatamaranException.OUTCOME_UNKNOWN);
         long pauseMs = Brokers.backoffMs(attempt);

@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -34,13 +35,10 @@ final class Brokers {
   private final Function<String, ManagedChannelBuilder<?>> channels;
   private List<String> all; // the given ones first
   private final Set<String> failed = new HashSet<>(); // and haven't answered since then
+  private final Set<String> unreached = new HashSet<>(); // since any broker last answered
   private long learnAt = System.nanoTime(); // or later, at the next answer of a broker
 
   /** Addresses as {@code host:port}, separated by commas. */
-  Brokers(String bootstrap) {
-    this(bootstrap, ManagedChannelBuilder::forTarget);
-  }
-
   Brokers(String bootstrap, Function<String, ManagedChannelBuilder<?>> channels) {
     this.given = Arrays.stream(bootstrap.split(","))
         .map(String::trim).filter(address -> !address.isEmpty()).distinct().collect(Collectors.toList());
@@ -70,10 +68,26 @@ final class Brokers {
     return all.get((all.indexOf(broker) + 1) % all.size());
   }
 
+  /**
+   * The error to act on. A broker with a bad certificate is like one that is down, unless no other broker can
+   * be reached.
+   */
+  synchronized CatamaranException judge(String broker, CatamaranException error) {
+    boolean isTls = error.reason().equals(CatamaranException.TLS_FAILED);
+    if (isTls || error.reason().equals(CatamaranException.OUTCOME_UNKNOWN)) {
+      unreached.add(broker);
+    } else {
+      unreached.clear();
+    }
+    if (!isTls || unreached.containsAll(all)) return error;
+    return new CatamaranException(CatamaranException.OUTCOME_UNKNOWN, error.getMessage(), Map.of(), error);
+  }
+
   /** Notes that a broker has answered on this channel. Sometimes asks it for the brokers of the cluster. */
   void answered(String broker, ManagedChannel channel) {
     synchronized (this) {
       failed.remove(broker);
+      unreached.clear();
       long now = System.nanoTime();
       if (now - learnAt < 0) return;
       learnAt = now + LEARN_RETRY_NANOS;
@@ -107,7 +121,6 @@ final class Brokers {
   /** docs/consuming.md says why these options are needed. */
   ManagedChannel connect(String broker) {
     return channels.apply(broker)
-        .usePlaintext()
         .maxInboundMessageSize(Integer.MAX_VALUE)
         .keepAliveTime(20, TimeUnit.SECONDS)
         .keepAliveTimeout(10, TimeUnit.SECONDS)

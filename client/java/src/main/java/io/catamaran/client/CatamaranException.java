@@ -5,8 +5,12 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.ErrorInfo;
 import io.grpc.Status;
 import io.grpc.protobuf.StatusProto;
+import java.net.ConnectException;
+import java.net.UnknownHostException;
+import java.security.cert.CertificateException;
 import java.util.Map;
 import java.util.Set;
+import javax.net.ssl.SSLException;
 
 /** An error of a broker, or of the connection to it. docs/errors.md lists the reasons. */
 public final class CatamaranException extends RuntimeException {
@@ -21,11 +25,13 @@ public final class CatamaranException extends RuntimeException {
   }
 
   static final String OUTCOME_UNKNOWN = "OUTCOME_UNKNOWN";
+  static final String LOGIN_EXPIRED = "LOGIN_EXPIRED";
+  static final String TLS_FAILED = "TLS_FAILED";
 
   // The columns "retriable" and "outcome" of docs/errors.md. A test compares them.
   private static final Set<String> RETRIABLE =
       Set.of("NOT_LEADER", "LEADER_UNKNOWN", "FENCED_EPOCH", "NOT_ENOUGH_REPLICAS", "OVERLOADED",
-          "QUOTA_EXCEEDED", "STORAGE_FULL", "DEADLINE_EXCEEDED", "SHUTTING_DOWN", "LOGIN_EXPIRED");
+          "QUOTA_EXCEEDED", "STORAGE_FULL", "DEADLINE_EXCEEDED", "SHUTTING_DOWN", LOGIN_EXPIRED);
   private static final Set<String> UNKNOWN =
       Set.of("INTERNAL", "STORAGE_FAILED", OUTCOME_UNKNOWN, "CANCELLED");
 
@@ -88,8 +94,27 @@ public final class CatamaranException extends RuntimeException {
       // The broker's gRPC library doesn't read messages that are far above the limit.
       return new CatamaranException("REQUEST_TOO_LARGE", status.getDescription(), Map.of(), failure);
     }
+    if (status.getCode() == Status.Code.UNAUTHENTICATED || status.getCode() == Status.Code.PERMISSION_DENIED) {
+      return new CatamaranException(status.getCode().name(), status.getDescription(), Map.of(), failure);
+    }
+    boolean mayNeedTls = status.getCode() == Status.Code.UNAVAILABLE;
+    for (Throwable cause = status.getCause(); cause != null; cause = cause.getCause()) {
+      if (isHandshakeFailure(cause)) {
+        return new CatamaranException(TLS_FAILED, "The TLS handshake failed. Check the CA, the server name and that "
+            + "the port uses TLS. Cause: " + cause.getMessage(), Map.of(), failure);
+      }
+      if (cause instanceof ConnectException || cause instanceof UnknownHostException) mayNeedTls = false;
+    }
     String description = status.getDescription() == null ? "" : ": " + status.getDescription();
+    String advice = !mayNeedTls ? ""
+        : ". If no call succeeds, check that both sides use TLS or neither does, and the client's certificate.";
     return new CatamaranException(
-        OUTCOME_UNKNOWN, "The call failed with " + status.getCode() + description, Map.of(), failure);
+        OUTCOME_UNKNOWN, "The call failed with " + status.getCode() + description + advice, Map.of(), failure);
+  }
+
+  /** Other SSLExceptions are about timeouts and broken connections. */
+  private static boolean isHandshakeFailure(Throwable cause) {
+    return cause instanceof CertificateException
+        || cause instanceof SSLException && String.valueOf(cause.getMessage()).matches("(?is).*(not an SSL|alert).*");
   }
 }

@@ -48,7 +48,7 @@ public final class GroupConsumer implements AutoCloseable {
 
   public GroupConsumer(
       String bootstrap, String group, Collection<String> topics, GroupConsumerOptions options) {
-    this(new Brokers(bootstrap), group, topics, options);
+    this(new Brokers(bootstrap, new Channels(options.clientId, options.security)::to), group, topics, options);
   }
 
   GroupConsumer(Brokers brokers, String group, Collection<String> topics, GroupConsumerOptions options) {
@@ -83,7 +83,7 @@ public final class GroupConsumer implements AutoCloseable {
     synchronized (lock) {
       while (true) {
         if (isClosed) throw new IllegalStateException("the consumer is closed");
-        if (stream != null && stream.hasEnded) onEnd(stream.error);
+        if (stream != null && stream.hasEnded) onEnd(brokers.judge(broker, stream.error));
         long now = System.nanoTime();
         if (stream == null && retryAt - now <= 0) stream = new Stream();
         if (stream != null) {
@@ -147,12 +147,14 @@ public final class GroupConsumer implements AutoCloseable {
   private void onEnd(CatamaranException error) {
     stream.channel.shutdownNow();
     stream = null;
-    broker = brokers.next(broker);
+    boolean hasExpired = error.reason().equals(CatamaranException.LOGIN_EXPIRED);
+    if (!hasExpired) broker = brokers.next(broker);
     retryAt = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(Brokers.backoffMs(failures));
     boolean canRetry = error.isRetriable() || JOINS_AGAIN.contains(error.reason())
         || error.outcome() == CatamaranException.Outcome.UNKNOWN;
     if (!canRetry) throw error;
-    if (failures++ == 0) {
+    // Tokens expire regularly. That needs attention only if the next one is no better.
+    if (failures++ == (hasExpired ? 1 : 0)) {
       LOG.log(System.Logger.Level.WARNING, "Group {0} reconnects: {1}", open.getGroup(), error.getMessage());
     }
   }

@@ -8,6 +8,8 @@ public final class GroupConsumerOptions {
   OffsetReset offsetReset = OffsetReset.OFFSET_RESET_EARLIEST;
   Duration sessionTimeout = Duration.ZERO;
   String instanceId = "";
+  Security security;
+  String clientId = Channels.CLIENT_ID_DEFAULT;
 
   /** Where a new group starts. Default: at the first record. */
   public GroupConsumerOptions offsetReset(OffsetReset reset) {
@@ -27,6 +29,18 @@ public final class GroupConsumerOptions {
   /** A name that this member keeps when it restarts or reconnects: it then continues at once. */
   public GroupConsumerOptions instanceId(String id) {
     instanceId = id;
+    return this;
+  }
+
+  /** TLS and the login. Default: neither. */
+  public GroupConsumerOptions security(Security security) {
+    this.security = security;
+    return this;
+  }
+
+  /** The name of this client for the brokers' quotas. Default: {@code catamaran-java}. */
+  public GroupConsumerOptions clientId(String id) {
+    clientId = id;
     return this;
   }
 }

@@ -43,7 +43,7 @@ public final class Producer implements AutoCloseable {
   }
 
   public Producer(String bootstrap, ProducerOptions options) {
-    this(new Brokers(bootstrap), options);
+    this(new Brokers(bootstrap, new Channels(options.clientId, options.security)::to), options);
   }
 
   Producer(Brokers brokers, ProducerOptions options) {

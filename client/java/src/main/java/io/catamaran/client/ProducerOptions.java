@@ -10,6 +10,8 @@ public final class ProducerOptions {
   long bufferBytes = 32 << 20;
   Acks acks = Acks.ACKS_ALL;
   Compression compression = Compression.COMPRESSION_UNSPECIFIED;
+  Security security;
+  String clientId = Channels.CLIENT_ID_DEFAULT;
 
   /** The longest time from sending a record to its result. Default: 2 minutes. */
   public ProducerOptions deliveryTimeout(Duration timeout) {
@@ -39,6 +41,18 @@ public final class ProducerOptions {
   /** How the broker compresses the records. Default: not at all. */
   public ProducerOptions compression(Compression compression) {
     this.compression = compression;
+    return this;
+  }
+
+  /** TLS and the login. Default: neither. */
+  public ProducerOptions security(Security security) {
+    this.security = security;
+    return this;
+  }
+
+  /** The name of this client for the brokers' quotas. Default: {@code catamaran-java}. */
+  public ProducerOptions clientId(String id) {
+    clientId = id;
     return this;
   }
 }

@@ -49,6 +49,11 @@ final class TopicSession {
       Set.of("INVALID_ARGUMENT", "INVALID_RECORD", "RECORD_TOO_LARGE", "REQUEST_TOO_LARGE");
   /** Can be about any message of a stream, since the broker couldn't read it. */
   private static final Set<String> IS_UNREADABLE = Set.of("INVALID_ARGUMENT", "REQUEST_TOO_LARGE");
+  /** About the client. Before such an end, the broker answers all messages that it has stored. */
+  private static final Set<String> DENIES_ACCESS = Set.of("UNAUTHENTICATED", "PERMISSION_DENIED");
+  /** About the client, too, but messages without an answer might have been stored. */
+  private static final Set<String> ENDS_ACCESS =
+      Set.of(CatamaranException.TLS_FAILED, CatamaranException.LOGIN_EXPIRED);
 
   private static final class Message {
     final int partition;
@@ -200,6 +205,14 @@ final class TopicSession {
   }
 
   private void onEnd(CatamaranException error) {
+    if (DENIES_ACCESS.contains(error.reason()) || ENDS_ACCESS.contains(error.reason())) {
+      if (DENIES_ACCESS.contains(error.reason())) sent = 0;
+      closeStream(-1);
+      lastError = error;
+      if (!error.isRetriable()) failAll(error);
+      pause(broker);
+      return;
+    }
     boolean wasOpen = isOpen;
     // A broker that rejects a message has finished all others before it ends the stream, and has
     // stored nothing behind that message in its partition.
@@ -233,7 +246,11 @@ final class TopicSession {
   }
 
   private void pause() {
-    broker = brokers.next(broker);
+    pause(brokers.next(broker));
+  }
+
+  private void pause(String nextBroker) {
+    broker = nextBroker;
     pausing = true;
     loop.schedule(() -> {
       pausing = false;
@@ -410,7 +427,7 @@ final class TopicSession {
 
     @Override
     public void onError(Throwable failure) {
-      handle(() -> onEnd(CatamaranException.from(failure)));
+      handle(() -> onEnd(brokers.judge(broker, CatamaranException.from(failure))));
     }
 
     @Override

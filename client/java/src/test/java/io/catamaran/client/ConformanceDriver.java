@@ -10,6 +10,8 @@ import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -25,6 +27,7 @@ public final class ConformanceDriver {
   private static final Gson GSON = new GsonBuilder().serializeNulls().disableHtmlEscaping().create();
 
   private String bootstrap;
+  private Security security;
   private Admin admin;
   private Producer producer;
   private final Map<String, GroupConsumer> readers = new HashMap<>();
@@ -51,8 +54,9 @@ public final class ConformanceDriver {
     switch (command.get("do").getAsString()) {
       case "connect":
         bootstrap = String.join(",", strings(command, "bootstrap"));
-        admin = new Admin(bootstrap);
-        producer = new Producer(bootstrap, new ProducerOptions()
+        if (command.has("security")) security = security(command.getAsJsonObject("security"));
+        admin = new Admin(bootstrap, new AdminOptions().security(security));
+        producer = new Producer(bootstrap, new ProducerOptions().security(security)
             .deliveryTimeout(Duration.ofMillis(command.get("delivery_timeout_ms").getAsLong())));
         break;
       case "create_topic":
@@ -82,7 +86,8 @@ public final class ConformanceDriver {
         break;
       case "subscribe":
         readers.put(command.get("reader").getAsString(),
-            new GroupConsumer(bootstrap, command.get("group").getAsString(), strings(command, "topics")));
+            new GroupConsumer(bootstrap, command.get("group").getAsString(), strings(command, "topics"),
+                new GroupConsumerOptions().security(security)));
         break;
       case "read":
         answer.add("records", read(readers.get(command.get("reader").getAsString()),
@@ -94,6 +99,20 @@ public final class ConformanceDriver {
       default:
         throw new IllegalArgumentException("unknown command " + command);
     }
+  }
+
+  private static Security security(JsonObject given) {
+    Security security = new Security();
+    if (given.has("ca_file")) security.caFile(path(given, "ca_file"));
+    if (given.has("server_name")) security.serverName(given.get("server_name").getAsString());
+    if (given.has("key_file")) security.certificate(path(given, "certificate_file"), path(given, "key_file"));
+    if (given.has("user")) security.password(given.get("user").getAsString(), given.get("password").getAsString());
+    if (given.has("token_file")) security.token(() -> Files.readString(path(given, "token_file")));
+    return security;
+  }
+
+  private static Path path(JsonObject object, String field) {
+    return Path.of(object.get(field).getAsString());
   }
 
   private static JsonArray read(GroupConsumer reader, int count, long timeoutMs) throws InterruptedException {

@@ -121,6 +121,24 @@ class ProducerTest {
   }
 
   @Test
+  void aStreamCanEndWithItsLoginWhileARecordIsStored() throws Exception {
+    CompletableFuture<Delivery> sent = send("a");
+    var session = accept(null);
+    ProduceSessionRequest request = session.next();
+    session.fail(Status.Code.UNAUTHENTICATED, "LOGIN_EXPIRED");
+    session = accept(resume(0));
+    assertEquals(request, session.next());
+    session.fail(Status.Code.PERMISSION_DENIED, "PERMISSION_DENIED");
+    assertEquals(Outcome.UNKNOWN, errorOf(sent).outcome());
+
+    CompletableFuture<Delivery> later = send("b");
+    session = accept(null);
+    session.next();
+    session.fail(Status.Code.PERMISSION_DENIED, "PERMISSION_DENIED");
+    assertEquals("PERMISSION_DENIED", errorOf(later).reason());
+  }
+
+  @Test
   void aRecordThatNoBrokerTookWasRejected() throws Exception {
     startWith(new ProducerOptions().deliveryTimeout(SHORT));
     CompletableFuture<Delivery> result = send("a");

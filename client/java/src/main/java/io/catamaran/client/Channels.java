@@ -1,0 +1,94 @@
+package io.catamaran.client;
+
+import io.grpc.CallCredentials;
+import io.grpc.ChannelCredentials;
+import io.grpc.CompositeChannelCredentials;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannelBuilder;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.TlsChannelCredentials;
+import io.grpc.stub.MetadataUtils;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executor;
+
+/** Prepares channels that say who the client is. Thread-safe. */
+final class Channels {
+  static final String CLIENT_ID_DEFAULT = "catamaran-java";
+
+  private static final System.Logger LOG = System.getLogger("io.catamaran.client");
+
+  private final Metadata headers = new Metadata();
+  private final Security security; // null: no TLS
+  private volatile ChannelCredentials credentials = InsecureChannelCredentials.create(); // the last usable ones
+
+  Channels(String clientId, Security security) {
+    if (!clientId.matches("[!-~]{1,64}")) {
+      throw new IllegalArgumentException(
+          "\"" + clientId + "\" isn't a valid client id: use 1 to 64 visible ASCII characters");
+    }
+    headers.put(key("catamaran-client-id"), clientId);
+    this.security = security;
+    try {
+      if (security != null) reload();
+    } catch (IOException e) {
+      throw new IllegalArgumentException("the TLS files can't be used: " + e.getMessage(), e);
+    }
+  }
+
+  ManagedChannelBuilder<?> to(String broker) {
+    try {
+      if (security != null) reload();
+    } catch (IOException e) {
+      LOG.log(System.Logger.Level.WARNING, "The TLS files can''t be used, so the old ones stay: {0}", e.getMessage());
+    }
+    ManagedChannelBuilder<?> channel = Grpc.newChannelBuilder(broker, credentials);
+    if (security != null && security.serverName != null) channel.overrideAuthority(security.serverName);
+    return channel.intercept(MetadataUtils.newAttachHeadersInterceptor(headers));
+  }
+
+  private void reload() throws IOException {
+    TlsChannelCredentials.Builder tls = TlsChannelCredentials.newBuilder();
+    if (security.caFile != null) tls.trustManager(security.caFile.toFile());
+    if (security.keyFile != null) tls.keyManager(security.certificateFile.toFile(), security.keyFile.toFile());
+    ChannelCredentials next = tls.build();
+    if (security.authorization != null) {
+      next = CompositeChannelCredentials.create(next, new Login(security.authorization));
+    }
+    try {
+      Grpc.newChannelBuilder("unused", next); // parses the files
+    } catch (RuntimeException e) {
+      throw new IOException(e.getMessage(), e);
+    }
+    credentials = next;
+  }
+
+  private static Metadata.Key<String> key(String name) {
+    return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
+  }
+
+  /** Adds the password or a token to each call. */
+  private static final class Login extends CallCredentials {
+    private final Callable<String> authorization;
+
+    Login(Callable<String> authorization) {
+      this.authorization = authorization;
+    }
+
+    @Override
+    public void applyRequestMetadata(RequestInfo request, Executor executor, MetadataApplier applier) {
+      executor.execute(() -> {
+        Metadata login = new Metadata();
+        try {
+          login.put(key("authorization"), authorization.call());
+        } catch (Exception e) {
+          applier.fail(Status.UNAUTHENTICATED.withDescription("The token callback failed: " + e).withCause(e));
+          return;
+        }
+        applier.apply(login);
+      });
+    }
+  }
+}
