@@ -36,7 +36,36 @@ export interface Stopped {
   error: { reason: string; message: string };
 }
 
-export interface ConsumeOptions {
+/** Turns TLS on. `{}` trusts Node's authorities and doesn't log in. The files are PEM, and are read for each connection. */
+export interface Security {
+  /** The authorities of the brokers' certificates. */
+  caFile?: string;
+  /** The name that the broker's certificate must have. Default: the host of the address. */
+  serverName?: string;
+  /** The client's own certificate and key, to log in with. Both or neither. */
+  certificateFile?: string;
+  keyFile?: string;
+  /** Both or neither. */
+  user?: string;
+  password?: string;
+  /** Instead of a password: returns a token that is valid now. It's called for each call and each new stream. */
+  token?: () => string | Promise<string>;
+}
+
+export interface ConnectionOptions {
+  /** Default: no TLS and no login. */
+  security?: Security;
+  /** The name of this client for the broker's quotas. Default: catamaran-node. */
+  clientId?: string;
+}
+
+/** What both functions throw. */
+export interface CatamaranError extends Error {
+  /** A stable code, such as PERMISSION_DENIED or TLS_FAILED. Absent if the connection broke. */
+  reason?: string;
+}
+
+export interface ConsumeOptions extends ConnectionOptions {
   /** Leaves the group after the records that were received together with the current one. */
   signal?: AbortSignal;
   /** Default: console.error. */
@@ -52,7 +81,7 @@ export interface ConsumeOptions {
  * @param address of any broker, such as 127.0.0.1:7400
  */
 export function produce(
-  address: string, topic: string, records: NewRecord[],
+  address: string, topic: string, records: NewRecord[], options?: ConnectionOptions,
 ): Promise<{ partition: number; offset: number }[]>;
 
 /**
