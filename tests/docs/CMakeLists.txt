@@ -1,6 +1,7 @@
 # The documentation's own commands, run as a reader would. A page of docs/ counts from the day it is there.
 catamaran_check(NAME docs_blocks_test COMMAND python3 tests/docs/run_blocks_test.py LABELS lint)
 catamaran_check(NAME docs_links_test COMMAND python3 tests/docs/links_test.py LABELS lint)
+catamaran_check(NAME docs_library_examples_test COMMAND python3 tests/docs/library_examples_test.py LABELS lint)
 file(GLOB pages CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/README.md
      ${PROJECT_SOURCE_DIR}/docs/*.md ${PROJECT_SOURCE_DIR}/docs/operations/*.md)
 foreach(page IN LISTS pages)

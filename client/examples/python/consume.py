@@ -6,8 +6,12 @@
   protoc -I proto --python_out=stubs --grpc_out=stubs --plugin=protoc-gen-grpc="$(which grpc_python_plugin)" \\
     catamaran/v1/common.proto catamaran/v1/records.proto catamaran/v1/group_service.proto
   PYTHONPATH=stubs python3 client/examples/python/consume.py 127.0.0.1:7400 GROUP TOPIC...
+
+With the variables CATAMARAN_CLIENT_CA, CATAMARAN_USER and CATAMARAN_PASSWORD, it uses TLS and logs in.
 """
 
+import base64
+import os
 import queue
 import signal
 import sys
@@ -28,6 +32,15 @@ OPTIONS = [
 ]
 
 
+def connect(address):
+    if "CATAMARAN_USER" not in os.environ:
+        return grpc.insecure_channel(address, options=OPTIONS), []
+    with open(os.environ["CATAMARAN_CLIENT_CA"], "rb") as authorities:
+        channel = grpc.secure_channel(address, grpc.ssl_channel_credentials(authorities.read()), options=OPTIONS)
+    login = base64.b64encode(f"{os.environ['CATAMARAN_USER']}:{os.environ['CATAMARAN_PASSWORD']}".encode()).decode()
+    return channel, [("authorization", f"Basic {login}")]
+
+
 def main(address, group, *topics):
     requests = queue.SimpleQueue()
     requests.put(Request(open=Request.Open(
@@ -35,8 +48,9 @@ def main(address, group, *topics):
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, lambda *_: requests.put(None))  # ends the stream: others take over at once
 
-    stub = group_service_pb2_grpc.GroupServiceStub(grpc.insecure_channel(address, options=OPTIONS))
-    for response in stub.Consume(iter(requests.get, None)):
+    channel, metadata = connect(address)
+    stub = group_service_pb2_grpc.GroupServiceStub(channel)
+    for response in stub.Consume(iter(requests.get, None), metadata=metadata):
         if response.HasField("assignment"):
             for topic in response.assignment.partitions:
                 print("reads", topic.topic, list(topic.partitions), file=sys.stderr, flush=True)
