@@ -4,7 +4,7 @@ add_subdirectory(replica/core)
 catamaran_test(
   NAME broker_threads_test
   FOLDERS front/http peer
-  SOURCES observe/metrics_test.cc process/threads_test.cc
+  SOURCES observe/metrics_test.cc process/threads_test.cc security/certificates_test.cc
   DEPS catamaran_broker_process catamaran_raft_sim_store catamaran_sim cpp-httplib
   LABELS threads
   GRPC)

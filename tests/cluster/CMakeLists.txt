@@ -48,3 +48,6 @@ foreach(suite DiskFull Settings Losses)
     COMMAND python3 tests/cluster/warnings_test.py --catamaran $<TARGET_FILE:catamaran>
             --catamarand $<TARGET_FILE:catamarand> ${suite})
 endforeach()
+catamaran_check(NAME cluster_broker_tls_test LABELS cluster TIMEOUT 600
+  COMMAND python3 tests/cluster/broker_tls_test.py --catamaran $<TARGET_FILE:catamaran>
+          --catamarand $<TARGET_FILE:catamarand>)
