@@ -35,7 +35,7 @@ readonly STAGES=(
   "asan:build with clang (warnings, thread safety); tests with the address and undefined-behavior sanitizers"
   "fuzz:every fuzzer from its corpus, with a seed that each commit draws, in the tree of asan"
   "benchmarks:compiles the benchmarks"
-  "packages:Debian and client packages, installed and used with real brokers; deploy/k8s on a real API server"
+  "packages:Debian and client packages, installed and used with real brokers; deploy/{k8s,helm} on a real API server"
   "kafka:Kafka's clients in four languages, its tools, Connect, Streams and MirrorMaker, with real brokers"
   "mutations:plants each bug of tests/mutations in a copy of the tree, where a test must find it"
 )

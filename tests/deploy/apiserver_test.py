@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A real kube-apiserver accepts deploy/k8s, and admits its pods under the restricted Pod Security Standard.
+"""A real kube-apiserver accepts deploy/k8s and deploy/helm, and admits their pods as restricted ones.
 
   apiserver_test.py [unittest arguments]
 
@@ -17,6 +17,7 @@ import sys
 import unittest
 
 import yaml
+from helm_test import VARIANTS, variant
 from manifests_test import ROOT, one, render_overlays
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
@@ -116,9 +117,17 @@ class ApiServerTest(unittest.TestCase):
             with self.subTest(name):
                 self.assert_pods_are_admitted(self.apply(documents, "--warnings-as-errors"), documents)
 
+    def test_every_variant_of_the_chart_is_accepted_and_gets_its_pods(self):
+        for name in VARIANTS:
+            # This API server doesn't have cert-manager's kinds.
+            documents = [each for each in variant(name) if not each["apiVersion"].startswith("cert-manager.io/")]
+            with self.subTest(name):
+                self.assert_pods_are_admitted(self.apply(documents, "--warnings-as-errors"), documents)
+
     def test_the_pod_for_recovery_is_admitted(self):
         page = (ROOT / "docs/operations/kubernetes.md").read_text()
-        self.apply([yaml.safe_load(re.search(r"```yaml\n(.*?)```", page, re.DOTALL)[1])], "--warnings-as-errors")
+        pod = yaml.safe_load(re.search(r"```yaml\n(apiVersion.*?)```", page, re.DOTALL)[1])
+        self.apply([pod], "--warnings-as-errors")
 
     def test_a_pod_that_could_gain_privileges_is_denied(self):
         documents = copy.deepcopy(self.overlays["development"])

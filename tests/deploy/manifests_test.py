@@ -184,12 +184,14 @@ class ManifestsTest(unittest.TestCase):
 
 def environment_of(container, pod, namespace, ordinal):
     """A container's variables, as the kubelet makes them."""
-    fields = {"metadata.name": pod, "metadata.namespace": namespace,
+    fields = {"metadata.name": pod, "metadata.namespace": namespace, "status.hostIP": "192.0.2.1",
               "metadata.labels['apps.kubernetes.io/pod-index']": str(ordinal)}
     environment = {}
     for variable in container["env"]:
         if "value" in variable:
             value = re.sub(r"\$\((\w+)\)", lambda name: environment[name[1]], variable["value"])
+        elif "secretKeyRef" in variable["valueFrom"]:
+            value = "from-a-secret"
         else:
             value = fields.get(variable["valueFrom"]["fieldRef"]["fieldPath"], "")
         environment[variable["name"]] = value

@@ -1,4 +1,4 @@
-# Stands in for the Prometheus operator's definition of PodMonitor. It has only the fields that deploy/k8s uses.
+# Stands in for the Prometheus operator's definition of PodMonitor. It has only the fields that deploy/ uses.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -33,6 +33,16 @@ spec:
                       port: {type: string}
                       path: {type: string}
                       interval: {type: string}
+                      scheme: {type: string}
+                      tlsConfig:
+                        type: object
+                        properties:
+                          serverName: {type: string}
+                          ca:
+                            type: object
+                            properties:
+                              secret: &key {type: object, properties: {name: {type: string}, key: {type: string}}}
+                      basicAuth: {type: object, properties: {username: *key, password: *key}}
                       relabelings:
                         type: array
                         items:

@@ -20,7 +20,9 @@ way_debian() { tests/packages/debian_test.sh "$build"; }
 
 way_kubernetes() {
   tests/deploy/fetch.sh
-  PATH=$PWD/build/kubernetes/programs/bin:$PATH /usr/bin/python3 tests/deploy/apiserver_test.py
+  local path=$PWD/build/kubernetes/programs/bin:$PATH
+  PATH=$path /usr/bin/python3 tests/deploy/helm_test.py --catamarand "$build/broker/catamarand"
+  PATH=$path /usr/bin/python3 tests/deploy/apiserver_test.py
 }
 
 way_python() {

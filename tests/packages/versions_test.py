@@ -16,6 +16,7 @@ PLACES = {
     "client/java/install_test.sh": rf"<version>{VERSION}</version>",
     "client/node/package.json": rf'"version": "{VERSION}"',
     "client/node/package-lock.json": rf'\A{{\s*"name": "catamaran",\s*"version": "{VERSION}"',
+    "deploy/helm/catamaran/Chart.yaml": rf"^version: {VERSION}\nappVersion: \1$",
     "deploy/k8s/base/kustomization.yaml": rf"newTag: {VERSION}$",
     "CHANGELOG.md": rf"^## {VERSION}",
 }

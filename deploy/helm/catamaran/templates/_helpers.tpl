@@ -1,0 +1,73 @@
+{{- define "catamaran.labels" -}}
+app.kubernetes.io/name: catamaran
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{/* The secret with the certificate that clients see. Empty: TLS is off. */}}
+{{- define "catamaran.tlsSecret" -}}
+{{ .Values.tls.certManager | ternary (print .Release.Name "-tls") .Values.tls.secret }}
+{{- end }}
+
+{{- define "catamaran.brokerSecret" -}}
+{{ .Values.tls.certManager | ternary (print .Release.Name "-broker-tls") (or .Values.tls.brokerSecret .Values.tls.secret) }}
+{{- end }}
+
+{{/* The sections of broker.toml, as YAML. */}}
+{{- define "catamaran.config" -}}
+{{ mergeOverwrite (include "catamaran.derivedConfig" . | fromYaml) (deepCopy .Values.config) | toYaml }}
+{{- end }}
+
+{{- define "catamaran.derivedConfig" -}}
+data:
+  directory: /var/lib/catamaran/data
+listen:
+  client: 0.0.0.0:7400
+  http: 0.0.0.0:7401
+  peer: 0.0.0.0:7402
+  replication: 0.0.0.0:7403
+  kafka: 0.0.0.0:9092
+{{- if include "catamaran.tlsSecret" . }}
+tls:
+  client: required
+  kafka: required
+  http: required
+  brokers: required
+  certificate: /run/catamaran/tls/tls.crt
+  key: /run/catamaran/tls/tls.key
+  broker_certificate: /run/catamaran/broker-tls/tls.crt
+  broker_key: /run/catamaran/broker-tls/tls.key
+  broker_ca: /run/catamaran/broker-tls/ca.crt
+  {{- if .Values.tls.clientCaSecret }}
+  ca: /run/catamaran/client-ca/ca.crt
+  {{- end }}
+{{- end }}
+{{- if .Values.security.adminSecret }}
+security:
+  profile: {{ .Values.security.profile }}
+  login: required
+  permissions: enforce
+  metrics_login: true
+  admin_password_file: /run/catamaran/admin/password
+{{- end }}
+{{- if .Values.external.type }}
+{{- range .Values.external.protocols }}
+listeners.outside_{{ . }}:
+  protocol: {{ . }}
+  listen: 0.0.0.0:{{ get $.Values.external.ports . }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "catamaran.toml" -}}
+{{- range $section, $keys := include "catamaran.config" . | fromYaml }}
+[{{ $section }}]
+{{- range $key, $value := $keys }}
+{{ contains "." $key | ternary (quote $key) $key }} = {{ toRawJson $value }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Of probes and scrapes: HTTP or HTTPS. */}}
+{{- define "catamaran.httpScheme" -}}
+{{ eq (dig "tls" "http" "off" (include "catamaran.config" . | fromYaml)) "off" | ternary "HTTP" "HTTPS" }}
+{{- end }}

@@ -1,0 +1,35 @@
+{{- /* Values that contradict each other. values.schema.json checks each by itself. */}}
+{{- $tls := include "catamaran.tlsSecret" . }}
+{{- with .Values }}
+{{- if and (gt (int .replicas) 0) (lt (int .replicas) (int .founders)) }}
+  {{- fail "replicas is less than founders, so the cluster can't start. For a single broker, set both to 1." }}
+{{- end }}
+{{- if and .tls.certManager (or .tls.secret .tls.brokerSecret) }}
+  {{- fail "Set either tls.certManager or your own tls.secret and tls.brokerSecret." }}
+{{- end }}
+{{- if and .tls.issuerRef (not .tls.certManager) }}
+  {{- fail "tls.issuerRef needs tls.certManager." }}
+{{- end }}
+{{- if and (or .security.adminSecret .tls.brokerSecret .tls.clientCaSecret) (not $tls) }}
+  {{- fail "security.adminSecret, tls.brokerSecret and tls.clientCaSecret need TLS. Set tls.certManager or tls.secret." }}
+{{- end }}
+{{- if and (eq .security.profile "production") (not .security.adminSecret) }}
+  {{- fail "The production profile needs security.adminSecret, and tls.certManager or tls.secret." }}
+{{- end }}
+{{- if and .external.type (not .security.adminSecret) (not .external.withoutLogin) }}
+  {{- fail "external.type would open the cluster to everybody. Set security.adminSecret, or external.withoutLogin." }}
+{{- end }}
+{{- if and (eq .external.type "LoadBalancer") (not .external.domain) }}
+  {{- fail "LoadBalancer needs external.domain: each broker advertises POD.DOMAIN." }}
+{{- end }}
+{{- if and (eq .external.type "NodePort") $tls (not .external.host) }}
+  {{- fail "NodePort with TLS needs external.host: a name of your nodes, for the certificate." }}
+{{- end }}
+{{- if and (eq .external.type "NodePort") (gt (int .replicas) 10) }}
+  {{- fail "NodePort serves 10 brokers at most. Use LoadBalancer." }}
+{{- end }}
+{{- end }}
+{{- $login := dig "security" "metrics_login" false (include "catamaran.config" . | fromYaml) }}
+{{- if and .Values.podMonitor.enabled $login (not .Values.podMonitor.loginSecret) }}
+  {{- fail "The metrics need a login. Set podMonitor.loginSecret." }}
+{{- end }}

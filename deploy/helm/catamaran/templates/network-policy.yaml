@@ -1,0 +1,35 @@
+{{- if .Values.networkPolicy.enabled }}
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ .Release.Name }}
+  labels: {{- include "catamaran.labels" . | nindent 4 }}
+spec:
+  podSelector:
+    matchLabels: {{- include "catamaran.labels" . | nindent 6 }}
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels: {{- include "catamaran.labels" . | nindent 14 }}
+    {{- if .Values.networkPolicy.restrictClients }}
+    - from:
+        - podSelector:
+            matchLabels: {catamaran-client: "true"}
+          namespaceSelector: {}
+      ports: [{port: client}, {port: kafka}]
+    - from:
+        - podSelector:
+            matchLabels: {app.kubernetes.io/name: prometheus}
+          namespaceSelector: {}
+      ports: [{port: http}]
+    {{- else }}
+    - ports: [{port: client}, {port: kafka}, {port: http}]
+    {{- end }}
+    {{- if .Values.external.type }}
+    - ports:
+        {{- range .Values.external.protocols }}
+        - port: outside-{{ . }}
+        {{- end }}
+    {{- end }}
+{{- end }}

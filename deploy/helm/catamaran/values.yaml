@@ -1,0 +1,100 @@
+# docs/operations/kubernetes.md explains the chart. Without changes, it installs three brokers without any security.
+
+replicas: 3
+# The first voters of the metadata quorum. All further brokers join through them. Never change it after the installation.
+founders: 3
+
+image:
+  repository: ghcr.io/catamaran-log/catamaran
+  tag: ""  # empty: the chart's appVersion
+  pullSecrets: []  # names
+
+# docs/operations/sizing.md explains the sizes. No limit of processor time: a throttled broker misses its heartbeats.
+resources:
+  requests:
+    cpu: 500m
+    memory: 1Gi
+  limits:
+    memory: 2Gi
+storage:
+  size: 20Gi
+  className: ""  # empty: the cluster's default
+
+podAnnotations: {}
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+
+# TLS on all ports. Set either certManager or secret. Brokers take renewed certificates without a restart.
+tls:
+  # cert-manager issues the certificates. Those between brokers come from an authority of this release alone.
+  certManager: false
+  # With certManager: who issues the certificate that clients see, such as {kind: ClusterIssuer, name: company}.
+  # Empty: the authority of this release.
+  issuerRef: {}
+  # Your own secret with tls.crt and tls.key, which clients see, and ca.crt for the command line in the pods.
+  secret: ""
+  # Your own secret with tls.crt, tls.key and ca.crt, for connections between brokers. Empty: the one above.
+  # Whoever has a certificate of that authority for the name broker.catamaran.internal is a broker.
+  brokerSecret: ""
+  # A secret whose ca.crt issues the certificates with which clients log in. Empty: clients can't log in that way.
+  clientCaSecret: ""
+
+security:
+  # production: brokers refuse to start with an open port. It needs TLS and adminSecret.
+  profile: open
+  # A secret with the keys username and password of the first administrator. It needs TLS. With it, clients and
+  # Prometheus must log in, and permissions are enforced.
+  adminSecret: ""
+
+# Access from outside of Kubernetes: a Service for each broker, and the listeners outside_grpc and outside_kafka.
+external:
+  type: ""  # NodePort or LoadBalancer. Empty: off
+  protocols: [grpc, kafka]
+  # LoadBalancer: a broker advertises POD.DOMAIN, with these ports.
+  domain: ""
+  ports:
+    grpc: 7404
+    kafka: 9094
+  # NodePort: a broker advertises this name of one or more nodes. Empty: its node's IPv4 address, without TLS only.
+  host: ""
+  # NodePort: a broker's port is this plus its ordinal. They must end in 0, and there can be 10 brokers at most.
+  firstNodePorts:
+    grpc: 31400
+    kafka: 31090
+  annotations: {}  # of each Service
+  sourceRanges: []  # LoadBalancer: the networks that can connect. Empty: all
+  # Without security.adminSecret, whoever reaches these ports can read and delete everything. Set this to accept that.
+  withoutLogin: false
+
+networkPolicy:
+  # Only brokers can connect to the ports between brokers.
+  enabled: true
+  # Clients inside need the label catamaran-client: "true", and Prometheus app.kubernetes.io/name: prometheus.
+  restrictClients: false
+
+# Needs the Prometheus operator.
+podMonitor:
+  enabled: false
+  labels: {}
+  # With security.adminSecret: a secret with username and password of a user that has Describe on the cluster.
+  loginSecret: ""
+  # With TLS: verify the brokers by ca.crt of their secret. false: by the authorities of Prometheus's system.
+  caFromSecret: true
+
+# Sections of broker.toml (docs/configuration.md). They take precedence over what the chart derives from the above.
+config:
+  log:
+    format: json
+  startup:
+    # A rolling update continues with the next broker when this one's replicas are in sync again, or after this time.
+    in_sync_timeout_ms: 30min
+  shutdown:
+    timeout_ms: 90s
+# Must be more than config.shutdown.timeout_ms.
+terminationGracePeriodSeconds: 120
+
+# Further variables, volumes and mounts of the broker's container, such as for oidc.ca.
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []

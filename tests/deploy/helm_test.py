@@ -1,0 +1,213 @@
+#!/usr/bin/env python3
+"""deploy/helm, rendered and held against deploy/k8s and the broker. apiserver_test.py checks that Kubernetes takes it.
+
+  helm_test.py --catamarand PATH [unittest arguments]
+
+The programs of fetch.sh must be in the PATH, as `tests/packages/run.sh BUILD kubernetes` puts them.
+"""
+
+import argparse
+import fnmatch
+import functools
+import json
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import tomllib
+import unittest
+
+import yaml
+from manifests_test import ROOT, environment_of, one, render_overlays
+
+CHART = ROOT / "deploy/helm/catamaran"
+CATAMARAND = ""
+PRODUCTION_SIZES = {"resources": {"requests": {"cpu": "2", "memory": "4Gi"}, "limits": {"memory": "8Gi"}},
+                    "storage": {"size": "200Gi"}}
+# The values that give what an overlay of deploy/k8s gives.
+OVERLAYS = {
+    "development": {"replicas": 1, "founders": 1, "networkPolicy": {"enabled": False},
+                    "resources": {"requests": {"cpu": "100m", "memory": "256Mi"}, "limits": {"memory": "1Gi"}}},
+    "production": PRODUCTION_SIZES,
+    "production with components": {**PRODUCTION_SIZES, "networkPolicy": {"restrictClients": True},
+                                   "podMonitor": {"enabled": True}},
+}
+CLOSED = {"tls": {"certManager": True}, "security": {"profile": "production", "adminSecret": "admin"}}
+VARIANTS = {
+    "default": {},
+    "load balancers": {**CLOSED, "podMonitor": {"enabled": True, "loginSecret": "prometheus"},
+                       "external": {"type": "LoadBalancer", "domain": "log.example", "sourceRanges": ["10.0.0.0/8"]}},
+    "node ports": {**CLOSED, "tls": {"certManager": True, "issuerRef": {"kind": "ClusterIssuer", "name": "company"}},
+                   "external": {"type": "NodePort", "host": "nodes.example"}},
+    "open node ports": {"external": {"type": "NodePort", "protocols": ["kafka"], "withoutLogin": True,
+                                     "firstNodePorts": {"kafka": 32000}}},
+    "own secrets": {**CLOSED, "tls": {"secret": "outer", "brokerSecret": "inner", "clientCaSecret": "clients"},
+                    "image": {"pullSecrets": ["pull"]}, "nodeSelector": {"disk": "fast"}, "podAnnotations": {"a": "b"},
+                    "storage": {"className": "fast"}, "extraEnv": [{"name": "TZ", "value": "UTC"}],
+                    "config": {"limits": {"partitions": 1000000}, "topic": {"retention.ms": 604800000}}},
+    "on the way to TLS": {"tls": {"secret": "one"}, "security": {"adminSecret": "admin"},
+                          "config": {"tls": {"client": "optional", "http": "off"},
+                                     "security": {"login": "optional", "metrics_login": False}}},
+}
+
+
+def render_chart(values, release="catamaran"):
+    done = subprocess.run(["helm", "template", release, CHART, "--namespace=logs", "--values=-"],
+                          input=json.dumps(values), capture_output=True, text=True, check=False)
+    if done.returncode != 0:
+        raise AssertionError(done.stderr)
+    return [document for document in yaml.safe_load_all(done.stdout) if document]
+
+
+@functools.cache
+def variant(name):
+    return render_chart(VARIANTS[name])
+
+
+def pod_of(documents):
+    return one(documents, "StatefulSet")["spec"]["template"]["spec"]
+
+
+def toml_of(documents):
+    return one(documents, "ConfigMap")["data"]["broker.toml"]
+
+
+def environment_in(documents, ordinal):
+    return environment_of(pod_of(documents)["containers"][0], f"catamaran-{ordinal}", "logs", ordinal)
+
+
+def comparable(value):
+    """Without what Helm and Kustomize do in their own ways: the release's label, and restarts for a changed file."""
+    if isinstance(value, list):
+        return [comparable(each) for each in value]
+    if isinstance(value, dict):
+        return {key: tomllib.loads(each) if key == "broker.toml" else comparable(each) for key, each in value.items()
+                if key != "app.kubernetes.io/instance" and (key != "annotations" or set(each) != {"checksum/config"})}
+    return re.sub(r"^catamaran-[a-z0-9]{10}$", "catamaran", value) if isinstance(value, str) else value
+
+
+def by_name(documents):
+    found = {(each["kind"], each["metadata"]["name"]): each for each in comparable(documents)}
+    # A patch changes their order.
+    pod_of(found.values())["containers"][0]["env"].sort(key=lambda variable: variable["name"])
+    # Kubernetes labels the claims itself.
+    one(found.values(), "StatefulSet")["spec"]["volumeClaimTemplates"][0]["metadata"].pop("labels", None)
+    return found
+
+
+class HelmTest(unittest.TestCase):
+    maxDiff = None
+
+    def test_it_gives_what_the_overlays_give(self):
+        for name, documents in render_overlays().items():
+            with self.subTest(name):
+                self.assertEqual(by_name(render_chart(OVERLAYS[name])), by_name(documents))
+
+    def test_lint(self):
+        done = subprocess.run(["helm", "lint", "--strict", CHART], capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, 0, done.stdout)
+
+    def test_the_broker_takes_each_configuration(self):
+        for name in VARIANTS:
+            with self.subTest(name), tempfile.TemporaryDirectory() as folder:
+                file = pathlib.Path(folder, "broker.toml")
+                file.write_text(toml_of(variant(name)))
+                done = subprocess.run([CATAMARAND, f"--config={file}", "--check-config"], capture_output=True,
+                                      text=True, check=False, env=environment_in(variant(name), 1))
+                self.assertEqual(done.returncode, 0, done.stderr)
+
+    def test_each_file_comes_from_the_right_secret(self):
+        def secrets(name):
+            pod = pod_of(variant(name))
+            volumes = {each["name"]: each.get("secret", {}).get("secretName") for each in pod["volumes"]}
+            folders = {each["mountPath"]: volumes.get(each["name"]) for each in pod["containers"][0]["volumeMounts"]}
+            return {key: folders[folder] for key, folder in re.findall(r'(\w+) = "(/run/.*)/', toml_of(variant(name)))}
+
+        def wanted(outer, inner):
+            return {"certificate": outer, "key": outer, "broker_certificate": inner, "broker_key": inner,
+                    "broker_ca": inner, "admin_password_file": "admin"}
+
+        self.assertEqual(secrets("own secrets"), {**wanted("outer", "inner"), "ca": "clients"})
+        self.assertEqual(secrets("on the way to TLS"), wanted("one", "one"))
+        issued = {name: one(variant("node ports"), "Certificate", name)["spec"]
+                  for name in ("catamaran-tls", "catamaran-broker-tls")}
+        self.assertEqual(secrets("node ports"), wanted(*(each["secretName"] for each in issued.values())))
+        self.assertEqual([each["issuerRef"]["name"] for each in issued.values()], ["company", "catamaran-ca"])
+
+    def test_probes_and_scrapes_follow_the_port(self):
+        for name, scheme in (("load balancers", "HTTPS"), ("on the way to TLS", None)):
+            container = pod_of(variant(name))["containers"][0]
+            for probe in ("startupProbe", "livenessProbe", "readinessProbe"):
+                self.assertEqual(container[probe]["httpGet"].get("scheme"), scheme)
+        for scrape in one(variant("load balancers"), "PodMonitor")["spec"]["podMetricsEndpoints"]:
+            self.assertEqual((scrape["scheme"], scrape["basicAuth"]["password"]["name"]), ("https", "prometheus"))
+
+    def test_each_broker_advertises_its_own_service(self):
+        for name, host in (("load balancers", "catamaran-2.log.example"), ("node ports", "nodes.example"),
+                           ("open node ports", "192.0.2.1")):
+            documents = variant(name)
+            service = one(documents, "Service", "catamaran-2-outside")["spec"]
+            self.assertEqual(service["selector"]["statefulset.kubernetes.io/pod-name"], "catamaran-2")
+            ports = {each["name"]: each["containerPort"] for each in pod_of(documents)["containers"][0]["ports"]}
+            listeners = tomllib.loads(toml_of(documents))["listeners"]
+            self.assertEqual(len(service["ports"]), len(listeners))
+            for port in service["ports"]:
+                listener = f"outside_{port['name']}"
+                self.assertEqual(environment_in(documents, 2)[f"CATAMARAN_LISTENERS_{listener.upper()}_ADVERTISED"],
+                                 f"{host}:{port.get('nodePort', port['port'])}")
+                self.assertEqual(listeners[listener]["listen"], f"0.0.0.0:{ports[port['targetPort']]}")
+                self.assertIn({"port": port["targetPort"]},
+                              one(documents, "NetworkPolicy")["spec"]["ingress"][-1]["ports"])
+
+    def test_the_certificate_has_each_name_that_clients_get(self):
+        for name in ("load balancers", "node ports"):
+            patterns = one(variant(name), "Certificate", "catamaran-tls")["spec"]["dnsNames"]
+            environment = environment_in(variant(name), 2)
+            for address in ("catamaran.logs.svc:7400", environment["CATAMARAN_ADVERTISED_CLIENT"],
+                            environment["CATAMARAN_LISTENERS_OUTSIDE_KAFKA_ADVERTISED"]):
+                host = address.partition(":")[0]
+                self.assertTrue(any(fnmatch.fnmatch(host, each) and host.count(".") == each.count(".")
+                                    for each in patterns), host)
+
+    def test_two_releases_share_no_name(self):
+        text = yaml.safe_dump_all(render_chart(VARIANTS["load balancers"], release="other"))
+        self.assertEqual(set(re.findall(r"\bcatamaran-[\w-]+", text)), {"catamaran-log", "catamaran-detail"})
+
+    def test_only_a_changed_configuration_restarts_the_brokers(self):
+        def template(values):
+            return one(render_chart(values), "StatefulSet")["spec"]["template"]
+
+        self.assertEqual(template({}), template({"replicas": 5}))
+        self.assertNotEqual(template({}), template({"config": {"log": {"level": "debug"}}}))
+
+    def test_mistakes_are_refused(self):
+        open_ports = {"type": "NodePort", "withoutLogin": True}
+        for values, words in (
+                ({"replica": 5}, "replica"),
+                ({"replicas": 1}, "set both to 1"),
+                ({"tls": {"certManager": True, "secret": "a"}}, "Set either"),
+                ({"tls": {"issuerRef": {"name": "a"}}}, "needs tls.certManager"),
+                ({"security": {"adminSecret": "a"}}, "need TLS"),
+                ({"security": {"profile": "production"}}, "needs security.adminSecret"),
+                ({"external": {"type": "NodePort"}}, "open the cluster to everybody"),
+                ({"external": {**open_ports, "firstNodePorts": {"kafka": 31091}}}, "firstNodePorts"),
+                ({"external": open_ports, "replicas": 11}, "10 brokers at most"),
+                ({**CLOSED, "external": {"type": "NodePort"}}, "needs external.host"),
+                ({**CLOSED, "external": {"type": "LoadBalancer"}}, "needs external.domain"),
+                ({**CLOSED, "podMonitor": {"enabled": True}}, "Set podMonitor.loginSecret")):
+            with self.subTest(words), self.assertRaisesRegex(AssertionError, words):
+                render_chart(values)
+
+    def test_the_values_in_the_manual_are_valid(self):
+        page = (ROOT / "docs/operations/kubernetes.md").read_text()
+        values = yaml.safe_load(re.search(r"```yaml\n(# values.yaml\n.*?)```", page, re.DOTALL)[1])
+        self.assertEqual(tomllib.loads(toml_of(render_chart(values)))["security"]["profile"], "production")
+
+
+if __name__ == "__main__":
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--catamarand", required=True)
+    options, rest = parser.parse_known_args()
+    CATAMARAND = options.catamarand
+    unittest.main(argv=[sys.argv[0], *rest])
