@@ -16,7 +16,7 @@ set(CPACK_CATAMARAN_SOURCE ${PROJECT_SOURCE_DIR})
 # The libraries that are part of the programs, as Debian's packages: those that have only headers, and the archives of
 # CatamaranStatic.cmake. tests/deploy/image_test.py compares them with what the compiler and the linker have read.
 set(CPACK_CATAMARAN_CLI_CONTAINS libcli11-dev nlohmann-json3-dev)
-set(CPACK_CATAMARAN_BROKER_CONTAINS libasio-dev libtomlplusplus-dev)
+set(CPACK_CATAMARAN_BROKER_CONTAINS libasio-dev libboost1.81-dev libtomlplusplus-dev)
 if(CATAMARAN_STATIC)
   list(APPEND CPACK_CATAMARAN_CLI_CONTAINS libabsl-dev libgrpc-dev libprotobuf-dev)
   list(APPEND CPACK_CATAMARAN_BROKER_CONTAINS libabsl-dev libgrpc-dev libprotobuf-dev libjemalloc-dev librocksdb-dev)
@@ -38,8 +38,9 @@ catamaran-broker it also runs clusters for development.")
 
 set(CPACK_DEBIAN_BROKER_PACKAGE_NAME catamaran-broker)
 set(CPACK_DEBIAN_BROKER_PACKAGE_SECTION net)
-set(CPACK_DEBIAN_BROKER_PACKAGE_DEPENDS adduser)
-set(CPACK_DEBIAN_BROKER_PACKAGE_RECOMMENDS "catamaran (= ${PROJECT_VERSION})")
+# The broker loads libcurl only for OIDC, so dpkg-shlibdeps doesn't see it.
+set(CPACK_DEBIAN_BROKER_PACKAGE_DEPENDS "adduser, libcurl4")
+set(CPACK_DEBIAN_BROKER_PACKAGE_RECOMMENDS "ca-certificates, catamaran (= ${PROJECT_VERSION})")
 set(CPACK_DEBIAN_BROKER_PACKAGE_CONTROL_EXTRA
     ${PROJECT_SOURCE_DIR}/deploy/debian/broker/conffiles ${PROJECT_SOURCE_DIR}/deploy/debian/broker/postinst
     ${PROJECT_SOURCE_DIR}/deploy/debian/broker/postrm ${PROJECT_SOURCE_DIR}/deploy/debian/broker/prerm)

@@ -25,7 +25,8 @@ record() {
   install -D -m 644 "/usr/share/doc/$name/copyright" "$root/usr/share/doc/$name/copyright"
 }
 
-# copy_libraries PROGRAM: copies its libraries and the loader, under the names that the program uses.
+# copy_libraries PROGRAM [LIBRARY]: copies its libraries and the loader, under the names that the program uses.
+# LIBRARY: one that it loads while it runs.
 copy_libraries() {
   local library file owner
   while read -r library; do
@@ -34,7 +35,7 @@ copy_libraries() {
     # dpkg knows some files of /usr/lib as files of /lib.
     owner=$(dpkg-query --search "*${file#/usr}")
     record "${owner%%: *}"
-  done < <(ldd "$1" | grep -o '/[^ ]*')
+  done < <(LD_PRELOAD=${2:-} ldd "$1" | grep -o '/[^ ]*')
 }
 
 mkdir -p "$records"
@@ -50,6 +51,12 @@ for program in catamarand catamaran; do
     record "${copyright##*/copyright.}"
   done
 done
+# For OIDC: the broker fetches the provider's keys. The command line verifies brokers by these authorities, too.
+copy_libraries "$root/usr/bin/catamarand" libcurl.so.4
+install -D -m 644 /etc/ssl/certs/ca-certificates.crt "$root/etc/ssl/certs/ca-certificates.crt"
+install -d "$root/usr/lib/ssl"
+ln -s /etc/ssl/certs/ca-certificates.crt "$root/usr/lib/ssl/cert.pem"
+record ca-certificates
 # The release of Debian, whose advisories apply, and the licenses to which the copyright files refer.
 cp --parents --recursive --dereference /etc/os-release /etc/debian_version /usr/share/common-licenses "$root"
 record base-files

@@ -22,6 +22,7 @@ import namespaces
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 IMAGE_MIB_MAX = 100
+LOADED_LATER = "libcurl.so.4"  # by the broker, for OIDC
 # Mounts as an engine makes them: a volume of the image user's, the root read-only, /proc.
 RUN = """
 set -e
@@ -80,7 +81,7 @@ def check_built_using(build, packages):
         objects = re.findall(r".*\.(?:o|gch)$", output(*ninja, "inputs", program), re.MULTILINE)
         headers = re.findall(r" (/usr/include/\S+)", output(*ninja, "deps", *objects))
         archives = re.findall(r"/usr/lib/[^ ,]+\.a\b", output(*ninja, "commands", "-s", program))
-        loaded = re.findall(r"/\S+", output("ldd", build / program))
+        loaded = re.findall(r"/\S+", output("env", f"LD_PRELOAD={LOADED_LATER}", "ldd", build / program))
         inside = {source for source in sources_of({*headers, *archives}) - sources_of(loaded)
                   if not source.startswith("linux ")}
         named = output("dpkg-deb", "--field", *packages.glob(f"{package}_*.deb"), "Static-Built-Using").strip()
@@ -108,6 +109,16 @@ def check_records(root):
     print(f"it has the records and copyright files of {len(records)} packages")
 
 
+def check_oidc_parts(root):
+    # The loader complains about a library that is missing, or that misses one.
+    loaded = subprocess.run(chroot(root, [f"LD_PRELOAD={LOADED_LATER}"], ["/usr/bin/catamarand", "--version"]),
+                            capture_output=True, text=True, check=False)
+    if loaded.returncode != 0 or loaded.stderr:
+        raise AssertionError(f"the broker can't load {LOADED_LATER}: {loaded.stderr}")
+    if "BEGIN CERTIFICATE" not in (root / "etc/ssl/certs/ca-certificates.crt").read_text():
+        raise AssertionError("the image trusts no authority")
+
+
 def check_kafka(root, published):
     listen = tomllib.loads((root / "etc/catamaran/broker.toml").read_text())["listen"]
     ports = {name: address.partition(":")[2] for name, address in listen.items()}
@@ -125,6 +136,7 @@ def check(root):
     if size > IMAGE_MIB_MAX:
         raise AssertionError(f"more than {IMAGE_MIB_MAX} MiB")
     check_records(root)
+    check_oidc_parts(root)
     run = re.search(r"^docker run [^`]*", (ROOT / "docs/install.md").read_text(), re.MULTILINE)[0]
     environment = re.findall(r"\S+=\S+", of("ENV")) + re.findall(r" -e (\S+)", run)
     health = json.loads(of("HEALTHCHECK").partition(" CMD ")[2])
