@@ -251,3 +251,47 @@ groups:
           summary: 'The lag of consumer group {{ $labels.group }} keeps growing'
           description: 'The oldest record that it hasn''t read yet is {{ $value | humanizeDuration }} old.'
           runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamarangroupfallsbehind
+      - alert: CatamaranCertificateExpiring
+        expr: >-
+          catamaran_tls_certificate_expiry_timestamp_seconds - time() > 0
+          and catamaran_tls_certificate_warning_timestamp_seconds < time()
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The certificate of broker {{ $labels.instance }} for {{ $labels.use }} expires soon'
+          description: 'It expires in {{ $value | humanizeDuration }}.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamarancertificateexpiring
+      - alert: CatamaranCertificateExpired
+        expr: last_over_time(catamaran_tls_certificate_expiry_timestamp_seconds[1h]) < time()
+        labels:
+          severity: critical
+        annotations:
+          summary: 'The certificate of broker {{ $labels.instance }} for {{ $labels.use }} has expired'
+          description: 'New connections fail.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamarancertificateexpired
+      - alert: CatamaranCertificateRefused
+        expr: increase(catamaran_tls_certificates_refused_total[1h]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Broker {{ $labels.instance }} refused a new certificate'
+          description: 'It continues with the old one, and wouldn''t start with these files.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamarancertificaterefused
+      - alert: CatamaranLoginsFail
+        expr: rate(catamaran_login_failures_total[5m]) > 0.1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Logins at broker {{ $labels.instance }} fail'
+          description: '{{ $value | humanize }} logins fail per second.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranloginsfail
+      - alert: CatamaranAuditIncomplete
+        expr: increase(catamaran_audit_dropped_total[30m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The audit log of broker {{ $labels.instance }} misses events'
+          description: 'About {{ $value | humanize }} events were dropped in 30 minutes.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranauditincomplete

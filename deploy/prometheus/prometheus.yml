@@ -11,6 +11,10 @@ rule_files:
 
 scrape_configs:
   - job_name: catamaran
+    # With tls.http and security.metrics_login, both jobs need:
+    #   scheme: https
+    #   tls_config: {ca_file: ca.pem}
+    #   basic_auth: {username: prometheus, password_file: prometheus.password}
     static_configs:
       - targets: ["127.0.0.1:7401", "127.0.0.1:7411", "127.0.0.1:7421"]
 

@@ -411,9 +411,88 @@ tests:
         exp_samples:
           - labels: 'ALERTS{alertname="CatamaranGroupFallsBehind", alertstate="firing", severity="warning", instance="a:7401", job="catamaran", group="bills"}'
             value: 1
+  - name: CatamaranCertificateExpiring
+    interval: 1m
+    input_series:
+      - series: 'catamaran_tls_certificate_expiry_timestamp_seconds{instance="a:7401", job="catamaran", use="clients"}'
+        values: 86400x60
+      - series: 'catamaran_tls_certificate_warning_timestamp_seconds{instance="a:7401", job="catamaran", use="clients"}'
+        values: 600x60
+    promql_expr_test:
+      - expr: ALERTS{alertname="CatamaranCertificateExpiring", alertstate="firing"}
+        eval_time: 9m
+        exp_samples: []
+      - expr: ALERTS{alertname="CatamaranCertificateExpiring", alertstate="firing"}
+        eval_time: 30m
+        exp_samples:
+          - labels: 'ALERTS{alertname="CatamaranCertificateExpiring", alertstate="firing", severity="warning", instance="a:7401", job="catamaran", use="clients"}'
+            value: 1
+  - name: CatamaranCertificateExpired
+    interval: 1m
+    input_series:
+      - series: 'catamaran_tls_certificate_expiry_timestamp_seconds{instance="a:7401", job="catamaran", use="brokers"}'
+        values: 600x10
+    promql_expr_test:
+      - expr: ALERTS{alertname="CatamaranCertificateExpired", alertstate="firing"}
+        eval_time: 9m
+        exp_samples: []
+      - expr: ALERTS{alertname="CatamaranCertificateExpired", alertstate="firing"}
+        eval_time: 30m
+        exp_samples:
+          - labels: 'ALERTS{alertname="CatamaranCertificateExpired", alertstate="firing", severity="critical", instance="a:7401", job="catamaran", use="brokers"}'
+            value: 1
+  - name: CatamaranCertificateRefused
+    interval: 1m
+    input_series:
+      - series: 'catamaran_tls_certificates_refused_total{instance="a:7401", job="catamaran"}'
+        values: 0x10 1x50
+    promql_expr_test:
+      - expr: ALERTS{alertname="CatamaranCertificateRefused", alertstate="firing"}
+        eval_time: 9m
+        exp_samples: []
+      - expr: ALERTS{alertname="CatamaranCertificateRefused", alertstate="firing"}
+        eval_time: 30m
+        exp_samples:
+          - labels: 'ALERTS{alertname="CatamaranCertificateRefused", alertstate="firing", severity="warning", instance="a:7401", job="catamaran"}'
+            value: 1
+  - name: CatamaranLoginsFail
+    interval: 1m
+    input_series:
+      - series: 'catamaran_login_failures_total{instance="a:7401", job="catamaran"}'
+        values: 0+30x60
+    promql_expr_test:
+      - expr: ALERTS{alertname="CatamaranLoginsFail", alertstate="firing"}
+        eval_time: 9m
+        exp_samples: []
+      - expr: ALERTS{alertname="CatamaranLoginsFail", alertstate="firing"}
+        eval_time: 30m
+        exp_samples:
+          - labels: 'ALERTS{alertname="CatamaranLoginsFail", alertstate="firing", severity="warning", instance="a:7401", job="catamaran"}'
+            value: 1
+  - name: CatamaranAuditIncomplete
+    interval: 1m
+    input_series:
+      - series: 'catamaran_audit_dropped_total{instance="a:7401", job="catamaran"}'
+        values: 0x10 5x50
+    promql_expr_test:
+      - expr: ALERTS{alertname="CatamaranAuditIncomplete", alertstate="firing"}
+        eval_time: 9m
+        exp_samples: []
+      - expr: ALERTS{alertname="CatamaranAuditIncomplete", alertstate="firing"}
+        eval_time: 30m
+        exp_samples:
+          - labels: 'ALERTS{alertname="CatamaranAuditIncomplete", alertstate="firing", severity="warning", instance="a:7401", job="catamaran"}'
+            value: 1
   - name: a healthy cluster
     interval: 1m
     input_series:
+      # A certificate that lives for a day, and a mistyped password now and then.
+      - series: 'catamaran_tls_certificate_expiry_timestamp_seconds{instance="a:7401", job="catamaran", use="clients"}'
+        values: 86400x120
+      - series: 'catamaran_tls_certificate_warning_timestamp_seconds{instance="a:7401", job="catamaran", use="clients"}'
+        values: 69120x120
+      - series: 'catamaran_login_failures_total{instance="a:7401", job="catamaran"}'
+        values: 0+1x120
       # Behind, but catching up.
       - series: 'catamaran_group_lag_seconds{instance="a:7401", job="catamaran", group="bills"}'
         values: 9000-60x120
