@@ -223,6 +223,7 @@ class Assessor {
     AssessClocks();
     AssessDisks();
     AssessKafkaListeners();
+    AssessNamedListeners();
     AssessAddresses();
     AssessLosses();
     return Finish();
@@ -239,6 +240,7 @@ class Assessor {
   void AssessLosses();
   void AssessDisks();
   void AssessKafkaListeners();
+  void AssessNamedListeners();
   void TellBrokers(HealthKind kind, const std::set<BrokerId>& brokers);
   void TellPartitions(HealthKind kind, const Gathered& gathered);
   HealthFinding* Add(HealthKind kind, HealthSeverity severity, std::string message,
@@ -501,6 +503,35 @@ void Assessor::AssessKafkaListeners() {
   NameBrokers(without, finding);
 }
 
+void Assessor::AssessNamedListeners() {
+  std::set<std::string> listeners;
+  for (const auto& [id, broker] : inputs_.image.brokers()) {
+    for (const auto& [name, address] : broker.endpoints) {
+      const bool named = name.starts_with("client/") || name.starts_with("kafka/");
+      if (named && !broker.fenced) listeners.insert(name);
+    }
+  }
+  std::string message;
+  std::set<BrokerId> brokers;
+  for (const std::string& name : listeners) {
+    std::set<BrokerId> without;
+    for (const auto& [id, broker] : inputs_.image.brokers()) {
+      if (!broker.fenced && !broker.endpoints.contains(name)) without.insert(id);
+    }
+    if (without.empty()) continue;
+    brokers.insert(without.begin(), without.end());
+    message += Cat("The ", name.starts_with("kafka/") ? "Kafka" : "gRPC", " listener '",
+                   name.substr(name.find('/') + 1), "' is missing on ", NamesOf(without), ". ");
+  }
+  if (brokers.empty()) return;
+  HealthFinding* finding =
+      Add(HealthKind::kListenerMissing, HealthSeverity::kWarning,
+          Cat(message, "The clients of a listener get no address for a broker that lacks it."),
+          "Give all brokers the same [listeners.NAME] sections, and restart the changed ones.");
+  finding->count = std::ssize(brokers);
+  NameBrokers(brokers, finding);
+}
+
 void Assessor::AssessAddresses() {
   const MisleadingAddresses found = FindMisleadingAddresses(inputs_.image);
   if (found.brokers.empty()) return;
@@ -519,14 +550,15 @@ void Assessor::AssessLosses() {
     std::string message;
     std::set<BrokerId> brokers;
     int64_t count = 0;
+    const HealthFinding* worst = &of_brokers.begin()->second;
     for (const auto& [id, own] : of_brokers) {
+      if (own.severity > worst->severity) worst = &own;
       brokers.insert(id);
       count += own.count;
       if (brokers.size() <= kHealthBrokersMax)
         message += Cat(message.empty() ? "" : " ", own.message);
     }
-    HealthFinding* finding =
-        Add(kind, HealthSeverity::kCritical, std::move(message), of_brokers.begin()->second.action);
+    HealthFinding* finding = Add(kind, worst->severity, std::move(message), worst->action);
     finding->count = count;
     NameBrokers(brokers, finding);
   }

@@ -362,7 +362,10 @@ std::string_view NameOfKind(HealthKind kind) {
                                                 "kafka_listener_missing",
                                                 "records_unreadable",
                                                 "committed_data_missing",
-                                                "address_unreachable"};
+                                                "address_unreachable",
+                                                "certificate_expiring",
+                                                "permissions_not_enforced",
+                                                "listener_missing"};
   const auto number = static_cast<size_t>(kind);
   return kNames[number < std::size(kNames) ? number : 0];
 }

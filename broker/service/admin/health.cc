@@ -18,7 +18,8 @@ void NoteTrouble(BrokerId broker, const HealthFinding& finding, StorageTrouble* 
   if (kind == HealthKind::kFilesExhausted) trouble->out_of_files.insert(broker);
   if (kind == HealthKind::kDataOutdated)
     trouble->outdated.insert(finding.brokers.begin(), finding.brokers.end());
-  if (kind == HealthKind::kRecordsUnreadable || kind == HealthKind::kCommittedDataMissing) {
+  if (kind == HealthKind::kRecordsUnreadable || kind == HealthKind::kCommittedDataMissing ||
+      kind == HealthKind::kCertificateExpiring || kind == HealthKind::kPermissionsNotEnforced) {
     trouble->losses[kind][broker] = finding;
   }
   if (finding.clocks.contains(broker)) trouble->clocks[broker] = finding.clocks.at(broker);

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "base/text.h"
 #include "broker/front/api/health_convert.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -370,6 +371,35 @@ TEST_F(ClusterHealthTest, SharesOfBrokers) {
   EXPECT_EQ(tally.shares[BrokerId(3)].leaderless_replicas, 1);
   EXPECT_EQ(tally.shares[BrokerId(3)].in_sync, 0);
   EXPECT_EQ(tally.preferred_offline, 1);
+}
+
+TEST_F(ClusterHealthTest, ANamedListenerThatARunningBrokerLacks) {
+  Brokers(2);
+  for (const int32_t id : {1, 2}) {
+    Fence(id);
+    Restart(id, TestDirectory(), kFeatureLevel,
+            {{"client/both", Cat("b:", id)}, {id == 1 ? "kafka/outside" : "http", "a:1"}});
+    Unfence(id);
+  }
+  const v1::HealthFinding finding = Find(Assess(), v1::HEALTH_FINDING_KIND_LISTENER_MISSING);
+  EXPECT_THAT(finding.broker_ids(), ElementsAre(2));
+  EXPECT_TRUE(
+      finding.message().starts_with("The Kafka listener 'outside' is missing on broker 2. The cl"))
+      << finding.message();
+  Fence(2);
+  Only(v1::HEALTH_FINDING_KIND_BROKER_FENCED, v1::CLUSTER_HEALTH_STATUS_DEGRADED);
+}
+
+TEST_F(ClusterHealthTest, TheWorstOfTheBrokersOwnFindingsDecides) {
+  Brokers(2);
+  auto& own = storage_.losses[HealthKind::kCertificateExpiring];
+  own[BrokerId(1)] = {.severity = HealthSeverity::kWarning, .message = "Soon.", .action = "Plan."};
+  Only(v1::HEALTH_FINDING_KIND_CERTIFICATE_EXPIRING, v1::CLUSTER_HEALTH_STATUS_DEGRADED);
+  own[BrokerId(2)] = {.severity = HealthSeverity::kCritical, .message = "Now.", .action = "Act."};
+  const v1::HealthFinding finding = Find(Assess(), v1::HEALTH_FINDING_KIND_CERTIFICATE_EXPIRING);
+  EXPECT_EQ(finding.severity(), v1::HEALTH_SEVERITY_CRITICAL);
+  EXPECT_EQ(finding.message(), "Soon. Now.");
+  EXPECT_EQ(finding.action(), "Act.");
 }
 
 TEST_F(ClusterHealthTest, TalliesAreKeptUntilTheRevisionMoves) {
