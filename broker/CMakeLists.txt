@@ -1,3 +1,4 @@
+find_package(Boost 1.81 REQUIRED CONFIG)
 find_package(prometheus-cpp REQUIRED CONFIG)
 find_package(spdlog REQUIRED CONFIG)
 find_package(tomlplusplus REQUIRED CONFIG)
@@ -95,8 +96,10 @@ catamaran_library(
 add_subdirectory(front/kafka)
 catamaran_library(
   NAME catamaran_broker_http
-  COLD front/http/http.cc front/http/http_loop.cc front/http/http_message.cc
-  DEPS catamaran_broker_base catamaran_logging)
+  COLD front/http/http.cc front/http/http_loop.cc front/http/http_message.cc front/http/http_parser.cc
+  DEPS catamaran_broker_base catamaran_logging Boost::headers)
+# Boost has an Asio of its own.
+set_source_files_properties(front/http/http_parser.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # What only the server process has.
 catamaran_library(
   NAME catamaran_broker_process
@@ -106,6 +109,7 @@ catamaran_library(
        process/live_appliers.cc process/process.cc process/process_options.cc process/recover_quorum.cc
        process/restart.cc process/security.cc process/service_manager.cc process/stop_signals.cc process/version.cc runtime/heartbeat.cc
        config/quorum_setup.cc process/grpc_front.cc observe/peer_tls_log.cc
+       observe/metrics_login.cc observe/security_state.cc
   DEPS catamaran_broker_http catamaran_broker_rpc catamaran_kafka catamaran_raft_recovery catamaran_raft_rocks
        prometheus-cpp::core
   GRPC)

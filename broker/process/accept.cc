@@ -4,18 +4,17 @@
 // rejects connections before the last descriptor is used, since files need some, too.
 #include <errno.h>
 #include <fcntl.h>
-#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <atomic>
 #include <vector>
 
 #include "base/clock.h"
 #include "base/mutex.h"
 #include "base/open_files.h"
+#include "broker/runtime/descriptor_reserve.h"
 #include "broker/runtime/logging.h"
 #include "storage/segment/cache_pool.h"
 
@@ -23,17 +22,7 @@ namespace catamaran::broker {
 namespace {
 
 constexpr Duration kTellAgainAfter = std::chrono::seconds(10);
-// Descriptors that are reserved for files: as many as logs and the metadata store can have open, or
-// an eighth of all if there are few. Without a free one, the metadata store stops permanently.
-constexpr rlim_t kKeptForFiles = storage::kOpenFilesMaxDefault + 100;
-
-// A new descriptor gets the lowest free number, so the number shows how many are in use.
-bool IsOfFiles(int descriptor) {
-  rlimit limit{};
-  if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY) return false;
-  const rlim_t kept = std::min(kKeptForFiles, limit.rlim_cur / 8);
-  return static_cast<rlim_t>(descriptor) >= limit.rlim_cur - kept;
-}
+static_assert(kReservedDescriptorsMax >= storage::kOpenFilesMaxDefault + 100);
 
 bool PassesByItself(int error) {
   return error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM;
@@ -113,9 +102,10 @@ extern "C" int accept4(int listener, sockaddr* address, socklen_t* length, int f
   const auto taken = static_cast<int>(syscall(SYS_accept4, listener, address, length, flags));
   const int error = errno;
   if (taken >= 0 && spares.incomplete()) spares.Fill();
-  if (taken >= 0 && catamaran::broker::IsOfFiles(taken)) {
-    close(taken);
+  if (taken >= 0 && catamaran::broker::ReserveWith(taken) > 0) {
     catamaran::NoteOpenFilesExhausted(catamaran::SystemClock().Now());
+    if (catamaran::broker::accepts_reserved_descriptors) return taken;
+    close(taken);
     catamaran::broker::TellNowAndThen();
     errno = EINTR;
     return -1;

@@ -14,6 +14,7 @@
 #include "base/text.h"
 #include "base/thread_executor.h"
 #include "broker/config/quorum_setup.h"
+#include "broker/config/security_config.h"
 #include "broker/disks/disk_watch.h"
 #include "broker/front/grpc/forwarded_server.h"
 #include "broker/front/grpc/remote_channels.h"
@@ -24,11 +25,13 @@
 #include "broker/observe/leadership_log.h"
 #include "broker/observe/led_partitions.h"
 #include "broker/observe/metrics_export.h"
+#include "broker/observe/metrics_login.h"
 #include "broker/observe/old_broker_log.h"
 #include "broker/observe/partition_metrics.h"
 #include "broker/observe/probes.h"
 #include "broker/observe/process_gauges.h"
 #include "broker/observe/quorum_state.h"
+#include "broker/observe/security_state.h"
 #include "broker/observe/sync_meter.h"
 #include "broker/peer/call_tunnels.h"
 #include "broker/peer/peer_transport.h"
@@ -253,8 +256,13 @@ metadata::MetadataServiceOptions BrokerProcessImpl::MakeMetadataOptions() {
 StorageTrouble BrokerProcessImpl::OwnTrouble() {
   StorageTrouble trouble = TroubleOf(broker_->node(), counters_, *disk_watch_, broker_->self());
   trouble.outdated = OutdatedOf(broker_->quorum());
-  AddLosses(broker_->node().replicas().losses()->view(), *broker_->metadata().image(),
-            broker_->self(), &trouble);
+  const metadata::ImageRef image = broker_->metadata().image();
+  const BrokerId self = broker_->self();
+  AddLosses(broker_->node().replicas().losses()->view(), *image, self, &trouble);
+  AddCertificateFinding(StatesOf(security_.certificates()), SystemClock().WallNow(), self,
+                        &trouble);
+  AddPermissionsFinding(security_.options().permissions, image->security()->acls->size(), self,
+                        &trouble);
   return trouble;
 }
 
@@ -414,12 +422,19 @@ absl::Status BrokerProcessImpl::StartHttp() {
                                .stopping = &state_.stopping};
   options.gauges = MakeProcessGauges(gauges);
   options.tables.push_back([gauges] { return ProcessTables(gauges); });
+  options.tables.push_back(
+      [this] { return CertificateMetrics(StatesOf(security_.certificates())); });
   metrics_ = std::make_unique<MetricsExport>(&counters_, std::move(options));
   http_address_ = *ParseHostPort(config_.listen_http);
-  HttpOptions http;
-  http.host = http_address_.host;
-  http.port = http_address_.port;
+  const ListenerOptions listener = ListenersOf(config_, ListenerOptions::Protocol::kHttp).front();
+  const Guards& guards = security_.guards();
+  const HttpOptions http = {.host = http_address_.host,
+                            .port = http_address_.port,
+                            .tls = listener.tls,
+                            .certificates = guards.tls,
+                            .counters = &counters_};
   HttpSources sources;
+  sources.check_login = MakeMetricsLogin(listener, guards.authenticator, security_.authorizer());
   sources.metrics = [this] { return metrics_->Text(); };
   sources.detail = [this] { return MetricText(PartitionMetrics(broker_->node().replicas())); };
   sources.live = [this] { return probes_.Live(); };

@@ -35,6 +35,11 @@ catamaran_check(
   NAME catamarand_check
   COMMAND python3 tests/broker/process/catamarand_check.py $<TARGET_FILE:catamarand>
   TIMEOUT 300)
+catamaran_check(
+  NAME https_check
+  COMMAND python3 tests/broker/front/http/https_check.py --catamarand $<TARGET_FILE:catamarand> --catamaran
+          $<TARGET_FILE:catamaran>
+  TIMEOUT 300)
 catamaran_check(NAME never_reads_check COMMAND python3 tests/broker/front/grpc/never_reads_check.py ${programs})
 catamaran_check(
   NAME kafka_bad_input_check

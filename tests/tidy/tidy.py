@@ -91,6 +91,7 @@ ARROWS = {
 LIBRARIES = [
     (r"rocksdb/", ["raft/store"]),
     (r"prometheus/", ["broker/observe"]),
+    (r"boost/", ["broker/front/http"]),
     (r"spdlog/|fmt/", ["broker/runtime"]),
     (r"toml\+\+/|toml\.hpp", ["broker/config", "client/cli"]),
     (r"CLI/", ["broker", "client/cli", "client/examples"]),

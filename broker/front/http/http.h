@@ -12,12 +12,17 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
+#include "broker/front/http/http_loop.h"
 
 namespace catamaran::broker {
+
+// Maximum of requests for metrics whose login isn't checked yet. More: 503.
+inline constexpr int kHttpLoginsWaitingMax = 64;
 
 struct ProbeCheck {
   std::string name;
@@ -25,18 +30,18 @@ struct ProbeCheck {
   std::string detail;
 };
 
-struct HttpOptions {
-  std::string host = "127.0.0.1";
-  int port = 0;  // 0: any free port
-};
+// Whether a client with this "authorization" header can read the metrics. It can compute for
+// milliseconds.
+using HttpLoginCheck = absl::AnyInvocable<absl::Status(const HttpClient&, std::string_view) const>;
 
-// Called on the server's thread. They must be thread-safe, and never wait for a disk.
+// Called on the server's threads. They must be thread-safe, and never wait for a disk.
 struct HttpSources {
   absl::AnyInvocable<std::string() const> metrics;
   absl::AnyInvocable<std::string() const> detail;
   absl::AnyInvocable<std::vector<ProbeCheck>() const> live;
   absl::AnyInvocable<std::vector<ProbeCheck>() const> ready;
   absl::AnyInvocable<std::vector<ProbeCheck>() const> started;
+  HttpLoginCheck check_login;  // null: everybody can read the metrics. Probes never need a login
 };
 
 class HttpServer {

@@ -1,159 +1,412 @@
 #include "broker/front/http/http_loop.h"
 
+#include <fcntl.h>
+#include <sys/socket.h>
+
+#include <algorithm>
 #include <array>
+#include <cerrno>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <utility>
-// After <utility>, which Asio 1.22 uses without including it.
-#include <asio/write.hpp>
 
+#include "absl/strings/str_join.h"
+#include "base/check.h"
 #include "base/error.h"
+#include "base/mutex.h"
 #include "base/net/accept.h"
 #include "base/net/event_loop.h"
 #include "base/net/socket.h"
+#include "base/text.h"
+#include "broker/front/http/http_parser.h"
+#include "broker/runtime/descriptor_reserve.h"
 #include "broker/runtime/listen.h"
 
 namespace catamaran::broker {
 namespace {
 
-constexpr size_t kReadBytes = 4096;
-constexpr const char* kHeadTooLarge =
-    "HTTP/1.1 431 Request Header Fields Too Large\r\nConnection: close\r\nContent-Length: "
-    "0\r\n\r\n";
+// Of one connection in one turn of the loop.
+constexpr size_t kReadBytes = 16u << 10;
+constexpr std::string_view kUnavailable = "503 Service Unavailable";
 
+bool HasPath(const HttpRoute& route, std::string_view path) {
+  const std::string_view pattern = route.path;
+  return pattern.ends_with('*') ? path.starts_with(pattern.substr(0, pattern.size() - 1))
+                                : path == pattern;
+}
+
+const HttpRoute* RouteOf(const std::vector<HttpRoute>& routes, const HttpRequest& request) {
+  const std::string method = request.method == "HEAD" ? "GET" : request.method;
+  for (const HttpRoute& route : routes) {
+    if (route.method == method && HasPath(route, request.path)) return &route;
+  }
+  return nullptr;
+}
+
+// "a, b or c".
+std::string OneOf(const std::vector<std::string>& words) {
+  if (words.size() == 1) return words.front();
+  return Cat(absl::StrJoin(words.begin(), words.end() - 1, ", "), " or ", words.back());
+}
+
+HttpResponse AnswerWithoutRoute(const std::vector<HttpRoute>& routes, std::string_view path) {
+  std::vector<std::string> methods;
+  std::vector<std::string> paths;
+  for (const HttpRoute& route : routes) {
+    if (std::count(paths.begin(), paths.end(), route.path) == 0) paths.push_back(route.path);
+    if (!HasPath(route, path)) continue;
+    methods.push_back(route.method);
+    if (route.method == "GET") methods.push_back("HEAD");
+  }
+  if (methods.empty()) return {"404 Not Found", Cat("Not found. Use ", OneOf(paths), ".\n")};
+  return {.status = "405 Method Not Allowed",
+          .body = Cat("Use ", OneOf(methods), ".\n"),
+          .headers = {{"Allow", absl::StrJoin(methods, ", ")}}};
+}
+
+// Takes tasks to a loop from threads that can outlive it. Thread-safe.
+class Mailbox {
+ public:
+  void DeliverTo(Executor* loop) {
+    MutexLock lock(&mu_);
+    loop_ = loop;
+  }
+  void Post(Task task) {
+    MutexLock lock(&mu_);
+    if (loop_ != nullptr) loop_->Post(std::move(task));
+  }
+
+ private:
+  Mutex mu_;
+  Executor* loop_ ABSL_GUARDED_BY(mu_) = nullptr;
+};
+
+// A connection goes through these steps, and waits for only one thing at a time:
+//   ChooseTls, [handshake], then for each request: Read, OnHead, Read, Dispatch, Answer, Write;
+//   at last Linger and Close.
 class HttpLoopImpl final : public HttpLoop {
  public:
-  HttpLoopImpl(Descriptor listener, Answer answer);
+  HttpLoopImpl(Descriptor listener, HttpOptions options, std::vector<HttpRoute> routes);
   ~HttpLoopImpl() override;
   int port() const override { return port_; }
 
  private:
-  struct Connection {
-    Connection(uint64_t number, Socket accepted) : id(number), socket(std::move(accepted)) {}
-    const uint64_t id;
-    Socket socket;
-    std::optional<TimerId> deadline;
-    std::array<char, kReadBytes> received;
-    std::string head;
-    std::string answer;
-  };
+  struct Connection;
   // Pending operations keep a closed connection alive until their handlers have run.
   using ConnectionRef = std::shared_ptr<Connection>;
+  using Step = void (HttpLoopImpl::*)(const ConnectionRef&);
+  using Next = Channel::Progress::Next;
+
+  struct Connection {
+    explicit Connection(EventLoop& loop) : watch(loop.io()) {}
+
+    uint64_t turn = 0;      // its key in connections_, new for each request. 0: closed
+    bool reserved = false;  // its descriptor is
+    Descriptor socket;      // until `channel` has it
+    Channel channel;
+    Socket watch;  // waits for that descriptor, and doesn't own it
+    TimerId deadline = kNoTimer;
+    HttpClient client;
+    HttpParser parser;
+
+    // Of the current request.
+    const HttpRoute* route = nullptr;
+    size_t body_bytes = 0;  // its part of bodies_bytes_
+    bool is_head = false;
+    bool keep_alive = false;
+    std::string output;
+    size_t written = 0;
+    Step after_output = nullptr;
+  };
 
   void Open(Descriptor socket);
-  void ReadHead(const ConnectionRef& connection);
-  void OnHeadBytes(const ConnectionRef& connection, size_t bytes);
-  void Write(const ConnectionRef& connection, std::string answer);
+  void MakeRoom(size_t reserve);
+  void ChooseTls(const ConnectionRef& connection);
+  void ShakeHands(const ConnectionRef& connection);
+  void AwaitRequest(const ConnectionRef& connection);
+  void Read(const ConnectionRef& connection);
+  void Parse(const ConnectionRef& connection, Next for_more);
+  void OnHead(const ConnectionRef& connection);
+  void Dispatch(const ConnectionRef& connection);
+  void Answer(const ConnectionRef& connection, HttpResponse response);
+  void Refuse(const ConnectionRef& connection, HttpResponse response);
+  void Send(const ConnectionRef& connection, std::string bytes, Step then);
+  void Write(const ConnectionRef& connection);
   void Linger(const ConnectionRef& connection);
-  void CloseAfter(const ConnectionRef& connection, Duration timeout);
-  void Close(Connection& connection);
+  void Discard(const ConnectionRef& connection);
+  void Close(const ConnectionRef& connection);
+
+  void WatchDescriptor(Connection& connection, const Descriptor& descriptor);
+  void NextTurn(const ConnectionRef& connection);
+  void Continue(const ConnectionRef& connection, Next next, Step step);
+  void SetDeadline(const ConnectionRef& connection, Duration timeout, Task expired = nullptr);
 
   const int port_;
+  const HttpOptions options_;
+  const std::shared_ptr<Mailbox> mailbox_ = std::make_shared<Mailbox>();
   // Only the loop's thread uses these.
-  const Answer answer_;
+  const std::vector<HttpRoute> routes_;
   std::optional<Accepting> accepting_;
-  std::map<uint64_t, ConnectionRef> connections_;  // the open ones by id, so the oldest first
-  uint64_t last_id_ = 0;
+  std::map<uint64_t, ConnectionRef> connections_;  // the open ones by turn, so the oldest first
+  uint64_t last_turn_ = 0;
+  size_t bodies_bytes_ = 0;
 
   EventLoop loop_{"http", SystemClock()};  // last: its handlers use the members above
 };
 
-HttpLoopImpl::HttpLoopImpl(Descriptor listener, Answer answer)
-    : port_(LocalPortOf(listener)), answer_(std::move(answer)) {
+HttpLoopImpl::HttpLoopImpl(Descriptor listener, HttpOptions options, std::vector<HttpRoute> routes)
+    : port_(LocalPortOf(listener)), options_(std::move(options)), routes_(std::move(routes)) {
+  mailbox_->DeliverTo(&loop_);
   loop_.Call([&] {
+    accepts_reserved_descriptors = true;
     accepting_.emplace(loop_, std::move(listener),
                        [this](Descriptor socket) { Open(std::move(socket)); });
   });
 }
 
 HttpLoopImpl::~HttpLoopImpl() {
+  mailbox_->DeliverTo(nullptr);
   loop_.Call([this] {
     accepting_.reset();
-    while (!connections_.empty()) Close(*connections_.begin()->second);
+    while (!connections_.empty()) Close(ConnectionRef(connections_.begin()->second));
   });
 }
 
+// ---- a new connection ----
+
 void HttpLoopImpl::Open(Descriptor socket) {
-  const auto connection = std::make_shared<Connection>(++last_id_, Watch(loop_, std::move(socket)));
-  if (connections_.size() >= kHttpConnectionsMax) Close(*connections_.begin()->second);
-  connections_.emplace(connection->id, connection);
-  CloseAfter(connection, kHttpHeadTimeout);
-  ReadHead(connection);
+  const auto connection = std::make_shared<Connection>(loop_);
+  const size_t reserve = ReserveWith(socket.get());
+  connection->reserved = reserve > 0;
+  connection->client.address = PeerAddressOf(socket);
+  connection->socket = std::move(socket);
+  MakeRoom(reserve);
+  NextTurn(connection);
+  WatchDescriptor(*connection, connection->socket);
+  SetDeadline(connection, kHttpHeadTimeout);
+  Continue(connection, Next::kAwaitReadable, &HttpLoopImpl::ChooseTls);
 }
 
-void HttpLoopImpl::ReadHead(const ConnectionRef& connection) {
-  auto on_read = [this, connection](asio::error_code error, size_t bytes) {
-    if (error || !connection->socket.is_open()) return Close(*connection);
-    OnHeadBytes(connection, bytes);
-  };
-  connection->socket.async_read_some(asio::buffer(connection->received), std::move(on_read));
-}
-
-void HttpLoopImpl::OnHeadBytes(const ConnectionRef& connection, size_t bytes) {
-  std::string& head = connection->head;
-  const size_t before = head.size();
-  head.append(connection->received.data(), bytes);
-  // The end of the head can arrive in two parts.
-  const size_t end = head.find("\r\n\r\n", before < 3 ? 0 : before - 3);
-  if (end != std::string::npos && end <= kHttpHeadBytesMax) {
-    head.resize(end + 4);
-    Write(connection, answer_(head));
-  } else if (head.size() > kHttpHeadBytesMax) {
-    Write(connection, kHeadTooLarge);
-  } else {
-    ReadHead(connection);
+void HttpLoopImpl::MakeRoom(size_t reserve) {
+  if (connections_.size() >= kHttpConnectionsMax) {
+    Close(ConnectionRef(connections_.begin()->second));
+  }
+  if (reserve == 0) return;
+  std::vector<ConnectionRef> others;
+  for (const auto& [turn, other] : connections_) {
+    if (other->reserved) others.push_back(other);
+  }
+  if (others.size() >= std::clamp<size_t>(reserve / 4, 1, kHttpReservedConnectionsMax)) {
+    Close(others.front());
   }
 }
 
-void HttpLoopImpl::Write(const ConnectionRef& connection, std::string answer) {
-  std::string().swap(connection->head);  // frees its memory
-  connection->answer = std::move(answer);
-  CloseAfter(connection, kHttpAnswerTimeout);
-  auto on_written = [this, connection](asio::error_code error, size_t) {
-    if (!error) connection->socket.shutdown(Socket::shutdown_send, error);
-    if (error) return Close(*connection);
-    std::string().swap(connection->answer);
-    CloseAfter(connection, kHttpLingerTimeout);
-    Linger(connection);
-  };
-  // Asio would send 64 KiB per turn, and each turn can include the making of other answers.
-  const auto all_that_fits = [](asio::error_code error, size_t) { return error ? 0 : SIZE_MAX; };
-  asio::async_write(connection->socket, asio::buffer(connection->answer), all_that_fits,
-                    std::move(on_written));
+void HttpLoopImpl::ChooseTls(const ConnectionRef& connection) {
+  char first = 0;
+  if (recv(connection->socket.get(), &first, 1, MSG_PEEK) < 0 && errno == EAGAIN) {
+    return Continue(connection, Next::kAwaitReadable, &HttpLoopImpl::ChooseTls);
+  }
+  if (first == kTlsFirstByte && options_.tls != TlsMode::kOff) return ShakeHands(connection);
+  connection->channel = Channel(std::move(connection->socket));
+  if (first != kTlsFirstByte) return Read(connection);
+  Refuse(connection, {"400 Bad Request", "This port expects HTTP/1.1 without TLS.\n"});
 }
 
-// Reads and discards everything after the request's head. Closing a socket with unread bytes would
-// reset the connection, and the client could lose the response.
+// The handshake gets a copy of the descriptor, so that Close() can end it by the original.
+void HttpLoopImpl::ShakeHands(const ConnectionRef& connection) {
+  Descriptor copy(fcntl(connection->socket.get(), F_DUPFD_CLOEXEC, 0));
+  if (copy.get() < 0) return Close(connection);
+  Unwatch(connection->watch).Release();
+  AcceptTls(loop_, std::move(copy), options_.certificates->Current(),
+            loop_.Now() + kHttpHeadTimeout, [this, connection](absl::StatusOr<Channel> channel) {
+              if (!channel.ok()) options_.counters->Add(Counter::kTlsFailures);
+              if (!channel.ok() || connection->turn == 0) return Close(connection);
+              connection->socket = Descriptor();
+              connection->channel = *std::move(channel);
+              connection->client.encrypted = true;
+              connection->client.certificate = connection->channel.peer();
+              WatchDescriptor(*connection, connection->channel.descriptor());
+              Read(connection);
+            });
+}
+
+// ---- a request ----
+
+void HttpLoopImpl::AwaitRequest(const ConnectionRef& connection) {
+  SetDeadline(connection, connection->parser.idle() ? options_.idle_timeout : kHttpHeadTimeout);
+  connection->is_head = false;
+  Parse(connection, Next::kGoOn);
+}
+
+void HttpLoopImpl::Read(const ConnectionRef& connection) {
+  std::array<char, kReadBytes> bytes;
+  const Channel::Progress read = connection->channel.Read(bytes.data(), bytes.size());
+  const bool was_answered = connection->after_output != nullptr;
+  if (read.bytes > 0 && was_answered && connection->parser.idle()) {
+    SetDeadline(connection, kHttpHeadTimeout);
+  }
+  connection->parser.Add({bytes.data(), read.bytes});
+  Parse(connection, read.next);
+}
+
+void HttpLoopImpl::Parse(const ConnectionRef& connection, Next for_more) {
+  switch (connection->parser.Parse()) {
+    case HttpParser::Event::kNeedMore:
+      return Continue(connection, for_more, &HttpLoopImpl::Read);
+    case HttpParser::Event::kHead:
+      return OnHead(connection);
+    case HttpParser::Event::kRequest:
+      return Dispatch(connection);
+    case HttpParser::Event::kRefused:
+      return Refuse(connection, connection->parser.refusal());
+  }
+}
+
+// Decides about a request before its body is read.
+void HttpLoopImpl::OnHead(const ConnectionRef& connection) {
+  HttpParser& parser = connection->parser;
+  NextTurn(connection);
+  connection->is_head = parser.request().method == "HEAD";
+  connection->keep_alive = parser.keep_alive() && !connection->reserved;
+  if (options_.tls == TlsMode::kRequired && !connection->client.encrypted) {
+    return Refuse(connection, {"400 Bad Request", "This port requires TLS. Use https.\n"});
+  }
+  connection->route = RouteOf(routes_, parser.request());
+  if (connection->route == nullptr) {
+    if (parser.has_body()) connection->keep_alive = false;
+    return Answer(connection, AnswerWithoutRoute(routes_, parser.Take().path));
+  }
+  const size_t body_bytes = parser.AllowBody(connection->route->body_bytes_max);
+  if (body_bytes > options_.bodies_bytes_max - bodies_bytes_) {
+    return Refuse(connection, {kUnavailable, "Too many large requests are open. Retry later.\n"});
+  }
+  connection->body_bytes = body_bytes;
+  bodies_bytes_ += body_bytes;
+  SetDeadline(connection, options_.body_timeout);
+  if (!parser.expects_continue()) return Parse(connection, Next::kGoOn);
+  Send(connection, "HTTP/1.1 100 Continue\r\n\r\n", &HttpLoopImpl::Read);
+}
+
+void HttpLoopImpl::Dispatch(const ConnectionRef& connection) {
+  SetDeadline(connection, options_.handler_timeout, [this, connection] {
+    Refuse(connection, {kUnavailable, "The request took too long. It might still take effect.\n"});
+  });
+  auto reply = [this, mailbox = mailbox_, turn = connection->turn](HttpResponse response) {
+    mailbox->Post([this, turn, answer = std::move(response)]() mutable {
+      const auto found = connections_.find(turn);
+      if (found != connections_.end()) Answer(ConnectionRef(found->second), std::move(answer));
+    });
+  };
+  connection->route->handler(connection->client, connection->parser.Take(), std::move(reply));
+}
+
+// ---- an answer ----
+
+void HttpLoopImpl::Answer(const ConnectionRef& connection, HttpResponse response) {
+  NextTurn(connection);  // so a late reply finds no connection
+  bodies_bytes_ -= std::exchange(connection->body_bytes, 0);
+  std::string bytes = HeadOf(response, connection->keep_alive, SystemClock().WallNow());
+  if (!connection->is_head) bytes += response.body;
+  SetDeadline(connection, kHttpAnswerTimeout);
+  Send(connection, std::move(bytes),
+       connection->keep_alive ? &HttpLoopImpl::AwaitRequest : &HttpLoopImpl::Linger);
+}
+
+void HttpLoopImpl::Refuse(const ConnectionRef& connection, HttpResponse response) {
+  connection->keep_alive = false;
+  Answer(connection, std::move(response));
+}
+
+void HttpLoopImpl::Send(const ConnectionRef& connection, std::string bytes, Step then) {
+  connection->output = std::move(bytes);
+  connection->written = 0;
+  connection->after_output = then;
+  Write(connection);
+}
+
+// Sends all that fits at once, since each turn of the loop can include the making of other answers.
+void HttpLoopImpl::Write(const ConnectionRef& connection) {
+  std::string& output = connection->output;
+  while (true) {
+    const iovec rest{output.data() + connection->written, output.size() - connection->written};
+    const Channel::Progress wrote = connection->channel.Write({&rest, 1});
+    connection->written += wrote.bytes;
+    if (connection->written == output.size()) break;
+    if (wrote.next != Next::kGoOn) return Continue(connection, wrote.next, &HttpLoopImpl::Write);
+  }
+  std::string().swap(output);  // frees its memory
+  Continue(connection, Next::kGoOn, connection->after_output);
+}
+
+// Closing a socket with unread bytes would reset the connection, and the client could lose the
+// answer.
 void HttpLoopImpl::Linger(const ConnectionRef& connection) {
-  auto on_read = [this, connection](asio::error_code error, size_t) {
-    if (error) return Close(*connection);
-    Linger(connection);
-  };
-  connection->socket.async_read_some(asio::buffer(connection->received), std::move(on_read));
+  connection->channel.EndWriting();
+  SetDeadline(connection, kHttpLingerTimeout);
+  Discard(connection);
 }
 
-// Replaces the previous deadline.
-void HttpLoopImpl::CloseAfter(const ConnectionRef& connection, Duration timeout) {
-  if (connection->deadline) loop_.Cancel(*connection->deadline);
-  connection->deadline =
-      loop_.PostAt(loop_.Now() + timeout, [this, connection] { Close(*connection); });
+void HttpLoopImpl::Discard(const ConnectionRef& connection) {
+  std::array<char, kReadBytes> bytes;
+  const Next next = connection->channel.Read(bytes.data(), bytes.size()).next;
+  Continue(connection, next, &HttpLoopImpl::Discard);
 }
 
 // Does nothing the second time.
-void HttpLoopImpl::Close(Connection& connection) {
-  CloseSocket(connection.socket);
-  if (const auto timer = std::exchange(connection.deadline, std::nullopt)) loop_.Cancel(*timer);
-  connections_.erase(connection.id);
+void HttpLoopImpl::Close(const ConnectionRef& connection) {
+  Unwatch(connection->watch).Release();
+  if (connection->socket.get() >= 0) shutdown(connection->socket.get(), SHUT_RDWR);
+  connection->socket = Descriptor();
+  connection->channel = Channel();
+  loop_.Cancel(std::exchange(connection->deadline, kNoTimer));
+  bodies_bytes_ -= std::exchange(connection->body_bytes, 0);
+  connections_.erase(std::exchange(connection->turn, 0));
+}
+
+// ---- waiting ----
+
+// If that fails, so does each wait.
+void HttpLoopImpl::WatchDescriptor(Connection& connection, const Descriptor& descriptor) {
+  asio::error_code ignored;
+  connection.watch.assign(asio::ip::tcp::v6(), descriptor.get(), ignored);
+}
+
+void HttpLoopImpl::NextTurn(const ConnectionRef& connection) {
+  connections_.erase(std::exchange(connection->turn, ++last_turn_));
+  connections_.emplace(connection->turn, connection);
+}
+
+// Runs `step` when the channel is ready for it, and after other connections have had their turn.
+void HttpLoopImpl::Continue(const ConnectionRef& connection, Next next, Step step) {
+  if (next == Next::kEnded || next == Next::kBroken) return Close(connection);
+  auto run = [this, connection, step](asio::error_code error) {
+    if (error || connection->turn == 0) return Close(connection);
+    (this->*step)(connection);
+  };
+  if (next == Next::kGoOn) return loop_.Post([run] { run({}); });
+  connection->watch.async_wait(
+      next == Next::kAwaitReadable ? Socket::wait_read : Socket::wait_write, std::move(run));
+}
+
+// Replaces the previous deadline. Without `expired`, the connection is closed then.
+void HttpLoopImpl::SetDeadline(const ConnectionRef& connection, Duration timeout, Task expired) {
+  if (expired == nullptr) expired = [this, connection] { Close(connection); };
+  loop_.Cancel(connection->deadline);
+  connection->deadline = loop_.PostAt(loop_.Now() + timeout, std::move(expired));
 }
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<HttpLoop>> HttpLoop::Start(const std::string& host, int port,
-                                                          Answer answer) {
-  CATAMARAN_ASSIGN_OR_RETURN(Descriptor listener, ListenOn(host, port, "listen.http"));
+absl::StatusOr<std::unique_ptr<HttpLoop>> HttpLoop::Start(const HttpOptions& options,
+                                                          std::vector<HttpRoute> routes) {
+  CATAMARAN_CHECK(!routes.empty(), "a server needs a route");
+  CATAMARAN_CHECK(options.tls == TlsMode::kOff || (options.certificates && options.counters),
+                  "TLS needs certificates and counters");
+  CATAMARAN_ASSIGN_OR_RETURN(Descriptor listener,
+                             ListenOn(options.host, options.port, options.setting));
   return absl::StatusOr<std::unique_ptr<HttpLoop>>(
-      std::make_unique<HttpLoopImpl>(std::move(listener), std::move(answer)));
+      std::make_unique<HttpLoopImpl>(std::move(listener), options, std::move(routes)));
 }
 
 }  // namespace catamaran::broker

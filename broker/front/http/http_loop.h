@@ -1,41 +1,75 @@
-// One thread that serves many HTTP connections without waiting for any of them. It collects the
-// head of each request as it arrives, answers it when it is complete, and sends the answer as the
-// client reads it. Each connection has one request. So a client that sends or reads slowly, or not
-// at all, only uses an entry in a table for a limited time, and delays no other client.
+// An HTTP/1.1 server: one thread that serves many connections without waiting for any of them. So a
+// client that sends or reads slowly, or not at all, only uses an entry in a table for a limited
+// time, and delays no other client. The requests of one connection are answered one after another.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
+#include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "base/clock.h"
+#include "base/net/channel.h"
+#include "base/net/tls.h"
+#include "broker/front/http/http_message.h"
+#include "broker/metrics/metrics.h"
 
 namespace catamaran::broker {
 
-// Maximum of open connections. One more closes the oldest.
+// Maximum of open connections. One more closes the one whose last request is the oldest.
 inline constexpr size_t kHttpConnectionsMax = 512;
-// Maximum size of a request's first line and headers. A larger request is answered with 431. Bodies
-// are never read.
-inline constexpr size_t kHttpHeadBytesMax = 16u << 10;
-// Time from accepting a connection to the last byte of the request's head, and from there to the
-// last byte of the answer. Then the connection is closed.
+// The same for connections on reserved descriptors (broker/runtime/descriptor_reserve.h). They
+// also get at most a quarter of those.
+inline constexpr size_t kHttpReservedConnectionsMax = 8;
+// Time until the last byte of a request's head: from accepting the connection, so with a TLS
+// handshake, and for later requests from their first byte. Then the connection is closed.
 inline constexpr Duration kHttpHeadTimeout = std::chrono::seconds(5);
+// Likewise for the client to read an answer.
 inline constexpr Duration kHttpAnswerTimeout = std::chrono::seconds(10);
-// Time for the client to close the connection after the answer. If the server closed first, the
-// client might lose the answer.
+// Time for the client to close the connection after the last answer. If the server closed first,
+// the client might lose the answer.
 inline constexpr Duration kHttpLingerTimeout = std::chrono::seconds(1);
+
+// What the connection shows about its client.
+struct HttpClient {
+  std::string address;  // as Caller::address
+  bool encrypted = false;
+  PeerCertificate certificate;
+};
+
+// Call it once, on any thread. It does nothing if the connection or the server has ended.
+using HttpReply = absl::AnyInvocable<void(HttpResponse)>;
+
+struct HttpRoute {
+  std::string method;  // "GET" also serves HEAD
+  std::string path;    // a '*' at its end stands for any rest
+  // Called on the server's thread: it must not block.
+  absl::AnyInvocable<void(const HttpClient&, HttpRequest, HttpReply) const> handler;
+  size_t body_bytes_max = 0;  // more: 413
+};
+
+struct HttpOptions {
+  std::string host = "127.0.0.1";       // a name or an address
+  int port = 0;                         // 0: any free port
+  std::string setting = "listen.http";  // names the address in errors
+  TlsMode tls = TlsMode::kOff;
+  // These must outlive the server. They are needed only with TLS.
+  const TlsSource* certificates = nullptr;
+  Counters* counters = nullptr;
+
+  size_t bodies_bytes_max = 64u << 20;                  // of all unanswered requests. More: 503
+  Duration body_timeout = std::chrono::seconds(30);     // then the connection is closed
+  Duration handler_timeout = std::chrono::seconds(30);  // then 503
+  Duration idle_timeout = std::chrono::seconds(75);     // between two requests
+};
 
 class HttpLoop {
  public:
-  // Maps a request's head, including the empty line at its end, to the bytes of the whole answer.
-  // Called on the loop's thread: it must not block.
-  using Answer = std::function<std::string(const std::string& head)>;
-
-  // Listens on `host` (a name or an address) when it returns; port 0 uses a free one.
-  // kAddressInUse; kInvalidConfig if the address isn't one of this machine's.
-  static absl::StatusOr<std::unique_ptr<HttpLoop>> Start(const std::string& host, int port,
-                                                         Answer answer);
+  // Listens when it returns. The first route that matches gets a request. kAddressInUse;
+  // kInvalidConfig if the host isn't an address of this machine.
+  static absl::StatusOr<std::unique_ptr<HttpLoop>> Start(const HttpOptions& options,
+                                                         std::vector<HttpRoute> routes);
   virtual ~HttpLoop() = default;  // closes every connection and joins the thread
   virtual int port() const = 0;
 };

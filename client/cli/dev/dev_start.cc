@@ -121,11 +121,12 @@ absl::Status ChooseKafkaPorts(bool any, DevCluster* cluster, PortClaims* claims)
   return absl::OkStatus();
 }
 
-// The number of voters according to a broker's metrics; 0 if unknown.
-int64_t VotersAt(const DevBroker& broker) {
+// The number of voters according to a broker's metrics; 0 if unknown. Nullopt: they need a login.
+std::optional<int64_t> VotersAt(const DevBroker& broker) {
   const absl::StatusOr<HttpAnswer> answer =
       HttpGet(HttpAddress(broker), "/metrics", kReadyProbeTimeout);
   if (!answer.ok()) return 0;
+  if (answer->code == 401) return std::nullopt;
   constexpr std::string_view kName = "catamaran_quorum_voters ";  // docs/metrics.md
   for (const std::string& line : Split(answer->body, '\n')) {
     if (line.rfind(kName, 0) == 0) return ParseInt64(line.substr(kName.size())).value_or(0);
@@ -162,8 +163,11 @@ std::string ReadinessTrouble(const DevBroker& broker, Duration timeout) {
   for (const std::string& line : Split(answer->body, '\n')) {
     if (line.rfind(kFailed, 0) == 0) failed.push_back(line.substr(kFailed.size()));
   }
-  return failed.empty() ? Cat("/readyz answers ", std::to_string(answer->code))
-                        : Join(failed, "; ");
+  if (!failed.empty()) return Join(failed, "; ");
+  return Cat("/readyz answers ", std::to_string(answer->code),
+             answer->body.find("requires TLS") == std::string::npos
+                 ? ""
+                 : ": 'catamaran dev' asks without TLS, so set tls.http to optional or off");
 }
 
 absl::StatusOr<DevStarter> DevStarter::Open(const std::string& directory,
@@ -305,8 +309,8 @@ absl::Status DevStarter::StartAll(Console* console) {
 void DevStarter::AwaitVoters(Console* console) const {
   if (cluster_.brokers.size() < size_t{kVotersWanted}) return;
   const MonotonicTime deadline = SystemClock().Now() + kVotersPatience;
-  while (VotersAt(cluster_.brokers[0]) < kVotersWanted && SystemClock().Now() < deadline &&
-         !Interrupted()) {
+  while (VotersAt(cluster_.brokers[0]).value_or(kVotersWanted) < kVotersWanted &&
+         SystemClock().Now() < deadline && !Interrupted()) {
     console->Progress("Waiting: the first three brokers are becoming voters");
     WaitInterruptible(kLookAgainAfter);
   }

@@ -107,6 +107,8 @@ class CatamarandTest(unittest.TestCase):
             refused = [one for one in crowd if not says_something(one, FIRST_BYTES[port])]
             self.assertGreater(len(refused), 50, port)
             self.assertLess(len(os.listdir(f"/proc/{pid}/fd")), held + 20, "some are left for files")
+            crowd += [broker.connect("http") for _ in range(30)]
+            self.assertEqual(broker.get("/livez")[0], 200, "probes have a reserve, which silent clients can't keep")
             for one in crowd:
                 one.close()
             brokers.wait_for("the end of its connections", lambda: len(os.listdir(f"/proc/{pid}/fd")) <= held + 5)

@@ -15,10 +15,12 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "broker/front/http/http_loop.h"
+#include "broker/front/http/http_parser.h"
+#include "broker/runtime/latch.h"
 #include "broker/runtime/listen.h"
 #include "broker/runtime/logging.h"
 #include "gtest/gtest.h"
+#include "tests/broker/front/http/raw_client.h"
 
 namespace catamaran::broker {
 namespace {
@@ -126,43 +128,6 @@ TEST(Listen, BothWildcardsMeanAllAddressesOfBothFamilies) {
   }
 }
 
-// A client that speaks HTTP by hand.
-class RawClient {
- public:
-  explicit RawClient(int port) : socket_(socket(AF_INET, SOCK_STREAM, 0)) {
-    timeval patience{8, 0};
-    setsockopt(socket_, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
-    sockaddr_in address{};
-    address.sin_family = AF_INET;
-    address.sin_port = htons(static_cast<uint16_t>(port));
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    connected_ =
-        connect(socket_, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) == 0;
-  }
-  RawClient(RawClient&& other) noexcept
-      : socket_(std::exchange(other.socket_, -1)), connected_(other.connected_) {}
-  ~RawClient() {
-    if (socket_ >= 0) close(socket_);
-  }
-  bool connected() const { return connected_; }
-  bool Send(std::string_view bytes) {
-    return send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL) ==
-           static_cast<ssize_t>(bytes.size());
-  }
-  std::string ReadToEnd() {
-    std::string all;
-    char bytes[4096];
-    for (ssize_t got; (got = recv(socket_, bytes, sizeof(bytes), 0)) > 0;) {
-      all.append(bytes, static_cast<size_t>(got));
-    }
-    return all;
-  }
-
- private:
-  int socket_;
-  bool connected_ = false;
-};
-
 // Takes milliseconds on an idle machine; behind a client that is waited for it would take that
 // one's deadline, five seconds.
 constexpr Duration kProbeMax = std::chrono::seconds(4);
@@ -171,7 +136,7 @@ void ExpectLive(int port) {
   const auto start = SystemClock().Now();
   RawClient probe(port);
   ASSERT_TRUE(probe.connected());
-  ASSERT_TRUE(probe.Send("GET /livez HTTP/1.1\r\nHost: x\r\n\r\n"));
+  ASSERT_TRUE(probe.Send("GET /livez HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"));
   EXPECT_EQ(probe.ReadToEnd().substr(0, 15), "HTTP/1.1 200 OK");
   EXPECT_LT(SystemClock().Now() - start, kProbeMax);
 }
@@ -189,7 +154,7 @@ TEST(Http, DrippingClientsDelayNobody) {
     ExpectLive(server->port());
   }
   // One of them goes on to the end and is answered like anybody.
-  ASSERT_TRUE(dripping[50].Send(" HTTP/1.1\r\n\r\n"));
+  ASSERT_TRUE(dripping[50].Send(" HTTP/1.0\r\n\r\n"));
   EXPECT_NE(dripping[50].ReadToEnd().find("metric 1"), std::string::npos);
 }
 
@@ -225,11 +190,13 @@ TEST(Http, TheFirstLineDecidesTheAnswer) {
            {"HEAD /readyz HTTP/1.1", 503, "\r\n\r\n"},
            {"GET /metrics/ HTTP/1.1", 404, "/startupz.\n"},
            {"DELETE /metrics HTTP/1.1", 405, "Use GET or HEAD.\n"},
-           {"GET /metrics", 400, "without TLS.\n"},
-           {"GET /a b HTTP/1.1", 400, "without TLS.\n"},
-           {"PRI * HTTP/2.0", 400, "without TLS.\n"}}) {
+           {"\r\nGET /metrics HTTP/1.1", 200, "metric 1\n"},
+           {"GET /metrics", 400, ".\n"},
+           {"GET /a b HTTP/1.1", 400, "bad version.\n"},
+           {"PRI * HTTP/2.0", 400, "bad version.\n"},
+           {"\x16\x03\x01", 400, "without TLS.\n"}}) {
     RawClient client(server->port());
-    ASSERT_TRUE(client.Send(line + "\r\nHost: x\r\n\r\n"));
+    ASSERT_TRUE(client.Send(line + "\r\nHost: x\r\nConnection: close\r\n\r\n"));
     const std::string answer = client.ReadToEnd();
     EXPECT_TRUE(answer.starts_with("HTTP/1.1 " + std::to_string(status))) << line << answer;
     EXPECT_TRUE(answer.ends_with(end)) << line << answer;
@@ -249,6 +216,7 @@ TEST(Http, GarbageIsAnsweredOrClosed) {
         std::string("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")}) {
     RawClient client(server->port());
     ASSERT_TRUE(client.Send(garbage));
+    client.EndSending();
     std::string answer = client.ReadToEnd();
     EXPECT_TRUE(answer.empty() || answer.substr(0, 9) == "HTTP/1.1 ") << garbage << answer;
   }
@@ -256,6 +224,53 @@ TEST(Http, GarbageIsAnsweredOrClosed) {
   large.Send("GET /livez HTTP/1.1\r\nX: " + std::string(2 * kHttpHeadBytesMax, 'x') + "\r\n\r\n");
   EXPECT_NE(large.ReadToEnd().find("431"), std::string::npos);
   ExpectLive(server->port());
+}
+
+TEST(Http, MetricsCanNeedALogin) {
+  Probes probes;
+  HttpSources sources = SourcesOf(&probes);
+  sources.check_login = [](const HttpClient& client, std::string_view header) {
+    EXPECT_TRUE(client.address.starts_with("ipv4:127.0.0.1:")) << client.address;
+    if (header == "right") return absl::OkStatus();
+    if (header == "without rights") return MakeError(Reason::kPermissionDenied, "Denied.");
+    if (header == "too often") return MakeError(Reason::kOverloaded, "Wait.");
+    return MakeError(header == "old" ? Reason::kLoginExpired : Reason::kUnauthenticated, "Log in.");
+  };
+  auto server = *HttpServer::Start({}, std::move(sources));
+  httplib::Client client("127.0.0.1", server->port());
+  for (const char* path : {"/metrics", "/metrics/detail"}) {
+    for (const auto& [header, status] :
+         std::vector<std::pair<std::string, int>>{{"right", 200},
+                                                  {"without rights", 403},
+                                                  {"too often", 429},
+                                                  {"old", 401},
+                                                  {"", 401}}) {
+      const auto answer = client.Get(path, httplib::Headers{{"Authorization", header}});
+      ASSERT_TRUE(answer);
+      EXPECT_EQ(answer->status, status) << header;
+      EXPECT_EQ(answer->get_header_value("WWW-Authenticate").starts_with("Basic "), status == 401);
+      EXPECT_EQ(answer->body == "metric 1\n" || answer->body == "detail 2\n", status == 200);
+    }
+  }
+  EXPECT_EQ(client.Get("/livez")->status, 200);
+}
+
+TEST(Http, SlowLoginsAreLimitedAndDelayNoProbe) {
+  Probes probes;
+  Latch checked;
+  HttpSources sources = SourcesOf(&probes);
+  sources.check_login = [&](const HttpClient&, std::string_view) {
+    return checked.WaitUntil(SystemClock().Now() + std::chrono::seconds(60));
+  };
+  auto server = *HttpServer::Start({}, std::move(sources));
+  std::vector<RawClient> scrapes;
+  for (int i = 0; i <= kHttpLoginsWaitingMax; ++i) {
+    ASSERT_TRUE(scrapes.emplace_back(server->port()).Send("GET /metrics HTTP/1.0\r\n\r\n"));
+    ExpectLive(server->port());  // so the server has read the requests in this order
+  }
+  EXPECT_TRUE(scrapes.back().ReadToEnd().starts_with("HTTP/1.1 503"));
+  checked.Set();
+  EXPECT_TRUE(scrapes.front().ReadToEnd().ends_with("metric 1\n"));
 }
 
 TEST(Logging, LinesAreOneLineAndEscaped) {

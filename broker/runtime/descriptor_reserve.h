@@ -1,0 +1,27 @@
+// The last descriptors of the process are reserved for files. accept4() refuses a connection that
+// would get one of them (broker/process/accept.cc), except for probes.
+#pragma once
+
+#include <sys/resource.h>
+
+#include <algorithm>
+
+namespace catamaran::broker {
+
+// As many as logs and the metadata store can have open, and a few for probes; or an eighth of all
+// if there are few. Without a free one, the metadata store stops permanently.
+inline constexpr rlim_t kReservedDescriptorsMax = 900;
+
+// How many are reserved, if `descriptor` is one of them; else 0. A new descriptor gets the lowest
+// free number, so the number shows how many are in use.
+inline rlim_t ReserveWith(int descriptor) {
+  rlimit limit{};
+  if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY) return 0;
+  const rlim_t reserve = std::min(kReservedDescriptorsMax, limit.rlim_cur / 8);
+  return static_cast<rlim_t>(descriptor) >= limit.rlim_cur - reserve ? reserve : 0;
+}
+
+// Set by a thread that answers probes, and keeps only a few connections on reserved descriptors.
+inline thread_local bool accepts_reserved_descriptors = false;
+
+}  // namespace catamaran::broker

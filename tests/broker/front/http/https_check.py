@@ -1,0 +1,145 @@
+#!/usr/bin/env python3
+"""The HTTP port of real brokers with TLS and logins, and what they report about their certificates.
+
+  https_check.py --catamaran PATH --catamarand PATH [unittest arguments]
+"""
+
+import base64
+import contextlib
+import http.client
+import json
+import pathlib
+import re
+import ssl
+import subprocess
+import sys
+import time
+import unittest
+import urllib.request
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[3] / "harness"))
+import brokers
+import certificates
+
+PASSWORD = "a password for tests"
+DAY_SECONDS = 86_400
+
+
+def basic(password):
+    return {"Authorization": "Basic " + base64.b64encode(f"admin:{password}".encode()).decode()}
+
+
+class HttpsTest(unittest.TestCase):
+
+    def setUp(self):
+        self.folder = self.enterContext(brokers.Workspace()).directory
+        self.authority = certificates.Authority(self.folder)
+        self.server = self.authority.issue("broker", certificates.BROKER_NAMES)
+
+    def start(self, *flags):
+        return self.enterContext(brokers.Broker(*self.server.flags(), *flags))
+
+    def start_closed(self, tls):
+        (self.folder / "password").write_text(PASSWORD)
+        return self.start(f"--tls.http={tls}", "--security.metrics_login=true", "--security.permissions=enforce",
+                          f"--security.admin_password_file={self.folder}/password", "--security.admins=User:CN=ops")
+
+    def connect(self, broker, identity=None):
+        context = ssl.create_default_context(cafile=self.authority.certificate)
+        if identity:
+            context.load_cert_chain(identity.certificate, identity.key)
+        return contextlib.closing(
+            http.client.HTTPSConnection(broker.http, context=context, timeout=brokers.WAIT_SECONDS_MAX))
+
+    def get(self, broker, path, headers=None, identity=None):
+        with self.connect(broker, identity) as connection:
+            connection.request("GET", path, headers=headers or {})
+            answer = connection.getresponse()
+            return answer.status, answer.read().decode()
+
+    def test_optional_takes_both(self):
+        broker = self.start("--tls.http=optional")
+        self.assertEqual(broker.get("/livez")[0], 200)
+        with self.connect(broker) as connection:
+            connection.auto_open = False
+            connection.connect()
+            for path in ("/livez", "/metrics", "/livez"):
+                connection.request("GET", path)
+                with connection.getresponse() as answer:
+                    self.assertEqual((answer.status, bool(answer.read())), (200, True))
+
+    def test_required_says_so_and_stalled_handshakes_delay_nobody(self):
+        broker = self.start("--tls.http=required")
+        self.assertEqual(broker.get("/livez"), (400, "This port requires TLS. Use https.\n"))
+        stalled = [self.enterContext(broker.connect("http")) for _ in range(3)]
+        for one in stalled:
+            one.sendall(b"\x16")
+        self.assertEqual(self.get(broker, "/livez")[0], 200)
+        stalled[0].close()
+        brokers.wait_for("the count of failures", lambda: re.search(
+            r"^catamaran_tls_handshake_failures_total [123]$", self.get(broker, "/metrics")[1], re.MULTILINE))
+        self.assertEqual(broker.stop(), 0)
+
+    def test_metrics_need_a_login_and_a_right_but_probes_do_not(self):
+        broker = self.start_closed("optional")
+        ops, stranger = self.authority.issue("ops"), self.authority.issue("stranger")
+        for path in ("/metrics", "/metrics/detail"):
+            self.assertEqual(self.get(broker, path, basic(PASSWORD))[0], 200)
+            self.assertEqual(self.get(broker, path, identity=ops)[0], 200)
+            self.assertEqual(self.get(broker, path, identity=stranger)[0], 403)
+            self.assertEqual(self.get(broker, path, basic("another password"))[0], 401)
+            self.assertEqual(self.get(broker, path)[0], 401)
+            self.assertEqual(broker.get(path)[0], 401)
+        with contextlib.closing(http.client.HTTPConnection(broker.http, timeout=brokers.WAIT_SECONDS_MAX)) as plain:
+            plain.request("GET", "/metrics", headers=basic(PASSWORD))
+            self.assertEqual(plain.getresponse().status, 401, "no password counts without TLS")
+        with self.assertRaises(OSError):
+            self.get(broker, "/metrics", identity=certificates.Authority(self.folder, "foreign").issue("ops"))
+        for path in ("/livez", "/startupz"):
+            self.assertEqual((broker.get(path)[0], self.get(broker, path)[0]), (200, 200))
+
+    def test_prometheus_scrapes_with_a_password(self):
+        broker = self.start_closed("required")
+        address = f"127.0.0.1:{self.enterContext(brokers.reserved_port())}"
+        job = {"job_name": "catamaran", "scrape_interval": "1s", "static_configs": [{"targets": [broker.http]}],
+               "scheme": "https", "tls_config": {"ca_file": str(self.authority.certificate)},
+               "basic_auth": {"username": "admin", "password_file": f"{self.folder}/password"}}
+        (self.folder / "prometheus.yml").write_text(json.dumps({"scrape_configs": [job]}))
+        with open(self.folder / "prometheus.log", "wb") as log:
+            prometheus = subprocess.Popen(brokers.tied(
+                ["prometheus", f"--config.file={self.folder}/prometheus.yml", f"--storage.tsdb.path={self.folder}/tsdb",
+                 f"--web.listen-address={address}"]), stdout=log, stderr=log)
+        self.addCleanup(prometheus.wait)
+        self.addCleanup(prometheus.terminate)
+
+        def expiry():
+            url = f"http://{address}/api/v1/query?query=catamaran_tls_certificate_expiry_timestamp_seconds"
+            with contextlib.suppress(OSError), urllib.request.urlopen(url, timeout=10) as answer:
+                return json.load(answer)["data"]["result"]
+            return None
+
+        [series] = brokers.wait_for("a scrape", expiry)
+        self.assertEqual(series["metric"]["use"], "clients")
+        self.assertAlmostEqual(float(series["value"][1]), time.time() + 365 * DAY_SECONDS, delta=DAY_SECONDS)
+
+    def test_each_broker_knows_of_the_certificate_of_another(self):
+        cluster = self.enterContext(brokers.Cluster(1))
+        second = self.start("--tls.http=optional", "--node.id=2", f"--cluster.seeds={cluster.brokers[0].peer}")
+        self.addCleanup(cluster.brokers[0].kill)  # a stop would wait for a quorum
+        self.addCleanup(second.kill)
+
+        def finding():
+            health = brokers.run(cluster.addresses, "cluster", "health", "--output", "json").stdout
+            return next((each["message"] for each in json.loads(health)["findings"]
+                         if each["kind"] == "certificate_expiring"), "")
+
+        self.authority.issue("broker", certificates.BROKER_NAMES, days=0.1)
+        brokers.wait_for("the warning", lambda: re.search("of broker 2 for clients .* expires in 2 hours", finding()))
+        self.authority.issue("broker", certificates.BROKER_NAMES)
+        brokers.wait_for("its end", lambda: not finding())
+        self.server.key.write_text("damaged")
+        brokers.wait_for("the refusal", lambda: "Broker 2 keeps its old certificate" in finding())
+
+
+if __name__ == "__main__":
+    brokers.main()
