@@ -1,5 +1,5 @@
-// Admin manages topics, offsets, consumer groups, brokers and the metadata quorum. Each method is a
-// blocking call to any broker.
+// Admin manages topics, offsets, consumer groups, brokers, the metadata quorum and security. Each
+// method is a blocking call to any broker.
 #pragma once
 
 #include <cstdint>
@@ -19,6 +19,7 @@
 #include "client/consumer.h"
 #include "client/group.h"
 #include "client/quorum.h"
+#include "client/security.h"
 
 namespace catamaran::client {
 
@@ -110,7 +111,8 @@ struct OffsetAnswer {
 // Thread-safe, with one network thread. Calls are retried on the bootstrap brokers in turn until
 // ClientOptions::request_timeout. Changes have a request id, so retrying them is safe. Besides its
 // own errors, every call can return kDeadlineExceeded or kLeaderUnknown (no broker can be reached,
-// and nothing was changed) and kOutcomeUnknown (the change might have been made).
+// and nothing was changed) and kOutcomeUnknown (the change might have been made), and
+// kTlsFailed, kUnauthenticated, kLoginExpired and kPermissionDenied.
 class Admin {
  public:
   static absl::StatusOr<std::unique_ptr<Admin>> Create(const ClientOptions& options);
@@ -254,6 +256,31 @@ class Admin {
   // leader was elected in time.
   absl::StatusOr<QuorumChange> TransferLeadership(const std::optional<QuorumMemberName>& voter,
                                                   bool validate_only = false);
+
+  // Says who this client is. It isn't needed before other calls: each one carries the login.
+  absl::StatusOr<Identity> Login();
+  // Sorted by name. The administrator from the brokers' configuration isn't a stored user.
+  absl::StatusOr<std::vector<User>> ListUsers();
+  // These and the other changes of security return kUnsupportedVersion until the cluster has
+  // feature level 6. A new password ends the user's connections and tokens. kUserExists,
+  // kUnknownUser.
+  absl::StatusOr<User> CreateUser(const UserChange& user);
+  absl::StatusOr<User> AlterUser(const UserChange& change);
+  // The user's ACLs and quotas stay. kUnknownUser.
+  absl::Status DeleteUser(std::string_view name);
+  // Sorted by resource.
+  absl::StatusOr<std::vector<Acl>> ListAcls(const Acl& filter = {});
+  // Adds all or none. Returns how many didn't exist before.
+  absl::StatusOr<int32_t> CreateAcls(const std::vector<Acl>& acls);
+  // Removes the ACLs that match any of the filters, and returns them.
+  absl::StatusOr<std::vector<Acl>> DeleteAcls(const std::vector<Acl>& filters);
+  // A question about this client itself needs no permission.
+  absl::StatusOr<AccessAnswer> CheckAccess(const AccessQuestion& question);
+  // Sorted by user, then by client id.
+  absl::StatusOr<std::vector<Quota>> ListQuotas();
+  // Sets and removes limits, and returns the quota after the change.
+  absl::StatusOr<Quota> AlterQuota(const QuotaEntity& entity, const QuotaLimits& set,
+                                   const std::vector<std::string>& remove = {});
 
  private:
   class Impl;

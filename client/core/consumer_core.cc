@@ -258,7 +258,7 @@ void ConsumerCore::KeepTopics(const std::vector<std::string>& topics, MonotonicT
 std::vector<std::string> ConsumerCore::MissingOf(const std::vector<std::string>& topics) const {
   std::vector<std::string> missing;
   for (const std::string& topic : topics) {
-    if (!metadata_.TopicStatus(topic).ok()) missing.push_back(topic);
+    if (ReasonOf(metadata_.TopicStatus(topic)) == Reason::kUnknownTopic) missing.push_back(topic);
   }
   return missing;
 }

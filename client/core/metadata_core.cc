@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "client/core/leader_hint.h"
+#include "client/member/access_error.h"
 
 namespace catamaran::client::core {
 namespace {
@@ -28,7 +29,7 @@ void MetadataCore::Want(const std::string& topic, MonotonicTime now) {
     // It's unknown what the watch reported about this topic before, so an answer must be at least
     // as new.
     if (watch_.at.has_value()) it->second.revision = *watch_.at;
-  } else if (it->second.reported_unknown) {
+  } else if (!it->second.reported.ok()) {
     Refresh(topic, now);  // the caller expects that it has been created meanwhile
   }
 }
@@ -38,7 +39,7 @@ void MetadataCore::Forget(const std::string& topic) { topics_.erase(topic); }
 void MetadataCore::Refresh(const std::string& topic, MonotonicTime now) {
   auto it = topics_.find(topic);
   if (it == topics_.end()) return;
-  it->second.reported_unknown = false;  // it might have been created meanwhile
+  it->second.reported = absl::OkStatus();  // it might have been created meanwhile
   if (std::exchange(it->second.stale, true)) return;
   // A wrong leader often means that an election is in progress. The pause gives it time, and
   // prevents many errors from causing many requests.
@@ -194,7 +195,7 @@ void MetadataCore::OnAnswer(CorrelationId correlation, absl::StatusOr<MetadataAn
   }
   in_flight_ = kNoCorrelation;
   failures_ = 0;
-  last_error_ = absl::OkStatus();
+  last_error_ = access_error_ = absl::OkStatus();
   refreshed_at_ = now;
   not_before_ = now;
   Accept(*answer, now);
@@ -222,9 +223,28 @@ void MetadataCore::Fail(const absl::Status& status, MonotonicTime now) {
   const bool wait = round <= 1 || static_cast<size_t>(failures_) % round == 0;
   const int rounds = static_cast<int>(static_cast<size_t>(failures_) / std::max<size_t>(round, 1));
   not_before_ = wait ? now + BackoffAfter(options_.backoff, std::max(rounds, 1), random_) : now;
+  // All brokers have the same users, but each has its own certificate.
+  if (IsAccessError(status)) access_error_ = status;
+  const bool locked_out =
+      !access_error_.ok() && (wait || ReasonOf(access_error_) != Reason::kTlsFailed);
   for (const std::string& name : asked_) {
-    if (auto it = topics_.find(name); it != topics_.end()) it->second.stale = true;
+    const auto it = topics_.find(name);
+    if (it == topics_.end()) continue;
+    it->second.stale = true;
+    if (locked_out) Report(&it->second, access_error_);
   }
+  if (!locked_out) return;
+  last_error_ = std::exchange(access_error_, absl::OkStatus());
+  refreshed_at_ = now;
+  watch_.not_before = now + kWatchRefusedPause;
+}
+
+void MetadataCore::Report(Topic* topic, const absl::Status& status) {
+  topic->known = false;
+  topic->reported = status;
+  topic->stale = false;  // requested again by age or by Refresh
+  topic->absent_since.reset();
+  ++version_;
 }
 
 void MetadataCore::Accept(const MetadataAnswer& answer, MonotonicTime now) {
@@ -250,7 +270,7 @@ void MetadataCore::Accept(const MetadataAnswer& answer, MonotonicTime now) {
     auto it = topics_.find(name);
     if (it == topics_.end()) continue;
     auto at = found.find(name);
-    AcceptTopic(&it->second, at == found.end() ? nullptr : at->second, answer, now);
+    AcceptTopic(name, &it->second, at == found.end() ? nullptr : at->second, answer, now);
     any_absent |= it->second.stale;
   }
   stale_rounds_ = any_absent ? stale_rounds_ + 1 : 0;
@@ -260,8 +280,8 @@ void MetadataCore::Accept(const MetadataAnswer& answer, MonotonicTime now) {
   }
 }
 
-void MetadataCore::AcceptTopic(Topic* topic, const TopicInfo* found, const MetadataAnswer& answer,
-                               MonotonicTime now) {
+void MetadataCore::AcceptTopic(const std::string& name, Topic* topic, const TopicInfo* found,
+                               const MetadataAnswer& answer, MonotonicTime now) {
   if (answer.revision < topic->revision) {
     ++next_address_;  // this broker's metadata is outdated: ask another one next
     return;           // stays stale
@@ -273,13 +293,14 @@ void MetadataCore::AcceptTopic(Topic* topic, const TopicInfo* found, const Metad
   if (!topic->absent_since.has_value()) topic->absent_since = now;
   topic->stale = true;
   ++next_address_;  // another broker might know it
-  if (now - *topic->absent_since >= options_.unknown_topic_wait) {
-    topic->known = false;
-    topic->reported_unknown = true;
-    topic->stale = false;  // requested again by age or by Refresh
-    topic->absent_since.reset();
-    ++version_;
-  }
+  if (now - *topic->absent_since < options_.unknown_topic_wait) return;
+  // Brokers leave out the topics that the client isn't allowed to describe.
+  Report(topic,
+         MakeError(
+             Reason::kUnknownTopic,
+             absl::StrCat("There is no topic '", name,
+                          "'. Create it first, or check the name and this client's permissions."),
+             {{"topic", name}}));
 }
 
 void MetadataCore::Take(Topic* topic, TopicInfo info, MetadataRevision revision,
@@ -291,7 +312,7 @@ void MetadataCore::Take(Topic* topic, TopicInfo info, MetadataRevision revision,
   topic->info = std::move(info);
   topic->revision = revision;
   topic->absent_since.reset();
-  topic->reported_unknown = false;
+  topic->reported = absl::OkStatus();
   const auto leaderless = [](const PartitionInfo& p) { return p.leader == kNoBroker; };
   topic->stale = AwaitsLeader(topic, now) || std::any_of(topic->info.partitions.begin(),
                                                          topic->info.partitions.end(), leaderless);
@@ -314,11 +335,7 @@ const TopicInfo* MetadataCore::Find(const std::string& topic) const {
 
 absl::Status MetadataCore::TopicStatus(const std::string& topic) const {
   auto it = topics_.find(topic);
-  if (it == topics_.end() || !it->second.reported_unknown) return absl::OkStatus();
-  return MakeError(
-      Reason::kUnknownTopic,
-      absl::StrCat("There is no topic '", topic, "'. Create it first, or check the name."),
-      {{"topic", topic}});
+  return it == topics_.end() ? absl::OkStatus() : it->second.reported;
 }
 
 std::string MetadataCore::AddressOf(BrokerId broker) const {

@@ -6,7 +6,7 @@
 // updates. A different cluster id starts a new copy. Within a topic, the leader epoch of a
 // partition only increases, because an error (Redirect) might already have reported a newer leader
 // than any answer. If a topic stays unknown to the brokers for `unknown_topic_wait`, it is reported
-// as kUnknownTopic.
+// as kUnknownTopic. If the client doesn't get in, the requested topics have that error.
 //
 // After an answer for all topics, the core watches the same broker for changes from that revision
 // on. If the watch breaks, it resumes on another broker from the last received revision, or starts
@@ -49,7 +49,8 @@ inline constexpr Duration kWatchCheckInterval = std::chrono::seconds(30);
 inline constexpr int kRoundsAtWatched = 25;
 // A watch that lasted this long doesn't count as failed.
 inline constexpr Duration kWatchSettled = std::chrono::seconds(10);
-// Pause before the next watch if a broker has too many watches, or doesn't support them.
+// Pause before the next watch if a broker has too many watches, doesn't support them, or doesn't
+// let the client in.
 inline constexpr Duration kWatchRefusedPause = std::chrono::seconds(30);
 
 class MetadataCore {
@@ -93,7 +94,7 @@ class MetadataCore {
 
   // nullptr if the topic isn't known.
   const TopicInfo* Find(const std::string& topic) const;
-  // OK unless the topic is reported as unknown.
+  // OK unless the topic is reported as unknown, or its request ended with an access error.
   absl::Status TopicStatus(const std::string& topic) const;
   // Empty if the broker isn't known.
   std::string AddressOf(BrokerId broker) const;
@@ -113,8 +114,8 @@ class MetadataCore {
     TopicInfo info;
     MetadataRevision revision{-1};  // of the answer that `info` comes from
     std::optional<MonotonicTime> absent_since;
-    bool reported_unknown = false;
-    bool stale = true;  // must be requested
+    absl::Status reported;  // why it isn't known, once that is settled
+    bool stale = true;      // must be requested
     struct Awaited {
       LeaderEpoch after;
       MonotonicTime until;
@@ -145,11 +146,12 @@ class MetadataCore {
   void Take(Topic* topic, TopicInfo info, MetadataRevision revision, MonotonicTime now);
   bool AnyStale() const;
   void Accept(const MetadataAnswer& answer, MonotonicTime now);
-  void AcceptTopic(Topic* topic, const TopicInfo* found, const MetadataAnswer& answer,
-                   MonotonicTime now);
+  void AcceptTopic(const std::string& name, Topic* topic, const TopicInfo* found,
+                   const MetadataAnswer& answer, MonotonicTime now);
   static bool AwaitsLeader(Topic* topic, MonotonicTime now);
   static void KeepNewerLeaders(const TopicInfo& known, TopicInfo* found);
   void Fail(const absl::Status& status, MonotonicTime now);
+  void Report(Topic* topic, const absl::Status& status);
 
   const MetadataOptions options_;
   Random random_;
@@ -174,6 +176,7 @@ class MetadataCore {
   size_t next_beside_silent_ = 0;
   uint64_t version_ = 0;
   absl::Status last_error_;
+  absl::Status access_error_;  // of a request since the last answer, until it's reported
   Watch watch_;
 };
 

@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "client/core/metadata_core.h"
+#include "client/member/access_error.h"
 
 namespace catamaran::client::core {
 
@@ -51,7 +52,8 @@ void MetadataCore::EndWatch(const absl::Status& why, MonotonicTime now) {
     watch_.at.reset();
     for (auto& [name, topic] : topics_) topic.stale = true;
     not_before_ = std::max(not_before_, watch_.not_before);
-  } else if (reason == Reason::kOverloaded || reason == Reason::kNotSupported) {
+  } else if (reason == Reason::kOverloaded || reason == Reason::kNotSupported ||
+             IsAccessError(why)) {
     watch_.not_before = now + kWatchRefusedPause + (watch_.not_before - now);
   }
   ++next_address_;

@@ -43,6 +43,21 @@ bool IsAddress(const std::string& address) {
          std::all_of(address.begin(), address.end(), [](char c) { return c > ' ' && c < 127; });
 }
 
+absl::Status ValidateSecurity(const TlsOptions& tls, const LoginOptions& login) {
+  if (tls.certificate_file.empty() != tls.key_file.empty()) {
+    return Refuse("tls.certificate_file", "set together with tls.key_file");
+  }
+  if (login.user.empty() != login.password.empty()) {
+    return Refuse("login.user", "set together with login.password");
+  }
+  // In HTTP's Basic scheme, the first colon ends the name.
+  if (login.user.find(':') != std::string::npos) return Refuse("login.user", "without a colon");
+  if (login.token != nullptr && !login.user.empty()) {
+    return Refuse("login.token", "unset if login.user is set");
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status ValidateClientOptions(const ClientOptions& options) {
@@ -79,7 +94,7 @@ absl::Status ValidateClientOptions(const ClientOptions& options) {
   if (!Within(options.message_bytes_max, 10 << 20, 256 << 20)) {
     return Refuse("message_bytes_max", "10 MiB to 256 MiB");
   }
-  return absl::OkStatus();
+  return ValidateSecurity(options.tls, options.login);
 }
 
 namespace core {

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "client/member/access_error.h"
 
 namespace catamaran::client::core {
 namespace {
@@ -131,6 +132,13 @@ void ProducerCore::DropTopic(const std::string& name, const absl::Status& status
                              RecordAccumulator& accumulator, MonotonicTime now) {
   for (SealedBatch& sealed : accumulator.DropTopic(name)) Drop(std::move(sealed), status, now);
   for (const auto& queue : topics_[name].queues) queue->FailAll(status);
+  // The topic can return with the same id, when the client gets its access back. A broker would
+  // then take new batches, whose sequences start over, for duplicates.
+  if (!topics_[name].queues.empty()) {
+    const ProducerIdentity used = identity_;
+    RaiseEpoch();
+    if (identity_ == used) identity_ = ProducerIdentity();
+  }
   metadata_.Forget(name);
   topics_.erase(name);
 }
@@ -194,6 +202,9 @@ void ProducerCore::OnInitProducerId(CorrelationId correlation,
   if (std::optional<ErrorDetail> detail = GetErrorDetail(answer.status());
       detail.has_value() && !IsRetriable(detail->reason)) {
     identity_lost_ = true;
+  }
+  if (IsAccessError(answer.status())) {
+    for (auto& [key, queue] : active_) queue->FailAll(answer.status());
   }
   metadata_.AddressFailed();
   identity_not_before_ = now + BackoffAfter(options_.backoff, ++identity_failures_, random_);

@@ -12,12 +12,13 @@
 #include "client/member/backoff.h"
 #include "client/rpc/admin_convert.h"
 #include "client/rpc/convert.h"
+#include "client/rpc/credentials.h"
 #include "client/rpc/rpc_client.h"
 
 namespace catamaran::client {
 namespace {
 
-// With several addresses: how long one can take to connect before the next is tried.
+// How long an address can take to connect before the next is tried.
 constexpr Duration kConnectSlice = std::chrono::milliseconds(200);
 constexpr Duration kAttemptMin = std::chrono::milliseconds(300);
 constexpr int32_t kListPageSize = 1'000;
@@ -36,8 +37,9 @@ void FillAssignments(const std::vector<std::vector<BrokerId>>& assignments, Requ
 std::shared_ptr<Admin::Impl::Peer> Admin::Impl::PeerAt(const std::string& address) {
   MutexLock lock(&mu_);
   std::shared_ptr<Peer>& peer = peers_[address];
-  if (peer == nullptr) {
+  if (peer == nullptr || rpc::IsStale(*peer->channel, clock_.Now() - peer->made)) {
     peer = std::make_shared<Peer>();
+    peer->made = clock_.Now();
     peer->address = address;
     peer->channel = rpc::MakeChannel(options_, address);
     peer->topics = v1::TopicService::NewStub(peer->channel);
@@ -48,12 +50,17 @@ std::shared_ptr<Admin::Impl::Peer> Admin::Impl::PeerAt(const std::string& addres
     peer->partitions = v1::PartitionService::NewStub(peer->channel);
     peer->batches = v1::BatchService::NewStub(peer->channel);
     peer->groups = v1::GroupService::NewStub(peer->channel);
+    peer->security = v1::SecurityService::NewStub(peer->channel);
   }
   return peer;
 }
 
 absl::StatusOr<std::shared_ptr<Admin::Impl::Peer>> Admin::Impl::Connect() {
   const MonotonicTime deadline = clock_.Now() + options_.connect_timeout;
+  const std::set<std::string> all(options_.bootstrap.begin(), options_.bootstrap.end());
+  std::set<std::string> failed;
+  absl::Status tls_failure;
+  bool turned_away = false;
   do {
     std::string address;
     {
@@ -61,17 +68,30 @@ absl::StatusOr<std::shared_ptr<Admin::Impl::Peer>> Admin::Impl::Connect() {
       address = options_.bootstrap[next_ % options_.bootstrap.size()];
     }
     std::shared_ptr<Peer> peer = PeerAt(address);
-    const Duration rest = deadline - clock_.Now();
-    const Duration slice = options_.bootstrap.size() == 1 ? rest : std::min(rest, kConnectSlice);
+    const Duration slice = std::min(deadline - clock_.Now(), kConnectSlice);
     if (peer->channel->WaitForConnected(AdminDeadlineAfter(slice))) return peer;
+    if (peer->channel->GetState(/*try_to_connect=*/false) == GRPC_CHANNEL_TRANSIENT_FAILURE) {
+      // Only the status of a call says why.
+      grpc::ClientContext context;
+      context.set_deadline(AdminDeadlineAfter(kConnectSlice));
+      v1::LoginResponse ignored;
+      const grpc::Status why = peer->security->Login(&context, v1::LoginRequest(), &ignored);
+      const absl::Status status = rpc::FromGrpcStatus(why, address);
+      if (ReasonOf(status) == Reason::kTlsFailed) tls_failure = status;
+      turned_away |= rpc::WasTurnedAway(why);
+      failed.insert(address);
+    }
     MutexLock lock(&mu_);
     ++next_;
-  } while (clock_.Now() < deadline);
+  } while (clock_.Now() < deadline && (tls_failure.ok() || failed != all));
+  CATAMARAN_RETURN_IF_ERROR(tls_failure);
   const std::string addresses = absl::StrJoin(options_.bootstrap, ", ");
-  return MakeError(Reason::kLeaderUnknown,
-                   absl::StrCat("No broker can be reached at ", addresses,
-                                ". Check the addresses, and that a broker is running there."),
-                   {{"addresses", addresses}});
+  return MakeError(
+      Reason::kLeaderUnknown,
+      absl::StrCat("No broker can be reached at ", addresses, ". ",
+                   turned_away ? rpc::kTurnedAwayAdvice
+                               : "Check the addresses, and that a broker is running there."),
+      {{"addresses", addresses}});
 }
 
 bool Admin::Impl::BackOff(int failures, MonotonicTime deadline) {
@@ -226,7 +246,7 @@ bool Admin::Impl::AskAt(const std::string& address, const QueryGroup& group, Mon
 // ---- public interface ----
 
 absl::StatusOr<std::unique_ptr<Admin>> Admin::Create(const ClientOptions& options) {
-  CATAMARAN_RETURN_IF_ERROR(ValidateClientOptions(options));
+  CATAMARAN_RETURN_IF_ERROR(rpc::CheckOptions(options));
   return std::unique_ptr<Admin>(new Admin(std::make_unique<Impl>(options)));
 }
 

@@ -27,16 +27,20 @@
 #include "catamaran/v1/group_service.grpc.pb.h"
 #include "catamaran/v1/partition_service.grpc.pb.h"
 #include "catamaran/v1/quorum.grpc.pb.h"
+#include "catamaran/v1/security_service.grpc.pb.h"
 #include "catamaran/v1/topic_service.grpc.pb.h"
 #include "client/admin.h"
 #include "client/core/leader_hint.h"
 #include "client/core/messages.h"
+#include "client/rpc/credentials.h"
 #include "client/rpc/rpc_status.h"
 
 namespace catamaran::client {
 
 // Refusals that name another leader are followed at once so many times, then with a wait.
 inline constexpr int kAdminRedirectsMax = 3;
+// After so many fresh tokens that have expired, too, the caller gets that error.
+inline constexpr int kAdminFreshTokensMax = 2;
 
 inline gpr_timespec AdminDeadlineAfter(Duration duration) {
   return gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC),
@@ -49,6 +53,7 @@ class Admin::Impl {
 
   struct Peer {
     std::string address;
+    MonotonicTime made;
     std::shared_ptr<grpc::Channel> channel;
     std::unique_ptr<v1::TopicService::Stub> topics;
     std::unique_ptr<v1::ClusterService::Stub> cluster;
@@ -58,6 +63,7 @@ class Admin::Impl {
     std::unique_ptr<v1::PartitionService::Stub> partitions;
     std::unique_ptr<v1::BatchService::Stub> batches;
     std::unique_ptr<v1::GroupService::Stub> groups;
+    std::unique_ptr<v1::SecurityService::Stub> security;
   };
   // kRead: changes nothing, so its outcome is never in doubt.
   enum class Repeat : uint8_t { kRead, kSafe, kOnlyIfRejected };
@@ -76,6 +82,15 @@ class Admin::Impl {
                                             bool validate_only,
                                             grpc::Status (v1::QuorumService::Stub::*method)(
                                                 grpc::ClientContext*, const Request&, Response*));
+  // Every call of SecurityService can be repeated.
+  template <class Request, class Response>
+  absl::StatusOr<Response> InvokeSecurity(Repeat repeat, const Request& request,
+                                          grpc::Status (v1::SecurityService::Stub::*method)(
+                                              grpc::ClientContext*, const Request&, Response*)) {
+    return Invoke<Response>(repeat, [&](Peer& peer, grpc::ClientContext* context, Response* out) {
+      return (*peer.security.*method)(context, request, out);
+    });
+  }
 
   absl::StatusOr<std::vector<OffsetAnswer>> ListOffsets(const std::vector<OffsetQuery>& queries,
                                                         IsolationLevel isolation_level);
@@ -86,7 +101,7 @@ class Admin::Impl {
   const ClientOptions& options() const { return options_; }
 
  private:
-  // A connected broker, or kLeaderUnknown naming the addresses.
+  // A connected broker, kTlsFailed, or kLeaderUnknown naming the addresses.
   absl::StatusOr<std::shared_ptr<Peer>> Connect();
   std::shared_ptr<Peer> PeerAt(const std::string& address);
   // Waits before the next try; false when the deadline comes first.
@@ -119,6 +134,7 @@ absl::StatusOr<Response> Admin::Impl::InvokeAt(const std::string& address, Monot
   std::shared_ptr<Peer> peer = PeerAt(address);
   grpc::ClientContext context;
   context.set_deadline(AdminDeadlineAfter(deadline - clock_.Now()));
+  CATAMARAN_RETURN_IF_ERROR(rpc::Identify(options_, &context));
   Response response;
   const grpc::Status status = call(*peer, &context, &response);
   if (status.ok()) return response;
@@ -130,6 +146,7 @@ absl::StatusOr<Response> Admin::Impl::Invoke(Repeat repeat, Call call) {
   const MonotonicTime deadline = clock_.Now() + options_.request_timeout;
   bool may_be_done = false;
   int redirects = 0;
+  int tokens = 0;
   std::string leader;  // the address that a refusal named
   for (int failures = 1;; ++failures) {
     absl::Status status;
@@ -149,8 +166,8 @@ absl::StatusOr<Response> Admin::Impl::Invoke(Repeat repeat, Call call) {
         leader = std::move(hint->address);
         if (!leader.empty() && ++redirects <= kAdminRedirectsMax) continue;
       }
-      const bool again =
-          unknown ? repeat != Repeat::kOnlyIfRejected : IsRetriable(ReasonOf(status));
+      bool again = unknown ? repeat != Repeat::kOnlyIfRejected : IsRetriable(ReasonOf(status));
+      if (ReasonOf(status) == Reason::kLoginExpired) again = ++tokens <= kAdminFreshTokensMax;
       if (again) {
         MutexLock lock(&mu_);
         ++next_;

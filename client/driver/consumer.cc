@@ -8,6 +8,7 @@
 #include "client/core/consumer_core.h"
 #include "client/core/options.h"
 #include "client/driver/wake_timer.h"
+#include "client/rpc/credentials.h"
 #include "client/rpc/rpc_client.h"
 
 namespace catamaran::client {
@@ -149,7 +150,7 @@ void Consumer::Impl::Pump() {
 
 absl::StatusOr<std::unique_ptr<Consumer>> Consumer::Create(const ClientOptions& client_options,
                                                            const ConsumerOptions& options) {
-  CATAMARAN_RETURN_IF_ERROR(ValidateClientOptions(client_options));
+  CATAMARAN_RETURN_IF_ERROR(rpc::CheckOptions(client_options));
   CATAMARAN_RETURN_IF_ERROR(core::ValidateConsumerOptions(options));
   return std::unique_ptr<Consumer>(
       new Consumer(std::make_unique<Impl>(client_options, options, RandomSeedFromSystem())));

@@ -10,6 +10,7 @@
 #include "client/core/group_consumer_core.h"
 #include "client/core/options.h"
 #include "client/driver/wake_timer.h"
+#include "client/rpc/credentials.h"
 #include "client/rpc/rpc_client.h"
 
 namespace catamaran::client {
@@ -344,7 +345,7 @@ void GroupConsumer::Impl::Finish(core::CommitOutcome outcome) {
 
 absl::StatusOr<std::unique_ptr<GroupConsumer>> GroupConsumer::Create(
     const ClientOptions& client_options, const GroupConsumerOptions& options) {
-  CATAMARAN_RETURN_IF_ERROR(ValidateClientOptions(client_options));
+  CATAMARAN_RETURN_IF_ERROR(rpc::CheckOptions(client_options));
   CATAMARAN_RETURN_IF_ERROR(core::ValidateGroupConsumerOptions(options));
   return std::unique_ptr<GroupConsumer>(new GroupConsumer(
       std::make_unique<Impl>(client_options, options, Random(RandomSeedFromSystem()))));

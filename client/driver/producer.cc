@@ -10,6 +10,7 @@
 #include "client/core/options.h"
 #include "client/core/producer_core.h"
 #include "client/driver/shared_timer.h"
+#include "client/rpc/credentials.h"
 #include "client/rpc/rpc_client.h"
 
 namespace catamaran::client {
@@ -340,7 +341,7 @@ ProducerStats Producer::Impl::stats() const {
 
 absl::StatusOr<std::unique_ptr<Producer>> Producer::Create(const ClientOptions& client_options,
                                                            ProducerOptions options) {
-  CATAMARAN_RETURN_IF_ERROR(ValidateClientOptions(client_options));
+  CATAMARAN_RETURN_IF_ERROR(rpc::CheckOptions(client_options));
   CATAMARAN_RETURN_IF_ERROR(core::ValidateProducerOptions(options));
   return std::unique_ptr<Producer>(new Producer(
       std::make_unique<Impl>(client_options, std::move(options), RandomSeedFromSystem())));

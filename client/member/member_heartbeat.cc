@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "client/member/access_error.h"
 #include "client/member/member_core.h"
 
 namespace catamaran::client::core {
@@ -37,7 +38,7 @@ bool IsRefusedForGood(const absl::Status& status) {
     case Reason::kUnsupportedVersion:
       return true;
     default:
-      return false;
+      return IsAccessError(status);
   }
 }
 
@@ -230,6 +231,7 @@ void MemberCore::OnPositions(MemberRequest request, const FetchPositionsAnswer& 
                              MonotonicTime now) {
   if (request != positions_.request || request == kNoMemberRequest) return;
   const PositionsRequest asked = std::exchange(positions_, PositionsRequest());
+  if (IsAccessError(answer.status())) return GoOut(answer.status());
   const bool none = ReasonOf(answer.status()) == Reason::kUnknownGroup;
   if (!answer.ok() && !none) {
     trouble_ = answer.status();

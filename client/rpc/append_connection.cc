@@ -5,8 +5,10 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "client/member/access_error.h"
 #include "client/rpc/append_encoder.h"
 #include "client/rpc/convert.h"
+#include "client/rpc/credentials.h"
 #include "client/rpc/rpc_status.h"
 
 namespace catamaran::client::rpc {
@@ -28,9 +30,11 @@ AppendConnection::AppendConnection(RpcClient* client, std::string address)
     : client_(client), address_(std::move(address)), peer_(client->PeerAt(address_)) {}
 
 void AppendConnection::Start(const std::shared_ptr<AppendConnection>& self) {
+  const absl::Status identified = Identify(client_->options_, &context_);
   stream_ = Stub(peer_->channel).PrepareCall(&context_, kMethod, client_->network_.queue());
   MutexLock lock(&mu_);
-  if (!client_->Register(self)) {
+  access_error_ = identified;
+  if (!identified.ok() || !client_->Register(self)) {
     ended_ = true;
     return;
   }
@@ -74,6 +78,7 @@ void AppendConnection::Close() {
 void AppendConnection::Cancel() { context_.TryCancel(); }
 
 absl::Status AppendConnection::Unsent() const {
+  if (!access_error_.ok()) return access_error_;
   return MakeError(
       Reason::kLeaderUnknown,
       ready_ ? absl::StrCat("The connection to ", address_,
@@ -181,8 +186,12 @@ void AppendConnection::EndOperation() {
   CATAMARAN_CHECK(ended_, "a stream without operations has ended");
   absl::Status status = FromGrpcStatus(status_, address_);
   if (status.ok()) status = absl::UnavailableError(absl::StrCat(address_, " closed the stream"));
+  if (core::IsAccessError(status) || ReasonOf(status) == Reason::kLoginExpired) {
+    access_error_ = status;
+  }
   // The error doesn't say which of several requests it concerns, and others might have been stored.
-  if (outstanding_.size() > 1) {
+  // A login can also end while the only request is being stored.
+  if (outstanding_.size() > 1 || !access_error_.ok()) {
     status = absl::UnavailableError(absl::StrCat(address_, ": ", std::string(status.message())));
   }
   if (!silent_) {

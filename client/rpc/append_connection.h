@@ -88,6 +88,7 @@ class AppendConnection final : public ActiveCall {
   std::map<core::CorrelationId, int64_t> outstanding_ ABSL_GUARDED_BY(mu_);  // -> bytes
   v1::AppendStreamResponse response_ ABSL_GUARDED_BY(mu_);
   grpc::Status status_ ABSL_GUARDED_BY(mu_);
+  absl::Status access_error_ ABSL_GUARDED_BY(mu_);  // why the stream ended, or an expired login
 };
 
 }  // namespace catamaran::client::rpc

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "client/rpc/append_connection.h"
 #include "client/rpc/convert.h"
+#include "client/rpc/credentials.h"
 #include "client/rpc/group_convert.h"
 #include "client/rpc/rpc_status.h"
 
@@ -60,7 +61,16 @@ std::shared_ptr<grpc::Channel> MakeChannel(const ClientOptions& options,
   arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
   arguments.SetInt(GRPC_ARG_ENABLE_CHANNELZ, 0);
   arguments.SetUserAgentPrefix(options.client_id);
-  return grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(), arguments);
+  if (!options.tls.server_name.empty()) arguments.SetSslTargetNameOverride(options.tls.server_name);
+  return grpc::CreateCustomChannel(address, ChannelCredentialsOf(options), arguments);
+}
+
+// A channel without a connection would first try the address to which the name resolved before, for
+// the whole duration of an attempt.
+bool IsStale(grpc::Channel& channel, Duration age) {
+  const grpc_connectivity_state state = channel.GetState(/*try_to_connect=*/false);
+  const bool unconnected = state == GRPC_CHANNEL_IDLE || state == GRPC_CHANNEL_TRANSIENT_FAILURE;
+  return unconnected && age > kLookUpAgain;
 }
 
 template <class Response, class Answer>
@@ -74,9 +84,10 @@ class RpcClient::UnaryCall final : public ActiveCall {
         done_(std::move(done)) {}
 
   void Proceed(bool) override {
-    absl::StatusOr<Answer> answer = status.ok()
-                                        ? convert_(&response)
-                                        : absl::StatusOr<Answer>(FromGrpcStatus(status, address_));
+    End(status.ok() ? convert_(&response)
+                    : absl::StatusOr<Answer>(FromGrpcStatus(status, address_)));
+  }
+  void End(absl::StatusOr<Answer> answer) {
     client_->executor_->Post([done = std::move(done_), answer = std::move(answer)]() mutable {
       done(std::move(answer));
     });
@@ -105,6 +116,9 @@ class RpcClient::WatchCall final : public ActiveCall {
       : client_(client), address_(address), peer_(client->PeerAt(address)), update_(update) {}
 
   void Start(const core::SendWatch& send) {
+    if (const absl::Status status = Identify(client_->options_, &context_); !status.ok()) {
+      return End(status);
+    }
     v1::WatchMetadataRequest request;
     request.set_from_revision(send.from.value());
     reader_ =
@@ -117,8 +131,7 @@ class RpcClient::WatchCall final : public ActiveCall {
     if (finishing_) {
       absl::Status status = FromGrpcStatus(status_, address_);
       if (status.ok()) status = absl::UnavailableError(absl::StrCat(address_, " ended the watch"));
-      client_->executor_->Post([update = update_, status] { update(status); });
-      client_->Unregister(this);  // destroys this
+      End(status);
     } else if (!ok) {
       finishing_ = true;
       reader_->Finish(&status_, static_cast<Tag*>(this));
@@ -134,6 +147,10 @@ class RpcClient::WatchCall final : public ActiveCall {
 
  private:
   void Read() { reader_->Read(&response_, static_cast<Tag*>(this)); }
+  void End(const absl::Status& status) {
+    client_->executor_->Post([update = update_, status] { update(status); });
+    client_->Unregister(this);  // destroys this
+  }
 
   RpcClient* const client_;
   const std::string address_;
@@ -176,19 +193,12 @@ void RpcClient::Stop() {
   network_.Shutdown();
 }
 
-// A channel without a connection would first try the address to which the name resolved before, for
-// the whole duration of an attempt.
-bool RpcClient::IsStale(const Peer& peer) const {
-  const grpc_connectivity_state state = peer.channel->GetState(/*try_to_connect=*/false);
-  const bool unconnected = state == GRPC_CHANNEL_IDLE || state == GRPC_CHANNEL_TRANSIENT_FAILURE;
-  return unconnected && clock_.Now() - peer.made > kLookUpAgain;
-}
-
 std::shared_ptr<RpcClient::Peer> RpcClient::PeerAt(const std::string& address) {
   std::shared_ptr<Peer> stale;  // destroyed without holding the lock
   MutexLock lock(&mu_);
   std::shared_ptr<Peer>& peer = peers_[address];
-  if (peer != nullptr && IsStale(*peer)) stale = std::exchange(peer, nullptr);
+  if (peer != nullptr && IsStale(*peer->channel, clock_.Now() - peer->made))
+    stale = std::exchange(peer, nullptr);
   if (peer == nullptr) {
     peer = std::make_shared<Peer>();
     peer->made = clock_.Now();
@@ -227,8 +237,10 @@ void RpcClient::StartUnary(const std::string& address, Duration timeout, Start s
   call->peer = PeerAt(address);
   call->context.set_deadline(gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC),
                                           gpr_time_from_nanos(timeout.count(), GPR_TIMESPAN)));
+  const absl::Status identified = Identify(options_, &call->context);
   call->reader = start(call->peer.get(), &call->context);
   if (!Register(call)) return;
+  if (!identified.ok()) return call->End(identified);
   call->reader->StartCall();
   call->reader->Finish(&call->response, &call->status, static_cast<Tag*>(call.get()));
 }

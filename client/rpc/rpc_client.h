@@ -35,6 +35,9 @@ class ActiveCall : public Tag {
 
 std::shared_ptr<grpc::Channel> MakeChannel(const ClientOptions& options,
                                            const std::string& address);
+// Whether a channel should be replaced, so that its next connection looks up the broker's name and
+// reads the files for TLS again.
+bool IsStale(grpc::Channel& channel, Duration age);
 
 // Calls are made by one thread at a time, and answers are posted to the executor.
 class RpcClient {
@@ -103,7 +106,6 @@ class RpcClient {
   };
 
   std::shared_ptr<Peer> PeerAt(const std::string& address);
-  bool IsStale(const Peer& peer) const;
   // False: the client is stopping, and the call must not be started.
   bool Register(std::shared_ptr<ActiveCall> call);
   void Unregister(ActiveCall* call);

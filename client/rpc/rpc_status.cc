@@ -42,7 +42,35 @@ absl::StatusCode CodeOf(int code) {
   return code >= 1 && code <= 16 ? static_cast<absl::StatusCode>(code) : absl::StatusCode::kUnknown;
 }
 
+// gRPC tells only in words why it has no connection. OK: TLS isn't the cause.
+absl::Status TlsFailureIn(const std::string& message, const std::string& address) {
+  constexpr std::pair<const char*, const char*> kCauses[] = {
+      {"is not in peer certificate",
+       "the broker's certificate isn't for this host. Use an address that the certificate names, "
+       "or set the server name."},
+      {"Ssl handshake failed",
+       "the handshake didn't succeed. Check that this port has TLS, that the client trusts the CA "
+       "of the broker's certificate, that no certificate has expired, and that the broker accepts "
+       "the client's certificate."},
+      {"Failed to create secure client channel",
+       "the client's files can't be used. Check that CA, certificate and key are valid PEM files, "
+       "and that the key belongs to the certificate and has no passphrase."}};
+  for (const auto& [words, cause] : kCauses) {
+    if (message.find(words) == std::string::npos) continue;
+    return MakeError(Reason::kTlsFailed, absl::StrCat("TLS with ", address, " failed: ", cause),
+                     {{"address", address}});
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
+
+bool WasTurnedAway(const grpc::Status& status) {
+  const std::string message = status.error_message();
+  const auto has = [&message](const char* words) { return message.find(words) != message.npos; };
+  return has("failed to connect") && (has("Socket closed") || has("reset by peer") ||
+                                      has("Failed parsing HTTP/2") || has("nwrap"));
+}
 
 absl::Status FromGrpcStatus(const grpc::Status& status, const std::string& address) {
   if (status.ok()) return absl::OkStatus();
@@ -69,8 +97,11 @@ absl::Status FromGrpcStatus(const grpc::Status& status, const std::string& addre
             " doesn't support this request. Check that it is the client port of a Catamaran "
             "broker of this version or a newer one."));
   }
-  return absl::Status(CodeOf(static_cast<int>(status.error_code())),
-                      absl::StrCat(address, ": ", status.error_message()));
+  CATAMARAN_RETURN_IF_ERROR(TlsFailureIn(status.error_message(), address));
+  return absl::Status(
+      CodeOf(static_cast<int>(status.error_code())),
+      absl::StrCat(address, ": ", status.error_message(),
+                   WasTurnedAway(status) ? absl::StrCat(". ", kTurnedAwayAdvice) : ""));
 }
 
 absl::Status FromProtoError(const v1::Error& error) {

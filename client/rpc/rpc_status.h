@@ -19,6 +19,14 @@ namespace catamaran::client::rpc {
 absl::Status FromGrpcStatus(const grpc::Status& status, const std::string& address);
 absl::Status FromProtoError(const v1::Error& error);
 
+// Whether the other side closed a new connection. A broker that stops does that, too, so clients
+// try again.
+bool WasTurnedAway(const grpc::Status& status);
+inline constexpr char kTurnedAwayAdvice[] =
+    "The connection was closed at once: check whether the port requires TLS, and whether the "
+    "broker "
+    "accepts the client's certificate.";
+
 // The pause before a retry that the broker requests. 0: none.
 Duration RetryDelayOf(const grpc::Status& status);
 
