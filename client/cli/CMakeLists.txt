@@ -1,3 +1,5 @@
+find_package(OpenSSL REQUIRED)
+
 # The parts that need no broker.
 catamaran_library(
   NAME catamaran_cli_text
@@ -7,12 +9,14 @@ catamaran_library(
           report/json_reader.cc standard_output.cc text.cc time_text.cc
   COLD report/broker_report.cc report/config_report.cc report/doctor_report.cc report/document.cc report/group_report.cc
        report/health_report.cc report/partition_report.cc report/quorum_report.cc report/report.cc
-       report/restart_report.cc report/setting_units.cc
+       report/restart_report.cc report/security_report.cc report/setting_units.cc
        report/table.cc report/topic_report.cc console.cc failure.cc interrupts.cc
-       dev/dev_cluster.cc
+       contexts.cc dev/dev_cluster.cc dev/dev_secrets.cc
        dev/dev_directory.cc dev/port_claims.cc dev/process.cc doctor/doctor_checks.cc doctor/local_ports.cc
        doctor/machine.cc doctor/machine_checks.cc doctor/prober.cc
-  DEPS catamaran_base re2)
+  DEPS catamaran_base re2 OpenSSL::Crypto)
+# toml++ takes long to compile.
+set_source_files_properties(contexts.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 catamaran_library(
   NAME catamaran_cli_commands
   SOURCES command/bench/consume.cc command/bench/produce.cc command/bench/report.cc command/consume.cc
@@ -31,6 +35,10 @@ catamaran_library(
        command/settings.cc command/topic/add_partitions.cc command/topic/alter.cc command/topic/create.cc
        command/topic/delete.cc command/topic/delete_records.cc command/topic/describe.cc command/topic/list.cc
        command/version.cc dev/dev_start.cc doctor/facts.cc
+       command/acl/acl_command.cc command/acl/add.cc command/acl/check.cc command/acl/list.cc command/acl/remove.cc
+       command/context/delete.cc command/context/list.cc command/context/set.cc command/context/use.cc
+       command/quota/change.cc command/quota/list.cc command/token.cc command/user/alter.cc command/user/create.cc
+       command/user/delete.cc command/user/list.cc command/whoami.cc
   DEPS catamaran_cli_text catamaran_client)
 # The list names the commands' classes without their definitions, so it must not see the definition of New.
 set_source_files_properties(command/commands.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

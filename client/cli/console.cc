@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 
 #include "base/error.h"
 #include "client/cli/text.h"
@@ -15,6 +16,7 @@ namespace {
 
 constexpr size_t kOutBufferBytes = 64u << 10;
 constexpr size_t kReadBytes = 256u << 10;
+constexpr size_t kSecretBytesMax = 64u << 10;
 constexpr Duration kProgressInterval = std::chrono::milliseconds(100);
 
 }  // namespace
@@ -151,6 +153,52 @@ absl::StatusOr<std::string> ReadWholeFile(const std::string& path, size_t bytes_
   close(fd);
   if (!status.ok()) return status;
   return bytes;
+}
+
+absl::StatusOr<std::string> ReadSmallFile(const std::string& path, size_t bytes_max) {
+  absl::StatusOr<std::string> text = ReadWholeFile(path, bytes_max);
+  if (ReasonOf(text.status()) != Reason::kRecordTooLarge) return text;
+  return MakeFailure(absl::StatusCode::kInvalidArgument, "FILE_NOT_READABLE",
+                     Cat("The file \"", path, "\" has more than ", bytes_max, " bytes."));
+}
+
+absl::StatusOr<std::string> ReadSecret(const std::string& path) {
+  CATAMARAN_ASSIGN_OR_RETURN(std::string secret, ReadSmallFile(path, kSecretBytesMax));
+  secret.erase(secret.find_last_not_of("\r\n") + 1);
+  if (!secret.empty()) return secret;
+  return MakeFailure(absl::StatusCode::kInvalidArgument, "FILE_NOT_READABLE",
+                     Cat("The file \"", path, "\" is empty."));
+}
+
+absl::StatusOr<std::string> AskSecret(const std::string& prompt, std::string_view hint) {
+  // getpass uses /dev/tty, so standard input can have records. It reads Ctrl-C as a character.
+  const bool has_terminal =
+      isatty(STDERR_FILENO) == 1 && (isatty(STDIN_FILENO) == 1 || tcgetpgrp(STDERR_FILENO) > 0);
+  const char* answer = has_terminal ? getpass(Cat(Printable(prompt), ": ").c_str()) : nullptr;
+  if (answer != nullptr && *answer != '\0' && std::strchr(answer, '\x03') == nullptr)
+    return std::string(answer);
+  return MakeFailure(
+      absl::StatusCode::kInvalidArgument, "PASSWORD_NEEDED",
+      Cat(prompt, has_terminal ? ": none was entered." : ": there is no terminal to ask for it."),
+      hint);
+}
+
+absl::Status WritePrivateFile(const std::string& path, std::string_view text) {
+  std::error_code error;
+  // A symbolic link stays one.
+  const std::filesystem::path target =
+      std::filesystem::weakly_canonical(std::filesystem::absolute(path, error), error);
+  std::filesystem::create_directories(target.parent_path(), error);
+  std::string fresh = target.string() + ".XXXXXX";
+  const int fd = mkostemp(fresh.data(), O_CLOEXEC);
+  const bool done = fd >= 0 && write(fd, text.data(), text.size()) == std::ssize(text) &&
+                    fsync(fd) == 0 && std::rename(fresh.c_str(), target.c_str()) == 0;
+  const std::string why = std::strerror(errno);
+  if (fd >= 0) close(fd);
+  if (done) return absl::OkStatus();
+  if (fd >= 0) unlink(fresh.c_str());
+  return MakeFailure(absl::StatusCode::kInternal, "FILE_NOT_WRITABLE",
+                     Cat("Writing the file \"", path, "\" failed: ", why, "."));
 }
 
 }  // namespace catamaran::cli

@@ -76,5 +76,16 @@ class Console {
 // Reads the whole file, or standard input for "-". FILE_NOT_READABLE (with code InvalidArgument,
 // since the name is from the command line), kRecordTooLarge (more than `bytes_max`).
 absl::StatusOr<std::string> ReadWholeFile(const std::string& path, size_t bytes_max);
+// The same for a file that isn't a record: a larger one is FILE_NOT_READABLE, too.
+absl::StatusOr<std::string> ReadSmallFile(const std::string& path, size_t bytes_max);
+
+// Reads a password or a token, without the line break at its end. It isn't empty.
+absl::StatusOr<std::string> ReadSecret(const std::string& path);
+// Asks for one on the terminal, without echo. PASSWORD_NEEDED, with `hint`: there is no terminal,
+// or no answer.
+absl::StatusOr<std::string> AskSecret(const std::string& prompt, std::string_view hint);
+
+// Replaces the file at once by one of mode 0600, and creates its directory if needed.
+absl::Status WritePrivateFile(const std::string& path, std::string_view text);
 
 }  // namespace catamaran::cli

@@ -46,6 +46,21 @@ std::string HintOf(Reason reason) {
       return "Free space on the broker's disk, or lower retention.ms.";
     case Reason::kDeadlineExceeded:
       return "--timeout sets a longer time limit.";
+    case Reason::kUnauthenticated:
+      return "Log in with --user, --token-file or --tls-certificate, or select a context with "
+             "--context.";
+    case Reason::kLoginExpired:
+      return "Get a new token, and repeat the command.";
+    case Reason::kPermissionDenied:
+      return "catamaran acl check explains a denial. An administrator grants access with catamaran "
+             "acl allow.";
+    case Reason::kTlsFailed:
+      return "--tls-ca sets the CA, and --tls-server-name the name. A login needs TLS. openssl "
+             "s_client -connect HOST:PORT shows the broker's certificate.";
+    case Reason::kUnknownUser:
+      return "catamaran user list shows all users.";
+    case Reason::kUserExists:
+      return "catamaran user alter changes a user.";
     default:
       return "";
   }
@@ -86,6 +101,8 @@ bool IsLeadership(const absl::Status& status) {
 }  // namespace
 
 ExitCode ExitCodeOf(const absl::Status& status) {
+  // Unlike the other errors of its code, it doesn't go away when a script tries again.
+  if (ReasonOf(status) == Reason::kTlsFailed) return ExitCode::kDenied;
   switch (status.code()) {
     case absl::StatusCode::kOk:
       return ExitCode::kOk;

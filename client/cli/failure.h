@@ -16,11 +16,11 @@ enum class ExitCode : int {
   kUsage = 2,        // the command line, a name, a setting or a record of the input is wrong
   kNotFound = 3,     // topic, partition, broker
   kConflict = 4,     // exists already, changed meanwhile, offset outside the log
-  kDenied = 5,       // not authenticated or not allowed
+  kDenied = 5,       // not authenticated, not allowed, or TLS failed
   kUnavailable = 6,  // no broker, no leader, overloaded, disk full
   kDeadline = 7,     // not answered in time; the outcome might be unknown
   kPartial = 8,      // some of several operations failed
-  kUnhealthy = 10,   // a health check failed
+  kUnhealthy = 10,   // a health check or a check of access says no
   kInterrupted = 130,
 };
 

@@ -1,5 +1,6 @@
 // catamaran: the command line.
 #include <fcntl.h>
+#include <grpc/support/log.h>
 #include <unistd.h>
 
 #include <cstdlib>
@@ -54,6 +55,8 @@ int main(int argc, char** argv) {
   }
   // Debian's abseil checks every lock of gRPC for deadlocks, under one global lock.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
+  // gRPC would log each failed handshake, between the messages that explain it.
+  if (std::getenv("GRPC_VERBOSITY") == nullptr) gpr_set_log_function([](gpr_log_func_args*) {});
   // An empty argv[0] is allowed.
   std::vector<std::string> words(argv + (argc > 0 ? 1 : 0), argv + argc);
   if (words == std::vector<std::string>{"--version"}) words = {"version"};  // as programs have it

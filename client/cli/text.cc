@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <charconv>
 #include <cstdio>
 
@@ -160,6 +161,15 @@ std::string Printable(std::string_view text) {
     text.remove_prefix(length);
   }
   return printable;
+}
+
+std::string ShellWord(std::string_view text) {
+  const auto is_plain = [](char c) {
+    return std::isalnum(static_cast<unsigned char>(c)) ||
+           std::string_view("-_./:=,@").find(c) != std::string_view::npos;
+  };
+  if (!text.empty() && std::all_of(text.begin(), text.end(), is_plain)) return std::string(text);
+  return Cat("'", Join(Split(Printable(text), '\''), "'\\''"), "'");
 }
 
 std::string PrintableCut(std::string_view text, size_t columns_max) {

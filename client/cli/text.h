@@ -38,6 +38,8 @@ size_t DisplayWidth(std::string_view text);
 // `text` made safe for a terminal: control characters and bytes that aren't UTF-8 become \n, \t,
 // \x1b and the like.
 std::string Printable(std::string_view text);
+// Printable(text), in quotes if a shell would change it.
+std::string ShellWord(std::string_view text);
 // Printable(text) cut to at most `columns_max` columns, the last one an ellipsis when cut.
 std::string PrintableCut(std::string_view text, size_t columns_max);
 

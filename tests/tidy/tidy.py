@@ -93,7 +93,7 @@ LIBRARIES = [
     (r"prometheus/", ["broker/observe"]),
     (r"boost/", ["broker/front/http"]),
     (r"spdlog/|fmt/", ["broker/runtime"]),
-    (r"toml\+\+/|toml\.hpp", ["broker/config", "client/cli"]),
+    (r"toml\+\+/|toml\.hpp", ["base"]),
     (r"CLI/", ["broker", "client/cli", "client/examples"]),
     (r"nlohmann/", ["broker", "broker/security", "client/cli", "client/examples"]),
     (r"grpcpp/|grpc\+\+/|grpc/", [

@@ -69,6 +69,9 @@ std::string AdviceOnFlag(const CLI::App* app, const std::string& word) {
       {"--from-beginning", "--offset start"},
       {"--bootstrap-server", "--brokers"},
       {"--max-messages", "--num"},
+      {"--command-config", "--config"},
+      {"--password", "--password-file"},
+      {"--token", "--token-file"},
       {"--add-config", "--set"},
       {"--delete-config", "--unset"}};
   const std::string flag = word.substr(0, word.find('='));
@@ -103,8 +106,10 @@ std::string ExplainParseError(const CLI::App& root, const CLI::ParseError& error
                AdviceOnCommand(root, app, unknown[0]));
   }
   for (const std::string& word : unknown) {
-    if (IsFlagWord(word))
-      return Cat("Unknown flag ", Printable(word), ".", AdviceOnFlag(app, word));
+    if (!IsFlagWord(word)) continue;
+    const bool has_secret = word.starts_with("--password=") || word.starts_with("--token=");
+    return Cat("Unknown flag ", Printable(has_secret ? word.substr(0, word.find('=')) : word), ".",
+               AdviceOnFlag(app, word));
   }
   if (!unknown.empty()) return Cat("Unexpected argument \"", Printable(unknown[0]), "\".");
   if (!commands.empty()) {
@@ -249,6 +254,9 @@ Cursor WalkTo(const CLI::App& root, const std::vector<std::string>& words, Candi
       if (cursor.pending->check_lname("brokers")) {
         candidates->global.brokers = Split(word, ',');
       }
+      std::string key = cursor.pending->get_lnames().front();
+      std::replace(key.begin(), key.end(), '-', '_');
+      candidates->global.typed[key] = word;
       cursor.pending = nullptr;
     } else if (IsFlagWord(word)) {
       const CLI::Option* option = FindOption(cursor.app, word);
@@ -291,6 +299,10 @@ std::variant<Invocation, EarlyExit> ParseArguments(const std::vector<std::string
       command != nullptr ? command->Validate()
                          : WrongUsage(Cat(PathOf(app), " needs a command. --help lists them."));
   if (!valid.ok()) return UsageError(tree.app, words, valid);
+  // The order has only what was typed, not what came from a variable.
+  if (IsIn(tree.app.parse_order(), tree.app.get_option("--brokers"))) {
+    tree.global.typed["brokers"] = Join(tree.global.brokers, ",");
+  }
   return Invocation{tree.global, std::move(command)};
 }
 

@@ -5,6 +5,7 @@ namespace catamaran::cli {
 Outcome Command::Execute(const GlobalOptions& global, Console* console) {
   global_ = global;
   console_ = console;
+  if (UsesCluster()) CATAMARAN_RETURN_IF_ERROR(ApplyContext(&global_, /*asks=*/true));
   CATAMARAN_RETURN_IF_ERROR(Prepare());
   const Outcome outcome = Run();
   return declined_ ? Outcome(ExitCode::kFailure) : outcome;

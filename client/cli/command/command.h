@@ -29,6 +29,8 @@ class Command {
   Outcome Execute(const GlobalOptions& global, Console* console);
 
  protected:
+  // False: it reads no context, and asks for no password.
+  virtual bool UsesCluster() const { return true; }
   virtual absl::Status Prepare() { return absl::OkStatus(); }
   virtual Outcome Run() = 0;
 

@@ -6,20 +6,6 @@ namespace {
 constexpr Duration kTimeoutMin = std::chrono::milliseconds(100);
 constexpr Duration kTimeoutMax = std::chrono::minutes(5);
 
-std::optional<std::vector<std::string>> ParseBrokers(std::string_view text) {
-  constexpr std::string_view kBlanks = " \t\r\n";  // the value can come from a file
-  std::vector<std::string> brokers = Split(text, ',');
-  for (std::string& broker : brokers) {
-    broker.erase(0, broker.find_first_not_of(kBlanks));
-    broker.erase(broker.find_last_not_of(kBlanks) + 1);
-    size_t colon = broker.rfind(':');
-    if (colon == broker.npos || colon == 0) return std::nullopt;
-    std::optional<int64_t> port = ParseInt64(std::string_view(broker).substr(colon + 1));
-    if (!port.has_value() || *port < 1 || *port > 65'535) return std::nullopt;
-  }
-  return brokers;
-}
-
 std::optional<Duration> ParseTimeout(std::string_view text) {
   std::optional<Duration> timeout = ParseDuration(text);
   bool fits = timeout.has_value() && *timeout >= kTimeoutMin && *timeout <= kTimeoutMax;
@@ -37,7 +23,7 @@ void DefineGlobal(Flags flags, GlobalOptions* global) {
               Cat("Brokers for the first connection. The client finds the others automatically. "
                   "Default: ",
                   kDefaultBroker),
-              "list of brokers: use HOST:PORT, separated by commas")
+              kBrokersExpected)
       .Environment("CATAMARAN_BROKERS");
   flags
       .Choice("-o,--output", &global->output,
@@ -60,6 +46,16 @@ void DefineGlobal(Flags flags, GlobalOptions* global) {
       .Environment("CATAMARAN_QUIET");
   flags.Switch("--no-color", &global->no_colour, "Don't use colors. NO_COLOR does the same")
       .Environment("CATAMARAN_NO_COLOR");
+  // ChooseContext reads the variables of these, since it must tell them from flags.
+  const auto define = [&](const ContextKey& key) {
+    flags.Key(key, &global->typed, Cat(key.about, " [", key.variable, "]"));
+  };
+  define({"context", "NAME", "CATAMARAN_CONTEXT", "Use this context instead of the current one"});
+  define({"config", "FILE", "CATAMARAN_CLIENT_CONFIG",
+          "File of the contexts. Default: ~/.config/catamaran/client.toml"});
+  for (const ContextKey& key : kContextKeys) {
+    if (std::string_view(key.name) != "brokers") define(key);
+  }
 }
 
 }  // namespace

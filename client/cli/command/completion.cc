@@ -64,7 +64,7 @@ complete -c catamaran -f -a '(__catamaran_complete)'
 // null if no broker answers fast enough.
 std::unique_ptr<client::Admin> OpenQuickly(GlobalOptions global) {
   global.connect_timeout = kCompletionConnectMax;
-  if (!CheckReachable(global).ok()) return nullptr;
+  if (!ApplyContext(&global, /*asks=*/false).ok() || !CheckReachable(global).ok()) return nullptr;
   client::ClientOptions options = MakeClientOptions(global);
   options.request_timeout = kCompletionAnswerMax;
   auto admin = client::Admin::Create(options);
@@ -103,6 +103,8 @@ class Completion : public Command {
                "  catamaran completion fish > ~/.config/fish/completions/catamaran.fish");
     flags.Argument("SHELL", &shell_).OneOf({"bash", "zsh", "fish"});
   }
+
+  bool UsesCluster() const override { return false; }
 
   Outcome Run() override {
     console_->WriteOut(shell_ == "bash" ? kBash : shell_ == "zsh" ? kZsh : kFish);

@@ -152,6 +152,16 @@ Flag Flags::Replicas(const std::string& name, Assignments* target, const std::st
   });
 }
 
+Flag Flags::Key(const ContextKey& key, Context* target, const std::string& about) {
+  std::string name = Cat("--", key.name);
+  std::replace(name.begin(), name.end(), '_', '-');
+  std::string* const value = &(*target)[key.name];
+  const std::string type = key.type;
+  if (type.empty()) return Finish(app_->add_flag(name, *value, about), "");
+  const Flag flag = Plain(name == "--brokers" ? "-b,--brokers" : name, type, value, about);
+  return type == "FILE" ? Flag(flag).Path() : flag;
+}
+
 void Flags::Yes(bool* target) {
   Switch("-y,--yes", target,
          "Don't ask for confirmation. Required if standard input isn't a terminal");

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "client/cli/contexts.h"
 #include "client/cli/record/offset_expression.h"
 #include "client/cli/text.h"
 
@@ -138,6 +139,8 @@ class Flags {
                 const std::string& about =
                     "Brokers for the replicas of the next partition, the preferred leader first. "
                     "Repeat it for each partition. Default: the cluster chooses");
+  // A flag for a key of a context, which `target` has afterwards if it was typed.
+  Flag Key(const ContextKey& key, Context* target, const std::string& about);
   void Yes(bool* target);
   void DryRun(bool* target);
   // Adds --any-time. Flags that take a time read numbers by the result.

@@ -94,14 +94,40 @@ on standard error: `{"error":{"code","reason","message","hint","metadata"}}`.
 | 0 | done |
 | 1 | another failure |
 | 2 | usage: the command line, a name, a setting or a record of the input is wrong |
-| 3 | not found: topic, partition, broker, quorum member; a program or cluster on this machine |
+| 3 | not found: topic, partition, broker, quorum member, user, context; a program or dev cluster |
 | 4 | conflict: exists already, changed meanwhile, offset outside the log, member not ready |
-| 5 | not authenticated or not allowed |
+| 5 | not authenticated, not allowed, or TLS failed |
 | 6 | unavailable: no broker can be reached, no leader, overloaded, disk full |
 | 7 | not answered in time; the outcome may be unknown |
 | 8 | some of several things failed |
-| 10 | a health check says no |
+| 10 | a health check or `acl check` says no |
 | 130 | interrupted (Ctrl-C) |
+
+## Logins and contexts
+
+Log in with `--user` and a password, with a token, or with `--tls-certificate` and `--tls-key`. Each
+of them turns TLS on. A password is never a flag: it comes from `--password-file`,
+`CATAMARAN_PASSWORD` or a prompt. `--token-file` is read again for each request, so another program
+can renew the token.
+
+A context stores these flags under a name, in `~/.config/catamaran/client.toml` (or under
+`XDG_CONFIG_HOME`). `--config` selects another file; for `topic create`, put it before `topic`.
+Paths in the file are relative to it. `catamaran context` writes the file with mode 0600, and
+doesn't keep comments.
+
+```toml
+current = "production"
+
+[contexts.production]
+brokers = "log-1:7400,log-2:7400"
+tls_ca = "ca.pem"
+user = "ada"
+password_file = "ada.password"
+```
+
+Flags come first, then variables, then the context. With `--context`, variables don't count, except
+`CATAMARAN_PASSWORD`. If `--brokers` or `CATAMARAN_BROKERS` is set, a context counts only if you
+name it or its file. So a login doesn't go to another cluster by accident.
 
 ## Templates
 
@@ -182,6 +208,11 @@ if that is free, and otherwise takes the first free one from 9092. With `--base-
 any free port.
 
 `dev kill 2` ends one broker as a crash would, and `dev restart 2` starts it again.
+
+`dev start --secure` requires TLS, a login and permissions. `secrets/` in the directory has the CA,
+the brokers' certificate (valid for ten years) and the password of the user `admin`. `clients/` has
+settings with that login: `catamaran.toml`, `kcat.conf` and `java.properties`. Each start keeps the
+secrets, and writes the current ports into the settings. HTTP also answers without TLS.
 
 ## The doctor
 

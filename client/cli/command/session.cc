@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <filesystem>
 
 #include "base/error.h"
 #include "client/cli/doctor/prober.h"
@@ -9,12 +10,82 @@
 
 namespace catamaran::cli {
 
+std::optional<std::vector<std::string>> ParseBrokers(std::string_view text) {
+  constexpr std::string_view kBlanks = " \t\r\n";  // the value can come from a file
+  std::vector<std::string> brokers = Split(text, ',');
+  for (std::string& broker : brokers) {
+    broker.erase(0, broker.find_first_not_of(kBlanks));
+    broker.erase(broker.find_last_not_of(kBlanks) + 1);
+    size_t colon = broker.rfind(':');
+    if (colon == broker.npos || colon == 0) return std::nullopt;
+    std::optional<int64_t> port = ParseInt64(std::string_view(broker).substr(colon + 1));
+    if (!port.has_value() || *port < 1 || *port > 65'535) return std::nullopt;
+  }
+  return brokers;
+}
+
+namespace {
+
+absl::StatusOr<client::LoginOptions> LoginOf(Context& chosen, bool asks) {
+  client::LoginOptions login;
+  const std::string token_file = chosen["token_file"];
+  std::string token = chosen["token"];
+  if (!token_file.empty()) {
+    CATAMARAN_ASSIGN_OR_RETURN(token, ReadSecret(token_file));
+  }
+  if (!token.empty()) {
+    std::error_code error;
+    // Another program can renew the file while a command runs. A pipe can be read only once.
+    const bool rereads = std::filesystem::is_regular_file(token_file, error);
+    login.token = [=] { return rereads ? ReadSecret(token_file).value_or(token) : token; };
+  }
+  login.user = chosen["user"];
+  const bool has_password = !chosen["password_file"].empty() || !chosen["password"].empty();
+  if (token.empty() ? login.user.empty() && has_password : !login.user.empty()) {
+    return MakeFailure(absl::StatusCode::kInvalidArgument, "USAGE",
+                       "A login is either a user with a password, or a token.",
+                       "Pass either --user or --token-file, and check the CATAMARAN_ variables.");
+  }
+  if (login.user.empty()) return login;
+  login.password = chosen["password"];
+  if (!chosen["password_file"].empty()) {
+    CATAMARAN_ASSIGN_OR_RETURN(login.password, ReadSecret(chosen["password_file"]));
+  } else if (!has_password && asks) {
+    CATAMARAN_ASSIGN_OR_RETURN(login.password,
+                               AskSecret(Cat("Password of ", login.user),
+                                         "Pass --password-file, or set CATAMARAN_PASSWORD."));
+  }
+  return login;
+}
+
+}  // namespace
+
+absl::Status ApplyContext(GlobalOptions* global, bool asks) {
+  CATAMARAN_ASSIGN_OR_RETURN(Context chosen, ChooseContext(global->typed));
+  const auto brokers =
+      ParseBrokers(chosen.contains("brokers") ? chosen["brokers"] : kDefaultBroker);
+  if (!brokers.has_value()) {
+    return MakeError(Reason::kInvalidArgument, Cat("The context's \"", chosen["brokers"],
+                                                   "\" isn't a valid ", kBrokersExpected, "."));
+  }
+  global->brokers = *brokers;
+  global->tls = {.enabled = !IsIn<std::string>({"", "0", "false"}, chosen["tls"]),
+                 .ca_file = chosen["tls_ca"],
+                 .certificate_file = chosen["tls_certificate"],
+                 .key_file = chosen["tls_key"],
+                 .server_name = chosen["tls_server_name"]};
+  CATAMARAN_ASSIGN_OR_RETURN(global->login, LoginOf(chosen, asks));
+  return absl::OkStatus();
+}
+
 client::ClientOptions MakeClientOptions(const GlobalOptions& global) {
   client::ClientOptions options;
   options.bootstrap = global.brokers;
   options.client_id = "catamaran-cli";
   options.connect_timeout = global.connect_timeout;
   options.request_timeout = global.timeout;
+  options.tls = global.tls;
+  options.login = global.login;
   return options;
 }
 
@@ -41,6 +112,8 @@ absl::Status CheckReachable(const GlobalOptions& global) {
   bool connected = false;
   for (const std::string& broker : global.brokers) connected |= prober.Begin(broker);
   connected = connected || prober.WaitForOne(global.connect_timeout);
+  // A port with TLS shows what it is only in the handshake, which the library makes.
+  if (connected && client::UsesTls(MakeClientOptions(global))) return absl::OkStatus();
   const auto is_broker = [&prober](const std::string& broker) {
     return prober.connected(broker) && FindOtherServer(broker, kGreetingWait).empty();
   };
@@ -57,7 +130,8 @@ absl::Status CheckReachable(const GlobalOptions& global) {
   if (!GrpcProxyText().empty()) return absl::OkStatus();  // brokers might be behind the proxy
   return MakeFailure(absl::StatusCode::kUnavailable, "CONNECT_FAILED",
                      Cat("No broker can be reached: ", Join(troubles, ", "), "."),
-                     Cat(connected ? "Use the port in the broker's listen.client (default 7400)."
+                     Cat(connected ? "Use the port in the broker's listen.client (default 7400). "
+                                     "If it requires TLS, pass --tls or --context."
                                    : "Check that the broker is running.",
                          " Set its address with --brokers or CATAMARAN_BROKERS.", ProxyHint()));
 }

@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "client/admin.h"
 #include "client/cli/console.h"
+#include "client/cli/contexts.h"
 #include "client/cli/record/offset_expression.h"
 
 namespace catamaran::cli {
@@ -28,7 +29,18 @@ struct GlobalOptions {
   Duration connect_timeout = kConnectTimeoutDefault;
   bool quiet = false;
   bool no_colour = false;
+  Context typed;  // the flags for ChooseContext
+  // From ApplyContext.
+  client::TlsOptions tls;
+  client::LoginOptions login;
 };
+
+inline constexpr char kBrokersExpected[] = "list of brokers: use HOST:PORT, separated by commas";
+std::optional<std::vector<std::string>> ParseBrokers(std::string_view text);
+
+// Sets brokers, TLS and login from flags, variables and the context. With `asks`, it asks for a
+// missing password on the terminal.
+absl::Status ApplyContext(GlobalOptions* global, bool asks);
 
 client::ClientOptions MakeClientOptions(const GlobalOptions& global);
 

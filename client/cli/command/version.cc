@@ -7,6 +7,8 @@ class Version : public Command {
     flags.Help("Print the version of this program", "  catamaran version -o json");
   }
 
+  bool UsesCluster() const override { return false; }
+
   Outcome Run() override {
     return Show({Members({{"version", CATAMARAN_VERSION}}),
                  {CATAMARAN_VERSION},

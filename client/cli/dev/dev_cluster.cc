@@ -10,7 +10,10 @@
 namespace catamaran::cli {
 namespace {
 
-constexpr int64_t kFormat = 1;  // persisted in cluster.json
+// Persisted in cluster.json. Older versions reject the second, so they can't start a secure cluster
+// as an open one.
+constexpr int64_t kFormat = 1;
+constexpr int64_t kFormatSecure = 2;
 
 Value ProcessValue(const ProcessId& process) {
   return Members(
@@ -59,7 +62,9 @@ bool ReadCluster(const Value& value, DevCluster* cluster) {
   const Value* founded = value.Find("founded");
   const Value* started = value.Find("started");
   const Value* brokers = value.Find("brokers");
-  if (!NumberIn(value, "format", kFormat, kFormat).has_value()) return false;
+  const std::optional<int64_t> format = NumberIn(value, "format", kFormat, kFormatSecure);
+  if (!format.has_value()) return false;
+  cluster->secure = format == kFormatSecure;
   if (founded == nullptr || founded->boolean() == nullptr) return false;
   if (started == nullptr || started->boolean() == nullptr) return false;
   if (brokers == nullptr || brokers->array() == nullptr) return false;
@@ -78,10 +83,6 @@ bool ReadCluster(const Value& value, DevCluster* cluster) {
 
 std::string Address(int port) { return Cat(kDevHost, ":", port); }
 
-std::string KafkaAddress(const DevBroker& broker) {
-  return broker.kafka_port == 0 ? "" : Address(broker.kafka_port);
-}
-
 }  // namespace
 
 std::string WriteDevCluster(const DevCluster& cluster) {
@@ -94,7 +95,7 @@ std::string WriteDevCluster(const DevCluster& cluster) {
                                {"kafka_port", broker.kafka_port},
                                {"process", ProcessValue(broker.process)}}));
   }
-  return WriteJsonPretty(Members({{"format", kFormat},
+  return WriteJsonPretty(Members({{"format", cluster.secure ? kFormatSecure : kFormat},
                                   {"founded", cluster.founded},
                                   {"started", cluster.started},
                                   {"supervisor", ProcessValue(cluster.supervisor)},
@@ -144,6 +145,10 @@ std::string DevStatePath(const std::string& directory) { return directory + "/cl
 
 std::string DevLockPath(const std::string& directory) { return directory + "/lock"; }
 
+std::string DevSecretsFolder(const std::string& directory) { return directory + "/secrets"; }
+
+std::string DevClientsFolder(const std::string& directory) { return directory + "/clients"; }
+
 std::string DevBrokerFolder(const std::string& directory, int id) {
   return Cat(directory, "/broker-", id);
 }
@@ -174,6 +179,9 @@ void SetPortsFrom(int base, DevBroker* broker) {
 std::string ClientAddress(const DevBroker& broker) { return Address(broker.client_port); }
 std::string HttpAddress(const DevBroker& broker) { return Address(broker.http_port); }
 std::string PeerAddress(const DevBroker& broker) { return Address(broker.peer_port); }
+std::string KafkaAddress(const DevBroker& broker) {
+  return broker.kafka_port == 0 ? "" : Address(broker.kafka_port);
+}
 
 std::string BootstrapOf(const DevCluster& cluster) {
   std::vector<std::string> addresses;
@@ -190,20 +198,31 @@ std::vector<std::string> BrokerFlags(const DevCluster& cluster, const std::strin
   for (const DevBroker& other : cluster.brokers) {
     if (other.id != broker.id && !founds) seeds.push_back(PeerAddress(other));
   }
-  return {Cat("--node.id=", broker.id),
-          Cat("--data.directory=", DevBrokerFolder(directory, broker.id), "/data"),
-          Cat("--listen.client=", ClientAddress(broker)),
-          Cat("--listen.http=", HttpAddress(broker)),
-          Cat("--listen.peer=", PeerAddress(broker)),
-          Cat("--listen.kafka=", KafkaAddress(broker)),
-          "--advertised.kafka=",
-          "--advertised.client=",
-          "--advertised.peer=",
-          "--listen.replication=",
-          "--advertised.replication=",
-          "--cluster.id=",
-          "--cluster.founders=",
-          Cat("--cluster.seeds=", Join(seeds, ","))};
+  std::vector<std::string> flags = {
+      Cat("--node.id=", broker.id),
+      Cat("--data.directory=", DevBrokerFolder(directory, broker.id), "/data"),
+      Cat("--listen.client=", ClientAddress(broker)),
+      Cat("--listen.http=", HttpAddress(broker)),
+      Cat("--listen.peer=", PeerAddress(broker)),
+      Cat("--listen.kafka=", KafkaAddress(broker)),
+      "--advertised.kafka=",
+      "--advertised.client=",
+      "--advertised.peer=",
+      "--listen.replication=",
+      "--advertised.replication=",
+      "--cluster.id=",
+      "--cluster.founders=",
+      Cat("--cluster.seeds=", Join(seeds, ","))};
+  if (!cluster.secure) return flags;
+  const std::string secrets = DevSecretsFolder(directory);
+  flags.insert(
+      flags.end(),
+      {Cat("--tls.certificate=", secrets, "/broker.pem"), Cat("--tls.key=", secrets, "/broker.key"),
+       Cat("--tls.ca=", secrets, "/ca.pem"), "--tls.client=required", "--tls.kafka=required",
+       "--tls.brokers=required", "--tls.http=optional", "--security.login=required",
+       "--security.permissions=enforce", Cat("--security.admin_user=", kDevAdmin),
+       Cat("--security.admin_password_file=", secrets, "/admin.password")});
+  return flags;
 }
 
 std::vector<std::string> CatamarandCandidates(const std::string& own, const char* search_path) {
@@ -236,11 +255,22 @@ Report DevReport(const std::string& directory, const DevCluster& cluster,
                Column("PID", "pid", broker.process.pid > 0 ? broker.process.pid : Value()).Right(),
                Column("LOG", "log", DevLogPath(directory, broker.id))};
   });
-  report.document =
-      Members({{"directory", directory},
-               {"foreground", cluster.supervisor.pid > 0},
-               {"brokers", report.document},
-               {"environment", Members({{"CATAMARAN_BROKERS", BootstrapOf(cluster)}})}});
+  const std::string clients = DevClientsFolder(directory);
+  Value environment = Members({{"CATAMARAN_BROKERS", BootstrapOf(cluster)}});
+  std::string usage = Cat("export CATAMARAN_BROKERS=", BootstrapOf(cluster));
+  if (cluster.secure && !cluster.brokers.empty()) {
+    environment.Add("CATAMARAN_CLIENT_CONFIG", clients + "/catamaran.toml");
+    usage = Cat("TLS, a login and permissions are required. These settings log in as ", kDevAdmin,
+                ":\n", "kcat -F ", ShellWord(clients + "/kcat.conf"), " -L\n",
+                "kafka-topics.sh --list --bootstrap-server ", KafkaAddress(cluster.brokers[0]),
+                " --command-config ", ShellWord(clients + "/java.properties"), "\n", usage,
+                " CATAMARAN_CLIENT_CONFIG=", ShellWord(clients + "/catamaran.toml"));
+  }
+  report.document = Members({{"directory", directory},
+                             {"foreground", cluster.supervisor.pid > 0},
+                             {"brokers", report.document},
+                             {"environment", environment},
+                             {"secure", cluster.secure}});
   std::string details;
   bool some_ready = false;
   for (const DevBrokerStatus& status : brokers) {
@@ -249,8 +279,7 @@ Report DevReport(const std::string& directory, const DevCluster& cluster,
     details += Cat("Broker ", status.broker.id, ": ", Printable(status.detail), "\n");
   }
   if (!details.empty()) report.Append({.table = details});
-  if (some_ready)
-    report.Append({.table = Cat("export CATAMARAN_BROKERS=", BootstrapOf(cluster), "\n")});
+  if (some_ready) report.Append({.table = usage + "\n"});
   return report;
 }
 

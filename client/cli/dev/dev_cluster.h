@@ -7,6 +7,8 @@
 //   DIR/broker-1/log       log of the last start; log.old has the previous one
 //   DIR/broker-1/restart   exists while `dev restart` waits for the command in the foreground
 //   DIR/broker-1/data/     data directory of the broker
+//   DIR/secrets/           with --secure: ca.pem, ca.key, broker.pem, broker.key, admin.password
+//   DIR/clients/           with --secure: catamaran.toml, kcat.conf, java.properties
 // clang-format on
 #pragma once
 
@@ -23,6 +25,7 @@
 namespace catamaran::cli {
 
 inline constexpr const char* kDevHost = "127.0.0.1";
+inline constexpr const char* kDevAdmin = "admin";
 inline constexpr int kDevBrokersDefault = 3;
 inline constexpr int kDevBrokersMax = 9;
 // Broker i has client port base + 10 (i - 1). The next two ports are for HTTP and for peers.
@@ -46,6 +49,7 @@ struct DevCluster {
   bool started = false;  // the last start succeeded, and it hasn't been stopped since
   ProcessId supervisor;  // the command in the foreground; pid 0: detached
   std::vector<DevBroker> brokers;  // by id, from 1
+  bool secure = false;             // it requires TLS, logins and permissions
 
   bool operator==(const DevCluster&) const = default;
 };
@@ -60,6 +64,8 @@ absl::StatusOr<std::string> DevDirectory(const std::string& asked, const char* s
                                          const char* home);
 std::string DevStatePath(const std::string& directory);
 std::string DevLockPath(const std::string& directory);
+std::string DevSecretsFolder(const std::string& directory);
+std::string DevClientsFolder(const std::string& directory);
 std::string DevBrokerFolder(const std::string& directory, int id);
 std::string DevLogPath(const std::string& directory, int id);
 
@@ -73,6 +79,7 @@ void SetPortsFrom(int base, DevBroker* broker);
 std::string ClientAddress(const DevBroker& broker);
 std::string HttpAddress(const DevBroker& broker);
 std::string PeerAddress(const DevBroker& broker);
+std::string KafkaAddress(const DevBroker& broker);  // empty: none
 // "127.0.0.1:7400,127.0.0.1:7410": the value for CATAMARAN_BROKERS.
 std::string BootstrapOf(const DevCluster& cluster);
 

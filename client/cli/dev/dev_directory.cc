@@ -132,6 +132,10 @@ absl::Status PrepareBrokerFolder(const std::string& directory, int id) {
 
 absl::Status DeleteDevCluster(const std::string& directory) {
   std::vector<std::string> paths;
+  // In an open cluster, folders with these names are the user's.
+  if (LoadDevCluster(directory).value_or(DevCluster()).secure) {
+    paths = {DevSecretsFolder(directory), DevClientsFolder(directory)};
+  }
   for (int id = 1; id <= kDevBrokersMax; ++id) paths.push_back(DevBrokerFolder(directory, id));
   // These two identify the directory as ours, so they are deleted last.
   paths.push_back(DevStatePath(directory));

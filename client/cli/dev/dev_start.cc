@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "client/cli/dev/dev_secrets.h"
 #include "client/cli/failure.h"
 #include "client/cli/text.h"
 
@@ -280,7 +281,9 @@ absl::Status DevStarter::StartAll(Console* console) {
   cluster_.started = false;
   ready_.assign(cluster_.brokers.size(), false);
   for (DevBroker& broker : cluster_.brokers) broker.process = ProcessId();
+  cluster_.secure |= command_.secure;
   CATAMARAN_RETURN_IF_ERROR(Save());
+  if (cluster_.secure) CATAMARAN_RETURN_IF_ERROR(PrepareDevSecrets(directory_, cluster_));
   for (DevBroker& broker : cluster_.brokers) CATAMARAN_RETURN_IF_ERROR(Launch(&broker));
   const MonotonicTime deadline = SystemClock().Now() + command_.wait;
   std::vector<std::string> troubles;

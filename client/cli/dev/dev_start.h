@@ -31,6 +31,7 @@ struct DevOptions {
   std::string catamarand;            // empty: looked for
   Duration wait = std::chrono::seconds(60);
   bool detach = false;
+  bool secure = false;  // false: as before
 };
 
 // One run of `dev start`. It has the directory's lock, and its brokers inherit it, so a detached

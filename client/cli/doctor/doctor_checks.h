@@ -30,6 +30,7 @@ struct AnswerFacts {
   Duration took{0};
   std::optional<client::ClusterDescription> cluster;
   std::optional<client::QuorumDescription> quorum;  // the node's own view
+  std::string advice = {};  // if a broker is there, but doesn't let this client in
 };
 
 // Explains why no broker at `host` answered by gRPC within `took`, although the port accepts

@@ -91,10 +91,17 @@ class Examiner {
       const std::string host = SplitHostPort(address)->host;
       const std::string proxy = GrpcProxyText();
       answer.trouble = Cat(TroubleOfSilence(host, answer.took, AnswersByNumber(address)),
+                           cluster.status().message().find("TLS") == absl::string_view::npos
+                               ? ""
+                               : Cat(". ", TroubleOf(cluster.status())),
                            proxy.empty() ? "" : ". ", proxy);
       return answer;
     } else {
       answer.trouble = TroubleOf(cluster.status());
+      if (ExitCodeOf(cluster.status()) == ExitCode::kDenied) {
+        answer.advice = DescribeFailure(cluster.status()).hint;
+        return answer;
+      }
     }
     absl::StatusOr<client::QuorumDescription> quorum = (*admin)->DescribeQuorum(/*stale=*/true);
     if (quorum.ok()) answer.quorum = *std::move(quorum);

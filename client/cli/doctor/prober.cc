@@ -89,9 +89,11 @@ std::string FindOtherServer(const std::string& address, Duration timeout) {
     if (size < 0) return "";
     if (size == 0) {
       return "the connection was closed: either this isn't a broker's port for gRPC clients (the "
-             "Kafka port does this, too), or the broker has reached its limit of open files";
+             "Kafka port does this, too), or it requires TLS, or the broker has reached its limit "
+             "of open files";
     }
     const std::string_view text(answer, static_cast<size_t>(size));
+    if (text.starts_with("\x15\x03")) return "it requires TLS";  // an alert
     if (text.size() <= kTypeAt || text[kTypeAt] == kSettings) return "";
     return Cat("this isn't a broker: it answers \"", PrintableCut(text, sizeof(answer)), "\"");
   }

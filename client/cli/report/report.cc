@@ -149,7 +149,7 @@ std::string RenderReport(const Report& report, OutputFormat format) {
       return WriteYaml(report.document);
     case OutputFormat::kName: {
       std::string lines;
-      for (const std::string& name : report.names) lines.append(name).push_back('\n');
+      for (const std::string& name : report.names) lines.append(Printable(name)).push_back('\n');
       return lines;
     }
   }

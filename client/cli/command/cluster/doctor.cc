@@ -31,6 +31,8 @@ class ClusterDoctor : public Command {
         .InRange(1, 65'535);
   }
 
+  bool UsesCluster() const override { return !preflight_; }
+
   Outcome Run() override {
     // An unreachable name server then costs one second, not the thirty that the C library would
     // wait.

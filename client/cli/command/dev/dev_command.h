@@ -60,6 +60,8 @@ class DevCommand : public Command {
     return DevDirectory(asked, std::getenv("XDG_STATE_HOME"), std::getenv("HOME"));
   }
 
+  bool UsesCluster() const override { return false; }
+
   absl::Status Prepare() override {
     CATAMARAN_ASSIGN_OR_RETURN(directory_, DirectoryOf(data_));
     return absl::OkStatus();

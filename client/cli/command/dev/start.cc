@@ -30,6 +30,10 @@ class DevStart : public DevCommand {
     flags.Switch(
         "--detach", &options_.detach,
         "Run the brokers in the background and return when they are ready. dev stop stops them");
+    flags.Switch(
+        "--secure", &options_.secure,
+        "Require TLS, a login and permissions. Makes a CA, a certificate, an administrator, "
+        "and settings for clients. The cluster stays secure until dev reset");
   }
 
   Outcome Run() override {

@@ -1,0 +1,94 @@
+#include "client/cli/command/acl/acl_command.h"
+
+namespace catamaran::cli {
+
+Flag AclCommand::DefineAcls(Flags& flags) {
+  const Flag principal = flags.Argument("PRINCIPAL", &principal_);
+  flags.Plain("--producer-of", "TOPIC", &produced_, "What a producer needs: write to this topic")
+      .Completes(Names::kTopics);
+  flags
+      .Plain("--consumer-of", "TOPIC", &consumed_,
+             "What a consumer needs: read this topic, and the groups of --group")
+      .Completes(Names::kTopics);
+  std::vector<std::string> names;
+  for (const auto& [name, operation] : kAclOperations) names.push_back(name);
+  flags.Plain("--operation", "OPERATION", &operations_, Cat("One of ", Join(names, ", ")))
+      .OneOf(names);
+  flags
+      .Plain("--topic", "TOPIC", &topics_,
+             "A topic. In all names, a * at the end makes a prefix, as in 'orders-*'")
+      .Completes(Names::kTopics);
+  flags.Plain("--group", "GROUP", &groups_, "A consumer group").Completes(Names::kGroups);
+  flags.Plain("--transactional-id", "ID", &transactional_ids_, "A transactional id");
+  flags.Switch("--cluster", &cluster_, "The cluster");
+  flags.Plain("--host", "ADDRESS", &host_, "The IP address that the principal connects from");
+  return principal;
+}
+
+std::vector<client::Acl> AclCommand::Acls() const {
+  using client::AclOperation;
+  using client::AclResource;
+  const bool is_whole =
+      principal_.empty() || principal_.starts_with("User:") || principal_.starts_with("Group:");
+  std::vector<client::Acl> acls;
+  const auto add = [&](AclOperation operation, AclResource resource,
+                       const std::vector<std::string>& names) {
+    for (std::string name : names) {
+      const bool is_prefix = name.size() > 1 && name.ends_with('*');
+      if (is_prefix) name.pop_back();
+      const client::AclPattern pattern = name.empty() ? client::AclPattern::kAny
+                                         : is_prefix  ? client::AclPattern::kPrefixed
+                                                      : client::AclPattern::kLiteral;
+      const client::Acl acl = {is_whole ? principal_ : "User:" + principal_,
+                               operation,
+                               resource,
+                               name,
+                               pattern,
+                               effect_,
+                               host_};
+      if (!IsIn(acls, acl)) acls.push_back(acl);
+    }
+  };
+  add(AclOperation::kWrite, AclResource::kTopic, produced_);
+  add(AclOperation::kRead, AclResource::kTopic, consumed_);
+  if (!consumed_.empty()) add(AclOperation::kRead, AclResource::kGroup, groups_);
+  std::vector<AclOperation> operations;
+  for (const auto& [name, operation] : kAclOperations) {
+    if (IsIn<std::string>(operations_, name)) operations.push_back(operation);
+  }
+  if (operations.empty()) operations = {AclOperation::kAny};
+  for (AclOperation operation : operations) {
+    add(operation, AclResource::kTopic, topics_);
+    if (consumed_.empty() || !operations_.empty()) add(operation, AclResource::kGroup, groups_);
+    add(operation, AclResource::kTransactionalId, transactional_ids_);
+    if (cluster_) add(operation, AclResource::kCluster, {""});
+    const bool has_resource =
+        cluster_ || !topics_.empty() || !groups_.empty() || !transactional_ids_.empty();
+    if (!has_resource && (acls.empty() || !operations_.empty()))
+      add(operation, AclResource::kAny, {""});
+  }
+  return acls;
+}
+
+absl::Status AclCommand::CheckComplete() const {
+  for (const client::Acl& acl : Acls()) {
+    if (acl.operation != client::AclOperation::kAny && acl.resource != client::AclResource::kAny)
+      continue;
+    return WrongUsage(
+        "Pass --producer-of or --consumer-of, or pass --operation together with --topic, --group, "
+        "--transactional-id or --cluster.");
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<client::Acl>> AclCommand::Find(const std::vector<client::Acl>& filters) {
+  std::vector<client::Acl> all;
+  for (const client::Acl& filter : filters) {
+    CATAMARAN_ASSIGN_OR_RETURN(auto found, admin_->ListAcls(filter));
+    std::erase_if(found, [&all](const client::Acl& acl) { return IsIn(all, acl); });
+    all.insert(all.end(), found.begin(), found.end());
+  }
+  return all;
+}
+
+}  // namespace catamaran::cli

@@ -1,0 +1,48 @@
+#include "client/cli/command/acl/acl_command.h"
+
+namespace catamaran::cli {
+
+class AclAdd : public AclCommand {
+  absl::Status Validate() override { return CheckComplete(); }
+
+  Outcome Run() override {
+    std::vector<client::Acl> acls = Acls();
+    for (client::Acl& acl : acls) {
+      if (acl.host.empty()) acl.host = "*";
+    }
+    CATAMARAN_ASSIGN_OR_RETURN(const int32_t created, admin_->CreateAcls(acls));
+    Report report = AclsReport(acls);
+    report.document.Add("created", created);
+    const int64_t old = std::ssize(acls) - created;
+    report.Append({.table = Cat("Added ", Plural(created, "ACL"),
+                                old > 0 ? Cat("; ", old, " existed already") : "", ".\n")});
+    return Show(report);
+  }
+};
+
+class AclAllow : public AclAdd {
+  void Define(Flags& flags) override {
+    flags.Help(
+        "Allow a principal something. PRINCIPAL is a user's name, User:NAME, Group:NAME, or '*' "
+        "for everybody",
+        "  catamaran acl allow sensors --producer-of cars\n"
+        "  catamaran acl allow billing --consumer-of 'orders-*' --group billing\n"
+        "  catamaran acl allow Group:ops --operation describe --cluster --topic '*'");
+    DefineAcls(flags);
+    effect_ = client::AclEffect::kAllow;
+  }
+};
+
+class AclDeny : public AclAdd {
+  void Define(Flags& flags) override {
+    flags.Help("Deny a principal something, whatever other ACLs allow",
+               "  catamaran acl deny Group:interns --operation all --topic salaries");
+    DefineAcls(flags);
+    effect_ = client::AclEffect::kDeny;
+  }
+};
+
+template std::unique_ptr<Command> New<AclAllow>();
+template std::unique_ptr<Command> New<AclDeny>();
+
+}  // namespace catamaran::cli

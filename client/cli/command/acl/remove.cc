@@ -1,0 +1,48 @@
+#include "client/cli/command/acl/acl_command.h"
+
+namespace catamaran::cli {
+
+class AclRemove : public AclCommand {
+  void Define(Flags& flags) override {
+    flags.Help(
+        "Remove the ACLs that have exactly this principal, and these names and operations as far "
+        "as you pass any. Shows them and asks for confirmation",
+        "  catamaran acl remove sensors --producer-of cars\n"
+        "  catamaran acl remove ada --yes                 # all that ada is allowed\n"
+        "  catamaran acl remove Group:interns --deny --topic salaries");
+    DefineAcls(flags);
+    flags.Switch("--deny", &deny_, "Remove ACLs that deny, instead of those that allow");
+    flags.Yes(&yes_);
+    flags.DryRun(&dry_run_);
+  }
+
+  // An empty one would match every principal.
+  absl::Status Validate() override {
+    return Acls().front().principal.empty() ? WrongUsage("PRINCIPAL is empty.") : absl::OkStatus();
+  }
+
+  Outcome Run() override {
+    effect_ = deny_ ? client::AclEffect::kDeny : client::AclEffect::kAllow;
+    CATAMARAN_ASSIGN_OR_RETURN(std::vector<client::Acl> acls, Find(Acls()));
+    if (acls.empty()) {
+      console_->Warn("No ACL matches, so nothing was removed. catamaran acl list shows all ACLs.");
+    } else if (!dry_run_) {
+      if (asks() && IsForPeople(global_.output)) console_->WriteError(AclsReport(acls).table);
+      CATAMARAN_RETURN_IF_ERROR(
+          Confirm(Cat("Remove ", Plural(std::ssize(acls), "ACL"), "?"), "removed"));
+      CATAMARAN_ASSIGN_OR_RETURN(acls, admin_->DeleteAcls(acls));
+    }
+    Report report = AclsReport(acls);
+    report.document.Add("outcome", dry_run_ ? "would_be_removed" : "removed");
+    report.Append({.table = Cat(dry_run_ ? "Would remove " : "Removed ",
+                                Plural(std::ssize(acls), "ACL"), ".\n")});
+    if (dry_run_) report.next = kRepeatForReal;
+    return Show(report);
+  }
+
+  bool deny_ = false;
+};
+
+template std::unique_ptr<Command> New<AclRemove>();
+
+}  // namespace catamaran::cli

@@ -1,0 +1,118 @@
+#include "client/cli/report/security_report.h"
+
+#include "client/cli/report/setting_units.h"
+#include "client/cli/text.h"
+
+namespace catamaran::cli {
+namespace {
+
+std::string OperationName(client::AclOperation operation) {
+  for (const auto& [name, value] : kAclOperations) {
+    if (value == operation) return name;
+  }
+  return "unknown";
+}
+
+std::string ResourceName(client::AclResource resource) {
+  switch (resource) {
+    case client::AclResource::kTopic:
+      return "topic";
+    case client::AclResource::kGroup:
+      return "group";
+    case client::AclResource::kCluster:
+      return "cluster";
+    case client::AclResource::kTransactionalId:
+      return "transactional-id";
+    default:
+      return "unknown";
+  }
+}
+
+Row UserRow(const client::User& user) {
+  return {Column("USER", "name", user.name), Column("GROUPS", "groups", user.groups),
+          Column("MECHANISMS", "mechanisms", user.mechanisms)};
+}
+
+Row AclRow(const client::Acl& acl) {
+  const bool is_prefix = acl.pattern == client::AclPattern::kPrefixed;
+  return {Column("PRINCIPAL", "principal", acl.principal),
+          Column("EFFECT", "effect",
+                 std::string(acl.effect == client::AclEffect::kDeny ? "deny" : "allow")),
+          Column("OPERATION", "operation", OperationName(acl.operation)),
+          Column("RESOURCE", "resource", ResourceName(acl.resource)),
+          Column("NAME", "name", acl.name).As(is_prefix ? acl.name + "*" : acl.name),
+          Column("PATTERN", "pattern", std::string(is_prefix ? "prefixed" : "literal")).Wide(),
+          Column("HOST", "host", acl.host)};
+}
+
+// As the flags take it.
+Cell EntityCell(const char* heading, const char* field, const std::optional<std::string>& name) {
+  return Column(heading, field, Value(name)).As(name == "" ? "*" : name.value_or(""));
+}
+
+Cell LimitCell(const char* heading, const std::string& name, const client::QuotaLimits& limits) {
+  if (!limits.contains(name)) return Column(heading, name, Value()).Right();
+  const std::string number = Cat(limits.at(name));
+  const bool is_rate = name.ends_with("byte_rate");
+  return Column(heading, name, Value(limits.at(name)))
+      .As(is_rate ? WithUnit("bytes", FormatFixed(limits.at(name), 0)) + "/s" : number)
+      .Right();
+}
+
+}  // namespace
+
+Report UsersReport(const std::vector<client::User>& users) {
+  return Within("users", Tabulate(users, UserRow));
+}
+
+Report UserReport(const client::User& user, std::string_view verb) {
+  const std::string groups =
+      user.groups.empty() ? "" : Cat(", member of ", Join(user.groups, ", "));
+  return {DocumentOf(UserRow(user)),
+          {user.name},
+          Printable(Cat(verb, " user ", user.name, groups)) + ".\n"};
+}
+
+Report AclsReport(const std::vector<client::Acl>& acls) {
+  return Within("acls", Tabulate(acls, AclRow));
+}
+
+Report AccessReport(
+    const std::vector<std::pair<client::AccessQuestion, client::AccessAnswer>>& checks) {
+  Report report;
+  Value::Array documents;
+  bool all = true;
+  for (const auto& [question, answer] : checks) {
+    const Report acls = Tabulate(answer.acls, AclRow);
+    const std::string operation = OperationName(question.operation);
+    const std::string resource = ResourceName(question.resource);
+    const std::string verdict = answer.allowed ? "allowed" : "denied";
+    all &= answer.allowed;
+    documents.push_back(Members({{"operation", operation},
+                                 {"resource", resource},
+                                 {"name", question.name},
+                                 {"allowed", answer.allowed},
+                                 {"enforced", answer.enforced},
+                                 {"explanation", answer.explanation},
+                                 {"acls", acls.document}}));
+    report.names.push_back(verdict);
+    const std::string line = Cat(operation, " ", resource, question.name.empty() ? "" : " ",
+                                 question.name, ": ", verdict, ". ", answer.explanation);
+    report.Append({.table = Cat(Printable(line), "\n", answer.acls.empty() ? "" : acls.table)});
+  }
+  report.document = Members({{"allowed", all}, {"checks", std::move(documents)}});
+  return report;
+}
+
+Report QuotasReport(const std::vector<client::Quota>& quotas) {
+  return Within("quotas", Tabulate(quotas, [](const client::Quota& quota) {
+                  return Row{EntityCell("USER", "user", quota.entity.user),
+                             EntityCell("CLIENT", "client_id", quota.entity.client_id),
+                             LimitCell("PRODUCE", "producer_byte_rate", quota.limits),
+                             LimitCell("CONSUME", "consumer_byte_rate", quota.limits),
+                             LimitCell("REQUEST-%", "request_percentage", quota.limits),
+                             LimitCell("MUTATIONS/S", "controller_mutation_rate", quota.limits)};
+                }));
+}
+
+}  // namespace catamaran::cli
