@@ -1,5 +1,3 @@
-find_package(OpenSSL REQUIRED)
-
 # The parts that need no broker.
 catamaran_library(
   NAME catamaran_cli_text

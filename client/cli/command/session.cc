@@ -41,7 +41,7 @@ absl::StatusOr<client::LoginOptions> LoginOf(Context& chosen, bool asks) {
   }
   login.user = chosen["user"];
   const bool has_password = !chosen["password_file"].empty() || !chosen["password"].empty();
-  if (token.empty() ? login.user.empty() && has_password : !login.user.empty()) {
+  if (login.user.empty() ? !chosen["password_file"].empty() : !token.empty()) {
     return MakeFailure(absl::StatusCode::kInvalidArgument, "USAGE",
                        "A login is either a user with a password, or a token.",
                        "Pass either --user or --token-file, and check the CATAMARAN_ variables.");

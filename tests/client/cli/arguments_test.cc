@@ -320,6 +320,26 @@ TEST_F(ArgumentsTest, EveryGlobalFlagHasAVariable) {
   }
 }
 
+TEST_F(ArgumentsTest, Security) {
+  ExpectAccepted({"acl allow ada --producer-of a --consumer-of b* --group g", "acl list",
+                  "acl deny * --operation all --cluster", "acl check --producer-of a",
+                  "quota set --for-user * producer_byte_rate=1MB request_percentage=0.5",
+                  "quota unset --for-client c", "user create ada --no-password --group ops",
+                  "--config file topic create t --config retention.ms=1d"});
+  for (const char* line :
+       {"acl allow ada", "acl allow ada --topic a", "acl allow ada --operation read",
+        "acl allow ada --producer-of a --group g", "acl allow ada --producer-of a --operation read",
+        "acl check --producer-of a*", "acl remove _ --topic a", "acl remove ada --topic _",
+        "quota set producer_byte_rate=1", "quota set --for-user a rate=1",
+        "quota set --for-user a request_percentage=1MB",
+        "quota set --for-user a producer_byte_rate=0", "user alter ada",
+        "context set a --brokers b"}) {
+    EXPECT_EQ(Refused(line).code, ExitCode::kUsage) << line;
+  }
+  EXPECT_THAT(Refused("whoami --password=hunter2").error,
+              HasSubstr("Unknown flag --password. Use --password-file."));
+}
+
 TEST_F(ArgumentsTest, Quorum) {
   ExpectAccepted({"quorum status", "quorum status --stale", "quorum add 4", "quorum add --wait 4",
                   "quorum add 0 --wait=90s --dry-run", "quorum demote 2",
@@ -395,7 +415,7 @@ TEST_F(ArgumentsTest, HealthAndElections) {
 
 TEST_F(ArgumentsTest, Completion) {
   auto words = [](std::string_view line) { return FindCandidates(Words(line)).words; };
-  EXPECT_THAT(words("to"), ElementsAre("topic"));
+  EXPECT_THAT(words("to"), ElementsAre("topic", "token"));
   EXPECT_THAT(words("topic _"), Contains("describe"));
   EXPECT_THAT(words("topic d"), ElementsAre("describe", "delete", "delete-records"));
   EXPECT_THAT(words("-o _"), ElementsAre("table", "wide", "json", "yaml", "name"));

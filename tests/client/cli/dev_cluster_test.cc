@@ -61,6 +61,7 @@ TEST(DevClusterTest, RemembersWhatItWrote) {
   cluster.founded = true;
   EXPECT_EQ(*ReadDevCluster(WriteDevCluster(cluster), "f"), cluster);
   cluster.started = true;
+  cluster.secure = true;
   const absl::StatusOr<DevCluster> read = ReadDevCluster(WriteDevCluster(cluster), "f");
   ASSERT_TRUE(read.ok()) << read.status();
   EXPECT_EQ(*read, cluster);
@@ -68,7 +69,7 @@ TEST(DevClusterTest, RemembersWhatItWrote) {
 
 TEST(DevClusterTest, RefusesWhatItDidNotWrite) {
   std::string other = WriteDevCluster(ThreeBrokers());
-  other.replace(other.find("\"format\": 1"), 11, "\"format\": 2");
+  other.replace(other.find("\"format\": 1"), 11, "\"format\": 3");
   std::string twice = WriteDevCluster(ThreeBrokers());
   twice.replace(twice.find("\"broker_id\": 2"), 14, "\"broker_id\": 1");
   std::string port = WriteDevCluster(ThreeBrokers());

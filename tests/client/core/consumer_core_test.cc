@@ -21,6 +21,26 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
+TEST_F(ConsumerCoreTest, EachPartitionReportsAWrongLogin) {
+  Start();
+  cluster->set_faults({.metadata_error = MakeError(Reason::kUnauthenticated, "Wrong password.")});
+  Assign(0, StartPosition::Earliest());
+  Assign(1, StartPosition::Earliest());
+  const MonotonicTime end = loop.now() + std::chrono::seconds(20);
+  while (loop.Step(end)) {
+  }
+  EXPECT_EQ(cluster->metadata_requests(), 1);
+  std::set<std::string> messages;
+  for (int i = 0; i < 2; ++i) {
+    std::vector<ConsumedRecord> records;
+    PolledBatches batches;
+    const absl::Status status = core->Poll(10, &records, &batches);
+    EXPECT_EQ(ReasonOf(status), Reason::kUnauthenticated);
+    messages.emplace(status.message());
+  }
+  EXPECT_EQ(messages, (std::set<std::string>{"t-0: Wrong password.", "t-1: Wrong password."}));
+}
+
 TEST_F(ConsumerCoreTest, ReadsFromEveryKindOfStart) {
   Start();
   Store({"a", "b"}, 0, Codec::kNone, 1000);

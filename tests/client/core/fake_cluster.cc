@@ -100,6 +100,9 @@ void FakeCluster::Send(const SendMetadata& send,
     loop_->After(Delay(), [done] { done(Broken()); });
     return;
   }
+  if (!faults_.metadata_error.ok()) {
+    return loop_->After(Delay(), [done, error = faults_.metadata_error] { done(error); });
+  }
   MetadataAnswer answer;
   answer.cluster_id = "fake";
   answer.revision = MetadataRevision(revision_);
@@ -119,6 +122,9 @@ void FakeCluster::Send(const SendMetadata& send,
 void FakeCluster::Send(const SendInitProducerId& send,
                        std::function<void(absl::StatusOr<ProducerIdentity>)> done) {
   if (hung_.contains(send.address)) return;
+  if (!faults_.identity_error.ok()) {
+    return loop_->After(Delay(), [done, error = faults_.identity_error] { done(error); });
+  }
   ProducerIdentity identity{ProducerId(next_producer_++), ProducerEpoch(0)};
   if (send.current.has_value()) {
     identity = {send.current->id,

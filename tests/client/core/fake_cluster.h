@@ -55,6 +55,8 @@ struct Faults {
   double fail_metadata = 0;
   double reject = 0;  // INVALID_RECORD: for good
   double forget = 0;  // the broker loses its producer state (as after a retention of it)
+  absl::Status metadata_error = {};  // of every such request
+  absl::Status identity_error = {};
   Reason refusal = Reason::kOverloaded;
   size_t batch_bytes_max = kBatchBytesLimit;  // RECORD_TOO_LARGE beyond it
 };

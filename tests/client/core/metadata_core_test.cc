@@ -58,6 +58,26 @@ class MetadataCoreTest : public testing::Test {
   MonotonicTime now_{seconds(100)};
 };
 
+TEST_F(MetadataCoreTest, ReportsAFailureOfTlsOnlyIfNoOtherBrokerAnswers) {
+  const absl::Status tls = MakeError(Reason::kTlsFailed, "Expired.");
+  const auto fail = [&](const absl::Status& status) {
+    now_ = now_ + seconds(1);
+    core_.OnAnswer(core_.TakeRequest(now_).value().correlation, status, now_);
+  };
+  Open();
+  core_.Refresh(kTopic, now_);
+  fail(tls);
+  EXPECT_TRUE(core_.TopicStatus(kTopic).ok());
+  Ask(Answer(10, {Topic(1, 1)}));
+
+  core_.Refresh(kTopic, now_);
+  fail(absl::UnavailableError("down"));
+  fail(tls);
+  EXPECT_TRUE(core_.TopicStatus(kTopic).ok());
+  fail(absl::UnavailableError("down"));
+  EXPECT_EQ(core_.TopicStatus(kTopic), tls);
+}
+
 TEST_F(MetadataCoreTest, ALateHintOfADeletedTopicDoesNotMoveItsSuccessor) {
   core_.Want(kTopic, now_);
   ASSERT_TRUE(Ask(Answer(10, {Topic(1, 0, 2)})).has_value());

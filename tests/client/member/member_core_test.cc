@@ -67,6 +67,22 @@ class MemberCoreTest : public testing::Test {
   std::map<TopicPartition, Claim> claims;
 };
 
+TEST_F(MemberCoreTest, EndsAtAnErrorOfAccessButNotAtAnExpiredLogin) {
+  const absl::Status denied = MakeError(Reason::kPermissionDenied, "No right to the group.");
+  Start();
+  core->OnHeartbeat(beat.request, MakeError(Reason::kLoginExpired, "Expired."), now);
+  Advance(seconds(2));
+  ASSERT_TRUE(out.heartbeat.has_value());
+  core->OnHeartbeat(beat.request, denied, now);
+  EXPECT_EQ(core->status(), denied);
+
+  Start();
+  Answer(1, std::vector{P(0)});
+  core->OnPositions(out.fetch_positions.value().request, denied, now);
+  Advance();
+  EXPECT_EQ(core->status(), denied);
+}
+
 TEST_F(MemberCoreTest, JoinsLooksUpPositionsAndSaysWhatItOwns) {
   Start();
   EXPECT_EQ(beat.epoch, kMemberJoins);

@@ -55,8 +55,9 @@ class QuotaSet : public QuotaChange {
       const std::string name = word.substr(0, word.find('='));
       const std::string value = word.substr(std::min(word.size(), name.size() + 1));
       double limit = 0;
-      if (!absl::SimpleAtod(value, &limit) && name.ends_with("byte_rate")) {
-        limit = static_cast<double>(ParseByteSize(value).value_or(0));
+      if (!absl::SimpleAtod(value, &limit)) {
+        const bool is_size = name.ends_with("byte_rate");
+        limit = is_size ? static_cast<double>(ParseByteSize(value).value_or(0)) : 0;
       }
       if (!IsIn(kLimits, name) || !std::isfinite(limit) || limit <= 0) {
         return WrongUsage(Cat("\"", word, "\" isn't a valid limit: use one of ",
