@@ -152,6 +152,11 @@ bool FoundNobody(const absl::Status& status) {
   return detail.has_value() && !Find(detail->metadata, "addresses").empty();
 }
 
+bool WasTurnedAway(const absl::Status& status) {
+  const std::optional<ErrorDetail> detail = GetErrorDetail(status);
+  return detail.has_value() && !Find(detail->metadata, "turned_away").empty();
+}
+
 std::string GrpcProxyText() {
   const char* value = std::getenv("grpc_proxy");
   if (value == nullptr || *value == '\0') return "";
@@ -181,6 +186,9 @@ Failure DescribeFailure(const absl::Status& status) {
     size_t end = parts.find('\0');
     failure.reason = parts.substr(0, end);
     failure.hint = parts.substr(end + 1);
+  }
+  if (WasTurnedAway(status)) {
+    failure.hint = "Check the port. If it requires TLS, pass --tls, --tls-ca or --context.";
   }
   if (FoundNobody(status)) {
     if (std::string proxy = GrpcProxyText(); !proxy.empty()) failure.hint = std::move(proxy);

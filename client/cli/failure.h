@@ -38,6 +38,8 @@ absl::Status WithHint(const absl::Status& status, std::string_view hint);
 
 // Whether the client library reached no broker. False for errors that a broker returned.
 bool FoundNobody(const absl::Status& status);
+// Whether a port then closed the connection at once, as one that requires TLS does.
+bool WasTurnedAway(const absl::Status& status);
 
 // "grpc_proxy is set: ...", without the proxy's password; empty when connections are direct.
 std::string GrpcProxyText();

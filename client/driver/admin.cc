@@ -86,12 +86,14 @@ absl::StatusOr<std::shared_ptr<Admin::Impl::Peer>> Admin::Impl::Connect() {
   } while (clock_.Now() < deadline && (tls_failure.ok() || failed != all));
   CATAMARAN_RETURN_IF_ERROR(tls_failure);
   const std::string addresses = absl::StrJoin(options_.bootstrap, ", ");
+  ErrorMetadata metadata = {{"addresses", addresses}};
+  if (turned_away) metadata.emplace_back("turned_away", "true");
   return MakeError(
       Reason::kLeaderUnknown,
       absl::StrCat("No broker can be reached at ", addresses, ". ",
                    turned_away ? rpc::kTurnedAwayAdvice
                                : "Check the addresses, and that a broker is running there."),
-      {{"addresses", addresses}});
+      std::move(metadata));
 }
 
 bool Admin::Impl::BackOff(int failures, MonotonicTime deadline) {

@@ -52,7 +52,8 @@ absl::Status TlsFailureIn(const std::string& message, const std::string& address
        "the handshake didn't succeed. Check that this port has TLS, that the client trusts the CA "
        "of the broker's certificate, that no certificate has expired, and that the broker accepts "
        "the client's certificate."},
-      {"Failed to create secure client channel",
+      // gRPC leaves out each address for which it can't set up TLS.
+      {"empty address list",
        "the client's files can't be used. Check that CA, certificate and key are valid PEM files, "
        "and that the key belongs to the certificate and has no passphrase."}};
   for (const auto& [words, cause] : kCauses) {

@@ -35,7 +35,7 @@ Findings JudgeBootstrap(const DoctorFacts& facts) {
   for (const AddressFacts& address : all) {
     if (address.answer.trouble.empty()) {
       findings.push_back(Ok(address.address, "answers"));
-    } else if (!address.answer.advice.empty()) {
+    } else if (!some_answer && !address.answer.advice.empty()) {
       findings.push_back(Failed(address.address, address.answer.trouble, address.answer.advice));
     } else if (some_answer) {
       findings.push_back(Warning(address.address, address.answer.trouble,

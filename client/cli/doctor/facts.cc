@@ -87,21 +87,19 @@ class Examiner {
     answer.took = SystemClock().Now() - began;
     if (cluster.ok()) {
       answer.cluster = *std::move(cluster);
+    } else if (ExitCodeOf(cluster.status()) == ExitCode::kDenied ||
+               WasTurnedAway(cluster.status())) {
+      answer.trouble = TroubleOf(cluster.status());
+      answer.advice = DescribeFailure(cluster.status()).hint;
+      return answer;
     } else if (FoundNobody(cluster.status())) {
       const std::string host = SplitHostPort(address)->host;
       const std::string proxy = GrpcProxyText();
       answer.trouble = Cat(TroubleOfSilence(host, answer.took, AnswersByNumber(address)),
-                           cluster.status().message().find("TLS") == absl::string_view::npos
-                               ? ""
-                               : Cat(". ", TroubleOf(cluster.status())),
                            proxy.empty() ? "" : ". ", proxy);
       return answer;
     } else {
       answer.trouble = TroubleOf(cluster.status());
-      if (ExitCodeOf(cluster.status()) == ExitCode::kDenied) {
-        answer.advice = DescribeFailure(cluster.status()).hint;
-        return answer;
-      }
     }
     absl::StatusOr<client::QuorumDescription> quorum = (*admin)->DescribeQuorum(/*stale=*/true);
     if (quorum.ok()) answer.quorum = *std::move(quorum);

@@ -85,7 +85,7 @@ class SecureTest(unittest.TestCase):
         self.cli("context", "set", "plain", "--brokers", self.addresses[0])
         plain = self.attempt("--context", "plain", "topic", "list")
         self.assertNotEqual(plain.returncode, 0)
-        self.assertIn(b"TLS", plain.stderr)
+        self.assertIn(b"--tls", plain.stderr)
 
     def check_permissions(self):
         (self.root / "ada").write_text(PASSWORD + "\n")

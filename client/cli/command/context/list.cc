@@ -13,7 +13,7 @@ class ContextList : public ContextCommand {
     Report report = Tabulate(contexts, [this](Named named) {
       const bool is_current = named.first == file_.current;
       Row row = {Column("NAME", "name", named.first),
-                 Column("CURRENT", "current", is_current).As(is_current ? "yes" : ""),
+                 Column("CURRENT", "current", Value(is_current)).As(is_current ? "yes" : ""),
                  Column("BROKERS", named.second["brokers"]), Column("USER", named.second["user"])};
       for (const ContextKey& key : kContextKeys) {
         const std::string& value = named.second[key.name];
