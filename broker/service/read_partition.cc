@@ -27,7 +27,10 @@ absl::Status CheckStillMayRead(const Authorizer& authorizer, const Caller& calle
   const NamedResource resource = TopicNamed(topic.topic->name);
   // A denial that is only logged was logged when the read began.
   if (authorizer.May(caller, Operation::kRead, resource)) return absl::OkStatus();
-  return authorizer.Authorize(caller, Operation::kRead, resource);
+  const absl::Status refusal = authorizer.Authorize(caller, Operation::kRead, resource);
+  // Without the name, since the request might have had only the id.
+  return absl::IsPermissionDenied(refusal) ? Denial(caller, Operation::kRead, {Resource::kTopic})
+                                           : refusal;
 }
 
 }  // namespace

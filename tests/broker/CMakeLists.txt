@@ -41,6 +41,12 @@ catamaran_check(
           $<TARGET_FILE:catamaran>
   TIMEOUT 300)
 catamaran_check(NAME never_reads_check COMMAND python3 tests/broker/front/grpc/never_reads_check.py ${programs})
+# Debian's Python has gRPC.
+catamaran_check(
+  NAME grpc_security_check
+  COMMAND /usr/bin/python3 tests/broker/front/grpc/security_check.py --catamarand $<TARGET_FILE:catamarand> --catamaran
+          $<TARGET_FILE:catamaran>
+  TIMEOUT 300)
 catamaran_check(
   NAME kafka_bad_input_check
   COMMAND python3 tests/broker/front/kafka/bad_input_check.py ${programs}

@@ -354,6 +354,11 @@ absl::Status ConsumeSession::CheckRights() const {
   if (!core_.has_value()) return absl::OkStatus();
   CATAMARAN_RETURN_IF_ERROR(
       CheckStillAllowed(*context_, call_.caller, Operation::kRead, GroupNamed(options_.group())));
+  for (const std::string& topic : options_.topics()) {
+    CATAMARAN_RETURN_IF_ERROR(
+        CheckStillAllowed(*context_, call_.caller, Operation::kRead, TopicNamed(topic)));
+  }
+  if (options_.topic_pattern().empty()) return absl::OkStatus();
   for (const auto& [name, reader] : readers_) {
     CATAMARAN_RETURN_IF_ERROR(
         CheckStillAllowed(*context_, call_.caller, Operation::kRead, TopicNamed(name.topic)));

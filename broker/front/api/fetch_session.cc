@@ -173,6 +173,7 @@ void FetchSession::OnRead(const Key& key, uint64_t serial, absl::Status status,
   partition.reading = false;
   if (!status.ok()) {
     budget_->GiveBack(bytes);
+    if (absl::Status right = CheckRight(partition); !right.ok()) return FinishWith(right);
     int64_t generation = partition.generation;
     partitions_.erase(it);
     SendError(key, generation, status, outcome);

@@ -31,9 +31,10 @@ std::vector<TopicId> SortedIdsOf(const std::vector<metadata::TopicRef>& topics) 
 RightsChanges::Last RightsChanges::Look(const metadata::MetadataImage& image, MonotonicTime now) {
   const std::shared_ptr<const metadata::SecurityState>& state = image.security();
   MutexLock lock(&mu_);
-  const bool differs =
-      seen_ == nullptr || seen_->acls != state->acls || seen_->users != state->users;
-  if (differs && (seen_ != nullptr || !state->acls->empty()) && image.revision() > revision_) {
+  const bool differs = seen_ == nullptr
+                           ? !state->acls->empty() || !state->users->empty()
+                           : seen_->acls != state->acls || seen_->users != state->users;
+  if (differs && image.revision() > revision_) {
     seen_ = state;
     revision_ = image.revision();
     noticed_at_ = now;

@@ -1,4 +1,5 @@
-// Walks the table of methods with a caller that isn't allowed.
+// Walks the table of methods with a caller that isn't allowed, and with one that just is. Callers
+// without a login are in tests/broker/front/grpc/security_check.py.
 #include <map>
 #include <string>
 
@@ -7,6 +8,7 @@
 #include "base/batch/batch.h"
 #include "broker/front/api/api_error.h"
 #include "broker/front/grpc/status.h"
+#include "broker/security/acl_authorizer.h"
 #include "gmock/gmock.h"
 #include "google/protobuf/text_format.h"
 #include "gtest/gtest.h"
@@ -74,11 +76,29 @@ const std::map<Method, std::string> kValidRequests = {
     {Method::kReassignPartitions, "assignments { topic: 'cars' replicas: 0 }"},
     {Method::kPlanRebalance, ""},
     {Method::kListReplicaSizes, ""},
+    {Method::kLogin, ""},
+    {Method::kListUsers, ""},
+    {Method::kUpdateUser, "name: 'bob' add_groups: 'ops'"},
+    {Method::kDeleteUser, "name: 'bob'"},
+    {Method::kListAcls, ""},
+    {Method::kCreateAcls,
+     "acls { resource: ACL_RESOURCE_CLUSTER principal: 'User:bob' operation: ACL_OPERATION_ALL }"},
+    {Method::kDeleteAcls, "filters { principal: 'User:ada' }"},
+    {Method::kCheckAccess,
+     "principal: 'User:bob' resource: ACL_RESOURCE_CLUSTER operation: ACL_OPERATION_ALTER"},
+    {Method::kListQuotas, ""},
+    {Method::kUpdateQuota, "entity { user: 'bob' } set { key: 'producer_byte_rate' value: 1e6 }"},
 };
 
 // They leave out what is denied.
 const std::set<Method> kListingMethods = {Method::kListGroups, Method::kListTopics,
                                           Method::kGetMetadata, Method::kWatchMetadata};
+// They need no right.
+const std::set<Method> kOpenMethods = {Method::kGetClusterInfo, Method::kLogin};
+
+bool IsAnsweredWithoutRights(Method method) {
+  return kListingMethods.contains(method) || kOpenMethods.contains(method);
+}
 
 class AuthorizationTest : public testing::Test {
  protected:
@@ -113,12 +133,18 @@ class AuthorizationTest : public testing::Test {
     return answer.find("PERMISSION_DENIED") != std::string::npos;
   }
 
-  void ExpectRefused(const MethodInfo& info) {
+  static bool IsUnknownId(const std::string& answer) {
+    return answer.find("no topic with the id") != std::string::npos;
+  }
+
+  // `unknown`: the refusal can be that no topic has the request's id.
+  void ExpectRefused(const MethodInfo& info, bool unknown = false) {
     SCOPED_TRACE(info.full_name);
     ASSERT_TRUE(kValidRequests.contains(info.method)) << "Add a request to kValidRequests.";
     const std::string before = StoredStateOf(broker_);
     const std::string answer = Ask(info.method, kValidRequests.at(info.method));
-    EXPECT_EQ(IsDenial(answer), !kListingMethods.contains(info.method)) << answer;
+    const bool refused = IsDenial(answer) || (unknown && IsUnknownId(answer));
+    EXPECT_EQ(refused, !IsAnsweredWithoutRights(info.method)) << answer;
     for (const std::string& name :
          std::vector<std::string>{"cars", "readers", "private", "__consumer", id_}) {
       if (sent_.find(name) == std::string::npos) {
@@ -148,7 +174,7 @@ class AuthorizationTest : public testing::Test {
   std::string Unary(Api* api, void (Api::*handler)(const CallContext&, Request, Reply<Response>),
                     const std::string& text) {
     const auto answer = broker_.Await<Response>(
-        [&](auto reply) { (api->*handler)({}, Parsed<Request>(text), std::move(reply)); });
+        [&](auto reply) { (api->*handler)(call_, Parsed<Request>(text), std::move(reply)); });
     return answer.ok() ? answer->SerializeAsString() : answer.status().ToString();
   }
 
@@ -159,7 +185,7 @@ class AuthorizationTest : public testing::Test {
                          const CallContext&, std::shared_ptr<StreamWriter<Response>>),
                      const std::string& text, const std::string& then = "") {
     const auto writer = std::make_shared<TestWriter<Response>>();
-    const auto session = (api->*open)({}, writer);
+    const auto session = (api->*open)(call_, writer);
     session->OnMessage(Parsed<Request>(text));
     broker_.world.RunFor(std::chrono::seconds(1));
     if (!then.empty()) {
@@ -175,13 +201,44 @@ class AuthorizationTest : public testing::Test {
   }
 
   std::string FirstEvent(ClusterApi* api, const std::string& text) {
-    const auto watch = api->WatchMetadata({}, Parsed<v1::WatchMetadataRequest>(text));
+    const auto watch = api->WatchMetadata(call_, Parsed<v1::WatchMetadataRequest>(text));
     const auto event = broker_.Await<v1::WatchMetadataResponse>(
         [&](auto reply) { watch.value()->Next(std::move(reply)); });
     return event.value().SerializeAsString();
   }
 
+  // Sends `messages`, and ends the login before the last one is answered. Returns the number of
+  // answers.
+  template <class Api, class Request, class Response>
+  size_t EndLoginAfter(Api* api,
+                       std::shared_ptr<StreamSession<Request>> (Api::*open)(
+                           const CallContext&, std::shared_ptr<StreamWriter<Response>>),
+                       const std::vector<std::string>& messages) {
+    const auto writer = std::make_shared<TestWriter<Response>>();
+    const auto session = (api->*open)(call_, writer);
+    for (const std::string& message : messages) {
+      broker_.world.RunFor(std::chrono::seconds(1));
+      session->OnMessage(Parsed<Request>(message));
+    }
+    session->Recheck(MakeError(Reason::kLoginExpired, "Expired."));
+    EXPECT_FALSE(writer->finished.has_value());
+    session->OnMessage(Parsed<Request>(messages.back()));  // too late
+    broker_.world.RunFor(std::chrono::seconds(1));
+    EXPECT_EQ(ReasonOf(writer->finished.value_or(absl::OkStatus())), Reason::kLoginExpired);
+    session->OnClosed();
+    return writer->queue.size();
+  }
+
+  Counters denials_;
+  // Not in use unless a test says so. Topics and ACLs are made by the anonymous administrator.
+  AclAuthorizer acls_{{.permissions = PermissionMode::kEnforce,
+                       .admins = {kAnonymous},
+                       .stale_after = std::chrono::hours(24)},
+                      &SystemClock(),
+                      &denials_,
+                      nullptr};
   SimBroker broker_{1};
+  CallContext call_;
   std::string id_ = "0123456789abcdef";
   std::string sent_;  // the last request
 };
@@ -200,6 +257,7 @@ TEST_F(AuthorizationTest, WhatDoesNotExistIsDeniedToo) {
 TEST_F(AuthorizationTest, EachMethodNeedsTheRightOfItsRow) {
   CreateTopicAndGroup();
   for (const MethodInfo& info : kMethods) {
+    if (kOpenMethods.contains(info.method)) continue;
     const char* name = info.resource == Resource::kTopic   ? "cars"
                        : info.resource == Resource::kGroup ? "readers"
                                                            : "";
@@ -248,6 +306,20 @@ TEST_F(AuthorizationTest, AStreamEndsWhenItsRightIsTakenAway) {
                       "positions { partition { topic_id: $ID } }", "add_credit_bytes: 999")));
 }
 
+TEST_F(AuthorizationTest, RecordsInFlightAreAnsweredBeforeALoginEndsTheirStream) {
+  CreateTopicAndGroup();
+  const ApiHandlers handlers = broker_.node().handlers();
+  // Each stream's first answer is that to its opening.
+  EXPECT_EQ(EndLoginAfter(
+                handlers.produce, &ProduceApi::ProduceSession,
+                {kValidRequests.at(Method::kProduceSession), "send { records { value: 'v' } }"}),
+            2u);
+  EXPECT_EQ(EndLoginAfter(handlers.batch, &BatchApi::AppendStream,
+                          {kValidRequests.at(Method::kAppendStream)}),
+            2u);
+  EXPECT_EQ(broker_.Fetch("cars", 0).value().records_size(), 3);
+}
+
 TEST_F(AuthorizationTest, TheBrokerStillMeasuresTheLagForWhoCanOnlyDescribe) {
   CreateTopicAndGroup();
   broker_.authorizer.denies = [](const Right& right) {
@@ -259,13 +331,80 @@ TEST_F(AuthorizationTest, TheBrokerStillMeasuresTheLagForWhoCanOnlyDescribe) {
   EXPECT_EQ(group.positions(0).lag_records(), 1);
 }
 
+// A broker for each method, since an allowed call can delete what the next one needs.
+class AclWalkTest : public AuthorizationTest, public testing::WithParamInterface<size_t> {
+ protected:
+  using AclOperation = metadata::AclOperation;
+  using AclPattern = metadata::AclPattern;
+  using AclResource = metadata::AclResource;
+
+  void SetUp() override {
+    broker_.authorizer_in_use = &acls_;
+    acls_.Confirm(SystemClock().Now());
+    AuthorizationTest::SetUp();
+    CreateTopicAndGroup();
+    call_.caller = {.principal = "User:ada", .address = "ipv4:127.0.0.1:1"};
+  }
+
+  void Allow(AclOperation operation, AclResource resource, const std::string& name,
+             AclPattern pattern = AclPattern::kLiteral) {
+    const metadata::Acl acl = {
+        resource, pattern, name, "User:ada", "*", operation, metadata::AclEffect::kAllow};
+    const auto added = broker_.Submit(metadata::UpdateSecurityCommand{.add_acls = {acl}});
+    ASSERT_TRUE(added.ok()) << added.status();
+    acls_.OnImage(*broker_.metadata().image());
+  }
+};
+
+TEST_P(AclWalkTest, OnlyTheRightOfItsRowLetsAMethodThrough) {
+  const MethodInfo& info = kMethods[GetParam()];
+  ASSERT_NO_FATAL_FAILURE(ExpectRefused(info));
+
+  const auto resource = std::array{AclResource::kTopic, AclResource::kGroup,
+                                   AclResource::kCluster}[static_cast<size_t>(info.resource)];
+  const std::string name = std::array{
+      "cars", "readers", metadata::kClusterResourceName}[static_cast<size_t>(info.resource)];
+  if (info.resource == Resource::kCluster) {
+    Allow(AclOperation::kAll, AclResource::kGroup, name);
+  } else {
+    Allow(AclOperation::kAll, resource, name.substr(0, 3));
+    Allow(AclOperation::kAll, resource, name + "2");
+    Allow(AclOperation::kAll, resource, name + "-", AclPattern::kPrefixed);
+  }
+  ExpectRefused(info, /*unknown=*/true);
+
+  const std::map<Operation, AclOperation> operations = {
+      {Operation::kRead, AclOperation::kRead},
+      {Operation::kWrite, AclOperation::kWrite},
+      {Operation::kCreate, AclOperation::kCreate},
+      {Operation::kDelete, AclOperation::kDelete},
+      {Operation::kAlter, AclOperation::kAlter},
+      {Operation::kDescribe, AclOperation::kDescribe},
+      {Operation::kDescribeConfigs, AclOperation::kDescribeConfigs},
+      {Operation::kAlterConfigs, AclOperation::kAlterConfigs},
+      {Operation::kIdempotentWrite, AclOperation::kIdempotentWrite}};
+  Allow(operations.at(info.operation), resource, name);
+  if (info.resource == Resource::kGroup) Allow(AclOperation::kRead, AclResource::kTopic, "cars");
+  const std::string answer = Ask(info.method, kValidRequests.at(info.method));
+  EXPECT_FALSE(IsDenial(answer) || IsUnknownId(answer)) << answer;
+  if (kListingMethods.contains(info.method)) {
+    EXPECT_THAT(answer, testing::HasSubstr(name));
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(Methods, AclWalkTest, testing::Range<size_t>(0, kMethods.size()),
+                         [](const testing::TestParamInfo<size_t>& row) {
+                           const std::string_view name = kMethods[row.param].full_name;
+                           return std::string(name.substr(name.find('/') + 1));
+                         });
+
 TEST(DenialTest, StaysOneWhenAnotherBrokerPassesItOn) {
   const absl::Status denial = Denial({}, Operation::kWrite, TopicNamed("cars"));
   EXPECT_THAT(std::string(denial.message()),
               testing::HasSubstr("isn't allowed to write to topic 'cars'"));
   const grpc::Status sent = ToGrpcStatus(denial);
   EXPECT_EQ(sent.error_code(), grpc::StatusCode::PERMISSION_DENIED);
-  EXPECT_TRUE(absl::IsPermissionDenied(FromGrpcStatus(sent).value_or(absl::OkStatus())));
+  EXPECT_EQ(ReasonOf(FromGrpcStatus(sent).value_or(absl::OkStatus())), Reason::kPermissionDenied);
   v1::Error error;
   ToProto(denial, &error);
   EXPECT_TRUE(absl::IsPermissionDenied(FromProto(error)));

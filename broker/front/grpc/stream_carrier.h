@@ -1,0 +1,249 @@
+// The reads and writes of a bidirectional stream, paced by admission and quotas.
+#pragma once
+
+#include <deque>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "base/mutex.h"
+#include "broker/front/api/stream.h"
+#include "broker/front/grpc/unary_call.h"
+#include "broker/runtime/grpc_pollers.h"
+
+namespace catamaran::broker {
+
+inline constexpr size_t kStreamQueuedBytesMax = 4 << 20;
+
+// The session's way to the reactor, which gRPC deletes when the stream is done; the carrier lives
+// as long as the session wants. All operations are started by one thread at a time (`Pump`) and
+// never under the lock, so that Finish() comes after every other operation has been started.
+//
+// Invariants: at most one write and one read are outstanding; after Finish() nothing is started.
+template <class Response>
+class StreamCarrier final : public StreamWriter<Response>,
+                            public Admission::Waiter,
+                            public std::enable_shared_from_this<StreamCarrier<Response>> {
+ public:
+  using Reactor = grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>;
+  StreamCarrier(Reactor* reactor, const RpcShared& shared, Method method, std::string peer,
+                Caller caller)
+      : reactor_(reactor),
+        admission_(shared.admission),
+        gate_(shared.gate),
+        method_(method),
+        peer_(std::move(peer)),
+        caller_(std::move(caller)) {}
+
+  void Send(Response response, size_t bytes) override {
+    gate_->UseOwnAddresses(&response);
+    {
+      MutexLock lock(&mu_);
+      if (finish_.has_value()) return;
+      const size_t held = response.ByteSizeLong();
+      queued_bytes_ += held;
+      queue_.push_back({std::move(response), bytes, held});
+    }
+    Pump();
+  }
+  void ReadMore() override {
+    {
+      MutexLock lock(&mu_);
+      wants_read_ = true;
+    }
+    Pump();
+  }
+  StreamCredit Account(int64_t bytes) override { return admission_->Account(peer_, bytes); }
+  void OnTurn(Admission::Ticket) override {
+    {
+      MutexLock lock(&mu_);
+      awaits_room_ = false;
+      has_turn_ = true;
+    }
+    Pump();
+  }
+  void Finish(absl::Status status) override {
+    {
+      MutexLock lock(&mu_);
+      if (finish_.has_value()) return;
+      finish_ = std::move(status);
+    }
+    Pump();
+  }
+  // The client is gone: what is queued is dropped.
+  void Abort() {
+    {
+      MutexLock lock(&mu_);
+      queue_.clear();
+      if (!finish_.has_value()) finish_ = absl::CancelledError();
+    }
+    Pump();
+  }
+  const Caller& caller() const { return caller_; }
+  // The next read waits until the caller's quotas allow it.
+  void ChargeRequest(size_t bytes) {
+    if (!gate_->has_quotas()) return;
+    MutexLock lock(&mu_);
+    Pause(Way::kReads, bytes);
+  }
+  // Events of the reactor.
+  grpc::ByteBuffer* request() { return &request_; }
+  void OnReadDone() {
+    MutexLock lock(&mu_);
+    reading_ = false;
+  }
+  // How many bytes have left.
+  size_t OnWriteDone(bool ok) {
+    Message sent;  // its memory goes now, not with the next message
+    {
+      MutexLock lock(&mu_);
+      writing_ = false;
+      write_callback_ = RunningCallback();
+      sent = std::exchange(current_, Message());
+      queued_bytes_ -= sent.held;
+      if (!ok) queue_.clear();
+    }
+    Pump();
+    return sent.bytes;
+  }
+  absl::Status final_status() {
+    MutexLock lock(&mu_);
+    return finish_.value_or(absl::OkStatus());
+  }
+
+ private:
+  struct Message {
+    Response response;
+    size_t bytes = 0;          // as the session counts them
+    size_t held = 0;           // as they lie in memory, about
+    grpc::ByteBuffer encoded;  // in place of the response, once its write begins
+    bool charged = false;
+  };
+  enum class Step { kNone, kRead, kWrite, kWriteMore, kFinish };
+
+  enum class Way { kReads, kWrites };
+
+  bool& Paused(Way way) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    return way == Way::kReads ? reads_paused_ : writes_paused_;
+  }
+  // Charges `bytes`. Unlike a unary call, a stream waits for all of its debt.
+  void Pause(Way way, size_t bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    const Duration pause = way == Way::kReads ? gate_->ChargeRequest(caller_, method_, bytes)
+                                              : gate_->ChargeAnswer(caller_, method_, bytes);
+    Paused(way) = pause > Duration(0);
+    if (!Paused(way)) return;
+    gate_->RunAfter(pause, [weak = this->weak_from_this(), way, more = pause >= kThrottleMax] {
+      if (const auto self = weak.lock()) self->Resume(way, more);
+    });
+  }
+  void Resume(Way way, bool owes_more) {
+    {
+      MutexLock lock(&mu_);
+      Paused(way) = false;
+      if (owes_more) Pause(way, 0);
+    }
+    Pump();
+  }
+
+  Step NextStep() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    if (finished_) return Step::kNone;
+    if (!writing_ && !queue_.empty() && !std::exchange(queue_.front().charged, true)) {
+      Pause(Way::kWrites, queue_.front().held);
+    }
+    // An error doesn't wait for a quota. Only streams of fetched records pause their writes.
+    if (writes_paused_ && finish_.has_value() && !finish_->ok()) queue_.clear();
+    if (!writing_ && !queue_.empty() && !writes_paused_) {
+      current_ = std::move(queue_.front());
+      queue_.pop_front();
+      writing_ = true;
+      // The first write carries the initial metadata, and gRPC 1.51 sits on both when it's told
+      // that more follows.
+      const bool more =
+          std::exchange(has_written_, true) && !queue_.empty() && !gate_->has_quotas();
+      return more ? Step::kWriteMore : Step::kWrite;
+    }
+    if (finish_.has_value()) {
+      if (writing_ || !queue_.empty()) return Step::kNone;
+      finished_ = true;
+      return Step::kFinish;
+    }
+    if (reads_paused_) return Step::kNone;
+    // Who reads no answers gets to ask no more questions.
+    if (wants_read_ && !reading_ && !awaits_room_ && queued_bytes_ < kStreamQueuedBytesMax) {
+      // The messages of other streams are small: credits, heartbeats, commits.
+      const bool may_read =
+          InfoOf(method_).work() != Work::kWriting || std::exchange(has_turn_, false);
+      awaits_room_ = !may_read && !admission_->MayRead(peer_, this->weak_from_this());
+      if (awaits_room_) return Step::kNone;
+      wants_read_ = false;
+      reading_ = true;
+      return Step::kRead;
+    }
+    return Step::kNone;
+  }
+
+  void WriteCurrent(grpc::WriteOptions options) {
+    current_.encoded = Encode(std::exchange(current_.response, Response()));
+    const CallbackOnThisLoop without_a_poller(write_callback_);
+    reactor_->StartWrite(&current_.encoded, options);
+  }
+
+  void Pump() {
+    auto keep = this->shared_from_this();  // Finish may end the reactor, and with it the last owner
+    mu_.Lock();
+    if (pumping_) {
+      mu_.Unlock();
+      return;
+    }
+    pumping_ = true;
+    for (Step step = NextStep(); step != Step::kNone; step = NextStep()) {
+      mu_.Unlock();
+      switch (step) {
+        case Step::kRead:
+          reactor_->StartRead(&request_);
+          break;
+        case Step::kWrite:
+          WriteCurrent(grpc::WriteOptions());
+          break;
+        // More follows at once: let gRPC gather it into one system call.
+        case Step::kWriteMore:
+          WriteCurrent(grpc::WriteOptions().set_buffer_hint());
+          break;
+        case Step::kFinish:
+          reactor_->Finish(gate_->ToGrpc(final_status()));
+          break;
+        case Step::kNone:
+          break;
+      }
+      mu_.Lock();
+    }
+    pumping_ = false;
+    mu_.Unlock();
+  }
+
+  Reactor* const reactor_;  // valid until Finish() was called
+  const std::shared_ptr<Admission> admission_;
+  const std::shared_ptr<Gate> gate_;
+  const Method method_;
+  const std::string peer_;
+  const Caller caller_;
+  grpc::ByteBuffer request_;  // owned by the outstanding read, else by the reactor's event
+  Mutex mu_;
+  Message current_;                      // owned by the outstanding write
+  CallbackId write_callback_ = nullptr;  // likewise; known after the first write
+  std::deque<Message> queue_ ABSL_GUARDED_BY(mu_);
+  size_t queued_bytes_ ABSL_GUARDED_BY(mu_) = 0;  // with the one that is being written
+  bool wants_read_ ABSL_GUARDED_BY(mu_) = false;
+  bool awaits_room_ ABSL_GUARDED_BY(mu_) = false;  // OnTurn() comes
+  bool has_turn_ ABSL_GUARDED_BY(mu_) = false;
+  bool reads_paused_ ABSL_GUARDED_BY(mu_) = false;  // by a quota; Resume() comes
+  bool writes_paused_ ABSL_GUARDED_BY(mu_) = false;
+  bool reading_ ABSL_GUARDED_BY(mu_) = false;
+  bool writing_ ABSL_GUARDED_BY(mu_) = false;
+  bool has_written_ ABSL_GUARDED_BY(mu_) = false;
+  bool pumping_ ABSL_GUARDED_BY(mu_) = false;
+  bool finished_ ABSL_GUARDED_BY(mu_) = false;
+  std::optional<absl::Status> finish_ ABSL_GUARDED_BY(mu_);
+};
+
+}  // namespace catamaran::broker

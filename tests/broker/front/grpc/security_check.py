@@ -1,0 +1,359 @@
+#!/usr/bin/python3
+"""The gRPC port of real brokers: TLS, logins, rights that end, listeners and quotas.
+
+  security_check.py --catamarand PATH --catamaran PATH
+"""
+
+import contextlib
+import pathlib
+import ssl
+import sys
+import time
+import unittest
+
+import grpc
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[3] / "harness"))
+import brokers
+import certificates
+import plain_client
+from plain_client import info_of, password
+
+ADMIN = password("admin", "the first secret")
+SECRET = "a user's secret"
+TOPIC, GROUP = 2, 3
+READ, WRITE = 3, 4
+EARLIEST = 2
+RECORD = {"value": b"private"}
+
+
+class Fixture(unittest.TestCase):
+    def setUp(self):
+        self.directory = self.enterContext(brokers.Workspace()).directory
+        self.authority = certificates.Authority(self.directory)
+        self.ca = self.authority.certificate
+        self.identity = self.authority.issue("broker", names=certificates.BROKER_NAMES)
+
+    def start(self, *flags):
+        self.broker = self.enterContext(brokers.Broker(*self.identity.flags(), *flags))
+
+    def start_closed(self, *flags):
+        secret = self.directory / "password"
+        secret.write_text("the first secret")
+        self.start("--tls.client=required", "--security.login=required", "--security.permissions=enforce",
+                   "--security.admin_user=admin", f"--security.admin_password_file={secret}", *flags)
+        self.admin = self.client(ADMIN, ca=self.ca)
+
+    def client(self, *headers, address=None, **options):
+        client = plain_client.Client(address or self.broker.client, *headers, **options)
+        self.addCleanup(client.close)
+        return client
+
+    def allow(self, user, *rights):
+        self.admin.call("CreateAcls", acls=[{"principal": f"User:{user}", "operation": operation, "resource": resource,
+                                             "name": name} for operation, resource, name in rights])
+
+    def user(self, name, *rights):
+        self.admin.call("UpdateUser", name=name, password=SECRET)
+        if rights:
+            self.allow(name, *rights)
+        return self.client(password(name, SECRET), ca=self.ca)
+
+    def create(self, topic, **fields):
+        return self.admin.call("CreateTopic", name=topic, **{"partition_count": 1, **fields}).topic.topic_id
+
+
+class TlsTest(Fixture):
+    def serial(self):
+        """Of the certificate that a new connection gets."""
+        context = ssl.create_default_context(cafile=self.ca)
+        context.set_alpn_protocols(["h2"])
+        with context.wrap_socket(self.broker.connect("client"), server_hostname="localhost") as connection:
+            return connection.getpeercert()["serialNumber"]
+
+    def test_each_mode_takes_its_kind_of_connection_and_tells_of_the_other(self):
+        with brokers.reserved_port() as off, brokers.reserved_port() as optional:
+            self.start("--tls.client=required", *(
+                f"--listeners.{mode}.{setting}" for mode, port in (("off", off), ("optional", optional))
+                for setting in ("protocol=grpc", f"listen=127.0.0.1:{port}", f"tls={mode}")))
+        for address, ca in ((self.broker.client, self.ca), (f"127.0.0.1:{off}", None),
+                            (f"127.0.0.1:{optional}", None), (f"127.0.0.1:{optional}", self.ca)):
+            self.client(address=address, ca=ca).call("GetMetadata")
+        for _ in range(3):
+            self.assertEqual(self.client().reason("GetMetadata"), "UNAVAILABLE")
+        self.assertEqual(self.client(address=f"127.0.0.1:{off}", ca=self.ca).reason("GetMetadata"), "UNAVAILABLE")
+        brokers.wait_for("the advice", lambda: "set listeners.off.tls to optional" in self.broker.log())
+        self.assertIn("set tls.client to optional", self.broker.log())
+
+    def test_a_replaced_certificate_serves_new_connections_and_open_ones_stay(self):
+        self.start("--tls.client=required")
+        self.admin = self.client(ca=self.ca)
+        watch = self.admin.start("WatchMetadata")
+        watch.next()
+        before = self.serial()
+        self.authority.issue("broker", names=certificates.BROKER_NAMES)
+        brokers.wait_for("the new certificate", lambda: self.serial() != before)
+        self.create("cars")
+        while "cars" not in str(watch.next()):
+            pass
+
+
+class LoginTest(Fixture):
+    def test_no_method_answers_without_a_login_but_health_checks_do(self):
+        self.start_closed()
+        stranger = self.client(ca=self.ca)
+        self.assertIn("UpdateQuota", plain_client.methods())
+        for method in plain_client.methods():
+            self.assertEqual(stranger.reason(method), "UNAUTHENTICATED", method)
+        with self.assertRaises(grpc.RpcError) as damaged:  # it isn't decoded
+            stranger.channel.unary_unary("/catamaran.v1.ProducerService/Produce")(b"\xff" * 9)
+        self.assertEqual(info_of(damaged.exception).reason, "UNAUTHENTICATED")
+        self.assertEqual(stranger.channel.unary_unary("/grpc.health.v1.Health/Check")(b""), b"\x08\x01")
+
+    def test_a_password_a_token_and_a_certificate_tell_who_calls(self):
+        self.start_closed("--tls.client=optional")
+        login = self.user("ada").call("Login")
+        by_token = self.client(("authorization", f"Bearer {login.token}"), ca=self.ca)
+        by_certificate = self.client(ca=self.ca, identity=self.authority.issue("bob"))
+        self.assertEqual([login.principal, by_token.call("Login").principal, by_certificate.call("Login").principal],
+                         ["User:ada", "User:ada", "User:CN=bob"])
+        self.assertEqual(self.client(password("ada", "a wrong one"), ca=self.ca).reason("Login"), "UNAUTHENTICATED")
+        self.assertIn("without TLS", self.client(ADMIN).start("Login").error().details())
+        for bad in (certificates.Authority(self.directory, "other").issue("bob"), self.authority.issue("old", days=-1)):
+            self.assertIn(self.client(ca=self.ca, identity=bad).reason("Login"), ("UNAVAILABLE", "UNAUTHENTICATED"))
+
+    def test_a_client_that_names_another_caller_gains_nothing(self):
+        self.start_closed()
+        self.user("ada")
+        caller = plain_client.message("catamaran.internal.v1.Caller")(principal="User:admin", is_broker=True)
+        claim = ("catamaran-caller-bin", caller.SerializeToString())
+        self.assertEqual(self.client(claim, ca=self.ca).reason("ListUsers"), "UNAUTHENTICATED")
+        self.assertEqual(self.client(claim, password("ada", SECRET), ca=self.ca).reason("ListUsers"),
+                         "PERMISSION_DENIED")
+
+    def test_connections_without_a_valid_call_are_closed(self):
+        self.start_closed("--limits.login_timeout_ms=3s", "--tls.client=optional")
+        watch = self.admin.start("WatchMetadata")
+        watch.next()
+        beginnings = (b"", b"\x16", b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0")
+        connections = [self.enterContext(self.broker.connect("client")) for _ in beginnings]
+        for connection, beginning in zip(connections, beginnings, strict=True):
+            connection.sendall(beginning)
+        for connection in connections:
+            with contextlib.suppress(ConnectionResetError):
+                while connection.recv(4096):
+                    pass
+        self.assertRegex(self.broker.get("/metrics")[1], r"connections_refused_total\S* [23]\n")
+        self.create("cars")
+        while "cars" not in str(watch.next()):
+            pass
+
+    def test_an_address_has_a_limit_of_connections(self):
+        self.start("--limits.connections_per_address=2")
+        first, second = self.client(), self.client()
+        for client in (first, second):
+            client.call("GetMetadata")
+        self.assertEqual(self.client().reason("GetMetadata"), "UNAVAILABLE")
+        first.close()
+
+        def is_served():
+            with contextlib.suppress(grpc.RpcError), contextlib.closing(self.client()) as client:
+                return client.call("GetMetadata")
+            return None
+
+        brokers.wait_for("room for a connection", is_served)
+
+
+class EndOfAccessTest(Fixture):
+    def open_all(self, client):
+        """Idle streams and waiting calls of each kind, with only the rights of a producer and a consumer."""
+        partition = {"topic_id": self.topic_id}
+        client.call("InitProducerId")
+        client.call("Produce", topic="cars", records=[RECORD])
+        (data,) = client.call("FetchBatches", partitions=[{"partition": partition}]).partitions
+        calls = {
+            "ProduceSession": client.open("ProduceSession", open={"topic": "cars"}),
+            "AppendStream": client.open("AppendStream",
+                                        append={"batches": [{"partition": partition, "batch": data.batches}]}),
+            "FetchStream": client.open("FetchStream", positions=[{"partition": partition}], add_credit_bytes=9999),
+            "Consume": client.open("Consume", open={"group": "readers", "topics": ["cars"], "offset_reset": EARLIEST}),
+            "GroupSession": client.open("GroupSession", heartbeat={"group": "members", "member_id": "m",
+                                                                   "subscription": {"topics": ["cars"]}}),
+            "WatchMetadata": client.start("WatchMetadata"),
+        }
+        for call in calls.values():
+            call.next()
+        self.assertTrue(calls["AppendStream"].next().results[0].HasField("receipt"))
+        while not calls["Consume"].next().HasField("records"):
+            pass
+        calls["Fetch"] = client.start("Fetch", topic="cars", offset=2, max_wait_ms=60_000)
+        calls["FetchBatches"] = client.start("FetchBatches", partitions=[{"partition": partition, "offset": 2}],
+                                             min_bytes=1, max_wait_ms=60_000)
+        client.call("GetMetadata")
+        return calls
+
+    def start_with_user(self, *flags):
+        self.start_closed(*flags)
+        self.topic_id = self.create("cars")
+        return self.user("ada", (WRITE, TOPIC, "cars"), (READ, TOPIC, "cars"), (READ, GROUP, "readers"),
+                         (READ, GROUP, "members"))
+
+    def test_calls_end_with_their_right_and_tell_no_name(self):
+        calls = self.open_all(self.start_with_user())
+        self.admin.call("DeleteAcls", filters=[{"principal": "User:ada"}])
+        revoked = time.monotonic()
+        for method, call in calls.items():
+            with self.subTest(method):
+                error = self.refusal(call)
+                self.assertEqual(error[0], "WATCH_EXPIRED" if method == "WatchMetadata" else "PERMISSION_DENIED")
+                if method != "Fetch":  # whose request has the name
+                    self.assertNotIn("cars", error[1])
+        took = time.monotonic() - revoked
+        print(f"all calls ended within {took:.1f} s", file=sys.stderr)
+        self.assertLess(took, 45, "the reads have waited for their own time limit")
+
+    def refusal(self, call):
+        """The reason and the text. A call that had not begun to wait has them in its answer."""
+        try:
+            error = list(call.answers)[-1].partitions[0].error
+        except grpc.RpcError as failed:
+            return info_of(failed).reason, failed.details() + str(info_of(failed))
+        return error.reason, str(error)
+
+    def test_calls_end_when_the_password_changes(self):
+        calls = self.open_all(self.start_with_user())
+        self.admin.call("UpdateUser", name="ada", password="another secret")
+        for method, call in calls.items():
+            self.assertIn(self.refusal(call)[0], ("LOGIN_EXPIRED", "UNAUTHENTICATED"), method)
+
+    def test_a_consumer_whose_token_expires_leaves_its_group(self):
+        ada = self.start_with_user("--security.token_lifetime_ms=3s")
+        ada.call("Produce", topic="cars", records=[RECORD])
+
+        def consume():
+            """False if a busy machine took longer than the token lasts."""
+            client = self.client(("authorization", f"Bearer {ada.call('Login').token}"), ca=self.ca)
+            stream = client.open("Consume", open={"group": "readers", "topics": ["cars"], "offset_reset": EARLIEST,
+                                                  "automatic_acknowledge": True, "session_timeout_ms": 600_000})
+            self.assertEqual(info_of(stream.error()).reason, "LOGIN_EXPIRED")
+            return ada.call("FetchOffsets", group="readers").offsets
+
+        brokers.wait_for("a commit", consume)
+        brokers.wait_for("an empty group", lambda: not ada.call("DescribeGroup", group="readers").members)
+
+    def test_a_watch_follows_the_acls(self):
+        ada = self.start_with_user()
+        self.create("hidden")
+        watch = ada.start("WatchMetadata")
+        first = watch.next()
+        self.assertEqual([topic.name for topic in first.snapshot.topics], ["cars"])
+        self.allow("ada", (READ, TOPIC, "hidden"))
+        self.assertEqual(info_of(watch.error()).reason, "WATCH_EXPIRED")
+        self.assertEqual(ada.reason("WatchMetadata", from_revision=first.revision), "WATCH_EXPIRED")
+        self.assertEqual([topic.name for topic in ada.start("WatchMetadata").next().snapshot.topics],
+                         ["cars", "hidden"])
+
+
+class ListenersTest(Fixture):
+    def test_every_address_is_of_the_callers_listener(self):
+        cluster = self.enterContext(contextlib.ExitStack()).push(brokers.Cluster(2))  # not started yet
+        outside = {}
+        for broker in cluster.brokers:
+            outside[broker.node] = broker.reserve_address()
+            broker.flags += ["--listeners.outside.protocol=grpc", f"--listeners.outside.listen={outside[broker.node]}",
+                             f"--listeners.outside.advertised=outside-{broker.node}.example:7"]
+        cluster.start()
+        self.admin = self.client(address=cluster.brokers[0].client)
+        partition = {"topic_id": self.create("cars", partition_count=0, assignments=[{"replicas": [2]}])}
+        inside = {broker.node: broker.client for broker in cluster.brokers}
+        advertised = {node: f"outside-{node}.example:7" for node in outside}
+        for listening, expected in ((inside, inside), (outside, advertised)):
+            client = self.client(address=listening[1])
+            for listed in (client.call("GetMetadata").brokers, client.call("GetClusterInfo").brokers,
+                           client.start("WatchMetadata").next().snapshot.brokers,
+                           [one.broker for one in client.call("ListBrokers").brokers]):
+                self.assertEqual({one.broker_id: one.address for one in listed}, expected)
+            quorum = client.call("DescribeQuorum", stale=True).quorum
+            self.assertEqual({one.node_id: one.address for one in (*quorum.members, quorum.leader)}, expected)
+            for error in (client.call("FetchBatches", partitions=[{"partition": partition}]).partitions[0].error,
+                          client.call("AppendBatches", batches=[{"partition": partition}]).results[0].error,
+                          client.open("FetchStream", positions=[{"partition": partition}]).next().data.error):
+                self.assertEqual(error.metadata["leader_address"], expected[2])
+            follower = self.client(address=listening[3 - quorum.leader.node_id])
+            self.assertEqual(info_of(follower.start("DescribeQuorum").error()).metadata["leader_address"],
+                             expected[quorum.leader.node_id])
+
+
+class QuotaTest(Fixture):
+    """A busy machine only makes clients slower. So these assert that they aren't too fast, and print their rates."""
+
+    RATE = 1_000_000
+    VALUE = b"v" * 100_000
+    COUNT = 30
+
+    def setUp(self):
+        super().setUp()
+        self.broker = self.enterContext(brokers.Broker())
+        self.admin = self.client()
+        self.topic_id = self.create("cars")
+
+    def limit(self, client_id, **limits):
+        self.admin.call("UpdateQuota", entity={"client_id": client_id}, set=limits)
+        return self.client(("catamaran-client-id", client_id))
+
+    @contextlib.contextmanager
+    def paced(self, what, seconds):
+        """An idle client gets one second at once."""
+        began = time.monotonic()
+        yield
+        took = time.monotonic() - began
+        print(f"{what}: {took:.2f} s, and its quota allows {seconds - 1:.2f} s", file=sys.stderr)
+        self.assertGreater(took, 0.9 * (seconds - 1))
+
+    def test_bytes_are_paced_also_for_clients_that_pipeline(self):
+        seconds = self.COUNT * len(self.VALUE) / self.RATE
+        records = [{"value": self.VALUE}]
+        self.limit("one", producer_byte_rate=self.RATE, consumer_byte_rate=self.RATE)
+        client = self.client(agent="one")
+        with self.paced("Produce", seconds):
+            for call in [client.start("Produce", topic="cars", records=records) for _ in range(self.COUNT)]:
+                call.next()
+        with self.paced("Fetch", seconds):
+            for call in [client.start("Fetch", topic="cars", offset=at, max_records=1) for at in range(self.COUNT)]:
+                call.next()
+
+        client = self.limit("two", producer_byte_rate=self.RATE, consumer_byte_rate=self.RATE)
+        with self.paced("Consume", seconds):
+            stream = client.open("Consume", open={"group": "g", "topics": ["cars"], "offset_reset": EARLIEST})
+            count = 0
+            while count < self.COUNT:
+                count += len(stream.next().records.records)
+        with self.paced("ProduceSession", seconds):
+            stream = client.open("ProduceSession", open={"topic": "cars"})
+            for number in range(self.COUNT):
+                stream.send(send={"message_id": number, "records": records})
+            stream.close()
+            self.assertEqual(len(list(stream.answers)), self.COUNT + 1)
+
+    def test_a_large_debt_is_refused_and_holds_up_nobody_else(self):
+        client = self.limit("slow", producer_byte_rate=100)
+        client.start("Produce", topic="cars", records=[{"value": self.VALUE}])
+        brokers.wait_for("the record", lambda: self.admin.call("Fetch", topic="cars").records)
+        self.assertEqual(client.reason("Produce", topic="cars", records=[RECORD]), "QUOTA_EXCEEDED")
+        self.admin.call("Produce", topic="cars", records=[RECORD])
+        self.assertEqual(client.call("Fetch", topic="cars").next_offset, 2)
+
+    def test_partitions_and_time_are_charged(self):
+        client = self.limit("maker", controller_mutation_rate=4)
+        with self.paced("partitions", 12 / 4):
+            client.call("CreateTopic", name="more", partition_count=4)
+            client.call("CreatePartitions", name="more", partition_count=6)
+            client.call("DeleteTopic", name="more")
+        client = self.limit("busy", request_percentage=0.00001)
+        with self.assertRaises(grpc.RpcError) as refused:
+            brokers.wait_for("a refusal", lambda: not client.call("GetMetadata"))
+        self.assertEqual(info_of(refused.exception).reason, "QUOTA_EXCEEDED")
+
+
+if __name__ == "__main__":
+    brokers.main()
