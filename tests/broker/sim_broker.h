@@ -46,6 +46,7 @@ class SimBroker {
     metadata::MetadataServiceOptions of_metadata = member.Options(
         node_host, life.transport.get(), life.metadata_executor.get(), life.pool.get());
     of_metadata.limits = controller_limits;
+    of_metadata.on_image = on_image;
     life.metadata =
         std::make_unique<metadata::MetadataService>(world.random().Fork(), std::move(of_metadata));
     std::optional<absl::Status> caught_up;
@@ -74,9 +75,10 @@ class SimBroker {
     options.limits = limits;
     options.seed = 7;
     options.authorizer = authorizer_in_use;
-    life.quorum = std::make_unique<Quorum>(authorizer_in_use, life.metadata_executor.get(),
-                                           &node_host.clock(), life.metadata->node(),
-                                           [](BrokerId) { return "sim:1"; });
+    options.guards.audit = audit;
+    life.quorum = std::make_unique<Quorum>(
+        authorizer_in_use, life.metadata_executor.get(), &node_host.clock(), life.metadata->node(),
+        [](BrokerId) { return "sim:1"; }, nullptr, audit);
     options.quorum = life.quorum.get();
     life.node = std::make_unique<BrokerNode>(seams, shards, options);
     Register();
@@ -192,8 +194,10 @@ class SimBroker {
   sim::SimFileSystem disk;
   metadata::SimMember member;  // its disk: the metadata's
   TestAuthorizer authorizer;
-  // These four apply from the next Start() on.
+  // These six apply from the next Start() on.
   const Authorizer* authorizer_in_use = &authorizer;
+  Audit* audit = nullptr;
+  std::function<void(const metadata::ImageRef&)> on_image;
   ApiLimits limits;
   metadata::ControllerLimits controller_limits;
   std::map<std::string, std::string> endpoints;  // of its registration

@@ -146,11 +146,12 @@ void Checker::CheckTopics(const Step& step) {
 
 void Checker::CheckTokens(const Step& step) {
   for (const Record& record : step.records) {
-    if (!record.has_topic_config() || record.topic_config().name() != kTokenConfig) continue;
-    if (!record.topic_config().has_value()) continue;
-    const std::string& token = record.topic_config().value();
+    const auto& config = record.topic_config();
+    const bool is_acl = record.has_acl() && !record.acl().removed();
+    if (!is_acl && (config.name() != kTokenConfig || !config.has_value())) continue;
+    const std::string& token = is_acl ? record.acl().name() : config.value();
     const TokenFact fact{step.after->revision(),
-                         TopicId{*Uuid::FromBytes(record.topic_config().topic_id())}};
+                         TopicId{Uuid::FromBytes(config.topic_id()).value_or(Uuid())}};
     if (refused_tokens_.contains(token)) {
       Fail(Cat("a command that was refused was carried out: ", token, Where(step)));
     }

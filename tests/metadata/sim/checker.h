@@ -126,6 +126,7 @@ class Checker {
 
   // ---- checker_answers.cc ----
   void CheckRefused(const Operation& operation, const absl::Status& why);
+  void CheckToken(const Operation& operation, TopicId topic, const metadata::MetadataImage& there);
   void CheckTopicAnswer(const Operation& operation, const metadata::TopicAnswer& answer,
                         const metadata::MetadataImage& there);
   void CheckCompareAndSet(const Operation& operation,

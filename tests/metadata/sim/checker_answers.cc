@@ -85,6 +85,8 @@ void Checker::OnAnswer(const Operation& operation, const absl::StatusOr<Answer>&
     CheckBlock(*block);
   } else if (const auto* partition = std::get_if<metadata::PartitionAnswer>(&*answer)) {
     CheckAlter(std::get<AlterPartitionCommand>(operation.command), partition->partition_epoch);
+  } else if (std::holds_alternative<metadata::SecurityAnswer>(*answer)) {
+    CheckToken(operation, TopicId(), *image_there);
   }
 }
 
@@ -113,12 +115,15 @@ void Checker::CheckTopicAnswer(const Operation& operation, const TopicAnswer& an
       Fail("partitions that were added aren't there");
     }
   }
-  if (operation.token.empty()) return;
+  if (!operation.token.empty()) CheckToken(operation, answer.topic->id, there);
+}
+
+void Checker::CheckToken(const Operation& operation, TopicId topic, const MetadataImage& there) {
   const auto it = tokens_.find(operation.token);
   if (it == tokens_.end()) {
     return Fail(Cat(NameOf(operation.command), " was acknowledged, and nothing was committed"));
   }
-  if (it->second.topic != answer.topic->id) Fail("an answer names another topic");
+  if (it->second.topic != topic) Fail("an answer names another topic");
   if (operation.in_time && it->second.revision > there.revision()) {
     Fail("a change was acknowledged by a node that doesn't show it");
   }
@@ -216,7 +221,7 @@ void Checker::CheckRequestId(const Operation& operation, const absl::StatusOr<An
   }
   const auto* topic = std::get_if<TopicAnswer>(&*answer);
   const auto* deleted = std::get_if<metadata::TopicDeletedAnswer>(&*answer);
-  const TopicId of = topic != nullptr ? topic->topic->id : deleted->id;
+  const TopicId of = topic != nullptr ? topic->topic->id : (deleted ? deleted->id : TopicId());
   const auto [done, first] = done_requests_.try_emplace(id, of);
   if (first) return;
   Saw("repeated request answered alike");

@@ -89,6 +89,7 @@ class Cluster {
   void AskAboutTopic(Node& node);
   void AskOfBrokers(Node& node);
   void AskForMoves(Node& node);
+  void AskAboutSecurity(Node& node);
   void Create(Node& node);
   void Update(Node& node);
   void Report();

@@ -25,6 +25,7 @@ constexpr std::string_view kMustBeSeen[] = {
     "done: elect leaders",
     "done: producer ids",
     "done: update config",
+    "done: update security",
     "election clean",
     "election eligible",
     "election last known",

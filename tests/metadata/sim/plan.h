@@ -40,6 +40,7 @@ struct Plan {
   Duration down_max{0};  // how long a node stays away
   int down_nodes_max = 1;
   int topics_max = 12;
+  bool security = false;  // clients also change users, ACLs and quotas
   FaultPlan faults;
   metadata::SessionConfig sessions;
   Duration voter_dead_after{0};

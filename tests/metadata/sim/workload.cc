@@ -93,6 +93,7 @@ BrokerId Cluster::AnyBroker() {
 void Cluster::AskSomething() {
   Node* node = AnyUp();
   if (node == nullptr) return;
+  if (plan_.security && random_.OneIn(5)) return AskAboutSecurity(*node);
   if (random_.OneIn(3)) return AskOfBrokers(*node);
   if (random_.OneIn(4)) return AskForMoves(*node);
   AskAboutTopic(*node);
@@ -208,6 +209,37 @@ void Cluster::AskForMoves(Node& node) {
     target.expected = topic->partitions[static_cast<size_t>(target.partition.value())].replicas;
   }
   operation.command = metadata::ReassignPartitionsCommand{{target}};
+  Ask(node, std::move(operation));
+}
+
+// The token is the name of a new ACL. Later commands remove it, so a second execution would show.
+void Cluster::AskAboutSecurity(Node& node) {
+  using metadata::UserChange;
+  Operation operation;
+  operation.token = NewToken();
+  const std::string user = Cat("u", random_.Below(3));
+  const metadata::Acl acl{metadata::AclResource::kTopic,
+                          metadata::AclPattern::kLiteral,
+                          operation.token,
+                          "User:" + user,
+                          "*",
+                          metadata::AclOperation::kRead,
+                          metadata::AclEffect::kAllow};
+  const std::string key(32, operation.token.back());
+  UserChange change{.name = user,
+                    .expect = static_cast<UserChange::Expect>(random_.Below(3)),
+                    .remove = random_.OneIn(4)};
+  change.credentials[metadata::ScramHash::kSha256] = {4096, operation.token, key, key};
+  metadata::QuotaChange quota{{.user = user}, {{metadata::QuotaKind::kMutations, std::nullopt}}};
+  if (random_.OneIn(2)) quota.limits.begin()->second = static_cast<double>(random_.Between(1, 9));
+  operation.command = metadata::UpdateSecurityCommand{.users = {change},
+                                                      .add_acls = {acl},
+                                                      .remove_acls = {{.principal = acl.principal}},
+                                                      .quotas = {quota},
+                                                      .secret = key};
+  operation.repeated = random_.OneIn(4);
+  operation.options =
+      SomeOptions(operation.repeated || random_.OneIn(3) ? Cat("r", ++last_request_) : "");
   Ask(node, std::move(operation));
 }
 
