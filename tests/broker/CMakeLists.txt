@@ -26,7 +26,8 @@ catamaran_test(
   GRPC)
 catamaran_test(
   NAME broker_test
-  FOLDERS clocks config coordinator coordinator/group disks front/api front/grpc node observe process runtime service
+  FOLDERS clocks config coordinator coordinator/group disks front/api front/grpc node observe process runtime security
+          service
   DEPS catamaran_broker_process catamaran_raft_testing
   GRPC)
 

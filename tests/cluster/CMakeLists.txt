@@ -51,3 +51,6 @@ endforeach()
 catamaran_check(NAME cluster_broker_tls_test LABELS cluster TIMEOUT 600
   COMMAND python3 tests/cluster/broker_tls_test.py --catamaran $<TARGET_FILE:catamaran>
           --catamarand $<TARGET_FILE:catamarand>)
+catamaran_check(NAME cluster_unconfirmed_test LABELS cluster
+  COMMAND python3 tests/cluster/unconfirmed_test.py --catamaran $<TARGET_FILE:catamaran>
+          --catamarand $<TARGET_FILE:catamarand>)
