@@ -6,6 +6,10 @@
 #include <charconv>
 #include <cstdio>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_join.h"
+
 namespace catamaran::cli {
 namespace {
 
@@ -41,17 +45,6 @@ size_t WidthOf(char32_t c) {
   return InRanges(c, kWide) ? 2 : 1;
 }
 
-constexpr std::string_view kHexDigits = "0123456789abcdef";
-constexpr std::string_view kBase64Digits =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
-int HexValue(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
-
 std::string EscapeByte(char c) {
   switch (c) {
     case '\n':
@@ -60,10 +53,8 @@ std::string EscapeByte(char c) {
       return "\\t";
     case '\r':
       return "\\r";
-    default: {
-      auto byte = static_cast<uint8_t>(c);
-      return {'\\', 'x', kHexDigits[byte >> 4], kHexDigits[byte & 15]};
-    }
+    default:
+      return "\\x" + ToHex({&c, 1});
   }
 }
 
@@ -95,23 +86,12 @@ std::string ThreeDigits(double value) {
 }  // namespace
 
 std::string Join(const std::vector<std::string>& parts, std::string_view separator) {
-  std::string all;
-  for (size_t i = 0; i < parts.size(); ++i) {
-    if (i > 0) all.append(separator);
-    all.append(parts[i]);
-  }
-  return all;
+  return absl::StrJoin(parts, ToAbsl(separator));
 }
 
 std::vector<std::string> Split(std::string_view text, char separator) {
-  std::vector<std::string> parts;
-  size_t begin = 0;
-  while (true) {
-    size_t end = text.find(separator, begin);
-    parts.emplace_back(text.substr(begin, end == text.npos ? text.npos : end - begin));
-    if (end == text.npos) return parts;
-    begin = end + 1;
-  }
+  const std::vector<std::string_view> parts = catamaran::Split(text, separator);
+  return {parts.begin(), parts.end()};
 }
 
 std::optional<Utf8Character> DecodeUtf8(std::string_view bytes) {
@@ -128,19 +108,6 @@ std::optional<Utf8Character> DecodeUtf8(std::string_view bytes) {
   constexpr char32_t kLowest[] = {0, 0, 0x80, 0x800, 0x10000};
   if (c < kLowest[length] || c > 0x10FFFF || (c >= 0xD800 && c <= 0xDFFF)) return std::nullopt;
   return Utf8Character{c, length};
-}
-
-bool IsUtf8(std::string_view bytes) {
-  while (!bytes.empty()) {
-    if (static_cast<uint8_t>(bytes[0]) < 0x80) {
-      bytes.remove_prefix(1);
-      continue;
-    }
-    std::optional<Utf8Character> character = DecodeUtf8(bytes);
-    if (!character.has_value()) return false;
-    bytes.remove_prefix(character->length);
-  }
-  return true;
 }
 
 size_t DisplayWidth(std::string_view text) {
@@ -187,67 +154,23 @@ std::string PrintableCut(std::string_view text, size_t columns_max) {
   return printable;
 }
 
-std::string ToHex(std::string_view bytes) {
-  std::string text;
-  text.reserve(bytes.size() * 2);
-  for (char c : bytes) {
-    auto byte = static_cast<uint8_t>(c);
-    text += kHexDigits[byte >> 4];
-    text += kHexDigits[byte & 15];
-  }
-  return text;
-}
+std::string ToHex(std::string_view bytes) { return absl::BytesToHexString(ToAbsl(bytes)); }
 
 std::optional<std::string> FromHex(std::string_view text) {
-  if (text.size() % 2 != 0) return std::nullopt;
-  std::string bytes;
-  bytes.reserve(text.size() / 2);
-  for (size_t i = 0; i < text.size(); i += 2) {
-    int high = HexValue(text[i]);
-    int low = HexValue(text[i + 1]);
-    if (high < 0 || low < 0) return std::nullopt;
-    bytes += static_cast<char>(high << 4 | low);
+  if (text.size() % 2 != 0 || !std::all_of(text.begin(), text.end(), absl::ascii_isxdigit)) {
+    return std::nullopt;
   }
-  return bytes;
+  return absl::HexStringToBytes(ToAbsl(text));
 }
 
-std::string ToBase64(std::string_view bytes) {
-  std::string text;
-  text.reserve((bytes.size() + 2) / 3 * 4);
-  for (size_t i = 0; i < bytes.size(); i += 3) {
-    size_t count = std::min<size_t>(3, bytes.size() - i);
-    uint32_t bits = 0;
-    for (size_t j = 0; j < 3; ++j) {
-      bits = bits << 8 | (j < count ? static_cast<uint8_t>(bytes[i + j]) : 0u);
-    }
-    for (size_t j = 0; j < 4; ++j) {
-      text += j <= count ? kBase64Digits[bits >> (18 - 6 * j) & 63] : '=';
-    }
-  }
-  return text;
-}
+std::string ToBase64(std::string_view bytes) { return absl::Base64Escape(ToAbsl(bytes)); }
 
 std::optional<std::string> FromBase64(std::string_view text) {
-  if (text.size() % 4 == 0) {
-    for (int i = 0; i < 2 && !text.empty() && text.back() == '='; ++i) text.remove_suffix(1);
-  }
-  if (text.size() % 4 == 1) return std::nullopt;
   std::string bytes;
-  bytes.reserve(text.size() / 4 * 3 + 2);
-  uint32_t bits = 0;
-  int bit_count = 0;
-  for (char c : text) {
-    size_t digit = kBase64Digits.find(c);
-    if (digit == kBase64Digits.npos) return std::nullopt;
-    bits = bits << 6 | static_cast<uint32_t>(digit);
-    bit_count += 6;
-    if (bit_count >= 8) {
-      bit_count -= 8;
-      bytes += static_cast<char>(bits >> bit_count & 0xFF);
-    }
-  }
-  // Unused bits must be zero, so that each byte string has only one encoding.
-  if ((bits & ((1u << bit_count) - 1)) != 0) return std::nullopt;
+  if (!absl::Base64Unescape(ToAbsl(text), &bytes)) return std::nullopt;
+  // abseil also takes spaces and unused bits, but each byte string must have only one encoding.
+  const std::string padded = ToBase64(bytes);
+  if (text != padded && text != padded.substr(0, padded.find('='))) return std::nullopt;
   return bytes;
 }
 

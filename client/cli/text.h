@@ -11,6 +11,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "base/utf8.h"
 
 namespace catamaran::cli {
 
@@ -22,8 +23,6 @@ bool IsIn(const std::vector<T>& items, const T& item) {
   return std::find(items.begin(), items.end(), item) != items.end();
 }
 
-// Whether `bytes` is well-formed UTF-8: no overlong forms, surrogates or values past U+10FFFF.
-bool IsUtf8(std::string_view bytes);
 // One well-formed character at the front of `bytes` and its length in bytes; nullopt if there is
 // none. `bytes` isn't empty.
 struct Utf8Character {
