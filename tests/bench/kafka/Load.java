@@ -3,16 +3,20 @@ import java.util.concurrent.locks.LockSupport;
 import org.HdrHistogram.Histogram;
 import org.apache.kafka.clients.admin.*;
 import org.apache.kafka.clients.producer.*;
+import org.apache.kafka.common.acl.*;
+import org.apache.kafka.common.resource.*;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
  * The client of same_client.py: Kafka's producer, timed in microseconds. Each line of the input has the NAME=VALUE words
- * of a run on a new topic, and is answered by a line of JSON. All runs share one JVM, which stays warm.
+ * of a run on a new topic, separated by tabs, and is answered by a line of JSON.
+ * All runs share one JVM, which stays warm.
  */
 public final class Load {
   private static final long SECOND = 1_000_000_000;
   // Connections and the first segments are made before the measurement.
   private static final long LEAD_IN = SECOND / 2;
+  private static boolean admitted = false;
 
   private final Map<String, String> words = new HashMap<>();
   private final Histogram microseconds = new Histogram(3);  // Written only by the producer's thread.
@@ -24,7 +28,7 @@ public final class Load {
   }
 
   private Load(String line) {
-    for (var word : line.split(" ")) words.put(word.split("=")[0], word.split("=")[1]);
+    for (var word : line.split("\t")) words.put(word.split("=", 2)[0], word.split("=", 2)[1]);
   }
 
   private long number(String name) {
@@ -42,7 +46,10 @@ public final class Load {
   private String run() throws Exception {
     var topic = new NewTopic("load-" + UUID.randomUUID(), (int) number("partitions"), (short) number("replicas"));
     var settings = new HashMap<String, Object>(settings("producer."));
-    try (var admin = Admin.create(Map.of("bootstrap.servers", settings.get("bootstrap.servers")))) {
+    var ofAdmin = new HashMap<String, Object>(settings);
+    ofAdmin.putAll(settings("admin."));
+    try (var admin = Admin.create(ofAdmin)) {
+      if (words.containsKey("acls") && !admitted) admit(admin);
       admin.createTopics(List.of(topic.configs(settings("topic.")))).all().get();
       String result;
       try (var producer = new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer())) {
@@ -51,6 +58,24 @@ public final class Load {
       admin.deleteTopics(List.of(topic.name())).all().get();
       return result;
     }
+  }
+
+  /** Creates the producer's user, its ACL, and those of others. */
+  private void admit(Admin admin) throws Exception {
+    var scram = new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4096);
+    admin.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion("load", scram, words.get("password"))))
+        .all().get();
+    var acls = new ArrayList<AclBinding>();
+    for (int i = 0; i < number("acls"); i++) {
+      var names = new ResourcePattern(ResourceType.TOPIC, i == 0 ? "load-" : "other-" + i,
+          i % 2 == 0 ? PatternType.PREFIXED : PatternType.LITERAL);
+      var user = i % 100 == 0 ? "User:load" : "User:other-" + i % 100;
+      acls.add(new AclBinding(names, new AccessControlEntry(user, "*", AclOperation.WRITE, AclPermissionType.ALLOW)));
+      if (acls.size() < 1000 && i + 1 < number("acls")) continue;
+      admin.createAcls(acls).all().get();
+      acls.clear();
+    }
+    admitted = true;
   }
 
   private String measure(Producer<byte[], byte[]> producer, NewTopic topic) throws Exception {

@@ -11,6 +11,8 @@
 # KAFKA_VERSION      release to fetch and run: 4.4.0
 # KAFKA_HEAP         heap of each Java process: 1g, which is the default of Kafka's own start script
 # KAFKA_REQUEST_LOG  `debug` adds every request to DIR/broker-N/log: off
+# KAFKA_SECRETS      a directory with ca.pem, broker.pem (certificate and key) and the password of the user admin in
+#                    the file password. It turns on TLS on all links, SCRAM and ACLs
 set -euo pipefail
 
 here=$(cd -P "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -83,7 +85,26 @@ share.coordinator.state.topic.replication.factor=$count
 share.coordinator.state.topic.min.isr=$(((count + 1) / 2))
 log.segment.delete.delay.ms=1000
 SETTINGS
+    [[ -z ${KAFKA_SECRETS:-} ]] || closed_settings >>"$folder/broker-$id/server.properties"
   done
+}
+
+# They override the others. The listener PLAINTEXT keeps its name.
+closed_settings() {
+  cat <<SETTINGS
+listener.security.protocol.map=PLAINTEXT:SASL_SSL,CONTROLLER:SSL
+listener.name.controller.ssl.client.auth=required
+ssl.keystore.type=PEM
+ssl.keystore.location=$KAFKA_SECRETS/broker.pem
+ssl.truststore.type=PEM
+ssl.truststore.location=$KAFKA_SECRETS/ca.pem
+sasl.enabled.mechanisms=SCRAM-SHA-256
+sasl.mechanism.inter.broker.protocol=SCRAM-SHA-256
+listener.name.plaintext.scram-sha-256.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule \
+required username="admin" password="$(<"$KAFKA_SECRETS/password")";
+authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
+super.users=User:admin;User:CN=broker
+SETTINGS
 }
 
 brokers=()
@@ -93,7 +114,8 @@ stop_brokers() { [[ ${#brokers[@]} -eq 0 ]] || kill -KILL "${brokers[@]}" 2>/dev
 listens() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }  # port
 
 start() {  # count folder port
-  local count=$1 folder=$2 port=$3 id settings
+  local count=$1 folder=$2 port=$3 id settings users=()
+  [[ -z ${KAFKA_SECRETS:-} ]] || users=(--add-scram "SCRAM-SHA-256=[name=admin,password=$(<"$KAFKA_SECRETS/password")]")
   [[ -d $LIBRARIES ]] || fail "Kafka $VERSION isn't there. Run first: kafka.sh fetch"
   [[ ! -e $folder ]] || fail "$folder exists. Name a new directory, since this creates a new cluster"
   for ((id = 0; id < 2 * count; id++)); do
@@ -106,7 +128,7 @@ start() {  # count folder port
   trap 'exit 0' INT TERM HUP
   for ((id = 1; id <= count; id++)); do
     settings=$folder/broker-$id/server.properties
-    (run_class kafka.tools.StorageTool format --config "$settings" --cluster-id "$CLUSTER_ID") \
+    (run_class kafka.tools.StorageTool format --config "$settings" --cluster-id "$CLUSTER_ID" "${users[@]}") \
       >"$folder/broker-$id/log" 2>&1 || fail "broker $id can't create its data: $(tail -n 3 "$folder/broker-$id/log")"
     # The brokers end with this script, even if it is killed.
     setpriv --pdeathsig KILL java "-Xms$HEAP" "-Xmx$HEAP" "${BROKER_FLAGS[@]}" \

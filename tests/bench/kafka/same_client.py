@@ -8,6 +8,8 @@
 Needs a JDK 17 or newer, Maven, a release build and an idle machine. Only one system runs at a time, with three brokers.
 Topics have three replicas and min.insync.replicas=2. The producer uses acks=all and idempotence, and doesn't compress.
 
+A system with -closed has TLS on all links, SCRAM and 10,000 ACLs: --systems catamaran,catamaran-closed,kafka-closed
+
   page-cache   a batch is acknowledged when all in-sync replicas have written it (durability=async; Kafka's default)
   fsync        ... when they have synced it to disk (durability=sync; flush.messages=1 in Kafka)
 
@@ -36,6 +38,8 @@ import machine
 import systems
 
 sys.path.append(str(compare.ROOT / "tests/kafka"))
+import brokers as real_brokers  # noqa: E402
+import certificates  # noqa: E402
 import harness  # noqa: E402
 
 BROKERS = 3
@@ -44,6 +48,9 @@ DURABILITY = {
     "kafka": {"page-cache": {}, "fsync": {"topic.flush.messages": 1}},
     "catamaran": {"page-cache": {"topic.durability": "async"}, "fsync": {"topic.durability": "sync"}},
 }
+SYSTEMS = (*DURABILITY, *(f"{system}-closed" for system in DURABILITY))
+ACLS = 10_000
+PASSWORD = "of-a-benchmark"
 BOTH = {"rate": "records/s", "brokers": "brokers' processor time, µs/record",
         "client": "client's processor time, µs/record"}
 FIGURES = {"write": BOTH,
@@ -53,15 +60,41 @@ COLUMNS = [("write", "rate", "records per second", 1), ("write", "brokers", "bro
            ("latency", "50", "median latency, ms", 1000), ("latency", "99", "99th percentile, ms", 1000)]
 
 
+def make_secrets(directory: pathlib.Path) -> None:
+    """What both closed systems use, as kafka.sh describes it."""
+    broker = certificates.Authority(directory, "secrets").issue("broker", certificates.BROKER_NAMES)
+    broker.certificate.write_text(broker.key.read_text() + broker.certificate.read_text())
+    (directory / "secrets/password").write_text(PASSWORD)
+
+
+def login_words(secrets: pathlib.Path) -> dict[str, object]:
+    def login(user: str) -> str:
+        return (f'org.apache.kafka.common.security.scram.ScramLoginModule required username="{user}" '
+                f'password="{PASSWORD}";')
+
+    return {"acls": ACLS, "password": PASSWORD, "producer.security.protocol": "SASL_SSL",
+            "producer.ssl.truststore.type": "PEM", "producer.ssl.truststore.location": secrets / "ca.pem",
+            "producer.sasl.mechanism": "SCRAM-SHA-256", "producer.sasl.jaas.config": login("load"),
+            "admin.sasl.jaas.config": login("admin")}
+
+
 @contextlib.contextmanager
 def running(system, directory, port):
     """The version, the addresses and the process ids of a new cluster."""
-    if system == "catamaran":
-        with harness.Cluster(BROKERS) as cluster:
-            version = machine.run([str(harness.options.build / "broker/catamarand"), "--version"]).split()[-1]
-            yield f"Catamaran {version}", cluster.bootstrap, [each.process.pid for each in cluster.brokers]
+    secrets = directory / "secrets" if system.endswith("-closed") else None
+    if system.startswith("catamaran"):
+        # Only the harness uses gRPC, as the administrator ANONYMOUS.
+        flags = [f"--tls.certificate={secrets}/broker.pem", f"--tls.key={secrets}/broker.key",
+                 f"--tls.broker_ca={secrets}/ca.pem", "--tls.brokers=required", "--security.permissions=enforce",
+                 f"--security.admin_password_file={secrets}/password", "--security.admins=User:ANONYMOUS",
+                 "--tls.kafka=required", "--security.login=optional"] if secrets else []
+        real_brokers.use_build(harness.options.build)
+        with real_brokers.Cluster(BROKERS, *flags, kafka=True) as cluster:
+            version = machine.run([real_brokers.CATAMARAND, "--version"]).split()[-1]
+            yield (f"Catamaran {version}", ",".join(each.kafka for each in cluster.brokers),
+                   [each.process.pid for each in cluster.brokers])
         return
-    kafka = systems.Kafka(systems.Shape(BROKERS, partitions=0, record_bytes=0), directory / "kafka", port)
+    kafka = systems.Kafka(systems.Shape(BROKERS, partitions=0, record_bytes=0), directory / system, port, secrets)
     try:
         kafka.start()
         yield f"Apache Kafka {kafka.version}", kafka.addresses, kafka.brokers
@@ -77,7 +110,8 @@ def words_of(options, system, row):
         "partitions": options.partitions, "replicas": BROKERS, "record_bytes": size, "seconds": options.seconds,
         "rate": options.rate if paced else 0,
         "records_max": options.gigabytes * 10**9 // (BROKERS * (size + RECORD_OVERHEAD_BYTES)),
-        "topic.min.insync.replicas": 2, **DURABILITY[system][durability], "producer.acks": "all",
+        "topic.min.insync.replicas": 2, **DURABILITY[system.removesuffix("-closed")][durability],
+        "producer.acks": "all",
         "producer.linger.ms": 0 if paced else systems.LINGER_MS,
         "producer.batch.size": options.batch_bytes}
 
@@ -85,7 +119,7 @@ def words_of(options, system, row):
 def run_once(client, directory, words):
     """Returns when the run's records have left the disk, so that the next run has room and doesn't pay for them."""
     before = machine.stored_bytes(directory)
-    result = json.loads(client.ask(" ".join(f"{name}={value}" for name, value in words.items())))
+    result = json.loads(client.ask("\t".join(f"{name}={value}" for name, value in words.items())))
     harness.wait_for("the deletion of the topic", lambda: machine.stored_bytes(directory) < before + (64 << 20))
     os.sync()
     return result
@@ -98,7 +132,8 @@ def measure(options, system, rows, directory):
           harness.Process(directory, "client", [systems.KAFKA, "run", systems.HERE / "Load.java"]) as client):
         for row in rows:
             words = {**words_of(options, system, row), "producer.bootstrap.servers": addresses,
-                     "brokers": ",".join(map(str, brokers))}
+                     "brokers": ",".join(map(str, brokers)),
+                     **(login_words(directory / "secrets") if system.endswith("-closed") else {})}
             warm = 0
             while (left := round(options.warm_up - warm)) > 0:
                 warm += run_once(client, directory, {**words, "seconds": left})["seconds"]
@@ -136,7 +171,7 @@ def parse_arguments():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     number, some_of = compare.number, compare.some_of
     for name, kind, default, meaning in [
-        ("systems", some_of(tuple(DURABILITY)), "kafka,catamaran", "what runs"),
+        ("systems", some_of(SYSTEMS), "kafka,catamaran", "what runs"),
         ("only", some_of(tuple(FIGURES)), "write,latency", "measurements"),
         ("durability", some_of(tuple(compare.CLASSES)), "page-cache,fsync", "durability classes"),
         ("sizes", lambda text: list(map(number(1, 100000), text.split(","))), "100,1024", "bytes of a record"),
@@ -172,6 +207,7 @@ def main():
         with tempfile.TemporaryDirectory(prefix="kafka-comparison-", dir=options.data.resolve(),
                                          ignore_cleanup_errors=True) as directory:
             tempfile.tempdir = directory  # for Catamaran's brokers
+            make_secrets(pathlib.Path(directory))
             for system in options.systems:
                 versions[system], results[system] = measure(options, system, rows, pathlib.Path(directory))
     except (machine.Failure, AssertionError) as failure:
@@ -180,7 +216,7 @@ def main():
         sys.exit(130)
     print(f"{table(rows, results)}\n\n"
           f"- Command: `{shlex.join(['tests/bench/kafka/same_client.py', *sys.argv[1:]])}`\n"
-          f"- Versions: {', '.join(sorted(versions.values(), reverse=True))}\n"
+          f"- Versions: {', '.join(sorted(set(versions.values()), reverse=True))}\n"
           f"- Machine: {machine.describe()}\n"
           f"- Runs: {options.rounds} for each cell, of at most {options.seconds} s, after a warm-up of "
           f"{options.warm_up} s. A cell has their median, and the lowest and highest in parentheses.")

@@ -132,8 +132,9 @@ class Catamaran(System):
 class Kafka(System):
     name = "Apache Kafka"
 
-    def __init__(self, shape: Shape, directory: pathlib.Path, port: int) -> None:
+    def __init__(self, shape: Shape, directory: pathlib.Path, port: int, secrets: pathlib.Path | None = None) -> None:
         super().__init__(shape, directory)
+        self.secrets = secrets
         self.port = port
         self.process: subprocess.Popen[bytes] | None = None
 
@@ -141,7 +142,8 @@ class Kafka(System):
         log = pathlib.Path(f"{self.directory}.log")
         with open(log, "wb") as output:
             self.process = machine.start(
-                [KAFKA, "start", str(self.shape.brokers), str(self.directory), str(self.port)], output)
+                ["env", f"KAFKA_SECRETS={self.secrets or ''}", KAFKA, "start", str(self.shape.brokers),
+                 str(self.directory), str(self.port)], output)
         deadline = time.monotonic() + READY_SECONDS_MAX
         while not self.is_ready():
             if self.process.poll() is not None or time.monotonic() > deadline:
