@@ -262,11 +262,17 @@ TEST_F(AuthorizationTest, EachMethodNeedsTheRightOfItsRow) {
                        : info.resource == Resource::kGroup ? "readers"
                                                            : "";
     const Right needed(info.operation, info.resource, name);
-    broker_.authorizer.denies = [&](const Right& right) { return right == needed; };
+    broker_.authorizer.denies = [&](const Right& right) {
+      // Also for other topics, or an id would look unknown, and for the cluster, whose describer
+      // sees all groups.
+      const bool same_operation = std::get<Operation>(right) == info.operation;
+      return right == needed || right == Right(info.operation, info.resource, "") ||
+             (same_operation && info.method == Method::kListGroups);
+    };
     broker_.authorizer.denied.clear();
     const std::string answer = Ask(info.method, kValidRequests.at(info.method));
     EXPECT_EQ(IsDenial(answer), !kListingMethods.contains(info.method)) << info.full_name;
-    EXPECT_EQ(broker_.authorizer.denied.size(), 1u) << info.full_name;
+    EXPECT_TRUE(broker_.authorizer.denied.contains(needed)) << info.full_name;
   }
   broker_.authorizer.denies = nullptr;
 }
@@ -289,9 +295,12 @@ TEST_F(AuthorizationTest, AHiddenTopicShowsInNoGroupAndNoList) {
     }
   }
   EXPECT_TRUE(IsDenial(Ask(Method::kGroupHeartbeat, kValidRequests.at(Method::kGroupHeartbeat))));
-  EXPECT_TRUE(
-      IsDenial(Ask(Method::kGroupHeartbeat,
-                   "group: 'readers' member_id: 'm' subscription { topic_pattern: 'c.*' }")));
+  v1::GroupHeartbeatResponse joined;
+  ASSERT_TRUE(joined.ParseFromString(
+      Ask(Method::kGroupHeartbeat,
+          "group: 'readers' member_id: 'm' subscription { topic_pattern: 'c.*' }")));
+  EXPECT_GT(joined.member_epoch(), 0);
+  EXPECT_EQ(joined.assignment().topics_size(), 0);
 }
 
 TEST_F(AuthorizationTest, AStreamEndsWhenItsRightIsTakenAway) {
