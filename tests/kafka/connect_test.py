@@ -16,11 +16,14 @@ INTERNAL_TOPICS = {"config": "connect-configs", "offset": "connect-offsets", "st
 class Connect(harness.ClusterTest):
     BROKERS = 3
 
+    def client_settings(self):
+        return {"bootstrap.servers": self.cluster.bootstrap}
+
     def start_worker(self):
         port = self.enterContext(harness.reserved_port())
         converter = "org.apache.kafka.connect.storage.StringConverter"
         settings = {
-            "bootstrap.servers": self.cluster.bootstrap, "group.id": "workers", "listeners": f"http://127.0.0.1:{port}",
+            **self.client_settings(), "group.id": "workers", "listeners": f"http://127.0.0.1:{port}",
             "key.converter": converter, "value.converter": converter,
             # These only make the test quick.
             "plugin.discovery": "service_load", "offset.flush.interval.ms": 500, "scheduled.rebalance.max.delay.ms": 0,

@@ -32,12 +32,15 @@ class Streams(harness.ClusterTest):
         self.witness.write("posts", posts)
         self.posted += POSTS
 
+    def settings_files(self):
+        return []
+
     def count(self, name):
         """Starts the application without local state, and compares its result when it has committed everything."""
         directory = self.cluster.directory
         # RocksDB unpacks its library into the temporary directory, where a kill leaves it.
         application = self.start(name, programs.java("jars/streams", f"-Djava.io.tmpdir={directory}", "Hashtags",
-                                                     self.cluster.bootstrap, directory / name))
+                                                     self.cluster.bootstrap, directory / name, *self.settings_files()))
         application.wait_for("its state", application.lines)
         for topic, records in (("posts", self.posted), (REPARTITION_TOPIC, self.expected.total())):
             application.wait_for(f"commits of {topic}",

@@ -1,5 +1,7 @@
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.FileReader;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.*;
 import java.util.concurrent.CompletableFuture;
@@ -15,19 +17,20 @@ import org.apache.kafka.common.serialization.*;
 public final class Driver {
   private static final Duration POLL = Duration.ofMillis(100);
   private static String protocol;
-  private static String bootstrap;
+  private static final Properties common = new Properties();
   private static Consumer<String, String> reader;
   private static final Map<String, Producer<String, String>> producers = new HashMap<>();
 
-  public static void main(String[] arguments) {
+  public static void main(String[] arguments) throws IOException {
     protocol = arguments[0];
-    bootstrap = arguments[1];
+    common.put("bootstrap.servers", arguments[1]);
+    if (System.getenv("DRIVER_SETTINGS") != null) common.load(new FileReader(System.getenv("DRIVER_SETTINGS")));
     var input = new Scanner(System.in);
     if (arguments.length > 2) {
       member(arguments[2], arguments[3], CompletableFuture.runAsync(input::hasNextLine));
       return;
     }
-    try (var admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
+    try (var admin = Admin.create(common)) {
       while (input.hasNextLine()) {
         try {
           say("ok", run(admin, input.nextLine().split(" ")));
@@ -51,7 +54,7 @@ public final class Driver {
     return switch (words[0]) {
       case "produce" -> produce(name, words[2], Arrays.copyOfRange(words, 3, words.length));
       case "send" -> done(producers.computeIfAbsent(words[2], unused ->
-          new KafkaProducer<>(Map.of("bootstrap.servers", bootstrap), new StringSerializer(), new StringSerializer()))
+          new KafkaProducer<>(common, new StringSerializer(), new StringSerializer()))
           .send(new ProducerRecord<>(name, words[3])));
       case "consume" -> consume(partition, Long.parseLong(words[2]), Integer.parseInt(words[3]));
       case "offset" -> List.of(admin.listOffsets(Map.of(partition, OffsetSpec.forTimestamp(Long.parseLong(words[2]))))
@@ -79,13 +82,19 @@ public final class Driver {
     };
   }
 
+  private static Properties with(Map<String, Object> more) {
+    var settings = (Properties) common.clone();
+    settings.putAll(more);
+    return settings;
+  }
+
   private static List<?> done(Future<?> change) throws Exception {
     change.get();
     return List.of();
   }
 
   private static List<Long> produce(String topic, String codec, String[] records) throws Exception {
-    Map<String, Object> settings = Map.of("bootstrap.servers", bootstrap, "compression.type", codec, "linger.ms", 100);
+    var settings = with(Map.of("compression.type", codec, "linger.ms", 100));
     var reports = new ArrayList<Future<RecordMetadata>>();
     try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
       for (var text : records) {
@@ -101,8 +110,8 @@ public final class Driver {
   }
 
   private static Consumer<String, String> consumer(Map<String, Object> more) {
-    var settings = new HashMap<>(more);
-    settings.putAll(Map.of("bootstrap.servers", bootstrap, "group.protocol", protocol));
+    var settings = with(more);
+    settings.put("group.protocol", protocol);
     if (protocol.equals("classic")) settings.put("heartbeat.interval.ms", 200);
     return new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
   }

@@ -1,3 +1,5 @@
+import java.io.FileReader;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Properties;
@@ -9,13 +11,13 @@ import org.apache.kafka.streams.kstream.TimeWindows;
 import org.apache.kafka.streams.processor.StateRestoreListener;
 
 /**
- * Hashtags BOOTSTRAP STATE-DIRECTORY: counts the hashtags of popular posts per minute, with Kafka Streams. A post is its
- * number of likes and its text. Prints how many records it has restored for each partition of its state.
+ * Hashtags BOOTSTRAP STATE-DIRECTORY [SETTINGS]: counts the hashtags of popular posts per minute, with Kafka Streams. A
+ * post is its number of likes and its text. Prints how many records it has restored for each partition of its state.
  */
 public final class Hashtags implements StateRestoreListener {
   private static final int LIKES_MIN = 10;
 
-  public static void main(String[] arguments) {
+  public static void main(String[] arguments) throws IOException {
     var builder = new StreamsBuilder();
     builder.<String, String>stream("posts")
         .filter((author, post) -> Integer.parseInt(post.split(" ")[0]) >= LIKES_MIN)
@@ -39,6 +41,7 @@ public final class Hashtags implements StateRestoreListener {
     settings.put("repartition.purge.interval.ms", 200);
     settings.put("session.timeout.ms", 6000);
     settings.put("heartbeat.interval.ms", 500);
+    if (arguments.length > 2) settings.load(new FileReader(arguments[2]));
 
     var streams = new KafkaStreams(builder.build(), settings);
     streams.setGlobalStateRestoreListener(new Hashtags());

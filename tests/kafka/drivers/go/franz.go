@@ -4,11 +4,13 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"os"
 	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
 
 var franzCodecs = map[string]kgo.CompressionCodec{
@@ -17,6 +19,10 @@ var franzCodecs = map[string]kgo.CompressionCodec{
 }
 
 func franzClient(brokers []string, options ...kgo.Opt) *kgo.Client {
+	if user := os.Getenv("DRIVER_USER"); user != "" {
+		login := scram.Auth{User: user, Pass: os.Getenv("DRIVER_PASSWORD")}
+		options = append(options, kgo.DialTLS(), kgo.SASL(login.AsSha256Mechanism()))
+	}
 	return must(kgo.NewClient(append(options, kgo.SeedBrokers(brokers...), kgo.MetadataMinAge(100*time.Millisecond))...))
 }
 
