@@ -31,6 +31,7 @@ MECHANISMS = ("SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN")
 
 class Secured(harness.ClusterTest):
     """Each broker has the listener "outside", which requires TLS and a login."""
+    MODE = "required"
     authority: ClassVar[certificates.Authority]
     listeners: ClassVar[list[str]]
     outside: ClassVar[str]
@@ -47,8 +48,8 @@ class Secured(harness.ClusterTest):
         for broker in cls.cluster.brokers:
             address = broker.reserve_address()
             cls.listeners.append(address.replace("127.0.0.1", "localhost"))
-            outside = {"protocol": "kafka", "listen": address, "advertised": cls.listeners[-1], "tls": "required",
-                       "login": "required"}
+            outside = {"protocol": "kafka", "listen": address, "advertised": cls.listeners[-1], "tls": cls.MODE,
+                       "login": cls.MODE}
             broker.flags += [*identity.flags(), "--security.permissions=enforce", "--security.admins=User:ANONYMOUS",
                              *(f"--listeners.outside.{key}={value}" for key, value in outside.items())]
         cls.enterClassContext(cls.cluster)
@@ -168,11 +169,23 @@ class Confluent(Secured):
 
     def test_a_new_password_ends_an_idle_connection(self):
         self.add_owner("bob")
-        errors = []
-        producer = client.Producer({**self.librdkafka("bob"), "error_cb": errors.append, "log_level": 0})
+        producer = client.Producer({**self.librdkafka("bob"), "log_level": 0})
         self.assertEqual(deliver(producer, "bob", [b"x"]), set())
         self.add_user("bob")
         self.wait_for_log("Its login has ended", lambda: True)
+
+
+class Optional(Secured):
+    MODE = "optional"
+
+    def test_one_port_takes_every_kind_of_client(self):
+        self.add_owner("ada")
+        self.witness.create("of-admins")
+        for protocol in ("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"):
+            producer = client.Producer({**self.librdkafka("ada"), "security.protocol": protocol, "log_level": 0})
+            self.assertEqual(deliver(producer, "ada", [b"x"]), set())
+            self.assertEqual(deliver(producer, "of-admins", [b"x"]),
+                             {"TOPIC_AUTHORIZATION_FAILED"} if "SASL" in protocol else set())
 
 
 def base64url(data):

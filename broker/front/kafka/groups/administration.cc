@@ -6,7 +6,6 @@
 #include "base/text.h"
 #include "broker/coordinator/group/consumer_protocol.h"
 #include "broker/front/kafka/groups/parts.h"
-#include "broker/service/rights.h"
 
 namespace catamaran::broker::kafka {
 namespace {
@@ -56,7 +55,6 @@ void ServeListGroups(const Call& call, ListGroupsRequest request,
                      Respond<ListGroupsResponse> respond) {
   const auto response = Gather(std::move(respond));
   response->error_code = kAskAgain;
-  if (!CheckAdmitted(*call.context->service->authorizer, call.caller).ok()) return;
   call.context->groups->List(
       call, "", SIZE_MAX,
       [response, states = NameFilter(request.states_filter),

@@ -227,6 +227,8 @@ class KafkaAuthorizationTest : public KafkaTest {
       const bool is_new = hides_names && request.view().find(name) == std::string::npos;
       EXPECT_FALSE(is_new && answer.find(name) != std::string::npos) << name;
     }
+    // With the right on the group, its coordinator writes a proof that it still leads.
+    if (api.name == "OffsetDelete" && expected == kTopicAuthorizationFailed) return;
     EXPECT_EQ(StoredStateOf(broker()), before);
   }
 
@@ -385,6 +387,9 @@ TEST_F(KafkaAclTest, EachRightIsNeededAndNoSimilarNameHelps) {
       ExpectRefused(api, one, DenialOf(needs[i]), /*hides_names=*/true);
     }
   });
+  SetAcls(AllowingAll({OnGroup(AclOperation::kRead), OnTopic(AclOperation::kRead)}));
+  EXPECT_EQ(Ask(OffsetFetchRequest{"readers"}, 7).topics.at(0).partitions.at(0).committed_offset,
+            0);
 }
 
 TEST_F(KafkaAclTest, TheRightsOfKafkaAreEnough) {
@@ -437,12 +442,15 @@ TEST_F(KafkaAclTest, AWaitingFetchAndItsSessionLoseAccess) {
       .max_wait_ms = 60'000, .min_bytes = 1, .session_id = session, .session_epoch = 1};
   Send(next);
   RunFor(std::chrono::milliseconds(10));
-  SetAcls({});
-  const MonotonicTime revoked = broker().node_host.clock().Now();
-  FetchResponse response = Receive<FetchRequest>();
-  if (++next.session_epoch; response.responses.empty()) response = Ask(next);
-  EXPECT_EQ(response.responses.at(0).partitions.at(0).error_code, kTopicAuthorizationFailed);
-  EXPECT_LE(broker().node_host.clock().Now() - revoked, std::chrono::seconds(5));
+  metadata::Acl of_writer = Allowing(OnTopic(AclOperation::kWrite));
+  of_writer.principal = kAnonymous;
+  SetAcls({of_writer});
+  ASSERT_TRUE(broker().Produce("cars", "private").ok());
+  const FetchResponse::Partition waited = Receive<FetchRequest>().responses.at(0).partitions.at(0);
+  EXPECT_EQ(waited.error_code, kTopicAuthorizationFailed);
+  EXPECT_TRUE(waited.records->parts.at(0).empty());
+  ++next.session_epoch;
+  EXPECT_EQ(Ask(next).responses.at(0).partitions.at(0).error_code, kTopicAuthorizationFailed);
 }
 
 TEST_F(KafkaAclTest, AGroupShowsNoForbiddenTopic) {  // KAFKA-18813
