@@ -251,17 +251,12 @@ class HealthyClusterTest(AdminTest):
             self.assertEqual(voters, [1, 2, 3], quorum)
             self.assertIn(quorum["leader_id"], voters)
 
-    def test_has_no_acls(self):
+    def test_stores_acls_while_permissions_are_off(self):
+        self.needs_catamaran()
         acl = ("topic", "cars", "literal", "User:a", "*", "read", "allow")
-        with self.fails(KafkaError.SECURITY_DISABLED):
-            only(self.admin.create_acls([admin.AclBinding(*acl)]))
-        with self.assertRaises(kafka.errors.SecurityDisabledError):  # confluent-kafka doesn't raise this one
-            names = kafka.admin
-            pattern = names.ResourcePattern(names.ResourceType.TOPIC, "cars")
-            self.python_admin().describe_acls(
-                names.ACLFilter(None, None, names.ACLOperation.ANY, names.ACLPermissionType.ANY, pattern))
-        with self.fails(KafkaError.SECURITY_DISABLED):
-            only(self.admin.delete_acls([admin.AclBindingFilter(*acl)]))
+        only(self.admin.create_acls([admin.AclBinding(*acl)]))
+        self.assertEqual(self.admin.describe_acls(admin.AclBindingFilter(*acl)).result(), [admin.AclBinding(*acl)])
+        self.assertEqual(only(self.admin.delete_acls([admin.AclBindingFilter(*acl)])), [admin.AclBinding(*acl)])
 
 
 class MissingBrokerTest(AdminTest):

@@ -193,15 +193,18 @@ class KafkaAuthorizationTest : public KafkaTest {
       const auto kind = static_cast<size_t>(handler.resource);
       const Right needed(handler.operation, handler.resource,
                          std::array{"cars", "readers", ""}[kind]);
+      const Right also_enough = handler.api.name == "ListGroups"
+                                    ? Right(Operation::kDescribe, Resource::kCluster, "")
+                                    : needed;
       broker().authorizer.denies = [=](const Right& right) {
-        return !only_its_right || right == needed;
+        return !only_its_right || right == needed || right == also_enough;
       };
       for (auto [it, end] = cases_.equal_range(handler.api.name); it != end; ++it) {
         broker().authorizer.denied.clear();
         ExpectRefused(handler.api, it->second,
                       std::array{kTopicAuthorizationFailed, kGroupAuthorizationFailed,
                                  kClusterAuthorizationFailed}[kind],
-                      !only_its_right);
+                      !only_its_right, only_its_right && handler.operation == Operation::kDescribe);
         EXPECT_TRUE(!only_its_right || broker().authorizer.denied.contains(needed));
       }
     }
@@ -217,9 +220,14 @@ class KafkaAuthorizationTest : public KafkaTest {
     return {code, std::string(answer.view())};
   }
 
-  void ExpectRefused(const Api& api, const Case& one, ErrorCode expected, bool hides_names) {
+  // `hides_id`: the caller has the right on other topics, and can't describe this one. Its id then
+  // looks like one that the broker doesn't know yet, which clients must retry.
+  void ExpectRefused(const Api& api, const Case& one, ErrorCode expected, bool hides_names,
+                     bool hides_id = false) {
     const std::string before = StoredStateOf(broker());
     const Buffer request = EncodeRequestOf(api, 1, one.version, one.request);
+    if (hides_id && request.view().find(id_.ToBytes()) != std::string::npos)
+      expected = kUnknownTopicId;
     const auto [code, answer] = Try(api, one);
     EXPECT_EQ(code.value_or(expected), expected);
     for (const std::string& name :
@@ -384,7 +392,7 @@ TEST_F(KafkaAclTest, EachRightIsNeededAndNoSimilarNameHelps) {
         acls.emplace_back(acls.back()).pattern = metadata::AclPattern::kPrefixed;
       }
       SetAcls(acls);
-      ExpectRefused(api, one, DenialOf(needs[i]), /*hides_names=*/true);
+      ExpectRefused(api, one, DenialOf(needs[i]), /*hides_names=*/true, /*hides_id=*/true);
     }
   });
   SetAcls(AllowingAll({OnGroup(AclOperation::kRead), OnTopic(AclOperation::kRead)}));
