@@ -162,7 +162,8 @@ class LiveTest(unittest.TestCase):
         for place, expression in expressions():
             self.assertIsNotNone(ask("/api/v1/query", query=expression), place)
         # How full this machine's disk is is no matter here.
-        brokers.wait_for("all is well", lambda: {name for name, _ in active()} <= {"CatamaranStorageLow"})
+        brokers.wait_for(lambda: f"the end of the alerts {active()}",
+                         lambda: {name for name, _ in active()} <= {"CatamaranStorageLow"})
         victim = self.cluster.brokers[2]
         victim.kill()
         wanted = {("CatamaranBrokerDown", victim.http), ("CatamaranPartitionUnderReplicated", None),
