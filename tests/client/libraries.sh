@@ -27,7 +27,7 @@ cd -P "$(dirname "${BASH_SOURCE[0]}")/../.."
 readonly SECONDS_MAX=${CATAMARAN_LIBRARY_SECONDS:-600}
 export build out=$build/libraries tools=$PWD/build/tools
 
-conform() { tests/conformance/run.py --build "$build" --driver "$1"; }
+conform() { tests/conformance/run.py --build "$build" --driver "$@"; }
 
 test_python() {
   tests/tools/fetch.sh python
@@ -53,6 +53,8 @@ test_java() {
 test_node() {
   tests/tools/fetch.sh node
   CATAMARAN=$build/client/cli/catamaran node client/node/index.test.mjs
+  node client/node/security.test.mjs
+  conform "node client/node/conformance_driver.mjs" --closed
 }
 
 # Without protoc, the tests that compare the generated stubs would skip themselves.

@@ -1,5 +1,6 @@
 // The driver of the C++ client library for tests/conformance (README.md).
 #include <deque>
+#include <fstream>
 #include <future>
 #include <iostream>
 #include <map>
@@ -82,6 +83,7 @@ class Driver {
 
   Json Connect(const Json& command) {
     options_.bootstrap = command.at("bootstrap").get<std::vector<std::string>>();
+    if (command.contains("security")) Secure(command.at("security"));
     ProducerOptions options;
     options.delivery_timeout = milliseconds(command.at("delivery_timeout_ms").get<int64_t>());
     auto producer = Producer::Create(options_, std::move(options));
@@ -91,6 +93,22 @@ class Driver {
     producer_ = *std::move(producer);
     admin_ = *std::move(admin);
     return Json::object();
+  }
+
+  void Secure(const Json& given) {
+    options_.tls = {.enabled = true,
+                    .ca_file = given.value("ca_file", ""),
+                    .certificate_file = given.value("certificate_file", ""),
+                    .key_file = given.value("key_file", ""),
+                    .server_name = given.value("server_name", "")};
+    options_.login.user = given.value("user", "");
+    options_.login.password = given.value("password", "");
+    if (!given.contains("token_file")) return;
+    options_.login.token = [path = given.value("token_file", "")]() -> absl::StatusOr<std::string> {
+      std::string token;
+      std::ifstream(path) >> token;
+      return token;
+    };
   }
 
   Json CreateTopic(const Json& command) {

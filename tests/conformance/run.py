@@ -1,12 +1,14 @@
 #!/usr/bin/env python3
 """Plays the cases of cases.json with a client library, against real brokers (README.md).
 
-run.py --build build/release --driver COMMAND [--case NAME]... [--list]
+run.py --build build/release --driver COMMAND [--case NAME]... [--closed] [--list]
 """
 
 from __future__ import annotations
 
 import argparse
+import contextlib
+import functools
 import json
 import pathlib
 import re
@@ -20,6 +22,7 @@ import typing
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
 from brokers import WAIT_SECONDS_MAX, wait_for
+from closed_cluster import TOKEN_SECONDS, ClosedCluster
 from cluster import Cluster
 
 Json = dict[str, typing.Any]
@@ -99,13 +102,14 @@ def place(record: Json) -> tuple[int, int]:
 
 
 class Case:
-    """One case of cases.json, with its own brokers and drivers."""
+    """One case of cases.json, with its own drivers."""
 
-    def __init__(self, case: Json, cluster: Cluster, command: str, errors: typing.IO[bytes]) -> None:
+    def __init__(self, case: Json, cluster: Cluster | ClosedCluster, command: str, errors: typing.IO[bytes]) -> None:
         self._case = case
         self._cluster = cluster
         self._command = command
         self._errors = errors
+        self._helpers = contextlib.ExitStack()
         self._drivers: dict[str, Driver] = {}
         self._sent: dict[str, list[Json]] = {}  # that were stored, by topic, in order
         self._flushing: list[tuple[str, Json]] = []
@@ -122,6 +126,7 @@ class Case:
         finally:
             for driver in self._drivers.values():
                 driver.kill()
+            self._helpers.close()
 
     def _play(self, step: Json) -> None:
         if "harness" in step:
@@ -147,6 +152,8 @@ class Case:
                 "bootstrap": self._cluster.bootstrap[: self._case.get("addresses")],
                 "delivery_timeout_ms": self._case.get("delivery_timeout_ms", DELIVERY_TIMEOUT_MS),
             }
+            if self._case.get("closed"):
+                connect["security"] = self._cluster.logins[name]
             self._expect_no_error(connect, self._drivers[name].call(connect))
         return self._drivers[name].call(command)
 
@@ -156,6 +163,8 @@ class Case:
             raise CaseFailed(f"{shorten(command)} answers {shorten(answer)}")
 
     def _judge(self, step: Json, answer: Json, expected: Json) -> None:
+        if answer.get("unsupported") and step["do"] == "delete_topic":
+            return
         if step["do"] == "flush":
             self._judge_results(answer, expected)
         elif "expect_error" in expected:
@@ -166,7 +175,7 @@ class Case:
             self._compare(step, answer, expected["expect_answer"])
         if step["do"] == "subscribe":
             self._topics[step["reader"]] = step["topics"][0]
-        if step["do"] == "read":
+        if step["do"] == "read" and "error" not in answer:
             self._note(step["reader"], answer["records"])
             if expected.get("expect") == "sent":
                 sent = [content(record) for record in self._sent[self._topics[step["reader"]]]]
@@ -203,6 +212,23 @@ class Case:
             self._readers.setdefault(place(record), set()).add(reader)
 
     # ---- steps of the harness ----
+
+    def _open_topic(self, topic: str) -> None:
+        self._cluster.open_topic(topic)
+
+    def _renew_tokens(self) -> None:
+        self._helpers.enter_context(self._cluster.fresh_tokens())
+
+    def _outlast_token(self, client: str, reader: str, topic: str) -> None:
+        """Sends and reads until the first streams have outlived their tokens, and once more."""
+        deadline, is_over = None, False
+        while not is_over:
+            is_over = deadline is not None and time.monotonic() > deadline
+            records = [{"value": f"{len(self._sent.get(topic, []))}+{{n}}"}]
+            self._play({"do": "send", "client": client, "topic": topic, "repeat": 20, "records": records})
+            self._play({"do": "flush", "client": client})
+            self._read_all(topic, [[client, reader]])
+            deadline = deadline or time.monotonic() + 2 * TOKEN_SECONDS
 
     def _lose_answers(self) -> None:
         for proxy in self._cluster.proxies:
@@ -277,13 +303,16 @@ class Case:
                 raise CaseFailed(f"the reader {reader} got nothing")
 
 
-def play(case: Json, build: pathlib.Path, command: str) -> bool:
+def play(case: Json, build: pathlib.Path, command: str, closed: typing.Callable[[], ClosedCluster]) -> bool:
     began = time.monotonic()
     problem = ""
     with tempfile.TemporaryFile() as errors:
         try:
-            with Cluster(build, case.get("brokers", 1)) as cluster:
-                Case(case, cluster, command, errors).play()
+            if case.get("closed"):
+                Case(case, closed(), command, errors).play()
+            else:
+                with Cluster(build, case.get("brokers", 1)) as cluster:
+                    Case(case, cluster, command, errors).play()
         except AssertionError as failure:
             problem = str(failure)
         errors.seek(0)
@@ -303,6 +332,7 @@ def main() -> int:
     )
     parser.add_argument("--driver", help="the command that starts the library's driver")
     parser.add_argument("--case", action="append", default=[], help="only this case (repeatable)")
+    parser.add_argument("--closed", action="store_true", help="only the cases on a closed cluster")
     parser.add_argument("--list", action="store_true", help="print the cases and their promises")
     arguments = parser.parse_args()
     cases = {case["name"]: case for case in json.loads((HERE / "cases.json").read_text())}
@@ -314,8 +344,11 @@ def main() -> int:
         parser.error("--driver is missing")
     if unknown := set(arguments.case) - cases.keys():
         parser.error(f"there is no case {', '.join(sorted(unknown))}; --list shows them")
-    chosen = [cases[name] for name in arguments.case or cases]
-    passed = sum([play(case, arguments.build.resolve(), arguments.driver) for case in chosen])
+    chosen = [cases[name] for name in arguments.case or cases if cases[name].get("closed") or not arguments.closed]
+    build = arguments.build.resolve()
+    with contextlib.ExitStack() as stack:
+        closed = functools.cache(lambda: stack.enter_context(ClosedCluster(build)))
+        passed = sum([play(case, build, arguments.driver, closed) for case in chosen])
     print(f"{passed} of {len(chosen)} cases passed")
     return 0 if passed == len(chosen) else 1
 

@@ -5,12 +5,13 @@ from __future__ import annotations
 
 import faulthandler
 import json
+import pathlib
 import sys
 import time
 from concurrent.futures import Future
 from typing import Any
 
-from catamaran import Admin, CatamaranError, Consumer, Producer, Record, RecordMetadata
+from catamaran import Admin, CatamaranError, Consumer, Producer, Record, RecordMetadata, Security
 
 Json = dict[str, Any]
 SHOWN_BYTES_MAX = 1_000
@@ -49,11 +50,16 @@ def failure(error: BaseException) -> Json:
     return {"error": {"reason": error.reason, "outcome": error.outcome, "message": error.message}}
 
 
+def to_security(token_file: str | None = None, **given: Any) -> Security:
+    return Security(token=pathlib.Path(token_file).read_text if token_file else None, **given)
+
+
 class Driver:
-    def connect(self, bootstrap: list[str], delivery_timeout_ms: int) -> Json:
+    def connect(self, bootstrap: list[str], delivery_timeout_ms: int, security: Json | None = None) -> Json:
+        self.security = None if security is None else to_security(**security)
         self.bootstrap = bootstrap
-        self.admin = Admin(bootstrap)
-        self.producer = Producer(bootstrap, delivery_timeout=delivery_timeout_ms / 1000)
+        self.admin = Admin(bootstrap, security=self.security)
+        self.producer = Producer(bootstrap, delivery_timeout=delivery_timeout_ms / 1000, security=self.security)
         self.sent: list[Future[RecordMetadata]] = []
         self.consumers: dict[str, Consumer] = {}
         return {}
@@ -86,7 +92,7 @@ class Driver:
         return {"results": results}
 
     def subscribe(self, reader: str, group: str, topics: list[str]) -> Json:
-        self.consumers[reader] = Consumer(self.bootstrap, topics, group=group)
+        self.consumers[reader] = Consumer(self.bootstrap, topics, group=group, security=self.security)
         return {}
 
     def read(self, reader: str, count: int, timeout_ms: int) -> Json:
