@@ -119,7 +119,7 @@ class Member:
         def on_answer(metadata: _proto.GetMetadataResponse) -> None:
             self._check_topics_at = time.monotonic() + WARN_SECONDS
             for topic in sorted(missing - {found.name for found in metadata.topics}):
-                self._warn(topic, f"topic {topic} doesn't exist. It will be read as soon as it is created.")
+                self._warn(topic, f"topic {topic} doesn't exist, or the user has no right on it. Waiting for it.")
 
         self._brokers.ask_metadata(_proto.GetMetadataRequest(topics=missing), on_answer)
 
