@@ -5,7 +5,9 @@
 """
 
 import contextlib
+import itertools
 import pathlib
+import re
 import ssl
 import sys
 import time
@@ -143,7 +145,8 @@ class LoginTest(Fixture):
             with contextlib.suppress(ConnectionResetError):
                 while connection.recv(4096):
                     pass
-        self.assertRegex(self.broker.get("/metrics")[1], r"connections_refused_total\S* [23]\n")
+        counted = re.compile(r"connections_refused_total\S* [23]\n")  # gRPC can end the handshake first
+        brokers.wait_for("their count", lambda: counted.search(self.broker.get("/metrics")[1]))
         self.create("cars")
         while "cars" not in str(watch.next()):
             pass
@@ -153,7 +156,8 @@ class LoginTest(Fixture):
         first, second = self.client(), self.client()
         for client in (first, second):
             client.call("GetMetadata")
-        self.assertEqual(self.client().reason("GetMetadata"), "UNAVAILABLE")
+        with contextlib.closing(self.client()) as third:
+            self.assertEqual(third.reason("GetMetadata"), "UNAVAILABLE")
         first.close()
 
         def is_served():
@@ -227,19 +231,20 @@ class EndOfAccessTest(Fixture):
             self.assertIn(self.refusal(call)[0], ("LOGIN_EXPIRED", "UNAUTHENTICATED"), method)
 
     def test_a_consumer_whose_token_expires_leaves_its_group(self):
-        ada = self.start_with_user("--security.token_lifetime_ms=3s")
-        ada.call("Produce", topic="cars", records=[RECORD])
+        self.start_with_user("--security.token_lifetime_ms=2s").call("Produce", topic="cars", records=[RECORD])
+        numbers = itertools.count()
 
-        def consume():
-            """False if a busy machine took longer than the token lasts."""
-            client = self.client(("authorization", f"Bearer {ada.call('Login').token}"), ca=self.ca)
-            stream = client.open("Consume", open={"group": "readers", "topics": ["cars"], "offset_reset": EARLIEST,
+        def commits_and_leaves():
+            """False if a busy machine took longer than the token lasts, or than the member has to leave."""
+            group = f"group-{next(numbers)}"
+            client = self.client(("authorization", f"Bearer {self.admin.call('Login').token}"), ca=self.ca)
+            stream = client.open("Consume", open={"group": group, "topics": ["cars"], "offset_reset": EARLIEST,
                                                   "automatic_acknowledge": True, "session_timeout_ms": 600_000})
             self.assertEqual(info_of(stream.error()).reason, "LOGIN_EXPIRED")
-            return ada.call("FetchOffsets", group="readers").offsets
+            return (self.admin.call("FetchOffsets", group=group).offsets
+                    and not self.admin.call("DescribeGroup", group=group).members)
 
-        brokers.wait_for("a commit", consume)
-        brokers.wait_for("an empty group", lambda: not ada.call("DescribeGroup", group="readers").members)
+        brokers.wait_for("a member that commits and leaves", commits_and_leaves)
 
     def test_a_watch_follows_the_acls(self):
         ada = self.start_with_user()
@@ -337,11 +342,13 @@ class QuotaTest(Fixture):
 
     def test_a_large_debt_is_refused_and_holds_up_nobody_else(self):
         client = self.limit("slow", producer_byte_rate=100)
-        client.start("Produce", topic="cars", records=[{"value": self.VALUE}])
+        paused = client.start("Produce", topic="cars", records=[{"value": self.VALUE}])
         brokers.wait_for("the record", lambda: self.admin.call("Fetch", topic="cars").records)
         self.assertEqual(client.reason("Produce", topic="cars", records=[RECORD]), "QUOTA_EXCEEDED")
         self.admin.call("Produce", topic="cars", records=[RECORD])
         self.assertEqual(client.call("Fetch", topic="cars").next_offset, 2)
+        self.assertEqual(self.broker.stop(), 0)
+        paused.answers.cancel()
 
     def test_partitions_and_time_are_charged(self):
         client = self.limit("maker", controller_mutation_rate=4)
