@@ -15,8 +15,9 @@ class FollowingCredentials final : public grpc::ServerCredentials {
  public:
   FollowingCredentials(const TlsSource* source, PeerCertificate peer)
       : source_(source),
+        request_(RequestOf(peer)),
         native_(grpc_ssl_server_credentials_create_with_options(
-            grpc_ssl_server_credentials_create_options_using_config_fetcher(RequestOf(peer), Fetch,
+            grpc_ssl_server_credentials_create_options_using_config_fetcher(request_, Fetch,
                                                                             this))) {}
   ~FollowingCredentials() override { grpc_server_credentials_release(native_); }
 
@@ -51,12 +52,15 @@ class FollowingCredentials final : public grpc::ServerCredentials {
     self->given_ = current;
     const TlsMaterial& material = current->material();
     const grpc_ssl_pem_key_cert_pair pair = {material.key.c_str(), material.certificate.c_str()};
-    *config = grpc_ssl_server_certificate_config_create(
-        material.authorities.empty() ? nullptr : material.authorities.c_str(), &pair, 1);
+    // gRPC aborts without authorities, even if it verifies nobody. Any certificate will do then.
+    const bool verifies = self->request_ != GRPC_SSL_DONT_REQUEST_CLIENT_CERTIFICATE;
+    const std::string& authorities = verifies ? material.authorities : material.certificate;
+    *config = grpc_ssl_server_certificate_config_create(authorities.c_str(), &pair, 1);
     return GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_NEW;
   }
 
   const TlsSource* const source_;
+  const grpc_ssl_client_certificate_request_type request_;
   Mutex mu_;
   std::shared_ptr<const TlsContext> given_ ABSL_GUARDED_BY(mu_);  // to gRPC
   grpc_server_credentials* const native_;

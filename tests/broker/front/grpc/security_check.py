@@ -73,6 +73,10 @@ class TlsTest(Fixture):
         with context.wrap_socket(self.broker.connect("client"), server_hostname="localhost") as connection:
             return connection.getpeercert()["serialNumber"]
 
+    def test_needs_no_authority_of_clients(self):
+        self.start("--tls.client=required", "--tls.ca=")
+        self.client(ca=self.ca).call("GetMetadata")
+
     def test_each_mode_takes_its_kind_of_connection_and_tells_of_the_other(self):
         with brokers.reserved_port() as off, brokers.reserved_port() as optional:
             self.start("--tls.client=required", *(
