@@ -18,6 +18,7 @@ constexpr std::pair<const char*, int> kForwardedServerArguments[] = {
     {GRPC_ARG_HTTP2_MAX_FRAME_SIZE, 1 << 20},
     {GRPC_ARG_HTTP2_BDP_PROBE, 1},
     {GRPC_ARG_MAX_CONCURRENT_STREAMS, 1'000},
+    {GRPC_ARG_MAX_METADATA_SIZE, 64 << 10},  // a caller has the groups of its token
     // However long a connection is silent, it is asked.
     {GRPC_ARG_KEEPALIVE_TIME_MS, 20'000},
     {GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 10'000},

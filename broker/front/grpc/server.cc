@@ -30,6 +30,8 @@ constexpr size_t kMessageSlackBytes = 1u << 20;
 // large messages of a connection would wait until its bandwidth probe has raised both.
 constexpr int kLookaheadBytes = 4 << 20;
 constexpr int kFrameBytesMax = 4 << 20;
+// For an OIDC token with many groups. gRPC's default is 8 KiB.
+constexpr int kMetadataBytesMax = 40 << 10;
 // A client may ping this often, also when it has no call.
 constexpr int kPingIntervalMsMin = 10'000;
 constexpr int kKeepaliveMs = 20'000;
@@ -145,6 +147,7 @@ class RpcServerImpl final : public RpcServer {
                                 options.streams_per_connection_max);
     builder->AddChannelArgument(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, kLookaheadBytes);
     builder->AddChannelArgument(GRPC_ARG_HTTP2_MAX_FRAME_SIZE, kFrameBytesMax);
+    builder->AddChannelArgument(GRPC_ARG_MAX_METADATA_SIZE, kMetadataBytesMax);
     builder->AddChannelArgument(GRPC_ARG_HTTP2_BDP_PROBE, 1);
     builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
     // A client whose machine is gone says nothing, and may hold partitions of a group meanwhile.
