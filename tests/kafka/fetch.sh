@@ -2,7 +2,7 @@
 # Fetches Kafka's clients and programs into build/kafka, and builds the test programs that use them. Ends quickly if
 # nothing has changed.
 #
-#   tests/kafka/fetch.sh python|java|go|node ...
+#   tests/kafka/fetch.sh python|java|go|node|oidc ...
 set -euo pipefail
 cd -P "$(dirname "${BASH_SOURCE[0]}")"
 # shellcheck source=tests/tools/step.sh
@@ -40,6 +40,12 @@ make_node() {
   npm_ci "$out/node"
 }
 
+make_oidc() {
+  mkdir "$out/oidc"
+  cp oidc/package*.json "$out/oidc"
+  npm_ci "$out/oidc"
+}
+
 for language in "${@:-}"; do
   case $language in
     python) step venv requirements.txt ;;
@@ -50,8 +56,9 @@ for language in "${@:-}"; do
       ;;
     go) step go drivers/go/* ;;
     node) step node drivers/node/package*.json ;;
+    oidc) step oidc oidc/package*.json ;;
     *)
-      echo "usage: tests/kafka/fetch.sh python|java|go|node ..." >&2
+      echo "usage: tests/kafka/fetch.sh python|java|go|node|oidc ..." >&2
       exit 2
       ;;
   esac
