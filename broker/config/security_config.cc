@@ -138,11 +138,13 @@ absl::Status CheckIdentityKeys(const BrokerConfig& config) {
         "Set both 'oidc.issuer' and 'oidc.audience', or neither. Without an audience, every token "
         "of the provider would be valid here.");
   }
-  if (config.security_permissions == "off") return absl::OkStatus();
-  if (config.tls_brokers != "required" && !BrokersAreOnLoopback(config)) {
+  const bool requires_login = config.security_login == "required";
+  if ((config.security_permissions != "off" || requires_login) &&
+      config.tls_brokers != "required" && !BrokersAreOnLoopback(config)) {
     return Contradiction(
-        "'security.permissions' is on, but whoever reaches the ports for brokers could act as any "
-        "user. Set 'tls.brokers' to required first.");
+        Cat(requires_login ? "'security.login' is required" : "'security.permissions' is on",
+            ", but whoever reaches the ports for brokers could act as any user. Set 'tls.brokers' "
+            "to required first."));
   }
   if (config.security_permissions == "enforce" && !HasFirstAdmin(config) &&
       StripSpaces(config.security_admins).empty()) {

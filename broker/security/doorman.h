@@ -18,7 +18,7 @@ inline constexpr size_t kBytesBeforeLoginMax = 64 << 10;
 
 struct DoorLimits {
   int64_t per_address = 0;  // open connections. 0: no limit
-  // Connections that are in a handshake or haven't logged in, in all and from one address.
+  // Connections that are in a handshake or haven't logged in, at one listener and from one address.
   int64_t strangers = 10'000;
   int64_t strangers_per_address = 1'000;
   Duration login_timeout = std::chrono::seconds(10);  // the handshake included
@@ -30,7 +30,7 @@ class Doorman : public std::enable_shared_from_this<Doorman> {
   // A connection counts until its pass is destroyed.
   class Pass {
    public:
-    Pass(std::shared_ptr<Doorman> doorman, std::string host);
+    Pass(std::shared_ptr<Doorman> doorman, std::string host, std::string listener);
     ~Pass();
     // The connection has logged in, or needs no login. It's no stranger any more.
     void Identified();
@@ -38,13 +38,14 @@ class Doorman : public std::enable_shared_from_this<Doorman> {
    private:
     const std::shared_ptr<Doorman> doorman_;
     const std::string host_;
+    const std::string listener_;
     bool stranger_ = true;
   };
 
   Doorman(DoorLimits limits, Counters* counters) : limits_(limits), counters_(counters) {}
 
   // `address` as Caller::address. Null: close the connection. That is counted.
-  std::shared_ptr<Pass> Admit(std::string_view address);
+  std::shared_ptr<Pass> Admit(std::string_view address, const std::string& listener);
   const DoorLimits& limits() const { return limits_; }
 
  private:
@@ -57,7 +58,7 @@ class Doorman : public std::enable_shared_from_this<Doorman> {
   Counters* const counters_;
   Mutex mu_;
   std::map<std::string, Count> by_host_ ABSL_GUARDED_BY(mu_);
-  int64_t strangers_ ABSL_GUARDED_BY(mu_) = 0;
+  std::map<std::string, int64_t> strangers_ ABSL_GUARDED_BY(mu_);  // by listener
 };
 
 }  // namespace catamaran::broker

@@ -4,16 +4,16 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "broker/service/call.h"
 
 namespace catamaran::broker {
 namespace {
 
-// One machine can have all addresses of an IPv6 network.
-std::string NetworkOf(std::string_view address) {
-  std::string host(HostOfCaller(address));
-  char bytes[16];
-  return inet_pton(AF_INET6, host.c_str(), bytes) == 1 ? "/" + std::string(bytes, 8) : host;
+constexpr size_t kLimitedNameBytesMax = 255;
+
+std::string LimitKey(std::string_view address, std::string_view name) {
+  return Cat(NetworkOf(address), " ", name.substr(0, kLimitedNameBytesMax));
 }
 
 bool CanFail(LoginLimiter::Rate rate, MonotonicTime paid_at, MonotonicTime now) {
@@ -22,8 +22,14 @@ bool CanFail(LoginLimiter::Rate rate, MonotonicTime paid_at, MonotonicTime now) 
 
 }  // namespace
 
-bool LoginLimiter::Admits(std::string_view address) {
-  const std::string network = NetworkOf(address);
+std::string NetworkOf(std::string_view address) {
+  std::string host(HostOfCaller(address));
+  char bytes[16];
+  return inet_pton(AF_INET6, host.c_str(), bytes) == 1 ? "/" + std::string(bytes, 8) : host;
+}
+
+bool LoginLimiter::Admits(std::string_view address, std::string_view name) {
+  const std::string network = LimitKey(address, name);
   const MonotonicTime now = clock_->Now();
   MutexLock lock(&mu_);
   MaybeForget(now);
@@ -33,8 +39,8 @@ bool LoginLimiter::Admits(std::string_view address) {
   return others_leave_room && CanFail(kOfAddress, found->second, now);
 }
 
-void LoginLimiter::CountFailure(std::string_view address) {
-  const std::string network = NetworkOf(address);
+void LoginLimiter::CountFailure(std::string_view address, std::string_view name) {
+  const std::string network = LimitKey(address, name);
   const MonotonicTime now = clock_->Now();
   const auto add_debt = [now](Rate rate, MonotonicTime& paid_at) {
     paid_at = std::min(std::max(paid_at, now) + rate.interval, now + rate.at_once * rate.interval);

@@ -10,6 +10,9 @@
 
 namespace catamaran::broker {
 
+// What counts as one address. One machine can have all addresses of an IPv6 network.
+std::string NetworkOf(std::string_view address);
+
 // Thread-safe. L6 in README.md has the rules. Addresses are as Caller::address.
 class LoginLimiter {
  public:
@@ -25,8 +28,9 @@ class LoginLimiter {
 
   explicit LoginLimiter(const Clock* clock) : clock_(clock) {}
 
-  bool Admits(std::string_view address);
-  void CountFailure(std::string_view address);
+  // With a `name`, each name at an address counts as an address of its own.
+  bool Admits(std::string_view address, std::string_view name = "");
+  void CountFailure(std::string_view address, std::string_view name = "");
 
  private:
   void MaybeForget(MonotonicTime now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);

@@ -87,6 +87,7 @@ class Logins final : public Authenticator {
   absl::StatusOr<Caller> ByPassword(LoginAttempt& attempt, absl::StatusOr<NameAndPassword> login);
   absl::StatusOr<Caller> ByToken(LoginAttempt& attempt, std::string_view token);
   absl::StatusOr<Caller> ByProviderToken(LoginAttempt& attempt, std::string_view token) const;
+  bool IsGuessedAt(const LoginAttempt& attempt);
   std::optional<Caller> FindChecked(const std::string& key);
   absl::StatusOr<Caller> Finish(const LoginAttempt& attempt, absl::StatusOr<Caller> result);
   void Report(const LoginAttempt& attempt, const absl::StatusOr<Caller>& result) const;
@@ -95,6 +96,8 @@ class Logins final : public Authenticator {
   const AuthenticatorParts parts_;
   const Accounts accounts_;
   LoginLimiter limiter_{parts_.clock};
+  // Of limited addresses, by name. Otherwise checked_ would tell them which guess is right.
+  LoginLimiter guesses_{parts_.clock};
   // By host, too: otherwise a limited address could guess every password that is in use.
   LoginCache checked_{parts_.clock};
   // Apart from checked_, since anybody can fill it.
@@ -185,19 +188,26 @@ absl::StatusOr<Caller> Logins::ByPassword(LoginAttempt& attempt,
                                           absl::StatusOr<NameAndPassword> login) {
   CATAMARAN_RETURN_IF_ERROR(login.status());
   attempt.name = login->name;
-  const std::string key =
-      checked_.KeyOf({"password", attempt.host(), login->name, login->password});
+  const std::string& address = attempt.arrival.address;
+  const auto key_at = [&](std::string_view place) {
+    return checked_.KeyOf({"password", place, login->name, login->password});
+  };
+  const std::string of_connection = key_at(address);
+  std::optional<Caller> checked = FindChecked(of_connection);
+  const bool is_new_here = !checked.has_value();
+  if (is_new_here && !IsGuessedAt(attempt)) checked = FindChecked(key_at(attempt.host()));
   absl::StatusOr<Caller> caller;
-  if (std::optional<Caller> checked = FindChecked(key)) {
+  if (checked.has_value()) {
     attempt.repeated = true;
     caller = *std::move(checked);
-  } else if (limiter_.Admits(attempt.arrival.address)) {
+  } else if (limiter_.Admits(address)) {
     caller = accounts_.CheckPassword(login->name, login->password);
-    if (caller.ok()) checked_.Add(key, *caller);
+    if (caller.ok()) checked_.Add(key_at(attempt.host()), *caller);
   } else {
     attempt.limited = true;
     caller = TooManyFailures();
   }
+  if (caller.ok() && is_new_here) checked_.Add(of_connection, *caller);
   Wipe(login->password);
   return caller;
 }
@@ -229,6 +239,11 @@ absl::StatusOr<Caller> Logins::ByProviderToken(LoginAttempt& attempt,
   return caller;
 }
 
+bool Logins::IsGuessedAt(const LoginAttempt& attempt) {
+  return !limiter_.Admits(attempt.arrival.address) &&
+         !guesses_.Admits(attempt.arrival.address, attempt.name);
+}
+
 std::optional<Caller> Logins::FindChecked(const std::string& key) {
   std::optional<Caller> caller = checked_.Find(key);
   if (caller && !CheckStillValid(*caller).ok()) caller.reset();
@@ -243,6 +258,7 @@ absl::StatusOr<Caller> Logins::Finish(const LoginAttempt& attempt, absl::StatusO
   } else if (attempt.limited || !limiter_.Admits(attempt.arrival.address)) {
     // So that a flood can't push other events out of the audit log.
     parts_.counters->Add(Counter::kLoginFailures);
+    if (attempt.limited) guesses_.CountFailure(attempt.arrival.address, attempt.name);
     return result;
   } else if (ReasonOf(result.status()) == Reason::kUnauthenticated) {
     limiter_.CountFailure(attempt.arrival.address);
@@ -347,7 +363,7 @@ absl::StatusOr<SaslExchange::Turn> Logins::Exchange::AnswerScramFinal(std::strin
   if (answer.ok() && (!account_->caller || !logins_->CheckStillValid(*account_->caller).ok())) {
     answer = WrongPassword();
   }
-  const bool known_here = logins_->FindChecked(key).has_value();
+  const bool known_here = !logins_->IsGuessedAt(attempt_) && logins_->FindChecked(key).has_value();
   attempt_.limited = !logins_->limiter_.Admits(arrival_.address) && !(known_here && answer.ok());
   if (attempt_.limited) return TooManyFailures();
   CATAMARAN_RETURN_IF_ERROR(answer.status());

@@ -156,8 +156,11 @@ std::set<BrokerId> Groups::Coordinators() const {
 void Groups::Heartbeat(const CallContext& call, HeartbeatCommand command) {
   command.client_host = HostOf(call.caller.address);
   const auto caller = std::make_shared<const Caller>(call.caller);
-  command.may_describe = [authorizer = context_->authorizer, caller](std::string_view topic) {
-    return authorizer->May(*caller, Operation::kDescribe, TopicNamed(topic));
+  Caller member = call.caller;
+  member.expires = TimestampMs(0);  // it's asked until the next heartbeat, which has a newer login
+  command.may_describe = [authorizer = context_->authorizer,
+                          member = std::move(member)](std::string_view topic) {
+    return authorizer->May(member, Operation::kDescribe, TopicNamed(topic));
   };
   command.reply = [this, caller, reply = std::move(command.reply)](
                       absl::StatusOr<HeartbeatAnswer> answer) mutable {
@@ -209,6 +212,9 @@ void Groups::Describe(const CallContext& call, DescribeGroupCommand command) {
   command.reply = [this, caller = call.caller, reply = std::move(command.reply)](
                       absl::StatusOr<GroupDescription> group) mutable {
     if (group.ok()) HideTopics(caller, &*group);
+    if (absl::Status admitted = CheckAdmitted(*context_->authorizer, caller); !admitted.ok()) {
+      group = std::move(admitted);
+    }
     reply(std::move(group));
   };
   Submit(call, Operation::kDescribe, std::move(command));

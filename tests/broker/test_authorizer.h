@@ -6,6 +6,7 @@
 #include <string>
 #include <tuple>
 
+#include "base/error.h"
 #include "broker/service/authorizer.h"
 
 namespace catamaran::broker {
@@ -20,9 +21,18 @@ class TestAuthorizer final : public Authorizer {
 
   std::function<bool(const Right&)> denies;  // empty: nothing
   mutable std::set<Right> denied;
+  mutable int questions_until_login_ends = -1;  // -1: it doesn't end
 
  private:
+  absl::Status Decide(const Caller& caller, Operation operation,
+                      const NamedResource& resource) const override {
+    if (questions_until_login_ends == 0) return MakeError(Reason::kLoginExpired, "Expired.");
+    return Allows(caller, operation, resource) ? absl::OkStatus()
+                                               : Denial(caller, operation, resource);
+  }
   bool Allows(const Caller&, Operation operation, const NamedResource& resource) const override {
+    if (questions_until_login_ends == 0) return false;
+    if (questions_until_login_ends > 0) --questions_until_login_ends;
     if (!denies) return true;
     const Right right(operation, resource.kind, resource.name.value_or(""));
     if (!denies(right)) return true;

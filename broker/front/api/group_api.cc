@@ -17,6 +17,7 @@
 #include "broker/front/api/group_session.h"
 #include "broker/front/api/remote_calls.h"
 #include "broker/service/access.h"
+#include "broker/service/rights.h"
 
 namespace catamaran::broker {
 namespace {
@@ -273,6 +274,9 @@ void GroupApi::FetchHere(const CallContext& call, const v1::FetchOffsetsRequest&
       if (!MayDescribe(*context_, *now, caller, partition.topic)) continue;
       ToProto(partition, offset, *now, response.add_offsets());
     }
+    // A login that has ended meanwhile sees no topic. That mustn't look like "nothing committed".
+    const absl::Status admitted = CheckAdmitted(*context_->authorizer, caller);
+    if (!admitted.ok()) return reply(admitted);
     if (has_more) response.set_next_page_token(ToPageToken((*found)[count - 1].first));
     reply(std::move(response));
   };

@@ -60,7 +60,7 @@ void Entrance::OnAccepted(Descriptor socket) {
   if (limits.per_address > 0) Sweep(address.substr(0, address.rfind(':') + 1));
   Connection connection = {.descriptor = socket.get(),
                            .socket = SocketBehind(socket.get()),
-                           .pass = parts_.doorman->Admit(address),
+                           .pass = parts_.doorman->Admit(address, parts_.listener.key),
                            .login_by = parts_.loop->Now() + limits.login_timeout};
   if (connection.pass == nullptr) return;
   const MonotonicTime swept_by = connection.login_by + 2 * kSweepInterval;

@@ -146,6 +146,10 @@ class MissingTopics : public std::enable_shared_from_this<MissingTopics> {
   void Answer() {
     if (respond_ == nullptr) return;
     call_.executor->Cancel(timer_);
+    if (!request_.topics.has_value() && DisconnectIfUndecided(call_)) {
+      respond_ = nullptr;
+      return;
+    }
     // Creations can outlast the answer, and must not keep a large request in memory.
     std::exchange(respond_, nullptr)(
         DescribeAsked(call_, std::exchange(request_, {}), std::exchange(errors_, {})));

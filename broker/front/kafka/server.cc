@@ -56,7 +56,7 @@ void Server::OnAccepted(const ListenerOptions& listener, Descriptor socket) {
   }
   if (guards_.doorman != nullptr) {
     entrance.login_timeout = guards_.doorman->limits().login_timeout;
-    entrance.pass = guards_.doorman->Admit(address);
+    entrance.pass = guards_.doorman->Admit(address, listener.key);
     if (entrance.pass == nullptr) {
       return here.Report(address,
                          "Its address has reached limits.connections_per_address, or too many "

@@ -72,6 +72,8 @@ TEST(SecurityConfigTest, RefusesWhatCannotWorkAndSaysWhatToSet) {
       {"security.admins='ada'", "User:NAME"},
       {"security.permissions='enforce'", "no administrator"},
       {"security.permissions='log'\nlisten.replication='0.0.0.0:1'", "'tls.brokers' to required"},
+      {Cat(kWithCertificate, "tls.client='required'\nsecurity.login='required'\nlisten.peer='a:1'"),
+       "'tls.brokers' to required"},
       {"oidc.issuer='https://a'", "'oidc.audience'"},
   };
   for (const auto& [text, said] : cases) EXPECT_THAT(RefusalOf(text), HasSubstr(said)) << text;

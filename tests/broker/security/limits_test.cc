@@ -83,20 +83,22 @@ TEST(DoormanTest, CountsConnectionsAndStrangersByAddress) {
   Counters counters;
   const auto doorman = std::make_shared<Doorman>(
       DoorLimits{.per_address = 3, .strangers = 3, .strangers_per_address = 2}, &counters);
-  auto first = doorman->Admit("ipv4:10.0.0.1:1");
-  const auto second = doorman->Admit("ipv6:[::ffff:10.0.0.1]:2");
-  EXPECT_EQ(doorman->Admit("ipv4:10.0.0.1:3"), nullptr) << "too many strangers of one address";
-  const auto other = doorman->Admit("ipv6:[::1]:1");
+  auto first = doorman->Admit("ipv4:10.0.0.1:1", "a");
+  const auto second = doorman->Admit("ipv6:[::ffff:10.0.0.1]:2", "a");
+  EXPECT_EQ(doorman->Admit("ipv4:10.0.0.1:3", "a"), nullptr) << "too many strangers of one address";
+  const auto other = doorman->Admit("ipv6:[::1]:1", "a");
   ASSERT_NE(other, nullptr);
-  EXPECT_EQ(doorman->Admit("ipv4:10.0.0.3:1"), nullptr) << "too many strangers";
+  EXPECT_EQ(doorman->Admit("ipv4:10.0.0.3:1", "a"), nullptr) << "too many strangers";
+  EXPECT_NE(doorman->Admit("ipv4:10.0.0.3:1", "b"), nullptr) << "at another listener";
   first->Identified();
   first->Identified();
   second->Identified();
-  const auto third = doorman->Admit("ipv4:10.0.0.1:3");
+  const auto third = doorman->Admit("ipv4:10.0.0.1:3", "a");
   ASSERT_NE(third, nullptr);
-  EXPECT_EQ(doorman->Admit("ipv4:10.0.0.1:4"), nullptr) << "too many connections of one address";
+  EXPECT_EQ(doorman->Admit("ipv4:10.0.0.1:4", "a"), nullptr)
+      << "too many connections of one address";
   first.reset();
-  EXPECT_NE(doorman->Admit("ipv4:10.0.0.1:4"), nullptr);
+  EXPECT_NE(doorman->Admit("ipv4:10.0.0.1:4", "a"), nullptr);
   EXPECT_EQ(counters.Get(Counter::kConnectionsRefused), 3);
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "broker/front/kafka/groups/parts.h"
+#include "broker/service/rights.h"
 
 namespace catamaran::broker::kafka {
 namespace {
@@ -167,6 +168,8 @@ void FetchOffsetsOfGroup(const Call& call, const Wanted& wanted, std::shared_ptr
       const int32_t index = id.partition.value();
       if (wants_all || partitions.contains(index)) partitions[index] = std::move(offset);
     }
+    // A login that has ended meanwhile sees no topic. That mustn't look like "nothing committed".
+    if (!CheckAdmitted(*context->service->authorizer, caller).ok()) out->error_code = kAskAgain;
     // Version 1 has errors only for partitions.
     ListOffsetsByTopic(*context->service, caller, offsets, out->error_code, &out->topics);
   };

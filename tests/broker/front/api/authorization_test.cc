@@ -329,6 +329,17 @@ TEST_F(AuthorizationTest, RecordsInFlightAreAnsweredBeforeALoginEndsTheirStream)
   EXPECT_EQ(broker_.Fetch("cars", 0).value().records_size(), 3);
 }
 
+TEST_F(AuthorizationTest, ALoginThatEndsDuringACallNeverLooksLikeNoOffsets) {
+  CreateTopicAndGroup();
+  const std::string& request = kValidRequests.at(Method::kFetchOffsets);
+  const std::string whole = Ask(Method::kFetchOffsets, request);
+  for (int questions = 0; questions < 6; ++questions) {
+    broker_.authorizer.questions_until_login_ends = questions;
+    const std::string answer = Ask(Method::kFetchOffsets, request);
+    EXPECT_TRUE(answer == whole || answer.find("Expired.") != std::string::npos) << questions;
+  }
+}
+
 TEST_F(AuthorizationTest, TheBrokerStillMeasuresTheLagForWhoCanOnlyDescribe) {
   CreateTopicAndGroup();
   broker_.authorizer.denies = [](const Right& right) {

@@ -137,6 +137,11 @@ class LoginTest(Fixture):
         self.assertEqual(self.client(claim, password("ada", SECRET), ca=self.ca).reason("ListUsers"),
                          "PERMISSION_DENIED")
 
+    def test_a_large_token_reaches_the_check_of_logins(self):
+        self.start_closed()
+        token = ("authorization", "Bearer " + "x" * 30_000)
+        self.assertEqual(self.client(token, ca=self.ca).reason("ListUsers"), "UNAUTHENTICATED")
+
     def test_connections_without_a_valid_call_are_closed(self):
         self.start_closed("--limits.login_timeout_ms=3s", "--tls.client=optional")
         watch = self.admin.start("WatchMetadata")

@@ -145,10 +145,10 @@ TEST_F(KafkaLoginTest, AStrangerHasLittleTimeAndFewBytes) {
 
 TEST_F(KafkaLoginTest, ALoginFreesThePlaceOfAStranger) {
   const auto doorman = std::make_shared<Doorman>(DoorLimits{.strangers = 1}, &broker().counters());
-  Arrive(doorman->Admit("ipv4:10.0.0.1:1"));
-  EXPECT_EQ(doorman->Admit("ipv4:10.0.0.1:2"), nullptr);
+  Arrive(doorman->Admit("ipv4:10.0.0.1:1", "kafka"));
+  EXPECT_EQ(doorman->Admit("ipv4:10.0.0.1:2", "kafka"), nullptr);
   LogIn("ada");
-  EXPECT_NE(doorman->Admit("ipv4:10.0.0.1:2"), nullptr);
+  EXPECT_NE(doorman->Admit("ipv4:10.0.0.1:2", "kafka"), nullptr);
 }
 
 TEST_F(KafkaLoginTest, AnOptionalLoginCanComeLaterButMustBeRight) {

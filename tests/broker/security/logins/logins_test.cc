@@ -207,6 +207,18 @@ TEST_F(LoginsTest, ALimitedAddressKeepsItsCachedPasswordsAndTokens) {
   EXPECT_EQ(Who(Basic("bob", "pencil")), "User:bob");
 }
 
+TEST_F(LoginsTest, ALimitedAddressCannotGuessAPasswordThatIsInUseThere) {
+  const Arrival connected = arrival;
+  ASSERT_EQ(Who(Basic("ada", "pencil")), "User:ada");
+  UseUpFailures();
+  arrival.address = "ipv4:192.0.2.1:5001";
+  for (int i = 0; i < LoginLimiter::kOfAddress.at_once; ++i)
+    Basic("ada", Cat("guess ", i)).IgnoreError();
+  EXPECT_EQ(Who(Basic("ada", "pencil")), "OVERLOADED");
+  arrival = connected;
+  EXPECT_EQ(Who(Basic("ada", "pencil")), "User:ada");
+}
+
 TEST_F(LoginsTest, RepeatedCallsAreOneLoginInTheAuditLog) {
   for (int i = 0; i < 3; ++i) EXPECT_TRUE(Basic("ada", "pencil").value().sent_password);
   for (int i = 0; i < 2; ++i) EXPECT_FALSE(Basic("ada", "guess").ok());
