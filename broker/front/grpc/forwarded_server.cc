@@ -46,7 +46,6 @@ class ForwardedServerImpl final : public ForwardedServer {
     for (const auto& [name, value] : kForwardedServerArguments) {
       builder.AddChannelArgument(name, value);
     }
-    builder.AddChannelArgument(GRPC_ARG_MAX_METADATA_SIZE, 64 << 10);  // a caller with many groups
     builder.SetMaxReceiveMessageSize(static_cast<int>(message_bytes_max));
     builder.SetMaxSendMessageSize(-1);
     builder.SetOption(std::make_unique<grpc::HealthCheckServiceServerBuilderOption>(nullptr));
