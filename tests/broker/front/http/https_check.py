@@ -80,6 +80,12 @@ class HttpsTest(unittest.TestCase):
             r"^catamaran_tls_handshake_failures_total [123]$", self.get(broker, "/metrics")[1], re.MULTILINE))
         self.assertEqual(broker.stop(), 0)
 
+    def test_a_certificate_is_enough_without_an_authority_for_clients(self):
+        broker = self.start("--tls.ca=", "--tls.http=required", "--tls.client=required")
+        self.assertEqual(self.get(broker, "/livez")[0], 200)
+        done = brokers.run(broker.client, f"--tls-ca={self.authority.certificate}", "topic", "list")
+        self.assertEqual(done.returncode, 0, done.stderr)
+
     def test_metrics_need_a_login_and_a_right_but_probes_do_not(self):
         broker = self.start_closed("optional")
         ops, stranger = self.authority.issue("ops"), self.authority.issue("stranger")
