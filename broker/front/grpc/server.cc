@@ -130,7 +130,7 @@ class RpcServerImpl final : public RpcServer {
       parts.plain = acceptor(grpc::InsecureServerCredentials());
     }
     if (listener.tls != TlsMode::kOff) {
-      parts.encrypted = acceptor(MakeTlsCredentials(guards.tls, PeerCertificate::kOptional));
+      parts.encrypted = acceptor(MakeTlsCredentials(guards.tls));
     }
     builder->AddChannelArgument(
         GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS,

@@ -13,9 +13,9 @@ namespace {
 // gRPC's C++ interface can only follow files. Its C interface asks before each handshake.
 class FollowingCredentials final : public grpc::ServerCredentials {
  public:
-  FollowingCredentials(const TlsSource* source, PeerCertificate peer)
+  explicit FollowingCredentials(const TlsSource* source)
       : source_(source),
-        request_(RequestOf(peer)),
+        request_(Request()),
         native_(grpc_ssl_server_credentials_create_with_options(
             grpc_ssl_server_credentials_create_options_using_config_fetcher(request_, Fetch,
                                                                             this))) {}
@@ -34,10 +34,7 @@ class FollowingCredentials final : public grpc::ServerCredentials {
     return grpc_server_add_http2_port(server, address.c_str(), native_);
   }
 
-  grpc_ssl_client_certificate_request_type RequestOf(PeerCertificate peer) const {
-    if (peer == PeerCertificate::kRequired) {
-      return GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY;
-    }
+  grpc_ssl_client_certificate_request_type Request() const {
     return source_->Current()->material().authorities.empty()
                ? GRPC_SSL_DONT_REQUEST_CLIENT_CERTIFICATE
                : GRPC_SSL_REQUEST_CLIENT_CERTIFICATE_AND_VERIFY;
@@ -68,9 +65,8 @@ class FollowingCredentials final : public grpc::ServerCredentials {
 
 }  // namespace
 
-std::shared_ptr<grpc::ServerCredentials> MakeTlsCredentials(const TlsSource* source,
-                                                            PeerCertificate peer) {
-  return std::make_shared<FollowingCredentials>(source, peer);
+std::shared_ptr<grpc::ServerCredentials> MakeTlsCredentials(const TlsSource* source) {
+  return std::make_shared<FollowingCredentials>(source);
 }
 
 }  // namespace catamaran::broker

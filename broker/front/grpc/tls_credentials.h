@@ -8,12 +8,9 @@
 
 namespace catamaran::broker {
 
-enum class PeerCertificate : uint8_t { kOptional, kRequired };
-
-// Each new connection gets the current certificates of `source`, and open ones keep theirs. The
-// other side's certificate is verified. With kOptional, it's asked for only if `source` has
-// authorities now. The result and `source` must outlive the server.
-std::shared_ptr<grpc::ServerCredentials> MakeTlsCredentials(const TlsSource* source,
-                                                            PeerCertificate peer);
+// Each new connection gets the current certificates of `source`, and open ones keep theirs. A
+// client's certificate is asked for, and verified, if `source` has authorities now. The result and
+// `source` must outlive the server.
+std::shared_ptr<grpc::ServerCredentials> MakeTlsCredentials(const TlsSource* source);
 
 }  // namespace catamaran::broker

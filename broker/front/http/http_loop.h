@@ -35,7 +35,7 @@ inline constexpr Duration kHttpLingerTimeout = std::chrono::seconds(1);
 struct HttpClient {
   std::string address;  // as Caller::address
   bool encrypted = false;
-  catamaran::PeerCertificate certificate;
+  PeerCertificate certificate;
 };
 
 // Call it once, on any thread. It does nothing if the connection or the server has ended.
