@@ -21,6 +21,7 @@
 #include "broker/process/aside_command.h"
 #include "broker/process/process.h"
 #include "broker/process/recover_quorum.h"
+#include "broker/process/security.h"
 #include "broker/process/service_manager.h"
 #include "broker/process/stop_signals.h"
 #include "broker/process/version.h"
@@ -318,6 +319,9 @@ int Main(int argc, char** argv) {
     return kOk;
   }
   if (arguments->check_config) {
+    Counters unused;
+    const absl::Status files = Security(&loaded->config, &unused).CheckFiles();
+    if (!files.ok()) return Fail(files);
     std::puts("The configuration is valid.");
     return kOk;
   }

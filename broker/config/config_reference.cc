@@ -124,11 +124,11 @@ std::string SampleConfig() {
   }
   out +=
       "\n# A further listener, such as one for clients outside a container "
-      "network.\n#[listeners.outside]\n";
+      "network.\n# [listeners.outside]\n";
   for (const ListenerKey& listener : ListenerKeys()) {
     const ConfigKey& key = listener.key;
     out += Comment(key.meaning) + Comment(Cat("Values: ", Range(key))) +
-           Cat("#", key.name, " = \"\"\n");
+           Cat("# ", key.name, " = \"\"\n");
   }
   out += "\n# Defaults for topics that don't set these values.\n[topic]\n";
   for (const metadata::ConfigDefinition& definition : metadata::TopicConfigDefinitions()) {

@@ -128,7 +128,10 @@ absl::Status CheckIdentityKeys(const BrokerConfig& config) {
   }
   for (std::string_view admin : Split(config.security_admins, ';')) {
     admin = StripSpaces(admin);
-    if (admin.empty() || admin.starts_with("User:") || admin.starts_with("Group:")) continue;
+    const bool is_list = admin.find("User:", 1) != std::string_view::npos ||
+                         admin.find("Group:", 1) != std::string_view::npos;
+    if (admin.empty() || (!is_list && (admin.starts_with("User:") || admin.starts_with("Group:"))))
+      continue;
     return Contradiction(Cat("'security.admins' has '", admin,
                              "'. Use User:NAME or Group:NAME, separated by semicolons."));
   }
@@ -152,6 +155,15 @@ absl::Status CheckIdentityKeys(const BrokerConfig& config) {
         "'security.permissions' is enforce, but there is no administrator. Set "
         "'security.admin_password_file' or 'security.admins'.");
   }
+  const std::vector<ListenerOptions> listeners = AllListeners(config);
+  if (config.security_permissions == "enforce" && config.security_admins.empty() &&
+      std::all_of(listeners.begin(), listeners.end(), [](const ListenerOptions& listener) {
+        return listener.login == LoginMode::kOff;
+      })) {
+    return Contradiction(
+        "'security.permissions' is enforce, but the administrator can't log in. Set "
+        "'security.login'.");
+  }
   return absl::OkStatus();
 }
 
@@ -165,7 +177,7 @@ absl::Status CheckProductionProfile(const BrokerConfig& config) {
   for (const ListenerOptions& listener : AllListeners(config)) {
     if (IsOnLoopback(*ParseHostPort(listener.listen))) continue;
     if (listener.protocol == Protocol::kHttp) {  // probes can come without TLS
-      need(listener.tls != TlsMode::kOff, "tls.http=required");
+      need(listener.tls != TlsMode::kOff, "tls.http=optional");
       need(listener.login == LoginMode::kRequired, "security.metrics_login=true");
     } else {
       need(listener.tls == TlsMode::kRequired, TlsKeyOf(listener) + "=required");

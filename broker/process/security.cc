@@ -1,6 +1,7 @@
 #include "broker/process/security.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 
 #include "base/error.h"
@@ -65,6 +66,18 @@ absl::Status Security::Load(KnownSecuritySource known) {
   return absl::OkStatus();
 }
 
+absl::Status Security::CheckFiles() {
+  CATAMARAN_RETURN_IF_ERROR(LoadSecurityOptions(config_).status());
+  std::error_code error;
+  const std::filesystem::path folder = std::filesystem::path(config_.audit_file).parent_path();
+  if (!folder.empty() && !std::filesystem::is_directory(folder, error)) {
+    return MakeError(
+        Reason::kInvalidConfig,
+        Cat("The directory of 'audit.file' (", config_.audit_file, ") doesn't exist. Create it."));
+  }
+  return LoadCertificates();
+}
+
 absl::Status Security::LoadLogins(KnownSecuritySource known) {
   const auto has_logins = [](const ListenerOptions& one) { return one.login != LoginMode::kOff; };
   if (!AnyListener(config_, has_logins)) return absl::OkStatus();
@@ -86,7 +99,13 @@ absl::Status Security::LoadLogins(KnownSecuritySource known) {
 absl::Status Security::LoadCertificates() {
   CertificateFiles files = {config_.tls_certificate, config_.tls_key, config_.tls_ca};
   if (AnyListener(config_, [](const ListenerOptions& one) { return one.tls != TlsMode::kOff; })) {
-    CATAMARAN_ASSIGN_OR_RETURN(guards_.tls, Follow(files));
+    CertificateFiles of_clients = files;
+    // So that what is refused for brokers, such as a foreign certificate, is refused for both.
+    of_clients.shared_with_brokers = config_.tls_brokers != "off" &&
+                                     config_.tls_broker_certificate.empty() &&
+                                     config_.tls_broker_ca.empty();
+    if (of_clients.shared_with_brokers) of_clients.broker_name = config_.tls_broker_name;
+    CATAMARAN_ASSIGN_OR_RETURN(guards_.tls, Follow(of_clients));
   }
 
   peer_tls_ = {.mode = TlsModeOf(config_.tls_brokers),
@@ -134,7 +153,15 @@ void Security::KeepConfirming(metadata::MetadataService* metadata, Executor* exe
 void Security::Confirm() {
   metadata_->Refresh([this, asked = SystemClock().Now()](bool current) {
     confirmed_ = current;
-    if (current) authorizer_->Confirm(asked);
+    if (current) {
+      authorizer_->Confirm(asked);
+      stale_at_ = asked + options_.stale_after;
+    } else if (SystemClock().Now() >= stale_at_) {
+      stale_at_ = kNever;
+      Log(LogLevel::kError, "permissions_stale",
+          "This broker has had no contact with the controller for security.stale_after_ms, so it "
+          "serves only administrators. Check the metadata quorum and the network.");
+    }
   });
 }
 

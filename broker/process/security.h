@@ -29,6 +29,8 @@ class Security {
 
   // Reads the files that the configuration names. Once, before anything else. kInvalidConfig.
   absl::Status Load(KnownSecuritySource known);
+  // Instead of Load: reads the same files, and changes none.
+  absl::Status CheckFiles();
   // On the metadata executor, with each image, before anything else sees it.
   void OnImage(const metadata::MetadataImage& image);
   // From now on, asks the controller again and again whether the metadata is current, if
@@ -65,6 +67,7 @@ class Security {
   // On the metadata executor.
   metadata::MetadataService* metadata_ = nullptr;  // null: no confirmation is needed
   bool confirmed_ = false;                         // at the last question
+  MonotonicTime stale_at_ = kNever;  // kNever: that is logged, or it was never confirmed
 };
 
 }  // namespace catamaran::broker

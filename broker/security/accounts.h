@@ -52,11 +52,11 @@ class Accounts {
   // nullopt if the caller's password isn't the present one.
   std::optional<Authenticator::Token> IssueToken(const Caller& caller) const;
   absl::StatusOr<Caller> CheckToken(std::string_view token) const;
-
- private:
   bool IsAdmin(std::string_view name) const {
     return !admin_password_.empty() && name == admin_user_;
   }
+
+ private:
   ScramCredential AdminCredential(ScramHash hash, const std::string& salt) const;
   // What the user's tokens depend on. nullopt: `version` isn't that of a present password.
   std::optional<std::string> PasswordMark(const KnownSecurity& known, std::string_view name,

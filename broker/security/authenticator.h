@@ -58,6 +58,8 @@ class Authenticator {
 
   // An error once the login has expired, or its password was changed or removed. Quick.
   virtual absl::Status CheckStillValid(const Caller& caller) const = 0;
+  // Whether the configuration has this user, so that no stored one can stand for it.
+  virtual bool IsFirstAdmin(std::string_view /*name*/) const { return false; }
   // For WithHeader, at any broker. nullopt unless the caller has just sent a password.
   virtual std::optional<Token> IssueToken(const Caller& caller) const = 0;
 };

@@ -24,6 +24,8 @@ struct CertificateFiles {
   std::string authorities;  // empty: none
   // Not empty: the files are for other brokers, and must pass as a broker's with this name.
   std::string broker_name;
+  // They are for clients, and have a broker_name because the brokers use the same ones.
+  bool shared_with_brokers = false;
 };
 
 // Thread-safe.
@@ -36,7 +38,9 @@ class Certificates final : public TlsSource {
   std::shared_ptr<const TlsContext> Current() const override;
   const CertificateFiles& files() const { return files_; }
   // "clients" or "brokers".
-  const char* purpose() const { return files_.broker_name.empty() ? "clients" : "brokers"; }
+  const char* purpose() const {
+    return files_.broker_name.empty() || files_.shared_with_brokers ? "clients" : "brokers";
+  }
   // Of the certificates in use.
   TimestampMs expires() const { return Current()->expires(); }
   // Why the present files aren't in use, as a sentence. Empty: they are, or aren't judged yet.

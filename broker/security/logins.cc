@@ -34,7 +34,9 @@ absl::Status TooManyFailures() {
 absl::Status CheckOffered(const Arrival& arrival, Mechanism mechanism) {
   const ListenerOptions& listener = *arrival.listener;
   if (listener.login == LoginMode::kOff || !listener.mechanisms.contains(mechanism)) {
-    return LoginRefused("This listener doesn't accept this kind of login.");
+    return LoginRefused(
+        "This listener doesn't accept this kind of login (security.login, security.mechanisms). On "
+        "gRPC, a password needs the mechanism plain.");
   }
   const bool scram = mechanism == Mechanism::kScramSha256 || mechanism == Mechanism::kScramSha512;
   if (arrival.encrypted || (scram && listener.tls != TlsMode::kRequired)) return absl::OkStatus();
@@ -76,6 +78,7 @@ class Logins final : public Authenticator {
   absl::Status CheckStillValid(const Caller& caller) const override {
     return accounts_.CheckStillValid(caller);
   }
+  bool IsFirstAdmin(std::string_view name) const override { return accounts_.IsAdmin(name); }
   std::optional<Token> IssueToken(const Caller& caller) const override {
     return caller.sent_password ? accounts_.IssueToken(caller) : std::nullopt;
   }

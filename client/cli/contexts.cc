@@ -67,10 +67,12 @@ void FillFrom(Context weaker, Context* chosen) {
   std::erase_if(weaker, [](const auto& item) { return item.second.empty(); });
   const bool has_token = chosen->contains("token") || chosen->contains("token_file");
   const bool has_user = chosen->contains("user");
-  if (has_token || (has_user && weaker.contains("user") && weaker["user"] != chosen->at("user"))) {
+  const bool only_certificate = chosen->contains("tls_certificate") && !has_user;
+  if (has_token || only_certificate ||
+      (has_user && weaker.contains("user") && weaker["user"] != chosen->at("user"))) {
     for (const char* key : {"user", "password", "password_file"}) weaker.erase(key);
   }
-  if (has_token || has_user) {
+  if (has_token || has_user || only_certificate) {
     for (const char* key : {"token", "token_file"}) weaker.erase(key);
   }
   if (chosen->contains("password")) weaker.erase("password_file");

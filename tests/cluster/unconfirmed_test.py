@@ -31,6 +31,7 @@ class Unconfirmed(unittest.TestCase):
                 wait_for("PERMISSION_DENIED")
                 controller.kill()
                 wait_for("LEADER_UNKNOWN")
+                brokers.wait_for("its line", lambda: "permissions_stale" in broker.log())
                 controller.start()
                 wait_for("PERMISSION_DENIED")
 

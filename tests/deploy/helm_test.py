@@ -113,7 +113,7 @@ class HelmTest(unittest.TestCase):
             with self.subTest(name), tempfile.TemporaryDirectory() as folder:
                 file = pathlib.Path(folder, "broker.toml")
                 file.write_text(toml_of(variant(name)))
-                done = subprocess.run([CATAMARAND, f"--config={file}", "--check-config"], capture_output=True,
+                done = subprocess.run([CATAMARAND, f"--config={file}", "--print-config"], capture_output=True,
                                       text=True, check=False, env=environment_in(variant(name), 1))
                 self.assertEqual(done.returncode, 0, done.stderr)
 

@@ -29,7 +29,8 @@ HEAVY = {
     r"asio/.*": ["base/net/socket.h"],
     r"rocksdb/.*": ["raft/store/rocks_latched_files.h"],
     r"CLI/.*": ["client/cli/command/command_tree.h"],
-    r"(nlohmann|toml\+\+|spdlog|fmt|re2)/.*|regex|iostream": [],
+    r"toml\+\+/.*": ["base/toml.h"],
+    r"(nlohmann|spdlog|fmt|re2)/.*|regex|iostream": [],
 }
 
 

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "broker/front/api/api_error.h"
 #include "broker/front/api/proto_convert.h"
+#include "broker/security/audit.h"
 #include "broker/security/authenticator.h"
 #include "broker/service/admin/security.h"
 
@@ -103,6 +104,9 @@ void SecurityApi::Login(const CallContext& call, v1::LoginRequest, Reply<v1::Log
   if (const auto token = authenticator ? authenticator->IssueToken(call.caller) : std::nullopt) {
     response.set_token(token->text);
     response.set_expires_at_ms(token->expires.value());
+    if (Audit* const audit = context_->guards.audit) {
+      audit->Record(call.caller, {.action = "login", .detail = "got a token"});
+    }
   }
   reply(std::move(response));
 }

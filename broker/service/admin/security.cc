@@ -1,11 +1,13 @@
 #include "broker/service/admin/security.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_join.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/security/acl_index.h"
+#include "broker/security/authenticator.h"
 #include "broker/security/scram.h"
 #include "broker/service/access.h"
 #include "broker/service/admin/audited.h"
@@ -59,6 +61,18 @@ void SubmitSecurity(const ServiceContext& context, const Caller& caller,
   // Here too, since a text that isn't UTF-8 can't be sent to the controller.
   if (absl::Status valid = metadata::CheckSecurityCommand(command); !valid.ok()) {
     return reply(valid);
+  }
+  const Authenticator* const logins = context.guards.authenticator;
+  for (const metadata::UserChange& user : command.users) {
+    const auto sets = [](const auto& credential) { return credential.second.has_value(); };
+    if (logins != nullptr && logins->IsFirstAdmin(user.name) &&
+        std::any_of(user.credentials.begin(), user.credentials.end(), sets)) {
+      return reply(MakeError(
+          Reason::kInvalidArgument,
+          Cat("'", user.name,
+              "' is the first administrator, whose password is in the brokers' configuration. "
+              "Change security.admin_password_file on each broker, and restart it.")));
+    }
   }
   if (context.guards.audit != nullptr && !options.validate_only) {
     reply = Audited(context.guards.audit, caller, SecurityChangesOf(command), std::move(reply));

@@ -30,6 +30,11 @@ absl::StatusOr<client::LoginOptions> LoginOf(Context& chosen, bool asks) {
   client::LoginOptions login;
   const std::string token_file = chosen["token_file"];
   std::string token = chosen["token"];
+  if (token_file.starts_with("cat1.") || token_file.starts_with("eyJ")) {
+    return MakeFailure(absl::StatusCode::kInvalidArgument, "USAGE",
+                       "--token-file takes the name of a file, and this looks like a token.",
+                       "Put the token into a file, or into CATAMARAN_TOKEN.");
+  }
   if (!token_file.empty()) {
     CATAMARAN_ASSIGN_OR_RETURN(token, ReadSecret(token_file));
   }

@@ -70,6 +70,8 @@ TEST(SecurityConfigTest, RefusesWhatCannotWorkAndSaysWhatToSet) {
       {"security.metrics_login=true", "Set 'tls.http' to required"},
       {"security.mechanisms='gssapi'", "scram-sha-256"},
       {"security.admins='ada'", "User:NAME"},
+      {"security.admins='User:ada,User:bob'", "semicolons"},
+      {"security.permissions='enforce'\nsecurity.admin_password_file='a'", "can't log in"},
       {"security.permissions='enforce'", "no administrator"},
       {"security.permissions='log'\nlisten.replication='0.0.0.0:1'", "'tls.brokers' to required"},
       {Cat(kWithCertificate, "tls.client='required'\nsecurity.login='required'\nlisten.peer='a:1'"),
@@ -92,7 +94,7 @@ TEST(SecurityConfigTest, TheProductionProfileNamesAllThatIsMissing) {
   EXPECT_THAT(RefusalOf(text),
               HasSubstr("Set tls.client=required, security.login=required, "
                         "security.permissions=enforce, listeners.out.tls=required, "
-                        "listeners.out.login=required, tls.http=required, "
+                        "listeners.out.login=required, tls.http=optional, "
                         "security.metrics_login=true, tls.brokers=required."));
   text += R"(
       tls.client = "required"

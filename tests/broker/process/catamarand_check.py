@@ -206,6 +206,9 @@ class CatamarandTest(unittest.TestCase):
         self.assertEqual(printed.returncode, 0)
         self.assertIn("calls = 9  # flag --limits.calls", printed.stdout)
         self.assertIn('rack = "r"  # environment CATAMARAN_NODE_RACK', printed.stdout)
+        for flags in (["--security.admin_password_file=absent"], ["--audit.file=absent/audit"],
+                      ["--tls.client=required", "--tls.certificate=absent", "--tls.key=absent"]):
+            self.assertIn("absent", run(*flags, "--check-config").stderr)
         self.assertEqual(run("--check-config").stdout, "The configuration is valid.\n")
 
 

@@ -89,6 +89,7 @@ TEST_F(ContextsTest, ATypedContextComesBeforeVariables) {
 TEST_F(ContextsTest, ALoginIsNotMixedFromTwo) {
   EXPECT_EQ(Chosen("--user bob"), "a:1 bob:");
   EXPECT_EQ(Chosen("--user ada"), "a:1 ada:ada's secret");
+  EXPECT_EQ(Chosen("--tls-certificate bob.pem --tls-key bob.key"), "a:1 :");
   Set("CATAMARAN_TOKEN", "t1");
   EXPECT_EQ(Chosen(), "a:1 : t1");
   Set("CATAMARAN_USER", "bob");

@@ -64,6 +64,7 @@ class SecureTest(unittest.TestCase):
         self.addCleanup(self.attempt, "dev", "stop", "--data", self.directory)
         self.check_who_gets_in()
         self.check_permissions()
+        self.check_rules_that_would_have_no_effect()
         self.check_quotas()
         self.check_prompt()
         self.cli("user", "delete", "ada", "--yes")
@@ -122,6 +123,14 @@ class SecureTest(unittest.TestCase):
 
         (self.root / "token").write_bytes(self.cli(*ada, "token").stdout)
         self.assertEqual(self.document("whoami", "--token-file", self.root / "token")["principal"], "User:ada")
+
+    def check_rules_that_would_have_no_effect(self):
+        for principal, topic in (("ada", "cars,secret"), ("ada", "c*rs"), ("user:ada", "cars"), ("ad*", "cars")):
+            self.cli("acl", "deny", principal, "--producer-of", topic, code=2)
+        self.assertIn(b'no user "aad"', self.cli("acl", "deny", "aad", "--producer-of", "cars").stderr)
+        self.assertNotIn(b"no user", self.cli("acl", "deny", "ada", "--producer-of", "cars").stderr)
+        refused = self.attempt("user", "create", "admin", "--new-password-file", self.root / "ada")
+        self.assertIn(b"admin_password_file", refused.stderr)
 
     def check_quotas(self):
         self.cli("quota", "set", "--for-user", "ada", "producer_byte_rate=1MB", "request_percentage=50")

@@ -16,7 +16,7 @@ Flag AclCommand::DefineAcls(Flags& flags) {
       .OneOf(names);
   flags
       .Plain("--topic", "TOPIC", &topics_,
-             "A topic. In all names, a * at the end makes a prefix, as in 'orders-*'")
+             "A topic. For topics, groups and ids, a * at the end makes a prefix, as in 'orders-*'")
       .Completes(Names::kTopics);
   flags.Plain("--group", "GROUP", &groups_, "A consumer group").Completes(Names::kGroups);
   flags.Plain("--transactional-id", "ID", &transactional_ids_, "A transactional id");

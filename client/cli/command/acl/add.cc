@@ -1,9 +1,32 @@
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "client/cli/command/acl/acl_command.h"
+#include "client/cli/command/user/user_command.h"
 
 namespace catamaran::cli {
 
 class AclAdd : public AclCommand {
-  absl::Status Validate() override { return CheckComplete(); }
+  // A denial that can't match anything would look like a protection.
+  absl::Status Validate() override {
+    for (const client::Acl& acl : Acls()) {
+      const std::string name = acl.principal.substr(acl.principal.find(':') + 1);
+      if (absl::StartsWithIgnoreCase(name, "user:") || absl::StartsWithIgnoreCase(name, "group:")) {
+        return WrongUsage("Write a principal as NAME, User:NAME or Group:NAME, with the capital.");
+      }
+      if (name.size() > 1 && name.ends_with('*')) {
+        return WrongUsage("A principal can't be a prefix. Use a group of users instead.");
+      }
+      const auto is_of_topic = [](char c) {
+        return absl::ascii_isalnum(c) || c == '.' || c == '_' || c == '-';
+      };
+      if (acl.resource == client::AclResource::kTopic && acl.name != "*" &&
+          !std::all_of(acl.name.begin(), acl.name.end(), is_of_topic)) {
+        return WrongUsage(Cat("No topic can have the name \"", Printable(acl.name),
+                              "\". Repeat the flag for each topic. A * can only be at the end."));
+      }
+    }
+    return CheckComplete();
+  }
 
   Outcome Run() override {
     std::vector<client::Acl> acls = Acls();
@@ -11,6 +34,9 @@ class AclAdd : public AclCommand {
       if (acl.host.empty()) acl.host = "*";
     }
     CATAMARAN_ASSIGN_OR_RETURN(const int32_t created, admin_->CreateAcls(acls));
+    if (const std::string& who = acls.front().principal; who.starts_with("User:")) {
+      WarnIfNotStored(*admin_, *console_, who.substr(who.find(':') + 1));
+    }
     Report report = AclsReport(acls);
     report.document.Add("created", created);
     const int64_t old = std::ssize(acls) - created;

@@ -2,6 +2,7 @@
 
 #include "absl/strings/numbers.h"
 #include "client/cli/command/command.h"
+#include "client/cli/command/user/user_command.h"
 #include "client/cli/report/security_report.h"
 
 namespace catamaran::cli {
@@ -17,6 +18,7 @@ class QuotaChange : public AdminCommand {
   }
 
   absl::Status Validate() override {
+    if (entity_.user.has_value() && entity_.user->starts_with("User:")) entity_.user->erase(0, 5);
     for (std::optional<std::string>* name : {&entity_.user, &entity_.client_id}) {
       if (*name == "*") *name = "";
     }
@@ -27,6 +29,7 @@ class QuotaChange : public AdminCommand {
   Outcome Run() override {
     CATAMARAN_ASSIGN_OR_RETURN(const client::Quota quota,
                                admin_->AlterQuota(entity_, set_, remove_));
+    if (!set_.empty()) WarnIfNotStored(*admin_, *console_, entity_.user.value_or(""));
     return Show(QuotasReport({{entity_, quota.limits}}));
   }
 

@@ -16,6 +16,11 @@ class UserCreate : public UserCommand {
         "Only store the groups of a user who logs in with a certificate or a token")});
   }
 
+  absl::Status Validate() override {
+    if (!change_.name.starts_with("User:")) return absl::OkStatus();
+    return WrongUsage("Pass the name without \"User:\".");
+  }
+
   Outcome Run() override {
     if (!no_password_) CATAMARAN_RETURN_IF_ERROR(TakePassword());
     CATAMARAN_ASSIGN_OR_RETURN(const client::User user, admin_->CreateUser(change_));

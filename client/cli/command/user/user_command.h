@@ -6,6 +6,17 @@
 
 namespace catamaran::cli {
 
+// For a rule about the user `name`, which has no effect if the name is misspelled.
+inline void WarnIfNotStored(client::Admin& admin, Console& console, const std::string& name) {
+  if (name.empty() || name == "*" || name == "ANONYMOUS") return;
+  const auto users = admin.ListUsers();
+  const auto has_name = [&name](const client::User& user) { return user.name == name; };
+  if (!users.ok() || std::any_of(users->begin(), users->end(), has_name)) return;
+  console.Warn(Cat("There is no user \"", Printable(name),
+                   "\". This applies only to a login that catamaran whoami shows with exactly this "
+                   "name. No ACL limits an administrator."));
+}
+
 class UserCommand : public AdminCommand {
  protected:
   Flag DefinePasswordFile(Flags& flags) {
