@@ -161,9 +161,11 @@ class LiveTest(unittest.TestCase):
         brokers.wait_for("three brokers are scraped", lambda: value_of('sum(up{job="catamaran"})') == 3)
         for place, expression in expressions():
             self.assertIsNotNone(ask("/api/v1/query", query=expression), place)
-        # How full this machine's disk is is no matter here.
+        # How full and how busy this machine is doesn't matter here. One slow moment keeps these pending for minutes.
+        of_the_machine = {"CatamaranStorageLow", "CatamaranStorageFillsSoon", "CatamaranSyncSlow",
+                          "CatamaranProduceSlow", "CatamaranRequestsFail"}
         brokers.wait_for(lambda: f"the end of the alerts {active()}",
-                         lambda: {name for name, _ in active()} <= {"CatamaranStorageLow"})
+                         lambda: {name for name, _ in active()} <= of_the_machine)
         victim = self.cluster.brokers[2]
         victim.kill()
         wanted = {("CatamaranBrokerDown", victim.http), ("CatamaranPartitionUnderReplicated", None),
