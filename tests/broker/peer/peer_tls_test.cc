@@ -1,8 +1,6 @@
 // Who gets a connection with mutual TLS between brokers, and what both sides report.
 #include "broker/peer/peer_tls.h"
 
-#include "broker/front/grpc/remote_channels.h"
-#include "broker/peer/call_tunnels.h"
 #include "tests/base/net/test_certificates.h"
 #include "tests/broker/peer/peer_fixture.h"
 #include "tests/broker/peer/tcp_proxy.h"
@@ -174,25 +172,6 @@ TEST_F(PeerTlsTest, HandshakesAreBoundedInNumber) {
   const Descriptor stalled[] = {SendRaw(asks_for_tls_), SendRaw(asks_for_tls_)};
   for (const Descriptor& raw : stalled) EXPECT_TRUE(IsAnswered(raw));
   EXPECT_FALSE(IsAnswered(SendRaw(asks_for_tls_)));
-}
-
-TEST_F(PeerTlsTest, AForwardedCallWithoutATunnelIsRejected) {
-  server_options_.on_calls = [](const Channel&) { ADD_FAILURE() << "gRPC got a stranger"; };
-  dialer_.source.Set(TestContext(authority_.Issue()));
-  StartAs(TlsMode::kRequired, TlsMode::kRequired);
-  CallTunnels tunnels(options_.tls);
-  absl::Status outcome;
-  Gate answered;
-  RemoteChannels channels(&SystemClock(),
-                          {.address_of = [&](BrokerId) { return endpoint_; },
-                           .tunnel_to = [&](const std::string& to) { return tunnels.To(to); }});
-  channels.Call(BrokerId(2), Method::kFetch, Caller(), "", kNever,
-                [&](absl::StatusOr<std::string> answer) {
-                  outcome = answer.status();
-                  answered.Add();
-                });
-  ASSERT_TRUE(answered.WaitFor(1));
-  EXPECT_EQ(ReasonOf(outcome), Reason::kLeaderUnknown) << outcome;
 }
 
 }  // namespace

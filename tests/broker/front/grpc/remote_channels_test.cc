@@ -8,6 +8,8 @@
 
 #include "base/error.h"
 #include "broker/front/grpc/callers.h"
+#include "broker/peer/call_tunnels.h"
+#include "tests/base/net/test_certificates.h"
 #include "tests/broker/front/grpc/rpc_fixture.h"
 
 namespace catamaran::broker {
@@ -89,6 +91,17 @@ TEST(RemoteChannelsTest, CarriesAnswersAndTheCaller) {
   v1::FetchResponse response;
   ASSERT_TRUE(response.ParseFromString(*asked.Wait()));
   EXPECT_EQ(response.next_offset(), 1) << "it names the caller";
+}
+
+TEST(RemoteChannelsTest, ACallWithoutATunnelIsRejectedAndNeverSentInPlaintext) {
+  const OtherBroker without_tls;
+  TestTlsSource source(TestAuthority().Issue({.names = {"broker"}}));
+  CallTunnels tunnels({TlsMode::kRequired, &source, "broker", [](const PeerTlsEvent&) {}});
+  RemoteChannelsOptions options = At(without_tls.address());
+  options.tunnel_to = [&tunnels](const std::string& to) { return tunnels.To(to); };
+  RemoteChannels channels(&SystemClock(), std::move(options));
+  Asked asked(channels, v1::FetchRequest());
+  EXPECT_EQ(ReasonOf(asked.Wait().status()), Reason::kLeaderUnknown) << asked.Wait().status();
 }
 
 TEST(RemoteChannelsTest, CarriesTypedErrors) {
