@@ -102,7 +102,10 @@ def deliver(producer, topic, values):
     """The names of the errors."""
     errors = set()
     for value in values:
-        producer.produce(topic, value, on_delivery=lambda error, _: error and errors.add(error.name()))
+        try:
+            producer.produce(topic, value, on_delivery=lambda error, _: error and errors.add(error.name()))
+        except client.KafkaException as refusal:  # the client has already heard of the topic's error
+            errors.add(refusal.args[0].name())
     assert producer.flush(WAIT_SECONDS_MAX) == 0
     return errors
 
