@@ -156,6 +156,21 @@ class Required(WithCertificates):
         self.cluster.run("produce", "cars", "--value", "after")
 
 
+class SharedFiles(unittest.TestCase):
+
+    def test_what_is_refused_for_brokers_is_refused_for_clients(self):
+        root = self.enterContext(brokers.Workspace()).directory
+        own = certificates.Authority(root).issue("broker", certificates.BROKER_NAMES)
+        foreign = certificates.Authority(root, "foreign").issue("broker", certificates.BROKER_NAMES)
+        broker = self.enterContext(brokers.Broker(*own.flags(), "--tls.brokers=required", "--tls.client=required"))
+        shutil.copy(foreign.certificate, own.certificate)
+        shutil.copy(foreign.key, own.key)
+        await_line(broker, "certificates_refused.*for brokers")
+        self.assertNotIn("certificates_replaced", broker.log())
+        done = brokers.run(broker.client, "topic", "list", "--tls-ca", own.ca)
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+
 class Migration(WithCertificates):
 
     def test_from_off_to_required_under_load(self):
