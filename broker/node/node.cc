@@ -89,6 +89,7 @@ BrokerNode::BrokerNode(NodeSeams seams, std::vector<Executor*> shards, NodeOptio
           &context_, &fetch_api_, groups_,
           options.group_executor != nullptr ? options.group_executor : shards.front())) {
   context_.random = &random_;
+  context_.shards = std::move(shards);
   context_.remote_calls = options.remote_calls;
 }
 

@@ -4,8 +4,10 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/mutex.h"
 #include "base/random.h"
@@ -32,6 +34,7 @@ class SharedRandom {
 // Shared: after a crash, a stream can outlive its node in a task that never ran.
 struct NodeActivity {
   std::atomic<int64_t> fetch_streams{0};  // open ones
+  std::atomic<size_t> streams_begun{0};   // that have taken a shard
   std::atomic<bool> stopping{false};      // nothing is retried any more
 };
 
@@ -41,6 +44,15 @@ struct ApiContext : ServiceContext {
   SharedRandom* random = nullptr;
   std::shared_ptr<NodeActivity> activity = std::make_shared<NodeActivity>();
   RemoteCalls* remote_calls = nullptr;  // null: this broker never forwards calls
+  std::vector<Executor*> shards;        // empty: only `executor`
+  // Whether this broker is fenced, or has had no contact with a controller for so long that it
+  // would be. That is also so while the cluster has no quorum. Thread-safe.
+  std::function<bool()> is_cut_off = [] { return false; };
+
+  // Streams take the shards in turn.
+  Executor* ShardForStream() const {
+    return shards.empty() ? executor : shards[activity->streams_begun++ % shards.size()];
+  }
 };
 
 }  // namespace catamaran::broker

@@ -66,6 +66,7 @@ absl::Status ConsumeSession::Apply(const v1::ConsumeRequest& message) {
     case v1::ConsumeRequest::kPause:
       Pause(message.pause());
       return absl::OkStatus();
+    case v1::ConsumeRequest::kAlive:
     case v1::ConsumeRequest::KIND_NOT_SET:
       break;
   }

@@ -11,6 +11,9 @@
 
 namespace catamaran::broker {
 
+inline constexpr Duration kAliveInterval = std::chrono::seconds(1);
+inline constexpr Duration kHandOverTime = std::chrono::seconds(1);
+
 // The transport's side. Thread-safe; never calls the session back from within a call.
 template <class Response>
 class StreamWriter {
@@ -18,6 +21,9 @@ class StreamWriter {
   virtual ~StreamWriter() = default;
   // Queues a message; OnSent(bytes) follows when it has left. Sessions bound what they queue.
   virtual void Send(Response response, size_t bytes) = 0;
+  // Like Send for a small message, but no quota delays it: it overtakes messages that wait for one.
+  // No OnSent follows. It's dropped while the previous one hasn't left.
+  virtual void SendSignOfLife(Response response) { static_cast<void>(response); }
   // Asks for exactly one more message. The transport asks for the first one automatically.
   virtual void ReadMore() = 0;
   // Charges `bytes` to the process's and the connection's limits for requests in progress, while
@@ -46,6 +52,9 @@ class StreamSession {
   // Records that are being stored get their answers first. Called regularly if logins or rights can
   // end: on any thread, and perhaps after OnClosed.
   virtual void Recheck(const absl::Status& login) = 0;
+  // The broker is about to stop, and serves calls for up to kHandOverTime, until these streams have
+  // ended. Called once, on any thread, and perhaps before the first message or after OnClosed.
+  virtual void OnStopping() {}
 };
 
 }  // namespace catamaran::broker

@@ -196,6 +196,7 @@ class ProduceSessionRequest(Message):
         compression: int
         @property
         def resume(self) -> ProduceSessionResume: ...
+        notices: bool
         def __init__(
             self,
             *,
@@ -205,6 +206,7 @@ class ProduceSessionRequest(Message):
             timeout_ms: int | None = ...,
             compression: int | None = ...,
             resume: ProduceSessionResume | None = ...,
+            notices: bool | None = ...,
         ) -> None: ...
 
     class Send(Message):
@@ -212,12 +214,14 @@ class ProduceSessionRequest(Message):
         partition: int
         @property
         def records(self) -> RepeatedCompositeFieldContainer[Record]: ...
+        partition_count: int
         def __init__(
             self,
             *,
             message_id: int | None = ...,
             partition: int | None = ...,
             records: Iterable[Record] | None = ...,
+            partition_count: int | None = ...,
         ) -> None: ...
 
     @property
@@ -260,12 +264,32 @@ class ProduceSessionResume(Message):
     ) -> None: ...
 
 class ProduceSessionResponse(Message):
+    class Alive(Message): ...
+
+    class End(Message):
+        @property
+        def maybe_stored(self) -> RepeatedScalarFieldContainer[int]: ...
+        use_another_broker: bool
+        def __init__(
+            self,
+            *,
+            maybe_stored: Iterable[int] | None = ...,
+            use_another_broker: bool | None = ...,
+        ) -> None: ...
+
     message_id: int
     @property
     def results(self) -> RepeatedCompositeFieldContainer[ProduceResponse.PartitionResult]: ...
     @property
     def resume(self) -> ProduceSessionResume: ...
     window_bytes: int
+    partition_count: int
+    message_bytes_max: int
+    alive_interval_ms: int
+    @property
+    def alive(self) -> ProduceSessionResponse.Alive: ...
+    @property
+    def end(self) -> ProduceSessionResponse.End: ...
     def __init__(
         self,
         *,
@@ -273,6 +297,11 @@ class ProduceSessionResponse(Message):
         results: Iterable[ProduceResponse.PartitionResult] | None = ...,
         resume: ProduceSessionResume | None = ...,
         window_bytes: int | None = ...,
+        partition_count: int | None = ...,
+        message_bytes_max: int | None = ...,
+        alive_interval_ms: int | None = ...,
+        alive: ProduceSessionResponse.Alive | None = ...,
+        end: ProduceSessionResponse.End | None = ...,
     ) -> None: ...
 
 class FetchRequest(Message):
@@ -359,6 +388,10 @@ class ConsumeRequest(Message):
         automatic_acknowledge: bool
         session_timeout_ms: int
         report_gaps: bool
+        resumable: bool
+        resume_token: bytes
+        @property
+        def processed(self) -> RepeatedCompositeFieldContainer[PartitionOffset]: ...
         def __init__(
             self,
             *,
@@ -373,7 +406,12 @@ class ConsumeRequest(Message):
             automatic_acknowledge: bool | None = ...,
             session_timeout_ms: int | None = ...,
             report_gaps: bool | None = ...,
+            resumable: bool | None = ...,
+            resume_token: bytes | None = ...,
+            processed: Iterable[PartitionOffset] | None = ...,
         ) -> None: ...
+
+    class Alive(Message): ...
 
     class Credit(Message):
         records: int
@@ -396,10 +434,14 @@ class ConsumeRequest(Message):
     class Commit(Message):
         @property
         def offsets(self) -> RepeatedCompositeFieldContainer[PartitionOffset]: ...
+        commit_id: int
+        acknowledged: bool
         def __init__(
             self,
             *,
             offsets: Iterable[PartitionOffset] | None = ...,
+            commit_id: int | None = ...,
+            acknowledged: bool | None = ...,
         ) -> None: ...
 
     class Seek(Message):
@@ -436,6 +478,8 @@ class ConsumeRequest(Message):
     def seek(self) -> ConsumeRequest.Seek: ...
     @property
     def pause(self) -> ConsumeRequest.Pause: ...
+    @property
+    def alive(self) -> ConsumeRequest.Alive: ...
     def __init__(
         self,
         *,
@@ -445,21 +489,38 @@ class ConsumeRequest(Message):
         commit: ConsumeRequest.Commit | None = ...,
         seek: ConsumeRequest.Seek | None = ...,
         pause: ConsumeRequest.Pause | None = ...,
+        alive: ConsumeRequest.Alive | None = ...,
     ) -> None: ...
 
 class ConsumeResponse(Message):
+    class Alive(Message):
+        interval_ms: int
+        resume_token: bytes
+        def __init__(
+            self,
+            *,
+            interval_ms: int | None = ...,
+            resume_token: bytes | None = ...,
+        ) -> None: ...
+
+    class Stopping(Message): ...
+
     class Assignment(Message):
         member_id: str
         @property
         def partitions(self) -> RepeatedCompositeFieldContainer[TopicPartitions]: ...
         @property
         def revoked(self) -> RepeatedCompositeFieldContainer[TopicPartitions]: ...
+        resume_token: bytes
+        resumed: bool
         def __init__(
             self,
             *,
             member_id: str | None = ...,
             partitions: Iterable[TopicPartitions] | None = ...,
             revoked: Iterable[TopicPartitions] | None = ...,
+            resume_token: bytes | None = ...,
+            resumed: bool | None = ...,
         ) -> None: ...
 
     class Records(Message):
@@ -529,10 +590,12 @@ class ConsumeResponse(Message):
     class Committed(Message):
         @property
         def results(self) -> RepeatedCompositeFieldContainer[PartitionOffsetResult]: ...
+        commit_id: int
         def __init__(
             self,
             *,
             results: Iterable[PartitionOffsetResult] | None = ...,
+            commit_id: int | None = ...,
         ) -> None: ...
 
     @property
@@ -545,6 +608,10 @@ class ConsumeResponse(Message):
     def stopped(self) -> ConsumeResponse.Stopped: ...
     @property
     def gap(self) -> ConsumeResponse.Gap: ...
+    @property
+    def alive(self) -> ConsumeResponse.Alive: ...
+    @property
+    def stopping(self) -> ConsumeResponse.Stopping: ...
     def __init__(
         self,
         *,
@@ -553,6 +620,8 @@ class ConsumeResponse(Message):
         committed: ConsumeResponse.Committed | None = ...,
         stopped: ConsumeResponse.Stopped | None = ...,
         gap: ConsumeResponse.Gap | None = ...,
+        alive: ConsumeResponse.Alive | None = ...,
+        stopping: ConsumeResponse.Stopping | None = ...,
     ) -> None: ...
 
 class PartitionOffset(Message):
