@@ -19,6 +19,7 @@ template <class Response>
 class NullWriter final : public StreamWriter<Response> {
  public:
   void Send(Response, size_t bytes) override { sent.push_back(bytes); }
+  void SendSignOfLife(Response) override {}
   void ReadMore() override {}
   void Finish(absl::Status) override {}
   std::vector<size_t> sent;

@@ -165,6 +165,7 @@ class SimServer::AppendWriter final : public broker::StreamWriter<v1::AppendStre
       client->OnStreamSent(bytes);
     });
   }
+  void SendSignOfLife(v1::AppendStreamResponse) override {}  // this stream has none
   void ReadMore() override {
     executor_->Post([weak = client_] {
       if (auto client = weak.lock()) client->OnReadMore();

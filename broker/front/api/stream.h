@@ -23,7 +23,7 @@ class StreamWriter {
   virtual void Send(Response response, size_t bytes) = 0;
   // Like Send for a small message, but no quota delays it: it overtakes messages that wait for one.
   // No OnSent follows. It's dropped while the previous one hasn't left.
-  virtual void SendSignOfLife(Response response) { static_cast<void>(response); }
+  virtual void SendSignOfLife(Response response) = 0;
   // Asks for exactly one more message. The transport asks for the first one automatically.
   virtual void ReadMore() = 0;
   // Charges `bytes` to the process's and the connection's limits for requests in progress, while
@@ -34,7 +34,8 @@ class StreamWriter {
     static_cast<void>(bytes);
     return nullptr;
   }
-  // Ends the stream after what is queued. Later calls do nothing.
+  // Ends the stream after what is queued. Later calls do nothing. An error waits for no quota: if
+  // one delays a Consume stream, only `committed` and `stopping` still leave.
   virtual void Finish(absl::Status status) = 0;
 };
 
@@ -45,7 +46,7 @@ class StreamSession {
  public:
   virtual ~StreamSession() = default;
   virtual void OnMessage(Request message) = 0;
-  virtual void OnReadsDone() = 0;         // the client sends nothing more
+  virtual void OnReadsDone() = 0;         // the client has half-closed; not called if it cancels
   virtual void OnSent(size_t bytes) = 0;  // room for more
   virtual void OnClosed() = 0;            // answers are no longer read
   // Ends the stream if `login` is an error, or if the caller has lost a right that the stream uses.

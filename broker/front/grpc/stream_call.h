@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "broker/front/api/stream.h"
@@ -63,8 +64,8 @@ class StreamReactor final : public grpc::ServerBidiReactor<grpc::ByteBuffer, grp
   }
   void OnWriteDone(bool ok) override {
     auto session = session_;  // Pump() may finish the stream
-    size_t bytes = carrier_->OnWriteDone(ok);
-    if (session != nullptr) session->OnSent(bytes);
+    const std::optional<size_t> bytes = carrier_->OnWriteDone(ok);
+    if (session != nullptr && bytes.has_value()) session->OnSent(*bytes);
   }
   void OnCancel() override { carrier_->Abort(); }
   void OnDone() override {

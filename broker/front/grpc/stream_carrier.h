@@ -1,6 +1,7 @@
 // The reads and writes of a bidirectional stream, paced by admission and quotas.
 #pragma once
 
+#include <algorithm>
 #include <deque>
 #include <memory>
 #include <optional>
@@ -14,6 +15,12 @@
 namespace catamaran::broker {
 
 inline constexpr size_t kStreamQueuedBytesMax = 4 << 20;
+
+// Whether a message still leaves when an error ends a stream whose writes a quota has paused.
+inline bool LeavesBeforeError(const v1::ConsumeResponse& response) {
+  return response.has_committed() || response.has_stopping();
+}
+inline bool LeavesBeforeError(const google::protobuf::Message&) { return false; }
 
 // The session's way to the reactor, which gRPC deletes when the stream is done; the carrier lives
 // as long as the session wants. All operations are started by one thread at a time (`Pump`) and
@@ -43,6 +50,14 @@ class StreamCarrier final : public StreamWriter<Response>,
       const size_t held = response.ByteSizeLong();
       queued_bytes_ += held;
       queue_.push_back({std::move(response), bytes, held});
+    }
+    Pump();
+  }
+  void SendSignOfLife(Response response) override {
+    {
+      MutexLock lock(&mu_);
+      if (finish_.has_value() || std::exchange(has_sign_of_life_, true)) return;
+      queue_.push_back({.response = std::move(response), .charged = true, .sign_of_life = true});
     }
     Pump();
   }
@@ -92,8 +107,8 @@ class StreamCarrier final : public StreamWriter<Response>,
     MutexLock lock(&mu_);
     reading_ = false;
   }
-  // How many bytes have left.
-  size_t OnWriteDone(bool ok) {
+  // How many bytes have left. Nothing for a sign of life.
+  std::optional<size_t> OnWriteDone(bool ok) {
     Message sent;  // its memory goes now, not with the next message
     {
       MutexLock lock(&mu_);
@@ -102,9 +117,13 @@ class StreamCarrier final : public StreamWriter<Response>,
       sent = std::exchange(current_, Message());
       queued_bytes_ -= sent.held;
       if (!ok) queue_.clear();
+      if (sent.sign_of_life) {
+        has_sign_of_life_ = false;
+        awaits_reply_ = method_ == Method::kConsume;
+      }
     }
     Pump();
-    return sent.bytes;
+    return sent.sign_of_life ? std::nullopt : std::optional(sent.bytes);
   }
   absl::Status final_status() {
     MutexLock lock(&mu_);
@@ -114,10 +133,11 @@ class StreamCarrier final : public StreamWriter<Response>,
  private:
   struct Message {
     Response response;
-    size_t bytes = 0;          // as the session counts them
-    size_t held = 0;           // as they lie in memory, about
-    grpc::ByteBuffer encoded;  // in place of the response, once its write begins
+    size_t bytes = 0;               // as the session counts them
+    size_t held = 0;                // as they lie in memory, about
+    grpc::ByteBuffer encoded = {};  // in place of the response, once its write begins
     bool charged = false;
+    bool sign_of_life = false;
   };
   enum class Step { kNone, kRead, kWrite, kWriteMore, kFinish };
 
@@ -145,16 +165,29 @@ class StreamCarrier final : public StreamWriter<Response>,
     Pump();
   }
 
+  // Moves the next message that can be written into current_.
+  bool TakeNextMessage() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    if (writing_ || queue_.empty()) return false;
+    if (!std::exchange(queue_.front().charged, true)) Pause(Way::kWrites, queue_.front().held);
+    // Only streams of fetched records pause their writes.
+    auto next = queue_.begin();
+    if (writes_paused_ && finish_.has_value() && !finish_->ok()) {
+      // An error doesn't wait for a quota.
+      std::erase_if(queue_, [](const Message& each) { return !LeavesBeforeError(each.response); });
+      next = queue_.begin();
+    } else if (writes_paused_) {
+      next = std::find_if(queue_.begin(), queue_.end(),
+                          [](const Message& each) { return each.sign_of_life; });
+    }
+    if (next == queue_.end()) return false;
+    current_ = std::move(*next);
+    queue_.erase(next);
+    return true;
+  }
+
   Step NextStep() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     if (finished_) return Step::kNone;
-    if (!writing_ && !queue_.empty() && !std::exchange(queue_.front().charged, true)) {
-      Pause(Way::kWrites, queue_.front().held);
-    }
-    // An error doesn't wait for a quota. Only streams of fetched records pause their writes.
-    if (writes_paused_ && finish_.has_value() && !finish_->ok()) queue_.clear();
-    if (!writing_ && !queue_.empty() && !writes_paused_) {
-      current_ = std::move(queue_.front());
-      queue_.pop_front();
+    if (TakeNextMessage()) {
       writing_ = true;
       // The first write carries the initial metadata, and gRPC 1.51 sits on both when it's told
       // that more follows.
@@ -167,15 +200,17 @@ class StreamCarrier final : public StreamWriter<Response>,
       finished_ = true;
       return Step::kFinish;
     }
-    if (reads_paused_) return Step::kNone;
-    // Who reads no answers gets to ask no more questions.
-    if (wants_read_ && !reading_ && !awaits_room_ && queued_bytes_ < kStreamQueuedBytesMax) {
+    // Who reads no answers gets to ask no more questions. But a member must be heard, whatever its
+    // quotas are: each sign of life that has left allows one message.
+    const bool held_back = reads_paused_ || queued_bytes_ >= kStreamQueuedBytesMax;
+    if (wants_read_ && !reading_ && !awaits_room_ && (!held_back || awaits_reply_)) {
       // The messages of other streams are small: credits, heartbeats, commits.
       const bool may_read =
           InfoOf(method_).work() != Work::kWriting || std::exchange(has_turn_, false);
       awaits_room_ = !may_read && !admission_->MayRead(peer_, this->weak_from_this());
       if (awaits_room_) return Step::kNone;
       wants_read_ = false;
+      awaits_reply_ = false;
       reading_ = true;
       return Step::kRead;
     }
@@ -238,6 +273,8 @@ class StreamCarrier final : public StreamWriter<Response>,
   bool has_turn_ ABSL_GUARDED_BY(mu_) = false;
   bool reads_paused_ ABSL_GUARDED_BY(mu_) = false;  // by a quota; Resume() comes
   bool writes_paused_ ABSL_GUARDED_BY(mu_) = false;
+  bool has_sign_of_life_ ABSL_GUARDED_BY(mu_) = false;  // queued, or being written
+  bool awaits_reply_ ABSL_GUARDED_BY(mu_) = false;      // to one that has left
   bool reading_ ABSL_GUARDED_BY(mu_) = false;
   bool writing_ ABSL_GUARDED_BY(mu_) = false;
   bool has_written_ ABSL_GUARDED_BY(mu_) = false;

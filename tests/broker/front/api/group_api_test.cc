@@ -178,6 +178,7 @@ class Consumer final : public StreamWriter<v1::ConsumeResponse> {
       values.push_back(record.value());
     }
   }
+  void SendSignOfLife(v1::ConsumeResponse) override {}
   void ReadMore() override {}
   void Finish(absl::Status status) override {
     if (!finished.has_value()) finished = std::move(status);

@@ -19,6 +19,10 @@ class TestWriter final : public StreamWriter<Response> {
     queue.push_back({std::move(response), bytes});
     queued_bytes += bytes;
   }
+  void SendSignOfLife(Response response) override {
+    on_send(response);
+    signs_of_life.push_back(std::move(response));
+  }
   void ReadMore() override { ++reads; }
   void Finish(absl::Status status) override {
     if (!finished.has_value()) finished = std::move(status);
@@ -35,6 +39,7 @@ class TestWriter final : public StreamWriter<Response> {
 
   std::function<void(const Response&)> on_send = [](const Response&) {};
   std::deque<std::pair<Response, size_t>> queue;
+  std::deque<Response> signs_of_life;  // they leave at once
   size_t queued_bytes = 0;
   int reads = 0;
   std::optional<absl::Status> finished;
