@@ -2,7 +2,7 @@
 # Builds and tests, from a clean clone or a used tree, and installs what is missing first.
 #
 #   tests/run.sh                 linters, the release build, every test on it, the tests of the client libraries
-#   tests/run.sh --all           also all other stages: sanitizers, simulations, fuzzers, packages, Kafka, mutations
+#   tests/run.sh --all           also all other stages: sanitizers, simulations, fuzzers, packages, Kafka and more
 #   tests/run.sh --quick         only: deps, build, test
 #   tests/run.sh --only STAGE    only this stage (can be repeated); deps always comes first
 #   tests/run.sh --list          names the stages
@@ -28,13 +28,14 @@ readonly STAGES=(
   "lint:house rules, formatting, linters and type checkers"
   "build:release build"
   "test:every test on the release build, with the quick tests of Kafka's clients"
-  "clients:tests of the libraries for Python, Go, Java and Node, with real brokers"
+  "clients:tests of the libraries for Python, Go, Java and Node, with the quick conformance cases"
   "sim:seeds that each commit draws, of one broker, of clusters, of their metadata and of Raft"
   "quickstart:deploy/quickstart.sh, the way a newcomer starts it"
   "tsan:the tests that have threads and start no gRPC, with the thread sanitizer"
   "asan:build with clang (warnings, thread safety); tests with the address and undefined-behavior sanitizers"
   "fuzz:every fuzzer from its corpus, with a seed that each commit draws, in the tree of asan"
   "benchmarks:compiles the benchmarks"
+  "conformance:all conformance cases with all client libraries"
   "packages:Debian and client packages, installed and used with real brokers; deploy/{k8s,helm} on a real API server"
   "kafka:Kafka's clients in four languages, its tools, Connect, Streams and MirrorMaker, with real brokers"
   "mutations:plants each bug of tests/mutations in a copy of the tree, where a test must find it"
@@ -192,6 +193,14 @@ stage_test() {
 stage_clients() {
   build release catamarand catamaran
   tests/client/libraries.sh build/release
+}
+
+stage_conformance() {
+  build release catamarand catamaran conformance_cpp_driver
+  local status=0
+  tests/conformance/run.py --driver build/release/tests/conformance/conformance_cpp_driver || status=1
+  tests/client/libraries.sh --all build/release || status=1
+  return "$status"
 }
 
 stage_benchmarks() { build release catamaran_benchmarks; }

@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
 # Runs the tests of the client libraries: their own, and the cases of tests/conformance with real brokers.
 #
-#   tests/client/libraries.sh BUILD [python|go|java|node]...     default: all
+#   tests/client/libraries.sh [--all] BUILD [python|go|java|node]...     default: all four
+#
+# Without --all, only the quick conformance cases run.
 #
 # BUILD is a build tree with catamarand and catamaran. deploy/install-deps.sh test installs the tools. The languages run
 # side by side, since their tests mostly wait. The output of each is in BUILD/libraries, and is shown if it fails.
@@ -15,6 +17,11 @@ usage() {
 }
 say() { printf '== libraries: %s\n' "$*"; }
 
+cases=--quick
+if [[ ${1:-} == --all ]]; then
+  cases=
+  shift
+fi
 [[ -d ${1:-} ]] || usage
 build=$(realpath "$1")
 shift
@@ -25,15 +32,16 @@ done
 mapfile -t languages < <(printf '%s\n' "$@" | sort -u)
 cd -P "$(dirname "${BASH_SOURCE[0]}")/../.."
 readonly SECONDS_MAX=${CATAMARAN_LIBRARY_SECONDS:-600}
-export build out=$build/libraries tools=$PWD/build/tools
+export cases build out=$build/libraries tools=$PWD/build/tools
 
-conform() { tests/conformance/run.py --build "$build" --driver "$@"; }
+conform() { tests/conformance/run.py ${cases:+"$cases"} --build "$build" --driver "$1"; }
 
 test_python() {
   tests/tools/fetch.sh python
   export PYTHONPATH=$PWD/client/python/src
   "$tools/venv/bin/python" -m unittest discover --buffer --start-directory client/python/tests
   conform "build/tools/venv/bin/python client/python/tests/conformance_driver.py"
+  conform "build/tools/venv/bin/python client/python/tests/conformance_driver.py --aio"
 }
 
 test_go() {
@@ -52,9 +60,8 @@ test_java() {
 
 test_node() {
   tests/tools/fetch.sh node
-  CATAMARAN=$build/client/cli/catamaran node client/node/index.test.mjs
-  node client/node/security.test.mjs
-  conform "node client/node/conformance_driver.mjs" --closed
+  CATAMARAN=$build/client/cli/catamaran npm --prefix client/node test
+  conform "node client/node/conformance_driver.mjs"
 }
 
 # Without protoc, the tests that compare the generated stubs would skip themselves.

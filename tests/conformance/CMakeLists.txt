@@ -5,6 +5,7 @@ if(TARGET catamarand AND TARGET catamaran AND NOT CATAMARAN_SANITIZE)
     DEPS catamaran_client)
   add_test(
     NAME conformance_cpp
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run.py --build ${PROJECT_BINARY_DIR} --driver $<TARGET_FILE:conformance_cpp_driver>)
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run.py --quick --build ${PROJECT_BINARY_DIR}
+            --driver $<TARGET_FILE:conformance_cpp_driver>)
   set_tests_properties(conformance_cpp PROPERTIES TIMEOUT 600 LABELS clients)
 endif()

@@ -3,38 +3,49 @@
 from __future__ import annotations
 
 import contextlib
+import os
 import pathlib
 import re
+import signal
 import socket
 import threading
 
 import brokers
+from driver import Json
 
-FAST = ["--cluster.session_timeout_ms=1000", "--quorum.election_timeout_ms=300"]
+# Few threads, since many clusters run at once. The timeouts are the default ones: shorter ones fence healthy brokers on
+# a busy machine.
+SMALL = ["--threads.shards=2", "--threads.io=1"]
+LOOPBACK = "127.0.0.1"
 
 
 class Proxy:
     """Forwards connections to a broker. Its address is the one that the broker tells its clients."""
 
-    def __init__(self, broker: brokers.Broker) -> None:
+    def __init__(self, broker: brokers.Broker, host: str) -> None:
         self._broker = broker
         self.loses_answers = False
+        self.refuses = False  # new connections end at once
+        self.refused = 0
+        self.request_bytes = 0
+        self.answer_bytes = 0
         self._lock = threading.Lock()
         self._open: set[socket.socket] = set()
-        self._listener = socket.create_server(("127.0.0.1", 0))
-        self.address = f"127.0.0.1:{self._listener.getsockname()[1]}"
+        self._listener = socket.create_server((LOOPBACK, 0))
+        self.address = f"{host}:{self._listener.getsockname()[1]}"
         broker.flags.append(f"--advertised.client={self.address}")
         threading.Thread(target=self._accept, daemon=True).start()
 
     def break_connections(self) -> None:
         """Ends all connections, and forwards answers again."""
-        self.loses_answers = False
         with self._lock:
             for side in self._open:
                 with contextlib.suppress(OSError):
                     side.shutdown(socket.SHUT_RDWR)
+            self.loses_answers = False
 
     def close(self) -> None:
+        self._listener.shutdown(socket.SHUT_RDWR)
         self._listener.close()
         self.break_connections()
 
@@ -44,6 +55,10 @@ class Proxy:
                 client, _ = self._listener.accept()
             except OSError:
                 return
+            if self.refuses:
+                self.refused += 1
+                client.close()
+                continue
             try:
                 broker = self._broker.connect("client")
                 broker.settimeout(None)
@@ -59,6 +74,11 @@ class Proxy:
     def _forward(self, source: socket.socket, sink: socket.socket, answers: bool) -> None:
         with contextlib.suppress(OSError):
             while data := source.recv(1 << 18):
+                with self._lock:
+                    if answers:
+                        self.answer_bytes += len(data)
+                    else:
+                        self.request_bytes += len(data)
                 if not (answers and self.loses_answers):
                     sink.sendall(data)
         for side in (source, sink):
@@ -70,17 +90,68 @@ class Proxy:
 
 
 class Cluster(brokers.Cluster):
-    def __init__(self, build: pathlib.Path, size: int) -> None:
+    def __init__(self, build: pathlib.Path, size: int, host: str) -> None:
+        """`host`: the name of the loopback address that the brokers tell their clients."""
         brokers.use_build(build)
-        super().__init__(size, *FAST)
-        self.proxies = [self.enter_context(contextlib.closing(Proxy(broker))) for broker in self.brokers]
+        super().__init__(size, *SMALL)
+        self.proxies = {broker: self.enter_context(contextlib.closing(Proxy(broker, host)))
+                        for broker in self.brokers}
+        self._frozen: set[brokers.Broker] = set()
+        self.callback(self.thaw)
 
     @property
     def bootstrap(self) -> list[str]:
-        return [proxy.address for proxy, broker in zip(self.proxies, self.brokers, strict=True) if broker.up]
+        return [proxy.address for broker, proxy in self.proxies.items() if broker.up]
+
+    @property
+    def addresses(self) -> str:
+        """For the command line, which passes no proxy unless it reads or writes records."""
+        return ",".join(broker.client for broker in self._answering())
+
+    def lose_answers(self) -> None:
+        for proxy in self.proxies.values():
+            proxy.loses_answers = True
+
+    def break_connections(self) -> None:
+        for proxy in self.proxies.values():
+            proxy.break_connections()
+
+    def freeze(self, broker: brokers.Broker) -> None:
+        """The broker's connections stay open, and the kernel accepts new ones, but nothing is answered."""
+        self._frozen.add(broker)
+        broker.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, broker.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+
+    def thaw(self) -> None:
+        while self._frozen:
+            self._frozen.pop().process.send_signal(signal.SIGCONT)
+
+    def is_healthy(self) -> bool:
+        for broker in self.brokers:
+            broker.check()
+        return brokers.run(self.addresses, "cluster", "health").returncode == 0
+
+    def leaders(self, topic: str) -> list[brokers.Broker]:
+        """By partition."""
+        partitions = self.ask("topic", "describe", topic)["topics"][0]["partitions"]
+        return [self.brokers[entry["leader"] - 1] for entry in partitions]
+
+    def group(self, name: str) -> Json:
+        described: Json = self.ask("group", "describe", name)["groups"][0]
+        return described
+
+    def coordinator(self, group: str) -> brokers.Broker:
+        return self.brokers[int(self.group(group)["coordinator_broker_id"]) - 1]
+
+    def owners(self, group: str) -> set[str]:
+        """The members that have partitions."""
+        return {offset["member_id"] for offset in self.group(group)["offsets"]} - {""}
 
     def stored(self, topic: str) -> int:
         """How many records the leaders have, by their metrics: this passes no proxy."""
         pattern = rf'catamaran_partition_log_end_offset{{[^}}]*topic="{re.escape(topic)}"[^}}]*}} (\d+)'
-        texts = [broker.get("/metrics/detail")[1] for broker in self.brokers if broker.up]
+        texts = [broker.get("/metrics/detail")[1] for broker in self._answering()]
         return max(sum(int(end) for end in re.findall(pattern, text)) for text in texts)
+
+    def _answering(self) -> list[brokers.Broker]:
+        return [broker for broker in self.brokers if broker.up and broker not in self._frozen]
