@@ -5,7 +5,7 @@ import (
 
 	"google.golang.org/grpc"
 
-	v1 "github.com/catamaran-log/catamaran/client/go/internal/catamaranv1"
+	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
 )
 
 // User is a user that the cluster stores. ACLs name it "User:NAME", and each of its groups "Group:NAME".

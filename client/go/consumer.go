@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	v1 "github.com/catamaran-log/catamaran/client/go/internal/catamaranv1"
+	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
 )
 
 // A consumer that can't join logs a warning when it has tried all brokers, and again after so many failures.

@@ -4,7 +4,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	v1 "github.com/catamaran-log/catamaran/client/go/internal/catamaranv1"
+	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
 )
 
 // Record is a record to store. A nil key or value is null, which isn't the same as empty.

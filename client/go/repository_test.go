@@ -9,8 +9,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protodesc"
-	"google.golang.org/protobuf/reflect/protoregistry"
 	"google.golang.org/protobuf/types/descriptorpb"
+
+	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
 )
 
 // These tests compare the module with the rest of the repository. They are skipped outside of a checkout.
@@ -55,14 +56,9 @@ func TestStubsAreCurrent(t *testing.T) {
 	if _, err := exec.LookPath("protoc"); err != nil {
 		t.Skip("protoc isn't installed")
 	}
-	names := []string{
-		"common", "records", "producer_service", "group_service", "topic_service", "cluster_service", "security_service",
-	}
+	names := must(filepath.Glob("../../proto/catamaran/v1/*.proto"))
 	output := filepath.Join(t.TempDir(), "descriptors")
-	arguments := []string{"-I", "../../proto", "-o", output}
-	for _, name := range names {
-		arguments = append(arguments, "catamaran/v1/"+name+".proto")
-	}
+	arguments := append([]string{"-I", "../../proto", "-o", output}, names...)
 	if message, err := exec.Command("protoc", arguments...).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, message)
 	}
@@ -78,7 +74,7 @@ func TestStubsAreCurrent(t *testing.T) {
 		t.Fatalf("protoc described %d files, not %d", len(files.GetFile()), len(names))
 	}
 	for _, current := range files.GetFile() {
-		generated, err := protoregistry.GlobalFiles.FindFileByPath(current.GetName())
+		generated, err := v1.Files.FindFileByPath(current.GetName())
 		if err != nil {
 			t.Errorf("%s: %v", current.GetName(), err)
 		} else if !proto.Equal(protodesc.ToFileDescriptorProto(generated), current) {

@@ -402,10 +402,9 @@ type ProduceSessionResume struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The session's identity.
 	Producer *ProducerIdentity `protobuf:"bytes,1,opt,name=producer,proto3" json:"producer,omitempty"`
-	// The topic's id and number of partitions when the session started. If one of them has changed,
-	// the session can't be resumed (VERSION_MISMATCH), because keys would go to other partitions.
+	// If the topic has another id now, the session can't be resumed (VERSION_MISMATCH).
 	TopicId []byte `protobuf:"bytes,2,opt,name=topic_id,json=topicId,proto3" json:"topic_id,omitempty"`
-	// See topic_id.
+	// The number of partitions among which the broker chose for the last answered message.
 	PartitionCount int32 `protobuf:"varint,3,opt,name=partition_count,json=partitionCount,proto3" json:"partition_count,omitempty"`
 	// The next expected message_id: the last answered one + 1.
 	NextMessageId int64 `protobuf:"varint,4,opt,name=next_message_id,json=nextMessageId,proto3" json:"next_message_id,omitempty"`
@@ -483,7 +482,7 @@ func (x *ProduceSessionResume) GetNextSequences() []*ProduceSessionResume_Partit
 // One answer for each message, in their order. The first answers `open`.
 type ProduceSessionResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// -1 for the answer to `open`.
+	// -1 for the answer to `open`, and -2 for a notice.
 	MessageId int64 `protobuf:"varint,1,opt,name=message_id,json=messageId,proto3" json:"message_id,omitempty"`
 	// One entry for each partition that got records of the message. If a retry of the message can't
 	// succeed, the session ends after this answer. To send later messages again, resume the session.
@@ -491,11 +490,25 @@ type ProduceSessionResponse struct {
 	// OVERLOADED ...), there is no answer: the stream ends with the error. Resume the session and
 	// send the message again.
 	Results []*ProduceResponse_PartitionResult `protobuf:"bytes,2,rep,name=results,proto3" json:"results,omitempty"`
-	// Replaces the previous one.
+	// Replaces the previous one. A notice has none.
 	Resume *ProduceSessionResume `protobuf:"bytes,3,opt,name=resume,proto3" json:"resume,omitempty"`
 	// Limit for the bytes of records without an answer. If a client sends more, flow control pauses
 	// it. Set in the answer to `open`.
-	WindowBytes   int64 `protobuf:"varint,4,opt,name=window_bytes,json=windowBytes,proto3" json:"window_bytes,omitempty"`
+	WindowBytes int64 `protobuf:"varint,4,opt,name=window_bytes,json=windowBytes,proto3" json:"window_bytes,omitempty"`
+	// The number of partitions that the topic has now. See Send.partition_count.
+	PartitionCount int32 `protobuf:"varint,5,opt,name=partition_count,json=partitionCount,proto3" json:"partition_count,omitempty"`
+	// The size of the largest message that the broker reads. Set in the answer to `open`.
+	MessageBytesMax int64 `protobuf:"varint,6,opt,name=message_bytes_max,json=messageBytesMax,proto3" json:"message_bytes_max,omitempty"`
+	// With Open.notices, the broker sends a response at least this often, in milliseconds. If several
+	// don't come, resume the session on another broker. Set in the answer to `open`.
+	AliveIntervalMs int32 `protobuf:"varint,7,opt,name=alive_interval_ms,json=aliveIntervalMs,proto3" json:"alive_interval_ms,omitempty"`
+	// Only with Open.notices.
+	//
+	// Types that are valid to be assigned to Notice:
+	//
+	//	*ProduceSessionResponse_Alive_
+	//	*ProduceSessionResponse_End_
+	Notice        isProduceSessionResponse_Notice `protobuf_oneof:"notice"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -557,6 +570,70 @@ func (x *ProduceSessionResponse) GetWindowBytes() int64 {
 	}
 	return 0
 }
+
+func (x *ProduceSessionResponse) GetPartitionCount() int32 {
+	if x != nil {
+		return x.PartitionCount
+	}
+	return 0
+}
+
+func (x *ProduceSessionResponse) GetMessageBytesMax() int64 {
+	if x != nil {
+		return x.MessageBytesMax
+	}
+	return 0
+}
+
+func (x *ProduceSessionResponse) GetAliveIntervalMs() int32 {
+	if x != nil {
+		return x.AliveIntervalMs
+	}
+	return 0
+}
+
+func (x *ProduceSessionResponse) GetNotice() isProduceSessionResponse_Notice {
+	if x != nil {
+		return x.Notice
+	}
+	return nil
+}
+
+func (x *ProduceSessionResponse) GetAlive() *ProduceSessionResponse_Alive {
+	if x != nil {
+		if x, ok := x.Notice.(*ProduceSessionResponse_Alive_); ok {
+			return x.Alive
+		}
+	}
+	return nil
+}
+
+func (x *ProduceSessionResponse) GetEnd() *ProduceSessionResponse_End {
+	if x != nil {
+		if x, ok := x.Notice.(*ProduceSessionResponse_End_); ok {
+			return x.End
+		}
+	}
+	return nil
+}
+
+type isProduceSessionResponse_Notice interface {
+	isProduceSessionResponse_Notice()
+}
+
+type ProduceSessionResponse_Alive_ struct {
+	// The broker has had nothing else to send for alive_interval_ms.
+	Alive *ProduceSessionResponse_Alive `protobuf:"bytes,8,opt,name=alive,proto3,oneof"`
+}
+
+type ProduceSessionResponse_End_ struct {
+	// The last response, whenever the broker ends a stream whose `open` it has answered.
+	End *ProduceSessionResponse_End `protobuf:"bytes,9,opt,name=end,proto3,oneof"`
+}
+
+func (*ProduceSessionResponse_Alive_) isProduceSessionResponse_Notice() {}
+
+func (*ProduceSessionResponse_End_) isProduceSessionResponse_Notice() {}
 
 // The result for one partition.
 type ProduceResponse_PartitionResult struct {
@@ -645,7 +722,10 @@ type ProduceSessionRequest_Open struct {
 	// As in ProduceRequest.
 	Compression Compression `protobuf:"varint,5,opt,name=compression,proto3,enum=catamaran.v1.Compression" json:"compression,omitempty"`
 	// Absent: a new session with a new producer id.
-	Resume        *ProduceSessionResume `protobuf:"bytes,6,opt,name=resume,proto3" json:"resume,omitempty"`
+	Resume *ProduceSessionResume `protobuf:"bytes,6,opt,name=resume,proto3" json:"resume,omitempty"`
+	// The broker also sends responses with `alive` and `end`, which answer no message. Older
+	// brokers ignore this field: their answer to `open` has no alive_interval_ms.
+	Notices       bool `protobuf:"varint,7,opt,name=notices,proto3" json:"notices,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -722,6 +802,13 @@ func (x *ProduceSessionRequest_Open) GetResume() *ProduceSessionResume {
 	return nil
 }
 
+func (x *ProduceSessionRequest_Open) GetNotices() bool {
+	if x != nil {
+		return x.Notices
+	}
+	return false
+}
+
 // Records to store.
 type ProduceSessionRequest_Send struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -732,9 +819,13 @@ type ProduceSessionRequest_Send struct {
 	// The partition for all records of the message. Absent: chosen by key.
 	Partition *int32 `protobuf:"varint,2,opt,name=partition,proto3,oneof" json:"partition,omitempty"`
 	// At least one.
-	Records       []*Record `protobuf:"bytes,3,rep,name=records,proto3" json:"records,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Records []*Record `protobuf:"bytes,3,rep,name=records,proto3" json:"records,omitempty"`
+	// The number of partitions among which the broker chooses. When a message is first sent, set it
+	// to the highest ProduceSessionResponse.partition_count of the session. Keep it when you send
+	// the message again. 0: that of the previous message, or of `resume`.
+	PartitionCount int32 `protobuf:"varint,4,opt,name=partition_count,json=partitionCount,proto3" json:"partition_count,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ProduceSessionRequest_Send) Reset() {
@@ -786,6 +877,13 @@ func (x *ProduceSessionRequest_Send) GetRecords() []*Record {
 		return x.Records
 	}
 	return nil
+}
+
+func (x *ProduceSessionRequest_Send) GetPartitionCount() int32 {
+	if x != nil {
+		return x.PartitionCount
+	}
+	return 0
 }
 
 // A partition and its next sequence number.
@@ -843,6 +941,100 @@ func (x *ProduceSessionResume_PartitionSequence) GetNextSequence() int32 {
 	return 0
 }
 
+// Shows that the broker runs.
+type ProduceSessionResponse_Alive struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ProduceSessionResponse_Alive) Reset() {
+	*x = ProduceSessionResponse_Alive{}
+	mi := &file_catamaran_v1_producer_service_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ProduceSessionResponse_Alive) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ProduceSessionResponse_Alive) ProtoMessage() {}
+
+func (x *ProduceSessionResponse_Alive) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_producer_service_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ProduceSessionResponse_Alive.ProtoReflect.Descriptor instead.
+func (*ProduceSessionResponse_Alive) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_producer_service_proto_rawDescGZIP(), []int{6, 0}
+}
+
+// What became of the messages without an answer. The stream's status says why it ends. If a
+// stream ends without this notice, each message without an answer might have been stored.
+type ProduceSessionResponse_End struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The ids of those of which this stream has stored records, or might have, in ascending order.
+	// It has stored nothing of any other, and never will.
+	MaybeStored []int64 `protobuf:"varint,1,rep,packed,name=maybe_stored,json=maybeStored,proto3" json:"maybe_stored,omitempty"`
+	// The broker is about to stop, or is cut off from its cluster. Resume on another one at once.
+	UseAnotherBroker bool `protobuf:"varint,2,opt,name=use_another_broker,json=useAnotherBroker,proto3" json:"use_another_broker,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *ProduceSessionResponse_End) Reset() {
+	*x = ProduceSessionResponse_End{}
+	mi := &file_catamaran_v1_producer_service_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ProduceSessionResponse_End) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ProduceSessionResponse_End) ProtoMessage() {}
+
+func (x *ProduceSessionResponse_End) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_producer_service_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ProduceSessionResponse_End.ProtoReflect.Descriptor instead.
+func (*ProduceSessionResponse_End) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_producer_service_proto_rawDescGZIP(), []int{6, 1}
+}
+
+func (x *ProduceSessionResponse_End) GetMaybeStored() []int64 {
+	if x != nil {
+		return x.MaybeStored
+	}
+	return nil
+}
+
+func (x *ProduceSessionResponse_End) GetUseAnotherBroker() bool {
+	if x != nil {
+		return x.UseAnotherBroker
+	}
+	return false
+}
+
 var File_catamaran_v1_producer_service_proto protoreflect.FileDescriptor
 
 const file_catamaran_v1_producer_service_proto_rawDesc = "" +
@@ -876,10 +1068,10 @@ const file_catamaran_v1_producer_service_proto_rawDesc = "" +
 	"\tpartition\x18\x01 \x01(\x05R\tpartition\x12%\n" +
 	"\x0erecord_indexes\x18\x02 \x03(\x05R\rrecordIndexes\x12/\n" +
 	"\areceipt\x18\x03 \x01(\v2\x15.catamaran.v1.ReceiptR\areceipt\x12)\n" +
-	"\x05error\x18\x04 \x01(\v2\x13.catamaran.v1.ErrorR\x05error\"\xc1\x04\n" +
+	"\x05error\x18\x04 \x01(\v2\x13.catamaran.v1.ErrorR\x05error\"\x84\x05\n" +
 	"\x15ProduceSessionRequest\x12>\n" +
 	"\x04open\x18\x01 \x01(\v2(.catamaran.v1.ProduceSessionRequest.OpenH\x00R\x04open\x12>\n" +
-	"\x04send\x18\x02 \x01(\v2(.catamaran.v1.ProduceSessionRequest.SendH\x00R\x04send\x1a\x96\x02\n" +
+	"\x04send\x18\x02 \x01(\v2(.catamaran.v1.ProduceSessionRequest.SendH\x00R\x04send\x1a\xb0\x02\n" +
 	"\x04Open\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12&\n" +
 	"\x04acks\x18\x02 \x01(\x0e2\x12.catamaran.v1.AcksR\x04acks\x128\n" +
@@ -889,12 +1081,14 @@ const file_catamaran_v1_producer_service_proto_rawDesc = "" +
 	"\n" +
 	"timeout_ms\x18\x04 \x01(\x05R\ttimeoutMs\x12;\n" +
 	"\vcompression\x18\x05 \x01(\x0e2\x19.catamaran.v1.CompressionR\vcompression\x12:\n" +
-	"\x06resume\x18\x06 \x01(\v2\".catamaran.v1.ProduceSessionResumeR\x06resume\x1a\x86\x01\n" +
+	"\x06resume\x18\x06 \x01(\v2\".catamaran.v1.ProduceSessionResumeR\x06resume\x12\x18\n" +
+	"\anotices\x18\a \x01(\bR\anotices\x1a\xaf\x01\n" +
 	"\x04Send\x12\x1d\n" +
 	"\n" +
 	"message_id\x18\x01 \x01(\x03R\tmessageId\x12!\n" +
 	"\tpartition\x18\x02 \x01(\x05H\x00R\tpartition\x88\x01\x01\x12.\n" +
-	"\arecords\x18\x03 \x03(\v2\x14.catamaran.v1.RecordR\arecordsB\f\n" +
+	"\arecords\x18\x03 \x03(\v2\x14.catamaran.v1.RecordR\arecords\x12'\n" +
+	"\x0fpartition_count\x18\x04 \x01(\x05R\x0epartitionCountB\f\n" +
 	"\n" +
 	"_partitionB\x06\n" +
 	"\x04kind\"\xf3\x02\n" +
@@ -906,13 +1100,23 @@ const file_catamaran_v1_producer_service_proto_rawDesc = "" +
 	"\x0enext_sequences\x18\x05 \x03(\v24.catamaran.v1.ProduceSessionResume.PartitionSequenceR\rnextSequences\x1aV\n" +
 	"\x11PartitionSequence\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x05R\tpartition\x12#\n" +
-	"\rnext_sequence\x18\x02 \x01(\x05R\fnextSequence\"\xdf\x01\n" +
+	"\rnext_sequence\x18\x02 \x01(\x05R\fnextSequence\"\xcd\x04\n" +
 	"\x16ProduceSessionResponse\x12\x1d\n" +
 	"\n" +
 	"message_id\x18\x01 \x01(\x03R\tmessageId\x12G\n" +
 	"\aresults\x18\x02 \x03(\v2-.catamaran.v1.ProduceResponse.PartitionResultR\aresults\x12:\n" +
 	"\x06resume\x18\x03 \x01(\v2\".catamaran.v1.ProduceSessionResumeR\x06resume\x12!\n" +
-	"\fwindow_bytes\x18\x04 \x01(\x03R\vwindowBytes2\x97\x02\n" +
+	"\fwindow_bytes\x18\x04 \x01(\x03R\vwindowBytes\x12'\n" +
+	"\x0fpartition_count\x18\x05 \x01(\x05R\x0epartitionCount\x12*\n" +
+	"\x11message_bytes_max\x18\x06 \x01(\x03R\x0fmessageBytesMax\x12*\n" +
+	"\x11alive_interval_ms\x18\a \x01(\x05R\x0faliveIntervalMs\x12B\n" +
+	"\x05alive\x18\b \x01(\v2*.catamaran.v1.ProduceSessionResponse.AliveH\x00R\x05alive\x12<\n" +
+	"\x03end\x18\t \x01(\v2(.catamaran.v1.ProduceSessionResponse.EndH\x00R\x03end\x1a\a\n" +
+	"\x05Alive\x1aV\n" +
+	"\x03End\x12!\n" +
+	"\fmaybe_stored\x18\x01 \x03(\x03R\vmaybeStored\x12,\n" +
+	"\x12use_another_broker\x18\x02 \x01(\bR\x10useAnotherBrokerB\b\n" +
+	"\x06notice2\x97\x02\n" +
 	"\x0fProducerService\x12[\n" +
 	"\x0eInitProducerId\x12#.catamaran.v1.InitProducerIdRequest\x1a$.catamaran.v1.InitProducerIdResponse\x12F\n" +
 	"\aProduce\x12\x1c.catamaran.v1.ProduceRequest\x1a\x1d.catamaran.v1.ProduceResponse\x12_\n" +
@@ -931,7 +1135,7 @@ func file_catamaran_v1_producer_service_proto_rawDescGZIP() []byte {
 	return file_catamaran_v1_producer_service_proto_rawDescData
 }
 
-var file_catamaran_v1_producer_service_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_catamaran_v1_producer_service_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_catamaran_v1_producer_service_proto_goTypes = []any{
 	(*InitProducerIdRequest)(nil),                  // 0: catamaran.v1.InitProducerIdRequest
 	(*InitProducerIdResponse)(nil),                 // 1: catamaran.v1.InitProducerIdResponse
@@ -944,47 +1148,51 @@ var file_catamaran_v1_producer_service_proto_goTypes = []any{
 	(*ProduceSessionRequest_Open)(nil),             // 8: catamaran.v1.ProduceSessionRequest.Open
 	(*ProduceSessionRequest_Send)(nil),             // 9: catamaran.v1.ProduceSessionRequest.Send
 	(*ProduceSessionResume_PartitionSequence)(nil), // 10: catamaran.v1.ProduceSessionResume.PartitionSequence
-	(*ProducerIdentity)(nil),                       // 11: catamaran.v1.ProducerIdentity
-	(*Record)(nil),                                 // 12: catamaran.v1.Record
-	(Acks)(0),                                      // 13: catamaran.v1.Acks
-	(Durability)(0),                                // 14: catamaran.v1.Durability
-	(Compression)(0),                               // 15: catamaran.v1.Compression
-	(*Receipt)(nil),                                // 16: catamaran.v1.Receipt
-	(*Error)(nil),                                  // 17: catamaran.v1.Error
+	(*ProduceSessionResponse_Alive)(nil),           // 11: catamaran.v1.ProduceSessionResponse.Alive
+	(*ProduceSessionResponse_End)(nil),             // 12: catamaran.v1.ProduceSessionResponse.End
+	(*ProducerIdentity)(nil),                       // 13: catamaran.v1.ProducerIdentity
+	(*Record)(nil),                                 // 14: catamaran.v1.Record
+	(Acks)(0),                                      // 15: catamaran.v1.Acks
+	(Durability)(0),                                // 16: catamaran.v1.Durability
+	(Compression)(0),                               // 17: catamaran.v1.Compression
+	(*Receipt)(nil),                                // 18: catamaran.v1.Receipt
+	(*Error)(nil),                                  // 19: catamaran.v1.Error
 }
 var file_catamaran_v1_producer_service_proto_depIdxs = []int32{
-	11, // 0: catamaran.v1.InitProducerIdRequest.current:type_name -> catamaran.v1.ProducerIdentity
-	11, // 1: catamaran.v1.InitProducerIdResponse.producer:type_name -> catamaran.v1.ProducerIdentity
-	12, // 2: catamaran.v1.ProduceRequest.records:type_name -> catamaran.v1.Record
-	13, // 3: catamaran.v1.ProduceRequest.acks:type_name -> catamaran.v1.Acks
-	14, // 4: catamaran.v1.ProduceRequest.durability:type_name -> catamaran.v1.Durability
-	15, // 5: catamaran.v1.ProduceRequest.compression:type_name -> catamaran.v1.Compression
-	11, // 6: catamaran.v1.ProduceRequest.producer:type_name -> catamaran.v1.ProducerIdentity
+	13, // 0: catamaran.v1.InitProducerIdRequest.current:type_name -> catamaran.v1.ProducerIdentity
+	13, // 1: catamaran.v1.InitProducerIdResponse.producer:type_name -> catamaran.v1.ProducerIdentity
+	14, // 2: catamaran.v1.ProduceRequest.records:type_name -> catamaran.v1.Record
+	15, // 3: catamaran.v1.ProduceRequest.acks:type_name -> catamaran.v1.Acks
+	16, // 4: catamaran.v1.ProduceRequest.durability:type_name -> catamaran.v1.Durability
+	17, // 5: catamaran.v1.ProduceRequest.compression:type_name -> catamaran.v1.Compression
+	13, // 6: catamaran.v1.ProduceRequest.producer:type_name -> catamaran.v1.ProducerIdentity
 	7,  // 7: catamaran.v1.ProduceResponse.results:type_name -> catamaran.v1.ProduceResponse.PartitionResult
 	8,  // 8: catamaran.v1.ProduceSessionRequest.open:type_name -> catamaran.v1.ProduceSessionRequest.Open
 	9,  // 9: catamaran.v1.ProduceSessionRequest.send:type_name -> catamaran.v1.ProduceSessionRequest.Send
-	11, // 10: catamaran.v1.ProduceSessionResume.producer:type_name -> catamaran.v1.ProducerIdentity
+	13, // 10: catamaran.v1.ProduceSessionResume.producer:type_name -> catamaran.v1.ProducerIdentity
 	10, // 11: catamaran.v1.ProduceSessionResume.next_sequences:type_name -> catamaran.v1.ProduceSessionResume.PartitionSequence
 	7,  // 12: catamaran.v1.ProduceSessionResponse.results:type_name -> catamaran.v1.ProduceResponse.PartitionResult
 	5,  // 13: catamaran.v1.ProduceSessionResponse.resume:type_name -> catamaran.v1.ProduceSessionResume
-	16, // 14: catamaran.v1.ProduceResponse.PartitionResult.receipt:type_name -> catamaran.v1.Receipt
-	17, // 15: catamaran.v1.ProduceResponse.PartitionResult.error:type_name -> catamaran.v1.Error
-	13, // 16: catamaran.v1.ProduceSessionRequest.Open.acks:type_name -> catamaran.v1.Acks
-	14, // 17: catamaran.v1.ProduceSessionRequest.Open.durability:type_name -> catamaran.v1.Durability
-	15, // 18: catamaran.v1.ProduceSessionRequest.Open.compression:type_name -> catamaran.v1.Compression
-	5,  // 19: catamaran.v1.ProduceSessionRequest.Open.resume:type_name -> catamaran.v1.ProduceSessionResume
-	12, // 20: catamaran.v1.ProduceSessionRequest.Send.records:type_name -> catamaran.v1.Record
-	0,  // 21: catamaran.v1.ProducerService.InitProducerId:input_type -> catamaran.v1.InitProducerIdRequest
-	2,  // 22: catamaran.v1.ProducerService.Produce:input_type -> catamaran.v1.ProduceRequest
-	4,  // 23: catamaran.v1.ProducerService.ProduceSession:input_type -> catamaran.v1.ProduceSessionRequest
-	1,  // 24: catamaran.v1.ProducerService.InitProducerId:output_type -> catamaran.v1.InitProducerIdResponse
-	3,  // 25: catamaran.v1.ProducerService.Produce:output_type -> catamaran.v1.ProduceResponse
-	6,  // 26: catamaran.v1.ProducerService.ProduceSession:output_type -> catamaran.v1.ProduceSessionResponse
-	24, // [24:27] is the sub-list for method output_type
-	21, // [21:24] is the sub-list for method input_type
-	21, // [21:21] is the sub-list for extension type_name
-	21, // [21:21] is the sub-list for extension extendee
-	0,  // [0:21] is the sub-list for field type_name
+	11, // 14: catamaran.v1.ProduceSessionResponse.alive:type_name -> catamaran.v1.ProduceSessionResponse.Alive
+	12, // 15: catamaran.v1.ProduceSessionResponse.end:type_name -> catamaran.v1.ProduceSessionResponse.End
+	18, // 16: catamaran.v1.ProduceResponse.PartitionResult.receipt:type_name -> catamaran.v1.Receipt
+	19, // 17: catamaran.v1.ProduceResponse.PartitionResult.error:type_name -> catamaran.v1.Error
+	15, // 18: catamaran.v1.ProduceSessionRequest.Open.acks:type_name -> catamaran.v1.Acks
+	16, // 19: catamaran.v1.ProduceSessionRequest.Open.durability:type_name -> catamaran.v1.Durability
+	17, // 20: catamaran.v1.ProduceSessionRequest.Open.compression:type_name -> catamaran.v1.Compression
+	5,  // 21: catamaran.v1.ProduceSessionRequest.Open.resume:type_name -> catamaran.v1.ProduceSessionResume
+	14, // 22: catamaran.v1.ProduceSessionRequest.Send.records:type_name -> catamaran.v1.Record
+	0,  // 23: catamaran.v1.ProducerService.InitProducerId:input_type -> catamaran.v1.InitProducerIdRequest
+	2,  // 24: catamaran.v1.ProducerService.Produce:input_type -> catamaran.v1.ProduceRequest
+	4,  // 25: catamaran.v1.ProducerService.ProduceSession:input_type -> catamaran.v1.ProduceSessionRequest
+	1,  // 26: catamaran.v1.ProducerService.InitProducerId:output_type -> catamaran.v1.InitProducerIdResponse
+	3,  // 27: catamaran.v1.ProducerService.Produce:output_type -> catamaran.v1.ProduceResponse
+	6,  // 28: catamaran.v1.ProducerService.ProduceSession:output_type -> catamaran.v1.ProduceSessionResponse
+	26, // [26:29] is the sub-list for method output_type
+	23, // [23:26] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_catamaran_v1_producer_service_proto_init() }
@@ -999,14 +1207,20 @@ func file_catamaran_v1_producer_service_proto_init() {
 		(*ProduceSessionRequest_Open_)(nil),
 		(*ProduceSessionRequest_Send_)(nil),
 	}
+	file_catamaran_v1_producer_service_proto_msgTypes[6].OneofWrappers = []any{
+		(*ProduceSessionResponse_Alive_)(nil),
+		(*ProduceSessionResponse_End_)(nil),
+	}
 	file_catamaran_v1_producer_service_proto_msgTypes[9].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
+		TypeRegistry: Types,
 		File: protoimpl.DescBuilder{
+			FileRegistry:  Files,
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_catamaran_v1_producer_service_proto_rawDesc), len(file_catamaran_v1_producer_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -198,7 +198,7 @@ func (x ConsumeResponse_Gap_Cause) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ConsumeResponse_Gap_Cause.Descriptor instead.
 func (ConsumeResponse_Gap_Cause) EnumDescriptor() ([]byte, []int) {
-	return file_catamaran_v1_group_service_proto_rawDescGZIP(), []int{2, 3, 0}
+	return file_catamaran_v1_group_service_proto_rawDescGZIP(), []int{2, 5, 0}
 }
 
 // Partitions of one topic.
@@ -278,6 +278,7 @@ type ConsumeRequest struct {
 	//	*ConsumeRequest_Commit_
 	//	*ConsumeRequest_Seek_
 	//	*ConsumeRequest_Pause_
+	//	*ConsumeRequest_Alive_
 	Kind          isConsumeRequest_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -374,6 +375,15 @@ func (x *ConsumeRequest) GetPause() *ConsumeRequest_Pause {
 	return nil
 }
 
+func (x *ConsumeRequest) GetAlive() *ConsumeRequest_Alive {
+	if x != nil {
+		if x, ok := x.Kind.(*ConsumeRequest_Alive_); ok {
+			return x.Alive
+		}
+	}
+	return nil
+}
+
 type isConsumeRequest_Kind interface {
 	isConsumeRequest_Kind()
 }
@@ -408,6 +418,11 @@ type ConsumeRequest_Pause_ struct {
 	Pause *ConsumeRequest_Pause `protobuf:"bytes,6,opt,name=pause,proto3,oneof"`
 }
 
+type ConsumeRequest_Alive_ struct {
+	// The reply to each ConsumeResponse.alive.
+	Alive *ConsumeRequest_Alive `protobuf:"bytes,7,opt,name=alive,proto3,oneof"`
+}
+
 func (*ConsumeRequest_Open_) isConsumeRequest_Kind() {}
 
 func (*ConsumeRequest_Credit_) isConsumeRequest_Kind() {}
@@ -419,6 +434,8 @@ func (*ConsumeRequest_Commit_) isConsumeRequest_Kind() {}
 func (*ConsumeRequest_Seek_) isConsumeRequest_Kind() {}
 
 func (*ConsumeRequest_Pause_) isConsumeRequest_Kind() {}
+
+func (*ConsumeRequest_Alive_) isConsumeRequest_Kind() {}
 
 // A message of the broker on a member's stream.
 type ConsumeResponse struct {
@@ -432,6 +449,8 @@ type ConsumeResponse struct {
 	//	*ConsumeResponse_Committed_
 	//	*ConsumeResponse_Stopped_
 	//	*ConsumeResponse_Gap_
+	//	*ConsumeResponse_Alive_
+	//	*ConsumeResponse_Stopping_
 	Kind          isConsumeResponse_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -519,12 +538,30 @@ func (x *ConsumeResponse) GetGap() *ConsumeResponse_Gap {
 	return nil
 }
 
+func (x *ConsumeResponse) GetAlive() *ConsumeResponse_Alive {
+	if x != nil {
+		if x, ok := x.Kind.(*ConsumeResponse_Alive_); ok {
+			return x.Alive
+		}
+	}
+	return nil
+}
+
+func (x *ConsumeResponse) GetStopping() *ConsumeResponse_Stopping {
+	if x != nil {
+		if x, ok := x.Kind.(*ConsumeResponse_Stopping_); ok {
+			return x.Stopping
+		}
+	}
+	return nil
+}
+
 type isConsumeResponse_Kind interface {
 	isConsumeResponse_Kind()
 }
 
 type ConsumeResponse_Assignment_ struct {
-	// A new assignment. The first message always is one.
+	// A new assignment. One comes before the first records.
 	Assignment *ConsumeResponse_Assignment `protobuf:"bytes,1,opt,name=assignment,proto3,oneof"`
 }
 
@@ -548,6 +585,16 @@ type ConsumeResponse_Gap_ struct {
 	Gap *ConsumeResponse_Gap `protobuf:"bytes,5,opt,name=gap,proto3,oneof"`
 }
 
+type ConsumeResponse_Alive_ struct {
+	// Only sent with Open.resumable. Reply with ConsumeRequest.alive at once.
+	Alive *ConsumeResponse_Alive `protobuf:"bytes,6,opt,name=alive,proto3,oneof"`
+}
+
+type ConsumeResponse_Stopping_ struct {
+	// Only sent with Open.resumable, as the last message.
+	Stopping *ConsumeResponse_Stopping `protobuf:"bytes,7,opt,name=stopping,proto3,oneof"`
+}
+
 func (*ConsumeResponse_Assignment_) isConsumeResponse_Kind() {}
 
 func (*ConsumeResponse_Records_) isConsumeResponse_Kind() {}
@@ -557,6 +604,10 @@ func (*ConsumeResponse_Committed_) isConsumeResponse_Kind() {}
 func (*ConsumeResponse_Stopped_) isConsumeResponse_Kind() {}
 
 func (*ConsumeResponse_Gap_) isConsumeResponse_Kind() {}
+
+func (*ConsumeResponse_Alive_) isConsumeResponse_Kind() {}
+
+func (*ConsumeResponse_Stopping_) isConsumeResponse_Kind() {}
 
 // A committed offset: the offset of the next record to read.
 type PartitionOffset struct {
@@ -1772,7 +1823,18 @@ type ConsumeRequest_Open struct {
 	SessionTimeoutMs int32 `protobuf:"varint,10,opt,name=session_timeout_ms,json=sessionTimeoutMs,proto3" json:"session_timeout_ms,omitempty"`
 	// Whether the broker sends Gap messages if records can no longer be read. Older brokers ignore
 	// this field.
-	ReportGaps    bool `protobuf:"varint,11,opt,name=report_gaps,json=reportGaps,proto3" json:"report_gaps,omitempty"`
+	ReportGaps bool `protobuf:"varint,11,opt,name=report_gaps,json=reportGaps,proto3" json:"report_gaps,omitempty"`
+	// The membership can be resumed on another stream, and lasts only while the client replies to
+	// `alive`. The first response then is `alive`, and the broker joins after the reply. If the
+	// member is fenced, the stream ends with FENCED_MEMBER_EPOCH: open it again. Older brokers
+	// ignore this field, and start with an assignment.
+	Resumable bool `protobuf:"varint,12,opt,name=resumable,proto3" json:"resumable,omitempty"`
+	// With `resumable`: the last resume_token that this consumer has received. The new stream
+	// replaces the earlier one at once, on any broker. With another login, it's a new member.
+	ResumeToken []byte `protobuf:"bytes,13,opt,name=resume_token,json=resumeToken,proto3" json:"resume_token,omitempty"`
+	// With resume_token: how far the consumer has processed its partitions, at most 10,000. These
+	// offsets are committed first, for the partitions that the member still has.
+	Processed     []*PartitionOffset `protobuf:"bytes,14,rep,name=processed,proto3" json:"processed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1884,6 +1946,64 @@ func (x *ConsumeRequest_Open) GetReportGaps() bool {
 	return false
 }
 
+func (x *ConsumeRequest_Open) GetResumable() bool {
+	if x != nil {
+		return x.Resumable
+	}
+	return false
+}
+
+func (x *ConsumeRequest_Open) GetResumeToken() []byte {
+	if x != nil {
+		return x.ResumeToken
+	}
+	return nil
+}
+
+func (x *ConsumeRequest_Open) GetProcessed() []*PartitionOffset {
+	if x != nil {
+		return x.Processed
+	}
+	return nil
+}
+
+// Shows that the client runs.
+type ConsumeRequest_Alive struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConsumeRequest_Alive) Reset() {
+	*x = ConsumeRequest_Alive{}
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConsumeRequest_Alive) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConsumeRequest_Alive) ProtoMessage() {}
+
+func (x *ConsumeRequest_Alive) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConsumeRequest_Alive.ProtoReflect.Descriptor instead.
+func (*ConsumeRequest_Alive) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_group_service_proto_rawDescGZIP(), []int{1, 1}
+}
+
 // Increases the credit for records. The broker stops sending when one of the two credits is used
 // up. It can always send a single record.
 type ConsumeRequest_Credit struct {
@@ -1898,7 +2018,7 @@ type ConsumeRequest_Credit struct {
 
 func (x *ConsumeRequest_Credit) Reset() {
 	*x = ConsumeRequest_Credit{}
-	mi := &file_catamaran_v1_group_service_proto_msgTypes[22]
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1910,7 +2030,7 @@ func (x *ConsumeRequest_Credit) String() string {
 func (*ConsumeRequest_Credit) ProtoMessage() {}
 
 func (x *ConsumeRequest_Credit) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_group_service_proto_msgTypes[22]
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1923,7 +2043,7 @@ func (x *ConsumeRequest_Credit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsumeRequest_Credit.ProtoReflect.Descriptor instead.
 func (*ConsumeRequest_Credit) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_group_service_proto_rawDescGZIP(), []int{1, 1}
+	return file_catamaran_v1_group_service_proto_rawDescGZIP(), []int{1, 2}
 }
 
 func (x *ConsumeRequest_Credit) GetRecords() int32 {
@@ -1952,7 +2072,7 @@ type ConsumeRequest_Acknowledge struct {
 
 func (x *ConsumeRequest_Acknowledge) Reset() {
 	*x = ConsumeRequest_Acknowledge{}
-	mi := &file_catamaran_v1_group_service_proto_msgTypes[23]
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1964,7 +2084,7 @@ func (x *ConsumeRequest_Acknowledge) String() string {
 func (*ConsumeRequest_Acknowledge) ProtoMessage() {}
 
 func (x *ConsumeRequest_Acknowledge) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_group_service_proto_msgTypes[23]
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1977,7 +2097,7 @@ func (x *ConsumeRequest_Acknowledge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsumeRequest_Acknowledge.ProtoReflect.Descriptor instead.
 func (*ConsumeRequest_Acknowledge) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_group_service_proto_rawDescGZIP(), []int{1, 2}
+	return file_catamaran_v1_group_service_proto_rawDescGZIP(), []int{1, 3}
 }
 
 func (x *ConsumeRequest_Acknowledge) GetMessageId() int64 {
@@ -1991,14 +2111,19 @@ func (x *ConsumeRequest_Acknowledge) GetMessageId() int64 {
 type ConsumeRequest_Commit struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// At most 10,000.
-	Offsets       []*PartitionOffset `protobuf:"bytes,1,rep,name=offsets,proto3" json:"offsets,omitempty"`
+	Offsets []*PartitionOffset `protobuf:"bytes,1,rep,name=offsets,proto3" json:"offsets,omitempty"`
+	// Returned in the answer. Use 1 or more.
+	CommitId int64 `protobuf:"varint,2,opt,name=commit_id,json=commitId,proto3" json:"commit_id,omitempty"`
+	// Also commits all that was acknowledged, for the partitions that `offsets` doesn't name. A
+	// partition that was released since then is no error.
+	Acknowledged  bool `protobuf:"varint,3,opt,name=acknowledged,proto3" json:"acknowledged,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ConsumeRequest_Commit) Reset() {
 	*x = ConsumeRequest_Commit{}
-	mi := &file_catamaran_v1_group_service_proto_msgTypes[24]
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2010,7 +2135,7 @@ func (x *ConsumeRequest_Commit) String() string {
 func (*ConsumeRequest_Commit) ProtoMessage() {}
 
 func (x *ConsumeRequest_Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_group_service_proto_msgTypes[24]
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2023,7 +2148,7 @@ func (x *ConsumeRequest_Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsumeRequest_Commit.ProtoReflect.Descriptor instead.
 func (*ConsumeRequest_Commit) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_group_service_proto_rawDescGZIP(), []int{1, 3}
+	return file_catamaran_v1_group_service_proto_rawDescGZIP(), []int{1, 4}
 }
 
 func (x *ConsumeRequest_Commit) GetOffsets() []*PartitionOffset {
@@ -2031,6 +2156,20 @@ func (x *ConsumeRequest_Commit) GetOffsets() []*PartitionOffset {
 		return x.Offsets
 	}
 	return nil
+}
+
+func (x *ConsumeRequest_Commit) GetCommitId() int64 {
+	if x != nil {
+		return x.CommitId
+	}
+	return 0
+}
+
+func (x *ConsumeRequest_Commit) GetAcknowledged() bool {
+	if x != nil {
+		return x.Acknowledged
+	}
+	return false
 }
 
 // Continues at these offsets. Records that were sent before can still arrive, with a lower
@@ -2047,7 +2186,7 @@ type ConsumeRequest_Seek struct {
 
 func (x *ConsumeRequest_Seek) Reset() {
 	*x = ConsumeRequest_Seek{}
-	mi := &file_catamaran_v1_group_service_proto_msgTypes[25]
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2059,7 +2198,7 @@ func (x *ConsumeRequest_Seek) String() string {
 func (*ConsumeRequest_Seek) ProtoMessage() {}
 
 func (x *ConsumeRequest_Seek) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_group_service_proto_msgTypes[25]
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2072,7 +2211,7 @@ func (x *ConsumeRequest_Seek) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsumeRequest_Seek.ProtoReflect.Descriptor instead.
 func (*ConsumeRequest_Seek) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_group_service_proto_rawDescGZIP(), []int{1, 4}
+	return file_catamaran_v1_group_service_proto_rawDescGZIP(), []int{1, 5}
 }
 
 func (x *ConsumeRequest_Seek) GetOffsets() []*PartitionOffset {
@@ -2102,7 +2241,7 @@ type ConsumeRequest_Pause struct {
 
 func (x *ConsumeRequest_Pause) Reset() {
 	*x = ConsumeRequest_Pause{}
-	mi := &file_catamaran_v1_group_service_proto_msgTypes[26]
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2114,7 +2253,7 @@ func (x *ConsumeRequest_Pause) String() string {
 func (*ConsumeRequest_Pause) ProtoMessage() {}
 
 func (x *ConsumeRequest_Pause) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_group_service_proto_msgTypes[26]
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2127,7 +2266,7 @@ func (x *ConsumeRequest_Pause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsumeRequest_Pause.ProtoReflect.Descriptor instead.
 func (*ConsumeRequest_Pause) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_group_service_proto_rawDescGZIP(), []int{1, 5}
+	return file_catamaran_v1_group_service_proto_rawDescGZIP(), []int{1, 6}
 }
 
 func (x *ConsumeRequest_Pause) GetPartitions() []*TopicPartitions {
@@ -2144,6 +2283,99 @@ func (x *ConsumeRequest_Pause) GetResume() bool {
 	return false
 }
 
+// Shows that the broker runs.
+type ConsumeResponse_Alive struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The next one is due after so many milliseconds. If nothing comes for several times that long,
+	// cancel the stream and resume on another broker.
+	IntervalMs int32 `protobuf:"varint,1,opt,name=interval_ms,json=intervalMs,proto3" json:"interval_ms,omitempty"`
+	// If set, it replaces the previous one. See Open.resume_token. Keep it secret.
+	ResumeToken   []byte `protobuf:"bytes,2,opt,name=resume_token,json=resumeToken,proto3" json:"resume_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConsumeResponse_Alive) Reset() {
+	*x = ConsumeResponse_Alive{}
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConsumeResponse_Alive) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConsumeResponse_Alive) ProtoMessage() {}
+
+func (x *ConsumeResponse_Alive) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConsumeResponse_Alive.ProtoReflect.Descriptor instead.
+func (*ConsumeResponse_Alive) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_group_service_proto_rawDescGZIP(), []int{2, 0}
+}
+
+func (x *ConsumeResponse_Alive) GetIntervalMs() int32 {
+	if x != nil {
+		return x.IntervalMs
+	}
+	return 0
+}
+
+func (x *ConsumeResponse_Alive) GetResumeToken() []byte {
+	if x != nil {
+		return x.ResumeToken
+	}
+	return nil
+}
+
+// The broker is about to stop, or is cut off from its cluster. Resume on another one at once.
+type ConsumeResponse_Stopping struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConsumeResponse_Stopping) Reset() {
+	*x = ConsumeResponse_Stopping{}
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConsumeResponse_Stopping) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConsumeResponse_Stopping) ProtoMessage() {}
+
+func (x *ConsumeResponse_Stopping) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConsumeResponse_Stopping.ProtoReflect.Descriptor instead.
+func (*ConsumeResponse_Stopping) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_group_service_proto_rawDescGZIP(), []int{2, 1}
+}
+
 // The partitions that are now assigned to the member. A revoked partition is assigned to another
 // member when all its sent records are acknowledged, or after the session timeout.
 type ConsumeResponse_Assignment struct {
@@ -2153,14 +2385,19 @@ type ConsumeResponse_Assignment struct {
 	// All partitions that are assigned to it now.
 	Partitions []*TopicPartitions `protobuf:"bytes,2,rep,name=partitions,proto3" json:"partitions,omitempty"`
 	// Partitions that were revoked from it.
-	Revoked       []*TopicPartitions `protobuf:"bytes,3,rep,name=revoked,proto3" json:"revoked,omitempty"`
+	Revoked []*TopicPartitions `protobuf:"bytes,3,rep,name=revoked,proto3" json:"revoked,omitempty"`
+	// With Open.resumable: replaces the previous one.
+	ResumeToken []byte `protobuf:"bytes,4,opt,name=resume_token,json=resumeToken,proto3" json:"resume_token,omitempty"`
+	// In the first assignment of a stream: the member of Open.resume_token has kept its membership
+	// all the time. Then the offsets in Open.processed are committed, except those in `revoked`.
+	Resumed       bool `protobuf:"varint,5,opt,name=resumed,proto3" json:"resumed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ConsumeResponse_Assignment) Reset() {
 	*x = ConsumeResponse_Assignment{}
-	mi := &file_catamaran_v1_group_service_proto_msgTypes[27]
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2172,7 +2409,7 @@ func (x *ConsumeResponse_Assignment) String() string {
 func (*ConsumeResponse_Assignment) ProtoMessage() {}
 
 func (x *ConsumeResponse_Assignment) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_group_service_proto_msgTypes[27]
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2185,7 +2422,7 @@ func (x *ConsumeResponse_Assignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsumeResponse_Assignment.ProtoReflect.Descriptor instead.
 func (*ConsumeResponse_Assignment) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_group_service_proto_rawDescGZIP(), []int{2, 0}
+	return file_catamaran_v1_group_service_proto_rawDescGZIP(), []int{2, 2}
 }
 
 func (x *ConsumeResponse_Assignment) GetMemberId() string {
@@ -2207,6 +2444,20 @@ func (x *ConsumeResponse_Assignment) GetRevoked() []*TopicPartitions {
 		return x.Revoked
 	}
 	return nil
+}
+
+func (x *ConsumeResponse_Assignment) GetResumeToken() []byte {
+	if x != nil {
+		return x.ResumeToken
+	}
+	return nil
+}
+
+func (x *ConsumeResponse_Assignment) GetResumed() bool {
+	if x != nil {
+		return x.Resumed
+	}
+	return false
 }
 
 // Records of one partition, in order.
@@ -2233,7 +2484,7 @@ type ConsumeResponse_Records struct {
 
 func (x *ConsumeResponse_Records) Reset() {
 	*x = ConsumeResponse_Records{}
-	mi := &file_catamaran_v1_group_service_proto_msgTypes[28]
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2245,7 +2496,7 @@ func (x *ConsumeResponse_Records) String() string {
 func (*ConsumeResponse_Records) ProtoMessage() {}
 
 func (x *ConsumeResponse_Records) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_group_service_proto_msgTypes[28]
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2258,7 +2509,7 @@ func (x *ConsumeResponse_Records) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsumeResponse_Records.ProtoReflect.Descriptor instead.
 func (*ConsumeResponse_Records) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_group_service_proto_rawDescGZIP(), []int{2, 1}
+	return file_catamaran_v1_group_service_proto_rawDescGZIP(), []int{2, 3}
 }
 
 func (x *ConsumeResponse_Records) GetMessageId() int64 {
@@ -2330,7 +2581,7 @@ type ConsumeResponse_Stopped struct {
 
 func (x *ConsumeResponse_Stopped) Reset() {
 	*x = ConsumeResponse_Stopped{}
-	mi := &file_catamaran_v1_group_service_proto_msgTypes[29]
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2342,7 +2593,7 @@ func (x *ConsumeResponse_Stopped) String() string {
 func (*ConsumeResponse_Stopped) ProtoMessage() {}
 
 func (x *ConsumeResponse_Stopped) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_group_service_proto_msgTypes[29]
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2355,7 +2606,7 @@ func (x *ConsumeResponse_Stopped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsumeResponse_Stopped.ProtoReflect.Descriptor instead.
 func (*ConsumeResponse_Stopped) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_group_service_proto_rawDescGZIP(), []int{2, 2}
+	return file_catamaran_v1_group_service_proto_rawDescGZIP(), []int{2, 4}
 }
 
 func (x *ConsumeResponse_Stopped) GetTopic() string {
@@ -2421,7 +2672,7 @@ type ConsumeResponse_Gap struct {
 
 func (x *ConsumeResponse_Gap) Reset() {
 	*x = ConsumeResponse_Gap{}
-	mi := &file_catamaran_v1_group_service_proto_msgTypes[30]
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2433,7 +2684,7 @@ func (x *ConsumeResponse_Gap) String() string {
 func (*ConsumeResponse_Gap) ProtoMessage() {}
 
 func (x *ConsumeResponse_Gap) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_group_service_proto_msgTypes[30]
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2446,7 +2697,7 @@ func (x *ConsumeResponse_Gap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsumeResponse_Gap.ProtoReflect.Descriptor instead.
 func (*ConsumeResponse_Gap) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_group_service_proto_rawDescGZIP(), []int{2, 3}
+	return file_catamaran_v1_group_service_proto_rawDescGZIP(), []int{2, 5}
 }
 
 func (x *ConsumeResponse_Gap) GetMessageId() int64 {
@@ -2509,14 +2760,16 @@ func (x *ConsumeResponse_Gap) GetRecords() int64 {
 type ConsumeResponse_Committed struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One entry for each offset, sorted by topic and partition.
-	Results       []*PartitionOffsetResult `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
+	Results []*PartitionOffsetResult `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
+	// Of the Commit. 0 if the broker failed to commit acknowledged records.
+	CommitId      int64 `protobuf:"varint,2,opt,name=commit_id,json=commitId,proto3" json:"commit_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ConsumeResponse_Committed) Reset() {
 	*x = ConsumeResponse_Committed{}
-	mi := &file_catamaran_v1_group_service_proto_msgTypes[31]
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2528,7 +2781,7 @@ func (x *ConsumeResponse_Committed) String() string {
 func (*ConsumeResponse_Committed) ProtoMessage() {}
 
 func (x *ConsumeResponse_Committed) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_group_service_proto_msgTypes[31]
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2541,7 +2794,7 @@ func (x *ConsumeResponse_Committed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsumeResponse_Committed.ProtoReflect.Descriptor instead.
 func (*ConsumeResponse_Committed) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_group_service_proto_rawDescGZIP(), []int{2, 4}
+	return file_catamaran_v1_group_service_proto_rawDescGZIP(), []int{2, 6}
 }
 
 func (x *ConsumeResponse_Committed) GetResults() []*PartitionOffsetResult {
@@ -2549,6 +2802,13 @@ func (x *ConsumeResponse_Committed) GetResults() []*PartitionOffsetResult {
 		return x.Results
 	}
 	return nil
+}
+
+func (x *ConsumeResponse_Committed) GetCommitId() int64 {
+	if x != nil {
+		return x.CommitId
+	}
+	return 0
 }
 
 // What the member subscribes to. Sent when joining, and after a change.
@@ -2577,7 +2837,7 @@ type GroupHeartbeatRequest_Subscription struct {
 
 func (x *GroupHeartbeatRequest_Subscription) Reset() {
 	*x = GroupHeartbeatRequest_Subscription{}
-	mi := &file_catamaran_v1_group_service_proto_msgTypes[32]
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2589,7 +2849,7 @@ func (x *GroupHeartbeatRequest_Subscription) String() string {
 func (*GroupHeartbeatRequest_Subscription) ProtoMessage() {}
 
 func (x *GroupHeartbeatRequest_Subscription) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_group_service_proto_msgTypes[32]
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2665,7 +2925,7 @@ type GroupHeartbeatRequest_Partitions struct {
 
 func (x *GroupHeartbeatRequest_Partitions) Reset() {
 	*x = GroupHeartbeatRequest_Partitions{}
-	mi := &file_catamaran_v1_group_service_proto_msgTypes[33]
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2677,7 +2937,7 @@ func (x *GroupHeartbeatRequest_Partitions) String() string {
 func (*GroupHeartbeatRequest_Partitions) ProtoMessage() {}
 
 func (x *GroupHeartbeatRequest_Partitions) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_group_service_proto_msgTypes[33]
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2717,7 +2977,7 @@ type ListGroupsResponse_Summary struct {
 
 func (x *ListGroupsResponse_Summary) Reset() {
 	*x = ListGroupsResponse_Summary{}
-	mi := &file_catamaran_v1_group_service_proto_msgTypes[34]
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2729,7 +2989,7 @@ func (x *ListGroupsResponse_Summary) String() string {
 func (*ListGroupsResponse_Summary) ProtoMessage() {}
 
 func (x *ListGroupsResponse_Summary) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_group_service_proto_msgTypes[34]
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2802,7 +3062,7 @@ type DescribeGroupResponse_Member struct {
 
 func (x *DescribeGroupResponse_Member) Reset() {
 	*x = DescribeGroupResponse_Member{}
-	mi := &file_catamaran_v1_group_service_proto_msgTypes[35]
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2814,7 +3074,7 @@ func (x *DescribeGroupResponse_Member) String() string {
 func (*DescribeGroupResponse_Member) ProtoMessage() {}
 
 func (x *DescribeGroupResponse_Member) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_group_service_proto_msgTypes[35]
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2924,7 +3184,7 @@ type DescribeGroupResponse_Position struct {
 
 func (x *DescribeGroupResponse_Position) Reset() {
 	*x = DescribeGroupResponse_Position{}
-	mi := &file_catamaran_v1_group_service_proto_msgTypes[36]
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2936,7 +3196,7 @@ func (x *DescribeGroupResponse_Position) String() string {
 func (*DescribeGroupResponse_Position) ProtoMessage() {}
 
 func (x *DescribeGroupResponse_Position) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_group_service_proto_msgTypes[36]
+	mi := &file_catamaran_v1_group_service_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3004,14 +3264,15 @@ const file_catamaran_v1_group_service_proto_rawDesc = "" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x03 \x03(\x05R\n" +
-	"partitions\"\xd5\t\n" +
+	"partitions\"\xda\v\n" +
 	"\x0eConsumeRequest\x127\n" +
 	"\x04open\x18\x01 \x01(\v2!.catamaran.v1.ConsumeRequest.OpenH\x00R\x04open\x12=\n" +
 	"\x06credit\x18\x02 \x01(\v2#.catamaran.v1.ConsumeRequest.CreditH\x00R\x06credit\x12L\n" +
 	"\vacknowledge\x18\x03 \x01(\v2(.catamaran.v1.ConsumeRequest.AcknowledgeH\x00R\vacknowledge\x12=\n" +
 	"\x06commit\x18\x04 \x01(\v2#.catamaran.v1.ConsumeRequest.CommitH\x00R\x06commit\x127\n" +
 	"\x04seek\x18\x05 \x01(\v2!.catamaran.v1.ConsumeRequest.SeekH\x00R\x04seek\x12:\n" +
-	"\x05pause\x18\x06 \x01(\v2\".catamaran.v1.ConsumeRequest.PauseH\x00R\x05pause\x1a\xd4\x03\n" +
+	"\x05pause\x18\x06 \x01(\v2\".catamaran.v1.ConsumeRequest.PauseH\x00R\x05pause\x12:\n" +
+	"\x05alive\x18\a \x01(\v2\".catamaran.v1.ConsumeRequest.AliveH\x00R\x05alive\x1a\xd2\x04\n" +
 	"\x04Open\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x16\n" +
 	"\x06topics\x18\x02 \x03(\tR\x06topics\x12#\n" +
@@ -3026,15 +3287,21 @@ const file_catamaran_v1_group_service_proto_rawDesc = "" +
 	"\x12session_timeout_ms\x18\n" +
 	" \x01(\x05R\x10sessionTimeoutMs\x12\x1f\n" +
 	"\vreport_gaps\x18\v \x01(\bR\n" +
-	"reportGaps\x1a8\n" +
+	"reportGaps\x12\x1c\n" +
+	"\tresumable\x18\f \x01(\bR\tresumable\x12!\n" +
+	"\fresume_token\x18\r \x01(\fR\vresumeToken\x12;\n" +
+	"\tprocessed\x18\x0e \x03(\v2\x1d.catamaran.v1.PartitionOffsetR\tprocessed\x1a\a\n" +
+	"\x05Alive\x1a8\n" +
 	"\x06Credit\x12\x18\n" +
 	"\arecords\x18\x01 \x01(\x05R\arecords\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x1a,\n" +
 	"\vAcknowledge\x12\x1d\n" +
 	"\n" +
-	"message_id\x18\x01 \x01(\x03R\tmessageId\x1aA\n" +
+	"message_id\x18\x01 \x01(\x03R\tmessageId\x1a\x82\x01\n" +
 	"\x06Commit\x127\n" +
-	"\aoffsets\x18\x01 \x03(\v2\x1d.catamaran.v1.PartitionOffsetR\aoffsets\x1a_\n" +
+	"\aoffsets\x18\x01 \x03(\v2\x1d.catamaran.v1.PartitionOffsetR\aoffsets\x12\x1b\n" +
+	"\tcommit_id\x18\x02 \x01(\x03R\bcommitId\x12\"\n" +
+	"\facknowledged\x18\x03 \x01(\bR\facknowledged\x1a_\n" +
 	"\x04Seek\x127\n" +
 	"\aoffsets\x18\x01 \x03(\v2\x1d.catamaran.v1.PartitionOffsetR\aoffsets\x12\x1e\n" +
 	"\n" +
@@ -3045,8 +3312,7 @@ const file_catamaran_v1_group_service_proto_rawDesc = "" +
 	"partitions\x18\x01 \x03(\v2\x1d.catamaran.v1.TopicPartitionsR\n" +
 	"partitions\x12\x16\n" +
 	"\x06resume\x18\x02 \x01(\bR\x06resumeB\x06\n" +
-	"\x04kind\"\xd3\n" +
-	"\n" +
+	"\x04kind\"\x89\r\n" +
 	"\x0fConsumeResponse\x12J\n" +
 	"\n" +
 	"assignment\x18\x01 \x01(\v2(.catamaran.v1.ConsumeResponse.AssignmentH\x00R\n" +
@@ -3054,14 +3320,24 @@ const file_catamaran_v1_group_service_proto_rawDesc = "" +
 	"\arecords\x18\x02 \x01(\v2%.catamaran.v1.ConsumeResponse.RecordsH\x00R\arecords\x12G\n" +
 	"\tcommitted\x18\x03 \x01(\v2'.catamaran.v1.ConsumeResponse.CommittedH\x00R\tcommitted\x12A\n" +
 	"\astopped\x18\x04 \x01(\v2%.catamaran.v1.ConsumeResponse.StoppedH\x00R\astopped\x125\n" +
-	"\x03gap\x18\x05 \x01(\v2!.catamaran.v1.ConsumeResponse.GapH\x00R\x03gap\x1a\xa1\x01\n" +
+	"\x03gap\x18\x05 \x01(\v2!.catamaran.v1.ConsumeResponse.GapH\x00R\x03gap\x12;\n" +
+	"\x05alive\x18\x06 \x01(\v2#.catamaran.v1.ConsumeResponse.AliveH\x00R\x05alive\x12D\n" +
+	"\bstopping\x18\a \x01(\v2&.catamaran.v1.ConsumeResponse.StoppingH\x00R\bstopping\x1aK\n" +
+	"\x05Alive\x12\x1f\n" +
+	"\vinterval_ms\x18\x01 \x01(\x05R\n" +
+	"intervalMs\x12!\n" +
+	"\fresume_token\x18\x02 \x01(\fR\vresumeToken\x1a\n" +
+	"\n" +
+	"\bStopping\x1a\xde\x01\n" +
 	"\n" +
 	"Assignment\x12\x1b\n" +
 	"\tmember_id\x18\x01 \x01(\tR\bmemberId\x12=\n" +
 	"\n" +
 	"partitions\x18\x02 \x03(\v2\x1d.catamaran.v1.TopicPartitionsR\n" +
 	"partitions\x127\n" +
-	"\arevoked\x18\x03 \x03(\v2\x1d.catamaran.v1.TopicPartitionsR\arevoked\x1a\xf4\x01\n" +
+	"\arevoked\x18\x03 \x03(\v2\x1d.catamaran.v1.TopicPartitionsR\arevoked\x12!\n" +
+	"\fresume_token\x18\x04 \x01(\fR\vresumeToken\x12\x18\n" +
+	"\aresumed\x18\x05 \x01(\bR\aresumed\x1a\xf4\x01\n" +
 	"\aRecords\x12\x1d\n" +
 	"\n" +
 	"message_id\x18\x01 \x01(\x03R\tmessageId\x12\x14\n" +
@@ -3095,9 +3371,10 @@ const file_catamaran_v1_group_service_proto_rawDesc = "" +
 	"\rCAUSE_DELETED\x10\x01\x12\x0e\n" +
 	"\n" +
 	"CAUSE_LOST\x10\x02\x12\x14\n" +
-	"\x10CAUSE_TOMBSTONES\x10\x03\x1aJ\n" +
+	"\x10CAUSE_TOMBSTONES\x10\x03\x1ag\n" +
 	"\tCommitted\x12=\n" +
-	"\aresults\x18\x01 \x03(\v2#.catamaran.v1.PartitionOffsetResultR\aresultsB\x06\n" +
+	"\aresults\x18\x01 \x03(\v2#.catamaran.v1.PartitionOffsetResultR\aresults\x12\x1b\n" +
+	"\tcommit_id\x18\x02 \x01(\x03R\bcommitIdB\x06\n" +
 	"\x04kind\"\x8f\x02\n" +
 	"\x0fPartitionOffset\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x19\n" +
@@ -3260,7 +3537,7 @@ func file_catamaran_v1_group_service_proto_rawDescGZIP() []byte {
 }
 
 var file_catamaran_v1_group_service_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_catamaran_v1_group_service_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+var file_catamaran_v1_group_service_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
 var file_catamaran_v1_group_service_proto_goTypes = []any{
 	(OffsetReset)(0),                           // 0: catamaran.v1.OffsetReset
 	(GroupState)(0),                            // 1: catamaran.v1.GroupState
@@ -3287,95 +3564,102 @@ var file_catamaran_v1_group_service_proto_goTypes = []any{
 	(*DeleteGroupRequest)(nil),                 // 22: catamaran.v1.DeleteGroupRequest
 	(*DeleteGroupResponse)(nil),                // 23: catamaran.v1.DeleteGroupResponse
 	(*ConsumeRequest_Open)(nil),                // 24: catamaran.v1.ConsumeRequest.Open
-	(*ConsumeRequest_Credit)(nil),              // 25: catamaran.v1.ConsumeRequest.Credit
-	(*ConsumeRequest_Acknowledge)(nil),         // 26: catamaran.v1.ConsumeRequest.Acknowledge
-	(*ConsumeRequest_Commit)(nil),              // 27: catamaran.v1.ConsumeRequest.Commit
-	(*ConsumeRequest_Seek)(nil),                // 28: catamaran.v1.ConsumeRequest.Seek
-	(*ConsumeRequest_Pause)(nil),               // 29: catamaran.v1.ConsumeRequest.Pause
-	(*ConsumeResponse_Assignment)(nil),         // 30: catamaran.v1.ConsumeResponse.Assignment
-	(*ConsumeResponse_Records)(nil),            // 31: catamaran.v1.ConsumeResponse.Records
-	(*ConsumeResponse_Stopped)(nil),            // 32: catamaran.v1.ConsumeResponse.Stopped
-	(*ConsumeResponse_Gap)(nil),                // 33: catamaran.v1.ConsumeResponse.Gap
-	(*ConsumeResponse_Committed)(nil),          // 34: catamaran.v1.ConsumeResponse.Committed
-	(*GroupHeartbeatRequest_Subscription)(nil), // 35: catamaran.v1.GroupHeartbeatRequest.Subscription
-	(*GroupHeartbeatRequest_Partitions)(nil),   // 36: catamaran.v1.GroupHeartbeatRequest.Partitions
-	(*ListGroupsResponse_Summary)(nil),         // 37: catamaran.v1.ListGroupsResponse.Summary
-	(*DescribeGroupResponse_Member)(nil),       // 38: catamaran.v1.DescribeGroupResponse.Member
-	(*DescribeGroupResponse_Position)(nil),     // 39: catamaran.v1.DescribeGroupResponse.Position
-	(*Error)(nil),                              // 40: catamaran.v1.Error
-	(IsolationLevel)(0),                        // 41: catamaran.v1.IsolationLevel
-	(*StoredRecord)(nil),                       // 42: catamaran.v1.StoredRecord
+	(*ConsumeRequest_Alive)(nil),               // 25: catamaran.v1.ConsumeRequest.Alive
+	(*ConsumeRequest_Credit)(nil),              // 26: catamaran.v1.ConsumeRequest.Credit
+	(*ConsumeRequest_Acknowledge)(nil),         // 27: catamaran.v1.ConsumeRequest.Acknowledge
+	(*ConsumeRequest_Commit)(nil),              // 28: catamaran.v1.ConsumeRequest.Commit
+	(*ConsumeRequest_Seek)(nil),                // 29: catamaran.v1.ConsumeRequest.Seek
+	(*ConsumeRequest_Pause)(nil),               // 30: catamaran.v1.ConsumeRequest.Pause
+	(*ConsumeResponse_Alive)(nil),              // 31: catamaran.v1.ConsumeResponse.Alive
+	(*ConsumeResponse_Stopping)(nil),           // 32: catamaran.v1.ConsumeResponse.Stopping
+	(*ConsumeResponse_Assignment)(nil),         // 33: catamaran.v1.ConsumeResponse.Assignment
+	(*ConsumeResponse_Records)(nil),            // 34: catamaran.v1.ConsumeResponse.Records
+	(*ConsumeResponse_Stopped)(nil),            // 35: catamaran.v1.ConsumeResponse.Stopped
+	(*ConsumeResponse_Gap)(nil),                // 36: catamaran.v1.ConsumeResponse.Gap
+	(*ConsumeResponse_Committed)(nil),          // 37: catamaran.v1.ConsumeResponse.Committed
+	(*GroupHeartbeatRequest_Subscription)(nil), // 38: catamaran.v1.GroupHeartbeatRequest.Subscription
+	(*GroupHeartbeatRequest_Partitions)(nil),   // 39: catamaran.v1.GroupHeartbeatRequest.Partitions
+	(*ListGroupsResponse_Summary)(nil),         // 40: catamaran.v1.ListGroupsResponse.Summary
+	(*DescribeGroupResponse_Member)(nil),       // 41: catamaran.v1.DescribeGroupResponse.Member
+	(*DescribeGroupResponse_Position)(nil),     // 42: catamaran.v1.DescribeGroupResponse.Position
+	(*Error)(nil),                              // 43: catamaran.v1.Error
+	(IsolationLevel)(0),                        // 44: catamaran.v1.IsolationLevel
+	(*StoredRecord)(nil),                       // 45: catamaran.v1.StoredRecord
 }
 var file_catamaran_v1_group_service_proto_depIdxs = []int32{
 	24, // 0: catamaran.v1.ConsumeRequest.open:type_name -> catamaran.v1.ConsumeRequest.Open
-	25, // 1: catamaran.v1.ConsumeRequest.credit:type_name -> catamaran.v1.ConsumeRequest.Credit
-	26, // 2: catamaran.v1.ConsumeRequest.acknowledge:type_name -> catamaran.v1.ConsumeRequest.Acknowledge
-	27, // 3: catamaran.v1.ConsumeRequest.commit:type_name -> catamaran.v1.ConsumeRequest.Commit
-	28, // 4: catamaran.v1.ConsumeRequest.seek:type_name -> catamaran.v1.ConsumeRequest.Seek
-	29, // 5: catamaran.v1.ConsumeRequest.pause:type_name -> catamaran.v1.ConsumeRequest.Pause
-	30, // 6: catamaran.v1.ConsumeResponse.assignment:type_name -> catamaran.v1.ConsumeResponse.Assignment
-	31, // 7: catamaran.v1.ConsumeResponse.records:type_name -> catamaran.v1.ConsumeResponse.Records
-	34, // 8: catamaran.v1.ConsumeResponse.committed:type_name -> catamaran.v1.ConsumeResponse.Committed
-	32, // 9: catamaran.v1.ConsumeResponse.stopped:type_name -> catamaran.v1.ConsumeResponse.Stopped
-	33, // 10: catamaran.v1.ConsumeResponse.gap:type_name -> catamaran.v1.ConsumeResponse.Gap
-	40, // 11: catamaran.v1.PartitionOffsetResult.error:type_name -> catamaran.v1.Error
-	35, // 12: catamaran.v1.GroupHeartbeatRequest.subscription:type_name -> catamaran.v1.GroupHeartbeatRequest.Subscription
-	36, // 13: catamaran.v1.GroupHeartbeatRequest.owned:type_name -> catamaran.v1.GroupHeartbeatRequest.Partitions
-	36, // 14: catamaran.v1.GroupHeartbeatResponse.assignment:type_name -> catamaran.v1.GroupHeartbeatRequest.Partitions
-	8,  // 15: catamaran.v1.GroupSessionRequest.heartbeat:type_name -> catamaran.v1.GroupHeartbeatRequest
-	9,  // 16: catamaran.v1.GroupSessionResponse.heartbeat:type_name -> catamaran.v1.GroupHeartbeatResponse
-	6,  // 17: catamaran.v1.CommitOffsetsRequest.offsets:type_name -> catamaran.v1.PartitionOffset
-	7,  // 18: catamaran.v1.CommitOffsetsResponse.results:type_name -> catamaran.v1.PartitionOffsetResult
-	3,  // 19: catamaran.v1.FetchOffsetsRequest.partitions:type_name -> catamaran.v1.TopicPartitions
-	6,  // 20: catamaran.v1.FetchOffsetsResponse.offsets:type_name -> catamaran.v1.PartitionOffset
-	6,  // 21: catamaran.v1.AlterOffsetsRequest.offsets:type_name -> catamaran.v1.PartitionOffset
-	3,  // 22: catamaran.v1.AlterOffsetsRequest.removals:type_name -> catamaran.v1.TopicPartitions
-	7,  // 23: catamaran.v1.AlterOffsetsResponse.results:type_name -> catamaran.v1.PartitionOffsetResult
-	37, // 24: catamaran.v1.ListGroupsResponse.groups:type_name -> catamaran.v1.ListGroupsResponse.Summary
-	40, // 25: catamaran.v1.ListGroupsResponse.incomplete:type_name -> catamaran.v1.Error
-	1,  // 26: catamaran.v1.DescribeGroupResponse.state:type_name -> catamaran.v1.GroupState
-	38, // 27: catamaran.v1.DescribeGroupResponse.members:type_name -> catamaran.v1.DescribeGroupResponse.Member
-	39, // 28: catamaran.v1.DescribeGroupResponse.positions:type_name -> catamaran.v1.DescribeGroupResponse.Position
-	0,  // 29: catamaran.v1.ConsumeRequest.Open.offset_reset:type_name -> catamaran.v1.OffsetReset
-	41, // 30: catamaran.v1.ConsumeRequest.Open.isolation_level:type_name -> catamaran.v1.IsolationLevel
-	25, // 31: catamaran.v1.ConsumeRequest.Open.credit:type_name -> catamaran.v1.ConsumeRequest.Credit
-	6,  // 32: catamaran.v1.ConsumeRequest.Commit.offsets:type_name -> catamaran.v1.PartitionOffset
-	6,  // 33: catamaran.v1.ConsumeRequest.Seek.offsets:type_name -> catamaran.v1.PartitionOffset
-	3,  // 34: catamaran.v1.ConsumeRequest.Pause.partitions:type_name -> catamaran.v1.TopicPartitions
-	3,  // 35: catamaran.v1.ConsumeResponse.Assignment.partitions:type_name -> catamaran.v1.TopicPartitions
-	3,  // 36: catamaran.v1.ConsumeResponse.Assignment.revoked:type_name -> catamaran.v1.TopicPartitions
-	42, // 37: catamaran.v1.ConsumeResponse.Records.records:type_name -> catamaran.v1.StoredRecord
-	40, // 38: catamaran.v1.ConsumeResponse.Stopped.error:type_name -> catamaran.v1.Error
-	2,  // 39: catamaran.v1.ConsumeResponse.Gap.cause:type_name -> catamaran.v1.ConsumeResponse.Gap.Cause
-	7,  // 40: catamaran.v1.ConsumeResponse.Committed.results:type_name -> catamaran.v1.PartitionOffsetResult
-	3,  // 41: catamaran.v1.GroupHeartbeatRequest.Partitions.topics:type_name -> catamaran.v1.TopicPartitions
-	1,  // 42: catamaran.v1.ListGroupsResponse.Summary.state:type_name -> catamaran.v1.GroupState
-	3,  // 43: catamaran.v1.DescribeGroupResponse.Member.owned:type_name -> catamaran.v1.TopicPartitions
-	3,  // 44: catamaran.v1.DescribeGroupResponse.Member.target:type_name -> catamaran.v1.TopicPartitions
-	6,  // 45: catamaran.v1.DescribeGroupResponse.Position.committed:type_name -> catamaran.v1.PartitionOffset
-	4,  // 46: catamaran.v1.GroupService.Consume:input_type -> catamaran.v1.ConsumeRequest
-	8,  // 47: catamaran.v1.GroupService.GroupHeartbeat:input_type -> catamaran.v1.GroupHeartbeatRequest
-	10, // 48: catamaran.v1.GroupService.GroupSession:input_type -> catamaran.v1.GroupSessionRequest
-	12, // 49: catamaran.v1.GroupService.CommitOffsets:input_type -> catamaran.v1.CommitOffsetsRequest
-	14, // 50: catamaran.v1.GroupService.FetchOffsets:input_type -> catamaran.v1.FetchOffsetsRequest
-	16, // 51: catamaran.v1.GroupService.AlterOffsets:input_type -> catamaran.v1.AlterOffsetsRequest
-	18, // 52: catamaran.v1.GroupService.ListGroups:input_type -> catamaran.v1.ListGroupsRequest
-	20, // 53: catamaran.v1.GroupService.DescribeGroup:input_type -> catamaran.v1.DescribeGroupRequest
-	22, // 54: catamaran.v1.GroupService.DeleteGroup:input_type -> catamaran.v1.DeleteGroupRequest
-	5,  // 55: catamaran.v1.GroupService.Consume:output_type -> catamaran.v1.ConsumeResponse
-	9,  // 56: catamaran.v1.GroupService.GroupHeartbeat:output_type -> catamaran.v1.GroupHeartbeatResponse
-	11, // 57: catamaran.v1.GroupService.GroupSession:output_type -> catamaran.v1.GroupSessionResponse
-	13, // 58: catamaran.v1.GroupService.CommitOffsets:output_type -> catamaran.v1.CommitOffsetsResponse
-	15, // 59: catamaran.v1.GroupService.FetchOffsets:output_type -> catamaran.v1.FetchOffsetsResponse
-	17, // 60: catamaran.v1.GroupService.AlterOffsets:output_type -> catamaran.v1.AlterOffsetsResponse
-	19, // 61: catamaran.v1.GroupService.ListGroups:output_type -> catamaran.v1.ListGroupsResponse
-	21, // 62: catamaran.v1.GroupService.DescribeGroup:output_type -> catamaran.v1.DescribeGroupResponse
-	23, // 63: catamaran.v1.GroupService.DeleteGroup:output_type -> catamaran.v1.DeleteGroupResponse
-	55, // [55:64] is the sub-list for method output_type
-	46, // [46:55] is the sub-list for method input_type
-	46, // [46:46] is the sub-list for extension type_name
-	46, // [46:46] is the sub-list for extension extendee
-	0,  // [0:46] is the sub-list for field type_name
+	26, // 1: catamaran.v1.ConsumeRequest.credit:type_name -> catamaran.v1.ConsumeRequest.Credit
+	27, // 2: catamaran.v1.ConsumeRequest.acknowledge:type_name -> catamaran.v1.ConsumeRequest.Acknowledge
+	28, // 3: catamaran.v1.ConsumeRequest.commit:type_name -> catamaran.v1.ConsumeRequest.Commit
+	29, // 4: catamaran.v1.ConsumeRequest.seek:type_name -> catamaran.v1.ConsumeRequest.Seek
+	30, // 5: catamaran.v1.ConsumeRequest.pause:type_name -> catamaran.v1.ConsumeRequest.Pause
+	25, // 6: catamaran.v1.ConsumeRequest.alive:type_name -> catamaran.v1.ConsumeRequest.Alive
+	33, // 7: catamaran.v1.ConsumeResponse.assignment:type_name -> catamaran.v1.ConsumeResponse.Assignment
+	34, // 8: catamaran.v1.ConsumeResponse.records:type_name -> catamaran.v1.ConsumeResponse.Records
+	37, // 9: catamaran.v1.ConsumeResponse.committed:type_name -> catamaran.v1.ConsumeResponse.Committed
+	35, // 10: catamaran.v1.ConsumeResponse.stopped:type_name -> catamaran.v1.ConsumeResponse.Stopped
+	36, // 11: catamaran.v1.ConsumeResponse.gap:type_name -> catamaran.v1.ConsumeResponse.Gap
+	31, // 12: catamaran.v1.ConsumeResponse.alive:type_name -> catamaran.v1.ConsumeResponse.Alive
+	32, // 13: catamaran.v1.ConsumeResponse.stopping:type_name -> catamaran.v1.ConsumeResponse.Stopping
+	43, // 14: catamaran.v1.PartitionOffsetResult.error:type_name -> catamaran.v1.Error
+	38, // 15: catamaran.v1.GroupHeartbeatRequest.subscription:type_name -> catamaran.v1.GroupHeartbeatRequest.Subscription
+	39, // 16: catamaran.v1.GroupHeartbeatRequest.owned:type_name -> catamaran.v1.GroupHeartbeatRequest.Partitions
+	39, // 17: catamaran.v1.GroupHeartbeatResponse.assignment:type_name -> catamaran.v1.GroupHeartbeatRequest.Partitions
+	8,  // 18: catamaran.v1.GroupSessionRequest.heartbeat:type_name -> catamaran.v1.GroupHeartbeatRequest
+	9,  // 19: catamaran.v1.GroupSessionResponse.heartbeat:type_name -> catamaran.v1.GroupHeartbeatResponse
+	6,  // 20: catamaran.v1.CommitOffsetsRequest.offsets:type_name -> catamaran.v1.PartitionOffset
+	7,  // 21: catamaran.v1.CommitOffsetsResponse.results:type_name -> catamaran.v1.PartitionOffsetResult
+	3,  // 22: catamaran.v1.FetchOffsetsRequest.partitions:type_name -> catamaran.v1.TopicPartitions
+	6,  // 23: catamaran.v1.FetchOffsetsResponse.offsets:type_name -> catamaran.v1.PartitionOffset
+	6,  // 24: catamaran.v1.AlterOffsetsRequest.offsets:type_name -> catamaran.v1.PartitionOffset
+	3,  // 25: catamaran.v1.AlterOffsetsRequest.removals:type_name -> catamaran.v1.TopicPartitions
+	7,  // 26: catamaran.v1.AlterOffsetsResponse.results:type_name -> catamaran.v1.PartitionOffsetResult
+	40, // 27: catamaran.v1.ListGroupsResponse.groups:type_name -> catamaran.v1.ListGroupsResponse.Summary
+	43, // 28: catamaran.v1.ListGroupsResponse.incomplete:type_name -> catamaran.v1.Error
+	1,  // 29: catamaran.v1.DescribeGroupResponse.state:type_name -> catamaran.v1.GroupState
+	41, // 30: catamaran.v1.DescribeGroupResponse.members:type_name -> catamaran.v1.DescribeGroupResponse.Member
+	42, // 31: catamaran.v1.DescribeGroupResponse.positions:type_name -> catamaran.v1.DescribeGroupResponse.Position
+	0,  // 32: catamaran.v1.ConsumeRequest.Open.offset_reset:type_name -> catamaran.v1.OffsetReset
+	44, // 33: catamaran.v1.ConsumeRequest.Open.isolation_level:type_name -> catamaran.v1.IsolationLevel
+	26, // 34: catamaran.v1.ConsumeRequest.Open.credit:type_name -> catamaran.v1.ConsumeRequest.Credit
+	6,  // 35: catamaran.v1.ConsumeRequest.Open.processed:type_name -> catamaran.v1.PartitionOffset
+	6,  // 36: catamaran.v1.ConsumeRequest.Commit.offsets:type_name -> catamaran.v1.PartitionOffset
+	6,  // 37: catamaran.v1.ConsumeRequest.Seek.offsets:type_name -> catamaran.v1.PartitionOffset
+	3,  // 38: catamaran.v1.ConsumeRequest.Pause.partitions:type_name -> catamaran.v1.TopicPartitions
+	3,  // 39: catamaran.v1.ConsumeResponse.Assignment.partitions:type_name -> catamaran.v1.TopicPartitions
+	3,  // 40: catamaran.v1.ConsumeResponse.Assignment.revoked:type_name -> catamaran.v1.TopicPartitions
+	45, // 41: catamaran.v1.ConsumeResponse.Records.records:type_name -> catamaran.v1.StoredRecord
+	43, // 42: catamaran.v1.ConsumeResponse.Stopped.error:type_name -> catamaran.v1.Error
+	2,  // 43: catamaran.v1.ConsumeResponse.Gap.cause:type_name -> catamaran.v1.ConsumeResponse.Gap.Cause
+	7,  // 44: catamaran.v1.ConsumeResponse.Committed.results:type_name -> catamaran.v1.PartitionOffsetResult
+	3,  // 45: catamaran.v1.GroupHeartbeatRequest.Partitions.topics:type_name -> catamaran.v1.TopicPartitions
+	1,  // 46: catamaran.v1.ListGroupsResponse.Summary.state:type_name -> catamaran.v1.GroupState
+	3,  // 47: catamaran.v1.DescribeGroupResponse.Member.owned:type_name -> catamaran.v1.TopicPartitions
+	3,  // 48: catamaran.v1.DescribeGroupResponse.Member.target:type_name -> catamaran.v1.TopicPartitions
+	6,  // 49: catamaran.v1.DescribeGroupResponse.Position.committed:type_name -> catamaran.v1.PartitionOffset
+	4,  // 50: catamaran.v1.GroupService.Consume:input_type -> catamaran.v1.ConsumeRequest
+	8,  // 51: catamaran.v1.GroupService.GroupHeartbeat:input_type -> catamaran.v1.GroupHeartbeatRequest
+	10, // 52: catamaran.v1.GroupService.GroupSession:input_type -> catamaran.v1.GroupSessionRequest
+	12, // 53: catamaran.v1.GroupService.CommitOffsets:input_type -> catamaran.v1.CommitOffsetsRequest
+	14, // 54: catamaran.v1.GroupService.FetchOffsets:input_type -> catamaran.v1.FetchOffsetsRequest
+	16, // 55: catamaran.v1.GroupService.AlterOffsets:input_type -> catamaran.v1.AlterOffsetsRequest
+	18, // 56: catamaran.v1.GroupService.ListGroups:input_type -> catamaran.v1.ListGroupsRequest
+	20, // 57: catamaran.v1.GroupService.DescribeGroup:input_type -> catamaran.v1.DescribeGroupRequest
+	22, // 58: catamaran.v1.GroupService.DeleteGroup:input_type -> catamaran.v1.DeleteGroupRequest
+	5,  // 59: catamaran.v1.GroupService.Consume:output_type -> catamaran.v1.ConsumeResponse
+	9,  // 60: catamaran.v1.GroupService.GroupHeartbeat:output_type -> catamaran.v1.GroupHeartbeatResponse
+	11, // 61: catamaran.v1.GroupService.GroupSession:output_type -> catamaran.v1.GroupSessionResponse
+	13, // 62: catamaran.v1.GroupService.CommitOffsets:output_type -> catamaran.v1.CommitOffsetsResponse
+	15, // 63: catamaran.v1.GroupService.FetchOffsets:output_type -> catamaran.v1.FetchOffsetsResponse
+	17, // 64: catamaran.v1.GroupService.AlterOffsets:output_type -> catamaran.v1.AlterOffsetsResponse
+	19, // 65: catamaran.v1.GroupService.ListGroups:output_type -> catamaran.v1.ListGroupsResponse
+	21, // 66: catamaran.v1.GroupService.DescribeGroup:output_type -> catamaran.v1.DescribeGroupResponse
+	23, // 67: catamaran.v1.GroupService.DeleteGroup:output_type -> catamaran.v1.DeleteGroupResponse
+	59, // [59:68] is the sub-list for method output_type
+	50, // [50:59] is the sub-list for method input_type
+	50, // [50:50] is the sub-list for extension type_name
+	50, // [50:50] is the sub-list for extension extendee
+	0,  // [0:50] is the sub-list for field type_name
 }
 
 func init() { file_catamaran_v1_group_service_proto_init() }
@@ -3392,6 +3676,7 @@ func file_catamaran_v1_group_service_proto_init() {
 		(*ConsumeRequest_Commit_)(nil),
 		(*ConsumeRequest_Seek_)(nil),
 		(*ConsumeRequest_Pause_)(nil),
+		(*ConsumeRequest_Alive_)(nil),
 	}
 	file_catamaran_v1_group_service_proto_msgTypes[2].OneofWrappers = []any{
 		(*ConsumeResponse_Assignment_)(nil),
@@ -3399,15 +3684,19 @@ func file_catamaran_v1_group_service_proto_init() {
 		(*ConsumeResponse_Committed_)(nil),
 		(*ConsumeResponse_Stopped_)(nil),
 		(*ConsumeResponse_Gap_)(nil),
+		(*ConsumeResponse_Alive_)(nil),
+		(*ConsumeResponse_Stopping_)(nil),
 	}
 	file_catamaran_v1_group_service_proto_msgTypes[3].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
+		TypeRegistry: Types,
 		File: protoimpl.DescBuilder{
+			FileRegistry:  Files,
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_catamaran_v1_group_service_proto_rawDesc), len(file_catamaran_v1_group_service_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   37,
+			NumMessages:   40,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -2924,7 +2924,9 @@ func file_catamaran_v1_cluster_service_proto_init() {
 	file_catamaran_v1_cluster_service_proto_msgTypes[26].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
+		TypeRegistry: Types,
 		File: protoimpl.DescBuilder{
+			FileRegistry:  Files,
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_catamaran_v1_cluster_service_proto_rawDesc), len(file_catamaran_v1_cluster_service_proto_rawDesc)),
 			NumEnums:      7,

@@ -592,7 +592,9 @@ func file_catamaran_v1_common_proto_init() {
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
+		TypeRegistry: Types,
 		File: protoimpl.DescBuilder{
+			FileRegistry:  Files,
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_catamaran_v1_common_proto_rawDesc), len(file_catamaran_v1_common_proto_rawDesc)),
 			NumEnums:      4,
