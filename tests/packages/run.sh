@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # Installs the project in every way that docs/install.md names, outside of the checkout, and uses it with real brokers.
 #
-#   tests/packages/run.sh BUILD [WAY]...     ways: cmake fetch debian kubernetes python go java node; default: all
+#   tests/packages/run.sh BUILD [WAY]...     default: all
 #
+# Ways: cmake fetch debian kubernetes python go java node, and released for the libraries of the last release.
 # deploy/install-deps.sh packages installs the tools. tests/client/libraries.sh has the libraries' own tests.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
@@ -10,7 +11,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 [[ $# -ge 1 ]] || { sed -n '2,/^set /{/^#/s/^# \{0,1\}//p}' "${BASH_SOURCE[0]}" >&2; exit 2; }
 build=$(realpath "$1")
 shift
-[[ $# -gt 0 ]] || set -- cmake fetch debian kubernetes python go java node
+[[ $# -gt 0 ]] || set -- cmake fetch debian kubernetes python go java node released
 
 say() { printf '== packages: %s\n' "$*"; }
 
@@ -43,6 +44,8 @@ way_java() {
 }
 
 way_node() { client/node/install_test.sh "$build"; }
+
+way_released() { tests/packages/released_test.sh "$build"; }
 
 failed=()
 for way in "$@"; do
