@@ -71,7 +71,7 @@ catamaran_library(
        front/api/group_list.cc front/api/group_session.cc front/api/member_calls.cc front/api/offsets_api.cc
        front/api/broker_api.cc front/api/cluster_api.cc front/api/config_api.cc front/api/health_convert.cc
        front/api/partition_api.cc front/api/proto_convert.cc front/api/quorum_api.cc front/api/remote_brokers.cc
-       front/api/metadata_watch.cc front/api/security_api.cc
+       front/api/hand_over.cc front/api/metadata_watch.cc front/api/security_api.cc
        front/api/topic_api.cc service/admin/brokers.cc service/admin/changes.cc service/admin/cluster_health.cc
        service/admin/cluster_tally.cc service/admin/doctor.cc service/admin/health.cc service/admin/image_watch.cc
        service/admin/loss_findings.cc service/admin/partitions.cc service/admin/quorum.cc

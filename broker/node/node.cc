@@ -91,6 +91,7 @@ BrokerNode::BrokerNode(NodeSeams seams, std::vector<Executor*> shards, NodeOptio
   context_.random = &random_;
   context_.shards = std::move(shards);
   context_.remote_calls = options.remote_calls;
+  context_.is_cut_off = std::move(options.is_cut_off);
 }
 
 BrokerNode::~BrokerNode() = default;

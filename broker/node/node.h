@@ -16,6 +16,7 @@
 #include "broker/clocks/clock_watch.h"
 #include "broker/coordinator/group_coordinators.h"
 #include "broker/front/api/api_context.h"
+#include "broker/front/api/hand_over.h"
 #include "broker/front/api/handlers.h"
 #include "broker/front/api/remote_brokers.h"
 #include "broker/node/group_metrics.h"
@@ -48,6 +49,7 @@ struct NodeOptions {
   Quorum* quorum = nullptr;
   std::function<std::vector<BrokerId>()> voters;
   std::function<StorageTrouble()> own_trouble;
+  std::function<bool()> is_cut_off = [] { return false; };  // as in ApiContext
 };
 
 class BrokerNode {
@@ -71,6 +73,7 @@ class BrokerNode {
   void Stop(absl::AnyInvocable<void(bool clean)> done);
 
   ApiHandlers handlers();
+  const std::shared_ptr<StreamHandOver>& hand_over() const { return hand_over_; }  // for carriers
   ProduceApi& produce_api() { return produce_api_; }
   FetchApi& fetch_api() { return fetch_api_; }
   BatchApi& batch_api() { return batch_api_; }
@@ -84,6 +87,7 @@ class BrokerNode {
   const ApiContext& context() const { return context_; }
 
  private:
+  const std::shared_ptr<StreamHandOver> hand_over_ = std::make_shared<StreamHandOver>();
   const std::shared_ptr<ClockWatch> clocks_;
   const std::shared_ptr<TopicCatalog> catalog_;
   ReplicaManager replicas_;

@@ -1,10 +1,12 @@
 #include "broker/process/broker.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/front/api/stream.h"
 #include "broker/observe/quorum_state.h"
 #include "broker/replica/driver/replica_shard.h"
 #include "metadata/controller/partition_moves.h"
@@ -42,6 +44,7 @@ const char* ToString(BrokerPhase phase) {
 Broker::Broker(BrokerSeams seams, BrokerOptions options, Random random)
     : seams_(std::move(seams)),
       replication_endpoint_(std::move(options.replication_endpoint)),
+      session_timeout_(options.metadata.sessions.timeout),
       describe_(std::move(options.describe)),
       random_(random),
       metadata_{random_.Fork(), MetadataOptions(std::move(options.metadata))},
@@ -120,8 +123,14 @@ std::unique_ptr<BrokerNode> Broker::MakeNode(NodeOptions options) {
   options.first_start = seams_.directory->was_empty();
   options.quorum = &quorum_service_;
   options.voters = [this] { return VotersOf(quorum()); };
+  options.is_cut_off = [this] { return IsCutOff(); };
   options.seed = random_.Next();
   return std::make_unique<BrokerNode>(std::move(node), seams_.shards, std::move(options));
+}
+
+// A broker that reaches no controller doesn't learn that it was fenced.
+bool Broker::IsCutOff() const {
+  return !seams_.state->unfenced || quorum_watch_.HasLackedLeaderFor(session_timeout_);
 }
 
 QuorumWatchOptions Broker::WatchOptions() {
@@ -324,8 +333,13 @@ void Broker::Stop(MonotonicTime deadline, Task done) {
     stopped_ = std::move(done);
     Enter(BrokerPhase::kStopping);
     seams_.front->AnnounceStop();
-    registration_.HandOver(deadline, [this, deadline] { StopNode(deadline); });
+    node_->hand_over()->Begin(seams_.steps, std::min(deadline, seams_.clock->Now() + kHandOverTime),
+                              [this, deadline] { HandOverLeadership(deadline); });
   });
+}
+
+void Broker::HandOverLeadership(MonotonicTime deadline) {
+  registration_.HandOver(deadline, [this, deadline] { StopNode(deadline); });
 }
 
 void Broker::StopNode(MonotonicTime deadline) {

@@ -137,6 +137,7 @@ class Broker {
   metadata::MetadataServiceOptions MetadataOptions(metadata::MetadataServiceOptions options);
   ReplicationHubOptions HubOptions();
   std::unique_ptr<BrokerNode> MakeNode(NodeOptions options);
+  bool IsCutOff() const;
   QuorumWatchOptions WatchOptions();
 
   // The start, step by step. On the steps' executor.
@@ -153,6 +154,7 @@ class Broker {
   void Open();
   void EndStart(absl::Status status);
   // The stop.
+  void HandOverLeadership(MonotonicTime deadline);
   void StopNode(MonotonicTime deadline);
   void EndCalls(MonotonicTime deadline);
   void StopMetadata();
@@ -162,6 +164,7 @@ class Broker {
 
   const BrokerSeams seams_;
   const std::string replication_endpoint_;
+  const Duration session_timeout_;
   const std::function<void(const std::string&, metadata::RegisterBrokerCommand*)> describe_;
 
   // On the steps' executor.

@@ -408,7 +408,8 @@ RpcParts BrokerProcessImpl::MakeRpcParts() {
           .counters = &counters_,
           .admission = admission_,
           .handlers = broker_->handlers(),
-          .service = &broker_->node().context()};
+          .service = &broker_->node().context(),
+          .hand_over = broker_->node().hand_over()};
 }
 
 absl::Status BrokerProcessImpl::StartHttp() {

@@ -36,6 +36,7 @@ void QuorumWatch::Look() {
   if (registered && status.state == raft::NodeState::kFailed && !std::exchange(failed_, true)) {
     OnFailed(status.failure);
   }
+  if (status.leader.has_value() && status.failure.ok()) led_at_ = options_.clock->Now();
   TendSpare(options_.logs_lacked_room() || status.storage_full);
   MutexLock lock(&mu_);
   latest_ = std::move(status);
@@ -72,6 +73,10 @@ void QuorumWatch::OnFailed(const absl::Status& failure) {
   options_.front->Leave();
   options_.metadata->watch_hub().Close(
       MakeError(Reason::kShuttingDown, "This broker's metadata store failed. Use another one."));
+}
+
+bool QuorumWatch::HasLackedLeaderFor(Duration time) const {
+  return options_.clock->Now() - led_at_.load() > time + kLookInterval;
 }
 
 raft::RaftNodeStatus QuorumWatch::Latest() const {

@@ -2,6 +2,7 @@
 // the broker or when its metadata store can't continue.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <string_view>
 
@@ -47,6 +48,8 @@ class QuorumWatch {
 
   // Any thread: the status at the last look.
   raft::RaftNodeStatus Latest() const;
+  // Any thread: whether this node has been without a leader of the quorum for at least so long.
+  bool HasLackedLeaderFor(Duration time) const;
 
  private:
   void OnRemoved();
@@ -57,6 +60,7 @@ class QuorumWatch {
   bool outdated_ = false;
   bool removed_ = false;
   bool failed_ = false;
+  std::atomic<MonotonicTime> led_at_{};  // the last look that found a leader
   mutable Mutex mu_;
   raft::RaftNodeStatus latest_ ABSL_GUARDED_BY(mu_);
 };

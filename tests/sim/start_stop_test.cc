@@ -10,6 +10,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "base/error.h"
+#include "broker/front/api/stream.h"
 #include "tests/sim/sim_broker.h"
 #include "tests/sim/sim_network.h"
 
@@ -193,6 +195,61 @@ TEST_F(StartStopTest, AStopMovesLeadershipAwayBeforeTheBrokerRejectsRequests) {
   Start(3);
   ASSERT_TRUE(AwaitUp());
   ExpectAllRecords();
+}
+
+TEST_F(StartStopTest, AStopWaitsForStreamsBeforeItMovesLeadership) {
+  StartAll();
+  CreateTopic();
+  const int led = LedBy(3);
+  const auto hand_over = At(3).broker_node()->hand_over();
+  int told = 0;
+  auto first = hand_over->Add([&] { ++told; });
+  auto second = hand_over->Add([&] { ++told; });
+  EXPECT_TRUE(hand_over->CheckOpen().ok());
+  const MonotonicTime begun = world_.Now();
+  At(3).StopCleanly([] {});
+  ASSERT_TRUE(world_.RunUntil([&] { return told == 2; }, seconds(30)));
+  EXPECT_EQ(ReasonOf(hand_over->CheckOpen()), Reason::kShuttingDown);
+  first = nullptr;
+  world_.RunFor(broker::kHandOverTime / 4);
+  EXPECT_EQ(LedBy(3), led);
+  second = hand_over->Add([&] { ++told; });  // passed CheckOpen() just before the stop
+  EXPECT_EQ(told, 3);
+  second = nullptr;
+  ASSERT_TRUE(world_.RunUntil([&] { return LedBy(3) == 0; }, seconds(30)));
+  EXPECT_LT(world_.Now() - begun, broker::kHandOverTime);
+}
+
+TEST_F(StartStopTest, AStreamThatDoesNotEndDelaysAStopOnlyBriefly) {
+  StartAll();
+  const auto entry = At(3).broker_node()->hand_over()->Add([] {});
+  bool stopped = false;
+  At(3).StopCleanly([&] { stopped = true; });
+  world_.RunFor(broker::kHandOverTime / 2);
+  EXPECT_FALSE(InfoOf(3).fenced);
+  ASSERT_TRUE(world_.RunUntil([&] { return stopped; }, seconds(10)));
+  EXPECT_TRUE(InfoOf(3).stopped_cleanly);
+}
+
+// In turn, so that it also happens to the controller.
+TEST_F(StartStopTest, OnlyABrokerThatReachesNoOtherIsCutOff) {
+  StartAll();
+  const auto cut_off = [this](int id) { return At(id).broker_node()->context().is_cut_off(); };
+  for (int id = 1; id <= 3; ++id) {
+    SCOPED_TRACE(id);
+    const int others[] = {id % 3 + 1, (id + 1) % 3 + 1};
+    for (const int other : others) {
+      network_.Cut(At(id).host(), At(other).host());
+      network_.Cut(At(other).host(), At(id).host());
+    }
+    EXPECT_FALSE(world_.RunUntil([&] { return cut_off(id); }, seconds(1)));
+    EXPECT_FALSE(
+        world_.RunUntil([&] { return cut_off(others[0]) || cut_off(others[1]); }, seconds(7)));
+    EXPECT_TRUE(cut_off(id));
+    network_.HealAll();
+    world_.RunFor(seconds(30));
+    EXPECT_FALSE(cut_off(id));
+  }
 }
 
 // The stop counts as clean only once all logs are closed.

@@ -93,7 +93,8 @@ std::vector<std::unique_ptr<grpc::Service>> MakeServices(const RpcParts& parts, 
                                                   .handlers = handlers,
                                                   .admission = parts.admission,
                                                   .listener = listener,
-                                                  .gate = std::make_shared<Gate>(std::move(gate))});
+                                                  .gate = std::make_shared<Gate>(std::move(gate)),
+                                                  .hand_over = parts.hand_over});
   std::vector<std::unique_ptr<grpc::Service>> services;
   CATAMARAN_ADD_SERVICE(CATAMARAN_PRODUCER_SERVICE)
   CATAMARAN_ADD_SERVICE(CATAMARAN_CONSUMER_SERVICE)

@@ -21,13 +21,19 @@ class StreamReactor final : public grpc::ServerBidiReactor<grpc::ByteBuffer, grp
 
   StreamReactor(std::shared_ptr<const RpcShared> shared, Method method,
                 grpc::CallbackServerContext* context, Open open)
-      : shared_(std::move(shared)), method_(method), start_(shared_->clock->Now()) {
+      : shared_(std::move(shared)),
+        method_(method),
+        context_(context),
+        start_(shared_->clock->Now()) {
+    // Their clients can resume on any broker, and do that if this one is silent.
+    const bool movable = method == Method::kProduceSession || method == Method::kConsume;
     CallContext call;
-    const absl::Status identified = shared_->Identify(*context, &call);
+    absl::Status allowed = shared_->Identify(*context, &call);
+    if (allowed.ok() && movable) allowed = shared_->hand_over->CheckOpen();
     carrier_ = std::make_shared<StreamCarrier<Response>>(this, *shared_, method, context->peer(),
                                                          call.caller);
     absl::StatusOr<Admission::Ticket> ticket =
-        identified.ok() ? shared_->AdmitStream(context->peer()) : identified;
+        allowed.ok() ? shared_->AdmitStream(context->peer()) : allowed;
     if (!ticket.ok()) {
       carrier_->Finish(ticket.status());
       return;
@@ -39,17 +45,20 @@ class StreamReactor final : public grpc::ServerBidiReactor<grpc::ByteBuffer, grp
           call.caller,
           [session = session_](const absl::Status& login) { session->Recheck(login); });
     }
-    carrier_->ChargeRequest(0);  // a new stream doesn't escape a debt
+    if (movable) {
+      // Its first message has no records, and begins the signs of life. A debt delays the second.
+      entry_ = shared_->hand_over->Add([session = session_] { session->OnStopping(); });
+    } else {
+      carrier_->ChargeRequest(0);  // a new stream doesn't escape a debt
+    }
     carrier_->ReadMore();
   }
 
   void OnReadDone(bool ok) override {
     carrier_->OnReadDone();
     if (session_ == nullptr) return;
-    if (!ok) {
-      session_->OnReadsDone();
-      return;
-    }
+    // A read also fails when the call is cancelled or its connection breaks, before OnCancel().
+    if (!ok) return context_->IsCancelled() ? carrier_->Abort() : session_->OnReadsDone();
     const bool has_quotas = shared_->gate->has_quotas();
     const MonotonicTime begun = has_quotas ? shared_->clock->Now() : start_;
     carrier_->ChargeRequest(carrier_->request()->Length());
@@ -78,11 +87,13 @@ class StreamReactor final : public grpc::ServerBidiReactor<grpc::ByteBuffer, grp
  private:
   const std::shared_ptr<const RpcShared> shared_;
   const Method method_;
+  grpc::CallbackServerContext* const context_;
   const MonotonicTime start_;
   std::shared_ptr<StreamCarrier<Response>> carrier_;
   Admission::Ticket ticket_;
   std::shared_ptr<Session> session_;  // null when the stream wasn't admitted
   std::shared_ptr<const void> checking_;
+  StreamHandOver::Entry entry_;
 };
 
 }  // namespace catamaran::broker

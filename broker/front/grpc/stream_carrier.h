@@ -99,7 +99,8 @@ class StreamCarrier final : public StreamWriter<Response>,
   void ChargeRequest(size_t bytes) {
     if (!gate_->has_quotas()) return;
     MutexLock lock(&mu_);
-    Pause(Way::kReads, bytes);
+    // During a pause, only a member's reply is read. The pause continues as it is.
+    if (!reads_paused_) Pause(Way::kReads, bytes);
   }
   // Events of the reactor.
   grpc::ByteBuffer* request() { return &request_; }

@@ -12,6 +12,7 @@
 
 #include "base/error.h"
 #include "broker/front/admission.h"
+#include "broker/front/api/hand_over.h"
 #include "broker/front/api/handlers.h"
 #include "broker/front/api/held_rights.h"
 #include "broker/front/api/remote_calls.h"
@@ -41,6 +42,7 @@ struct RpcShared {
   std::shared_ptr<Admission> admission;
   Listener listener = Listener::kClients;
   std::shared_ptr<Gate> gate;
+  std::shared_ptr<StreamHandOver> hand_over;
 
   // Brokers forward no streams: on their listener, one would outlast the calls at a stop.
   absl::StatusOr<Admission::Ticket> AdmitStream(const std::string& connection) const {
