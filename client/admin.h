@@ -108,7 +108,7 @@ struct OffsetAnswer {
   LeaderEpoch leader_epoch = kNoLeaderEpoch;
 };
 
-// Thread-safe, with one network thread. Calls are retried on the bootstrap brokers in turn until
+// Thread-safe, with one thread. Calls are retried on other brokers, also if one hangs, until
 // ClientOptions::request_timeout. Changes have a request id, so retrying them is safe. Besides its
 // own errors, every call can return kDeadlineExceeded or kLeaderUnknown (no broker can be reached,
 // and nothing was changed) and kOutcomeUnknown (the change might have been made), and

@@ -265,7 +265,7 @@ std::vector<std::string> ConsumerCore::MissingOf(const std::vector<std::string>&
 
 std::string ConsumerCore::AddressOf(BrokerId broker) const {
   std::string address = metadata_.AddressOf(broker);
-  return address.empty() ? metadata_.AnyAddress() : address;
+  return address.empty() || IsFenced(address) ? metadata_.AnyAddress() : address;
 }
 
 size_t ConsumerCore::buffered_bytes() const {

@@ -95,8 +95,9 @@ class ConsumerCore {
   void KeepTopics(const std::vector<std::string>& topics, MonotonicTime now);
   // Returns those of `topics` that don't exist, according to the brokers.
   std::vector<std::string> MissingOf(const std::vector<std::string>& topics) const;
-  // The address of this broker, or of any broker while it isn't known.
+  // The address of this broker, or of any broker while it's fenced or isn't known.
   std::string AddressOf(BrokerId broker) const;
+  bool IsFenced(const std::string& address) const { return metadata_.IsFenced(address); }
   void AddressFailed() { metadata_.AddressFailed(); }
 
   // Excludes paused partitions, which must not use up the limit of the others.

@@ -63,8 +63,29 @@ void GroupConsumerCore::Subscribe(GroupSubscription subscription, MonotonicTime 
   member_.Subscribe(subscription_, now);
 }
 
+template <class Send>
+void GroupConsumerCore::Note(const Send& send, Asked* asked) {
+  *asked = {send.request, reading_.AddressOf(send.coordinator)};
+  // It's asked although it's fenced, since no other broker answers: it might be back.
+  if (reading_.IsFenced(asked->address)) *asked = Asked();
+}
+
+// A broker that hangs would keep these requests until they time out.
+void GroupConsumerCore::LeaveFencedBrokers(MonotonicTime now) {
+  const auto give_up = [&](Asked* asked, auto on_answer) {
+    if (asked->request == kNoMemberRequest || !reading_.IsFenced(asked->address)) return;
+    const Asked lost = std::exchange(*asked, Asked());
+    const std::string why = absl::StrCat("the broker at ", lost.address, " was fenced");
+    (member_.*on_answer)(lost.request, absl::UnavailableError(why), now);
+  };
+  give_up(&heartbeat_, &MemberCore::OnHeartbeat);
+  give_up(&commit_, &MemberCore::OnCommit);
+  give_up(&positions_, &MemberCore::OnPositions);
+}
+
 GroupConsumerCore::Output GroupConsumerCore::Advance(MonotonicTime now) {
   LeaveIfIdle(now);
+  LeaveFencedBrokers(now);
   Output output;
   do {
     released_ = false;
@@ -80,6 +101,9 @@ GroupConsumerCore::Output GroupConsumerCore::Advance(MonotonicTime now) {
     for (CommitOutcome& outcome : member.committed) output.committed.push_back(std::move(outcome));
     output.wake_at = member.wake_at;
   } while (released_);  // the coordinator must learn this at once
+  for (const SendHeartbeat& send : output.heartbeats) Note(send, &heartbeat_);
+  for (const SendCommit& send : output.commits) Note(send, &commit_);
+  for (const SendFetchPositions& send : output.fetch_positions) Note(send, &positions_);
   RestartReading(now);
   output.reading = reading_.Advance(now);
   output.wake_at = std::min({output.wake_at, output.reading.wake_at, NextWake()});

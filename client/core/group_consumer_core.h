@@ -107,7 +107,15 @@ class GroupConsumerCore {
     Event::Kind kind;
     TopicPartition partition;
   };
+  // The member's latest request of one kind. The member ignores answers that it doesn't wait for.
+  struct Asked {
+    MemberRequest request = kNoMemberRequest;
+    std::string address;
+  };
 
+  template <class Send>
+  void Note(const Send& send, Asked* asked);
+  void LeaveFencedBrokers(MonotonicTime now);
   void Take(const MemberCore::Taken& taken, MonotonicTime now);
   void Revoke(const TopicPartition& name, MonotonicTime now);
   void Lose(const TopicPartition& name);
@@ -129,6 +137,7 @@ class GroupConsumerCore {
   MemberCore member_;
   GroupSubscription subscription_;
   std::map<TopicPartition, Part> parts_;
+  Asked heartbeat_, commit_, positions_;
   std::deque<Pending> events_;
   std::map<TopicPartition, absl::Status> errors_;  // for the next Poll
   bool released_ = false;                          // the member has something to send

@@ -30,6 +30,7 @@ inline constexpr CorrelationId kNoCorrelation{-1};
 struct BrokerInfo {
   BrokerId id = kNoBroker;
   std::string address;  // "host:port"
+  bool fenced = false;
 };
 
 struct PartitionInfo {

@@ -126,7 +126,7 @@ bool MetadataCore::AnyStale() const {
 }
 
 MonotonicTime MetadataCore::next_wake() const {
-  return std::min(NextRequestWake(), NextWatchWake());
+  return std::min({NextRequestWake(), NextWatchWake(), NextProbeWake()});
 }
 
 MonotonicTime MetadataCore::NextRequestWake() const {
@@ -148,7 +148,7 @@ std::optional<SendMetadata> MetadataCore::TakeRequest(MonotonicTime now) {
   // failed broker.
   if (is_check_ && AnyStale()) in_flight_ = kNoCorrelation;
   if (in_flight_ != kNoCorrelation || topics_.empty() || now < NextRequestWake()) {
-    return std::nullopt;
+    return TakeProbe(now);
   }
   // A watch begins with a request for all wanted topics.
   const bool begins_watch = !watch_.at.has_value() && now >= watch_.not_before;
@@ -188,6 +188,9 @@ std::string MetadataCore::TakeAddressBesideSilent() {
 
 void MetadataCore::OnAnswer(CorrelationId correlation, absl::StatusOr<MetadataAnswer> answer,
                             MonotonicTime now) {
+  if (correlation == probe_.correlation && answer.ok() && answer->cluster_id == cluster_id_) {
+    AcceptBrokers(*answer, probe_.address, now);
+  }
   if (correlation != in_flight_) return;
   if (!answer.ok()) {
     Fail(answer.status(), now);
@@ -196,14 +199,9 @@ void MetadataCore::OnAnswer(CorrelationId correlation, absl::StatusOr<MetadataAn
   in_flight_ = kNoCorrelation;
   failures_ = 0;
   last_error_ = access_error_ = absl::OkStatus();
-  refreshed_at_ = now;
-  not_before_ = now;
+  heard_at_ = refreshed_at_ = not_before_ = now;
   Accept(*answer, now);
-  if (watch_.is_open()) {
-    if (answer->revision > *watch_.at && !watch_.missed.has_value()) {
-      watch_.missed = {answer->revision, now};
-    }
-  } else if (asked_for_all_ && !watch_.at.has_value()) {
+  if (!watch_.is_open() && asked_for_all_ && !watch_.at.has_value()) {
     watch_.at = answer->revision;
     watch_.address = asked_at_;
     for (auto& [name, topic] : topics_) {
@@ -256,13 +254,7 @@ void MetadataCore::Accept(const MetadataAnswer& answer, MonotonicTime now) {
     for (auto& [name, topic] : topics_) topic.revision = MetadataRevision(-1);
     watch_ = Watch();
   }
-  if (answer.revision >= brokers_revision_) {
-    brokers_revision_ = answer.revision;
-    std::map<BrokerId, std::string> addresses;
-    for (const BrokerInfo& broker : answer.brokers) addresses[broker.id] = broker.address;
-    if (addresses != addresses_) ++version_;
-    addresses_ = std::move(addresses);
-  }
+  AcceptBrokers(answer, asked_at_, now);
   std::map<std::string_view, const TopicInfo*> found;
   for (const TopicInfo& topic : answer.topics) found[topic.name] = &topic;
   bool any_absent = false;
@@ -277,6 +269,28 @@ void MetadataCore::Accept(const MetadataAnswer& answer, MonotonicTime now) {
   if (any_absent) {
     not_before_ =
         now + BackoffAfter(options_.backoff, 1 + stale_rounds_ / kRoundsPerDoubling, random_);
+  }
+}
+
+void MetadataCore::AcceptBrokers(const MetadataAnswer& answer, const std::string& address,
+                                 MonotonicTime now) {
+  if (answer.revision < brokers_revision_) return;
+  brokers_revision_ = answer.revision;
+  std::map<BrokerId, std::string> addresses;
+  std::set<BrokerId> fenced;
+  for (const BrokerInfo& broker : answer.brokers) {
+    addresses[broker.id] = broker.address;
+    if (broker.fenced) fenced.insert(broker.id);
+  }
+  const bool any_new = !std::includes(fenced_.begin(), fenced_.end(), fenced.begin(), fenced.end());
+  if (addresses != addresses_) ++version_;
+  addresses_ = std::move(addresses);
+  fenced_ = std::move(fenced);
+
+  if (!watch_.is_open() || answer.revision <= *watch_.at) return;
+  const MonotonicTime due = now + (any_new ? kWatchLagMaxAtFencing : kWatchLagMax);
+  if (!watch_.missed.has_value() || due < watch_.missed->due) {
+    watch_.missed = {answer.revision, due, address};
   }
 }
 
@@ -343,7 +357,25 @@ std::string MetadataCore::AddressOf(BrokerId broker) const {
   return it == addresses_.end() ? std::string() : it->second;
 }
 
+bool MetadataCore::IsFenced(const std::string& address) const {
+  return std::any_of(fenced_.begin(), fenced_.end(),
+                     [&](BrokerId id) { return AddressOf(id) == address; });
+}
+
+std::vector<std::string> MetadataCore::UnfencedAddresses() const {
+  std::vector<std::string> unfenced;
+  for (const auto& [broker, address] : addresses_) {
+    if (!fenced_.contains(broker) && !address.empty()) unfenced.push_back(address);
+  }
+  return unfenced;
+}
+
 std::string MetadataCore::AnyAddress() const {
+  // A bootstrap address can be another name of a fenced broker.
+  if (!fenced_.empty() && failures_ == 0) {
+    const std::vector<std::string> unfenced = UnfencedAddresses();
+    if (!unfenced.empty()) return unfenced[next_address_ % unfenced.size()];
+  }
   size_t at = next_address_ % (options_.bootstrap.size() + addresses_.size());
   if (at < options_.bootstrap.size()) return options_.bootstrap[at];
   return std::next(addresses_.begin(), static_cast<ptrdiff_t>(at - options_.bootstrap.size()))

@@ -12,6 +12,9 @@
 // on. If the watch breaks, it resumes on another broker from the last received revision, or starts
 // over if that revision is no longer available. The core still requests metadata regularly, so the
 // watch only makes updates faster.
+//
+// A broker that hangs looks like one without news. So while nothing is heard, the core probes: it
+// asks the other brokers in turn for their revision and for the brokers' states, without topics.
 #pragma once
 
 #include <cstdint>
@@ -35,6 +38,7 @@ struct MetadataOptions {
   Duration request_timeout = kConnectTimeoutDefault;
   Duration age_max = std::chrono::minutes(5);
   Duration unknown_topic_wait = std::chrono::seconds(1);
+  Duration probe_interval{0};  // 0: no probes
   BackoffOptions backoff;
 };
 
@@ -42,6 +46,9 @@ inline constexpr Duration kLeaderAwaitedMax = std::chrono::seconds(2);
 // A watch counts as broken if it doesn't deliver a change within this time after a metadata answer
 // has shown it.
 inline constexpr Duration kWatchLagMax = std::chrono::seconds(5);
+// The same if the answer shows that a broker was fenced, which might be the watch's.
+inline constexpr Duration kWatchLagMaxAtFencing = std::chrono::milliseconds(500);
+inline constexpr Duration kProbeInterval = std::chrono::seconds(2);
 // How often the core asks a different broker, to check that the watch's broker still receives
 // changes.
 inline constexpr Duration kWatchCheckInterval = std::chrono::seconds(30);
@@ -80,7 +87,7 @@ class MetadataCore {
   bool Redirect(const std::string& topic, TopicPartitionId partition, BrokerId asked,
                 const absl::Status& refusal);
 
-  // The request to send now, if one is due. At most one is in flight.
+  // The request to send now, if one is due. At most one is in flight, besides probes.
   std::optional<SendMetadata> TakeRequest(MonotonicTime now);
   void OnAnswer(CorrelationId correlation, absl::StatusOr<MetadataAnswer> answer,
                 MonotonicTime now);
@@ -99,8 +106,9 @@ class MetadataCore {
   // Empty if the broker isn't known.
   std::string AddressOf(BrokerId broker) const;
   // The address of any broker: goes through the known brokers and the bootstrap list, to the next
-  // one after each AddressFailed.
+  // one after each AddressFailed. Avoids fenced brokers, unless requests to others fail.
   std::string AnyAddress() const;
+  bool IsFenced(const std::string& address) const;
   void AddressFailed() { ++next_address_; }
 
   // Rises with each change of topics or brokers, so that owners check only after changes.
@@ -131,15 +139,25 @@ class MetadataCore {
     std::optional<MetadataRevision> at;
     MonotonicTime not_before;
     int failures = 0;
-    // A revision that an answer had and the watch hasn't delivered, and since when.
-    std::optional<std::pair<MetadataRevision, MonotonicTime>> missed;
+    // A revision that an answer had and the watch hasn't delivered.
+    struct Missed {
+      MetadataRevision revision;
+      MonotonicTime due;
+      std::string known_at;  // the address that answered
+    };
+    std::optional<Missed> missed;
     bool is_open() const { return correlation != kNoCorrelation; }
   };
 
   const PartitionInfo* FindLed(const std::string& topic, PartitionIndex partition) const;
   // The next of the known brokers that aren't silent. Empty: there is none.
   std::string TakeAddressBesideSilent();
+  std::vector<std::string> UnfencedAddresses() const;
   MonotonicTime NextWatchWake() const;
+  MonotonicTime NextProbeWake() const;
+  std::optional<SendMetadata> TakeProbe(MonotonicTime now);
+  // Takes the brokers of an answer from `address`, and checks the watch against its revision.
+  void AcceptBrokers(const MetadataAnswer& answer, const std::string& address, MonotonicTime now);
   MonotonicTime NextRequestWake() const;
   void EndWatch(const absl::Status& why, MonotonicTime now);
   void Follow(const WatchUpdate& update, MonotonicTime now);
@@ -157,6 +175,7 @@ class MetadataCore {
   Random random_;
   std::map<std::string, Topic> topics_;  // ordered: requests are the same in every run
   std::map<BrokerId, std::string> addresses_;
+  std::set<BrokerId> fenced_;
   std::string cluster_id_;
   MetadataRevision brokers_revision_{-1};
 
@@ -178,6 +197,9 @@ class MetadataCore {
   absl::Status last_error_;
   absl::Status access_error_;  // of a request since the last answer, until it's reported
   Watch watch_;
+  MonotonicTime heard_at_;                                // the last answer, update or probe
+  SendMetadata probe_ = {.correlation = kNoCorrelation};  // the latest; its failure is ignored
+  size_t probes_ = 0;
 };
 
 }  // namespace catamaran::client::core

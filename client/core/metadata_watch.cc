@@ -10,7 +10,7 @@ namespace catamaran::client::core {
 
 MonotonicTime MetadataCore::NextWatchWake() const {
   if (watch_.is_open()) {
-    return watch_.missed.has_value() ? watch_.missed->second + kWatchLagMax : kNever;
+    return watch_.missed.has_value() ? watch_.missed->due : kNever;
   }
   return watch_.at.has_value() && !topics_.empty() ? watch_.not_before : kNever;
 }
@@ -18,7 +18,10 @@ MonotonicTime MetadataCore::NextWatchWake() const {
 std::optional<SendWatch> MetadataCore::TakeWatch(MonotonicTime now) {
   if (now < NextWatchWake()) return std::nullopt;
   if (watch_.is_open()) {
+    std::string ahead = std::move(watch_.missed->known_at);
+    if (ahead == watch_.address) ahead.clear();
     EndWatch(absl::DeadlineExceededError("the broker sends no metadata updates"), now);
+    watch_.address = std::move(ahead);
     return std::nullopt;
   }
   last_correlation_ = CorrelationId(last_correlation_.value() + 1);
@@ -27,6 +30,24 @@ std::optional<SendWatch> MetadataCore::TakeWatch(MonotonicTime now) {
   // A new watch starts at the broker that gave the answer. A resumed one can use any broker.
   if (watch_.address.empty()) watch_.address = AnyAddress();
   return SendWatch{watch_.correlation, watch_.address, *watch_.at};
+}
+
+MonotonicTime MetadataCore::NextProbeWake() const {
+  const bool probes = options_.probe_interval > Duration(0) && watch_.is_open() &&
+                      !topics_.empty() && addresses_.size() > 1;
+  return probes ? heard_at_ + options_.probe_interval : kNever;
+}
+
+std::optional<SendMetadata> MetadataCore::TakeProbe(MonotonicTime now) {
+  if (now < NextProbeWake()) return std::nullopt;
+  heard_at_ = now;
+  std::vector<std::string> others = UnfencedAddresses();
+  std::erase(others, watch_.address);
+  if (others.empty()) return std::nullopt;
+  last_correlation_ = CorrelationId(last_correlation_.value() + 1);
+  return probe_ = {.correlation = last_correlation_,
+                   .address = others[probes_++ % others.size()],
+                   .timeout = options_.request_timeout};
 }
 
 void MetadataCore::OnWatch(CorrelationId correlation, const absl::StatusOr<WatchUpdate>& update,
@@ -62,12 +83,19 @@ void MetadataCore::EndWatch(const absl::Status& why, MonotonicTime now) {
 void MetadataCore::Follow(const WatchUpdate& update, MonotonicTime now) {
   watch_.at = std::max(*watch_.at, update.revision);
   watch_.failures = 0;
-  if (watch_.missed.has_value() && watch_.missed->first <= update.revision) watch_.missed.reset();
+  heard_at_ = now;
+  if (watch_.missed.has_value() && watch_.missed->revision <= update.revision)
+    watch_.missed.reset();
   if (update.revision > brokers_revision_) {
     brokers_revision_ = update.revision;
-    for (BrokerId id : update.brokers_removed) version_ += addresses_.erase(id);
+    for (BrokerId id : update.brokers_removed) {
+      version_ += addresses_.erase(id);
+      fenced_.erase(id);
+    }
     for (const BrokerInfo& broker : update.brokers_updated) {
       if (std::exchange(addresses_[broker.id], broker.address) != broker.address) ++version_;
+      fenced_.erase(broker.id);
+      if (broker.fenced) fenced_.insert(broker.id);
     }
   }
   for (const WatchUpdate::RemovedTopic& removed : update.topics_removed) {

@@ -188,6 +188,7 @@ MetadataOptions MakeMetadataOptions(const ClientOptions& options) {
   metadata.bootstrap = options.bootstrap;
   metadata.request_timeout = std::min(options.connect_timeout, options.request_timeout);
   metadata.age_max = options.metadata_age_max;
+  metadata.probe_interval = kProbeInterval;
   metadata.unknown_topic_wait = options.unknown_topic_wait;
   metadata.backoff = {options.retry_backoff_min, options.retry_backoff_max};
   return metadata;

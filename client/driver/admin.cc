@@ -1,5 +1,6 @@
 #include "client/admin.h"
 
+#include <algorithm>
 #include <chrono>
 #include <map>
 #include <set>
@@ -23,6 +24,8 @@ constexpr Duration kConnectSlice = std::chrono::milliseconds(200);
 constexpr Duration kAttemptMin = std::chrono::milliseconds(300);
 constexpr int32_t kListPageSize = 1'000;
 constexpr size_t kQueriesPerCallMax = 1'000;  // ListOffsets' limit
+// Few enough to try them all within the default connect_timeout.
+constexpr size_t kLearnedAddressesMax = 5;
 
 template <class Request>
 void FillAssignments(const std::vector<std::vector<BrokerId>>& assignments, Request* request) {
@@ -57,7 +60,7 @@ std::shared_ptr<Admin::Impl::Peer> Admin::Impl::PeerAt(const std::string& addres
 
 absl::StatusOr<std::shared_ptr<Admin::Impl::Peer>> Admin::Impl::Connect() {
   const MonotonicTime deadline = clock_.Now() + options_.connect_timeout;
-  const std::set<std::string> all(options_.bootstrap.begin(), options_.bootstrap.end());
+  std::set<std::string> all;
   std::set<std::string> failed;
   absl::Status tls_failure;
   bool turned_away = false;
@@ -65,7 +68,8 @@ absl::StatusOr<std::shared_ptr<Admin::Impl::Peer>> Admin::Impl::Connect() {
     std::string address;
     {
       MutexLock lock(&mu_);
-      address = options_.bootstrap[next_ % options_.bootstrap.size()];
+      all.insert(addresses_.begin(), addresses_.end());
+      address = addresses_[next_];
     }
     std::shared_ptr<Peer> peer = PeerAt(address);
     const Duration slice = std::min(deadline - clock_.Now(), kConnectSlice);
@@ -82,7 +86,7 @@ absl::StatusOr<std::shared_ptr<Admin::Impl::Peer>> Admin::Impl::Connect() {
       failed.insert(address);
     }
     MutexLock lock(&mu_);
-    ++next_;
+    next_ = (next_ + 1) % addresses_.size();
   } while (clock_.Now() < deadline && (tls_failure.ok() || failed != all));
   CATAMARAN_RETURN_IF_ERROR(tls_failure);
   const std::string addresses = absl::StrJoin(options_.bootstrap, ", ");
@@ -94,6 +98,47 @@ absl::StatusOr<std::shared_ptr<Admin::Impl::Peer>> Admin::Impl::Connect() {
                    turned_away ? rpc::kTurnedAwayAdvice
                                : "Check the addresses, and that a broker is running there."),
       std::move(metadata));
+}
+
+void Admin::Impl::MaybeLearnAddresses(const std::string& address) {
+  {
+    MutexLock lock(&mu_);
+    if (clock_.Now() < learn_at_) return;
+    learn_at_ = clock_.Now() + options_.request_timeout;  // if this attempt fails
+  }
+  const auto metadata = InvokeAt<v1::GetMetadataResponse>(
+      address, clock_.Now() + std::min(options_.connect_timeout, options_.request_timeout),
+      [](Peer& peer, grpc::ClientContext* context, v1::GetMetadataResponse* out) {
+        return peer.cluster->GetMetadata(context, v1::GetMetadataRequest(), out);
+      });
+  if (!metadata.ok()) return;
+  std::vector<std::string> addresses = options_.bootstrap;
+  for (const v1::Broker& broker : metadata->brokers()) {
+    if (addresses.size() == options_.bootstrap.size() + kLearnedAddressesMax) break;
+    // The only broker of a cluster is the one that has answered, perhaps under another name.
+    if (metadata->brokers_size() == 1 || broker.address().empty()) continue;
+    if (std::count(addresses.begin(), addresses.end(), broker.address()) == 0)
+      addresses.push_back(broker.address());
+  }
+  MutexLock lock(&mu_);
+  addresses_ = std::move(addresses);
+  next_ %= addresses_.size();
+  learn_at_ = clock_.Now() + options_.metadata_age_max;
+}
+
+bool Admin::Impl::KnowsOtherThan(const std::string& address) {
+  MutexLock lock(&mu_);
+  return std::any_of(addresses_.begin(), addresses_.end(),
+                     [&](const std::string& each) { return each != address; });
+}
+
+void Admin::Impl::MoveOn(const std::string& address, const absl::Status& failure) {
+  const bool answered = GetErrorDetail(failure).has_value();
+  MutexLock lock(&mu_);
+  // A broker that hangs still looks connected, but it doesn't complete a new connection.
+  if (!answered) peers_.erase(address);
+  // Learned addresses are for emergencies: they might not be reachable from here.
+  next_ = (next_ + 1) % (answered ? options_.bootstrap.size() : addresses_.size());
 }
 
 bool Admin::Impl::BackOff(int failures, MonotonicTime deadline) {
@@ -165,9 +210,11 @@ bool Admin::Impl::AskOnce(const std::vector<OffsetQuery>& queries, IsolationLeve
   for (const auto& [i, hint] : *open) names.insert(queries[i].partition.topic);
   for (const std::string& name : names) request.add_topics(name);
   absl::StatusOr<v1::GetMetadataResponse> response = Invoke<v1::GetMetadataResponse>(
-      Repeat::kSafe, [&](Peer& peer, grpc::ClientContext* context, v1::GetMetadataResponse* out) {
+      Repeat::kSafe,
+      [&](Peer& peer, grpc::ClientContext* context, v1::GetMetadataResponse* out) {
         return peer.cluster->GetMetadata(context, request, out);
-      });
+      },
+      deadline);
   absl::StatusOr<core::MetadataAnswer> metadata =
       response.ok() ? rpc::FromProto(*response)
                     : absl::StatusOr<core::MetadataAnswer>(response.status());
@@ -215,7 +262,8 @@ bool Admin::Impl::AskAt(const std::string& address, const QueryGroup& group, Mon
       address, deadline,
       [&](Peer& peer, grpc::ClientContext* context, v1::ListOffsetsResponse* out) {
         return peer.batches->ListOffsets(context, ask, out);
-      });
+      },
+      IfSilent::kGiveUp);
   std::vector<core::OffsetFound> results;
   if (found.ok()) results = rpc::FromProto(*found);
   if (found.ok() && results.size() != group.indexes.size()) {

@@ -32,6 +32,7 @@
 #include "client/admin.h"
 #include "client/core/leader_hint.h"
 #include "client/core/messages.h"
+#include "client/driver/silence_watch.h"
 #include "client/rpc/credentials.h"
 #include "client/rpc/rpc_status.h"
 
@@ -49,7 +50,7 @@ inline gpr_timespec AdminDeadlineAfter(Duration duration) {
 
 class Admin::Impl {
  public:
-  explicit Impl(const ClientOptions& options) : options_(options) {}
+  explicit Impl(const ClientOptions& options) : options_(options), addresses_(options.bootstrap) {}
 
   struct Peer {
     std::string address;
@@ -72,10 +73,12 @@ class Admin::Impl {
   // Calls `call(peer, context, response)` on one broker after the other until it's answered for
   // good or the time is over. A NOT_LEADER that names the leader is followed there.
   template <class Response, class Call>
-  absl::StatusOr<Response> Invoke(Repeat repeat, Call call);
-  // The same on one address.
+  absl::StatusOr<Response> Invoke(Repeat repeat, Call call, MonotonicTime deadline = kNever);
+  // One attempt on one address.
+  enum class IfSilent : uint8_t { kWait, kGiveUp };
   template <class Response, class Call>
-  absl::StatusOr<Response> InvokeAt(const std::string& address, MonotonicTime deadline, Call call);
+  absl::StatusOr<Response> InvokeAt(const std::string& address, MonotonicTime deadline, Call call,
+                                    IfSilent if_silent = IfSilent::kWait);
   // A change of the quorum: safe to repeat when it names its member whole.
   template <class Request, class Response>
   absl::StatusOr<QuorumChange> ChangeQuorum(const std::optional<QuorumMemberName>& member,
@@ -104,6 +107,11 @@ class Admin::Impl {
   // A connected broker, kTlsFailed, or kLeaderUnknown naming the addresses.
   absl::StatusOr<std::shared_ptr<Peer>> Connect();
   std::shared_ptr<Peer> PeerAt(const std::string& address);
+  // Asks the broker that has just answered for the others, unless they were learned recently.
+  void MaybeLearnAddresses(const std::string& address);
+  bool KnowsOtherThan(const std::string& address);
+  // Chooses the broker for the next attempt, after one at `address` has failed.
+  void MoveOn(const std::string& address, const absl::Status& failure);
   // Waits before the next try; false when the deadline comes first.
   bool BackOff(int failures, MonotonicTime deadline);
   // Queries that are still open, and what refusals told of their leaders.
@@ -124,26 +132,35 @@ class Admin::Impl {
   Mutex mu_;
   CondVar never_;  // for waits that always last until their deadline
   Random random_ ABSL_GUARDED_BY(mu_){RandomSeedFromSystem()};
-  size_t next_ ABSL_GUARDED_BY(mu_) = 0;
+  std::vector<std::string> addresses_ ABSL_GUARDED_BY(mu_);  // bootstrap, then learned ones
+  MonotonicTime learn_at_ ABSL_GUARDED_BY(mu_);
+  size_t next_ ABSL_GUARDED_BY(mu_) = 0;  // Invariant: an index of addresses_
   std::map<std::string, std::shared_ptr<Peer>> peers_ ABSL_GUARDED_BY(mu_);
+  SilenceWatch silence_{clock_, options_.connect_timeout};
 };
 
 template <class Response, class Call>
 absl::StatusOr<Response> Admin::Impl::InvokeAt(const std::string& address, MonotonicTime deadline,
-                                               Call call) {
+                                               Call call, IfSilent if_silent) {
   std::shared_ptr<Peer> peer = PeerAt(address);
   grpc::ClientContext context;
   context.set_deadline(AdminDeadlineAfter(deadline - clock_.Now()));
   CATAMARAN_RETURN_IF_ERROR(rpc::Identify(options_, &context));
   Response response;
-  const grpc::Status status = call(*peer, &context, &response);
+  grpc::Status status;
+  const auto run = [&] { status = call(*peer, &context, &response); };
+  if (if_silent == IfSilent::kWait) {
+    run();
+  } else if (silence_.Run(peer->channel, &context, run) && !status.ok()) {
+    return absl::DeadlineExceededError(absl::StrCat("no answer from ", address, " in time"));
+  }
   if (status.ok()) return response;
   return rpc::FromGrpcStatus(status, address);
 }
 
 template <class Response, class Call>
-absl::StatusOr<Response> Admin::Impl::Invoke(Repeat repeat, Call call) {
-  const MonotonicTime deadline = clock_.Now() + options_.request_timeout;
+absl::StatusOr<Response> Admin::Impl::Invoke(Repeat repeat, Call call, MonotonicTime deadline) {
+  deadline = std::min(deadline, clock_.Now() + options_.request_timeout);
   bool may_be_done = false;
   int redirects = 0;
   int tokens = 0;
@@ -157,8 +174,14 @@ absl::StatusOr<Response> Admin::Impl::Invoke(Repeat repeat, Call call) {
       if (peer.ok()) address = (*peer)->address;
     }
     if (!address.empty()) {
-      absl::StatusOr<Response> response = InvokeAt<Response>(address, deadline, call);
-      if (response.ok()) return response;
+      // If no other attempt can follow, waiting is the only way to an answer.
+      const bool can_leave = repeat != Repeat::kOnlyIfRejected && KnowsOtherThan(address);
+      absl::StatusOr<Response> response = InvokeAt<Response>(
+          address, deadline, call, can_leave ? IfSilent::kGiveUp : IfSilent::kWait);
+      if (response.ok()) {
+        MaybeLearnAddresses(address);
+        return response;
+      }
       status = response.status();
       const bool unknown = OutcomeOf(status) == Outcome::kUnknown;
       may_be_done |= unknown && repeat != Repeat::kRead;
@@ -168,10 +191,7 @@ absl::StatusOr<Response> Admin::Impl::Invoke(Repeat repeat, Call call) {
       }
       bool again = unknown ? repeat != Repeat::kOnlyIfRejected : IsRetriable(ReasonOf(status));
       if (ReasonOf(status) == Reason::kLoginExpired) again = ++tokens <= kAdminFreshTokensMax;
-      if (again) {
-        MutexLock lock(&mu_);
-        ++next_;
-      }
+      if (again || unknown) MoveOn(address, status);
       if (again && BackOff(failures, deadline)) continue;
     }
     if (!may_be_done) return status;

@@ -245,6 +245,9 @@ void GroupConsumer::Impl::CommitAsync(StartCommit commit, CommitCallback callbac
 
 template <class StartCommit>
 absl::Status GroupConsumer::Impl::CommitAndWait(StartCommit commit) {
+  // A member that the group has rejected has no partitions, so an empty commit would succeed.
+  CATAMARAN_RETURN_IF_ERROR(
+      Ask([](const core::GroupConsumerCore& core) { return core.member().status(); }));
   std::optional<absl::Status> status;
   CommitAsync(std::move(commit), [this, &status](const std::vector<PositionResult>& results) {
     MutexLock lock(&mu_);

@@ -24,6 +24,11 @@ Duration DelayIn(const v1::Error& error) {
       std::clamp<int64_t>(error.retry_delay_ms(), 0, kRetryDelayMsMax));
 }
 
+core::BrokerInfo BrokerFrom(const v1::Broker& broker) {
+  return {BrokerId(broker.broker_id()), broker.address(),
+          broker.state() == v1::BROKER_STATE_FENCED};
+}
+
 absl::StatusOr<core::TopicInfo> TopicFrom(const v1::Topic& topic) {
   core::TopicInfo info;
   info.name = topic.name();
@@ -158,7 +163,7 @@ absl::StatusOr<core::MetadataAnswer> FromProto(const v1::GetMetadataResponse& re
   answer.cluster_id = response.cluster_id();
   answer.revision = MetadataRevision(response.revision());
   for (const v1::Broker& broker : response.brokers()) {
-    answer.brokers.push_back({BrokerId(broker.broker_id()), broker.address()});
+    answer.brokers.push_back(BrokerFrom(broker));
   }
   for (const v1::Topic& topic : response.topics()) {
     absl::StatusOr<core::TopicInfo> info = TopicFrom(topic);
@@ -183,8 +188,7 @@ absl::StatusOr<core::WatchUpdate> FromProto(const v1::WatchMetadataResponse& res
     } else if (event.has_broker_removed()) {
       update.brokers_removed.emplace_back(event.broker_removed().broker_id());
     } else if (event.has_broker_updated()) {
-      const v1::Broker& broker = event.broker_updated();
-      update.brokers_updated.push_back({BrokerId(broker.broker_id()), broker.address()});
+      update.brokers_updated.push_back(BrokerFrom(event.broker_updated()));
     }
   }
   return update;

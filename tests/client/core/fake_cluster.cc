@@ -106,7 +106,9 @@ void FakeCluster::Send(const SendMetadata& send,
   MetadataAnswer answer;
   answer.cluster_id = "fake";
   answer.revision = MetadataRevision(revision_);
-  for (int i = 0; i < brokers_; ++i) answer.brokers.push_back({BrokerId(i), Address(i)});
+  for (int i = 0; i < brokers_; ++i) {
+    answer.brokers.push_back({BrokerId(i), Address(i), fenced_.contains(i)});
+  }
   for (const std::string& name : send.request.topics) {
     auto id = name_to_id_.find(name);
     if (id == name_to_id_.end()) continue;

@@ -100,6 +100,11 @@ class FakeCluster {
   void SetDown(int broker, bool down) { down_[broker] = down; }
   // From now on, the broker takes every request and answers none.
   void Hang(int broker) { hung_.insert(Address(broker)); }
+  void Fence(int broker) {
+    fenced_.insert(broker);
+    ++revision_;
+  }
+  bool hangs(const std::string& address) const { return hung_.contains(address); }
   // Another broker leads from now on; metadata tells it, unless `in_metadata` is false (a broker
   // that lags), and refusals do.
   void MoveLeader(FakePartition* partition, bool in_metadata = true);
@@ -157,6 +162,7 @@ class FakeCluster {
   std::map<std::string, Connection> connections_;
   std::map<int, bool> down_;
   std::set<std::string> hung_;
+  std::set<int> fenced_;
 };
 
 }  // namespace catamaran::client::core

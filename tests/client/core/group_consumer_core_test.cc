@@ -56,6 +56,7 @@ class GroupConsumerCoreTest : public testing::Test {
       core.CheckInvariants();
       for (CommitOutcome& outcome : out.committed) committed.push_back(std::move(outcome));
       for (const SendHeartbeat& send : out.heartbeats) {
+        if (Hangs(send.coordinator)) continue;
         test->coordinator->Heartbeat(name, send, now, [this, r = send.request](auto answer) {
           test->loop.After(milliseconds(1), [this, r, answer] {
             core.OnHeartbeat(r, answer, test->loop.now());
@@ -64,6 +65,7 @@ class GroupConsumerCoreTest : public testing::Test {
         });
       }
       for (const SendCommit& send : out.commits) {
+        if (Hangs(send.coordinator)) continue;
         Later([this, r = send.request, answer = test->coordinator->Commit(name, send)] {
           core.OnCommit(r, answer, test->loop.now());
         });
@@ -74,6 +76,9 @@ class GroupConsumerCoreTest : public testing::Test {
         });
       }
       SendReads(out.reading);
+    }
+    bool Hangs(BrokerId broker) const {
+      return test->cluster.hangs(core.reading().AddressOf(broker));
     }
     void Later(std::function<void()> run) {
       test->loop.After(milliseconds(1), [this, run = std::move(run)] {
@@ -347,6 +352,22 @@ TEST_F(GroupConsumerCoreTest, WithoutAPositionItMayAskWhereToBegin) {
       reader->core.Seek({"t", PartitionIndex(0)}, StartPosition::At(Offset(3)), loop.now()).ok());
   Run(seconds(1), {reader});
   EXPECT_EQ(reader->values, std::vector<std::string>{"0:3"});
+}
+
+TEST_F(GroupConsumerCoreTest, ACommitLeavesACoordinatorThatHangsOnceItIsFenced) {
+  Store(0, 3);
+  GroupConsumerOptions options;
+  options.commit_interval = Duration(0);
+  Reader* reader = Start("a", options);
+  Run(seconds(2), {reader});
+  ASSERT_EQ(reader->values.size(), 3u);
+  cluster.Hang(1);  // the model's coordinator
+  reader->core.Commit(loop.now());
+  Run(seconds(1), {reader});
+  EXPECT_EQ(StoredAt(0), -1);
+  cluster.Fence(1);
+  Run(seconds(5), {reader});
+  EXPECT_EQ(StoredAt(0), 3);
 }
 
 }  // namespace

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
+
 #include "base/error.h"
 
 namespace catamaran::client::core {
@@ -225,6 +227,49 @@ TEST_F(MetadataCoreTest, BrokersMoveWithTheWatch) {
   EXPECT_EQ(core_.AddressOf(BrokerId(1)), "");
   EXPECT_EQ(core_.AddressOf(BrokerId(2)), "two:9");
   EXPECT_EQ(core_.AddressOf(BrokerId(3)), "three:3");
+}
+
+TEST_F(MetadataCoreTest, AFencedBrokerIsOnlyAskedWhenOthersFail) {
+  const SendWatch watch = Open();
+  WatchUpdate update;
+  update.revision = MetadataRevision(11);
+  update.brokers_updated = {{BrokerId(1), "one:1", /*fenced=*/true}};
+  core_.OnWatch(watch.correlation, update, now_);
+  for (int i = 0; i < 3; ++i, core_.AddressFailed()) EXPECT_EQ(core_.AnyAddress(), "two:2");
+  core_.Refresh(kTopic, now_);
+  std::set<std::string> asked;
+  for (int i = 0; i < 4; ++i) {
+    now_ = std::max(now_, core_.next_wake());
+    const SendMetadata send = core_.TakeRequest(now_).value();
+    asked.insert(send.address);
+    core_.OnAnswer(send.correlation, absl::UnavailableError("down"), now_);
+  }
+  EXPECT_EQ(asked, (std::set<std::string>{"boot:1", "one:1", "two:2"}));
+}
+
+// The watch's address is another name of broker 1, which hangs.
+TEST_F(MetadataCoreTest, AnIdleClientMovesItsWatchAwayFromAFencedBroker) {
+  MetadataOptions options = Options();
+  options.probe_interval = kProbeInterval;
+  MetadataCore core(options, Random(1));
+  core.Want(kTopic, now_);
+  core.OnAnswer(core.TakeRequest(now_).value().correlation, Answer(10, {Topic(2, 1)}), now_);
+  ASSERT_EQ(core.TakeWatch(now_).value().address, "boot:1");
+  MetadataAnswer fenced = Answer(11, {});
+  fenced.brokers[0].fenced = true;
+  const MonotonicTime end = now_ + seconds(5);
+  std::optional<SendWatch> moved;
+  while (!moved.has_value() && (now_ = core.next_wake()) < end) {
+    if (const std::optional<SendMetadata> probe = core.TakeRequest(now_)) {
+      EXPECT_TRUE(probe->request.topics.empty());
+      if (probe->address == "two:2") core.OnAnswer(probe->correlation, fenced, now_);
+    }
+    moved = core.TakeWatch(now_);
+  }
+  ASSERT_TRUE(moved.has_value());
+  EXPECT_EQ(moved->address, "two:2");
+  EXPECT_EQ(moved->from, MetadataRevision(10));
+  EXPECT_NE(core.Find(kTopic), nullptr);
 }
 
 }  // namespace

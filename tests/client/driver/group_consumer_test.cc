@@ -236,6 +236,14 @@ TEST_F(GroupConsumerTest, ErrorsOfTheGroupComeFromPoll) {
   EXPECT_EQ(ReasonOf(refused), Reason::kInvalidArgument) << refused;
 }
 
+TEST_F(GroupConsumerTest, ErrorsOfTheGroupAlsoComeFromCommit) {
+  options.subscription.topic_pattern = "(";
+  const std::unique_ptr<GroupConsumer> refused = GroupConsumer::Create(client, options).value();
+  const absl::Status error = refused->Poll(kPatience).status();
+  ASSERT_EQ(ReasonOf(error), Reason::kInvalidArgument) << error;
+  EXPECT_EQ(refused->Commit(), error);
+}
+
 TEST_F(GroupConsumerTest, CloseIsBoundedWithoutABroker) {
   const auto member = Join();
   ASSERT_TRUE(Until({member.get()}, [&] { return member->partitions.size() == 2; }));
