@@ -65,10 +65,13 @@ class Driver {
     if (what == "delete_topic")
       return Answer(admin_->DeleteTopic(command.at("topic").get<std::string>()).status());
     if (what == "list_topics") return ListTopics();
+    if (what == "add_partitions") return AddPartitions(command);
+    if (what == "describe_topic") return DescribeTopic(command);
     if (what == "send") return Send(command);
     if (what == "flush") return Flush();
     if (what == "subscribe") return Subscribe(command);
     if (what == "read") return Read(command);
+    if (what == "commit") return Answer(readers_.at(command.at("reader"))->Commit());
     if (what == "close_reader") {
       readers_.extract(command.at("reader").get<std::string>()).mapped()->Close();
       return Json::object();
@@ -120,6 +123,16 @@ class Driver {
     return Answer(admin_->CreateTopic(topic).status());
   }
 
+  Json AddPartitions(const Json& command) {
+    const std::string topic = command.at("topic");
+    return Answer(admin_->CreatePartitions(topic, command.at("partitions")).status());
+  }
+
+  Json DescribeTopic(const Json& command) {
+    const auto topic = admin_->DescribeTopic(command.at("topic").get<std::string>());
+    return topic.ok() ? Json{{"partitions", topic->partitions.size()}} : ToJson(topic.status());
+  }
+
   Json ListTopics() {
     const auto topics = admin_->ListTopics();
     if (!topics.ok()) return ToJson(topics.status());
@@ -167,6 +180,11 @@ class Driver {
     GroupConsumerOptions options;
     options.group = command.at("group");
     options.subscription.topics = command.at("topics").get<std::vector<std::string>>();
+    options.subscription.instance_id = command.value("instance_id", "");
+    if (command.contains("session_timeout_ms")) {
+      options.subscription.session_timeout =
+          milliseconds(command.at("session_timeout_ms").get<int64_t>());
+    }
     options.offset_reset = OffsetReset::kEarliest;
     auto reader = GroupConsumer::Create(options_, options);
     if (!reader.ok()) return ToJson(reader.status());
@@ -183,14 +201,18 @@ class Driver {
     while (records.size() < count && SystemClock().Now() < until) {
       const auto polled =
           reader.Poll(until - SystemClock().Now(), static_cast<int32_t>(count - records.size()));
-      if (!polled.ok()) return ToJson(polled.status());
+      if (!polled.ok()) {
+        Json failed = ToJson(polled.status());
+        if (!records.empty()) failed["records"] = records;
+        return failed;
+      }
       for (const ConsumedRecord& record : *polled) records.push_back(ToJson(record));
     }
-    if (records.empty()) return {{"records", records}};
+    Json answer = {{"records", records}};
+    if (records.empty() || !command.value("commit", true)) return answer;
     const absl::Status committed = reader.Commit();
-    return committed.ok() || ReasonOf(committed) == Reason::kFencedMemberEpoch
-               ? Json{{"records", records}}
-               : ToJson(committed);
+    if (!committed.ok()) answer["commit_error"] = ToJson(committed).at("error");
+    return answer;
   }
 
   ClientOptions options_;
