@@ -1,17 +1,24 @@
 #!/usr/bin/env python3
-"""The driver of the Python library for tests/conformance (its README.md has the protocol)."""
+"""The driver of the Python library for tests/conformance (its README.md has the protocol).
+
+With --aio, it uses catamaran.aio.
+"""
 
 from __future__ import annotations
 
+import asyncio
 import faulthandler
+import inspect
 import json
 import pathlib
 import sys
 import time
-from concurrent.futures import Future
+from types import ModuleType
 from typing import Any
 
-from catamaran import Admin, CatamaranError, Consumer, Producer, Record, RecordMetadata, Security
+import catamaran
+import catamaran.aio
+from catamaran import CatamaranError, Record, Security
 
 Json = dict[str, Any]
 SHOWN_BYTES_MAX = 1_000
@@ -55,65 +62,94 @@ def to_security(token_file: str | None = None, **given: Any) -> Security:
 
 
 class Driver:
+    def __init__(self, library: ModuleType) -> None:
+        self.library = library
+        self.loop = asyncio.new_event_loop()
+        self.sent: list[Any] = []
+        self.consumers: dict[str, Any] = {}
+
+    def wait(self, result: Any) -> Any:
+        """What a call of either library returns."""
+        return self.loop.run_until_complete(result) if inspect.iscoroutine(result) else result
+
     def connect(self, bootstrap: list[str], delivery_timeout_ms: int, security: Json | None = None) -> Json:
         self.security = None if security is None else to_security(**security)
         self.bootstrap = bootstrap
-        self.admin = Admin(bootstrap, security=self.security)
-        self.producer = Producer(bootstrap, delivery_timeout=delivery_timeout_ms / 1000, security=self.security)
-        self.sent: list[Future[RecordMetadata]] = []
-        self.consumers: dict[str, Consumer] = {}
+        self.admin = self.library.Admin(bootstrap, security=self.security)
+        timeout = delivery_timeout_ms / 1000
+        self.producer = self.library.Producer(bootstrap, delivery_timeout=timeout, security=self.security)
         return {}
 
     def create_topic(self, topic: str, partitions: int, replication_factor: int, configs: dict[str, str]) -> Json:
-        self.admin.create_topic(topic, partitions, replication_factor, configs)
+        self.wait(self.admin.create_topic(topic, partitions, replication_factor, configs))
         return {}
 
     def delete_topic(self, topic: str) -> Json:
-        self.admin.delete_topic(topic)
+        self.wait(self.admin.delete_topic(topic))
         return {}
 
+    def add_partitions(self, topic: str, partitions: int) -> Json:
+        self.wait(self.admin.add_partitions(topic, partitions))
+        return {}
+
+    def describe_topic(self, topic: str) -> Json:
+        return {"partitions": len(self.wait(self.admin.describe_topic(topic)).partitions)}
+
     def list_topics(self) -> Json:
-        return {"topics": [topic.name for topic in self.admin.list_topics()]}
+        return {"topics": [topic.name for topic in self.wait(self.admin.list_topics())]}
 
     def send(self, topic: str, records: list[Json], partition: int | None = None) -> Json:
         for record in records:
             headers = [(name, to_bytes(value)) for name, value in record.get("headers", [])]
             key, value = to_bytes(record.get("key")), to_bytes(record.get("value"))
-            self.sent.append(self.producer.send(topic, value, key=key, headers=headers, partition=partition))
+            self.sent.append(self.wait(self.producer.send(topic, value, key=key, headers=headers, partition=partition)))
         return {}
 
     def flush(self) -> Json:
         sent, self.sent = self.sent, []
-        self.producer.flush()
+        self.wait(self.producer.flush())
         results = []
         for future in sent:
-            error = future.exception()
+            error = future.exception(0)
             results.append(failure(error) if error else {"partition": future.result()[1], "offset": future.result()[2]})
         return {"results": results}
 
-    def subscribe(self, reader: str, group: str, topics: list[str]) -> Json:
-        self.consumers[reader] = Consumer(self.bootstrap, topics, group=group, security=self.security)
+    def subscribe(
+        self, reader: str, group: str, topics: list[str], session_timeout_ms: int | None = None, **options: Any
+    ) -> Json:
+        if session_timeout_ms is not None:
+            options["session_timeout"] = session_timeout_ms / 1000
+        options["security"] = self.security
+        self.consumers[reader] = self.library.Consumer(self.bootstrap, topics, group=group, **options)
         return {}
 
-    def read(self, reader: str, count: int, timeout_ms: int) -> Json:
-        consumer = self.consumers[reader]
+    def read(self, reader: str, count: int, timeout_ms: int, commit: bool = True) -> Json:
         records: list[Json] = []
         deadline = time.monotonic() + timeout_ms / 1000
-        while len(records) < count:
-            record = consumer.poll(max(0, deadline - time.monotonic()))
-            if record is None:
-                break
-            records.append(to_json(record))
-        consumer.commit(wait=False)
-        return {"records": records}
+        try:
+            while len(records) < count:
+                record = self.wait(self.consumers[reader].poll(max(0, deadline - time.monotonic())))
+                if record is None:
+                    break
+                records.append(to_json(record))
+        except CatamaranError as error:
+            return {"records": records, **failure(error)} if records else failure(error)
+        try:
+            return {"records": records, **(self.commit(reader) if commit else {})}
+        except CatamaranError as error:
+            return {"records": records, "commit_error": failure(error)["error"]}
+
+    def commit(self, reader: str) -> Json:
+        self.wait(self.consumers[reader].commit())
+        return {}
 
     def close_reader(self, reader: str) -> Json:
-        self.consumers.pop(reader).close()
+        self.wait(self.consumers.pop(reader).close())
         return {}
 
 
 def main() -> None:
-    driver = Driver()
+    driver = Driver({(): catamaran, ("--aio",): catamaran.aio}[tuple(sys.argv[1:])])
     for line in sys.stdin:
         faulthandler.dump_traceback_later(HANGS_SECONDS)
         command = json.loads(line)

@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
-# Installs the package in each way that its README names, and runs a program with it against a real broker:
+# Installs the package in each way that its README names, and runs the README's examples against a real broker:
 #
 #   client/python/tests/install_test.sh [BUILD]    # a build of the project; default: build/release
 #
 # Every way has a new virtual environment, and runs in an empty folder outside of the checkout. `git+file` installs
-# the last commit. PYTHON chooses the interpreter.
+# the last commit. PYTHON chooses the interpreter. Forks and the wire format are also tested with older versions of
+# gRPC and protobuf, if that is Python 3.11 or older.
 set -euo pipefail
 
 repository=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)
@@ -12,6 +13,7 @@ build=$(realpath "${1:-$repository/build/release}")
 python=${PYTHON:-python3}
 folder=$(mktemp -d)
 broker=
+unset PYTHONPATH
 
 clean_up() {
   if [[ -n $broker ]]; then
@@ -45,13 +47,13 @@ try() {
   (
     cd "$folder/$name-empty"
     "$folder/$name/bin/pip" --quiet --disable-pip-version-check install "$@"
-    env -u PYTHONPATH "$folder/$name/bin/python" "$folder/main_job.py" "$address"
+    "$folder/$name/bin/python" "$folder/source/tests/main_job.py" "$address"
+    "$folder/$name/bin/python" "$folder/source/tests/readme_job.py" "$address"
   )
 }
 
 start_broker
 address=$(sed -n 's/^client=//p' "$folder/ports")
-cp "$repository/client/python/tests/main_job.py" "$folder/"
 
 # A copy: setuptools writes into the folder that it builds.
 cp -r "$repository/client/python" "$folder/source"
@@ -59,3 +61,15 @@ try folder "$folder/source"
 try git "git+file://$repository#subdirectory=client/python"
 "$folder/git/bin/pip" --quiet --disable-pip-version-check wheel --no-deps --wheel-dir "$folder/wheels" "$folder/source"
 try wheel "$folder"/wheels/catamaran-*.whl
+
+# The lowest versions that pyproject.toml allows, and one of those in which a fork crashes the parent.
+for versions in "grpcio==1.51.1 protobuf==4.22.0" "grpcio==1.66.2 protobuf==5.28.3"; do
+  printf '== %s\n' "$versions"
+  read -ra packages <<<"$versions"
+  if "$folder/wheel/bin/python" -c "import sys; sys.exit(sys.version_info >= (3, 12))"; then
+    env -u PIP_CONSTRAINT "$folder/wheel/bin/pip" --quiet --disable-pip-version-check install "${packages[@]}"
+    (cd "$folder/source/tests" && "$folder/wheel/bin/python" -m unittest --buffer test_forks test_records)
+  else
+    echo "skipped: needs Python 3.11 or older"
+  fi
+done

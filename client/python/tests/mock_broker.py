@@ -49,10 +49,15 @@ class Stream:
         """With an error of the broker, or as when a connection breaks."""
         self._responses.put((code, reason))
 
+    def finish(self) -> None:
+        """Without an error."""
+        self._responses.put(())
+
     def responses(self) -> Iterator[Any]:
         while not isinstance(response := self._responses.get(), tuple):
             yield response
-        fail(self.context, *response)
+        if response:
+            fail(self.context, *response)
 
 
 def fail(context: grpc.ServicerContext, code: grpc.StatusCode, reason: str | None, **metadata: str) -> None:
@@ -79,6 +84,7 @@ class MockBroker:
         self.on_call: Callable[[str, Any, grpc.ServicerContext], Any] = lambda *_: None
         self._opened: list[Stream] = []
         self._streams: queue.SimpleQueue[Stream] = queue.SimpleQueue()
+        self.on_stream: Callable[[Stream], object] = self._streams.put
         self._server = grpc.server(futures.ThreadPoolExecutor(16))
         handlers: dict[str, dict[str, Any]] = {}
         for name, kind in STREAMS.items():
@@ -120,5 +126,5 @@ class MockBroker:
     def _serve(self, requests: Iterator[Any], context: grpc.ServicerContext) -> Iterator[Any]:
         stream = Stream(requests, context)
         self._opened.append(stream)
-        self._streams.put(stream)
+        self.on_stream(stream)
         return stream.responses()

@@ -1,6 +1,6 @@
 """Client for Catamaran, a distributed log."""
 
-from catamaran._batch import RecordMetadata
+from catamaran._delivery import RecordMetadata
 from catamaran.access import Acl, Quota, User
 from catamaran.admin import Admin
 from catamaran.consumer import Consumer

@@ -7,15 +7,15 @@ import random
 import re
 import threading
 import time
-from collections import deque
 from collections.abc import Callable, Iterable, Iterator
-from typing import Any, Protocol, TypeVar, Union
+from typing import Any, NamedTuple, Protocol, TypeVar, Union
 
 import grpc
 from google.protobuf.message import Message
 
 from catamaran import _proto
-from catamaran.errors import REJECTED, CatamaranError, describe, from_rpc, make_error
+from catamaran._forks import ForkCheck
+from catamaran.errors import CatamaranError, describe, from_rpc, is_final, make_error
 from catamaran.security import NO_TOKEN, Credentials, Security
 
 Request = TypeVar("Request", bound=Message)
@@ -27,6 +27,9 @@ CLIENT_ID = "catamaran-python"
 CONNECT_SECONDS_MAX = 3.0
 RETRY_SECONDS_MIN = 0.05
 RETRY_SECONDS_MAX = 1.0
+SILENCE_SECONDS = 5.0  # then a call or a stream is tried at another broker
+SILENCE_SECONDS_MAX = 30.0  # the limit doubles up to this
+SHUN_SECONDS = 30.0  # for so long, a broker that was silent is tried only if there is no other
 LEARN_SECONDS = 300.0  # the brokers of a cluster seldom change
 LEARN_TIMEOUT_SECONDS = 5.0  # then they are asked for again
 
@@ -47,19 +50,31 @@ OPTIONS = [
 # gRPC tells these causes apart only in its texts.
 _HANDSHAKE_FAILED = re.compile("SSL_ERROR_SSL|Hostname Verification|is not in peer certificate")
 _CLOSED_AT_ONCE = re.compile("failed to connect.*(closed|reset|End of TCP|Broken pipe|handshake)", re.IGNORECASE)
+_BUSY_REASONS = {"OVERLOADED", "QUOTA_EXCEEDED"}
+
+
+class Connection(NamedTuple):
+    address: str
+    channel: grpc.Channel
 
 
 class Backoff:
-    """The pauses between attempts: each twice as long as the one before, and random."""
+    """The pauses between attempts: none until all brokers were tried. Each is twice as long as the last, and random."""
 
-    def __init__(self) -> None:
-        self._next = RETRY_SECONDS_MIN
+    def __init__(self, brokers: Brokers) -> None:
+        self._brokers = brokers
+        self.reset()
 
     def reset(self) -> None:
         self._next = RETRY_SECONDS_MIN
+        self._failures = 0
 
     def seconds(self, error: CatamaranError | None = None) -> float:
-        """The next pause, and at least as long as the broker asks for."""
+        """The pause after a failure. It's at least as long as the broker asks for."""
+        self._failures += 1
+        if self._failures <= self._brokers.count() and not (error and error.reason in _BUSY_REASONS):
+            return 0
+        self._failures = 1
         pause, self._next = self._next, min(self._next * 2, RETRY_SECONDS_MAX)
         return max(pause * random.uniform(0.5, 1), error.retry_delay if error else 0)
 
@@ -78,14 +93,15 @@ def parse(bootstrap: Bootstrap) -> list[str]:
 
 def _is_about_the_request(error: CatamaranError) -> bool:
     """Whether another broker would answer the same."""
-    return error.reason == "LOGIN_EXPIRED" or (error.outcome == REJECTED and not error.retriable)
+    return error.reason == "LOGIN_EXPIRED" or is_final(error)
 
 
 class Brokers:
     """One channel to each broker, used one at a time. Thread-safe.
 
     The given addresses are the start. The brokers report those of the others, which might not be reachable from here.
-    So given and reported addresses take turns after failures.
+    After a failure, the address that failed longest ago is next. A given one follows a reported one that was
+    unreachable.
     """
 
     def __init__(
@@ -96,23 +112,30 @@ class Brokers:
             raise ValueError(f'client_id "{client_id}" isn\'t valid: use 1 to 64 visible ASCII characters')
         self._metadata = (("catamaran-client-id", client_id),)
         self._credentials = None if security is None else Credentials(security)
-        self._given = deque(random.sample(addresses, len(addresses)))
-        self._learned: deque[str] = deque()  # without the given ones
+        self._given = random.sample(addresses, len(addresses))
+        self._learned: list[str] = []  # without the given ones
+        self._failed_at: dict[str, float] = {}  # in the future while a broker is shunned
         self._learn_at = 0.0
         self._unreached: set[str] = set()  # since a broker last answered
         self._options = [*OPTIONS, *options]
         self._lock = threading.Lock()
         self._channels: dict[str, grpc.Channel] = {}
         self._current = self._given[0]
-        self._closed = False
+        self.is_closed = False
+        self.fork = ForkCheck()
 
-    def channel(self) -> grpc.Channel:
+    def count(self) -> int:
+        return len(self._given) + len(self._learned)
+
+    def connect(self) -> Connection:
+        """To the current broker. It doesn't wait."""
+        self.fork.check()
         self.learn()
-        return self._channel()
+        return self._connect()
 
-    def _channel(self) -> grpc.Channel:
+    def _connect(self) -> Connection:
         with self._lock:
-            if self._closed:
+            if self.is_closed:
                 raise RuntimeError("the client is closed")
             if self._credentials is not None and self._credentials.reload():
                 self._channels.clear()  # gRPC closes each one after its last call
@@ -120,13 +143,13 @@ class Brokers:
             if address not in self._channels:
                 open_channel = grpc.insecure_channel if self._credentials is None else self._credentials.open
                 self._channels[address] = open_channel(address, self._options)
-            return self._channels[address]
+            return Connection(address, self._channels[address])
 
     def learn(self) -> None:
         """Asks for the addresses of all brokers if it's time to, without waiting. Owners of long streams call this."""
         now = time.monotonic()
         with self._lock:
-            if self._closed or now < self._learn_at:
+            if self.is_closed or now < self._learn_at:
                 return
             self._learn_at = now + LEARN_TIMEOUT_SECONDS
         self.ask_metadata(_proto.GetMetadataRequest(), self._on_metadata)
@@ -142,7 +165,7 @@ class Brokers:
 
         method, response = "ClusterService/GetMetadata", _proto.GetMetadataResponse
         with contextlib.suppress(RuntimeError, ValueError):  # closed meanwhile
-            self.start(self._channel(), method, request, response, LEARN_TIMEOUT_SECONDS).add_done_callback(on_done)
+            self.start(self._connect(), method, request, response, LEARN_TIMEOUT_SECONDS).add_done_callback(on_done)
 
     def _on_metadata(self, metadata: _proto.GetMetadataResponse) -> None:
         with self._lock:
@@ -150,48 +173,65 @@ class Brokers:
             self._unreached.clear()
             learned = {broker.address for broker in metadata.brokers if broker.address} - set(self._given)
             if learned != set(self._learned):
-                self._learned = deque(random.sample(sorted(learned), len(learned)))
+                self._learned = random.sample(sorted(learned), len(learned))
+                self._failed_at = {one: at for one, at in self._failed_at.items() if one in [*self._given, *learned]}
 
-    def on_failure(self, channel: grpc.Channel, failure: grpc.RpcError) -> tuple[CatamaranError | None, str]:
+    def on_failure(self, connection: Connection, failure: grpc.RpcError) -> tuple[CatamaranError | None, str]:
         """Returns the error, or None if the connection failed, and a text in both cases.
 
         Later calls use the next broker, unless they already do.
         """
-        error = from_rpc(failure)
+        error, address = from_rpc(failure), connection.address
+        code = getattr(failure, "code", lambda: None)()
+        is_silent = error is None and code in (grpc.StatusCode.CANCELLED, grpc.StatusCode.DEADLINE_EXCEEDED)
         with self._lock:
-            address = next((address for address, one in self._channels.items() if one is channel), "a broker")
-            if error is None:
-                self._unreached.add(address)
-                error, text = self._explain(address, failure)
-            else:
+            if error is not None:
                 self._unreached.clear()
                 text = str(error)
-            if address == self._current and not (error and _is_about_the_request(error)):
-                others = self._learned if self._learned and self._current in self._given else self._given
-                others.rotate(-1)
-                self._current = others[0]
-                self._learn_at = 0.0
+            else:
+                self._unreached.add(address)
+                error, text = self._explain(address, failure)
+                if is_silent:
+                    text = f"{address} didn't answer in time"
+                if self._channels.get(address) is connection.channel:
+                    del self._channels[address]  # a new channel connects at once, whatever gRPC's own backoff is
+            if not (error and _is_about_the_request(error)):
+                self._leave(address, is_silent, is_unreached=error is None)
         return error, text
+
+    def _leave(self, address: str, is_silent: bool, is_unreached: bool) -> None:
+        """Needs the lock."""
+        now = time.monotonic()
+        self._failed_at[address] = max(now + (SHUN_SECONDS if is_silent else 0), self._failed_at.get(address, 0))
+        if address != self._current:
+            return
+        given = [one for one in self._given if self._failed_at.get(one, 0) <= now]
+        others = given if given and is_unreached and address in self._learned else [*self._given, *self._learned]
+        if is_unreached:  # then a shunned broker is better than none
+            others = [one for one in others if one != address] or others
+        self._current = min(others, key=lambda one: self._failed_at.get(one, 0))
+        self._learn_at = 0.0
 
     def _explain(self, address: str, failure: grpc.RpcError) -> tuple[CatamaranError | None, str]:
         """A failure without a reason. Needs the lock."""
-        if getattr(failure, "code", lambda: None)() in (grpc.StatusCode.CANCELLED, grpc.StatusCode.DEADLINE_EXCEEDED):
-            return None, f"{address} didn't answer in time"
         text = f"{address}: {describe(failure)}"
         if NO_TOKEN in text:
             return make_error("UNAUTHENTICATED", text[text.index(NO_TOKEN) :]), text
         if _HANDSHAKE_FAILED.search(text):
             text = f"The TLS handshake failed. Check the CA, the server name and that the port uses TLS. Cause: {text}"
             # One broker with a bad certificate is like one that is down.
-            is_final = self._unreached.issuperset([*self._given, *self._learned])
-            return make_error("TLS_FAILED", text) if is_final else None, text
+            is_last = self._unreached.issuperset([*self._given, *self._learned])
+            return make_error("TLS_FAILED", text) if is_last else None, text
         if _CLOSED_AT_ONCE.search(text):
             text += ". Check that both sides use TLS or neither does, and the client's certificate"
         return None, text
 
     def close(self) -> None:
+        if self.fork.is_forked:
+            return
+        self.fork.close()
         with self._lock:
-            self._closed = True
+            self.is_closed = True
             channels = list(self._channels.values())
         for channel in channels:
             channel.close()
@@ -201,22 +241,26 @@ class Brokers:
     ) -> Response:
         """Calls any broker until one answers. `changes`: a call without an answer might have changed something."""
         deadline = time.monotonic() + timeout
-        backoff = Backoff()
+        backoff = Backoff(self)
+        # Without an id, an overdue attempt of a change could take effect after a later change. So it's waited for.
+        is_repeatable = not changes or hasattr(request, "request_id")
+        limit = SILENCE_SECONDS if is_repeatable else timeout
         in_doubt = False
         while True:
-            channel = self.channel()
-            remaining = max(deadline - time.monotonic(), 0.001)
-            future = self.start(channel, method, request, response, remaining)
+            connection, started = self.connect(), time.monotonic()
+            future = self.start(connection, method, request, response, max(min(limit, deadline - started), 0.001))
             try:
                 return future.result()
             except grpc.RpcError as failure:
-                error, text = self.on_failure(channel, failure)
+                error, text = self.on_failure(connection, failure)
             except BaseException:  # KeyboardInterrupt
                 future.cancel()
                 raise
-            if error and not error.retriable:
+            is_unknown = error is None or (is_repeatable and error.reason == "OUTCOME_UNKNOWN")
+            if error and not error.retriable and not is_unknown:
                 raise error
-            in_doubt = in_doubt or (changes and error is None)
+            in_doubt = in_doubt or (changes and is_unknown)
+            limit = max(limit, 2 * (time.monotonic() - started))
             pause = backoff.seconds(error)
             if time.monotonic() + pause < deadline:
                 time.sleep(pause)
@@ -228,10 +272,10 @@ class Brokers:
                 raise make_error("DEADLINE_EXCEEDED", f"No broker answered within {timeout:g} s. Last error: {text}")
 
     def start(
-        self, channel: grpc.Channel, method: str, request: Request, response: type[Response], timeout: float
+        self, connection: Connection, method: str, request: Request, response: type[Response], timeout: float
     ) -> grpc.Future[Response]:
         """Starts one attempt of a call."""
-        call: grpc.UnaryUnaryMultiCallable[Request, Response] = channel.unary_unary(
+        call: grpc.UnaryUnaryMultiCallable[Request, Response] = connection.channel.unary_unary(
             f"/catamaran.v1.{method}",
             request_serializer=type(request).SerializeToString,
             response_deserializer=response.FromString,
@@ -239,17 +283,10 @@ class Brokers:
         return call.future(request, timeout=timeout, metadata=self._metadata)
 
     def stream(
-        self,
-        channel: grpc.Channel,
-        method: str,
-        requests: Iterator[Request],
-        kind: type[Request],
-        response: type[Response],
+        self, connection: Connection, method: str, requests: Iterator[bytes], response: type[Response]
     ) -> Call[Response]:
-        open_call = channel.stream_stream(
-            f"/catamaran.v1.{method}",
-            request_serializer=kind.SerializeToString,
-            response_deserializer=response.FromString,
+        open_call: grpc.StreamStreamMultiCallable[bytes, Response] = connection.channel.stream_stream(
+            f"/catamaran.v1.{method}", response_deserializer=response.FromString
         )
         return open_call(requests, metadata=self._metadata)
 

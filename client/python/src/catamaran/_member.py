@@ -1,103 +1,134 @@
-"""A member of a consumer group behind GroupService.Consume: a thread that reads the stream and reconnects."""
+"""Runs a membership: one thread opens its streams and reads them, and another one watches the time."""
 
 from __future__ import annotations
 
-import queue
+import contextlib
 import threading
 import time
 from collections import deque
-from typing import Optional
-
-import grpc
+from collections.abc import Iterator
 
 from catamaran import _proto
-from catamaran._brokers import Backoff, Brokers, Call
-from catamaran.errors import REJECTED, CatamaranError, from_message, logger, make_error
+from catamaran._brokers import Brokers
+from catamaran._membership import Membership
+from catamaran._signal import Signal
+from catamaran._stream import TICK_SECONDS, End, Streams, start_thread
+from catamaran.errors import logger, make_error
 
 LEAVE_SECONDS_MAX = 15.0  # the broker commits and leaves the group within 10 s
+COMMIT_SECONDS = 1.0  # while the records of one message are processed
 WARN_SECONDS = 60.0  # between two warnings with the same cause
 TOPIC_SECONDS = 2.0  # a topic that was just created might not be known to every broker yet
-_WAIT_SECONDS_MAX = 1.0  # on Windows, Ctrl-C doesn't end a longer wait
-# The group has excluded the member: it joins again.
-_JOIN_AGAIN_REASONS = {"UNKNOWN_MEMBER", "FENCED_MEMBER_EPOCH"}
-
-Requests = queue.SimpleQueue[Optional[_proto.ConsumeRequest]]
-
-
-class PendingCommit:
-    """The partitions of a Commit, and its results when they are known."""
-
-    def __init__(self, offsets: list[_proto.PartitionOffset]) -> None:
-        self.partitions = {(offset.topic, offset.partition) for offset in offsets}
-        self.errors: list[CatamaranError] | None = None
 
 
 class Member:
-    """Thread-safe. `streams` counts the streams that have ended: what came on an earlier one is outdated."""
+    """Thread-safe. `changed` is notified when the user might get records, an answer or an error."""
 
     def __init__(self, brokers: Brokers, settings: _proto.ConsumeRequest.Open) -> None:
-        self.streams = 0
-        self.assignment: dict[str, list[int]] = {}
+        self.core = Membership(settings)
+        self.changed = Signal()
         self._brokers = brokers
         self._settings = settings
-        self._changed = threading.Condition()
-        self._responses: deque[_proto.ConsumeResponse] = deque()
-        self._commits: list[PendingCommit] = []
-        self._requests: Requests = queue.SimpleQueue()
-        self._call: Call[_proto.ConsumeResponse] | None = None
-        self._error: CatamaranError | None = None
-        self._closing = False
+        self._lock = threading.Condition()
+        self._streams = Streams(brokers, "GroupService/Consume", _proto.ConsumeResponse)
+        self._stopped = threading.Event()
         self._warned: dict[str, float] = {}  # when, by cause
         self._check_topics_at = time.monotonic() + TOPIC_SECONDS
-        self._thread = threading.Thread(target=self._run, name=f"catamaran-consume-{settings.group}", daemon=True)
-        self._thread.start()
+        self._thread = start_thread(f"consume-{settings.group}", self._run)
+        start_thread(f"consume-{settings.group}-timeouts", self._watch)
 
-    def next(self, timeout: float | None) -> tuple[int, _proto.ConsumeResponse] | None:
-        """The next message to process, and the number of its stream. None: the time is over, or the member left."""
-        deadline = None if timeout is None else time.monotonic() + timeout
-        with self._changed:
-            while True:
-                self._brokers.learn()
-                self._check_topics()
-                if self._responses:
-                    return self.streams, self._responses.popleft()
-                if self._error is not None:
-                    raise self._error
-                remaining = _WAIT_SECONDS_MAX if deadline is None else deadline - time.monotonic()
-                if self._closing or remaining <= 0:
-                    return None
-                self._changed.wait(min(remaining, _WAIT_SECONDS_MAX))
+    @contextlib.contextmanager
+    def locked(self) -> Iterator[Membership]:
+        """The core. Afterwards, its requests are sent."""
+        self._brokers.fork.check()
+        with self._lock:
+            try:
+                yield self.core
+            finally:
+                if self.core.requests or self.core.is_closing:
+                    self._lock.notify_all()
 
-    def send(self, request: _proto.ConsumeRequest) -> None:
-        self._requests.put(request)
-
-    def commit(self, offsets: list[_proto.PartitionOffset]) -> PendingCommit:
-        pending = PendingCommit(offsets)
-        with self._changed:
-            self._commits.append(pending)
-            self._requests.put(_proto.ConsumeRequest(commit=_proto.ConsumeRequest.Commit(offsets=offsets)))
-        return pending
-
-    def wait_for(self, commit: PendingCommit, timeout: float) -> None:
-        """Raises an error if an offset wasn't committed, or if that isn't known."""
-        with self._changed:
-            self._changed.wait_for(lambda: commit.errors is not None, timeout)
-            if commit.errors is None:
-                raise make_error("OUTCOME_UNKNOWN", f"No broker confirmed the commit within {timeout:g} s.")
-            if commit.errors:
-                raise commit.errors[0]
-
-    def close(self, timeout: float = LEAVE_SECONDS_MAX) -> None:
-        """Leaves the group, after the broker has committed what was acknowledged."""
-        with self._changed:
-            self._closing = True
-            self._requests.put(None)
-            self._changed.notify_all()
-        self._thread.join(timeout)
-        call = self._call  # the member's thread resets it at any time
-        if call is not None:
-            call.cancel()
+    def close(self, includes_last: bool = False, timeout: float = LEAVE_SECONDS_MAX) -> None:
+        """Commits, and leaves the group."""
+        if self._brokers.fork.is_forked:
+            return
+        with self.locked() as core:
+            if not core.is_closing:
+                core.close(includes_last)
+        self.changed.notify()
+        if threading.current_thread() is not self._thread:  # the garbage collector runs on any thread
+            self._thread.join(timeout)
+        with self.locked() as core:
+            if not core.is_over:
+                self._warn("leave", f"no broker confirmed within {timeout:g} s that this member has left.")
+            core.is_over = True
+        self._streams.cancel()
         self._brokers.close()
+
+    def _run(self) -> None:
+        try:
+            while (end := self._run_stream()) is not None:
+                with self._lock:
+                    if end.pause and self.core.is_closing and not self.core.is_over:
+                        self._warn("leave", f"can't commit and leave, since no broker answers. Cause: {end.cause}")
+                        self.core.is_over = True
+                    self._lock.wait_for(lambda: self.core.is_closing or self.core.is_over, end.pause)
+        except Exception as bug:  # else the user would wait forever
+            self.core.error = make_error("INTERNAL", f"The consumer's thread has failed: {bug!r}")
+            self.changed.notify()
+            raise
+        finally:
+            self._stopped.set()
+
+    def _run_stream(self) -> End | None:
+        with self._lock:
+            if self.core.is_over:
+                return None
+            self.core.begin()
+            requests = self.core.requests
+        end = self._streams.run(self._requests(requests), self._on_response)
+        with self.locked() as core:
+            was_joined = core.is_joined
+            core.on_end(end.error, has_failed=bool(end.cause))
+            requests.append(None)  # ends the thread of gRPC that waits for requests
+        self.changed.notify()
+        if was_joined and not core.is_closing:
+            logger.info("The stream of a member of group %s ended: %s", self._settings.group, end.cause)
+        elif end.pause and not core.is_closing and not core.is_over:
+            self._warn(end.error.reason if end.error else "", f"can't join, and will retry. Cause: {end.cause}")
+        return end
+
+    def _requests(self, requests: deque[_proto.ConsumeRequest | None]) -> Iterator[bytes]:
+        """The messages of a stream. gRPC asks for the next one on a thread of its own."""
+        while True:
+            with self._lock:
+                self._lock.wait_for(lambda: requests)
+                request = requests.popleft()
+            if request is None:
+                return
+            yield request.SerializeToString()
+
+    def _on_response(self, response: _proto.ConsumeResponse) -> None:
+        if response.HasField("records") or response.HasField("committed"):
+            self._streams.on_progress()
+        with self.locked() as core:
+            core.on_response(response)
+            if response.HasField("alive"):
+                self._streams.silence.expect(response.alive.interval_ms)
+            elif not core.is_greeted:
+                self._streams.silence.expect(0)
+        self.changed.notify()
+
+    def _watch(self) -> None:
+        report_at = time.monotonic() + COMMIT_SECONDS
+        while not self._stopped.wait(TICK_SECONDS):
+            self._streams.tick(TICK_SECONDS)
+            self._brokers.learn()
+            self._check_topics()
+            if time.monotonic() >= report_at:
+                report_at = time.monotonic() + COMMIT_SECONDS
+                with self.locked() as core:
+                    core.report(includes_last=False)
 
     def _warn(self, cause: str, text: str) -> None:
         """Logs a warning, unless there was one with this cause a short time ago."""
@@ -107,12 +138,13 @@ class Member:
             logger.warning("Group %s: %s", self._settings.group, text)
 
     def _check_topics(self) -> None:
-        """Warns of topics that don't exist: the broker just assigns nothing. Needs the lock."""
+        """Warns of topics that don't exist: the broker just assigns nothing."""
         now = time.monotonic()
-        if now < self._check_topics_at or self._closing:
+        if now < self._check_topics_at:
             return
         self._check_topics_at = now + TOPIC_SECONDS
-        missing = {topic for topic in self._settings.topics if topic not in self.assignment}
+        with self._lock:
+            missing = set(self._settings.topics) - self.core.assignment().keys()
         if not missing:
             return
 
@@ -122,82 +154,3 @@ class Member:
                 self._warn(topic, f"topic {topic} doesn't exist, or the user has no right on it. Waiting for it.")
 
         self._brokers.ask_metadata(_proto.GetMetadataRequest(topics=missing), on_answer)
-
-    def _run(self) -> None:
-        backoff = Backoff()
-        while not self._closing:
-            error = self._run_stream(backoff)
-            with self._changed:
-                self._end_stream()
-                if self._closing:
-                    return
-                if error is not None and self._is_final(error):
-                    self._error = error
-                    self._changed.notify_all()
-                    return
-                self._changed.wait_for(lambda: self._closing, backoff.seconds(error))
-
-    def _is_final(self, error: CatamaranError) -> bool:
-        if error.reason in _JOIN_AGAIN_REASONS:
-            return bool(self._settings.instance_id)  # another process with the same name replaced it
-        return error.outcome == REJECTED and not error.retriable
-
-    def _run_stream(self, backoff: Backoff) -> CatamaranError | None:
-        """Returns the reason that the broker gave for the end."""
-        requests = self._requests
-        channel = self._brokers.channel()
-        has_joined = False
-        requests.put(_proto.ConsumeRequest(open=self._settings))
-        try:
-            self._call = self._brokers.stream(
-                channel, "GroupService/Consume", iter(requests.get, None), _proto.ConsumeRequest, _proto.ConsumeResponse
-            )
-            for response in self._call:
-                backoff.reset()
-                has_joined = True
-                self._take(response)
-        except grpc.RpcError as failure:
-            error, cause = self._brokers.on_failure(channel, failure)
-            if not self._closing:
-                if has_joined:
-                    logger.info("The stream of a member of group %s ended: %s", self._settings.group, cause)
-                elif error is None or not self._is_final(error):  # else it is raised
-                    self._warn(error.reason if error else "", f"can't join, and will retry. Cause: {cause}")
-            return error
-        return None
-
-    def _take(self, response: _proto.ConsumeResponse) -> None:
-        with self._changed:
-            if response.HasField("assignment"):
-                partitions = response.assignment.partitions
-                self.assignment = {topic.topic: list(topic.partitions) for topic in partitions}
-            elif response.HasField("committed"):
-                self._on_committed(response.committed)
-            else:
-                self._responses.append(response)
-            self._changed.notify_all()
-
-    def _on_committed(self, committed: _proto.ConsumeResponse.Committed) -> None:
-        """The answer to a Commit, or the broker failed to commit what was acknowledged."""
-        errors = [from_message(result.error) for result in committed.results if result.HasField("error")]
-        partitions = {(result.topic, result.partition) for result in committed.results}
-        for commit in self._commits:
-            if commit.partitions == partitions:
-                commit.errors = errors
-                self._commits.remove(commit)
-                break
-        if errors:
-            logger.warning("Group %s: some offsets weren't committed: %s", self._settings.group, errors[0])
-
-    def _end_stream(self) -> None:
-        """Records that wait here will come again, here or at another member. Needs the lock."""
-        self._call = None
-        self._requests.put(None)  # ends the thread of gRPC that waits for requests
-        self._requests = queue.SimpleQueue()
-        self._responses.clear()
-        self.assignment = {}
-        self.streams += 1
-        for commit in self._commits:
-            commit.errors = [make_error("OUTCOME_UNKNOWN", "The connection broke before the offsets were committed.")]
-        self._commits.clear()
-        self._changed.notify_all()

@@ -1,11 +1,11 @@
 """The records of one topic, and the state of their ProduceSession.
 
 A core: no threads, clock or sockets. Its owner holds a lock, passes the time and the events of the stream, sends what
-`take` returns, and completes the futures in the returned results without the lock.
+`take` returns, and completes the futures in the returned results.
 
-Why nothing is stored twice: a message is sent again only in the session that it was first sent in, where the broker
-recognizes its records by their sequences. If that isn't possible, records that might have been stored fail with
-OUTCOME_UNKNOWN, and a new session starts with the others.
+Why nothing is stored twice: a message is sent again only in the session that it was first sent in, and with the same
+partition count. There, the broker recognizes its records by their sequences. If that isn't possible, records that
+might have been stored fail with OUTCOME_UNKNOWN, and a new session starts with the others.
 
 Why the order holds: messages are sent in the order of their records, and the broker stores none after a gap.
 """
@@ -15,16 +15,17 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Union
+from itertools import count, repeat
 
 from catamaran import _proto
-from catamaran._batch import Batch, DeliveryFuture, Headers, RecordMetadata
-from catamaran.errors import REJECTED, CatamaranError, from_message, make_error
-
-Results = list[tuple[DeliveryFuture, Union[RecordMetadata, CatamaranError]]]
+from catamaran._batch import Batch, Headers, encode
+from catamaran._delivery import DeliveryFuture, RecordMetadata
+from catamaran._delivery import Results as Results
+from catamaran.errors import REJECTED, CatamaranError, from_message, is_final, make_error
 
 UNANSWERED_MAX = 1_000  # the broker reads no more messages than that
 UNKNOWN_TOPIC_SECONDS = 1.0  # a topic that was just created might not be known to every broker yet
+LAST_ATTEMPT_SECONDS = 1.0  # a later retry of a rejected batch could only make its outcome unknown
 
 # Of one record, in every attempt: the other records of its batch are sent without it.
 _RECORD_REASONS = {"RECORD_TOO_LARGE", "REQUEST_TOO_LARGE", "INVALID_RECORD", "INVALID_TIMESTAMP"}
@@ -32,10 +33,8 @@ _RECORD_REASONS = {"RECORD_TOO_LARGE", "REQUEST_TOO_LARGE", "INVALID_RECORD", "I
 _CERTAIN_REASONS = {*_RECORD_REASONS, "INVALID_ARGUMENT", "UNKNOWN_PARTITION"}
 # The broker doesn't know the session's producer id or its last records any more.
 _LOST_SESSION_REASONS = {"OUT_OF_ORDER_SEQUENCE", "PRODUCER_FENCED", "UNKNOWN_PRODUCER"}
-# The first message without an answer wasn't appended, nor later ones for its partition.
-_NOT_APPENDED_REASONS = {"NOT_ENOUGH_REPLICAS", "STORAGE_FULL"}
-# About the client, not about a message. Before such an end, the broker answers all messages that it has stored.
-_ACCESS_REASONS = {"UNAUTHENTICATED", "PERMISSION_DENIED"}
+# About the client, not about a message.
+_ACCESS_REASONS = {"UNAUTHENTICATED", "PERMISSION_DENIED", "TLS_FAILED"}
 
 
 @dataclass
@@ -57,13 +56,17 @@ class Session:
         self._sent: deque[Batch] = deque()  # without an answer, in the order of their ids
         self._sent_bytes = 0
         self._retries: list[Batch] = []  # come before `_sent` when the stream has ended
+        self._results: Results = []  # that the owner doesn't have yet
         self._resume: _proto.ProduceSessionResume | None = None
+        self._partition_count = 0  # the highest that the session has heard of
         self._next_id = 0
-        self._window_bytes = 0
+        self._opened: _proto.ProduceSessionResponse | None = None  # the stream's answer to `open`
+        self._maybe_stored: set[int] | None = None  # from the stream's last notice
+        self._has_stream = False
         self._is_open = False  # whether the stream takes messages
-        self._has_opened = False  # whether it did
+        self._is_abandoned = False  # the stream belongs to a session that was given up
         self._is_lost = False  # the broker can't continue the session
-        self._alone = 0  # so many messages are sent one at a time, to find the one that the broker rejects
+        self._alone = 0  # so many messages are sent one at a time, to find the one that an older broker rejects
         self._last_error: CatamaranError | None = None
         self.trouble = ""  # why the last stream ended, if the broker gave no reason. Its owner sets it
         self._unknown_since: float | None = None
@@ -82,19 +85,27 @@ class Session:
         size: int,
     ) -> tuple[DeliveryFuture, bool]:
         """Returns the record's future, and whether there is something new to send."""
+        pieces = encode(key, value, headers, timestamp_ms)
+        future = DeliveryFuture()
+        limits = self._limits
         batch = self._open.get(partition)
-        is_news = batch is None
-        if batch is None:
-            if self._open and (partition is None or None in self._open):
-                self.seal()  # else a later record could overtake an earlier one of its partition
-        elif batch.bytes + size > self._limits.batch_bytes:
-            self._waiting.append(self._open.pop(partition))
-            batch, is_news = None, True
-        if batch is None:
-            batch = self._open[partition] = Batch(partition, now, now + self._limits.delivery_timeout)
-        future = batch.add(key, value, headers, timestamp_ms, size)
-        self._limits.buffered_bytes += size
+        is_news = False
+        if batch is None or batch.bytes + size > limits.batch_bytes:
+            batch, is_news = self._start_batch(now, partition), True
+        batch.bytes += size
+        limits.buffered_bytes += size
+        batch.pieces += pieces
+        batch.futures.append(future)
         return future, is_news
+
+    def _start_batch(self, now: float, partition: int | None) -> Batch:
+        batch = Batch(partition, now, now + self._limits.delivery_timeout)
+        if partition is None or None in self._open:
+            self.seal()  # else a later record could overtake an earlier one of its partition
+        elif partition in self._open:
+            self._waiting.append(self._open.pop(partition))
+        self._open[partition] = batch
+        return batch
 
     def seal(self) -> None:
         """Sends the records so far without waiting for more."""
@@ -105,82 +116,104 @@ class Session:
         return bool(self._open or self._waiting or self._sent)
 
     def pending(self) -> list[DeliveryFuture]:
-        batches = [*self._retries, *self._sent, *self._waiting, *self._open.values()]
-        return [future for batch in batches for future in batch.futures]
+        futures = [future for future, _ in self._results]
+        for batch in [*self._retries, *self._sent, *self._waiting, *self._open.values()]:
+            futures += batch.futures
+        return futures
 
     # ---- the stream ----
 
     def begin(self, now: float) -> _proto.ProduceSessionResume | None:
         """A stream starts. Returns the state to resume."""
         self._progress_at = now
-        self._has_opened = False
+        self._has_stream = True
         return self._resume
 
-    def take(self, now: float) -> tuple[_proto.ProduceSessionRequest | None, float | None]:
+    def take(self, now: float) -> tuple[Batch | None, float | None]:
         """The next message. If there is none yet: after how many seconds to ask again, or None after the next event."""
         if not self._is_open or (self._sent and (self._alone or len(self._sent) >= UNANSWERED_MAX)):
             return None, None
-        if not self._waiting:
-            if not self._open:
+        assert self._opened is not None
+        while True:
+            if not self._waiting:
+                if not self._open:
+                    return None, None
+                oldest = next(iter(self._open.values()))
+                wait = oldest.created + self._limits.linger - now
+                if self._sent and wait > 0:
+                    return None, wait
+                self._waiting.append(self._open.pop(oldest.partition))
+            if self._sent and self._sent_bytes + self._waiting[0].bytes > self._opened.window_bytes:
                 return None, None
-            oldest = next(iter(self._open.values()))
-            wait = oldest.created + self._limits.linger - now
-            if self._sent and wait > 0:
-                return None, wait
-            self._waiting.append(self._open.pop(oldest.partition))
-        if self._sent and self._sent_bytes + self._waiting[0].bytes > self._window_bytes:
-            return None, None
-        batch = self._waiting.popleft()
-        if batch.message_id not in (None, self._next_id) and batch.depends_on_id():
-            assert self._resume is not None
-            parts = batch.by_partition(self._resume.partition_count)
-            self._limits.buffered_bytes += sum(part.bytes for part in parts) - batch.bytes
-            self._waiting.extendleft(reversed(parts))
             batch = self._waiting.popleft()
+            if self._prepare(batch, self._opened.message_bytes_max, now):
+                break
         if not self._sent:
             self._progress_at = now
-        batch.message_id = batch.request.send.message_id = self._next_id
+        batch.message_id = self._next_id
+        batch.partition_count = batch.partition_count or self._partition_count
         self._next_id += 1
         self._sent.append(batch)
         self._sent_bytes += batch.bytes
-        return batch.request, None
+        return batch, None
+
+    def _prepare(self, batch: Batch, bytes_max: int, now: float) -> bool:
+        """Whether the batch can be sent as it is. Otherwise it fails, or its parts are next."""
+        parts = []
+        is_late = batch.deadline - now < min(LAST_ATTEMPT_SECONDS, self._limits.delivery_timeout / 10)
+        if batch.message_id not in (None, self._next_id) and batch.depends_on_id():
+            parts = [batch.part(indexes, partition) for partition, indexes in batch.partitions().items()]
+        elif batch.in_doubt:
+            return True
+        elif is_late and self._last_error is not None and self._last_error.outcome == REJECTED:
+            self._fail(batch.futures, self._last_error)
+        elif not bytes_max or not batch.is_larger_than(bytes_max):
+            return True
+        elif len(batch.futures) > 1:
+            parts = batch.halves(range(len(batch.futures)), batch.partition)
+        else:
+            text = f"The record for {self._topic} is too large: a request can have at most {bytes_max} bytes."
+            self._fail(batch.futures, make_error("REQUEST_TOO_LARGE", text))
+        self._limits.buffered_bytes += sum(part.bytes for part in parts) - batch.bytes
+        self._waiting.extendleft(reversed(parts))
+        return False
 
     def on_response(self, response: _proto.ProduceSessionResponse, now: float) -> Results:
+        if self._is_abandoned:
+            return []
         self._progress_at = now
         self.trouble = ""
-        results: Results = []
+        self._partition_count = max(self._partition_count, response.partition_count, response.resume.partition_count)
         if response.message_id == -1:
-            self._is_open = self._has_opened = True
+            self._opened, self._is_open = response, True
             self._unknown_since = None
-            self._window_bytes = response.window_bytes
             self._next_id = response.resume.next_message_id
-        elif not self._sent:
-            return results  # of a session that was given up
-        else:
-            self._on_answer(self._sent.popleft(), response, results)
-        self._resume = response.resume
-        return results
+        elif response.message_id >= 0:
+            self._on_answer(self._sent.popleft(), response)
+        elif response.HasField("end"):
+            self._is_open = False
+            self._maybe_stored = set(response.end.maybe_stored)
+        if response.HasField("resume"):
+            self._resume = response.resume
+        return self._take_results()
 
-    def _on_answer(self, batch: Batch, response: _proto.ProduceSessionResponse, results: Results) -> None:
+    def _on_answer(self, batch: Batch, response: _proto.ProduceSessionResponse) -> None:
         self._sent_bytes -= batch.bytes
+        self._limits.buffered_bytes -= batch.bytes
         self._alone = max(0, self._alone - 1)
         self._last_error = None
-        topic, futures = self._topic, batch.futures
         for result in response.results:
             if result.HasField("error"):
                 self._is_open = False  # the broker ends the stream after this answer
-                self._refuse(batch, result.record_indexes, result.partition, from_message(result.error), results)
+                self._refuse(batch, result.record_indexes, result.partition, from_message(result.error))
                 continue
-            partition, offset = result.partition, result.receipt.base_offset
-            step = 0 if offset < 0 else 1
-            for index in result.record_indexes:
-                results.append((futures[index], RecordMetadata(topic, partition, offset)))
-                offset += step
-        self._limits.buffered_bytes -= batch.bytes
+            futures, offset = batch.futures, result.receipt.base_offset
+            if len(result.record_indexes) < len(futures):
+                futures = [futures[index] for index in result.record_indexes]
+            places = zip(repeat(self._topic), repeat(result.partition), repeat(-1) if offset < 0 else count(offset))
+            self._results += zip(futures, map(tuple.__new__, repeat(RecordMetadata), places))
 
-    def _refuse(
-        self, batch: Batch, indexes: Sequence[int], partition: int | None, error: CatamaranError, results: Results
-    ) -> None:
+    def _refuse(self, batch: Batch, indexes: Sequence[int], partition: int | None, error: CatamaranError) -> None:
         """Records that weren't stored: sends them again where that can help."""
         parts: list[Batch] = []
         if error.reason in _LOST_SESSION_REASONS:
@@ -197,102 +230,93 @@ class Session:
             return
         if batch.in_doubt and error.reason not in _CERTAIN_REASONS:
             error = self._unknown(str(error))
-        results += [(batch.futures[index], error) for index in indexes]
+        self._fail([batch.futures[index] for index in indexes], error)
 
     def on_end(self, error: CatamaranError | None, now: float) -> Results:
         """The stream has ended. `error` is None if the broker gave no reason."""
-        if error is not None and (error.reason in _ACCESS_REASONS or error.reason == "TLS_FAILED"):
-            while self._sent and error.reason in _ACCESS_REASONS:
-                self._waiting.appendleft(self._sent.pop())
-            self._last_error = error
-            results = self._fail_all(error)
-            self._last_error = None
-            return results
-        results = []
-        self._is_open = False
-        sent, self._sent, self._sent_bytes = self._sent, deque(), 0
-        is_final = error is not None and error.outcome == REJECTED and not error.retriable
-        if error is not None and sent and is_final:
-            if len(sent) > 1:
-                self._alone = len(sent)
-            else:
-                batch = sent.popleft()
-                self._limits.buffered_bytes -= batch.bytes
-                self._refuse(batch, range(len(batch.futures)), batch.partition, error, results)
-        self._doubt(sent, error)
-        self._waiting.extendleft(reversed([*self._retries, *sent]))
-        self._retries = []
+        opened, maybe_stored = self._opened, self._maybe_stored
+        if error is not None and self._sent and opened is not None and not opened.alive_interval_ms:
+            maybe_stored = self._infer_end(error)
+        for batch in self._sent:
+            batch.in_doubt = batch.in_doubt or maybe_stored is None or batch.message_id in maybe_stored
+        self._waiting.extendleft(reversed([*self._retries, *self._sent]))
+        self._sent, self._sent_bytes, self._retries = deque(), 0, []
+        was_abandoned = self._is_abandoned
+        self._opened = self._maybe_stored = None
+        self._has_stream = self._is_open = self._is_abandoned = False
+        self._last_error = error or self._last_error
         if self._is_lost:
-            self._give_up(results)
-        if error is not None and is_final and not self._has_opened:
-            self._on_rejected_open(error, now, results)
-        if error is not None:
-            self._last_error = error
-        return results
+            self._give_up()
+        if error is not None and error.reason in _ACCESS_REASONS:
+            self._fail_all(error)
+        elif error is not None and is_final(error) and opened is None and not was_abandoned:
+            self._on_rejected_open(error, now)
+        return self._take_results()
 
-    def _doubt(self, sent: deque[Batch], error: CatamaranError | None) -> None:
-        """Notes which messages without an answer might have been stored."""
-        count = self._resume.partition_count if self._resume else 1
-        rejected = None
-        if sent and error is not None and error.reason in _NOT_APPENDED_REASONS:
-            rejected = sent[0].only_partition(count)
-        for batch in sent:
-            if rejected is None or batch.only_partition(count) != rejected:
-                batch.in_doubt = True
+    def _infer_end(self, error: CatamaranError) -> set[int] | None:
+        """A broker of 0.2 sends no notice. Returns the ids that might be stored, if its error shows them."""
+        if error.reason in _ACCESS_REASONS:  # it has answered all that it has stored
+            return set()
+        if error.reason in ("NOT_ENOUGH_REPLICAS", "STORAGE_FULL"):  # about the first message, and its partition
+            first = self._sent[0].partitions().keys()
+            others = [batch for batch in self._sent if len(first) > 1 or batch.partitions().keys() != first]
+            return {batch.message_id or 0 for batch in others}
+        if is_final(error) and len(self._sent) > 1:  # about one of the messages
+            self._alone = len(self._sent)
+        elif is_final(error):
+            batch = self._sent.pop()
+            self._limits.buffered_bytes -= batch.bytes
+            self._refuse(batch, range(len(batch.futures)), batch.partition, error)
+        return None
 
-    def _on_rejected_open(self, error: CatamaranError, now: float, results: Results) -> None:
+    def _on_rejected_open(self, error: CatamaranError, now: float) -> None:
         if error.reason == "UNKNOWN_TOPIC":
             if self._unknown_since is None:
                 self._unknown_since = now
             if now - self._unknown_since < UNKNOWN_TOPIC_SECONDS:
                 return
         if self._resume is not None:
-            self._give_up(results)  # and the others get a new session
-            return
-        self.seal()
-        while self._waiting:
-            self._fail(self._waiting.popleft(), error, results)
+            self._give_up()  # and the others get a new session
+        else:
+            self._fail_all(error)
 
     # ---- time ----
 
     def is_stuck(self, now: float, timeout: float) -> bool:
-        """Whether the broker has been silent for too long. Another one might answer."""
-        return (not self._is_open or bool(self._sent)) and now - self._progress_at > timeout
+        """Whether a broker has let records wait for too long without a response. Another one might answer."""
+        is_old = self._opened is not None and not self._opened.alive_interval_ms
+        is_awaited = self._opened is None or (is_old and (bool(self._sent) or not self._is_open))
+        return self._has_stream and is_awaited and now - self._progress_at > timeout
 
     def expire(self, now: float) -> tuple[Results, bool]:
         """Fails records whose delivery timeout has passed. Returns also whether the stream must be canceled."""
-        results: Results = []
-        ends = False
         while self._sent or self._waiting:
             oldest = self._sent[0] if self._sent else self._waiting[0]
             if oldest.deadline > now:
                 break
             if self._sent or oldest.in_doubt:
-                self._give_up(results)
-                ends = True
+                self._give_up()
             else:
-                self._fail(self._waiting.popleft(), self._timeout_error(), results)
+                self._drop(self._waiting.popleft(), self._timeout_error())
         for batch in list(self._open.values()):
             if batch.deadline <= now:
-                self._fail(self._open.pop(batch.partition), self._timeout_error(), results)
-        return results, ends
+                self._drop(self._open.pop(batch.partition), self._timeout_error())
+        return self._take_results(), self._is_abandoned
 
     def give_up_all(self) -> Results:
         """For a producer that is closed before all its records have a result."""
-        return self._fail_all(
-            make_error("DEADLINE_EXCEEDED", "The producer was closed before it could send the record.")
-        )
+        self._fail_all(make_error("DEADLINE_EXCEEDED", "The producer was closed before it could send the record."))
+        return self._take_results()
 
-    def _fail_all(self, error: CatamaranError) -> Results:
+    def _fail_all(self, error: CatamaranError) -> None:
         """`error` is for the records that surely weren't stored."""
-        results: Results = []
         self.seal()
-        self._give_up(results)
+        self._give_up()
         while self._waiting:
-            self._fail(self._waiting.popleft(), error, results)
-        return results
+            self._drop(self._waiting.popleft(), error)
+        self._last_error = self._unknown_since = None
 
-    def _give_up(self, results: Results) -> None:
+    def _give_up(self) -> None:
         """Ends the session. Records that might have been stored can't be sent again in another one."""
         cause = str(self._last_error) if self._last_error else self.trouble
         error = self._unknown(cause or "no broker acknowledged them in time")
@@ -301,18 +325,26 @@ class Session:
             batch.in_doubt = True
         for batch in [*self._retries, *self._sent, *self._waiting]:
             if batch.in_doubt:
-                self._fail(batch, error, results)
+                self._drop(batch, error)
             else:
-                batch.message_id = None
+                batch.message_id, batch.partition_count = None, 0
                 others.append(batch)
         self._waiting, self._sent, self._retries = others, deque(), []
-        self._sent_bytes = self._alone = 0
+        self._sent_bytes = self._alone = self._partition_count = 0
         self._resume = None
         self._is_open = self._is_lost = False
+        self._is_abandoned = self._has_stream
 
-    def _fail(self, batch: Batch, error: CatamaranError, results: Results) -> None:
+    def _drop(self, batch: Batch, error: CatamaranError) -> None:
         self._limits.buffered_bytes -= batch.bytes
-        results += [(future, error) for future in batch.futures]
+        self._fail(batch.futures, error)
+
+    def _fail(self, futures: list[DeliveryFuture], error: CatamaranError) -> None:
+        self._results += zip(futures, repeat(error))
+
+    def _take_results(self) -> Results:
+        results, self._results = self._results, []
+        return results
 
     def _timeout_error(self) -> CatamaranError:
         if self._last_error is not None and self._last_error.outcome == REJECTED:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import time
+import contextlib
 import weakref
 from collections.abc import Callable, Iterable, Iterator
 from types import TracebackType
@@ -10,10 +10,11 @@ from typing import Any
 
 from catamaran import _proto
 from catamaran._brokers import CLIENT_ID, Bootstrap, Brokers
-from catamaran._forks import ForkCheck
 from catamaran._member import Member
-from catamaran.errors import from_message, in_partition, logger
-from catamaran.records import Gap, Record, to_records
+from catamaran._membership import Commit
+from catamaran.errors import make_error
+from catamaran.records import Gap, Record
+from catamaran.records import log_gap as log_gap
 from catamaran.security import Security
 
 _STARTS = {
@@ -21,43 +22,10 @@ _STARTS = {
     "latest": _proto.OFFSET_RESET_LATEST,
     "error": _proto.OFFSET_RESET_ERROR,
 }
-_CAUSES = {
-    _proto.ConsumeResponse.Gap.CAUSE_DELETED: "deleted",
-    _proto.ConsumeResponse.Gap.CAUSE_LOST: "lost",
-    _proto.ConsumeResponse.Gap.CAUSE_TOMBSTONES: "tombstones",
-}
-COMMIT_SECONDS = 1.0  # while the records of one message are processed
 
 
-def log_gap(gap: Gap) -> None:
-    logger.warning(
-        "%s-%d: up to %d records can't be read any more (%s). Reading resumes at offset %d.",
-        gap.topic,
-        gap.partition,
-        gap.records,
-        gap.cause,
-        gap.resumes_at,
-    )
-
-
-class Consumer:
-    """An iterator over the records of topics. The members of a group share the partitions.
-
-    A record counts as processed when the next one is asked for. The broker then commits its offset. So a crash repeats
-    records and loses none. One thread at a time can use a consumer.
-
-    bootstrap: addresses of brokers, such as "localhost:7400" or a list of them. One that answers is enough.
-    topics: their names. A topic that doesn't exist yet is read as soon as it is created.
-    start: where a new group starts: "earliest", "latest", or "error" to raise an error instead.
-    instance_id: a name that this member keeps across restarts. Its partitions then stay assigned to it.
-    on_gap: called when records can't be read any more. Default: a warning of the logger `catamaran`.
-    prefetch_records, prefetch_bytes: how much the broker sends before records are processed. Use few records if each
-        takes long: a revoked partition waits until those that were sent are processed.
-    session_timeout: after how many seconds without a connection the group excludes this member.
-    security: TLS and the login. Default: neither.
-    client_id: the name of this client for the brokers' quotas.
-    options: more gRPC channel options.
-    """
+class BaseConsumer:
+    """All of a consumer but its waits, which differ between threads and asyncio."""
 
     def __init__(
         self,
@@ -86,31 +54,81 @@ class Consumer:
             credit=_proto.ConsumeRequest.Credit(records=prefetch_records, bytes=prefetch_bytes),
             session_timeout_ms=int(session_timeout * 1000),
             report_gaps=True,
+            resumable=True,
         )
         self._on_gap = on_gap
         self._member = Member(Brokers(bootstrap, options, security, client_id), settings)
+        self._core = self._member.core
         # Leaves the group when the consumer is dropped or the program ends, so that others needn't wait.
-        self._leave = weakref.finalize(self, self._member.close)
-        self._fork = ForkCheck()
-        self._message: _proto.ConsumeResponse.Records | None = None  # whose records are being returned
-        self._stream = -1  # from which it came
-        self._records: Iterator[Record] = iter(())
-        self._left = 0  # records of it that weren't returned yet
-        self._settle_at = 0.0
-        self._uncommitted: dict[tuple[str, int], _proto.PartitionOffset] = {}  # processed, but not confirmed
-        self._seeks: dict[tuple[str, int], int] = {}  # the generation of the last one
-        self._generation = 0
+        self._finalizer = weakref.finalize(self, self._member.close)
 
     @property
     def assignment(self) -> dict[str, list[int]]:
-        """The partitions that are assigned to this member, by topic."""
-        return dict(self._member.assignment)
+        """The partitions that are assigned to this member, by topic. While it reconnects: those that it had."""
+        with self._member.locked() as core:
+            return {} if core.is_closing else core.assignment()
+
+    def seek(self, topic: str, partition: int, offset: int) -> None:
+        """Continues a partition at another offset. It must be assigned to this member."""
+        with self._member.locked() as core:
+            core.seek(topic, partition, offset)
+
+    def _next(self) -> Record | bool | None:
+        """An attempt to get a record. False: the consumer is closed."""
+        while (record := next(self._core.records, None)) is None:
+            with self._member.locked() as core:
+                news = core.advance()
+            if isinstance(news, Gap):
+                self._on_gap(news)
+            elif not news:
+                return False if core.is_closing else None
+        return record
+
+    @contextlib.contextmanager
+    def _committing(self, wait: bool, timeout: float) -> Iterator[Commit]:
+        """Starts a commit for the block to wait for, and raises its error afterwards."""
+        with self._member.locked() as core:
+            commit = core.commit(wait)
+        try:
+            yield commit
+        finally:
+            with self._member.locked() as core:
+                is_done = commit.is_done
+                core.abandon(commit)
+        if not is_done:
+            raise make_error("OUTCOME_UNKNOWN", f"No broker confirmed the commit within {timeout:g} s.")
+        if commit.error is not None:
+            raise commit.error
+
+    def _close(self, is_processed: bool) -> None:
+        if self._finalizer.detach():
+            self._member.close(is_processed)
+
+
+class Consumer(BaseConsumer):
+    """An iterator over the records of topics. The members of a group share the partitions.
+
+    A record counts as processed when the next one is asked for. The broker then commits its offset. So a crash repeats
+    records and loses none. One thread at a time can use a consumer.
+
+    bootstrap: addresses of brokers, such as "localhost:7400" or a list of them. One that answers is enough.
+    topics: their names. A topic that doesn't exist yet is read as soon as it is created.
+    start: where a new group starts: "earliest", "latest", or "error" to raise an error instead.
+    instance_id: a name that this member keeps across restarts. Its partitions then stay assigned to it.
+    on_gap: called when records can't be read any more. Default: a warning of the logger `catamaran`.
+    prefetch_records, prefetch_bytes: how much the broker sends before records are processed. Use few records if each
+        takes long: a revoked partition waits until those that were sent are processed.
+    session_timeout: after how many seconds without a connection the group excludes this member.
+    security: TLS and the login. Default: neither.
+    client_id: the name of this client for the brokers' quotas.
+    options: more gRPC channel options.
+    """
 
     def __iter__(self) -> Iterator[Record]:
         return self
 
     def __next__(self) -> Record:
-        record = self.poll()
+        record = next(self._core.records, None) or self.poll()
         if record is None:
             raise StopIteration
         return record
@@ -121,39 +139,21 @@ class Consumer:
         Raises a CatamaranError if a partition can't be read any further: its metadata has `topic`, `partition` and
         `offset`. The other partitions continue, and `seek` continues behind that offset.
         """
-        if self._left and self._stream == self._member.streams:
-            if time.monotonic() > self._settle_at:
-                self._settle()
-            self._left -= 1
-            return next(self._records)
-        return self._poll_message(timeout)
+        record = next(self._core.records, None)
+        if record is not None:
+            return record
+        found = self._member.changed.wait(self._next, timeout)
+        return found if isinstance(found, Record) else None
 
     def commit(self, wait: bool = True, timeout: float = 30.0) -> None:
         """Commits the offsets of all returned records, including the last one.
 
-        With `wait`, raises a CatamaranError unless the offsets are stored. Records whose offsets weren't committed can
-        come again.
+        With `wait`, raises a CatamaranError unless the offsets are stored within `timeout` seconds. Otherwise a failure
+        is logged. Records whose offsets weren't committed can come again, also those of partitions that this member
+        has lost before the call.
         """
-        self._settle()
-        offsets = list(self._uncommitted.values())
-        if wait and offsets:
-            self._member.wait_for(self._member.commit(offsets), timeout)
-            self._uncommitted.clear()
-
-    def seek(self, topic: str, partition: int, offset: int) -> None:
-        """Continues a partition at another offset. It must be assigned to this member."""
-        if partition not in self._member.assignment.get(topic, ()):
-            raise ValueError(f"{topic}-{partition} isn't assigned to this member")
-        self._settle()
-        if self._message is not None and (self._message.topic, self._message.partition) == (topic, partition):
-            self._acknowledge(self._message.message_id)
-            self._message, self._left = None, 0
-        self._generation += 1
-        self._seeks[topic, partition] = self._generation
-        self._uncommitted.pop((topic, partition), None)
-        offsets = [_proto.PartitionOffset(topic=topic, partition=partition, offset=offset)]
-        seek = _proto.ConsumeRequest.Seek(offsets=offsets, generation=self._generation)
-        self._member.send(_proto.ConsumeRequest(seek=seek))
+        with self._committing(wait, timeout) as commit:
+            self._member.changed.wait(lambda: commit.is_done or None, timeout)
 
     def close(self) -> None:
         """Commits the offsets of all returned records, and leaves the group. Other members then take over at once."""
@@ -167,78 +167,3 @@ class Consumer:
     ) -> None:
         """After an exception, the last record counts as not processed: the group reads it again."""
         self._close(is_processed=kind is None)
-
-    def _close(self, is_processed: bool) -> None:
-        if self._leave.alive:
-            self._settle(is_processed)
-            self._message, self._left = None, 0
-            self._leave()
-
-    def _poll_message(self, timeout: float | None) -> Record | None:
-        self._fork.check()
-        self._settle()
-        deadline = None if timeout is None else time.monotonic() + timeout
-        while True:
-            answer = self._member.next(None if deadline is None else deadline - time.monotonic())
-            if answer is None:
-                return None
-            stream, response = answer
-            if stream != self._stream:
-                self._stream = stream
-                self._uncommitted.clear()
-                self._seeks.clear()
-            if response.HasField("gap"):
-                self._report(response.gap)
-            elif response.HasField("stopped"):
-                self._stop(response.stopped)
-            elif response.HasField("records"):
-                message = response.records
-                if message.generation < self._seeks.get((message.topic, message.partition), 0):
-                    self._acknowledge(message.message_id)
-                    continue
-                self._message = message
-                self._records = to_records(message.topic, message.partition, message.records)
-                self._left = len(message.records) - 1
-                self._settle_at = time.monotonic() + COMMIT_SECONDS
-                return next(self._records)
-
-    def _settle(self, is_processed: bool = True) -> None:
-        """The returned records are processed. `is_processed`: the last one, too."""
-        message = self._message
-        if message is None:
-            return
-        if self._stream != self._member.streams:  # they come again
-            self._message, self._left = None, 0
-            self._uncommitted.clear()
-            return
-        count = len(message.records) - self._left - (0 if is_processed else 1)
-        if count > 0:
-            last = message.records[count - 1]
-            offset = _proto.PartitionOffset(
-                topic=message.topic,
-                topic_id=message.topic_id,
-                partition=message.partition,
-                offset=last.offset + 1,
-                leader_epoch=last.leader_epoch,
-            )
-            self._uncommitted[message.topic, message.partition] = offset
-            if count < len(message.records):
-                self._member.commit([offset])
-        if count == len(message.records):
-            self._acknowledge(message.message_id)
-            self._message = None
-        self._settle_at = time.monotonic() + COMMIT_SECONDS
-
-    def _acknowledge(self, message_id: int) -> None:
-        acknowledge = _proto.ConsumeRequest.Acknowledge(message_id=message_id)
-        self._member.send(_proto.ConsumeRequest(acknowledge=acknowledge))
-
-    def _report(self, gap: _proto.ConsumeResponse.Gap) -> None:
-        cause = _CAUSES.get(gap.cause, "unknown")
-        self._on_gap(Gap(gap.topic, gap.partition, cause, gap.position, gap.resumes_at, gap.records))
-        self._acknowledge(gap.message_id)
-
-    def _stop(self, stopped: _proto.ConsumeResponse.Stopped) -> None:
-        error = in_partition(from_message(stopped.error), stopped.topic, stopped.partition)
-        error.metadata["offset"] = str(stopped.offset)
-        raise error

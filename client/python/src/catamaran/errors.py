@@ -113,6 +113,11 @@ def make_error(
     return _CLASSES.get(reason, CatamaranError)(reason, message, metadata, retry_delay)
 
 
+def is_final(error: CatamaranError) -> bool:
+    """Whether every broker would reject the same request again."""
+    return error.outcome == REJECTED and not error.retriable
+
+
 def from_message(error: _proto.Error) -> CatamaranError:
     """From a part of a response."""
     return make_error(error.reason or "INTERNAL", error.message, error.metadata, error.retry_delay_ms / 1000)

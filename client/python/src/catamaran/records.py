@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
-from catamaran import _proto
+from catamaran.errors import logger
 
 
 class Record(NamedTuple):
@@ -37,21 +36,12 @@ class Gap(NamedTuple):
     records: int
 
 
-def to_records(topic: str, partition: int, stored: Iterable[_proto.StoredRecord]) -> Iterator[Record]:
-    """Converts one record at a time, when it is asked for."""
-    for record in stored:
-        key = record.key
-        value = record.value
-        yield Record(
-            topic,
-            partition,
-            record.offset,
-            record.timestamp_ms,
-            key if key or record.HasField("key") else None,
-            value if value or record.HasField("value") else None,
-            _headers(record.headers) if record.headers else (),
-        )
-
-
-def _headers(headers: Iterable[_proto.RecordHeader]) -> tuple[tuple[str, bytes | None], ...]:
-    return tuple((header.key, header.value if header.HasField("value") else None) for header in headers)
+def log_gap(gap: Gap) -> None:
+    logger.warning(
+        "%s-%d: up to %d records can't be read any more (%s). Reading resumes at offset %d.",
+        gap.topic,
+        gap.partition,
+        gap.records,
+        gap.cause,
+        gap.resumes_at,
+    )

@@ -1,0 +1,387 @@
+"""A member of a consumer group behind GroupService.Consume, across its streams.
+
+A core: no threads, clock or sockets. Its owner holds a lock, passes the events of the stream and the calls of the user,
+and sends `requests`. Without the lock, the user takes records from `records`.
+
+Invariants:
+1. `open` is the first request of each stream. Only replies to `alive` follow it before the first assignment.
+2. No request covers a record that the user hasn't processed, unless a seek or a gap has passed it.
+3. Only a seek or a gap moves a committed offset backwards.
+4. While the membership lasts and a partition stays, the user gets each of its records once.
+
+| event                             | buffered records | progress                 | waiting commits          |
+| --------------------------------- | ---------------- | ------------------------ | ------------------------ |
+| the stream ends                   | dropped          | sent with the next open  | wait                     |
+| the membership is resumed         |                  | kept                     | sent again               |
+| the membership isn't resumed      |                  | forgotten                | FENCED_MEMBER_EPOCH      |
+| a partition is revoked            | still returned   | forgotten                | go on                    |
+| an error that no retry can change | dropped          | forgotten                | fail, like all that come |
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from itertools import takewhile
+from operator import length_hint
+
+from catamaran import _proto
+from catamaran._columns import to_records
+from catamaran.errors import CatamaranError, from_message, in_partition, is_final, logger, make_error
+from catamaran.records import Gap, Record
+
+Request = _proto.ConsumeRequest
+Response = _proto.ConsumeResponse
+
+_FENCED_REASONS = {"UNKNOWN_MEMBER", "FENCED_MEMBER_EPOCH"}  # the group has excluded the member
+_CAUSES = {
+    Response.Gap.CAUSE_DELETED: "deleted",
+    Response.Gap.CAUSE_LOST: "lost",
+    Response.Gap.CAUSE_TOMBSTONES: "tombstones",
+}
+_NO_RECORDS: Iterator[Record] = iter(())
+
+
+@dataclass(eq=False)
+class _Claim:
+    """A partition, from its assignment until it leaves. Messages that refer to it can live longer."""
+
+    topic: str
+    topic_id: bytes
+    partition: int
+    offset: int | None = None  # after the last processed record
+    leader_epoch: int | None = None  # of that record. None after a seek or a gap
+    is_covered: bool = True  # by this stream's `open`, an acknowledgment or a seek, or there is no offset
+    is_refused: bool = False  # the broker takes no more commits for it
+    generation: int = 0  # of its last seek on this stream
+    must_seek: bool = False  # the user's seek waits for a stream
+
+    def move(self, offset: int, leader_epoch: int | None) -> None:
+        self.offset, self.leader_epoch, self.is_covered = offset, leader_epoch, False
+
+    def has_processed(self, record: _proto.StoredRecord) -> bool:
+        if self.offset is None or self.leader_epoch is None:
+            return False
+        return record.offset < self.offset and record.leader_epoch <= self.leader_epoch
+
+    def to_offset(self) -> _proto.PartitionOffset:
+        return _proto.PartitionOffset(
+            topic=self.topic,
+            topic_id=self.topic_id,
+            partition=self.partition,
+            offset=self.offset,
+            leader_epoch=self.leader_epoch,
+        )
+
+
+@dataclass
+class _Hand:
+    """The message whose records the user is getting."""
+
+    claim: _Claim
+    message_id: int | None  # None: its stream has ended
+    stored: Sequence[_proto.StoredRecord]
+    records: Iterator[Record]  # the rest of them
+    settled: int = 0  # so many count as processed
+    gap: Gap | None = None
+
+
+@dataclass(eq=False)
+class Commit:
+    """`error` is set before `is_done`."""
+
+    is_awaited: bool  # else its failure is logged
+    progress: int  # that it covers
+    is_done: bool = False
+    error: CatamaranError | None = None
+    partitions: frozenset[tuple[str, int]] = frozenset()
+
+
+class Membership:
+    def __init__(self, settings: Request.Open) -> None:
+        self.records = _NO_RECORDS
+        self.requests: deque[Request | None] = deque()  # of this stream. None: half-close it, which leaves the group
+        self.error: CatamaranError | None = None  # it stays
+        self.is_closing = False
+        self.is_over = False  # no more streams
+        self.is_joined = False  # this stream has had an assignment
+        self._settings = settings
+        self._token = b""  # empty with a broker of 0.2, which can't resume
+        self._has_stream = False
+        self.is_greeted = False  # this stream has had an `alive`
+        self._has_left = False  # this stream is half-closed
+        self._claims: dict[tuple[str, int], _Claim] = {}  # of the assigned partitions
+        self._messages: deque[tuple[_Claim, Response]] = deque()  # within the credit
+        self._hand: _Hand | None = None
+        self._commits: dict[int, Commit] = {}  # without an answer, by id
+        self._last_id = 0  # of commits and seeks
+        self._progress = 0  # counts the changes of offsets
+        self._reported = 0  # the progress at the last commit that was sent
+        self._confirmed = 0  # and at the last one that needs no retry
+
+    def assignment(self) -> dict[str, list[int]]:
+        partitions: dict[str, list[int]] = {}
+        for topic, partition in self._claims:
+            partitions.setdefault(topic, []).append(partition)
+        return partitions
+
+    # ---- the stream ----
+
+    def begin(self) -> None:
+        """A stream starts."""
+        self._settle(includes_last=False)
+        first = Request(open=self._settings)
+        first.open.resume_token = self._token
+        first.open.processed.extend(claim.to_offset() for claim in self._claims.values() if claim.offset is not None)
+        for claim in self._claims.values():
+            claim.generation, claim.is_covered = 0, True
+        self.requests = deque([first])
+        self._has_stream = True
+
+    def on_response(self, response: Response) -> None:
+        kind = response.WhichOneof("kind")
+        if kind == "alive":
+            self.is_greeted = True
+            self._token = response.alive.resume_token or self._token
+            self._send(Request(alive=Request.Alive()))
+        elif kind == "assignment":
+            self._on_assignment(response.assignment)
+        elif kind == "committed":
+            self._on_committed(response.committed)
+        elif kind in ("records", "gap", "stopped") and not self.is_closing:
+            message = getattr(response, kind)
+            claim = self._claims.get((message.topic, message.partition))
+            self._messages.append((claim or _Claim(message.topic, message.topic_id, message.partition), response))
+
+    def _on_assignment(self, assignment: Response.Assignment) -> None:
+        self._token = (assignment.resume_token or self._token) if self.is_greeted else b""
+        is_first, self.is_joined = not self.is_joined, True
+        if is_first and not assignment.resumed:
+            text = "The group has excluded this member, so the offsets weren't committed. Their records come again."
+            self._forget(make_error("FENCED_MEMBER_EPOCH", text))
+        before, self._claims = self._claims, {}
+        revoked = {(one.topic, partition) for one in assignment.revoked for partition in one.partitions}
+        for one in assignment.partitions:
+            for partition in one.partitions:
+                name = one.topic, partition
+                stays = name in before and name not in revoked and before[name].topic_id == one.topic_id
+                self._claims[name] = before[name] if stays else _Claim(one.topic, one.topic_id, partition)
+        if is_first:
+            self._send_seeks()
+            commits, self._commits = self._commits, {}
+            for commit in commits.values():
+                self._send_commit(commit)
+            if self.is_closing:
+                self._leave()
+
+    def _on_committed(self, committed: Response.Committed) -> None:
+        commit_id = committed.commit_id
+        if not self.is_greeted:  # a broker of 0.2 returns no id
+            partitions = {(result.topic, result.partition) for result in committed.results}
+            commit_id = next((number for number, one in self._commits.items() if one.partitions == partitions), 0)
+        errors = []
+        for result in committed.results:
+            if result.HasField("error"):
+                errors.append(in_partition(from_message(result.error), result.topic, result.partition))
+                hand = self._hand
+                if hand and (hand.claim.topic, hand.claim.partition) == (result.topic, result.partition):
+                    hand.claim.is_refused = result.error.reason in _FENCED_REASONS
+        commit = self._commits.pop(commit_id, None) or Commit(is_awaited=False, progress=0)
+        if commit.is_awaited and all(error.reason in _FENCED_REASONS for error in errors):
+            self._confirmed = max(self._confirmed, commit.progress)
+        self._finish(commit, errors[0] if errors else None)
+
+    def on_end(self, error: CatamaranError | None, has_failed: bool) -> None:
+        """The stream has ended. `error` is the reason that the broker gave for a failure."""
+        self.records = _NO_RECORDS
+        self._messages.clear()
+        if self._hand is not None:
+            self._hand.message_id = None
+        self._commits = {number: commit for number, commit in self._commits.items() if commit.is_awaited}
+        is_fenced = error is not None and error.reason in _FENCED_REASONS
+        # A broker of 0.2 fences a static member when another process with the same name has replaced it.
+        joins_again = is_fenced and (bool(self._token) or not self._settings.instance_id)
+        if error is not None and is_final(error) and not joins_again:
+            self.error, self.is_over = error, True
+            self._forget(error)
+        elif not self._token:
+            self._forget(make_error("OUTCOME_UNKNOWN", "The connection broke before the offsets were committed."))
+        if self.is_closing and (is_fenced or not self._token or (self._has_left and not has_failed)):
+            self.is_over = True
+        self._has_stream = self.is_greeted = self.is_joined = self._has_left = False
+
+    def _forget(self, error: CatamaranError) -> None:
+        """The membership has ended."""
+        self._claims, self._hand = {}, None
+        self._reported = self._confirmed = self._progress
+        commits, self._commits = self._commits, {}
+        for commit in commits.values():
+            self._finish(commit, error)
+
+    def _send(self, request: Request) -> None:
+        if not self._has_left:
+            self.requests.append(request)
+
+    # ---- records ----
+
+    def advance(self) -> Gap | bool:
+        """The user has processed all that it got, and `records` is used up.
+
+        Returns whether there are new `records`, or a gap to report first. Raises the error of a stopped partition.
+        """
+        self._check()
+        if self.is_closing:
+            return False
+        self._settle()
+        self._hand = None
+        while self._messages:
+            claim, response = self._messages.popleft()
+            if response.HasField("stopped"):
+                error = in_partition(from_message(response.stopped.error), claim.topic, claim.partition)
+                error.metadata["offset"] = str(response.stopped.offset)
+                raise error
+            if response.HasField("gap"):
+                cause, given = _CAUSES.get(response.gap.cause, "unknown"), response.gap
+                gap = Gap(claim.topic, claim.partition, cause, given.position, given.resumes_at, given.records)
+                self._hand = _Hand(claim, given.message_id, (), _NO_RECORDS, gap=gap)
+                return gap
+            message = response.records
+            skipped = sum(1 for _ in takewhile(claim.has_processed, message.records))
+            if message.generation >= claim.generation and skipped < len(message.records):
+                self.records = iter(to_records(claim.topic, claim.partition, message)[skipped:])
+                self._hand = _Hand(claim, message.message_id, message.records, self.records, settled=skipped)
+                return True
+            self._acknowledge(message.message_id)
+        return False
+
+    def _settle(self, includes_last: bool = True) -> None:
+        """The records that the user got are processed, with or without the last one."""
+        hand = self._hand
+        if hand is None or (hand.gap is not None and not includes_last):
+            return
+        claim = hand.claim
+        count = len(hand.stored) - length_hint(hand.records) - (0 if includes_last else 1)
+        if count > hand.settled:
+            hand.settled = count
+            claim.move(hand.stored[count - 1].offset + 1, hand.stored[count - 1].leader_epoch)
+            self._progress += 1
+        elif hand.gap is not None and (claim.leader_epoch is not None or claim.offset in (None, hand.gap.position)):
+            claim.move(hand.gap.resumes_at, None)  # unless the gap is from before a seek
+            self._progress += 1
+        if hand.settled == len(hand.stored):
+            self._hand = None
+            if hand.message_id is not None:
+                self._acknowledge(hand.message_id)
+                claim.is_covered = True
+
+    def _acknowledge(self, message_id: int) -> None:
+        self._send(Request(acknowledge=Request.Acknowledge(message_id=message_id)))
+
+    def seek(self, topic: str, partition: int, offset: int) -> None:
+        self._check()
+        claim = self._claims.get((topic, partition))
+        if claim is None or self.is_closing:
+            raise ValueError(f"{topic}-{partition} isn't assigned to this member")
+        if not 0 <= offset < 1 << 63:
+            raise ValueError(f"offset {offset} isn't valid: use 0 or more")
+        self._settle()
+        claim.move(offset, None)
+        claim.must_seek = True
+        self._progress += 1
+        if self.is_joined:
+            self._send_seeks()
+        if self._hand is not None and self._hand.claim is claim:
+            if self._hand.message_id is not None:
+                self._acknowledge(self._hand.message_id)  # after the seek, it only returns the credit
+            self._hand, self.records = None, _NO_RECORDS
+
+    def _send_seeks(self) -> None:
+        for claim in self._claims.values():
+            if claim.must_seek:
+                self._last_id += 1
+                claim.generation, claim.must_seek, claim.is_covered = self._last_id, False, True
+                self._send(Request(seek=Request.Seek(offsets=[claim.to_offset()], generation=claim.generation)))
+
+    def _check(self) -> None:
+        if self.error is not None and not self.is_closing:
+            raise self.error.with_traceback(None)
+
+    # ---- commits ----
+
+    def report(self, includes_last: bool) -> None:
+        """Commits the progress that no acknowledgment covers, if there is any. A failure is logged."""
+        self._settle(includes_last)
+        if self.is_joined and self._progress > self._reported and self._uncovered():
+            self._send_commit(Commit(is_awaited=False, progress=self._progress))
+
+    def commit(self, is_awaited: bool) -> Commit:
+        """Commits the offsets of all records that the user got."""
+        self._check()
+        if self.is_closing:
+            return Commit(is_awaited, self._progress, is_done=True)
+        self._settle()
+        commit = Commit(is_awaited, self._progress)
+        if not self._token and self._hand is not None:
+            self._reported = self._confirmed = -1  # a broker of 0.2 gets the same requests as from a client of 0.2
+        if not is_awaited or not self._token:
+            self.report(includes_last=True)
+        if not is_awaited or self._progress == self._confirmed:
+            commit.is_done = True
+        elif self.is_joined:
+            self._send_commit(commit)
+        else:
+            self._last_id += 1
+            self._commits[self._last_id] = commit
+        return commit
+
+    def abandon(self, commit: Commit) -> None:
+        """The user doesn't wait any longer."""
+        commit.is_awaited = False
+        if not self.is_joined:
+            self._commits = {number: one for number, one in self._commits.items() if one is not commit}
+
+    def _uncovered(self) -> list[_Claim]:
+        claims = [claim for claim in self._claims.values() if not claim.is_covered]
+        hand = self._hand
+        # A revoked partition is released only after its last message.
+        if hand and hand.message_id is not None and hand.settled and not hand.claim.is_refused:
+            claims += [hand.claim] if hand.claim not in claims else []
+        return claims
+
+    def _send_commit(self, commit: Commit) -> None:
+        claims = self._uncovered()
+        if not self._token and commit.is_awaited:  # a broker of 0.2 commits only the offsets that are named
+            claims += [claim for claim in self._claims.values() if claim.is_covered and claim.offset is not None]
+            commit.is_done = not claims
+        if not commit.is_done:
+            self._last_id += 1
+            self._commits[self._last_id] = commit
+            self._reported = self._progress
+            commit.partitions = frozenset((claim.topic, claim.partition) for claim in claims)
+            offsets = [claim.to_offset() for claim in claims]
+            self._send(Request(commit=Request.Commit(offsets=offsets, commit_id=self._last_id, acknowledged=True)))
+
+    def _finish(self, commit: Commit, error: CatamaranError | None) -> None:
+        commit.error, commit.is_done = error, True
+        if error is not None and not commit.is_awaited:
+            logger.warning("Group %s: some offsets weren't committed: %s", self._settings.group, error)
+
+    # ---- the end ----
+
+    def close(self, includes_last: bool) -> None:
+        """Commits and leaves the group: on this stream, or as soon as another one has resumed the membership."""
+        self._settle(includes_last)
+        self.records = _NO_RECORDS
+        self._messages.clear()
+        self.is_closing = True
+        if self.is_joined or (self._has_stream and not self._token):
+            self._leave()
+        elif not self._token:
+            self.is_over = True
+
+    def _leave(self) -> None:
+        if self._uncovered():
+            self._send_commit(Commit(is_awaited=False, progress=self._progress))
+        self.requests.append(None)
+        self._has_left = True

@@ -1,0 +1,119 @@
+"""Streams to one broker after another, and the limit for a broker's silence."""
+
+from __future__ import annotations
+
+import threading
+import time
+from collections.abc import Callable, Iterator
+from typing import Generic, NamedTuple
+
+import grpc
+
+from catamaran._brokers import SILENCE_SECONDS, SILENCE_SECONDS_MAX, Backoff, Brokers, Call, Response
+from catamaran.errors import CatamaranError
+
+TICK_SECONDS = 0.25
+SILENT_INTERVALS = 5  # so many signs of life can be missing
+STEADY_SECONDS = 1.0  # after a stream that lasted this long, the next one starts without a pause
+
+
+class Silence:
+    """How long a broker has been silent. A core: no threads or clock.
+
+    It counts ticks, since this process runs none while it stands still.
+    """
+
+    def __init__(self) -> None:
+        self.factor = 1  # doubles while no stream gets anything done, so that a slow link makes progress
+        self.seconds = 0.0
+        self._limit: float | None = None
+        self._has_opened = False
+
+    def begin(self) -> None:
+        self.seconds, self._limit, self._has_opened = 0.0, SILENCE_SECONDS, False
+
+    def expect(self, interval_ms: int) -> None:
+        """The broker has answered, and has promised a sign of life so often. 0: an older one, which sends none."""
+        self._has_opened = True
+        limit = SILENT_INTERVALS * interval_ms / 1000
+        self._limit = max(limit, min(limit * self.factor, SILENCE_SECONDS_MAX)) or None
+
+    def tick(self, seconds: float) -> bool:
+        """Returns True when the limit is reached, once."""
+        self.seconds += seconds
+        if self._limit is None or self.seconds <= self._limit:
+            return False
+        if self._has_opened and self._limit < SILENCE_SECONDS_MAX:
+            self.factor *= 2
+        self._limit = None
+        return True
+
+
+class End(NamedTuple):
+    """How a stream ended."""
+
+    error: CatamaranError | None  # the reason that the broker gave
+    cause: str  # for people. Empty if the broker has ended the stream without an error
+    pause: float  # until the next stream. 0 until all brokers were tried
+
+
+class Streams(Generic[Response]):
+    """One thread calls `run` again and again. Any other can call `tick` and `cancel`."""
+
+    def __init__(self, brokers: Brokers, method: str, response: type[Response]) -> None:
+        self.silence = Silence()
+        self._brokers = brokers
+        self._method = method
+        self._response = response
+        self._backoff = Backoff(brokers)
+        self._call: Call[Response] | None = None
+        self._is_reading = False  # else the client is busy, for example with the callbacks of a user
+
+    def run(self, requests: Iterator[bytes], on_response: Callable[[Response], None]) -> End:
+        """Opens a stream and reads it to its end. `requests` must not end before that, except to half-close it."""
+        started = time.monotonic()
+        error, cause = None, ""
+        self.silence.begin()
+        try:
+            connection = self._brokers.connect()
+            call = self._call = self._brokers.stream(connection, self._method, requests, self._response)
+        except (RuntimeError, ValueError):
+            if self._brokers.is_closed:
+                return End(None, "the client is closed", 0)
+            raise
+        try:
+            self._is_reading = True
+            for response in call:
+                self._is_reading = False
+                self.silence.seconds = 0
+                on_response(response)
+                self._is_reading = True
+        except grpc.RpcError as failure:
+            error, cause = self._brokers.on_failure(connection, failure)
+        finally:
+            self._call, self._is_reading = None, False
+            call.cancel()
+        if time.monotonic() - started > STEADY_SECONDS:
+            self._backoff.reset()
+        return End(error, cause, self._backoff.seconds(error))
+
+    def on_progress(self) -> None:
+        """Records or answers have arrived."""
+        self.silence.factor = 1
+        self._backoff.reset()
+
+    def tick(self, seconds: float) -> None:
+        if self._is_reading and self.silence.tick(seconds):
+            self.cancel()
+
+    def cancel(self) -> None:
+        """Ends the stream, if there is one. The next one goes to another broker."""
+        call = self._call
+        if call is not None:
+            call.cancel()
+
+
+def start_thread(name: str, target: Callable[[], None]) -> threading.Thread:
+    thread = threading.Thread(target=target, name=f"catamaran-{name}", daemon=True)
+    thread.start()
+    return thread

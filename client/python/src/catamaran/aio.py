@@ -1,0 +1,246 @@
+"""The clients for asyncio. They have the arguments, the methods and the guarantees of the blocking ones.
+
+They also share their logic and their background threads, and differ only in how they wait. So a busy event loop
+doesn't cost a consumer its membership. A constructor doesn't wait for a broker, and needs no event loop.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Callable, Coroutine, Iterable
+from concurrent.futures import ThreadPoolExecutor
+from functools import partial, wraps
+from typing import TYPE_CHECKING, Any, TypeVar
+
+from catamaran import admin as blocking
+from catamaran._brokers import CLIENT_ID, Bootstrap
+from catamaran._delivery import DeliveryFuture as Delivery
+from catamaran.consumer import BaseConsumer
+from catamaran.partition_consumer import BasePartitionConsumer
+from catamaran.producer import BaseProducer, Bytes, HeadersArgument, to_headers
+from catamaran.records import Record
+from catamaran.security import Security
+
+if TYPE_CHECKING:
+    from typing_extensions import Concatenate, ParamSpec
+
+    P = ParamSpec("P")
+
+__all__ = ["Admin", "Consumer", "Delivery", "PartitionConsumer", "Producer"]
+
+T = TypeVar("T")
+
+ADMIN_CALLS_MAX = 8  # at a time. More wait for their turn
+SENDS_PER_TURN = 256  # then `send` lets other tasks run, also if the buffer has space
+
+
+async def _in_thread(function: Callable[[], T]) -> T:
+    """The function runs to its end, also if the task is canceled."""
+    executor = ThreadPoolExecutor(1, "catamaran-aio")  # the loop's own executor might be busy
+    future = executor.submit(function)
+    executor.shutdown(wait=False)
+    return await asyncio.shield(asyncio.wrap_future(future))
+
+
+class Producer(BaseProducer):
+    """As `catamaran.Producer`."""
+
+    _sends = 0
+    _in_line = 0  # so many sends wait
+    _line: asyncio.Lock | None = None  # keeps them in their order
+
+    async def send(
+        self,
+        topic: str,
+        value: Bytes | None,
+        *,
+        key: Bytes | None = None,
+        headers: HeadersArgument = (),
+        partition: int | None = None,
+        timestamp_ms: int | None = None,
+    ) -> Delivery:
+        """Waits until the buffer has space, and sends a record. Await the returned delivery for its result.
+
+        If `send` is canceled, the record isn't sent. If the wait for the delivery is canceled, it still is.
+        """
+        pairs = to_headers(headers) if headers else ()
+        self._sends += 1
+        if self._sends % SENDS_PER_TURN and not self._in_line:
+            delivery = self._offer(topic, value, key, pairs, partition, timestamp_ms)
+            if delivery is not None:
+                return delivery
+        return await self._send_in_line(partial(self._offer, topic, value, key, pairs, partition, timestamp_ms))
+
+    async def _send_in_line(self, offer: Callable[[], Delivery | None]) -> Delivery:
+        deadline = time.monotonic() + self._limits.delivery_timeout
+        self._line = self._line or asyncio.Lock()
+        self._in_line += 1
+        try:
+            async with self._line:
+                delivery = await self._completed.wait_async(offer, deadline - time.monotonic())
+        finally:
+            self._in_line -= 1
+            if not self._in_line:
+                self._line = None  # a lock belongs to one event loop
+        if delivery is None:
+            raise self._overloaded()
+        return delivery
+
+    async def flush(self, timeout: float | None = None) -> None:
+        """Waits until every record that was sent before has its result. Raises TimeoutError after `timeout` seconds."""
+        if not await self._completed.wait_async(self._start_flush(), timeout):
+            raise TimeoutError(f"some records have no result after {timeout:g} s")
+
+    async def close(self, timeout: float | None = None) -> None:
+        """Waits for the results as `flush` does. Records that are left after `timeout` or a cancellation fail."""
+        if self._fork.is_forked:
+            return
+        try:
+            await self._completed.wait_async(self._start_flush(), timeout)
+        finally:
+            await _in_thread(self._stop)
+
+    async def __aenter__(self) -> Producer:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()
+
+
+class Consumer(BaseConsumer):
+    """As `catamaran.Consumer`, for `async for`. One task at a time can use it."""
+
+    def __aiter__(self) -> Consumer:
+        return self
+
+    async def __anext__(self) -> Record:
+        record = next(self._core.records, None) or await self.poll()
+        if record is None:
+            raise StopAsyncIteration
+        return record
+
+    async def poll(self, timeout: float | None = None) -> Record | None:
+        """The next record. None after `timeout` seconds, or when the consumer is closed. A canceled call takes none."""
+        record = next(self._core.records, None)
+        if record is not None:
+            return record
+        found = await self._member.changed.wait_async(self._next, timeout)
+        return found if isinstance(found, Record) else None
+
+    async def commit(self, wait: bool = True, timeout: float = 30.0) -> None:
+        """Commits the offsets of all returned records, including the last one."""
+        with self._committing(wait, timeout) as commit:
+            await self._member.changed.wait_async(lambda: commit.is_done or None, timeout)
+
+    async def close(self) -> None:
+        """Commits the offsets of all returned records, and leaves the group."""
+        await _in_thread(partial(self._close, is_processed=True))
+
+    async def __aenter__(self) -> Consumer:
+        return self
+
+    async def __aexit__(self, kind: type[BaseException] | None, *_: object) -> None:
+        """After an exception or a cancellation, the group reads a record again if its processing was interrupted."""
+        await _in_thread(partial(self._close, is_processed=kind is None))
+
+
+class PartitionConsumer(BasePartitionConsumer):
+    """As `catamaran.PartitionConsumer`, for `async for`. One task at a time can use it.
+
+    For a single offset, `async with` or the first `poll` asks for the topic's partitions.
+    """
+
+    def __aiter__(self) -> PartitionConsumer:
+        return self
+
+    async def __anext__(self) -> Record:
+        record = next(self._records, None) or await self.poll()
+        if record is None:
+            raise StopAsyncIteration
+        return record
+
+    async def poll(self, timeout: float | None = None) -> Record | None:
+        """The next record. None after `timeout` seconds, at the end, and after `close`. A canceled call takes none."""
+        record = next(self._records, None)
+        if record is not None:
+            return record
+        await self._open()
+        found = await self._changed.wait_async(self._next, timeout)
+        return found if isinstance(found, Record) else None
+
+    async def close(self) -> None:
+        """Ends the requests."""
+        await _in_thread(self._close)
+
+    async def __aenter__(self) -> PartitionConsumer:
+        try:
+            await self._open()
+        except BaseException:
+            await self.close()
+            raise
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()
+
+    async def _open(self) -> None:
+        if self._start_all_at is not None:
+            offsets = await _in_thread(self._find_partitions)
+            if self._start_all_at is not None:  # else it was closed meanwhile
+                self._start(offsets)
+
+
+def _awaitable(
+    method: Callable[Concatenate[blocking.Admin, P], T],
+) -> Callable[Concatenate[Admin, P], Coroutine[Any, Any, T]]:
+    @wraps(method)
+    async def call(self: Admin, /, *arguments: P.args, **keywords: P.kwargs) -> T:
+        return await asyncio.wrap_future(self._executor.submit(method, self._admin, *arguments, **keywords))
+
+    return call
+
+
+class Admin:
+    """As `catamaran.Admin`. A call whose task is canceled might still make its change."""
+
+    def __init__(
+        self,
+        bootstrap: Bootstrap,
+        *,
+        timeout: float = 30.0,
+        security: Security | None = None,
+        client_id: str = CLIENT_ID,
+        options: Iterable[tuple[str, Any]] = (),
+    ) -> None:
+        self._admin = blocking.Admin(
+            bootstrap, timeout=timeout, security=security, client_id=client_id, options=options
+        )
+        self._executor = ThreadPoolExecutor(ADMIN_CALLS_MAX, "catamaran-admin")
+
+    create_topic = _awaitable(blocking.Admin.create_topic)
+    delete_topic = _awaitable(blocking.Admin.delete_topic)
+    add_partitions = _awaitable(blocking.Admin.add_partitions)
+    list_topics = _awaitable(blocking.Admin.list_topics)
+    describe_topic = _awaitable(blocking.Admin.describe_topic)
+    list_groups = _awaitable(blocking.Admin.list_groups)
+    describe_group = _awaitable(blocking.Admin.describe_group)
+    create_user = _awaitable(blocking.Admin.create_user)
+    update_user = _awaitable(blocking.Admin.update_user)
+    delete_user = _awaitable(blocking.Admin.delete_user)
+    list_users = _awaitable(blocking.Admin.list_users)
+    create_acls = _awaitable(blocking.Admin.create_acls)
+    delete_acls = _awaitable(blocking.Admin.delete_acls)
+    list_acls = _awaitable(blocking.Admin.list_acls)
+    update_quota = _awaitable(blocking.Admin.update_quota)
+    list_quotas = _awaitable(blocking.Admin.list_quotas)
+
+    async def close(self) -> None:
+        self._executor.shutdown(wait=False)
+        await _in_thread(self._admin.close)
+
+    async def __aenter__(self) -> Admin:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()

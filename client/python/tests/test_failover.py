@@ -1,0 +1,184 @@
+"""Clients leave a broker that hangs or stops, and continue at another one."""
+
+from __future__ import annotations
+
+import threading
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+from unittest import mock
+
+import grpc
+from mock_broker import WAIT_SECONDS, MockBroker, Stream, fail
+from test_consumer import records
+from test_producer import acknowledge, open_session
+
+from catamaran import Admin, Consumer, OutcomeUnknownError, PartitionConsumer, Producer, _proto
+from catamaran._brokers import Backoff, Brokers
+from catamaran._stream import Silence
+
+Response = _proto.ConsumeResponse
+RARELY_MS = 100_000
+
+
+def admit(stream: Stream, resumed: bool = False) -> Any:
+    """Greets the client and assigns cars-0. Returns its settings."""
+    settings = stream.receive().open
+    stream.send(Response(alive=Response.Alive(interval_ms=RARELY_MS, resume_token=b"first")))
+    assert stream.receive().HasField("alive")
+    partitions = [_proto.TopicPartitions(topic="cars", partitions=[0])]
+    stream.send(Response(assignment=Response.Assignment(partitions=partitions, resume_token=b"next", resumed=resumed)))
+    return settings
+
+
+def dismiss(stream: Stream) -> list[Any]:
+    """Returns what the client sends until it leaves."""
+    requests = list(iter(stream.receive, None))
+    stream.finish()
+    return requests
+
+
+class SilenceTest(unittest.TestCase):
+    def limit(self, silence: Silence, interval_ms: int | None) -> int | None:
+        silence.begin()
+        if interval_ms is not None:
+            silence.expect(interval_ms)
+        return next((seconds for seconds in range(100) if silence.tick(1)), None)
+
+    def test_doubles_only_for_streams_that_have_opened(self) -> None:
+        silence = Silence()
+        self.assertEqual([5, 5], [self.limit(silence, None) for _ in range(2)])
+        self.assertEqual([5, 10, 20, 30, 30], [self.limit(silence, 1000) for _ in range(5)])
+        self.assertEqual(5, self.limit(silence, None))
+        self.assertIsNone(self.limit(silence, 0), "an older broker promises nothing")
+
+    def test_pauses_only_after_all_brokers_were_tried(self) -> None:
+        brokers = Brokers("127.0.0.1:1,127.0.0.1:2,127.0.0.1:3", (), None, "test")
+        self.addCleanup(brokers.close)
+        backoff = Backoff(brokers)
+        pauses = [backoff.seconds() for _ in range(40)]
+        self.assertEqual([False, False, False, True, False, False, True], [pause > 0 for pause in pauses[:7]])
+        self.assertLessEqual(max(pauses), 1)
+
+
+class FailoverTest(unittest.TestCase):
+    def setUp(self) -> None:
+        """The client knows the first broker, and learns of the second."""
+        self.first, self.second = MockBroker(), MockBroker()
+        self.addCleanup(self.first.close)
+        self.addCleanup(self.second.close)
+        self.first.addresses = self.second.addresses = [self.first.address, self.second.address]
+        self.pool = ThreadPoolExecutor(1)
+        self.addCleanup(self.pool.shutdown, wait=False)
+        self.learned = threading.Event()
+        on_metadata = Brokers._on_metadata
+
+        def note(brokers: Brokers, metadata: Any) -> None:
+            on_metadata(brokers, metadata)
+            self.learned.set()
+
+        self.patch("catamaran._brokers.Brokers._on_metadata", note)
+
+    def patch(self, name: str, value: object) -> None:
+        patch = mock.patch(name, value)
+        patch.start()
+        self.addCleanup(patch.stop)
+
+    def subscribe(self) -> tuple[Consumer, Stream]:
+        """The user has the record with offset 0, and one more is buffered."""
+        consumer = Consumer(self.first.address, "cars", group="billing")
+        stream = self.first.next_stream()
+        self.assertTrue(admit(stream).resumable)
+        stream.send(records(1, range(2)))
+        self.assertEqual(0, next(consumer).offset)
+        self.assertTrue(self.learned.wait(WAIT_SECONDS))
+        return consumer, stream
+
+    def test_a_consumer_resumes_after_silence_and_repeats_nothing(self) -> None:
+        consumer, stream = self.subscribe()
+        stream.send(Response(alive=Response.Alive(interval_ms=1)))
+        stream = self.second.next_stream()
+        self.assertEqual(b"next", admit(stream, resumed=True).resume_token)
+        stream.send(records(1, range(2)))
+        self.assertEqual(1, next(consumer).offset)
+        self.pool.submit(dismiss, stream)
+        consumer.close()
+
+    def test_a_commit_survives_a_broker_that_stops(self) -> None:
+        consumer, stream = self.subscribe()
+        committing = self.pool.submit(consumer.commit)
+        self.assertTrue(stream.receive().commit.acknowledged)
+        stream.send(Response(stopping=Response.Stopping()))
+        stream.end("SHUTTING_DOWN")
+        stream = self.second.next_stream()
+        self.assertEqual([1], [offset.offset for offset in admit(stream, resumed=True).processed])
+        commit_id = stream.receive().commit.commit_id
+        self.assertFalse(committing.done())
+        stream.send(Response(committed=Response.Committed(commit_id=commit_id)))
+        committing.result(WAIT_SECONDS)
+        self.pool.submit(dismiss, stream)
+        consumer.close()
+
+    def test_a_commit_ends_without_an_answer(self) -> None:
+        consumer, _ = self.subscribe()
+        self.assertRaises(OutcomeUnknownError, consumer.commit, timeout=0.01)
+        with self.assertLogs("catamaran", "WARNING"):
+            consumer._member.close(timeout=0.01)
+
+    def test_close_resumes_in_order_to_commit_and_leave(self) -> None:
+        consumer, stream = self.subscribe()
+        stream.end()
+        stream = self.second.next_stream()
+        closing = self.pool.submit(consumer.close)
+        admit(stream, resumed=True)
+        self.assertEqual(1, dismiss(stream)[-1].commit.offsets[0].offset)
+        closing.result(WAIT_SECONDS)
+
+    def test_a_producer_resumes_after_silence(self) -> None:
+        with Producer(self.first.address) as producer:
+            future = producer.send("cars", b"x")
+            stream = self.first.next_stream()
+            self.assertTrue(stream.receive().open.notices)
+            self.assertTrue(self.learned.wait(WAIT_SECONDS))
+            state = _proto.ProduceSessionResume(partition_count=1)
+            stream.send(_proto.ProduceSessionResponse(message_id=-1, resume=state, alive_interval_ms=1))
+            stream = self.second.next_stream()
+            self.assertTrue(open_session(stream).HasField("resume"))
+            acknowledge(stream, stream.receive(), 4)
+            self.assertEqual(4, future.result(WAIT_SECONDS).offset)
+
+    def hang(self, *_: object) -> None:
+        self.first.closed.wait()
+
+    def test_a_call_that_can_be_repeated_leaves_a_broker_that_hangs(self) -> None:
+        self.patch("catamaran._brokers.SILENCE_SECONDS", 0.05)
+        self.first.on_call = self.hang
+        self.second.on_call = lambda *_: _proto.CreateTopicResponse(topic=_proto.Topic(name="cars"))
+        with Admin(self.first.address, timeout=WAIT_SECONDS) as admin:
+            self.assertEqual("cars", admin.create_topic("cars").name)
+
+    def test_a_change_without_an_id_is_not_repeated_while_it_might_run(self) -> None:
+        self.patch("catamaran._brokers.SILENCE_SECONDS", 0.01)
+        self.first.on_call = self.hang
+        self.second.on_call = lambda *_: _proto.UpdateQuotaResponse()
+        with Admin(self.first.address, timeout=0.3) as admin:
+            self.assertRaises(OutcomeUnknownError, admin.update_quota, {}, user="ada")
+
+    def test_a_partition_consumer_leaves_a_broker_that_hangs(self) -> None:
+        self.patch("catamaran.partition_consumer.SILENCE_SECONDS", 0.05)
+        self.first.on_call = self.hang
+        stored = [_proto.StoredRecord(offset=3)]
+        self.second.on_call = lambda *_: _proto.FetchResponse(records=stored, next_offset=4, last_stable_offset=4)
+        with PartitionConsumer(self.first.address, "cars", {0: 3}, stop_at_end=True) as consumer:
+            self.assertEqual([3], [record.offset for record in consumer])
+            self.assertEqual(4, consumer.position(0))
+
+    def test_a_partition_consumer_gives_up_after_its_timeout(self) -> None:
+        for broker in (self.first, self.second):
+            broker.on_call = lambda _, __, call: fail(call, grpc.StatusCode.UNAVAILABLE, "LEADER_UNKNOWN")
+        with PartitionConsumer(self.first.address, "cars", {0: 0}, timeout=0.2) as consumer:
+            self.assertRaisesRegex(Exception, "LEADER_UNKNOWN", consumer.poll, WAIT_SECONDS)
+
+
+if __name__ == "__main__":
+    unittest.main()
