@@ -67,6 +67,7 @@ catamaran_library(
           front/api/consume_session.cc front/api/data_convert.cc front/api/encode.cc front/api/fetch_answer.cc
           front/api/fetch_api.cc front/api/fetch_session.cc front/api/leader_append.cc front/api/leader_call.cc
           front/api/produce_api.cc front/api/produce_session.cc front/api/held_rights.cc front/api/listener_addresses.cc
+          front/api/produce_core.cc front/api/produce_terms.cc
   COLD front/api/clock_api.cc front/api/group_api.cc front/api/group_convert.cc front/api/group_lag.cc
        front/api/group_list.cc front/api/group_session.cc front/api/member_calls.cc front/api/offsets_api.cc
        front/api/broker_api.cc front/api/cluster_api.cc front/api/config_api.cc front/api/health_convert.cc

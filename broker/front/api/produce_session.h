@@ -1,137 +1,91 @@
-// ProduceSession: ordered, pipelined, idempotent produce for clients with nothing but stubs.
+// ProduceSession: ordered, pipelined, idempotent produce for clients with nothing but stubs. This
+// driver opens the session, looks up metadata, keeps the time and encodes. produce_core.h decides.
 #pragma once
 
 #include <deque>
-#include <map>
 #include <memory>
-#include <string>
+#include <optional>
 #include <vector>
 
 #include "base/mutex.h"
 #include "broker/front/api/api_context.h"
-#include "broker/front/api/encode.h"
+#include "broker/front/api/produce_core.h"
 #include "broker/front/api/stream.h"
-#include "broker/service/producer_ids.h"
 #include "catamaran/v1/producer_service.pb.h"
 
 namespace catamaran::broker {
 
-// Messages whose partitions are all led here go to their replicas as they arrive. If another broker
-// leads a partition, messages go in rounds: those that arrive while a round is in flight form the
-// next one. So a partition's records arrive in order, whichever broker leads it.
+// If messages wait so long without any answer, a broker that is cut off sends its client away.
+inline constexpr Duration kCutOffPatience = std::chrono::seconds(2);
+
+// Thread-safe. Each event runs on its own thread, under the lock. Records are encoded outside it.
 //
-// Thread-safe. Invariants: answers leave in the order of the messages; messages are handed over in
-// that order, one thread at a time; `resume` in an answer is the state after exactly the messages
-// answered so far. A message with an unknown outcome or a temporary rejection is never answered:
-// the stream ends with the error. The client resumes and resends it, and its sequences reveal a
-// duplicate. A message with a permanently rejected part is answered and ends the session. The
-// rejected part uses no sequences.
+// A topic, partition or producer id that this broker doesn't know might be new. The session then
+// waits until the metadata is current, and only then rejects it. If no controller confirms the
+// metadata, the stream ends with kLeaderUnknown.
 class ProduceSessionHandler final : public StreamSession<v1::ProduceSessionRequest>,
                                     public std::enable_shared_from_this<ProduceSessionHandler> {
  public:
   using Writer = StreamWriter<v1::ProduceSessionResponse>;
   ProduceSessionHandler(const ApiContext* context, ProducerIds* ids, CallContext call,
                         std::shared_ptr<Writer> writer)
-      : context_(context), ids_(ids), call_(std::move(call)), writer_(std::move(writer)) {}
+      : context_(context),
+        ids_(ids),
+        shard_(context->ShardForStream()),
+        call_(std::move(call)),
+        writer_(std::move(writer)) {}
 
   void OnMessage(v1::ProduceSessionRequest message) override;
   void OnReadsDone() override;
   void OnSent(size_t) override {}
   void OnClosed() override;
   void Recheck(const absl::Status& login) override;
+  void OnStopping() override;
 
  private:
-  struct Slot {
-    int64_t message_id = 0;
-    int64_t bytes = 0;
-    bool answered = false;
-    std::vector<PartitionRecords> parts;
-    std::vector<v1::ProduceResponse::PartitionResult> results;
-    std::vector<absl::Status> statuses;
-    StreamCredit credit;  // of the message's bytes
-  };
-  // Accepted, and not handed over yet. Its slot is in `slots_`.
-  struct Message {
-    Slot* slot = nullptr;
-    v1::ProduceSessionRequest::Send send;
-    std::vector<Sequence> sequences;
-  };
-  struct Round {
-    std::vector<Message> messages;
-    CatalogTopicRef topic;
-    EncodeOptions options;
-    AckPolicy policy;
-  };
+  using Advice = ProduceCore::Advice;
+  // What the first message of the inbox waits for.
+  enum class Wait : uint8_t { kNothing, kMetadata, kProducerId };
 
-  absl::Status Open(const v1::ProduceSessionRequest::Open& open) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  absl::Status Resume(const v1::ProduceSessionResume& resume) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void OnProducerId(absl::StatusOr<ProducerId> id);
-  void AnswerOpen() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void OnSend(v1::ProduceSessionRequest::Send send);
-  absl::StatusOr<std::vector<PartitionRecords>> Accept(const v1::ProduceSessionRequest::Send& send)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // Hands over the messages that are ready. Encodes on this thread only if `may_encode`.
-  void Pump(bool may_encode);
-  Round TakeRound() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // If `login` is an error or the right is gone, no more messages are handed over, and the stream
-  // ends after the answers to those that were.
-  void MaybeRefuse(const absl::Status& login, std::vector<StreamCredit>* freed)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void TakeAway(std::vector<Message>* messages) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  bool IsServedHere(const Slot& slot) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  LeaderEpoch EpochOf(int32_t partition) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  bool IsKnownAt(int32_t partition) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  bool MayAnswer(const Slot& slot) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  bool MayFollow(const Slot& slot, bool alone) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void NoteBegun(const Slot& slot) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void HandOver(Round round);
-  void OnAnswer(Slot* slot, std::vector<v1::ProduceResponse::PartitionResult> results,
-                std::vector<absl::Status> statuses);
-  // Moves the credits of answered messages to `freed`, to be released outside the lock.
-  void Flush(std::vector<StreamCredit>* freed) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void AnswerSlot(Slot* slot) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void MaybeRead() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // Follows each event, and does all that has become possible.
+  void Advance() ABSL_LOCKS_EXCLUDED(mu_);
+  std::optional<ProduceCore::Round> Step() ABSL_LOCKS_EXCLUDED(mu_);
+  Wait ReadInbox() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  Wait OnOpen(const v1::ProduceSessionRequest::Open& open) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  Wait OnSend(ProduceCore::Send* send) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void OnRefreshed(bool current);
+  void OnProducerId(const absl::StatusOr<ProducerId>& id);
+  void LookAtTopic() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void LookAtRight() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void HandOver(ProduceCore::Round round);
+  void OnOutcome(int64_t message_id, ProduceCore::Results results,
+                 std::vector<absl::Status> statuses);
+  void CallAt(MonotonicTime when, void (ProduceSessionHandler::*event)());
+  void OnLastAnswersLate();
+  void OnTick();
+  void Tick() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  bool AwaitsFencedLeader() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void EndAfterAll(const absl::Status& status) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void EndAfterFlight(const absl::Status& status, Advice advice) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void EndNow(const absl::Status& status, Advice advice) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Emit(ProduceCore::Output* output) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Finish(const absl::Status& status) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void FillResume(v1::ProduceSessionResume* resume) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  MonotonicTime Now() const { return context_->clock->Now(); }
 
   const ApiContext* const context_;
   ProducerIds* const ids_;
+  Executor* const shard_;
   const CallContext call_;
   Mutex mu_;
-  std::shared_ptr<Writer> writer_ ABSL_GUARDED_BY(mu_);  // null once closed
-  bool opened_ ABSL_GUARDED_BY(mu_) = false;
-  bool finished_ ABSL_GUARDED_BY(mu_) = false;
+  std::shared_ptr<Writer> writer_ ABSL_GUARDED_BY(mu_);  // null once the stream has ended
+  // Holds one message, since the transport reads the next only when it's asked to.
+  std::deque<v1::ProduceSessionRequest> inbox_ ABSL_GUARDED_BY(mu_);
+  Wait wait_ ABSL_GUARDED_BY(mu_) = Wait::kNothing;
+  bool is_current_ ABSL_GUARDED_BY(mu_) = false;  // the metadata, for the inbox's first message
   bool reads_done_ ABSL_GUARDED_BY(mu_) = false;
-  bool wants_read_ ABSL_GUARDED_BY(mu_) = false;
-  bool handing_over_ ABSL_GUARDED_BY(mu_) = false;  // a thread is in the middle of it
-  bool failed_ ABSL_GUARDED_BY(mu_) = false;        // nothing more is handed over
-  bool refused_ ABSL_GUARDED_BY(mu_) = false;       // by MaybeRefuse
-  bool resumed_ ABSL_GUARDED_BY(mu_) = false;       // the first messages might be duplicates
-
-  // Set by Open.
-  CatalogTopicRef topic_ ABSL_GUARDED_BY(mu_);
-  int acks_ ABSL_GUARDED_BY(mu_) = 0;
-  int durability_ ABSL_GUARDED_BY(mu_) = 0;
-  int32_t timeout_ms_ ABSL_GUARDED_BY(mu_) = 0;
-  EncodeOptions encode_ ABSL_GUARDED_BY(mu_);
-  int32_t partition_count_ ABSL_GUARDED_BY(mu_) = 0;
-
-  int64_t next_message_id_ ABSL_GUARDED_BY(mu_) = 0;         // to be read
-  std::map<int32_t, Sequence> sent_ ABSL_GUARDED_BY(mu_);    // next sequences, as handed out
-  int64_t answered_id_ ABSL_GUARDED_BY(mu_) = 0;             // next one to be answered
-  std::map<int32_t, Sequence> stored_ ABSL_GUARDED_BY(mu_);  // next sequences, as answered
-  // For each partition that got a message of the session: when one was last known to be stored, and
-  // by which leader.
-  struct Begun {
-    std::optional<MonotonicTime> stored;
-    LeaderEpoch epoch = kNoLeaderEpoch;
-  };
-  std::map<int32_t, Begun> begun_ ABSL_GUARDED_BY(mu_);
-  std::deque<std::unique_ptr<Slot>> slots_ ABSL_GUARDED_BY(mu_);
-  int64_t unanswered_bytes_ ABSL_GUARDED_BY(mu_) = 0;
-  std::deque<Message> waiting_ ABSL_GUARDED_BY(mu_);
-  size_t handed_over_ ABSL_GUARDED_BY(mu_) = 0;  // messages that have no answer yet
-  bool away_ ABSL_GUARDED_BY(mu_) = false;       // they are a round sent to other brokers
+  std::optional<MonotonicTime> begun_ ABSL_GUARDED_BY(mu_);     // when the first message arrived
+  std::optional<ProducerId> producer_id_ ABSL_GUARDED_BY(mu_);  // issued for a new session
+  std::optional<ProduceCore> core_ ABSL_GUARDED_BY(mu_);        // once `open` is answered
 };
 
 }  // namespace catamaran::broker
