@@ -15,7 +15,16 @@ Response = _proto.ProduceSessionResponse
 
 
 class GrowingRun(Run):
-    """The topic gets more partitions, and some streams end with a notice."""
+    """The topic gets more partitions, and some streams end with a notice. The brokers of others might wake up."""
+
+    def __init__(self, seed: int, partitions: int, batch_bytes: int) -> None:
+        super().__init__(seed, partitions, batch_bytes)
+        self.stale: list[tuple[Stream, Any]] = []  # messages that a frozen broker has received
+
+    def deliver(self, stream: Stream, send: Any) -> None:
+        stream.state.partition_count = send.partition_count
+        stream.logs = self.logs if send.HasField("partition") else self.logs[: send.partition_count]
+        stream.send(send)
 
     def stream(self, fails: bool) -> None:
         self.producers += 1
@@ -32,19 +41,24 @@ class GrowingRun(Run):
                 self.session.on_response(
                     Response(message_id=-2, alive=Response.Alive(), partition_count=len(self.logs)), 0
                 )
+            if self.stale and self.random.random() < 0.3:
+                self.deliver(*self.stale.pop(0))
             batch, _ = self.session.take(0)
             if fails and self.random.random() < 0.1:
-                break  # the last message is lost
+                break
             if batch is not None:
                 assert count <= batch.send.partition_count <= len(self.logs), "counts never fall"
-                count = stream.state.partition_count = batch.send.partition_count
-                stream.logs = self.logs if batch.send.HasField("partition") else self.logs[:count]
-                stream.send(batch.send)
+                count = batch.send.partition_count
+                self.deliver(stream, batch.send)
                 received.append(batch.send.message_id)
             elif seen == len(stream.answers):
                 break
         if self.random.random() < 0.5:
             self.session.on_response(Response(message_id=-2, end=Response.End(maybe_stored=received)), 0)
+        else:
+            while batch is not None:
+                self.stale.append((stream, batch.send))
+                batch, _ = self.session.take(0)
         self.note(self.session.on_end(None, 0))
 
 
@@ -80,7 +94,8 @@ class NoticesTest(unittest.TestCase):
                 while run.session.has_records():
                     run.stream(fails=False)
                 run.send(b"last", key=b"k")
-                run.stream(fails=False)
+                while run.session.has_records():
+                    run.stream(fails=False)
                 self.assertEqual(0, run.limits.buffered_bytes)
                 last: dict[int, int] = {}
                 for future, value, _ in run.sent:
@@ -142,6 +157,17 @@ class NoticesTest(unittest.TestCase):
         self.assertEqual([], self.take_all(99.5))
         self.one.note(self.session.expire(100)[0])
         self.assertEqual(["NOT_ENOUGH_REPLICAS"], self.reasons())
+
+    def test_the_sequences_of_a_dropped_record_are_not_used_while_a_later_one_is_in_doubt(self) -> None:
+        self.one.send(b"a")
+        self.one.limits.delivery_timeout = 200
+        self.one.send(b"b")
+        self.open()
+        self.take_all()
+        self.end("NOT_ENOUGH_REPLICAS", [1])
+        self.one.note(self.session.expire(100)[0])
+        self.assertEqual(["NOT_ENOUGH_REPLICAS", None], self.reasons())
+        self.assertIsNone(self.session.begin(100), "a new session")
 
     def test_a_late_answer_does_not_revive_a_session_that_was_given_up(self) -> None:
         """New records would get the sequences of the failed ones, and count as their duplicates."""

@@ -123,6 +123,10 @@ class Batch:
             indexes.setdefault(partition, []).append(index)
         return indexes
 
+    def by_partition(self) -> list[Batch]:
+        """The same records as one batch for each partition: they can be sent with any id."""
+        return [self.part(indexes, partition) for partition, indexes in self.partitions().items()]
+
     def depends_on_id(self) -> bool:
         """Whether the partition of a record depends on the message's id."""
         return self.partition is None and any(not record.HasField("key") for record in self.send.records)

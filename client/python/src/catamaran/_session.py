@@ -7,13 +7,17 @@ Why nothing is stored twice: a message is sent again only in the session that it
 partition count. There, the broker recognizes its records by their sequences. If that isn't possible, records that
 might have been stored fail with OUTCOME_UNKNOWN, and a new session starts with the others.
 
+Records that fail leave a *gap* in the sequences of their partition. A frozen broker might still append a later message
+in doubt, if other records filled that gap. So the gap stays, which keeps those messages out for good. The session only
+settles its doubts about other partitions, and a new one continues.
+
 Why the order holds: messages are sent in the order of their records, and the broker stores none after a gap.
 """
 
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from itertools import count, repeat
 
@@ -66,6 +70,8 @@ class Session:
         self._is_open = False  # whether the stream takes messages
         self._is_abandoned = False  # the stream belongs to a session that was given up
         self._is_lost = False  # the broker can't continue the session
+        self._refused: list[int] = []  # the partitions for which this stream has refused records
+        self._gaps: set[int] = set()
         self._alone = 0  # so many messages are sent one at a time, to find the one that an older broker rejects
         self._last_error: CatamaranError | None = None
         self.trouble = ""  # why the last stream ended, if the broker gave no reason. Its owner sets it
@@ -135,6 +141,8 @@ class Session:
             return None, None
         assert self._opened is not None
         while True:
+            if self._gaps and not self._put_doubt_first():
+                return None, None
             if not self._waiting:
                 if not self._open:
                     return None, None
@@ -148,6 +156,8 @@ class Session:
             batch = self._waiting.popleft()
             if self._prepare(batch, self._opened.message_bytes_max, now):
                 break
+            if not self._is_open:
+                return None, None
         if not self._sent:
             self._progress_at = now
         batch.message_id = self._next_id
@@ -157,25 +167,50 @@ class Session:
         self._sent_bytes += batch.bytes
         return batch, None
 
+    def _put_doubt_first(self) -> bool:
+        """In a session with gaps. Returns whether there is a batch to send, and ends the session after the last."""
+        if not any(batch.in_doubt for batch in self._waiting):
+            if not self._sent:
+                self._give_up()
+            return False
+        batch = next(batch for batch in self._waiting if batch.partition not in self._gaps)
+        self._waiting.remove(batch)
+        self._waiting.appendleft(batch)
+        return True
+
+    def _leave_gaps(self, partitions: Iterable[int]) -> None:
+        """Records of these partitions, before all waiting ones, will never be stored. No message is on its way."""
+        if not self._gaps and not any(batch.in_doubt for batch in self._waiting):
+            return
+        self._gaps.update(partitions)
+        waiting, self._waiting = self._waiting, deque()
+        for batch in waiting:
+            self._waiting += [batch] if batch.message_id is None else self._replace(batch, batch.by_partition())
+        for batch in self._waiting:
+            batch.in_doubt = batch.in_doubt and batch.partition not in self._gaps
+        if not any(batch.in_doubt for batch in self._waiting):
+            self._give_up()
+
+    def _replace(self, batch: Batch, parts: list[Batch]) -> list[Batch]:
+        self._limits.buffered_bytes += sum(part.bytes for part in parts) - batch.bytes
+        return parts
+
     def _prepare(self, batch: Batch, bytes_max: int, now: float) -> bool:
         """Whether the batch can be sent as it is. Otherwise it fails, or its parts are next."""
-        parts = []
         is_late = batch.deadline - now < min(LAST_ATTEMPT_SECONDS, self._limits.delivery_timeout / 10)
-        if batch.message_id not in (None, self._next_id) and batch.depends_on_id():
-            parts = [batch.part(indexes, partition) for partition, indexes in batch.partitions().items()]
-        elif batch.in_doubt:
-            return True
-        elif is_late and self._last_error is not None and self._last_error.outcome == REJECTED:
-            self._fail(batch.futures, self._last_error)
-        elif not bytes_max or not batch.is_larger_than(bytes_max):
+        was_rejected = self._last_error is not None and self._last_error.outcome == REJECTED
+        if is_late and was_rejected and not batch.in_doubt and not self._sent:
+            self._time_out(batch)
+        elif batch.message_id not in (None, self._next_id) and batch.depends_on_id():
+            self._waiting.extendleft(reversed(self._replace(batch, batch.by_partition())))
+        elif batch.partition_count or not bytes_max or not batch.is_larger_than(bytes_max):
             return True
         elif len(batch.futures) > 1:
-            parts = batch.halves(range(len(batch.futures)), batch.partition)
+            halves = batch.halves(range(len(batch.futures)), batch.partition)
+            self._waiting.extendleft(reversed(self._replace(batch, halves)))
         else:
             text = f"The record for {self._topic} is too large: a request can have at most {bytes_max} bytes."
-            self._fail(batch.futures, make_error("REQUEST_TOO_LARGE", text))
-        self._limits.buffered_bytes += sum(part.bytes for part in parts) - batch.bytes
-        self._waiting.extendleft(reversed(parts))
+            self._drop(batch, make_error("REQUEST_TOO_LARGE", text))
         return False
 
     def on_response(self, response: _proto.ProduceSessionResponse, now: float) -> Results:
@@ -205,6 +240,7 @@ class Session:
         for result in response.results:
             if result.HasField("error"):
                 self._is_open = False  # the broker ends the stream after this answer
+                self._refused.append(result.partition)
                 self._refuse(batch, result.record_indexes, result.partition, from_message(result.error))
                 continue
             futures, offset = batch.futures, result.receipt.base_offset
@@ -229,7 +265,7 @@ class Session:
             self._retries += parts
             return
         if batch.in_doubt and error.reason not in _CERTAIN_REASONS:
-            error = self._unknown(str(error))
+            error, self._is_lost = self._unknown(str(error)), True
         self._fail([batch.futures[index] for index in indexes], error)
 
     def on_end(self, error: CatamaranError | None, now: float) -> Results:
@@ -247,6 +283,9 @@ class Session:
         self._last_error = error or self._last_error
         if self._is_lost:
             self._give_up()
+        elif self._refused:
+            self._leave_gaps(self._refused)
+        self._refused = []
         if error is not None and error.reason in _ACCESS_REASONS:
             self._fail_all(error)
         elif error is not None and is_final(error) and opened is None and not was_abandoned:
@@ -297,11 +336,17 @@ class Session:
             if self._sent or oldest.in_doubt:
                 self._give_up()
             else:
-                self._drop(self._waiting.popleft(), self._timeout_error())
+                self._time_out(self._waiting.popleft())
         for batch in list(self._open.values()):
             if batch.deadline <= now:
                 self._drop(self._open.pop(batch.partition), self._timeout_error())
         return self._take_results(), self._is_abandoned
+
+    def _time_out(self, batch: Batch) -> None:
+        """The first waiting batch, which isn't in doubt."""
+        self._drop(batch, self._timeout_error())
+        if batch.message_id is not None or batch.partition is not None:  # else its partitions are still open
+            self._leave_gaps(batch.partitions())
 
     def give_up_all(self) -> Results:
         """For a producer that is closed before all its records have a result."""
@@ -331,7 +376,7 @@ class Session:
                 others.append(batch)
         self._waiting, self._sent, self._retries = others, deque(), []
         self._sent_bytes = self._alone = self._partition_count = 0
-        self._resume = None
+        self._resume, self._gaps, self._refused = None, set(), []
         self._is_open = self._is_lost = False
         self._is_abandoned = self._has_stream
 
