@@ -63,7 +63,8 @@ catamaran_library(
           service/groups.cc service/offsets.cc
           service/producer_ids.cc service/read.cc service/read_partition.cc coordinator/coordinated_topic.cc
           coordinator/coordinator_finder.cc coordinator/coordinator_log.cc coordinator/group_coordinators.cc
-          front/api/api_error.cc front/api/append_session.cc front/api/batch_api.cc front/api/consume_records.cc
+          front/api/api_error.cc front/api/append_session.cc front/api/batch_api.cc
+          front/api/consume_member.cc front/api/consume_outbox.cc front/api/consume_readers.cc front/api/consume_records.cc
           front/api/consume_session.cc front/api/data_convert.cc front/api/encode.cc front/api/fetch_answer.cc
           front/api/fetch_api.cc front/api/fetch_session.cc front/api/leader_append.cc front/api/leader_call.cc
           front/api/produce_api.cc front/api/produce_session.cc front/api/held_rights.cc front/api/listener_addresses.cc
@@ -72,7 +73,7 @@ catamaran_library(
        front/api/group_list.cc front/api/group_session.cc front/api/member_calls.cc front/api/offsets_api.cc
        front/api/broker_api.cc front/api/cluster_api.cc front/api/config_api.cc front/api/health_convert.cc
        front/api/partition_api.cc front/api/proto_convert.cc front/api/quorum_api.cc front/api/remote_brokers.cc
-       front/api/hand_over.cc front/api/metadata_watch.cc front/api/security_api.cc
+       front/api/hand_over.cc front/api/metadata_watch.cc front/api/resume_token.cc front/api/security_api.cc
        front/api/topic_api.cc service/admin/brokers.cc service/admin/changes.cc service/admin/cluster_health.cc
        service/admin/cluster_tally.cc service/admin/doctor.cc service/admin/health.cc service/admin/image_watch.cc
        service/admin/loss_findings.cc service/admin/partitions.cc service/admin/quorum.cc

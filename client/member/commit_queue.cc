@@ -44,6 +44,10 @@ void CommitQueue::Add(CommitId id, const std::vector<PositionOfPartition>& posit
   commits_.push_back(std::move(commit));
 }
 
+void CommitQueue::AlsoAwait(const TopicPartition& name) {
+  commits_.back().open[name] = entries_.at(name).version;
+}
+
 std::vector<PositionOfPartition> CommitQueue::Take(MonotonicTime now) {
   std::vector<PositionOfPartition> positions;
   if (!sent_.empty() || now < retry_at_) return positions;

@@ -38,6 +38,9 @@ class CommitQueue {
   void Add(CommitId id, const std::vector<PositionOfPartition>& positions,
            std::vector<PositionResult> refused, MonotonicTime deadline);
 
+  // Makes the commit that was added last wait for the partition's newest offset, which it Has.
+  void AlsoAwait(const TopicPartition& name);
+
   // The offsets to send now. Empty: none is due, or a request is in flight.
   std::vector<PositionOfPartition> Take(MonotonicTime now);
   // Handles the answer to the request from Take. Returns the offsets that are now committed.
@@ -52,6 +55,10 @@ class CommitQueue {
   void GiveUp(MonotonicTime now);  // what is past its deadline
 
   bool Has(const TopicPartition& name) const { return entries_.contains(name); }
+  // Of a partition that it Has.
+  const GroupPosition& Newest(const TopicPartition& name) const {
+    return entries_.at(name).newest.position;
+  }
   std::vector<CommitOutcome> TakeOutcomes();
   MonotonicTime next_wake() const;
 

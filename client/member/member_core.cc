@@ -25,10 +25,18 @@ absl::Status NotHeld(const TopicPartition& name) {
       {{"topic", name.topic}, {"partition", absl::StrCat(name.partition.value())}});
 }
 
+// A nil id stands for any topic with the name.
+bool IsOfTopic(const GroupPartition& partition, TopicId topic_id) {
+  return partition.topic_id.uuid.is_nil() || partition.topic_id == topic_id;
+}
+
 }  // namespace
 
 MemberCore::MemberCore(MemberOptions options, Random random)
-    : options_(options), random_(random), commits_(options.backoff) {}
+    : options_(options),
+      random_(random),
+      may_be_member_(options.was_member),
+      commits_(options.backoff) {}
 
 void MemberCore::Subscribe(GroupSubscription subscription, MonotonicTime now) {
   if (phase_ == Phase::kOut) heartbeat_due_ = heartbeat_retry_at_ = now;
@@ -155,6 +163,7 @@ void MemberCore::LoseAll(const absl::Status& why) {
     }
   }
   held_.clear();
+  released_.clear();
   target_.clear();
   commits_.ForgetRequest();
   commit_request_ = kNoMemberRequest;
@@ -187,6 +196,10 @@ void MemberCore::DropReleased(MonotonicTime now) {
                           "The offset couldn't be committed before the partition was revoked."));
     }
     const bool gone = held.stage == Stage::kReleased && !commits_.Has(name);
+    if (gone && held.stored.has_value()) {
+      if (released_.size() >= kPositionsPerCommitMax) released_.clear();
+      released_[name] = {{name, held.topic_id}, *held.stored};
+    }
     it = gone ? held_.erase(it) : std::next(it);
   }
 }
@@ -216,6 +229,11 @@ bool MemberCore::is_settled() const {
          owned_told_ == Owned() && std::all_of(held_.begin(), held_.end(), [](const auto& item) {
            return item.second.stage == Stage::kRead;
          });
+}
+
+bool MemberCore::is_looking_up() const {
+  return std::any_of(held_.begin(), held_.end(),
+                     [](const auto& item) { return item.second.stage == Stage::kLookedUp; });
 }
 
 // ---- offsets ----
@@ -254,23 +272,62 @@ CommitId MemberCore::Commit(MonotonicTime now) {
 
 CommitId MemberCore::Commit(const std::vector<std::pair<TopicPartition, GroupPosition>>& positions,
                             MonotonicTime now) {
-  std::vector<PositionOfPartition> held_positions;
-  std::vector<PositionResult> refused;
-  for (const auto& [name, position] : positions) {
+  std::vector<PositionOfPartition> of_any_topic;
+  for (const auto& [name, position] : positions) of_any_topic.push_back({{name, {}}, position});
+  return Commit(of_any_topic, /*with_handled=*/false, now);
+}
+
+CommitId MemberCore::Commit(const std::vector<PositionOfPartition>& positions, bool with_handled,
+                            MonotonicTime now) {
+  std::vector<PositionOfPartition> to_send;
+  std::vector<PositionResult> known;
+  for (const PositionOfPartition& asked : positions) {
+    const TopicPartition& name = asked.partition.name;
     auto it = held_.find(name);
-    const bool held = it != held_.end() &&
+    const bool held = it != held_.end() && IsOfTopic(asked.partition, it->second.topic_id) &&
                       (it->second.stage == Stage::kRead || it->second.stage == Stage::kFinishing);
     if (held) {
       // The user's offset is newer than one that was marked as handled before.
       it->second.replaced_is_unsaid |= std::exchange(it->second.handled_is_unsaid, false);
-      held_positions.push_back({{name, it->second.topic_id}, position});
-    } else {
-      refused.push_back({name, NotHeld(name)});
+      to_send.push_back({{name, it->second.topic_id}, asked.position});
+    } else if (!with_handled || !WasReleasedAt(asked)) {
+      known.push_back({name, NotHeld(name)});
+    } else if (!commits_.Has(name)) {
+      known.push_back({name, absl::OkStatus()});
     }
   }
+  for (auto& [name, held] : held_) {
+    if (!with_handled || !std::exchange(held.handled_is_unsaid, false)) continue;
+    held.replaced_is_unsaid = true;
+    to_send.push_back({{name, held.topic_id}, *held.handled});
+  }
   last_commit_ = CommitId(last_commit_.value() + 1);
-  commits_.Add(last_commit_, held_positions, std::move(refused), now + options_.commit_timeout);
+  commits_.Add(last_commit_, to_send, std::move(known), now + options_.commit_timeout);
+  for (const auto& [name, held] : held_) {
+    if (with_handled && commits_.Has(name)) commits_.AlsoAwait(name);
+  }
   return last_commit_;
+}
+
+// Whether the commit at the partition's release covers the position, or will if it succeeds.
+bool MemberCore::WasReleasedAt(const PositionOfPartition& asked) const {
+  const TopicPartition& name = asked.partition.name;
+  const auto covers = [&](TopicId topic_id, const std::optional<GroupPosition>& last) {
+    return IsOfTopic(asked.partition, topic_id) && last.has_value() &&
+           asked.position.offset <= last->offset;
+  };
+  if (auto it = held_.find(name); it != held_.end() && it->second.stage == Stage::kReleased) {
+    const Held& held = it->second;
+    return covers(held.topic_id, commits_.Has(name) ? commits_.Newest(name) : held.stored);
+  }
+  const auto it = released_.find(name);
+  return it != released_.end() && covers(it->second.partition.topic_id, it->second.position);
+}
+
+bool MemberCore::has_uncommitted() const {
+  return std::any_of(held_.begin(), held_.end(), [this](const auto& item) {
+    return item.second.handled_is_unsaid || commits_.Has(item.first);
+  });
 }
 
 void MemberCore::CommitAutomatically(MonotonicTime now) {

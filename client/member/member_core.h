@@ -53,6 +53,8 @@ struct MemberOptions {
   // Time limit for a commit, including retries.
   Duration commit_timeout = kCommitTimeoutDefault;
   BackoffOptions backoff;
+  // Another core has used this member id, so the coordinator must be told when this one leaves.
+  bool was_member = false;
 };
 
 // Identifies one assignment of a partition. Calls for an earlier assignment are ignored.
@@ -116,6 +118,13 @@ class MemberCore {
   void CommitSoon() { next_automatic_commit_ = MonotonicTime(); }
   CommitId Commit(const std::vector<std::pair<TopicPartition, GroupPosition>>& positions,
                   MonotonicTime now);
+  // A position with a topic id is refused for another topic of that name. With `with_handled`, the
+  // outcome also covers all other offsets that are marked or being committed. A partition that was
+  // released with at least the given offset is no error then.
+  CommitId Commit(const std::vector<PositionOfPartition>& positions, bool with_handled,
+                  MonotonicTime now);
+  // Whether an offset is marked or being committed.
+  bool has_uncommitted() const;
 
   void OnHeartbeat(MemberRequest request, const absl::StatusOr<HeartbeatAnswer>& answer,
                    MonotonicTime now);
@@ -125,6 +134,8 @@ class MemberCore {
   MemberEpoch epoch() const { return epoch_; }
   // Whether the coordinator has confirmed that the member has all of its assigned partitions.
   bool is_settled() const;
+  // Whether an assigned partition still waits for its committed offset.
+  bool is_looking_up() const;
   // The latest committed offset of an assigned partition, as far as known.
   std::optional<GroupPosition> StoredPosition(const TopicPartition& name) const;
   // The partitions that can be read now, as far as the member knows.
@@ -177,6 +188,7 @@ class MemberCore {
   void LoseAll(const absl::Status& why);
   void GoOut(const absl::Status& status);
   void DropReleased(MonotonicTime now);
+  bool WasReleasedAt(const PositionOfPartition& asked) const;
   void CommitAutomatically(MonotonicTime now);
   void OnOutcome(const CommitOutcome& outcome);
 
@@ -216,6 +228,9 @@ class MemberCore {
   MonotonicTime session_end_ = kNever;  // kNever while epoch_ is 0
   Claim last_claim_{0};
   std::vector<GroupPartition> lost_;  // for the next Output
+  // The last offsets of partitions that were released in this membership. It's emptied when it has
+  // kPositionsPerCommitMax entries.
+  std::map<TopicPartition, PositionOfPartition> released_;
 
   BrokerId coordinator_ = kNoBroker;       // kNoBroker: unknown, so ask any broker
   BrokerId last_coordinator_ = kNoBroker;  // the last broker that answered

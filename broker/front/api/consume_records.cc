@@ -1,11 +1,11 @@
-// ConsumeSession: from partitions to messages of records.
+// ConsumeReaders: from partitions to messages of records.
 #include <algorithm>
 #include <limits>
 #include <utility>
 
 #include "base/error.h"
 #include "broker/front/api/api_error.h"
-#include "broker/front/api/consume_session.h"
+#include "broker/front/api/consume_readers.h"
 #include "broker/service/access.h"
 
 namespace catamaran::broker {
@@ -14,7 +14,7 @@ namespace {
 constexpr int32_t kFetchWaitMs = 10'000;
 // A partition fetches its share of the buffer at a time, but at least this, to make progress.
 constexpr int64_t kFetchedBytesMin = 16 << 10;
-constexpr Duration kFetchAgain = std::chrono::milliseconds(300);
+constexpr Duration kFetchAgain = std::chrono::milliseconds(200);
 // For this long, a position past the log end is blamed on a deposed leader that lacks the records.
 // After that, the log counts as truncated.
 constexpr Duration kDoubtMax = std::chrono::minutes(1);
@@ -37,25 +37,26 @@ bool IsForGood(const absl::Status& status) {
 }  // namespace
 
 // The partition served last comes last. Fetched records are sent first, to make room for more.
-void ConsumeSession::Pump() {
+void ConsumeReaders::Pump() {
   std::vector<Name> order;
   for (auto it = readers_.upper_bound(last_served_); it != readers_.end(); ++it) {
     order.push_back(it->first);
   }
   for (auto it = readers_.begin(); order.size() < readers_.size(); ++it) order.push_back(it->first);
   for (const Name& name : order) {
-    if (queued_bytes_ >= buffer_.bytes()) break;
+    if (outbox_->is_full()) break;
     Reader& reader = readers_.at(name);
-    if (reader.fetched.has_value() && reader.IsRead()) SendRecords(name, reader);
+    // After a failure, a group without a committed start would skip to a later end of the log.
+    if (reader.fetched.has_value() && !member_->IsStarting(name)) SendRecords(name, reader);
   }
-  if (credit_records_ <= 0 || credit_bytes_ <= 0) return;
+  if (outbox_->credit_records() <= 0 || outbox_->credit_bytes() <= 0) return;
   // Partitions whose fetch found no room go first and have room reserved. While there are any, or
   // records wait to be sent, only as many fetches start as there is room for.
   const auto was_late = [this](const Name& name) { return readers_.at(name).late_bytes > 0; };
   const bool is_short =
       std::stable_partition(order.begin(), order.end(), was_late) != order.begin();
   const int64_t held = HeldBytes();
-  int64_t room = buffer_.bytes() - held;
+  int64_t room = options_.buffer_bytes - held;
   const MonotonicTime now = context_->clock->Now();
   for (const Name& name : order) {
     if (room <= 0 && (held > 0 || is_short)) return;
@@ -67,12 +68,12 @@ void ConsumeSession::Pump() {
   }
 }
 
-int64_t ConsumeSession::FetchedBytesMax() const {
-  return std::max(kFetchedBytesMin, buffer_.bytes() / static_cast<int64_t>(readers_.size()));
+int64_t ConsumeReaders::FetchedBytesMax() const {
+  return std::max(kFetchedBytesMin, options_.buffer_bytes / static_cast<int64_t>(readers_.size()));
 }
 
 // Bytes that are fetched and not sent yet, or reserved.
-int64_t ConsumeSession::HeldBytes() const {
+int64_t ConsumeReaders::HeldBytes() const {
   int64_t held = 0;
   for (const auto& [name, reader] : readers_) {
     if (reader.fetched.has_value()) held += reader.fetched_bytes;
@@ -81,57 +82,56 @@ int64_t ConsumeSession::HeldBytes() const {
   return held;
 }
 
-void ConsumeSession::Fetch(const Name& name, Reader& reader) {
+void ConsumeReaders::Fetch(const Name& name, Reader& reader) {
   v1::FetchRequest request;
   request.set_topic(name.topic);
   request.set_topic_id(reader.topic_id.uuid.ToBytes());
   request.set_partition(name.partition.value());
-  request.set_isolation_level(options_.isolation_level());
+  request.set_isolation_level(options_.isolation_level);
   // Only the bounds are needed to find the start: a consumer that starts at the end doesn't have to
   // be able to read the first record.
-  const bool earliest = options_.offset_reset() == v1::OFFSET_RESET_EARLIEST;
+  const bool earliest = options_.offset_reset == v1::OFFSET_RESET_EARLIEST;
   const int64_t anywhere = earliest ? 0 : std::numeric_limits<int64_t>::max();
   request.set_offset(reader.needs_start ? anywhere : reader.next);
   if (reader.epoch.value() >= 0) request.set_last_read_epoch(reader.epoch.value());
-  request.set_max_records(reader.needs_start ? 1
-                                             : static_cast<int32_t>(std::min<int64_t>(
-                                                   credit_records_, kFetchRecordsDefault)));
-  request.set_max_bytes(std::min(credit_bytes_, FetchedBytesMax()));
+  request.set_max_records(reader.needs_start
+                              ? 1
+                              : static_cast<int32_t>(std::min<int64_t>(outbox_->credit_records(),
+                                                                       kFetchRecordsDefault)));
+  request.set_max_bytes(std::min(outbox_->credit_bytes(), FetchedBytesMax()));
   request.set_max_wait_ms(reader.needs_start ? 0 : kFetchWaitMs);
   reader.asked_epoch = KnownEpoch(name);
   reader.fetch = std::make_shared<CallCancellation>();
   CallContext call;
-  call.caller = call_.caller;
+  call.caller = options_.caller;
   call.cancellation = reader.fetch;
+  reader.answer_due = std::min(
+      reader.answer_due, context_->clock->Now() + std::chrono::milliseconds(request.max_wait_ms()));
   fetch_->Fetch(call, std::move(request),
-                [self = shared_from_this(), name, claim = reader.claim,
-                 turn = reader.turn](absl::StatusOr<v1::FetchResponse> response) {
-                  self->context_->executor->Post(
-                      [self, name, claim, turn, response = std::move(response)]() mutable {
-                        self->OnFetched(name, claim, turn, std::move(response));
-                      });
+                [this, post = post_, name, fetch = reader.fetch](auto response) {
+                  post([this, name, fetch, response = std::move(response)]() mutable {
+                    Reader* const asker = FindReader({name, {}});
+                    if (asker == nullptr || asker->fetch != fetch) return;
+                    OnFetched(name, *asker, std::move(response));
+                  });
                 });
 }
 
-void ConsumeSession::OnFetched(const Name& name, Claim claim, int64_t turn,
+void ConsumeReaders::OnFetched(const Name& name, Reader& reader,
                                absl::StatusOr<v1::FetchResponse> response) {
-  const auto it = readers_.find(name);
-  if (writer_ == nullptr || it == readers_.end() || it->second.claim != claim ||
-      it->second.turn != turn || it->second.finishing) {
-    return;
-  }
-  Reader& reader = it->second;
+  const MonotonicTime due = std::exchange(reader.answer_due, kNever);
   reader.fetch = nullptr;
   reader.late_bytes = 0;
-  const bool earliest = options_.offset_reset() == v1::OFFSET_RESET_EARLIEST;
+  const bool earliest = options_.offset_reset == v1::OFFSET_RESET_EARLIEST;
   if (ReasonOf(response.status()) == Reason::kOffsetOutOfRange) {
     OnOutOfRange(name, reader, response.status());
-  } else if (absl::IsPermissionDenied(response.status()) && !leaving_) {
-    return Refuse(Denial(call_.caller, Operation::kRead, {Resource::kTopic}));
+  } else if (absl::IsPermissionDenied(response.status())) {
+    failure_ = Denial(options_.caller, Operation::kRead, {Resource::kTopic});
   } else if (IsForGood(response.status())) {
     Stop(name, reader, response.status());
   } else if (!response.ok()) {
     // The leader is changing, or the topic is being deleted, which the coordinator will report.
+    reader.answer_due = std::min(due, context_->clock->Now());
     reader.again_at = context_->clock->Now() + kFetchAgain;
     if (ReasonOf(response.status()) == Reason::kLeaderUnknown) (void)MayBeDeposed(reader);
   } else if (reader.needs_start && !earliest && response->last_stable_offset() < 0) {
@@ -153,31 +153,30 @@ void ConsumeSession::OnFetched(const Name& name, Claim claim, int64_t turn,
     for (const v1::StoredRecord& record : response->records()) {
       bytes += BytesOf(record) + kStoredRecordOverheadBytes;
     }
-    const bool has_room = HeldBytes() < buffer_.bytes();
-    reader.late_bytes = has_room || reader.paused ? 0 : bytes;
-    if (has_room && !reader.paused) {  // else it's fetched again later
+    const bool has_room = HeldBytes() < options_.buffer_bytes;
+    reader.late_bytes = has_room ? 0 : bytes;
+    if (has_room) {  // else it's fetched again later
       reader.fetched = *std::move(response);
       reader.fetched_bytes = bytes;
     }
   }
-  Advance();
 }
 
 // A group without a committed offset starts where its reset policy says. A group with one resumes
 // at the first available record.
-void ConsumeSession::OnOutOfRange(const Name& name, Reader& reader, const absl::Status& status) {
+void ConsumeReaders::OnOutOfRange(const Name& name, Reader& reader, const absl::Status& status) {
   using Gap = v1::ConsumeResponse::Gap;
   const int64_t start = NumberIn(status, "log_start");
   const int64_t end = NumberIn(status, "log_end");
   const int64_t parted = NumberIn(status, "diverged_at");
-  const bool earliest = options_.offset_reset() == v1::OFFSET_RESET_EARLIEST;
+  const bool earliest = options_.offset_reset == v1::OFFSET_RESET_EARLIEST;
   const int64_t next = reader.next;
   if (reader.needs_start && (earliest ? start : end) >= 0) {
     Restart(name, reader, start, end);
   } else if (reader.needs_start || (end >= 0 && end < next && MayBeDeposed(reader))) {
     reader.again_at = context_->clock->Now() + kFetchAgain;
-  } else if (options_.offset_reset() == v1::OFFSET_RESET_ERROR) {
-    Finish(status);
+  } else if (options_.offset_reset == v1::OFFSET_RESET_ERROR) {
+    failure_ = status;
   } else if (parted >= 0) {
     const LeaderEpoch epoch(static_cast<int32_t>(NumberIn(status, "diverged_epoch")));
     Skip(name, reader, Gap::CAUSE_LOST, {Offset(parted), epoch, ""}, next - parted);
@@ -192,30 +191,31 @@ void ConsumeSession::OnOutOfRange(const Name& name, Reader& reader, const absl::
   }
 }
 
-void ConsumeSession::Skip(const Name& name, Reader& reader, v1::ConsumeResponse::Gap::Cause cause,
+void ConsumeReaders::Skip(const Name& name, Reader& reader, v1::ConsumeResponse::Gap::Cause cause,
                           client::GroupPosition position, int64_t records) {
   if (!position.tombstones_from.has_value()) position.tombstones_from = reader.tombstones_from;
   const int64_t from = std::exchange(reader.next, position.offset.value());
   reader.epoch = position.leader_epoch;
   reader.doubted_since.reset();
+  if (reader.next < from) reader.progress = Offset(0);
   // Commit the new offset only after the sent records are handled, and no offset past it.
-  Sent* last = nullptr;
-  for (Sent& sent : sent_) {
+  ConsumeOutbox::Sent* last = nullptr;
+  for (ConsumeOutbox::Sent& sent : outbox_->unacknowledged()) {
     if (sent.name != name || sent.claim != reader.claim || sent.turn != reader.turn) continue;
     if (sent.position.offset > position.offset) sent.position = position;
     last = &sent;
   }
-  if (!options_.report_gaps()) {
+  if (!options_.report_gaps) {
     if (last != nullptr) {
       last->position = std::move(position);
     } else {
-      core_->MarkHandled(name, reader.claim, std::move(position));
+      member_->MarkHandled(name, reader.claim, std::move(position));
     }
     return;
   }
   v1::ConsumeResponse response;
   v1::ConsumeResponse::Gap* gap = response.mutable_gap();
-  gap->set_message_id(++last_message_);
+  gap->set_message_id(outbox_->next_id());
   gap->set_topic(name.topic);
   gap->set_topic_id(reader.topic_id.uuid.ToBytes());
   gap->set_partition(name.partition.value());
@@ -224,17 +224,13 @@ void ConsumeSession::Skip(const Name& name, Reader& reader, v1::ConsumeResponse:
   gap->set_resumes_at(reader.next);
   gap->set_records(records);
   // Commit only after the gap is sent, or a broken connection would leave it unreported.
-  sent_.push_back({.id = last_message_,
-                   .name = name,
-                   .claim = reader.claim,
-                   .turn = reader.turn,
-                   .position = std::move(position),
-                   .is_gap = true});
-  Send(std::move(response), last_message_, kConsumeSmallMessageBytes);
+  outbox_->Send(
+      std::move(response),
+      {.name = name, .claim = reader.claim, .turn = reader.turn, .position = std::move(position)});
 }
 
 // Checks whether compaction has removed tombstones that the group hasn't read, since last time.
-void ConsumeSession::HeedTombstones(const Name& name, Reader& reader,
+void ConsumeReaders::HeedTombstones(const Name& name, Reader& reader,
                                     const v1::FetchResponse& response) {
   if (!response.has_tombstones_from()) return;
   const Offset from(response.tombstones_from());
@@ -242,14 +238,14 @@ void ConsumeSession::HeedTombstones(const Name& name, Reader& reader,
   reader.tombstones_from = std::max(before, from);
   const Offset next(reader.next);
   if (from <= before || next >= from || reader.epoch == kNoLeaderEpoch) return;
-  if (!options_.report_gaps()) return;
+  if (!options_.report_gaps) return;
   Skip(name, reader, v1::ConsumeResponse::Gap::CAUSE_TOMBSTONES,
        {next, reader.epoch, "", reader.tombstones_from}, from - next);
 }
 
-LeaderEpoch ConsumeSession::KnownEpoch(const Name& name) const {
+LeaderEpoch ConsumeReaders::KnownEpoch(const Name& name) const {
   const absl::StatusOr<CatalogTopicRef> topic =
-      FindTopic(*context_, call_.caller, Operation::kRead, name.topic);
+      FindTopic(*context_, options_.caller, Operation::kRead, name.topic);
   const auto index = static_cast<size_t>(name.partition.value());
   if (!topic.ok() || index >= (*topic)->topic->partitions.size()) return kNoLeaderEpoch;
   return (*topic)->topic->partitions[index].leader_epoch;
@@ -257,7 +253,7 @@ LeaderEpoch ConsumeSession::KnownEpoch(const Name& name) const {
 
 // A deposed leader that doesn't know it yet lacks the records that its successor has accepted,
 // which the group might have read.
-bool ConsumeSession::MayBeDeposed(Reader& reader) const {
+bool ConsumeReaders::MayBeDeposed(Reader& reader) const {
   if (reader.needs_start || reader.asked_epoch >= reader.epoch) return false;
   const MonotonicTime now = context_->clock->Now();
   // A broker that can't reach the controller can't learn that it was deposed.
@@ -268,22 +264,23 @@ bool ConsumeSession::MayBeDeposed(Reader& reader) const {
   return false;
 }
 
-void ConsumeSession::Restart(const Name& name, Reader& reader, int64_t log_start, int64_t log_end) {
-  if (options_.offset_reset() == v1::OFFSET_RESET_ERROR) {
-    return Finish(MakeError(
+void ConsumeReaders::Restart(const Name& name, Reader& reader, int64_t log_start, int64_t log_end) {
+  if (options_.offset_reset == v1::OFFSET_RESET_ERROR) {
+    failure_ = MakeError(
         Reason::kOffsetOutOfRange,
         "The group has no committed offset for a partition, and `offset_reset` is set to fail in "
-        "this case. Commit an offset, or set `offset_reset` to earliest or latest."));
+        "this case. Commit an offset, or set `offset_reset` to earliest or latest.");
+    return;
   }
   reader.needs_start = false;
   ++reader.turn;  // late acknowledgements are for records before the restart
   reader.epoch = kNoLeaderEpoch;
-  reader.next = options_.offset_reset() == v1::OFFSET_RESET_EARLIEST ? log_start : log_end;
+  reader.next = options_.offset_reset == v1::OFFSET_RESET_EARLIEST ? log_start : log_end;
   // Commit it, so that the partition's next member starts here and not at a later log end.
-  core_->MarkHandled(name, reader.claim, {Offset(reader.next), kNoLeaderEpoch, ""});
+  member_->MarkStart(name, reader.claim, Offset(reader.next));
 }
 
-void ConsumeSession::Stop(const Name& name, Reader& reader, const absl::Status& status) {
+void ConsumeReaders::Stop(const Name& name, Reader& reader, const absl::Status& status) {
   reader.stopped = true;
   v1::ConsumeResponse response;
   v1::ConsumeResponse::Stopped* stopped = response.mutable_stopped();
@@ -292,37 +289,37 @@ void ConsumeSession::Stop(const Name& name, Reader& reader, const absl::Status& 
   stopped->set_partition(name.partition.value());
   stopped->set_offset(reader.next);
   ToProto(status, stopped->mutable_error());
-  Send(std::move(response), 0, kConsumeSmallMessageBytes);
+  outbox_->Send(std::move(response));
 }
 
 // As many records as the credits allow; one always fits.
-void ConsumeSession::SendRecords(const Name& name, Reader& reader) {
+void ConsumeReaders::SendRecords(const Name& name, Reader& reader) {
   v1::FetchResponse& fetched = *reader.fetched;
   int count = 0;
   int64_t bytes = 0;
-  while (count < fetched.records_size() && count < credit_records_) {
+  while (count < fetched.records_size() && count < outbox_->credit_records()) {
     const int64_t next = BytesOf(fetched.records(count));
-    if (bytes + next > credit_bytes_ && (count > 0 || credit_bytes_ <= 0)) break;
+    if (bytes + next > outbox_->credit_bytes() && (count > 0 || outbox_->credit_bytes() <= 0))
+      break;
     bytes += next;
     ++count;
   }
   if (count == 0) return;
   v1::ConsumeResponse response;
   v1::ConsumeResponse::Records* records = response.mutable_records();
-  records->set_message_id(++last_message_);
+  records->set_message_id(outbox_->next_id());
   records->set_topic(name.topic);
   records->set_topic_id(reader.topic_id.uuid.ToBytes());
   records->set_partition(name.partition.value());
   records->set_high_watermark(fetched.high_watermark());
   records->set_generation(reader.generation);
   const v1::StoredRecord& last = fetched.records(count - 1);
-  Sent sent{.id = last_message_,
-            .name = name,
-            .claim = reader.claim,
-            .turn = reader.turn,
-            .position = {},
-            .records = count,
-            .bytes = bytes};
+  ConsumeOutbox::Sent sent{.name = name,
+                           .claim = reader.claim,
+                           .turn = reader.turn,
+                           .position = {},
+                           .records = count,
+                           .bytes = bytes};
   reader.epoch = LeaderEpoch(last.leader_epoch());
   reader.next = last.offset() + 1;
   reader.fetched_bytes -= bytes + count * kStoredRecordOverheadBytes;
@@ -340,14 +337,9 @@ void ConsumeSession::SendRecords(const Name& name, Reader& reader) {
     for (v1::StoredRecord* record : taken) records->mutable_records()->AddAllocated(record);
   }
   sent.position = {Offset(reader.next), reader.epoch, "", reader.tombstones_from};
-  credit_records_ -= count;
-  credit_bytes_ -= bytes;
-  sent_records_ += count;
-  sent_bytes_ += bytes;
   ++reader.unacknowledged;
-  sent_.push_back(std::move(sent));
   last_served_ = name;
-  Send(std::move(response), last_message_, bytes + count * kStoredRecordOverheadBytes);
+  outbox_->Send(std::move(response), std::move(sent));
 }
 
 }  // namespace catamaran::broker

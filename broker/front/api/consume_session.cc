@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "broker/front/api/api_error.h"
 #include "broker/front/api/data_convert.h"
@@ -19,36 +18,166 @@ constexpr Duration kSessionMin = std::chrono::seconds(1);
 constexpr Duration kSessionMax = std::chrono::minutes(30);
 constexpr Duration kLeaveTime = std::chrono::seconds(10);
 constexpr Duration kRefusedLeaveTime = std::chrono::seconds(2);
-// Acknowledged offsets are committed this soon, so that little is read again after a failure.
-constexpr Duration kCommitInterval = std::chrono::milliseconds(200);
+// Of kHandOverTime: how long a stream waits for acknowledgments or its last commit, and when it
+// ends in any case.
+constexpr Duration kHandOverWait = kHandOverTime * 4 / 10;
+constexpr Duration kHandOverEnd = kHandOverTime * 9 / 10;
+// The transport's pings find a client that has gone within this time.
+constexpr Duration kClientDoubtTime = std::chrono::minutes(1);
+
+absl::Status BrokerStops() {
+  return MakeError(Reason::kShuttingDown,
+                   "The broker is stopping. Open the stream again on another broker.");
+}
+
+absl::Status BrokerIsCutOff() {
+  return MakeError(Reason::kLeaderUnknown,
+                   "This broker can't reach the rest of its cluster. Open the stream again on "
+                   "another broker.");
+}
+
+absl::Status BrokerWasAway() {
+  return MakeError(Reason::kLeaderUnknown,
+                   "This broker was paused or cut off from its cluster, so the consumer might have "
+                   "moved to another one. Open the stream again.");
+}
+
+absl::Status ClientIsSilent() {
+  return MakeError(Reason::kDeadlineExceeded,
+                   "The client didn't reply to `alive` in time, so it didn't join the group. Open "
+                   "the stream again, and reply to each `alive` at once.");
+}
+
+absl::Status MemberIsFenced() {
+  return MakeError(Reason::kFencedMemberEpoch,
+                   "The member was fenced: its session timed out, it didn't acknowledge the "
+                   "records of a revoked partition in time, another stream replaced it, or the "
+                   "group's offsets were changed. Open the stream again with its resume token.");
+}
+
+absl::StatusOr<client::GroupSubscription> SubscriptionOf(const v1::ConsumeRequest::Open& open) {
+  const Duration session = open.session_timeout_ms() == 0
+                               ? kSessionTimeoutDefault
+                               : Duration(std::chrono::milliseconds(open.session_timeout_ms()));
+  if (session < kSessionMin || session > kSessionMax) {
+    return InvalidField("session_timeout_ms",
+                        "must be 1,000 to 1,800,000, or 0 for the default of 45,000.");
+  }
+  client::GroupSubscription subscription;
+  subscription.topics = {open.topics().begin(), open.topics().end()};
+  subscription.topic_pattern = open.topic_pattern();
+  subscription.instance_id = open.instance_id();
+  subscription.rack = open.rack();
+  subscription.session_timeout = subscription.rebalance_timeout = session;
+  return subscription;
+}
+
+absl::StatusOr<ConsumeMember::Options> MemberOptionsOf(const v1::ConsumeRequest::Open& open,
+                                                       SharedRandom& random) {
+  ConsumeMember::Options options;
+  CATAMARAN_ASSIGN_OR_RETURN(options.subscription, SubscriptionOf(open));
+  options.resumable = open.resumable();
+  options.was_member = !open.resume_token().empty();
+  if (options.was_member && !options.resumable) {
+    return InvalidField("resume_token", "needs `resumable`. Set both, or neither.");
+  }
+  if (options.was_member) {
+    CATAMARAN_ASSIGN_OR_RETURN(options.token, ResumeToken::Parse(open.resume_token()));
+    CATAMARAN_ASSIGN_OR_RETURN(options.processed, ToPositions("processed", open.processed()));
+  } else {
+    const uint64_t high = random.Below(UINT64_MAX);
+    options.token.secret = Uuid::FromRandom(high, random.Below(UINT64_MAX));
+  }
+  ++options.token.streams;
+  return options;
+}
 
 }  // namespace
 
 ConsumeSession::ConsumeSession(const ApiContext* context, FetchApi* fetch, GroupApi* groups,
-                               CallContext call, Writer writer)
+                               Caller caller, ConsumeOutbox::Writer writer)
     : context_(context),
       fetch_(fetch),
       groups_(groups),
-      call_(std::move(call)),
+      caller_(std::move(caller)),
+      executor_(context->ShardForStream()),
       buffer_(*context, kConsumeBufferBytesMax),
-      writer_(std::move(writer)) {}
+      outbox_(std::move(writer), buffer_.bytes()) {}
 
-// ---- client messages ----
+// ---- events of the transport ----
 
-void ConsumeSession::OnMessage(v1::ConsumeRequest message) {
-  context_->executor->Post([self = shared_from_this(), message = std::move(message)] {
-    if (self->writer_ != nullptr) self->Take(message);
+void ConsumeSession::Post(Task event) {
+  executor_->Post([self = shared_from_this(), event = std::move(event)]() mutable {
+    // First, since an event that has waited through a pause might be outdated.
+    if (self->phase_ != Phase::kEnded) self->Watch(self->context_->clock->Now());
+    if (self->phase_ != Phase::kEnded) event();
+    self->Advance();
   });
 }
 
-void ConsumeSession::Take(const v1::ConsumeRequest& message) {
-  if (absl::Status status = Apply(message); !status.ok()) return Finish(status);
-  Advance();
-  if (writer_ != nullptr) writer_->ReadMore();
+void ConsumeSession::OnMessage(v1::ConsumeRequest message) {
+  Post([this, message = std::move(message)] {
+    if (const absl::Status status = Apply(message); !status.ok()) return Refuse(status);
+    wants_message_ = true;
+    has_replied_ |= message.has_alive();
+    if (!has_replied_) return;
+    heard_at_ = context_->clock->Now();
+    awaits_reply_ = false;
+    member_->OnSignOfLife();
+  });
 }
 
+void ConsumeSession::OnReadsDone() {
+  Post([this] {
+    if (phase_ < Phase::kLeaving) Leave(absl::OkStatus(), kLeaveTime);
+  });
+}
+
+void ConsumeSession::OnSent(size_t) {
+  Post([this] {
+    const int64_t id = outbox_.OnSent();
+    if (id != 0 && options_.automatic_acknowledge()) readers_->Acknowledge(id).IgnoreError();
+  });
+}
+
+// A client whose connection broke might still be handling records, or might resume. If it can do
+// neither, its partitions needn't wait for the end of its session.
+void ConsumeSession::OnClosed() {
+  Post([this] {
+    outbox_.Finish(absl::CancelledError());
+    if (phase_ >= Phase::kLeaving) return;
+    if (options_.resumable() || outbox_.has_sent_records()) {
+      Detach(absl::CancelledError(), kLeaveTime);
+    } else {
+      Leave(absl::CancelledError(), kLeaveTime);
+    }
+  });
+}
+
+void ConsumeSession::Recheck(const absl::Status& login) {
+  Post([this, login] {
+    if (phase_ >= Phase::kLeaving) return;
+    const absl::Status end = login.ok() ? CheckRights() : login;
+    if (!end.ok()) Refuse(end);
+  });
+}
+
+void ConsumeSession::OnStopping() {
+  Post([this] {
+    const MonotonicTime now = context_->clock->Now();
+    end_by_ = std::min(end_by_, now + kHandOverEnd);
+    if (phase_ >= Phase::kDraining) return;
+    if (phase_ == Phase::kNew || options_.resumable()) return SendAway(BrokerStops());
+    phase_ = Phase::kDraining;
+    drain_by_ = now + kHandOverWait;
+    readers_->CancelFetches();
+  });
+}
+
+// ---- the client's messages ----
+
 absl::Status ConsumeSession::Apply(const v1::ConsumeRequest& message) {
-  if (message.has_open() == core_.has_value()) {
+  if (message.has_open() != (phase_ == Phase::kNew)) {
     return InvalidField("open",
                         "must be the first message of the stream, and must be sent only once.");
   }
@@ -56,15 +185,17 @@ absl::Status ConsumeSession::Apply(const v1::ConsumeRequest& message) {
     case v1::ConsumeRequest::kOpen:
       return Open(message.open());
     case v1::ConsumeRequest::kCredit:
-      return AddCredit(message.credit());
+      return outbox_.AddCredit(message.credit().records(), message.credit().bytes());
     case v1::ConsumeRequest::kAcknowledge:
-      return Acknowledge(message.acknowledge().message_id());
+      return readers_->Acknowledge(message.acknowledge().message_id());
     case v1::ConsumeRequest::kCommit:
       return Commit(message.commit());
     case v1::ConsumeRequest::kSeek:
-      return Seek(message.seek());
+      return readers_->Seek(message.seek());
     case v1::ConsumeRequest::kPause:
-      Pause(message.pause());
+      readers_->Pause(message.pause());
+      return absl::OkStatus();
+    case v1::ConsumeRequest::kAlive:
       return absl::OkStatus();
     case v1::ConsumeRequest::kAlive:
     case v1::ConsumeRequest::KIND_NOT_SET:
@@ -76,356 +207,197 @@ absl::Status ConsumeSession::Apply(const v1::ConsumeRequest& message) {
 absl::Status ConsumeSession::Open(const v1::ConsumeRequest::Open& open) {
   CATAMARAN_RETURN_IF_ERROR(CheckGroupName(open.group()));
   CATAMARAN_RETURN_IF_ERROR(
-      context_->authorizer->Authorize(call_.caller, Operation::kRead, GroupNamed(open.group())));
+      context_->authorizer->Authorize(caller_, Operation::kRead, GroupNamed(open.group())));
   CATAMARAN_RETURN_IF_ERROR(IsReadCommitted(open.isolation_level()).status());
-  if (open.offset_reset() < v1::OFFSET_RESET_UNSPECIFIED ||
-      open.offset_reset() > v1::OFFSET_RESET_ERROR) {
+  if (!v1::OffsetReset_IsValid(open.offset_reset())) {
     return InvalidField("offset_reset", "isn't a valid value. Use one of the values in the API.");
   }
-  const Duration session = open.session_timeout_ms() == 0
-                               ? kSessionTimeoutDefault
-                               : Duration(std::chrono::milliseconds(open.session_timeout_ms()));
-  if (session < kSessionMin || session > kSessionMax) {
-    return InvalidField("session_timeout_ms",
-                        "must be 1,000 to 1,800,000, or 0 for the default of 45,000.");
-  }
-  v1::ConsumeRequest::Credit credit = open.credit();
-  if (credit.records() == 0) credit.set_records(kCreditRecordsDefault);
-  if (credit.bytes() == 0) credit.set_bytes(kCreditBytesDefault);
-  CATAMARAN_RETURN_IF_ERROR(AddCredit(credit));
+  CATAMARAN_ASSIGN_OR_RETURN(ConsumeMember::Options member,
+                             MemberOptionsOf(open, *context_->random));
+  const v1::ConsumeRequest::Credit& credit = open.credit();
+  CATAMARAN_RETURN_IF_ERROR(
+      outbox_.AddCredit(credit.records() == 0 ? kCreditRecordsDefault : credit.records(),
+                        credit.bytes() == 0 ? kCreditBytesDefault : credit.bytes()));
+
+  const PostToStream post = [weak = weak_from_this()](Task event) {
+    if (const auto self = weak.lock()) self->Post(std::move(event));
+  };
+  MemberCalls calls(groups_, context_->clock, caller_, open.group(),
+                    member.token.MemberId(caller_.principal, open.group()));
+  member_.emplace(std::move(member), std::move(calls), context_->clock,
+                  Random(context_->random->Below(UINT64_MAX)), post);
+  readers_.emplace(context_, fetch_,
+                   ConsumeReaders::Options{caller_, open.offset_reset(), open.isolation_level(),
+                                           open.report_gaps(), buffer_.bytes()},
+                   &*member_, &outbox_, post);
   options_ = open;
-  const uint64_t high = context_->random->Below(UINT64_MAX);
-  member_id_ = Uuid::FromRandom(high, context_->random->Below(UINT64_MAX)).ToString();
-  calls_.emplace(groups_, context_->clock, call_.caller, open.group(), member_id_);
-  core_.emplace(client::core::MemberOptions{.commit_interval = kCommitInterval},
-                Random(context_->random->Below(UINT64_MAX)));
-  client::GroupSubscription wants;
-  wants.topics = {open.topics().begin(), open.topics().end()};
-  wants.topic_pattern = open.topic_pattern();
-  wants.instance_id = open.instance_id();
-  wants.rack = open.rack();
-  wants.session_timeout = wants.rebalance_timeout = session;
-  core_->Subscribe(std::move(wants), context_->clock->Now());
-  return absl::OkStatus();
-}
-
-absl::Status ConsumeSession::AddCredit(const v1::ConsumeRequest::Credit& credit) {
-  if (credit.records() < 0 || credit.bytes() < 0 ||
-      credit_records_ + sent_records_ + credit.records() > kConsumeCreditRecordsMax ||
-      credit_bytes_ + sent_bytes_ + credit.bytes() > kConsumeCreditBytesMax) {
-    return InvalidField(
-        "credit",
-        absl::StrCat("exceeds the limit. The outstanding credit can be at most ",
-                     kConsumeCreditRecordsMax, " records and ", kConsumeCreditBytesMax, " bytes."));
-  }
-  credit_records_ += credit.records();
-  credit_bytes_ += credit.bytes();
-  return absl::OkStatus();
-}
-
-absl::Status ConsumeSession::Acknowledge(int64_t message_id) {
-  if (message_id > last_message_) {
-    return InvalidField("message_id",
-                        absl::StrCat("is ", message_id, ", but the last message that was sent is ",
-                                     last_message_, "."));
-  }
-  while (!sent_.empty() && sent_.front().id <= message_id) {
-    const Sent sent = std::move(sent_.front());
-    sent_.pop_front();
-    credit_records_ += sent.records;
-    credit_bytes_ += sent.bytes;
-    sent_records_ -= sent.records;
-    sent_bytes_ -= sent.bytes;
-    const auto reader = readers_.find(sent.name);
-    if (reader == readers_.end() || reader->second.claim != sent.claim) continue;
-    // An acknowledgement of records from before a seek doesn't move the offset.
-    if (reader->second.turn == sent.turn) {
-      core_->MarkHandled(sent.name, sent.claim, sent.position);
-    }
-    if (!sent.is_gap) --reader->second.unacknowledged;
-    MaybeRelease(sent.name, reader->second);
-  }
+  options_.clear_processed();
+  phase_ = Phase::kServing;
+  heard_at_ = ticked_at_ = context_->clock->Now();
+  if (open.resumable()) SendAlive(member_->token());
   return absl::OkStatus();
 }
 
 absl::Status ConsumeSession::Commit(const v1::ConsumeRequest::Commit& commit) {
-  if (commit.offsets_size() > static_cast<int>(kOffsetsPerCommitMax)) {
-    return InvalidField("offsets", absl::StrCat("has more than ", kOffsetsPerCommitMax,
-                                                " offsets. Split the commit."));
+  CATAMARAN_ASSIGN_OR_RETURN(const ConsumeMember::Positions positions,
+                             ToPositions("offsets", commit.offsets()));
+  if (commit.acknowledged()) {
+    for (const auto& progress : positions) readers_->NoteProgress(progress);
   }
-  std::vector<std::pair<Name, client::GroupPosition>> positions;
-  for (const v1::PartitionOffset& offset : commit.offsets()) {
-    CATAMARAN_ASSIGN_OR_RETURN(StoredOffset stored, ToStoredOffset(offset));
-    positions.emplace_back(
-        Name{offset.topic(), PartitionIndex(offset.partition())},
-        client::GroupPosition{stored.offset, stored.leader_epoch, std::move(stored.metadata),
-                              stored.tombstones_from});
-  }
-  core_->Commit(positions, context_->clock->Now());
+  member_->Commit(commit.commit_id(), positions, /*with_handled=*/commit.acknowledged());
   return absl::OkStatus();
 }
 
-ConsumeSession::Reader* ConsumeSession::FindReader(const std::string& topic, int32_t partition) {
-  const auto it = readers_.find({topic, PartitionIndex(partition)});
-  return it == readers_.end() || it->second.finishing ? nullptr : &it->second;
-}
-
-// Ignores a partition that the member has just lost, since the client can't know that yet.
-absl::Status ConsumeSession::Seek(const v1::ConsumeRequest::Seek& seek) {
-  for (const v1::PartitionOffset& offset : seek.offsets()) {
-    CATAMARAN_ASSIGN_OR_RETURN(const StoredOffset stored, ToStoredOffset(offset));
-    Reader* reader = FindReader(offset.topic(), offset.partition());
-    if (reader == nullptr) continue;
-    reader->next = offset.offset();
-    reader->epoch = stored.leader_epoch;
-    reader->tombstones_from = stored.tombstones_from;
-    reader->doubted_since.reset();
-    reader->late_bytes = 0;
-    reader->needs_start = false;
-    reader->stopped = false;
-    reader->generation = seek.generation();
-    ++reader->turn;
-    core_->MarkHandled({offset.topic(), PartitionIndex(offset.partition())}, reader->claim,
-                       {stored.offset, stored.leader_epoch, "", stored.tombstones_from});
-    reader->fetched.reset();
-    reader->again_at = MonotonicTime();
-    if (reader->fetch != nullptr) std::exchange(reader->fetch, nullptr)->Cancel();
+absl::Status ConsumeSession::CheckRights() const {
+  if (phase_ == Phase::kNew) return absl::OkStatus();
+  const auto check = [this](const NamedResource& resource) {
+    return CheckStillAllowed(*context_, caller_, Operation::kRead, resource);
+  };
+  CATAMARAN_RETURN_IF_ERROR(check(GroupNamed(options_.group())));
+  for (const std::string& topic : options_.topics()) {
+    CATAMARAN_RETURN_IF_ERROR(check(TopicNamed(topic)));
+  }
+  if (options_.topic_pattern().empty()) return absl::OkStatus();
+  for (const std::string& topic : readers_->Topics()) {
+    CATAMARAN_RETURN_IF_ERROR(check(TopicNamed(topic)));
   }
   return absl::OkStatus();
 }
 
-void ConsumeSession::Pause(const v1::ConsumeRequest::Pause& pause) {
-  for (const v1::TopicPartitions& topic : pause.partitions()) {
-    for (int32_t partition : topic.partitions()) {
-      Reader* reader = FindReader(topic.topic(), partition);
-      if (reader == nullptr) continue;
-      reader->paused = !pause.resume();
-      if (!reader->paused) continue;
-      reader->fetched.reset();  // it would take the room of others
-      reader->late_bytes = 0;
-    }
+// ---- before and after every event ----
+
+void ConsumeSession::Watch(MonotonicTime now) {
+  if (phase_ == Phase::kNew) return;
+  if (now >= end_by_) return Finish(end_status_.ok() ? BrokerStops() : end_status_);
+  if (now - ticked_at_ < kAliveInterval) return;
+  const bool was_paused = now - std::exchange(ticked_at_, now) >= kConsumeSilenceMax;
+  const bool is_cut_off = phase_ == Phase::kServing && context_->is_cut_off() &&
+                          std::min(member_->unanswered_since(), readers_->unanswered_since()) <=
+                              now - kConsumeUnansweredMax;
+  if (!options_.resumable()) {
+    // On another broker, this client would have to wait for the end of its session here.
+    if (was_paused || is_cut_off) doubted_until_ = now + kClientDoubtTime;
+  } else if (was_paused) {
+    Finish(BrokerWasAway());
+  } else if (is_cut_off) {
+    SendAway(BrokerIsCutOff());
+  } else if (phase_ == Phase::kServing && !member_->is_joined() &&
+             now - heard_at_ >= kConsumeSilenceMax) {
+    Finish(ClientIsSilent());
+  } else {
+    SendAlive();
   }
 }
-
-// ---- the member ----
 
 void ConsumeSession::Advance() {
-  if (!core_.has_value() || writer_ == nullptr) return;
-  client::core::MemberCore::Output output = core_->Advance(context_->clock->Now());
-  std::vector<client::core::GroupPartition> gone = output.lost;
-  for (const auto& partition : output.lost) End(partition.name);
-  for (const auto& partition : output.revoked) {
-    gone.push_back(partition);
-    const auto it = readers_.find(partition.name);
-    if (it == readers_.end()) continue;
-    it->second.finishing = true;
-    it->second.fetched.reset();
-    if (it->second.fetch != nullptr) std::exchange(it->second.fetch, nullptr)->Cancel();
-    MaybeRelease(partition.name, it->second);
+  if (phase_ == Phase::kNew || phase_ == Phase::kEnded) return;
+  const MonotonicTime now = context_->clock->Now();
+  if (phase_ == Phase::kServing && !readers_->failure().ok()) Refuse(readers_->failure());
+  if (phase_ == Phase::kDraining && (now >= drain_by_ || !outbox_.has_unacknowledged_records())) {
+    Leave(BrokerStops(), end_by_ - now);
   }
-  for (const auto& taken : output.taken) Begin(taken);
-  const bool joined = core_->epoch() != client::core::kMemberJoins;
-  if (!gone.empty() || !output.taken.empty() || (joined && !told_assignment_)) {
-    SendAssignment(gone);
+
+  ConsumeMember::Changes changes = member_->Advance();
+  if (phase_ < Phase::kLeaving) {
+    // Says nothing about partitions and commits: the resume shows what has become of them.
+    if (changes.fenced && options_.resumable()) return Finish(MemberIsFenced());
+    if (!member_->is_joined() && now < doubted_until_) Leave(BrokerWasAway(), kHandOverWait);
   }
-  for (const auto& outcome : output.committed) SendCommitted(outcome);
-  Call(output);
-  if (core_->is_out()) return Finish(refusal_.ok() ? core_->status() : refusal_);
-  // Report the partitions that were released above at once.
-  WakeAt(output.revoked.empty() ? output.wake_at : context_->clock->Now());
-  Pump();
+  readers_->Apply(changes);
+  Report(std::move(changes));
+  if (member_->is_done()) return Finish(end_status_.ok() ? member_->refusal() : end_status_);
+  member_->SendRequests();
+  if (options_.resumable() && member_->awaits_sign_of_life() && !awaits_reply_) SendAlive();
+
+  if (phase_ == Phase::kServing) readers_->Pump();
+  if (member_->open_commits() < kConsumeOpenCommitsMax && std::exchange(wants_message_, false)) {
+    outbox_.ReadMore();
+  }
+  WakeAt(std::min({member_->wake_at(), readers_->wake_at(), ticked_at_ + kAliveInterval,
+                   phase_ == Phase::kDraining ? drain_by_ : kNever, end_by_}));
 }
 
-void ConsumeSession::Begin(const client::core::MemberCore::Taken& taken) {
-  Reader& reader = readers_[taken.partition.name];
-  reader = Reader();
-  reader.topic_id = taken.partition.topic_id;
-  reader.claim = taken.claim;
-  reader.needs_start = !taken.position.has_value();
-  if (!taken.position.has_value()) return;
-  reader.next = taken.position->offset.value();
-  reader.epoch = taken.position->leader_epoch;
-  reader.tombstones_from = taken.position->tombstones_from;
+void ConsumeSession::Report(ConsumeMember::Changes changes) {
+  if (changes.assignment.has_value()) {
+    v1::ConsumeResponse response;
+    *response.mutable_assignment() = *std::move(changes.assignment);
+    outbox_.Send(std::move(response));
+  }
+  for (v1::ConsumeResponse::Committed& committed : changes.committed) {
+    v1::ConsumeResponse response;
+    *response.mutable_committed() = std::move(committed);
+    outbox_.Send(std::move(response));
+  }
 }
 
-void ConsumeSession::End(const Name& name) {
-  const auto it = readers_.find(name);
-  if (it == readers_.end()) return;
-  if (it->second.fetch != nullptr) it->second.fetch->Cancel();
-  readers_.erase(it);
-}
-
-// A client that has stopped sending can't acknowledge any more, so it isn't waited for.
-void ConsumeSession::MaybeRelease(const Name& name, Reader& reader) {
-  if (!reader.finishing || (reader.unacknowledged > 0 && !leaving_)) return;
-  const Claim claim = reader.claim;
-  End(name);
-  core_->Release(name, claim, context_->clock->Now());
-}
-
-void ConsumeSession::SendAssignment(const std::vector<client::core::GroupPartition>& gone) {
-  told_assignment_ = true;
+void ConsumeSession::SendAlive(std::string resume_token) {
   v1::ConsumeResponse response;
-  v1::ConsumeResponse::Assignment* assignment = response.mutable_assignment();
-  assignment->set_member_id(member_id_);
-  const auto add = [](auto* list, const Name& name, TopicId topic_id) {
-    if (list->empty() || list->rbegin()->topic() != name.topic) {
-      v1::TopicPartitions* topic = list->Add();
-      topic->set_topic(name.topic);
-      topic->set_topic_id(topic_id.uuid.ToBytes());
-    }
-    list->rbegin()->add_partitions(name.partition.value());
-  };
-  for (const auto& [name, reader] : readers_) {
-    if (!reader.finishing) add(assignment->mutable_partitions(), name, reader.topic_id);
-  }
-  for (const auto& partition : gone) {
-    add(assignment->mutable_revoked(), partition.name, partition.topic_id);
-  }
-  Send(std::move(response), 0, kConsumeSmallMessageBytes);
+  response.mutable_alive()->set_interval_ms(kAliveInterval / std::chrono::milliseconds(1));
+  response.mutable_alive()->set_resume_token(std::move(resume_token));
+  outbox_.SendSignOfLife(std::move(response));
+  awaits_reply_ = true;
 }
 
-void ConsumeSession::Send(v1::ConsumeResponse response, int64_t id, int64_t bytes) {
-  if (writer_ == nullptr) return;
-  on_the_way_.push_back({id, bytes});
-  queued_bytes_ += bytes;
-  writer_->Send(std::move(response), static_cast<size_t>(bytes) + 1);
-}
-
-void ConsumeSession::SendCommitted(const client::core::CommitOutcome& outcome) {
-  v1::ConsumeResponse response;
-  for (const client::PositionResult& stored : outcome.results) {
-    v1::PartitionOffsetResult* result = response.mutable_committed()->add_results();
-    result->set_topic(stored.partition.topic);
-    result->set_partition(stored.partition.partition.value());
-    if (!stored.status.ok()) ToProto(stored.status, result->mutable_error());
-  }
-  Send(std::move(response), 0, kConsumeSmallMessageBytes);
-}
-
-void ConsumeSession::Call(client::core::MemberCore::Output& output) {
-  const auto answered = [self = shared_from_this()](MemberCalls::Event event) {
-    self->context_->executor->Post([self, event = std::move(event)] {
-      if (self->writer_ == nullptr && !self->broken_) return;
-      event(*self->core_, self->context_->clock->Now());
-      if (self->broken_) return self->StoreLast();
-      self->Advance();
-    });
-  };
-  if (output.heartbeat.has_value()) calls_->Heartbeat(*std::move(output.heartbeat), answered);
-  if (output.commit.has_value()) calls_->Commit(*output.commit, answered);
-  if (output.fetch_positions.has_value()) {
-    calls_->FetchPositions(*output.fetch_positions, answered);
-  }
-}
-
+// The timer keeps the session alive, also after the transport has let go of it.
 void ConsumeSession::WakeAt(MonotonicTime when) {
-  for (const auto& [name, reader] : readers_) {
-    if (reader.again_at > context_->clock->Now()) when = std::min(when, reader.again_at);
-  }
-  if (when == wake_at_) return;
-  if (timer_ != kNoTimer) context_->executor->Cancel(timer_);
-  timer_ = kNoTimer;
+  if (when >= wake_at_) return;
+  if (timer_ != kNoTimer) executor_->Cancel(timer_);
   wake_at_ = when;
-  if (when == kNever) return;
-  timer_ = context_->executor->PostAt(when, [self = shared_from_this()] {
+  timer_ = executor_->PostAt(when, [self = shared_from_this()] {
     self->timer_ = kNoTimer;
     self->wake_at_ = kNever;
-    if (self->writer_ != nullptr) self->Advance();
+    self->Watch(self->context_->clock->Now());
+    self->Advance();
   });
 }
 
 // ---- the end ----
 
-void ConsumeSession::OnReadsDone() {
-  context_->executor->Post([self = shared_from_this()] {
-    if (self->writer_ != nullptr && !self->leaving_) self->Leave(kLeaveTime);
-  });
-}
-
-void ConsumeSession::Recheck(const absl::Status& login) {
-  context_->executor->Post([self = shared_from_this(), login] {
-    if (self->writer_ == nullptr || self->leaving_) return;
-    const absl::Status end = login.ok() ? self->CheckRights() : login;
-    if (!end.ok()) self->Refuse(end);
-  });
-}
-
-absl::Status ConsumeSession::CheckRights() const {
-  if (!core_.has_value()) return absl::OkStatus();
-  CATAMARAN_RETURN_IF_ERROR(
-      CheckStillAllowed(*context_, call_.caller, Operation::kRead, GroupNamed(options_.group())));
-  for (const std::string& topic : options_.topics()) {
-    CATAMARAN_RETURN_IF_ERROR(
-        CheckStillAllowed(*context_, call_.caller, Operation::kRead, TopicNamed(topic)));
-  }
-  if (options_.topic_pattern().empty()) return absl::OkStatus();
-  for (const auto& [name, reader] : readers_) {
-    CATAMARAN_RETURN_IF_ERROR(
-        CheckStillAllowed(*context_, call_.caller, Operation::kRead, TopicNamed(name.topic)));
-  }
-  return absl::OkStatus();
-}
-
-// If only a token has expired, the member still commits what was acknowledged and leaves. Otherwise
-// its successor with a fresh token would wait for the partitions until the session ends.
+// A resumable member stays if its client can come back with a new login, or might have moved.
 void ConsumeSession::Refuse(const absl::Status& why) {
-  refusal_ = why;
-  if (core_.has_value() && ReasonOf(why) == Reason::kLoginExpired) {
-    Caller leaver = call_.caller;
-    leaver.expires = TimestampMs(0);
-    calls_.emplace(groups_, context_->clock, leaver, options_.group(), member_id_);
+  if (phase_ >= Phase::kLeaving) return Finish(why);
+  if (member_.has_value() && ReasonOf(why) == Reason::kLoginExpired) member_->IgnoreExpiry();
+  const bool is_near = has_replied_ && context_->clock->Now() - heard_at_ < kConsumeSilenceMax;
+  if (options_.resumable() && (absl::IsUnauthenticated(why) || !is_near)) {
+    Detach(why, kRefusedLeaveTime);
+  } else {
+    Leave(why, kRefusedLeaveTime);
   }
-  Leave(kRefusedLeaveTime);
 }
 
-void ConsumeSession::Leave(Duration patience) {
-  if (!core_.has_value()) return Finish(refusal_);
-  leaving_ = true;
-  const MonotonicTime now = context_->clock->Now();
-  core_->Leave(/*keep_place=*/!options_.instance_id().empty(), now, now + patience);
-  for (auto& [name, reader] : std::map(readers_)) {
-    if (reader.finishing) MaybeRelease(name, readers_.at(name));
+void ConsumeSession::SendAway(const absl::Status& why) {
+  says_stopping_ = options_.resumable();
+  Detach(why, kHandOverWait);
+}
+
+void ConsumeSession::Leave(const absl::Status& why, Duration patience) {
+  if (phase_ == Phase::kNew) return Finish(why);
+  phase_ = Phase::kLeaving;
+  end_status_ = why;
+  readers_->CancelFetches();
+  readers_->ExpectNoAcknowledgments();
+  member_->Leave(context_->clock->Now() + patience);
+}
+
+void ConsumeSession::Detach(const absl::Status& why, Duration patience) {
+  if (phase_ == Phase::kNew) return Finish(why);
+  phase_ = Phase::kDetached;
+  end_status_ = why;
+  end_by_ = std::min(end_by_, context_->clock->Now() + patience);
+  readers_->CancelFetches();
+  member_->Detach();
+}
+
+void ConsumeSession::Finish(const absl::Status& why) {
+  phase_ = Phase::kEnded;
+  if (readers_.has_value()) readers_->CancelFetches();
+  if (timer_ != kNoTimer) executor_->Cancel(std::exchange(timer_, kNoTimer));
+  if (says_stopping_) {
+    v1::ConsumeResponse response;
+    response.mutable_stopping();
+    outbox_.Send(std::move(response));
   }
-  Advance();
-}
-
-void ConsumeSession::Finish(const absl::Status& status) {
-  while (!readers_.empty()) End(Name(readers_.begin()->first));
-  WakeAt(kNever);
-  if (writer_ != nullptr) std::exchange(writer_, nullptr)->Finish(status);
-}
-
-// A client whose connection broke might still be handling records, so its partitions stay assigned
-// until its session ends. The offsets that it acknowledged are committed.
-void ConsumeSession::OnClosed() {
-  context_->executor->Post([self = shared_from_this()] {
-    if (self->writer_ == nullptr) return;
-    self->broken_ = self->core_.has_value();
-    if (self->broken_) self->StoreLast();
-    self->Finish(absl::CancelledError());
-  });
-}
-
-// Runs again after each outstanding answer, since a commit waits for the previous one.
-void ConsumeSession::StoreLast() {
-  core_->CommitSoon();
-  const client::core::MemberCore::Output output = core_->Advance(context_->clock->Now());
-  if (output.commit.has_value()) calls_->Commit(*output.commit, [](const auto&) {});
-}
-
-void ConsumeSession::OnSent(size_t) {
-  context_->executor->Post([self = shared_from_this()] {
-    if (self->on_the_way_.empty()) return;
-    const OnTheWay sent = self->on_the_way_.front();
-    self->on_the_way_.pop_front();
-    const bool was_full = self->queued_bytes_ >= self->buffer_.bytes();
-    self->queued_bytes_ -= sent.bytes;
-    if (self->writer_ == nullptr) return;
-    const bool handled = sent.id != 0 && self->options_.automatic_acknowledge();
-    if (handled) (void)self->Acknowledge(sent.id);  // it was sent
-    if (handled || was_full) self->Advance();
-  });
+  outbox_.Finish(why);
 }
 
 }  // namespace catamaran::broker

@@ -5,36 +5,25 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "broker/front/api/api_error.h"
+#include "broker/front/api/group_convert.h"
 
 namespace catamaran::broker {
 namespace {
 
 using client::GroupPosition;
 using client::core::GroupPartition;
-using client::core::MemberCore;
+using client::core::PositionOfPartition;
 
 int32_t WholeMs(Duration duration) {
   return static_cast<int32_t>(
       std::chrono::duration_cast<std::chrono::milliseconds>(duration).count());
 }
 
-template <class Partitions>
-void FillTopics(const std::vector<GroupPartition>& partitions, Partitions* out) {
-  v1::TopicPartitions* last = nullptr;
-  for (const GroupPartition& partition : partitions) {
-    if (last == nullptr || last->topic() != partition.name.topic) {
-      last = out->Add();
-      last->set_topic(partition.name.topic);
-      last->set_topic_id(partition.topic_id.uuid.ToBytes());
-    }
-    last->add_partitions(partition.name.partition.value());
-  }
-}
-
-GroupPartition PartitionOf(const std::string& topic, const std::string& topic_id,
-                           int32_t partition) {
+GroupPartition NamedPartition(const std::string& topic, const std::string& topic_id,
+                              int32_t partition) {
   return {{topic, PartitionIndex(partition)}, TopicId{Uuid::FromBytes(topic_id).value_or(Uuid())}};
 }
 
@@ -49,7 +38,7 @@ client::core::HeartbeatAnswer AnswerOf(const v1::GroupHeartbeatResponse& respons
       // A topic without a name was deleted and can't be read.
       if (topic.topic().empty()) continue;
       for (int32_t partition : topic.partitions()) {
-        answer.assignment->push_back(PartitionOf(topic.topic(), topic.topic_id(), partition));
+        answer.assignment->push_back(NamedPartition(topic.topic(), topic.topic_id(), partition));
       }
     }
   }
@@ -64,8 +53,43 @@ absl::Status StatusOf(const v1::PartitionOffsetResult& result) {
 
 }  // namespace
 
-void MemberCalls::Heartbeat(client::core::SendHeartbeat request,
-                            std::function<void(Event)> answered) const {
+GroupPartition PartitionOf(const v1::PartitionOffset& offset) {
+  return NamedPartition(offset.topic(), offset.topic_id(), offset.partition());
+}
+
+absl::StatusOr<std::vector<PositionOfPartition>> ToPositions(
+    const char* field, const google::protobuf::RepeatedPtrField<v1::PartitionOffset>& offsets) {
+  if (offsets.size() > static_cast<int>(kOffsetsPerCommitMax)) {
+    return InvalidField(field, absl::StrCat("has ", offsets.size(), " entries. The limit is ",
+                                            kOffsetsPerCommitMax, "."));
+  }
+  std::vector<PositionOfPartition> positions;
+  for (const v1::PartitionOffset& offset : offsets) {
+    CATAMARAN_ASSIGN_OR_RETURN(StoredOffset valid, ToStoredOffset(offset));
+    positions.push_back(
+        {PartitionOf(offset),
+         {valid.offset, valid.leader_epoch, std::move(valid.metadata), valid.tombstones_from}});
+  }
+  return positions;
+}
+
+void FillTopics(const std::vector<GroupPartition>& partitions,
+                google::protobuf::RepeatedPtrField<v1::TopicPartitions>* out) {
+  const GroupPartition* last = nullptr;
+  for (const GroupPartition& partition : partitions) {
+    if (last == nullptr || last->name.topic != partition.name.topic ||
+        last->topic_id != partition.topic_id) {
+      v1::TopicPartitions* topic = out->Add();
+      topic->set_topic(partition.name.topic);
+      topic->set_topic_id(partition.topic_id.uuid.ToBytes());
+    }
+    out->rbegin()->add_partitions(partition.name.partition.value());
+    last = &partition;
+  }
+}
+
+void MemberCalls::Heartbeat(const client::core::SendHeartbeat& request,
+                            Reply<client::core::HeartbeatAnswer> reply) const {
   v1::GroupHeartbeatRequest message;
   message.set_group(group_);
   message.set_member_id(member_id_);
@@ -84,24 +108,16 @@ void MemberCalls::Heartbeat(client::core::SendHeartbeat request,
   if (request.owned.has_value()) {
     FillTopics(*request.owned, message.mutable_owned()->mutable_topics());
   }
-  api_->GroupHeartbeat(
-      ContextFor(request.timeout), std::move(message),
-      [id = request.request,
-       answered = std::move(answered)](const absl::StatusOr<v1::GroupHeartbeatResponse>& response) {
-        absl::StatusOr<client::core::HeartbeatAnswer> answer(client::core::HeartbeatAnswer{});
-        if (response.ok()) {
-          answer = AnswerOf(*response);
-        } else {
-          answer = response.status();
-        }
-        answered([id, answer = std::move(answer)](MemberCore& core, MonotonicTime now) {
-          core.OnHeartbeat(id, answer, now);
-        });
-      });
+  api_->GroupHeartbeat(ContextFor(request.timeout), std::move(message),
+                       [reply = std::move(reply)](
+                           const absl::StatusOr<v1::GroupHeartbeatResponse>& response) mutable {
+                         if (!response.ok()) return reply(response.status());
+                         reply(AnswerOf(*response));
+                       });
 }
 
 void MemberCalls::Commit(const client::core::SendCommit& request,
-                         std::function<void(Event)> answered) const {
+                         Reply<std::vector<absl::Status>> reply) const {
   v1::CommitOffsetsRequest message;
   message.set_group(group_);
   message.set_member_id(member_id_);
@@ -110,7 +126,7 @@ void MemberCalls::Commit(const client::core::SendCommit& request,
   for (const auto& [partition, position] : request.positions) {
     v1::PartitionOffset* offset = message.add_offsets();
     offset->set_topic(partition.name.topic);
-    offset->set_topic_id(partition.topic_id.uuid.ToBytes());
+    if (!partition.topic_id.uuid.is_nil()) offset->set_topic_id(partition.topic_id.uuid.ToBytes());
     offset->set_partition(partition.name.partition.value());
     offset->set_offset(position.offset.value());
     offset->set_leader_epoch(position.leader_epoch.value());
@@ -119,52 +135,38 @@ void MemberCalls::Commit(const client::core::SendCommit& request,
       offset->set_tombstones_from(position.tombstones_from->value());
     }
   }
-  api_->CommitOffsets(
-      ContextFor(request.timeout), std::move(message),
-      [id = request.request,
-       answered = std::move(answered)](const absl::StatusOr<v1::CommitOffsetsResponse>& response) {
-        client::core::CommitAnswer answer(std::vector<absl::Status>{});
-        if (response.ok()) {
-          for (const auto& result : response->results()) answer->push_back(StatusOf(result));
-        } else {
-          answer = response.status();
-        }
-        answered([id, answer = std::move(answer)](MemberCore& core, MonotonicTime now) {
-          core.OnCommit(id, answer, now);
-        });
-      });
+  api_->CommitOffsets(ContextFor(request.timeout), std::move(message),
+                      [reply = std::move(reply)](
+                          const absl::StatusOr<v1::CommitOffsetsResponse>& response) mutable {
+                        if (!response.ok()) return reply(response.status());
+                        std::vector<absl::Status> results;
+                        for (const auto& result : response->results())
+                          results.push_back(StatusOf(result));
+                        reply(std::move(results));
+                      });
 }
 
 void MemberCalls::FetchPositions(const client::core::SendFetchPositions& request,
-                                 std::function<void(Event)> answered) const {
+                                 Reply<std::vector<PositionOfPartition>> reply) const {
   v1::FetchOffsetsRequest message;
   message.set_group(group_);
   FillTopics(request.partitions, message.mutable_partitions());
   api_->FetchOffsets(
       ContextFor(request.timeout), std::move(message),
-      [id = request.request,
-       answered = std::move(answered)](const absl::StatusOr<v1::FetchOffsetsResponse>& response) {
-        client::core::FetchPositionsAnswer answer(std::vector<client::core::PositionOfPartition>{});
-        if (response.ok()) {
-          for (const v1::PartitionOffset& stored : response->offsets()) {
-            GroupPosition position;
-            position.offset = Offset(stored.offset());
-            if (stored.has_leader_epoch()) {
-              position.leader_epoch = LeaderEpoch(stored.leader_epoch());
-            }
-            position.metadata = stored.metadata();
-            if (stored.has_tombstones_from()) {
-              position.tombstones_from = Offset(stored.tombstones_from());
-            }
-            answer->push_back({PartitionOf(stored.topic(), stored.topic_id(), stored.partition()),
-                               std::move(position)});
+      [reply = std::move(reply)](const absl::StatusOr<v1::FetchOffsetsResponse>& response) mutable {
+        if (!response.ok()) return reply(response.status());
+        std::vector<PositionOfPartition> positions;
+        for (const v1::PartitionOffset& stored : response->offsets()) {
+          GroupPosition position;
+          position.offset = Offset(stored.offset());
+          if (stored.has_leader_epoch()) position.leader_epoch = LeaderEpoch(stored.leader_epoch());
+          position.metadata = stored.metadata();
+          if (stored.has_tombstones_from()) {
+            position.tombstones_from = Offset(stored.tombstones_from());
           }
-        } else {
-          answer = response.status();
+          positions.push_back({PartitionOf(stored), std::move(position)});
         }
-        answered([id, answer = std::move(answer)](MemberCore& core, MonotonicTime now) {
-          core.OnPositions(id, answer, now);
-        });
+        reply(std::move(positions));
       });
 }
 

@@ -1,0 +1,126 @@
+// The reading side of a Consume stream: it fetches the member's partitions, gives their records and
+// gaps to the outbox, and tells the member what the client has acknowledged.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "broker/front/api/api_context.h"
+#include "broker/front/api/consume_member.h"
+#include "broker/front/api/consume_outbox.h"
+#include "broker/front/api/fetch_api.h"
+
+namespace catamaran::broker {
+
+// Used only on the stream's executor. All that it points to must outlive it.
+class ConsumeReaders {
+ public:
+  using Name = client::TopicPartition;
+  struct Options {
+    Caller caller;
+    v1::OffsetReset offset_reset = v1::OFFSET_RESET_UNSPECIFIED;
+    v1::IsolationLevel isolation_level = v1::ISOLATION_LEVEL_UNSPECIFIED;
+    bool report_gaps = false;
+    int64_t buffer_bytes = 0;  // for records that are fetched and not sent yet
+  };
+
+  ConsumeReaders(const ApiContext* context, FetchApi* fetch, Options options, ConsumeMember* member,
+                 ConsumeOutbox* outbox, PostToStream post)
+      : context_(context),
+        fetch_(fetch),
+        options_(std::move(options)),
+        member_(member),
+        outbox_(outbox),
+        post_(std::move(post)) {}
+
+  void Apply(const ConsumeMember::Changes& changes);
+  // Sends what the credits allow, and fetches more. Call it after every event, and at wake_at().
+  void Pump();
+  MonotonicTime wake_at() const;
+  // From now on, revoked partitions are released without waiting for acknowledgments.
+  void ExpectNoAcknowledgments();
+  void CancelFetches();
+
+  // These four ignore a partition that the member has just lost, since the client can't know that.
+  absl::Status Acknowledge(int64_t message_id);
+  absl::Status Seek(const v1::ConsumeRequest::Seek& seek);
+  void Pause(const v1::ConsumeRequest::Pause& pause);
+  // The client has processed the records below this position, whatever it acknowledges later.
+  void NoteProgress(const client::core::PositionOfPartition& progress);
+
+  // Why the stream must end. OK: it can continue.
+  const absl::Status& failure() const { return failure_; }
+  // Since when all partitions have lacked an answer of their leaders. kNever: not all do.
+  MonotonicTime unanswered_since() const;
+  std::vector<std::string> Topics() const;
+
+ private:
+  using Claim = client::core::Claim;
+  // A partition that is assigned to the member.
+  struct Reader {
+    TopicId topic_id;
+    Claim claim;
+    int64_t next = 0;
+    bool needs_start = false;                    // no committed offset: the reset policy decides
+    LeaderEpoch epoch = kNoLeaderEpoch;          // of what ends before `next`, where it's known
+    std::optional<Offset> tombstones_from;       // of a compacted topic, as last reported
+    LeaderEpoch asked_epoch = kNoLeaderEpoch;    // the newest known at the last fetch
+    std::optional<MonotonicTime> doubted_since;  // since when the leader has lacked that record
+    int64_t generation = 0;                      // of the last Seek
+    int64_t turn = 0;    // rises with each restart of reading, which invalidates earlier reads
+    Offset progress{0};  // acknowledgments below it don't move the committed offset back
+    bool paused = false;
+    bool stopped = false;    // the next record is unreadable: stopped until a Seek
+    bool finishing = false;  // revoked: released once all sent records are acknowledged
+    int32_t unacknowledged = 0;
+    std::shared_ptr<CallCancellation> fetch;   // under way; else null
+    MonotonicTime answer_due = kNever;         // of the first fetch since the last answer
+    std::optional<v1::FetchResponse> fetched;  // not sent yet: waits for credits
+    int64_t fetched_bytes = 0;                 // of it
+    int64_t late_bytes = 0;                    // of a fetch that found no room
+    MonotonicTime again_at;                    // after a failure
+
+    bool IsRead() const { return !finishing && !paused && !stopped; }
+    void DropFetch();
+  };
+
+  // ---- partitions, and the client's commands (consume_readers.cc) ----
+  Reader* FindReader(const client::core::GroupPartition& partition);
+  void Begin(const client::core::MemberCore::Taken& taken);
+  void End(const Name& name);
+  void MaybeRelease(const Name& name);
+
+  // ---- records and gaps (consume_records.cc) ----
+  int64_t HeldBytes() const;
+  int64_t FetchedBytesMax() const;
+  void Fetch(const Name& name, Reader& reader);
+  void OnFetched(const Name& name, Reader& reader, absl::StatusOr<v1::FetchResponse> response);
+  LeaderEpoch KnownEpoch(const Name& name) const;
+  void OnOutOfRange(const Name& name, Reader& reader, const absl::Status& status);
+  bool MayBeDeposed(Reader& reader) const;
+  void Restart(const Name& name, Reader& reader, int64_t log_start, int64_t log_end);
+  // Resumes at `position`, and reports the skipped records to the client.
+  void Skip(const Name& name, Reader& reader, v1::ConsumeResponse::Gap::Cause cause,
+            client::GroupPosition position, int64_t records);
+  void HeedTombstones(const Name& name, Reader& reader, const v1::FetchResponse& response);
+  void SendRecords(const Name& name, Reader& reader);
+  void Stop(const Name& name, Reader& reader, const absl::Status& status);
+
+  const ApiContext* const context_;
+  FetchApi* const fetch_;
+  const Options options_;
+  ConsumeMember* const member_;
+  ConsumeOutbox* const outbox_;
+  const PostToStream post_;
+
+  std::map<Name, Reader> readers_;
+  Name last_served_;
+  bool expects_acknowledgments_ = true;
+  absl::Status failure_;
+};
+
+}  // namespace catamaran::broker
