@@ -64,7 +64,8 @@ catamaran_library(
           service/producer_ids.cc service/read.cc service/read_partition.cc coordinator/coordinated_topic.cc
           coordinator/coordinator_finder.cc coordinator/coordinator_log.cc coordinator/group_coordinators.cc
           front/api/api_error.cc front/api/append_session.cc front/api/batch_api.cc
-          front/api/consume_member.cc front/api/consume_outbox.cc front/api/consume_readers.cc front/api/consume_records.cc
+          front/api/consume_answer.cc front/api/consume_fetch.cc front/api/consume_member.cc front/api/consume_outbox.cc
+          front/api/consume_readers.cc front/api/consume_records.cc front/api/encoded_records.cc front/api/record_walk.cc
           front/api/consume_session.cc front/api/data_convert.cc front/api/encode.cc front/api/fetch_answer.cc
           front/api/fetch_api.cc front/api/fetch_session.cc front/api/leader_append.cc front/api/leader_call.cc
           front/api/produce_api.cc front/api/produce_session.cc front/api/held_rights.cc front/api/listener_addresses.cc

@@ -50,7 +50,7 @@ ConsumeMember::ConsumeMember(Options options, MemberCalls calls, Clock* clock, R
       token_(options.token),
       processed_(std::move(options.processed)),
       needs_signs_of_life_(options.resumable) {
-  if (token_.epoch != kMemberJoins) resume_.emplace();
+  if (token_.epoch != kMemberJoins) resume_ = Resume();
   core_.Subscribe(std::move(options.subscription), clock_->Now());
 }
 

@@ -4,7 +4,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "broker/front/api/api_error.h"
-#include "broker/service/limits.h"
 
 namespace catamaran::broker {
 
@@ -22,32 +21,29 @@ absl::Status ConsumeOutbox::AddCredit(int32_t records, int64_t bytes) {
   return absl::OkStatus();
 }
 
-void ConsumeOutbox::Send(v1::ConsumeResponse response, Sent sent) {
+void ConsumeOutbox::Send(ConsumeAnswer answer, Sent sent) {
   sent.id = ++last_id_;
   credit_records_ -= sent.records;
   credit_bytes_ -= sent.bytes;
   sent_records_ += sent.records;
   sent_bytes_ += sent.bytes;
   has_sent_records_ |= sent.records > 0;
-  const int64_t bytes = sent.records == 0 ? kConsumeSmallMessageBytes
-                                          : sent.bytes + sent.records * kStoredRecordOverheadBytes;
-  Queue(std::move(response), {sent.id, bytes});
+  Queue(std::move(answer), sent.id);
   unacknowledged_.push_back(std::move(sent));
 }
 
-void ConsumeOutbox::Send(v1::ConsumeResponse response) {
-  Queue(std::move(response), {0, kConsumeSmallMessageBytes});
-}
+void ConsumeOutbox::Send(v1::ConsumeResponse response) { Queue({std::move(response)}, /*id=*/0); }
 
-void ConsumeOutbox::Queue(v1::ConsumeResponse response, Queued queued) {
+void ConsumeOutbox::Queue(ConsumeAnswer answer, int64_t id) {
   if (writer_ == nullptr) return;
-  queued_.push_back(queued);
-  queued_bytes_ += queued.bytes;
-  writer_->Send(std::move(response), static_cast<size_t>(queued.bytes));
+  const int64_t bytes = kConsumeMessageOverheadBytes + static_cast<int64_t>(answer.records.size());
+  queued_.push_back({id, bytes});
+  queued_bytes_ += bytes;
+  writer_->Send(std::move(answer), static_cast<size_t>(bytes));
 }
 
 void ConsumeOutbox::SendSignOfLife(v1::ConsumeResponse response) {
-  if (writer_ != nullptr) writer_->SendSignOfLife(std::move(response));
+  if (writer_ != nullptr) writer_->SendSignOfLife({std::move(response)});
 }
 
 int64_t ConsumeOutbox::OnSent() {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "broker/front/api/consume_answer.h"
 #include "broker/front/api/stream.h"
 #include "catamaran/v1/group_service.pb.h"
 #include "client/member/member_core.h"
@@ -16,12 +17,13 @@ namespace catamaran::broker {
 
 inline constexpr int32_t kConsumeCreditRecordsMax = 1'000'000;
 inline constexpr int64_t kConsumeCreditBytesMax = 64 << 20;
-inline constexpr int64_t kConsumeSmallMessageBytes = 256;  // what one without records counts as
+inline constexpr int64_t kConsumeMessageOverheadBytes =
+    256;  // what each counts as, besides records
 
 // Used only on the stream's executor. After Finish(), it sends nothing.
 class ConsumeOutbox {
  public:
-  using Writer = std::shared_ptr<StreamWriter<v1::ConsumeResponse>>;
+  using Writer = std::shared_ptr<StreamWriter<ConsumeAnswer>>;
   // A message of records, or a gap, that isn't acknowledged yet.
   struct Sent {
     int64_t id = 0;
@@ -40,12 +42,16 @@ class ConsumeOutbox {
   absl::Status AddCredit(int32_t records, int64_t bytes);
   int64_t credit_records() const { return credit_records_; }
   int64_t credit_bytes() const { return credit_bytes_; }
+  // Whether unacknowledged records use more than three quarters of a credit.
+  bool is_credit_low() const {
+    return 3 * credit_records_ < sent_records_ || 3 * credit_bytes_ < sent_bytes_;
+  }
   // Records must wait, whatever the credits allow: the client might have stopped reading.
   bool is_full() const { return queued_bytes_ >= queued_bytes_max_; }
 
   int64_t next_id() const { return last_id_ + 1; }
   // Sends the message with next_id(), and uses credits for it.
-  void Send(v1::ConsumeResponse response, Sent sent);
+  void Send(ConsumeAnswer answer, Sent sent);
   // Sends a message that has no id.
   void Send(v1::ConsumeResponse response);
   void SendSignOfLife(v1::ConsumeResponse response);
@@ -66,7 +72,7 @@ class ConsumeOutbox {
     int64_t id = 0;
     int64_t bytes = 0;
   };
-  void Queue(v1::ConsumeResponse response, Queued queued);
+  void Queue(ConsumeAnswer answer, int64_t id);
 
   const int64_t queued_bytes_max_;
   Writer writer_;  // null after Finish()

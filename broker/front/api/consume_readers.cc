@@ -12,7 +12,8 @@ namespace catamaran::broker {
 void ConsumeReaders::Reader::DropFetch() {
   if (fetch != nullptr) std::exchange(fetch, nullptr)->Cancel();
   fetched.reset();
-  late_bytes = 0;
+  expected_bytes = 0;
+  was_dropped = false;
   answer_due = kNever;
 }
 
@@ -65,6 +66,7 @@ MonotonicTime ConsumeReaders::wake_at() const {
   MonotonicTime wake = kNever;
   for (const auto& [name, reader] : readers_) {
     if (reader.again_at > now) wake = std::min(wake, reader.again_at);
+    if (reader.fetched.has_value() && gather_until_ > now) wake = std::min(wake, gather_until_);
   }
   return wake;
 }

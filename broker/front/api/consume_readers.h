@@ -10,9 +10,9 @@
 
 #include "absl/status/status.h"
 #include "broker/front/api/api_context.h"
+#include "broker/front/api/consume_fetch.h"
 #include "broker/front/api/consume_member.h"
 #include "broker/front/api/consume_outbox.h"
-#include "broker/front/api/fetch_api.h"
 
 namespace catamaran::broker {
 
@@ -23,15 +23,14 @@ class ConsumeReaders {
   struct Options {
     Caller caller;
     v1::OffsetReset offset_reset = v1::OFFSET_RESET_UNSPECIFIED;
-    v1::IsolationLevel isolation_level = v1::ISOLATION_LEVEL_UNSPECIFIED;
+    bool read_committed = true;
     bool report_gaps = false;
     int64_t buffer_bytes = 0;  // for records that are fetched and not sent yet
   };
 
-  ConsumeReaders(const ApiContext* context, FetchApi* fetch, Options options, ConsumeMember* member,
+  ConsumeReaders(const ApiContext* context, Options options, ConsumeMember* member,
                  ConsumeOutbox* outbox, PostToStream post)
       : context_(context),
-        fetch_(fetch),
         options_(std::move(options)),
         member_(member),
         outbox_(outbox),
@@ -77,12 +76,12 @@ class ConsumeReaders {
     bool stopped = false;    // the next record is unreadable: stopped until a Seek
     bool finishing = false;  // revoked: released once all sent records are acknowledged
     int32_t unacknowledged = 0;
-    std::shared_ptr<CallCancellation> fetch;   // under way; else null
-    MonotonicTime answer_due = kNever;         // of the first fetch since the last answer
-    std::optional<v1::FetchResponse> fetched;  // not sent yet: waits for credits
-    int64_t fetched_bytes = 0;                 // of it
-    int64_t late_bytes = 0;                    // of a fetch that found no room
-    MonotonicTime again_at;                    // after a failure
+    std::shared_ptr<CallCancellation> fetch;  // under way; else null
+    MonotonicTime answer_due = kNever;        // of the first fetch since the last answer
+    std::optional<ConsumeFetched> fetched;    // not sent yet: waits for credits
+    int64_t expected_bytes = 0;  // the next fetch has this room reserved, since records are there
+    bool was_dropped = false;    // the last fetch found no room
+    MonotonicTime again_at;      // after a failure
 
     bool IsRead() const { return !finishing && !paused && !stopped; }
     void DropFetch();
@@ -95,10 +94,14 @@ class ConsumeReaders {
   void MaybeRelease(const Name& name);
 
   // ---- records and gaps (consume_records.cc) ----
+  std::vector<Name> InTurn() const;
+  void SendFetched(const std::vector<Name>& order);
+  void FetchMore(std::vector<Name> order);
   int64_t HeldBytes() const;
   int64_t FetchedBytesMax() const;
   void Fetch(const Name& name, Reader& reader);
-  void OnFetched(const Name& name, Reader& reader, absl::StatusOr<v1::FetchResponse> response);
+  void OnFetched(const Name& name, Reader& reader, absl::StatusOr<ConsumeFetched> fetched);
+  void Hold(Reader& reader, ConsumeFetched fetched, bool had_room);
   LeaderEpoch KnownEpoch(const Name& name) const;
   void OnOutOfRange(const Name& name, Reader& reader, const absl::Status& status);
   bool MayBeDeposed(Reader& reader) const;
@@ -106,12 +109,11 @@ class ConsumeReaders {
   // Resumes at `position`, and reports the skipped records to the client.
   void Skip(const Name& name, Reader& reader, v1::ConsumeResponse::Gap::Cause cause,
             client::GroupPosition position, int64_t records);
-  void HeedTombstones(const Name& name, Reader& reader, const v1::FetchResponse& response);
+  void HeedTombstones(const Name& name, Reader& reader, std::optional<Offset> reported);
   void SendRecords(const Name& name, Reader& reader);
   void Stop(const Name& name, Reader& reader, const absl::Status& status);
 
   const ApiContext* const context_;
-  FetchApi* const fetch_;
   const Options options_;
   ConsumeMember* const member_;
   ConsumeOutbox* const outbox_;
@@ -119,6 +121,7 @@ class ConsumeReaders {
 
   std::map<Name, Reader> readers_;
   Name last_served_;
+  MonotonicTime gather_until_;  // while the credit is low, no records are sent before it
   bool expects_acknowledgments_ = true;
   absl::Status failure_;
 };

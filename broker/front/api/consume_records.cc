@@ -6,26 +6,24 @@
 #include "base/error.h"
 #include "broker/front/api/api_error.h"
 #include "broker/front/api/consume_readers.h"
+#include "broker/front/api/leader_call.h"
 #include "broker/service/access.h"
 
 namespace catamaran::broker {
 namespace {
 
-constexpr int32_t kFetchWaitMs = 10'000;
-// A partition fetches its share of the buffer at a time, but at least this, to make progress.
+constexpr Duration kConsumeFetchWait = std::chrono::seconds(10);
+// A partition fetches its share of the buffer at a time, within these limits.
 constexpr int64_t kFetchedBytesMin = 16 << 10;
+constexpr int64_t kFetchedBytesMax = 1 << 20;
 constexpr Duration kFetchAgain = std::chrono::milliseconds(200);
+// Each acknowledgment returns the credit of one message. If that were used at once, every fetch
+// would split a message in two, and they would get smaller without end. So a low credit can gather
+// for this long.
+constexpr Duration kGatherCreditTime = std::chrono::milliseconds(10);
 // For this long, a position past the log end is blamed on a deposed leader that lacks the records.
 // After that, the log counts as truncated.
 constexpr Duration kDoubtMax = std::chrono::minutes(1);
-
-int64_t BytesOf(const v1::StoredRecord& record) {
-  size_t bytes = record.key().size() + record.value().size();
-  for (const v1::RecordHeader& header : record.headers()) {
-    bytes += header.key().size() + header.value().size();
-  }
-  return static_cast<int64_t>(bytes);
-}
 
 // A permanent error. The client must be told, so that it can seek past it instead of waiting.
 bool IsForGood(const absl::Status& status) {
@@ -36,25 +34,45 @@ bool IsForGood(const absl::Status& status) {
 
 }  // namespace
 
-// The partition served last comes last. Fetched records are sent first, to make room for more.
+// Fetched records are sent first, to make room for more.
 void ConsumeReaders::Pump() {
+  std::vector<Name> order = InTurn();
+  SendFetched(order);
+  FetchMore(std::move(order));
+}
+
+// The partition that was served last comes last.
+std::vector<ConsumeReaders::Name> ConsumeReaders::InTurn() const {
   std::vector<Name> order;
   for (auto it = readers_.upper_bound(last_served_); it != readers_.end(); ++it) {
     order.push_back(it->first);
   }
   for (auto it = readers_.begin(); order.size() < readers_.size(); ++it) order.push_back(it->first);
+  return order;
+}
+
+void ConsumeReaders::SendFetched(const std::vector<Name>& order) {
+  const MonotonicTime now = context_->clock->Now();
+  const auto may_send = [&] {
+    return !outbox_->is_full() && outbox_->credit_records() > 0 && outbox_->credit_bytes() > 0 &&
+           (!outbox_->is_credit_low() || now >= gather_until_);
+  };
   for (const Name& name : order) {
-    if (outbox_->is_full()) break;
     Reader& reader = readers_.at(name);
     // After a failure, a group without a committed start would skip to a later end of the log.
-    if (reader.fetched.has_value() && !member_->IsStarting(name)) SendRecords(name, reader);
+    while (reader.fetched.has_value() && !member_->IsStarting(name) && may_send()) {
+      SendRecords(name, reader);
+      gather_until_ = now + kGatherCreditTime;
+    }
   }
-  if (outbox_->credit_records() <= 0 || outbox_->credit_bytes() <= 0) return;
-  // Partitions whose fetch found no room go first and have room reserved. While there are any, or
-  // records wait to be sent, only as many fetches start as there is room for.
-  const auto was_late = [this](const Name& name) { return readers_.at(name).late_bytes > 0; };
+}
+
+// Partitions whose fetch found no room go first. While there are any, or bytes are held, only as
+// many fetches start as there is room for.
+void ConsumeReaders::FetchMore(std::vector<Name> order) {
+  const auto was_dropped = [this](const Name& name) { return readers_.at(name).was_dropped; };
   const bool is_short =
-      std::stable_partition(order.begin(), order.end(), was_late) != order.begin();
+      std::stable_partition(order.begin(), order.end(), was_dropped) != order.begin();
   const int64_t held = HeldBytes();
   int64_t room = options_.buffer_bytes - held;
   const MonotonicTime now = context_->clock->Now();
@@ -63,103 +81,92 @@ void ConsumeReaders::Pump() {
     Reader& reader = readers_.at(name);
     const bool has_some = reader.fetched.has_value() || reader.fetch != nullptr;
     if (!reader.IsRead() || has_some || reader.again_at > now) continue;
+    if (room <= 0) reader.expected_bytes = 0;
     Fetch(name, reader);
-    room -= std::max(FetchedBytesMax(), reader.late_bytes);
+    room -= std::max(FetchedBytesMax(), reader.expected_bytes);
   }
 }
 
 int64_t ConsumeReaders::FetchedBytesMax() const {
-  return std::max(kFetchedBytesMin, options_.buffer_bytes / static_cast<int64_t>(readers_.size()));
+  return std::clamp(options_.buffer_bytes / static_cast<int64_t>(readers_.size()), kFetchedBytesMin,
+                    kFetchedBytesMax);
 }
 
 // Bytes that are fetched and not sent yet, or reserved.
 int64_t ConsumeReaders::HeldBytes() const {
   int64_t held = 0;
   for (const auto& [name, reader] : readers_) {
-    if (reader.fetched.has_value()) held += reader.fetched_bytes;
-    if (reader.fetch != nullptr) held += reader.late_bytes;
+    if (reader.fetched.has_value()) held += reader.fetched->records.held_bytes();
+    if (reader.fetch != nullptr) held += reader.expected_bytes;
   }
   return held;
 }
 
 void ConsumeReaders::Fetch(const Name& name, Reader& reader) {
-  v1::FetchRequest request;
-  request.set_topic(name.topic);
-  request.set_topic_id(reader.topic_id.uuid.ToBytes());
-  request.set_partition(name.partition.value());
-  request.set_isolation_level(options_.isolation_level);
-  // Only the bounds are needed to find the start: a consumer that starts at the end doesn't have to
-  // be able to read the first record.
-  const bool earliest = options_.offset_reset == v1::OFFSET_RESET_EARLIEST;
-  const int64_t anywhere = earliest ? 0 : std::numeric_limits<int64_t>::max();
-  request.set_offset(reader.needs_start ? anywhere : reader.next);
-  if (reader.epoch.value() >= 0) request.set_last_read_epoch(reader.epoch.value());
-  request.set_max_records(reader.needs_start
-                              ? 1
-                              : static_cast<int32_t>(std::min<int64_t>(outbox_->credit_records(),
-                                                                       kFetchRecordsDefault)));
-  request.set_max_bytes(std::min(outbox_->credit_bytes(), FetchedBytesMax()));
-  request.set_max_wait_ms(reader.needs_start ? 0 : kFetchWaitMs);
+  ConsumeFetch fetch{.topic = name.topic,
+                     .topic_id = reader.topic_id,
+                     .partition = name.partition,
+                     .read_committed = options_.read_committed};
+  if (!reader.needs_start) {
+    fetch.offset = Offset(reader.next);
+    fetch.last_read_epoch = reader.epoch;
+    fetch.bytes_max = FetchedBytesMax();
+    fetch.wait_max = kConsumeFetchWait;
+  } else if (options_.offset_reset != v1::OFFSET_RESET_EARLIEST) {
+    // The error has the log end, so the consumer doesn't have to be able to read any record.
+    fetch.offset = Offset(std::numeric_limits<int64_t>::max());
+  }
   reader.asked_epoch = KnownEpoch(name);
+  reader.answer_due = std::min(reader.answer_due, context_->clock->Now() + fetch.wait_max);
   reader.fetch = std::make_shared<CallCancellation>();
-  CallContext call;
-  call.caller = options_.caller;
-  call.cancellation = reader.fetch;
-  reader.answer_due = std::min(
-      reader.answer_due, context_->clock->Now() + std::chrono::milliseconds(request.max_wait_ms()));
-  fetch_->Fetch(call, std::move(request),
-                [this, post = post_, name, fetch = reader.fetch](auto response) {
-                  post([this, name, fetch, response = std::move(response)]() mutable {
-                    Reader* const asker = FindReader({name, {}});
-                    if (asker == nullptr || asker->fetch != fetch) return;
-                    OnFetched(name, *asker, std::move(response));
-                  });
-                });
+  FetchForConsume(
+      context_, {.caller = options_.caller, .cancellation = reader.fetch}, std::move(fetch),
+      [this, post = post_, name, call = reader.fetch](absl::StatusOr<ConsumeFetched> fetched) {
+        post([this, name, call, fetched = std::move(fetched)]() mutable {
+          Reader* const asker = FindReader({name, {}});
+          if (asker != nullptr && asker->fetch == call) OnFetched(name, *asker, std::move(fetched));
+        });
+      });
 }
 
 void ConsumeReaders::OnFetched(const Name& name, Reader& reader,
-                               absl::StatusOr<v1::FetchResponse> response) {
+                               absl::StatusOr<ConsumeFetched> fetched) {
   const MonotonicTime due = std::exchange(reader.answer_due, kNever);
+  const bool had_room = std::exchange(reader.expected_bytes, 0) > 0;
   reader.fetch = nullptr;
-  reader.late_bytes = 0;
-  const bool earliest = options_.offset_reset == v1::OFFSET_RESET_EARLIEST;
-  if (ReasonOf(response.status()) == Reason::kOffsetOutOfRange) {
-    OnOutOfRange(name, reader, response.status());
-  } else if (absl::IsPermissionDenied(response.status())) {
+  reader.was_dropped = false;
+  if (ReasonOf(fetched.status()) == Reason::kOffsetOutOfRange) {
+    OnOutOfRange(name, reader, fetched.status());
+  } else if (absl::IsPermissionDenied(fetched.status())) {
     failure_ = Denial(options_.caller, Operation::kRead, {Resource::kTopic});
-  } else if (IsForGood(response.status())) {
-    Stop(name, reader, response.status());
-  } else if (!response.ok()) {
+  } else if (IsForGood(fetched.status())) {
+    Stop(name, reader, fetched.status());
+  } else if (!fetched.ok()) {
     // The leader is changing, or the topic is being deleted, which the coordinator will report.
     reader.answer_due = std::min(due, context_->clock->Now());
     reader.again_at = context_->clock->Now() + kFetchAgain;
-    if (ReasonOf(response.status()) == Reason::kLeaderUnknown) (void)MayBeDeposed(reader);
-  } else if (reader.needs_start && !earliest && response->last_stable_offset() < 0) {
-    reader.again_at = context_->clock->Now() + kFetchAgain;  // the end offset isn't known yet
+    if (IsMisrouted(fetched.status())) (void)MayBeDeposed(reader);
   } else if (reader.needs_start) {
-    Restart(name, reader, response->log_start_offset(), response->last_stable_offset());
-  } else if (response->records().empty()) {
-    HeedTombstones(name, reader, *response);
-    if (response->has_next_offset_epoch()) {
-      reader.epoch = LeaderEpoch(response->next_offset_epoch());
-    } else if (response->next_offset() != reader.next) {
-      reader.epoch = kNoLeaderEpoch;
-    }
-    reader.next = response->next_offset();
+    Restart(name, reader, fetched->log_start.value(), fetched->high_watermark.value());
   } else {
-    HeedTombstones(name, reader, *response);
-    reader.doubted_since.reset();
-    int64_t bytes = 0;
-    for (const v1::StoredRecord& record : response->records()) {
-      bytes += BytesOf(record) + kStoredRecordOverheadBytes;
-    }
-    const bool has_room = HeldBytes() < options_.buffer_bytes;
-    reader.late_bytes = has_room ? 0 : bytes;
-    if (has_room) {  // else it's fetched again later
-      reader.fetched = *std::move(response);
-      reader.fetched_bytes = bytes;
-    }
+    HeedTombstones(name, reader, fetched->tombstones_from);
+    Hold(reader, *std::move(fetched), had_room);
   }
+}
+
+void ConsumeReaders::Hold(Reader& reader, ConsumeFetched fetched, bool had_room) {
+  const WalkEnd end = fetched.records.end();
+  if (fetched.records.empty()) {
+    if (end.offset.value() != reader.next) reader.epoch = end.epoch;
+    reader.next = end.offset.value();
+    return;
+  }
+  reader.doubted_since.reset();
+  reader.was_dropped = !had_room && HeldBytes() >= options_.buffer_bytes;
+  if (reader.was_dropped || end.offset < fetched.high_watermark) {
+    reader.expected_bytes = fetched.records.held_bytes();
+  }
+  if (!reader.was_dropped) reader.fetched = std::move(fetched);
 }
 
 // A group without a committed offset starts where its reset policy says. A group with one resumes
@@ -231,9 +238,9 @@ void ConsumeReaders::Skip(const Name& name, Reader& reader, v1::ConsumeResponse:
 
 // Checks whether compaction has removed tombstones that the group hasn't read, since last time.
 void ConsumeReaders::HeedTombstones(const Name& name, Reader& reader,
-                                    const v1::FetchResponse& response) {
-  if (!response.has_tombstones_from()) return;
-  const Offset from(response.tombstones_from());
+                                    std::optional<Offset> reported) {
+  if (!reported.has_value()) return;
+  const Offset from = *reported;
   const Offset before = reader.tombstones_from.value_or(from);
   reader.tombstones_from = std::max(before, from);
   const Offset next(reader.next);
@@ -294,52 +301,28 @@ void ConsumeReaders::Stop(const Name& name, Reader& reader, const absl::Status& 
 
 // As many records as the credits allow; one always fits.
 void ConsumeReaders::SendRecords(const Name& name, Reader& reader) {
-  v1::FetchResponse& fetched = *reader.fetched;
-  int count = 0;
-  int64_t bytes = 0;
-  while (count < fetched.records_size() && count < outbox_->credit_records()) {
-    const int64_t next = BytesOf(fetched.records(count));
-    if (bytes + next > outbox_->credit_bytes() && (count > 0 || outbox_->credit_bytes() <= 0))
-      break;
-    bytes += next;
-    ++count;
-  }
-  if (count == 0) return;
-  v1::ConsumeResponse response;
-  v1::ConsumeResponse::Records* records = response.mutable_records();
+  EncodedRecords::Part part =
+      reader.fetched->records.Take(outbox_->credit_records(), outbox_->credit_bytes());
+  ConsumeAnswer answer{.records = std::move(part.wire)};
+  v1::ConsumeResponse::Records* records = answer.message.mutable_records();
   records->set_message_id(outbox_->next_id());
   records->set_topic(name.topic);
   records->set_topic_id(reader.topic_id.uuid.ToBytes());
   records->set_partition(name.partition.value());
-  records->set_high_watermark(fetched.high_watermark());
+  records->set_high_watermark(reader.fetched->high_watermark.value());
   records->set_generation(reader.generation);
-  const v1::StoredRecord& last = fetched.records(count - 1);
-  ConsumeOutbox::Sent sent{.name = name,
-                           .claim = reader.claim,
-                           .turn = reader.turn,
-                           .position = {},
-                           .records = count,
-                           .bytes = bytes};
-  reader.epoch = LeaderEpoch(last.leader_epoch());
-  reader.next = last.offset() + 1;
-  reader.fetched_bytes -= bytes + count * kStoredRecordOverheadBytes;
-  if (count == fetched.records_size()) {
-    // The last record might be followed by empty batches of other leaders.
-    const bool is_known = reader.next == fetched.next_offset() || fetched.has_next_offset_epoch();
-    if (!is_known) reader.epoch = kNoLeaderEpoch;
-    if (fetched.has_next_offset_epoch()) reader.epoch = LeaderEpoch(fetched.next_offset_epoch());
-    reader.next = fetched.next_offset();
-    records->mutable_records()->Swap(fetched.mutable_records());
-    reader.fetched.reset();
-  } else {
-    std::vector<v1::StoredRecord*> taken(static_cast<size_t>(count));
-    fetched.mutable_records()->ExtractSubrange(0, count, taken.data());
-    for (v1::StoredRecord* record : taken) records->mutable_records()->AddAllocated(record);
-  }
-  sent.position = {Offset(reader.next), reader.epoch, "", reader.tombstones_from};
+  if (reader.fetched->records.empty()) reader.fetched.reset();
+  reader.next = part.end.offset.value();
+  reader.epoch = part.end.epoch;
   ++reader.unacknowledged;
   last_served_ = name;
-  outbox_->Send(std::move(response), std::move(sent));
+  outbox_->Send(std::move(answer),
+                {.name = name,
+                 .claim = reader.claim,
+                 .turn = reader.turn,
+                 .position = {part.end.offset, part.end.epoch, "", reader.tombstones_from},
+                 .records = part.records,
+                 .bytes = part.payload_bytes});
 }
 
 }  // namespace catamaran::broker

@@ -94,10 +94,9 @@ absl::StatusOr<ConsumeMember::Options> MemberOptionsOf(const v1::ConsumeRequest:
 
 }  // namespace
 
-ConsumeSession::ConsumeSession(const ApiContext* context, FetchApi* fetch, GroupApi* groups,
-                               Caller caller, ConsumeOutbox::Writer writer)
+ConsumeSession::ConsumeSession(const ApiContext* context, GroupApi* groups, Caller caller,
+                               ConsumeOutbox::Writer writer)
     : context_(context),
-      fetch_(fetch),
       groups_(groups),
       caller_(std::move(caller)),
       executor_(context->ShardForStream()),
@@ -208,7 +207,7 @@ absl::Status ConsumeSession::Open(const v1::ConsumeRequest::Open& open) {
   CATAMARAN_RETURN_IF_ERROR(CheckGroupName(open.group()));
   CATAMARAN_RETURN_IF_ERROR(
       context_->authorizer->Authorize(caller_, Operation::kRead, GroupNamed(open.group())));
-  CATAMARAN_RETURN_IF_ERROR(IsReadCommitted(open.isolation_level()).status());
+  CATAMARAN_ASSIGN_OR_RETURN(const bool read_committed, IsReadCommitted(open.isolation_level()));
   if (!v1::OffsetReset_IsValid(open.offset_reset())) {
     return InvalidField("offset_reset", "isn't a valid value. Use one of the values in the API.");
   }
@@ -226,8 +225,8 @@ absl::Status ConsumeSession::Open(const v1::ConsumeRequest::Open& open) {
                     member.token.MemberId(caller_.principal, open.group()));
   member_.emplace(std::move(member), std::move(calls), context_->clock,
                   Random(context_->random->Below(UINT64_MAX)), post);
-  readers_.emplace(context_, fetch_,
-                   ConsumeReaders::Options{caller_, open.offset_reset(), open.isolation_level(),
+  readers_.emplace(context_,
+                   ConsumeReaders::Options{caller_, open.offset_reset(), read_committed,
                                            open.report_gaps(), buffer_.bytes()},
                    &*member_, &outbox_, post);
   options_ = open;

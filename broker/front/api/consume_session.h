@@ -11,7 +11,6 @@
 #include "broker/front/api/consume_member.h"
 #include "broker/front/api/consume_outbox.h"
 #include "broker/front/api/consume_readers.h"
-#include "broker/front/api/fetch_api.h"
 #include "broker/front/api/group_api.h"
 #include "broker/front/api/stream.h"
 #include "broker/front/api/stream_buffer.h"
@@ -29,11 +28,11 @@ inline constexpr Duration kConsumeUnansweredMax = std::chrono::seconds(2);
 inline constexpr size_t kConsumeOpenCommitsMax = 10'000;
 
 // Its public methods can be called on any thread and post; everything else runs on one shard.
-// `context` and the APIs must outlive it.
+// `context` and `groups` must outlive it.
 class ConsumeSession final : public StreamSession<v1::ConsumeRequest>,
                              public std::enable_shared_from_this<ConsumeSession> {
  public:
-  ConsumeSession(const ApiContext* context, FetchApi* fetch, GroupApi* groups, Caller caller,
+  ConsumeSession(const ApiContext* context, GroupApi* groups, Caller caller,
                  ConsumeOutbox::Writer writer);
 
   void OnMessage(v1::ConsumeRequest message) override;
@@ -78,7 +77,6 @@ class ConsumeSession final : public StreamSession<v1::ConsumeRequest>,
   void Finish(const absl::Status& why);
 
   const ApiContext* const context_;
-  FetchApi* const fetch_;
   GroupApi* const groups_;
   const Caller caller_;
   Executor* const executor_;

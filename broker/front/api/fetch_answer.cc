@@ -9,7 +9,14 @@
 namespace catamaran::broker {
 namespace {
 
-// The tag and the length that precede a field of `bytes` bytes.
+size_t BytesOfAll(const std::vector<Buffer>& buffers) {
+  size_t bytes = 0;
+  for (const Buffer& buffer : buffers) bytes += buffer.size();
+  return bytes;
+}
+
+}  // namespace
+
 std::string FieldPrefix(uint32_t field, size_t bytes) {
   using google::protobuf::io::CodedOutputStream;
   constexpr uint32_t kLengthDelimited = 2;
@@ -18,14 +25,6 @@ std::string FieldPrefix(uint32_t field, size_t bytes) {
   end = CodedOutputStream::WriteVarint64ToArray(bytes, end);
   return std::string(prefix, end);
 }
-
-size_t BytesOfAll(const std::vector<Buffer>& buffers) {
-  size_t bytes = 0;
-  for (const Buffer& buffer : buffers) bytes += buffer.size();
-  return bytes;
-}
-
-}  // namespace
 
 // Protobuf allows fields in any order, so the batches follow all others.
 void FetchAnswer::AddPartition(const v1::PartitionData& data, const std::vector<Buffer>& runs) {

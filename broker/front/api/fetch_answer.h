@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,9 @@ namespace catamaran::broker {
 // Shorter runs of batches are copied. That costs less than a piece of their own, and an answer that
 // isn't received doesn't keep a large allocation alive for a few of its bytes.
 inline constexpr size_t kSharedRunBytesMin = 32 << 10;
+
+// The tag and the length that precede a field of `bytes` bytes.
+std::string FieldPrefix(uint32_t field, size_t bytes);
 
 // A serialized v1::FetchBatchesResponse. A value: copies share the batches.
 class FetchAnswer {

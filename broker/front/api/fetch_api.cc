@@ -8,28 +8,15 @@
 #include "base/error.h"
 #include "broker/front/api/data_convert.h"
 #include "broker/front/api/leader_call.h"
+#include "broker/front/api/record_walk.h"
 #include "broker/service/access.h"
 #include "broker/service/read.h"
 
 namespace catamaran::broker {
 namespace {
 
-// Uncompressed batches up to this size are decoded on the thread that read them. Larger ones, and
-// all compressed ones, are decoded on the pool.
-constexpr size_t kDecodeInlineBytesMax = 64u << 10;
 // The time that another broker has to read and answer, in addition to the client's wait time.
 constexpr Duration kRemoteFetchTime = std::chrono::seconds(10);
-
-int64_t SizeOf(const Record& record) {
-  int64_t size =
-      static_cast<int64_t>(record.key.value_or("").size() + record.value.value_or("").size()) +
-      kStoredRecordOverheadBytes;
-  for (const RecordHeader& header : record.headers) {
-    size += static_cast<int64_t>(header.key.size() + header.value.value_or("").size()) +
-            kStoredRecordOverheadBytes;
-  }
-  return size;
-}
 
 void FillRecord(const Record& record, LeaderEpoch epoch, v1::StoredRecord* stored) {
   stored->set_offset(record.offset.value());
@@ -42,20 +29,6 @@ void FillRecord(const Record& record, LeaderEpoch epoch, v1::StoredRecord* store
     if (header.value.has_value()) to->set_value(std::string(*header.value));
   }
   stored->set_leader_epoch(epoch.value());
-}
-
-bool NeedsPool(const storage::ReadResult& data) {
-  if (data.bytes > kDecodeInlineBytesMax) return true;
-  for (const Buffer& run : data.batches_runs) {
-    std::string_view rest = run.view();
-    while (!rest.empty()) {
-      absl::StatusOr<BatchHeader> header = ParseBatchHeader(rest);
-      if (!header.ok() || header->size_bytes() > rest.size()) return false;
-      if (header->codec() != Codec::kNone) return true;
-      rest.remove_prefix(header->size_bytes());
-    }
-  }
-  return false;
 }
 
 absl::StatusOr<RecordLimits> MakeLimits(const v1::FetchRequest& request, const ApiLimits& limits) {
@@ -84,49 +57,17 @@ absl::StatusOr<RecordLimits> MakeLimits(const v1::FetchRequest& request, const A
   return result;
 }
 
-}  // namespace
-
-absl::Status DecodeRecords(const std::vector<Buffer>& runs, Offset end, const RecordLimits& limits,
+absl::Status DecodeRecords(const storage::ReadResult& data, const RecordLimits& limits,
                            v1::FetchResponse* response) {
-  int64_t bytes = 0;
-  response->set_next_offset(end.value());
-  LeaderEpoch epoch = kNoLeaderEpoch;  // of what ends before next_offset
-  const auto finish = [&] {
-    if (epoch.value() >= 0) response->set_next_offset_epoch(epoch.value());
-    return absl::OkStatus();
+  const auto add = [response](const Record& record, LeaderEpoch epoch) {
+    FillRecord(record, epoch, response->add_records());
   };
-  for (const Buffer& run : runs) {
-    std::string_view rest = run.view();
-    while (!rest.empty()) {
-      CATAMARAN_ASSIGN_OR_RETURN(BatchHeader header, ParseBatchHeader(rest));
-      std::string_view batch = rest.substr(0, header.size_bytes());
-      rest.remove_prefix(batch.size());
-      const LeaderEpoch before = std::exchange(epoch, header.leader_epoch);
-      if (header.is_control()) continue;
-      CATAMARAN_ASSIGN_OR_RETURN(BatchRecords records,
-                                 BatchRecords::Open(batch, limits.decompressed_bytes_max));
-      RecordIterator iterator = records.begin_reading();
-      Record record;
-      while (iterator.Next(&record)) {
-        if (record.offset < limits.from) continue;
-        int64_t size = SizeOf(record);
-        bool full = response->records_size() >= limits.records_max ||
-                    (response->records_size() > 0 && bytes + size > limits.bytes_max);
-        if (full) {
-          response->set_next_offset(record.offset.value());
-          if (record.offset == header.base_offset) epoch = before;
-          return finish();
-        }
-        bytes += size;
-        FillRecord(record, header.leader_epoch, response->add_records());
-      }
-      CATAMARAN_RETURN_IF_ERROR(iterator.status());
-    }
-  }
-  return finish();
+  CATAMARAN_ASSIGN_OR_RETURN(const WalkEnd end,
+                             WalkRecords(data.batches_runs, data.next_offset, limits, add));
+  response->set_next_offset(end.offset.value());
+  if (end.epoch.value() >= 0) response->set_next_offset_epoch(end.epoch.value());
+  return absl::OkStatus();
 }
-
-namespace {
 
 // A partition that this broker leads.
 void FetchHere(const ApiContext* context, const CallContext& call, const v1::FetchRequest& request,
@@ -166,7 +107,7 @@ void FetchHere(const ApiContext* context, const CallContext& call, const v1::Fet
       reply(status);
       return;
     }
-    const bool pool = NeedsPool(outcome.data);
+    const bool pool = NeedsPool(outcome.data.batches_runs);
     auto answer = [topic, limits, cancellation = std::move(cancellation),
                    outcome = std::move(outcome), reply = std::move(reply)]() mutable {
       // A few bytes can decompress to many, so skip the work if the client is gone.
@@ -182,8 +123,7 @@ void FetchHere(const ApiContext* context, const CallContext& call, const v1::Fet
       if (outcome.view.tombstones_from.has_value()) {
         response.set_tombstones_from(outcome.view.tombstones_from->value());
       }
-      absl::Status decoded =
-          DecodeRecords(outcome.data.batches_runs, outcome.data.next_offset, limits, &response);
+      absl::Status decoded = DecodeRecords(outcome.data, limits, &response);
       if (decoded.ok()) {
         reply(std::move(response));
       } else {

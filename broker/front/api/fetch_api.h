@@ -19,17 +19,4 @@ class FetchApi {
   const ApiContext* const context_;
 };
 
-// What a simple fetch may return.
-struct RecordLimits {
-  Offset from{0};  // records below it are left out
-  int32_t records_max = kFetchRecordsDefault;
-  int64_t bytes_max = kFetchBytesDefault;
-  size_t decompressed_bytes_max = 64u << 20;
-};
-
-// Decodes the records of the whole batches in `runs` until a limit is reached, but at least one
-// record. Control batches are skipped. Sets records and next_offset (`end` when all were decoded).
-absl::Status DecodeRecords(const std::vector<Buffer>& runs, Offset end, const RecordLimits& limits,
-                           v1::FetchResponse* response);
-
 }  // namespace catamaran::broker

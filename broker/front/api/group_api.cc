@@ -202,8 +202,8 @@ std::shared_ptr<StreamSession<v1::GroupSessionRequest>> GroupApi::GroupSession(
 }
 
 std::shared_ptr<StreamSession<v1::ConsumeRequest>> GroupApi::Consume(
-    const CallContext& call, std::shared_ptr<StreamWriter<v1::ConsumeResponse>> writer) {
-  return std::make_shared<ConsumeSession>(context_, fetch_, this, call.caller, std::move(writer));
+    const CallContext& call, std::shared_ptr<StreamWriter<ConsumeAnswer>> writer) {
+  return std::make_shared<ConsumeSession>(context_, this, call.caller, std::move(writer));
 }
 
 // ---- committed offsets ----

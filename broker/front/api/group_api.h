@@ -6,6 +6,7 @@
 #include <string>
 
 #include "broker/front/api/api_context.h"
+#include "broker/front/api/consume_answer.h"
 #include "broker/front/api/fetch_api.h"
 #include "broker/front/api/stream.h"
 #include "broker/service/call.h"
@@ -43,7 +44,7 @@ class GroupApi {
   std::shared_ptr<StreamSession<v1::GroupSessionRequest>> GroupSession(
       const CallContext& call, std::shared_ptr<StreamWriter<v1::GroupSessionResponse>> writer);
   std::shared_ptr<StreamSession<v1::ConsumeRequest>> Consume(
-      const CallContext& call, std::shared_ptr<StreamWriter<v1::ConsumeResponse>> writer);
+      const CallContext& call, std::shared_ptr<StreamWriter<ConsumeAnswer>> writer);
 
  private:
   // Handles a call on the coordinator's broker.

@@ -23,6 +23,13 @@ class CompressionReader : public grpc::ProtoBufferReader {
   }
 };
 
+grpc::Slice SliceOf(Buffer bytes) {
+  auto* kept = new Buffer(std::move(bytes));
+  return grpc::Slice(
+      const_cast<char*>(kept->data()), kept->size(),
+      [](void* buffer) { delete static_cast<Buffer*>(buffer); }, kept);
+}
+
 }  // namespace
 
 absl::Status Inflate(size_t bytes_max, grpc::ByteBuffer* bytes) {
@@ -81,13 +88,15 @@ grpc::ByteBuffer Encode(const google::protobuf::Message& response) {
 
 grpc::ByteBuffer Encode(FetchAnswer answer) {
   std::vector<grpc::Slice> slices;
-  for (Buffer& piece : std::move(answer).TakePieces()) {
-    auto* kept = new Buffer(std::move(piece));
-    slices.emplace_back(
-        const_cast<char*>(kept->data()), kept->size(),
-        [](void* buffer) { delete static_cast<Buffer*>(buffer); }, kept);
-  }
+  for (Buffer& piece : std::move(answer).TakePieces()) slices.push_back(SliceOf(std::move(piece)));
   return grpc::ByteBuffer(slices.data(), slices.size());
+}
+
+grpc::ByteBuffer Encode(ConsumeAnswer answer) {
+  if (answer.records.empty()) return Encode(answer.message);
+  const std::string head = answer.Head();
+  const grpc::Slice slices[] = {grpc::Slice(head), SliceOf(std::move(answer.records))};
+  return grpc::ByteBuffer(slices, 2);
 }
 
 }  // namespace catamaran::broker

@@ -8,6 +8,7 @@
 #include "absl/status/statusor.h"
 #include "base/error.h"
 #include "broker/front/admission.h"
+#include "broker/front/api/consume_answer.h"
 #include "broker/front/api/fetch_answer.h"
 #include "broker/front/grpc/message_sizes.h"
 #include "grpcpp/grpcpp.h"
@@ -40,7 +41,8 @@ absl::StatusOr<Request> DecodeStreamed(const Admission& admission, grpc::ByteBuf
 }
 
 grpc::ByteBuffer Encode(const google::protobuf::Message& response);
-// Copies nothing: gRPC keeps each piece until it has sent it.
+// These copy no records: gRPC keeps each piece until it has sent it.
 grpc::ByteBuffer Encode(FetchAnswer answer);
+grpc::ByteBuffer Encode(ConsumeAnswer answer);
 
 }  // namespace catamaran::broker

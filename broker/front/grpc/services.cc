@@ -36,8 +36,13 @@ class BytesService final : public grpc::Service {
             }));
   }
 
-  template <class Request, class Response, class Open>
-  void AddStream(Method method, Open open) {
+  template <class Api, class Request, class Response>
+  void AddStream(Method method, Api* api,
+                 std::shared_ptr<StreamSession<Request>> (Api::*handler)(
+                     const CallContext&, std::shared_ptr<StreamWriter<Response>>)) {
+    const auto open = [api, handler](const CallContext& call, auto writer) {
+      return (api->*handler)(call, std::move(writer));
+    };
     Add(method, RpcMethod::BIDI_STREAMING,
         new grpc::internal::CallbackBidiHandler<ByteBuffer, ByteBuffer>(
             [=, this](CallbackServerContext* context) {
@@ -71,11 +76,8 @@ class BytesService final : public grpc::Service {
   CATAMARAN_ADD_##kind(method, handlers.handler);
 #define CATAMARAN_ADD_Unary(method, api) \
   added->AddUnary(Method::k##method, api, &std::remove_cvref_t<decltype(*api)>::method)
-#define CATAMARAN_ADD_Stream(method, api)                                   \
-  added->AddStream<v1::method##Request, v1::method##Response>(              \
-      Method::k##method, [to = api](const CallContext& call, auto writer) { \
-        return to->method(call, std::move(writer));                         \
-      })
+#define CATAMARAN_ADD_Stream(method, api) \
+  added->AddStream(Method::k##method, api, &std::remove_cvref_t<decltype(*api)>::method)
 #define CATAMARAN_ADD_Watch(method, api) added->AddWatch(Method::k##method)
 #define CATAMARAN_ADD_SERVICE(methods)                   \
   if (true methods(CATAMARAN_HAS_HANDLER)) {             \

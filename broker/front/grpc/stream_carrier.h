@@ -17,10 +17,14 @@ namespace catamaran::broker {
 inline constexpr size_t kStreamQueuedBytesMax = 4 << 20;
 
 // Whether a message still leaves when an error ends a stream whose writes a quota has paused.
-inline bool LeavesBeforeError(const v1::ConsumeResponse& response) {
-  return response.has_committed() || response.has_stopping();
+inline bool LeavesBeforeError(const ConsumeAnswer& answer) {
+  return answer.message.has_committed() || answer.message.has_stopping();
 }
 inline bool LeavesBeforeError(const google::protobuf::Message&) { return false; }
+
+// The part of an answer that can have addresses of brokers.
+inline google::protobuf::Message* MessageIn(ConsumeAnswer* answer) { return &answer->message; }
+inline google::protobuf::Message* MessageIn(google::protobuf::Message* answer) { return answer; }
 
 // The session's way to the reactor, which gRPC deletes when the stream is done; the carrier lives
 // as long as the session wants. All operations are started by one thread at a time (`Pump`) and
@@ -43,7 +47,7 @@ class StreamCarrier final : public StreamWriter<Response>,
         caller_(std::move(caller)) {}
 
   void Send(Response response, size_t bytes) override {
-    gate_->UseOwnAddresses(&response);
+    gate_->UseOwnAddresses(MessageIn(&response));
     {
       MutexLock lock(&mu_);
       if (finish_.has_value()) return;

@@ -162,9 +162,11 @@ TEST_F(GroupApiTest, DescribesAMemberThatSaysToOwnWhatIsNotThere) {
 }
 
 // A client's end of a Consume stream; messages have left when the test says so (Leave).
-class Consumer final : public StreamWriter<v1::ConsumeResponse> {
+class Consumer final : public StreamWriter<ConsumeAnswer> {
  public:
-  void Send(v1::ConsumeResponse response, size_t bytes) override {
+  void Send(ConsumeAnswer answer, size_t bytes) override {
+    v1::ConsumeResponse response;
+    ASSERT_TRUE(response.ParseFromString(answer.SerializeAsString()));
     leaving.push_back(bytes);
     if (response.has_stopped()) stopped.push_back(response.stopped());
     if (response.has_assignment()) assignments.push_back(response.assignment());
@@ -178,7 +180,7 @@ class Consumer final : public StreamWriter<v1::ConsumeResponse> {
       values.push_back(record.value());
     }
   }
-  void SendSignOfLife(v1::ConsumeResponse) override {}
+  void SendSignOfLife(ConsumeAnswer) override {}
   void ReadMore() override {}
   void Finish(absl::Status status) override {
     if (!finished.has_value()) finished = std::move(status);

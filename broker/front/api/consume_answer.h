@@ -1,0 +1,25 @@
+// A message of a Consume stream whose records are already in protobuf's wire format. A generated
+// message would need an object for each record, and two more copies of its bytes.
+#pragma once
+
+#include <cstddef>
+#include <string>
+
+#include "base/buffer.h"
+#include "catamaran/v1/group_service.pb.h"
+
+namespace catamaran::broker {
+
+// A v1::ConsumeResponse. Its serialized form is Head(), followed by `records`.
+struct ConsumeAnswer {
+  std::string Head() const;
+
+  // As in generated messages, for code that carries the answers of all methods.
+  size_t ByteSizeLong() const { return Head().size() + records.size(); }
+  std::string SerializeAsString() const { return Head().append(records.view()); }
+
+  v1::ConsumeResponse message;
+  Buffer records = {};  // the field `records` of message.records(), which has none itself
+};
+
+}  // namespace catamaran::broker

@@ -1,0 +1,40 @@
+// Gets the next records of a partition for a Consume stream. Only the stream's broker decodes them:
+// it reads the batches from its own replica, or asks the leader for them (FetchBatches).
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "broker/front/api/api_context.h"
+#include "broker/front/api/encoded_records.h"
+#include "broker/service/call.h"
+
+namespace catamaran::broker {
+
+struct ConsumeFetch {
+  std::string topic;
+  TopicId topic_id;
+  PartitionIndex partition;
+  Offset offset{0};
+  LeaderEpoch last_read_epoch = kNoLeaderEpoch;  // as in ReadCommand
+  bool read_committed = true;
+  // Of batches. Their records can have twice as much, so that few batches are read a second time.
+  // 0: only the partition's bounds are wanted.
+  int64_t bytes_max = 0;
+  Duration wait_max{0};
+};
+
+struct ConsumeFetched {
+  EncodedRecords records;
+  Offset log_start{0};
+  Offset high_watermark{0};
+  std::optional<Offset> tombstones_from;
+};
+
+// An in-sync follower on this broker answers only if it has records at the offset. Every other
+// answer is the leader's: errors, the bounds, the wait for new records, and all answers for a
+// compacted topic. Doesn't retry. The reply comes on any thread; `context` must outlive the call.
+void FetchForConsume(const ApiContext* context, const CallContext& call, ConsumeFetch fetch,
+                     Reply<ConsumeFetched> reply);
+
+}  // namespace catamaran::broker
