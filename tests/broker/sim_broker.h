@@ -76,6 +76,7 @@ class SimBroker {
     options.seed = 7;
     options.authorizer = authorizer_in_use;
     options.guards.audit = audit;
+    options.is_cut_off = [this] { return cut_off; };
     life.quorum = std::make_unique<Quorum>(
         authorizer_in_use, life.metadata_executor.get(), &node_host.clock(), life.metadata->node(),
         [](BrokerId) { return "sim:1"; }, nullptr, audit);
@@ -194,6 +195,7 @@ class SimBroker {
   sim::SimFileSystem disk;
   metadata::SimMember member;  // its disk: the metadata's
   TestAuthorizer authorizer;
+  bool cut_off = false;  // what ApiContext::is_cut_off says
   // These six apply from the next Start() on.
   const Authorizer* authorizer_in_use = &authorizer;
   Audit* audit = nullptr;

@@ -12,7 +12,7 @@ catamaran_library(
        kafka/front.cc kafka/member.cc kafka/producer.cc kafka/reader.cc
   DEPS catamaran_sim catamaran_raft_sim_store catamaran_broker_node catamaran_client catamaran_kafka
   GRPC)
-catamaran_test(NAME sim_test FOLDERS . DEPS catamaran_sim_scenario GRPC)
+catamaran_test(NAME sim_test FOLDERS . SOURCES consume_client.cc consume_link.cc DEPS catamaran_sim_scenario GRPC)
 # With the broker's allocator: a quarter faster.
 catamaran_binary(NAME catamaran_sim_run SOURCES sim_main.cc DEPS catamaran_campaign catamaran_sim_scenario jemalloc GRPC)
 

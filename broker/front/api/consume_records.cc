@@ -232,7 +232,7 @@ void ConsumeReaders::Skip(const Name& name, Reader& reader, v1::ConsumeResponse:
   gap->set_records(records);
   // Commit only after the gap is sent, or a broken connection would leave it unreported.
   outbox_->Send(
-      std::move(response),
+      {std::move(response)},
       {.name = name, .claim = reader.claim, .turn = reader.turn, .position = std::move(position)});
 }
 

@@ -196,7 +196,6 @@ absl::Status ConsumeSession::Apply(const v1::ConsumeRequest& message) {
       return absl::OkStatus();
     case v1::ConsumeRequest::kAlive:
       return absl::OkStatus();
-    case v1::ConsumeRequest::kAlive:
     case v1::ConsumeRequest::KIND_NOT_SET:
       break;
   }

@@ -289,6 +289,48 @@ TEST_F(MemberCoreTest, AnAutomaticCommitNeverGoesBackBehindWhatTheUserStored) {
   EXPECT_TRUE(out.commit.has_value());
 }
 
+TEST_F(MemberCoreTest, ACommitWithHandledWaitsForTheCommitOfARelease) {
+  Join(2);
+  Handle(0, 10);
+  Handle(1, 20);
+  Advance();
+  core->OnCommit(out.commit.value().request, std::vector<absl::Status>(2), now);
+  Answer(2, {{P(0)}});
+  Handle(1, 30);
+  Release(1);
+  const MemberRequest release = out.commit.value().request;
+  const CommitId id = core->Commit({}, /*with_handled=*/true, now);
+  Advance();
+  EXPECT_TRUE(out.committed.empty());
+  EXPECT_TRUE(core->has_uncommitted());
+  const absl::Status full = MakeError(Reason::kLimitExceeded, "No room.");
+  core->OnCommit(release, std::vector<absl::Status>{full}, now);
+  Advance();
+  ASSERT_FALSE(out.committed.empty());
+  EXPECT_EQ(out.committed.back().id, id);
+  ASSERT_EQ(out.committed.back().results.size(), 1u);
+  EXPECT_EQ(out.committed.back().results[0].status, full);
+
+  const auto result_of = [&](PositionOfPartition position, bool with_handled) {
+    core->Commit({position}, with_handled, now);
+    Advance();
+    return ReasonOf(out.committed.at(0).results.at(0).status) == Reason::kFencedMemberEpoch
+               ? "refused"
+               : "committed";
+  };
+  EXPECT_STREQ(result_of({P(1), At(20)}, /*with_handled=*/true), "committed");
+  EXPECT_STREQ(result_of({P(1), At(30)}, /*with_handled=*/true), "refused");
+  EXPECT_STREQ(result_of({P(1), At(20)}, /*with_handled=*/false), "refused");
+  EXPECT_STREQ(result_of({P(0, kOtherTopic), At(5)}, /*with_handled=*/true), "refused");
+}
+
+TEST_F(MemberCoreTest, LeavesForAnEarlierCoreWithoutJoining) {
+  MemberCore successor({.was_member = true}, Random(1));
+  successor.Subscribe({.topics = {"t"}}, now);
+  successor.Leave(/*keep_place=*/false, now, now + seconds(10));
+  EXPECT_EQ(successor.Advance(now).heartbeat.value().epoch, kMemberLeaves);
+}
+
 TEST_F(MemberCoreTest, WhatWasMarkedIsStoredThoughALaterCommitWasRefused) {
   Join(1);
   Handle(0, 100);

@@ -1,0 +1,462 @@
+// How Consume streams join, resume, commit and end, at one broker in virtual time.
+// group_api_test.cc tests what they read, and tests/sim/consume_test.cc has them in a cluster.
+#include "broker/front/api/consume_session.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+#include "base/error.h"
+#include "base/text.h"
+#include "google/protobuf/text_format.h"
+#include "tests/broker/sim_broker.h"
+
+namespace catamaran::broker {
+namespace {
+
+// Its messages leave at once. Requests are written in protobuf's text format.
+class ScriptedConsumer final : public StreamWriter<ConsumeAnswer> {
+ public:
+  using Response = v1::ConsumeResponse;
+
+  static v1::ConsumeRequest Request(const std::string& text) {
+    v1::ConsumeRequest request;
+    EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(text, &request)) << text;
+    return request;
+  }
+  void Write(const std::string& text) const { session->OnMessage(Request(text)); }
+  void AcknowledgeAll() const {
+    Write(Cat("acknowledge { message_id: ", Last(Response::kRecords).records().message_id(), " }"));
+  }
+  std::vector<Response> All(Response::KindCase kind) const {
+    std::vector<Response> all;
+    for (const Response& response : responses) {
+      if (response.kind_case() == kind) all.push_back(response);
+    }
+    return all;
+  }
+  Response Last(Response::KindCase kind) const {
+    const std::vector<Response> all = All(kind);
+    EXPECT_FALSE(all.empty()) << "no response of kind " << kind;
+    return all.empty() ? Response() : all.back();
+  }
+  Response::Assignment assignment() const { return Last(Response::kAssignment).assignment(); }
+  std::string end() const {
+    if (!finished.has_value()) return "open";
+    return finished->ok() ? "OK" : std::string(ReasonName(ReasonOf(*finished)));
+  }
+
+  void Send(ConsumeAnswer answer, size_t bytes) override {
+    Response& response = responses.emplace_back();
+    ASSERT_TRUE(response.ParseFromString(answer.SerializeAsString()));
+    if (response.has_assignment()) token = response.assignment().resume_token();
+    for (const auto& record : response.records().records()) offsets.push_back(record.offset());
+    session->OnSent(bytes);
+  }
+  void SendSignOfLife(ConsumeAnswer answer) override {
+    const std::string& given = responses.emplace_back(answer.message).alive().resume_token();
+    if (!given.empty()) token = given;
+    if (replies) Write("alive {}");
+  }
+  void ReadMore() override {}
+  void Finish(absl::Status status) override { finished = std::move(status); }
+
+  StreamSession<v1::ConsumeRequest>* session = nullptr;
+  bool replies = true;
+  std::vector<Response> responses;
+  std::vector<int64_t> offsets;
+  std::string token;
+  std::optional<absl::Status> finished;
+};
+
+class ConsumeSessionTest : public testing::Test {
+ protected:
+  using Response = v1::ConsumeResponse;
+
+  void SetUp() override {
+    ASSERT_TRUE(broker_.Start().ok());
+    ASSERT_TRUE(broker_.CreateTopic("t", 1).ok());
+    for (int i = 0; i < 10; ++i) ASSERT_TRUE(broker_.Produce("t", "v").ok());
+  }
+
+  // `fields` are added to those of `open`, or replace them. The world doesn't run.
+  ScriptedConsumer& Begin(const std::string& fields, const std::string& token = "") {
+    const auto client = std::make_shared<ScriptedConsumer>();
+    const auto session = broker_.node().group_api().Consume(call_, client);
+    client->session = session.get();
+    streams_.emplace_back(client, session);
+    v1::ConsumeRequest request = ScriptedConsumer::Request(
+        "open { group: 'g' topics: 't' offset_reset: OFFSET_RESET_EARLIEST "
+        "session_timeout_ms: 10000 }");
+    request.MergeFrom(ScriptedConsumer::Request(Cat("open { ", fields, " }")));
+    request.mutable_open()->set_resume_token(token);
+    session->OnMessage(request);
+    return *client;
+  }
+  ScriptedConsumer& OpenOld(const std::string& fields = "") {
+    ScriptedConsumer& client = Begin(fields);
+    Run(2);
+    return client;
+  }
+  ScriptedConsumer& Open(const std::string& fields = "", const std::string& token = "") {
+    ScriptedConsumer& client = Begin("resumable: true " + fields, token);
+    Run(2);
+    return client;
+  }
+  void Run(int seconds) { broker_.world.RunFor(std::chrono::seconds(seconds)); }
+
+  v1::DescribeGroupResponse Group() {
+    v1::DescribeGroupRequest request;
+    request.set_group("g");
+    return broker_
+        .Await<v1::DescribeGroupResponse>([&](auto reply) {
+          broker_.node().group_api().DescribeGroup({}, request, std::move(reply));
+        })
+        .value_or(v1::DescribeGroupResponse());
+  }
+  int64_t Committed(int partition = 0) { return Group().positions(partition).committed().offset(); }
+  void ResetAndFence(int64_t offset) {
+    v1::AlterOffsetsRequest request;
+    request.set_group("g");
+    request.set_fence_members(true);
+    request.add_offsets()->set_topic("t");
+    request.mutable_offsets(0)->set_offset(offset);
+    const auto altered = broker_.Await<v1::AlterOffsetsResponse>([&](auto reply) {
+      broker_.node().group_api().AlterOffsets({}, request, std::move(reply));
+    });
+    ASSERT_TRUE(altered.ok()) << altered.status();
+  }
+
+  SimBroker broker_{9};
+  CallContext call_;
+  std::vector<std::pair<std::shared_ptr<ScriptedConsumer>, std::shared_ptr<const void>>> streams_;
+};
+
+// ---- signs of life ----
+
+TEST_F(ConsumeSessionTest, JoinsOnlyAfterTheReplyToItsToken) {
+  ScriptedConsumer& client = Begin("resumable: true");
+  client.replies = false;
+  client.Write("credit { records: 1 }");  // sent before the token has arrived
+  Run(2);
+  ASSERT_FALSE(client.responses.empty());
+  EXPECT_FALSE(client.responses[0].alive().resume_token().empty());
+  EXPECT_EQ(client.responses[0].alive().interval_ms(), 1'000);
+  EXPECT_EQ(Group().members_size(), 0) << "a member without a sign of life";
+  client.replies = true;
+  Run(2);
+  EXPECT_FALSE(client.assignment().resumed());
+  EXPECT_EQ(client.All(Response::kAssignment)[0].assignment().partitions_size(), 1);
+  EXPECT_EQ(client.offsets.size(), 10u);
+}
+
+TEST_F(ConsumeSessionTest, EndsIfTheClientNeverReplies) {
+  ScriptedConsumer& client = Begin("resumable: true");
+  client.replies = false;
+  Run(6);
+  EXPECT_EQ(client.end(), "DEADLINE_EXCEEDED");
+}
+
+TEST_F(ConsumeSessionTest, TheMembershipLastsOnlyWhileTheClientReplies) {
+  ScriptedConsumer& client = Open("session_timeout_ms: 1000");  // less than between two `alive`
+  Run(30);
+  EXPECT_EQ(client.end(), "open");
+  client.replies = false;
+  Run(3);
+  EXPECT_EQ(client.end(), "FENCED_MEMBER_EPOCH") << "a member without a sign of life";
+  EXPECT_EQ(Group().members_size(), 0);
+}
+
+TEST_F(ConsumeSessionTest, AReplyThatHasWaitedThroughAPauseMakesNoMember) {
+  ScriptedConsumer& client = Begin("resumable: true");
+  client.replies = false;
+  Run(1);
+  broker_.node_host.Pause(std::chrono::seconds(6));
+  client.Write("alive {}");
+  Run(12);
+  EXPECT_EQ(client.end(), "LEADER_UNKNOWN") << "a stream went on after a pause";
+  EXPECT_EQ(Group().members_size(), 0);
+}
+
+// ---- resuming ----
+
+TEST_F(ConsumeSessionTest, AResumeCommitsWhatWasProcessedAndReplacesTheEarlierStream) {
+  ScriptedConsumer& first = Open("credit { records: 4 }");
+  first.AcknowledgeAll();
+  Run(1);
+  ASSERT_EQ(Committed(), 4);
+  ScriptedConsumer& second = Open("processed { topic: 't' offset: 6 }", first.token);
+  EXPECT_EQ(second.assignment().member_id(), first.assignment().member_id());
+  EXPECT_TRUE(second.assignment().resumed());
+  EXPECT_EQ(second.assignment().revoked_size(), 0);
+  EXPECT_EQ(second.offsets, (std::vector<int64_t>{6, 7, 8, 9})) << "the resume wasn't committed";
+  Run(30);
+  EXPECT_EQ(first.end(), "FENCED_MEMBER_EPOCH") << "the earlier stream joined again";
+  EXPECT_EQ(second.end(), "open");
+  EXPECT_EQ(Group().members_size(), 1);
+}
+
+TEST_F(ConsumeSessionTest, AResumeWithoutOffsetsContinuesTheMembership) {
+  ScriptedConsumer& first = Open();
+  first.session->OnClosed();
+  Run(5);
+  EXPECT_TRUE(Open("", first.token).assignment().resumed());
+}
+
+TEST_F(ConsumeSessionTest, AResumeCommitsNothingAfterTheMemberWasFenced) {
+  ScriptedConsumer& first = Open();
+  ResetAndFence(2);
+  Run(1);
+  EXPECT_EQ(first.end(), "FENCED_MEMBER_EPOCH");
+  ScriptedConsumer& second = Open("processed { topic: 't' offset: 10 }", first.token);
+  EXPECT_FALSE(second.assignment().resumed());
+  EXPECT_EQ(second.offsets.at(0), 2);
+
+  second.session->OnClosed();
+  Run(12);
+  ScriptedConsumer& third = Open("processed { topic: 't' offset: 10 }", second.token);
+  EXPECT_FALSE(third.assignment().resumed());
+  EXPECT_EQ(third.offsets.at(0), 2);
+}
+
+TEST_F(ConsumeSessionTest, OffsetsOfADeletedTopicAreNotForItsSuccessor) {
+  ScriptedConsumer& first = Open();
+  const std::string stale = "{ topic: 't' topic_id: '0123456789abcdef' offset: 7 }";
+  ScriptedConsumer& second = Open("processed " + stale, first.token);
+  EXPECT_TRUE(second.assignment().resumed());
+  ASSERT_EQ(second.assignment().revoked_size(), 1);
+  EXPECT_EQ(second.offsets.at(0), 0);
+  second.Write("commit { offsets " + stale + " }");
+  second.Write("seek { offsets " + stale + " }");
+  Run(1);
+  EXPECT_EQ(second.Last(Response::kCommitted).committed().results(0).error().reason(),
+            "FENCED_MEMBER_EPOCH");
+  EXPECT_EQ(Committed(), 0);
+}
+
+TEST_F(ConsumeSessionTest, ATokenIsBoundToItsPrincipal) {
+  ScriptedConsumer& first = Open();
+  call_.caller.principal = "User:other";
+  ScriptedConsumer& second = Open("processed { topic: 't' offset: 6 }", first.token);
+  EXPECT_NE(second.assignment().member_id(), first.assignment().member_id());
+  EXPECT_FALSE(second.assignment().resumed());
+  EXPECT_EQ(first.end(), "open");
+  EXPECT_EQ(Committed(), 0);
+}
+
+TEST_F(ConsumeSessionTest, RefusesAnInvalidResume) {
+  const std::string token = Open().token;
+  for (const std::string& wrong : {std::string("x"), token + "x", "\2" + token.substr(1),
+                                   token.substr(0, 17) + std::string(8, '\xff')}) {
+    const ScriptedConsumer& client = Open("", wrong);
+    ASSERT_EQ(client.end(), "INVALID_ARGUMENT");
+    EXPECT_NE(client.finished->message().find("resume_token"), std::string::npos);
+  }
+  EXPECT_EQ(Open("processed { topic: 't' offset: -1 }", token).end(), "INVALID_ARGUMENT");
+  const ScriptedConsumer& not_resumable = Begin("", token);
+  Run(1);
+  EXPECT_EQ(not_resumable.end(), "INVALID_ARGUMENT");
+}
+
+// Brokers of different versions serve the same consumer.
+TEST(ResumeTokenTest, ItsBytesAndItsMemberIdNeverChange) {
+  const std::string bytes(
+      "\1"
+      "0123456789abcdef"
+      "\0\0\1\2"
+      "\0\0\0\3",
+      25);
+  const absl::StatusOr<ResumeToken> token = ResumeToken::Parse(bytes);
+  ASSERT_TRUE(token.ok()) << token.status();
+  EXPECT_EQ(token->epoch.value(), 258);
+  EXPECT_EQ(token->streams, 3u);
+  EXPECT_EQ(token->Serialize(), bytes);
+  EXPECT_EQ(token->MemberId("User:ada", "g"), "4c8efed4-92c5-83fe-4cc4-f7d96c97192e");
+}
+
+TEST_F(ConsumeSessionTest, AReplacedStaticMemberStaysFenced) {
+  ScriptedConsumer& first = Open("instance_id: 'i'");
+  ScriptedConsumer& second = Open("instance_id: 'i'");
+  EXPECT_NE(first.end(), "open");
+  const ScriptedConsumer& resumed = Open("instance_id: 'i'", first.token);
+  ASSERT_EQ(resumed.end(), "INVALID_ARGUMENT");
+  EXPECT_EQ(GetErrorDetail(*resumed.finished)->metadata.at(0).first, "instance_id");
+  EXPECT_EQ(second.end(), "open");
+}
+
+TEST_F(ConsumeSessionTest, AResumeThatIsClosedAtOnceCommitsAndLeaves) {
+  ScriptedConsumer& first = Open();
+  first.session->OnClosed();
+  ScriptedConsumer& last = Begin("resumable: true processed { topic: 't' offset: 6 }", first.token);
+  last.replies = false;
+  last.session->OnReadsDone();
+  Run(1);
+  EXPECT_EQ(last.end(), "OK");
+  EXPECT_EQ(Committed(), 6);
+  EXPECT_EQ(Group().members_size(), 0);
+}
+
+// ---- commits ----
+
+TEST_F(ConsumeSessionTest, ACommitIsAnsweredWithItsIdWhenAllAcknowledgedIsStored) {
+  ScriptedConsumer& client = Open("credit { records: 4 }");
+  client.Write("commit { commit_id: 7 }");
+  Run(1);
+  EXPECT_EQ(client.Last(Response::kCommitted).committed().commit_id(), 7);
+  client.AcknowledgeAll();
+  client.Write("commit { commit_id: 8 acknowledged: true }");
+  ASSERT_TRUE(broker_.world.RunUntil([&] { return client.All(Response::kCommitted).size() == 2; },
+                                     std::chrono::seconds(5)));
+  EXPECT_EQ(client.Last(Response::kCommitted).committed().commit_id(), 8);
+  broker_.Kill(sim::SimCrash::kPowerLoss);
+  ASSERT_TRUE(broker_.Start().ok());
+  EXPECT_EQ(Committed(), 4);
+}
+
+TEST_F(ConsumeSessionTest, AcknowledgmentsDoNotUndoTheProgressOfACommit) {
+  ScriptedConsumer& client = Open("credit { records: 4 }");
+  client.Write("commit { acknowledged: true offsets { topic: 't' offset: 6 } }");
+  client.AcknowledgeAll();
+  client.Write("commit { acknowledged: true }");
+  Run(1);
+  EXPECT_EQ(Committed(), 6) << "an acknowledgment moved the offset back";
+  client.AcknowledgeAll();
+  Run(1);
+  EXPECT_EQ(Committed(), 8);
+  client.Write("seek { offsets { topic: 't' offset: 0 } }");
+  client.AcknowledgeAll();  // from before the seek
+  Run(1);
+  EXPECT_EQ(Committed(), 0);
+  client.AcknowledgeAll();
+  Run(1);
+  EXPECT_GT(Committed(), 0);
+}
+
+TEST_F(ConsumeSessionTest, AGroupThatStartsAtTheEndCommitsThatBeforeItsFirstRecord) {
+  // Records of this topic don't wait for the disk, but commits do.
+  ASSERT_TRUE(broker_.DeleteTopic("t").ok());
+  ASSERT_TRUE(broker_.CreateTopic("t", 1, {{"durability", "async"}}).ok());
+  ScriptedConsumer& late = Begin("resumable: true offset_reset: OFFSET_RESET_LATEST");
+  ASSERT_TRUE(broker_.world.RunUntil([&] { return !late.All(Response::kAssignment).empty(); },
+                                     std::chrono::seconds(5)));
+  broker_.node_host.SlowSyncs(std::chrono::seconds(2));
+  Run(1);
+  ASSERT_TRUE(broker_.Produce("t", "v").ok());
+  broker_.world.RunFor(std::chrono::milliseconds(100));
+  EXPECT_TRUE(late.offsets.empty()) << "a record was sent before the start was committed";
+  broker_.node_host.SlowSyncs(Duration(0));
+  Run(5);
+  EXPECT_EQ(late.offsets, std::vector<int64_t>{0});
+}
+
+// ---- sending ----
+
+TEST_F(ConsumeSessionTest, MessagesDoNotGetSmallerAndSmaller) {
+  v1::ProduceRequest request;
+  request.set_topic("t");
+  for (int i = 0; i < 37; ++i) request.add_records()->set_value(std::string(20'000, 'v'));
+  for (int i = 0; i < 30; ++i) ASSERT_TRUE(broker_.Produce(request).ok());
+  ScriptedConsumer& client = Open("credit { records: 100 }");
+  for (int id = 1; client.offsets.size() < 10 + 30 * 37 && id < 1'000; ++id) {
+    client.Write(Cat("acknowledge { message_id: ", id, " }"));
+    broker_.world.RunFor(std::chrono::milliseconds(2));
+  }
+  EXPECT_EQ(client.offsets.size(), 10u + 30 * 37);
+  EXPECT_LT(client.All(Response::kRecords).size(), 70u) << "credits have split the messages";
+}
+
+// ---- the end ----
+
+TEST_F(ConsumeSessionTest, AStoppingBrokerCommitsAndKeepsTheMember) {
+  ScriptedConsumer& client = Open();
+  client.AcknowledgeAll();
+  client.session->OnStopping();
+  broker_.world.RunFor(kHandOverTime);
+  EXPECT_EQ(client.end(), "SHUTTING_DOWN");
+  EXPECT_TRUE(client.responses.back().has_stopping());
+  EXPECT_EQ(Committed(), 10);
+  EXPECT_TRUE(Open("", client.token).assignment().resumed());
+}
+
+TEST_F(ConsumeSessionTest, AStopEndsEveryStreamInTimeWhenCommitsHang) {
+  ScriptedConsumer* const clients[] = {&Open(), &OpenOld("group: 'old'"), &Open("group: 'leaves'")};
+  broker_.node_host.SlowSyncs(std::chrono::seconds(5));
+  for (ScriptedConsumer* client : clients) client->AcknowledgeAll();
+  clients[2]->session->OnReadsDone();
+  for (ScriptedConsumer* client : clients) client->session->OnStopping();
+  broker_.world.RunFor(kHandOverTime);
+  for (ScriptedConsumer* client : clients) EXPECT_EQ(client->end(), "SHUTTING_DOWN");
+}
+
+TEST_F(ConsumeSessionTest, AnExpiredLoginCommitsAndKeepsTheMember) {
+  ScriptedConsumer& client = Open();
+  client.AcknowledgeAll();
+  client.session->Recheck(MakeError(Reason::kLoginExpired, "Expired."));
+  Run(1);
+  EXPECT_EQ(client.end(), "LOGIN_EXPIRED");
+  EXPECT_EQ(Committed(), 10);
+  EXPECT_TRUE(Open("", client.token).assignment().resumed());
+}
+
+TEST_F(ConsumeSessionTest, AFinalErrorLeavesTheGroup) {
+  ScriptedConsumer& client = Open();
+  client.Write("acknowledge { message_id: 99 }");
+  Run(1);
+  EXPECT_EQ(client.end(), "INVALID_ARGUMENT");
+  EXPECT_EQ(Group().members_size(), 0);
+}
+
+TEST_F(ConsumeSessionTest, ABrokerWithoutAControllerServesAStreamWhileItsCallsAreAnswered) {
+  ScriptedConsumer& client = Open();
+  broker_.cut_off = true;
+  Run(30);
+  EXPECT_EQ(client.end(), "open");
+  broker_.node_host.SlowSyncs(std::chrono::seconds(60));
+  Run(12);
+  EXPECT_EQ(client.end(), "LEADER_UNKNOWN");
+  EXPECT_TRUE(client.responses.back().has_stopping());
+}
+
+// ---- clients that can't resume ----
+
+TEST_F(ConsumeSessionTest, AStoppingBrokerWaitsBrieflyForAnOldClientAndLeaves) {
+  ScriptedConsumer& client = OpenOld("credit { records: 4 }");
+  client.session->OnStopping();
+  broker_.world.RunFor(kHandOverTime / 5);
+  client.AcknowledgeAll();
+  broker_.world.RunFor(kHandOverTime / 5);
+  EXPECT_EQ(client.end(), "SHUTTING_DOWN");
+  EXPECT_EQ(client.offsets.size(), 4u);
+  EXPECT_TRUE(client.All(Response::kAlive).empty());
+  EXPECT_TRUE(client.All(Response::kStopping).empty());
+  EXPECT_EQ(Committed(), 4);
+  EXPECT_EQ(Group().members_size(), 0);
+
+  ScriptedConsumer& static_one = OpenOld("instance_id: 'i'");
+  static_one.session->OnStopping();
+  broker_.world.RunFor(kHandOverTime);
+  EXPECT_EQ(static_one.end(), "SHUTTING_DOWN");
+  EXPECT_EQ(Group().members_size(), 1);
+}
+
+TEST_F(ConsumeSessionTest, AnOldStreamThatBreaksBeforeItsFirstRecordLeaves) {
+  OpenOld("offset_reset: OFFSET_RESET_LATEST").session->OnClosed();
+  Run(1);
+  EXPECT_EQ(Group().members_size(), 0);
+  EXPECT_EQ(Committed(), 10);
+}
+
+TEST_F(ConsumeSessionTest, AnOldStreamJoinsAgainUnlessItsBrokerWasPaused) {
+  ScriptedConsumer& client = OpenOld();
+  ResetAndFence(9);
+  Run(2);
+  EXPECT_EQ(client.offsets.size(), 11u);
+  broker_.node_host.Pause(std::chrono::seconds(20));
+  Run(25);
+  EXPECT_EQ(client.end(), "LEADER_UNKNOWN") << "a stream went on after a pause";
+  EXPECT_EQ(Group().members_size(), 0);
+}
+
+}  // namespace
+}  // namespace catamaran::broker
