@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "base/utf8.h"
 #include "broker/front/api/api_error.h"
 #include "broker/front/api/data_convert.h"
 
@@ -13,6 +15,25 @@ namespace {
 
 std::optional<std::string_view> View(bool has, const std::string& bytes) {
   return has ? std::optional<std::string_view>(bytes) : std::nullopt;
+}
+
+int64_t BytesOf(const v1::Record& record) {
+  int64_t bytes =
+      std::ssize(record.key()) + std::ssize(record.value()) + kStoredRecordOverheadBytes;
+  for (const v1::RecordHeader& header : record.headers()) {
+    bytes += std::ssize(header.key()) + std::ssize(header.value()) + kStoredRecordOverheadBytes;
+  }
+  return bytes;
+}
+
+// Whether ValidateBatch surely accepts the record. The builder writes the format correctly, so only
+// the record's content can be wrong.
+bool IsPlain(const v1::Record& record, const metadata::TopicConfig& config, TimestampMs now) {
+  const int64_t ahead = record.has_timestamp_ms() ? record.timestamp_ms() - now.value() : 0;
+  return (record.has_key() || !config.compact) && ahead <= config.timestamp_after_max_ms &&
+         -ahead <= config.timestamp_before_max_ms &&
+         absl::c_all_of(record.headers(),
+                        [](const v1::RecordHeader& header) { return IsUtf8(header.key()); });
 }
 
 }  // namespace
@@ -46,14 +67,7 @@ absl::StatusOr<std::vector<PartitionRecords>> Partition(
 
 int64_t RecordBytes(const Records& records) {
   int64_t bytes = 0;
-  for (const v1::Record& record : records) {
-    bytes += static_cast<int64_t>(record.key().size() + record.value().size()) +
-             kStoredRecordOverheadBytes;
-    for (const v1::RecordHeader& header : record.headers()) {
-      bytes += static_cast<int64_t>(header.key().size() + header.value().size()) +
-               kStoredRecordOverheadBytes;
-    }
-  }
+  for (const v1::Record& record : records) bytes += BytesOf(record);
   return bytes;
 }
 
@@ -66,7 +80,11 @@ absl::StatusOr<std::string> Encode(const Records& records, const PartitionRecord
   builder_options.producer_id = options.producer_id;
   builder_options.producer_epoch = options.producer_epoch;
   builder_options.base_sequence = options.base_sequence;
+  for (const int32_t index : part.indexes) {
+    builder_options.expected_bytes += static_cast<size_t>(BytesOf(records[index]));
+  }
   BatchBuilder builder(builder_options);
+  bool is_plain = true;
   const TimestampMs now = context.clock->WallNow();
   std::vector<RecordHeader> headers;
   for (size_t i = 0; i < part.indexes.size(); ++i) {
@@ -78,6 +96,7 @@ absl::StatusOr<std::string> Encode(const Records& records, const PartitionRecord
                        ". Use milliseconds since 1970, or leave it out."),
           {{"record_index", absl::StrCat(part.indexes[i])}});
     }
+    is_plain = is_plain && IsPlain(record, config, now);
     headers.clear();
     for (const v1::RecordHeader& header : record.headers()) {
       headers.push_back({header.key(), View(header.has_value(), header.value())});
@@ -86,8 +105,15 @@ absl::StatusOr<std::string> Encode(const Records& records, const PartitionRecord
                 View(record.has_key(), record.key()), View(record.has_value(), record.value()),
                 headers);
   }
+  is_plain = is_plain && builder.uncompressed_bytes() <= context.limits.decompressed_bytes_max;
   CATAMARAN_ASSIGN_OR_RETURN(std::string batch, builder.Build());
-  CATAMARAN_RETURN_IF_ERROR(ValidateBatch(batch, config, context));
+  // Only a batch that might be invalid is decoded again, for the verdict and its words.
+  if (!is_plain || std::ssize(batch) > config.max_message_bytes) {
+    CATAMARAN_RETURN_IF_ERROR(ValidateBatch(batch, config, context));
+  } else if (options.producer_id != kNoProducerId) {
+    CATAMARAN_RETURN_IF_ERROR(
+        context.producer_ids->Check(options.producer_id, options.producer_epoch.value()));
+  }
   return batch;
 }
 

@@ -92,7 +92,8 @@ class LeaderAppend : public std::enable_shared_from_this<LeaderAppend> {
 
   void AppendThere(const CatalogTopicRef& topic, Parcel parcel, bool may_try_again) {
     const MonotonicTime now = context_->clock->Now();
-    v1::AppendBatchesRequest request;
+    const auto kept = std::make_shared<v1::AppendBatchesRequest>();  // for the second try
+    v1::AppendBatchesRequest& request = *kept;
     request.set_acks(EncodeAcks(policy_.acks));
     request.set_durability(policy_.raise_to_sync ? v1::DURABILITY_SYNC
                                                  : v1::DURABILITY_UNSPECIFIED);
@@ -100,18 +101,22 @@ class LeaderAppend : public std::enable_shared_from_this<LeaderAppend> {
     request.set_timeout_ms(
         static_cast<int32_t>(std::clamp<int64_t>(left.count(), 1, kProduceTimeoutMsMax)));
     const std::string id = topic->topic->id.uuid.ToBytes();
-    for (const OutgoingBatch& batch : parcel.batches) {
+    for (OutgoingBatch& batch : parcel.batches) {
       auto* entry = request.add_batches();
       entry->mutable_partition()->set_topic_id(id);
       entry->mutable_partition()->set_partition(batch.partition.value());
-      entry->set_batch(batch.batch);  // kept here, too: for the second try
+      entry->set_batch(std::move(batch.batch));
     }
     const BrokerId leader = parcel.leader;
     CallRemote<v1::AppendBatchesResponse>(
         *context_->remote_calls, leader, Method::kAppendBatches, call_.caller, request,
         std::max(policy_.deadline, now) + kRemoteAnswerGrace,
-        [self = shared_from_this(), topic, may_try_again,
+        [self = shared_from_this(), topic, may_try_again, kept,
          parcel = std::move(parcel)](absl::StatusOr<v1::AppendBatchesResponse> response) mutable {
+          for (int i = 0; i < kept->batches_size(); ++i) {
+            parcel.batches[static_cast<size_t>(i)].batch =
+                std::move(*kept->mutable_batches(i)->mutable_batch());
+          }
           self->OnAnswer(topic, std::move(parcel), may_try_again, response);
         });
   }

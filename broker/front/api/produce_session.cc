@@ -227,7 +227,6 @@ void ProduceSessionHandler::HandOver(ProduceCore::Round round) {
     invalid = id;
     break;
   }
-  round.messages.clear();
   AppendAtLeaders(*context_, call_, round.topic, round.policy, std::move(batches));
   MutexLock lock(&mu_);
   core_->OnHandedOver(invalid, Now());
