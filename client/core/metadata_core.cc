@@ -172,6 +172,7 @@ std::optional<SendMetadata> MetadataCore::TakeRequest(MonotonicTime now) {
   asked_at_ = send.address;
   send.timeout = options_.request_timeout;
   deadline_ = now + options_.request_timeout;
+  quiet_since_ = now;
   return send;
 }
 
@@ -199,7 +200,7 @@ void MetadataCore::OnAnswer(CorrelationId correlation, absl::StatusOr<MetadataAn
   in_flight_ = kNoCorrelation;
   failures_ = 0;
   last_error_ = access_error_ = absl::OkStatus();
-  heard_at_ = refreshed_at_ = not_before_ = now;
+  quiet_since_ = refreshed_at_ = not_before_ = now;
   Accept(*answer, now);
   if (!watch_.is_open() && asked_for_all_ && !watch_.at.has_value()) {
     watch_.at = answer->revision;

@@ -197,7 +197,7 @@ class MetadataCore {
   absl::Status last_error_;
   absl::Status access_error_;  // of a request since the last answer, until it's reported
   Watch watch_;
-  MonotonicTime heard_at_;                                // the last answer, update or probe
+  MonotonicTime quiet_since_;                             // the last request, answer or update
   SendMetadata probe_ = {.correlation = kNoCorrelation};  // the latest; its failure is ignored
   size_t probes_ = 0;
 };

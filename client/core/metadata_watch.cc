@@ -26,7 +26,7 @@ std::optional<SendWatch> MetadataCore::TakeWatch(MonotonicTime now) {
   }
   last_correlation_ = CorrelationId(last_correlation_.value() + 1);
   watch_.correlation = last_correlation_;
-  watch_.since = now;
+  quiet_since_ = watch_.since = now;
   // A new watch starts at the broker that gave the answer. A resumed one can use any broker.
   if (watch_.address.empty()) watch_.address = AnyAddress();
   return SendWatch{watch_.correlation, watch_.address, *watch_.at};
@@ -35,12 +35,12 @@ std::optional<SendWatch> MetadataCore::TakeWatch(MonotonicTime now) {
 MonotonicTime MetadataCore::NextProbeWake() const {
   const bool probes = options_.probe_interval > Duration(0) && watch_.is_open() &&
                       !topics_.empty() && addresses_.size() > 1;
-  return probes ? heard_at_ + options_.probe_interval : kNever;
+  return probes ? quiet_since_ + options_.probe_interval : kNever;
 }
 
 std::optional<SendMetadata> MetadataCore::TakeProbe(MonotonicTime now) {
   if (now < NextProbeWake()) return std::nullopt;
-  heard_at_ = now;
+  quiet_since_ = now;
   std::vector<std::string> others = UnfencedAddresses();
   std::erase(others, watch_.address);
   if (others.empty()) return std::nullopt;
@@ -83,7 +83,7 @@ void MetadataCore::EndWatch(const absl::Status& why, MonotonicTime now) {
 void MetadataCore::Follow(const WatchUpdate& update, MonotonicTime now) {
   watch_.at = std::max(*watch_.at, update.revision);
   watch_.failures = 0;
-  heard_at_ = now;
+  quiet_since_ = now;
   if (watch_.missed.has_value() && watch_.missed->revision <= update.revision)
     watch_.missed.reset();
   if (update.revision > brokers_revision_) {
