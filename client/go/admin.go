@@ -1,25 +1,28 @@
 package catamaran
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
+	"math"
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/connectivity"
 
 	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
 )
 
-// The time limit of a call whose context has no deadline.
-const adminTimeout = 30 * time.Second
+// The time limit of an Admin's call or a Commit whose context has no deadline.
+const callTimeout = 30 * time.Second
 
 // Topic describes a topic.
 type Topic struct {
 	Name              string
 	Partitions        int               // 0 when a topic is created: the cluster's default.
 	ReplicationFactor int               // 0 when a topic is created: the cluster's default.
-	Configs           map[string]string // Settings for a new topic, such as "retention.ms". Topics doesn't return them.
+	Configs           map[string]string // Settings such as "retention.ms". DescribeTopic returns all, and Topics none.
 }
 
 // AdminOptions are the settings of an Admin. Only Brokers is required.
@@ -54,69 +57,102 @@ func (a *Admin) Close() { a.connections.close() }
 func (a *Admin) CreateTopic(ctx context.Context, topic Topic) error {
 	request := &v1.CreateTopicRequest{
 		Name:              topic.Name,
-		PartitionCount:    int32(topic.Partitions),
-		ReplicationFactor: int32(topic.ReplicationFactor),
+		PartitionCount:    toInt32(topic.Partitions),
+		ReplicationFactor: toInt32(topic.ReplicationFactor),
 		Configs:           topic.Configs,
 		RequestId:         newRequestID(),
 	}
-	return a.call(ctx, func(ctx context.Context, connection *grpc.ClientConn) error {
-		_, err := v1.NewTopicServiceClient(connection).CreateTopic(ctx, request)
-		return err
-	})
+	_, err := callTopics(ctx, a, v1.TopicServiceClient.CreateTopic, request)
+	return err
+}
+
+// AddPartitions raises the number of a topic's partitions to `total`. Running producers and consumers use the new ones
+// within seconds. New records with an existing key might then go to a different partition.
+func (a *Admin) AddPartitions(ctx context.Context, name string, total int) error {
+	request := &v1.CreatePartitionsRequest{Name: name, PartitionCount: toInt32(total), RequestId: newRequestID()}
+	_, err := callTopics(ctx, a, v1.TopicServiceClient.CreatePartitions, request)
+	return err
 }
 
 // DeleteTopic deletes a topic and its records permanently.
 func (a *Admin) DeleteTopic(ctx context.Context, name string) error {
 	request := &v1.DeleteTopicRequest{Name: name, RequestId: newRequestID()}
-	return a.call(ctx, func(ctx context.Context, connection *grpc.ClientConn) error {
-		_, err := v1.NewTopicServiceClient(connection).DeleteTopic(ctx, request)
-		return err
-	})
+	_, err := callTopics(ctx, a, v1.TopicServiceClient.DeleteTopic, request)
+	return err
+}
+
+// DescribeTopic returns a topic with all its settings. If it doesn't exist, the error has the reason UNKNOWN_TOPIC.
+func (a *Admin) DescribeTopic(ctx context.Context, name string) (Topic, error) {
+	answer, err := callTopics(ctx, a, v1.TopicServiceClient.GetTopic, &v1.GetTopicRequest{Name: name})
+	return topicFromProto(answer.GetTopic()), err
 }
 
 // Topics returns all topics except internal ones, sorted by name.
 func (a *Admin) Topics(ctx context.Context) ([]Topic, error) {
+	ctx, cancel := withDefaultTimeout(ctx) // For all pages together.
+	defer cancel()
 	var topics []Topic
 	request := &v1.ListTopicsRequest{}
 	for {
-		var page *v1.ListTopicsResponse
-		err := a.call(ctx, func(ctx context.Context, connection *grpc.ClientConn) (err error) {
-			page, err = v1.NewTopicServiceClient(connection).ListTopics(ctx, request)
-			return err
-		})
+		page, err := callTopics(ctx, a, v1.TopicServiceClient.ListTopics, request)
 		if err != nil {
 			return nil, err
 		}
-		for _, topic := range page.GetTopics() {
-			found := Topic{Name: topic.GetName(), Partitions: len(topic.GetPartitions())}
-			if found.Partitions > 0 {
-				found.ReplicationFactor = len(topic.GetPartitions()[0].GetReplicas())
-			}
-			topics = append(topics, found)
-		}
+		topics = append(topics, convert(page.GetTopics(), topicFromProto)...)
 		if request.PageToken = page.GetNextPageToken(); request.PageToken == "" {
 			return topics, nil
 		}
 	}
 }
 
+func topicFromProto(topic *v1.Topic) Topic {
+	result := Topic{Name: topic.GetName(), Partitions: len(topic.GetPartitions())}
+	if result.Partitions > 0 {
+		result.ReplicationFactor = len(topic.GetPartitions()[0].GetReplicas())
+	}
+	if len(topic.GetConfigs()) > 0 {
+		result.Configs = map[string]string{}
+	}
+	for _, config := range topic.GetConfigs() {
+		result.Configs[config.GetName()] = config.GetValue()
+	}
+	return result
+}
+
+func callTopics[Request, Response any](
+	ctx context.Context, a *Admin,
+	method func(v1.TopicServiceClient, context.Context, Request, ...grpc.CallOption) (Response, error), request Request,
+) (answer Response, err error) {
+	err = a.call(ctx, func(ctx context.Context, connection *grpc.ClientConn) (err error) {
+		answer, err = method(v1.NewTopicServiceClient(connection), ctx, request)
+		return err
+	})
+	return answer, err
+}
+
+// call repeats an attempt until it has a result. That is safe since each change has a request id or is idempotent.
 func (a *Admin) call(ctx context.Context, attempt func(context.Context, *grpc.ClientConn) error) error {
-	if _, limited := ctx.Deadline(); !limited {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, adminTimeout)
-		defer cancel()
+	ctx, cancel := withDefaultTimeout(ctx)
+	defer cancel()
+	deadline, _ := ctx.Deadline()
+	limitMax := time.Until(deadline)
+	if len(a.connections.list()) > 1 {
+		limitMax /= 2 // A broker that hangs must leave time for another one.
 	}
 	route := newRoute(a.connections)
 	var uncertain *Error // An earlier attempt might have made the change.
 	for {
-		attemptCtx, cancel := context.WithTimeout(ctx, answerTimeout)
-		err := attempt(attemptCtx, route.connection())
+		attemptCtx, cancel := context.WithTimeout(ctx, min(route.patience(a.connections.firstResponseTimeout), limitMax))
+		err := attempt(attemptCtx, route.current)
+		if attemptCtx.Err() != nil {
+			route.silences++ // The call might just need longer.
+		}
 		cancel()
 		if err == nil {
-			route.succeeded()
+			route.reached()
 			return nil
 		}
-		if err == grpc.ErrClientConnClosing {
+		if route.current.GetState() == connectivity.Shutdown {
 			return ErrClosed
 		}
 		failure := route.explain(err)
@@ -124,15 +160,27 @@ func (a *Admin) call(ctx context.Context, attempt func(context.Context, *grpc.Cl
 			uncertain = failure
 		}
 		if !failure.Retriable && failure.Reason != ReasonOutcomeUnknown {
-			return failure
-		}
-		if !route.failed(ctx, failure) {
-			if uncertain != nil {
-				return uncertain
+			if failure.Reason != ReasonTLSFailed {
+				route.reached()
 			}
 			return failure
 		}
+		if !route.failed(ctx, failure) {
+			return cmp.Or(uncertain, failure)
+		}
 	}
+}
+
+func withDefaultTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
+	if _, limited := ctx.Deadline(); limited {
+		return ctx, func() {}
+	}
+	return context.WithTimeout(ctx, callTimeout)
+}
+
+// toInt32 doesn't wrap around, so that the broker rejects a number that is out of range.
+func toInt32[T int | int64](number T) int32 {
+	return int32(max(min(number, math.MaxInt32), math.MinInt32))
 }
 
 func newRequestID() string {

@@ -2,6 +2,7 @@ package catamaran
 
 import (
 	"context"
+	"slices"
 
 	"google.golang.org/grpc"
 
@@ -184,7 +185,7 @@ func aclFromProto(a *v1.Acl) ACL {
 }
 
 func convert[From, To any](all []From, one func(From) To) []To {
-	var result []To
+	result := slices.Grow([]To(nil), len(all))
 	for _, from := range all {
 		result = append(result, one(from))
 	}

@@ -20,10 +20,8 @@ import (
 const (
 	retryDelayMin = 50 * time.Millisecond
 	retryDelayMax = time.Second
-	// The longest wait for a broker to accept a connection, and for its answer to a call or to the first message of a
-	// producer's stream. Then the next broker is tried.
-	connectTimeout = 5 * time.Second
-	answerTimeout  = 10 * time.Second
+	// The longest wait for a connection and the first response of a call or stream. Then the next broker is tried.
+	firstResponseTimeout = 5 * time.Second
 	// How often the brokers of the cluster are learned, and the pause after a failure to do so.
 	learnInterval   = 2 * time.Minute
 	learnRetryDelay = 10 * time.Second
@@ -37,13 +35,15 @@ var dialOptions = []grpc.DialOption{
 	grpc.WithDisableServiceConfig(),
 	grpc.WithConnectParams(grpc.ConnectParams{
 		Backoff:           backoff.Config{BaseDelay: retryDelayMin, Multiplier: 1.6, Jitter: 0.2, MaxDelay: retryDelayMax},
-		MinConnectTimeout: connectTimeout,
+		MinConnectTimeout: firstResponseTimeout,
 	}),
 }
 
 // connections has a connection to each known broker: the given ones, and those that the cluster reports. gRPC opens a
 // connection when it is first used.
 type connections struct {
+	firstResponseTimeout time.Duration
+
 	options  []grpc.DialOption
 	given    []*grpc.ClientConn
 	outdated atomic.Bool           // The brokers are learned after the next contact.
@@ -54,6 +54,7 @@ type connections struct {
 	mu        sync.Mutex
 	all       []*grpc.ClientConn // The given ones first.
 	byAddress map[string]*grpc.ClientConn
+	silent    map[*grpc.ClientConn]bool // The last attempt got no answer.
 }
 
 func connect(brokers []string, clientID string, security *Security) (*connections, error) {
@@ -65,8 +66,9 @@ func connect(brokers []string, clientID string, security *Security) (*connection
 		return nil, err
 	}
 	c := &connections{
-		options:  slices.Concat(dialOptions, identity),
-		contacts: make(chan *grpc.ClientConn, 1), done: make(chan struct{}), byAddress: map[string]*grpc.ClientConn{},
+		firstResponseTimeout: firstResponseTimeout, options: slices.Concat(dialOptions, identity),
+		contacts: make(chan *grpc.ClientConn, 1), done: make(chan struct{}),
+		byAddress: map[string]*grpc.ClientConn{}, silent: map[*grpc.ClientConn]bool{},
 	}
 	for _, address := range brokers {
 		connection, err := c.open(address)
@@ -118,12 +120,23 @@ func (c *connections) list() []*grpc.ClientConn {
 
 // contacted notes that a broker has answered.
 func (c *connections) contacted(connection *grpc.ClientConn) {
+	c.mu.Lock()
+	delete(c.silent, connection)
+	c.mu.Unlock()
 	if c.outdated.CompareAndSwap(true, false) {
 		select {
 		case c.contacts <- connection:
 		default:
 		}
 	}
+}
+
+// failed notes that an attempt at a broker has failed.
+func (c *connections) failed(connection *grpc.ClientConn, e *Error) {
+	c.outdated.Store(true)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.silent[connection] = e.Reason == ReasonOutcomeUnknown
 }
 
 // learn asks for the brokers of the cluster: after the first contact, after the first one that follows a failure, and
@@ -146,7 +159,7 @@ func (c *connections) learn(ctx context.Context) {
 		if connection == nil {
 			continue
 		}
-		callCtx, cancel := context.WithTimeout(ctx, answerTimeout)
+		callCtx, cancel := context.WithTimeout(ctx, firstResponseTimeout)
 		answer, err := v1.NewClusterServiceClient(connection).GetMetadata(callCtx, &v1.GetMetadataRequest{})
 		cancel()
 		pause = learnInterval
@@ -176,69 +189,17 @@ func (c *connections) use(brokers []*v1.Broker) {
 	c.all = slices.Concat(c.given, learned)
 }
 
-// first returns a given broker, or any broker if no given one can be reached.
+// first returns a given broker, or another one if the given ones seem to be down or to hang.
 func (c *connections) first() *grpc.ClientConn {
-	var reachable []*grpc.ClientConn
-	for _, connection := range c.given {
-		if connection.GetState() != connectivity.TransientFailure {
-			reachable = append(reachable, connection)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, candidates := range [][]*grpc.ClientConn{c.given, c.all} {
+		working := slices.DeleteFunc(slices.Clone(candidates), func(connection *grpc.ClientConn) bool {
+			return c.silent[connection] || connection.GetState() == connectivity.TransientFailure
+		})
+		if len(working) > 0 {
+			return working[rand.IntN(len(working))]
 		}
 	}
-	if len(reachable) == 0 {
-		reachable = c.list()
-	}
-	return reachable[rand.IntN(len(reachable))]
-}
-
-// route chooses the broker for each attempt: the same one as long as it works, then the next one.
-type route struct {
-	connections *connections
-	current     *grpc.ClientConn
-	failures    int // Since the last success.
-	unreached   int // Brokers in a row that couldn't be reached.
-}
-
-func newRoute(c *connections) route { return route{connections: c, current: c.first()} }
-
-func (r *route) connection() *grpc.ClientConn { return r.current }
-
-func (r *route) succeeded() {
-	r.failures, r.unreached = 0, 0
-	r.connections.contacted(r.current)
-}
-
-// explain converts the error of an attempt. A broker with a bad certificate is like one that is down, unless no other
-// broker can be reached.
-func (r *route) explain(err error) *Error {
-	e := errorFromCall(err)
-	if e.Reason != ReasonTLSFailed && e.Reason != ReasonOutcomeUnknown {
-		r.unreached = 0
-		return e
-	}
-	if r.unreached++; r.unreached < len(r.connections.list()) && e.Reason == ReasonTLSFailed {
-		return newError(ReasonOutcomeUnknown, e.Message, nil)
-	}
-	return e
-}
-
-// failed moves on to the next broker after a pause, which grows when all brokers fail. Returns
-// false if ctx is done.
-func (r *route) failed(ctx context.Context, err *Error) bool {
-	all := r.connections.list()
-	if err.Reason != ReasonLoginExpired { // That isn't the broker's fault.
-		r.connections.outdated.Store(true)
-		r.current = all[(slices.Index(all, r.current)+1)%len(all)]
-	}
-	rounds := r.failures / len(all)
-	r.failures++
-	delay := min(retryDelayMin<<min(rounds, 10), retryDelayMax)
-	delay = max(delay/2+rand.N(delay/2), err.RetryDelay)
-	timer := time.NewTimer(delay)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
+	return c.all[rand.IntN(len(c.all))]
 }

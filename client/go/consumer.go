@@ -3,14 +3,17 @@ package catamaran
 import (
 	"context"
 	"log/slog"
-	"sync"
+	"slices"
 	"time"
 
 	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
 )
 
-// A consumer that can't join logs a warning when it has tried all brokers, and again after so many failures.
-const joinFailuresPerWarning = 100
+const (
+	// A consumer that can't join logs a warning when it has tried all brokers, and again after so many failures.
+	joinFailuresPerWarning = 100
+	closeTimeout           = 15 * time.Second
+)
 
 // ConsumerOptions are the settings of a Consumer. Brokers, Group and Topics are required.
 type ConsumerOptions struct {
@@ -44,19 +47,15 @@ var gapCauses = map[v1.ConsumeResponse_Gap_Cause]string{
 }
 
 // Consumer reads records as a member of a consumer group. A record counts as processed when the next one is requested, so
-// a crash repeats records and loses none. Next, Commit and Close must not be called at the same time.
+// a crash repeats records and loses none. If its broker stops or fails, it resumes at another one and keeps its partitions.
+// Next, Commit and Close must not be called at the same time.
 type Consumer struct {
-	options     ConsumerOptions
-	connections *connections
-	cancel      context.CancelFunc
-	done        chan struct{} // Closed when the goroutine has ended.
-	wake        chan struct{} // Has a value when there might be something for Next or Commit.
-
-	mu      sync.Mutex
-	closing bool
-	failure error   // Why the consumer has ended.
-	member  *member // The current stream. Nil while there is none.
-	missed  bool    // A stream broke before the offsets of processed records were committed.
+	connections   *connections
+	member        *member
+	commitTimeout time.Duration
+	closeTimeout  time.Duration
+	cancel        context.CancelFunc
+	done          chan struct{} // Closed when the goroutine has ended.
 }
 
 // NewConsumer returns a consumer and starts to join the group.
@@ -64,6 +63,7 @@ func NewConsumer(options ConsumerOptions) (*Consumer, error) {
 	if options.Group == "" || len(options.Topics) == 0 {
 		return nil, invalid("group", "Group or Topics is empty. Set both.")
 	}
+	options.Topics = slices.Clone(options.Topics)
 	if options.OnGap == nil {
 		options.OnGap = func(gap Gap) { slog.Warn("catamaran: records can't be read any more", "gap", gap) }
 	}
@@ -71,11 +71,11 @@ func NewConsumer(options ConsumerOptions) (*Consumer, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Consumer{
-		options: options, connections: connections, done: make(chan struct{}), wake: make(chan struct{}, 1),
-	}
 	ctx, cancel := context.WithCancel(context.Background())
-	c.cancel = cancel
+	c := &Consumer{
+		connections: connections, member: newMember(&options), commitTimeout: callTimeout, closeTimeout: closeTimeout,
+		cancel: cancel, done: make(chan struct{}),
+	}
 	go c.run(ctx)
 	return c, nil
 }
@@ -84,57 +84,45 @@ func NewConsumer(options ConsumerOptions) (*Consumer, error) {
 // ctx, and can be called again.
 //
 // An *Error with the metadata "offset" means that this partition can't be read any further, for example because its data
-// is damaged. Other partitions continue with the next call. After any other *Error, the consumer can't continue.
+// is damaged. Other partitions continue with the next call. After any other *Error, the consumer can't continue, and Next
+// and Commit return that error again. That is also the case if another consumer has taken its InstanceID.
 func (c *Consumer) Next(ctx context.Context) (*StoredRecord, error) {
-	c.mu.Lock()
-	c.member.processLast()
-	c.mu.Unlock()
 	for {
-		c.mu.Lock()
 		record, gap, err := c.member.take()
-		if c.failure != nil {
-			record, gap, err = nil, nil, c.failure
-		}
-		c.mu.Unlock()
 		if record != nil || err != nil {
 			return record, err
 		}
 		if gap != nil {
-			c.options.OnGap(*gap)
+			c.member.options.OnGap(*gap)
 			continue
 		}
 		select {
-		case <-c.wake:
+		case <-c.member.changed:
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
 	}
 }
 
-// Commit counts the last record as processed, and waits until the offsets of all processed records are committed. After
-// an error, the group might read some records again.
+// Commit counts the last record as processed, and waits until the offsets of all processed records are committed, also
+// while the consumer moves to another broker. After an error, the group might read some records again.
+//
+// If the member has lost partitions before their offsets were committed, one Commit fails with FENCED_MEMBER_EPOCH, and the
+// consumer continues. If ctx has no deadline, Commit fails with OUTCOME_UNKNOWN after 30 seconds.
 func (c *Consumer) Commit(ctx context.Context) error {
-	c.mu.Lock()
-	m := c.member
-	m.processLast()
-	commit := m.commit()
-	c.mu.Unlock()
+	var timeout <-chan time.Time
+	if _, limited := ctx.Deadline(); !limited {
+		timeout = time.After(c.commitTimeout)
+	}
+	c.member.startCommit()
 	for {
-		c.mu.Lock()
-		missed, answered := c.missed, commit == nil || commit.answered
-		c.missed = false
-		c.mu.Unlock()
-		switch {
-		case missed:
-			return newError(ReasonOutcomeUnknown,
-				"Some offsets might not have been committed. The group might read these records again.", nil)
-		case answered && commit != nil && commit.err != nil:
-			return commit.err
-		case answered:
-			return nil
+		if done, err := c.member.commitResult(); done {
+			return err
 		}
 		select {
-		case <-c.wake:
+		case <-c.member.changed:
+		case <-timeout:
+			return commitUnconfirmed()
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -142,110 +130,52 @@ func (c *Consumer) Commit(ctx context.Context) error {
 }
 
 // Close commits the offsets of all processed records and leaves the group, so that other members get the partitions at
-// once. The last record that Next returned isn't counted as processed: call Commit first if it is. If ctx is done before
-// the group has answered, the partitions stay assigned until the session timeout.
+// once. The last record that Next returned isn't counted as processed: call Commit first if it is. Close returns an error
+// if that commit fails. It waits for at most 15 seconds, or until ctx is done. If the group hasn't answered by then, the
+// partitions stay assigned until the session timeout.
 func (c *Consumer) Close(ctx context.Context) error {
-	c.mu.Lock()
-	c.closing, c.failure = true, ErrClosed
-	if c.member != nil {
-		c.member.commit()
-		_ = c.member.stream.CloseSend()
-	} else {
-		c.cancel()
-	}
-	c.mu.Unlock()
+	wasRunning := c.member.leave()
 	var err error
-	select {
-	case <-c.done:
-	case <-ctx.Done():
-		err = ctx.Err()
+	if wasRunning && c.member.mightBeMember() {
+		select {
+		case <-c.done:
+		case <-time.After(c.closeTimeout):
+		case <-ctx.Done():
+			err = ctx.Err()
+		}
 	}
 	c.cancel()
 	<-c.done
 	c.connections.close()
-	return err
-}
-
-func (c *Consumer) notify() {
-	select {
-	case c.wake <- struct{}{}:
-	default:
+	if err == nil && wasRunning {
+		err = c.member.uncommitted()
 	}
+	return err
 }
 
 // run keeps a stream to one of the brokers.
 func (c *Consumer) run(ctx context.Context) {
 	defer close(c.done)
-	route := newRoute(c.connections)
+	route, m := newRoute(c.connections), c.member
+	joinFailures, leaveFailures := 0, 0
 	for {
-		err := c.read(ctx, &route)
-		failure := route.explain(err)
-		c.mu.Lock()
-		c.missed = c.member.end() || c.missed
-		c.member = nil
-		ended := c.closing || ctx.Err() != nil
-		if !ended && c.isFinal(failure) {
-			c.failure = failure
-			ended = true
-		}
-		c.mu.Unlock()
-		c.notify()
-		if ended {
+		failure := exchange(ctx, route, m, m.sendable, v1.NewGroupServiceClient(route.current).Consume)
+		end, brokers := m.ended(failure), len(c.connections.list())
+		if end.over || ctx.Err() != nil {
 			return
 		}
-		if extra := route.failures - len(c.connections.list()); extra >= 0 && extra%joinFailuresPerWarning == 0 {
-			slog.Warn("catamaran: the consumer can't join its group, and will retry", "group", c.options.Group, "cause", failure.Message)
+		if end.leaving {
+			if leaveFailures++; leaveFailures > brokers {
+				slog.Warn("catamaran: the consumer can't leave its group", "group", m.options.Group, "cause", failure.Message)
+				return
+			}
+		} else if end.joined {
+			joinFailures = 0
+		} else if joinFailures++; joinFailures >= brokers && (joinFailures-brokers)%joinFailuresPerWarning == 0 {
+			slog.Warn("catamaran: the consumer can't join its group, and will retry", "group", m.options.Group, "cause", failure.Message)
 		}
 		if !route.failed(ctx, failure) {
 			return
 		}
-	}
-}
-
-func (c *Consumer) isFinal(e *Error) bool {
-	switch e.Reason {
-	case "FENCED_MEMBER_EPOCH", "UNKNOWN_MEMBER":
-		return c.options.InstanceID != "" // Another process uses this name.
-	}
-	return !e.Retriable && e.Outcome == Rejected
-}
-
-// read joins the group on a new stream, and receives records until the stream ends.
-func (c *Consumer) read(ctx context.Context, route *route) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	stream, err := v1.NewGroupServiceClient(route.connection()).Consume(ctx)
-	if err != nil {
-		return err
-	}
-	c.mu.Lock()
-	if c.closing {
-		c.mu.Unlock()
-		return ErrClosed
-	}
-	c.member = newMember(stream)
-	c.member.send(&v1.ConsumeRequest{Kind: &v1.ConsumeRequest_Open_{Open: c.options.open()}})
-	c.mu.Unlock()
-	for {
-		message, err := stream.Recv()
-		if err != nil {
-			return err
-		}
-		route.succeeded()
-		c.mu.Lock()
-		c.missed = !c.member.receive(message) || c.missed
-		c.mu.Unlock()
-		c.notify()
-	}
-}
-
-func (o *ConsumerOptions) open() *v1.ConsumeRequest_Open {
-	reset := v1.OffsetReset_OFFSET_RESET_EARLIEST
-	if o.StartAtEnd {
-		reset = v1.OffsetReset_OFFSET_RESET_LATEST
-	}
-	return &v1.ConsumeRequest_Open{
-		Group: o.Group, Topics: o.Topics, InstanceId: o.InstanceID, OffsetReset: reset,
-		SessionTimeoutMs: int32(o.SessionTimeout.Milliseconds()), ReportGaps: true,
 	}
 }

@@ -28,15 +28,16 @@ const (
 
 // Reasons that programs often handle. docs/errors.md lists all reasons.
 const (
-	ReasonDeadlineExceeded = "DEADLINE_EXCEEDED"
-	ReasonLoginExpired     = "LOGIN_EXPIRED"
-	ReasonOutcomeUnknown   = "OUTCOME_UNKNOWN"
-	ReasonPermissionDenied = "PERMISSION_DENIED"
-	ReasonRecordTooLarge   = "RECORD_TOO_LARGE"
-	ReasonTLSFailed        = "TLS_FAILED"
-	ReasonTopicExists      = "TOPIC_EXISTS"
-	ReasonUnauthenticated  = "UNAUTHENTICATED"
-	ReasonUnknownTopic     = "UNKNOWN_TOPIC"
+	ReasonDeadlineExceeded  = "DEADLINE_EXCEEDED"
+	ReasonFencedMemberEpoch = "FENCED_MEMBER_EPOCH"
+	ReasonLoginExpired      = "LOGIN_EXPIRED"
+	ReasonOutcomeUnknown    = "OUTCOME_UNKNOWN"
+	ReasonPermissionDenied  = "PERMISSION_DENIED"
+	ReasonRecordTooLarge    = "RECORD_TOO_LARGE"
+	ReasonTLSFailed         = "TLS_FAILED"
+	ReasonTopicExists       = "TOPIC_EXISTS"
+	ReasonUnauthenticated   = "UNAUTHENTICATED"
+	ReasonUnknownTopic      = "UNKNOWN_TOPIC"
 )
 
 // Error is an error of a broker, or of the connection to it. Get it with errors.As.
@@ -51,7 +52,10 @@ type Error struct {
 
 func (e *Error) Error() string { return fmt.Sprintf("catamaran: %s: %s", e.Reason, e.Message) }
 
-// The "retriable" and "outcome" columns of docs/errors.md: errors_test.go compares them.
+// isFinal returns whether the request was rejected, and would be rejected again.
+func (e *Error) isFinal() bool { return !e.Retriable && e.Outcome == Rejected }
+
+// The "retriable" and "outcome" columns of docs/errors.md: repository_test.go compares them.
 var (
 	retriableReasons = map[string]bool{
 		"NOT_LEADER": true, "LEADER_UNKNOWN": true, "FENCED_EPOCH": true, "NOT_ENOUGH_REPLICAS": true, "OVERLOADED": true,

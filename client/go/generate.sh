@@ -22,7 +22,7 @@ done
 rm -f catamaranv1/*.pb.go
 PATH=$plugins:$PATH protoc -I ../../proto --go_out=catamaranv1 --go-grpc_out=catamaranv1 "${options[@]}" "${sources[@]}"
 
-# The plugin has no option for other registries than the global ones. catamaranv1/registry.go says why they are needed.
-sed -i -e '/:= protoimpl.TypeBuilder{$/a TypeRegistry: Types,' -e '/File: protoimpl.DescBuilder{$/a FileRegistry: Files,' \
-  catamaranv1/*.pb.go
+# The plugin has no option for other registries than the global ones. See catamaranv1/registry.go.
+sed -i -e '/:= protoimpl.TypeBuilder{$/a TypeRegistry: Types,' \
+  -e '/File: protoimpl.DescBuilder{$/a FileRegistry: Files,' catamaranv1/*.pb.go
 "$(go env GOROOT)/bin/gofmt" -w catamaranv1

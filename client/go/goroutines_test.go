@@ -1,11 +1,15 @@
 package catamaran
 
 import (
+	"regexp"
 	"runtime"
 	"strings"
 	"testing"
 	"time"
 )
+
+var clientFrames = regexp.MustCompile(
+	`grpc\.\(\*ClientConn\)|transport\.NewHTTP2Client|client/go\.(\(\*(session|Consumer|connections)\)|exchange)`)
 
 // clientGoroutines counts the goroutines of this package's clients and of their gRPC connections.
 func clientGoroutines() int {
@@ -13,9 +17,7 @@ func clientGoroutines() int {
 	stacks = stacks[:runtime.Stack(stacks, true)]
 	count := 0
 	for _, stack := range strings.Split(string(stacks), "\n\n") {
-		client := strings.Contains(stack, "grpc.(*ClientConn)") || strings.Contains(stack, "transport.NewHTTP2Client") ||
-			strings.Contains(stack, "catamaran.(*session)") || strings.Contains(stack, "catamaran.(*Consumer)") ||
-			strings.Contains(stack, "catamaran.(*connections)")
+		client := clientFrames.MatchString(stack)
 		if client && !strings.Contains(stack, "testing.tRunner(") {
 			count++
 		}

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Builds a small program outside of the checkout, as a user would, and runs it with a broker.
+# Installs the module outside of the checkout in three ways, as a user would, and runs the README's examples with a
+# broker. The program also has stubs of its own. Needs git and protoc.
 #
 #   client/go/install_test.sh [BUILD]    BUILD: a build of the project; default: build/release
 set -euo pipefail
@@ -7,61 +8,123 @@ module=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 build=$(cd "${1:-$module/../../build/release}" && pwd)
 folder=$(mktemp -d)
 broker=
-trap '[[ -z $broker ]] || { kill "$broker" && wait "$broker"; } || true; rm -rf "$folder"' EXIT
-
-mkdir "$folder/program"
-cd "$folder/program"
-cat >main.go <<'PROGRAM'
-package main
-
-import (
-	"context"
-	"fmt"
-	"os"
-
-	catamaran "github.com/catamaran-log/catamaran/client/go"
-)
-
-func main() {
-	ctx, brokers := context.Background(), os.Args[1:]
-	producer := must(catamaran.NewProducer(catamaran.ProducerOptions{Brokers: brokers}))
-	delivery := must(producer.Send(ctx, catamaran.Record{Topic: "cars", Value: []byte("parked")}))
-	_, offset, err := delivery.Wait(ctx)
-	must(offset, err)
-	consumer := must(catamaran.NewConsumer(catamaran.ConsumerOptions{
-		Brokers: brokers, Group: "billing", Topics: []string{"cars"},
-	}))
-	fmt.Printf("%s at offset %d\n", must(consumer.Next(ctx)).Value, offset)
-	must(0, consumer.Commit(ctx))
-	must(0, consumer.Close(ctx))
-	must(0, producer.Close(ctx))
-}
-
-func must[T any](value T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return value
-}
-PROGRAM
-go mod init example.com/program 2>/dev/null
-go mod edit -replace "github.com/catamaran-log/catamaran/client/go=$module"
-go mod tidy
-go build -o program .
+trap '[[ -z $broker ]] || { kill "$broker" && wait "$broker"; } || true; chmod -R u+w "$folder"; rm -rf "$folder"' EXIT
+readonly REPOSITORY=github.com/catamaran-log/catamaran
+readonly MODULE=$REPOSITORY/client/go
 
 read -r client peer http < <(python3 -c '
 import socket
 listeners = [socket.create_server(("127.0.0.1", 0)) for _ in range(3)]
 print(*(listener.getsockname()[1] for listener in listeners))')
-"$build/broker/catamarand" --data.directory="$folder/data" --listen.client="127.0.0.1:$client" \
+readonly ADDRESS=127.0.0.1:$client
+
+# Each Go example of the README becomes a function. The one for TLS is only compiled: security_test.go runs it.
+write_program() {
+  cat <<PROGRAM
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials/insecure"
+
+	_ "example.com/program/own"
+	catamaran "$MODULE"
+	"$MODULE/catamaranv1"
+)
+
+var caFile, password, brokers = "", "", []string{}
+
+func main() {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	defer stop()
+	for _, example := range []func(context.Context) error{Manage, Store, Read, Stubs} {
+		if err := example(ctx); errors.Is(err, context.Canceled) {
+			ctx = context.Background()
+		} else if err != nil {
+			panic(err)
+		}
+	}
+}
+PROGRAM
+  awk '/^## / { name = $2 }
+       /^```$/ && inside { inside = 0; print "}" }
+       inside { print }
+       /^```go$/ { inside = 1; print "func " name "(ctx context.Context) error {" }' "$module/README.md" |
+    sed "s/127.0.0.1:7400/$ADDRESS/"
+}
+
+from_checkout() { go mod edit -replace "$MODULE=$module"; }
+
+from_proxy_folder() {
+  local versions=$folder/proxy/$MODULE/@v version=v0.0.1
+  mkdir -p "$versions"
+  cp "$module/go.mod" "$versions/$version.mod"
+  echo "{\"Version\": \"$version\"}" >"$versions/$version.info"
+  git -C "$folder/repository" archive --prefix="$MODULE@$version/" -o "$versions/$version.zip" HEAD:client/go
+  GOPROXY=file://$folder/proxy go mod download "$MODULE@$version"
+  go mod edit -require "$MODULE@$version"
+}
+
+from_git() {
+  local commit
+  commit=$(git -C "$folder/repository" rev-parse HEAD)
+  git config --global "url.file://$folder/repository.insteadOf" "https://$REPOSITORY"
+  GOPRIVATE=${REPOSITORY%/*} go get "$MODULE@$commit"
+}
+
+# The consumer's example runs until it's interrupted.
+run_program() {
+  local line printed=
+  coproc timeout 60 ./program
+  local pid=$COPROC_PID
+  exec 3<&"${COPROC[0]}"
+  while read -r line <&3; do
+    printed+="$line; "
+    [[ $line != "car-1 is parked" ]] || kill -INT "$pid"
+  done
+  wait "$pid"
+  if [[ $printed != "stored in partition 0 at offset $1; car-1 is parked; group billing; " ]]; then
+    echo "The program printed: $printed" >&2
+    exit 1
+  fi
+}
+
+GOBIN=$folder/bin go -C "$module" install google.golang.org/protobuf/cmd/protoc-gen-go
+go -C "$module" mod download
+
+# The user's settings of git and the user's module cache stay as they are. That cache serves the dependencies.
+GOPROXY=file://$(go env GOMODCACHE)/cache/download,$(go env GOPROXY)
+export GOPROXY GOMODCACHE=$folder/modules GOSUMDB=off GOFLAGS="-trimpath -buildvcs=false"
+export GIT_CONFIG_GLOBAL=$folder/gitconfig GIT_ALLOW_PROTOCOL=file
+
+mkdir -p "$folder/repository/client"
+cp -r "$module" "$folder/repository/client/go"
+git -C "$folder/repository" init --quiet --initial-branch=main
+git -C "$folder/repository" add .
+git -C "$folder/repository" -c user.name=test -c user.email=test@example.com commit --quiet --message="The module"
+
+"$build/broker/catamarand" --data.directory="$folder/data" --listen.client="$ADDRESS" \
   --listen.peer="127.0.0.1:$peer" --listen.http="127.0.0.1:$http" >"$folder/log" 2>&1 &
 broker=$!
-"$build/client/cli/catamaran" --brokers "127.0.0.1:$client" --quiet cluster info --wait 60s >/dev/null
-"$build/client/cli/catamaran" --brokers "127.0.0.1:$client" --quiet topic create cars >/dev/null
+"$build/client/cli/catamaran" --brokers "$ADDRESS" --quiet cluster info --wait 60s >/dev/null
 
-printed=$(timeout 60 ./program "127.0.0.1:$client")
-if [[ $printed != "parked at offset 0" ]]; then
-  echo "The program printed: $printed" >&2
-  exit 1
-fi
-echo "The program was built, and stored and read a record."
+offset=0
+for way in from_checkout from_proxy_folder from_git; do
+  mkdir -p "$folder/$way"
+  cd "$folder/$way"
+  go mod init example.com/program 2>/dev/null
+  write_program >main.go
+  PATH=$folder/bin:$PATH protoc -I "$module/../../proto" --go_out=. --go_opt=module=example.com/program \
+    --go_opt=Mcatamaran/v1/records.proto=example.com/program/own catamaran/v1/records.proto
+  "$way"
+  go mod tidy
+  go build -o program .
+  run_program $((offset++))
+  echo "$way: the README's examples have run."
+done

@@ -2,11 +2,9 @@ package catamaran
 
 import (
 	"maps"
-	"slices"
 	"strconv"
+	"sync"
 	"time"
-
-	"google.golang.org/grpc"
 
 	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
 )
@@ -14,18 +12,30 @@ import (
 // The offsets of a message that is only partly processed are committed so often.
 const partialCommitInterval = time.Second
 
-// member is what a Consumer knows about its current stream. Consumer.mu guards it. All methods accept nil: no stream.
+// member is the logic of a Consumer. This file has the caller's side: which records it gets, and how far it has processed
+// them. member_stream.go has the broker's side. No method waits.
+//
+// Progress is counted in versions: each processed record or gap makes a new one. A commit covers all progress up to a
+// version, which is also its id.
 type member struct {
-	stream      grpc.BidiStreamingClient[v1.ConsumeRequest, v1.ConsumeResponse]
-	queue       []*v1.ConsumeResponse       // Not returned yet. The credit of the stream limits its size.
-	records     *v1.ConsumeResponse_Records // The message whose records are being returned.
-	returned    int                         // Number of its records that were returned.
-	last        bool                        // The last one of these isn't processed yet.
-	gap         int64                       // The message_id of a gap that was just reported, or 0.
-	processed   map[topicPartition]progress // Until the offsets are committed for sure.
-	revoked     map[topicPartition]bool     // Partitions that the member has to release, or has released.
-	commits     []*commit                   // Without an answer.
-	committedAt time.Time
+	options  *ConsumerOptions
+	now      func() time.Time
+	sendable signal
+	changed  signal // There might be something for Next or Commit.
+
+	mu      sync.Mutex
+	token   []byte // Resumes the membership. Nil before the first stream, and with an older broker.
+	stream  memberStream
+	claims  map[topicPartition]*claim
+	inHand  step  // What the caller got last, until it counts as processed.
+	failure error // Why the member has ended, for all later calls.
+	leaving bool
+
+	version   int64
+	committed int64  // Progress up to this version is committed, or lost.
+	wanted    int64  // A commit must cover this version. 0: no commit is waiting.
+	refusal   *Error // Why the last commit failed.
+	lost      *Error // Some progress can't be committed any more. The next Commit reports it.
 }
 
 type topicPartition struct {
@@ -33,66 +43,88 @@ type topicPartition struct {
 	partition int32
 }
 
-// progress is the committed offset that a partition should have.
-type progress struct {
-	offset       int64
-	leaderEpoch  int32
-	topicID      string
-	acknowledged bool // The broker commits the offset, at the latest before it assigns the partition to another member.
+// claim is the member's right to a partition. If the partition leaves and comes back, that is another claim, so that old
+// records can't move its offset. A revoked claim lasts until its records are acknowledged: the broker waits for that.
+type claim struct {
+	topicPartition
+	topicID  string
+	revoked  bool
+	messages int // With records, that arrived on this stream and aren't acknowledged.
+
+	version      int64 // Of the last progress. 0: none, and the fields below aren't set.
+	offset       int64 // Of the next record to process.
+	leaderEpoch  int32 // Of the last processed record. -1: not known.
+	acknowledged bool  // An Acknowledge on this stream covers the progress.
 }
 
-type commit struct {
-	progress map[topicPartition]progress
-	answered bool
-	err      error
+// step is the progress that one record or gap makes.
+type step struct {
+	claim       *claim // Nil: no step.
+	offset      int64
+	leaderEpoch int32
+	isGap       bool
+	completes   int64 // The id of the message that it is the end of, if that is from this stream. Otherwise 0.
 }
 
-func newMember(stream grpc.BidiStreamingClient[v1.ConsumeRequest, v1.ConsumeResponse]) *member {
-	return &member{stream: stream, processed: map[topicPartition]progress{}, revoked: map[topicPartition]bool{}, committedAt: time.Now()}
+func newMember(options *ConsumerOptions) *member {
+	return &member{
+		options: options, now: time.Now, sendable: newSignal(), changed: newSignal(), claims: map[topicPartition]*claim{},
+	}
 }
 
-// send ignores errors: then Recv returns the cause, and the stream ends.
-func (m *member) send(request *v1.ConsumeRequest) { _ = m.stream.Send(request) }
-
-func (m *member) acknowledge(id int64) {
-	m.send(&v1.ConsumeRequest{Kind: &v1.ConsumeRequest_Acknowledge_{
-		Acknowledge: &v1.ConsumeRequest_Acknowledge{MessageId: id},
-	}})
-}
-
-// take returns the next record or gap, or nothing if none has arrived.
+// take counts what it returned last as processed. It returns the next record or gap, or nothing if none has arrived.
 func (m *member) take() (*StoredRecord, *Gap, error) {
-	if m == nil {
-		return nil, nil, nil
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.failure != nil {
+		return nil, nil, m.failure
 	}
-	if m.gap != 0 {
-		m.acknowledge(m.gap)
-		m.gap = 0
-	}
-	for m.records == nil || m.returned == len(m.records.GetRecords()) {
-		if len(m.queue) == 0 {
-			return nil, nil, nil
+	m.process()
+	for len(m.stream.queue) > 0 {
+		first := m.stream.queue[0]
+		if records := first.message.GetRecords(); records != nil {
+			if record := m.takeRecord(records, first.claim); record != nil {
+				return record, nil, nil
+			}
+			continue
 		}
-		message := m.queue[0]
-		m.queue = m.queue[1:]
-		switch kind := message.GetKind().(type) {
-		case *v1.ConsumeResponse_Records_:
-			m.records, m.returned = kind.Records, 0
-		case *v1.ConsumeResponse_Gap_:
-			gap := kind.Gap
-			m.gap = gap.GetMessageId()
-			return nil, &Gap{
-				Topic: gap.GetTopic(), Partition: gap.GetPartition(), Cause: gapCauses[gap.GetCause()],
-				Position: gap.GetPosition(), ResumesAt: gap.GetResumesAt(), Records: gap.GetRecords(),
-			}, nil
-		case *v1.ConsumeResponse_Stopped_:
-			return nil, nil, stoppedError(kind.Stopped)
+		m.stream.dropFirst()
+		if gap := first.message.GetGap(); gap != nil {
+			return nil, m.takeGap(gap, first.claim), nil
 		}
+		return nil, nil, stoppedError(first.message.GetStopped())
 	}
-	record := storedRecord(m.records.GetTopic(), m.records.GetPartition(), m.records.GetRecords()[m.returned])
-	m.returned++
-	m.last = true
-	return record, nil, nil
+	return nil, nil, nil
+}
+
+// takeRecord returns nil for a record that was processed before the membership was resumed.
+func (m *member) takeRecord(message *v1.ConsumeResponse_Records, c *claim) *StoredRecord {
+	if m.stream.returned == 0 {
+		m.stream.uncommittedSince = m.now()
+	}
+	record := message.Records[m.stream.returned]
+	next := step{claim: c, offset: record.GetOffset() + 1, leaderEpoch: record.GetLeaderEpoch()}
+	if m.stream.returned++; m.stream.returned == len(message.Records) {
+		next.completes = message.GetMessageId()
+		m.stream.dropFirst()
+	}
+	if c.version > 0 && next.offset <= c.offset && next.leaderEpoch <= c.leaderEpoch {
+		m.acknowledge(next)
+		return nil
+	}
+	m.inHand = next
+	return storedRecord(c.topic, c.partition, record)
+}
+
+func (m *member) takeGap(gap *v1.ConsumeResponse_Gap, c *claim) *Gap {
+	m.inHand = step{claim: c, offset: gap.GetResumesAt(), leaderEpoch: -1, isGap: true, completes: gap.GetMessageId()}
+	if c.version > 0 && c.offset == gap.GetResumesAt() {
+		m.inHand.leaderEpoch = c.leaderEpoch
+	}
+	return &Gap{
+		Topic: gap.GetTopic(), Partition: gap.GetPartition(), Cause: gapCauses[gap.GetCause()],
+		Position: gap.GetPosition(), ResumesAt: gap.GetResumesAt(), Records: gap.GetRecords(),
+	}
 }
 
 func stoppedError(stopped *v1.ConsumeResponse_Stopped) *Error {
@@ -107,122 +139,146 @@ func stoppedError(stopped *v1.ConsumeResponse_Stopped) *Error {
 	return e
 }
 
-// processLast counts the record that was returned last as processed.
-func (m *member) processLast() {
-	if m == nil || !m.last {
+// process counts what the caller has in hand as processed.
+func (m *member) process() {
+	done, c := m.inHand, m.inHand.claim
+	if c == nil {
 		return
 	}
-	m.last = false
-	record := m.records.GetRecords()[m.returned-1]
-	partition := topicPartition{m.records.GetTopic(), m.records.GetPartition()}
-	now := progress{
-		offset: record.GetOffset() + 1, leaderEpoch: record.GetLeaderEpoch(), topicID: string(m.records.GetTopicId()),
-		acknowledged: m.returned == len(m.records.GetRecords()),
+	m.inHand = step{}
+	if m.holds(c) {
+		m.version++
+		c.version, c.offset, c.leaderEpoch, c.acknowledged = m.version, done.offset, done.leaderEpoch, false
+	} else if !done.isGap {
+		m.lose()
 	}
-	m.processed[partition] = now
-	if now.acknowledged {
-		m.acknowledge(m.records.GetMessageId())
-		m.forgetReleased(partition)
-	} else if time.Since(m.committedAt) >= partialCommitInterval {
+	m.acknowledge(done)
+	if m.stream.returned > 0 && m.now().Sub(m.stream.uncommittedSince) >= partialCommitInterval {
+		m.stream.uncommittedSince = m.now()
 		m.commit()
 	}
 }
 
-// forgetReleased removes a partition that the broker has revoked and released. The broker has committed its offset, and
-// the member can't commit offsets for it any more.
-func (m *member) forgetReleased(partition topicPartition) {
-	if m.revoked[partition] && m.processed[partition].acknowledged {
-		delete(m.processed, partition)
+// acknowledge does nothing unless the step completes a message.
+func (m *member) acknowledge(done step) {
+	if done.completes == 0 {
+		return
+	}
+	m.send(&v1.ConsumeRequest{Kind: &v1.ConsumeRequest_Acknowledge_{
+		Acknowledge: &v1.ConsumeRequest_Acknowledge{MessageId: done.completes},
+	}})
+	c := done.claim
+	c.acknowledged = c.offset == done.offset
+	if !done.isGap {
+		c.messages--
+	}
+	if c.revoked && c.messages == 0 {
+		m.forget(c)
+		m.advance()
 	}
 }
 
-// commit sends the offsets that aren't committed for sure. Returns nil if there are none.
-func (m *member) commit() *commit {
-	if m == nil || len(m.processed) == 0 {
+func (m *member) holds(c *claim) bool { return m.claims[c.topicPartition] == c }
+
+// forget ends a claim. The broker commits acknowledged progress before another member gets the partition, unless it fails
+// first. So a commit must confirm that progress.
+func (m *member) forget(c *claim) {
+	if !m.holds(c) {
+		return
+	}
+	delete(m.claims, c.topicPartition)
+	if c.version <= m.committed {
+		return
+	}
+	if c.acknowledged {
+		m.stream.released, m.wanted = max(m.stream.released, c.version), m.version
+	} else {
+		m.lose()
+	}
+}
+
+func (m *member) lose() {
+	if m.lost != nil {
+		return
+	}
+	if m.token == nil { // An older broker doesn't say what became of the offsets when a stream breaks.
+		m.lost = newError(ReasonOutcomeUnknown,
+			"Some offsets might not have been committed. The group might read these records again.", nil)
+	} else {
+		m.lost = newError(ReasonFencedMemberEpoch,
+			"The member lost partitions before their offsets were committed. The group might read these records again.", nil)
+	}
+	m.warn(m.lost)
+}
+
+// startCommit counts what the caller has in hand as processed, and commits all progress.
+func (m *member) startCommit() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.failure == nil {
+		m.process()
+		m.commit()
+	}
+}
+
+// commitResult returns whether the commit that was started last has ended, and how.
+func (m *member) commitResult() (done bool, err error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.failure != nil {
+		return true, m.failure
+	}
+	if m.wanted != 0 {
+		return false, nil
+	}
+	lost := m.lost
+	m.lost = nil
+	if m.refusal != nil {
+		return true, m.refusal
+	}
+	if lost != nil {
+		return true, lost
+	}
+	return true, nil
+}
+
+// leave commits all progress, without what the caller has in hand, and then leaves the group. Returns false if the member
+// had ended before.
+func (m *member) leave() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	running := m.failure == nil
+	m.failure = ErrClosed
+	if running {
+		m.leaving, m.lost = true, nil
+		m.commit()
+	}
+	return running
+}
+
+// mightBeMember returns whether the group can have a member of this consumer that a stream can still reach.
+func (m *member) mightBeMember() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.token != nil || m.stream.isOpen
+}
+
+// uncommitted returns an error unless the commit of leave has succeeded.
+func (m *member) uncommitted() error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	switch {
+	case m.lost != nil:
+		return m.lost
+	case m.version <= m.committed:
 		return nil
+	case m.refusal != nil:
+		return m.refusal
 	}
-	m.committedAt = time.Now()
-	c := &commit{progress: maps.Clone(m.processed)}
-	request := &v1.ConsumeRequest_Commit{}
-	for partition, p := range c.progress {
-		request.Offsets = append(request.Offsets, &v1.PartitionOffset{
-			Topic: partition.topic, TopicId: []byte(p.topicID), Partition: partition.partition, Offset: p.offset,
-			LeaderEpoch: &p.leaderEpoch,
-		})
-	}
-	m.commits = append(m.commits, c)
-	m.send(&v1.ConsumeRequest{Kind: &v1.ConsumeRequest_Commit_{Commit: request}})
-	return c
+	return commitUnconfirmed()
 }
 
-// receive handles a message of the broker. Returns false if it reports that acknowledged offsets weren't committed.
-func (m *member) receive(message *v1.ConsumeResponse) bool {
-	switch kind := message.GetKind().(type) {
-	case *v1.ConsumeResponse_Assignment_:
-		for _, partition := range partitionsOf(kind.Assignment.GetPartitions()) {
-			delete(m.revoked, partition)
-		}
-		for _, partition := range partitionsOf(kind.Assignment.GetRevoked()) {
-			m.revoked[partition] = true
-			m.forgetReleased(partition)
-		}
-	case *v1.ConsumeResponse_Committed_:
-		return m.committed(kind.Committed.GetResults())
-	default:
-		m.queue = append(m.queue, message)
-	}
-	return true
-}
-
-func partitionsOf(topics []*v1.TopicPartitions) []topicPartition {
-	var all []topicPartition
-	for _, topic := range topics {
-		for _, partition := range topic.GetPartitions() {
-			all = append(all, topicPartition{topic.GetTopic(), partition})
-		}
-	}
-	return all
-}
-
-func (m *member) committed(results []*v1.PartitionOffsetResult) bool {
-	at := slices.IndexFunc(m.commits, func(c *commit) bool { return c.isAnsweredBy(results) })
-	if at < 0 {
-		return false
-	}
-	c := m.commits[at]
-	m.commits = slices.Delete(m.commits, at, at+1)
-	c.answered = true
-	for _, result := range results {
-		partition := topicPartition{result.GetTopic(), result.GetPartition()}
-		now, found := m.processed[partition]
-		switch {
-		case !found: // Released since then.
-		case result.GetError() != nil:
-			c.err = errorFromProto(result.GetError())
-		case now.offset == c.progress[partition].offset:
-			delete(m.processed, partition)
-		}
-	}
-	return true
-}
-
-// isAnsweredBy tells the answer to a commit from a report about acknowledged records.
-func (c *commit) isAnsweredBy(results []*v1.PartitionOffsetResult) bool {
-	for _, result := range results {
-		if _, found := c.progress[topicPartition{result.GetTopic(), result.GetPartition()}]; !found {
-			return false
-		}
-	}
-	return len(results) == len(c.progress)
-}
-
-// end notes that the stream has ended. Returns whether offsets of returned records might not be committed.
-func (m *member) end() bool {
-	if m == nil {
-		return false
-	}
-	for _, c := range m.commits {
-		c.answered = true
-	}
-	return m.last || len(m.processed) > 0
+func commitUnconfirmed() *Error {
+	return newError(ReasonOutcomeUnknown,
+		"No broker confirmed the commit in time. The group might read these records again.", nil)
 }

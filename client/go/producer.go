@@ -78,13 +78,14 @@ func NewProducer(options ProducerOptions) (*Producer, error) {
 		return nil, err
 	}
 	p := &Producer{options: options, connections: connections, sessions: map[string]*session{}}
-	p.buffer = buffer{limit: options.BufferBytes, freed: make(chan struct{})}
+	p.buffer = buffer{limit: options.BufferBytes, timeout: options.DeliveryTimeout, freed: make(chan struct{})}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	return p, nil
 }
 
-// Send accepts a record and returns without waiting for its result. It waits only while the buffer is full. The record's
-// bytes must not be changed before the result is known. After an error, the record wasn't accepted and isn't stored.
+// Send accepts a record and returns without waiting for its result. It waits only while the buffer is full, for at most
+// the delivery timeout. The record's bytes must not be changed before the result is known. After an error, the record
+// wasn't accepted and isn't stored.
 func (p *Producer) Send(ctx context.Context, record Record) (*Delivery, error) {
 	message, err := record.toProto()
 	if err != nil {
@@ -97,11 +98,9 @@ func (p *Producer) Send(ctx context.Context, record Record) (*Delivery, error) {
 	if err := p.buffer.take(ctx, p.ctx, size); err != nil {
 		return nil, err
 	}
-	sent := &pending{
-		delivery: &Delivery{done: make(chan struct{}), partition: -1, offset: -1},
-		record:   message,
-		chosen:   record.Partition,
-		size:     size,
+	sent := &pending{delivery: &Delivery{done: make(chan struct{}), partition: -1, offset: -1}, record: message, size: size}
+	if record.Partition != nil {
+		sent.named, sent.partition = true, *record.Partition
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -161,7 +160,8 @@ func (p *Producer) outstanding() []*Delivery {
 
 // buffer limits the bytes of records without a result.
 type buffer struct {
-	limit int64
+	limit   int64
+	timeout time.Duration // The longest wait for room.
 
 	mu    sync.Mutex
 	used  int64
@@ -171,6 +171,7 @@ type buffer struct {
 
 // take waits for room. A record that is larger than the limit is accepted alone.
 func (b *buffer) take(ctx, closed context.Context, size int64) error {
+	var timeout <-chan time.Time
 	for {
 		b.mu.Lock()
 		if b.used == 0 || b.used+size <= b.limit {
@@ -181,8 +182,14 @@ func (b *buffer) take(ctx, closed context.Context, size int64) error {
 		b.waits = true
 		freed := b.freed
 		b.mu.Unlock()
+		if timeout == nil {
+			timeout = time.After(b.timeout)
+		}
 		select {
 		case <-freed:
+		case <-timeout:
+			return newError(ReasonDeadlineExceeded,
+				"The producer's buffer had no room for the record within the delivery timeout. The record wasn't sent.", nil)
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-closed.Done():

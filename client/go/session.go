@@ -1,12 +1,14 @@
 package catamaran
 
 import (
-	"context"
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
 )
@@ -14,39 +16,32 @@ import (
 const (
 	// A batch has at most this many bytes, or a single record.
 	batchBytesMax = 256 << 10
-	// The number of batches whose offsets a broker remembers, for each producer and partition.
-	unansweredBatchesMax = 5
 	// Then records without a key go to the next partition.
 	keylessBytesMax = 16 << 10
-	// A new topic might not be known to every broker yet.
-	unknownTopicTime = 2 * time.Second
 )
 
-// session has the records for one topic that have no result yet. It decides which batches are sent,
-// and handles answers and errors. session_stream.go has the streams.
+// session has the records for one topic that have no result yet. This file puts them into batches and gives them their
+// results. session_stream.go sends the batches.
 //
 // Each message of the stream has one batch: records for one partition. The broker numbers the records of each partition,
-// continuing from `resume`. By these sequence numbers, it recognizes a batch that is sent again. So a batch that might
-// have been stored must be sent again, unchanged and in its order, before anything new for its partition. This is also
-// the case if its records have already failed because of the delivery timeout. Batches for different partitions can be
-// reordered.
+// continuing from `resume`. By these sequence numbers, it recognizes a batch that is sent again. So a batch in doubt must
+// be sent again, unchanged and before anything new for its partition, even if its records have already failed because of
+// the delivery timeout. Batches for different partitions can be reordered.
 type session struct {
 	producer *Producer
 	topic    string
-	wake     chan struct{} // Has a value when there might be something to send.
+	sendable signal
 
 	mu         sync.Mutex
 	resume     *v1.ProduceSessionResume // From the last answer. Nil: the next stream starts a new session.
-	window     int64
-	streaming  bool                      // Whether a stream is open and nothing was refused on it.
-	interrupt  context.CancelFunc        // Ends the current stream.
-	heardAt    time.Time                 // When the last answer arrived on it.
-	arrived    []*pending                // Records without a partition: the number of partitions isn't known yet.
-	queues     map[int32]*partitionQueue // Records that aren't in a batch yet.
-	batches    []*batch                  // Without an answer. The first one has the id resume.next_message_id.
-	sent       int                       // Number of these batches that were sent on the current stream.
-	sentBytes  int64
-	count      int64 // Records that were accepted.
+	layout     layout                   // Zero while resume is nil.
+	stream     sessionStream
+	retiring   bool             // Only batches in doubt are sent. After the last one, a new session starts.
+	unplaced   []*pending       // Records that wait for the layout.
+	batches    []*batch         // Those that were sent on the stream come first, in the order of their message ids.
+	filling    map[int32]*batch // The last batch of a partition, while it can get more records.
+	count      int64            // Records that were accepted.
+	newestSent int64            // The highest number of a record that this session has sent.
 	lastError  *Error
 	unknownAt  time.Time // When the topic was first reported as unknown.
 	expiration *time.Timer
@@ -55,39 +50,34 @@ type session struct {
 	keylessBytes int64 // Bytes of records that it got since it was chosen.
 }
 
-// pending is a record without a result.
-type pending struct {
-	delivery *Delivery
-	record   *v1.Record
-	chosen   *int32
-	number   int64 // In the order of Send.
-	size     int64
-	deadline time.Time
-	finished bool
+// layout is what the brokers say about the shape of batches.
+type layout struct {
+	partitions      int32
+	messageBytesMax int64
 }
 
-type partitionQueue struct {
-	records    []*pending
-	size       int64
-	unanswered int // Batches.
+// pending is a record without a result.
+type pending struct {
+	delivery  *Delivery
+	record    *v1.Record
+	number    int64 // In the order of Send.
+	size      int64 // More than it adds to a message, even as its only record.
+	deadline  time.Time
+	partition int32
+	named     bool // The caller has chosen the partition.
+	finished  bool
 }
 
 type batch struct {
 	partition int32
 	records   []*pending
 	size      int64
-	uncertain bool // An earlier stream might have stored it.
+	wasSent   bool // On any stream of the session.
+	inDoubt   bool // An earlier stream might have stored it, or still can. Then the partition's earlier ones are, too.
 }
 
 func newSession(p *Producer, topic string) *session {
-	return &session{producer: p, topic: topic, wake: make(chan struct{}, 1), queues: map[int32]*partitionQueue{}}
-}
-
-func (s *session) notify() {
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
+	return &session{producer: p, topic: topic, sendable: newSignal(), filling: map[int32]*batch{}}
 }
 
 func (s *session) add(p *pending) {
@@ -97,55 +87,98 @@ func (s *session) add(p *pending) {
 	s.count++
 	p.deadline = time.Now().Add(s.producer.options.DeliveryTimeout)
 	if s.expiration == nil {
-		s.expiration = s.expireAfter(s.producer.options.DeliveryTimeout)
+		s.expireAfter(s.producer.options.DeliveryTimeout)
 	}
 	s.place(p)
-	s.notify()
 }
 
-// place chooses the partition of a record.
+// place puts a record into a batch.
 func (s *session) place(p *pending) {
-	var partition int32
-	switch {
-	case s.resume == nil:
-		s.arrived = append(s.arrived, p)
+	if s.resume == nil {
+		s.unplaced = append(s.unplaced, p)
+		s.sendable.raise()
 		return
-	case p.chosen != nil:
-		partition = *p.chosen
-	case p.record.Key != nil:
-		partition = partitionOf(p.record.Key, int(s.resume.GetPartitionCount()))
-	default:
-		partition = s.keyless
-		if s.keylessBytes += p.size; s.keylessBytes >= keylessBytesMax {
-			s.keyless, s.keylessBytes = (partition+1)%s.resume.GetPartitionCount(), 0
+	}
+	if p.size > s.layout.messageBytesMax {
+		s.finish(p, tooLarge(p.size, s.layout.messageBytesMax))
+		return
+	}
+	p.partition = s.choosePartition(p)
+	b := s.filling[p.partition]
+	if b == nil || b.size+p.size > min(batchBytesMax, s.layout.messageBytesMax) {
+		b = &batch{partition: p.partition}
+		s.batches, s.filling[p.partition] = append(s.batches, b), b
+		s.sendable.raise()
+	}
+	b.records = append(b.records, p)
+	b.size += p.size
+}
+
+func (s *session) choosePartition(p *pending) int32 {
+	// In another partition, a record could come behind a later one that was already sent.
+	if p.named || p.number < s.newestSent {
+		return p.partition
+	}
+	if p.record.Key != nil {
+		return partitionOf(p.record.Key, int(s.layout.partitions))
+	}
+	if s.keylessBytes >= keylessBytesMax {
+		s.keyless, s.keylessBytes = (s.keyless+1)%s.layout.partitions, 0
+	}
+	s.keylessBytes += p.size
+	return s.keyless
+}
+
+// setLayout places all records again that were never sent.
+func (s *session) setLayout(l layout) {
+	if l == s.layout {
+		return
+	}
+	s.layout, s.keyless = l, rand.Int32N(l.partitions)
+	for _, p := range s.takeRecords(func(b *batch) bool { return !b.wasSent }) {
+		s.place(p)
+	}
+}
+
+// takeRecords removes the unplaced records and some batches, which must include those that are filling. Returns the
+// records without a result, in the order of Send.
+func (s *session) takeRecords(of func(*batch) bool) []*pending {
+	records := s.unplaced
+	for _, b := range s.batches {
+		if of(b) {
+			records = append(records, b.records...)
 		}
 	}
-	queue := s.queue(partition)
-	queue.records = append(queue.records, p)
-	queue.size += p.size
+	s.unplaced, s.batches = nil, slices.DeleteFunc(s.batches, of)
+	clear(s.filling)
+	slices.SortFunc(records, func(a, b *pending) int { return cmp.Compare(a.number, b.number) })
+	return slices.DeleteFunc(records, isFinished)
 }
 
-func (s *session) queue(partition int32) *partitionQueue {
-	queue := s.queues[partition]
-	if queue == nil {
-		queue = &partitionQueue{}
-		s.queues[partition] = queue
+// startOver gives up the session, between two streams. Records in doubt fail, and the others wait for a new session.
+func (s *session) startOver(e *Error) {
+	s.each(func(p *pending, inDoubt bool) {
+		if inDoubt {
+			s.fail(p, true, e)
+		}
+	})
+	s.unplaced = s.takeRecords(func(*batch) bool { return true })
+	s.resume, s.layout, s.newestSent, s.retiring = nil, layout{}, 0, false
+}
+
+// failAll gives up the session and all its records.
+func (s *session) failAll(e *Error) {
+	s.startOver(e)
+	for _, p := range s.unplaced {
+		s.finish(p, e)
 	}
-	return queue
+	s.unplaced, s.lastError, s.unknownAt = nil, nil, time.Time{}
 }
 
 func (s *session) hasWork() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.arrived)+len(s.batches) > 0 {
-		return true
-	}
-	for _, queue := range s.queues {
-		if len(queue.records) > 0 {
-			return true
-		}
-	}
-	return false
+	return len(s.unplaced)+len(s.batches) > 0
 }
 
 func (s *session) outstanding(all []*Delivery) []*Delivery {
@@ -155,265 +188,23 @@ func (s *session) outstanding(all []*Delivery) []*Delivery {
 	return all
 }
 
-// each calls f for all records without a result. `doubtful` tells whether the record might have been stored.
-func (s *session) each(f func(p *pending, doubtful bool)) {
-	visit := func(records []*pending, doubtful bool) {
+// each calls f for all records without a result, and says whether they might have been stored.
+func (s *session) each(f func(p *pending, inDoubt bool)) {
+	visit := func(records []*pending, inDoubt bool) {
 		for _, p := range records {
 			if !p.finished {
-				f(p, doubtful)
+				f(p, inDoubt)
 			}
 		}
 	}
 	for i, b := range s.batches {
-		visit(b.records, b.uncertain || i < s.sent)
+		visit(b.records, b.inDoubt || i < s.stream.sent)
 	}
-	for _, queue := range s.queues {
-		visit(queue.records, false)
-	}
-	visit(s.arrived, false)
+	visit(s.unplaced, false)
 }
 
-// opened notes the first answer of a stream.
-func (s *session) opened(answer *v1.ProduceSessionResponse, interrupt context.CancelFunc) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.resume == nil {
-		s.keyless = rand.Int32N(answer.GetResume().GetPartitionCount())
-	}
-	s.resume, s.window, s.interrupt, s.streaming = answer.GetResume(), answer.GetWindowBytes(), interrupt, true
-	s.heardAt, s.unknownAt = time.Now(), time.Time{}
-	arrived := s.arrived
-	s.arrived = nil
-	for _, p := range arrived {
-		s.place(p)
-	}
-}
-
-// next returns the next message, or nil if nothing can be sent before an answer or another record arrives.
-func (s *session) next() *v1.ProduceSessionRequest {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if !s.streaming || s.sent > 0 && s.sentBytes+batchBytesMax > s.window {
-		return nil
-	}
-	if s.sent == len(s.batches) && !s.fillBatch() {
-		return nil
-	}
-	b := s.batches[s.sent]
-	// A large record travels alone: if the broker can't accept a message of this size, it ends the stream, and the error
-	// must belong to this record.
-	if s.sent > 0 && (b.size > batchBytesMax || s.batches[0].size > batchBytesMax) {
-		return nil
-	}
-	send := &v1.ProduceSessionRequest_Send{MessageId: s.resume.GetNextMessageId() + int64(s.sent), Partition: &b.partition}
-	for _, p := range b.records {
-		send.Records = append(send.Records, p.record)
-	}
-	s.sent++
-	s.sentBytes += b.size
-	return &v1.ProduceSessionRequest{Kind: &v1.ProduceSessionRequest_Send_{Send: send}}
-}
-
-// fillBatch adds a batch from the queues. While a batch of a partition has no answer, records gather until they fill
-// the next one.
-func (s *session) fillBatch() bool {
-	for partition, queue := range s.queues {
-		ready := queue.unanswered == 0 || queue.unanswered < unansweredBatchesMax && queue.size >= batchBytesMax
-		if len(queue.records) == 0 || !ready {
-			continue
-		}
-		b := &batch{partition: partition}
-		for _, p := range queue.records {
-			if len(b.records) > 0 && b.size+p.size > batchBytesMax {
-				break
-			}
-			b.records = append(b.records, p)
-			b.size += p.size
-		}
-		queue.records = queue.records[len(b.records):]
-		queue.size -= b.size
-		queue.unanswered++
-		s.batches = append(s.batches, b)
-		return true
-	}
-	return false
-}
-
-// takeFirst removes the first batch.
-func (s *session) takeFirst() *batch {
-	b := s.batches[0]
-	s.batches = s.batches[1:]
-	s.release(b)
-	return b
-}
-
-func (s *session) release(b *batch) {
-	queue := s.queues[b.partition]
-	queue.unanswered--
-	if queue.unanswered == 0 && len(queue.records) == 0 {
-		delete(s.queues, b.partition)
-	}
-}
-
-// answered handles the answer to the first batch. Returns false if the stream is over: the broker ends it after a refusal.
-func (s *session) answered(answer *v1.ProduceSessionResponse) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.sent == 0 || len(answer.GetResults()) != 1 {
-		return false
-	}
-	b := s.takeFirst()
-	s.sent--
-	s.sentBytes -= b.size
-	s.resume = answer.GetResume()
-	s.heardAt, s.lastError = time.Now(), nil
-	result := answer.GetResults()[0]
-	if result.GetError() != nil {
-		s.endStream(b.partition)
-		s.refuse(b, errorFromProto(result.GetError()))
-		return false
-	}
-	for i, p := range b.records {
-		p.delivery.partition = b.partition
-		if base := result.GetReceipt().GetBaseOffset(); base >= 0 {
-			p.delivery.offset = base + int64(i)
-		}
-		s.finish(p, nil)
-	}
-	return true
-}
-
-// endStream notes that the batches without an answer might have been stored. The exceptions are batches for the partition
-// `refused` (-1: none), which were sent behind a refused one: the broker accepts no gaps in the sequence numbers.
-func (s *session) endStream(refused int32) {
-	for _, b := range s.batches[:s.sent] {
-		b.uncertain = b.uncertain || b.partition != refused
-	}
-	s.sent, s.sentBytes, s.streaming = 0, 0, false
-}
-
-// refuse handles a batch that the broker will never accept, and that was removed from the batches.
-func (s *session) refuse(b *batch, e *Error) {
-	switch e.Reason {
-	case "RECORD_TOO_LARGE", "REQUEST_TOO_LARGE", "INVALID_RECORD", "INVALID_TIMESTAMP":
-		if half := len(b.records) / 2; half > 0 && !b.uncertain { // Only the records that are the cause must fail.
-			s.putFirst(b.partition, b.records[half:])
-			s.putFirst(b.partition, b.records[:half])
-			return
-		}
-	case "OUT_OF_ORDER_SEQUENCE", "PRODUCER_FENCED", "UNKNOWN_PRODUCER":
-		s.putFirst(b.partition, b.records)
-		s.batches[0].uncertain = b.uncertain
-		s.startOver(e)
-		return
-	}
-	for _, p := range b.records {
-		s.fail(p, b.uncertain, e)
-	}
-	if b.uncertain { // Its sequence numbers might be in use.
-		s.startOver(e)
-	}
-}
-
-func (s *session) putFirst(partition int32, records []*pending) {
-	b := &batch{partition: partition, records: records}
-	for _, p := range records {
-		b.size += p.size
-	}
-	s.batches = slices.Insert(s.batches, 0, b)
-	s.queue(partition).unanswered++
-}
-
-// startOver gives up the session. Records that might have been stored fail, and the others are sent in a new session.
-func (s *session) startOver(e *Error) {
-	var again []*pending
-	s.each(func(p *pending, doubtful bool) {
-		if doubtful {
-			s.fail(p, true, e)
-		} else {
-			again = append(again, p)
-		}
-	})
-	slices.SortFunc(again, func(a, b *pending) int { return int(a.number - b.number) })
-	s.resume, s.batches, s.queues, s.arrived = nil, nil, map[int32]*partitionQueue{}, again
-}
-
-// broke handles the error of a stream. Returns true if the next one can start without a pause.
-func (s *session) broke(e *Error) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	wasOpen := s.streaming
-	s.lastError = e
-	if deniesAccess[e.Reason] {
-		if e.Reason != ReasonTLSFailed { // The broker has answered all batches that it has stored.
-			s.sent = 0
-		}
-		s.endStream(-1)
-		s.startOver(e)
-		s.failArrived(e)
-		s.lastError = nil
-		return false
-	}
-	final := !e.Retriable && e.Outcome == Rejected
-	if s.sent > 0 && (final || refusesFirst[e.Reason]) {
-		first := s.batches[0]
-		s.endStream(first.partition)
-		if final {
-			s.refuse(s.takeFirst(), e)
-			return true
-		}
-		// Other partitions needn't wait for this one.
-		slices.SortStableFunc(s.batches, func(a, b *batch) int {
-			return boolToInt(a.partition == first.partition) - boolToInt(b.partition == first.partition)
-		})
-		return false
-	}
-	s.endStream(-1)
-	if wasOpen || !final {
-		return false
-	}
-	if e.Reason == ReasonUnknownTopic {
-		if s.unknownAt.IsZero() {
-			s.unknownAt = time.Now()
-		}
-		if time.Since(s.unknownAt) < unknownTopicTime {
-			return false
-		}
-	}
-	if s.resume != nil { // For example, the number of partitions has changed.
-		s.startOver(e)
-		return true
-	}
-	s.unknownAt = time.Time{}
-	s.failArrived(e)
-	return true
-}
-
-// failArrived fails all records while there is no session.
-func (s *session) failArrived(e *Error) {
-	for _, p := range s.arrived {
-		s.finish(p, e)
-	}
-	s.arrived = nil
-}
-
-// Errors about the client, not about a batch.
-var deniesAccess = map[string]bool{ReasonUnauthenticated: true, ReasonPermissionDenied: true, ReasonTLSFailed: true}
-
-// Retriable errors that a stream ends with only if its first batch without an answer wasn't stored.
-var refusesFirst = map[string]bool{
-	"NOT_LEADER": true, "LEADER_UNKNOWN": true, "FENCED_EPOCH": true, "NOT_ENOUGH_REPLICAS": true, "STORAGE_FULL": true,
-}
-
-func boolToInt(b bool) int {
-	if b {
-		return 1
-	}
-	return 0
-}
-
-func (s *session) expireAfter(delay time.Duration) *time.Timer {
-	return time.AfterFunc(delay, func() { s.expire(time.Now()) })
+func (s *session) expireAfter(delay time.Duration) {
+	s.expiration = time.AfterFunc(delay, func() { s.expire(time.Now()) })
 }
 
 // expire fails the records whose delivery timeout is over.
@@ -421,52 +212,46 @@ func (s *session) expire(now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var next time.Time
-	s.each(func(p *pending, doubtful bool) {
+	timeout := s.timeoutError()
+	s.each(func(p *pending, inDoubt bool) {
 		if !p.deadline.After(now) {
-			s.fail(p, doubtful, s.timeoutError())
+			if inDoubt { // It's sent again, but with its result the caller gets its bytes back.
+				p.record = proto.CloneOf(p.record)
+			}
+			s.fail(p, inDoubt, timeout)
 		} else if next.IsZero() || p.deadline.Before(next) {
 			next = p.deadline
 		}
 	})
 	s.dropFinished()
-	if s.sent > 0 && now.Sub(s.heardAt) >= min(answerTimeout, s.producer.options.DeliveryTimeout) {
-		s.interrupt() // The broker might be unreachable: try another one.
-	}
+	s.stream.interruptOlderBroker(now, s.producer.options.DeliveryTimeout)
 	s.expiration = nil
 	if !next.IsZero() {
-		s.expiration = s.expireAfter(next.Sub(now))
+		s.expireAfter(next.Sub(now))
 	}
 }
 
 // dropFinished removes records that have failed and were surely not stored.
 func (s *session) dropFinished() {
-	finished := func(p *pending) bool { return p.finished }
-	s.arrived = slices.DeleteFunc(s.arrived, finished)
-	for _, queue := range s.queues {
-		queue.records = slices.DeleteFunc(queue.records, finished)
-		queue.size = sizeOf(queue.records)
-	}
-	kept := s.batches[:s.sent:s.sent]
-	for _, b := range s.batches[s.sent:] {
-		if !b.uncertain {
-			b.records = slices.DeleteFunc(b.records, finished)
-			b.size = sizeOf(b.records)
+	s.unplaced = slices.DeleteFunc(s.unplaced, isFinished)
+	for _, b := range s.batches[s.stream.sent:] {
+		if !b.inDoubt {
+			b.setRecords(slices.DeleteFunc(b.records, isFinished))
 		}
-		if len(b.records) > 0 {
-			kept = append(kept, b)
-		} else {
-			s.release(b)
+		if len(b.records) == 0 && s.filling[b.partition] == b {
+			delete(s.filling, b.partition)
 		}
 	}
-	s.batches = kept
+	s.batches = slices.DeleteFunc(s.batches, func(b *batch) bool { return len(b.records) == 0 })
 }
 
-func sizeOf(records []*pending) int64 {
-	var size int64
+func isFinished(p *pending) bool { return p.finished }
+
+func (b *batch) setRecords(records []*pending) {
+	b.records, b.size = records, 0
 	for _, p := range records {
-		size += p.size
+		b.size += p.size
 	}
-	return size
 }
 
 func (s *session) timeoutError() *Error {
@@ -480,19 +265,24 @@ func (s *session) timeoutError() *Error {
 	return newError(ReasonDeadlineExceeded, message, nil)
 }
 
+func tooLarge(size, limit int64) *Error {
+	return newError("REQUEST_TOO_LARGE",
+		fmt.Sprintf("A request with about %d bytes exceeds the broker's limit of %d bytes. Send smaller records.", size, limit),
+		map[string]string{"limit": fmt.Sprint(limit)})
+}
+
 // abandon fails all records when the producer is closed.
 func (s *session) abandon() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	closed := newError(ReasonDeadlineExceeded, "The producer was closed before the record was stored.", nil)
-	s.each(func(p *pending, doubtful bool) { s.fail(p, doubtful, closed) })
+	s.failAll(newError(ReasonDeadlineExceeded, "The producer was closed before the record was stored.", nil))
 	if s.expiration != nil {
 		s.expiration.Stop()
 	}
 }
 
-func (s *session) fail(p *pending, doubtful bool, e *Error) {
-	if doubtful {
+func (s *session) fail(p *pending, inDoubt bool, e *Error) {
+	if inDoubt {
 		e = newError(ReasonOutcomeUnknown, fmt.Sprintf(
 			"The record for topic %s might have been stored. Read the topic before you send it again. Last error: %s",
 			s.topic, e.Message), map[string]string{"topic": s.topic})

@@ -28,6 +28,9 @@ type command struct {
 	Reader            string            `json:"reader"`
 	Group             string            `json:"group"`
 	Topics            []string          `json:"topics"`
+	InstanceID        string            `json:"instance_id"`
+	SessionTimeoutMs  int64             `json:"session_timeout_ms"`
+	Commit            *bool             `json:"commit"`
 	Count             int               `json:"count"`
 	TimeoutMs         int64             `json:"timeout_ms"`
 }
@@ -159,6 +162,11 @@ func (d *driver) run(ctx context.Context, c *command) (answer, error) {
 		})
 	case "delete_topic":
 		return answer{}, d.admin.DeleteTopic(ctx, c.Topic)
+	case "add_partitions":
+		return answer{}, d.admin.AddPartitions(ctx, c.Topic, c.Partitions)
+	case "describe_topic":
+		topic, err := d.admin.DescribeTopic(ctx, c.Topic)
+		return answer{"partitions": topic.Partitions}, err
 	case "list_topics":
 		topics, err := d.admin.Topics(ctx)
 		names := []string{}
@@ -173,12 +181,14 @@ func (d *driver) run(ctx context.Context, c *command) (answer, error) {
 	case "subscribe":
 		reader, err := catamaran.NewConsumer(catamaran.ConsumerOptions{
 			Brokers: d.bootstrap, Security: d.security, Group: c.Group, Topics: c.Topics,
+			InstanceID: c.InstanceID, SessionTimeout: time.Duration(c.SessionTimeoutMs) * time.Millisecond,
 		})
 		d.readers[c.Reader] = reader
 		return answer{}, err
 	case "read":
-		records, err := d.read(ctx, c)
-		return answer{"records": records}, err
+		return d.read(ctx, c), nil
+	case "commit":
+		return answer{}, d.readers[c.Reader].Commit(ctx)
 	case "close_reader":
 		reader := d.readers[c.Reader]
 		delete(d.readers, c.Reader)
@@ -227,18 +237,18 @@ func (d *driver) flush(ctx context.Context) []answer {
 	return results
 }
 
-func (d *driver) read(ctx context.Context, c *command) ([]record, error) {
+func (d *driver) read(ctx context.Context, c *command) answer {
 	reader := d.readers[c.Reader]
 	limited, cancel := context.WithTimeout(ctx, time.Duration(c.TimeoutMs)*time.Millisecond)
 	defer cancel()
 	records := []record{}
 	for len(records) < c.Count {
 		r, err := reader.Next(limited)
-		if limited.Err() != nil && r == nil {
+		if errors.Is(err, context.DeadlineExceeded) {
 			break
 		}
 		if err != nil {
-			return nil, err
+			return answer{"records": records, "error": describe(err)}
 		}
 		got := record{Topic: r.Topic, Partition: &r.Partition, Offset: &r.Offset, Key: r.Key, Value: r.Value}
 		for _, h := range r.Headers {
@@ -246,12 +256,12 @@ func (d *driver) read(ctx context.Context, c *command) ([]record, error) {
 		}
 		records = append(records, got)
 	}
-	err := reader.Commit(ctx)
-	var e *catamaran.Error
-	if d.security != nil && d.security.Token != nil && errors.As(err, &e) && e.Outcome == catamaran.Unknown {
-		err = nil // The token has expired before the commit, so the records come again.
+	if c.Commit == nil || *c.Commit {
+		if err := reader.Commit(ctx); err != nil {
+			return answer{"records": records, "commit_error": describe(err)}
+		}
 	}
-	return records, err
+	return answer{"records": records}
 }
 
 func (d *driver) close() {

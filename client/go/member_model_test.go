@@ -1,0 +1,293 @@
+package catamaran
+
+import (
+	"fmt"
+	"io"
+	"log/slog"
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
+)
+
+// A member runs against a model of its group, on one goroutine, in an order that a seed chooses. At any time:
+//   - A committed offset never moves back, and never past a record that no member has processed.
+//   - After a Commit without an error, all records that the caller has processed since the previous one are committed.
+//   - If streams only break, and the membership lasts, no record comes twice and no Commit fails.
+//
+// At the end, the member reads and commits all records, and leaves.
+func TestMemberAgainstAModel(t *testing.T) {
+	logInto(t, io.Discard)
+	for seed := range uint64(300) {
+		w := newMemberWorld(t, seed)
+		for range 600 {
+			w.step(true)
+		}
+		w.theirs = [modelPartitions]bool{}
+		w.runUntil("all records are committed", func() bool { return w.committed == allRecords && !w.committing })
+		w.member.leave()
+		w.runUntil("the member has left", func() bool { return w.over })
+	}
+}
+
+func logInto(t *testing.T, output io.Writer) {
+	before := slog.Default()
+	slog.SetDefault(slog.New(slog.NewTextHandler(output, nil)))
+	t.Cleanup(func() { slog.SetDefault(before) })
+}
+
+const modelPartitions, modelRecords = 3, 60
+
+type offsets [modelPartitions]int64
+
+var allRecords = offsets{modelRecords, modelRecords, modelRecords}
+
+type memberWorld struct {
+	t      *testing.T
+	seed   uint64
+	random *rand.Rand
+	harsh  bool // Partitions move, and the member is fenced.
+	member *member
+
+	inHand     *StoredRecord
+	processed  offsets // By any member, without a hole.
+	toCommit   offsets // By the caller, since the last Commit.
+	committing bool
+	over       bool
+
+	committed offsets
+	epoch     byte                  // A token has it as its only byte.
+	owned     [modelPartitions]bool // By the member.
+	theirs    [modelPartitions]bool // The target: by another member.
+	stream    *modelConsume
+}
+
+type modelConsume struct {
+	open      *v1.ConsumeRequest_Open
+	joined    bool
+	requests  []*v1.ConsumeRequest
+	responses []*v1.ConsumeResponse
+	halfClose bool
+	next      offsets
+	handled   offsets
+	finishing [modelPartitions]bool
+	sent      []*v1.ConsumeResponse_Records // Not acknowledged.
+	lastID    int64
+}
+
+func newMemberWorld(t *testing.T, seed uint64) *memberWorld {
+	w := &memberWorld{t: t, seed: seed, random: rand.New(rand.NewPCG(seed, 0)), harsh: seed%2 == 1, epoch: 1}
+	w.member = newMember(&ConsumerOptions{Group: "g"})
+	var now time.Time
+	w.member.now = func() time.Time {
+		now = now.Add(time.Duration(w.random.IntN(400)) * time.Millisecond)
+		return now
+	}
+	return w
+}
+
+func (w *memberWorld) check(ok bool, format string, values ...any) {
+	if !ok {
+		w.t.Helper()
+		w.t.Fatalf("seed %d: %s", w.seed, fmt.Sprintf(format, values...))
+	}
+}
+
+func (w *memberWorld) runUntil(what string, done func() bool) {
+	for steps := 0; !done(); steps++ {
+		w.check(steps < 100_000, "it never happens that %s", what)
+		w.step(false)
+	}
+}
+
+func (w *memberWorld) step(withFaults bool) {
+	n, partition := w.random.IntN(100), w.random.Int32N(modelPartitions)
+	switch {
+	case n < 25:
+		w.call(n < 4)
+	case w.stream == nil:
+		w.stream = &modelConsume{open: w.member.open(nil).GetOpen()}
+		w.respond(&v1.ConsumeResponse{Kind: &v1.ConsumeResponse_Alive_{Alive: &v1.ConsumeResponse_Alive{IntervalMs: 1000}}})
+		if w.stream.open.ResumeToken == nil {
+			w.stream.responses[0].GetAlive().ResumeToken = []byte{0}
+		}
+	case n < 40:
+		request, halfClose := w.member.next()
+		if w.stream.halfClose = halfClose; request != nil {
+			w.stream.requests = append(w.stream.requests, request)
+		}
+	case n < 55:
+		w.serve()
+	case n < 75 && len(w.stream.responses) > 0:
+		w.member.receive(w.stream.responses[0])
+		w.stream.responses = w.stream.responses[1:]
+	case n < 92:
+		w.work(partition)
+	case !withFaults:
+	case n < 94:
+		w.end(errSilent)
+	case n < 97 && w.harsh:
+		w.theirs[partition] = !w.theirs[partition]
+	case n == 97 && w.harsh && w.random.IntN(3) == 0:
+		w.epoch, w.owned = w.epoch+1, [modelPartitions]bool{}
+		w.end(newError(ReasonFencedMemberEpoch, "", nil))
+	}
+}
+
+func (w *memberWorld) end(e *Error) {
+	w.stream, w.over = nil, w.member.ended(e).over
+	w.check(!w.over || w.member.leaving, "the member has ended with %v", e)
+}
+
+// call plays the caller of Next and Commit.
+func (w *memberWorld) call(commit bool) {
+	if w.member.leaving {
+		return
+	}
+	if r := w.inHand; r != nil {
+		w.check(r.Offset <= w.processed[r.Partition], "record %d-%d comes after a hole", r.Partition, r.Offset)
+		w.check(w.harsh || r.Offset == w.processed[r.Partition], "record %d-%d comes twice", r.Partition, r.Offset)
+		w.processed[r.Partition] = max(w.processed[r.Partition], r.Offset+1)
+		w.inHand, w.toCommit[r.Partition] = nil, r.Offset+1
+	}
+	switch {
+	case w.committing:
+		done, err := w.member.commitResult()
+		if w.committing = !done; done {
+			w.check(err == nil || w.harsh, "Commit has failed: %v", err)
+			for partition, offset := range w.toCommit {
+				w.check(err != nil || w.committed[partition] >= offset, "Commit has succeeded with %v for %v", w.committed, w.toCommit)
+			}
+			w.toCommit = offsets{}
+		}
+	case commit:
+		w.member.startCommit()
+		w.committing = true
+	default:
+		var err error
+		w.inHand, _, err = w.member.take()
+		w.check(err == nil, "Next has failed: %v", err)
+	}
+}
+
+func (w *memberWorld) respond(response *v1.ConsumeResponse) {
+	w.stream.responses = append(w.stream.responses, response)
+}
+
+func (w *memberWorld) commit(partition int32, offset int64) {
+	w.check(offset >= w.committed[partition], "partition %d moves back from %d to %d", partition, w.committed[partition], offset)
+	w.check(offset <= w.processed[partition], "partition %d skips from %d to %d", partition, w.processed[partition], offset)
+	w.committed[partition] = offset
+	w.stream.handled[partition] = offset
+}
+
+// serve handles the next request.
+func (w *memberWorld) serve() {
+	s := w.stream
+	if len(s.requests) == 0 {
+		if s.halfClose {
+			w.end(errEnded)
+		}
+		return
+	}
+	request := s.requests[0]
+	s.requests = s.requests[1:]
+	switch {
+	case request.GetAlive() != nil:
+		w.join()
+	case request.GetAcknowledge() != nil:
+		id := request.GetAcknowledge().MessageId
+		w.check(len(s.sent) > 0 && s.sent[0].MessageId == id, "message %d isn't the next one to acknowledge", id)
+		s.handled[s.sent[0].Partition] = s.sent[0].Records[len(s.sent[0].Records)-1].Offset + 1
+		s.sent = s.sent[1:]
+	default:
+		w.check(s.joined, "a commit comes before the first assignment")
+		answer := &v1.ConsumeResponse_Committed{CommitId: request.GetCommit().CommitId}
+		for _, offset := range request.GetCommit().Offsets {
+			result := &v1.PartitionOffsetResult{Topic: "t", Partition: offset.Partition}
+			if answer.Results = append(answer.Results, result); w.owned[offset.Partition] {
+				s.handled[offset.Partition] = offset.Offset
+			} else {
+				result.Error = &v1.Error{Reason: ReasonFencedMemberEpoch}
+			}
+		}
+		for partition, owned := range w.owned {
+			if owned {
+				w.commit(int32(partition), s.handled[partition])
+			}
+		}
+		w.respond(&v1.ConsumeResponse{Kind: &v1.ConsumeResponse_Committed_{Committed: answer}})
+	}
+}
+
+func (w *memberWorld) join() {
+	s := w.stream
+	resumed := len(s.open.ResumeToken) == 1 && s.open.ResumeToken[0] == w.epoch
+	var revoked []int32
+	for _, offset := range s.open.Processed {
+		if resumed && w.owned[offset.Partition] {
+			w.commit(offset.Partition, offset.Offset)
+		} else {
+			revoked = append(revoked, offset.Partition)
+		}
+	}
+	for partition, theirs := range w.theirs {
+		if w.harsh && w.owned[partition] == theirs {
+			w.epoch++
+		}
+		w.owned[partition] = !theirs
+	}
+	s.joined, s.next, s.handled = true, w.committed, w.committed
+	w.assign(resumed, revoked...)
+}
+
+func (w *memberWorld) assign(resumed bool, revoked ...int32) {
+	assigned := &v1.TopicPartitions{Topic: "t"}
+	for partition, owned := range w.owned {
+		if owned && !w.stream.finishing[partition] {
+			assigned.Partitions = append(assigned.Partitions, int32(partition))
+		}
+	}
+	w.respond(&v1.ConsumeResponse{Kind: &v1.ConsumeResponse_Assignment_{Assignment: &v1.ConsumeResponse_Assignment{
+		Partitions: []*v1.TopicPartitions{assigned}, Revoked: []*v1.TopicPartitions{{Topic: "t", Partitions: revoked}},
+		Resumed: resumed, ResumeToken: []byte{w.epoch},
+	}}})
+}
+
+// work does what the broker and the other member do by themselves.
+func (w *memberWorld) work(p int32) {
+	s := w.stream
+	unacknowledged := false
+	for _, records := range s.sent {
+		unacknowledged = unacknowledged || records.Partition == p
+	}
+	switch {
+	case !w.owned[p] && w.theirs[p]:
+		w.committed[p] = min(w.committed[p]+1, modelRecords)
+		w.processed[p] = max(w.processed[p], w.committed[p])
+	case !s.joined:
+	case !w.owned[p]:
+		w.epoch++
+		w.owned[p], s.next[p], s.handled[p] = true, w.committed[p], w.committed[p]
+		w.assign(false)
+	case s.finishing[p]:
+		if !unacknowledged {
+			w.commit(p, s.handled[p])
+			w.owned[p], s.finishing[p] = false, false
+		}
+	case w.theirs[p]:
+		s.finishing[p] = true
+		w.assign(false, p)
+	case w.random.IntN(4) == 0:
+		w.commit(p, s.handled[p])
+	case s.next[p] < modelRecords && len(s.sent) < 4:
+		s.lastID++
+		records := &v1.ConsumeResponse_Records{MessageId: s.lastID, Topic: "t", Partition: p}
+		for end := min(s.next[p]+1+w.random.Int64N(4), modelRecords); s.next[p] < end; s.next[p]++ {
+			records.Records = append(records.Records, &v1.StoredRecord{Offset: s.next[p]})
+		}
+		s.sent = append(s.sent, records)
+		w.respond(&v1.ConsumeResponse{Kind: &v1.ConsumeResponse_Records_{Records: records}})
+	}
+}

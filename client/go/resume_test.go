@@ -1,0 +1,280 @@
+package catamaran
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"net"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"google.golang.org/grpc"
+
+	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
+)
+
+// These tests have brokers that send signs of life. Those in consumer_test.go and producer_test.go are older brokers.
+
+// With this interval, a client doesn't give a broker up during a test.
+const patientIntervalMs = 60_000
+
+func aliveResponse(intervalMs int32, token string) *v1.ConsumeResponse {
+	return &v1.ConsumeResponse{Kind: &v1.ConsumeResponse_Alive_{
+		Alive: &v1.ConsumeResponse_Alive{IntervalMs: intervalMs, ResumeToken: []byte(token)},
+	}}
+}
+
+// accept waits for the consumer's next stream and its first message.
+func (f *fakeGroup) accept() (*fakeMember, *v1.ConsumeRequest_Open) {
+	f.t.Helper()
+	select {
+	case member := <-f.streams:
+		return member, member.receive().GetOpen()
+	case <-time.After(testTime):
+		f.t.Fatal("the consumer opens no stream")
+		return nil, nil
+	}
+}
+
+// resume accepts a stream that has the token `want`, and assigns partition 0 with the token `next`.
+func (f *fakeGroup) resume(want, next string, resumed bool) (*fakeMember, *v1.ConsumeRequest_Open) {
+	f.t.Helper()
+	member, open := f.accept()
+	if !open.GetResumable() || string(open.GetResumeToken()) != want {
+		f.t.Fatalf("the consumer opens with %v, not with the token %q", open, want)
+	}
+	member.send(aliveResponse(patientIntervalMs, "before "+next))
+	if request := member.receive(); request.GetAlive() == nil {
+		f.t.Fatalf("the consumer replies to a sign of life with %v", request)
+	}
+	member.send(&v1.ConsumeResponse{Kind: &v1.ConsumeResponse_Assignment_{Assignment: &v1.ConsumeResponse_Assignment{
+		Partitions: []*v1.TopicPartitions{{Topic: "t", Partitions: []int32{0}}}, ResumeToken: []byte(next), Resumed: resumed,
+	}}})
+	return member, open
+}
+
+func (m *fakeMember) sendCommitted(id int64, reason string) {
+	m.t.Helper()
+	answer := &v1.ConsumeResponse_Committed{CommitId: id}
+	if reason != "" {
+		answer.Results = []*v1.PartitionOffsetResult{{Topic: "t", Error: &v1.Error{Reason: reason}}}
+	}
+	m.send(&v1.ConsumeResponse{Kind: &v1.ConsumeResponse_Committed_{Committed: answer}})
+}
+
+// wantCommit returns the id of the next request, which must be a commit.
+func (m *fakeMember) wantCommit() int64 {
+	m.t.Helper()
+	request := m.receive()
+	if request.GetCommit().GetCommitId() < 1 || !request.GetCommit().GetAcknowledged() {
+		m.t.Fatalf("the consumer sent %v, not a commit", request)
+	}
+	return request.GetCommit().GetCommitId()
+}
+
+// readFirst returns a consumer that has the record "a" in hand, at offset 0.
+func readFirst(t *testing.T, options ConsumerOptions) (*Consumer, *fakeGroup, *fakeMember) {
+	t.Helper()
+	consumer, group := newTestConsumer(t, options)
+	member, _ := group.resume("", "1", false)
+	member.sendRecords(1, 0, "a", "b")
+	wantNext(t, consumer, "a", 0)
+	return consumer, group, member
+}
+
+func TestAResumedConsumerRepeatsNothing(t *testing.T) {
+	for name, end := range map[string]func(*fakeMember){
+		"fenced":   func(m *fakeMember) { m.end <- brokerError(ReasonFencedMemberEpoch) },
+		"hanging":  func(m *fakeMember) { m.send(aliveResponse(1, "")) },
+		"stopping": func(m *fakeMember) { m.send(&v1.ConsumeResponse{Kind: &v1.ConsumeResponse_Stopping_{}}) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			consumer, group, member := readFirst(t, ConsumerOptions{InstanceID: "i"})
+			end(member)
+			member, _ = group.resume("1", "2", true)
+			member.sendRecords(1, 0, "a")
+			member.sendRecords(2, 1, "b")
+			wantNext(t, consumer, "b", 1)
+			member.wantAcknowledged(1)
+			end(member)
+			if _, open := group.resume("2", "3", true); len(open.Processed) != 1 || open.Processed[0].Offset != 1 {
+				t.Errorf("the consumer resumes with %v", open.Processed)
+			}
+		})
+	}
+}
+
+func TestCommitOutlastsAStream(t *testing.T) {
+	for _, resumed := range []bool{true, false} {
+		consumer, group, member := readFirst(t, ConsumerOptions{})
+		committed := inBackground(func() error { return consumer.Commit(testContext(t)) })
+		member.wantCommit()
+		member.end <- brokerError("SHUTTING_DOWN")
+		group.resume("1", "2", resumed)
+		if err := <-committed; !resumed {
+			wantFailure(t, err, ReasonFencedMemberEpoch, "again")
+		} else if err != nil {
+			t.Error(err)
+		}
+		if err := consumer.Commit(testContext(t)); err != nil {
+			t.Errorf("the second Commit returned %v", err)
+		}
+	}
+}
+
+type lockedBuffer struct {
+	sync.Mutex
+	bytes.Buffer
+}
+
+func (b *lockedBuffer) Write(text []byte) (int, error) {
+	b.Lock()
+	defer b.Unlock()
+	return b.Buffer.Write(text)
+}
+
+func TestAFailedAutomaticCommitIsLoggedAndAnswersNoCommit(t *testing.T) {
+	var log lockedBuffer
+	logInto(t, &log)
+	consumer, _, member := readFirst(t, ConsumerOptions{})
+	committed := inBackground(func() error { return consumer.Commit(testContext(t)) })
+	id := member.wantCommit()
+	member.sendCommitted(0, "STORAGE_FULL")
+	member.sendCommitted(id, "")
+	if err := <-committed; err != nil {
+		t.Error(err)
+	}
+	log.Lock()
+	defer log.Unlock()
+	if !strings.Contains(log.String(), "STORAGE_FULL") {
+		t.Errorf("the log has only %q", log.String())
+	}
+}
+
+func TestAReplacedConsumerStaysOut(t *testing.T) {
+	consumer, group, member := readFirst(t, ConsumerOptions{InstanceID: "i"})
+	member.end <- brokerError(ReasonFencedMemberEpoch)
+	member, _ = group.accept()
+	member.end <- brokerError("INVALID_ARGUMENT")
+	<-consumer.done
+	for range 2 {
+		_, err := consumer.Next(testContext(t))
+		wantFailure(t, err, "INVALID_ARGUMENT", "")
+		wantFailure(t, consumer.Commit(testContext(t)), "INVALID_ARGUMENT", "")
+	}
+}
+
+func TestCloseResumesToLeave(t *testing.T) {
+	before := clientGoroutines()
+	consumer, group, member := readFirst(t, ConsumerOptions{})
+	wantNext(t, consumer, "b", 1)
+	member.end <- brokerError("SHUTTING_DOWN")
+	member, _ = group.accept()
+	closed := inBackground(func() error { return consumer.Close(testContext(t)) })
+	member.end <- brokerError("SHUTTING_DOWN")
+	member, open := group.resume("1", "2", true)
+	if _, err := member.stream.Recv(); err != io.EOF || len(open.Processed) != 1 {
+		t.Errorf("the consumer resumes with %v, and then sends %v", open.Processed, err)
+	}
+	member.end <- nil
+	if err := <-closed; err != nil {
+		t.Error(err)
+	}
+	wantClientGoroutines(t, before)
+}
+
+func TestCommitAndCloseEndWithoutADeadline(t *testing.T) {
+	consumer, _, _ := readFirst(t, ConsumerOptions{})
+	consumer.commitTimeout, consumer.closeTimeout = time.Millisecond, time.Millisecond
+	wantFailure(t, consumer.Commit(context.Background()), ReasonOutcomeUnknown, "in time")
+	wantFailure(t, consumer.Close(context.Background()), ReasonOutcomeUnknown, "in time")
+}
+
+// hangingBroker answers no call. A session can get an answer to `open` first.
+type hangingBroker struct {
+	v1.UnimplementedProducerServiceServer
+	v1.UnimplementedTopicServiceServer
+	opened *v1.ProduceSessionResponse
+}
+
+func (b *hangingBroker) ProduceSession(stream v1.ProducerService_ProduceSessionServer) error {
+	if b.opened != nil {
+		_ = stream.Send(b.opened)
+	}
+	<-stream.Context().Done()
+	return nil
+}
+
+func (b *hangingBroker) ListTopics(ctx context.Context, _ *v1.ListTopicsRequest) (*v1.ListTopicsResponse, error) {
+	<-ctx.Done()
+	return nil, ctx.Err()
+}
+
+func (b *hangingBroker) serve(t *testing.T) string {
+	return serve(t, func(server *grpc.Server) {
+		v1.RegisterProducerServiceServer(server, b)
+		v1.RegisterTopicServiceServer(server, b)
+	})
+}
+
+// startWithFirst makes a client start with the first of two brokers, and wait only briefly for a first response.
+func startWithFirst(c *connections) {
+	c.silent[c.given[1]], c.firstResponseTimeout = true, 200*time.Millisecond
+}
+
+func TestAProducerLeavesAHangingBroker(t *testing.T) {
+	resume := &v1.ProduceSessionResume{Producer: &v1.ProducerIdentity{ProducerId: 9}, PartitionCount: 1}
+	for _, opened := range []*v1.ProduceSessionResponse{nil, {MessageId: -1, Resume: resume, AliveIntervalMs: 1}} {
+		topic, hanging := newFakeTopic(1), &hangingBroker{opened: opened}
+		producer := newTestProducer(t, ProducerOptions{Brokers: []string{hanging.serve(t), topic.serve(t)}})
+		startWithFirst(producer.connections)
+		wantStored(t, sendValues(t, producer, 0, "a"), 0, 0)
+	}
+}
+
+func TestAnAdminLeavesAHangingBroker(t *testing.T) {
+	admin := newTestAdmin(t, nil, (&hangingBroker{}).serve(t), (&fakeCluster{}).serve(t))
+	startWithFirst(admin.connections)
+	must(admin.Topics(testContext(t)))
+	if admin.connections.first() != admin.connections.given[1] {
+		t.Error("the next call starts with the broker that hangs")
+	}
+	admin.Close()
+	if _, err := admin.Topics(context.Background()); !errors.Is(err, ErrClosed) {
+		t.Errorf("Topics returned %v after Close", err)
+	}
+}
+
+func TestSendEndsWithoutADeadline(t *testing.T) {
+	full := buffer{limit: 1, used: 1, timeout: time.Millisecond}
+	wantFailure(t, full.take(context.Background(), context.Background(), 1), ReasonDeadlineExceeded, "no room")
+}
+
+func TestARoutePausesOnlyAfterAllBrokers(t *testing.T) {
+	route := newRoute(newTestAdmin(t, nil, "127.0.0.1:1", "127.0.0.1:2", "127.0.0.1:3").connections) // It never connects.
+	for attempt := 1; attempt <= 60; attempt++ {
+		if pause := route.moveOn(errSilent); (pause > 0) != (attempt%3 == 0) || pause > time.Second {
+			t.Fatalf("the pause after attempt %d is %v", attempt, pause)
+		}
+	}
+	for silences, want := range map[int]time.Duration{0: 5, 1: 10, 2: 20, 3: 30, 100: 30} {
+		if route.silences = silences; route.patience(5*time.Second) != want*time.Second {
+			t.Errorf("the limit after %d silent streams is %v", silences, route.patience(5*time.Second))
+		}
+	}
+}
+
+func TestAHostNameCanHaveAnUnderscore(t *testing.T) {
+	address, before := (&fakeCluster{}).serve(t), dialOptions
+	defer func() { dialOptions = before }()
+	dialOptions = append(before, grpc.WithContextDialer(func(ctx context.Context, name string) (net.Conn, error) {
+		if name != "app_broker_1:7400" {
+			t.Errorf("the client connects to %q", name)
+		}
+		return (&net.Dialer{}).DialContext(ctx, "tcp", address)
+	}))
+	must(newTestAdmin(t, nil, "app_broker_1:7400").Topics(testContext(t)))
+}

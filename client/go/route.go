@@ -1,0 +1,70 @@
+package catamaran
+
+import (
+	"context"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"google.golang.org/grpc"
+)
+
+// route chooses the broker for each attempt: the same one as long as it works, then the next one.
+type route struct {
+	connections *connections
+	current     *grpc.ClientConn
+	failures    int // Since the last success.
+	unreached   int // Brokers in a row that couldn't be reached.
+	silences    int // Attempts that ran out of time since the last progress.
+}
+
+func newRoute(c *connections) *route { return &route{connections: c, current: c.first()} }
+
+// reached notes that the broker has responded.
+func (r *route) reached() {
+	r.unreached = 0
+	r.connections.contacted(r.current)
+}
+
+// patience returns how long the broker can be silent: the usual limit, doubled for each time that it wasn't enough.
+func (r *route) patience(usual time.Duration) time.Duration {
+	return max(usual, min(min(usual, silenceMax)<<min(r.silences, 16), silenceMax))
+}
+
+// explain converts the error of an attempt. A broker with a bad certificate is like one that is down, unless no other
+// broker can be reached.
+func (r *route) explain(err error) *Error {
+	e := errorFromCall(err)
+	if e.Reason != ReasonTLSFailed && e.Reason != ReasonOutcomeUnknown {
+		r.unreached = 0
+		return e
+	}
+	if r.unreached++; r.unreached < len(r.connections.list()) && e.Reason == ReasonTLSFailed {
+		return newError(ReasonOutcomeUnknown, e.Message, nil)
+	}
+	return e
+}
+
+// failed prepares the next attempt. Returns false if ctx is done.
+func (r *route) failed(ctx context.Context, e *Error) bool {
+	return ctx.Err() == nil && sleep(ctx, r.moveOn(e))
+}
+
+// moveOn chooses the next broker, and returns the pause before it. There is none until all brokers have failed, or a
+// broker asks for less load.
+func (r *route) moveOn(e *Error) time.Duration {
+	all := r.connections.list()
+	if e.Reason == ReasonLoginExpired { // That isn't the broker's fault.
+		all = []*grpc.ClientConn{r.current}
+	} else {
+		r.connections.failed(r.current, e)
+	}
+	r.current = all[(slices.Index(all, r.current)+1)%len(all)]
+	rounds := r.failures / len(all)
+	r.failures++
+	if r.failures%len(all) != 0 && e.Reason != "OVERLOADED" && e.Reason != "QUOTA_EXCEEDED" {
+		return 0
+	}
+	delay := min(retryDelayMin<<min(rounds, 10), retryDelayMax)
+	return max(delay/2+rand.N(delay/2), e.RetryDelay)
+}

@@ -1,0 +1,51 @@
+package catamaran
+
+import (
+	"time"
+
+	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
+)
+
+// Brokers of version 0.2.0 send no notices on a session's stream. This file has what takes their place.
+
+const olderBrokerSilenceMax = 10 * time.Second
+
+// Retriable errors that such a stream ends with only if its first batch without an answer wasn't stored.
+var refusesFirst = map[string]bool{
+	"NOT_LEADER": true, "LEADER_UNKNOWN": true, "FENCED_EPOCH": true, "NOT_ENOUGH_REPLICAS": true, "STORAGE_FULL": true,
+}
+
+func (s *sessionStream) isOlderBroker() bool {
+	return s.opened != nil && s.opened.GetAliveIntervalMs() == 0
+}
+
+// mustWait returns whether a batch can't follow the first one without an answer. A large record travels alone: if the
+// broker can't read a message of its size, it ends the stream, and the error must belong to this record.
+func (s *sessionStream) mustWait(first, next *batch) bool {
+	return s.isOlderBroker() && max(first.size, next.size) > batchBytesMax
+}
+
+// guessEnd derives the end notice, and perhaps a refusal, from the error that ended the stream.
+func (s *sessionStream) guessEnd(e *Error, sent []*batch, resume *v1.ProduceSessionResume) {
+	s.end = &v1.ProduceSessionResponse_End{}
+	if len(sent) == 0 || e.Reason == ReasonUnauthenticated || e.Reason == ReasonPermissionDenied {
+		return // The broker has answered all batches that it has stored.
+	}
+	if s.refusal == nil && e.isFinal() && e.Reason != ReasonTLSFailed {
+		s.refusal, s.refusedAt = e, resume
+	}
+	for i, b := range sent {
+		// A partition accepts no gaps in the sequence numbers.
+		behindRefused := b.partition == sent[0].partition && (s.refusal != nil || refusesFirst[e.Reason])
+		if !behindRefused {
+			s.end.MaybeStored = append(s.end.MaybeStored, resume.GetNextMessageId()+int64(i))
+		}
+	}
+}
+
+// interruptOlderBroker ends a stream that might hang. It's called when records reach their delivery timeout.
+func (s *sessionStream) interruptOlderBroker(now time.Time, deliveryTimeout time.Duration) {
+	if s.isOlderBroker() && s.sent > 0 && now.Sub(s.heardAt) >= min(olderBrokerSilenceMax, deliveryTimeout) {
+		s.interrupt(errSilent)
+	}
+}

@@ -1,0 +1,178 @@
+package catamaran
+
+import (
+	"context"
+	"errors"
+	"io"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/grpc"
+)
+
+const (
+	// A broker that misses so many signs of life in a row counts as hanging.
+	silentIntervalsMax = 5
+	// The limit for silence doubles up to this time, so that a large message gets through a slow link.
+	silenceMax = 30 * time.Second
+	// Silence is counted in so many steps, not by the clock. A pause of this process is then only one step.
+	silenceSteps = 10
+)
+
+// signal wakes one goroutine. It stays raised until that goroutine looks.
+type signal chan struct{}
+
+func newSignal() signal { return make(signal, 1) }
+
+func (s signal) raise() {
+	select {
+	case s <- struct{}{}:
+	default:
+	}
+}
+
+// streamLogic decides what is sent on a stream: a session or a member. Its methods never wait.
+type streamLogic[Request, Response any] interface {
+	// open returns the first request. A call of interrupt ends this stream with that error.
+	open(interrupt func(error)) *Request
+	// next returns a later request, or nil if there is none now. With halfClose, there will be no more.
+	next() (request *Request, halfClose bool)
+	// receive handles a response. An error ends the stream.
+	receive(*Response) (liveness, *Error)
+}
+
+// liveness is what a response shows about its broker.
+type liveness struct {
+	interval time.Duration // The next response is due within this time. 0: an older broker, which promises nothing.
+	progress bool          // The response has records or the result of a request.
+}
+
+// errEnded is how a stream ends without an error of the broker.
+var errEnded = newError(ReasonOutcomeUnknown, "The broker ended the stream.", nil)
+
+var errSilent = newError(ReasonOutcomeUnknown, "The broker didn't answer in time.", nil)
+
+// exchange runs one stream to the route's broker, and returns why it ended. By then, it has stopped calling logic.
+// `sendable` is raised when logic might have another request.
+func exchange[Request, Response any](
+	ctx context.Context, r *route, logic streamLogic[Request, Response], sendable signal,
+	call func(context.Context, ...grpc.CallOption) (grpc.BidiStreamingClient[Request, Response], error),
+) *Error {
+	var running sync.WaitGroup
+	defer running.Wait()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	start := func(work func()) {
+		running.Add(1)
+		go func() {
+			defer running.Done()
+			work()
+		}()
+	}
+	var watch watchdog
+	watch.expectWithin(r.patience(r.connections.firstResponseTimeout))
+	start(func() { watch.run(ctx, cancel) })
+
+	stream, err := call(ctx)
+	if err == nil {
+		first := logic.open(cancel)
+		start(func() { write(ctx, stream, first, logic, sendable) })
+		err = read(ctx, r, stream, logic, &watch)
+	}
+	var own *Error
+	if errors.As(err, &own) || errors.As(context.Cause(ctx), &own) {
+		return own
+	}
+	return r.explain(err)
+}
+
+// write ignores errors: Recv returns their cause.
+func write[Request, Response any](
+	ctx context.Context, stream grpc.BidiStreamingClient[Request, Response], request *Request,
+	logic streamLogic[Request, Response], sendable signal,
+) {
+	for halfClose := false; !halfClose; request, halfClose = logic.next() {
+		if request != nil {
+			if stream.Send(request) != nil {
+				return
+			}
+			continue
+		}
+		select {
+		case <-sendable:
+		case <-ctx.Done():
+			return
+		}
+	}
+	_ = stream.CloseSend()
+}
+
+func read[Request, Response any](
+	ctx context.Context, r *route, stream grpc.BidiStreamingClient[Request, Response],
+	logic streamLogic[Request, Response], watch *watchdog,
+) error {
+	var openedAt time.Time
+	for {
+		response, err := stream.Recv()
+		if err == io.EOF {
+			return errEnded
+		}
+		if err != nil {
+			if !openedAt.IsZero() && context.Cause(ctx) == errSilent {
+				r.silences++
+			}
+			return err
+		}
+		if openedAt.IsZero() {
+			openedAt = time.Now()
+			r.reached()
+		}
+		alive, failure := logic.receive(response)
+		if alive.progress {
+			r.silences = 0
+		}
+		// Streams that open and then fail at once must be slowed down like those that don't open.
+		if alive.progress || time.Since(openedAt) >= retryDelayMax {
+			r.failures = 0
+		}
+		if failure != nil {
+			return failure
+		}
+		watch.expectWithin(r.patience(silentIntervalsMax * alive.interval))
+	}
+}
+
+// watchdog ends a stream whose broker is silent.
+type watchdog struct {
+	limit atomic.Int64 // A time.Duration. 0: none, for the rest of the stream.
+	steps atomic.Int32 // Since the last response.
+}
+
+func (w *watchdog) expectWithin(limit time.Duration) {
+	w.limit.Store(int64(limit))
+	w.steps.Store(0)
+}
+
+func (w *watchdog) run(ctx context.Context, cancel func(error)) {
+	for limit := w.limit.Load(); limit > 0; limit = w.limit.Load() {
+		if w.steps.Add(1) > silenceSteps {
+			cancel(errSilent)
+			return
+		}
+		if !sleep(ctx, time.Duration(limit)/silenceSteps) {
+			return
+		}
+	}
+}
+
+// sleep returns false if ctx is done first.
+func sleep(ctx context.Context, delay time.Duration) bool {
+	timer := time.NewTimer(delay)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}
