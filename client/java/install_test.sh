@@ -1,23 +1,39 @@
 #!/usr/bin/env bash
-# Builds a program with the installed library, outside of this folder, and runs it with a real broker.
+# Installs the library into the local Maven repository: from a clone of the last commit, and then from this folder. Each
+# time, builds the programs of README.md outside of the checkout, and runs them with a real broker: with the protobuf
+# that the library brings, and with protobuf 4.
 #
 #   client/java/install_test.sh BUILD      # a build of the project, such as build/release
-#
-# Needs `mvn install` before.
 set -euo pipefail
 
+readonly PROTOBUF_4=4.36.2
 build=$(cd "$1" && pwd)
+here=$(cd -P "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 folder=$(mktemp -d)
 trap 'kill "$broker" 2>/dev/null && wait "$broker" || true; rm -rf "$folder"' EXIT
 free_port() { python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])'; }
+maven() { mvn --batch-mode --no-transfer-progress --quiet --strict-checksums "$@"; }
+# These programs end before an optimizing compiler pays off.
+export JAVA_TOOL_OPTIONS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"
 
 address=127.0.0.1:$(free_port)
 "$build/broker/catamarand" --data.directory="$folder/data" --listen.client="$address" \
   --listen.http="127.0.0.1:$(free_port)" --listen.peer="127.0.0.1:$(free_port)" 2>"$folder/log" &
 broker=$!
 
-mkdir -p "$folder/program/src/main/java"
-cat >"$folder/program/pom.xml" <<'END'
+# block LANGUAGE NUMBER: that block of code in README.md.
+block() {
+  awk -v start="\`\`\`$1" -v wanted="$2" '
+    /^```/ { inside = $0 == start && ++count == wanted; next }
+    inside' "$here/README.md"
+}
+
+# run NAME SOURCE PROTOBUF [DEPENDENCY]: the programs as a project with the jar that SOURCE has installed, and with a
+# topic and a group of their own. PROTOBUF is the start of the version that they must get.
+run() (
+  mkdir -p "$folder/$1/src/main/java"
+  cd "$folder/$1"
+  cat >pom.xml <<END
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>example</groupId>
@@ -28,41 +44,25 @@ cat >"$folder/program/pom.xml" <<'END'
     <maven.compiler.target>11</maven.compiler.target>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
-  <dependencies>
-    <dependency>
-      <groupId>io.catamaran</groupId>
-      <artifactId>catamaran-client</artifactId>
-      <version>0.3.0</version>
-    </dependency>
-  </dependencies>
+  <dependencies>$(block xml 1)${4:-}</dependencies>
 </project>
 END
-cat >"$folder/program/src/main/java/Cars.java" <<'END'
-import io.catamaran.client.Admin;
-import io.catamaran.client.ConsumerRecord;
-import io.catamaran.client.GroupConsumer;
-import io.catamaran.client.Producer;
-import io.catamaran.client.Record;
-import java.time.Duration;
-import java.util.List;
+  local own="s/127.0.0.1:7400/$address/; s/\"cars\"/\"$1\"/; s/\"billing\"/\"$1\"/"
+  block java 1 | sed "$own" >src/main/java/Store.java
+  block java 2 | sed "$own" >src/main/java/Read.java
+  maven compile org.apache.maven.plugins:maven-dependency-plugin:3.9.0:copy-dependencies
+  cmp target/dependency/catamaran-client-*.jar "$2"/target/catamaran-client-*.jar
+  ls target/dependency/protobuf-java-"$3".*.jar
+  for program in Store Read; do timeout 120 java -cp "target/classes:target/dependency/*" "$program"; done | tee output
+  grep -qx 'partition [01], offset 0' output
+  grep -qx parked output
+)
 
-public class Cars {
-  public static void main(String[] args) throws Exception {
-    new Admin(args[0]).createTopic("cars", 2);
-    try (Producer producer = new Producer(args[0])) {
-      System.out.println("stored in " + producer.send(Record.of("cars", "car-1", "parked")).get());
-    }
-    try (GroupConsumer consumer = new GroupConsumer(args[0], "billing", List.of("cars"))) {
-      for (ConsumerRecord record : consumer.poll(Duration.ofSeconds(30))) {
-        System.out.println("read " + record.valueText());
-      }
-      consumer.commit();
-    }
-  }
-}
-END
-cd "$folder/program"
-mvn -B -ntp -q --strict-checksums compile org.apache.maven.plugins:maven-dependency-plugin:3.9.0:build-classpath \
-  -Dmdep.outputFile="$folder/classpath"
-java -cp "target/classes:$(<"$folder/classpath")" Cars "$address" | tee "$folder/output"
-grep -qx 'read parked' "$folder/output"
+git clone --quiet --depth 1 "file://$(git -C "$here" rev-parse --show-toplevel)" "$folder/clone"
+maven --file "$folder/clone/client/java/pom.xml" -Dmaven.test.skip install
+run from-git "$folder/clone/client/java" 3.25
+
+maven --file "$here/pom.xml" -Dmaven.test.skip install
+run from-jar "$here" 3.25
+run protobuf-4 "$here" 4 "<dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId>
+  <version>$PROTOBUF_4</version></dependency>"

@@ -12,7 +12,8 @@
     <maven.compiler.release>11</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <grpc.version>1.85.1</grpc.version>
-    <protobuf.version>4.36.2</protobuf.version>
+    <!-- The version that gRPC brings. Its generated code also runs with protobuf 4, but not the other way round. -->
+    <protobuf.version>3.25.9</protobuf.version>
     <junit.version>5.14.4</junit.version>
   </properties>
 
@@ -104,6 +105,9 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.5.4</version>
+        <configuration>
+          <argLine>-Djdk.net.hosts.file=src/test/hosts</argLine>
+        </configuration>
       </plugin>
       <plugin>
         <!-- The class path of conformance_driver.sh. -->

@@ -38,10 +38,7 @@ way_go() {
   PATH=$PWD/build/tools/go/bin:$PATH client/go/install_test.sh "$build"
 }
 
-way_java() {
-  mvn --quiet --batch-mode --strict-checksums --file client/java/pom.xml -DskipTests install
-  client/java/install_test.sh "$build"
-}
+way_java() { client/java/install_test.sh "$build"; }
 
 way_node() { client/node/install_test.sh "$build"; }
 

@@ -13,7 +13,6 @@ PLACES = {
     "client/python/pyproject.toml": rf'^version = "{VERSION}"$',
     "client/java/pom.xml": rf"<artifactId>catamaran-client</artifactId>\s*<version>{VERSION}</version>",
     "client/java/README.md": rf"<version>{VERSION}</version>",
-    "client/java/install_test.sh": rf"<version>{VERSION}</version>",
     "client/node/package.json": rf'"version": "{VERSION}"',
     "client/node/package-lock.json": rf'\A{{\s*"name": "catamaran",\s*"version": "{VERSION}"',
     "deploy/helm/catamaran/Chart.yaml": rf"^version: {VERSION}\nappVersion: \1$",

@@ -2,10 +2,12 @@ package io.catamaran.client;
 
 import io.catamaran.v1.Acl;
 import io.catamaran.v1.CreateAclsRequest;
+import io.catamaran.v1.CreatePartitionsRequest;
 import io.catamaran.v1.CreateTopicRequest;
 import io.catamaran.v1.DeleteAclsRequest;
 import io.catamaran.v1.DeleteTopicRequest;
 import io.catamaran.v1.DeleteUserRequest;
+import io.catamaran.v1.GetTopicRequest;
 import io.catamaran.v1.ListAclsRequest;
 import io.catamaran.v1.ListQuotasRequest;
 import io.catamaran.v1.ListTopicsRequest;
@@ -23,6 +25,8 @@ import io.catamaran.v1.UpdateUserRequest;
 import io.catamaran.v1.User;
 import io.catamaran.v1.UserExpectation;
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.AbstractStub;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,10 +40,11 @@ import java.util.function.Function;
  * makes its change at most once, and then throws a {@link CatamaranException}.
  */
 public final class Admin {
-  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
-  private static final long ANSWER_NANOS_MAX = TimeUnit.SECONDS.toNanos(10); // then the next broker is tried
+  private static final long TIMEOUT_MS = 30_000;
+  private static final int ATTEMPTS_MIN = 3; // fit into the timeout, also if no broker answers
 
   private final Brokers brokers;
+  private final long timeoutNanos;
 
   /** Addresses of one or more brokers as {@code host:port}, separated by commas. */
   public Admin(String bootstrap) {
@@ -47,11 +52,12 @@ public final class Admin {
   }
 
   public Admin(String bootstrap, AdminOptions options) {
-    this(new Brokers(bootstrap, new Channels(options.clientId, options.security)::to));
+    this(new Brokers(bootstrap, new Channels(options.clientId, options.security)::to), TIMEOUT_MS);
   }
 
-  Admin(Brokers brokers) {
+  Admin(Brokers brokers, long timeoutMs) {
     this.brokers = brokers;
+    this.timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMs);
   }
 
   /** With the cluster's default replication factor. */
@@ -65,6 +71,18 @@ public final class Admin {
         .setName(name).setPartitionCount(partitions).setReplicationFactor(replicationFactor)
         .putAllConfigs(configs).setRequestId(UUID.randomUUID().toString()).build();
     callTopics(stub -> stub.createTopic(request));
+  }
+
+  /** A topic with its partitions and settings. */
+  public Topic describeTopic(String name) {
+    return callTopics(stub -> stub.getTopic(GetTopicRequest.newBuilder().setName(name).build())).getTopic();
+  }
+
+  /** Adds partitions, up to this total. New records with an existing key might then go to a different partition. */
+  public void addPartitions(String name, int total) {
+    CreatePartitionsRequest request = CreatePartitionsRequest.newBuilder()
+        .setName(name).setPartitionCount(total).setRequestId(UUID.randomUUID().toString()).build();
+    callTopics(stub -> stub.createPartitions(request));
   }
 
   /** Deletes a topic and its records. */
@@ -155,24 +173,33 @@ public final class Admin {
   }
 
   private <S extends AbstractStub<S>, T> T call(Function<ManagedChannel, S> service, Function<S, T> request) {
-    long deadline = System.nanoTime() + TIMEOUT_NANOS;
+    long deadline = System.nanoTime() + timeoutNanos;
     String broker = brokers.first();
-    for (int attempt = 0;; attempt++) {
+    CatamaranException doubt = null; // of an attempt that might have made the change
+    for (int attempt = 1;; attempt++) {
       ManagedChannel channel = brokers.connect(broker);
       try {
-        long left = Math.min(deadline - System.nanoTime(), ANSWER_NANOS_MAX);
+        long left = Math.min(deadline - System.nanoTime(), timeoutNanos / ATTEMPTS_MIN);
         T answer = request.apply(service.apply(channel).withDeadlineAfter(left, TimeUnit.NANOSECONDS));
         brokers.answered(broker, channel);
         return answer;
-      } catch (io.grpc.StatusRuntimeException e) {
+      } catch (StatusRuntimeException e) {
         CatamaranException error = brokers.judge(broker, CatamaranException.from(e));
-        // The request id makes it safe to repeat a change whose outcome is unknown.
-        boolean canRetry = error.isRetriable() || error.reason().equals(CatamaranException.OUTCOME_UNKNOWN);
-        long pauseMs = Brokers.backoffMs(attempt);
-        if (!canRetry || System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(pauseMs) - deadline > 0) throw error;
+        // It's safe to repeat a change whose outcome is unknown: it has a request id, or it sets a state.
+        if (error.reason().equals(CatamaranException.OUTCOME_UNKNOWN)) {
+          doubt = error;
+        } else if (!error.isRetriable()) {
+          throw error;
+        } else if (doubt != null) {
+          error = new CatamaranException(CatamaranException.OUTCOME_UNKNOWN,
+              "An attempt got no answer. Last error: " + error.getMessage(), Map.of(), doubt);
+        }
+        if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED) brokers.wasSilent(broker);
+        long pauseMs = brokers.pauseMs(attempt);
+        if (System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(pauseMs) - deadline > 0) throw error;
         broker = brokers.next(broker);
         try {
-          TimeUnit.MILLISECONDS.sleep(pauseMs);
+          Thread.sleep(pauseMs);
         } catch (InterruptedException interrupted) {
           Thread.currentThread().interrupt();
           throw error;

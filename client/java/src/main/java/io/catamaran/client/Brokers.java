@@ -10,6 +10,7 @@ import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +18,7 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -24,6 +26,10 @@ import java.util.stream.Collectors;
  * is a channel of its own, so a failed one has no effect on the next.
  */
 final class Brokers {
+  private static final Pattern ADDRESS = Pattern.compile("([\\w.-]+|\\[[\\w:.%]+])(:\\d{1,5})?");
+
+  private static final int ALIVE_INTERVAL_MS = 1_000;
+  private static final long AVOID_SILENT_NANOS = TimeUnit.SECONDS.toNanos(15);
   private static final long BACKOFF_MS_MIN = 50;
   private static final long BACKOFF_MS_MAX = 1_000;
 
@@ -31,19 +37,34 @@ final class Brokers {
   private static final long LEARN_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(2);
   private static final long LEARN_RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+  /** How often a broker is expected to respond on a stream, until it names its own interval. */
+  final int aliveIntervalMs;
+
   private final List<String> given;
   private final Function<String, ManagedChannelBuilder<?>> channels;
   private List<String> all; // the given ones first
   private final Set<String> failed = new HashSet<>(); // and haven't answered since then
   private final Set<String> unreached = new HashSet<>(); // since any broker last answered
+  private final Map<String, Long> silentAt = new HashMap<>(); // of failed ones
   private long learnAt = System.nanoTime(); // or later, at the next answer of a broker
 
   /** Addresses as {@code host:port}, separated by commas. */
   Brokers(String bootstrap, Function<String, ManagedChannelBuilder<?>> channels) {
+    this(bootstrap, channels, ALIVE_INTERVAL_MS);
+  }
+
+  Brokers(String bootstrap, Function<String, ManagedChannelBuilder<?>> channels, int aliveIntervalMs) {
+    this.aliveIntervalMs = aliveIntervalMs;
     this.given = Arrays.stream(bootstrap.split(","))
-        .map(String::trim).filter(address -> !address.isEmpty()).distinct().collect(Collectors.toList());
+        .map(address -> address.trim().replaceFirst("^dns:///", ""))
+        .filter(address -> !address.isEmpty()).distinct().collect(Collectors.toList());
     if (given.isEmpty()) {
       throw new IllegalArgumentException("no broker address: use host:port, such as 127.0.0.1:7400");
+    }
+    for (String address : given) {
+      if (ADDRESS.matcher(address).matches()) continue;
+      throw new IllegalArgumentException(
+          "\"" + address + "\" isn't a valid broker address: use host:port, such as 127.0.0.1:7400");
     }
     this.channels = channels;
     this.all = given;
@@ -61,11 +82,22 @@ final class Brokers {
     return candidates.get(ThreadLocalRandom.current().nextInt(candidates.size()));
   }
 
-  /** The broker to try after this one has failed. */
+  /** The broker to try after this one has failed. Avoids those that were just silent, since each attempt takes long. */
   synchronized String next(String broker) {
     failed.add(broker);
     learnAt = System.nanoTime();
-    return all.get((all.indexOf(broker) + 1) % all.size());
+    silentAt.values().removeIf(time -> learnAt - time > AVOID_SILENT_NANOS);
+    List<String> order = new ArrayList<>(all);
+    Collections.rotate(order, -(all.indexOf(broker) + 1));
+    return order.stream().filter(next -> !silentAt.containsKey(next)).findFirst().orElse(order.get(0));
+  }
+
+  synchronized void wasSilent(String broker) {
+    silentAt.put(broker, System.nanoTime());
+  }
+
+  synchronized int count() {
+    return all.size();
   }
 
   /**
@@ -87,6 +119,7 @@ final class Brokers {
   void answered(String broker, ManagedChannel channel) {
     synchronized (this) {
       failed.remove(broker);
+      silentAt.remove(broker);
       unreached.clear();
       long now = System.nanoTime();
       if (now - learnAt < 0) return;
@@ -109,7 +142,8 @@ final class Brokers {
 
   private synchronized void learn(List<Broker> brokers) {
     List<String> others = brokers.stream().map(Broker::getAddress)
-        .filter(address -> !address.isEmpty() && !given.contains(address)).collect(Collectors.toList());
+        .filter(address -> ADDRESS.matcher(address).matches() && !given.contains(address))
+        .collect(Collectors.toList());
     Collections.shuffle(others); // so that the clients of a failed broker spread over the others
     List<String> next = new ArrayList<>(given);
     next.addAll(others);
@@ -130,9 +164,10 @@ final class Brokers {
         .build();
   }
 
-  /** The pause after so many failures in a row. */
-  static long backoffMs(int failures) {
-    long most = Math.min(BACKOFF_MS_MAX, BACKOFF_MS_MIN << Math.min(failures, 10));
+  /** The pause after so many failures in a row: none until all brokers were tried. */
+  synchronized long pauseMs(int failures) {
+    if (failures % all.size() != 0) return 0;
+    long most = Math.min(BACKOFF_MS_MAX, BACKOFF_MS_MIN << Math.min(failures / all.size() - 1, 10));
     return ThreadLocalRandom.current().nextLong(most / 2, most + 1);
   }
 

@@ -64,6 +64,11 @@ public final class CatamaranException extends RuntimeException {
     return RETRIABLE.contains(reason);
   }
 
+  /** Whether the request was rejected, and would be again. */
+  boolean isFinal() {
+    return outcome == Outcome.REJECTED && !isRetriable();
+  }
+
   /** The values in the message, such as {@code log_start}. */
   public Map<String, String> metadata() {
     return metadata == null ? Map.of() : metadata;

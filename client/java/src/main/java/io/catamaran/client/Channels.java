@@ -22,7 +22,7 @@ final class Channels {
 
   private final Metadata headers = new Metadata();
   private final Security security; // null: no TLS
-  private volatile ChannelCredentials credentials = InsecureChannelCredentials.create(); // the last usable ones
+  private volatile TlsChannelCredentials files; // the last usable content of the TLS files
 
   Channels(String clientId, Security security) {
     if (!clientId.matches("[!-~]{1,64}")) {
@@ -31,6 +31,9 @@ final class Channels {
     }
     headers.put(key("catamaran-client-id"), clientId);
     this.security = security;
+    if (security != null && security.serverName != null && !security.serverName.matches("[\\w.:\\[\\]-]+")) {
+      throw new IllegalArgumentException("\"" + security.serverName + "\" isn't a valid server name: use a host name");
+    }
     try {
       if (security != null) reload();
     } catch (IOException e) {
@@ -39,30 +42,35 @@ final class Channels {
   }
 
   ManagedChannelBuilder<?> to(String broker) {
+    ManagedChannelBuilder<?> channel = Grpc.newChannelBuilder(HostResolver.targetOf(broker), credentials(broker));
+    if (security != null && security.serverName != null) channel.overrideAuthority(security.serverName);
+    return channel.intercept(MetadataUtils.newAttachHeadersInterceptor(headers));
+  }
+
+  private ChannelCredentials credentials(String broker) {
+    if (security == null) return InsecureChannelCredentials.create();
     try {
-      if (security != null) reload();
+      reload();
     } catch (IOException e) {
       LOG.log(System.Logger.Level.WARNING, "The TLS files can''t be used, so the old ones stay: {0}", e.getMessage());
     }
-    ManagedChannelBuilder<?> channel = Grpc.newChannelBuilder(broker, credentials);
-    if (security != null && security.serverName != null) channel.overrideAuthority(security.serverName);
-    return channel.intercept(MetadataUtils.newAttachHeadersInterceptor(headers));
+    String name = HostResolver.hostOf(security.serverName != null ? security.serverName : broker);
+    ChannelCredentials tls = name.contains("_") ? NameCheck.addTo(files, name) : files;
+    if (security.authorization == null) return tls;
+    return CompositeChannelCredentials.create(tls, new Login(security.authorization));
   }
 
   private void reload() throws IOException {
     TlsChannelCredentials.Builder tls = TlsChannelCredentials.newBuilder();
     if (security.caFile != null) tls.trustManager(security.caFile.toFile());
     if (security.keyFile != null) tls.keyManager(security.certificateFile.toFile(), security.keyFile.toFile());
-    ChannelCredentials next = tls.build();
-    if (security.authorization != null) {
-      next = CompositeChannelCredentials.create(next, new Login(security.authorization));
-    }
+    TlsChannelCredentials next = (TlsChannelCredentials) tls.build();
     try {
       Grpc.newChannelBuilder("unused", next); // parses the files
     } catch (RuntimeException e) {
       throw new IOException(e.getMessage(), e);
     }
-    credentials = next;
+    files = next;
   }
 
   private static Metadata.Key<String> key(String name) {

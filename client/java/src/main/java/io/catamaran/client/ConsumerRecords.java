@@ -22,6 +22,10 @@ public final class ConsumerRecords extends AbstractList<ConsumerRecord> {
     return records.size();
   }
 
+  boolean hasContent() {
+    return !records.isEmpty() || !gaps.isEmpty();
+  }
+
   /** Records that can't be read any more. Each gap is reported until a later {@code poll} or a commit. */
   public List<Gap> gaps() {
     return Collections.unmodifiableList(gaps);

@@ -3,22 +3,18 @@ package io.catamaran.client;
 import io.catamaran.v1.ConsumeRequest;
 import io.catamaran.v1.ConsumeResponse;
 import io.catamaran.v1.GroupServiceGrpc;
-import io.catamaran.v1.PartitionOffset;
-import io.catamaran.v1.StoredRecord;
-import io.grpc.ManagedChannel;
-import io.grpc.stub.StreamObserver;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.Collection;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
-import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /**
  * Reads topics as a member of a consumer group, at least once: {@link #poll} commits the offsets of the
  * records that the {@code poll} before returned. Only {@link #wakeup} can be called on another thread.
+ *
+ * <p>A background thread keeps the membership alive, and resumes it at another broker if its broker fails.
  */
 public final class GroupConsumer implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger("io.catamaran.client");
@@ -26,20 +22,18 @@ public final class GroupConsumer implements AutoCloseable {
   private static final int CREDIT_RECORDS = 10_000;
   private static final long CREDIT_BYTES = 16 << 20;
   private static final Duration WAIT_MAX = Duration.ofDays(365);
-  private static final long LEAVE_MS_MAX = 10_000;
-  /** The member was fenced: it joins again. */
-  private static final Set<String> JOINS_AGAIN = Set.of("FENCED_MEMBER_EPOCH", "UNKNOWN_MEMBER");
+  private static final Duration COMMIT_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(15);
 
+  private final String group;
   private final Brokers brokers;
-  private final ConsumeRequest.Open open;
-  private final Object lock = new Object(); // guards everything below
+  private final Loop loop = new Loop("catamaran-consumer"); // its monitor guards everything below
+  private final Link<ConsumeRequest, ConsumeResponse> link;
+  private final Member member;
 
-  private Stream stream; // null: none
-  private String broker;
-  private int failures; // in a row
-  private long retryAt = System.nanoTime();
   private boolean isWoken;
   private boolean isClosed;
+  private int closingStreamsLeft; // so many more can fail while `close` tries to leave; 0: it's done
 
   /** Joins the group. Addresses as {@code host:port}, separated by commas. */
   public GroupConsumer(String bootstrap, String group, Collection<String> topics) {
@@ -52,16 +46,19 @@ public final class GroupConsumer implements AutoCloseable {
   }
 
   GroupConsumer(Brokers brokers, String group, Collection<String> topics, GroupConsumerOptions options) {
-    this.brokers = brokers;
-    this.broker = brokers.first();
-    this.open = ConsumeRequest.Open.newBuilder()
+    ConsumeRequest.Open settings = ConsumeRequest.Open.newBuilder()
         .setGroup(group).addAllTopics(topics).setReportGaps(true)
         .setOffsetReset(options.offsetReset).setInstanceId(options.instanceId)
         .setSessionTimeoutMs((int) options.sessionTimeout.toMillis())
         .setCredit(ConsumeRequest.Credit.newBuilder().setRecords(CREDIT_RECORDS).setBytes(CREDIT_BYTES))
         .build();
-    synchronized (lock) {
-      stream = new Stream();
+    this.group = group;
+    this.brokers = brokers;
+    this.link = new Link<>("Group " + group, brokers, loop,
+        (channel, responses) -> GroupServiceGrpc.newStub(channel).consume(responses), new Events());
+    this.member = new Member(settings, link::send, error -> warn("couldn't commit offsets", error.getMessage()));
+    synchronized (loop) {
+      link.open(member.open());
     }
   }
 
@@ -72,201 +69,159 @@ public final class GroupConsumer implements AutoCloseable {
 
   /**
    * Commits what was returned before, and waits for records. Returns none when the time is over, or after
-   * {@link #wakeup}. Reconnects automatically. Throws a {@link CatamaranException} if that can't help, or
-   * if a partition can't be read any further (with {@code topic}, {@code partition} and {@code offset} in
-   * its metadata). The next call continues with the other partitions.
+   * {@link #wakeup}. Reconnects automatically.
+   *
+   * @throws CatamaranException if a partition can't be read any further, with {@code topic}, {@code partition} and
+   *     {@code offset} in its metadata. The next call continues with the other partitions. Any other error is final,
+   *     such as when another consumer has taken this one's instance id: each later call throws it again.
    */
   public ConsumerRecords poll(Duration timeout, int recordsMax) throws InterruptedException {
-    // Also for the longest Duration.
-    long deadline = System.nanoTime() + (timeout.compareTo(WAIT_MAX) < 0 ? timeout : WAIT_MAX).toNanos();
-    commit();
-    synchronized (lock) {
+    long deadline = deadlineAfter(timeout);
+    synchronized (loop) {
       while (true) {
-        if (isClosed) throw new IllegalStateException("the consumer is closed");
-        if (stream != null && stream.hasEnded) onEnd(brokers.judge(broker, stream.error));
-        long now = System.nanoTime();
-        if (stream == null && retryAt - now <= 0) stream = new Stream();
-        if (stream != null) {
-          ConsumerRecords records = stream.take(recordsMax);
-          if (!records.isEmpty() || !records.gaps.isEmpty()) return records;
-        }
-        long wait = deadline - now;
+        requireOpen();
+        member.markProcessed();
+        ConsumerRecords records = member.take(recordsMax);
+        if (records.hasContent()) return records;
+        member.markProcessed();
+        long wait = deadline - System.nanoTime();
         if (isWoken || wait <= 0) {
           isWoken = false;
-          return new ConsumerRecords();
+          return records;
         }
-        if (stream == null) wait = Math.min(wait, retryAt - now);
-        TimeUnit.NANOSECONDS.timedWait(lock, Math.max(wait, 1_000_000));
+        TimeUnit.NANOSECONDS.timedWait(loop, wait);
       }
     }
   }
 
   /**
-   * Marks all records that {@code poll} returned as processed. The broker commits their offsets within 200
-   * ms, and before {@link #close} returns. If that fails, the group reads the records again.
+   * Marks all records that {@code poll} returned as processed, without waiting. The broker commits their offsets
+   * within 200 ms, and before {@link #close} returns. A failure is logged, and the group reads the records again.
    */
   public void commit() {
-    synchronized (lock) {
-      if (stream != null && !stream.hasEnded) stream.acknowledge();
+    synchronized (loop) {
+      if (!isClosed) member.markProcessed();
+    }
+  }
+
+  /** As {@link #commitSync(Duration)}, with a timeout of 30 seconds. */
+  public void commitSync() throws InterruptedException {
+    commitSync(COMMIT_TIMEOUT);
+  }
+
+  /**
+   * Marks all records that {@code poll} returned as processed, and waits until their offsets are committed, also
+   * through a reconnect. It leaves out partitions that the group has given to another member since then.
+   *
+   * @throws CatamaranException with FENCED_MEMBER_EPOCH if the consumer has lost its membership or a partition: the
+   *     group reads these records again, and the consumer can continue. With OUTCOME_UNKNOWN if the time is over.
+   */
+  public void commitSync(Duration timeout) throws InterruptedException {
+    long deadline = deadlineAfter(timeout);
+    synchronized (loop) {
+      requireOpen();
+      CompletableFuture<Void> result = member.commit();
+      try {
+        if (!await(result::isDone, deadline)) {
+          throw new CatamaranException(CatamaranException.OUTCOME_UNKNOWN, "Group " + group
+              + " didn't confirm the commit within " + timeout.toMillis() + " ms. It might have been committed.");
+        }
+        result.join();
+      } catch (CompletionException e) {
+        throw (CatamaranException) e.getCause();
+      } finally {
+        result.cancel(false);
+      }
     }
   }
 
   /** Ends the current {@code poll}, or else the next one. */
   public void wakeup() {
-    synchronized (lock) {
+    synchronized (loop) {
       isWoken = true;
-      lock.notifyAll();
+      loop.notifyAll();
     }
   }
 
   /**
-   * Leaves the group. The group reads the records of the last {@code poll} again, unless {@link #commit} was
-   * called: an exception while they were processed also leads here.
+   * Leaves the group, within 15 seconds. The group reads the records of the last {@code poll} again, unless they
+   * were committed: an exception while they were processed also leads here.
    */
   @Override
   public void close() {
-    synchronized (lock) {
+    synchronized (loop) {
       if (isClosed) return;
       isClosed = true;
-      if (stream == null) return;
-      if (!stream.hasEnded) stream.requests.onCompleted();
-      long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LEAVE_MS_MAX);
+      if (member.failure() == null && (link.isOpen() || member.canResume())) closingStreamsLeft = brokers.count() + 1;
+      leaveIfClosed();
       try {
-        for (long wait; !stream.hasEnded && (wait = deadline - System.nanoTime()) > 0;) {
-          TimeUnit.NANOSECONDS.timedWait(lock, Math.max(wait, 1_000_000));
-        }
+        if (!await(() -> closingStreamsLeft == 0, deadlineAfter(CLOSE_TIMEOUT))) warnNotLeft("No broker answered.");
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }
-      stream.channel.shutdownNow();
-      stream = null;
+      link.cancel();
+      loop.stop();
     }
   }
 
-  /** What the stream has sent, and poll hasn't returned, comes again on the next one. */
-  private void onEnd(CatamaranException error) {
-    stream.channel.shutdownNow();
-    stream = null;
-    boolean hasExpired = error.reason().equals(CatamaranException.LOGIN_EXPIRED);
-    if (!hasExpired) broker = brokers.next(broker);
-    retryAt = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(Brokers.backoffMs(failures));
-    boolean canRetry = error.isRetriable() || JOINS_AGAIN.contains(error.reason())
-        || error.outcome() == CatamaranException.Outcome.UNKNOWN;
-    if (!canRetry) throw error;
-    // Tokens expire regularly. That needs attention only if the next one is no better.
-    if (failures++ == (hasExpired ? 1 : 0)) {
-      LOG.log(System.Logger.Level.WARNING, "Group {0} reconnects: {1}", open.getGroup(), error.getMessage());
-    }
+  private void leaveIfClosed() {
+    if (isClosed && link.isOpen() && member.canLeave()) link.halfClose();
   }
 
-  /** One membership on one connection. */
-  private final class Stream implements StreamObserver<ConsumeResponse> {
-    final ManagedChannel channel = brokers.connect(broker);
-    final StreamObserver<ConsumeRequest> requests;
+  private void requireOpen() {
+    if (isClosed) throw new IllegalStateException("the consumer is closed");
+  }
 
-    private final ArrayDeque<ConsumeResponse> inbox = new ArrayDeque<>();
-    private int taken; // records of the first message that poll has returned
-    private long returnedId; // the last message that poll has returned completely
-    private long acknowledgedId;
-    private PartitionOffset partly; // the offset behind the records of an incomplete one
-    private boolean hasEnded;
-    private CatamaranException error;
+  /** Also for the longest Duration. */
+  private static long deadlineAfter(Duration timeout) {
+    return System.nanoTime() + (timeout.compareTo(WAIT_MAX) < 0 ? timeout : WAIT_MAX).toNanos();
+  }
 
-    Stream() {
-      requests = GroupServiceGrpc.newStub(channel).consume(this);
-      requests.onNext(ConsumeRequest.newBuilder().setOpen(open).build());
+  private boolean await(BooleanSupplier condition, long deadline) throws InterruptedException {
+    for (long wait; !condition.getAsBoolean() && (wait = deadline - System.nanoTime()) > 0;) {
+      TimeUnit.NANOSECONDS.timedWait(loop, wait);
+    }
+    return condition.getAsBoolean();
+  }
+
+  private void warnNotLeft(String cause) {
+    warn("couldn't leave, so its partitions wait for the session timeout and its last offsets might be lost", cause);
+  }
+
+  private void warn(String what, String cause) {
+    LOG.log(System.Logger.Level.WARNING, "A member of group {0} {1}: {2}", group, what, cause);
+  }
+
+  private final class Events implements Link.Listener<ConsumeResponse> {
+    private boolean isFirstResponse = true;
+
+    @Override
+    public void onResponse(ConsumeResponse response) {
+      // A broker of version 0.2 starts with an assignment, and the default interval of 0 applies.
+      if (response.hasAlive() || isFirstResponse) link.expectResponsesEvery(response.getAlive().getIntervalMs());
+      isFirstResponse = false;
+      if (response.hasRecords() || response.hasGap() || response.hasCommitted()) link.noteProgress();
+      member.onResponse(response);
+      leaveIfClosed();
     }
 
-    ConsumerRecords take(int recordsMax) {
-      ConsumerRecords result = new ConsumerRecords();
-      while (!inbox.isEmpty() && result.size() < recordsMax) {
-        ConsumeResponse response = inbox.peekFirst();
-        if (response.hasStopped()) {
-          if (!result.isEmpty() || !result.gaps.isEmpty()) break;
-          inbox.removeFirst();
-          throw stopped(response.getStopped());
-        }
-        if (response.hasGap()) {
-          result.gaps.add(new Gap(response.getGap()));
-          returnedId = response.getGap().getMessageId();
-        } else if (!takeRecords(response.getRecords(), recordsMax, result)) {
-          break;
-        }
-        inbox.removeFirst();
-      }
-      return result;
-    }
-
-    /** Returns whether that were all. */
-    private boolean takeRecords(ConsumeResponse.Records message, int recordsMax, ConsumerRecords result) {
-      List<StoredRecord> records = message.getRecordsList();
-      while (taken < records.size() && result.size() < recordsMax) {
-        result.records.add(
-            new ConsumerRecord(message.getTopic(), message.getPartition(), records.get(taken++)));
-      }
-      if (taken < records.size()) {
-        StoredRecord last = records.get(taken - 1);
-        partly = PartitionOffset.newBuilder()
-            .setTopic(message.getTopic()).setTopicId(message.getTopicId())
-            .setPartition(message.getPartition())
-            .setOffset(last.getOffset() + 1).setLeaderEpoch(last.getLeaderEpoch()).build();
-        return false;
-      }
-      taken = 0;
-      partly = null;
-      returnedId = message.getMessageId();
-      return true;
-    }
-
-    private CatamaranException stopped(ConsumeResponse.Stopped stopped) {
-      Map<String, String> metadata = new HashMap<>(stopped.getError().getMetadataMap());
-      metadata.put("topic", stopped.getTopic());
-      metadata.put("partition", Integer.toString(stopped.getPartition()));
-      metadata.put("offset", Long.toString(stopped.getOffset()));
-      return new CatamaranException(
-          stopped.getError().getReason(), stopped.getError().getMessage(), metadata, null);
-    }
-
-    void acknowledge() {
-      if (returnedId > acknowledgedId) {
-        acknowledgedId = returnedId;
-        requests.onNext(ConsumeRequest.newBuilder()
-            .setAcknowledge(ConsumeRequest.Acknowledge.newBuilder().setMessageId(returnedId)).build());
-      }
-      if (partly != null) {
-        requests.onNext(ConsumeRequest.newBuilder()
-            .setCommit(ConsumeRequest.Commit.newBuilder().addOffsets(partly)).build());
-        partly = null;
+    @Override
+    public void onEnd(CatamaranException error, boolean isClean) {
+      isFirstResponse = true;
+      member.onEnd(error);
+      if (!isClosed) {
+        if (member.failure() == null) link.moveOn(error);
+      } else if (!isClean && !error.isFinal() && member.canResume() && --closingStreamsLeft > 0) {
+        link.moveOn(error);
+      } else {
+        closingStreamsLeft = 0;
+        if (!isClean) warnNotLeft(error.getMessage());
       }
     }
 
     @Override
-    public void onNext(ConsumeResponse response) {
-      synchronized (lock) {
-        failures = 0;
-        if (stream == this) brokers.answered(broker, channel);
-        if (!response.hasRecords() && !response.hasGap() && !response.hasStopped()) return;
-        inbox.addLast(response);
-        lock.notifyAll();
-      }
-    }
-
-    private void end(CatamaranException cause) {
-      synchronized (lock) {
-        hasEnded = true;
-        error = cause;
-        lock.notifyAll();
-      }
-    }
-
-    @Override
-    public void onError(Throwable failure) {
-      end(CatamaranException.from(failure));
-    }
-
-    @Override
-    public void onCompleted() {
-      end(new CatamaranException(CatamaranException.OUTCOME_UNKNOWN, "The broker ended the stream."));
+    public void onCanOpen() {
+      link.open(member.open());
     }
   }
 }

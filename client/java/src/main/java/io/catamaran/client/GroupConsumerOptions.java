@@ -26,7 +26,10 @@ public final class GroupConsumerOptions {
     return this;
   }
 
-  /** A name that this member keeps when it restarts or reconnects: it then continues at once. */
+  /**
+   * A name that this member keeps when its process restarts: it then continues at once. A newer consumer with the
+   * same name replaces this one, whose calls then fail with INVALID_ARGUMENT.
+   */
   public GroupConsumerOptions instanceId(String id) {
     instanceId = id;
     return this;

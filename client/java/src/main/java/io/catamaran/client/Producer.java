@@ -8,9 +8,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -21,12 +18,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * also when a broker fails. Results are completed on the producer's thread: a callback must not block.
  */
 public final class Producer implements AutoCloseable {
-  private static final System.Logger LOG = System.getLogger("io.catamaran.client");
+  private static final long STOP_MS_MAX = 10_000;
 
   private final ProducerOptions options;
   private final Brokers brokers;
-  private final ScheduledThreadPoolExecutor loop;
-  private volatile Thread thread; // of the loop
+  private final Loop loop = new Loop("catamaran-producer");
 
   private final ConcurrentLinkedQueue<PendingRecord> incoming = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean isDraining = new AtomicBoolean();
@@ -49,21 +45,6 @@ public final class Producer implements AutoCloseable {
   Producer(Brokers brokers, ProducerOptions options) {
     this.brokers = brokers;
     this.options = options;
-    this.loop = new ScheduledThreadPoolExecutor(1, task -> {
-      thread = new Thread(task, "catamaran-producer");
-      thread.setDaemon(true);
-      return thread;
-    }, new ThreadPoolExecutor.DiscardPolicy()) {
-      @Override
-      protected void afterExecute(Runnable task, Throwable error) {
-        if (!((Future<?>) task).isDone() || ((Future<?>) task).isCancelled()) return;
-        try {
-          ((Future<?>) task).get();
-        } catch (ExecutionException | InterruptedException e) {
-          LOG.log(System.Logger.Level.ERROR, "This is a bug in the producer", e);
-        }
-      }
-    };
   }
 
   /**
@@ -95,7 +76,7 @@ public final class Producer implements AutoCloseable {
 
   /** Waits until all records that were sent before have a result. */
   public void flush() throws InterruptedException {
-    if (Thread.currentThread() == thread) {
+    if (loop.isCurrentThread()) {
       throw new IllegalStateException("a callback of a result can't wait for other results");
     }
     try {
@@ -122,10 +103,10 @@ public final class Producer implements AutoCloseable {
     loop.execute(() -> {
       drain();
       sessions.values().forEach(TopicSession::close);
-      loop.shutdownNow();
+      loop.stop();
     });
     try {
-      loop.awaitTermination(10, TimeUnit.SECONDS);
+      loop.awaitStop(STOP_MS_MAX);
     } catch (InterruptedException e) {
       interrupted = true;
     }
@@ -150,7 +131,7 @@ public final class Producer implements AutoCloseable {
       while (!isClosed && bufferedBytes > 0 && bufferedBytes + record.bytes > options.bufferBytes) {
         long waitMs = TimeUnit.NANOSECONDS.toMillis(record.deadline - System.nanoTime());
         if (waitMs <= 0) return "nothing was stored within the delivery timeout";
-        if (Thread.currentThread() == thread) return "a callback can't wait for room";
+        if (loop.isCurrentThread()) return "a callback can't wait for room";
         try {
           buffer.wait(waitMs);
         } catch (InterruptedException e) {

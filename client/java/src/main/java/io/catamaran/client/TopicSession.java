@@ -6,236 +6,172 @@ import io.catamaran.v1.ProduceSessionRequest;
 import io.catamaran.v1.ProduceSessionResponse;
 import io.catamaran.v1.ProduceSessionResume;
 import io.catamaran.v1.ProducerServiceGrpc;
-import io.grpc.ManagedChannel;
-import io.grpc.stub.StreamObserver;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The records of one topic and their ProduceSession. Runs on the producer's thread only.
+ * The records of one topic and their ProduceSession. Runs on the producer's loop only.
  *
- * <p>Each message has the records of one partition and is stored as one batch. The broker gives it a
- * sequence number, with which a message that is sent again is stored once. So a message that might
- * have been stored must be sent again unchanged, before any other of its partition. If that isn't
- * possible any more, the session restarts with a higher producer epoch, which fences what is still
- * on its way.
+ * <p>The broker gives each batch a sequence number, with which a batch that is sent again is stored once. So a batch
+ * in doubt must be sent again unchanged, before any later one of its partition. If that isn't possible any more, its
+ * records fail with OUTCOME_UNKNOWN, and the session restarts with a higher epoch or as a new producer.
  */
-final class TopicSession {
-  private static final System.Logger LOG = System.getLogger("io.catamaran.client");
-
-  private static final int MESSAGE_BYTES = 256 << 10; // a topic accepts batches of 1 MiB by default
-  private static final int ROUND_BYTES = 4 * MESSAGE_BYTES;
+final class TopicSession implements Link.Listener<ProduceSessionResponse> {
   private static final int PRODUCER_EPOCH_MAX = 32767;
   private static final long TICK_MS = 100;
-  private static final long OPEN_MS_MAX = 10_000;
   // How long a new topic can be unknown to the other brokers.
   private static final long UNKNOWN_TOPIC_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /**
-   * The topic or the producer's identity isn't the session's any more. A new session shows whether the
-   * topic was recreated.
-   */
-  private static final Set<String> SESSION_IS_OVER = Set.of("UNKNOWN_TOPIC", "TOPIC_ID_MISMATCH",
-      "VERSION_MISMATCH", "PRODUCER_FENCED", "UNKNOWN_PRODUCER", "OUT_OF_ORDER_SEQUENCE");
-  /** About the content of a message. An earlier attempt can't have had another result. */
-  private static final Set<String> CONTENT_IS_INVALID =
-      Set.of("INVALID_ARGUMENT", "INVALID_RECORD", "RECORD_TOO_LARGE", "REQUEST_TOO_LARGE");
-  /** Can be about any message of a stream, since the broker couldn't read it. */
-  private static final Set<String> IS_UNREADABLE = Set.of("INVALID_ARGUMENT", "REQUEST_TOO_LARGE");
-  /** About the client. Before such an end, the broker answers all messages that it has stored. */
-  private static final Set<String> DENIES_ACCESS = Set.of("UNAUTHENTICATED", "PERMISSION_DENIED");
-  /** About the client, too, but messages without an answer might have been stored. */
-  private static final Set<String> ENDS_ACCESS =
-      Set.of(CatamaranException.TLS_FAILED, CatamaranException.LOGIN_EXPIRED);
-
-  private static final class Message {
-    final int partition;
-    final List<PendingRecord> records;
-    final int bytes;
-    boolean maybeStored; // by an attempt without an answer
-
-    Message(int partition, List<PendingRecord> records) {
-      this.partition = partition;
-      this.records = records;
-      this.bytes = records.stream().mapToInt(r -> r.bytes).sum();
-    }
-
-    /** Whether all its records have a result: only their place in the order matters. */
-    boolean isExpired(long now) {
-      return records.get(records.size() - 1).isExpired(now);
-    }
-  }
+  /** About the content of a batch, so an earlier attempt had the same result. Its other records can be stored. */
+  private static final Set<String> IS_ABOUT_A_RECORD = Set.of("RECORD_TOO_LARGE", "REQUEST_TOO_LARGE",
+      "INVALID_RECORD", "INVALID_TIMESTAMP", "INVALID_ARGUMENT");
+  /** The producer's identity or the topic isn't the session's any more. */
+  private static final Set<String> LOSES_THE_SESSION = Set.of("OUT_OF_ORDER_SEQUENCE", "PRODUCER_FENCED",
+      "UNKNOWN_PRODUCER", "UNKNOWN_TOPIC", "TOPIC_ID_MISMATCH");
 
   private final String topic;
   private final ProducerOptions options;
-  private final Brokers brokers;
-  private final ScheduledExecutorService loop;
+  private final Loop loop;
+  private final Link<ProduceSessionRequest, ProduceSessionResponse> link;
 
-  private final ArrayDeque<PendingRecord> queue = new ArrayDeque<>(); // in no message yet
-  private long queuedBytes;
-  private long nextNumber;
-  private ArrayDeque<Message> messages = new ArrayDeque<>(); // in the order of sending
-  private int sent; // so many of them are on the stream, without an answer
+  private final RecordQueue queue = new RecordQueue();
+  private final ArrayDeque<Batch> sent = new ArrayDeque<>(); // on this stream, without an answer
+  private final ArrayDeque<Batch> unsent = new ArrayDeque<>(); // to follow them
   private long sentBytes;
 
-  private Stream stream; // null: none
-  private boolean isOpen; // the broker has answered `open`
-  private boolean oneByOne; // to find the message that the broker can't read
-  private long windowBytes;
-  private long nextMessageId;
   private ProduceSessionResume resume; // null: a new session
-  private int rounds; // chooses the partition of records without a key
-
-  private String broker;
-  private int failures; // in a row
-  private boolean pausing;
-  private boolean ticking;
+  private int partitionCount; // the highest that this session has heard of
+  private ProduceSessionResponse opened; // the answer to this stream's `open`; null: none yet
+  private long nextMessageId;
+  private CatamaranException refusal; // of the first batch in `sent`, until the stream has ended; null: none
+  private ProduceSessionResponse.End end; // this stream's last notice; null: none yet
+  private boolean isOneByOne; // to find the batch that ends the stream
+  private boolean isTicking;
   private long unknownSince; // 0: the topic is known
   private CatamaranException lastError;
 
-  TopicSession(String topic, ProducerOptions options, Brokers brokers, ScheduledExecutorService loop) {
+  TopicSession(String topic, ProducerOptions options, Brokers brokers, Loop loop) {
     this.topic = topic;
     this.options = options;
-    this.brokers = brokers;
     this.loop = loop;
-    this.broker = brokers.first();
+    this.link = new Link<>("The producer for topic " + topic, brokers, loop,
+        (channel, responses) -> ProducerServiceGrpc.newStub(channel).produceSession(responses), this);
   }
 
   void add(PendingRecord record) {
-    record.number = nextNumber++;
-    queue.addLast(record);
-    queuedBytes += record.bytes;
+    queue.add(record);
   }
 
   /** Sends what can be sent. */
   void pump() {
-    if (queue.isEmpty() && messages.isEmpty()) return;
-    if (!ticking) {
-      ticking = true;
-      loop.schedule(this::tick, TICK_MS, TimeUnit.MILLISECONDS);
-    }
-    if (stream == null && !pausing) stream = new Stream();
-    if (!isOpen) return;
-    // After the first message has expired, no new ones are sent. When all messages that might have
+    if (queue.isEmpty() && sent.isEmpty() && unsent.isEmpty()) return;
+    if (!isTicking) loop.schedule(this::tick, TICK_MS);
+    isTicking = true;
+    if (link.canOpen()) open();
+    if (opened == null || refusal != null || end != null) return;
+    // After the first batch has expired, no new ones are sent. When all batches that might have
     // been stored have expired, the session restarts. So no record fails before its time.
-    boolean isStuck = !messages.isEmpty() && messages.peekFirst().isExpired(System.nanoTime());
-    do {
-      int index = 0;
-      for (Message message : messages) {
-        if (index++ < sent) continue;
-        if (sent > 0 && (oneByOne || sentBytes + message.bytes > windowBytes)) return;
-        if (isStuck && !message.maybeStored) return;
-        send(message);
+    Batch first = sent.isEmpty() ? unsent.peekFirst() : sent.peekFirst();
+    boolean isStuck = first != null && first.isExpired(System.nanoTime());
+    while (true) {
+      Batch batch = unsent.peekFirst();
+      if (batch != null) {
+        if (!sent.isEmpty() && (isOneByOne || sentBytes + batch.bytes > opened.getWindowBytes())) return;
+        if (isStuck && unsent.stream().noneMatch(Batch::mightBeStored)) return;
+        send(unsent.removeFirst());
+      } else {
+        // Records gather while others are on their way.
+        if (isStuck || queue.isEmpty() || !sent.isEmpty() && !queue.hasFullBatch()) return;
+        long bytesMax = opened.getMessageBytesMax();
+        unsent.addAll(queue.takeRound(partitionCount, bytesMax > 0 ? bytesMax : Long.MAX_VALUE));
       }
-      // Records gather while others are on their way.
-    } while (!isStuck && (sent == 0 || queuedBytes >= MESSAGE_BYTES) && takeRound());
+    }
   }
 
-  private void send(Message message) {
+  void close() {
+    closeStream();
+    failAll(notStored());
+  }
+
+  private void open() {
+    ProduceSessionRequest.Open.Builder open = ProduceSessionRequest.Open.newBuilder()
+        .setTopic(topic).setAcks(options.acks).setCompression(options.compression).setNotices(true);
+    if (resume != null) open.setResume(resume);
+    link.open(ProduceSessionRequest.newBuilder().setOpen(open).build());
+  }
+
+  private void send(Batch batch) {
+    batch.messageId = nextMessageId++;
+    sent.addLast(batch);
+    sentBytes += batch.bytes;
     ProduceSessionRequest.Send.Builder send = ProduceSessionRequest.Send.newBuilder()
-        .setMessageId(nextMessageId++).setPartition(message.partition);
-    for (PendingRecord record : message.records) send.addRecords(record.record.proto());
-    sent++;
-    sentBytes += message.bytes;
-    stream.requests.onNext(ProduceSessionRequest.newBuilder().setSend(send).build());
+        .setMessageId(batch.messageId).setPartition(batch.partition).setPartitionCount(batch.partitionCount);
+    for (PendingRecord record : batch.records) send.addRecords(record.record.proto());
+    link.send(ProduceSessionRequest.newBuilder().setSend(send).build());
   }
 
-  /** Makes messages of the oldest records. */
-  private boolean takeRound() {
-    if (queue.isEmpty()) return false;
-    int partitions = resume.getPartitionCount();
-    int keyless = Math.floorMod(rounds++, partitions);
-    Map<Integer, List<PendingRecord>> parts = new LinkedHashMap<>();
-    Map<Integer, Integer> sizes = new LinkedHashMap<>();
-    for (int bytes = 0; !queue.isEmpty() && bytes < ROUND_BYTES;) {
-      PendingRecord record = queue.removeFirst();
-      queuedBytes -= record.bytes;
-      bytes += record.bytes;
-      int partition = record.record.partition();
-      if (partition == Record.CHOSEN_BY_KEY) {
-        partition = record.record.proto().hasKey()
-            ? Partitioner.partitionOf(record.record.proto().getKey(), partitions) : keyless;
-      }
-      if (sizes.getOrDefault(partition, 0) + record.bytes > MESSAGE_BYTES && sizes.get(partition) != null) {
-        messages.addLast(new Message(partition, parts.remove(partition)));
-        sizes.remove(partition);
-      }
-      parts.computeIfAbsent(partition, p -> new ArrayList<>()).add(record);
-      sizes.merge(partition, record.bytes, Integer::sum);
-    }
-    parts.forEach((partition, records) -> messages.addLast(new Message(partition, records)));
-    return true;
-  }
-
-  private void onAnswer(ProduceSessionResponse answer) {
-    resume = answer.getResume();
-    unknownSince = 0;
-    brokers.answered(broker, stream.channel);
-    if (answer.getMessageId() < 0) {
-      isOpen = true;
-      windowBytes = answer.getWindowBytes();
+  @Override
+  public void onResponse(ProduceSessionResponse response) {
+    if (response.hasResume()) resume = response.getResume();
+    partitionCount = Math.max(partitionCount, Math.max(response.getPartitionCount(), resume.getPartitionCount()));
+    if (opened == null) {
+      opened = response;
       nextMessageId = resume.getNextMessageId();
-      pump();
-      return;
-    }
-    failures = 0;
-    oneByOne = false;
-    Message message = messages.removeFirst();
-    sent--;
-    sentBytes -= message.bytes;
-    PartitionResult result = answer.getResults(0);
-    if (result.hasError()) {
-      // The broker ends the session after this answer, when it has finished all other messages.
-      closeStream(message.partition);
-      refuse(message, CatamaranException.from(result.getError()));
-    } else {
-      long base = result.getReceipt().getBaseOffset();
-      for (int i = 0; i < message.records.size(); i++) {
-        message.records.get(i).result.complete(new Delivery(message.partition, base < 0 ? -1 : base + i));
-      }
+      unknownSince = 0;
+      link.expectResponsesEvery(response.getAliveIntervalMs());
+    } else if (response.hasEnd()) {
+      end = response.getEnd();
+    } else if (response.getMessageId() >= 0) {
+      onAnswer(response.getResults(0));
     }
     pump();
   }
 
-  private void onEnd(CatamaranException error) {
-    if (DENIES_ACCESS.contains(error.reason()) || ENDS_ACCESS.contains(error.reason())) {
-      if (DENIES_ACCESS.contains(error.reason())) sent = 0;
-      closeStream(-1);
-      lastError = error;
-      if (!error.isRetriable()) failAll(error);
-      pause(broker);
+  private void onAnswer(PartitionResult result) {
+    link.noteProgress();
+    isOneByOne = false;
+    if (result.hasError()) {
+      refusal = CatamaranException.from(result.getError());
+      if (opened.getAliveIntervalMs() == 0) onEnd(refusal, true); // this broker has no notice to wait for
       return;
     }
-    boolean wasOpen = isOpen;
-    // A broker that rejects a message has finished all others before it ends the stream, and has
-    // stored nothing behind that message in its partition.
-    boolean isVerdict = sent > 0 && error.outcome() == Outcome.REJECTED
-        && (sent == 1 || !IS_UNREADABLE.contains(error.reason()));
-    boolean isUnreadable = sent > 1 && IS_UNREADABLE.contains(error.reason());
-    closeStream(isVerdict ? messages.peekFirst().partition : -1);
-    lastError = error;
-    if (SESSION_IS_OVER.contains(error.reason()) && (wasOpen || resume != null)) {
+    Batch batch = sent.removeFirst();
+    sentBytes -= batch.bytes;
+    batch.succeed(result.getReceipt().getBaseOffset());
+  }
+
+  @Override
+  public void onEnd(CatamaranException error, boolean isClean) {
+    lastError = refusal != null ? refusal : error;
+    boolean wasOpen = opened != null;
+    // A broker of version 0.2 rejects some batches with the stream's status, and doesn't say which one it means.
+    boolean isAboutABatch = refusal == null && !sent.isEmpty() && isCertain(error);
+    isOneByOne |= isAboutABatch;
+    boolean isRefused = refusal != null || isAboutABatch && sent.size() == 1;
+    closeStream();
+    if (isRefused) {
+      refuse(lastError);
+    } else if (wasOpen || !error.isFinal() || resume == null && mayAppear(error)) {
+      link.moveOn(error);
+    } else if (resume != null) {
       restart(null);
-      pause();
-    } else if (error.isRetriable() || error.outcome() == Outcome.UNKNOWN || mayAppear(error)) {
-      if (failures == 0 && !(queue.isEmpty() && messages.isEmpty())) {
-        LOG.log(System.Logger.Level.WARNING, "Sending to topic {0} again: {1}", topic, error.getMessage());
-      }
-      pause();
-    } else if (!wasOpen) {
-      failAll(error);
     } else {
-      oneByOne = isUnreadable;
-      if (isVerdict) refuse(messages.removeFirst(), error);
-      pump();
+      failAll(error);
     }
+    pump();
+  }
+
+  @Override
+  public void onCanOpen() {
+    pump();
+  }
+
+  private static boolean isCertain(CatamaranException error) {
+    return IS_ABOUT_A_RECORD.contains(error.reason()) || error.reason().equals("UNKNOWN_PARTITION");
   }
 
   private boolean mayAppear(CatamaranException error) {
@@ -245,62 +181,56 @@ final class TopicSession {
     return now - unknownSince < UNKNOWN_TOPIC_NANOS;
   }
 
-  private void pause() {
-    pause(brokers.next(broker));
-  }
-
-  private void pause(String nextBroker) {
-    broker = nextBroker;
-    pausing = true;
-    loop.schedule(() -> {
-      pausing = false;
-      pump();
-    }, Brokers.backoffMs(failures++), TimeUnit.MILLISECONDS);
-  }
-
-  /** The broker rejected this message permanently. It was the first one, and isn't in `messages` any more. */
-  private void refuse(Message message, CatamaranException error) {
-    boolean isInvalid = CONTENT_IS_INVALID.contains(error.reason());
-    boolean isOver = SESSION_IS_OVER.contains(error.reason());
-    if (isOver || message.maybeStored && !isInvalid) {
-      lastError = error;
-      messages.addFirst(message);
-      restart(isOver ? null : withHigherEpoch());
-      pause();
-    } else if (message.records.size() > 1 && (isInvalid || error.reason().equals("INVALID_TIMESTAMP"))) {
-      // The batch is too large, or one record is invalid: the others can be stored.
-      int half = message.records.size() / 2;
-      messages.addFirst(new Message(message.partition,
-          new ArrayList<>(message.records.subList(half, message.records.size()))));
-      messages.addFirst(new Message(message.partition, new ArrayList<>(message.records.subList(0, half))));
+  /** The broker has rejected the first batch permanently. */
+  private void refuse(CatamaranException error) {
+    Batch batch = unsent.peekFirst();
+    int count = batch.records.size();
+    boolean isLost = LOSES_THE_SESSION.contains(error.reason());
+    if (isLost || batch.isInDoubt && !isCertain(error)) {
+      restart(isLost ? null : withHigherEpoch());
+      link.moveOn(error);
+    } else if (count > 1 && IS_ABOUT_A_RECORD.contains(error.reason())) {
+      unsent.removeFirst();
+      unsent.addFirst(batch.slice(count / 2, count));
+      unsent.addFirst(batch.slice(0, count / 2));
     } else {
-      for (PendingRecord record : message.records) record.result.completeExceptionally(error);
+      unsent.removeFirst().fail(error);
     }
   }
 
-  /**
-   * Starts over with new sequence numbers. Messages that might have been stored fail, since they would
-   * be stored twice. All others return to the queue.
-   */
+  /** Ends the stream. Its batches are sent again, and those that it might have stored are in doubt. */
+  private void closeStream() {
+    link.cancel();
+    while (!sent.isEmpty()) {
+      Batch batch = sent.removeLast();
+      boolean isAnswered = refusal != null && sent.isEmpty();
+      batch.isInDoubt |= !isAnswered && (end == null || end.getMaybeStoredList().contains(batch.messageId));
+      batch.messageId = Batch.NOT_SENT;
+      unsent.addFirst(batch);
+    }
+    sentBytes = 0;
+    opened = null;
+    refusal = null;
+    end = null;
+  }
+
+  /** Starts over with new sequence numbers. Batches in doubt fail, since they would be stored twice. */
   private void restart(ProduceSessionResume next) {
-    closeStream(-1);
     List<PendingRecord> again = new ArrayList<>();
-    for (Message message : messages) {
-      if (message.maybeStored) {
-        for (PendingRecord record : message.records) record.result.completeExceptionally(maybeStored());
+    for (Batch batch : unsent) {
+      if (batch.isInDoubt) {
+        batch.fail(maybeStored());
       } else {
-        again.addAll(message.records);
+        again.addAll(batch.records);
       }
     }
-    messages = new ArrayDeque<>();
-    again.sort(Comparator.comparingLong((PendingRecord record) -> record.number).reversed());
-    for (PendingRecord record : again) {
-      queue.addFirst(record);
-      queuedBytes += record.bytes;
-    }
+    unsent.clear();
+    queue.putBack(again);
     resume = next;
+    partitionCount = 0;
   }
 
+  /** The higher epoch fences what is still on its way. */
   private ProduceSessionResume withHigherEpoch() {
     int epoch = resume.getProducer().getProducerEpoch() + 1;
     if (epoch > PRODUCER_EPOCH_MAX) return null;
@@ -310,130 +240,44 @@ final class TopicSession {
   }
 
   private void failAll(CatamaranException error) {
-    for (Message message : messages) {
-      for (PendingRecord record : message.records) {
-        record.result.completeExceptionally(message.maybeStored ? maybeStored() : error);
-      }
-    }
-    for (PendingRecord record : queue) record.result.completeExceptionally(error);
-    messages.clear();
-    queue.clear();
-    queuedBytes = 0;
+    restart(null);
+    queue.failAll(error);
     unknownSince = 0;
-    resume = null;
   }
 
   /** Fails the records whose delivery timeout is over. */
   private void tick() {
-    ticking = false;
+    isTicking = false;
     long now = System.nanoTime();
-    while (!queue.isEmpty() && queue.peekFirst().isExpired(now)) {
-      PendingRecord record = queue.removeFirst();
-      queuedBytes -= record.bytes;
-      record.result.completeExceptionally(notStored());
-    }
-    int index = 0;
-    boolean anyMaybeStored = false;
-    boolean isLost = true; // all messages that might have been stored have expired
-    for (Message message : messages) {
-      boolean maybeStored = index++ < sent || message.maybeStored;
-      anyMaybeStored |= maybeStored;
-      isLost &= !maybeStored || message.isExpired(now);
-      for (PendingRecord record : message.records) {
-        if (!record.isExpired(now)) break;
-        if (maybeStored) record.result.completeExceptionally(maybeStored());
+    List<Batch> uncertain = new ArrayList<>();
+    for (ArrayDeque<Batch> batches : List.of(sent, unsent)) {
+      for (Batch batch : batches) {
+        if (batch.mightBeStored()) uncertain.add(batch);
+        batch.expire(now, batch.mightBeStored() ? this::maybeStored : this::notStored);
       }
-      if (!maybeStored) message.records.removeIf(record -> {
-        if (record.isExpired(now)) record.result.completeExceptionally(notStored());
-        return record.isExpired(now);
-      });
     }
-    messages.removeIf(message -> message.records.isEmpty());
-    if (anyMaybeStored && isLost) {
-      closeStream(-1);
+    unsent.removeIf(batch -> batch.records.isEmpty());
+    if (!uncertain.isEmpty() && uncertain.stream().allMatch(batch -> batch.isExpired(now))) {
+      closeStream();
       restart(withHigherEpoch());
     }
+    queue.expire(now, this::notStored);
     pump();
   }
 
   private CatamaranException notStored() {
-    String message = "The record for topic " + topic + " wasn't stored within the delivery timeout.";
-    if (lastError == null || lastError.outcome() == Outcome.UNKNOWN) {
-      String cause = lastError == null ? "" : " Last error: " + lastError.getMessage();
-      return new CatamaranException("DEADLINE_EXCEEDED", message + cause, Map.of(), lastError);
-    }
-    return new CatamaranException(lastError.reason(), message + " Last error: " + lastError.getMessage(),
-        lastError.metadata(), lastError);
+    String message = "The record for topic " + topic + " wasn't stored within the delivery timeout." + cause();
+    return lastError == null || lastError.outcome() == Outcome.UNKNOWN
+        ? new CatamaranException("DEADLINE_EXCEEDED", message, Map.of(), lastError)
+        : new CatamaranException(lastError.reason(), message, lastError.metadata(), lastError);
   }
 
   private CatamaranException maybeStored() {
-    String cause = lastError == null ? "" : " Last error: " + lastError.getMessage();
-    return new CatamaranException(CatamaranException.OUTCOME_UNKNOWN,
-        "The record for topic " + topic + " might have been stored. Read the partition before you send it again."
-            + cause, Map.of(), lastError);
+    return new CatamaranException(CatamaranException.OUTCOME_UNKNOWN, "The record for topic " + topic
+        + " might have been stored. Read the partition before you send it again." + cause(), Map.of(), lastError);
   }
 
-  /**
-   * Ends the stream. Messages without an answer might have been stored, except those of the partition
-   * `refused` (-1: no partition).
-   */
-  private void closeStream(int refused) {
-    int index = 0;
-    for (Message message : messages) {
-      if (index++ >= sent) break;
-      message.maybeStored |= message.partition != refused;
-    }
-    sent = 0;
-    sentBytes = 0;
-    isOpen = false;
-    if (stream != null) stream.channel.shutdownNow();
-    stream = null;
-  }
-
-  void close() {
-    closeStream(-1);
-    pausing = true;
-    failAll(notStored());
-  }
-
-  /** One connection to one broker. Its events are handled on the producer's thread. */
-  private final class Stream implements StreamObserver<ProduceSessionResponse> {
-    final ManagedChannel channel = brokers.connect(broker);
-    final StreamObserver<ProduceSessionRequest> requests =
-        ProducerServiceGrpc.newStub(channel).produceSession(this);
-
-    Stream() {
-      ProduceSessionRequest.Open.Builder open = ProduceSessionRequest.Open.newBuilder()
-          .setTopic(topic).setAcks(options.acks).setCompression(options.compression);
-      if (resume != null) open.setResume(resume);
-      requests.onNext(ProduceSessionRequest.newBuilder().setOpen(open).build());
-      loop.schedule(() -> {
-        if (stream == this && !isOpen) {
-          onEnd(new CatamaranException("LEADER_UNKNOWN", "The broker doesn't answer."));
-        }
-      }, OPEN_MS_MAX, TimeUnit.MILLISECONDS);
-    }
-
-    private void handle(Runnable event) {
-      loop.execute(() -> {
-        if (stream == this) event.run();
-      });
-    }
-
-    @Override
-    public void onNext(ProduceSessionResponse answer) {
-      handle(() -> onAnswer(answer));
-    }
-
-    @Override
-    public void onError(Throwable failure) {
-      handle(() -> onEnd(brokers.judge(broker, CatamaranException.from(failure))));
-    }
-
-    @Override
-    public void onCompleted() {
-      handle(() -> onEnd(new CatamaranException(
-          CatamaranException.OUTCOME_UNKNOWN, "The broker ended the session.")));
-    }
+  private String cause() {
+    return lastError == null ? "" : " Last error: " + lastError.getMessage();
   }
 }

@@ -69,6 +69,12 @@ public final class ConformanceDriver {
       case "delete_topic":
         admin.deleteTopic(command.get("topic").getAsString());
         break;
+      case "add_partitions":
+        admin.addPartitions(command.get("topic").getAsString(), command.get("partitions").getAsInt());
+        break;
+      case "describe_topic":
+        answer.addProperty("partitions", admin.describeTopic(command.get("topic").getAsString()).getPartitionsCount());
+        break;
       case "list_topics":
         answer.add("topics", GSON.toJsonTree(admin.listTopics()));
         break;
@@ -87,11 +93,13 @@ public final class ConformanceDriver {
       case "subscribe":
         readers.put(command.get("reader").getAsString(),
             new GroupConsumer(bootstrap, command.get("group").getAsString(), strings(command, "topics"),
-                new GroupConsumerOptions().security(security)));
+                readerOptions(command)));
         break;
       case "read":
-        answer.add("records", read(readers.get(command.get("reader").getAsString()),
-            command.get("count").getAsInt(), command.get("timeout_ms").getAsLong()));
+        read(readers.get(command.get("reader").getAsString()), command, answer);
+        break;
+      case "commit":
+        readers.get(command.get("reader").getAsString()).commitSync();
         break;
       case "close_reader":
         readers.remove(command.get("reader").getAsString()).close();
@@ -115,14 +123,28 @@ public final class ConformanceDriver {
     return Path.of(object.get(field).getAsString());
   }
 
-  private static JsonArray read(GroupConsumer reader, int count, long timeoutMs) throws InterruptedException {
+  private GroupConsumerOptions readerOptions(JsonObject command) {
+    GroupConsumerOptions options = new GroupConsumerOptions().security(security);
+    if (command.has("instance_id")) options.instanceId(command.get("instance_id").getAsString());
+    if (command.has("session_timeout_ms")) {
+      options.sessionTimeout(Duration.ofMillis(command.get("session_timeout_ms").getAsLong()));
+    }
+    return options;
+  }
+
+  private static void read(GroupConsumer reader, JsonObject command, JsonObject answer) throws InterruptedException {
     JsonArray records = new JsonArray();
-    long deadline = System.nanoTime() + Duration.ofMillis(timeoutMs).toNanos();
+    answer.add("records", records); // stays beside an error
+    int count = command.get("count").getAsInt();
+    long deadline = System.nanoTime() + Duration.ofMillis(command.get("timeout_ms").getAsLong()).toNanos();
     for (long left; records.size() < count && (left = deadline - System.nanoTime()) > 0;) {
       reader.poll(Duration.ofNanos(left), count - records.size()).forEach(record -> records.add(json(record)));
     }
-    reader.commit();
-    return records;
+    try {
+      if (!command.has("commit") || command.get("commit").getAsBoolean()) reader.commitSync();
+    } catch (CatamaranException e) {
+      answer.add("commit_error", error(e));
+    }
   }
 
   private static Record record(JsonObject command, JsonObject json) {

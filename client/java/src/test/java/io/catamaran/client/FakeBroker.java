@@ -23,17 +23,23 @@ import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /** A broker in this process. The test reads each message of a client and writes each answer. */
 final class FakeBroker implements AutoCloseable {
+  /** An interval between signs of life that no test outlasts. */
+  static final int NEVER_MS = 600_000;
+
   private static final long WAIT_SECONDS_MAX = 30;
 
   /** One stream of a client. */
   static final class Call<Q, A> implements StreamObserver<Q> {
     private final BlockingQueue<Q> requests = new LinkedBlockingQueue<>();
     private final StreamObserver<A> answers;
+    /** True after a half-close by the client, false if it canceled the stream. */
+    final CompletableFuture<Boolean> wasHalfClosed = new CompletableFuture<>();
 
     Call(StreamObserver<A> answers) {
       this.answers = answers;
@@ -68,10 +74,13 @@ final class FakeBroker implements AutoCloseable {
     }
 
     @Override
-    public void onError(Throwable failure) {}
+    public void onError(Throwable failure) {
+      wasHalfClosed.complete(false);
+    }
 
     @Override
     public void onCompleted() {
+      wasHalfClosed.complete(true);
       answers.onCompleted();
     }
   }
@@ -120,7 +129,7 @@ final class FakeBroker implements AutoCloseable {
   }
 
   Brokers brokers() {
-    return new Brokers(name, InProcessChannelBuilder::forName);
+    return new Brokers(name, InProcessChannelBuilder::forName, NEVER_MS);
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.catamaran.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.protobuf.ByteString;
@@ -15,6 +16,7 @@ import io.catamaran.v1.ProducerIdentity;
 import io.catamaran.v1.Receipt;
 import io.grpc.Status;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -55,13 +57,25 @@ class ProducerTest {
         .setPartitionCount(1).setNextMessageId(nextMessageId).build();
   }
 
+  /** As a broker of version 0.2, which sends no notices. */
   private Call<ProduceSessionRequest, ProduceSessionResponse> accept(ProduceSessionResume expected)
       throws InterruptedException {
+    return accept(expected, ProduceSessionResponse.newBuilder());
+  }
+
+  private Call<ProduceSessionRequest, ProduceSessionResponse> acceptWithNotices(ProduceSessionResume expected)
+      throws InterruptedException {
+    return accept(expected, ProduceSessionResponse.newBuilder()
+        .setAliveIntervalMs(FakeBroker.NEVER_MS).setPartitionCount(1).setMessageBytesMax(1_000));
+  }
+
+  private Call<ProduceSessionRequest, ProduceSessionResponse> accept(
+      ProduceSessionResume expected, ProduceSessionResponse.Builder answer) throws InterruptedException {
     Call<ProduceSessionRequest, ProduceSessionResponse> session = FakeBroker.take(broker.sessions);
     ProduceSessionRequest.Open open = session.next().getOpen();
     assertEquals("cars", open.getTopic());
     assertEquals(expected, open.hasResume() ? open.getResume() : null);
-    session.answer(ProduceSessionResponse.newBuilder().setMessageId(-1).setWindowBytes(1 << 20)
+    session.answer(answer.setMessageId(-1).setWindowBytes(1 << 20)
         .setResume(expected == null ? resume(0) : expected).build());
     return session;
   }
@@ -74,6 +88,15 @@ class ProducerTest {
   private static ProduceSessionResponse rejected(long messageId, String reason) {
     return ProduceSessionResponse.newBuilder().setMessageId(messageId).setResume(resume(messageId + 1))
         .addResults(PartitionResult.newBuilder().setError(Error.newBuilder().setReason(reason))).build();
+  }
+
+  private static ProduceSessionResponse end(Long... maybeStored) {
+    return ProduceSessionResponse.newBuilder().setMessageId(-2)
+        .setEnd(ProduceSessionResponse.End.newBuilder().addAllMaybeStored(List.of(maybeStored))).build();
+  }
+
+  private CompletableFuture<Delivery> sendTo(int partition, String value) {
+    return producer.send(Record.of("cars", null, value).withPartition(partition));
   }
 
   private CompletableFuture<Delivery> send(String value) {
@@ -123,19 +146,112 @@ class ProducerTest {
   @Test
   void aStreamCanEndWithItsLoginWhileARecordIsStored() throws Exception {
     CompletableFuture<Delivery> sent = send("a");
-    var session = accept(null);
+    var session = acceptWithNotices(null);
     ProduceSessionRequest request = session.next();
+    session.answer(end(0L));
     session.fail(Status.Code.UNAUTHENTICATED, "LOGIN_EXPIRED");
-    session = accept(resume(0));
+    session = acceptWithNotices(resume(0));
     assertEquals(request, session.next());
-    session.fail(Status.Code.PERMISSION_DENIED, "PERMISSION_DENIED");
-    assertEquals(Outcome.UNKNOWN, errorOf(sent).outcome());
-
     CompletableFuture<Delivery> later = send("b");
-    session = accept(null);
-    session.next();
+    session.answer(end());
     session.fail(Status.Code.PERMISSION_DENIED, "PERMISSION_DENIED");
+    FakeBroker.take(broker.sessions).fail(Status.Code.PERMISSION_DENIED, "PERMISSION_DENIED"); // the resume
+    assertEquals(Outcome.UNKNOWN, errorOf(sent).outcome());
+    FakeBroker.take(broker.sessions).fail(Status.Code.PERMISSION_DENIED, "PERMISSION_DENIED"); // a new session
     assertEquals("PERMISSION_DENIED", errorOf(later).reason());
+  }
+
+  @Test
+  void onlyRecordsInDoubtFailWhenTheTopicIsRecreated() throws Exception {
+    CompletableFuture<Delivery> inDoubt = sendTo(0, "a");
+    CompletableFuture<Delivery> notStored = sendTo(1, "b");
+    var session = acceptWithNotices(null);
+    session.next();
+    session.next();
+    session.answer(end(0L));
+    session.fail(Status.Code.NOT_FOUND, "UNKNOWN_TOPIC");
+    FakeBroker.take(broker.sessions).fail(Status.Code.ABORTED, "VERSION_MISMATCH");
+    assertEquals("OUTCOME_UNKNOWN", errorOf(inDoubt).reason());
+    session = acceptWithNotices(null);
+    assertEquals(1, session.next().getSend().getPartition());
+    session.answer(stored(0, 0));
+    assertEquals(0, notStored.get().offset());
+  }
+
+  @Test
+  void waitsForTheNoticeAfterARejection() throws Exception {
+    CompletableFuture<Delivery> rejected = sendTo(0, "a");
+    CompletableFuture<Delivery> behind = sendTo(1, "b");
+    var session = acceptWithNotices(null);
+    session.next();
+    session.next();
+    session.answer(rejected(0, "LIMIT_EXCEEDED"));
+    session.answer(end());
+    session.end();
+    assertEquals("LIMIT_EXCEEDED", errorOf(rejected).reason());
+    session = acceptWithNotices(resume(1));
+    session.next();
+    session.answer(rejected(1, "LIMIT_EXCEEDED"));
+    session.end();
+    assertEquals(Outcome.REJECTED, errorOf(behind).outcome());
+  }
+
+  @Test
+  void usesAddedPartitionsForNewMessagesOnly() throws Exception {
+    producer.send(Record.of("cars", "21", "a"));
+    var session = acceptWithNotices(null);
+    ProduceSessionRequest before = session.next();
+    assertEquals(List.of(0, 1), List.of(before.getSend().getPartition(), before.getSend().getPartitionCount()));
+    session.answer(ProduceSessionResponse.newBuilder().setMessageId(-2).setPartitionCount(7)
+        .setAlive(ProduceSessionResponse.Alive.getDefaultInstance()).build());
+    CompletableFuture<Delivery> result = producer.send(Record.of("cars", "21", "b"));
+    session.breakConnection();
+    session = acceptWithNotices(resume(0)); // this broker hasn't heard of the new partitions yet
+    assertEquals(before, session.next());
+    session.answer(stored(0, 0));
+    ProduceSessionRequest.Send after = session.next().getSend();
+    assertEquals(List.of(3, 7), List.of(after.getPartition(), after.getPartitionCount()));
+    session.answer(stored(1, 0));
+    assertEquals(3, result.get().partition());
+  }
+
+  @Test
+  void leavesASilentBroker() throws Exception {
+    CompletableFuture<Delivery> result = send("a");
+    var session = accept(null, ProduceSessionResponse.newBuilder().setAliveIntervalMs(4));
+    assertFalse(session.wasHalfClosed.get());
+    session = acceptWithNotices(resume(0));
+    session.next();
+    session.answer(stored(0, 3));
+    assertEquals(3, result.get().offset());
+  }
+
+  @Test
+  void sendsNoMessageAboveTheLimitOfTheBroker() throws Exception {
+    CompletableFuture<Delivery> large = send("x".repeat(1_001));
+    send("y".repeat(600));
+    send("z".repeat(600));
+    var session = acceptWithNotices(null);
+    assertEquals("REQUEST_TOO_LARGE", errorOf(large).reason());
+    assertEquals(1, session.next().getSend().getRecordsCount());
+    assertEquals(1, session.next().getSend().getRecordsCount());
+  }
+
+  @Test
+  void findsTheMessageThatAnOldBrokerRejectsWithAStatus() throws Exception {
+    CompletableFuture<Delivery> good = sendTo(0, "a");
+    CompletableFuture<Delivery> bad = sendTo(9, "b");
+    var session = accept(null);
+    session.next();
+    session.next();
+    session.fail(Status.Code.INVALID_ARGUMENT, "REQUEST_TOO_LARGE");
+    session = accept(resume(0));
+    session.next();
+    session.answer(stored(0, 0));
+    session.next();
+    session.fail(Status.Code.INVALID_ARGUMENT, "REQUEST_TOO_LARGE");
+    assertEquals(0, good.get().offset());
+    assertEquals("REQUEST_TOO_LARGE", errorOf(bad).reason());
   }
 
   @Test

@@ -56,7 +56,7 @@ class SecurityTest {
   /** It's its own authority. The key is beside it. */
   private Path certificate(String name) throws Exception {
     String command = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=NAME"
-        + " -keyout NAME.key -out NAME.pem -addext subjectAltName=IP:127.0.0.1,DNS:brokers.example";
+        + " -keyout NAME.key -out NAME.pem -addext subjectAltName=IP:127.0.0.1,DNS:brokers.example,DNS:cars_1";
     ProcessBuilder openssl = new ProcessBuilder(command.replace("NAME", name).split(" "));
     assertEquals(0, openssl.directory(folder.toFile()).start().waitFor());
     return folder.resolve(name + ".pem");
@@ -130,6 +130,8 @@ class SecurityTest {
     assertThrows(IllegalArgumentException.class, () -> admin(address, new Security().caFile(folder.resolve("none"))));
     assertThrows(IllegalArgumentException.class, () -> admin(address, new Security().certificate(ca, ca)));
     assertThrows(IllegalArgumentException.class, () -> new Admin(address, new AdminOptions().clientId("a\nb")));
+    assertThrows(IllegalArgumentException.class, () -> admin(address, new Security().serverName("a b")));
+    assertThrows(IllegalArgumentException.class, () -> new Producer("http://" + address));
   }
 
   @Test
@@ -139,6 +141,35 @@ class SecurityTest {
     assertFails("TLS_FAILED", "other.example", admin(address, new Security().caFile(ca).serverName("other.example")));
     String plain = serve(InsecureServerCredentials.create());
     assertFails("TLS_FAILED", "not an SSL/TLS record", admin(plain, new Security().password("ada", "secret")));
+  }
+
+  @Test
+  void connectsToANameWithAnUnderscore() throws Exception {
+    String plain = serve(InsecureServerCredentials.create());
+    new Admin(plain.replace("127.0.0.1", "cars_1")).listUsers(); // src/test/hosts has the name
+    String named = address.replace("127.0.0.1", "cars_1");
+    admin(named, new Security().caFile(ca).password("ada", "secret")).listUsers();
+    admin(address, new Security().caFile(ca).serverName("cars_1")).listUsers();
+    assertFails("TLS_FAILED", "certification path", admin(named, new Security().caFile(certificate("other"))));
+    assertFails("TLS_FAILED", "cars_2", admin(address.replace("127.0.0.1", "cars_2"), new Security().caFile(ca)));
+  }
+
+  @Test
+  void logsInWithACertificateAtANameWithAnUnderscore() throws Exception {
+    Path own = certificate("ada");
+    String named = serve(TlsServerCredentials.newBuilder()
+        .keyManager(ca.toFile(), folder.resolve("broker.key").toFile())
+        .trustManager(own.toFile()).clientAuth(TlsServerCredentials.ClientAuth.REQUIRE).build())
+        .replace("127.0.0.1", "cars_1");
+    admin(named, new Security().caFile(ca).certificate(own, folder.resolve("ada.key"))).listUsers();
+  }
+
+  @Test
+  void aWildcardStandsForOneLabel() {
+    assertTrue(NameCheck.matches("*.brokers.example", "Cars_1.Brokers.example"));
+    assertFalse(NameCheck.matches("*.brokers.example", "a.cars_1.brokers.example"));
+    assertFalse(NameCheck.matches("*.cars_1.example", "cars_1.example"));
+    assertFalse(NameCheck.matches("*.example", "cars_1.example"));
   }
 
   @Test

@@ -1,0 +1,63 @@
+package io.catamaran.client;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+
+/** Records of one partition that are sent in one message, and stored completely or not at all. */
+final class Batch {
+  static final long NOT_SENT = -1;
+
+  final int partition;
+  final int partitionCount; // when the partition was chosen
+  final List<PendingRecord> records = new ArrayList<>();
+  int bytes;
+  long messageId = NOT_SENT; // on the current stream
+  boolean isInDoubt; // an earlier stream might have stored it
+
+  Batch(int partition, int partitionCount) {
+    this.partition = partition;
+    this.partitionCount = partitionCount;
+  }
+
+  void add(PendingRecord record) {
+    records.add(record);
+    bytes += record.bytes;
+  }
+
+  Batch slice(int from, int to) {
+    Batch part = new Batch(partition, partitionCount);
+    records.subList(from, to).forEach(part::add);
+    return part;
+  }
+
+  boolean mightBeStored() {
+    return isInDoubt || messageId != NOT_SENT;
+  }
+
+  /** Whether all its records have a result: only their place in the order matters. */
+  boolean isExpired(long now) {
+    return records.get(records.size() - 1).isExpired(now);
+  }
+
+  /** {@code baseOffset} is negative if it isn't known. */
+  void succeed(long baseOffset) {
+    for (int i = 0; i < records.size(); i++) {
+      records.get(i).result.complete(new Delivery(partition, baseOffset < 0 ? -1 : baseOffset + i));
+    }
+  }
+
+  void fail(CatamaranException error) {
+    for (PendingRecord record : records) record.result.completeExceptionally(error);
+  }
+
+  /** Fails the records whose time is over. A batch that might be stored keeps them, since it can't change. */
+  void expire(long now, Supplier<CatamaranException> error) {
+    int count = 0;
+    for (; count < records.size() && records.get(count).isExpired(now); count++) {
+      if (!records.get(count).result.isDone()) records.get(count).result.completeExceptionally(error.get());
+      if (!mightBeStored()) bytes -= records.get(count).bytes;
+    }
+    if (!mightBeStored()) records.subList(0, count).clear();
+  }
+}

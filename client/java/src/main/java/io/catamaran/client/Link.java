@@ -1,0 +1,185 @@
+package io.catamaran.client;
+
+import io.grpc.ManagedChannel;
+import io.grpc.stub.StreamObserver;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+
+/**
+ * One stream at a time, to any broker. Ends a stream whose broker is silent, and chooses the broker and the time of
+ * the next one. Call it with the monitor of its loop. It calls its listener on that loop.
+ */
+final class Link<Q, A> {
+  private static final System.Logger LOG = System.getLogger("io.catamaran.client");
+
+  // Silence is counted in steps of the loop, not by the clock, so a pause of this process is one step.
+  private static final int STEPS_PER_INTERVAL = 4;
+  private static final int SILENT_INTERVALS_MIN = 5;
+  private static final int SILENT_INTERVALS_MAX = 30;
+  // A stream that has worked for so long doesn't continue a series of failures, or of silent streams.
+  private static final long STEADY_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long LASTING_NANOS = TimeUnit.MINUTES.toNanos(2);
+
+  interface Listener<A> {
+    void onResponse(A response);
+
+    /** The stream has ended. {@code isClean}: with the status OK. */
+    void onEnd(CatamaranException error, boolean isClean);
+
+    /** The pause of {@link #moveOn} is over. */
+    void onCanOpen();
+  }
+
+  private final String name; // for the log
+  private final Brokers brokers;
+  private final Loop loop;
+  private final BiFunction<ManagedChannel, StreamObserver<A>, StreamObserver<Q>> method;
+  private final Listener<A> listener;
+
+  private Stream stream; // null: none
+  private String broker;
+  private boolean isPausing;
+  private int failures; // in a row
+  private boolean hasWarned; // about these failures
+  private int silentIntervalsMax = SILENT_INTERVALS_MIN;
+
+  Link(String name, Brokers brokers, Loop loop,
+      BiFunction<ManagedChannel, StreamObserver<A>, StreamObserver<Q>> method, Listener<A> listener) {
+    this.name = name;
+    this.brokers = brokers;
+    this.loop = loop;
+    this.method = method;
+    this.listener = listener;
+    this.broker = brokers.first();
+  }
+
+  boolean isOpen() {
+    return stream != null;
+  }
+
+  boolean canOpen() {
+    return stream == null && !isPausing;
+  }
+
+  void open(Q first) {
+    stream = new Stream();
+    expectResponsesEvery(brokers.aliveIntervalMs);
+    send(first);
+  }
+
+  /** Does nothing after {@link #halfClose}. */
+  void send(Q request) {
+    if (!stream.isHalfClosed) stream.requests.onNext(request);
+  }
+
+  void halfClose() {
+    if (!stream.isHalfClosed) stream.requests.onCompleted();
+    stream.isHalfClosed = true;
+  }
+
+  /** Ends the stream, if there is one, without calling the listener. */
+  void cancel() {
+    if (stream != null) stream.channel.shutdownNow();
+    stream = null;
+  }
+
+  /** The broker of this stream responds at least this often. 0: it doesn't, and only gRPC's keepalive watches it. */
+  void expectResponsesEvery(int intervalMs) {
+    if (stream.intervalMs == intervalMs) return;
+    stream.intervalMs = intervalMs;
+    stream.watch(++stream.lastWatch);
+  }
+
+  /** The stream has carried records or a result, not only signs of life. */
+  void noteProgress() {
+    forgetFailures();
+    silentIntervalsMax = SILENT_INTERVALS_MIN;
+  }
+
+  /** Prepares the stream after a failed one: at the next broker at once, and with a pause when all were tried. */
+  void moveOn(CatamaranException error) {
+    boolean hasExpired = error.reason().equals(CatamaranException.LOGIN_EXPIRED);
+    // Brokers stop and tokens expire regularly. That needs attention only if the next stream is no better.
+    boolean isRoutine = failures == 0 && (hasExpired || error.reason().equals("SHUTTING_DOWN"));
+    if (!isRoutine && !hasWarned) {
+      hasWarned = true;
+      LOG.log(System.Logger.Level.WARNING, "{0} reconnects: {1}", name, error.getMessage());
+    }
+    if (!hasExpired) broker = brokers.next(broker);
+    isPausing = true;
+    loop.schedule(() -> {
+      isPausing = false;
+      listener.onCanOpen();
+    }, brokers.pauseMs(++failures));
+  }
+
+  private void forgetFailures() {
+    failures = 0;
+    hasWarned = false;
+  }
+
+  /** One call on a connection of its own. */
+  private final class Stream implements StreamObserver<A> {
+    final long openedAt = System.nanoTime();
+    final ManagedChannel channel = brokers.connect(broker);
+    final StreamObserver<Q> requests = method.apply(channel, this);
+    int intervalMs;
+    int lastWatch; // the number of the only one that continues
+    int silentSteps;
+    boolean hasResponded;
+    boolean isHalfClosed;
+
+    void watch(int number) {
+      if (stream != this || number != lastWatch || intervalMs == 0) return;
+      if (silentSteps++ < silentIntervalsMax * STEPS_PER_INTERVAL) {
+        loop.schedule(() -> watch(number), Math.max(1, intervalMs / STEPS_PER_INTERVAL));
+        return;
+      }
+      String message = "Broker " + broker + " sent nothing for " + (long) silentIntervalsMax * intervalMs + " ms.";
+      if (hasWorkedFor(LASTING_NANOS)) silentIntervalsMax = SILENT_INTERVALS_MIN;
+      // The network might be too slow for this limit, or all brokers are.
+      if (hasResponded || failures >= brokers.count()) {
+        silentIntervalsMax = Math.min(2 * silentIntervalsMax, SILENT_INTERVALS_MAX);
+      }
+      brokers.wasSilent(broker);
+      end(new CatamaranException(CatamaranException.OUTCOME_UNKNOWN, message), false);
+    }
+
+    private boolean hasWorkedFor(long nanos) {
+      return hasResponded && System.nanoTime() - openedAt > nanos;
+    }
+
+    private void end(CatamaranException error, boolean isClean) {
+      if (hasWorkedFor(STEADY_NANOS)) forgetFailures();
+      cancel();
+      listener.onEnd(error, isClean);
+    }
+
+    private void handle(Runnable event) {
+      loop.execute(() -> {
+        if (stream == this) event.run();
+      });
+    }
+
+    @Override
+    public void onNext(A response) {
+      handle(() -> {
+        silentSteps = 0;
+        hasResponded = true;
+        brokers.answered(broker, channel);
+        listener.onResponse(response);
+      });
+    }
+
+    @Override
+    public void onError(Throwable failure) {
+      handle(() -> end(brokers.judge(broker, CatamaranException.from(failure)), false));
+    }
+
+    @Override
+    public void onCompleted() {
+      handle(() -> end(
+          new CatamaranException(CatamaranException.OUTCOME_UNKNOWN, "The broker ended the stream."), true));
+    }
+  }
+}
