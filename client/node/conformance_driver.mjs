@@ -1,67 +1,110 @@
-// The driver for the cases of tests/conformance on a closed cluster. The package has no admin client.
+// The driver of this library for tests/conformance, whose README.md has the protocol.
+/** @import { Bootstrap, ConnectionOptions, Data, StoredRecord } from './index.js' */
 import { readFile } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
-import { setTimeout } from 'node:timers/promises';
-import { consume, produce } from './index.js';
+import { Admin, CatamaranError, Consumer, Producer } from './index.js';
 
-let address;
-let options;
+const SHOWN_BYTES_MAX = 1_000;
+
+/** @typedef {string | null | undefined | { fill: string, bytes: number }} Given */
+
+/** @type {{ bootstrap: Bootstrap, options: ConnectionOptions, admin: Admin, producer: Producer }} */
+let client;
+/** @type {Promise<object>[]} */
 const results = [];
-const readers = new Map();
+/** @type {Record<string, Consumer>} */
+const readers = {};
 
-const failure = ({ reason = 'OUTCOME_UNKNOWN', message }) => (
-  { error: { reason, outcome: reason === 'OUTCOME_UNKNOWN' ? 'unknown' : 'rejected', message } });
+/** @type {(given: Given) => Data} */
+const toData = (given) => (given && typeof given === 'object' ? Buffer.alloc(given.bytes, given.fill) : given ?? null);
 
+/** @param {Buffer | null} data */
+function shown(data) {
+  if (!data || data.length <= SHOWN_BYTES_MAX) return data && `${data}`;
+  const isMixed = !data.equals(Buffer.alloc(data.length, data[0]));
+  return { fill: String.fromCharCode(data[0]), bytes: data.length, ...(isMixed && { mixed: true }) };
+}
+
+/** @param {StoredRecord} record */
+const toJson = ({ topic, partition, offset, key, value, headers }) => ({
+  topic, partition, offset, key: shown(key), value: shown(value),
+  ...(headers.length > 0 && { headers: headers.map(([name, data]) => [name, shown(data)]) }),
+});
+
+/** @param {unknown} error */
+function failure(error) {
+  if (!(error instanceof CatamaranError)) throw error;
+  return { error: { reason: error.reason, outcome: error.outcome, message: error.message } };
+}
+
+/** @type {Record<string, (command: any) => Promise<object | void>>} */
 const commands = {
-  connect({ bootstrap, security: given }) {
-    [address] = bootstrap;
-    options = {
+  async connect({ bootstrap, delivery_timeout_ms: deliveryTimeoutMs, security: given }) {
+    const options = {
       security: given && {
         caFile: given.ca_file, serverName: given.server_name, certificateFile: given.certificate_file,
         keyFile: given.key_file, user: given.user, password: given.password,
         token: given.token_file && (() => readFile(given.token_file, 'utf8')),
       },
     };
+    const producer = new Producer(bootstrap, { ...options, deliveryTimeoutMs });
+    client = { bootstrap, options, admin: new Admin(bootstrap, options), producer };
   },
 
-  async send({ topic, records }) {
-    results.push(...await produce(address, topic, records, options).catch((error) => records.map(() => failure(error))));
+  async create_topic({ topic, partitions, replication_factor: replicationFactor, configs }) {
+    await client.admin.createTopic(topic, { partitions, replicationFactor, configs });
   },
 
-  delete_topic: () => ({ unsupported: true }),
+  delete_topic: ({ topic }) => client.admin.deleteTopic(topic),
 
-  flush: () => ({ results: results.splice(0) }),
+  add_partitions: async ({ topic, partitions }) => void await client.admin.addPartitions(topic, partitions),
 
-  subscribe({ reader, group, topics }) {
-    const stop = new AbortController();
-    const records = consume(address, group, topics, { ...options, signal: stop.signal });
-    readers.set(reader, { records, stop });
-  },
+  describe_topic: async ({ topic }) => ({ partitions: (await client.admin.describeTopic(topic)).partitions.length }),
 
-  async read({ reader, count, timeout_ms: timeoutMs }) {
-    const state = readers.get(reader);
-    const timeout = setTimeout(timeoutMs, undefined, { ref: false });
-    const records = [];
-    while (records.length < count) {
-      state.next ??= state.records.next();
-      const record = (await Promise.race([state.next, timeout]))?.value;
-      if (!record) break;
-      state.next = undefined;
-      const { topic, partition, offset, key, value } = record;
-      records.push({ topic, partition, offset, key: key && `${key}`, value: value && `${value}` });
+  list_topics: async () => ({ topics: (await client.admin.listTopics()).map(({ name }) => name) }),
+
+  /** @param {{ topic: string, partition?: number, records: { key: Given, value: Given, headers?: [string, Given][] }[] }} _ */
+  async send({ topic, partition, records }) {
+    for (const { key, value, headers = [] } of records) {
+      await client.producer.ready();
+      results.push(client.producer.send(topic, {
+        partition, key: toData(key), value: toData(value), headers: headers.map(([name, data]) => [name, toData(data)]),
+      }).catch(failure));
     }
-    return { records };
   },
 
-  async close_reader({ reader }) {
-    const { records, stop } = readers.get(reader);
-    stop.abort();
-    for await (const _ of records);
+  async flush() {
+    await client.producer.flush();
+    return { results: await Promise.all(results.splice(0)) };
   },
+
+  async subscribe({ reader, group, topics, instance_id: instanceId, session_timeout_ms: sessionTimeoutMs }) {
+    readers[reader] = new Consumer(client.bootstrap, group, topics, { ...client.options, instanceId, sessionTimeoutMs });
+  },
+
+  async read({ reader, count, timeout_ms: timeoutMs, commit = true }) {
+    const deadline = performance.now() + timeoutMs;
+    const records = [];
+    try {
+      while (records.length < count) {
+        const record = await readers[reader].poll({ timeoutMs: Math.max(0, Math.ceil(deadline - performance.now())) });
+        if (!record) break;
+        records.push(toJson(record));
+      }
+    } catch (error) {
+      return { ...(records.length > 0 && { records }), ...failure(error) };
+    }
+    const failed = commit && await readers[reader].commit().catch(failure);
+    return { records, ...(failed && { commit_error: failed.error }) };
+  },
+
+  commit: ({ reader }) => readers[reader].commit(),
+
+  close_reader: ({ reader }) => readers[reader].close({ processed: true }),
 };
 
+// Nothing is closed at the end: clients that nobody waits for let the process end.
 for await (const line of createInterface({ input: process.stdin })) {
   const command = JSON.parse(line);
-  const answer = await (async () => commands[command.do](command))().catch(failure);
-  console.log(JSON.stringify(answer ?? {}));
+  console.log(JSON.stringify(await commands[command.do](command).catch(failure) ?? {}));
 }

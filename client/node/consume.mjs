@@ -8,6 +8,7 @@ const [address, group, ...topics] = process.argv.slice(2);
 const stop = new AbortController();
 for (const name of ['SIGINT', 'SIGTERM']) process.on(name, () => stop.abort());
 
+/** @param {import('./index.js').Gap} gap */
 function onGap({ topic, partition, records, resumes_at: offset }) {
   console.error(`${topic}-${partition}: ${records} records can't be read any more; resumes at offset ${offset}`);
 }

@@ -1,3 +1,6 @@
+/** Addresses of brokers: `'host1:7400'`, `'host1:7400,host2:7400'`, or an array. One that answers is enough. */
+export type Bootstrap = string | readonly string[];
+
 /** Text is stored as UTF-8. Null isn't the same as empty. */
 export type Data = string | Uint8Array | null;
 
@@ -6,6 +9,20 @@ export interface NewRecord {
   key?: Data;
   value?: Data;
   headers?: [name: string, value: Data][];
+}
+
+export interface ProducerRecord extends NewRecord {
+  /** Default: chosen by the key. */
+  partition?: number;
+  /** A number counts milliseconds since 1970. Default: the time of arrival at the broker. */
+  timestamp?: Date | number;
+}
+
+/** Where a record was stored. */
+export interface Place {
+  partition: number;
+  /** -1 if a retry found that the record had been stored, but too long ago to know its offset. */
+  offset: number;
 }
 
 export interface StoredRecord {
@@ -22,13 +39,14 @@ export interface StoredRecord {
 export interface Gap {
   topic: string;
   partition: number;
+  /** CAUSE_DELETED, CAUSE_LOST or CAUSE_TOMBSTONES. */
   cause: string;
   /** The highest possible number of affected records. */
   records: number;
   resumes_at: number;
 }
 
-/** A partition that can't be read any further. */
+/** A partition that can't be read any further, until a seek past `offset`. */
 export interface Stopped {
   topic: string;
   partition: number;
@@ -59,37 +77,156 @@ export interface ConnectionOptions {
   clientId?: string;
 }
 
-/** What both functions throw. */
-export interface CatamaranError extends Error {
-  /** A stable code, such as PERMISSION_DENIED or TLS_FAILED. Absent if the connection broke. */
-  reason?: string;
+/** Every failure of a broker or of a connection. A wrong argument is a TypeError. */
+export class CatamaranError extends Error {
+  constructor(
+    reason: string, message: string,
+    details?: { metadata?: Record<string, string>; retryDelayMs?: number; code?: number },
+  );
+  /** A stable code, such as UNKNOWN_TOPIC or TLS_FAILED. */
+  reason: string;
+  /** `rejected`: nothing was stored or changed. `unknown`: it might have been. */
+  outcome: 'rejected' | 'unknown';
+  /** Whether the same request can succeed later. The client has already retried until its time limit. */
+  retriable: boolean;
+  /** The values in the message, such as `log_start`. */
+  metadata: Record<string, string>;
+  /** How long to wait before a retry. 0 if waiting doesn't help. */
+  retryDelayMs: number;
+  /** The gRPC status code, if the broker gave one. */
+  code: number | undefined;
 }
 
-export interface ConsumeOptions extends ConnectionOptions {
-  /** Leaves the group after the records that were received together with the current one. */
+export interface ProducerOptions extends ConnectionOptions {
+  /** Who must have a record before it counts as stored. Default: all in-sync replicas. */
+  acks?: 'all' | 'leader';
+  /** How the brokers compress the records. Default: none. */
+  compression?: 'none' | 'gzip' | 'snappy' | 'lz4' | 'zstd';
+  /** How long a batch waits for more records while others are on their way. Default: 5. */
+  lingerMs?: number;
+  /** The size at which a batch is full. Default: 256 KiB. */
+  batchBytes?: number;
+  /** The size of all records without a result at which `send` fails with OVERLOADED. Default: 64 MiB. */
+  bufferBytes?: number;
+  /** The longest time from `send` to the record's result. Default: 120,000. */
+  deliveryTimeoutMs?: number;
+  /** Learns of failed records, once per minute for each reason. Default: process.emitWarning. */
+  onWarning?: (text: string) => void;
+}
+
+/** Stores records in order and without duplicates. It connects with its first record. */
+export class Producer {
+  constructor(bootstrap: Bootstrap, options?: ProducerOptions);
+  /**
+   * Copies the record and sends it. Call it again without waiting: the records then share their requests. A failure
+   * rejects the promise and causes a warning, but never an unhandled rejection. A wrong argument throws at once.
+   */
+  send(topic: string, record: ProducerRecord): Promise<Place>;
+  /** Waits until the buffer is less than half full. */
+  ready(): Promise<void>;
+  /** Waits until each record that was sent before has its result. Failed records don't make it throw. */
+  flush(): Promise<void>;
+  /** Waits as `flush` does, then disconnects. Records that have no result after `timeoutMs` fail. */
+  close(options?: { timeoutMs?: number }): Promise<void>;
+}
+
+export interface ConsumerOptions extends ConnectionOptions {
+  /** Where a new group starts. `error` fails with OFFSET_OUT_OF_RANGE instead, also at a gap. Default: earliest. */
+  start?: 'earliest' | 'latest' | 'error';
+  /** A name that the member keeps across restarts, and with it its partitions. A second process replaces the first. */
+  instanceId?: string;
+  /** The group excludes a member that doesn't reply for so long. Default: 45,000. */
+  sessionTimeoutMs?: number;
+  /** How many records the broker sends ahead. Default: 2,000, and 1,000 for `consume`. */
+  prefetchRecords?: number;
+  /** How many bytes the broker sends ahead. Default: 32 MiB, and 4 MiB for `consume`. */
+  prefetchBytes?: number;
+  /** Ends the loop after the current record, commits that record too, and leaves the group. */
   signal?: AbortSignal;
-  /** Default: console.error. */
-  onGap?: (gap: Gap) => void;
-  /** Default: console.error. */
-  onStopped?: (stopped: Stopped) => void;
+  /** It's awaited. If it throws, the gap comes again. Default: a warning, and console.error for `consume`. */
+  onGap?: (gap: Gap) => unknown;
+  /** Like `onGap`. The other partitions continue. */
+  onStopped?: (stopped: Stopped) => unknown;
+  /** Learns of failed commits, outages and missing topics, once per minute each. Default: process.emitWarning. */
+  onWarning?: (text: string) => void;
 }
 
 /**
- * Stores records with one request, and returns where. Doesn't retry: if the connection breaks, the records
- * might have been stored.
- *
- * @param address of any broker, such as 127.0.0.1:7400
+ * Reads topics as a member of a consumer group, at least once. It joins at once. A record counts as processed when the
+ * next one is requested, or with `commit`. If a broker rejects the member, every later call throws that error.
+ */
+export class Consumer {
+  constructor(bootstrap: Bootstrap, group: string, topics: string | string[], options?: ConsumerOptions);
+  /** The partitions that are assigned to this member. */
+  get assignment(): { topic: string; partition: number }[];
+  /** The end of the loop closes the consumer. After a `break` or an exception, the group reads the last record again. */
+  [Symbol.asyncIterator](): AsyncGenerator<StoredRecord, void, void>;
+  /** Returns the next record. Returns undefined after `timeoutMs`, or when the consumer is closed. */
+  poll(options?: { timeoutMs?: number }): Promise<StoredRecord | undefined>;
+  /**
+   * Commits the offsets of all returned records, including the last one, and waits until they are stored. Fails with
+   * OUTCOME_UNKNOWN after `timeoutMs` (30,000), and once with FENCED_MEMBER_EPOCH if the last record's partition was
+   * lost before its offset was committed.
+   */
+  commit(options?: { timeoutMs?: number }): Promise<void>;
+  /** Continues an assigned partition at another offset. Throws INVALID_ARGUMENT for any other partition. */
+  seek(topic: string, partition: number, offset: number): void;
+  /**
+   * Commits the offsets of the processed records and leaves the group. Never throws: a failure is a warning. The last
+   * returned record counts only with `processed`, since the work on it might have failed or might still run.
+   */
+  close(options?: { processed?: boolean }): Promise<void>;
+}
+
+export interface Topic {
+  name: string;
+  /** The numbers are broker ids. `leader` is null while the partition has none. */
+  partitions: { partition: number; leader: number | null; replicas: number[]; inSyncReplicas: number[] }[];
+  /** All effective settings. `listTopics` leaves it empty. */
+  configs: Record<string, string>;
+}
+
+/** What is absent has the cluster's default. */
+export interface TopicOptions {
+  partitions?: number;
+  replicationFactor?: number;
+  configs?: Record<string, string | number | boolean>;
+}
+
+export interface AdminOptions extends ConnectionOptions {
+  /** How long a call tries brokers. Default: 30,000. */
+  timeoutMs?: number;
+}
+
+/** Manages topics. A change is made only once, however often the client must send it. */
+export class Admin {
+  constructor(bootstrap: Bootstrap, options?: AdminOptions);
+  /** Fails with TOPIC_EXISTS if the name is taken. */
+  createTopic(name: string, options?: TopicOptions): Promise<Topic>;
+  /** Deletes a topic and its records permanently. */
+  deleteTopic(name: string): Promise<void>;
+  /** Raises the number of partitions to `total`. New records with an existing key might then go to another one. */
+  addPartitions(name: string, total: number): Promise<Topic>;
+  describeTopic(name: string): Promise<Topic>;
+  /** Returns all topics, sorted by name. */
+  listTopics(options?: { includeInternal?: boolean }): Promise<Topic[]>;
+  /** Disconnects. Calls that have no answer yet fail. */
+  close(): Promise<void>;
+}
+
+export type ProduceOptions = AdminOptions;
+export type ConsumeOptions = ConsumerOptions;
+
+/**
+ * Stores records with one request on a connection of its own, and returns where. The records of a partition are stored
+ * completely or not at all. It retries only what surely wasn't stored, and fails with OUTCOME_UNKNOWN if the connection
+ * breaks before the answer. If only some partitions fail, the error has the `results` of all.
  */
 export function produce(
-  address: string, topic: string, records: NewRecord[], options?: ConnectionOptions,
-): Promise<{ partition: number; offset: number }[]>;
+  address: Bootstrap, topic: string, records: NewRecord[], options?: ProduceOptions,
+): Promise<Place[]>;
 
-/**
- * Reads topics as a member of a consumer group, at least once. A record counts as processed when the next
- * one is requested. Throws if the connection breaks: call it again to continue.
- *
- * @param address of any broker, such as 127.0.0.1:7400
- */
+/** Iterates over a new Consumer. */
 export function consume(
-  address: string, group: string, topics: string[], options?: ConsumeOptions,
+  address: Bootstrap, group: string, topics: string[], options?: ConsumeOptions,
 ): AsyncGenerator<StoredRecord, void, void>;

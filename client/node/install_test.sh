@@ -1,36 +1,81 @@
 #!/usr/bin/env bash
-# Installs the package into an empty folder outside of the tree, and stores and reads a record with a real broker.
+# Installs the package outside of the tree in each way that README.md shows, and runs its examples with real brokers.
 #
 #   client/node/install_test.sh BUILD      # a build of the project, such as build/release
 set -euo pipefail
 
 package=$(cd -P "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-build=$(cd "$1" && pwd)
+catamaran=$(cd "$1" && pwd)/client/cli/catamaran
 folder=$(mktemp -d)
-trap 'kill "$broker" 2>/dev/null && wait "$broker" || true; rm -rf "$folder"' EXIT
-free_port() { python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])'; }
+clusters=()
+trap 'kill "${clusters[@]}" 2>/dev/null || true; wait; rm -rf "$folder"' EXIT
+export npm_config_audit=false npm_config_fund=false npm_config_loglevel=error npm_config_prefer_offline=true
 
-address=127.0.0.1:$(free_port)
-"$build/broker/catamarand" --data.directory="$folder/data" --listen.client="$address" \
-  --listen.http="127.0.0.1:$(free_port)" --listen.peer="127.0.0.1:$(free_port)" 2>"$folder/log" &
-broker=$!
-
-mkdir "$folder/program"
-cd "$folder/program"
-npm install --no-audit --no-fund --silent "$package"
-"$build/client/cli/catamaran" --brokers "$address" --quiet cluster info --wait 60s >/dev/null
-"$build/client/cli/catamaran" --brokers "$address" --quiet topic create cars
-cat >program.mjs <<'END'
-import { consume, produce } from 'catamaran';
-
-const [address] = process.argv.slice(2);
-console.log(await produce(address, 'cars', [{ key: 'car-1', value: 'parked' }, { value: null }, { value: '' }]));
-const read = [];
-for await (const record of consume(address, 'billing', ['cars'])) {
-  read.push(record);
-  if (read.length === 3) break;
+# address_of NAME: waits for that cluster.
+address_of() {
+  "$catamaran" --quiet dev status --data "$folder/$1" --wait=60s --output=json |
+    node -p 'JSON.parse(fs.readFileSync(0)).brokers[0].client_address'
 }
-console.log(read.map(({ key, value }) => `${key}:${value === null ? 'null' : `"${value}"`}`).join(' '));
-END
-node program.mjs "$address" | tee output
-grep -qx 'car-1:"parked" null:null null:""' output
+"$catamaran" --quiet dev start --nodes=1 --base-port=0 --data "$folder/open" >/dev/null &
+clusters+=($!)
+"$catamaran" --quiet dev start --nodes=1 --base-port=0 --data "$folder/closed" --secure >/dev/null &
+clusters+=($!)
+open=$(address_of open)
+closed=$(address_of closed)
+
+# example NUMBER ADDRESS: writes that example of README.md into a file.
+example() {
+  awk -v wanted="$1" '/^```$/ { copies = 0 } copies; /^```js$/ { copies = ++seen == wanted }' "$package/README.md" |
+    sed "s/localhost:7400/$2/" >"example-$1.mjs"
+}
+
+# expect NUMBER ADDRESS PATTERN: the example ends by itself, and prints a line with the pattern.
+expect() {
+  example "$1" "$2"
+  timeout 100 node "example-$1.mjs" | tee output
+  grep -q "$3" output
+}
+
+# try WAY SOURCE: installs the package into a new folder, and runs the examples there.
+try() {
+  echo "== from $1"
+  mkdir "$folder/$1"
+  cd "$folder/$1"
+  echo '{"type": "module"}' >package.json
+  npm install "$2"
+  cp "$folder"/closed/secrets/{ca.pem,admin.password} .
+  expect 1 "$open" '^cars has 6 partitions$'
+  expect 2 "$open" '^stored in cars-[0-5] at offset 0$'
+  # This one reads until Ctrl-C.
+  example 3 "$open"
+  mkfifo records
+  timeout --foreground 100 node example-3.mjs >records &
+  [[ $(head -n 1001 records | grep -c -E '^car-[0-9]+ is (parked|driving)$') -eq 1001 ]]
+  kill -INT $!
+  wait $!
+  expect 4 "$open" '^a car was sold$'
+  expect 5 "$closed" '^logged in, and found 0 topics$'
+  "$catamaran" --quiet --brokers "$open" topic delete cars --yes >/dev/null
+}
+
+[[ $(grep -c '^```js$' "$package/README.md") -eq 5 ]] || { echo "This test must run each example of README.md." >&2 && exit 1; }
+
+try folder "$package"
+
+try file "$folder/$(cd "$folder" && npm pack --silent "$package" | tail -n 1)"
+"$package/../../tests/tools/fetch.sh" typescript
+modules=$package/../../build/tools/typescript/node_modules
+cp "$package/test/usage.ts" .
+"$modules/.bin/tsc" --noEmit --strict --module node16 --lib es2022 --typeRoots "$modules/@types" --types node usage.ts
+
+# A repository with the files as they are now, also those that aren't committed.
+mkdir -p "$folder/repository/client/node"
+cd "$folder/repository"
+tar -C "$package" --exclude=node_modules -c . | tar -C client/node -x
+git init --quiet
+git config user.name test
+git config user.email test@example.com
+git add .
+git commit --quiet --message 'The project'
+git branch node "$(git commit-tree -m 'The package for Node' HEAD:client/node)"
+try git "git+file://$folder/repository#node"

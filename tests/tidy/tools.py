@@ -6,7 +6,7 @@
   tools.py ruff [--fix]     ruff over Python files that old_python.txt doesn't list
   tools.py mypy             mypy --strict over the same files, without test cases
   tools.py go [--fix]       gofmt over Go files, and go vet over client/go
-  tools.py typescript       tsc over client/node/index.d.ts and the programs that use it
+  tools.py typescript       tsc --strict over client/node: its source, its declarations and its tests
 
 tests/tools/fetch.sh installs the tools that Debian doesn't have.
 """
@@ -94,11 +94,9 @@ def check_go(fix: bool) -> bool:
 
 
 def check_typescript(fix: bool) -> bool:
-    fetch("typescript")
-    modules = TOOLS / "typescript/node_modules"
-    programs = [file for file in files(".ts", ".mjs") if file.startswith("client/node/")]
-    return run(modules / ".bin/tsc", "--noEmit", "--strict", "--allowJs", "--checkJs", "--noImplicitAny", "false",
-               "--module", "node16", "--lib", "es2022", "--typeRoots", modules / "@types", "--types", "node", *programs)
+    fetch("typescript", "node")
+    tsc = TOOLS / "typescript/node_modules/.bin/tsc"
+    return all([run(tsc, "--project", folder) for folder in ("client/node", "client/node/test")])
 
 
 CHECKS = {

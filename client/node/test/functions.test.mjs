@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { consume, produce } from './index.js';
+import { consume, produce } from '../index.js';
 
 const PROGRAM = process.env.CATAMARAN ?? 'catamaran';
 const TIMEOUT_MS = 60_000;

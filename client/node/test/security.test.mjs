@@ -5,27 +5,10 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import grpc from '@grpc/grpc-js';
-import loader from '@grpc/proto-loader';
-import { consume, produce } from './index.js';
-
-/** @type {any} */
-const services = loader.loadSync(['catamaran/v1/group_service.proto', 'catamaran/v1/producer_service.proto'],
-  { includeDirs: [fileURLToPath(new URL('proto', import.meta.url))] });
-
-/** An error as a broker sends it: a google.rpc.Status with an ErrorInfo. */
-function refusal(reason) {
-  const field = (number, ...parts) => {
-    const content = Buffer.concat(parts.map((part) => Buffer.from(part)));
-    return Buffer.concat([Buffer.of(number << 3 | 2, content.length), content]);
-  };
-  const metadata = new grpc.Metadata();
-  metadata.set('grpc-status-details-bin',
-    field(3, field(1, 'type.googleapis.com/google.rpc.ErrorInfo'), field(2, field(1, reason))));
-  return { code: grpc.status.UNAUTHENTICATED, details: `It is ${reason}.`, metadata };
-}
+import { consume, produce } from '../index.js';
+import { refusal, services } from './fake_broker.mjs';
 
 describe('with TLS', { timeout: 120_000 }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'catamaran-node-'));
@@ -67,7 +50,6 @@ describe('with TLS', { timeout: 120_000 }, () => {
 
   it('sends the password and the client id', async () => {
     const password = 'pä:ss';
-    // The example of README.md.
     const security = { caFile, user: 'ada', password };
     await produce(address, 'cars', [{ value: 'parked' }], { security, clientId: 'billing' });
     await send({ caFile, serverName: 'brokers.example' });
@@ -88,9 +70,19 @@ describe('with TLS', { timeout: 120_000 }, () => {
     await assert.rejects(send(password), { reason: 'TLS_FAILED', message: /self.signed/ });
     await assert.rejects(send({ caFile, serverName: 'other.example' }), { reason: 'TLS_FAILED', message: /other\.example/ });
     await assert.rejects(send(password, plainAddress), /port uses TLS|both sides use TLS/);
-    await assert.rejects(send(undefined), /both sides use TLS/);
     await assert.rejects(send({ caFile, token: () => 'top\nsecret' }), { reason: 'UNAUTHENTICATED', message: /ASCII$/ });
     await assert.rejects(send({ user: 'ada' }), TypeError);
     assert.deepEqual(logins, []);
+  });
+
+  it('warns if only the broker uses TLS', async (test) => {
+    const stop = new AbortController();
+    const warning = new Promise((onWarning) => {
+      void consume(address, 'g', ['cars'], { onWarning, signal: stop.signal }).next();
+    });
+    const later = performance.now() + 60_000;
+    test.mock.method(performance, 'now', () => later);
+    assert.match(await warning, /both sides use TLS/);
+    stop.abort();
   });
 });

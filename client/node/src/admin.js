@@ -1,0 +1,101 @@
+// Manages topics.
+/** @import { AdminOptions, Bootstrap, Topic, TopicOptions } from '../index.js' */
+/** @import { Method, Topic as TopicMessage } from './messages.js' */
+import { randomUUID } from 'node:crypto';
+import { Brokers } from './brokers.js';
+import { integer, text } from './checks.js';
+
+/** @type {(topic: TopicMessage) => Topic} */
+const toTopic = ({ name, partitions, configs }) => ({
+  name,
+  partitions: partitions.map(({ partition, leader, replicas, in_sync_replicas: inSyncReplicas }) => (
+    { partition, leader: leader < 0 ? null : leader, replicas, inSyncReplicas })),
+  configs: Object.fromEntries(configs.map((entry) => [entry.name, entry.value])),
+});
+
+export class Admin {
+  #brokers;
+  #timeoutMs;
+
+  /**
+   * @param {Bootstrap} bootstrap
+   * @param {AdminOptions} options
+   */
+  constructor(bootstrap, options = {}) {
+    this.#timeoutMs = integer('timeoutMs', options.timeoutMs ?? 30_000, 1);
+    this.#brokers = new Brokers(bootstrap, options);
+  }
+
+  /**
+   * @param {string} name
+   * @param {TopicOptions} options
+   */
+  async createTopic(name, { partitions = 0, replicationFactor = 0, configs = {} } = {}) {
+    const { topic } = await this.#change('TopicService/CreateTopic', name, {
+      partition_count: integer('partitions', partitions, 0),
+      replication_factor: integer('replicationFactor', replicationFactor, 0),
+      configs: Object.fromEntries(Object.entries(configs).map(([key, value]) => [key, `${value}`])),
+    });
+    return toTopic(topic);
+  }
+
+  /** @param {string} name */
+  async deleteTopic(name) {
+    await this.#change('TopicService/DeleteTopic', name, {});
+  }
+
+  /**
+   * @param {string} name
+   * @param {number} total
+   */
+  async addPartitions(name, total) {
+    const request = { partition_count: integer('total', total, 1) };
+    return toTopic((await this.#change('TopicService/CreatePartitions', name, request)).topic);
+  }
+
+  /** @param {string} name */
+  async describeTopic(name) {
+    return toTopic((await this.#call('TopicService/GetTopic', { name: text('topic', name) })).topic);
+  }
+
+  /** @param {{ includeInternal?: boolean }} options */
+  async listTopics({ includeInternal = false } = {}) {
+    /** @type {Topic[]} */
+    const topics = [];
+    const request = { include_internal: includeInternal, page_token: '' };
+    do {
+      const page = await this.#call('TopicService/ListTopics', request);
+      topics.push(...page.topics.map(toTopic));
+      request.page_token = page.next_page_token;
+    } while (request.page_token);
+    return topics;
+  }
+
+  async close() {
+    this.#brokers.close();
+  }
+
+  /**
+   * With its request id, a change is made only once, however often it's sent.
+   * @template {Method} M
+   * @param {M} method
+   * @param {string} name
+   * @param {object} fields
+   */
+  #change(method, name, fields) {
+    const request = { ...fields, name: text('topic', name), request_id: randomUUID() };
+    return this.#call(method, request, `The change of topic ${name} might have been made.`);
+  }
+
+  /**
+   * @template {Method} M
+   * @param {M} method
+   * @param {object} request
+   * @param {string} [doubt]
+   */
+  async #call(method, request, doubt) {
+    const response = await this.#brokers.call(method, request, this.#timeoutMs, { doubt });
+    this.#brokers.learn();
+    return response;
+  }
+}

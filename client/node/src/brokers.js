@@ -1,0 +1,274 @@
+// The brokers that a client knows, which one it uses, and calls with one request. Any broker serves every call.
+/** @import { Bootstrap, ConnectionOptions } from '../index.js' */
+/** @import { Handlers } from './call.js' */
+/** @import { Address } from './connection.js' */
+/** @import { Failure } from './errors.js' */
+/** @import { Method, Responses } from './messages.js' */
+import { setMaxListeners } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Call } from './call.js';
+import { invalid } from './checks.js';
+import { Connection } from './connection.js';
+import { CatamaranError, ConnectionError, isFinal, outcomeUnknown, reasonOf } from './errors.js';
+import { checkSecurity, VISIBLE_ASCII } from './security.js';
+import { encode } from './wire.js';
+
+export const SILENCE_MS = 5_000;
+export const SILENCE_MS_MAX = 30_000;
+const PAUSE_MS_MIN = 50;
+const PAUSE_MS_MAX = 1_000;
+const LEARN_INTERVAL_MS = 300_000;
+// A token can expire on its way. If fresh ones are expired for this long, the callback is at fault.
+const LOGIN_MS_MAX = 10_000;
+const LOGIN_REASONS = new Set(['LOGIN_EXPIRED', 'UNAUTHENTICATED']);
+const ACCESS_REASONS = new Set([...LOGIN_REASONS, 'PERMISSION_DENIED', 'TLS_FAILED']);
+const THROTTLING_REASONS = new Set(['OVERLOADED', 'QUOTA_EXCEEDED']);
+
+/**
+ * @param {string} text
+ * @returns {Address | undefined}
+ */
+function parseAddress(text) {
+  const [, ipv6, name, digits] = /^(?:\[([\da-f:.]+)\]|([\w.-]+)):(\d{1,5})$/i.exec(text) ?? [];
+  const port = Number(digits);
+  return port > 0 && port < 65_536 ? { host: ipv6 ?? name, port, text } : undefined;
+}
+
+/** @param {Address[]} addresses */
+function shuffled(addresses) {
+  return addresses.map((address) => ({ address, rank: Math.random() }))
+    .sort((a, b) => a.rank - b.rank).map(({ address }) => address);
+}
+
+/** @param {Failure} failure */
+const isAboutTheRequest = (failure) => isFinal(failure) || reasonOf(failure) === 'LOGIN_EXPIRED';
+
+/** The pauses between the attempts of one call or stream: none until each broker was tried, then longer and longer. */
+export class Backoff {
+  #failures = 0;
+  #pauseMs = PAUSE_MS_MIN;
+  #expiredSince = Infinity;
+
+  /** Whether every login has been expired for so long that more attempts can't help. */
+  get isLoginHopeless() {
+    return performance.now() - this.#expiredSince > LOGIN_MS_MAX;
+  }
+
+  /**
+   * @param {Failure} failure
+   * @param {number} round after so many attempts, each broker was tried
+   */
+  pauseAfter(failure, round) {
+    const reason = reasonOf(failure);
+    this.#expiredSince = reason === 'LOGIN_EXPIRED' ? Math.min(this.#expiredSince, performance.now()) : Infinity;
+    if (!isAboutTheRequest(failure) && !THROTTLING_REASONS.has(reason) && ++this.#failures % round > 0) return 0;
+    const pauseMs = this.#pauseMs * (1 + Math.random()) / 2;
+    this.#pauseMs = Math.min(2 * this.#pauseMs, PAUSE_MS_MAX);
+    return Math.max(pauseMs, failure instanceof CatamaranError ? failure.retryDelayMs : 0);
+  }
+}
+
+export class Brokers {
+  #security;
+  #clientId;
+  #given;
+  /** @type {Address[]} what the brokers report, without the given ones */
+  #learned = [];
+  #current;
+  /** @type {Connection | undefined} to the current address */
+  #connection;
+  /** @type {Set<string>} the addresses that have failed since a broker last answered */
+  #unreached = new Set();
+  /** @type {Set<{ cancel(why: string): void }>} */
+  #calls = new Set();
+  #learnAt = 0;
+  #closing = new AbortController();
+
+  /**
+   * @param {Bootstrap} bootstrap
+   * @param {ConnectionOptions} options
+   */
+  constructor(bootstrap, { security, clientId = 'catamaran-node' }) {
+    if (!VISIBLE_ASCII.test(clientId) || clientId.length > 64) {
+      throw invalid('clientId', clientId, '1 to 64 visible ASCII characters');
+    }
+    if (security) checkSecurity(security);
+    this.#security = security || undefined;
+    this.#clientId = clientId;
+    this.#given = shuffled(`${bootstrap}`.split(',').map((text) => {
+      const address = parseAddress(text.trim());
+      if (!address) throw invalid('the address', text, 'host:port, such as localhost:7400');
+      return address;
+    }));
+    [this.#current] = this.#given;
+    setMaxListeners(0, this.#closing.signal); // each call that pauses listens
+  }
+
+  /** After so many failures, each broker was tried. */
+  get round() {
+    return this.#learned.length > 0 ? 2 * Math.max(this.#given.length, this.#learned.length) : this.#given.length;
+  }
+
+  /**
+   * Starts a call at the current broker.
+   * @template {Method} M
+   * @param {M} method
+   * @param {Handlers<M>} handlers
+   * @param {number} [timeoutMs]
+   */
+  start(method, handlers, timeoutMs) {
+    if (!this.#connection || this.#connection.isRetired) {
+      this.#connection = new Connection(this.#current, this.#security, this.#clientId);
+    }
+    /** @type {Call<M>} */
+    const call = new Call(this.#connection, method, {
+      ...handlers,
+      onResponse: (response) => {
+        this.#unreached.clear();
+        handlers.onResponse(response);
+      },
+      onEnd: (failure) => {
+        this.#calls.delete(call);
+        handlers.onEnd(failure);
+      },
+    }, timeoutMs);
+    this.#calls.add(call);
+    return call;
+  }
+
+  /**
+   * Makes later calls use the next broker, if that can help. Returns the failure as the caller must take it.
+   * @param {Connection} connection
+   * @param {Failure} failure
+   * @returns {Failure}
+   */
+  onFailure(connection, failure) {
+    const { address } = connection;
+    const moves = !isAboutTheRequest(failure);
+    // A new connection reads the files again, which might have a renewed certificate.
+    if (moves || LOGIN_REASONS.has(reasonOf(failure))) connection.retire();
+    if (moves && address.text === this.#current.text) this.#moveOn();
+    if (failure instanceof CatamaranError) {
+      this.#unreached.clear();
+      return failure;
+    }
+    this.#unreached.add(address.text);
+    // One broker with a bad certificate is like one that is down.
+    const isLast = [...this.#given, ...this.#learned].every(({ text }) => this.#unreached.has(text));
+    return failure.isOfTls && isLast ? new CatamaranError('TLS_FAILED', failure.message) : failure;
+  }
+
+  /** Asks for the addresses of all brokers in the background, if it's time to. */
+  learn() {
+    if (performance.now() < this.#learnAt) return;
+    this.#learnAt = performance.now() + SILENCE_MS;
+    void this.askMetadata([]).then((metadata) => {
+      if (!metadata) return;
+      this.#learnAt = performance.now() + LEARN_INTERVAL_MS;
+      const isNew = (/** @type {string} */ text) => this.#given.every((address) => address.text !== text);
+      const texts = metadata.brokers.map(({ address }) => address).filter(isNew);
+      this.#learned = shuffled(texts.flatMap((text) => parseAddress(text) ?? []));
+    });
+  }
+
+  /**
+   * Asks the current broker once, without keeping the process alive. Returns undefined after a failure.
+   * @param {string[]} topics
+   */
+  async askMetadata(topics) {
+    if (this.#closing.signal.aborted) return undefined;
+    const method = 'ClusterService/GetMetadata';
+    return (await this.#attempt(method, encode(method, { topics }), SILENCE_MS, SILENCE_MS, false)).response;
+  }
+
+  /**
+   * Calls brokers until one answers, or until the time is over.
+   * @template {Method} M
+   * @param {M} method
+   * @param {object} request
+   * @param {number} timeoutMs
+   * @param {{ doubt?: string, isRepeatable?: boolean }} [change] `doubt`: what might have happened without an answer
+   * @returns {Promise<Responses[M]>}
+   */
+  async call(method, request, timeoutMs, { doubt, isRepeatable = true } = {}) {
+    const parts = encode(method, request);
+    const { signal } = this.#closing;
+    if (signal.aborted) throw new Error('the client is closed');
+    const deadline = performance.now() + timeoutMs;
+    const backoff = new Backoff();
+    let limitMs = SILENCE_MS;
+    let isInDoubt = false;
+    for (;;) {
+      const leftMs = Math.max(1, deadline - performance.now());
+      const startMs = Math.min(limitMs, leftMs);
+      const attempt = await this.#attempt(method, parts, startMs, isRepeatable ? startMs : leftMs, true);
+      if (attempt.response) return attempt.response;
+      const failure = this.onFailure(attempt.call.connection, attempt.failure);
+      const error = failure instanceof CatamaranError ? failure : undefined;
+      if (attempt.isLate && attempt.call.hasStarted) limitMs = Math.min(2 * limitMs, SILENCE_MS_MAX);
+      if (isFinal(error) && !ACCESS_REASONS.has(error.reason)) throw error;
+      isInDoubt ||= error ? error.outcome === 'unknown' : attempt.call.hasStarted;
+      const pauseMs = backoff.pauseAfter(failure, this.round);
+      const canHelp = !error || error.retriable || error.reason === 'OUTCOME_UNKNOWN';
+      const isSafe = isRepeatable || !isInDoubt;
+      if (canHelp && isSafe && !backoff.isLoginHopeless && performance.now() + pauseMs < deadline) {
+        if (await sleep(pauseMs, true, { signal }).catch(() => false)) continue;
+      }
+      if (doubt && isInDoubt && error?.outcome !== 'unknown') throw outcomeUnknown(doubt, failure);
+      const when = signal.aborted ? 'before the client was closed' : `within ${Math.round(timeoutMs)} ms`;
+      const text = `No broker answered ${when}. Last error: ${failure.message}`;
+      throw error ?? new CatamaranError('DEADLINE_EXCEEDED', text);
+    }
+  }
+
+  /** Ends all calls and connections. */
+  close() {
+    this.#closing.abort();
+    for (const call of this.#calls) call.cancel("didn't answer before the client was closed.");
+    this.#connection?.retire();
+  }
+
+  /** The reported addresses might not be reachable from here. So they take turns with the given ones. */
+  #moveOn() {
+    const others = this.#learned.length > 0 && this.#given.includes(this.#current) ? this.#learned : this.#given;
+    others.push(...others.splice(0, 1));
+    [this.#current] = others;
+    this.#connection?.retire();
+    this.#learnAt = 0;
+  }
+
+  /**
+   * @template {Method} M
+   * @param {M} method
+   * @param {Uint8Array[]} parts
+   * @param {number} startMs the limit for connecting
+   * @param {number} answerMs the limit for all of it
+   * @param {boolean} isAwaited whether it keeps the process alive
+   * @returns {Promise<{ response?: Responses[M], failure: Failure, call: Call<M>, isLate: boolean }>}
+   */
+  #attempt(method, parts, startMs, answerMs, isAwaited) {
+    return new Promise((resolve) => {
+      /** @type {Responses[M] | undefined} */
+      let response;
+      let isLate = false;
+      const giveUp = () => {
+        isLate = true;
+        call.cancel("didn't answer in time.");
+      };
+      const timers = [setTimeout(giveUp, startMs), setTimeout(giveUp, answerMs)];
+      if (!isAwaited) timers.forEach((timer) => timer.unref());
+      const call = this.start(method, {
+        onStart() {
+          clearTimeout(timers[0]);
+          call.write(parts);
+          call.halfClose();
+        },
+        onResponse(received) { response = received; },
+        onEnd(failure = new ConnectionError('The call ended without a response.')) {
+          timers.forEach((timer) => clearTimeout(timer));
+          resolve({ response, failure, call, isLate });
+        },
+      }, answerMs);
+    });
+  }
+}

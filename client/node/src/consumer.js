@@ -1,0 +1,320 @@
+// Reads topics as a member of a consumer group: runs a Member, and lets the user wait for it.
+/** @import { Bootstrap, ConsumerOptions, Gap, Stopped, StoredRecord } from '../index.js' */
+/** @import { Failure } from './errors.js' */
+/** @import { ConsumeResponse, Records, WireRecord } from './messages.js' */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { Brokers } from './brokers.js';
+import { choice, integer, text } from './checks.js';
+import { CatamaranError, warner } from './errors.js';
+import { Link, TICK_MS } from './link.js';
+import { Member } from './member.js';
+import { encode } from './wire.js';
+
+const METHOD = 'GroupService/Consume';
+const STARTS = { latest: 1, earliest: 2, error: 3 };
+const SESSION_MS_MAX = 1_800_000;
+const LEAVE_MS_MAX = 15_000;
+const COMMIT_INTERVAL_MS = 1_000; // while the records of one message are processed
+const BUSY_MS_MAX = 100; // then the event loop gets its turn, even if more records are buffered
+const OUTAGE_MS = 3_000; // a shorter time without a broker isn't worth a warning
+const NEW_TOPIC_MS = 2_000; // a topic that was just created might not be known to every broker yet
+const NOT_LEFT = 'no broker confirmed that the member has left. The group might read some records again.';
+
+/** @type {(from: Records, record: WireRecord) => StoredRecord} */
+const toStoredRecord = ({ topic, partition }, { offset, timestamp_ms: time, key, value, headers }) => ({
+  topic, partition, offset, timestamp: new Date(time), key, value,
+  headers: headers.map((header) => [header.key, header.value]),
+});
+
+export class Consumer {
+  #brokers;
+  #member;
+  #link;
+  #settings;
+  #signal;
+  #warn;
+  /** @type {(gap: Gap) => unknown} */
+  #onGap;
+  /** @type {(stopped: Stopped) => unknown} */
+  #onStopped;
+  #ticker;
+  #waits = 0; // the ticker keeps the process alive while the user waits for something
+  #isPolling = false;
+  /** @type {(() => void) | undefined} ends the wait of `poll` */
+  #wake;
+  #turnAt = performance.now(); // when the event loop last had a turn
+  #joinedAt = performance.now(); // when the member last had a stream
+  #commitAt = 0;
+  #checkTopicsAt = performance.now() + NEW_TOPIC_MS;
+  /** @type {Promise<void> | undefined} */
+  #closed;
+  /** @type {(() => void) | undefined} ends the wait of `close` */
+  #onLeft;
+  #isLeaving = false; // whether the current stream is half-closed
+
+  /**
+   * @param {Bootstrap} bootstrap
+   * @param {string} group
+   * @param {string | string[]} topics
+   * @param {ConsumerOptions} options
+   */
+  constructor(bootstrap, group, topics, options = {}) {
+    const {
+      start = 'earliest', instanceId = '', sessionTimeoutMs = 45_000, prefetchRecords = 2_000, prefetchBytes = 32 << 20,
+    } = options;
+    this.#settings = {
+      group: text('group', group),
+      topics: [topics].flat().map((topic) => text('topic', topic)),
+      instance_id: text('instanceId', instanceId),
+      offset_reset: choice('start', start, STARTS),
+      session_timeout_ms: integer('sessionTimeoutMs', sessionTimeoutMs, 1_000, SESSION_MS_MAX),
+      credit: {
+        records: integer('prefetchRecords', prefetchRecords, 1, 1_000_000),
+        bytes: integer('prefetchBytes', prefetchBytes, 1, 64 << 20),
+      },
+      report_gaps: true,
+    };
+    const warn = warner(options.onWarning);
+    this.#warn = (/** @type {string} */ cause, /** @type {string} */ what) => warn(cause, `Group ${group}: ${what}`);
+    this.#onGap = options.onGap ?? (({ topic, partition, records, resumes_at: offset }) => this.#warn(
+      `gap ${topic}-${partition}`,
+      `up to ${records} records of ${topic}-${partition} can't be read any more. Resuming at offset ${offset}.`));
+    this.#onStopped = options.onStopped ?? (({ topic, partition, offset, error }) => this.#warn(
+      `stop ${topic}-${partition}`, `${topic}-${partition} can't be read from offset ${offset} on: ${error.message}`));
+    this.#brokers = new Brokers(bootstrap, options);
+    this.#member = new Member((request) => this.#link.stream?.write(encode(METHOD, request)), this.#warn, !!instanceId);
+    /** @type {Link<typeof METHOD>} */
+    const link = new Link(this.#brokers, METHOD, {
+      isWanted: () => !this.#member.error,
+      open: () => ({ open: { ...this.#settings, ...this.#member.open() } }),
+      onResponse: (response) => this.#onResponse(response),
+      onEnd: (failure, isLoginHopeless) => this.#onEnd(failure, isLoginHopeless),
+      aliveIntervalMs: () => this.#member.aliveIntervalMs,
+    });
+    this.#link = link;
+    this.#ticker = setInterval(() => this.#tick(), TICK_MS).unref();
+    this.#signal = options.signal;
+    this.#signal?.addEventListener('abort', this.#onAbort);
+    if (this.#signal?.aborted) void this.close();
+    else link.wake();
+  }
+
+  get assignment() {
+    return this.#closed ? [] : this.#member.partitions;
+  }
+
+  /** @returns {AsyncGenerator<StoredRecord, void, void>} */
+  async* [Symbol.asyncIterator]() {
+    try {
+      for (let record; (record = await this.poll());) yield record;
+    } finally {
+      await this.close();
+    }
+  }
+
+  /**
+   * @param {{ timeoutMs?: number }} options
+   * @returns {Promise<StoredRecord | undefined>}
+   */
+  async poll({ timeoutMs } = {}) {
+    if (this.#isPolling) throw new Error('a consumer takes one poll or loop at a time');
+    const now = performance.now();
+    const deadline = timeoutMs === undefined ? Infinity : now + integer('timeoutMs', timeoutMs, 0);
+    const member = this.#member;
+    this.#isPolling = true;
+    try {
+      if (now - this.#turnAt > BUSY_MS_MAX && !this.#closed) await this.#giveTurn();
+      for (;;) {
+        if (member.error) throw member.error;
+        if (this.#closed || this.#signal?.aborted) return void await this.close({ processed: true });
+        const { message, record } = member.take() ?? {};
+        if (message?.records && record) return toStoredRecord(message.records, record);
+        if (message) {
+          if (message.gap) await this.#onGap(message.gap);
+          if (message.stopped) await this.#onStopped(message.stopped);
+          member.pass(message);
+        } else if (!await this.#waitForNews(deadline)) {
+          return undefined;
+        }
+      }
+    } finally {
+      this.#isPolling = false;
+    }
+  }
+
+  /**
+   * @param {{ timeoutMs?: number }} options
+   * @returns {Promise<void>}
+   */
+  async commit({ timeoutMs = 30_000 } = {}) {
+    const deadline = performance.now() + integer('timeoutMs', timeoutMs, 0);
+    if (this.#closed) throw this.#member.error ?? new Error('the consumer is closed');
+    /** @type {CatamaranError | undefined} */
+    const error = await this.#hold(new Promise((resolve) => { this.#member.commit(deadline, resolve); }));
+    if (error) throw error;
+  }
+
+  /**
+   * @param {string} topic
+   * @param {number} partition
+   * @param {number} offset
+   */
+  seek(topic, partition, offset) {
+    integer('offset', offset, 0, Number.MAX_SAFE_INTEGER);
+    if (this.#member.error || this.#closed) throw this.#member.error ?? new Error('the consumer is closed');
+    if (this.#member.seek(topic, partition, offset)) return;
+    throw new CatamaranError('INVALID_ARGUMENT', `${topic}-${partition} isn't assigned to this member.`);
+  }
+
+  /** @param {{ processed?: boolean }} options */
+  close({ processed = false } = {}) {
+    if (this.#closed) return this.#closed;
+    if (processed) this.#member.settle();
+    this.#wake?.();
+    this.#closed = this.#leave();
+    return this.#closed;
+  }
+
+  /** A record that is being processed gets its time: the next `poll` closes the consumer. */
+  #onAbort = () => {
+    if (!this.#member.isProcessing) void this.close();
+  };
+
+  /**
+   * @template T
+   * @param {Promise<T>} promise never rejects
+   */
+  async #hold(promise) {
+    if (this.#waits++ === 0) this.#ticker.ref();
+    const result = await promise;
+    if (--this.#waits === 0) this.#ticker.unref();
+    return result;
+  }
+
+  /** @param {number} deadline returns false if it has come */
+  async #waitForNews(deadline) {
+    /** @type {NodeJS.Timeout | undefined} */
+    let timer;
+    const hasNews = await this.#hold(new Promise((resolve) => {
+      this.#wake = () => resolve(true);
+      if (deadline < Infinity) timer = setTimeout(resolve, Math.max(0, deadline - performance.now()), false);
+    }));
+    clearTimeout(timer);
+    this.#wake = undefined;
+    return hasNews;
+  }
+
+  /**
+   * A loop over buffered records would never return to the event loop. The member then couldn't reply to the broker,
+   * would be fenced, and would get the same records again.
+   */
+  async #giveTurn() {
+    this.#noteTurn();
+    this.#member.settle();
+    await nextTurn(); // might come before the sockets are read
+    await nextTurn();
+    this.#commitIfDue();
+    await nextTurn(); // the requests are written
+    this.#turnAt = performance.now();
+  }
+
+  /** A record that blocks the event loop for a whole session would otherwise come again without end. */
+  #noteTurn() {
+    const now = performance.now();
+    const blockedMs = Math.round(now - this.#turnAt);
+    this.#turnAt = now;
+    if (!this.#member.isProcessing || blockedMs < this.#settings.session_timeout_ms / 2) return;
+    this.#settings.session_timeout_ms = Math.min(3 * blockedMs, SESSION_MS_MAX);
+    this.#warn('blocked', `the event loop was blocked for ${blockedMs} ms, which can end the membership. The next `
+      + `session has a timeout of ${this.#settings.session_timeout_ms} ms. Raise sessionTimeoutMs, or block less.`);
+  }
+
+  #commitIfDue() {
+    if (performance.now() < this.#commitAt) return;
+    this.#commitAt = performance.now() + COMMIT_INTERVAL_MS;
+    this.#member.commitProgress(false);
+  }
+
+  #tick() {
+    this.#noteTurn();
+    this.#link.tick();
+    this.#member.expire(performance.now());
+    this.#commitIfDue();
+    if (this.#closed) this.#maybeLeave();
+    else if (this.#member.isJoined && performance.now() > this.#checkTopicsAt) void this.#checkTopics();
+  }
+
+  /** Warns once of topics that don't exist: the broker just assigns nothing. */
+  async #checkTopics() {
+    this.#checkTopicsAt = Infinity;
+    const assigned = new Set(this.#member.partitions.map(({ topic }) => topic));
+    const unassigned = this.#settings.topics.filter((topic) => !assigned.has(topic));
+    const metadata = unassigned.length > 0 ? await this.#brokers.askMetadata(unassigned) : undefined;
+    for (const topic of metadata ? unassigned : []) {
+      if (metadata?.topics.some(({ name }) => name === topic)) continue;
+      this.#warn(`topic ${topic}`, `topic ${topic} doesn't exist, or the user has no right on it. Waiting for it.`);
+    }
+  }
+
+  /** @param {ConsumeResponse} response */
+  #onResponse(response) {
+    this.#member.onResponse(response);
+    if (this.#closed) this.#maybeLeave();
+    this.#wake?.();
+    return !response.alive;
+  }
+
+  /**
+   * @param {Failure | undefined} failure
+   * @param {boolean} isLoginHopeless
+   */
+  #onEnd(failure, isLoginHopeless) {
+    const member = this.#member;
+    if (member.isJoined) this.#joinedAt = performance.now();
+    member.onEnd(failure);
+    if (isLoginHopeless && failure instanceof CatamaranError) member.fail(failure);
+    if (this.#closed && (!member.canResume || (this.#isLeaving && !failure))) {
+      if (failure && this.#isLeaving) this.#warn('leave', `${NOT_LEFT} Cause: ${failure.message}`);
+      this.#onLeft?.();
+    }
+    this.#isLeaving = false;
+    if (member.error) {
+      this.#stop();
+    } else if (failure && performance.now() - this.#joinedAt > OUTAGE_MS) {
+      this.#warn('outage', `can't join, and will retry. Cause: ${failure.message}`);
+    }
+  }
+
+  async #leave() {
+    if (this.#link.stream || this.#member.canResume) {
+      await new Promise((resolve) => {
+        const timer = setTimeout(() => {
+          this.#warn('leave', NOT_LEFT);
+          resolve(undefined);
+        }, LEAVE_MS_MAX);
+        this.#onLeft = () => resolve(clearTimeout(timer));
+        this.#maybeLeave();
+      });
+    }
+    this.#stop();
+  }
+
+  /** A half-close makes the broker commit and leave. A resuming stream must first learn which partitions it has. */
+  #maybeLeave() {
+    const member = this.#member;
+    const { stream } = this.#link;
+    if (!stream || this.#isLeaving || member.isCommitting || (!member.isJoined && member.partitions.length > 0)) return;
+    member.commitProgress(true);
+    stream.halfClose();
+    this.#isLeaving = true;
+  }
+
+  #stop() {
+    clearInterval(this.#ticker);
+    this.#signal?.removeEventListener('abort', this.#onAbort);
+    this.#link.close();
+    this.#brokers.close();
+    this.#member.expire(Infinity);
+    this.#wake?.();
+  }
+}

@@ -1,0 +1,5 @@
+export { Admin } from './admin.js';
+export { Consumer } from './consumer.js';
+export { CatamaranError } from './errors.js';
+export { consume, produce } from './functions.js';
+export { Producer } from './producer.js';

@@ -1,0 +1,368 @@
+// A member of a consumer group behind GroupService.Consume. A core: no sockets, timers or clock.
+//
+// Nothing is lost: an offset is committed only after the user has processed the records before it, or has sought past
+// them. Nothing is repeated while the membership lasts: a new stream resumes it with how far each partition is
+// processed, and records that come again nevertheless are skipped. The broker doesn't let their acknowledgment undo
+// a commit.
+//
+// | event                          | buffered records | progress            | a waiting commit    |
+// | ------------------------------ | ---------------- | ------------------- | ------------------- |
+// | a partition is revoked         | still returned   | until acknowledged  | continues           |
+// | the stream ends                | dropped          | kept                | waits               |
+// | the next stream has resumed    | (none)           | kept                | is sent again       |
+// | the next stream is a new join  | (none)           | forgotten           | FENCED_MEMBER_EPOCH |
+// | a final error                  | dropped          | forgotten           | that error          |
+/** @import { Failure } from './errors.js' */
+/** @import { Assignment, Committed, ConsumeRequest, ConsumeResponse, Gap } from './messages.js' */
+/** @import { PartitionName, PartitionOffset, Records, Stopped, WireRecord } from './messages.js' */
+import { CatamaranError, fromMessage, isFinal, reasonOf } from './errors.js';
+
+const OFFSETS_MAX = 10_000; // in one request
+const NO_EPOCH = -1;
+const JOIN_AGAIN_REASONS = new Set(['FENCED_MEMBER_EPOCH', 'UNKNOWN_MEMBER']);
+
+/**
+ * A partition, from its assignment to its revocation.
+ * @typedef {object} Claim
+ * @property {PartitionName} name
+ * @property {Position} [processed]
+ * @property {Position} [told] the last value of `processed` that this stream knows, so that a Commit needn't name it
+ * @property {boolean} isSought whether `processed` comes from a seek, after which nothing was processed
+ * @property {number} generation of the last seek on this stream
+ * @property {boolean} isLost whether its progress can't be committed any more
+ *
+ * @typedef {{ offset: number, leader_epoch: number }} Position
+ * @typedef {{ claim: Claim, next: number, records?: Records, gap?: Gap, stopped?: Stopped }} Message
+ * @typedef {{ deadline: number, upTo: number, claim?: Claim, done: (error?: CatamaranError) => void }} Waiter
+ * @typedef {{ positions: Map<Claim, Position>, waiter?: Waiter }} Commit
+ */
+
+/** @type {(name: { topic: string, partition: number }) => string} */
+const keyOf = ({ topic, partition }) => `${topic}/${partition}`;
+
+/** @type {(name: PartitionName) => Claim} */
+const newClaim = ({ topic, topic_id, partition }) => (
+  { name: { topic, topic_id, partition }, isSought: false, generation: 0, isLost: false });
+
+/** @type {(topics: Assignment['partitions']) => PartitionName[]} */
+const namesOf = (topics) => topics.flatMap(({ topic, topic_id, partitions }) => (
+  partitions.map((partition) => ({ topic, topic_id, partition }))));
+
+/** @type {(claims: Iterable<Claim>) => Map<Claim, Position>} */
+const positionsOf = (claims) => new Map([...claims].flatMap((claim) => (
+  claim.processed && !claim.isLost ? [/** @type {const} */ ([claim, claim.processed])] : [])).slice(0, OFFSETS_MAX));
+
+/** @type {(positions: Map<Claim, Position>) => PartitionOffset[]} */
+const offsetsOf = (positions) => [...positions].map(([{ name }, position]) => ({ ...name, ...position }));
+
+/**
+ * Records come again if the earlier stream has committed an older offset, or if the user has processed one after
+ * `open`. Those of a newer leader epoch are other records, which replace lost ones.
+ * @param {WireRecord[]} records
+ * @param {Position | undefined} processed
+ */
+function processedCount(records, processed) {
+  if (!processed) return 0;
+  const { offset, leader_epoch: epoch } = processed;
+  const first = records.findIndex((record) => record.offset >= offset || record.leader_epoch > epoch);
+  return first < 0 ? records.length : first;
+}
+
+export class Member {
+  /** 0 on a stream of an older broker, which can't resume a membership and doesn't number its answers to commits. */
+  aliveIntervalMs = 0;
+  /** Whether the current stream has had its first assignment. Until then, it takes only `open` and `alive`. */
+  isJoined = false;
+  /** @type {CatamaranError | undefined} once set, the member never opens a stream again */
+  error;
+  #send;
+  #warn;
+  #isStatic;
+  /** @type {Buffer | undefined} */
+  #token;
+  /** @type {Map<string, Claim>} */
+  #claims = new Map();
+  /** @type {Message[]} of the current stream, and not acknowledged yet */
+  #messages = [];
+  /** @type {{ message: Message, record: WireRecord } | undefined} what the user is processing */
+  #hand;
+  /** @type {Claim | undefined} of the last step */
+  #lastClaim;
+  #steps = 0; // counts processed records, gaps and seeks
+  #reportedSteps = 0; // up to here, a waiting commit has told the user the result
+  /** @type {Set<Waiter>} */
+  #waiters = new Set();
+  /** @type {Map<number, Commit>} on the current stream and without an answer, by their ids */
+  #commits = new Map();
+  #lastId = 0; // of commits and seeks
+
+  /**
+   * @param {(request: ConsumeRequest) => void} send writes to the current stream
+   * @param {(cause: string, text: string) => void} warn
+   * @param {boolean} isStatic whether the member has an instance id
+   */
+  constructor(send, warn, isStatic) {
+    this.#send = send;
+    this.#warn = warn;
+    this.#isStatic = isStatic;
+  }
+
+  get partitions() {
+    return [...this.#claims.values()].map(({ name: { topic, partition } }) => ({ topic, partition }));
+  }
+
+  get canResume() {
+    return this.#token !== undefined && !this.error;
+  }
+
+  get isProcessing() {
+    return this.#hand !== undefined;
+  }
+
+  get isCommitting() {
+    return this.#waiters.size > 0;
+  }
+
+  // ---- the user ----
+
+  /**
+   * Returns the next record, which is then in the user's hands, or a notice. A notice stays the next until `pass`.
+   * @returns {{ message: Message, record?: WireRecord } | undefined}
+   */
+  take() {
+    this.settle();
+    for (let message; (message = this.#messages[0]);) {
+      const { claim, records } = message;
+      if (!records) return { message };
+      if (message.next === 0) message.next = processedCount(records.records, claim.processed);
+      if (records.generation >= claim.generation && message.next < records.records.length) {
+        return this.#hand = { message, record: records.records[message.next++] };
+      }
+      this.#acknowledge();
+    }
+    return undefined;
+  }
+
+  /** The record in the user's hands is processed. */
+  settle() {
+    if (!this.#hand) return;
+    const { message, record } = this.#hand;
+    const { claim } = message;
+    this.#hand = undefined;
+    this.#advance(claim, { offset: record.offset + 1, leader_epoch: record.leader_epoch }, false);
+    if (message !== this.#messages[0] || message.next !== message.records?.records.length) return;
+    claim.told = claim.processed;
+    this.#acknowledge();
+  }
+
+  /** @param {Message} message a notice that the user has taken note of */
+  pass(message) {
+    if (message !== this.#messages[0]) return; // its stream has ended, and it comes again
+    const { claim, gap } = message;
+    const at = claim.processed?.offset ?? -1;
+    this.#acknowledge();
+    if (!gap || (claim.isSought && gap.position !== at)) return; // it was sent before the seek
+    if (gap.resumes_at > at || gap.cause === 'CAUSE_LOST') {
+      this.#advance(claim, claim.told = { offset: gap.resumes_at, leader_epoch: NO_EPOCH }, false);
+    }
+  }
+
+  /**
+   * Returns false if the partition isn't assigned.
+   * @param {string} topic
+   * @param {number} partition
+   * @param {number} offset
+   */
+  seek(topic, partition, offset) {
+    const claim = this.#claims.get(keyOf({ topic, partition }));
+    if (!claim) return false;
+    if (this.#hand?.message.claim === claim) this.#hand = undefined;
+    this.#advance(claim, { offset, leader_epoch: NO_EPOCH }, true);
+    if (this.isJoined) this.#sendSeek(claim);
+    return true;
+  }
+
+  /**
+   * Commits all that the user has taken.
+   * @param {number} deadline
+   * @param {Waiter['done']} done runs exactly once
+   */
+  commit(deadline, done) {
+    this.settle();
+    if (this.error || this.#reportedSteps === this.#steps) return done(this.error);
+    const waiter = { deadline, upTo: this.#steps, claim: this.#lastClaim, done };
+    this.#waiters.add(waiter);
+    if (this.isJoined) this.#sendCommit(waiter);
+  }
+
+  /**
+   * Commits the progress that no acknowledgment covers, without waiting.
+   * @param {boolean} isLast false: not while the broker hasn't answered an earlier commit
+   */
+  commitProgress(isLast) {
+    if (this.isJoined && (isLast || this.#commits.size === 0)) this.#sendCommit(undefined);
+  }
+
+  /** @param {number} now */
+  expire(now) {
+    for (const waiter of this.#waiters) {
+      if (waiter.deadline > now) continue;
+      this.#finish(waiter, new CatamaranError('OUTCOME_UNKNOWN', 'No broker confirmed the commit in time.'));
+    }
+  }
+
+  // ---- the stream ----
+
+  /** Returns the member's fields of the first request of a stream. */
+  open() {
+    const positions = positionsOf(this.#token ? this.#claims.values() : []);
+    this.aliveIntervalMs = 0;
+    return { resumable: true, resume_token: this.#token, processed: offsetsOf(positions) };
+  }
+
+  /** @param {ConsumeResponse} response */
+  onResponse({ alive, assignment, committed, records, gap, stopped }) {
+    const token = (alive ?? assignment)?.resume_token;
+    if (token?.length) this.#token = token;
+    const name = records ?? gap ?? stopped;
+    if (name) {
+      const claim = this.#claims.get(keyOf(name)) ?? { ...newClaim(name), isLost: true };
+      this.#messages.push({ claim, next: 0, records, gap, stopped });
+    } else if (alive) {
+      this.aliveIntervalMs = alive.interval_ms;
+      this.#send({ alive: {} });
+    } else if (assignment) {
+      this.#onAssignment(assignment);
+    } else if (committed) {
+      this.#onCommitted(committed);
+    }
+  }
+
+  /**
+   * The stream has ended, or couldn't be opened.
+   * @param {Failure | undefined} failure
+   */
+  onEnd(failure) {
+    // Only an assigned partition can be resumed.
+    const inUse = [this.#lastClaim, this.#hand?.message.claim, ...[...this.#waiters].map(({ claim }) => claim)];
+    for (const claim of inUse) if (claim) claim.isLost ||= !this.#has(claim);
+    for (const claim of this.#claims.values()) {
+      claim.generation = 0;
+      claim.told = undefined;
+    }
+    this.isJoined = false;
+    this.#messages = [];
+    this.#commits.clear();
+    // An older broker joins again by itself, unless another process has replaced the member.
+    const joinsAgain = JOIN_AGAIN_REASONS.has(reasonOf(failure)) && (this.aliveIntervalMs > 0 || !this.#isStatic);
+    if (isFinal(failure) && !joinsAgain) this.fail(failure);
+  }
+
+  /** @param {CatamaranError} error ends the member, between two streams */
+  fail(error) {
+    this.error = error;
+    this.#claims.clear();
+    for (const waiter of this.#waiters) this.#finish(waiter, error);
+  }
+
+  /** @param {Assignment} assignment */
+  #onAssignment({ partitions, revoked, resumed }) {
+    const isFirst = !this.isJoined;
+    const before = this.#claims;
+    const gone = new Set(isFirst && !resumed ? before.keys() : namesOf(revoked).map(keyOf));
+    this.#claims = new Map(namesOf(partitions).map((name) => {
+      const key = keyOf(name);
+      const claim = gone.has(key) ? undefined : before.get(key);
+      return [key, claim?.name.topic_id.equals(name.topic_id) ? claim : newClaim(name)];
+    }));
+    // The broker waits for the acknowledgments of what it has sent, and takes commits of that partition until then.
+    const finishing = new Set(this.#messages.map(({ claim }) => claim));
+    for (const claim of before.values()) {
+      if (this.#has(claim) || finishing.has(claim)) continue;
+      claim.isLost ||= isFirst || claim.told !== claim.processed || claim === this.#hand?.message.claim;
+    }
+    if (!isFirst) return;
+    this.isJoined = true;
+    // The broker might have missed a seek, and the earlier stream might have committed a later offset since.
+    for (const claim of this.#claims.values()) if (claim.isSought) this.#sendSeek(claim);
+    for (const waiter of this.#waiters) {
+      if (resumed) this.#sendCommit(waiter);
+      else this.#fence(waiter);
+    }
+  }
+
+  /** @param {Committed} committed */
+  #onCommitted({ results, commit_id: given }) {
+    const [id] = this.aliveIntervalMs > 0 ? [given] : this.#commits.keys();
+    const { positions = new Map(), waiter } = this.#commits.get(id) ?? {};
+    this.#commits.delete(id);
+    const errors = new Map(results.flatMap(({ error, ...name }) => (error ? [[keyOf(name), fromMessage(error)]] : [])));
+    for (const [claim, position] of positions) {
+      const error = errors.get(keyOf(claim.name));
+      if (!error && claim.processed === position) claim.told = position;
+      if (JOIN_AGAIN_REASONS.has(reasonOf(error))) claim.isLost ||= !this.#has(claim);
+    }
+    const [error] = errors.values();
+    if (waiter) this.#finish(waiter, error);
+    else if (error) this.#warn(error.reason, `some offsets weren't committed: ${error.message}`);
+  }
+
+  /**
+   * @param {Claim} claim
+   * @param {Position} position
+   * @param {boolean} isSought
+   */
+  #advance(claim, position, isSought) {
+    claim.processed = position;
+    claim.isSought = isSought;
+    this.#lastClaim = claim;
+    this.#steps++;
+  }
+
+  /** @param {Claim} claim */
+  #has(claim) {
+    return this.#claims.get(keyOf(claim.name)) === claim;
+  }
+
+  #acknowledge() {
+    const { records, gap } = this.#messages.shift() ?? {};
+    const id = (records ?? gap)?.message_id;
+    if (id) this.#send({ acknowledge: { message_id: id } });
+  }
+
+  /** @param {Claim} claim continues where it's processed */
+  #sendSeek(claim) {
+    claim.generation = ++this.#lastId;
+    claim.told = claim.processed;
+    this.#send({ seek: { offsets: offsetsOf(positionsOf([claim])), generation: claim.generation } });
+  }
+
+  /** @param {Waiter | undefined} waiter */
+  #sendCommit(waiter) {
+    if (waiter?.claim?.isLost) return this.#fence(waiter);
+    const namesAll = waiter && this.aliveIntervalMs === 0; // an older broker doesn't know `acknowledged`
+    const claims = new Set(this.#claims.values());
+    if (this.#messages.length > 0) claims.add(this.#messages[0].claim); // it might be revoked
+    const positions = positionsOf([...claims].filter((claim) => namesAll || claim.told !== claim.processed));
+    if (positions.size === 0 && (namesAll || !waiter)) return waiter && this.#finish(waiter, undefined);
+    this.#commits.set(++this.#lastId, { positions, waiter });
+    this.#send({ commit: { offsets: offsetsOf(positions), commit_id: this.#lastId, acknowledged: true } });
+  }
+
+  /** @param {Waiter} waiter */
+  #fence(waiter) {
+    const text = 'The member lost partitions before their offsets were committed. The group reads the records again.';
+    this.#finish(waiter, new CatamaranError('FENCED_MEMBER_EPOCH', text));
+  }
+
+  /**
+   * @param {Waiter} waiter
+   * @param {CatamaranError | undefined} error
+   */
+  #finish(waiter, error) {
+    if (!this.#waiters.delete(waiter)) return; // its time was over
+    const isSettled = !error || JOIN_AGAIN_REASONS.has(error.reason); // another commit couldn't do better
+    if (isSettled) this.#reportedSteps = Math.max(this.#reportedSteps, waiter.upTo);
+    waiter.done(error);
+  }
+}

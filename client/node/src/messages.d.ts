@@ -1,0 +1,123 @@
+// The fields of the protocol's messages that this package uses, as wire.js decodes them. proto/ explains them.
+
+export interface ErrorMessage {
+  code: number;
+  reason: string;
+  message: string;
+  metadata: Record<string, string>;
+  retry_delay_ms: number;
+}
+
+export interface PartitionResult {
+  partition: number;
+  record_indexes: number[];
+  receipt: { base_offset: number } | null;
+  error: ErrorMessage | null;
+}
+
+export interface ProduceSessionResponse {
+  message_id: number;
+  results: PartitionResult[];
+  /** Not converted, so that a producer id keeps all of its 64 bits. */
+  resume: { partition_count: number } | null;
+  window_bytes: number;
+  partition_count: number;
+  message_bytes_max: number;
+  alive_interval_ms: number;
+  end?: { maybe_stored: number[] };
+}
+
+export interface PartitionName {
+  topic: string;
+  topic_id: Buffer;
+  partition: number;
+}
+
+export interface PartitionOffset extends PartitionName {
+  offset: number;
+  leader_epoch: number;
+}
+
+export interface ConsumeRequest {
+  open?: { resumable: boolean; resume_token?: Buffer; processed: PartitionOffset[] };
+  acknowledge?: { message_id: number };
+  commit?: { offsets: PartitionOffset[]; commit_id: number; acknowledged: boolean };
+  seek?: { offsets: PartitionOffset[]; generation: number };
+  alive?: {};
+}
+
+export interface TopicPartitions {
+  topic: string;
+  topic_id: Buffer;
+  partitions: number[];
+}
+
+export interface Assignment {
+  partitions: TopicPartitions[];
+  revoked: TopicPartitions[];
+  resume_token: Buffer;
+  resumed: boolean;
+}
+
+export interface WireRecord {
+  offset: number;
+  timestamp_ms: number;
+  key: Buffer | null;
+  value: Buffer | null;
+  headers: { key: string; value: Buffer | null }[];
+  leader_epoch: number;
+}
+
+export interface Records extends PartitionName {
+  message_id: number;
+  records: WireRecord[];
+  generation: number;
+}
+
+export interface Gap extends PartitionName {
+  message_id: number;
+  cause: string;
+  position: number;
+  resumes_at: number;
+  records: number;
+}
+
+export interface Stopped extends PartitionName {
+  offset: number;
+  error: ErrorMessage;
+}
+
+export interface Committed {
+  results: { topic: string; partition: number; error: ErrorMessage | null }[];
+  commit_id: number;
+}
+
+export interface ConsumeResponse {
+  assignment?: Assignment;
+  records?: Records;
+  committed?: Committed;
+  stopped?: Stopped;
+  gap?: Gap;
+  alive?: { interval_ms: number; resume_token: Buffer };
+}
+
+export interface Topic {
+  name: string;
+  partitions: { partition: number; leader: number; replicas: number[]; in_sync_replicas: number[] }[];
+  configs: { name: string; value: string }[];
+}
+
+/** The response of each method. */
+export interface Responses {
+  'ClusterService/GetMetadata': { brokers: { address: string }[]; topics: Topic[] };
+  'GroupService/Consume': ConsumeResponse;
+  'ProducerService/Produce': { results: PartitionResult[] };
+  'ProducerService/ProduceSession': ProduceSessionResponse;
+  'TopicService/CreatePartitions': { topic: Topic };
+  'TopicService/CreateTopic': { topic: Topic };
+  'TopicService/DeleteTopic': {};
+  'TopicService/GetTopic': { topic: Topic };
+  'TopicService/ListTopics': { topics: Topic[]; next_page_token: string };
+}
+
+export type Method = keyof Responses;

@@ -1,0 +1,143 @@
+// How clients find brokers, leave silent ones, and repeat calls.
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { describe, it } from 'node:test';
+import { Admin, CatamaranError } from '../index.js';
+import { Backoff, Brokers } from '../src/brokers.js';
+import { ConnectionError } from '../src/errors.js';
+import { Link, TICK_MS } from '../src/link.js';
+import { FakeBroker, refusal, runProgram } from './fake_broker.mjs';
+
+/** Returns the address of a server that accepts connections and says nothing, like a stopped process. */
+async function startFrozen(test) {
+  const server = createServer((socket) => socket.on('error', () => {}).unref()).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  test.after(() => server.close());
+  return `127.0.0.1:${/** @type {any} */ (server.address()).port}`;
+}
+
+/** Returns a link whose time the test moves. */
+function startLink(test, address, aliveIntervalMs = 1_000) {
+  const brokers = new Brokers(address, {});
+  let ends = 0;
+  let onResponse = () => {};
+  const link = new Link(brokers, 'GroupService/Consume', {
+    isWanted: () => true,
+    open: () => ({ open: {} }),
+    onResponse({ alive }) {
+      onResponse();
+      return !alive;
+    },
+    onEnd: () => ends++,
+    aliveIntervalMs: () => aliveIntervalMs,
+  });
+  test.after(() => {
+    link.close();
+    brokers.close();
+  });
+  link.wake();
+  return {
+    brokers,
+    hear: (stream, response) => new Promise((resolve) => {
+      onResponse = () => resolve(undefined);
+      stream.write(response);
+    }),
+    /** Returns after how many seconds of silence the stream ends. */
+    outwait() {
+      let ticks = 0;
+      for (const before = ends; ends === before && ticks < 1_000; ticks++) link.tick();
+      return ticks * TICK_MS / 1_000;
+    },
+  };
+}
+
+describe('a stream', { timeout: 120_000 }, () => {
+  it('ends after 5 s without a connection', async (test) => {
+    assert.equal(startLink(test, await startFrozen(test)).outwait(), 5);
+  });
+
+  it('gets more time after each silence, until there is progress', async (test) => {
+    const broker = await FakeBroker.start(test);
+    const { hear, outwait } = startLink(test, broker.address);
+    const limits = [];
+    for (const response of [...Array(4).fill({ alive: {} }), { records: {} }]) {
+      await hear(await broker.accept(), response);
+      limits.push(outwait());
+    }
+    assert.deepEqual(limits, [5, 10, 20, 30, 5]);
+  });
+
+  it('of an older broker ends after 30 s without an answer to a ping', async (test) => {
+    const broker = await FakeBroker.start(test);
+    const { hear, outwait } = startLink(test, broker.address, 0);
+    await hear(await broker.accept(), { assignment: {} });
+    assert.equal(outwait(), 30);
+  });
+
+  it('moves to a broker that the first one has reported', async (test) => {
+    const [first, second] = [await FakeBroker.start(test), await FakeBroker.start(test)];
+    first.addresses = [first.address, '', second.address];
+    const { brokers, hear } = startLink(test, first.address);
+    await hear(await first.accept(), { alive: {} });
+    while (brokers.round === 1) await brokers.askMetadata([]);
+    first.kill();
+    assert.ok((await (await second.accept()).read()).open);
+  });
+});
+
+describe('an admin', { timeout: 120_000 }, () => {
+  it('repeats a change at another broker with the same id', async (test) => {
+    const brokers = [await FakeBroker.start(test), await FakeBroker.start(test)];
+    const admin = new Admin(brokers.map(({ address }) => address));
+    const created = admin.createTopic('t', { configs: { 'retention.ms': 5 } });
+    const calls = brokers.map(async (broker) => ({ broker, ...await broker.accept() }));
+    const first = await Promise.race(calls);
+    first.broker.kill();
+    const second = await calls[1 - brokers.indexOf(first.broker)];
+    assert.deepEqual([second.request, second.request.configs], [first.request, { 'retention.ms': '5' }]);
+    second.answer(null, { topic: { name: 't', partitions: [{ leader: -1, replicas: [1] }] } });
+    assert.deepEqual((await created).partitions, [{ partition: 0, leader: null, replicas: [1], inSyncReplicas: [] }]);
+    await admin.close();
+  });
+
+  it('tells a change that was sent from one that was not', async (test) => {
+    const frozen = new Admin(await startFrozen(test), { timeoutMs: 1 });
+    await assert.rejects(frozen.createTopic('t'), { reason: 'DEADLINE_EXCEEDED', outcome: 'rejected' });
+    const broker = await FakeBroker.start(test);
+    const admin = new Admin(broker.address);
+    const created = admin.createTopic('t');
+    await broker.accept();
+    await admin.close();
+    await assert.rejects(created, { reason: 'OUTCOME_UNKNOWN' });
+    await assert.rejects(admin.listTopics(), /closed/);
+  });
+
+  it('reads all pages, and then lets the process end', async (test) => {
+    const broker = await FakeBroker.start(test);
+    const ended = runProgram(broker.address, 'for (const { name } of await new Admin(address).listTopics()) console.log(name);');
+    (await broker.accept()).answer(refusal('LEADER_UNKNOWN'));
+    (await broker.accept()).answer(null, { topics: [{ name: 'a' }], next_page_token: 'more' });
+    const { request, answer } = await broker.accept();
+    answer(null, { topics: [{ name: request.page_token }] });
+    assert.equal((await ended).stdout, 'a\nmore\n');
+  });
+});
+
+it('pauses only after each broker was tried, and at most for a second unless the broker asks for more', () => {
+  const backoff = new Backoff();
+  const pauses = Array.from({ length: 30 }, () => backoff.pauseAfter(new ConnectionError(''), 3));
+  assert.ok(pauses.every((pause, i) => (i % 3 === 2 ? pause > 0 && pause <= 1_000 : pause === 0)));
+  assert.equal(backoff.pauseAfter(new CatamaranError('QUOTA_EXCEEDED', '', { retryDelayMs: 4_000 }), 3), 4_000);
+});
+
+it('gives each reason the properties in docs/errors.md', () => {
+  const page = readFileSync(new URL('../../../docs/errors.md', import.meta.url), 'utf8');
+  const rows = [...page.matchAll(/^\| `(\w+)` \| \w+ \| (yes|no) \| (\w+) \|/gm)];
+  assert.ok(rows.length > 40);
+  for (const [, reason, retriable, outcome] of rows) {
+    const error = new CatamaranError(reason, '');
+    assert.deepEqual([reason, error.retriable, error.outcome], [reason, retriable === 'yes', outcome]);
+  }
+});

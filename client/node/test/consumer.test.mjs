@@ -1,0 +1,147 @@
+// Uses a Consumer with a fake broker.
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { Consumer } from '../index.js';
+import { FakeBroker, runProgram } from './fake_broker.mjs';
+
+async function start(test, options = {}) {
+  const broker = await FakeBroker.start(test);
+  const consumer = new Consumer(broker.address, 'g', 't', { onWarning() {}, ...options });
+  return { broker, consumer, stream: await broker.acceptMember() };
+}
+
+const offsetsOf = (offsets) => offsets.map(({ offset }) => Number(offset));
+
+/** Lets a member leave, and returns the offsets of its next commit. */
+async function leave(stream) {
+  const { commit } = await stream.read();
+  await stream.halfClosed;
+  stream.end();
+  return offsetsOf(commit.offsets);
+}
+
+/** Stops the clock. Returns a function that moves it, as work that blocks the event loop does. */
+function stopClock(test) {
+  let now = performance.now();
+  test.mock.method(performance, 'now', () => now);
+  return (milliseconds) => { now += milliseconds; };
+}
+
+describe('a consumer', { timeout: 120_000 }, () => {
+  it('commits the records before the current one after a break, and leaves', async (test) => {
+    const { consumer, stream } = await start(test);
+    stream.records(1, 0, 1, 2);
+    const left = leave(stream);
+    for await (const { offset } of consumer) if (offset === 1) break;
+    assert.deepEqual(await left, [1]);
+    assert.equal(await consumer.poll(), undefined);
+    await assert.rejects(consumer.commit(), /closed/);
+  });
+
+  it('finishes the current record after its signal, and commits it', async (test) => {
+    const stop = new AbortController();
+    const { consumer, stream } = await start(test, { signal: stop.signal });
+    stream.records(1, 0, 1, 2);
+    const left = leave(stream);
+    for await (const _ of consumer) stop.abort();
+    assert.deepEqual(await left, [1]);
+  });
+
+  it('ends a waiting loop when it is closed', async (test) => {
+    const { consumer, stream } = await start(test);
+    void stream.halfClosed.then(stream.end);
+    const next = consumer[Symbol.asyncIterator]().next();
+    await assert.rejects(consumer.poll(), /one poll or loop/);
+    await consumer.close();
+    assert.equal((await next).done, true);
+  });
+
+  it('resumes with its token, repeats no record, and sends a waiting commit again', async (test) => {
+    const { broker, consumer, stream } = await start(test);
+    stream.records(1, 0, 1);
+    await consumer.poll();
+    const committed = consumer.commit();
+    await stream.read();
+    stream.fail('SHUTTING_DOWN');
+    const next = await broker.acceptMember(true);
+    assert.deepEqual([`${next.open.resume_token}`, offsetsOf(next.open.processed)], ['token', [1]]);
+    next.write({ committed: { commit_id: (await next.read()).commit.commit_id } });
+    await committed;
+    next.records(1, 0, 1);
+    assert.equal((await consumer.poll())?.offset, 1);
+    next.fail('PERMISSION_DENIED');
+  });
+
+  it('resumes in order to leave', async (test) => {
+    const { broker, consumer, stream } = await start(test);
+    stream.records(1, 0, 1);
+    await consumer.poll();
+    const closed = consumer.close({ processed: true });
+    await stream.halfClosed;
+    stream.fail('SHUTTING_DOWN');
+    const next = await broker.acceptMember(true);
+    assert.deepEqual(offsetsOf(next.open.processed), [1]);
+    assert.deepEqual(await leave(next), [1]);
+    await closed;
+  });
+
+  it('throws a final error from every later call', async (test) => {
+    const { consumer, stream } = await start(test, { instanceId: 'a' });
+    stream.fail('INVALID_ARGUMENT', { instance_id: 'a' });
+    const error = { name: 'CatamaranError', reason: 'INVALID_ARGUMENT', retriable: false, metadata: { instance_id: 'a' } };
+    await assert.rejects(consumer.poll(), error);
+    await assert.rejects(consumer.commit(), error);
+    assert.throws(() => consumer.seek('t', 0, 0), error);
+    await assert.rejects(consumer[Symbol.asyncIterator]().next(), error);
+  });
+
+  it('reports a gap again if its handler throws, and lets a handler seek past damage', async (test) => {
+    let gaps = 0;
+    const { consumer, stream } = await start(test, {
+      async onGap() { if (gaps++ === 0) throw new Error('not now'); },
+      onStopped: ({ topic, partition, offset }) => consumer.seek(topic, partition, offset + 1),
+    });
+    stream.write({ gap: { message_id: 1, topic: 't', resumes_at: 5 } }, { stopped: { topic: 't', offset: 5, error: {} } });
+    await assert.rejects(consumer.poll(), /not now/);
+    const record = consumer.poll();
+    assert.equal((await stream.read()).acknowledge.message_id, '1');
+    const { seek } = await stream.read();
+    stream.write({ records: { message_id: 2, topic: 't', generation: seek.generation, records: [{ offset: 6 }] } });
+    assert.deepEqual([gaps, offsetsOf(seek.offsets), (await record)?.offset], [2, [6], 6]);
+    stream.fail('PERMISSION_DENIED');
+  });
+
+  it('commits between records that block the event loop, and asks for a session that outlasts them', async (test) => {
+    const { broker, consumer, stream } = await start(test, { sessionTimeoutMs: 6_000 });
+    const block = stopClock(test);
+    stream.records(1, ...Array(1_000).keys());
+    /** @type {any} */
+    let commit;
+    void stream.read().then((request) => { commit = request.commit; });
+    while (!commit) {
+      assert.ok(await consumer.poll({ timeoutMs: 60_000 }));
+      block(20_000);
+    }
+    assert.deepEqual(offsetsOf(commit.offsets), [1]);
+    stream.fail('FENCED_MEMBER_EPOCH');
+    const next = await broker.acceptMember();
+    assert.ok(next.open.session_timeout_ms >= 60_000);
+    next.fail('PERMISSION_DENIED');
+  });
+
+  it('warns of a topic that does not exist', async (test) => {
+    const broker = await FakeBroker.start(test);
+    const warning = new Promise((onWarning) => { new Consumer(broker.address, 'g', ['t', 'missing'], { onWarning }); });
+    const stream = await broker.acceptMember();
+    stopClock(test)(2_000);
+    assert.match(await warning, /topic missing doesn't exist/);
+    stream.fail('PERMISSION_DENIED');
+  });
+
+  it('keeps the process alive only while a call waits', async (test) => {
+    const broker = await FakeBroker.start(test);
+    const ended = runProgram(broker.address, "console.log((await new Consumer(address, 'g', 't').poll()).offset);");
+    (await broker.acceptMember()).records(1, 2 ** 53 - 1);
+    assert.deepEqual(await ended, { stdout: `${2 ** 53 - 1}\n`, stderr: '' });
+  });
+});

@@ -1,0 +1,126 @@
+// Uses a Producer, and `produce`, with a fake broker.
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { produce, Producer } from '../index.js';
+import { RecordEncoder } from '../src/records.js';
+import { FakeBroker, refusal, runProgram } from './fake_broker.mjs';
+
+async function start(test, options = {}) {
+  const broker = await FakeBroker.start(test);
+  const producer = new Producer(broker.address, { onWarning() {}, ...options });
+  test.after(() => producer.close({ timeoutMs: 0 }));
+  return { broker, producer };
+}
+
+describe('a producer', { timeout: 120_000 }, () => {
+  it('encodes records of every length as protobuf does, and copies them', async (test) => {
+    const { broker, producer } = await start(test, { batchBytes: 1 << 20 });
+    const sizes = [0, 1, 127, 128, 4_000, 16_383, 16_384, 300_000];
+    for (const size of sizes) {
+      const value = Buffer.alloc(size, 'v');
+      producer.send('t', { key: 'ü'.repeat(size % 200), value, headers: [['ä', null], ['b', '']], timestamp: 2 ** 40 + size });
+      value.fill(0);
+    }
+    producer.send('t', {});
+    const { send } = await (await broker.acceptProducer()).read();
+    const plain = ({ key, value, headers, timestamp_ms: time }) => [key, value, headers?.map((h) => [h.key, h.value]), time];
+    assert.deepEqual(send.records.map(plain), [...sizes.map((size) => [
+      Buffer.from('ü'.repeat(size % 200)), Buffer.alloc(size, 'v'), [['ä', undefined], ['b', Buffer.of()]], `${2 ** 40 + size}`,
+    ]), [undefined, undefined, undefined, undefined]]);
+  });
+
+  it('knows the partitions that brokers choose for keys', () => {
+    const hashes = ['21', 'Käse', 'foobar', 'abc', ''].map((key) => new RecordEncoder().encode({ key }).keyHash);
+    assert.deepEqual(hashes.map((hash) => Number(hash) % 7), [3, 2, 0, 4, 2]);
+  });
+
+  it('pipelines, and sends again after a resume with all 64 bits of its id', async (test) => {
+    const { broker, producer } = await start(test, { batchBytes: 1 });
+    const places = Promise.all(['a', 'b'].map((value) => producer.send('t', { value })));
+    const first = await broker.acceptProducer({ producer: { producer_id: '9007199254740993' } });
+    const messages = [await first.read(), await first.read()];
+    first.store(messages[0], 0);
+    first.fail('SHUTTING_DOWN');
+    const second = await broker.acceptProducer();
+    assert.equal(second.open.resume.producer.producer_id, '9007199254740993');
+    assert.deepEqual(await second.read(), messages[1]);
+    second.store(messages[1], 1);
+    assert.deepEqual(await places, [{ partition: 0, offset: 0 }, { partition: 0, offset: 1 }]);
+  });
+
+  it('bounds its buffer, and flushes only what was sent before', async (test) => {
+    const { broker, producer } = await start(test, { bufferBytes: 1_000 });
+    const events = [];
+    producer.send('t', { value: Buffer.alloc(1_000) });
+    await assert.rejects(producer.send('t', {}), { reason: 'OVERLOADED', outcome: 'rejected', retriable: true });
+    const ready = producer.ready().then(() => events.push('ready') && void producer.send('t', {}));
+    const flushed = producer.flush();
+    const stream = await broker.acceptProducer();
+    const message = await stream.read();
+    events.push('stored');
+    stream.store(message, 0);
+    await Promise.all([ready, flushed]);
+    assert.deepEqual(events, ['stored', 'ready']);
+  });
+
+  it('tells sent records from others at the delivery timeout, and when it is closed', async (test) => {
+    const { broker, producer } = await start(test);
+    const sent = producer.send('t', {});
+    await (await broker.acceptProducer()).read();
+    const unsent = producer.send('other', {});
+    const later = performance.now() + 120_000;
+    test.mock.method(performance, 'now', () => later);
+    await assert.rejects(sent, { reason: 'OUTCOME_UNKNOWN', outcome: 'unknown' });
+    await assert.rejects(unsent, { reason: 'DEADLINE_EXCEEDED', outcome: 'rejected' });
+    const last = producer.send('t', {});
+    await producer.close({ timeoutMs: 0 });
+    await assert.rejects(last, { reason: 'DEADLINE_EXCEEDED', message: /closed/ });
+    assert.throws(() => producer.send('t', {}), /closed/);
+  });
+
+  it('throws at once for a wrong argument', async (test) => {
+    const { producer } = await start(test);
+    /** @type {any[]} */
+    const wrong = ['text', Buffer.of(), [{}], { value: 5 }, { key: {} }, { partition: 0.5 }, { timestamp: new Date(NaN) }];
+    for (const record of wrong) assert.throws(() => producer.send('t', record), TypeError);
+    for (const address of ['', 'host', 'host:0', 'http://host:1']) assert.throws(() => new Producer(address), TypeError);
+    assert.throws(() => new Producer('host:1', { deliveryTimeoutMs: Infinity }), TypeError);
+    await new Producer(['my_broker_1:7400', '[::1]:7400']).close();
+  });
+
+  it('keeps the process alive only until its records have results, and warns of a failure that nobody awaits', async (test) => {
+    const broker = await FakeBroker.start(test);
+    const ended = runProgram(broker.address, "new Producer(address).send('t', {});");
+    const stream = await broker.acceptProducer();
+    await stream.read();
+    stream.write({ message_id: 0, results: [{ record_indexes: [0], error: { reason: 'INVALID_RECORD', message: 'No.' } }] });
+    assert.match((await ended).stderr, /CatamaranWarning: Records for t failed with INVALID_RECORD: No\./);
+  });
+});
+
+describe('produce', { timeout: 120_000 }, () => {
+  it("sends again what surely wasn't stored", async (test) => {
+    const broker = await FakeBroker.start(test);
+    const places = produce(`dns:///${broker.address}`, 't', [{ value: 'a' }, { value: 'b' }]);
+    (await broker.accept()).answer(refusal('SHUTTING_DOWN'));
+    (await broker.accept()).answer(null, {
+      results: [
+        { partition: 0, record_indexes: [0], receipt: { base_offset: 3 } },
+        { partition: 1, record_indexes: [1], error: { reason: 'LEADER_UNKNOWN' } },
+      ],
+    });
+    const { request, answer } = await broker.accept();
+    assert.deepEqual([request.partition, request.records.map(({ value }) => `${value}`)], [1, ['b']]);
+    answer(null, { results: [{ partition: 1, record_indexes: [0], receipt: { base_offset: 7 } }] });
+    assert.deepEqual(await places, [{ partition: 0, offset: 3 }, { partition: 1, offset: 7 }]);
+  });
+
+  it("doesn't repeat a request that might have been stored", async (test) => {
+    const brokers = [await FakeBroker.start(test), await FakeBroker.start(test)];
+    const places = produce(brokers.map(({ address }) => address), 't', [{}]);
+    let requests = 0;
+    for (const broker of brokers) void broker.accept().then(() => { requests++; broker.kill(); });
+    await assert.rejects(places, { reason: 'OUTCOME_UNKNOWN', code: 14 });
+    assert.equal(requests, 1);
+  });
+});

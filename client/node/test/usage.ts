@@ -1,0 +1,32 @@
+// A program as a user writes it. It's only compiled: here, and by install_test.sh against the installed package.
+import { Admin, CatamaranError, consume, Consumer, produce, Producer } from 'catamaran';
+import type { ConsumeOptions, Place, StoredRecord } from 'catamaran';
+
+export async function use(signal: AbortSignal, handle: (record: StoredRecord) => Promise<void>): Promise<Place[]> {
+  const admin = new Admin(['a:7400', 'b:7400'], { security: { token: async () => 'token' } });
+  const { partitions } = await admin.createTopic('cars', { partitions: 3, configs: { 'retention.ms': 60_000 } });
+
+  const producer = new Producer('a:7400', { compression: 'zstd' });
+  try {
+    await producer.send('cars', { value: Uint8Array.of(1), partition: partitions[0].partition, timestamp: new Date() });
+    // @ts-expect-error: a value is text or bytes
+    await producer.send('cars', { value: 5 });
+  } catch (error) {
+    if (!(error instanceof CatamaranError) || error.outcome === 'unknown') throw error;
+  }
+
+  const consumer = new Consumer('a:7400', 'billing', 'cars', {
+    signal,
+    onStopped: ({ topic, partition, offset }): void => consumer.seek(topic, partition, offset + 1),
+  });
+  for await (const record of consumer) {
+    // @ts-expect-error: a value can be null
+    record.value.toString();
+    await handle(record);
+    await consumer.commit({ timeoutMs: 5_000 });
+  }
+
+  const options: ConsumeOptions = { signal, onGap: (gap) => console.log(gap.resumes_at) };
+  for await (const record of consume('a:7400', 'billing', ['cars'], options)) await handle(record);
+  return produce('a:7400', 'cars', [{ key: 'car-1', headers: [['source', null]] }]);
+}
