@@ -121,8 +121,9 @@ absl::Status ConsumeReaders::Seek(const v1::ConsumeRequest::Seek& seek) {
   for (const v1::PartitionOffset& offset : seek.offsets()) {
     CATAMARAN_ASSIGN_OR_RETURN(const StoredOffset to, ToStoredOffset(offset));
     const client::core::GroupPartition partition = PartitionOf(offset);
+    // Also a revoked one: its client acknowledges the earlier records without processing them.
     Reader* const reader = FindReader(partition);
-    if (reader == nullptr || reader->finishing) continue;
+    if (reader == nullptr) continue;
     reader->DropFetch();
     reader->next = to.offset.value();
     reader->epoch = to.leader_epoch;

@@ -333,6 +333,27 @@ TEST_F(ConsumeSessionTest, AcknowledgmentsDoNotUndoTheProgressOfACommit) {
   EXPECT_GT(Committed(), 0);
 }
 
+TEST_F(ConsumeSessionTest, ASeekThatCrossesARevocationDecidesWhereTheNextMemberStarts) {
+  ASSERT_TRUE(broker_.DeleteTopic("t").ok());
+  ASSERT_TRUE(broker_.CreateTopic("t", 2).ok());
+  v1::ProduceRequest request;
+  request.set_topic("t");
+  for (int i = 0; i < 5; ++i) request.add_records()->set_value("v");
+  for (const int32_t partition : {0, 1}) {
+    request.set_partition(partition);
+    ASSERT_TRUE(broker_.Produce(request).ok());
+  }
+  ScriptedConsumer& first = Open();
+  ScriptedConsumer& second = Open();
+  ASSERT_EQ(first.assignment().revoked_size(), 1);
+  const int32_t revoked = first.assignment().revoked(0).partitions(0);
+  first.Write(
+      Cat("seek { generation: 1 offsets { topic: 't' offset: 3 partition: ", revoked, "}}"));
+  first.AcknowledgeAll();
+  Run(2);
+  EXPECT_EQ(second.offsets, (std::vector<int64_t>{3, 4})) << "records were skipped";
+}
+
 TEST_F(ConsumeSessionTest, AGroupThatStartsAtTheEndCommitsThatBeforeItsFirstRecord) {
   // Records of this topic don't wait for the disk, but commits do.
   ASSERT_TRUE(broker_.DeleteTopic("t").ok());
