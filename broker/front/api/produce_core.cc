@@ -21,15 +21,16 @@ constexpr int64_t kRoundBytesMax = 4 << 20;
 constexpr Duration kProducerSurelyKnown = std::chrono::minutes(10);
 
 // A session's sequences have no gaps. So a sequence below the expected one belongs to a batch that
-// was stored, but too long ago for the partition to remember its offsets.
-bool WasStoredBefore(const absl::Status& status) {
+// was stored, but too long ago for the partition to remember its offsets. A batch that reaches past
+// the expected sequence is another one.
+bool WasStoredBefore(const absl::Status& status, int records) {
   if (status.ok() || ReasonOf(status) != Reason::kOutOfOrderSequence) return false;
   const int64_t expected = NumberIn(status, "expected_sequence");
   const int64_t received = NumberIn(status, "received_sequence");
   if (expected < 0 || received < 0) return false;
   constexpr int64_t kSequences = int64_t{1} << 31;  // they wrap around
   const int64_t ahead = (expected - received + kSequences) % kSequences;
-  return ahead > 0 && ahead < kSequences / 2;
+  return ahead >= records && ahead < kSequences / 2;
 }
 
 void FillForgottenReceipt(v1::ProduceResponse::PartitionResult* result) {
@@ -236,7 +237,7 @@ void ProduceCore::OnOutcome(int64_t message_id, Results results, std::vector<abs
                             MonotonicTime now) {
   if (finished_) return;
   for (size_t i = 0; i < statuses.size(); ++i) {
-    if (terms_.resumed && WasStoredBefore(statuses[i])) {
+    if (terms_.resumed && WasStoredBefore(statuses[i], results[i].record_indexes_size())) {
       statuses[i] = absl::OkStatus();
       FillForgottenReceipt(&results[i]);
     }

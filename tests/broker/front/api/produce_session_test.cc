@@ -194,6 +194,18 @@ TEST_F(ProduceSessionTest, NothingBehindAnInvalidMessageIsStored) {
   EXPECT_EQ(Stored(1), 0);
 }
 
+TEST_F(ProduceSessionTest, AMessageThatHasGrownSinceItWasStoredIsNoDuplicate) {
+  Open();
+  const v1::ProduceSessionResume start = *resume_;
+  Send("message_id: 0 partition: 0 records {} records {}");
+  ASSERT_TRUE(TakeResult().has_receipt());
+  resume_ = start;
+  Open();
+  Send("message_id: 0 partition: 0 records {} records {} records {}");
+  EXPECT_EQ(TakeResult().error().reason(), "OUT_OF_ORDER_SEQUENCE");
+  EXPECT_EQ(Stored(0), 2);
+}
+
 TEST_F(ProduceSessionTest, TheStreamOfADeletedTopicEnds) {
   Open();
   ASSERT_TRUE(broker_.DeleteTopic("t").ok());
