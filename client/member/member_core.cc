@@ -238,19 +238,29 @@ bool MemberCore::is_looking_up() const {
 
 // ---- offsets ----
 
-void MemberCore::MarkHandled(const TopicPartition& name, Claim claim, GroupPosition position) {
+MemberCore::Held* MemberCore::FindRead(const TopicPartition& name, Claim claim) {
   auto it = held_.find(name);
-  if (it == held_.end() || it->second.claim != claim) return;
+  if (it == held_.end() || it->second.claim != claim) return nullptr;
   Held& held = it->second;
-  if (held.stage != Stage::kRead && held.stage != Stage::kFinishing) return;
-  if (held.handled == position) return;
+  return held.stage == Stage::kRead || held.stage == Stage::kFinishing ? &held : nullptr;
+}
+
+void MemberCore::MarkHandled(const TopicPartition& name, Claim claim, GroupPosition position) {
+  const Held* const held = FindRead(name, claim);
+  if (held == nullptr || held->handled == position) return;
   // Its start offset is already committed.
-  if (!held.handled.has_value() && held.stored.has_value() &&
-      held.stored->offset == position.offset) {
+  if (!held->handled.has_value() && held->stored.has_value() &&
+      held->stored->offset == position.offset) {
     return;
   }
-  held.handled = std::move(position);
-  held.handled_is_unsaid = true;
+  MarkMoved(name, claim, std::move(position));
+}
+
+void MemberCore::MarkMoved(const TopicPartition& name, Claim claim, GroupPosition position) {
+  Held* const held = FindRead(name, claim);
+  if (held == nullptr) return;
+  held->handled = std::move(position);
+  held->handled_is_unsaid = true;
 }
 
 std::optional<GroupPosition> MemberCore::StoredPosition(const TopicPartition& name) const {

@@ -109,6 +109,9 @@ class MemberCore {
 
   // All records below the position have been processed.
   void MarkHandled(const TopicPartition& name, Claim claim, GroupPosition position);
+  // Reading continues at the position. It's committed even if it was marked before, since an
+  // explicit commit might have replaced it.
+  void MarkMoved(const TopicPartition& name, Claim claim, GroupPosition position);
   // A revoked partition's reader has finished.
   void Release(const TopicPartition& name, Claim claim, MonotonicTime now);
 
@@ -187,6 +190,7 @@ class MemberCore {
   // All partitions are lost, and the member joins again with epoch 0.
   void LoseAll(const absl::Status& why);
   void GoOut(const absl::Status& status);
+  Held* FindRead(const TopicPartition& name, Claim claim);
   void DropReleased(MonotonicTime now);
   bool WasReleasedAt(const PositionOfPartition& asked) const;
   void CommitAutomatically(MonotonicTime now);

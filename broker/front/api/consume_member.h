@@ -57,6 +57,9 @@ class ConsumeMember {
   void MarkHandled(const Name& name, Claim claim, client::GroupPosition position) {
     core_.MarkHandled(name, claim, std::move(position));
   }
+  void MarkMoved(const Name& name, Claim claim, client::GroupPosition position) {
+    core_.MarkMoved(name, claim, std::move(position));
+  }
   // Commits the offset at which a group without a committed offset starts.
   void MarkStart(const Name& name, Claim claim, Offset offset);
   // Whether that commit is still in progress.

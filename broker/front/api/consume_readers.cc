@@ -135,8 +135,8 @@ absl::Status ConsumeReaders::Seek(const v1::ConsumeRequest::Seek& seek) {
     reader->again_at = MonotonicTime();
     reader->generation = seek.generation();
     ++reader->turn;
-    member_->MarkHandled(partition.name, reader->claim,
-                         {to.offset, to.leader_epoch, "", to.tombstones_from});
+    member_->MarkMoved(partition.name, reader->claim,
+                       {to.offset, to.leader_epoch, "", to.tombstones_from});
   }
   return absl::OkStatus();
 }

@@ -333,6 +333,17 @@ TEST_F(ConsumeSessionTest, AcknowledgmentsDoNotUndoTheProgressOfACommit) {
   EXPECT_GT(Committed(), 0);
 }
 
+TEST_F(ConsumeSessionTest, ASeekReplacesACommitAlsoIfItRepeatsAnEarlierSeek) {
+  ScriptedConsumer& client = Open();
+  for (const char* request :
+       {"seek { offsets { topic: 't' offset: 5 } }", "commit { offsets { topic: 't' offset: 8 } }",
+        "seek { offsets { topic: 't' offset: 5 } }"}) {
+    client.Write(request);
+    Run(1);
+  }
+  EXPECT_EQ(Committed(), 5);
+}
+
 TEST_F(ConsumeSessionTest, ASeekThatCrossesARevocationDecidesWhereTheNextMemberStarts) {
   ASSERT_TRUE(broker_.DeleteTopic("t").ok());
   ASSERT_TRUE(broker_.CreateTopic("t", 2).ok());
