@@ -131,7 +131,10 @@ std::vector<ConsumeMember::Partition> ConsumeMember::NotResumed() const {
 
 v1::ConsumeResponse::Committed ConsumeMember::Report(const client::core::CommitOutcome& outcome) {
   v1::ConsumeResponse::Committed committed;
-  if (auto asked = commit_ids_.extract(outcome.id)) committed.set_commit_id(asked.mapped());
+  if (auto asked = open_commits_.extract(outcome.id)) {
+    committed.set_commit_id(asked.mapped().id);
+    open_offsets_ -= asked.mapped().offsets;
+  }
   for (const auto& [name, status] : outcome.results) {
     v1::PartitionOffsetResult* result = committed.add_results();
     result->set_topic(name.topic);
@@ -166,7 +169,9 @@ void ConsumeMember::Release(const Name& name, Claim claim) {
 }
 
 void ConsumeMember::Commit(int64_t commit_id, const Positions& positions, bool with_handled) {
-  commit_ids_[core_.Commit(positions, with_handled, clock_->Now())] = commit_id;
+  const size_t offsets = std::max<size_t>(positions.size(), 1);
+  open_commits_[core_.Commit(positions, with_handled, clock_->Now())] = {commit_id, offsets};
+  open_offsets_ += offsets;
 }
 
 // ---- the end ----

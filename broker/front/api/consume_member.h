@@ -67,7 +67,8 @@ class ConsumeMember {
   void Release(const Name& name, Claim claim);
   // Changes::committed has the answer, with `commit_id`.
   void Commit(int64_t commit_id, const Positions& positions, bool with_handled);
-  size_t open_commits() const { return commit_ids_.size(); }
+  // In unanswered commits. One without offsets counts as one.
+  size_t open_offsets() const { return open_offsets_; }
 
   // Releases all partitions and leaves the group. is_done() at `deadline` at the latest.
   void Leave(MonotonicTime deadline);
@@ -91,6 +92,10 @@ class ConsumeMember {
   struct Resume {
     int attempts = 0;
     MonotonicTime attempt_at;  // the next attempt, which doesn't wait for an overdue answer
+  };
+  struct OpenCommit {
+    int64_t id = 0;  // the client's
+    size_t offsets = 0;
   };
 
   bool HasSignOfLife() const { return has_sign_of_life_ || !needs_signs_of_life_; }
@@ -137,7 +142,8 @@ class ConsumeMember {
   MonotonicTime heartbeat_due_ = kNever;   // the answer to the first one since the last success
   MonotonicTime assignment_due_ = kNever;  // from the first request until the first assignment
 
-  std::map<client::core::CommitId, int64_t> commit_ids_;  // the client's, of unanswered commits
+  std::map<client::core::CommitId, OpenCommit> open_commits_;
+  size_t open_offsets_ = 0;  // Invariant: the sum of open_commits_
   std::set<Name> starting_;
 };
 

@@ -308,7 +308,7 @@ void ConsumeSession::Advance() {
   if (options_.resumable() && member_->awaits_sign_of_life() && !awaits_reply_) SendAlive();
 
   if (phase_ == Phase::kServing) readers_->Pump();
-  if (member_->open_commits() < kConsumeOpenCommitsMax && std::exchange(wants_message_, false)) {
+  if (member_->open_offsets() < kConsumeOpenOffsetsMax && std::exchange(wants_message_, false)) {
     outbox_.ReadMore();
   }
   WakeAt(std::min({member_->wake_at(), readers_->wake_at(), ticked_at_ + kAliveInterval,

@@ -24,8 +24,8 @@ inline constexpr int64_t kConsumeBufferBytesMax = 4 << 20;
 inline constexpr Duration kConsumeSilenceMax = 4 * kAliveInterval;
 // A broker that is cut off ends a stream whose calls have had no answer for this long.
 inline constexpr Duration kConsumeUnansweredMax = std::chrono::seconds(2);
-// With so many unanswered commits, the session reads no more messages.
-inline constexpr size_t kConsumeOpenCommitsMax = 10'000;
+// With so many offsets in unanswered commits, the session reads no more messages.
+inline constexpr size_t kConsumeOpenOffsetsMax = 10'000;
 
 // Its public methods can be called on any thread and post; everything else runs on one shard.
 // `context` and `groups` must outlive it.

@@ -59,11 +59,12 @@ class ScriptedConsumer final : public StreamWriter<ConsumeAnswer> {
     if (!given.empty()) token = given;
     if (replies) Write("alive {}");
   }
-  void ReadMore() override {}
+  void ReadMore() override { ++reads; }
   void Finish(absl::Status status) override { finished = std::move(status); }
 
   StreamSession<v1::ConsumeRequest>* session = nullptr;
   bool replies = true;
+  int reads = 0;
   std::vector<Response> responses;
   std::vector<int64_t> offsets;
   std::string token;
@@ -331,6 +332,22 @@ TEST_F(ConsumeSessionTest, AcknowledgmentsDoNotUndoTheProgressOfACommit) {
   client.AcknowledgeAll();
   Run(1);
   EXPECT_GT(Committed(), 0);
+}
+
+TEST_F(ConsumeSessionTest, ReadsNoMoreWhileManyOffsetsWaitForTheCoordinator) {
+  ScriptedConsumer& client = OpenOld();
+  broker_.node_host.SlowSyncs(std::chrono::seconds(3));
+  std::string offsets;
+  for (size_t i = 0; i < kConsumeOpenOffsetsMax; ++i) {
+    offsets += Cat("offsets { topic: 't' offset: 1 partition: ", i, " } ");
+  }
+  const int reads = client.reads;
+  client.Write(Cat("commit { ", offsets, " }"));
+  Run(1);
+  EXPECT_EQ(client.reads, reads);
+  broker_.node_host.SlowSyncs(Duration(0));
+  Run(8);
+  EXPECT_EQ(client.reads, reads + 1);
 }
 
 TEST_F(ConsumeSessionTest, ASeekReplacesACommitAlsoIfItRepeatsAnEarlierSeek) {
