@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "broker/coordinator/group/coordinator.h"
+#include "broker/coordinator/group/resume.h"
 
 namespace catamaran::broker {
 namespace {
@@ -159,6 +160,11 @@ void GroupCoordinator::Commit(CommitCommand command, const Times& now) {
     if (absl::Status full = CheckRoom(GrowthBy(group, partition, offset)); !full.ok()) {
       results.push_back(std::move(full));
       continue;
+    }
+    // A resume has the client's offsets, and clients aren't told which tombstones were removed.
+    if (command.sequence >= kResumeSequenceMin && !offset.tombstones_from.has_value() &&
+        stored != group->offsets.end() && offset.offset >= stored->second.offset) {
+      offset.tombstones_from = stored->second.tombstones_from;
     }
     offset.committed_at = WallTime(now);
     // Only for commits of members. With an epoch from another client, commits of members that join

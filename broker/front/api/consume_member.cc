@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "broker/coordinator/group/resume.h"
 #include "broker/front/api/api_error.h"
 
 namespace catamaran::broker {
@@ -19,9 +20,6 @@ constexpr client::core::BackoffOptions kMemberBackoff{.max = std::chrono::millis
 // A resume is sent again if it has no answer after this time. The earlier one still counts.
 constexpr Duration kResumeAgainAfter = std::chrono::seconds(1);
 constexpr Duration kResumeAnswerTime = std::chrono::seconds(10);
-// Above the sequence number of any commit of a core. So no delayed commit of an earlier stream
-// replaces the offsets of a resume.
-constexpr int64_t kResumeSequenceMin = int64_t{1} << 62;
 
 bool IsNoMember(const absl::Status& status) {
   const Reason reason = ReasonOf(status);

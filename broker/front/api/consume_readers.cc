@@ -113,8 +113,12 @@ absl::Status ConsumeReaders::Acknowledge(int64_t message_id) {
   return absl::OkStatus();
 }
 
-void ConsumeReaders::NoteProgress(const client::core::PositionOfPartition& progress) {
-  if (Reader* reader = FindReader(progress.partition)) reader->progress = progress.position.offset;
+void ConsumeReaders::NoteProgress(client::core::PositionOfPartition* progress) {
+  Reader* const reader = FindReader(progress->partition);
+  if (reader == nullptr) return;
+  client::GroupPosition& position = progress->position;
+  reader->progress = position.offset;
+  if (!position.tombstones_from.has_value()) position.tombstones_from = reader->tombstones_from;
 }
 
 absl::Status ConsumeReaders::Seek(const v1::ConsumeRequest::Seek& seek) {

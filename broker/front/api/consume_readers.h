@@ -49,7 +49,8 @@ class ConsumeReaders {
   absl::Status Seek(const v1::ConsumeRequest::Seek& seek);
   void Pause(const v1::ConsumeRequest::Pause& pause);
   // The client has processed the records below this position, whatever it acknowledges later.
-  void NoteProgress(const client::core::PositionOfPartition& progress);
+  // Adds what the client can't know to the position.
+  void NoteProgress(client::core::PositionOfPartition* progress);
 
   // Why the stream must end. OK: it can continue.
   const absl::Status& failure() const { return failure_; }

@@ -237,10 +237,10 @@ absl::Status ConsumeSession::Open(const v1::ConsumeRequest::Open& open) {
 }
 
 absl::Status ConsumeSession::Commit(const v1::ConsumeRequest::Commit& commit) {
-  CATAMARAN_ASSIGN_OR_RETURN(const ConsumeMember::Positions positions,
+  CATAMARAN_ASSIGN_OR_RETURN(ConsumeMember::Positions positions,
                              ToPositions("offsets", commit.offsets()));
   if (commit.acknowledged()) {
-    for (const auto& progress : positions) readers_->NoteProgress(progress);
+    for (auto& progress : positions) readers_->NoteProgress(&progress);
   }
   member_->Commit(commit.commit_id(), positions, /*with_handled=*/commit.acknowledged());
   return absl::OkStatus();

@@ -236,6 +236,24 @@ TEST_F(ConsumeSessionTest, OffsetsOfADeletedTopicAreNotForItsSuccessor) {
   EXPECT_EQ(Committed(), 0);
 }
 
+// Without it, the next reader couldn't report tombstones that were removed before it read them.
+TEST_F(ConsumeSessionTest, TheOffsetsOfAClientKeepWhatIsKnownOfTombstones) {
+  ASSERT_TRUE(broker_.DeleteTopic("t").ok());
+  ASSERT_TRUE(broker_.CreateTopic("t", 1, {{"cleanup.policy", "compact"}}).ok());
+  v1::ProduceRequest request;
+  request.set_topic("t");
+  for (const char* key : {"a", "b", "c"}) request.add_records()->set_key(key);
+  ASSERT_TRUE(broker_.Produce(request).ok());
+  ScriptedConsumer& first = Open();
+  first.Write("commit { acknowledged: true offsets { topic: 't' offset: 1 } }");
+  Run(1);
+  ASSERT_EQ(Committed(), 1);
+  EXPECT_TRUE(Group().positions(0).committed().has_tombstones_from());
+  Open("processed { topic: 't' offset: 2 }", first.token);
+  ASSERT_EQ(Committed(), 2);
+  EXPECT_TRUE(Group().positions(0).committed().has_tombstones_from());
+}
+
 TEST_F(ConsumeSessionTest, ATokenIsBoundToItsPrincipal) {
   ScriptedConsumer& first = Open();
   call_.caller.principal = "User:other";
