@@ -81,7 +81,10 @@ absl::StatusOr<std::shared_ptr<Admin::Impl::Peer>> Admin::Impl::Connect() {
       v1::LoginResponse ignored;
       const grpc::Status why = peer->security->Login(&context, v1::LoginRequest(), &ignored);
       const absl::Status status = rpc::FromGrpcStatus(why, address);
-      if (ReasonOf(status) == Reason::kTlsFailed) tls_failure = status;
+      // The certificate needn't be valid for a learned address, if clients use other names.
+      const bool is_given =
+          std::count(options_.bootstrap.begin(), options_.bootstrap.end(), address) > 0;
+      if (is_given && ReasonOf(status) == Reason::kTlsFailed) tls_failure = status;
       turned_away |= rpc::WasTurnedAway(why);
       failed.insert(address);
     }
@@ -100,14 +103,14 @@ absl::StatusOr<std::shared_ptr<Admin::Impl::Peer>> Admin::Impl::Connect() {
       std::move(metadata));
 }
 
-void Admin::Impl::MaybeLearnAddresses(const std::string& address) {
+void Admin::Impl::MaybeLearnAddresses(const std::string& address, MonotonicTime deadline) {
   {
     MutexLock lock(&mu_);
     if (clock_.Now() < learn_at_) return;
     learn_at_ = clock_.Now() + options_.request_timeout;  // if this attempt fails
   }
   const auto metadata = InvokeAt<v1::GetMetadataResponse>(
-      address, clock_.Now() + std::min(options_.connect_timeout, options_.request_timeout),
+      address, std::min(deadline, clock_.Now() + options_.connect_timeout),
       [](Peer& peer, grpc::ClientContext* context, v1::GetMetadataResponse* out) {
         return peer.cluster->GetMetadata(context, v1::GetMetadataRequest(), out);
       });

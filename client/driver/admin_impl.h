@@ -108,7 +108,7 @@ class Admin::Impl {
   absl::StatusOr<std::shared_ptr<Peer>> Connect();
   std::shared_ptr<Peer> PeerAt(const std::string& address);
   // Asks the broker that has just answered for the others, unless they were learned recently.
-  void MaybeLearnAddresses(const std::string& address);
+  void MaybeLearnAddresses(const std::string& address, MonotonicTime deadline);
   bool KnowsOtherThan(const std::string& address);
   // Chooses the broker for the next attempt, after one at `address` has failed.
   void MoveOn(const std::string& address, const absl::Status& failure);
@@ -179,7 +179,7 @@ absl::StatusOr<Response> Admin::Impl::Invoke(Repeat repeat, Call call, Monotonic
       absl::StatusOr<Response> response = InvokeAt<Response>(
           address, deadline, call, can_leave ? IfSilent::kGiveUp : IfSilent::kWait);
       if (response.ok()) {
-        MaybeLearnAddresses(address);
+        MaybeLearnAddresses(address, deadline);
         return response;
       }
       status = response.status();
