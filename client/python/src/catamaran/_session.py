@@ -7,9 +7,9 @@ Why nothing is stored twice: a message is sent again only in the session that it
 partition count. There, the broker recognizes its records by their sequences. If that isn't possible, records that
 might have been stored fail with OUTCOME_UNKNOWN, and a new session starts with the others.
 
-Records that fail leave a *gap* in the sequences of their partition. A frozen broker might still append a later message
-in doubt, if other records filled that gap. So the gap stays, which keeps those messages out for good. The session only
-settles its doubts about other partitions, and a new one continues.
+A message is *in doubt* if an earlier attempt might have stored it, or still might. Its sequences must then stay the
+same, so the session also ends when records fail in that message or before it. A refusal says nothing about earlier
+attempts: the broker checks records against the time and the topic's current settings before it looks for a duplicate.
 
 Why the order holds: messages are sent in the order of their records, and the broker stores none after a gap.
 """
@@ -17,9 +17,9 @@ Why the order holds: messages are sent in the order of their records, and the br
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
-from itertools import count, repeat
+from itertools import chain, count, repeat
 
 from catamaran import _proto
 from catamaran._batch import Batch, Headers, encode
@@ -31,9 +31,9 @@ UNANSWERED_MAX = 1_000  # the broker reads no more messages than that
 UNKNOWN_TOPIC_SECONDS = 1.0  # a topic that was just created might not be known to every broker yet
 LAST_ATTEMPT_SECONDS = 1.0  # a later retry of a rejected batch could only make its outcome unknown
 
-# Of one record, in every attempt: the other records of its batch are sent without it.
+# Of one record: the other records of its batch are sent without it.
 _RECORD_REASONS = {"RECORD_TOO_LARGE", "REQUEST_TOO_LARGE", "INVALID_RECORD", "INVALID_TIMESTAMP"}
-# An earlier attempt would have failed in the same way.
+# With a broker of 0.2, these count for earlier attempts too, since all messages behind a refused one are in doubt.
 _CERTAIN_REASONS = {*_RECORD_REASONS, "INVALID_ARGUMENT", "UNKNOWN_PARTITION"}
 # The broker doesn't know the session's producer id or its last records any more.
 _LOST_SESSION_REASONS = {"OUT_OF_ORDER_SEQUENCE", "PRODUCER_FENCED", "UNKNOWN_PRODUCER"}
@@ -69,9 +69,7 @@ class Session:
         self._has_stream = False
         self._is_open = False  # whether the stream takes messages
         self._is_abandoned = False  # the stream belongs to a session that was given up
-        self._is_lost = False  # the broker can't continue the session
-        self._refused: list[int] = []  # the partitions for which this stream has refused records
-        self._gaps: set[int] = set()
+        self._lost_by: CatamaranError | None = None  # the refusal after which the session can't continue
         self._alone = 0  # so many messages are sent one at a time, to find the one that an older broker rejects
         self._last_error: CatamaranError | None = None
         self.trouble = ""  # why the last stream ended, if the broker gave no reason. Its owner sets it
@@ -141,8 +139,6 @@ class Session:
             return None, None
         assert self._opened is not None
         while True:
-            if self._gaps and not self._put_doubt_first():
-                return None, None
             if not self._waiting:
                 if not self._open:
                     return None, None
@@ -166,30 +162,6 @@ class Session:
         self._sent.append(batch)
         self._sent_bytes += batch.bytes
         return batch, None
-
-    def _put_doubt_first(self) -> bool:
-        """In a session with gaps. Returns whether there is a batch to send, and ends the session after the last."""
-        if not any(batch.in_doubt for batch in self._waiting):
-            if not self._sent:
-                self._give_up()
-            return False
-        batch = next(batch for batch in self._waiting if batch.partition not in self._gaps)
-        self._waiting.remove(batch)
-        self._waiting.appendleft(batch)
-        return True
-
-    def _leave_gaps(self, partitions: Iterable[int]) -> None:
-        """Records of these partitions, before all waiting ones, will never be stored. No message is on its way."""
-        if not self._gaps and not any(batch.in_doubt for batch in self._waiting):
-            return
-        self._gaps.update(partitions)
-        waiting, self._waiting = self._waiting, deque()
-        for batch in waiting:
-            self._waiting += [batch] if batch.message_id is None else self._replace(batch, batch.by_partition())
-        for batch in self._waiting:
-            batch.in_doubt = batch.in_doubt and batch.partition not in self._gaps
-        if not any(batch.in_doubt for batch in self._waiting):
-            self._give_up()
 
     def _replace(self, batch: Batch, parts: list[Batch]) -> list[Batch]:
         self._limits.buffered_bytes += sum(part.bytes for part in parts) - batch.bytes
@@ -240,7 +212,6 @@ class Session:
         for result in response.results:
             if result.HasField("error"):
                 self._is_open = False  # the broker ends the stream after this answer
-                self._refused.append(result.partition)
                 self._refuse(batch, result.record_indexes, result.partition, from_message(result.error))
                 continue
             futures, offset = batch.futures, result.receipt.base_offset
@@ -250,23 +221,26 @@ class Session:
             self._results += zip(futures, map(tuple.__new__, repeat(RecordMetadata), places))
 
     def _refuse(self, batch: Batch, indexes: Sequence[int], partition: int | None, error: CatamaranError) -> None:
-        """Records that weren't stored: sends them again where that can help."""
-        parts: list[Batch] = []
-        if error.reason in _LOST_SESSION_REASONS:
-            self._is_lost = True
-            if not batch.in_doubt:
-                parts = [batch.part(indexes, partition)]
-        elif error.reason in _RECORD_REASONS and len(indexes) > 1:
-            parts = batch.halves(indexes, partition)
-            for part in parts:
-                part.in_doubt = False
-        if parts:
-            self._limits.buffered_bytes += sum(part.bytes for part in parts)
-            self._retries += parts
-            return
-        if batch.in_doubt and error.reason not in _CERTAIN_REASONS:
-            error, self._is_lost = self._unknown(str(error)), True
-        self._fail([batch.futures[index] for index in indexes], error)
+        """Records that this attempt hasn't stored: sends them again where that can help."""
+        assert self._opened is not None
+        is_certain = error.reason in _CERTAIN_REASONS and not self._opened.alive_interval_ms
+        if error.reason in _LOST_SESSION_REASONS or (not is_certain and (batch.in_doubt or self._has_doubt())):
+            self._lost_by = error
+        if batch.in_doubt and not is_certain:
+            parts, error = [], self._unknown(str(error))
+        elif error.reason in _LOST_SESSION_REASONS:
+            parts = [batch.part(indexes, partition)]
+        else:
+            parts = batch.halves(indexes, partition) if error.reason in _RECORD_REASONS and len(indexes) > 1 else []
+        for part in parts:
+            part.in_doubt = False
+            self._limits.buffered_bytes += part.bytes
+        self._retries += parts
+        if not parts:
+            self._fail([batch.futures[index] for index in indexes], error)
+
+    def _has_doubt(self) -> bool:
+        return any(batch.in_doubt for batch in chain(self._sent, self._waiting))
 
     def on_end(self, error: CatamaranError | None, now: float) -> Results:
         """The stream has ended. `error` is None if the broker gave no reason."""
@@ -281,11 +255,8 @@ class Session:
         self._opened = self._maybe_stored = None
         self._has_stream = self._is_open = self._is_abandoned = False
         self._last_error = error or self._last_error
-        if self._is_lost:
+        if self._lost_by is not None:
             self._give_up()
-        elif self._refused:
-            self._leave_gaps(self._refused)
-        self._refused = []
         if error is not None and error.reason in _ACCESS_REASONS:
             self._fail_all(error)
         elif error is not None and is_final(error) and opened is None and not was_abandoned:
@@ -345,8 +316,8 @@ class Session:
     def _time_out(self, batch: Batch) -> None:
         """The first waiting batch, which isn't in doubt."""
         self._drop(batch, self._timeout_error())
-        if batch.message_id is not None or batch.partition is not None:  # else its partitions are still open
-            self._leave_gaps(batch.partitions())
+        if self._has_doubt():
+            self._give_up()
 
     def give_up_all(self) -> Results:
         """For a producer that is closed before all its records have a result."""
@@ -363,7 +334,7 @@ class Session:
 
     def _give_up(self) -> None:
         """Ends the session. Records that might have been stored can't be sent again in another one."""
-        cause = str(self._last_error) if self._last_error else self.trouble
+        cause = str(self._lost_by or self._last_error or self.trouble)
         error = self._unknown(cause or "no broker acknowledged them in time")
         others: deque[Batch] = deque()
         for batch in self._sent:
@@ -376,9 +347,8 @@ class Session:
                 others.append(batch)
         self._waiting, self._sent, self._retries = others, deque(), []
         self._sent_bytes = self._alone = self._partition_count = 0
-        self._resume, self._gaps, self._refused = None, set(), []
-        self._is_open = self._is_lost = False
-        self._is_abandoned = self._has_stream
+        self._resume = self._lost_by = None
+        self._is_open, self._is_abandoned = False, self._has_stream
 
     def _drop(self, batch: Batch, error: CatamaranError) -> None:
         self._limits.buffered_bytes -= batch.bytes
