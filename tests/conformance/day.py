@@ -6,6 +6,7 @@ Each case is a function. Its docstring is its promise, and it returns its figure
 from __future__ import annotations
 
 import dataclasses
+import secrets
 import signal
 import time
 from collections.abc import Callable
@@ -13,7 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from brokers import Broker, wait_for
 from cluster import LOOPBACK, Cluster
-from driver import CaseFailed, Driver, Json, Library, shorten
+from driver import CaseFailed, Driver, Json, Library, check_log, shorten
 from traffic import GROUP, KEYS, PAUSE_SECONDS_MAX, TOPIC, TURNS_PER_COMMIT, Traffic
 
 Play = Callable[[Cluster, Library], str]
@@ -256,6 +257,43 @@ def recreated_topic(cluster: Cluster, library: Library) -> str:
         traffic.turn()
     traffic.get_through()
     return traffic.finish(repeats_max=0, failed_commits_max=1)
+
+
+@case(brokers=1, quick=True)
+def refused_in_doubt(cluster: Cluster, library: Library) -> str:
+    """If a record is stored without an answer, and is too large when it's sent again, no result is false and nothing is
+    stored twice."""
+    create_topic(cluster, 1)
+    driver = library.connect(cluster.bootstrap)
+
+    def send(values: list[str]) -> None:
+        driver.do("send", topic=TOPIC, records=[{"value": value} for value in values])
+
+    before, during, after = ["before"], [secrets.token_hex(2000), *map(str, range(20))], ["after", "last"]
+    send(before)
+    results = driver.do("flush")["results"]
+    cluster.lose_answers()
+    send(during)
+    wait_for("records without an answer", lambda: cluster.stored(TOPIC) > len(before))
+    cluster.run("topic", "alter", TOPIC, "--set=max.message.bytes=1500")
+    cluster.break_connections()
+    results += driver.do("flush")["results"]
+    send(after)
+    results += driver.do("flush")["results"]
+
+    stored = cluster.records(TOPIC)
+    acknowledged, unknown = [], 0
+    for value, result in zip(before + during + after, results, strict=True):
+        if "error" not in result:
+            acknowledged.append({"value": value} | result)
+        elif value in during and result["error"]["outcome"] == "unknown":
+            unknown += 1
+            if copy := next((record for record in stored if record["value"] == value), None):
+                stored.remove(copy)
+        else:
+            raise CaseFailed(f"the record {value[:20]} has the result {shorten(result)}")
+    check_log(acknowledged, stored)
+    return f"{len(results)} records, {unknown} with an unknown outcome"
 
 
 # ---- commits and members ----
