@@ -7,6 +7,8 @@ import io.catamaran.v1.GetMetadataResponse;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.stub.StreamObserver;
+import java.net.URI;
+import java.net.URISyntaxException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -18,6 +20,7 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -26,7 +29,8 @@ import java.util.stream.Collectors;
  * is a channel of its own, so a failed one has no effect on the next.
  */
 final class Brokers {
-  private static final Pattern ADDRESS = Pattern.compile("([\\w.-]+|\\[[\\w:.%]+])(:\\d{1,5})?");
+  private static final Pattern ADDRESS = Pattern.compile("([\\w.-]+|\\[[\\w:.%]+])(?::(\\d{1,5}))?");
+  private static final int PORT_MAX = 65_535;
 
   private static final int ALIVE_INTERVAL_MS = 1_000;
   private static final long AVOID_SILENT_NANOS = TimeUnit.SECONDS.toNanos(15);
@@ -62,12 +66,23 @@ final class Brokers {
       throw new IllegalArgumentException("no broker address: use host:port, such as 127.0.0.1:7400");
     }
     for (String address : given) {
-      if (ADDRESS.matcher(address).matches()) continue;
+      if (isValid(address)) continue;
       throw new IllegalArgumentException(
           "\"" + address + "\" isn't a valid broker address: use host:port, such as 127.0.0.1:7400");
     }
     this.channels = channels;
     this.all = given;
+  }
+
+  private static boolean isValid(String address) {
+    Matcher parts = ADDRESS.matcher(address);
+    if (!parts.matches() || parts.group(2) != null && Integer.parseInt(parts.group(2)) > PORT_MAX) return false;
+    try {
+      new URI("//" + address); // checks an IPv6 address
+      return true;
+    } catch (URISyntaxException e) {
+      return false;
+    }
   }
 
   /** Where a client starts: at any of the given brokers, or of all brokers if the given ones have failed. */
@@ -142,7 +157,7 @@ final class Brokers {
 
   private synchronized void learn(List<Broker> brokers) {
     List<String> others = brokers.stream().map(Broker::getAddress)
-        .filter(address -> ADDRESS.matcher(address).matches() && !given.contains(address))
+        .filter(address -> isValid(address) && !given.contains(address))
         .collect(Collectors.toList());
     Collections.shuffle(others); // so that the clients of a failed broker spread over the others
     List<String> next = new ArrayList<>(given);

@@ -192,7 +192,7 @@ public final class GroupConsumer implements AutoCloseable {
     LOG.log(System.Logger.Level.WARNING, "A member of group {0} {1}: {2}", group, what, cause);
   }
 
-  private final class Events implements Link.Listener<ConsumeResponse> {
+  private final class Events implements Streams.Listener<ConsumeResponse> {
     private boolean isFirstResponse = true;
 
     @Override

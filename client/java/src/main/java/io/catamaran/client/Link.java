@@ -9,7 +9,7 @@ import java.util.function.BiFunction;
  * One stream at a time, to any broker. Ends a stream whose broker is silent, and chooses the broker and the time of
  * the next one. Call it with the monitor of its loop. It calls its listener on that loop.
  */
-final class Link<Q, A> {
+final class Link<Q, A> implements Streams<Q> {
   private static final System.Logger LOG = System.getLogger("io.catamaran.client");
 
   // Silence is counted in steps of the loop, not by the clock, so a pause of this process is one step.
@@ -19,16 +19,6 @@ final class Link<Q, A> {
   // A stream that has worked for so long doesn't continue a series of failures, or of silent streams.
   private static final long STEADY_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long LASTING_NANOS = TimeUnit.MINUTES.toNanos(2);
-
-  interface Listener<A> {
-    void onResponse(A response);
-
-    /** The stream has ended. {@code isClean}: with the status OK. */
-    void onEnd(CatamaranException error, boolean isClean);
-
-    /** The pause of {@link #moveOn} is over. */
-    void onCanOpen();
-  }
 
   private final String name; // for the log
   private final Brokers brokers;
@@ -57,18 +47,21 @@ final class Link<Q, A> {
     return stream != null;
   }
 
-  boolean canOpen() {
+  @Override
+  public boolean canOpen() {
     return stream == null && !isPausing;
   }
 
-  void open(Q first) {
+  @Override
+  public void open(Q first) {
     stream = new Stream();
     expectResponsesEvery(brokers.aliveIntervalMs);
     send(first);
   }
 
   /** Does nothing after {@link #halfClose}. */
-  void send(Q request) {
+  @Override
+  public void send(Q request) {
     if (!stream.isHalfClosed) stream.requests.onNext(request);
   }
 
@@ -77,27 +70,27 @@ final class Link<Q, A> {
     stream.isHalfClosed = true;
   }
 
-  /** Ends the stream, if there is one, without calling the listener. */
-  void cancel() {
+  @Override
+  public void cancel() {
     if (stream != null) stream.channel.shutdownNow();
     stream = null;
   }
 
-  /** The broker of this stream responds at least this often. 0: it doesn't, and only gRPC's keepalive watches it. */
-  void expectResponsesEvery(int intervalMs) {
+  @Override
+  public void expectResponsesEvery(int intervalMs) {
     if (stream.intervalMs == intervalMs) return;
     stream.intervalMs = intervalMs;
     stream.watch(++stream.lastWatch);
   }
 
-  /** The stream has carried records or a result, not only signs of life. */
-  void noteProgress() {
+  @Override
+  public void noteProgress() {
     forgetFailures();
     silentIntervalsMax = SILENT_INTERVALS_MIN;
   }
 
-  /** Prepares the stream after a failed one: at the next broker at once, and with a pause when all were tried. */
-  void moveOn(CatamaranException error) {
+  @Override
+  public void moveOn(CatamaranException error) {
     boolean hasExpired = error.reason().equals(CatamaranException.LOGIN_EXPIRED);
     // Brokers stop and tokens expire regularly. That needs attention only if the next stream is no better.
     boolean isRoutine = failures == 0 && (hasExpired || error.reason().equals("SHUTTING_DOWN"));

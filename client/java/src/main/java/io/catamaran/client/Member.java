@@ -325,7 +325,8 @@ final class Member {
     }
     boolean isDue = !waiting.isDone() && stream.waitingId == 0;
     boolean needsAll = isDue && !stream.isResumable; // that broker ignores Commit.acknowledged
-    ConsumeRequest.Commit.Builder commit = ConsumeRequest.Commit.newBuilder().setAcknowledged(isDue);
+    // With this flag, acknowledging skipped records later doesn't move these offsets back.
+    ConsumeRequest.Commit.Builder commit = ConsumeRequest.Commit.newBuilder().setAcknowledged(true);
     for (Claim claim : isDue ? claims.values() : changed) {
       boolean isNeeded = claim.needsCommit() || needsAll && claim.processed != null;
       if (isNeeded && current(claim) == claim) commit.addOffsets(claim.processed);

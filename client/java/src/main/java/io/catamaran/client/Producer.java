@@ -1,5 +1,6 @@
 package io.catamaran.client;
 
+import io.catamaran.v1.ProducerServiceGrpc;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -19,6 +20,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 public final class Producer implements AutoCloseable {
   private static final long STOP_MS_MAX = 10_000;
+  private static final long TICK_MS = 100;
 
   private final ProducerOptions options;
   private final Brokers brokers;
@@ -27,6 +29,7 @@ public final class Producer implements AutoCloseable {
   private final ConcurrentLinkedQueue<PendingRecord> incoming = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean isDraining = new AtomicBoolean();
   private final Map<String, TopicSession> sessions = new HashMap<>(); // the loop's
+  private boolean isTicking; // the loop's
   private final Set<CompletableFuture<Delivery>> unfinished = ConcurrentHashMap.newKeySet();
 
   private final Object buffer = new Object();
@@ -54,13 +57,12 @@ public final class Producer implements AutoCloseable {
   public CompletableFuture<Delivery> send(Record record) {
     PendingRecord pending =
         new PendingRecord(record, System.nanoTime() + options.deliveryTimeout.toNanos());
-    String problem = reserve(pending);
+    String problem = enqueue(pending);
     if (problem != null) {
       pending.result.completeExceptionally(new CatamaranException("OVERLOADED",
           "The record wasn't sent: the producer's buffer is full, and " + problem + "."));
       return pending.result;
     }
-    unfinished.add(pending.result);
     pending.result.whenComplete((delivery, error) -> {
       unfinished.remove(pending.result);
       synchronized (buffer) {
@@ -69,16 +71,13 @@ public final class Producer implements AutoCloseable {
         if (bufferedBytes <= options.bufferBytes / 2) buffer.notifyAll();
       }
     });
-    incoming.add(pending);
     if (isDraining.compareAndSet(false, true)) loop.execute(this::drain);
     return pending.result;
   }
 
   /** Waits until all records that were sent before have a result. */
   public void flush() throws InterruptedException {
-    if (loop.isCurrentThread()) {
-      throw new IllegalStateException("a callback of a result can't wait for other results");
-    }
+    requireNoCallback();
     try {
       CompletableFuture.allOf(unfinished.toArray(new CompletableFuture<?>[0])).get();
     } catch (ExecutionException e) {
@@ -89,6 +88,7 @@ public final class Producer implements AutoCloseable {
   /** Flushes and ends. If the thread is interrupted, records without a result fail. */
   @Override
   public void close() {
+    requireNoCallback();
     synchronized (buffer) {
       if (isClosed) return;
       isClosed = true;
@@ -113,20 +113,37 @@ public final class Producer implements AutoCloseable {
     if (interrupted) Thread.currentThread().interrupt();
   }
 
+  private void requireNoCallback() {
+    if (loop.isCurrentThread()) throw new IllegalStateException("a callback of a result can't wait for other results");
+  }
+
   private void drain() {
     isDraining.set(false);
     Set<TopicSession> changed = new HashSet<>();
     for (PendingRecord record; (record = incoming.poll()) != null;) {
-      TopicSession session = sessions.computeIfAbsent(
-          record.record.topic(), topic -> new TopicSession(topic, options, brokers, loop));
+      TopicSession session = sessions.computeIfAbsent(record.record.topic(), this::newSession);
       session.add(record);
       changed.add(session);
     }
+    if (!isTicking) loop.schedule(this::tick, TICK_MS);
+    isTicking = true;
     changed.forEach(TopicSession::pump);
   }
 
-  /** Waits for room in the buffer. Returns why there is none, or null. */
-  private String reserve(PendingRecord record) {
+  private TopicSession newSession(String topic) {
+    return new TopicSession(topic, options, System::nanoTime,
+        session -> new Link<>("The producer for topic " + topic, brokers, loop,
+            (channel, responses) -> ProducerServiceGrpc.newStub(channel).produceSession(responses), session));
+  }
+
+  private void tick() {
+    isTicking = sessions.values().stream().anyMatch(TopicSession::hasRecords);
+    if (isTicking) loop.schedule(this::tick, TICK_MS);
+    sessions.values().forEach(TopicSession::tick);
+  }
+
+  /** Waits for room in the buffer, and adds the record. Returns why there is no room, or null. */
+  private String enqueue(PendingRecord record) {
     synchronized (buffer) {
       while (!isClosed && bufferedBytes > 0 && bufferedBytes + record.bytes > options.bufferBytes) {
         long waitMs = TimeUnit.NANOSECONDS.toMillis(record.deadline - System.nanoTime());
@@ -141,6 +158,8 @@ public final class Producer implements AutoCloseable {
       }
       if (isClosed) throw new IllegalStateException("the producer is closed");
       bufferedBytes += record.bytes;
+      unfinished.add(record.result); // with the lock, so that `close` finds the record
+      incoming.add(record);
       return null;
     }
   }

@@ -5,24 +5,39 @@ import io.catamaran.v1.ProduceResponse.PartitionResult;
 import io.catamaran.v1.ProduceSessionRequest;
 import io.catamaran.v1.ProduceSessionResponse;
 import io.catamaran.v1.ProduceSessionResume;
-import io.catamaran.v1.ProducerServiceGrpc;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
 
 /**
- * The records of one topic and their ProduceSession. Runs on the producer's loop only.
+ * The records of one topic and their ProduceSession, without threads or sockets.
  *
  * <p>The broker gives each batch a sequence number, with which a batch that is sent again is stored once. So a batch
  * in doubt must be sent again unchanged, before any later one of its partition. If that isn't possible any more, its
  * records fail with OUTCOME_UNKNOWN, and the session restarts with a higher epoch or as a new producer.
+ *
+ * <p>A rejected batch leaves a gap in the sequence numbers. If other records filled it, a frozen broker could wake up
+ * and append a later batch in doubt. So the gap stays, and the session <i>retires</i>: it only settles the doubts about
+ * other partitions, and then continues with a higher epoch.
+ *
+ * <p>TopicSessionTest checks these invariants:
+ *
+ * <ul>
+ *   <li>No record is stored twice, and the delivered records of a partition keep their order.
+ *   <li>A delivered record is stored, and a rejected one never is.
+ *   <li>A valid record fails only at its delivery timeout, or if it's in doubt when the session is lost.
+ *   <li>Every record has a result at the first {@link #tick} after its delivery timeout.
+ * </ul>
  */
-final class TopicSession implements Link.Listener<ProduceSessionResponse> {
+final class TopicSession implements Streams.Listener<ProduceSessionResponse> {
   private static final int PRODUCER_EPOCH_MAX = 32767;
-  private static final long TICK_MS = 100;
   // How long a new topic can be unknown to the other brokers.
   private static final long UNKNOWN_TOPIC_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -35,8 +50,8 @@ final class TopicSession implements Link.Listener<ProduceSessionResponse> {
 
   private final String topic;
   private final ProducerOptions options;
-  private final Loop loop;
-  private final Link<ProduceSessionRequest, ProduceSessionResponse> link;
+  private final LongSupplier clock; // as System.nanoTime()
+  private final Streams<ProduceSessionRequest> link;
 
   private final RecordQueue queue = new RecordQueue();
   private final ArrayDeque<Batch> sent = new ArrayDeque<>(); // on this stream, without an answer
@@ -50,35 +65,43 @@ final class TopicSession implements Link.Listener<ProduceSessionResponse> {
   private CatamaranException refusal; // of the first batch in `sent`, until the stream has ended; null: none
   private ProduceSessionResponse.End end; // this stream's last notice; null: none yet
   private boolean isOneByOne; // to find the batch that ends the stream
-  private boolean isTicking;
+  private boolean isRetiring; // the batches in doubt are first, and only they are sent
   private long unknownSince; // 0: the topic is known
   private CatamaranException lastError;
 
-  TopicSession(String topic, ProducerOptions options, Brokers brokers, Loop loop) {
+  TopicSession(String topic, ProducerOptions options, LongSupplier clock,
+      Function<TopicSession, Streams<ProduceSessionRequest>> connect) {
     this.topic = topic;
     this.options = options;
-    this.loop = loop;
-    this.link = new Link<>("The producer for topic " + topic, brokers, loop,
-        (channel, responses) -> ProducerServiceGrpc.newStub(channel).produceSession(responses), this);
+    this.clock = clock;
+    this.link = connect.apply(this);
   }
 
   void add(PendingRecord record) {
     queue.add(record);
   }
 
+  boolean hasRecords() {
+    return !queue.isEmpty() || !sent.isEmpty() || !unsent.isEmpty();
+  }
+
   /** Sends what can be sent. */
   void pump() {
-    if (queue.isEmpty() && sent.isEmpty() && unsent.isEmpty()) return;
-    if (!isTicking) loop.schedule(this::tick, TICK_MS);
-    isTicking = true;
+    if (isRetiring && sent.isEmpty() && (unsent.isEmpty() || !unsent.peekFirst().isInDoubt)) {
+      closeStream();
+      resume = withHigherEpoch();
+      isRetiring = false;
+    }
+    if (!hasRecords()) return;
     if (link.canOpen()) open();
     if (opened == null || refusal != null || end != null) return;
     // After the first batch has expired, no new ones are sent. When all batches that might have
     // been stored have expired, the session restarts. So no record fails before its time.
     Batch first = sent.isEmpty() ? unsent.peekFirst() : sent.peekFirst();
-    boolean isStuck = first != null && first.isExpired(System.nanoTime());
+    boolean isStuck = first != null && first.isExpired(clock.getAsLong());
     while (true) {
       Batch batch = unsent.peekFirst();
+      if (isRetiring && (batch == null || !batch.isInDoubt)) return;
       if (batch != null) {
         if (!sent.isEmpty() && (isOneByOne || sentBytes + batch.bytes > opened.getWindowBytes())) return;
         if (isStuck && unsent.stream().noneMatch(Batch::mightBeStored)) return;
@@ -176,7 +199,7 @@ final class TopicSession implements Link.Listener<ProduceSessionResponse> {
 
   private boolean mayAppear(CatamaranException error) {
     if (!error.reason().equals("UNKNOWN_TOPIC")) return false;
-    long now = System.nanoTime();
+    long now = clock.getAsLong();
     if (unknownSince == 0) unknownSince = now | 1;
     return now - unknownSince < UNKNOWN_TOPIC_NANOS;
   }
@@ -189,22 +212,42 @@ final class TopicSession implements Link.Listener<ProduceSessionResponse> {
     if (isLost || batch.isInDoubt && !isCertain(error)) {
       restart(isLost ? null : withHigherEpoch());
       link.moveOn(error);
-    } else if (count > 1 && IS_ABOUT_A_RECORD.contains(error.reason())) {
-      unsent.removeFirst();
+      return;
+    }
+    for (Batch other : unsent) {
+      if (other.partition != batch.partition) continue;
+      isRetiring |= other.isInDoubt;
+      other.isInDoubt = false; // the gap keeps it out
+    }
+    unsent.removeFirst();
+    if (count > 1 && IS_ABOUT_A_RECORD.contains(error.reason())) {
       unsent.addFirst(batch.slice(count / 2, count));
       unsent.addFirst(batch.slice(0, count / 2));
     } else {
-      unsent.removeFirst().fail(error);
+      batch.fail(error);
     }
+    if (isRetiring) putDoubtsFirst();
   }
 
-  /** Ends the stream. Its batches are sent again, and those that it might have stored are in doubt. */
+  private void putDoubtsFirst() {
+    List<Batch> batches = new ArrayList<>(unsent);
+    batches.sort(Comparator.comparing(batch -> !batch.isInDoubt));
+    unsent.clear();
+    unsent.addAll(batches);
+  }
+
+  /**
+   * Ends the stream. Its batches are sent again, and those that it might have stored are in doubt. So are the earlier
+   * ones of their partitions, which can't change either.
+   */
   private void closeStream() {
     link.cancel();
+    Set<Integer> doubted = new HashSet<>(); // partitions
     while (!sent.isEmpty()) {
       Batch batch = sent.removeLast();
       boolean isAnswered = refusal != null && sent.isEmpty();
-      batch.isInDoubt |= !isAnswered && (end == null || end.getMaybeStoredList().contains(batch.messageId));
+      if (end == null || end.getMaybeStoredList().contains(batch.messageId)) doubted.add(batch.partition);
+      batch.isInDoubt |= !isAnswered && doubted.contains(batch.partition);
       batch.messageId = Batch.NOT_SENT;
       unsent.addFirst(batch);
     }
@@ -228,6 +271,7 @@ final class TopicSession implements Link.Listener<ProduceSessionResponse> {
     queue.putBack(again);
     resume = next;
     partitionCount = 0;
+    isRetiring = false;
   }
 
   /** The higher epoch fences what is still on its way. */
@@ -246,9 +290,8 @@ final class TopicSession implements Link.Listener<ProduceSessionResponse> {
   }
 
   /** Fails the records whose delivery timeout is over. */
-  private void tick() {
-    isTicking = false;
-    long now = System.nanoTime();
+  void tick() {
+    long now = clock.getAsLong();
     List<Batch> uncertain = new ArrayList<>();
     for (ArrayDeque<Batch> batches : List.of(sent, unsent)) {
       for (Batch batch : batches) {

@@ -22,6 +22,14 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class BrokersTest {
   @Test
+  void rejectsInvalidAddressesAtOnce() {
+    for (String address : List.of("", "a:b", "a:65536", "[zz]:7400", "::1", "http://a:7400", "a:7400,b c")) {
+      assertThrows(IllegalArgumentException.class, () -> new Producer(address), address);
+    }
+    assertEquals(4, new Brokers("a_b:7400, [::1]:7400,dns:///c:1,d", InProcessChannelBuilder::forName).count());
+  }
+
+  @Test
   void pausesOnlyWhenAllBrokersWereTried() {
     Brokers brokers = new Brokers("a,b,c", InProcessChannelBuilder::forName);
     for (int failures = 1; failures < 100; failures++) {

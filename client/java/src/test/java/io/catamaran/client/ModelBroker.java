@@ -26,6 +26,7 @@ final class ModelBroker {
     int logStart;
     int committed;
     int handled; // what the next automatic commit stores
+    int progress; // acknowledgments below it don't count
     int next; // to send
     boolean isHeld; // by the member
     boolean isRevoked; // and held until its messages are acknowledged
@@ -151,6 +152,7 @@ final class ModelBroker {
     partition.isRevoked = false;
     partition.tenure++;
     partition.since = epoch;
+    partition.progress = 0;
     partition.next = partition.handled = partition.committed;
   }
 
@@ -168,6 +170,7 @@ final class ModelBroker {
     List<Partition> revoked = new ArrayList<>();
     for (Partition partition : partitions) {
       partition.next = partition.handled = partition.committed;
+      partition.progress = 0;
       if (stays.test(partition)) continue;
       if (resumed) revoked.add(partition);
       partition.isHeld = false;
@@ -191,7 +194,8 @@ final class ModelBroker {
     while (!sent.isEmpty() && sent.peekFirst().id <= id) {
       Sent message = sent.removeFirst();
       assertTrue(message.end <= message.partition.processed.nextClearBit(0), "acknowledges an unprocessed record");
-      message.partition.handled = message.end;
+      if (message.end >= message.partition.progress) message.partition.handled = message.end;
+      assertTrue(message.partition.handled >= message.partition.committed, "an acknowledgment moves an offset back");
       maybeRelease(message.partition);
     }
   }
@@ -211,6 +215,7 @@ final class ModelBroker {
       PartitionOffsetResult.Builder result = answer.addResultsBuilder().setTopic("cars").setPartition(partition.index);
       if (partition.isHeld) {
         partition.store(partition.handled = (int) offset.getOffset());
+        if (commit.getAcknowledged() && !isOld) partition.progress = partition.handled;
       } else {
         result.setError(Error.newBuilder().setReason("FENCED_MEMBER_EPOCH"));
       }

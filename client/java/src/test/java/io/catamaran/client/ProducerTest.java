@@ -2,6 +2,7 @@ package io.catamaran.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.protobuf.ByteString;
@@ -292,6 +293,17 @@ class ProducerTest {
     CompletableFuture<Delivery> first = send("a");
     assertEquals(Outcome.REJECTED, errorOf(send("b")).outcome());
     assertEquals(Outcome.REJECTED, errorOf(first).outcome());
+  }
+
+  @Test
+  void aCallbackCannotCloseTheProducer() throws Exception {
+    CompletableFuture<Void> closed = send("a").thenRun(producer::close);
+    var session = accept(null);
+    session.next();
+    session.answer(stored(0, 0));
+    assertInstanceOf(IllegalStateException.class, assertThrows(ExecutionException.class, closed::get).getCause());
+    send("b");
+    assertEquals(1, session.next().getSend().getMessageId());
   }
 
   @Test

@@ -1,0 +1,33 @@
+package io.catamaran.client;
+
+/** One stream of requests at a time. {@link Link} has real ones, and tests have simulated ones. */
+interface Streams<Q> {
+  /** What happens on the streams. */
+  interface Listener<A> {
+    void onResponse(A response);
+
+    /** The stream has ended. {@code isClean}: with the status OK. */
+    void onEnd(CatamaranException error, boolean isClean);
+
+    /** The pause of {@link Streams#moveOn} is over. */
+    void onCanOpen();
+  }
+
+  boolean canOpen();
+
+  void open(Q first);
+
+  void send(Q request);
+
+  /** Ends the stream, if there is one, without calling the listener. */
+  void cancel();
+
+  /** The broker of this stream responds at least this often. 0: it doesn't, and only gRPC's keepalive watches it. */
+  void expectResponsesEvery(int intervalMs);
+
+  /** The stream has carried records or a result, not only signs of life. */
+  void noteProgress();
+
+  /** Prepares the stream after a failed one: at the next broker at once, and with a pause when all were tried. */
+  void moveOn(CatamaranException error);
+}
