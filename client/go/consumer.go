@@ -80,15 +80,15 @@ func NewConsumer(options ConsumerOptions) (*Consumer, error) {
 	return c, nil
 }
 
-// Next returns the next record. It counts the previous one as processed. If ctx is done first, it returns the error of
-// ctx, and can be called again.
+// Next returns the next record. It counts the previous one as processed. If ctx is done, it returns the error of ctx, even
+// if records are waiting, and can be called again.
 //
 // An *Error with the metadata "offset" means that this partition can't be read any further, for example because its data
 // is damaged. Other partitions continue with the next call. After any other *Error, the consumer can't continue, and Next
 // and Commit return that error again. That is also the case if another consumer has taken its InstanceID.
 func (c *Consumer) Next(ctx context.Context) (*StoredRecord, error) {
 	for {
-		record, gap, err := c.member.take()
+		record, gap, err := c.member.take(ctx)
 		if record != nil || err != nil {
 			return record, err
 		}
@@ -99,7 +99,6 @@ func (c *Consumer) Next(ctx context.Context) (*StoredRecord, error) {
 		select {
 		case <-c.member.changed:
 		case <-ctx.Done():
-			return nil, ctx.Err()
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package catamaran
 
 import (
+	"context"
 	"maps"
 	"strconv"
 	"sync"
@@ -73,13 +74,16 @@ func newMember(options *ConsumerOptions) *member {
 }
 
 // take counts what it returned last as processed. It returns the next record or gap, or nothing if none has arrived.
-func (m *member) take() (*StoredRecord, *Gap, error) {
+func (m *member) take(ctx context.Context) (*StoredRecord, *Gap, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.failure != nil {
 		return nil, nil, m.failure
 	}
 	m.process()
+	if err := ctx.Err(); err != nil {
+		return nil, nil, err
+	}
 	for len(m.stream.queue) > 0 {
 		first := m.stream.queue[0]
 		if records := first.message.GetRecords(); records != nil {

@@ -1,6 +1,7 @@
 package catamaran
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"log/slog"
@@ -166,7 +167,7 @@ func (w *memberWorld) call(commit bool) {
 		w.committing = true
 	default:
 		var err error
-		w.inHand, _, err = w.member.take()
+		w.inHand, _, err = w.member.take(context.Background())
 		w.check(err == nil, "Next has failed: %v", err)
 	}
 }

@@ -107,6 +107,16 @@ func TestAResumedConsumerRepeatsNothing(t *testing.T) {
 	}
 }
 
+func TestNextEndsWithItsContextWhileRecordsAreWaiting(t *testing.T) {
+	consumer, _, _ := readFirst(t, ConsumerOptions{})
+	canceled, cancel := context.WithCancel(context.Background())
+	cancel()
+	if record, err := consumer.Next(canceled); !errors.Is(err, context.Canceled) {
+		t.Fatalf("Next returned %v and %v", record, err)
+	}
+	wantNext(t, consumer, "b", 1)
+}
+
 func TestCommitOutlastsAStream(t *testing.T) {
 	for _, resumed := range []bool{true, false} {
 		consumer, group, member := readFirst(t, ConsumerOptions{})
