@@ -43,7 +43,7 @@ func TestErrorsAgreeWithTheDocumentation(t *testing.T) {
 		}
 	}
 	for _, reasons := range []map[string]bool{
-		retriableReasons, unknownReasons, refusesFirst, refusesRecord, refusesBatch, losesSession, deniesAccess,
+		retriableReasons, unknownReasons, refusesFirst, refusesRecord, losesSession, deniesAccess,
 	} {
 		for reason := range reasons {
 			if !documented[reason] {

@@ -245,6 +245,34 @@ func TestAProducerLeavesAHangingBroker(t *testing.T) {
 	}
 }
 
+// The batch is stored, its answer is lost, and the topic's limit is lowered before the next attempt.
+func TestARefusalOfABatchInDoubtStartsANewSession(t *testing.T) {
+	w := newSessionWorld(t, 1)
+	defer w.session.abandon()
+	send := func() *Delivery {
+		p := &pending{delivery: &Delivery{done: make(chan struct{})}, record: &v1.Record{}, named: true}
+		w.session.add(p)
+		return p.delivery
+	}
+	first, second := send(), send()
+	w.open(false)
+	w.read()
+	w.write()
+	w.answer("")
+	w.breakStream()
+	later := send()
+	w.open(false)
+	w.read()
+	w.write()
+	w.answer(ReasonRecordTooLarge)
+	for w.session.hasWork() {
+		w.step(false)
+	}
+	wantError(t, first, ReasonOutcomeUnknown, Unknown)
+	wantError(t, second, ReasonOutcomeUnknown, Unknown)
+	wantStored(t, []*Delivery{later}, 0, 2)
+}
+
 func TestAnAdminLeavesAHangingBroker(t *testing.T) {
 	admin := newTestAdmin(t, nil, (&hangingBroker{}).serve(t), (&fakeCluster{}).serve(t))
 	startWithFirst(admin.connections)

@@ -36,7 +36,6 @@ type session struct {
 	resume     *v1.ProduceSessionResume // From the last answer. Nil: the next stream starts a new session.
 	layout     layout                   // Zero while resume is nil.
 	stream     sessionStream
-	retiring   bool             // Only batches in doubt are sent. After the last one, a new session starts.
 	unplaced   []*pending       // Records that wait for the layout.
 	batches    []*batch         // Those that were sent on the stream come first, in the order of their message ids.
 	filling    map[int32]*batch // The last batch of a partition, while it can get more records.
@@ -163,7 +162,7 @@ func (s *session) startOver(e *Error) {
 		}
 	})
 	s.unplaced = s.takeRecords(func(*batch) bool { return true })
-	s.resume, s.layout, s.newestSent, s.retiring = nil, layout{}, 0, false
+	s.resume, s.layout, s.newestSent = nil, layout{}, 0
 }
 
 // failAll gives up the session and all its records.

@@ -16,7 +16,7 @@ import (
 // A session runs against a model of the brokers, on one goroutine, in an order that a seed chooses. At the end:
 //   - Every record has a result. A stored one is at its offset, a rejected one is nowhere, and none is stored twice.
 //   - The records that one session has stored in a partition have the order of Send.
-//   - Unless records expire or the session is lost, only records fail that can never be stored.
+//   - Broken streams alone fail no record. Records that can never be stored fail alone, if no stream breaks.
 //   - A key's partition comes from the newest count, unless a later record was sent before it.
 func TestSessionAgainstAModel(t *testing.T) {
 	for seed := range uint64(300) {
@@ -42,7 +42,9 @@ type sessionWorld struct {
 	t       *testing.T
 	seed    uint64
 	random  *rand.Rand
-	harsh   bool // Records expire, and sessions are lost.
+	breaks  bool // Streams end without a notice.
+	invalid bool // Some records can never be stored.
+	harsh   bool // Both. Also, records expire, sessions are lost, and any batch can be refused, even a stored one.
 	session *session
 	records []*pending
 
@@ -77,7 +79,8 @@ type modelAppend struct {
 func newSessionWorld(t *testing.T, seed uint64) *sessionWorld {
 	producer := &Producer{options: ProducerOptions{DeliveryTimeout: time.Hour}}
 	return &sessionWorld{
-		t: t, seed: seed, random: rand.New(rand.NewPCG(seed, 0)), harsh: seed%2 == 1, session: newSession(producer, "t"),
+		t: t, seed: seed, random: rand.New(rand.NewPCG(seed, 0)), session: newSession(producer, "t"),
+		breaks: seed%4 != 0, invalid: seed%4 != 1, harsh: seed%4 >= 2,
 		partitions: 2, logs: map[int32][]int64{}, offsets: map[fakeProducer][]int64{}, storedBy: map[int64]int64{},
 	}
 }
@@ -104,15 +107,15 @@ func (w *sessionWorld) step(withFaults bool) {
 	case !withFaults:
 	case n < 92:
 		w.endWithNotice(newError("SHUTTING_DOWN", "", nil))
-	case n < 94:
-		w.breakStream(errSilent)
+	case n < 94 && w.breaks:
+		w.breakStream()
 	case n < 96 && len(w.stale) > 0:
 		w.storeStale()
 	case n == 96:
 		w.partitions++
 		w.respond(&v1.ProduceSessionResponse{MessageId: -2})
 	case n == 97 && w.harsh:
-		w.answer([]string{"PRODUCER_FENCED", "LIMIT_EXCEEDED"}[w.random.IntN(2)])
+		w.answer([]string{"PRODUCER_FENCED", "LIMIT_EXCEEDED", "INVALID_TIMESTAMP"}[w.random.IntN(3)])
 	case n == 98 && w.harsh && len(w.records) > 0:
 		w.session.expire(modelDeadline(w.random.Int64N(int64(len(w.records)))))
 	}
@@ -122,6 +125,9 @@ func (w *sessionWorld) step(withFaults bool) {
 func (w *sessionWorld) send() {
 	number := int64(len(w.records))
 	size := []int{1, 2, 2, 2, 2, 2, 300, 300, 300, modelMessageBytesMax}[w.random.IntN(10)]
+	if !w.invalid {
+		size = max(size, 2)
+	}
 	p := &pending{
 		delivery: &Delivery{done: make(chan struct{})}, size: int64(size + recordOverheadBytes),
 		record: &v1.Record{TimestampMs: &number, Value: make([]byte, size), Key: fmt.Append(nil, w.random.IntN(9))},
@@ -247,10 +253,10 @@ func (w *sessionWorld) endWithNotice(status *Error) {
 	w.stream.appends, w.stream.status = nil, status
 }
 
-func (w *sessionWorld) breakStream(e *Error) {
+func (w *sessionWorld) breakStream() {
 	w.stale = append(w.stale, w.stream.appends...)
 	w.stream = nil
-	w.session.ended(e, time.Now())
+	w.session.ended(errSilent, time.Now())
 }
 
 func (w *sessionWorld) read() {
@@ -258,10 +264,7 @@ func (w *sessionWorld) read() {
 	if len(s.responses) > 0 {
 		_, failure := w.session.receive(s.responses[0])
 		s.heardCount, s.responses = s.responses[0].PartitionCount, s.responses[1:]
-		if failure != nil {
-			w.check(failure == errEnded, "the session ends the stream with %v", failure)
-			w.breakStream(failure)
-		}
+		w.check(failure == nil, "the session ends the stream with %v", failure)
 	} else if s.status != nil {
 		w.stream = nil
 		w.session.ended(s.status, time.Now())

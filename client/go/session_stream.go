@@ -20,12 +20,10 @@ const (
 
 // What the reason of an error says about a session.
 var (
-	// One record of the batch is the cause. No attempt has stored the batch.
+	// One record of the batch is the cause.
 	refusesRecord = map[string]bool{
 		"RECORD_TOO_LARGE": true, "REQUEST_TOO_LARGE": true, "INVALID_RECORD": true, "INVALID_TIMESTAMP": true,
 	}
-	// No attempt has stored the batch.
-	refusesBatch = map[string]bool{"INVALID_ARGUMENT": true, "UNKNOWN_PARTITION": true}
 	// The session can't continue.
 	losesSession = map[string]bool{"OUT_OF_ORDER_SEQUENCE": true, "PRODUCER_FENCED": true, "UNKNOWN_PRODUCER": true}
 	// No session of this client can continue.
@@ -85,9 +83,6 @@ func (s *session) next() (*v1.ProduceSessionRequest, bool) {
 	// While a batch of a partition has no answer, records gather until they fill the next one.
 	waiting := s.batches[stream.sent:]
 	at := slices.IndexFunc(waiting, func(b *batch) bool {
-		if s.retiring && !b.inDoubt {
-			return false
-		}
 		unanswered := stream.unanswered[b.partition]
 		return unanswered == 0 || unanswered < unansweredBatchesMax && s.filling[b.partition] != b
 	})
@@ -182,14 +177,7 @@ func (s *session) answered(answer *v1.ProduceSessionResponse) *Error {
 		}
 		s.finish(p, nil)
 	}
-	if s.hasRetired() {
-		return errEnded
-	}
 	return nil
-}
-
-func (s *session) hasRetired() bool {
-	return s.retiring && !slices.ContainsFunc(s.batches, func(b *batch) bool { return b.inDoubt })
 }
 
 func (s *session) takeFirst() *batch {
@@ -215,15 +203,10 @@ func (s *session) ended(e *Error, now time.Time) bool {
 		b.inDoubt = b.inDoubt || inDoubt[b.partition] || maybeStored && !refused
 		inDoubt[b.partition] = b.inDoubt
 	}
-	if stream.refusal != nil {
-		s.resume, s.lastError = stream.refusedAt, nil
-		s.refuse(stream.refusal, !stream.isOlderBroker())
-	}
 	switch {
-	case s.hasRetired():
-		s.startOver(e)
-		return true
 	case stream.refusal != nil:
+		s.resume, s.lastError = stream.refusedAt, nil
+		s.refuse(stream.refusal)
 		return true
 	case deniesAccess[e.Reason]:
 		s.failAll(e)
@@ -235,18 +218,11 @@ func (s *session) ended(e *Error, now time.Time) bool {
 	return false
 }
 
-// refuse handles the error that answered the first batch. With `trusted`, the broker has checked that no earlier attempt
-// stored a batch before it blames the batch's content.
-func (s *session) refuse(e *Error, trusted bool) {
+// refuse handles the error that answered the first batch. A broker checks a batch before it looks for a duplicate, with the
+// current time and settings. So it can refuse a batch in doubt that is stored, and whose sequence numbers are in use.
+func (s *session) refuse(e *Error) {
 	b := s.batches[0]
-	if b.inDoubt && trusted && (refusesRecord[e.Reason] || refusesBatch[e.Reason]) {
-		// A broker that hangs can still have the partition's later batches. They are never stored if the gap in the sequence
-		// numbers stays. So the partition continues in a new session.
-		for _, later := range s.batches {
-			later.inDoubt = later.inDoubt && later.partition != b.partition
-		}
-		s.retiring = true
-	} else if b.inDoubt || losesSession[e.Reason] { // Its sequence numbers might be in use.
+	if b.inDoubt || losesSession[e.Reason] {
 		s.startOver(e)
 	} else if half := len(b.records) / 2; half > 0 && refusesRecord[e.Reason] {
 		rest := &batch{partition: b.partition, wasSent: true}
