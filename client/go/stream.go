@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -70,15 +69,14 @@ func exchange[Request, Response any](
 			work()
 		}()
 	}
-	var watch watchdog
-	watch.expectWithin(r.patience(r.connections.firstResponseTimeout))
-	start(func() { watch.run(ctx, cancel) })
+	limit, limits := r.patience(r.connections.firstResponseTimeout), make(chan time.Duration)
+	start(func() { watch(ctx, limit, limits, cancel) })
 
 	stream, err := call(ctx)
 	if err == nil {
 		first := logic.open(cancel)
 		start(func() { write(ctx, stream, first, logic, sendable) })
-		err = read(ctx, r, stream, logic, &watch)
+		err = read(ctx, r, stream, logic, limits)
 	}
 	var own *Error
 	if errors.As(err, &own) || errors.As(context.Cause(ctx), &own) {
@@ -110,7 +108,7 @@ func write[Request, Response any](
 
 func read[Request, Response any](
 	ctx context.Context, r *route, stream grpc.BidiStreamingClient[Request, Response],
-	logic streamLogic[Request, Response], watch *watchdog,
+	logic streamLogic[Request, Response], limits chan<- time.Duration,
 ) error {
 	var openedAt time.Time
 	for {
@@ -139,31 +137,30 @@ func read[Request, Response any](
 		if failure != nil {
 			return failure
 		}
-		watch.expectWithin(r.patience(silentIntervalsMax * alive.interval))
+		select {
+		case limits <- r.patience(silentIntervalsMax * alive.interval):
+		case <-ctx.Done():
+		}
 	}
 }
 
-// watchdog ends a stream whose broker is silent.
-type watchdog struct {
-	limit atomic.Int64 // A time.Duration. 0: none, for the rest of the stream.
-	steps atomic.Int32 // Since the last response.
-}
-
-func (w *watchdog) expectWithin(limit time.Duration) {
-	w.limit.Store(int64(limit))
-	w.steps.Store(0)
-}
-
-func (w *watchdog) run(ctx context.Context, cancel func(error)) {
-	for limit := w.limit.Load(); limit > 0; limit = w.limit.Load() {
-		if w.steps.Add(1) > silenceSteps {
-			cancel(errSilent)
-			return
+// watch ends a stream whose broker is silent. After each response, `limits` has the time for the next one. 0: no limit.
+func watch(ctx context.Context, limit time.Duration, limits <-chan time.Duration, cancel func(error)) {
+	for steps := 0; steps < silenceSteps; {
+		var step <-chan time.Time
+		if limit > 0 {
+			step = time.After(limit / silenceSteps)
 		}
-		if !sleep(ctx, time.Duration(limit)/silenceSteps) {
+		select {
+		case <-step:
+			steps++
+		case limit = <-limits:
+			steps = 0
+		case <-ctx.Done():
 			return
 		}
 	}
+	cancel(errSilent)
 }
 
 // sleep returns false if ctx is done first.
