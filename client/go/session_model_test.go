@@ -42,7 +42,7 @@ type sessionWorld struct {
 	t       *testing.T
 	seed    uint64
 	random  *rand.Rand
-	breaks  bool // Streams end without a notice.
+	breaks  bool // Streams end while their messages can still be stored.
 	invalid bool // Some records can never be stored.
 	harsh   bool // Both. Also, records expire, sessions are lost, and any batch can be refused, even a stored one.
 	session *session
@@ -241,12 +241,16 @@ func (w *sessionWorld) answer(reason string) {
 	}
 }
 
-// endWithNotice stores some more messages, without answers.
+// endWithNotice stores some more messages, without answers. Others are rejected, or are still on their way to a leader.
 func (w *sessionWorld) endWithNotice(status *Error) {
 	end := &v1.ProduceSessionResponse_End{}
-	for _, a := range w.stream.appends[:w.random.IntN(len(w.stream.appends)+1)] {
-		if _, reason := w.store(a); reason == "" {
-			end.MaybeStored = append(end.MaybeStored, a.id)
+	for _, a := range w.stream.appends {
+		if fate := w.random.IntN(3); fate == 0 && w.breaks {
+			w.stale, end.MaybeStored = append(w.stale, a), append(end.MaybeStored, a.id)
+		} else if fate == 1 {
+			if _, reason := w.store(a); reason == "" {
+				end.MaybeStored = append(end.MaybeStored, a.id)
+			}
 		}
 	}
 	w.respond(&v1.ProduceSessionResponse{MessageId: -2, Notice: &v1.ProduceSessionResponse_End_{End: end}})
