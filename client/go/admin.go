@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/connectivity"
+	"google.golang.org/grpc/peer"
 
 	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
 )
@@ -123,15 +124,15 @@ func callTopics[Request, Response any](
 	ctx context.Context, a *Admin,
 	method func(v1.TopicServiceClient, context.Context, Request, ...grpc.CallOption) (Response, error), request Request,
 ) (answer Response, err error) {
-	err = a.call(ctx, func(ctx context.Context, connection *grpc.ClientConn) (err error) {
-		answer, err = method(v1.NewTopicServiceClient(connection), ctx, request)
+	err = a.call(ctx, func(ctx context.Context, connection *grpc.ClientConn, option grpc.CallOption) (err error) {
+		answer, err = method(v1.NewTopicServiceClient(connection), ctx, request, option)
 		return err
 	})
 	return answer, err
 }
 
 // call repeats an attempt until it has a result. That is safe since each change has a request id or is idempotent.
-func (a *Admin) call(ctx context.Context, attempt func(context.Context, *grpc.ClientConn) error) error {
+func (a *Admin) call(ctx context.Context, attempt func(context.Context, *grpc.ClientConn, grpc.CallOption) error) error {
 	ctx, cancel := withDefaultTimeout(ctx)
 	defer cancel()
 	deadline, _ := ctx.Deadline()
@@ -140,10 +141,12 @@ func (a *Admin) call(ctx context.Context, attempt func(context.Context, *grpc.Cl
 		limitMax /= 2 // A broker that hangs must leave time for another one.
 	}
 	route := newRoute(a.connections)
-	var uncertain *Error // An earlier attempt might have made the change.
+	var uncertain *Error // The last error with an unknown outcome.
+	inDoubt := false     // An attempt with such an error was sent, so it might have made the change.
 	for {
 		attemptCtx, cancel := context.WithTimeout(ctx, min(route.patience(a.connections.firstResponseTimeout), limitMax))
-		err := attempt(attemptCtx, route.current)
+		var sentTo peer.Peer
+		err := attempt(attemptCtx, route.current, grpc.Peer(&sentTo))
 		if attemptCtx.Err() != nil {
 			route.silences++ // The call might just need longer.
 		}
@@ -157,7 +160,10 @@ func (a *Admin) call(ctx context.Context, attempt func(context.Context, *grpc.Cl
 		}
 		failure := route.explain(err)
 		if failure.Outcome == Unknown {
-			uncertain = failure
+			uncertain, inDoubt = failure, inDoubt || sentTo.Addr != nil
+		} else if inDoubt && deniesAccess[failure.Reason] { // For example, the change was the caller's own password.
+			failure.Outcome = Unknown
+			failure.Message += " An earlier attempt got no answer, and might have succeeded."
 		}
 		if !failure.Retriable && failure.Reason != ReasonOutcomeUnknown {
 			if failure.Reason != ReasonTLSFailed {

@@ -286,6 +286,37 @@ func TestAnAdminLeavesAHangingBroker(t *testing.T) {
 	}
 }
 
+// deletingBroker ends each DeleteTopic with the next of its errors.
+type deletingBroker struct {
+	v1.UnimplementedTopicServiceServer
+	errors chan error
+}
+
+func (b *deletingBroker) DeleteTopic(context.Context, *v1.DeleteTopicRequest) (*v1.DeleteTopicResponse, error) {
+	return nil, <-b.errors
+}
+
+func TestADeniedRetryIsRejectedOnlyIfNoAttemptIsInDoubt(t *testing.T) {
+	for first, want := range map[string]Outcome{ReasonOutcomeUnknown: Unknown, "SHUTTING_DOWN": Rejected} {
+		broker := &deletingBroker{errors: make(chan error, 2)}
+		broker.errors <- brokerError(first)
+		broker.errors <- brokerError(ReasonPermissionDenied)
+		closesAtOnce := must(net.Listen("tcp", "127.0.0.1:0"))
+		defer closesAtOnce.Close()
+		go func() {
+			for connection, err := closesAtOnce.Accept(); err == nil; connection, err = closesAtOnce.Accept() {
+				connection.Close()
+			}
+		}()
+		address := serve(t, func(server *grpc.Server) { v1.RegisterTopicServiceServer(server, broker) })
+		err := newTestAdmin(t, nil, address, closesAtOnce.Addr().String()).DeleteTopic(testContext(t), "t")
+		var e *Error
+		if !errors.As(err, &e) || e.Reason != ReasonPermissionDenied || e.Outcome != want {
+			t.Errorf("after %s, the error is %#v", first, err)
+		}
+	}
+}
+
 func TestSendEndsWithoutADeadline(t *testing.T) {
 	full := buffer{limit: 1, used: 1, timeout: time.Millisecond}
 	wantFailure(t, full.take(context.Background(), context.Background(), 1), ReasonDeadlineExceeded, "no room")
