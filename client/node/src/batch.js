@@ -12,7 +12,11 @@ export class Batch {
   /** @type {number | undefined} among which the broker chooses. Fixed when it's first sent in a session */
   partitionCount;
   /** Whether an earlier attempt might have stored records of it. */
+  mightBeStored = false;
+  /** Like `mightBeStored`, but not if it only stood behind a message that an older broker has refused. */
   isInDoubt = false;
+  /** Whether the broker might well refuse it. Nothing is sent behind it then, which would have to be sent again. */
+  isSuspect = false;
 
   /**
    * @param {number | undefined} partition undefined: the broker chooses
@@ -37,16 +41,18 @@ export class Batch {
   part(entries, partition) {
     /** @type {Batch<E>} */
     const part = new Batch(partition, this.createdAt);
+    part.id = this.id;
     part.partitionCount = this.partitionCount;
+    part.mightBeStored = this.mightBeStored;
     part.isInDoubt = this.isInDoubt;
+    part.isSuspect = this.isSuspect;
     for (const entry of entries) part.add(entry);
     return part;
   }
 
   halves() {
     const middle = this.entries.length >> 1;
-    return [this.entries.slice(0, middle), this.entries.slice(middle)]
-      .map((half) => Object.assign(this.part(half, this.partition), { id: this.id }));
+    return [this.entries.slice(0, middle), this.entries.slice(middle)].map((half) => this.part(half, this.partition));
   }
 
   /** Returns one batch for each partition that the broker has chosen. These can be sent with any id. */

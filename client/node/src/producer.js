@@ -183,7 +183,6 @@ export class Producer {
         const fields = { message_id: batch.id, partition: batch.partition, partition_count: batch.partitionCount };
         link.stream?.write(encodeSend(fields, join(batch.entries)));
       }
-      if (session.isSpent) link.cancel();
       const waitMs = session.lingersUntil - now;
       clearTimeout(sender.linger);
       if (waitMs > 0 && waitMs < Infinity) sender.linger = setTimeout(() => this.#sendSoon(sender), waitMs).unref();

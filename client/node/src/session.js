@@ -4,19 +4,20 @@
 // broker recognizes it by its sequence. If the session is lost, such records fail with OUTCOME_UNKNOWN, and the others
 // continue in a new session.
 //
-// A stream that ended without a notice can still deliver its messages, when a frozen broker wakes up. So the sequences
-// of a record in doubt never go to another record. If such a record is refused, the session *retires*: it settles the
-// other records in doubt, and a new session takes the rest.
+// The sequences of a record in doubt never go to another record: it might be stored already, or later by a frozen
+// broker that wakes up. A refusal shifts the sequences behind it, so it loses the session while a record is in doubt.
+// Nor does it end the doubt, since the broker validates a batch before it recognizes a duplicate.
 //
 // The order holds: messages are sent in the order of their records, and the broker stores none after a gap.
 //
-// | event                                      | records in doubt | other records       |
-// | ------------------------------------------ | ---------------- | ------------------- |
-// | the stream ends                            | sent again       | sent again          |
-// | RECORD_REASONS                             | halved; retires  | halved              |
-// | LOST_SESSION_REASONS, or a refused resume  | OUTCOME_UNKNOWN  | sent in a new one   |
-// | a new session is refused                   | (none)           | the broker's reason |
-// | the delivery timeout of a record in doubt  | OUTCOME_UNKNOWN  | sent in a new one   |
+// | event                                      | records in doubt | other records                    |
+// | ------------------------------------------ | ---------------- | -------------------------------- |
+// | the stream ends                            | sent again       | sent again                       |
+// | a refusal, and nothing is in doubt         | (none)           | fail; for RECORD_REASONS, halved |
+// | a refusal, and something is in doubt       | OUTCOME_UNKNOWN  | continue in a new session        |
+// | LOST_SESSION_REASONS, or a refused resume  | OUTCOME_UNKNOWN  | continue in a new session        |
+// | a delivery timeout, and something in doubt | OUTCOME_UNKNOWN  | continue in a new session        |
+// | a new session is refused                   | (none)           | the broker's reason              |
 /** @import { Place } from '../index.js' */
 /** @import { Entry } from './batch.js' */
 /** @import { Failure } from './errors.js' */
@@ -32,8 +33,8 @@ const OPEN_BATCH_MS_MAX = 1_000; // the records of a batch time out together
 
 // Of one record: the other records of its batch are sent without it.
 const RECORD_REASONS = new Set(['RECORD_TOO_LARGE', 'REQUEST_TOO_LARGE', 'INVALID_RECORD', 'INVALID_TIMESTAMP']);
-// An earlier attempt would have failed in the same way.
-const CERTAIN_REASONS = new Set([...RECORD_REASONS, 'INVALID_ARGUMENT', 'UNKNOWN_PARTITION']);
+// Of the message itself, not of the session or the topic.
+const MESSAGE_REASONS = new Set([...RECORD_REASONS, 'INVALID_ARGUMENT', 'UNKNOWN_PARTITION']);
 // The broker doesn't know the session's producer id or its last records any more.
 const LOST_SESSION_REASONS = new Set(['OUT_OF_ORDER_SEQUENCE', 'PRODUCER_FENCED', 'UNKNOWN_PRODUCER']);
 
@@ -62,9 +63,6 @@ export class Session {
   #answeredIds = 0;
   #partitionCount = 0;
   #isLost = false;
-  /** @type {Set<number | undefined>} partitions that have refused records in doubt. With any, it retires */
-  #gaps = new Set();
-  #alone = 0; // so many messages are sent one at a time, since they might be refused
   /** @type {Failure | undefined} since the last answer */
   #lastFailure;
   #unknownSince = Infinity;
@@ -77,6 +75,7 @@ export class Session {
   #messageBytesMax = Infinity;
   /** @type {Set<number> | undefined} from the broker's last notice */
   #maybeStored;
+  #hasRefused = false;
 
   /**
    * @param {string} topic
@@ -91,11 +90,6 @@ export class Session {
 
   get hasRecords() {
     return this.#retries.length + this.#sent.length + this.#waiting.length + this.#filling.size > 0;
-  }
-
-  /** Whether the session has retired. The owner must then cancel the stream. */
-  get isSpent() {
-    return this.#gaps.size > 0 && this.#stage === 'open' && this.#sent.length === 0 && !this.#waiting[0]?.isInDoubt;
   }
 
   /** What the next stream opens with. */
@@ -136,15 +130,14 @@ export class Session {
    * @param {number} now
    */
   take(now) {
-    while (this.#stage === 'open' && this.#sent.length < (this.#alone > 0 ? 1 : UNANSWERED_MAX)) {
+    while (this.#stage === 'open' && this.#sent.length < UNANSWERED_MAX && !this.#sent.at(-1)?.isSuspect) {
       const isIdle = this.#sent.length === 0;
       if (this.#waiting.length === 0 && (isIdle || this.lingersUntil <= now)) this.seal();
       const [batch] = this.#waiting;
-      if (!batch || (this.#gaps.size > 0 && !batch.isInDoubt)) break;
-      if (!isIdle && this.#sentBytes + batch.bytes > this.#windowBytes) break;
+      if (!batch || (!isIdle && this.#sentBytes + batch.bytes > this.#windowBytes)) break;
       this.#waiting.shift();
       const id = this.#answeredIds + this.#sent.length;
-      if (batch.id !== undefined && batch.id !== id) {
+      if (batch.mightBeStored && batch.partition === undefined && batch.id !== id) {
         this.#waiting = batch.byPartition().concat(this.#waiting);
       } else if (batch.partitionCount === undefined && batch.bytes + MESSAGE_OVERHEAD_BYTES > this.#messageBytesMax) {
         const text = `The record has ${batch.bytes} bytes, and the broker reads at most ${this.#messageBytesMax}.`;
@@ -190,12 +183,13 @@ export class Session {
     const hadOpened = this.#stage !== 'opening';
     this.#lastFailure = failure ?? this.#lastFailure;
     // An older broker refuses some messages only with a status, which doesn't say which one.
-    if (isFinal(failure) && CERTAIN_REASONS.has(failure.reason) && this.#stage === 'open') {
+    if (isFinal(failure) && MESSAGE_REASONS.has(failure.reason) && this.#stage === 'open') {
+      this.#hasRefused = true;
+      for (const batch of this.#sent) batch.isSuspect = true;
       if (this.#sent.length === 1) this.#retries = this.#refuse(this.#sent.splice(0)[0], failure);
-      this.#alone = this.#sent.length + this.#retries.length;
     }
     this.#endStream();
-    if (this.#isLost || (this.#gaps.size > 0 && !this.#waiting[0]?.isInDoubt)) this.#abandon();
+    if (this.#isLost) this.#abandon();
     if (hadOpened || !isFinal(failure)) return;
     if (failure.reason === 'UNKNOWN_TOPIC') {
       this.#unknownSince = Math.min(this.#unknownSince, now);
@@ -214,7 +208,7 @@ export class Session {
     if (this.lingersUntil - lingerMs + Math.min(OPEN_BATCH_MS_MAX, deliveryTimeoutMs) <= now) this.seal();
     const isLate = (/** @type {Batch<E>} */ batch) => batch.createdAt + deliveryTimeoutMs <= now;
     const isOver = this.#sent.some(isLate) || this.#retries.some(isLate)
-      || (this.#waiting.some(isLate) && [...this.#sent, ...this.#waiting].some(({ isInDoubt }) => isInDoubt));
+      || (this.#waiting.some(isLate) && [...this.#sent, ...this.#waiting].some(({ mightBeStored }) => mightBeStored));
     if (isOver) {
       this.#endStream();
       this.#abandon();
@@ -259,14 +253,15 @@ export class Session {
     this.#sent.shift();
     this.#sentBytes -= batch.bytes;
     this.#answeredIds++;
-    this.#alone = Math.max(0, this.#alone - 1);
     this.#lastFailure = undefined;
     for (const { partition, record_indexes: indexes, receipt, error } of results) {
       if (error) {
         const part = batch.part(indexes.map((index) => batch.entries[index]), partition < 0 ? undefined : partition);
-        const retries = this.#refuse(part, this.#lastFailure = fromMessage(error));
-        this.#retries.push(...retries);
-        this.#alone = Math.max(1, this.#alone + retries.length);
+        const next = this.#sent[0] ?? this.#waiting[0];
+        part.isSuspect = true;
+        if (next) next.isSuspect = true;
+        this.#retries.push(...this.#refuse(part, this.#lastFailure = fromMessage(error)));
+        this.#hasRefused = true;
         this.#stage = 'ending'; // the broker ends the stream after this answer
         continue;
       }
@@ -282,42 +277,32 @@ export class Session {
    * @param {CatamaranError} error
    */
   #refuse(batch, error) {
-    if (CERTAIN_REASONS.has(error.reason) && batch.isInDoubt) {
-      for (const { partition } of batch.byPartition()) this.#gaps.add(partition);
-      batch.isInDoubt = false;
-    }
-    if (RECORD_REASONS.has(error.reason) && batch.entries.length > 1) return batch.halves();
-    // If the records were stored after all, the broker would take the next ones with their sequences for duplicates.
-    if (batch.isInDoubt || LOST_SESSION_REASONS.has(error.reason)) {
+    if (MESSAGE_REASONS.has(error.reason) && !batch.isInDoubt) batch.mightBeStored = false;
+    if (batch.mightBeStored || LOST_SESSION_REASONS.has(error.reason)) {
       this.#isLost = true;
       return [batch];
     }
+    if (RECORD_REASONS.has(error.reason) && batch.entries.length > 1) return batch.halves();
     this.#fail(batch, error);
     return [];
   }
 
   #endStream() {
-    for (const batch of this.#sent) batch.isInDoubt ||= this.#maybeStored?.has(batch.id ?? -1) ?? true;
+    // An older broker doesn't say what it has stored behind a refused message. But it has finished with all of them.
+    const isSettled = this.#hasRefused && this.aliveIntervalMs === 0;
+    for (const batch of this.#sent) {
+      if (this.#maybeStored?.has(batch.id ?? -1) === false) continue;
+      batch.mightBeStored = true;
+      batch.isInDoubt ||= !isSettled;
+    }
     this.#waiting = this.#retries.concat(this.#sent, this.#waiting);
+    this.#isLost ||= this.#hasRefused && this.#waiting.some(({ isInDoubt }) => isInDoubt);
     this.#retries = [];
     this.#sent = [];
     this.#sentBytes = 0;
     this.#maybeStored = undefined;
+    this.#hasRefused = false;
     this.#stage = 'opening';
-    if (this.#gaps.size > 0) this.#putDoubtFirst();
-  }
-
-  /** Records behind one that surely isn't stored, in the same partition, aren't stored either. */
-  #putDoubtFirst() {
-    const sent = this.#waiting.filter((batch) => batch.partitionCount !== undefined)
-      .flatMap((batch) => batch.byPartition());
-    const blocked = new Set(this.#gaps);
-    for (const part of sent) {
-      part.isInDoubt &&= !blocked.has(part.partition);
-      if (!part.isInDoubt) blocked.add(part.partition);
-    }
-    this.#waiting = sent.sort((a, b) => Number(b.isInDoubt) - Number(a.isInDoubt))
-      .concat(this.#waiting.filter((batch) => batch.partitionCount === undefined));
   }
 
   /** Gives up the session, between two streams. */
@@ -325,14 +310,13 @@ export class Session {
     const what = `The records for ${this.#topic} might have been stored. Read the topic before you send them again.`;
     const error = outcomeUnknown(what, this.#lastFailure);
     for (const batch of this.#waiting) {
-      if (batch.isInDoubt) this.#fail(batch, error);
+      if (batch.mightBeStored) this.#fail(batch, error);
       batch.id = batch.partitionCount = undefined;
     }
-    this.#waiting = this.#waiting.filter((batch) => !batch.isInDoubt);
+    this.#waiting = this.#waiting.filter((batch) => !batch.mightBeStored);
     this.#resume = null;
-    this.#answeredIds = this.#partitionCount = this.#alone = 0;
+    this.#answeredIds = this.#partitionCount = 0;
     this.#isLost = false;
-    this.#gaps.clear();
   }
 
   /**

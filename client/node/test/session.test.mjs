@@ -32,7 +32,7 @@ class Model {
     const producer = resume?.producer ?? this.producers.push(new Map()) - 1;
     const state = resume ?? { producer, next: 0, sequences: {}, partition_count: this.logs.length };
     Object.assign(this.stream, { state, sequences: { ...state.sequences }, nextId: state.next });
-    const limits = this.isOld ? {} : { message_bytes_max: MESSAGE_BYTES_MAX, alive_interval_ms: 1000 };
+    const limits = this.isOld ? { alive_interval_ms: 0 } : { message_bytes_max: MESSAGE_BYTES_MAX, alive_interval_ms: 1000 };
     this.#respond({ message_id: -1, resume: state, window_bytes: 200, ...limits });
   }
 
@@ -48,7 +48,10 @@ class Model {
     for (const { partition, error } of results) if (!error) sequences[partition] = stream.sequences[partition];
     stream.state = { ...stream.state, sequences, next: stream.state.next + 1 };
     this.#respond({ message_id: stream.state.next - 1, results, resume: stream.state });
-    if (results.some(({ error }) => error)) this.end(ahead, undefined);
+    // Today's broker validates a message before it hands the next one over.
+    const errors = results.flatMap(({ error }) => error ?? []);
+    const isInvalid = errors.some(({ reason }) => ['INVALID_RECORD', 'UNKNOWN_PARTITION'].includes(reason));
+    if (errors.length > 0) this.end(isInvalid && !this.isOld ? 0 : ahead, undefined);
   }
 
   /** Ends the stream, after storing what it can of `ahead` messages without answering them. */
@@ -58,6 +61,16 @@ class Model {
     const stored = stream.in.splice(0, ahead).filter((message) => this.#store(message).some(({ error }) => !error));
     if (!this.isOld) this.#respond({ end: { maybe_stored: stored.map(({ id }) => id) } });
     this.#finish(failure);
+  }
+
+  /** Ends the stream after a retriable rejection of the next message, while later ones are still on their way. */
+  endEarly() {
+    const { stream } = this;
+    if (stream.isOver || stream.in.length === 0) return;
+    this.#store(stream.in.shift(), stream, 'NOT_ENOUGH_REPLICAS');
+    if (!this.isOld) this.#respond({ end: { maybe_stored: stream.in.map(({ id }) => id) } });
+    this.#finish(new CatamaranError('SHUTTING_DOWN', ''));
+    this.frozen.push({ ...stream, in: stream.in.splice(0) });
   }
 
   /** A frozen broker wakes up, and stores the next message of a stream that the client has left. */
@@ -74,7 +87,7 @@ class Model {
     this.stream.out.push({ failure });
   }
 
-  #store({ id, partition: named, count, entries }, stream = this.stream) {
+  #store({ id, partition: named, count, entries }, stream = this.stream, rejection = '') {
     assert.equal(id, stream.nextId++);
     assert.ok(count >= stream.count, 'the counts never fall');
     stream.count = count;
@@ -89,7 +102,7 @@ class Model {
       const known = this.producers[stream.state.producer];
       const [sequence, expected] = [stream.sequences[partition] ?? 0, known.get(partition) ?? 0];
       stream.sequences[partition] = sequence + records.length;
-      const reason = (partition === NO_SUCH_PARTITION && 'UNKNOWN_PARTITION')
+      const reason = rejection || (partition === NO_SUCH_PARTITION && 'UNKNOWN_PARTITION')
         || (records.some(({ isBad }) => isBad) && 'INVALID_RECORD')
         || (this.fenced.has(stream.state.producer) && 'PRODUCER_FENCED')
         || (sequence > expected && 'OUT_OF_ORDER_SEQUENCE');
@@ -103,7 +116,9 @@ class Model {
 
 function simulate(random, seed) {
   const model = new Model(seed % 5 === 0);
-  const losesSessions = seed % 3 === 0;
+  // Bad records or broken streams alone never cost another record.
+  const [hasBadRecords, breaks, losesSessions] = [[1, 0, 0], [0, 1, 0], [1, 1, 0], [1, 1, 1]][random(4)];
+  const isBad = (oneIn) => hasBadRecords && random(oneIn) === 0;
   const records = [];
   const session = new Session('t', LIMITS, (/** @type {any} */ record, result) => {
     assert.equal(record.result, undefined, 'a record has one result');
@@ -113,9 +128,9 @@ function simulate(random, seed) {
 
   function add() {
     const key = random(2) ? random(7) : undefined;
-    const partition = random(60) === 0 ? NO_SUCH_PARTITION : [undefined, undefined, 0, 1][random(seed % 2 ? 4 : 1)];
-    const size = random(50) === 0 ? 200 : 10;
-    const record = { number: records.length, key, keyHash: key, size, isBad: random(25) === 0, partition };
+    const partition = isBad(60) ? NO_SUCH_PARTITION : [undefined, undefined, 0, 1][random(seed % 2 ? 4 : 1)];
+    const size = isBad(50) ? 200 : 10;
+    const record = { number: records.length, key, keyHash: key, size, isBad: isBad(25), partition };
     records.push(record);
     session.add(record, partition, now);
   }
@@ -126,7 +141,6 @@ function simulate(random, seed) {
       const { id, partition, partitionCount: count, entries } = batch;
       model.stream.in.push({ id, partition, count, entries: [...entries] });
     }
-    if (session.isSpent) end(new ConnectionError('canceled'));
   }
   function end(failure) {
     if (!model.stream.isOver) model.frozen.push(model.stream);
@@ -140,8 +154,11 @@ function simulate(random, seed) {
   }
   const step = () => model.stream && model.step(random(3));
   const faults = [
-    () => model.stream && end(new ConnectionError('broken')),
-    () => model.stream && model.end(random(4), new CatamaranError('SHUTTING_DOWN', '')),
+    () => breaks && model.stream && end(new ConnectionError('broken')),
+    () => breaks && model.stream && model.end(random(4), new CatamaranError('SHUTTING_DOWN', '')),
+    () => breaks && model.stream && model.endEarly(),
+    // The topic's settings change, so that records which might be stored are refused from now on.
+    () => losesSessions && !model.isOld && records.forEach((record) => { record.isBad ||= isBad(5); }),
     () => model.isOld || model.logs.length === 6 || model.logs.push([]),
     () => losesSessions && model.fenced.add(model.producers.length - 1),
     () => losesSessions && session.expire(now += LIMITS.deliveryTimeoutMs / 2) && model.stream && end(new ConnectionError('canceled')),
@@ -160,11 +177,12 @@ function simulate(random, seed) {
     assert.deepEqual(numbers, [...numbers].sort((a, b) => a - b), 'acknowledged records keep their order');
   }
   for (const record of records) {
-    const { result, isBad, partition, size } = record;
+    const { result, partition, size } = record;
     if (result instanceof CatamaranError) {
       assert.ok(result.outcome === 'unknown' || !stored.includes(record), "a rejected record isn't stored");
-      const isHopeless = isBad || partition === NO_SUCH_PARTITION || size > MESSAGE_BYTES_MAX;
-      assert.ok(losesSessions || (isHopeless && result.outcome === 'rejected'), `needless ${result.reason}`);
+      const isHopeless = record.isBad || partition === NO_SUCH_PARTITION || size > MESSAGE_BYTES_MAX;
+      const isNeeded = result.outcome === 'rejected' ? isHopeless : hasBadRecords && breaks;
+      assert.ok(losesSessions || isNeeded, `needless ${result.reason}`);
     } else {
       const offset = model.logs[result.partition].indexOf(record);
       assert.ok(offset >= 0 && [offset, -1].includes(result.offset), 'a record is where its result says');
@@ -173,7 +191,9 @@ function simulate(random, seed) {
   }
 }
 
-it('stores each record once and in order, or says truly why not', () => forEachSeed(600, simulate));
+it('stores each record once and in order, or says truly why not', () => forEachSeed(1_000, simulate));
+
+const refused = (reason) => ({ message_id: 0, results: [{ partition: 0, record_indexes: [0], error: { reason, message: '' } }] });
 
 /** Returns a session whose first record is sent, and the reasons of its results. */
 function withSentRecord() {
@@ -181,7 +201,7 @@ function withSentRecord() {
   const session = new Session('t', LIMITS, (_, result) => reasons.push('reason' in result ? result.reason : 'stored'));
   /** @type {(fields: object) => void} */
   const respond = (fields) => session.onResponse(/** @type {any} */ ({ ...NOTICE, ...fields }));
-  const open = () => respond({ message_id: -1, resume: { partition_count: 1 }, window_bytes: 200 });
+  const open = () => respond({ message_id: -1, resume: { partition_count: 1 }, window_bytes: 200, alive_interval_ms: 1 });
   session.add({ size: 1, keyHash: undefined }, undefined, 0);
   open();
   session.take(0);
@@ -198,14 +218,29 @@ it("takes a record to the new topic, unless the old one might have it", () => {
   }
 });
 
-it("doesn't reuse the sequences of a refused record that an earlier attempt might have stored", () => {
-  const { session, reasons, respond, open } = withSentRecord();
-  session.onEnd(new ConnectionError('broken'), 0);
-  open();
-  session.take(0);
-  respond({ message_id: 0, results: [{ partition: 0, record_indexes: [0], error: { reason: 'LIMIT_EXCEEDED', message: '' } }] });
-  session.onEnd(undefined, 0);
-  assert.deepEqual([reasons, session.resume], [['OUTCOME_UNKNOWN'], null]);
+it("loses the session if it's refused a record that an earlier attempt might have stored", () => {
+  for (const reason of ['INVALID_TIMESTAMP', 'LIMIT_EXCEEDED']) {
+    const { session, reasons, respond, open } = withSentRecord();
+    session.onEnd(new ConnectionError('broken'), 0);
+    open();
+    session.take(0);
+    respond(refused(reason));
+    session.onEnd(undefined, 0);
+    assert.deepEqual([reasons, session.resume], [['OUTCOME_UNKNOWN'], null]);
+  }
+});
+
+it("doesn't give the sequences of refused records to others while a later message is in doubt", () => {
+  for (const maybeStored of [[], [1]]) {
+    const { session, reasons, respond } = withSentRecord();
+    session.add({ size: 1, keyHash: undefined }, undefined, 0);
+    session.take(9);
+    respond(refused('INVALID_RECORD'));
+    respond({ end: { maybe_stored: maybeStored } });
+    session.onEnd(undefined, 0);
+    assert.deepEqual(reasons, ['INVALID_RECORD', ...maybeStored.map(() => 'OUTCOME_UNKNOWN')]);
+    assert.equal(session.resume === null, maybeStored.length > 0);
+  }
 });
 
 it('keeps the partition count of a sent message, and uses the newest for the next', () => {
