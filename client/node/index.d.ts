@@ -122,7 +122,7 @@ export class Producer {
    * rejects the promise and causes a warning, but never an unhandled rejection. A wrong argument throws at once.
    */
   send(topic: string, record: ProducerRecord): Promise<Place>;
-  /** Waits until the buffer is less than half full. */
+  /** Waits until the buffer is less than half full. In a busy loop, it also lets the event loop send the records. */
   ready(): Promise<void>;
   /** Waits until each record that was sent before has its result. Failed records don't make it throw. */
   flush(): Promise<void>;

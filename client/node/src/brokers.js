@@ -40,6 +40,13 @@ function shuffled(addresses) {
     .sort((a, b) => a.rank - b.rank).map(({ address }) => address);
 }
 
+/** @param {Address[]} addresses its first one is returned, and becomes its last */
+function takeTurn(addresses) {
+  const [first] = addresses.splice(0, 1);
+  addresses.push(first);
+  return first;
+}
+
 /** @param {Failure} failure */
 const isAboutTheRequest = (failure) => isFinal(failure) || reasonOf(failure) === 'LOGIN_EXPIRED';
 
@@ -100,7 +107,7 @@ export class Brokers {
       if (!address) throw invalid('the address', text, 'host:port, such as localhost:7400');
       return address;
     }));
-    [this.#current] = this.#given;
+    this.#current = takeTurn(this.#given);
     setMaxListeners(0, this.#closing.signal); // each call that pauses listens
   }
 
@@ -167,7 +174,10 @@ export class Brokers {
       this.#learnAt = performance.now() + LEARN_INTERVAL_MS;
       const isNew = (/** @type {string} */ text) => this.#given.every((address) => address.text !== text);
       const texts = metadata.brokers.map(({ address }) => address).filter(isNew);
-      this.#learned = shuffled(texts.flatMap((text) => parseAddress(text) ?? []));
+      // The current broker can be among them, under another name. If it hangs, it mustn't be the next one.
+      const isCurrent = (/** @type {Address} */ address) => Number(this.#connection?.leadsTo(address));
+      this.#learned = shuffled(texts.flatMap((text) => parseAddress(text) ?? []))
+        .sort((a, b) => isCurrent(a) - isCurrent(b));
     });
   }
 
@@ -231,8 +241,7 @@ export class Brokers {
   /** The reported addresses might not be reachable from here. So they take turns with the given ones. */
   #moveOn() {
     const others = this.#learned.length > 0 && this.#given.includes(this.#current) ? this.#learned : this.#given;
-    others.push(...others.splice(0, 1));
-    [this.#current] = others;
+    this.#current = takeTurn(others);
     this.#connection?.retire();
     this.#learnAt = 0;
   }

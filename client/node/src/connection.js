@@ -64,6 +64,11 @@ export class Connection {
     this.#socket?.destroy();
   }
 
+  /** @param {Address} address */
+  leadsTo({ host, port }) {
+    return host === this.#socket?.remoteAddress && port === this.#socket.remotePort;
+  }
+
   /** @param {() => void} onAnswer */
   ping(onAnswer) {
     if (this.#session?.destroyed === false) this.#session.ping((error) => error || onAnswer());

@@ -133,10 +133,12 @@ export class Member {
     this.settle();
     for (let message; (message = this.#messages[0]);) {
       const { claim, records } = message;
-      if (!records) return { message };
-      if (message.next === 0) message.next = processedCount(records.records, claim.processed);
-      if (records.generation >= claim.generation && message.next < records.records.length) {
-        return this.#hand = { message, record: records.records[message.next++] };
+      // A handler couldn't seek in a partition that has left.
+      if (message.gap || (message.stopped && this.#has(claim))) return { message };
+      if (records && records.generation >= claim.generation) {
+        message.next ||= processedCount(records.records, claim.processed);
+        const record = records.records[message.next++];
+        if (record) return this.#hand = { message, record };
       }
       this.#acknowledge();
     }

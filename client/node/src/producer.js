@@ -1,5 +1,6 @@
 // Stores records: runs one Session for each topic, and bounds their memory.
 /** @import { Bootstrap, Place, ProducerOptions, ProducerRecord } from '../index.js' */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Brokers } from './brokers.js';
 import { choice, integer, text } from './checks.js';
 import { CatamaranError, warner } from './errors.js';
@@ -13,6 +14,7 @@ const COMPRESSIONS = { none: 0, gzip: 2, snappy: 3, lz4: 4, zstd: 5 };
 const RECORD_OVERHEAD_BYTES = 256; // about what its promise and its entry take
 const ACKNOWLEDGE_MS_MAX = 10_000; // then the broker ends the stream, and another one can try
 const IDLE_MS_MAX = 300_000; // then a topic's session ends
+const BUSY_MS_MAX = 10; // then `ready` gives the event loop a turn, without which nothing is sent
 
 /**
  * @typedef {object} Delivery
@@ -50,6 +52,7 @@ export class Producer {
   #sent = 0;
   #pending = 0;
   #pendingBytes = 0;
+  #busySince = Infinity; // when the first record came in this turn of the event loop
   /** @type {(() => void)[]} */
   #awaitingRoom = [];
   /** @type {Set<{ below: number, left: number, resolve: () => void }>} */
@@ -114,6 +117,7 @@ export class Producer {
     if (this.#pending++ === 0) this.#ticker?.ref();
     this.#pendingBytes += size + RECORD_OVERHEAD_BYTES;
     sender.usedAt = performance.now();
+    this.#busySince = Math.min(this.#busySince, sender.usedAt);
     sender.session.add(delivery, partition, sender.usedAt);
     this.#sendSoon(sender);
     return promise;
@@ -121,7 +125,8 @@ export class Producer {
 
   /** @returns {Promise<void>} */
   ready() {
-    return this.#hasRoom ? RESOLVED : new Promise((resolve) => { this.#awaitingRoom.push(resolve); });
+    if (!this.#hasRoom) return new Promise((resolve) => { this.#awaitingRoom.push(resolve); });
+    return performance.now() - this.#busySince > BUSY_MS_MAX ? nextTurn() : RESOLVED;
   }
 
   /** @returns {Promise<void>} */
@@ -178,6 +183,7 @@ export class Producer {
       const { session, link } = sender;
       const now = performance.now();
       sender.isDue = false;
+      this.#busySince = Infinity;
       link.wake();
       for (let batch; (batch = session.take(now));) {
         const fields = { message_id: batch.id, partition: batch.partition, partition_count: batch.partitionCount };

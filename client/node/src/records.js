@@ -63,7 +63,7 @@ export class RecordEncoder {
    * @param {ProducerRecord} record
    */
   encode({ key, value, headers = [], timestamp }) {
-    const time = timestamp === undefined ? undefined : integer('timestamp', +timestamp, 0, Number.MAX_SAFE_INTEGER);
+    const time = timestamp == null ? undefined : integer('timestamp', +timestamp, 0, Number.MAX_SAFE_INTEGER);
     let length = pairSize(key, value) + (time === undefined ? 0 : 1 + varintSize(time));
     for (const [name, data] of headers) length += fieldSize(pairSize(text("a header's name", name), data));
     if (this.#used + fieldSize(length) > this.#slab.length) {

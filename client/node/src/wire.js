@@ -36,6 +36,9 @@ const typeOf = (method, kind) => typeNamed(`catamaran.v1.${method.split('/')[1]}
 /** @type {(type: protobuf.Type, bytes: Uint8Array) => Record<string, any>} */
 const decodeAs = (type, bytes) => type.toObject(type.decode(bytes), CONVERSION);
 
+/** @param {number | { toNumber(): number }} long is a number if the application has configured protobufjs so */
+const toNumber = (long) => (typeof long === 'number' ? long : long.toNumber());
+
 /**
  * Returns the parts of a request.
  * @param {Method} method
@@ -60,8 +63,8 @@ export function decode(method, bytes) {
   if (message.resume) response.resume = message.resume;
   if (records) response.records.records = records;
   for (const record of records ?? []) {
-    record.offset = record.offset.toNumber();
-    record.timestamp_ms = record.timestamp_ms.toNumber();
+    record.offset = toNumber(record.offset);
+    record.timestamp_ms = toNumber(record.timestamp_ms);
   }
   return response;
 }

@@ -87,6 +87,17 @@ describe('a stream', { timeout: 120_000 }, () => {
   });
 });
 
+it('tries the other brokers before the reported address of the one that has failed', async (test) => {
+  const [first, second] = [await FakeBroker.start(test), await FakeBroker.start(test)];
+  test.mock.method(Math, 'random', () => 0); // keeps the reported order
+  first.addresses = [first.address, second.address];
+  const { brokers, hear, outwait } = startLink(test, first.address.replace('127.0.0.1', 'localhost'));
+  await hear(await first.accept(), { alive: {} });
+  while (brokers.round === 1) await brokers.askMetadata([]);
+  outwait();
+  assert.equal(await Promise.race([first, second].map((broker) => broker.accept().then(() => broker))), second);
+});
+
 describe('an admin', { timeout: 120_000 }, () => {
   it('repeats a change at another broker with the same id', async (test) => {
     const brokers = [await FakeBroker.start(test), await FakeBroker.start(test)];

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Consumer } from '../index.js';
-import { FakeBroker, runProgram } from './fake_broker.mjs';
+import { FakeBroker, runProgram, stopClock } from './fake_broker.mjs';
 
 async function start(test, options = {}) {
   const broker = await FakeBroker.start(test);
@@ -18,13 +18,6 @@ async function leave(stream) {
   await stream.halfClosed;
   stream.end();
   return offsetsOf(commit.offsets);
-}
-
-/** Stops the clock. Returns a function that moves it, as work that blocks the event loop does. */
-function stopClock(test) {
-  let now = performance.now();
-  test.mock.method(performance, 'now', () => now);
-  return (milliseconds) => { now += milliseconds; };
 }
 
 describe('a consumer', { timeout: 120_000 }, () => {
@@ -136,6 +129,16 @@ describe('a consumer', { timeout: 120_000 }, () => {
     stopClock(test)(2_000);
     assert.match(await warning, /topic missing doesn't exist/);
     stream.fail('PERMISSION_DENIED');
+  });
+
+  it('reads in an application that has turned off the type Long of protobufjs', async (test) => {
+    const broker = await FakeBroker.start(test);
+    const ended = runProgram(broker.address, `import protobuf from 'protobufjs';
+      protobuf.util.Long = null;
+      protobuf.configure();
+      console.log((await new Consumer(address, 'g', 't').poll()).offset);`);
+    (await broker.acceptMember()).records(1, 7);
+    assert.equal((await ended).stdout, '7\n');
   });
 
   it('keeps the process alive only while a call waits', async (test) => {

@@ -93,9 +93,17 @@ export class FakeBroker {
   }
 }
 
+/** Stops the clock. Returns a function that moves it, as work that blocks the event loop does. */
+export function stopClock(test) {
+  let now = performance.now();
+  test.mock.method(performance, 'now', () => now);
+  return (milliseconds) => { now += milliseconds; };
+}
+
 /** Runs a program with the library's exports, and `address`, in a new process. Resolves when that ends by itself. */
 export function runProgram(address, source) {
   const prelude = `import { Admin, Consumer, Producer } from '${new URL('../index.js', import.meta.url)}';
     const address = '${address}';`;
-  return promisify(execFile)(process.execPath, ['--input-type=module', '--eval', prelude + source], { timeout: 60_000 });
+  const options = { cwd: new URL('.', import.meta.url), timeout: 60_000 };
+  return promisify(execFile)(process.execPath, ['--input-type=module', '--eval', prelude + source], options);
 }

@@ -261,6 +261,14 @@ it('resumes behind a gap only after the user has passed it', () => {
   assert.deepEqual(resume().processed.map(({ offset }) => offset), [7]);
 });
 
+it("doesn't report damage in a partition that has left", () => {
+  const { member, hear } = joined();
+  hear({ stopped: { ...TOPIC, partition: 0, offset: 5 } });
+  assert.ok(member.take()?.message.stopped);
+  hear(assignment([], [0]));
+  assert.equal(member.take(), undefined);
+});
+
 it('forgets its progress in a topic that was created again', () => {
   const { member, hear } = joined();
   hear(records(1, 0, [5]));

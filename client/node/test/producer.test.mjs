@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { produce, Producer } from '../index.js';
 import { RecordEncoder } from '../src/records.js';
-import { FakeBroker, refusal, runProgram } from './fake_broker.mjs';
+import { FakeBroker, refusal, runProgram, stopClock } from './fake_broker.mjs';
 
 async function start(test, options = {}) {
   const broker = await FakeBroker.start(test);
@@ -63,13 +63,25 @@ describe('a producer', { timeout: 120_000 }, () => {
     assert.deepEqual(events, ['stored', 'ready']);
   });
 
+  it('sends while a loop awaits nothing but `ready`', async (test) => {
+    const { broker, producer } = await start(test, { bufferBytes: 2 ** 40, deliveryTimeoutMs: 2 ** 30 });
+    const block = stopClock(test);
+    let hasArrived = false;
+    void broker.acceptProducer().then((stream) => stream.read()).then(() => { hasArrived = true; });
+    for (let i = 0; i < 100_000 && !hasArrived; i++) {
+      await producer.ready();
+      producer.send('t', {});
+      block(20);
+    }
+    assert.ok(hasArrived);
+  });
+
   it('tells sent records from others at the delivery timeout, and when it is closed', async (test) => {
     const { broker, producer } = await start(test);
     const sent = producer.send('t', {});
     await (await broker.acceptProducer()).read();
     const unsent = producer.send('other', {});
-    const later = performance.now() + 120_000;
-    test.mock.method(performance, 'now', () => later);
+    stopClock(test)(120_000);
     await assert.rejects(sent, { reason: 'OUTCOME_UNKNOWN', outcome: 'unknown' });
     await assert.rejects(unsent, { reason: 'DEADLINE_EXCEEDED', outcome: 'rejected' });
     const last = producer.send('t', {});

@@ -8,7 +8,7 @@ import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import grpc from '@grpc/grpc-js';
 import { consume, produce } from '../index.js';
-import { refusal, services } from './fake_broker.mjs';
+import { refusal, services, stopClock } from './fake_broker.mjs';
 
 describe('with TLS', { timeout: 120_000 }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'catamaran-node-'));
@@ -80,8 +80,7 @@ describe('with TLS', { timeout: 120_000 }, () => {
     const warning = new Promise((onWarning) => {
       void consume(address, 'g', ['cars'], { onWarning, signal: stop.signal }).next();
     });
-    const later = performance.now() + 60_000;
-    test.mock.method(performance, 'now', () => later);
+    stopClock(test)(60_000);
     assert.match(await warning, /both sides use TLS/);
     stop.abort();
   });
