@@ -9,6 +9,7 @@ import { CatamaranError, ConnectionError, textOf } from './errors.js';
 import { decode, decodeStatus } from './wire.js';
 
 const PREFIX_BYTES = 5; // before each message: whether it's compressed, and its length
+const RESOURCE_EXHAUSTED = 8;
 
 /**
  * @template {Method} M
@@ -122,6 +123,10 @@ export class Call {
   #failureOf({ 'grpc-status': code, 'grpc-message': encoded = '', 'grpc-status-details-bin': status = '' }) {
     if (code === '0') return undefined;
     const message = unescape(`${encoded}`);
+    // The broker's gRPC library doesn't pass on a request that is far above the limit.
+    if (Number(code) === RESOURCE_EXHAUSTED && !status && message.includes('larger than max')) {
+      return new CatamaranError('REQUEST_TOO_LARGE', message, { code: RESOURCE_EXHAUSTED });
+    }
     const cause = code === undefined ? 'the connection broke.' : `gRPC status ${code}: ${message}`;
     const withoutReason = new ConnectionError(`${this.connection.address.text}: ${cause}`);
     try {

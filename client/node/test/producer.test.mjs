@@ -5,6 +5,8 @@ import { produce, Producer } from '../index.js';
 import { RecordEncoder } from '../src/records.js';
 import { FakeBroker, refusal, runProgram, stopClock } from './fake_broker.mjs';
 
+const GRPC_BYTES_MAX = 4 << 20;
+
 async function start(test, options = {}) {
   const broker = await FakeBroker.start(test);
   const producer = new Producer(broker.address, { onWarning() {}, ...options });
@@ -90,6 +92,17 @@ describe('a producer', { timeout: 120_000 }, () => {
     assert.throws(() => producer.send('t', {}), /closed/);
   });
 
+  it("fails only the record that is too large for the broker's gRPC library", async (test) => {
+    const { broker, producer } = await start(test);
+    const large = producer.send('t', { value: Buffer.alloc(GRPC_BYTES_MAX) });
+    await broker.acceptProducer();
+    await assert.rejects(large, { reason: 'REQUEST_TOO_LARGE', outcome: 'rejected' });
+    const small = producer.send('t', {});
+    const next = await broker.acceptProducer();
+    next.store(await next.read(), 3);
+    assert.equal((await small).offset, 3);
+  });
+
   it('throws at once for a wrong argument', async (test) => {
     const { producer } = await start(test);
     /** @type {any[]} */
@@ -125,6 +138,11 @@ describe('produce', { timeout: 120_000 }, () => {
     assert.deepEqual([request.partition, request.records.map(({ value }) => `${value}`)], [1, ['b']]);
     answer(null, { results: [{ partition: 1, record_indexes: [0], receipt: { base_offset: 7 } }] });
     assert.deepEqual(await places, [{ partition: 0, offset: 3 }, { partition: 1, offset: 7 }]);
+  });
+
+  it("reports a request that is too large for the broker's gRPC library", async (test) => {
+    const { address } = await FakeBroker.start(test);
+    await assert.rejects(produce(address, 't', [{ value: Buffer.alloc(GRPC_BYTES_MAX) }]), { outcome: 'rejected', code: 8 });
   });
 
   it("doesn't repeat a request that might have been stored", async (test) => {
