@@ -21,5 +21,5 @@ make_venv() {
     --requirement requirements.txt
 }
 
-# npm_ci FOLDER: installs exactly the packages of FOLDER/package-lock.json.
-npm_ci() { npm ci --prefix "$1" --ignore-scripts --no-audit --no-fund --loglevel=error >&2; }
+# npm_ci FOLDER: installs exactly the packages of FOLDER/package-lock.json. npm fails if the path has a link.
+npm_ci() { npm ci --prefix "$(realpath "$1")" --ignore-scripts --no-audit --no-fund --loglevel=error >&2; }
