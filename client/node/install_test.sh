@@ -58,7 +58,10 @@ try() {
   "$catamaran" --quiet --brokers "$open" topic delete cars --yes >/dev/null
 }
 
-[[ $(grep -c '^```js$' "$package/README.md") -eq 5 ]] || { echo "This test must run each example of README.md." >&2 && exit 1; }
+if [[ $(grep -c '^```js$' "$package/README.md") -ne 5 ]]; then
+  echo "This test must run each example of README.md." >&2
+  exit 1
+fi
 
 try folder "$package"
 
