@@ -62,8 +62,9 @@ try git "git+file://$repository#subdirectory=client/python"
 "$folder/git/bin/pip" --quiet --disable-pip-version-check wheel --no-deps --wheel-dir "$folder/wheels" "$folder/source"
 try wheel "$folder"/wheels/catamaran-*.whl
 
-# The lowest versions that pyproject.toml allows, and one of those in which a fork crashes the parent.
-for versions in "grpcio==1.51.1 protobuf==4.22.0" "grpcio==1.66.2 protobuf==5.28.3"; do
+# The lowest versions that pyproject.toml allows, and two in which a fork can crash the parent.
+for versions in "grpcio==1.51.1 protobuf==4.22.0" "grpcio==1.66.2 protobuf==5.28.3" \
+  "grpcio==1.76.0 protobuf==6.33.0"; do
   printf '== %s\n' "$versions"
   read -ra packages <<<"$versions"
   if "$folder/wheel/bin/python" -c "import sys; sys.exit(sys.version_info >= (3, 12))"; then
