@@ -24,6 +24,10 @@ def topic(partitions: Any) -> list[_proto.TopicPartitions]:
     return [_proto.TopicPartitions(topic="t", partitions=sorted(partitions))] if partitions else []
 
 
+def receive(core: Membership, response: Response) -> None:
+    core.on_response(response, response.SerializeToString())
+
+
 class Group:
     """The coordinator. A *tenure* lasts while the member has a partition without a break."""
 
@@ -181,7 +185,7 @@ class Run:
         if self.core.requests and self.chance.random() < 0.5:
             self.stream.on_request(self.core.requests.popleft())
         elif self.stream.responses:
-            self.core.on_response(self.stream.responses.popleft())
+            receive(self.core, self.stream.responses.popleft())
 
     def serve(self, *actions: str) -> None:
         action = self.chance.choice(actions)
@@ -274,23 +278,23 @@ class Run:
 def joined(**settings: Any) -> Membership:
     core = Membership(Request.Open(group="g", **settings))
     core.begin()
-    core.on_response(Response(alive=Response.Alive(interval_ms=1000, resume_token=b"secret")))
-    core.on_response(Response(assignment=Response.Assignment(partitions=topic([0]))))
+    receive(core, Response(alive=Response.Alive(interval_ms=1000, resume_token=b"secret")))
+    receive(core, Response(assignment=Response.Assignment(partitions=topic([0]))))
     return core
 
 
 def take(core: Membership, message_id: int, offsets: range, leader_epoch: int = 0) -> int:
     """The first record that the user gets of a new message."""
     stored = [_proto.StoredRecord(offset=offset, leader_epoch=leader_epoch) for offset in offsets]
-    core.on_response(Response(records=Response.Records(message_id=message_id, topic="t", records=stored)))
+    receive(core, Response(records=Response.Records(message_id=message_id, topic="t", records=stored)))
     assert core.advance() is True
     return next(core.records).offset
 
 
 def resume(core: Membership, resumed: bool) -> Request.Open:
     core.begin()
-    core.on_response(Response(alive=Response.Alive(interval_ms=1000)))
-    core.on_response(Response(assignment=Response.Assignment(partitions=topic([0]), resumed=resumed)))
+    receive(core, Response(alive=Response.Alive(interval_ms=1000)))
+    receive(core, Response(assignment=Response.Assignment(partitions=topic([0]), resumed=resumed)))
     assert core.requests[0] is not None
     return core.requests[0].open
 
@@ -315,12 +319,10 @@ class MembershipTest(unittest.TestCase):
     def test_offsets_of_a_partition_that_left_are_forgotten(self) -> None:
         core = joined()
         take(core, 1, range(2))
-        core.on_response(Response(assignment=Response.Assignment(revoked=topic([0]))))
+        receive(core, Response(assignment=Response.Assignment(revoked=topic([0]))))
         first = core.commit(is_awaited=True)
         refusal = _proto.PartitionOffsetResult(topic="t", error=_proto.Error(reason="FENCED_MEMBER_EPOCH"))
-        core.on_response(
-            Response(committed=Response.Committed(commit_id=last_commit(core).commit_id, results=[refusal]))
-        )
+        receive(core, Response(committed=Response.Committed(commit_id=last_commit(core).commit_id, results=[refusal])))
         self.assertIsNotNone(first.error)
         next(core.records)
         core.commit(is_awaited=True)
@@ -349,7 +351,7 @@ class MembershipTest(unittest.TestCase):
     def test_a_gap_is_passed_only_after_it_was_reported(self) -> None:
         for is_reported, processed in [(False, []), (True, [9])]:
             core = joined()
-            core.on_response(Response(gap=Response.Gap(message_id=1, topic="t", resumes_at=9)))
+            receive(core, Response(gap=Response.Gap(message_id=1, topic="t", resumes_at=9)))
             self.assertIsInstance(core.advance(), Gap)
             if is_reported:
                 core.advance()
@@ -378,7 +380,7 @@ class MembershipTest(unittest.TestCase):
         failure = _proto.PartitionOffsetResult(topic="t", error=_proto.Error(reason="STORAGE_FULL"))
         for commit_id in (0, last_commit(core).commit_id):
             with self.assertLogs("catamaran", "WARNING"):
-                core.on_response(Response(committed=Response.Committed(commit_id=commit_id, results=[failure])))
+                receive(core, Response(committed=Response.Committed(commit_id=commit_id, results=[failure])))
         self.assertFalse(core.commit(is_awaited=True).is_done, "it's tried again")
 
 

@@ -12,7 +12,7 @@ from mock_broker import WAIT_SECONDS
 
 from catamaran import CatamaranError, Record, RecordMetadata, _proto
 from catamaran._batch import Batch, encode
-from catamaran._columns import to_records
+from catamaran._columns import Columns
 from catamaran._delivery import DeliveryFuture, announce, set_results
 
 CONTENTS = [None, b"", b"x", b"x" * 125, b"x" * 127, b"x" * 128, b"x" * 16_383, b"x" * 16_384]
@@ -51,8 +51,13 @@ class WireTest(unittest.TestCase):
         for seed in range(500):
             records = random_records(random.Random(seed))
             stored = [_proto.StoredRecord(offset=record.offset, **to_fields(record)) for record in records]
-            self.assertEqual(records, to_records("t", 2, _proto.FetchResponse(records=stored)), seed)
-            self.assertEqual(records, to_records("t", 2, _proto.ConsumeResponse.Records(records=stored)), seed)
+            for record in stored:
+                record.leader_epoch = record.offset // 2
+            consumed = _proto.ConsumeResponse(records=_proto.ConsumeResponse.Records(records=stored))
+            for response in (_proto.FetchResponse(records=stored), consumed):
+                columns = Columns("t", 2, response, response.SerializeToString())
+                self.assertEqual([record.leader_epoch for record in stored], columns.leader_epochs, seed)
+                self.assertEqual((0, records, len(records)), (columns.taken(), [*columns.records], columns.taken()))
 
 
 class DeliveryTest(unittest.TestCase):

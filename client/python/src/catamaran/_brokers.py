@@ -20,7 +20,6 @@ from catamaran.security import NO_TOKEN, Credentials, Security
 
 Request = TypeVar("Request", bound=Message)
 Response = TypeVar("Response", bound=Message)
-Answer = TypeVar("Answer", covariant=True)
 Bootstrap = Union[str, Iterable[str]]
 
 CLIENT_ID = "catamaran-python"
@@ -282,18 +281,15 @@ class Brokers:
         )
         return call.future(request, timeout=timeout, metadata=self._metadata)
 
-    def stream(
-        self, connection: Connection, method: str, requests: Iterator[bytes], response: type[Response]
-    ) -> Call[Response]:
-        open_call: grpc.StreamStreamMultiCallable[bytes, Response] = connection.channel.stream_stream(
-            f"/catamaran.v1.{method}", response_deserializer=response.FromString
-        )
+    def stream(self, connection: Connection, method: str, requests: Iterator[bytes]) -> Call:
+        open_call: grpc.StreamStreamMultiCallable[bytes, bytes]
+        open_call = connection.channel.stream_stream(f"/catamaran.v1.{method}")
         return open_call(requests, metadata=self._metadata)
 
 
-class Call(Protocol[Answer]):
+class Call(Protocol):
     """A call whose responses are read one by one. Any thread can cancel it."""
 
-    def __iter__(self) -> Iterator[Answer]: ...
+    def __iter__(self) -> Iterator[bytes]: ...
 
     def cancel(self) -> bool: ...

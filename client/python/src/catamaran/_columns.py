@@ -1,14 +1,15 @@
-"""Turns the records of a message into `Record`s, a field at a time.
+"""Turns the records of a response into `Record`s, a field at a time.
 
-To read the fields of each record's own message takes four times as long. Protobuf merges the occurrences of a field
+To read the fields of each record's own message takes several times as long. Protobuf merges the occurrences of a field
 that is declared as a single message, and appends their repeated fields. So the same bytes can be parsed as one message
 with a list for each field of a record: a column.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterator
 from itertools import repeat
+from operator import length_hint
 from typing import Any
 
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
@@ -22,54 +23,72 @@ _POOL = descriptor_pool.DescriptorPool()
 
 
 def _as_columns(kind: Any) -> Any:
-    """The class that parses a message of this kind, with its `records` as columns."""
+    """The class that parses a response of this kind, with its innermost `records` as columns."""
     package = kind.DESCRIPTOR.name
     file = descriptor_pb2.FileDescriptorProto(name=f"{package}.proto", package=package, syntax="proto3")
-    columns = file.message_type.add(name="Columns")
-    for field in _proto.StoredRecord.DESCRIPTOR.fields:
+    original = kind.DESCRIPTOR
+    while (records := original.fields_by_name.get("records")) is not None:
+        inner = f".{package}.{records.message_type.name}"
+        file.message_type.add(name=original.name).field.add(
+            name="records", number=records.number, type=Field.TYPE_MESSAGE, type_name=inner, label=Field.LABEL_OPTIONAL
+        )
+        original = records.message_type
+    columns = file.message_type.add(name=original.name)
+    for field in original.fields:
         content: Any = Field.TYPE_BYTES if field.type == Field.TYPE_MESSAGE else field.type
         columns.field.add(name=field.name, number=field.number, type=content, label=Field.LABEL_REPEATED)
-    number = kind.DESCRIPTOR.fields_by_name["records"].number
-    file.message_type.add(name="Message").field.add(
-        name="records",
-        number=number,
-        type=Field.TYPE_MESSAGE,
-        type_name=f".{package}.Columns",
-        label=Field.LABEL_OPTIONAL,
-    )
     _POOL.AddSerializedFile(file.SerializeToString())
-    message: Any = message_factory.GetMessageClass(_POOL.FindMessageTypeByName(f"{package}.Message"))
-    # Protobuf 4.22 crashes at a field whose class wasn't asked for.
-    message.Columns = message_factory.GetMessageClass(_POOL.FindMessageTypeByName(f"{package}.Columns"))
-    return message
+    # Protobuf 4.22 crashes at a field whose class wasn't asked for, or is gone.
+    classes: list[Any] = [
+        message_factory.GetMessageClass(_POOL.FindMessageTypeByName(f"{package}.{message.name}"))
+        for message in file.message_type
+    ]
+    classes[0].parts = classes
+    return classes[0]
 
 
-_AS_COLUMNS = {kind: _as_columns(kind) for kind in (_proto.ConsumeResponse.Records, _proto.FetchResponse)}
+_AS_COLUMNS = {kind: _as_columns(kind) for kind in (_proto.ConsumeResponse, _proto.FetchResponse)}
 
 
-def to_records(
-    topic: str, partition: int, message: _proto.ConsumeResponse.Records | _proto.FetchResponse
-) -> list[Record]:
-    stored = message.records
-    columns = _AS_COLUMNS[type(message)].FromString(message.SerializeToString()).records
+class Columns:
+    """The records of a response. `encoded` is the same response in the wire format.
 
-    def column(name: str, absent: int | None, read: Callable[[_proto.StoredRecord], Any]) -> Iterable[Any]:
-        """A column has no entry for a record without the field. So it helps only if all have the field, or none."""
-        values = getattr(columns, name)
-        if not values:
-            return repeat(absent, len(stored))
-        return values[:] if len(values) == len(stored) else map(read, stored)
+    The iterator `records` creates each one when it's asked for. It runs no Python code, which Ctrl-C could interrupt.
+    """
 
-    fields = zip(
-        repeat(topic),
-        repeat(partition),
-        column("offset", 0, lambda record: record.offset),
-        column("timestamp_ms", 0, lambda record: record.timestamp_ms),
-        column("key", None, lambda record: record.key if record.HasField("key") else None),
-        column("value", None, lambda record: record.value if record.HasField("value") else None),
-        map(_headers, stored) if columns.headers else repeat(()),
-    )
-    return list(map(tuple.__new__, repeat(Record), fields))
+    def __init__(
+        self, topic: str, partition: int, response: _proto.ConsumeResponse | _proto.FetchResponse, encoded: bytes
+    ) -> None:
+        columns = _AS_COLUMNS[type(response)].FromString(encoded).records
+        if isinstance(response, _proto.ConsumeResponse):
+            stored, columns = response.records.records, columns.records
+        else:
+            stored = response.records
+
+        def column(name: str, absent: int | None, read: Callable[[_proto.StoredRecord], Any]) -> list[Any]:
+            """It has no entry for a record without the field. So it helps only if all have the field, or none."""
+            values = getattr(columns, name)
+            if not values:
+                return [absent] * len(stored)
+            return values[:] if len(values) == len(stored) else list(map(read, stored))
+
+        self.offsets: list[int] = column("offset", 0, lambda record: record.offset)
+        self.leader_epochs: list[int] = column("leader_epoch", 0, lambda record: record.leader_epoch)
+        self._left = iter(self.offsets)
+        fields = zip(
+            repeat(topic),
+            repeat(partition),
+            self._left,
+            column("timestamp_ms", 0, lambda record: record.timestamp_ms),
+            column("key", None, lambda record: record.key if record.HasField("key") else None),
+            column("value", None, lambda record: record.value if record.HasField("value") else None),
+            list(map(_headers, stored)) if columns.headers else repeat(()),
+        )
+        self.records: Iterator[Record] = map(tuple.__new__, repeat(Record), fields)
+
+    def taken(self) -> int:
+        """How many `records` has returned."""
+        return len(self.offsets) - length_hint(self._left)
 
 
 def _headers(record: _proto.StoredRecord) -> tuple[tuple[str, bytes | None], ...]:

@@ -30,7 +30,7 @@ class Member:
         self._brokers = brokers
         self._settings = settings
         self._lock = threading.Condition()
-        self._streams = Streams(brokers, "GroupService/Consume", _proto.ConsumeResponse)
+        self._streams = Streams(brokers, "GroupService/Consume")
         self._stopped = threading.Event()
         self._warned: dict[str, float] = {}  # when, by cause
         self._check_topics_at = time.monotonic() + TOPIC_SECONDS
@@ -108,11 +108,12 @@ class Member:
                 return
             yield request.SerializeToString()
 
-    def _on_response(self, response: _proto.ConsumeResponse) -> None:
+    def _on_response(self, encoded: bytes) -> None:
+        response = _proto.ConsumeResponse.FromString(encoded)
         if response.HasField("records") or response.HasField("committed"):
             self._streams.on_progress()
         with self.locked() as core:
-            core.on_response(response)
+            core.on_response(response, encoded)
             if response.HasField("alive"):
                 self._streams.silence.expect(response.alive.interval_ms)
             elif not core.is_greeted:

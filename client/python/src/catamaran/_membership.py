@@ -21,13 +21,11 @@ Invariants:
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import dataclass
-from itertools import takewhile
-from operator import length_hint
 
 from catamaran import _proto
-from catamaran._columns import to_records
+from catamaran._columns import Columns
 from catamaran.errors import CatamaranError, from_message, in_partition, is_final, logger, make_error
 from catamaran.records import Gap, Record
 
@@ -60,10 +58,10 @@ class _Claim:
     def move(self, offset: int, leader_epoch: int | None) -> None:
         self.offset, self.leader_epoch, self.is_covered = offset, leader_epoch, False
 
-    def has_processed(self, record: _proto.StoredRecord) -> bool:
+    def has_processed(self, offset: int, leader_epoch: int) -> bool:
         if self.offset is None or self.leader_epoch is None:
             return False
-        return record.offset < self.offset and record.leader_epoch <= self.leader_epoch
+        return offset < self.offset and leader_epoch <= self.leader_epoch
 
     def to_offset(self) -> _proto.PartitionOffset:
         return _proto.PartitionOffset(
@@ -76,15 +74,14 @@ class _Claim:
 
 
 @dataclass
-class _Hand:
-    """The message whose records the user is getting."""
+class _Message:
+    """Records, or a gap."""
 
     claim: _Claim
     message_id: int | None  # None: its stream has ended
-    stored: Sequence[_proto.StoredRecord]
-    records: Iterator[Record]  # the rest of them
-    settled: int = 0  # so many count as processed
-    gap: Gap | None = None
+    content: Columns | Gap
+    generation: int = 0
+    settled: int = 0  # so many records count as processed
 
 
 @dataclass(eq=False)
@@ -112,8 +109,8 @@ class Membership:
         self.is_greeted = False  # this stream has had an `alive`
         self._has_left = False  # this stream is half-closed
         self._claims: dict[tuple[str, int], _Claim] = {}  # of the assigned partitions
-        self._messages: deque[tuple[_Claim, Response]] = deque()  # within the credit
-        self._hand: _Hand | None = None
+        self._messages: deque[_Message | CatamaranError] = deque()  # within the credit
+        self._hand: _Message | None = None  # whose records the user is getting
         self._commits: dict[int, Commit] = {}  # without an answer, by id
         self._last_id = 0  # of commits and seeks
         self._progress = 0  # counts the changes of offsets
@@ -139,7 +136,8 @@ class Membership:
         self.requests = deque([first])
         self._has_stream = True
 
-    def on_response(self, response: Response) -> None:
+    def on_response(self, response: Response, encoded: bytes) -> None:
+        """`encoded` is the same response in the wire format."""
         kind = response.WhichOneof("kind")
         if kind == "alive":
             self.is_greeted = True
@@ -150,9 +148,21 @@ class Membership:
         elif kind == "committed":
             self._on_committed(response.committed)
         elif kind in ("records", "gap", "stopped") and not self.is_closing:
-            message = getattr(response, kind)
-            claim = self._claims.get((message.topic, message.partition))
-            self._messages.append((claim or _Claim(message.topic, message.topic_id, message.partition), response))
+            self._messages.append(self._to_message(kind, response, encoded))
+
+    def _to_message(self, kind: str, response: Response, encoded: bytes) -> _Message | CatamaranError:
+        given = getattr(response, kind)
+        topic, partition = given.topic, given.partition
+        if kind == "stopped":
+            error = in_partition(from_message(given.error), topic, partition)
+            error.metadata["offset"] = str(given.offset)
+            return error
+        claim = self._claims.get((topic, partition)) or _Claim(topic, given.topic_id, partition)
+        if kind == "records":
+            return _Message(claim, given.message_id, Columns(topic, partition, response, encoded), given.generation)
+        cause = _CAUSES.get(given.cause, "unknown")
+        gap = Gap(topic, partition, cause, given.position, given.resumes_at, given.records)
+        return _Message(claim, given.message_id, gap)
 
     def _on_assignment(self, assignment: Response.Assignment) -> None:
         self._token = (assignment.resume_token or self._token) if self.is_greeted else b""
@@ -236,47 +246,49 @@ class Membership:
         self._settle()
         self._hand = None
         while self._messages:
-            claim, response = self._messages.popleft()
-            if response.HasField("stopped"):
-                error = in_partition(from_message(response.stopped.error), claim.topic, claim.partition)
-                error.metadata["offset"] = str(response.stopped.offset)
-                raise error
-            if response.HasField("gap"):
-                cause, given = _CAUSES.get(response.gap.cause, "unknown"), response.gap
-                gap = Gap(claim.topic, claim.partition, cause, given.position, given.resumes_at, given.records)
-                self._hand = _Hand(claim, given.message_id, (), _NO_RECORDS, gap=gap)
-                return gap
-            message = response.records
-            skipped = sum(1 for _ in takewhile(claim.has_processed, message.records))
-            if message.generation >= claim.generation and skipped < len(message.records):
-                self.records = iter(to_records(claim.topic, claim.partition, message)[skipped:])
-                self._hand = _Hand(claim, message.message_id, message.records, self.records, settled=skipped)
-                return True
-            self._acknowledge(message.message_id)
+            message = self._messages.popleft()
+            if isinstance(message, CatamaranError):
+                raise message
+            claim, content = message.claim, message.content
+            if isinstance(content, Gap):
+                self._hand = message
+                return content
+            for offset, leader_epoch in zip(content.offsets, content.leader_epochs):
+                if message.generation >= claim.generation and not claim.has_processed(offset, leader_epoch):
+                    message.settled = content.taken()
+                    self._hand, self.records = message, content.records
+                    return True
+                next(content.records)
+            self._acknowledge(message)
         return False
 
     def _settle(self, includes_last: bool = True) -> None:
         """The records that the user got are processed, with or without the last one."""
         hand = self._hand
-        if hand is None or (hand.gap is not None and not includes_last):
+        if hand is None:
             return
-        claim = hand.claim
-        count = len(hand.stored) - length_hint(hand.records) - (0 if includes_last else 1)
-        if count > hand.settled:
-            hand.settled = count
-            claim.move(hand.stored[count - 1].offset + 1, hand.stored[count - 1].leader_epoch)
-            self._progress += 1
-        elif hand.gap is not None and (claim.leader_epoch is not None or claim.offset in (None, hand.gap.position)):
-            claim.move(hand.gap.resumes_at, None)  # unless the gap is from before a seek
-            self._progress += 1
-        if hand.settled == len(hand.stored):
+        claim, content = hand.claim, hand.content
+        if isinstance(content, Gap):
+            is_over = includes_last
+            is_before_seek = claim.leader_epoch is None and claim.offset not in (None, content.position)
+            if is_over and not is_before_seek:
+                claim.move(content.resumes_at, None)
+                self._progress += 1
+        else:
+            count = content.taken() - (0 if includes_last else 1)
+            if count > hand.settled:
+                hand.settled = count
+                claim.move(content.offsets[count - 1] + 1, content.leader_epochs[count - 1])
+                self._progress += 1
+            is_over = hand.settled == len(content.offsets)
+        if is_over:
             self._hand = None
-            if hand.message_id is not None:
-                self._acknowledge(hand.message_id)
-                claim.is_covered = True
+            self._acknowledge(hand)
+            claim.is_covered = claim.is_covered or hand.message_id is not None
 
-    def _acknowledge(self, message_id: int) -> None:
-        self._send(Request(acknowledge=Request.Acknowledge(message_id=message_id)))
+    def _acknowledge(self, message: _Message) -> None:
+        if message.message_id is not None:
+            self._send(Request(acknowledge=Request.Acknowledge(message_id=message.message_id)))
 
     def seek(self, topic: str, partition: int, offset: int) -> None:
         self._check()
@@ -292,8 +304,7 @@ class Membership:
         if self.is_joined:
             self._send_seeks()
         if self._hand is not None and self._hand.claim is claim:
-            if self._hand.message_id is not None:
-                self._acknowledge(self._hand.message_id)  # after the seek, it only returns the credit
+            self._acknowledge(self._hand)  # after the seek, it only returns the credit
             self._hand, self.records = None, _NO_RECORDS
 
     def _send_seeks(self) -> None:

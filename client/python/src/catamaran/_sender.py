@@ -31,7 +31,7 @@ class Sender:
         self._lock = lock
         self._completed = completed
         self._changed = threading.Condition(lock)
-        self._streams = Streams(brokers, "ProducerService/ProduceSession", _proto.ProduceSessionResponse)
+        self._streams = Streams(brokers, "ProducerService/ProduceSession")
         self._ended = 0  # so many streams
         self._closed = False
         self.thread = start_thread(f"produce-{settings.topic}", self._run)
@@ -101,7 +101,8 @@ class Sender:
         self._step(on_end)
         return end.pause
 
-    def _on_response(self, response: _proto.ProduceSessionResponse) -> None:
+    def _on_response(self, encoded: bytes) -> None:
+        response = _proto.ProduceSessionResponse.FromString(encoded)
         if response.message_id == -1:
             self._streams.silence.expect(response.alive_interval_ms)
         elif response.message_id >= 0:

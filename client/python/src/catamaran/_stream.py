@@ -5,11 +5,11 @@ from __future__ import annotations
 import threading
 import time
 from collections.abc import Callable, Iterator
-from typing import Generic, NamedTuple
+from typing import NamedTuple
 
 import grpc
 
-from catamaran._brokers import SILENCE_SECONDS, SILENCE_SECONDS_MAX, Backoff, Brokers, Call, Response
+from catamaran._brokers import SILENCE_SECONDS, SILENCE_SECONDS_MAX, Backoff, Brokers, Call
 from catamaran.errors import CatamaranError
 
 TICK_SECONDS = 0.25
@@ -57,26 +57,25 @@ class End(NamedTuple):
     pause: float  # until the next stream. 0 until all brokers were tried
 
 
-class Streams(Generic[Response]):
+class Streams:
     """One thread calls `run` again and again. Any other can call `tick` and `cancel`."""
 
-    def __init__(self, brokers: Brokers, method: str, response: type[Response]) -> None:
+    def __init__(self, brokers: Brokers, method: str) -> None:
         self.silence = Silence()
         self._brokers = brokers
         self._method = method
-        self._response = response
         self._backoff = Backoff(brokers)
-        self._call: Call[Response] | None = None
+        self._call: Call | None = None
         self._is_reading = False  # else the client is busy, for example with the callbacks of a user
 
-    def run(self, requests: Iterator[bytes], on_response: Callable[[Response], None]) -> End:
+    def run(self, requests: Iterator[bytes], on_response: Callable[[bytes], None]) -> End:
         """Opens a stream and reads it to its end. `requests` must not end before that, except to half-close it."""
         started = time.monotonic()
         error, cause = None, ""
         self.silence.begin()
         try:
             connection = self._brokers.connect()
-            call = self._call = self._brokers.stream(connection, self._method, requests, self._response)
+            call = self._call = self._brokers.stream(connection, self._method, requests)
         except (RuntimeError, ValueError):
             if self._brokers.is_closed:
                 return End(None, "the client is closed", 0)

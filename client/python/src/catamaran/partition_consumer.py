@@ -13,7 +13,7 @@ import grpc
 
 from catamaran import _proto
 from catamaran._brokers import CLIENT_ID, SILENCE_SECONDS, SILENCE_SECONDS_MAX, Backoff, Bootstrap, Brokers, Connection
-from catamaran._columns import to_records
+from catamaran._columns import Columns
 from catamaran._signal import Signal
 from catamaran.errors import CatamaranError, in_partition, logger, make_error
 from catamaran.records import Gap, Record, log_gap
@@ -158,7 +158,7 @@ class BasePartitionConsumer:
         elif response.next_offset != position.next:
             position.epoch = None
         position.next = response.next_offset
-        self._records = iter(to_records(self._topic, position.partition, response))
+        self._records = Columns(self._topic, position.partition, response, response.SerializeToString()).records
         if self._stop_at_end and position.next >= position.end:
             self._reading.discard(position.partition)
         else:
