@@ -13,7 +13,7 @@ from mock_broker import WAIT_SECONDS, MockBroker, Stream, fail
 from test_consumer import records
 from test_producer import acknowledge, open_session
 
-from catamaran import Admin, Consumer, OutcomeUnknownError, PartitionConsumer, Producer, _proto
+from catamaran import Admin, Consumer, OutcomeUnknownError, PartitionConsumer, Producer, UnauthenticatedError, _proto
 from catamaran._brokers import Backoff, Brokers
 from catamaran._stream import Silence
 
@@ -59,6 +59,15 @@ class SilenceTest(unittest.TestCase):
         pauses = [backoff.seconds() for _ in range(40)]
         self.assertEqual([False, False, False, True, False, False, True], [pause > 0 for pause in pauses[:7]])
         self.assertLessEqual(max(pauses), 1)
+
+    def test_another_name_of_a_broker_that_hangs_is_not_next(self) -> None:
+        for _ in range(20):  # the order of the learned addresses is random
+            brokers = Brokers("localhost:1", (), None, "test")
+            self.addCleanup(brokers.close)
+            known = [_proto.Broker(address=f"127.0.0.1:{port}") for port in (1, 2)]
+            brokers._on_metadata(_proto.GetMetadataResponse(brokers=known))
+            brokers._leave("localhost:1", is_silent=True, is_unreached=True)
+            self.assertEqual("127.0.0.1:2", brokers._current)
 
 
 class FailoverTest(unittest.TestCase):
@@ -163,6 +172,15 @@ class FailoverTest(unittest.TestCase):
         self.second.on_call = lambda *_: _proto.UpdateQuotaResponse()
         with Admin(self.first.address, timeout=0.3) as admin:
             self.assertRaises(OutcomeUnknownError, admin.update_quota, {}, user="ada")
+
+    def test_a_denied_retry_leaves_the_outcome_unknown_if_an_attempt_was_sent(self) -> None:
+        self.first.on_call = lambda _, __, call: fail(call, grpc.StatusCode.UNAVAILABLE, None)
+        self.second.on_call = lambda _, __, call: fail(call, grpc.StatusCode.UNAUTHENTICATED, "UNAUTHENTICATED")
+        self.patch("catamaran._brokers.random.sample", lambda addresses, _: addresses)
+        for expected in (OutcomeUnknownError, UnauthenticatedError):
+            with Admin([self.first.address, self.second.address]) as admin:
+                self.assertRaisesRegex(expected, "UNAUTHENTICATED", admin.update_user, "ada", "a new password")
+            self.first.close()
 
     def test_a_partition_consumer_leaves_a_broker_that_hangs(self) -> None:
         self.patch("catamaran.partition_consumer.SILENCE_SECONDS", 0.05)

@@ -15,7 +15,7 @@ from google.protobuf.message import Message
 
 from catamaran import _proto
 from catamaran._forks import ForkCheck
-from catamaran.errors import CatamaranError, describe, from_rpc, is_final, make_error
+from catamaran.errors import ACCESS_REASONS, CatamaranError, describe, from_rpc, is_final, make_error
 from catamaran.security import NO_TOKEN, Credentials, Security
 
 Request = TypeVar("Request", bound=Message)
@@ -49,6 +49,7 @@ OPTIONS = [
 # gRPC tells these causes apart only in its texts.
 _HANDSHAKE_FAILED = re.compile("SSL_ERROR_SSL|Hostname Verification|is not in peer certificate")
 _CLOSED_AT_ONCE = re.compile("failed to connect.*(closed|reset|End of TCP|Broken pipe|handshake)", re.IGNORECASE)
+_NOT_CONNECTED = re.compile("failed to connect|DNS resolution|errors resolving", re.IGNORECASE)
 _BUSY_REASONS = {"OVERLOADED", "QUOTA_EXCEEDED"}
 
 
@@ -208,7 +209,8 @@ class Brokers:
         others = given if given and is_unreached and address in self._learned else [*self._given, *self._learned]
         if is_unreached:  # then a shunned broker is better than none
             others = [one for one in others if one != address] or others
-        self._current = min(others, key=lambda one: self._failed_at.get(one, 0))
+        port = address[address.rindex(":") :]  # an address with the same one might be another name of that broker
+        self._current = min(others, key=lambda one: (self._failed_at.get(one, 0), one.endswith(port)))
         self._learn_at = 0.0
 
     def _explain(self, address: str, failure: grpc.RpcError) -> tuple[CatamaranError | None, str]:
@@ -244,7 +246,7 @@ class Brokers:
         # Without an id, an overdue attempt of a change could take effect after a later change. So it's waited for.
         is_repeatable = not changes or hasattr(request, "request_id")
         limit = SILENCE_SECONDS if is_repeatable else timeout
-        in_doubt = False
+        in_doubt = was_sent = False  # of an attempt with an unknown outcome
         while True:
             connection, started = self.connect(), time.monotonic()
             future = self.start(connection, method, request, response, max(min(limit, deadline - started), 0.001))
@@ -256,9 +258,13 @@ class Brokers:
                 future.cancel()
                 raise
             is_unknown = error is None or (is_repeatable and error.reason == "OUTCOME_UNKNOWN")
+            if error and error.reason in ACCESS_REASONS and was_sent:  # the change might be of the caller's own login
+                text = text.partition(" The request was rejected")[0]
+                raise make_error("OUTCOME_UNKNOWN", f"The change might have been made. Last error: {text}")
             if error and not error.retriable and not is_unknown:
                 raise error
-            in_doubt = in_doubt or (changes and is_unknown)
+            if changes and is_unknown:
+                in_doubt, was_sent = True, was_sent or not _NOT_CONNECTED.search(text)
             limit = max(limit, 2 * (time.monotonic() - started))
             pause = backoff.seconds(error)
             if time.monotonic() + pause < deadline:

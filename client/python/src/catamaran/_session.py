@@ -25,7 +25,7 @@ from catamaran import _proto
 from catamaran._batch import Batch, Headers, encode
 from catamaran._delivery import DeliveryFuture, RecordMetadata
 from catamaran._delivery import Results as Results
-from catamaran.errors import REJECTED, CatamaranError, from_message, is_final, make_error
+from catamaran.errors import ACCESS_REASONS, REJECTED, CatamaranError, from_message, is_final, make_error
 
 UNANSWERED_MAX = 1_000  # the broker reads no more messages than that
 UNKNOWN_TOPIC_SECONDS = 1.0  # a topic that was just created might not be known to every broker yet
@@ -37,8 +37,6 @@ _RECORD_REASONS = {"RECORD_TOO_LARGE", "REQUEST_TOO_LARGE", "INVALID_RECORD", "I
 _CERTAIN_REASONS = {*_RECORD_REASONS, "INVALID_ARGUMENT", "UNKNOWN_PARTITION"}
 # The broker doesn't know the session's producer id or its last records any more.
 _LOST_SESSION_REASONS = {"OUT_OF_ORDER_SEQUENCE", "PRODUCER_FENCED", "UNKNOWN_PRODUCER"}
-# About the client, not about a message.
-_ACCESS_REASONS = {"UNAUTHENTICATED", "PERMISSION_DENIED", "TLS_FAILED"}
 
 
 @dataclass
@@ -257,7 +255,7 @@ class Session:
         self._last_error = error or self._last_error
         if self._lost_by is not None:
             self._give_up()
-        if error is not None and error.reason in _ACCESS_REASONS:
+        if error is not None and error.reason in ACCESS_REASONS:
             self._fail_all(error)
         elif error is not None and is_final(error) and opened is None and not was_abandoned:
             self._on_rejected_open(error, now)
@@ -265,7 +263,7 @@ class Session:
 
     def _infer_end(self, error: CatamaranError) -> set[int] | None:
         """A broker of 0.2 sends no notice. Returns the ids that might be stored, if its error shows them."""
-        if error.reason in _ACCESS_REASONS:  # it has answered all that it has stored
+        if error.reason in ACCESS_REASONS:  # it has answered all that it has stored
             return set()
         if error.reason in ("NOT_ENOUGH_REPLICAS", "STORAGE_FULL"):  # about the first message, and its partition
             first = self._sent[0].partitions().keys()

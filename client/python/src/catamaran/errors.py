@@ -14,6 +14,9 @@ logger = logging.getLogger("catamaran")
 REJECTED = "rejected"
 UNKNOWN = "unknown"
 
+# About the client, not about its request. They say nothing about an earlier attempt.
+ACCESS_REASONS = frozenset({"UNAUTHENTICATED", "PERMISSION_DENIED", "TLS_FAILED"})
+
 # The reasons that aren't `rejected` or that are retriable, as in docs/errors.md. A test compares them.
 _UNKNOWN_OUTCOMES = frozenset({"INTERNAL", "STORAGE_FAILED", "OUTCOME_UNKNOWN", "CANCELLED"})
 _RETRIABLE = frozenset(
