@@ -14,6 +14,7 @@ final class Batch {
   int bytes;
   long messageId = NOT_SENT; // on the current stream
   boolean isInDoubt; // an earlier stream might have stored it
+  boolean isFixed; // it's in doubt, and a rejection of it loses the session
 
   Batch(int partition, int partitionCount) {
     this.partition = partition;

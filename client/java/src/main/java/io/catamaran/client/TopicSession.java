@@ -7,7 +7,6 @@ import io.catamaran.v1.ProduceSessionResponse;
 import io.catamaran.v1.ProduceSessionResume;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -23,9 +22,8 @@ import java.util.function.LongSupplier;
  * in doubt must be sent again unchanged, before any later one of its partition. If that isn't possible any more, its
  * records fail with OUTCOME_UNKNOWN, and the session restarts with a higher epoch or as a new producer.
  *
- * <p>A rejected batch leaves a gap in the sequence numbers. If other records filled it, a frozen broker could wake up
- * and append a later batch in doubt. So the gap stays, and the session <i>retires</i>: it only settles the doubts about
- * other partitions, and then continues with a higher epoch.
+ * <p>That includes a batch in doubt that is rejected. The broker validates a batch before it looks for a duplicate, by
+ * the current time and settings, so an earlier attempt might have been stored.
  *
  * <p>TopicSessionTest checks these invariants:
  *
@@ -41,7 +39,7 @@ final class TopicSession implements Streams.Listener<ProduceSessionResponse> {
   // How long a new topic can be unknown to the other brokers.
   private static final long UNKNOWN_TOPIC_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** About the content of a batch, so an earlier attempt had the same result. Its other records can be stored. */
+  /** About the content of a batch. Its other records can be stored. */
   private static final Set<String> IS_ABOUT_A_RECORD = Set.of("RECORD_TOO_LARGE", "REQUEST_TOO_LARGE",
       "INVALID_RECORD", "INVALID_TIMESTAMP", "INVALID_ARGUMENT");
   /** The producer's identity or the topic isn't the session's any more. */
@@ -65,7 +63,6 @@ final class TopicSession implements Streams.Listener<ProduceSessionResponse> {
   private CatamaranException refusal; // of the first batch in `sent`, until the stream has ended; null: none
   private ProduceSessionResponse.End end; // this stream's last notice; null: none yet
   private boolean isOneByOne; // to find the batch that ends the stream
-  private boolean isRetiring; // the batches in doubt are first, and only they are sent
   private long unknownSince; // 0: the topic is known
   private CatamaranException lastError;
 
@@ -87,11 +84,6 @@ final class TopicSession implements Streams.Listener<ProduceSessionResponse> {
 
   /** Sends what can be sent. */
   void pump() {
-    if (isRetiring && sent.isEmpty() && (unsent.isEmpty() || !unsent.peekFirst().isInDoubt)) {
-      closeStream();
-      resume = withHigherEpoch();
-      isRetiring = false;
-    }
     if (!hasRecords()) return;
     if (link.canOpen()) open();
     if (opened == null || refusal != null || end != null) return;
@@ -101,7 +93,6 @@ final class TopicSession implements Streams.Listener<ProduceSessionResponse> {
     boolean isStuck = first != null && first.isExpired(clock.getAsLong());
     while (true) {
       Batch batch = unsent.peekFirst();
-      if (isRetiring && (batch == null || !batch.isInDoubt)) return;
       if (batch != null) {
         if (!sent.isEmpty() && (isOneByOne || sentBytes + batch.bytes > opened.getWindowBytes())) return;
         if (isStuck && unsent.stream().noneMatch(Batch::mightBeStored)) return;
@@ -116,7 +107,7 @@ final class TopicSession implements Streams.Listener<ProduceSessionResponse> {
   }
 
   void close() {
-    closeStream();
+    closeStream(false);
     failAll(notStored());
   }
 
@@ -172,10 +163,10 @@ final class TopicSession implements Streams.Listener<ProduceSessionResponse> {
     lastError = refusal != null ? refusal : error;
     boolean wasOpen = opened != null;
     // A broker of version 0.2 rejects some batches with the stream's status, and doesn't say which one it means.
-    boolean isAboutABatch = refusal == null && !sent.isEmpty() && isCertain(error);
+    boolean isAboutABatch = refusal == null && !sent.isEmpty() && isAboutContent(error);
     isOneByOne |= isAboutABatch;
     boolean isRefused = refusal != null || isAboutABatch && sent.size() == 1;
-    closeStream();
+    closeStream((refusal != null || isAboutABatch) && opened.getAliveIntervalMs() == 0);
     if (isRefused) {
       refuse(lastError);
     } else if (wasOpen || !error.isFinal() || resume == null && mayAppear(error)) {
@@ -193,7 +184,7 @@ final class TopicSession implements Streams.Listener<ProduceSessionResponse> {
     pump();
   }
 
-  private static boolean isCertain(CatamaranException error) {
+  private static boolean isAboutContent(CatamaranException error) {
     return IS_ABOUT_A_RECORD.contains(error.reason()) || error.reason().equals("UNKNOWN_PARTITION");
   }
 
@@ -209,45 +200,37 @@ final class TopicSession implements Streams.Listener<ProduceSessionResponse> {
     Batch batch = unsent.peekFirst();
     int count = batch.records.size();
     boolean isLost = LOSES_THE_SESSION.contains(error.reason());
-    if (isLost || batch.isInDoubt && !isCertain(error)) {
+    if (isLost || batch.isFixed || batch.isInDoubt && !isAboutContent(error)) {
       restart(isLost ? null : withHigherEpoch());
       link.moveOn(error);
-      return;
-    }
-    for (Batch other : unsent) {
-      if (other.partition != batch.partition) continue;
-      isRetiring |= other.isInDoubt;
-      other.isInDoubt = false; // the gap keeps it out
-    }
-    unsent.removeFirst();
-    if (count > 1 && IS_ABOUT_A_RECORD.contains(error.reason())) {
+    } else if (count > 1 && IS_ABOUT_A_RECORD.contains(error.reason())) {
+      unsent.removeFirst();
       unsent.addFirst(batch.slice(count / 2, count));
       unsent.addFirst(batch.slice(0, count / 2));
     } else {
-      batch.fail(error);
+      unsent.removeFirst().fail(error);
     }
-    if (isRetiring) putDoubtsFirst();
-  }
-
-  private void putDoubtsFirst() {
-    List<Batch> batches = new ArrayList<>(unsent);
-    batches.sort(Comparator.comparing(batch -> !batch.isInDoubt));
-    unsent.clear();
-    unsent.addAll(batches);
   }
 
   /**
    * Ends the stream. Its batches are sent again, and those that it might have stored are in doubt. So are the earlier
-   * ones of their partitions, which can't change either.
+   * ones of their partitions: if those changed, a frozen broker could append a batch at the numbers of other records.
+   *
+   * @param isOldRejection a broker of version 0.2 has rejected a batch. It doesn't say what became of the others, but
+   *     has finished them. They can still be split, or each invalid record would fail its neighbors.
    */
-  private void closeStream() {
+  private void closeStream(boolean isOldRejection) {
     link.cancel();
     Set<Integer> doubted = new HashSet<>(); // partitions
     while (!sent.isEmpty()) {
       Batch batch = sent.removeLast();
-      boolean isAnswered = refusal != null && sent.isEmpty();
-      if (end == null || end.getMaybeStoredList().contains(batch.messageId)) doubted.add(batch.partition);
-      batch.isInDoubt |= !isAnswered && doubted.contains(batch.partition);
+      if (refusal != null && sent.isEmpty()) { // it has an answer
+        if (isOldRejection) doubted.clear();
+      } else if (end == null || end.getMaybeStoredList().contains(batch.messageId)) {
+        doubted.add(batch.partition);
+      }
+      batch.isInDoubt |= doubted.contains(batch.partition);
+      batch.isFixed |= doubted.contains(batch.partition) && !isOldRejection;
       batch.messageId = Batch.NOT_SENT;
       unsent.addFirst(batch);
     }
@@ -271,7 +254,6 @@ final class TopicSession implements Streams.Listener<ProduceSessionResponse> {
     queue.putBack(again);
     resume = next;
     partitionCount = 0;
-    isRetiring = false;
   }
 
   /** The higher epoch fences what is still on its way. */
@@ -301,7 +283,7 @@ final class TopicSession implements Streams.Listener<ProduceSessionResponse> {
     }
     unsent.removeIf(batch -> batch.records.isEmpty());
     if (!uncertain.isEmpty() && uncertain.stream().allMatch(batch -> batch.isExpired(now))) {
-      closeStream();
+      closeStream(false);
       restart(withHigherEpoch());
     }
     queue.expire(now, this::notStored);

@@ -19,6 +19,8 @@ final class ModelSessions implements Streams<ProduceSessionRequest> {
   static final int PARTITIONS = 3;
   /** The start of a value that no partition accepts. */
   static final String INVALID = "invalid";
+  /** The start of a value that is accepted at some times only, as with a timestamp near the topic's limit. */
+  static final String BORDERLINE = INVALID + " at times";
 
   /** A message with the sequence number that its stream gave it. */
   private static final class Append {
@@ -38,6 +40,7 @@ final class ModelSessions implements Streams<ProduceSessionRequest> {
 
   private final Random random;
   private final boolean isOld; // of version 0.2
+  private final boolean leavesDoubts; // a stream can end before its messages have an outcome
   // By partition and producer id: the epoch, and the offset of each sequence number.
   private final Map<List<Long>, Integer> epochs = new HashMap<>();
   private final Map<List<Long>, List<Integer>> offsets = new HashMap<>();
@@ -50,9 +53,10 @@ final class ModelSessions implements Streams<ProduceSessionRequest> {
   private final int[] sequences = new int[PARTITIONS]; // for the next message
   private final ArrayDeque<Append> unanswered = new ArrayDeque<>();
 
-  ModelSessions(Random random, boolean isOld) {
+  ModelSessions(Random random, boolean isOld, boolean leavesDoubts) {
     this.random = random;
     this.isOld = isOld;
+    this.leavesDoubts = leavesDoubts;
     for (int i = 0; i < PARTITIONS; i++) logs.add(new ArrayList<>());
   }
 
@@ -76,7 +80,7 @@ final class ModelSessions implements Streams<ProduceSessionRequest> {
     ProduceSessionResponse.Builder notice = ProduceSessionResponse.newBuilder().setMessageId(-2);
     ProduceSessionResponse.End.Builder end = notice.getEndBuilder();
     if (!isFrozen && !isOld && resume != null) {
-      unanswered.removeIf(append -> random.nextBoolean());
+      unanswered.removeIf(append -> !leavesDoubts || random.nextBoolean());
       for (Append append : unanswered) end.addMaybeStored(append.send.getMessageId());
       session.onResponse(notice.build());
     }
@@ -110,20 +114,25 @@ final class ModelSessions implements Streams<ProduceSessionRequest> {
   private void answer(Append append) {
     PartitionResult result = append(append);
     resume.setNextMessageId(append.send.getMessageId() + 1);
+    while (result.hasError() && isOld && !unanswered.isEmpty()) append(unanswered.removeFirst());
     if (!result.hasError()) {
       resume.getNextSequencesBuilder(append.send.getPartition())
           .setNextSequence(append.sequence + append.send.getRecordsCount());
     }
     session.onResponse(ProduceSessionResponse.newBuilder().setMessageId(append.send.getMessageId()).setResume(resume)
         .addResults(result).build());
-    if (result.hasError() && !isOld) endStream(random.nextInt(4) == 0, "OUTCOME_UNKNOWN");
+    if (result.hasError() && !isOld) endStream(leavesDoubts && random.nextInt(4) == 0, "OUTCOME_UNKNOWN");
   }
 
   /** A real broker sends a producer's first batch alone. Here, the partition waits for sequence 0. */
   private PartitionResult append(Append append) {
     List<String> values = new ArrayList<>();
     append.send.getRecordsList().forEach(record -> values.add(record.getValue().toStringUtf8()));
-    if (values.stream().anyMatch(value -> value.startsWith(INVALID))) return rejected("INVALID_RECORD");
+    for (String value : values) {
+      if (value.startsWith(BORDERLINE) ? random.nextBoolean() : value.startsWith(INVALID)) {
+        return rejected("INVALID_TIMESTAMP");
+      }
+    }
     List<Long> key = List.of((long) append.send.getPartition(), append.producer.getProducerId());
     int epoch = append.producer.getProducerEpoch();
     int known = epochs.getOrDefault(key, -1);

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.catamaran.client.CatamaranException.Outcome;
@@ -195,6 +196,21 @@ class ProducerTest {
     session.answer(rejected(1, "LIMIT_EXCEEDED"));
     session.end();
     assertEquals(Outcome.REJECTED, errorOf(behind).outcome());
+  }
+
+  @Test
+  void aRejectionSaysNothingAboutAnEarlierAttempt() throws Exception {
+    CompletableFuture<Delivery> result = send("a");
+    var session = acceptWithNotices(null);
+    session.next();
+    session.breakConnection();
+    session = acceptWithNotices(resume(0));
+    session.next();
+    session.answer(rejected(0, "INVALID_TIMESTAMP"));
+    session.answer(end());
+    session.end();
+    assertEquals("OUTCOME_UNKNOWN", errorOf(result).reason());
+    assertTrue(errorOf(result).getMessage().contains("INVALID_TIMESTAMP"));
   }
 
   @Test

@@ -34,7 +34,9 @@ class TopicSessionTest {
     private final ModelSessions cluster;
     private final TopicSession session;
     private final long timeout;
-    private final boolean losesSessions;
+    private final boolean leavesDoubts;
+    private final boolean hasRejections;
+    private final String invalid; // the start of such a value
     private final List<PendingRecord> records = new ArrayList<>();
     private final List<PendingRecord> failedEarly = new ArrayList<>();
     private long now;
@@ -42,8 +44,11 @@ class TopicSessionTest {
     History(int seed) {
       random = new Random(seed);
       timeout = seed % 2 == 0 ? 10 + random.nextInt(60) : Integer.MAX_VALUE;
-      losesSessions = seed % 3 == 0;
-      cluster = new ModelSessions(random, seed % 5 == 0);
+      leavesDoubts = seed % 7 > 1;
+      hasRejections = seed % 3 > 0;
+      boolean isOld = seed % 5 == 0;
+      invalid = isOld || random.nextBoolean() ? ModelSessions.INVALID : ModelSessions.BORDERLINE;
+      cluster = new ModelSessions(random, isOld, leavesDoubts);
       session = new TopicSession("cars", new ProducerOptions(), () -> now, listener -> cluster);
       cluster.session = session;
     }
@@ -58,7 +63,7 @@ class TopicSessionTest {
       while (cluster.appendLate()) continue;
       for (int partition = 0; partition < ModelSessions.PARTITIONS; partition++) check(partition);
       for (PendingRecord record : failedEarly) {
-        boolean isLost = losesSessions && errorOf(record).outcome() == Outcome.UNKNOWN;
+        boolean isLost = leavesDoubts && hasRejections && errorOf(record).outcome() == Outcome.UNKNOWN;
         assertTrue(isLost || valueOf(record).startsWith(ModelSessions.INVALID), "a valid record fails early");
       }
     }
@@ -71,13 +76,13 @@ class TopicSessionTest {
       } else if (dice < 65) {
         cluster.serve();
       } else if (dice < 70) {
-        cluster.endStream(true, "OUTCOME_UNKNOWN");
+        if (leavesDoubts) cluster.endStream(true, "OUTCOME_UNKNOWN");
       } else if (dice < 75) {
-        cluster.endStream(false, "NOT_ENOUGH_REPLICAS");
+        if (leavesDoubts) cluster.endStream(false, "NOT_ENOUGH_REPLICAS");
       } else if (dice < 88) {
         cluster.appendLate();
       } else if (dice < 90) {
-        if (losesSessions) cluster.maybeRefuseResume();
+        if (leavesDoubts && hasRejections) cluster.maybeRefuseResume();
       } else {
         session.tick();
         for (PendingRecord record : records) assertTrue(record.result.isDone() || !record.isExpired(now), "is overdue");
@@ -85,7 +90,7 @@ class TopicSessionTest {
     }
 
     private void add() {
-      String value = (random.nextInt(25) == 0 ? ModelSessions.INVALID : "") + records.size();
+      String value = (hasRejections && random.nextInt(25) == 0 ? invalid : "") + records.size();
       int partition = random.nextInt(ModelSessions.PARTITIONS);
       PendingRecord record = new PendingRecord(Record.of("cars", null, value).withPartition(partition), now + timeout);
       record.result.whenComplete((delivery, error) -> {
