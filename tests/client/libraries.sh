@@ -8,7 +8,7 @@
 # BUILD is a build tree with catamarand and catamaran. deploy/install-deps.sh test installs the tools. The languages run
 # side by side, since their tests mostly wait. The output of each is in BUILD/libraries, and is shown if it fails.
 #
-# CATAMARAN_LIBRARY_SECONDS  time limit of each language, with its downloads and compilation: 600
+# CATAMARAN_LIBRARY_SECONDS  time limit of each language, with its downloads and compilation: 600, with --all 1800
 set -euo pipefail
 
 usage() {
@@ -18,8 +18,10 @@ usage() {
 say() { printf '== libraries: %s\n' "$*"; }
 
 cases=--quick
+seconds=600
 if [[ ${1:-} == --all ]]; then
   cases=
+  seconds=1800
   shift
 fi
 [[ -d ${1:-} ]] || usage
@@ -31,17 +33,21 @@ for language; do
 done
 mapfile -t languages < <(printf '%s\n' "$@" | sort -u)
 cd -P "$(dirname "${BASH_SOURCE[0]}")/../.."
-readonly SECONDS_MAX=${CATAMARAN_LIBRARY_SECONDS:-600}
+readonly SECONDS_MAX=${CATAMARAN_LIBRARY_SECONDS:-$seconds}
 export cases build out=$build/libraries tools=$PWD/build/tools
 
-conform() { tests/conformance/run.py ${cases:+"$cases"} --build "$build" --driver "$1"; }
+# conform DRIVER [OPTION...]
+conform() { tests/conformance/run.py ${cases:+"$cases"} --build "$build" --driver "$@"; }
 
 test_python() {
   tests/tools/fetch.sh python
   export PYTHONPATH=$PWD/client/python/src
   "$tools/venv/bin/python" -m unittest discover --buffer --start-directory client/python/tests
   conform "build/tools/venv/bin/python client/python/tests/conformance_driver.py"
-  conform "build/tools/venv/bin/python client/python/tests/conformance_driver.py --aio"
+  # asyncio differs only in how it waits, so its quick part has just a case for each kind of wait.
+  local few=()
+  [[ -z $cases ]] || few=(--case={commit_in_reconnect,unknown_outcome,order,resume,typed_errors})
+  conform "build/tools/venv/bin/python client/python/tests/conformance_driver.py --aio" "${few[@]}"
 }
 
 test_go() {
