@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "absl/base/config.h"
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "tests/sim/session_producer.h"
@@ -223,6 +224,20 @@ TEST_F(SessionFaultTest, ABatchThatOnlyAnIsolatedLeaderHasIsNeverAcknowledged) {
   }
 }
 
+TEST_F(SessionFaultTest, ALeaderThatWasReplacedDoesNotEndTheSession) {
+  OpenAndStore(1);
+  cluster_.CutOff(1);
+  cluster_.world.RunFor(seconds(10));
+  Open(2);
+  Write(1, 0);
+  Run(seconds(2));
+  ASSERT_EQ(receipts_, 1);
+  Open(1);
+  Write(2, 0);
+  Run(seconds(3));
+  EXPECT_EQ(Ending(), "LEADER_UNKNOWN");
+}
+
 TEST_F(SessionFaultTest, ABrokerThatLagsRejectsNothingForGood) {
   OpenAndStore(3);
   cluster_.CutOff(3);
@@ -365,7 +380,11 @@ class SessionRun {
 
 // More seeds: --gtest_repeat=N --gtest_shuffle.
 TEST(SessionSeedsTest, NothingIsLostOrStoredTwiceAndEveryDenialIsTrue) {
+#if defined(ABSL_HAVE_ADDRESS_SANITIZER)  // ten times slower
+  constexpr uint64_t kSeeds = 3;
+#else
   constexpr uint64_t kSeeds = 20;
+#endif
   const bool shuffles = GTEST_FLAG_GET(shuffle);
   const auto first =
       shuffles ? static_cast<uint64_t>(testing::UnitTest::GetInstance()->random_seed()) * kSeeds
@@ -375,7 +394,7 @@ TEST(SessionSeedsTest, NothingIsLostOrStoredTwiceAndEveryDenialIsTrue) {
     SCOPED_TRACE(absl::StrCat("seed ", seed));
     seen.merge(SessionRun(seed).Run());
   }
-  if (shuffles) return;
+  if (shuffles || kSeeds < 20) return;
   EXPECT_THAT(seen, testing::IsSupersetOf({"duplicate", "forgotten", "maybe stored", "new session",
                                            "not stored", "too large", "use another broker"}));
 }

@@ -25,6 +25,11 @@ absl::Status Stopping() {
                    "The broker is stopping. Resume the session on another broker.");
 }
 
+bool LacksEarlierBatch(const absl::Status& status) {
+  return !status.ok() && ReasonOf(status) == Reason::kOutOfOrderSequence &&
+         NumberIn(status, "expected_sequence") < NumberIn(status, "received_sequence");
+}
+
 }  // namespace
 
 // ---- events ----
@@ -216,8 +221,12 @@ void ProduceSessionHandler::HandOver(ProduceCore::Round round) {
   std::optional<int64_t> invalid;
   for (ProduceCore::Message& message : round.messages) {
     const int64_t id = message.send.message_id();
-    auto done = [self = shared_from_this(), id, credit = std::move(message.credit)](
-                    ProduceCore::Results results, std::vector<absl::Status> statuses) {
+    auto done = [self = shared_from_this(), id, topic = round.topic,
+                 credit = std::move(message.credit)](ProduceCore::Results results,
+                                                     std::vector<absl::Status> statuses) {
+      if (absl::c_any_of(statuses, LacksEarlierBatch)) {
+        return self->CheckLeaders(id, topic, std::move(results), std::move(statuses));
+      }
       self->OnOutcome(id, std::move(results), std::move(statuses));
     };
     const size_t expected = batches.size() + message.parts.size();
@@ -230,6 +239,31 @@ void ProduceSessionHandler::HandOver(ProduceCore::Round round) {
   AppendAtLeaders(*context_, call_, round.topic, round.policy, std::move(batches));
   MutexLock lock(&mu_);
   core_->OnHandedOver(invalid, Now());
+}
+
+// A leader that was replaced, and doesn't know it yet, lacks what its successor has stored. Its
+// word must not end the session.
+void ProduceSessionHandler::CheckLeaders(int64_t message_id, CatalogTopicRef topic,
+                                         ProduceCore::Results results,
+                                         std::vector<absl::Status> statuses) {
+  context_->metadata->Refresh([self = shared_from_this(), message_id, topic = std::move(topic),
+                               results = std::move(results),
+                               statuses = std::move(statuses)](bool current) mutable {
+    const metadata::ImageRef image = self->context_->metadata->image();
+    for (size_t i = 0; i < statuses.size(); ++i) {
+      if (!LacksEarlierBatch(statuses[i])) continue;
+      const PartitionIndex partition(results[i].partition());
+      const metadata::PartitionState* const now =
+          image->FindPartition({topic->topic->id, partition});
+      const auto& then = topic->topic->partitions[static_cast<size_t>(partition.value())];
+      if (current && now != nullptr && now->leader_epoch == then.leader_epoch) continue;
+      statuses[i] =
+          MakeError(Reason::kLeaderUnknown,
+                    "The partition's leader might have been replaced. Resume the session, "
+                    "and send the records again.");
+    }
+    self->OnOutcome(message_id, std::move(results), std::move(statuses));
+  });
 }
 
 void ProduceSessionHandler::OnOutcome(int64_t message_id, ProduceCore::Results results,

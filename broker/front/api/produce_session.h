@@ -58,6 +58,8 @@ class ProduceSessionHandler final : public StreamSession<v1::ProduceSessionReque
   void LookAtTopic() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void LookAtRight() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void HandOver(ProduceCore::Round round);
+  void CheckLeaders(int64_t message_id, CatalogTopicRef topic, ProduceCore::Results results,
+                    std::vector<absl::Status> statuses);
   void OnOutcome(int64_t message_id, ProduceCore::Results results,
                  std::vector<absl::Status> statuses);
   void CallAt(MonotonicTime when, void (ProduceSessionHandler::*event)());
