@@ -96,9 +96,10 @@ void ConsumeClient::OnEnd(const absl::Status& status) {
   if (status.ok() && !is_half_closed_) ledger_->Violate("a stream ended without a cause");
   if (status.ok()) state_ = State::kLeft;
   const Reason reason = ReasonOf(status);
-  const bool reopens = IsRetriable(reason) || OutcomeOf(status) == Outcome::kUnknown ||
-                       (options_.resumable && reason == Reason::kFencedMemberEpoch);
-  if (!status.ok() && !reopens) ledger_->Violate(Cat("a final error: ", status.ToString()));
+  const bool is_expected = status.ok() || IsRetriable(reason) ||
+                           OutcomeOf(status) == Outcome::kUnknown ||
+                           (options_.resumable && reason == Reason::kFencedMemberEpoch);
+  if (!is_expected) ledger_->Violate(Cat("a final error: ", status.ToString()));
   Move(status.ok() ? "OK" : std::string(ReasonName(reason)));
 }
 

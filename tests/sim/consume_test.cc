@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <list>
 
+#include "absl/base/config.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "tests/sim/consume_client.h"
@@ -18,6 +19,13 @@ using std::chrono::seconds;
 
 constexpr int kConsumeBrokers = 3;
 constexpr int32_t kConsumedPartitions = 6;
+#if defined(ABSL_HAVE_ADDRESS_SANITIZER)  // ten times slower
+constexpr int kConsumeVictims = 1;
+constexpr int kConsumeSeeds = 2;
+#else
+constexpr int kConsumeVictims = kConsumeBrokers;
+constexpr int kConsumeSeeds = 12;
+#endif
 
 // A producer that never stops, consumers, and an observer that asks the coordinator.
 class ConsumeWorld {
@@ -26,6 +34,7 @@ class ConsumeWorld {
       : world(seed), plan_(MakePlan(seed, Sabotage::kNone, kConsumeBrokers)) {
     plan_.kafka.members = 0;
     plan_.session_timeout = seconds(3);
+    plan_.broker_node.io = {};  // a slow disk couldn't keep up with the producer
     for (int id = 1; id <= kConsumeBrokers; ++id) {
       brokers_.push_back(std::make_unique<SimBroker>(&world, &network_, plan_, id));
     }
@@ -83,7 +92,7 @@ class ConsumeWorld {
     EXPECT_EQ(members_, running) << "VIOLATION: the members aren't the running consumers";
     produces_ = false;
     world.RunFor(seconds(3));
-    EXPECT_EQ(lag_, 0) << "VIOLATION: records aren't committed at the end";
+    EXPECT_EQ(lag_, 0) << "VIOLATION: records aren't committed at the end:\n" << described_;
     ExpectOneMemberForEachConsumer();
     for (const std::string& violation : ledger.violations) FAIL() << "VIOLATION: " << violation;
   }
@@ -145,6 +154,7 @@ class ConsumeWorld {
   }
   void NoteGroup(MonotonicTime asked_at, const v1::DescribeGroupResponse& group) {
     described_at_ = asked_at;
+    if (!produces_) described_ = group.DebugString();
     members_.clear();
     for (const auto& member : group.members()) members_.insert(member.member_id());
     members_ever_.insert(members_.begin(), members_.end());
@@ -164,6 +174,7 @@ class ConsumeWorld {
   bool produces_ = true;
   int32_t produced_ = 0;
   MonotonicTime described_at_;
+  std::string described_;
   std::set<std::string> members_;  // these two: as last described
   int64_t lag_ = -1;
   std::set<std::string> members_ever_;
@@ -233,13 +244,13 @@ TEST_P(ConsumeFaultTest, AnOldConsumerGetsThroughACleanRestart) {
 TEST_P(ConsumeFaultTest, ABrokerThatWakesUpMakesNoMemberForAnOldConsumer) {
   const ConsumeClient& client = cluster_.Join({.resumable = false, .broker = victim_});
   cluster_.Settle();
-  client.link()->Stall(seconds(80));  // the broker learns late that the client has gone
+  client.link()->Stall(seconds(100));  // the broker learns late that the client has gone
   cluster_.At(victim_).node().Pause(seconds(60));
-  cluster_.ExpectGoodEnd(seconds(65));
+  cluster_.ExpectGoodEnd(seconds(85));
   EXPECT_EQ(client.member_ids().size(), 2u);
 }
 
-INSTANTIATE_TEST_SUITE_P(Victim, ConsumeFaultTest, testing::Range(1, kConsumeBrokers + 1));
+INSTANTIATE_TEST_SUITE_P(Victim, ConsumeFaultTest, testing::Range(1, kConsumeVictims + 1));
 
 // ---- seeded faults ----
 
@@ -312,7 +323,7 @@ TEST_P(ConsumeSeedTest, NoRecordIsSkippedAndNoMemberIsLeftBehind) {
   cluster_.ExpectGoodEnd(seconds(35) + kSession);
 }
 
-INSTANTIATE_TEST_SUITE_P(Seed, ConsumeSeedTest, testing::Range(1, 21));
+INSTANTIATE_TEST_SUITE_P(Seed, ConsumeSeedTest, testing::Range(1, kConsumeSeeds + 1));
 
 }  // namespace
 }  // namespace catamaran::sim

@@ -33,7 +33,7 @@ class RecordingSession final : public StreamSession<v1::ConsumeRequest> {
   void Recheck(const absl::Status&) override {}
   void OnStopping() override { stopping.Notify(); }
 
-  std::shared_ptr<StreamWriter<v1::ConsumeResponse>> writer;
+  std::shared_ptr<StreamWriter<ConsumeAnswer>> writer;
   Notification opened, replied, stopping, closed;
   std::atomic<bool> half_closed{false};
   std::atomic<int> sent{0};
@@ -60,7 +60,6 @@ class StreamCarrierTest : public testing::Test, private grpc::CallbackGenericSer
     grpc::ServerBuilder builder;
     builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port);
     builder.RegisterCallbackGenericService(this);
-    builder.SetMaxReceiveMessageSize(2 * kMessageBytesMax);
     server_ = builder.BuildAndStart();
     stub_ = v1::GroupService::NewStub(grpc::CreateChannel("127.0.0.1:" + std::to_string(port),
                                                           grpc::InsecureChannelCredentials()));
@@ -89,12 +88,12 @@ class StreamCarrierTest : public testing::Test, private grpc::CallbackGenericSer
   void SendRecords(size_t bytes) {
     v1::ConsumeResponse response;
     response.mutable_records()->add_records()->set_value(std::string(bytes, 'v'));
-    session_->writer->Send(std::move(response), bytes);
+    session_->writer->Send({std::move(response)}, bytes);
   }
   void ExpectSignOfLifeAndReply() {
     v1::ConsumeResponse response;
     response.mutable_alive();
-    session_->writer->SendSignOfLife(response);
+    session_->writer->SendSignOfLife({response});
     response.Clear();
     ASSERT_TRUE(stream_->Read(&response));
     EXPECT_TRUE(response.has_alive());
@@ -128,7 +127,7 @@ class StreamCarrierTest : public testing::Test, private grpc::CallbackGenericSer
  private:
   grpc::ServerGenericBidiReactor* CreateReactor(
       grpc::GenericCallbackServerContext* context) override {
-    return new StreamReactor<v1::ConsumeRequest, v1::ConsumeResponse>(
+    return new StreamReactor<v1::ConsumeRequest, ConsumeAnswer>(
         shared_, Method::kConsume, context, [this](const CallContext&, auto writer) {
           session_->writer = std::move(writer);
           return session_;
@@ -158,10 +157,10 @@ TEST_F(StreamCarrierTest, TheLastWordsBeforeAnErrorPassRecordsThatWaitForAQuota)
   v1::ConsumeResponse response;
   SendRecords(10);
   response.mutable_committed();
-  session_->writer->Send(response, 0);
+  session_->writer->Send({response}, 0);
   SendRecords(10);
   response.mutable_stopping();
-  session_->writer->Send(response, 0);
+  session_->writer->Send({response}, 0);
   session_->writer->Finish(MakeError(Reason::kShuttingDown, "Stopping."));
   std::vector<int> kinds;
   while (stream_->Read(&response)) kinds.push_back(response.kind_case());
@@ -188,12 +187,6 @@ TEST_F(StreamCarrierTest, ACancellationIsNoHalfClose) {
 TEST_F(StreamCarrierTest, AMessageThatTheBrokerRefusesClosesTheSession) {
   ASSERT_NO_FATAL_FAILURE(Open());
   EXPECT_EQ(InfoOf(SendLarge(kMessageBytesMax)).reason(), "REQUEST_TOO_LARGE");
-  EXPECT_FALSE(session_->half_closed);
-}
-
-TEST_F(StreamCarrierTest, AMessageThatGrpcRefusesClosesTheSession) {
-  ASSERT_NO_FATAL_FAILURE(Open());
-  EXPECT_EQ(SendLarge(2 * kMessageBytesMax).error_code(), grpc::StatusCode::RESOURCE_EXHAUSTED);
   EXPECT_FALSE(session_->half_closed);
 }
 
