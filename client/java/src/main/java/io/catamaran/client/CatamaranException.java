@@ -103,6 +103,7 @@ public final class CatamaranException extends RuntimeException {
       return new CatamaranException(status.getCode().name(), status.getDescription(), Map.of(), failure);
     }
     boolean mayNeedTls = status.getCode() == Status.Code.UNAVAILABLE;
+    String description = status.getDescription() == null ? "" : ": " + status.getDescription();
     for (Throwable cause = status.getCause(); cause != null; cause = cause.getCause()) {
       if (isHandshakeFailure(cause)) {
         return new CatamaranException(TLS_FAILED, "The TLS handshake failed. Check the CA, the server name and that "
@@ -110,7 +111,10 @@ public final class CatamaranException extends RuntimeException {
       }
       if (cause instanceof ConnectException || cause instanceof UnknownHostException) mayNeedTls = false;
     }
-    String description = status.getDescription() == null ? "" : ": " + status.getDescription();
+    // The description alone can be as vague as "io exception".
+    if (status.getCause() != null && status.getCause().getMessage() != null) {
+      description += " (" + status.getCause().getMessage() + ")";
+    }
     String advice = !mayNeedTls ? ""
         : ". If no call succeeds, check that both sides use TLS or neither does, and the client's certificate.";
     return new CatamaranException(

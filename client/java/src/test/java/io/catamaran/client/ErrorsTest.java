@@ -3,7 +3,9 @@ package io.catamaran.client;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.grpc.Status;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Matcher;
@@ -22,5 +24,14 @@ class ErrorsTest {
       assertEquals(row.group(3), error.outcome().name().toLowerCase(), error.reason());
     }
     assertTrue(rows > 40, "the table has " + rows + " rows");
+  }
+
+  @Test
+  void sayWhyAConnectionFailed() {
+    Status status = Status.UNAVAILABLE.withDescription("io exception")
+        .withCause(new ConnectException("Connection refused: /127.0.0.1:7400"));
+    assertEquals(
+        "OUTCOME_UNKNOWN: The call failed with UNAVAILABLE: io exception (Connection refused: /127.0.0.1:7400)",
+        CatamaranException.from(status.asRuntimeException()).getMessage());
   }
 }
