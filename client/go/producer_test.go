@@ -109,6 +109,26 @@ func TestRecordThatWasOnlyRefusedIsRejected(t *testing.T) {
 	wantValues(t, topic, 0, []string{"b"})
 }
 
+func TestAnOutageIsLoggedOnce(t *testing.T) {
+	var log lockedBuffer
+	logInto(t, &log)
+	topic := newFakeTopic(1)
+	failures := 0
+	topic.judge = func(*v1.ProduceSessionRequest_Send) verdict {
+		if failures++; failures > 4 {
+			return verdict{}
+		}
+		return verdict{skip: true, end: brokerError("LEADER_UNKNOWN")}
+	}
+	producer := newTestProducer(t, ProducerOptions{Brokers: []string{topic.serve(t)}})
+	wantStored(t, sendValues(t, producer, 0, "a"), 0, 0)
+	log.Lock()
+	defer log.Unlock()
+	if strings.Count(log.String(), "records can't be sent") != 1 {
+		t.Errorf("want one warning, got %q", log.String())
+	}
+}
+
 func TestUnreachableBrokersStoreNothing(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

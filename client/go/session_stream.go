@@ -2,6 +2,7 @@ package catamaran
 
 import (
 	"cmp"
+	"log/slog"
 	"math"
 	"slices"
 	"time"
@@ -16,6 +17,8 @@ const (
 	unknownTopicTime = 2 * time.Second
 	// The longest time that a broker waits for the replicas before it ends the stream.
 	acknowledgmentTimeout = 30 * time.Second
+	// The shortest time between two warnings that no broker takes the records.
+	outageWarningInterval = time.Minute
 )
 
 // What the reason of an error says about a session.
@@ -48,6 +51,7 @@ func (s *session) run() {
 	defer s.abandon()
 	ctx := s.producer.ctx
 	route := newRoute(s.producer.connections)
+	var warnedAt time.Time
 	for ctx.Err() == nil {
 		if !s.hasWork() {
 			select {
@@ -57,8 +61,13 @@ func (s *session) run() {
 			continue
 		}
 		failure := exchange(ctx, route, s, s.sendable, v1.NewProducerServiceClient(route.current).ProduceSession)
-		if !s.ended(failure, time.Now()) {
-			route.failed(ctx, failure)
+		if s.ended(failure, time.Now()) || !route.failed(ctx, failure) {
+			continue
+		}
+		isOutage := route.failures > len(route.connections.list()) && failure.Reason != ReasonUnknownTopic
+		if isOutage && s.hasWork() && time.Since(warnedAt) >= outageWarningInterval {
+			warnedAt = time.Now()
+			slog.Warn("catamaran: records can't be sent, and will be retried", "topic", s.topic, "cause", failure.Message)
 		}
 	}
 }

@@ -110,7 +110,7 @@ export interface ProducerOptions extends ConnectionOptions {
   bufferBytes?: number;
   /** The longest time from `send` to the record's result. Default: 120,000. */
   deliveryTimeoutMs?: number;
-  /** Learns of failed records, once per minute for each reason. Default: process.emitWarning. */
+  /** Learns of failed records and of outages, once per minute for each reason. Default: process.emitWarning. */
   onWarning?: (text: string) => void;
 }
 

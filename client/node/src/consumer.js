@@ -6,7 +6,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Brokers } from './brokers.js';
 import { choice, integer, text } from './checks.js';
 import { CatamaranError, warner } from './errors.js';
-import { Link, TICK_MS } from './link.js';
+import { Link, OUTAGE_MS, TICK_MS } from './link.js';
 import { Member } from './member.js';
 import { encode } from './wire.js';
 
@@ -16,7 +16,6 @@ const SESSION_MS_MAX = 1_800_000;
 const LEAVE_MS_MAX = 15_000;
 const COMMIT_INTERVAL_MS = 1_000; // while the records of one message are processed
 const BUSY_MS_MAX = 100; // then the event loop gets its turn, even if more records are buffered
-const OUTAGE_MS = 3_000; // a shorter time without a broker isn't worth a warning
 const NEW_TOPIC_MS = 2_000; // a topic that was just created might not be known to every broker yet
 const NOT_LEFT = 'no broker confirmed that the member has left. The group might read some records again.';
 

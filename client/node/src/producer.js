@@ -4,7 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Brokers } from './brokers.js';
 import { choice, integer, text } from './checks.js';
 import { CatamaranError, warner } from './errors.js';
-import { Link, TICK_MS } from './link.js';
+import { Link, OUTAGE_MS, TICK_MS } from './link.js';
 import { join, RecordEncoder } from './records.js';
 import { Session } from './session.js';
 import { encodeSend } from './wire.js';
@@ -157,15 +157,24 @@ export class Producer {
   #start(topic) {
     /** @type {Session<Delivery>} */
     const session = new Session(topic, this.#limits, (delivery, result) => this.#settle(topic, delivery, result));
+    let failsSince = Infinity; // the first stream that failed after the last answer
     const link = new Link(this.#brokers, 'ProducerService/ProduceSession', {
       isWanted: () => session.hasRecords,
       open: () => ({ open: { ...this.#settings, topic, resume: session.resume } }),
       onResponse: (response) => {
         session.onResponse(response);
         this.#sendSoon(sender);
-        return response.message_id >= 0;
+        const isAnswer = response.message_id >= 0;
+        if (isAnswer) failsSince = Infinity;
+        return isAnswer;
       },
-      onEnd: (failure) => session.onEnd(failure, performance.now()),
+      onEnd: (failure) => {
+        const now = performance.now();
+        session.onEnd(failure, now);
+        failsSince = failure && session.hasRecords ? Math.min(failsSince, now) : Infinity;
+        if (!failure || now - failsSince <= OUTAGE_MS) return;
+        this.#warn('outage', `Records for ${topic} can't be sent, and will be retried. Cause: ${failure.message}`);
+      },
       aliveIntervalMs: () => session.aliveIntervalMs,
     });
     /** @type {Sender} */

@@ -103,6 +103,24 @@ describe('a producer', { timeout: 120_000 }, () => {
     assert.equal((await small).offset, 3);
   });
 
+  it('warns of an outage that lasts, once', async (test) => {
+    const advance = stopClock(test);
+    const warnings = /** @type {string[]} */ ([]);
+    const { broker, producer } = await start(test, { onWarning: (text) => warnings.push(text) });
+    const place = producer.send('t', { value: 'a' });
+    let stream = await broker.acceptProducer();
+    for (const count of [0, 1, 1]) {
+      await stream.read();
+      stream.fail('SHUTTING_DOWN');
+      stream = await broker.acceptProducer();
+      assert.equal(warnings.length, count);
+      advance(4_000);
+    }
+    stream.store(await stream.read(), 0);
+    await place;
+    assert.match(warnings[0], /^Records for t can't be sent, and will be retried\. Cause: /);
+  });
+
   it('throws at once for a wrong argument', async (test) => {
     const { producer } = await start(test);
     /** @type {any[]} */

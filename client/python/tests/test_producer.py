@@ -2,6 +2,8 @@ from __future__ import annotations
 
 import os
 import pickle
+import subprocess
+import sys
 import unittest
 
 from mock_broker import WAIT_SECONDS, MockBroker, Stream
@@ -109,6 +111,24 @@ class ProducerTest(unittest.TestCase):
         with Producer(self.broker.address, delivery_timeout=0.5) as producer:
             error = producer.send("cars", b"x").exception(WAIT_SECONDS)
         self.assertIn(f"within 0.5 s. Last error: {self.broker.address}: UNAVAILABLE", str(error))
+
+    def test_warns_once_while_no_broker_takes_its_records(self) -> None:
+        with Producer(self.broker.address) as producer, self.assertLogs("catamaran", "WARNING") as logs:
+            producer.send("cars", b"x")
+            for _ in range(4):
+                self.broker.next_stream().end()
+            stream = self.broker.next_stream()
+            open_session(stream)
+            acknowledge(stream, stream.receive(), 0)
+        (warning,) = logs.output
+        self.assertIn(f"Records for cars can't be sent, and will be retried. Cause: {self.broker.address}", warning)
+
+    def test_warns_if_the_program_ends_before_its_records_have_results(self) -> None:
+        start = f"import catamaran; producer = catamaran.Producer('{self.broker.address}')"
+        for rest, warns in (("producer.send('cars', b'x')", True), ("producer.flush()", False)):
+            command = [sys.executable, "-c", f"{start}; {rest}"]
+            ended = subprocess.run(command, capture_output=True, text=True, timeout=WAIT_SECONDS, check=True)
+            self.assertEqual(warns, "ends without closing a producer" in ended.stderr, ended.stderr)
 
     def test_a_full_buffer_limits_the_wait(self) -> None:
         with Producer(self.broker.address, delivery_timeout=0.5, buffer_bytes=100) as producer:

@@ -12,12 +12,11 @@ from catamaran import _proto
 from catamaran._brokers import Brokers
 from catamaran._membership import Membership
 from catamaran._signal import Signal
-from catamaran._stream import TICK_SECONDS, End, Streams, start_thread
+from catamaran._stream import TICK_SECONDS, WARN_SECONDS, End, Streams, start_thread
 from catamaran.errors import logger, make_error
 
 LEAVE_SECONDS_MAX = 15.0  # the broker commits and leaves the group within 10 s
 COMMIT_SECONDS = 1.0  # while the records of one message are processed
-WARN_SECONDS = 60.0  # between two warnings with the same cause
 TOPIC_SECONDS = 2.0  # a topic that was just created might not be known to every broker yet
 
 

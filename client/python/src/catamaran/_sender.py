@@ -11,7 +11,7 @@ from catamaran._brokers import Brokers
 from catamaran._delivery import Results, announce, set_results
 from catamaran._session import Limits, Session
 from catamaran._signal import Signal
-from catamaran._stream import Streams, start_thread
+from catamaran._stream import WARN_SECONDS, Streams, start_thread
 from catamaran.errors import CatamaranError, logger
 
 
@@ -34,6 +34,7 @@ class Sender:
         self._streams = Streams(brokers, "ProducerService/ProduceSession")
         self._ended = 0  # so many streams
         self._closed = False
+        self._warn_at = time.monotonic()
         self.thread = start_thread(f"produce-{settings.topic}", self._run)
 
     def wake(self) -> None:
@@ -99,7 +100,17 @@ class Sender:
             return self.session.on_end(end.error, time.monotonic())
 
         self._step(on_end)
+        if end.pause and (end.error is None or end.error.retriable):
+            self._warn_of_outage(end.cause)
         return end.pause
+
+    def _warn_of_outage(self, cause: str) -> None:
+        """All brokers were tried. The program would otherwise seem to hang until the delivery timeout."""
+        with self._lock:
+            is_waiting = self.session.has_records()
+        if is_waiting and time.monotonic() >= self._warn_at:
+            self._warn_at = time.monotonic() + WARN_SECONDS
+            logger.warning("Records for %s can't be sent, and will be retried. Cause: %s", self._settings.topic, cause)
 
     def _on_response(self, encoded: bytes) -> None:
         response = _proto.ProduceSessionResponse.FromString(encoded)

@@ -15,6 +15,7 @@ from catamaran.errors import CatamaranError
 TICK_SECONDS = 0.25
 SILENT_INTERVALS = 5  # so many signs of life can be missing
 STEADY_SECONDS = 1.0  # after a stream that lasted this long, the next one starts without a pause
+WARN_SECONDS = 60.0  # between two warnings with the same cause
 
 
 class Silence:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import atexit
 import threading
 import time
 from collections.abc import Callable, Iterable, Mapping
@@ -18,7 +19,7 @@ from catamaran._sender import Sender
 from catamaran._session import Limits
 from catamaran._signal import Signal
 from catamaran._stream import TICK_SECONDS, start_thread
-from catamaran.errors import CatamaranError, make_error
+from catamaran.errors import CatamaranError, logger, make_error
 from catamaran.security import Security
 
 Bytes = Union[bytes, bytearray, memoryview, str]
@@ -87,6 +88,7 @@ class BaseProducer:
         self._fork = self._brokers.fork
         self._stopped = threading.Event()
         self._watch = start_thread("produce-timeouts", self._watch_timeouts)
+        atexit.register(self._warn_of_loss)
 
     def _offer(
         self, topic: str, value: Any, key: Any, headers: Headers, partition: int | None, timestamp_ms: int | None
@@ -152,8 +154,14 @@ class BaseProducer:
             for sender in senders:
                 sender.tick(pause, self._request_timeout * 1.5)
 
+    def _warn_of_loss(self) -> None:
+        """The program ends, and the producer is still open."""
+        if self._limits.buffered_bytes and not self._fork.is_forked:
+            logger.warning("The program ends without closing a producer. Its records without a result might be lost.")
+
     def _stop(self) -> None:
         """Fails the records that are left, and waits a moment for their callbacks."""
+        atexit.unregister(self._warn_of_loss)
         with self._lock:
             self._is_closed = True
             senders = list(self._senders.values())
