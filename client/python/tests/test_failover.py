@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import math
+import queue
 import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -68,6 +70,32 @@ class SilenceTest(unittest.TestCase):
             brokers._on_metadata(_proto.GetMetadataResponse(brokers=known))
             brokers._leave("localhost:1", is_silent=True, is_unreached=True)
             self.assertEqual("127.0.0.1:2", brokers._current)
+
+
+class CauseTest(unittest.TestCase):
+    def time_out(self, *reasons: str | None) -> BaseException | None:
+        """The error of a record after streams to two brokers have ended so. None: the connection broke."""
+        streams: queue.SimpleQueue[Stream] = queue.SimpleQueue()
+        brokers = [MockBroker(), MockBroker()]
+        for broker in brokers:
+            self.addCleanup(broker.close)
+            broker.on_stream = streams.put
+        with mock.patch.object(Brokers, "learn"), Producer([broker.address for broker in brokers]) as producer:
+            future = producer.send("cars", b"a")
+            for reason in reasons:
+                streams.get(timeout=WAIT_SECONDS).end(reason)
+            streams.get(timeout=WAIT_SECONDS)
+            sender = producer._senders["cars"]
+            sender._step(lambda: sender.session.expire(math.inf)[0])
+            return future.exception(WAIT_SECONDS)
+
+    def test_is_the_connection_once_no_broker_can_be_reached(self) -> None:
+        error = str(self.time_out("SHUTTING_DOWN", None, None))
+        self.assertIn("the connection broke", error)
+        self.assertNotIn("SHUTTING_DOWN", error)
+
+    def test_is_the_error_of_a_broker_while_only_another_one_is_down(self) -> None:
+        self.assertIn("LEADER_UNKNOWN", str(self.time_out("LEADER_UNKNOWN", None)))
 
 
 class FailoverTest(unittest.TestCase):

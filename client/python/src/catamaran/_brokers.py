@@ -199,6 +199,15 @@ class Brokers:
                 self._leave(address, is_silent, is_unreached=error is None)
         return error, text
 
+    def is_unreachable(self) -> bool:
+        """Whether the connection to every broker has failed since one last answered."""
+        with self._lock:
+            return self._is_none_reached()
+
+    def _is_none_reached(self) -> bool:
+        """Needs the lock."""
+        return self._unreached.issuperset([*self._given, *self._learned])
+
     def _leave(self, address: str, is_silent: bool, is_unreached: bool) -> None:
         """Needs the lock."""
         now = time.monotonic()
@@ -221,8 +230,7 @@ class Brokers:
         if _HANDSHAKE_FAILED.search(text):
             text = f"The TLS handshake failed. Check the CA, the server name and that the port uses TLS. Cause: {text}"
             # One broker with a bad certificate is like one that is down.
-            is_last = self._unreached.issuperset([*self._given, *self._learned])
-            return make_error("TLS_FAILED", text) if is_last else None, text
+            return make_error("TLS_FAILED", text) if self._is_none_reached() else None, text
         if _CLOSED_AT_ONCE.search(text):
             text += ". Check that both sides use TLS or neither does, and the client's certificate"
         return None, text

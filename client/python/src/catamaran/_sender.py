@@ -27,6 +27,7 @@ class Sender:
         lock: threading.Lock,
     ) -> None:
         self.session = Session(settings.topic, limits)
+        self._brokers = brokers
         self._settings = settings
         self._lock = lock
         self._completed = completed
@@ -92,11 +93,12 @@ class Sender:
         """Returns the pause before the next one."""
         end = self._streams.run(self._requests(first, self._ended), self._on_response)
         logger.info("The session for %s ended: %s", self._settings.topic, end.cause)
+        is_unreachable = self._brokers.is_unreachable()
 
         def on_end() -> Results:
             self._ended += 1
             if end.error is None:
-                self.session.trouble = end.cause
+                self.session.note_trouble(end.cause, is_unreachable)
             return self.session.on_end(end.error, time.monotonic())
 
         self._step(on_end)

@@ -70,7 +70,7 @@ class Session:
         self._lost_by: CatamaranError | None = None  # the refusal after which the session can't continue
         self._alone = 0  # so many messages are sent one at a time, to find the one that an older broker rejects
         self._last_error: CatamaranError | None = None
-        self.trouble = ""  # why the last stream ended, if the broker gave no reason. Its owner sets it
+        self._trouble = ""  # why the last stream ended, if the broker gave no reason
         self._unknown_since: float | None = None
         self._progress_at = 0.0
 
@@ -187,7 +187,7 @@ class Session:
         if self._is_abandoned:
             return []
         self._progress_at = now
-        self.trouble = ""
+        self._trouble = ""
         self._partition_count = max(self._partition_count, response.partition_count, response.resume.partition_count)
         if response.message_id == -1:
             self._opened, self._is_open = response, True
@@ -239,6 +239,12 @@ class Session:
 
     def _has_doubt(self) -> bool:
         return any(batch.in_doubt for batch in chain(self._sent, self._waiting))
+
+    def note_trouble(self, cause: str, is_unreachable: bool) -> None:
+        """A stream has failed without a reason. A broker's last error says more, until no broker can be reached."""
+        self._trouble = cause
+        if is_unreachable:
+            self._last_error = None
 
     def on_end(self, error: CatamaranError | None, now: float) -> Results:
         """The stream has ended. `error` is None if the broker gave no reason."""
@@ -332,7 +338,7 @@ class Session:
 
     def _give_up(self) -> None:
         """Ends the session. Records that might have been stored can't be sent again in another one."""
-        cause = str(self._lost_by or self._last_error or self.trouble)
+        cause = str(self._lost_by or self._last_error or self._trouble)
         error = self._unknown(cause or "no broker acknowledged them in time")
         others: deque[Batch] = deque()
         for batch in self._sent:
@@ -364,7 +370,7 @@ class Session:
             return self._last_error
         seconds = f"{self._limits.delivery_timeout:g}"
         text = f"No broker accepted records for {self._topic} within {seconds} s."
-        return make_error("DEADLINE_EXCEEDED", f"{text} Last error: {self.trouble}" if self.trouble else text)
+        return make_error("DEADLINE_EXCEEDED", f"{text} Last error: {self._trouble}" if self._trouble else text)
 
     def _unknown(self, cause: str) -> CatamaranError:
         # The broker's verdict and advice concern only the last attempt. An earlier one got no answer.
