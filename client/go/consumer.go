@@ -13,6 +13,9 @@ const (
 	// A consumer that can't join logs a warning when it has tried all brokers, and again after so many failures.
 	joinFailuresPerWarning = 100
 	closeTimeout           = 15 * time.Second
+	// A topic that was just created might not be known to every broker yet.
+	topicCheckDelay    = 2 * time.Second
+	topicCheckInterval = time.Minute
 )
 
 // ConsumerOptions are the settings of a Consumer. Brokers, Group and Topics are required.
@@ -55,11 +58,15 @@ type Consumer struct {
 	commitTimeout time.Duration
 	closeTimeout  time.Duration
 	cancel        context.CancelFunc
-	done          chan struct{} // Closed when the goroutine has ended.
+	done          chan struct{} // Closed when the goroutines have ended.
 }
 
 // NewConsumer returns a consumer and starts to join the group.
 func NewConsumer(options ConsumerOptions) (*Consumer, error) {
+	return newConsumer(options, topicCheckDelay)
+}
+
+func newConsumer(options ConsumerOptions, checkDelay time.Duration) (*Consumer, error) {
 	if options.Group == "" || len(options.Topics) == 0 {
 		return nil, invalid("group", "Group or Topics is empty. Set both.")
 	}
@@ -76,7 +83,17 @@ func NewConsumer(options ConsumerOptions) (*Consumer, error) {
 		connections: connections, member: newMember(&options), commitTimeout: callTimeout, closeTimeout: closeTimeout,
 		cancel: cancel, done: make(chan struct{}),
 	}
-	go c.run(ctx)
+	watched := make(chan struct{})
+	go func() {
+		defer close(watched)
+		c.watchTopics(ctx, checkDelay)
+	}()
+	go func() {
+		defer close(c.done)
+		c.run(ctx)
+		cancel()
+		<-watched
+	}()
 	return c, nil
 }
 
@@ -152,9 +169,32 @@ func (c *Consumer) Close(ctx context.Context) error {
 	return err
 }
 
+// watchTopics warns of topics that don't exist: the broker just assigns nothing.
+func (c *Consumer) watchTopics(ctx context.Context, delay time.Duration) {
+	for pause := delay; sleep(ctx, pause); {
+		pause = delay
+		topics := c.member.unassignedTopics()
+		if len(topics) == 0 {
+			continue
+		}
+		callCtx, cancel := context.WithTimeout(ctx, firstResponseTimeout)
+		answer, err := v1.NewClusterServiceClient(c.connections.first()).GetMetadata(callCtx, &v1.GetMetadataRequest{Topics: topics})
+		cancel()
+		if err != nil { // run warns if no broker answers.
+			continue
+		}
+		pause = topicCheckInterval
+		for _, topic := range topics {
+			if !slices.ContainsFunc(answer.GetTopics(), func(found *v1.Topic) bool { return found.GetName() == topic }) {
+				slog.Warn("catamaran: the consumer waits for a topic that doesn't exist, or on which the user has no right",
+					"group", c.member.options.Group, "topic", topic)
+			}
+		}
+	}
+}
+
 // run keeps a stream to one of the brokers.
 func (c *Consumer) run(ctx context.Context) {
-	defer close(c.done)
 	route, m := newRoute(c.connections), c.member
 	joinFailures, leaveFailures := 0, 0
 	for {

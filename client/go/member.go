@@ -3,6 +3,7 @@ package catamaran
 import (
 	"context"
 	"maps"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -265,6 +266,17 @@ func (m *member) mightBeMember() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.token != nil || m.stream.isOpen
+}
+
+// unassignedTopics returns the topics of which the member has no partition.
+func (m *member) unassignedTopics() []string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	assigned := map[string]bool{}
+	for partition := range m.claims {
+		assigned[partition.topic] = true
+	}
+	return slices.DeleteFunc(slices.Clone(m.options.Topics), func(topic string) bool { return assigned[topic] })
 }
 
 // uncommitted returns an error unless the commit of leave has succeeded.

@@ -81,6 +81,7 @@ export class Consumer {
     this.#onStopped = options.onStopped ?? (({ topic, partition, offset, error }) => this.#warn(
       `stop ${topic}-${partition}`, `${topic}-${partition} can't be read from offset ${offset} on: ${error.message}`));
     this.#brokers = new Brokers(bootstrap, options);
+    if (this.#settings.topics.length === 0) this.#warn('no topics', 'this member has no topics, and will get no records.');
     this.#member = new Member((request) => this.#link.stream?.write(encode(METHOD, request)), this.#warn, !!instanceId);
     /** @type {Link<typeof METHOD>} */
     const link = new Link(this.#brokers, METHOD, {

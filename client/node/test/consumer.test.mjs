@@ -131,6 +131,14 @@ describe('a consumer', { timeout: 120_000 }, () => {
     stream.fail('PERMISSION_DENIED');
   });
 
+  it('warns if it has no topics', async (test) => {
+    const broker = await FakeBroker.start(test);
+    const warnings = /** @type {string[]} */ ([]);
+    new Consumer(broker.address, 'g', [], { onWarning: (text) => warnings.push(text) });
+    (await broker.acceptMember()).fail('PERMISSION_DENIED');
+    assert.deepEqual(warnings, ['Group g: this member has no topics, and will get no records.']);
+  });
+
   it('reads in an application that has turned off the type Long of protobufjs', async (test) => {
     const broker = await FakeBroker.start(test);
     const ended = runProgram(broker.address, `import protobuf from 'protobufjs';

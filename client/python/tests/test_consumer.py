@@ -125,6 +125,14 @@ class ConsumerTest(unittest.TestCase):
         self.assertIn("topic bikes doesn't exist", logs.output[0])
         self.close(consumer, stream)
 
+    def test_warns_if_it_has_no_topics(self) -> None:
+        with self.assertLogs("catamaran", "WARNING") as logs:
+            consumer = Consumer(self.broker.address, [], group="billing")
+        self.assertIn("Group billing: this member has no topics", logs.output[0])
+        stream = self.broker.next_stream()
+        stream.receive()
+        self.close(consumer, stream)
+
     def test_gaps_stops_and_seeks(self) -> None:
         gaps: list[Gap] = []
         consumer, stream = self.open(on_gap=gaps.append)

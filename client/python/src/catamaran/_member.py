@@ -33,6 +33,8 @@ class Member:
         self._stopped = threading.Event()
         self._warned: dict[str, float] = {}  # when, by cause
         self._check_topics_at = time.monotonic() + TOPIC_SECONDS
+        if not settings.topics:
+            self._warn("no topics", "this member has no topics, and will get no records.")
         self._thread = start_thread(f"consume-{settings.group}", self._run)
         start_thread(f"consume-{settings.group}-timeouts", self._watch)
 

@@ -78,8 +78,8 @@ public final class CatamaranException extends RuntimeException {
     return new CatamaranException(error.getReason(), error.getMessage(), error.getMetadataMap(), null);
   }
 
-  /** The error of a failed call. An error without a reason comes from gRPC itself. */
-  static CatamaranException from(Throwable failure) {
+  /** The error with which a broker has ended a call. Null if the failure comes from gRPC itself. */
+  static CatamaranException fromBroker(Throwable failure) {
     com.google.rpc.Status details = StatusProto.fromThrowable(failure);
     if (details != null) {
       for (Any detail : details.getDetailsList()) {
@@ -94,6 +94,13 @@ public final class CatamaranException extends RuntimeException {
         }
       }
     }
+    return null;
+  }
+
+  /** The error of a failed call. */
+  static CatamaranException from(Throwable failure) {
+    CatamaranException error = fromBroker(failure);
+    if (error != null) return error;
     Status status = Status.fromThrowable(failure);
     if (status.getCode() == Status.Code.RESOURCE_EXHAUSTED) {
       // The broker's gRPC library doesn't read messages that are far above the limit.
@@ -103,7 +110,6 @@ public final class CatamaranException extends RuntimeException {
       return new CatamaranException(status.getCode().name(), status.getDescription(), Map.of(), failure);
     }
     boolean mayNeedTls = status.getCode() == Status.Code.UNAVAILABLE;
-    String description = status.getDescription() == null ? "" : ": " + status.getDescription();
     for (Throwable cause = status.getCause(); cause != null; cause = cause.getCause()) {
       if (isHandshakeFailure(cause)) {
         return new CatamaranException(TLS_FAILED, "The TLS handshake failed. Check the CA, the server name and that "
@@ -111,14 +117,23 @@ public final class CatamaranException extends RuntimeException {
       }
       if (cause instanceof ConnectException || cause instanceof UnknownHostException) mayNeedTls = false;
     }
-    // The description alone can be as vague as "io exception".
-    if (status.getCause() != null && status.getCause().getMessage() != null) {
-      description += " (" + status.getCause().getMessage() + ")";
-    }
     String advice = !mayNeedTls ? ""
         : ". If no call succeeds, check that both sides use TLS or neither does, and the client's certificate.";
     return new CatamaranException(
-        OUTCOME_UNKNOWN, "The call failed with " + status.getCode() + description + advice, Map.of(), failure);
+        OUTCOME_UNKNOWN, "The call failed with " + describe(status) + advice, Map.of(), failure);
+  }
+
+  /** What gRPC says about a failure. */
+  static String describe(Status status) {
+    String text = status.getCode() + (status.getDescription() == null ? "" : ": " + status.getDescription());
+    // The description alone can be as vague as "io exception".
+    Throwable cause = status.getCause();
+    return cause == null || cause.getMessage() == null ? text : text + " (" + cause.getMessage() + ")";
+  }
+
+  /** The message without the reason. */
+  String text() {
+    return getMessage().substring((reason + ": ").length());
   }
 
   /** Other SSLExceptions are about timeouts and broken connections. */

@@ -57,9 +57,12 @@ public final class GroupConsumer implements AutoCloseable {
     this.link = new Link<>("Group " + group, brokers, loop,
         (channel, responses) -> GroupServiceGrpc.newStub(channel).consume(responses), new Events());
     this.member = new Member(settings, link::send, error -> warn("couldn't commit offsets", error.getMessage()));
+    if (topics.isEmpty()) warn("has no topics", "It will get no records.");
     synchronized (loop) {
       link.open(member.open());
     }
+    new TopicCheck(loop, link, member, options.topicCheckDelayMs,
+        topic -> warn("waits for topic " + topic, "It doesn't exist, or the user has no right on it.")).schedule();
   }
 
   /** As {@link #poll(Duration, int)}, without a limit. */

@@ -10,6 +10,7 @@ public final class GroupConsumerOptions {
   String instanceId = "";
   Security security;
   String clientId = Channels.CLIENT_ID_DEFAULT;
+  long topicCheckDelayMs = 2_000; // a topic that was just created might not be known to every broker yet
 
   /** Where a new group starts. Default: at the first record. */
   public GroupConsumerOptions offsetReset(OffsetReset reset) {

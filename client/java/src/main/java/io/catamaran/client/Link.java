@@ -1,6 +1,8 @@
 package io.catamaran.client;
 
+import io.grpc.Channel;
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
@@ -31,6 +33,7 @@ final class Link<Q, A> implements Streams<Q> {
   private boolean isPausing;
   private int failures; // in a row
   private boolean hasWarned; // about these failures
+  private String loss; // how the last stream ended, for the log; null: its broker gave a reason
   private int silentIntervalsMax = SILENT_INTERVALS_MIN;
 
   Link(String name, Brokers brokers, Loop loop,
@@ -45,6 +48,11 @@ final class Link<Q, A> implements Streams<Q> {
 
   boolean isOpen() {
     return stream != null;
+  }
+
+  /** The connection of the stream, for other calls. Null unless its broker has responded. */
+  Channel workingChannel() {
+    return stream != null && stream.hasResponded ? stream.channel : null;
   }
 
   @Override
@@ -96,7 +104,9 @@ final class Link<Q, A> implements Streams<Q> {
     boolean isRoutine = failures == 0 && (hasExpired || error.reason().equals("SHUTTING_DOWN"));
     if (!isRoutine && !hasWarned) {
       hasWarned = true;
-      LOG.log(System.Logger.Level.WARNING, "{0} reconnects: {1}", name, error.getMessage());
+      // The next stream continues where this one ended. So an unknown outcome is nothing to warn of.
+      boolean isLoss = loss != null && error.reason().equals(CatamaranException.OUTCOME_UNKNOWN);
+      LOG.log(System.Logger.Level.WARNING, "{0} reconnects: {1}", name, isLoss ? loss : error.getMessage());
     }
     if (!hasExpired) broker = brokers.next(broker);
     isPausing = true;
@@ -135,14 +145,15 @@ final class Link<Q, A> implements Streams<Q> {
         silentIntervalsMax = Math.min(2 * silentIntervalsMax, SILENT_INTERVALS_MAX);
       }
       brokers.wasSilent(broker);
-      end(new CatamaranException(CatamaranException.OUTCOME_UNKNOWN, message), false);
+      end(new CatamaranException(CatamaranException.OUTCOME_UNKNOWN, message), false, message);
     }
 
     private boolean hasWorkedFor(long nanos) {
       return hasResponded && System.nanoTime() - openedAt > nanos;
     }
 
-    private void end(CatamaranException error, boolean isClean) {
+    private void end(CatamaranException error, boolean isClean, String how) {
+      loss = how;
       if (hasWorkedFor(STEADY_NANOS)) forgetFailures();
       cancel();
       listener.onEnd(error, isClean);
@@ -166,13 +177,24 @@ final class Link<Q, A> implements Streams<Q> {
 
     @Override
     public void onError(Throwable failure) {
-      handle(() -> end(brokers.judge(broker, CatamaranException.from(failure)), false));
+      handle(() -> {
+        CatamaranException error = brokers.judge(broker, CatamaranException.from(failure));
+        end(error, false, CatamaranException.fromBroker(failure) == null ? describe(failure, error) : null);
+      });
+    }
+
+    private String describe(Throwable failure, CatamaranException error) {
+      if (!hasResponded) return "Broker " + broker + " can't be reached. " + error.text();
+      return "The connection to broker " + broker + " broke. Cause: "
+          + CatamaranException.describe(Status.fromThrowable(failure));
     }
 
     @Override
     public void onCompleted() {
-      handle(() -> end(
-          new CatamaranException(CatamaranException.OUTCOME_UNKNOWN, "The broker ended the stream."), true));
+      handle(() -> {
+        String message = "Broker " + broker + " ended the stream.";
+        end(new CatamaranException(CatamaranException.OUTCOME_UNKNOWN, message), true, message);
+      });
     }
   }
 }

@@ -167,6 +167,13 @@ final class Member {
     return failure;
   }
 
+  /** The topics of which it has no partition. */
+  Set<String> unassignedTopics() {
+    Set<String> topics = new LinkedHashSet<>(settings.getTopicsList());
+    for (Claim claim : claims.values()) topics.remove(claim.partition.getTopic());
+    return topics;
+  }
+
   boolean canResume() {
     return !token.isEmpty();
   }

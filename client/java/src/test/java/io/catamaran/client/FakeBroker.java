@@ -14,6 +14,7 @@ import io.catamaran.v1.GroupServiceGrpc;
 import io.catamaran.v1.ProduceSessionRequest;
 import io.catamaran.v1.ProduceSessionResponse;
 import io.catamaran.v1.ProducerServiceGrpc;
+import io.catamaran.v1.Topic;
 import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.inprocess.InProcessChannelBuilder;
@@ -88,6 +89,7 @@ final class FakeBroker implements AutoCloseable {
   final BlockingQueue<Call<ProduceSessionRequest, ProduceSessionResponse>> sessions = new LinkedBlockingQueue<>();
   final BlockingQueue<Call<ConsumeRequest, ConsumeResponse>> members = new LinkedBlockingQueue<>();
   final BlockingQueue<String> others = new LinkedBlockingQueue<>(); // brokers in the metadata
+  final BlockingQueue<String> topics = new LinkedBlockingQueue<>(); // that exist
   final String name = UUID.randomUUID().toString();
   private final Server server;
 
@@ -110,6 +112,9 @@ final class FakeBroker implements AutoCloseable {
           public void getMetadata(GetMetadataRequest request, StreamObserver<GetMetadataResponse> answers) {
             GetMetadataResponse.Builder answer = GetMetadataResponse.newBuilder();
             for (String other : others) answer.addBrokers(Broker.newBuilder().setAddress(other));
+            for (String topic : request.getTopicsList()) {
+              if (topics.contains(topic)) answer.addTopics(Topic.newBuilder().setName(topic));
+            }
             answers.onNext(answer.build());
             answers.onCompleted();
           }

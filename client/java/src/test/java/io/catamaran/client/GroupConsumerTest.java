@@ -39,6 +39,7 @@ class GroupConsumerTest {
   @BeforeEach
   void start() throws Exception {
     broker = new FakeBroker();
+    broker.topics.add("cars");
     consumer = new GroupConsumer(broker.brokers(), "billing", List.of("cars"), new GroupConsumerOptions());
     accept();
   }
