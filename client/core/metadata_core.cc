@@ -133,9 +133,9 @@ MonotonicTime MetadataCore::NextRequestWake() const {
   if (in_flight_ != kNoCorrelation) return deadline_;
   if (topics_.empty()) return kNever;
   if (AnyStale()) return not_before_;
-  const Duration age_max =
-      watch_.is_open() ? std::min(options_.age_max, kWatchCheckInterval) : options_.age_max;
-  const MonotonicTime outdated = refreshed_at_ + age_max;
+  const MonotonicTime check =
+      watch_.is_open() ? std::max(refreshed_at_, watch_.since) + kWatchCheckInterval : kNever;
+  const MonotonicTime outdated = std::min(refreshed_at_ + options_.age_max, check);
   const MonotonicTime watch = watch_.at.has_value() ? kNever : watch_.not_before;
   return std::max(not_before_, std::min(outdated, watch));
 }
