@@ -125,6 +125,8 @@ def check_kafka(root, published):
     if sorted(ports.values()) != sorted(of("EXPOSE").split()) or sorted(published) != [ports["client"], ports["kafka"]]:
         raise AssertionError(f"it listens on {ports} and exposes {of('EXPOSE')}, and the page publishes {published}")
     kcat = ["kcat", "-b", f"localhost:{ports['kafka']}", "-t", "greetings"]
+    # The health check passes before the broker serves clients.
+    brokers.wait_for("the Kafka port", lambda: subprocess.run([*kcat[:3], "-L"], capture_output=True).returncode == 0)
     output(*kcat, "-P", stdin="hello\n")
     if (read := output(*kcat, "-C", "-e", "-q")) != "hello\n":
         raise AssertionError(f"kcat has read {read!r}")

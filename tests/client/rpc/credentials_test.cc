@@ -153,7 +153,7 @@ TEST_F(CredentialsTest, AsksForAFreshTokenButNotForEver) {
   options_.login.token = [&asked] { return std::string(++asked == 2 ? "new" : "old"); };
   EXPECT_EQ(Login().value().principal, "Bearer new");
   EXPECT_EQ(ReasonOf(Login().status()), Reason::kLoginExpired);
-  EXPECT_EQ(asked, 5);
+  EXPECT_EQ(asked, 6) << "one is for learning the other brokers";
   EXPECT_EQ(OutcomeOf(Append()), Outcome::kUnknown) << "the server had taken the request";
 }
 
