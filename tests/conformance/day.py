@@ -241,7 +241,7 @@ def recreate(traffic: Traffic, partitions: int) -> None:
 @case(brokers=1, quick=True)
 def recreated_topic(cluster: Cluster, library: Library) -> str:
     """Clients continue in a topic that was deleted and created again. If it has fewer partitions, the first records
-    can be rejected."""
+    can fail."""
     traffic = begin(cluster, library)
     recreate(traffic, partitions=3)
     traffic.send()
@@ -251,9 +251,9 @@ def recreated_topic(cluster: Cluster, library: Library) -> str:
     recreate(traffic, partitions=2)
     deadline = time.monotonic() + PAUSE_SECONDS_MAX
     traffic.send()
-    while len(traffic.flush(may_reject=True)) < len(KEYS):
+    while len(traffic.flush(may_fail=True)) < len(KEYS):
         if time.monotonic() > deadline:
-            raise CaseFailed(f"records are still rejected {PAUSE_SECONDS_MAX} s after the topic was created again")
+            raise CaseFailed(f"records still fail {PAUSE_SECONDS_MAX} s after the topic was created again")
         traffic.turn()
     traffic.get_through()
     return traffic.finish(repeats_max=0, failed_commits_max=1)

@@ -57,7 +57,7 @@ class Traffic:
         self._unread |= {record["value"]: time.monotonic() for record in records}
         (driver or self.driver).do("send", topic=TOPIC, records=records, **where)
 
-    def flush(self, driver: Driver | None = None, may_reject: bool = False) -> list[Json]:
+    def flush(self, driver: Driver | None = None, may_fail: bool = False) -> list[Json]:
         """Returns the records that were stored, with partition and offset."""
         flushing, self._flushing = self._flushing, []
         results = (driver or self.driver).do("flush")["results"]
@@ -67,7 +67,7 @@ class Traffic:
         for record, result in zip(flushing, results, strict=True):
             if "error" not in result:
                 stored.append(record | result)
-            elif may_reject and result["error"]["outcome"] == "rejected":
+            elif may_fail:  # reading one of these records fails the case
                 self._unread.pop(record["value"], None)
             else:
                 raise CaseFailed(f"{shorten(record)} has the result {shorten(result)}")
@@ -99,7 +99,7 @@ class Traffic:
             self.repeats += 1
             return
         if record["value"] not in self._unread:
-            raise CaseFailed(f"{shorten(record)} was stored twice, or was rejected")
+            raise CaseFailed(f"{shorten(record)} was stored twice, or has failed")
         self._check_pause()
         self.pause_seconds = max(self.pause_seconds, time.monotonic() - self._unread.pop(record["value"]))
         self._positions[partition] = offset + 1
