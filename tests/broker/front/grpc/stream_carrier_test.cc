@@ -22,7 +22,7 @@ class RecordingSession final : public StreamSession<v1::ConsumeRequest> {
  public:
   void OnMessage(v1::ConsumeRequest request) override {
     (request.has_alive() ? replied : opened).Notify();
-    writer->ReadMore();
+    if (reads_on) writer->ReadMore();
   }
   void OnReadsDone() override {
     half_closed = true;
@@ -35,6 +35,7 @@ class RecordingSession final : public StreamSession<v1::ConsumeRequest> {
 
   std::shared_ptr<StreamWriter<ConsumeAnswer>> writer;
   Notification opened, replied, stopping, closed;
+  std::atomic<bool> reads_on{true};
   std::atomic<bool> half_closed{false};
   std::atomic<int> sent{0};
 };
@@ -137,10 +138,10 @@ class StreamCarrierTest : public testing::Test, private grpc::CallbackGenericSer
 
 TEST_F(StreamCarrierTest, SignsOfLifeAndRepliesPassRecordsThatWaitForAQuota) {
   RunIntoDebt(metadata::QuotaKind::kConsumedBytes);
+  session_->reads_on = false;  // so that no read begins before the queue is full
   ASSERT_NO_FATAL_FAILURE(Open());
   SendRecords(kStreamQueuedBytesMax);
-  // Takes the read that might have begun before the queue was full.
-  ASSERT_TRUE(stream_->Write(v1::ConsumeRequest()));
+  session_->writer->ReadMore();
   ExpectSignOfLifeAndReply();
   EXPECT_EQ(session_->sent, 0);
 }
