@@ -79,7 +79,10 @@ enum class Outcome : uint8_t {
   X(kPermissionDenied, "PERMISSION_DENIED", kPermissionDenied, false, kRejected)                \
   X(kTlsFailed, "TLS_FAILED", kUnavailable, false, kRejected)                                   \
   X(kUnknownUser, "UNKNOWN_USER", kNotFound, false, kRejected)                                  \
-  X(kUserExists, "USER_EXISTS", kAlreadyExists, false, kRejected)
+  X(kUserExists, "USER_EXISTS", kAlreadyExists, false, kRejected)                               \
+  X(kUnknownTransaction, "UNKNOWN_TRANSACTION", kNotFound, false, kRejected)                    \
+  X(kTransactionPending, "TRANSACTION_PENDING", kUnavailable, true, kRejected)                  \
+  X(kInvalidTransactionState, "INVALID_TRANSACTION_STATE", kFailedPrecondition, false, kRejected)
 
 enum class Reason : uint8_t {
 #define X(enumerator, name, code, retriable, outcome) enumerator,

@@ -82,6 +82,17 @@ struct SequenceTag : IdTag<false> {};
 using Sequence = StrongId<SequenceTag, int32_t>;
 inline constexpr Sequence kNoSequence{-1};
 
+// A producer id with one of its epochs.
+struct ProducerPair {
+  ProducerId id = kNoProducerId;
+  ProducerEpoch epoch = kNoProducerEpoch;
+  auto operator<=>(const ProducerPair&) const = default;
+};
+
+// Rises with each transaction of a producer id, from 1. 0: none.
+struct TransactionNumberTag : IdTag<true> {};
+using TransactionNumber = StrongId<TransactionNumberTag, int64_t>;
+
 // Index of a record in the metadata log.
 struct MetadataRevisionTag : IdTag<true> {};
 using MetadataRevision = StrongId<MetadataRevisionTag, int64_t>;

@@ -48,6 +48,8 @@ class TopicCoordinators : public std::enable_shared_from_this<TopicCoordinators<
   // Any thread. The answer comes on the executor. kLeaderUnknown: this broker doesn't lead the
   // key's partition, or can't read it now.
   void Submit(std::string key, Command command);
+  // The same for a command that names its partition.
+  void SubmitAt(PartitionIndex partition, Command command);
   // Any thread. Calls `visit` on the executor for the core of each partition that is served here,
   // then `done`. `all` is false if this broker is still loading one.
   void Visit(std::function<void(const Core&)> visit, absl::AnyInvocable<void(bool all)> done);
@@ -62,6 +64,7 @@ class TopicCoordinators : public std::enable_shared_from_this<TopicCoordinators<
   void OnImage(const metadata::ImageRef& image, const metadata::MetadataDelta& delta);
   void Lead(const metadata::TopicState& topic, PartitionIndex index, LeaderEpoch epoch);
   void Close(const CoordinatorRef& coordinator, const absl::Status& reason);
+  void Pass(PartitionIndex partition, Command command);
   void TickWithin(Duration interval);
   void OnTick();
 
@@ -174,18 +177,30 @@ template <CoordinatorCore Core>
 void TopicCoordinators<Core>::Submit(std::string key, Command command) {
   options_->executor->Post([self = this->shared_from_this(), key = std::move(key),
                             command = std::move(command)]() mutable {
-    if (self->stopping_) return Core::Reject(std::move(command), CoordinatorStops());
     const absl::StatusOr<Place> place = self->Find(key);
-    const auto it =
-        place.ok() ? self->coordinators_.find(place->partition) : self->coordinators_.end();
-    if (it == self->coordinators_.end()) {
-      return Core::Reject(
-          std::move(command),
-          CoordinatorChanges(self->options_->topic.subject, "this broker isn't the coordinator"));
-    }
-    const CoordinatorRef coordinator = it->second;
-    coordinator->Submit(std::move(command));
+    self->Pass(place.ok() ? place->partition : PartitionIndex(-1), std::move(command));
   });
+}
+
+template <CoordinatorCore Core>
+void TopicCoordinators<Core>::SubmitAt(PartitionIndex partition, Command command) {
+  options_->executor->Post(
+      [self = this->shared_from_this(), partition, command = std::move(command)]() mutable {
+        self->Pass(partition, std::move(command));
+      });
+}
+
+template <CoordinatorCore Core>
+void TopicCoordinators<Core>::Pass(PartitionIndex partition, Command command) {
+  if (stopping_) return Core::Reject(std::move(command), CoordinatorStops());
+  const auto it = coordinators_.find(partition);
+  if (it == coordinators_.end()) {
+    return Core::Reject(
+        std::move(command),
+        CoordinatorChanges(options_->topic.subject, "this broker isn't the coordinator"));
+  }
+  const CoordinatorRef coordinator = it->second;
+  coordinator->Submit(std::move(command));
 }
 
 template <CoordinatorCore Core>

@@ -22,7 +22,7 @@ enum class Operation : uint8_t {
   kAlterConfigs,
   kIdempotentWrite,  // on the cluster; whoever can write to some topic has it
 };
-enum class Resource : uint8_t { kTopic, kGroup, kCluster };
+enum class Resource : uint8_t { kTopic, kGroup, kCluster, kTransactionalId };
 
 // What a call competes with when the broker is overloaded (broker/front/admission.h). By priority.
 enum class Work : uint8_t { kControl, kReading, kWriting };
@@ -113,19 +113,37 @@ constexpr Work WorkOf(Operation operation, Resource resource) {
   X(SecurityService, CheckAccess, Unary, security, Together, kDescribe, kCluster)       \
   X(SecurityService, ListQuotas, Unary, security, Together, kDescribeConfigs, kCluster) \
   X(SecurityService, UpdateQuota, Unary, security, Together, kAlterConfigs, kCluster)
+// Transact also needs the right to write to its transactional id.
+#define CATAMARAN_TRANSACTION_SERVICE(X)                                                       \
+  X(TransactionService, Transact, Unary, transactions, Alone, kWrite, kTopic)                  \
+  X(TransactionService, GetWriter, Unary, transactions, Together, kDescribe, kTransactionalId) \
+  X(TransactionService, ListTransactions, Unary, transactions, Together, kDescribe,            \
+    kTransactionalId)                                                                          \
+  X(TransactionService, DescribeTransaction, Unary, transactions, Together, kDescribe,         \
+    kTransactionalId)                                                                          \
+  X(TransactionService, AbortTransaction, Unary, transactions, Together, kWrite, kTransactionalId)
+// Only for brokers, on their own port (proto/catamaran/internal/v1/transactions.proto).
+#define CATAMARAN_PEER_SERVICE(X)                                        \
+  X(PeerService, Permit, Unary, peers, Together, kAlter, kCluster)       \
+  X(PeerService, WritePart, Unary, peers, Together, kWrite, kTopic)      \
+  X(PeerService, WriteMarkers, Unary, peers, Together, kAlter, kCluster) \
+  X(PeerService, Inquire, Unary, peers, Together, kAlter, kCluster)      \
+  X(PeerService, AbortProducer, Unary, peers, Together, kAlter, kCluster)
 
-#define CATAMARAN_METHODS(X)     \
-  CATAMARAN_PRODUCER_SERVICE(X)  \
-  CATAMARAN_CONSUMER_SERVICE(X)  \
-  CATAMARAN_BATCH_SERVICE(X)     \
-  CATAMARAN_GROUP_SERVICE(X)     \
-  CATAMARAN_TOPIC_SERVICE(X)     \
-  CATAMARAN_CLUSTER_SERVICE(X)   \
-  CATAMARAN_QUORUM_SERVICE(X)    \
-  CATAMARAN_BROKER_SERVICE(X)    \
-  CATAMARAN_CONFIG_SERVICE(X)    \
-  CATAMARAN_PARTITION_SERVICE(X) \
-  CATAMARAN_SECURITY_SERVICE(X)
+#define CATAMARAN_METHODS(X)       \
+  CATAMARAN_PRODUCER_SERVICE(X)    \
+  CATAMARAN_CONSUMER_SERVICE(X)    \
+  CATAMARAN_BATCH_SERVICE(X)       \
+  CATAMARAN_GROUP_SERVICE(X)       \
+  CATAMARAN_TOPIC_SERVICE(X)       \
+  CATAMARAN_CLUSTER_SERVICE(X)     \
+  CATAMARAN_QUORUM_SERVICE(X)      \
+  CATAMARAN_BROKER_SERVICE(X)      \
+  CATAMARAN_CONFIG_SERVICE(X)      \
+  CATAMARAN_PARTITION_SERVICE(X)   \
+  CATAMARAN_SECURITY_SERVICE(X)    \
+  CATAMARAN_TRANSACTION_SERVICE(X) \
+  CATAMARAN_PEER_SERVICE(X)
 
 enum class Method : uint8_t {
 #define X(service, method, ...) k##method,
@@ -140,6 +158,7 @@ struct MethodInfo {
   Operation operation;
   Resource resource;
   bool needs_metadata;  // only the quorum is answered for before this broker has the metadata
+  constexpr bool is_public() const { return !label.starts_with("PeerService/"); }
   constexpr Work work() const { return WorkOf(operation, resource); }
 };
 

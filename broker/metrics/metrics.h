@@ -59,6 +59,15 @@ namespace catamaran::broker {
     "Damaged places in partition logs that were repaired from another replica")                    \
   X(kGroupRebalances, "group_rebalances_total", "",                                                \
     "Rebalances of consumer groups: changes of the members' partitions")                           \
+  X(kTransactionsCommitted, "transactions_committed_total", "",                                    \
+    "Transactions that were committed")                                                            \
+  X(kTransactionsAborted, "transactions_aborted_total", "",                                        \
+    "Transactions that were aborted, for any reason")                                              \
+  X(kTransactionsTimedOut, "transactions_timed_out_total", "",                                     \
+    "Transactions that were aborted because of their timeout")                                     \
+  X(kTransactionsOrphaned, "transactions_orphaned_total", "",                                      \
+    "Parts of transactions that a partition or group aborted, since their coordinator didn't "     \
+    "know them")                                                                                   \
   X(kSegmentsDeleted, "log_segments_deleted_total", "",                                            \
     "Segments that were deleted by retention or by delete-records")                                \
   X(kCompactionRuns, "compaction_runs_total", "", "Finished compactions of partition logs")        \

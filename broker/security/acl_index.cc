@@ -48,6 +48,7 @@ std::optional<Resource> ResourceOf(metadata::AclResource resource) {
   if (resource == metadata::AclResource::kTopic) return Resource::kTopic;
   if (resource == metadata::AclResource::kGroup) return Resource::kGroup;
   if (resource == metadata::AclResource::kCluster) return Resource::kCluster;
+  if (resource == metadata::AclResource::kTransactionalId) return Resource::kTransactionalId;
   return std::nullopt;
 }
 

@@ -65,7 +65,7 @@ class AclIndex {
 
   const std::shared_ptr<const metadata::SecurityState::Acls> acls_;  // owns the texts
   // By Resource, then by principal.
-  std::array<absl::flat_hash_map<absl::string_view, Grants>, 3> grants_;
+  std::array<absl::flat_hash_map<absl::string_view, Grants>, 4> grants_;
 };
 
 }  // namespace catamaran::broker

@@ -74,10 +74,10 @@ bool IsQuickToPrepare(std::string_view batch, const metadata::TopicConfig& confi
 }
 
 absl::Status Prepare(const ServiceContext& context, const metadata::TopicConfig& config,
-                     Dialect dialect, std::string* batch) {
-  absl::Status status = ValidateBatch(*batch, config, context, dialect);
+                     Dialect dialect, bool in_transaction, std::string* batch) {
+  absl::Status status = ValidateBatch(*batch, config, context, dialect, in_transaction);
   if (!status.ok() && dialect == Dialect::kKafka && CorrectMaxTimestamp(status, batch)) {
-    status = ValidateBatch(*batch, config, context, dialect);
+    status = ValidateBatch(*batch, config, context, dialect, in_transaction);
   }
   if (!status.ok() || !config.codec || ParseBatchHeader(*batch)->codec() == config.codec) {
     return status;
@@ -102,18 +102,19 @@ void CheckAndDispatch(const ServiceContext& context, AppendRequest& request, con
   for (size_t i = 0; i < request.batches.size(); ++i) {
     AppendRequest::Batch& batch = request.batches[i];
     const absl::StatusOr<FoundPartition>& partition = targets[i];
-    const absl::Status status =
-        partition.ok() ? Prepare(context, partition->topic->config, request.dialect, &batch.bytes)
-                       : partition.status();
+    const absl::Status status = partition.ok()
+                                    ? Prepare(context, partition->topic->config, request.dialect,
+                                              batch.transaction.has_value(), &batch.bytes)
+                                    : partition.status();
     if (!status.ok()) {
       CountAppend(*context.counters, status, 0, Duration(0));
       gather->Set(i, status);
       continue;
     }
-    AppendValid(context, *partition, std::move(batch.bytes), request.policy, arrived,
-                [gather, i](absl::StatusOr<ProduceOutcome> outcome) {
-                  gather->Set(i, std::move(outcome));
-                });
+    AppendValid(
+        context, *partition, std::move(batch.bytes), request.policy, arrived,
+        [gather, i](absl::StatusOr<ProduceOutcome> outcome) { gather->Set(i, std::move(outcome)); },
+        batch.transaction.value_or(storage::TransactionTerms()));
   }
 }
 
@@ -149,12 +150,16 @@ void Append(const ServiceContext& context, const CallContext& call, AppendReques
 }
 
 void AppendValid(const ServiceContext& context, const FoundPartition& partition, std::string batch,
-                 const AckPolicy& policy, MonotonicTime arrived, ProduceReply reply) {
+                 const AckPolicy& policy, MonotonicTime arrived, ProduceReply reply,
+                 const storage::TransactionTerms& transaction) {
   ProduceCommand command;
+  command.transaction = transaction;
   command.acks = policy.acks;
   command.raise_to_sync = policy.raise_to_sync;
   command.deadline = policy.deadline;
-  command.successors = context.producer_ids->successors();
+  // Anybody can ask for a successor of any id, which must not stop a transaction.
+  if (transaction.number == TransactionNumber(0))
+    command.successors = context.producer_ids->successors();
   command.expected_epoch = partition.expected_epoch;
   command.reply = [arrived, bytes = batch.size(), clock = context.clock,
                    counters = context.counters,
@@ -167,16 +172,18 @@ void AppendValid(const ServiceContext& context, const FoundPartition& partition,
 }
 
 absl::Status ValidateBatch(std::string_view batch, const metadata::TopicConfig& config,
-                           const ServiceContext& context, Dialect dialect) {
+                           const ServiceContext& context, Dialect dialect, bool in_transaction) {
   ValidationOptions options = ToValidationOptions(config, context.clock->WallNow());
   options.decompressed_bytes_max = context.limits.decompressed_bytes_max;
   options.lists_invalid_records = dialect == Dialect::kKafka;
   CATAMARAN_RETURN_IF_ERROR(ValidateProducedBatch(batch, options));
   CATAMARAN_ASSIGN_OR_RETURN(BatchHeader header, ParseBatchHeader(batch));
+  if (in_transaction) return absl::OkStatus();  // its coordinator has checked the producer
   if (header.is_transactional()) {
     return MakeError(
-        Reason::kNotSupported,
-        "This version doesn't support transactions. Send the batch without the transactional bit.",
+        Reason::kInvalidTransactionState,
+        "The batch has the transactional bit, but isn't part of a transaction. Clear the bit, or "
+        "use Transact or a Kafka producer with a transactional id.",
         {{"producer_id", absl::StrCat(header.producer_id.value())}});
   }
   // Another cluster's ids aren't ours (metadata/image/producer_id_ranges.h).

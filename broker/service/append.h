@@ -33,6 +33,8 @@ struct AppendRequest {
   struct Batch {
     PartitionAddress partition;
     std::string bytes;  // one record batch (docs/formats.md)
+    // Only Transactions sets it. Without it, a transactional batch is rejected.
+    std::optional<storage::TransactionTerms> transaction = std::nullopt;
   };
   std::vector<Batch> batches;
   AckPolicy policy;
@@ -54,13 +56,15 @@ void Append(const ServiceContext& context, const CallContext& call, AppendReques
 
 // Appends one batch that ValidateBatch accepted. `arrived`: for the metric of the latency.
 void AppendValid(const ServiceContext& context, const FoundPartition& partition, std::string batch,
-                 const AckPolicy& policy, MonotonicTime arrived, ProduceReply reply);
+                 const AckPolicy& policy, MonotonicTime arrived, ProduceReply reply,
+                 const storage::TransactionTerms& transaction = {});
 
 // The one validation of a batch. Also kUnknownProducer for a producer id that was never issued,
-// kLeaderUnknown while that isn't sure, and kNotSupported for transactional batches, since nothing
-// would ever end their transaction.
+// kLeaderUnknown while that isn't sure, and kInvalidTransactionState for a transactional batch
+// that isn't `in_transaction`, since nothing would ever end it.
 absl::Status ValidateBatch(std::string_view batch, const metadata::TopicConfig& config,
-                           const ServiceContext& context, Dialect dialect = Dialect::kOurs);
+                           const ServiceContext& context, Dialect dialect = Dialect::kOurs,
+                           bool in_transaction = false);
 
 // ProducerIds::Issue, for a caller that can write to the cluster.
 void IssueProducerId(const ServiceContext& context, const Caller& caller,

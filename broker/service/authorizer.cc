@@ -22,10 +22,10 @@ constexpr const char* kOperationWords[] = {"read",
 constexpr const char* kOperationNames[] = {
     "read",          "write",           "create", "delete", "alter", "describe", "describe_configs",
     "alter_configs", "idempotent_write"};
-constexpr const char* kResourceWords[] = {"topic", "group", "cluster"};
+constexpr const char* kResourceWords[] = {"topic", "group", "cluster", "transactional id"};
 static_assert(std::size(kOperationWords) == static_cast<size_t>(Operation::kIdempotentWrite) + 1);
 static_assert(std::size(kOperationNames) == std::size(kOperationWords));
-static_assert(std::size(kResourceWords) == static_cast<size_t>(Resource::kCluster) + 1);
+static_assert(std::size(kResourceWords) == static_cast<size_t>(Resource::kTransactionalId) + 1);
 
 class OpenAuthorizer final : public Authorizer {
   bool Allows(const Caller&, Operation, const NamedResource&) const override { return true; }
@@ -57,7 +57,7 @@ absl::Status Denial(const Caller& caller, Operation operation, const NamedResour
 Resource DeniedKind(const absl::Status& denial) {
   const ErrorDetail detail = GetErrorDetail(denial).value_or(ErrorDetail());
   for (const auto& [key, value] : detail.metadata) {
-    for (const Resource kind : {Resource::kTopic, Resource::kGroup}) {
+    for (const Resource kind : {Resource::kTopic, Resource::kGroup, Resource::kTransactionalId}) {
       if (key == kDeniedKindKey && value == NameOf(kind)) return kind;
     }
   }

@@ -21,6 +21,9 @@ struct NamedResource {
 inline constexpr NamedResource kTheCluster = {Resource::kCluster, std::nullopt};
 inline NamedResource TopicNamed(std::string_view name) { return {Resource::kTopic, name}; }
 inline NamedResource GroupNamed(std::string_view name) { return {Resource::kGroup, name}; }
+inline NamedResource TransactionalIdNamed(std::string_view name) {
+  return {Resource::kTransactionalId, name};
+}
 
 // The error for a caller that isn't allowed: kPermissionDenied.
 absl::Status Denial(const Caller& caller, Operation operation, const NamedResource& resource);

@@ -44,6 +44,19 @@ void ProducerIds::Hand(Waiting waiting) {
   if (ask) Ask(state_, service_, self_);
 }
 
+std::optional<ProducerId> ProducerIds::NextAtHand(int64_t divisor, int64_t remainder) {
+  {
+    MutexLock lock(&state_->mu);
+    while (state_->next < state_->end) {
+      const ProducerId id = state_->Take({});
+      if (id.value() % divisor == remainder) return id;
+    }
+    if (std::exchange(state_->asking, true)) return std::nullopt;
+  }
+  Ask(state_, service_, self_);
+  return std::nullopt;
+}
+
 void ProducerIds::Issue(const std::optional<ProducerIdentity>& current,
                         absl::AnyInvocable<void(absl::StatusOr<ProducerIdentity>)> reply) {
   constexpr int32_t kEpochMax = std::numeric_limits<int16_t>::max();

@@ -64,7 +64,10 @@ class ProducerIds {
 
   // A new id. Replies at once or on the metadata service's executor.
   void Next(Reply reply) { Hand({std::nullopt, std::move(reply)}); }
-  // The same for who gives up `id`.
+  // A new id that leaves `remainder` when divided by `divisor`. nullopt: none is at hand, and more
+  // were asked for.
+  std::optional<ProducerId> NextAtHand(int64_t divisor, int64_t remainder);
+  // The same as Next for who gives up `id`.
   void NextInPlaceOf(ProducerId id, Reply reply) { Hand({id, std::move(reply)}); }
 
   // Of an identity that a client names. kUnknownProducer when it was never issued: else whoever

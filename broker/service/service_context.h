@@ -22,6 +22,7 @@ namespace catamaran::broker {
 class OtherBrokers;
 class Quorum;
 class TallyCache;
+class Transactions;
 
 // Everything must outlive the calls.
 struct ServiceContext {
@@ -35,6 +36,7 @@ struct ServiceContext {
   TopicCatalog* catalog = nullptr;
   ReplicaManager* replicas = nullptr;
   ProducerIds* producer_ids = nullptr;
+  Transactions* transactions = nullptr;
   Counters* counters = nullptr;
   ApiLimits limits;
 

@@ -46,6 +46,14 @@ struct SyncTarget {
   std::vector<std::shared_ptr<File>> files;  // usually one: the active segment's log file
 };
 
+// The producer's transactional batches from `first_offset` up to the marker are aborted.
+struct AbortedTransaction {
+  ProducerId producer = kNoProducerId;
+  Offset first_offset{0};
+  Offset marker{0};
+  bool operator==(const AbortedTransaction&) const = default;
+};
+
 // Whole batches, in order. The first one can begin below the requested offset, since the batch that
 // contains it is returned whole.
 struct ReadResult {
@@ -53,6 +61,8 @@ struct ReadResult {
   size_t bytes = 0;
   bool from_disk = false;
   Offset next_offset{0};  // where the next read continues
+  // Of a read of committed records: all that overlap the batches, by first offset.
+  std::vector<AbortedTransaction> aborted = {};
 };
 
 class ReadJob {

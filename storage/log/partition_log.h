@@ -58,9 +58,36 @@ struct Appended {
   bool duplicate = false;                  // a retry: these are the offsets of its first append
 };
 
+// What a transactional batch or a marker (base/batch/marker.h) needs in order to be staged.
+struct TransactionTerms {
+  // Of a batch: the transaction that its coordinator has permitted. Unless it's higher than that of
+  // the producer's last marker, the batch is rejected (kTransactionPending).
+  TransactionNumber number{0};
+  // Of a batch: the first one of its epoch must have sequence 0, also from an unknown producer.
+  bool starts_at_zero = false;
+  // Of an abort marker without a number: it's written only if the producer's open transaction
+  // begins at this offset.
+  std::optional<Offset> orphan_at = std::nullopt;
+};
+
+// A transaction without a marker.
+struct OpenTransaction {
+  ProducerPair producer;
+  Offset first_offset{0};
+  bool operator==(const OpenTransaction&) const = default;
+};
+
+struct ProducerDescription {
+  ProducerPair producer;
+  Sequence last_sequence = kNoSequence;
+  TimestampMs last_seen{0};
+  std::optional<Offset> open_from;  // the first offset of its open transaction
+};
+
 // A batch to append, already validated (ValidateProducedBatch) for this topic.
 struct StageRequest {
   std::string bytes;  // one batch; the log sets its base offset, epoch (and log-append time)
+  TransactionTerms transaction = {};
 };
 
 struct StageResult {

@@ -20,7 +20,7 @@ import tempfile
 BASE = ["base", "base/batch"]
 METADATA = ["metadata/image", "metadata/controller", "metadata/service"]
 REPLICA = ["broker/metrics", "broker/clocks", "broker/peer", "broker/replica/core", "broker/replica/driver"]
-GROUPS = ["broker/coordinator", "broker/coordinator/group"]
+GROUPS = ["broker/coordinator", "broker/coordinator/group", "broker/coordinator/rules", "broker/coordinator/transaction"]
 ARROWS = {
     "base": [],
     "base/batch": ["base"],
@@ -46,7 +46,9 @@ ARROWS = {
         "broker/runtime", "broker/config", "broker/replica/core", *METADATA, "raft/driver", "proto", *BASE
     ],
     "broker/replica/driver": [*REPLICA, *METADATA, "storage", *BASE],
-    "broker/coordinator/group": ["metadata/image", "proto", *BASE],
+    "broker/coordinator/group": ["broker/coordinator/rules", "metadata/image", "proto", *BASE],
+    "broker/coordinator/transaction": ["broker/coordinator/rules", "metadata/image", "proto", *BASE],
+    "broker/coordinator/rules": BASE,
     "broker/coordinator": [*REPLICA, *GROUPS, *METADATA, "storage", "proto", *BASE],
     "broker/service": [
         "broker/methods", "broker/security", *REPLICA, *GROUPS, *METADATA, "storage", "raft/driver", *BASE

@@ -79,6 +79,17 @@ struct HeartbeatCommand {
 
 using PartitionOffsets = std::vector<std::pair<TopicPartitionId, StoredOffset>>;
 
+// Makes a commit a part of a transaction: its offsets are pending until EndInGroupCommand.
+struct CommitTransaction {
+  ProducerPair producer;
+  TransactionNumber number{0};
+  // Of Kafka's protocol: when the request's connection was accepted. See OldConnection().
+  std::optional<MonotonicTime> connected_at = std::nullopt;
+  // Of Transact: for each offset, the first one that was processed, or -1. Unless this is empty,
+  // the outcome of any offset that can't be stored is the error of the whole command.
+  std::vector<Offset> first_offsets = {};
+};
+
 // Replies with one outcome per offset, in the order given: kFencedMemberEpoch if the partition
 // isn't assigned to the member. Errors of the whole request: kUnknownMember, kFencedMemberEpoch,
 // kGroupNotEmpty (sender isn't a member). A negative offset removes the committed one.
@@ -90,6 +101,25 @@ struct CommitCommand {
   PartitionOffsets offsets;  // committed_at, member_epoch and sequence are filled in
   GroupReply<std::vector<absl::Status>> reply;
   std::string instance_id;  // of a classic member
+  // More errors with it: kTransactionPending (it has ended here, or another one is in the way),
+  // kVersionMismatch (a committed offset is past a first offset).
+  std::optional<CommitTransaction> transaction = std::nullopt;
+};
+
+// Commits or drops the pending offsets of one transaction. It can be repeated, and can come late.
+struct EndInGroupCommand {
+  std::string group;
+  ProducerId producer = kNoProducerId;
+  TransactionNumber number{0};
+  bool commits = false;
+  GroupReply<bool> reply;  // whether it had pending offsets
+};
+
+// A transaction that has pending offsets in a group.
+struct PendingTransaction {
+  std::string group;
+  ProducerPair producer;
+  TransactionNumber number{0};
 };
 
 struct FetchOffsetsCommand {
@@ -98,7 +128,14 @@ struct FetchOffsetsCommand {
   std::optional<TopicPartitionId> after;   // only partitions after this one
   size_t count_max = SIZE_MAX;             // at most this many
   GroupReply<PartitionOffsets> reply;      // only partitions with committed offsets
+  enum class IfPending : uint8_t {
+    kIgnore,
+    kMark,  // a partition with a pending offset is listed with kUnstableOffset
+    kWait,  // for the transactions that are pending now; kTransactionPending if that takes long
+  };
+  IfPending if_pending = IfPending::kIgnore;
 };
+inline constexpr Offset kUnstableOffset{-2};
 
 // Error without `fence_members`: kGroupNotEmpty.
 struct AlterOffsetsCommand {

@@ -11,10 +11,12 @@
 #include "broker/front/api/group_api.h"
 #include "broker/front/api/offsets_api.h"
 #include "broker/front/api/partition_api.h"
+#include "broker/front/api/peer_api.h"
 #include "broker/front/api/produce_api.h"
 #include "broker/front/api/quorum_api.h"
 #include "broker/front/api/security_api.h"
 #include "broker/front/api/topic_api.h"
+#include "broker/front/api/transaction_api.h"
 
 namespace catamaran::broker {
 
@@ -33,6 +35,8 @@ struct ApiHandlers {
   ConfigApi* configs = nullptr;
   PartitionApi* partitions = nullptr;
   SecurityApi* security = nullptr;
+  TransactionApi* transactions = nullptr;
+  PeerApi* peers = nullptr;
 };
 
 }  // namespace catamaran::broker

@@ -55,6 +55,8 @@ struct PartitionView {
   bool end_known = true;
   // A compacted topic's leader: it has all tombstones from here on.
   std::optional<Offset> tombstones_from;
+  // Its transaction begins at last_stable. kNoProducerId: last_stable is the high watermark.
+  ProducerId unstable_producer = kNoProducerId;
 };
 
 struct ProduceOutcome {
@@ -76,6 +78,9 @@ struct ProduceCommand {
   // Checked when the batch is staged, since its producer might replace its id while the batch
   // waits. Null: ids are never replaced.
   const ProducerSuccessors* successors = nullptr;
+  // For a transactional batch or a marker. A marker passes all limits, and one that is outdated
+  // succeeds as a duplicate.
+  storage::TransactionTerms transaction;
   ProduceReply reply;
 };
 
@@ -123,7 +128,8 @@ struct ReadCommand {
 struct OffsetAnswer {
   PartitionView view;
   std::optional<storage::OffsetAndTimestamp> found;
-  storage::EpochStart end_of_epoch = {};  // see PartitionLog::EndOfEpoch
+  storage::EpochStart end_of_epoch = {};                     // see PartitionLog::EndOfEpoch
+  std::vector<storage::ProducerDescription> producers = {};  // by id
 };
 using OffsetReply = absl::AnyInvocable<void(absl::StatusOr<OffsetAnswer>)>;
 
@@ -135,8 +141,16 @@ struct OffsetCommand {
   // the request (kLeaderUnknown) until it knows that offset for all in-sync replicas.
   bool wants_end = false;
   LeaderEpoch end_of = kNoLeaderEpoch;  // without a time: for OffsetAnswer::end_of_epoch
+  bool wants_producers = false;         // without a time: for OffsetAnswer::producers
   std::optional<LeaderEpoch> expected_epoch;
   OffsetReply reply;
+};
+
+// A transaction that is open in a partition that this broker leads.
+struct LedTransaction {
+  TopicPartitionId partition;
+  LeaderEpoch leader_epoch{0};
+  storage::OpenTransaction open;
 };
 
 using DeleteRecordsReply = absl::AnyInvocable<void(absl::StatusOr<Offset>)>;

@@ -55,6 +55,9 @@ class ReplicaManager {
   void ListOffset(const CatalogTopic& topic, PartitionIndex partition, OffsetCommand command);
   void DeleteRecords(const CatalogTopic& topic, PartitionIndex partition,
                      DeleteRecordsCommand command);
+  // Calls `reply` once, on any thread, with the open transactions of all partitions that this
+  // broker leads. Partitions without one cost nothing.
+  void ListOpenTransactions(absl::AnyInvocable<void(std::vector<LedTransaction>)> reply);
 
   // Identifies a read for CancelReads; never 0.
   uint64_t NextReadToken() { return next_token_.fetch_add(1, std::memory_order_relaxed); }

@@ -221,8 +221,8 @@ absl::StatusOr<AccessExplanation> CheckAccess(const ServiceContext& context, con
   const std::optional<Resource> kind = ResourceOf(question.resource);
   if (!operation || !kind || (kind != Resource::kCluster && question.name.empty())) {
     return MakeError(Reason::kInvalidArgument,
-                     "Ask about one operation, such as read, and about the cluster or one topic or "
-                     "group. No call needs 'all', 'cluster-action' or a transactional id.");
+                     "Ask about one operation, such as read, and about the cluster or one topic, "
+                     "group or transactional id. No call needs 'all' or 'cluster-action'.");
   }
   AccessExplanation explanation = authorizer.Explain(
       asked, *operation,

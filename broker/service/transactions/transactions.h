@@ -1,0 +1,119 @@
+// What the fronts can do with transactions. broker/coordinator/transaction/README.md has the rules.
+#pragma once
+
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "broker/coordinator/group/commands.h"
+#include "broker/coordinator/transaction/commands.h"
+#include "broker/service/append.h"
+#include "broker/service/service_context.h"
+
+namespace catamaran::broker {
+
+class TransactionNetwork;
+
+// Who writes in a transaction of Kafka's protocol.
+struct TransactionalSender {
+  std::string id;
+  // KIP-890: a write adds its partition or group to the transaction, and each transaction has its
+  // own epoch.
+  bool adds = false;
+};
+
+// The records and offsets of a call of Transact, or those of them that one broker stores.
+struct TransactionPart {
+  struct Batch {
+    TopicPartitionId partition;
+    std::string bytes;
+  };
+  WriteTicket ticket;
+  std::vector<Batch> batches;  // those of one partition are in order
+  std::string group;           // empty: no offsets
+  std::string member_id;
+  int32_t member_epoch = 0;
+  PartitionOffsets offsets;
+  std::vector<Offset> first_offsets;  // as in CommitTransaction
+};
+
+struct TransactionListing {
+  std::vector<TransactionDescription> transactions;  // in no order
+  bool is_whole = true;  // false: some are still being loaded, or rights aren't known
+};
+
+// Of the partitions and groups that this broker leads, as of the last few seconds.
+struct OpenTransactionStats {
+  int64_t open = 0;        // each counts once for each of its partitions and groups here
+  Duration oldest_age{0};  // since this broker first saw it
+};
+
+// Thread-safe. Each method calls its reply exactly once, on any thread, and begins with Authorize.
+// kLeaderUnknown: another broker coordinates the id (see Locate), or none does at present.
+class Transactions {
+ public:
+  // `context` must outlive it and the calls.
+  Transactions(const ServiceContext* context, std::shared_ptr<TransactionNetwork> network)
+      : context_(context), network_(std::move(network)) {}
+
+  // Whether the cluster's feature level has transactions. Otherwise kUnsupportedVersion.
+  absl::Status CheckEnabled() const;
+  // Errors: a denial, those of CheckEnabled, kInvalidArgument (not a valid id).
+  absl::Status Authorize(const CallContext& call, Operation operation, const std::string& id) const;
+
+  // Which broker coordinates an id. Waits for a while until there is one. `create`: the first id of
+  // a cluster creates the internal topic; without it, the error is kUnknownTransaction.
+  void Locate(const CallContext& call, Operation operation, const std::string& id, bool create,
+              Reply<BrokerId> found);
+  // The brokers that coordinate ids, and kNoBroker if some ids have none.
+  std::set<BrokerId> Coordinators() const;
+
+  // ---- on the coordinator's broker ----
+  // kInvalidArgument with the metadata `timeout_ms_max` for a timeout out of range.
+  void Init(const CallContext& call, InitProducerCommand command);
+  // The caller has found the partitions with the right to write, and has the right to read the
+  // groups. This fills in the revision.
+  void Add(const CallContext& call, PermitCommand command);
+  void End(const CallContext& call, EndTransactionCommand command);
+  // The same holds for its participants.
+  void BeginWrite(const CallContext& call, BeginWriteCommand command);
+  // Has each participant store its part of `whole`, and replies with each batch's base offset. Any
+  // error is a rejection once FinishWrite has got it.
+  void Write(TransactionPart whole, Reply<std::vector<Offset>> reply);
+  void FinishWrite(FinishWriteCommand command);
+  void GetWriter(const CallContext& call, GetWriterCommand command);
+  // Leaves out the topics and groups that the caller can't describe.
+  void Describe(const CallContext& call, DescribeTransactionCommand command);
+  void Abort(const CallContext& call, const std::string& id, Reply<bool> reply);
+  // The ids that are coordinated here and that the caller can describe.
+  void List(const CallContext& call, TransactionFilter filter,
+            absl::AnyInvocable<void(TransactionListing)> reply);
+
+  // ---- on any broker ----
+  // As Append (append.h), after the coordinator has permitted the transactional batches. Its errors
+  // (PermitCommand, kLeaderUnknown) are those of each batch. kTransactionPending also means that a
+  // permit had run out: the client's retry gets a new one.
+  void Append(const CallContext& call, const TransactionalSender& sender, AppendRequest request,
+              Task dispatched, Reply<AppendAnswer> reply);
+  // As Groups::Commit, on the group's coordinator. `command.transaction` must be set, except for
+  // its number.
+  void CommitOffsets(const CallContext& call, const TransactionalSender& sender,
+                     CommitCommand command);
+  // Aborts the whole open transaction of a producer. Needs the right to alter the cluster.
+  void AbortProducer(const CallContext& call, ProducerPair producer, Reply<bool> reply);
+  // On the partition's leader. Needs the right to read the topic.
+  void DescribeProducers(const CallContext& call, const PartitionAddress& partition,
+                         Reply<std::vector<storage::ProducerDescription>> reply);
+
+  OpenTransactionStats stats() const;
+
+ private:
+  template <class Command>
+  void Submit(const CallContext& call, Operation operation, Command command);
+
+  const ServiceContext* const context_;
+  const std::shared_ptr<TransactionNetwork> network_;
+};
+
+}  // namespace catamaran::broker
