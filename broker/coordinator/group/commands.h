@@ -266,6 +266,7 @@ struct ClassicLeaveCommand {
 using GroupCommand =
     std::variant<HeartbeatCommand, CommitCommand, FetchOffsetsCommand, AlterOffsetsCommand,
                  DeleteOffsetsCommand, DeleteGroupCommand, DescribeGroupCommand, ClassicJoinCommand,
-                 ClassicSyncCommand, ClassicHeartbeatCommand, ClassicLeaveCommand>;
+                 ClassicSyncCommand, ClassicHeartbeatCommand, ClassicLeaveCommand,
+                 EndInGroupCommand>;
 
 }  // namespace catamaran::broker

@@ -38,6 +38,7 @@ void GroupCoordinator::Handle(GroupCommand command, const Times& now) {
     const Times& now;
     void operator()(HeartbeatCommand& of) const { core.Heartbeat(std::move(of), now); }
     void operator()(CommitCommand& of) const { core.Commit(std::move(of), now); }
+    void operator()(EndInGroupCommand& of) const { core.EndInGroup(std::move(of), now); }
     void operator()(FetchOffsetsCommand& of) const { core.FetchOffsets(std::move(of)); }
     void operator()(AlterOffsetsCommand& of) const {
       core.RemoveLateMembers(of.group, now);

@@ -100,6 +100,7 @@ class GroupCoordinator {
   static void Reject(GroupCommand command, const absl::Status& status);
   void Heartbeat(HeartbeatCommand command, const Times& now);
   void Commit(CommitCommand command, const Times& now);
+  void EndInGroup(EndInGroupCommand command, const Times& now);
   void FetchOffsets(FetchOffsetsCommand command);
   void AlterOffsets(AlterOffsetsCommand command, const Times& now);
   void DeleteOffsets(DeleteOffsetsCommand command);
@@ -127,6 +128,8 @@ class GroupCoordinator {
   void Close(const absl::Status& reason);
 
   const std::map<std::string, Group>& groups() const { return groups_; }
+  // Its cost depends only on their number.
+  std::vector<PendingTransaction> PendingTransactions() const;
   void CheckInvariants() const;
 
  private:
