@@ -57,10 +57,10 @@ class ClosedCluster(brokers.Cluster):
         return super().run(*self._admin, *words, stdin=stdin)
 
     def open_topic(self, name: str) -> None:
-        """Creates a topic, and gives the users the least rights on it and on the group with its name."""
+        """Creates a topic, and gives the users the least rights on it, and on the group and writer with its name."""
         self.run("topic", "create", name, "--partitions=1", "--replication-factor=1")
         for user in ("writer", "both", "CN=sensor"):
-            self.run("acl", "allow", user, "--operation=write", "--topic", name)
+            self.run("acl", "allow", user, "--operation=write", "--topic", name, "--transactional-id", name)
         for user in ("reader", "both", "CN=sensor"):
             self.run("acl", "allow", user, "--operation=read", "--topic", name, "--group", name)
         for broker in self.brokers:

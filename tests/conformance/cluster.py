@@ -93,7 +93,7 @@ class Cluster(brokers.Cluster):
     def __init__(self, build: pathlib.Path, size: int, host: str) -> None:
         """`host`: the name of the loopback address that the brokers tell their clients."""
         brokers.use_build(build)
-        super().__init__(size, *SMALL)
+        super().__init__(size, *SMALL, kafka=True)
         self.proxies = {broker: self.enter_context(contextlib.closing(Proxy(broker, host)))
                         for broker in self.brokers}
         self._frozen: set[brokers.Broker] = set()
@@ -146,6 +146,17 @@ class Cluster(brokers.Cluster):
     def owners(self, group: str) -> set[str]:
         """The members that have partitions."""
         return {offset["member_id"] for offset in self.group(group)["offsets"]} - {""}
+
+    def await_records(self, topic: str, count: int) -> list[Json]:
+        """All records, once there are at least so many. Readers see a transaction a moment after its answer."""
+        records: list[Json] = []
+
+        def are_there() -> bool:
+            records[:] = self.records(topic)
+            return len(records) >= count
+
+        brokers.wait_for(lambda: f"{count} records in {topic}, which has {len(records)}", are_there)
+        return records
 
     def stored(self, topic: str) -> int:
         """How many records the leaders have, by their metrics: this passes no proxy."""

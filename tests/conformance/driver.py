@@ -91,6 +91,9 @@ class Driver:
         if code != 0:
             raise CaseFailed(f"the driver ended with exit code {code}")
 
+    def send_signal(self, number: int) -> None:
+        self._process.send_signal(number)
+
     def kill(self) -> None:
         self._process.kill()
         self._process.wait()

@@ -21,6 +21,7 @@ from typing import Any
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
 import brokers
+import exactly_once  # noqa: F401 (it adds its cases to DAYS)
 import namespaces
 from closed_cluster import ClosedCluster
 from cluster import LOOPBACK, Cluster
@@ -64,8 +65,8 @@ def play(case: Case, command: str, cluster_of: Callable[[], contextlib.AbstractC
             with cluster_of() as cluster, Library(command, errors) as library:
                 passed, text = True, case.play(cluster, library) or ""
         except AssertionError as failure:
-            lines = [f"day.py:{frame.lineno}" for frame in traceback.extract_tb(failure.__traceback__)
-                     if frame.filename.endswith("day.py")]
+            lines = [f"{name}:{frame.lineno}" for frame in traceback.extract_tb(failure.__traceback__)
+                     if (name := pathlib.Path(frame.filename).name) in ("day.py", "exactly_once.py")]
             errors.seek(0)
             told = errors.read()[-TOLD_BYTES_MAX:].decode(errors="replace")
             passed, text = False, f"{failure} {' '.join(lines)}\n{told}"

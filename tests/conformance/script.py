@@ -10,6 +10,7 @@ from brokers import WAIT_SECONDS_MAX, wait_for
 from closed_cluster import TOKEN_SECONDS, ClosedCluster
 from cluster import Cluster
 from driver import DELIVERY_TIMEOUT_MS, CaseFailed, Driver, Json, Library, check_log, place, shorten
+from open_transaction import open_transaction
 
 READ_TURN_MS = 500
 
@@ -168,6 +169,20 @@ class Script:
     def _check_values(self, topic: str, values: list[str]) -> None:
         found = [record["value"] for record in self._cluster.records(topic)]
         self._compare({"topic": topic}, found, values)
+
+    def _await_values(self, topic: str, values: list[str]) -> None:
+        found = [record["value"] for record in self._open.await_records(topic, len(values))]
+        self._compare({"topic": topic}, found, values)
+
+    def _open_transaction(self, name: str, topic: str, value: str) -> None:
+        open_transaction(self._open.brokers[0], name, topic, value)
+
+    def _await_transaction(self, name: str, **expected: object) -> None:
+        def has_ended() -> Json:
+            answer = self._driver("main").do("describe_transaction", id=name)
+            return {} if answer["state"] in ("committing", "aborting") else answer
+
+        self._compare({"describe_transaction": name}, wait_for(f"the end of {name}", has_ended), expected)
 
     def _check_partitions(self, topic: str, by_value: dict[str, int]) -> None:
         found = {str(record["value"]): record["partition"] for record in self._cluster.records(topic)}
