@@ -25,7 +25,7 @@ from google.protobuf import descriptor_pb2
 HERE = pathlib.Path(__file__).resolve().parent
 PROTOS = HERE.parents[1] / "proto"
 OUTPUT = HERE / "src" / "catamaran" / "_proto.py"
-SERVICES = [f"{name}_service" for name in ("producer", "consumer", "group", "topic", "cluster", "security")]
+SERVICES = ["producer", "consumer", "group", "topic", "cluster", "security", "transaction"]
 
 Field = descriptor_pb2.FieldDescriptorProto
 SCALARS = {
@@ -88,7 +88,7 @@ def read_protos() -> descriptor_pb2.FileDescriptorSet:
         protoc = [sys.executable, "-m", "grpc_tools.protoc"]
     with tempfile.TemporaryDirectory() as folder:
         output = pathlib.Path(folder, "descriptors")
-        files = [f"catamaran/v1/{name}.proto" for name in SERVICES]
+        files = [f"catamaran/v1/{name}_service.proto" for name in SERVICES]
         paths = [f"--proto_path={PROTOS}", f"--proto_path={HERE}"]
         subprocess.run(
             [*protoc, *paths, "--include_imports", f"--descriptor_set_out={output}", *files, "status.proto"], check=True

@@ -32,6 +32,16 @@ class ProducerIdentity(Message):
         producer_epoch: int | None = ...,
     ) -> None: ...
 
+class OpenTransaction(Message):
+    producer_id: int
+    first_offset: int
+    def __init__(
+        self,
+        *,
+        producer_id: int | None = ...,
+        first_offset: int | None = ...,
+    ) -> None: ...
+
 class Receipt(Message):
     base_offset: int
     last_offset: int
@@ -338,6 +348,8 @@ class FetchResponse(Message):
     topic_id: bytes
     next_offset_epoch: int
     tombstones_from: int
+    @property
+    def open_transaction(self) -> OpenTransaction: ...
     def __init__(
         self,
         *,
@@ -349,6 +361,7 @@ class FetchResponse(Message):
         topic_id: bytes | None = ...,
         next_offset_epoch: int | None = ...,
         tombstones_from: int | None = ...,
+        open_transaction: OpenTransaction | None = ...,
     ) -> None: ...
 
 OFFSET_RESET_UNSPECIFIED: int
@@ -513,6 +526,7 @@ class ConsumeResponse(Message):
         def revoked(self) -> RepeatedCompositeFieldContainer[TopicPartitions]: ...
         resume_token: bytes
         resumed: bool
+        member_epoch: int
         def __init__(
             self,
             *,
@@ -521,6 +535,7 @@ class ConsumeResponse(Message):
             revoked: Iterable[TopicPartitions] | None = ...,
             resume_token: bytes | None = ...,
             resumed: bool | None = ...,
+            member_epoch: int | None = ...,
         ) -> None: ...
 
     class Records(Message):
@@ -903,6 +918,8 @@ class DescribeGroupResponse(Message):
         lag_records: int
         lag_ms: int
         member_id: str
+        @property
+        def open_transaction(self) -> OpenTransaction: ...
         def __init__(
             self,
             *,
@@ -912,6 +929,7 @@ class DescribeGroupResponse(Message):
             lag_records: int | None = ...,
             lag_ms: int | None = ...,
             member_id: str | None = ...,
+            open_transaction: OpenTransaction | None = ...,
         ) -> None: ...
 
     group: str
@@ -1911,6 +1929,201 @@ class UpdateQuotaResponse(Message):
         *,
         quota: Quota | None = ...,
     ) -> None: ...
+
+TRANSACTION_STATE_UNSPECIFIED: int
+TRANSACTION_STATE_EMPTY: int
+TRANSACTION_STATE_OPEN: int
+TRANSACTION_STATE_COMMITTING: int
+TRANSACTION_STATE_ABORTING: int
+TRANSACTION_STATE_COMMITTED: int
+TRANSACTION_STATE_ABORTED: int
+
+class TransactRequest(Message):
+    class Write(Message):
+        topic: str
+        partition: int
+        @property
+        def record(self) -> Record: ...
+        def __init__(
+            self,
+            *,
+            topic: str | None = ...,
+            partition: int | None = ...,
+            record: Record | None = ...,
+        ) -> None: ...
+
+    class Progress(Message):
+        group: str
+        member_id: str
+        member_epoch: int
+        @property
+        def partitions(self) -> RepeatedCompositeFieldContainer[TransactRequest.Processed]: ...
+        def __init__(
+            self,
+            *,
+            group: str | None = ...,
+            member_id: str | None = ...,
+            member_epoch: int | None = ...,
+            partitions: Iterable[TransactRequest.Processed] | None = ...,
+        ) -> None: ...
+
+    class Processed(Message):
+        @property
+        def next(self) -> PartitionOffset: ...
+        first_offset: int
+        def __init__(
+            self,
+            *,
+            next: PartitionOffset | None = ...,
+            first_offset: int | None = ...,
+        ) -> None: ...
+
+    writer: str
+    sequence: int
+    @property
+    def records(self) -> RepeatedCompositeFieldContainer[TransactRequest.Write]: ...
+    @property
+    def progress(self) -> TransactRequest.Progress: ...
+    state: bytes
+    compression: int
+    def __init__(
+        self,
+        *,
+        writer: str | None = ...,
+        sequence: int | None = ...,
+        records: Iterable[TransactRequest.Write] | None = ...,
+        progress: TransactRequest.Progress | None = ...,
+        state: bytes | None = ...,
+        compression: int | None = ...,
+    ) -> None: ...
+
+class TransactResponse(Message):
+    class Written(Message):
+        topic: str
+        partition: int
+        first_offset: int
+        last_offset: int
+        def __init__(
+            self,
+            *,
+            topic: str | None = ...,
+            partition: int | None = ...,
+            first_offset: int | None = ...,
+            last_offset: int | None = ...,
+        ) -> None: ...
+
+    @property
+    def partitions(self) -> RepeatedCompositeFieldContainer[TransactResponse.Written]: ...
+    duplicate: bool
+    def __init__(
+        self,
+        *,
+        partitions: Iterable[TransactResponse.Written] | None = ...,
+        duplicate: bool | None = ...,
+    ) -> None: ...
+
+class GetWriterRequest(Message):
+    writer: str
+    def __init__(
+        self,
+        *,
+        writer: str | None = ...,
+    ) -> None: ...
+
+class GetWriterResponse(Message):
+    sequence: int
+    state: bytes
+    def __init__(
+        self,
+        *,
+        sequence: int | None = ...,
+        state: bytes | None = ...,
+    ) -> None: ...
+
+class TransactionSummary(Message):
+    id: str
+    is_writer: bool
+    state: int
+    @property
+    def producer(self) -> ProducerIdentity: ...
+    age_ms: int
+    timeout_ms: int
+    sequence: int
+    coordinator_broker_id: int
+    def __init__(
+        self,
+        *,
+        id: str | None = ...,
+        is_writer: bool | None = ...,
+        state: int | None = ...,
+        producer: ProducerIdentity | None = ...,
+        age_ms: int | None = ...,
+        timeout_ms: int | None = ...,
+        sequence: int | None = ...,
+        coordinator_broker_id: int | None = ...,
+    ) -> None: ...
+
+class ListTransactionsRequest(Message):
+    page_size: int
+    page_token: str
+    include_finished: bool
+    @property
+    def producer_ids(self) -> RepeatedScalarFieldContainer[int]: ...
+    def __init__(
+        self,
+        *,
+        page_size: int | None = ...,
+        page_token: str | None = ...,
+        include_finished: bool | None = ...,
+        producer_ids: Iterable[int] | None = ...,
+    ) -> None: ...
+
+class ListTransactionsResponse(Message):
+    @property
+    def transactions(self) -> RepeatedCompositeFieldContainer[TransactionSummary]: ...
+    next_page_token: str
+    @property
+    def incomplete(self) -> Error: ...
+    def __init__(
+        self,
+        *,
+        transactions: Iterable[TransactionSummary] | None = ...,
+        next_page_token: str | None = ...,
+        incomplete: Error | None = ...,
+    ) -> None: ...
+
+class DescribeTransactionRequest(Message):
+    id: str
+    def __init__(
+        self,
+        *,
+        id: str | None = ...,
+    ) -> None: ...
+
+class DescribeTransactionResponse(Message):
+    @property
+    def transaction(self) -> TransactionSummary: ...
+    @property
+    def partitions(self) -> RepeatedCompositeFieldContainer[TopicPartitions]: ...
+    @property
+    def groups(self) -> RepeatedScalarFieldContainer[str]: ...
+    def __init__(
+        self,
+        *,
+        transaction: TransactionSummary | None = ...,
+        partitions: Iterable[TopicPartitions] | None = ...,
+        groups: Iterable[str] | None = ...,
+    ) -> None: ...
+
+class AbortTransactionRequest(Message):
+    id: str
+    def __init__(
+        self,
+        *,
+        id: str | None = ...,
+    ) -> None: ...
+
+class AbortTransactionResponse(Message): ...
 
 class Status(Message):
     class Detail(Message):
