@@ -22,6 +22,19 @@ namespace {
 
 // What one read takes while it looks for a record. It also gets one larger batch.
 constexpr int64_t kSearchBytes = 64 << 10;
+// What an aborted transaction adds to an answer, at most.
+constexpr int64_t kAbortedEntryBytes = 24;
+
+// Appends a later read of the same partition. A transaction can overlap both.
+void JoinReads(storage::ReadResult later, storage::ReadResult* all) {
+  if (later.bytes == 0) return;
+  for (Buffer& run : later.batches_runs) all->batches_runs.push_back(std::move(run));
+  all->bytes += later.bytes;
+  std::vector<storage::AbortedTransaction>& aborted = all->aborted;
+  aborted.insert(aborted.end(), later.aborted.begin(), later.aborted.end());
+  std::ranges::sort(aborted, {}, &storage::AbortedTransaction::first_offset);
+  aborted.erase(std::unique(aborted.begin(), aborted.end()), aborted.end());
+}
 
 // One request. Every partition has one read outstanding, which waits at its replica. When enough
 // bytes have come, or an error, the reads that still wait are cancelled, and the last answer makes
@@ -84,7 +97,7 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
     Offset next;
     bool waiting = true;  // a read is outstanding
     int64_t bytes = 0;
-    ReadOutcome outcome;      // of the last read, with the runs of all
+    ReadOutcome outcome;      // of the last read, with the data of all
     bool has_record = false;  // surely; known only with `needs_records`
   };
 
@@ -170,12 +183,10 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
     if (counted) CountRead(*context_->counters, status, outcome.data.bytes);
     part.status = std::move(status);
     if (part.status.ok()) part.next = outcome.data.next_offset;
-    std::vector<Buffer> runs = std::move(part.outcome.data.batches_runs);
-    for (Buffer& run : outcome.data.batches_runs) runs.push_back(std::move(run));
+    storage::ReadResult data = std::exchange(outcome.data, std::move(part.outcome.data));
     part.outcome = std::move(outcome);
+    JoinReads(std::move(data), &part.outcome.data);
     part.bytes += bytes;
-    part.outcome.data.batches_runs = std::move(runs);
-    part.outcome.data.bytes = static_cast<size_t>(part.bytes);
     part.outcome.data.next_offset = part.next;
     const int64_t total = bytes_.fetch_add(bytes) + bytes;
     if (!part.status.ok() || holds_window || total >= request_.bytes_min || total >= bytes_max_) {
@@ -207,12 +218,13 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
       Part& part = parts_[i];
       // Several first batches larger than the limit don't fit together: the later ones are read
       // next time.
-      if (sent > 0 && sent + part.bytes > bytes_max_) {
+      const int64_t bytes = part.bytes + kAbortedEntryBytes * std::ssize(part.outcome.data.aborted);
+      if (sent > 0 && sent + bytes > bytes_max_) {
         part.outcome.data = {};
         part.outcome.data.next_offset = request_.partitions[i].offset;
-        part.bytes = 0;
+      } else {
+        sent += bytes;
       }
-      sent += part.bytes;
       answer[i] = {std::move(part.status), std::move(part.outcome), part.target.preferred};
     }
     reply_(std::move(answer));

@@ -18,7 +18,7 @@ set_source_files_properties(contexts.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
 catamaran_library(
   NAME catamaran_cli_commands
   SOURCES command/bench/consume.cc command/bench/produce.cc command/bench/report.cc command/consume.cc
-          command/group_consume.cc command/produce.cc command/sending.cc
+          command/group_consume.cc command/last_records.cc command/produce.cc command/sending.cc
   COLD command/arguments.cc command/command_tree.cc command/flags.cc command/help.cc command/broker/check_restart.cc
        command/broker/confirm_clock.cc command/broker/decommission.cc command/broker/describe.cc
        command/broker/drain.cc command/broker/list.cc command/broker/undrain.cc command/cluster/doctor.cc

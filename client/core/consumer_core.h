@@ -165,7 +165,8 @@ class ConsumerCore {
   BrokerId LeaderOf(const TopicPartition& name, Partition* partition, MonotonicTime now);
   LeaderEpoch EpochOf(const TopicPartition& name) const;
   StartPosition LookupOf(const Partition& partition) const;
-  void SendLookups(const Targets& targets, MonotonicTime now, Output* output);
+  void SendLookups(const Targets& targets, IsolationLevel isolation, MonotonicTime now,
+                   Output* output);
   void SendFetches(Targets targets, MonotonicTime now, Output* output);
   // `wait_max`: how long the broker is asked to wait for records.
   CorrelationId NewRequest(Request request, Duration wait_max, MonotonicTime now);

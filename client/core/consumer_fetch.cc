@@ -71,7 +71,7 @@ ConsumerCore::Output ConsumerCore::Advance(MonotonicTime now) {
   AddNewPartitions(now);
   const size_t buffered = buffered_bytes();
   const size_t buffered_max = options_.consumer.prefetch_bytes_max;
-  Targets lookups, fetches;
+  Targets lookups, time_lookups, fetches;
   MonotonicTime wake = kNever;
   for (auto& [name, partition] : partitions_) {
     if (partition.request != kNoCorrelation || !partition.error.ok()) continue;
@@ -88,7 +88,8 @@ ConsumerCore::Output ConsumerCore::Advance(MonotonicTime now) {
     const BrokerId leader = LeaderOf(name, &partition, now);
     if (leader == kNoBroker) continue;
     if (partition.start.has_value()) {
-      lookups[leader].emplace_back(&name, &partition);
+      const bool by_time = partition.start->kind == StartPosition::Kind::kTimestamp;
+      (by_time ? time_lookups : lookups)[leader].emplace_back(&name, &partition);
       continue;
     }
     // If more than half of the buffer is used, fetches only partitions without buffered records: a
@@ -99,7 +100,9 @@ ConsumerCore::Output ConsumerCore::Advance(MonotonicTime now) {
     const bool near = partition.near != kNoBroker && !metadata_.AddressOf(partition.near).empty();
     fetches[near ? partition.near : leader].emplace_back(&name, &partition);
   }
-  SendLookups(lookups, now, &output);
+  SendLookups(lookups, options_.consumer.isolation_level, now, &output);
+  // A time can lie behind an open transaction, whose older records aren't wanted.
+  SendLookups(time_lookups, IsolationLevel::kReadUncommitted, now, &output);
   SendFetches(std::move(fetches), now, &output);
   if (std::optional<SendMetadata> send = metadata_.TakeRequest(now); send.has_value()) {
     output.metadata.push_back(*std::move(send));
@@ -177,7 +180,8 @@ StartPosition ConsumerCore::LookupOf(const Partition& partition) const {
   return by_time && !partition.end_before.has_value() ? StartPosition::Latest() : *partition.start;
 }
 
-void ConsumerCore::SendLookups(const Targets& targets, MonotonicTime now, Output* output) {
+void ConsumerCore::SendLookups(const Targets& targets, IsolationLevel isolation, MonotonicTime now,
+                               Output* output) {
   for (const auto& [broker, partitions] : targets) {
     for (size_t at = 0; at < partitions.size(); at += kPartitionsPerFetchMax) {
       SendListOffsets send;
@@ -192,7 +196,7 @@ void ConsumerCore::SendLookups(const Targets& targets, MonotonicTime now, Output
       }
       send.broker = broker;
       send.address = metadata_.AddressOf(broker);
-      send.isolation_level = options_.consumer.isolation_level;
+      send.isolation_level = isolation;
       send.timeout = options_.request_timeout;
       send.correlation = NewRequest(std::move(request), Duration(0), now);
       for (size_t i = at; i < end; ++i) partitions[i].second->request = send.correlation;

@@ -263,10 +263,9 @@ struct ClassicLeaveCommand {
   GroupReply<std::vector<absl::Status>> reply;
 };
 
-using GroupCommand =
-    std::variant<HeartbeatCommand, CommitCommand, FetchOffsetsCommand, AlterOffsetsCommand,
-                 DeleteOffsetsCommand, DeleteGroupCommand, DescribeGroupCommand, ClassicJoinCommand,
-                 ClassicSyncCommand, ClassicHeartbeatCommand, ClassicLeaveCommand,
-                 EndInGroupCommand>;
+using GroupCommand = std::variant<HeartbeatCommand, CommitCommand, FetchOffsetsCommand,
+                                  AlterOffsetsCommand, DeleteOffsetsCommand, DeleteGroupCommand,
+                                  DescribeGroupCommand, ClassicJoinCommand, ClassicSyncCommand,
+                                  ClassicHeartbeatCommand, ClassicLeaveCommand, EndInGroupCommand>;
 
 }  // namespace catamaran::broker

@@ -84,10 +84,10 @@ class ConsumeFetchCall : public std::enable_shared_from_this<ConsumeFetchCall> {
   void OnRead(const absl::Status& status, ReadOutcome outcome) {
     CountRead(*context_->counters, status, outcome.data.bytes);
     if (!status.ok()) return reply_(status);
-    Encode(std::move(outcome.data.batches_runs), outcome.data.next_offset,
-           {.log_start = outcome.view.log_start,
-            .high_watermark = outcome.view.high_watermark,
-            .tombstones_from = outcome.view.tombstones_from});
+    Encode(std::move(outcome.data), {.log_start = outcome.view.log_start,
+                                     .high_watermark = outcome.view.high_watermark,
+                                     .last_stable = outcome.view.last_stable,
+                                     .tombstones_from = outcome.view.tombstones_from});
   }
 
   void AskLeader() {
@@ -115,18 +115,23 @@ class ConsumeFetchCall : public std::enable_shared_from_this<ConsumeFetchCall> {
     v1::PartitionData& data = *response->mutable_partitions(0);
     if (data.has_error()) return reply_(FromProto(data.error()));
     ConsumeFetched fetched{.log_start = Offset(data.log_start_offset()),
-                           .high_watermark = Offset(data.high_watermark())};
+                           .high_watermark = Offset(data.high_watermark()),
+                           .last_stable = Offset(data.last_stable_offset())};
     if (data.has_tombstones_from()) fetched.tombstones_from = Offset(data.tombstones_from());
-    Encode({Buffer::FromString(std::move(*data.mutable_batches()))}, Offset(data.next_offset()),
-           std::move(fetched));
+    storage::ReadResult read{.next_offset = Offset(data.next_offset())};
+    read.batches_runs.push_back(Buffer::FromString(std::move(*data.mutable_batches())));
+    for (const v1::AbortedTransaction& aborted : data.aborted_transactions()) {
+      read.aborted.push_back({ProducerId(aborted.producer_id()), Offset(aborted.first_offset())});
+    }
+    Encode(std::move(read), std::move(fetched));
   }
 
-  void Encode(std::vector<Buffer> runs, Offset end, ConsumeFetched fetched) {
+  void Encode(storage::ReadResult read, ConsumeFetched fetched) {
     if (fetch_.bytes_max == 0) return reply_(std::move(fetched));
-    const bool needs_pool = NeedsPool(runs);
-    auto encode = [self = shared_from_this(), runs = std::move(runs), end,
+    const bool needs_pool = NeedsPool(read.batches_runs);
+    auto encode = [self = shared_from_this(), read = std::move(read),
                    fetched = std::move(fetched)]() mutable {
-      absl::StatusOr<EncodedRecords> records = self->RecordsOf(std::exchange(runs, {}), end);
+      absl::StatusOr<EncodedRecords> records = self->RecordsOf(std::exchange(read, {}));
       if (!records.ok()) return self->reply_(records.status());
       fetched.records = *std::move(records);
       self->reply_(std::move(fetched));
@@ -134,17 +139,16 @@ class ConsumeFetchCall : public std::enable_shared_from_this<ConsumeFetchCall> {
     needs_pool ? context_->RunOnPool(std::move(encode)) : encode();
   }
 
-  absl::StatusOr<EncodedRecords> RecordsOf(const std::vector<Buffer>& runs, Offset end) const {
+  absl::StatusOr<EncodedRecords> RecordsOf(const storage::ReadResult& read) const {
     // A few bytes can decompress to many, so skip the work if it's no longer wanted.
     if (call_.cancellation != nullptr && call_.cancellation->cancelled()) {
       return MakeError(Reason::kCancelled, "The stream no longer reads this partition.");
     }
     return EncodedRecords::From(
-        runs, end,
-        {.from = fetch_.offset,
-         .records_max = std::numeric_limits<int32_t>::max(),
-         .bytes_max = 2 * fetch_.bytes_max,
-         .decompressed_bytes_max = context_->limits.decompressed_bytes_max});
+        read, {.from = fetch_.offset,
+               .records_max = std::numeric_limits<int32_t>::max(),
+               .bytes_max = 2 * fetch_.bytes_max,
+               .decompressed_bytes_max = context_->limits.decompressed_bytes_max});
   }
 
   void OnCancel(Task cancel) const {

@@ -28,6 +28,7 @@ struct ConsumeFetched {
   EncodedRecords records;
   Offset log_start{0};
   Offset high_watermark{0};
+  Offset last_stable{0};
   std::optional<Offset> tombstones_from;
 };
 

@@ -102,7 +102,7 @@ class ConsumeReaders {
   int64_t FetchedBytesMax() const;
   void Fetch(const Name& name, Reader& reader);
   void OnFetched(const Name& name, Reader& reader, absl::StatusOr<ConsumeFetched> fetched);
-  void Hold(Reader& reader, ConsumeFetched fetched, bool had_room);
+  void Hold(const Name& name, Reader& reader, ConsumeFetched fetched, bool had_room);
   LeaderEpoch KnownEpoch(const Name& name) const;
   void OnOutOfRange(const Name& name, Reader& reader, const absl::Status& status);
   bool MayBeDeposed(Reader& reader) const;
@@ -110,6 +110,8 @@ class ConsumeReaders {
   // Resumes at `position`, and reports the skipped records to the client.
   void Skip(const Name& name, Reader& reader, v1::ConsumeResponse::Gap::Cause cause,
             client::GroupPosition position, int64_t records);
+  // Commits `position` as soon as all that was sent of the partition is acknowledged.
+  void CommitAfterSent(const Name& name, const Reader& reader, client::GroupPosition position);
   void HeedTombstones(const Name& name, Reader& reader, std::optional<Offset> reported);
   void SendRecords(const Name& name, Reader& reader);
   void Stop(const Name& name, Reader& reader, const absl::Status& status);

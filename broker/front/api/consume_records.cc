@@ -1,6 +1,7 @@
 // ConsumeReaders: from partitions to messages of records.
 #include <algorithm>
 #include <limits>
+#include <ranges>
 #include <utility>
 
 #include "base/error.h"
@@ -150,20 +151,24 @@ void ConsumeReaders::OnFetched(const Name& name, Reader& reader,
     Restart(name, reader, fetched->log_start.value(), fetched->high_watermark.value());
   } else {
     HeedTombstones(name, reader, fetched->tombstones_from);
-    Hold(reader, *std::move(fetched), had_room);
+    Hold(name, reader, *std::move(fetched), had_room);
   }
 }
 
-void ConsumeReaders::Hold(Reader& reader, ConsumeFetched fetched, bool had_room) {
+void ConsumeReaders::Hold(const Name& name, Reader& reader, ConsumeFetched fetched, bool had_room) {
   const WalkEnd end = fetched.records.end();
   if (fetched.records.empty()) {
-    if (end.offset.value() != reader.next) reader.epoch = end.epoch;
+    if (end.offset.value() == reader.next) return;
+    // Only markers, aborted records or empty batches: there is nothing to send, and no gap.
     reader.next = end.offset.value();
-    return;
+    reader.epoch = end.epoch;
+    return CommitAfterSent(name, reader, {end.offset, end.epoch, "", reader.tombstones_from});
   }
   reader.doubted_since.reset();
   reader.was_dropped = !had_room && HeldBytes() >= options_.buffer_bytes;
-  if (reader.was_dropped || end.offset < fetched.high_watermark) {
+  // A fetch that waits for the end of a transaction must not keep room from other partitions.
+  const Offset readable = options_.read_committed ? fetched.last_stable : fetched.high_watermark;
+  if (reader.was_dropped || end.offset < readable) {
     reader.expected_bytes = fetched.records.held_bytes();
   }
   if (!reader.was_dropped) reader.fetched = std::move(fetched);
@@ -205,21 +210,12 @@ void ConsumeReaders::Skip(const Name& name, Reader& reader, v1::ConsumeResponse:
   reader.epoch = position.leader_epoch;
   reader.doubted_since.reset();
   if (reader.next < from) reader.progress = Offset(0);
-  // Commit the new offset only after the sent records are handled, and no offset past it.
-  ConsumeOutbox::Sent* last = nullptr;
+  // An acknowledgment must not commit an offset past the new one.
   for (ConsumeOutbox::Sent& sent : outbox_->unacknowledged()) {
     if (sent.name != name || sent.claim != reader.claim || sent.turn != reader.turn) continue;
     if (sent.position.offset > position.offset) sent.position = position;
-    last = &sent;
   }
-  if (!options_.report_gaps) {
-    if (last != nullptr) {
-      last->position = std::move(position);
-    } else {
-      member_->MarkHandled(name, reader.claim, std::move(position));
-    }
-    return;
-  }
+  if (!options_.report_gaps) return CommitAfterSent(name, reader, std::move(position));
   v1::ConsumeResponse response;
   v1::ConsumeResponse::Gap* gap = response.mutable_gap();
   gap->set_message_id(outbox_->next_id());
@@ -234,6 +230,16 @@ void ConsumeReaders::Skip(const Name& name, Reader& reader, v1::ConsumeResponse:
   outbox_->Send(
       {std::move(response)},
       {.name = name, .claim = reader.claim, .turn = reader.turn, .position = std::move(position)});
+}
+
+void ConsumeReaders::CommitAfterSent(const Name& name, const Reader& reader,
+                                     client::GroupPosition position) {
+  for (ConsumeOutbox::Sent& sent : std::views::reverse(outbox_->unacknowledged())) {
+    if (sent.name != name || sent.claim != reader.claim || sent.turn != reader.turn) continue;
+    sent.position = std::move(position);
+    return;
+  }
+  member_->MarkHandled(name, reader.claim, std::move(position));
 }
 
 // Checks whether compaction has removed tombstones that the group hasn't read, since last time.

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "broker/front/api/api_error.h"
 
 namespace catamaran::broker {
 namespace {
@@ -102,6 +103,11 @@ void ToProto(const absl::Status& status, const ReadOutcome& outcome, v1::Partiti
   batches->reserve(batches->size() + outcome.data.bytes);
   for (const Buffer& run : outcome.data.batches_runs) {
     batches->append(run.data(), run.size());
+  }
+  for (const storage::AbortedTransaction& aborted : outcome.data.aborted) {
+    v1::AbortedTransaction* listed = data->add_aborted_transactions();
+    listed->set_producer_id(aborted.producer.value());
+    listed->set_first_offset(aborted.first_offset.value());
   }
   data->set_next_offset(outcome.data.next_offset.value());
   data->set_high_watermark(outcome.view.high_watermark.value());

@@ -72,10 +72,10 @@ void DescribeRecord(Wire& wire, const Record& record, LeaderEpoch epoch) {
 
 }  // namespace
 
-absl::StatusOr<EncodedRecords> EncodedRecords::From(const std::vector<Buffer>& runs, Offset end,
+absl::StatusOr<EncodedRecords> EncodedRecords::From(const storage::ReadResult& data,
                                                     const RecordLimits& limits) {
   size_t stored_bytes = 0;
-  for (const Buffer& run : runs) stored_bytes += run.size();
+  for (const Buffer& run : data.batches_runs) stored_bytes += run.size();
   std::string wire;
   // Enough unless the records are compressed or small.
   wire.reserve(std::min(stored_bytes + stored_bytes / 4, static_cast<size_t>(limits.bytes_max)));
@@ -87,7 +87,7 @@ absl::StatusOr<EncodedRecords> EncodedRecords::From(const std::vector<Buffer>& r
     encoded.entries_.push_back(
         {wire.size(), record.offset, epoch, static_cast<int32_t>(PayloadBytesOf(record))});
   };
-  CATAMARAN_ASSIGN_OR_RETURN(encoded.end_, WalkRecords(runs, end, limits, encode));
+  CATAMARAN_ASSIGN_OR_RETURN(encoded.end_, WalkRecords(data, limits, encode));
   // The reader might have asked only for the last records of a large batch.
   if (wire.size() < wire.capacity() / 2) wire.shrink_to_fit();
   encoded.wire_ = Buffer::FromString(std::move(wire));
@@ -107,7 +107,7 @@ EncodedRecords::Part EncodedRecords::Take(int64_t records_max, int64_t payload_b
   } while (!empty() && fits(entries_[taken_]));
   const Entry& last = entries_[taken_ - 1];
   part.wire = wire_.Sub(begin, last.wire_end - begin);
-  // The last record might be followed by empty batches of other leaders.
+  // The last record might be followed by markers, aborted or empty batches.
   part.end = empty() ? end_ : WalkEnd{last.offset + 1, last.epoch};
   return part;
 }

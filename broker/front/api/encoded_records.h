@@ -25,7 +25,7 @@ class EncodedRecords {
   };
 
   // As WalkRecords.
-  static absl::StatusOr<EncodedRecords> From(const std::vector<Buffer>& runs, Offset end,
+  static absl::StatusOr<EncodedRecords> From(const storage::ReadResult& data,
                                              const RecordLimits& limits);
 
   bool empty() const { return taken_ == entries_.size(); }

@@ -1,6 +1,8 @@
 #include "broker/front/api/fetch_api.h"
 
 #include <algorithm>
+#include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -17,6 +19,10 @@ namespace {
 
 // The time that another broker has to read and answer, in addition to the client's wait time.
 constexpr Duration kRemoteFetchTime = std::chrono::seconds(10);
+// A fetch that has found no record yet reads this much at a time, at least.
+constexpr size_t kPassedBytesAtATime = 64 << 10;
+// After so many bytes without a record, it answers with the offset that it has reached.
+constexpr size_t kPassedBytesMax = 16 << 20;
 
 void FillRecord(const Record& record, LeaderEpoch epoch, v1::StoredRecord* stored) {
   stored->set_offset(record.offset.value());
@@ -57,94 +63,129 @@ absl::StatusOr<RecordLimits> MakeLimits(const v1::FetchRequest& request, const A
   return result;
 }
 
-absl::Status DecodeRecords(const storage::ReadResult& data, const RecordLimits& limits,
-                           v1::FetchResponse* response) {
-  const auto add = [response](const Record& record, LeaderEpoch epoch) {
-    FillRecord(record, epoch, response->add_records());
+absl::StatusOr<v1::FetchResponse> ToFetchResponse(const CatalogTopic& topic,
+                                                  const ReadOutcome& outcome,
+                                                  const RecordLimits& limits) {
+  const PartitionView& view = outcome.view;
+  v1::FetchResponse response;
+  response.set_topic_id(topic.topic->id.uuid.ToBytes());
+  response.set_high_watermark(view.high_watermark.value());
+  response.set_last_stable_offset(view.end_known ? view.last_stable.value() : -1);
+  response.set_log_start_offset(view.log_start.value());
+  if (view.tombstones_from.has_value()) response.set_tombstones_from(view.tombstones_from->value());
+  if (view.end_known && view.unstable_producer != kNoProducerId) {
+    response.mutable_open_transaction()->set_producer_id(view.unstable_producer.value());
+    response.mutable_open_transaction()->set_first_offset(view.last_stable.value());
+  }
+  const auto add = [&response](const Record& record, LeaderEpoch epoch) {
+    FillRecord(record, epoch, response.add_records());
   };
-  CATAMARAN_ASSIGN_OR_RETURN(const WalkEnd end,
-                             WalkRecords(data.batches_runs, data.next_offset, limits, add));
-  response->set_next_offset(end.offset.value());
-  if (end.epoch.value() >= 0) response->set_next_offset_epoch(end.epoch.value());
-  return absl::OkStatus();
+  CATAMARAN_ASSIGN_OR_RETURN(const WalkEnd end, WalkRecords(outcome.data, limits, add));
+  response.set_next_offset(end.offset.value());
+  if (end.epoch.value() >= 0) response.set_next_offset_epoch(end.epoch.value());
+  return response;
 }
 
-// A partition that this broker leads.
-void FetchHere(const ApiContext* context, const CallContext& call, const v1::FetchRequest& request,
-               Reply<v1::FetchResponse> reply) {
-  CatalogTopicRef topic;
-  ReadCommand command;
-  RecordLimits limits;
-  auto prepare = [&]() -> absl::Status {
-    CATAMARAN_ASSIGN_OR_RETURN(topic, FindTopic(*context, call.caller, Operation::kRead,
-                                                request.topic(), request.topic_id()));
-    CATAMARAN_RETURN_IF_ERROR(
-        context->catalog->CheckLeader(*topic, PartitionIndex(request.partition())));
-    CATAMARAN_ASSIGN_OR_RETURN(limits, MakeLimits(request, context->limits));
-    CATAMARAN_ASSIGN_OR_RETURN(command.read_committed, IsReadCommitted(request.isolation_level()));
+// A Fetch of a partition that this broker leads. It reads past markers and aborted records until it
+// has a record or is at the end. One step runs at a time, each on any thread.
+class LedFetch : public std::enable_shared_from_this<LedFetch> {
+ public:
+  LedFetch(const ApiContext* context, const CallContext& call, Reply<v1::FetchResponse> reply)
+      : context_(context), call_(call), reply_(std::move(reply)) {}
+
+  void Start(const v1::FetchRequest& request) {
+    if (absl::Status status = Prepare(request); !status.ok()) return reply_(status);
+    ReadCommand command;
+    if (request.has_last_read_epoch()) {
+      command.last_read_epoch = LeaderEpoch(request.last_read_epoch());
+    }
+    command.bytes_max = static_cast<size_t>(limits_.bytes_max);
+    if (request.max_wait_ms() > 0) {
+      command.deadline =
+          std::min(call_.deadline,
+                   context_->clock->Now() + std::chrono::milliseconds(request.max_wait_ms()));
+    }
+    const uint64_t token = command.token = context_->replicas->NextReadToken();
+    Read(std::move(command));
+    if (call_.cancellation == nullptr) return;
+    call_.cancellation->OnCancel([replicas = context_->replicas, topic = topic_,
+                                  partition = partition_,
+                                  token] { replicas->CancelReads(*topic, partition, token); });
+  }
+
+ private:
+  absl::Status Prepare(const v1::FetchRequest& request) {
+    partition_ = PartitionIndex(request.partition());
+    CATAMARAN_ASSIGN_OR_RETURN(topic_, FindTopic(*context_, call_.caller, Operation::kRead,
+                                                 request.topic(), request.topic_id()));
+    CATAMARAN_RETURN_IF_ERROR(context_->catalog->CheckLeader(*topic_, partition_));
+    CATAMARAN_ASSIGN_OR_RETURN(limits_, MakeLimits(request, context_->limits));
+    CATAMARAN_ASSIGN_OR_RETURN(read_committed_, IsReadCommitted(request.isolation_level()));
     return absl::OkStatus();
-  };
-  if (absl::Status status = prepare(); !status.ok()) {
-    reply(status);
-    return;
   }
-  command.offset = Offset(request.offset());
-  if (request.has_last_read_epoch()) {
-    command.last_read_epoch = LeaderEpoch(request.last_read_epoch());
-  }
-  command.bytes_max = static_cast<size_t>(limits.bytes_max);
-  command.deadline = std::min(
-      call.deadline, context->clock->Now() + std::chrono::milliseconds(request.max_wait_ms()));
-  if (request.max_wait_ms() == 0) command.deadline = MonotonicTime{};
-  command.token = context->replicas->NextReadToken();
-  const uint64_t token = command.token;
-  // A broker asks for the bounds and a timestamp (group_lag.h). It doesn't consume.
-  const bool counts = !call.caller.is_broker;
-  command.reply = [context, topic, limits, counts, cancellation = call.cancellation,
-                   reply = std::move(reply)](absl::Status status, ReadOutcome outcome) mutable {
-    if (counts) CountRead(*context->counters, status, outcome.data.bytes);
-    if (!status.ok()) {
-      reply(status);
-      return;
-    }
-    const bool pool = NeedsPool(outcome.data.batches_runs);
-    auto answer = [topic, limits, cancellation = std::move(cancellation),
-                   outcome = std::move(outcome), reply = std::move(reply)]() mutable {
-      // A few bytes can decompress to many, so skip the work if the client is gone.
-      if (cancellation != nullptr && cancellation->cancelled()) {
-        return reply(MakeError(Reason::kCancelled, "The client canceled the request."));
-      }
-      v1::FetchResponse response;
-      response.set_topic_id(topic->topic->id.uuid.ToBytes());
-      response.set_high_watermark(outcome.view.high_watermark.value());
-      response.set_last_stable_offset(outcome.view.end_known ? outcome.view.last_stable.value()
-                                                             : -1);
-      response.set_log_start_offset(outcome.view.log_start.value());
-      if (outcome.view.tombstones_from.has_value()) {
-        response.set_tombstones_from(outcome.view.tombstones_from->value());
-      }
-      absl::Status decoded = DecodeRecords(outcome.data, limits, &response);
-      if (decoded.ok()) {
-        reply(std::move(response));
-      } else {
-        reply(decoded);
-      }
+
+  void Read(ReadCommand command) {
+    command.offset = limits_.from;
+    command.read_committed = read_committed_;
+    command.reply = [self = shared_from_this()](absl::Status status, ReadOutcome outcome) {
+      self->OnRead(status, std::move(outcome));
     };
-    if (pool) {
-      context->RunOnPool(std::move(answer));
-    } else {
-      answer();
-    }
-  };
-  PartitionIndex partition(request.partition());
-  ReadPartition(*context, std::make_shared<const Caller>(call.caller), topic, partition,
-                std::move(command));
-  if (call.cancellation != nullptr) {
-    call.cancellation->OnCancel([replicas = context->replicas, topic, partition, token] {
-      replicas->CancelReads(*topic, partition, token);
+    ReadPartition(*context_, {shared_from_this(), &call_.caller}, topic_, partition_,
+                  std::move(command));
+  }
+
+  void OnRead(const absl::Status& status, ReadOutcome outcome) {
+    // A broker asks for the bounds and a timestamp (group_lag.h). It doesn't consume.
+    if (!call_.caller.is_broker) CountRead(*context_->counters, status, outcome.data.bytes);
+    if (!status.ok()) return Fail(status);
+    if (!NeedsPool(outcome.data.batches_runs)) return Decode(std::move(outcome));
+    context_->RunOnPool([self = shared_from_this(), outcome = std::move(outcome)]() mutable {
+      self->Decode(std::move(outcome));
     });
   }
-}
+
+  void Decode(ReadOutcome outcome) {
+    // A few bytes can decompress to many, so skip the work if the client is gone.
+    if (call_.cancellation != nullptr && call_.cancellation->cancelled()) {
+      return reply_(MakeError(Reason::kCancelled, "The client canceled the request."));
+    }
+    absl::StatusOr<v1::FetchResponse> response = ToFetchResponse(*topic_, outcome, limits_);
+    if (!response.ok()) return Fail(response.status());
+    const Offset next(response->next_offset());
+    if (passed_.has_value() && next == limits_.from) return reply_(*std::move(passed_));
+    const Offset end = read_committed_ ? outcome.view.last_stable : outcome.view.high_watermark;
+    passed_bytes_ += outcome.data.bytes;
+    if (response->records_size() > 0 || next == limits_.from || next >= end ||
+        passed_bytes_ >= kPassedBytesMax) {
+      return reply_(std::move(response));
+    }
+    outcome.data = {};  // it counts in the shard's window
+    ReadCommand command;
+    if (response->has_next_offset_epoch()) {
+      command.last_read_epoch = LeaderEpoch(response->next_offset_epoch());
+    }
+    command.bytes_max = std::max(static_cast<size_t>(limits_.bytes_max), kPassedBytesAtATime);
+    limits_.from = next;
+    passed_ = *std::move(response);
+    Read(std::move(command));
+  }
+
+  // An error belongs to the offset at which it occurs: the client gets it when it asks for that.
+  void Fail(const absl::Status& status) {
+    if (passed_.has_value()) return reply_(*std::move(passed_));
+    reply_(status);
+  }
+
+  const ApiContext* const context_;
+  const CallContext call_;
+  Reply<v1::FetchResponse> reply_;
+  CatalogTopicRef topic_;
+  PartitionIndex partition_;
+  bool read_committed_ = true;
+  RecordLimits limits_;                      // `from` is the offset of the current read
+  std::optional<v1::FetchResponse> passed_;  // of the previous read, which had no record
+  size_t passed_bytes_ = 0;
+};
 
 }  // namespace
 
@@ -170,7 +211,7 @@ void FetchApi::Fetch(const CallContext& call, v1::FetchRequest request,
   };
   parts.here = [context = context_](const CallContext& here, const v1::FetchRequest& now,
                                     Reply<v1::FetchResponse> answer) {
-    FetchHere(context, here, now, std::move(answer));
+    std::make_shared<LedFetch>(context, here, std::move(answer))->Start(now);
   };
   parts.deadline = std::min(call.deadline, until + kRemoteFetchTime);
   parts.repeatable = true;

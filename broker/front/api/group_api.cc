@@ -361,6 +361,8 @@ void GroupApi::DescribeHere(const CallContext& call, const v1::DescribeGroupRequ
                         position->set_log_end_offset(lags[i].log_end);
                         position->set_lag_records(lags[i].records);
                         position->set_lag_ms(lags[i].ms);
+                        if (!lags[i].open_transaction.has_value()) continue;
+                        *position->mutable_open_transaction() = *lags[i].open_transaction;
                       }
                       reply(std::move(*response));
                     });

@@ -34,12 +34,10 @@ void LagProbe::AskNext() {
     if (asked_ == positions_.size()) return;
     index = asked_++;
   }
-  Ask(index, std::max<int64_t>(positions_[index].offset, 0), /*again=*/false);
+  Ask(index, std::max<int64_t>(positions_[index].offset, 0), Step::kAtPosition);
 }
 
-// `again`: retention has deleted the first unread record, so the oldest remaining one gives a lower
-// bound of the lag.
-void LagProbe::Ask(size_t index, int64_t from, bool again) {
+void LagProbe::Ask(size_t index, int64_t from, Step step) {
   const ReadPosition& position = positions_[index];
   v1::FetchRequest request;
   request.set_topic(position.topic);
@@ -48,37 +46,50 @@ void LagProbe::Ask(size_t index, int64_t from, bool again) {
   request.set_offset(from);
   request.set_max_records(1);
   request.set_max_bytes(1);
+  if (step == Step::kUnstable) request.set_isolation_level(v1::ISOLATION_LEVEL_READ_UNCOMMITTED);
   CallContext call;
   call.caller = BrokerItself();
   call.deadline = context_->clock->Now() + kOffsetsPatience;
   fetch_->Fetch(call, std::move(request),
-                [self = shared_from_this(), index, from,
-                 again](const absl::StatusOr<v1::FetchResponse>& response) {
-                  const int64_t log_start = NumberIn(response.status(), "log_start");
-                  if (!again && log_start > from) {
-                    return self->Ask(index, log_start, /*again=*/true);
-                  }
-                  const PartitionLag lag = self->LagOf(self->positions_[index], response);
-                  std::vector<PartitionLag> all;
-                  {
-                    MutexLock lock(&self->mu_);
-                    self->lags_[index] = lag;
-                    if (++self->answered_ == self->positions_.size()) all = std::move(self->lags_);
-                  }
-                  if (!all.empty()) return self->done_(std::move(all));
-                  self->AskNextSoon();
+                [self = shared_from_this(), index, from, step](const auto& response) {
+                  self->OnAnswer(index, from, step, response);
                 });
+}
+
+void LagProbe::OnAnswer(size_t index, int64_t from, Step step,
+                        const absl::StatusOr<v1::FetchResponse>& response) {
+  const int64_t log_start = NumberIn(response.status(), "log_start");
+  if (step < Step::kAtLogStart && log_start > from) return Ask(index, log_start, Step::kAtLogStart);
+  if (step < Step::kUnstable && response.ok() && response->records().empty() &&
+      response->has_open_transaction() &&
+      response->next_offset() >= response->last_stable_offset()) {
+    return Ask(index, response->next_offset(), Step::kUnstable);
+  }
+  const PartitionLag lag = LagOf(positions_[index], response);
+  std::vector<PartitionLag> all;
+  {
+    MutexLock lock(&mu_);
+    lags_[index] = lag;
+    if (++answered_ == positions_.size()) all = std::move(lags_);
+  }
+  if (!all.empty()) return done_(std::move(all));
+  AskNextSoon();
 }
 
 PartitionLag LagProbe::LagOf(const ReadPosition& position,
                              const absl::StatusOr<v1::FetchResponse>& response) const {
   PartitionLag lag;
-  lag.log_end =
-      response.ok() ? response->last_stable_offset() : NumberIn(response.status(), "log_end");
+  int64_t first = 0;  // no unread record is before it
+  if (!response.ok()) {
+    lag.log_end = NumberIn(response.status(), "log_end");
+    first = std::max(position.offset, NumberIn(response.status(), "log_start"));
+  } else if (response->last_stable_offset() >= 0) {
+    lag.log_end = response->high_watermark();
+    first = response->records().empty() ? response->next_offset() : response->records(0).offset();
+    if (response->has_open_transaction()) lag.open_transaction = response->open_transaction();
+  }
   if (position.offset < 0 || lag.log_end < 0) return lag;
-  const int64_t log_start =
-      response.ok() ? response->log_start_offset() : NumberIn(response.status(), "log_start");
-  lag.records = std::max<int64_t>(lag.log_end - std::max(position.offset, log_start), 0);
+  lag.records = std::max<int64_t>(lag.log_end - first, 0);
   if (lag.records == 0) {
     lag.ms = 0;
   } else if (response.ok() && response->records_size() > 0) {

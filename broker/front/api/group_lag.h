@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,9 +24,11 @@ struct ReadPosition {
 
 // -1: not known.
 struct PartitionLag {
-  int64_t log_end = -1;  // readers see what is below it
-  int64_t records = -1;  // from the position on, or from the log start where that is later
-  int64_t ms = -1;       // the age of the first of these records
+  int64_t log_end = -1;  // the high watermark
+  // The offsets up to it from the first unread record, which is committed or not decided yet.
+  int64_t records = -1;
+  int64_t ms = -1;  // the age of that record
+  std::optional<v1::OpenTransaction> open_transaction = std::nullopt;
 };
 
 // A few partitions at a time. Thread-safe.
@@ -45,9 +48,18 @@ class LagProbe : public std::enable_shared_from_this<LagProbe> {
         done_(std::move(done)) {}
 
  private:
+  // Where a partition's first unread record is looked for. A step is followed only by later ones.
+  enum class Step : uint8_t {
+    kAtPosition,
+    kAtLogStart,  // retention was faster, so the oldest record gives a lower bound of the lag
+    kUnstable,    // no committed record is left, and an open transaction hides the others
+  };
+
   void AskNext();
   void AskNextSoon();
-  void Ask(size_t index, int64_t from, bool again);
+  void Ask(size_t index, int64_t from, Step step);
+  void OnAnswer(size_t index, int64_t from, Step step,
+                const absl::StatusOr<v1::FetchResponse>& response);
   PartitionLag LagOf(const ReadPosition& position,
                      const absl::StatusOr<v1::FetchResponse>& response) const;
 

@@ -2,15 +2,18 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_set.h"
 #include "absl/status/statusor.h"
 #include "base/batch/batch.h"
 #include "base/buffer.h"
 #include "base/error.h"
 #include "broker/service/limits.h"
+#include "storage/log/log_jobs.h"
 
 namespace catamaran::broker {
 
@@ -41,22 +44,38 @@ inline int64_t PayloadBytesOf(const Record& record) {
 // Whether a walk might take too long for a shard: the batches are large, or compressed.
 bool NeedsPool(const std::vector<Buffer>& runs);
 
-// Calls visit(const Record&, LeaderEpoch) for the records of the whole batches in `runs`, which end
-// at `end`, until a limit is reached, but for at least one record. Control batches are skipped.
+// Finds the batches that no reader gets: markers, and those of aborted transactions. A transaction
+// lasts until its producer's next marker, since another broker's answer has no offsets of markers.
+class HiddenBatches {
+ public:
+  // `aborted` is sorted by first offset, and must outlive this.
+  explicit HiddenBatches(std::span<const storage::AbortedTransaction> aborted) : ahead_(aborted) {}
+
+  // Call it for each batch of the read, in order.
+  bool Hides(const BatchHeader& batch);
+
+ private:
+  std::span<const storage::AbortedTransaction> ahead_;
+  absl::flat_hash_set<int64_t> aborting_;  // producers
+};
+
+// Calls visit(const Record&, LeaderEpoch) for the records of `data`, until a limit is reached, but
+// for at least one record. Skips HiddenBatches.
 template <class Visit>
-absl::StatusOr<WalkEnd> WalkRecords(const std::vector<Buffer>& runs, Offset end,
-                                    const RecordLimits& limits, Visit visit) {
+absl::StatusOr<WalkEnd> WalkRecords(const storage::ReadResult& data, const RecordLimits& limits,
+                                    Visit visit) {
+  HiddenBatches hidden(data.aborted);
   int32_t count = 0;
   int64_t bytes = 0;
   LeaderEpoch epoch = kNoLeaderEpoch;
   Record record;
-  for (const Buffer& run : runs) {
+  for (const Buffer& run : data.batches_runs) {
     for (std::string_view rest = run.view(); !rest.empty();) {
       CATAMARAN_ASSIGN_OR_RETURN(const BatchHeader header, ParseBatchHeader(rest));
       const std::string_view batch = rest.substr(0, header.size_bytes());
       rest.remove_prefix(batch.size());
       const LeaderEpoch before = std::exchange(epoch, header.leader_epoch);
-      if (header.is_control()) continue;
+      if (hidden.Hides(header)) continue;
       CATAMARAN_ASSIGN_OR_RETURN(const BatchRecords records,
                                  BatchRecords::Open(batch, limits.decompressed_bytes_max));
       RecordIterator iterator = records.begin_reading();
@@ -73,7 +92,7 @@ absl::StatusOr<WalkEnd> WalkRecords(const std::vector<Buffer>& runs, Offset end,
       CATAMARAN_RETURN_IF_ERROR(iterator.status());
     }
   }
-  return WalkEnd{end, epoch};
+  return WalkEnd{data.next_offset, epoch};
 }
 
 }  // namespace catamaran::broker

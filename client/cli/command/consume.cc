@@ -1,5 +1,6 @@
 #include "client/cli/command/command.h"
 #include "client/cli/command/group_consume.h"
+#include "client/cli/command/last_records.h"
 #include "client/cli/command/template_flag.h"
 #include "client/cli/record/record_filter.h"
 #include "client/cli/record/record_printer.h"
@@ -16,6 +17,12 @@ constexpr size_t kWriteBytes = 64u << 10;
 }  // namespace
 
 class Consume : public Command {
+  // The bounds of the partitions when the command starts.
+  struct Extent {
+    std::vector<PartitionBounds> written;   // up to the high watermark
+    std::vector<PartitionBounds> readable;  // up to the end for the isolation level
+  };
+
   void Define(Flags& flags) override {
     flags.Help(
         "Print records, then wait for new ones until Ctrl-C. --offset A:B and --num stop earlier",
@@ -123,18 +130,17 @@ class Consume : public Command {
     CATAMARAN_ASSIGN_OR_RETURN(std::vector<PartitionIndex> partitions,
                                SelectPartitions(topic, options_.partitions));
     LeaveOutLeaderless(topic, partitions);
-    CATAMARAN_ASSIGN_OR_RETURN(
-        std::vector<PartitionBounds> bounds,
-        LookUpBounds(admin.get(), options_.topic, partitions, options_.isolation));
-    CATAMARAN_ASSIGN_OR_RETURN(
-        std::vector<Offset> from,
-        ResolveAll(admin.get(), options_.topic, partitions, bounds, options_.offsets.from));
+    CATAMARAN_ASSIGN_OR_RETURN(const Extent extent, LookUpExtent(admin.get(), partitions));
+    const std::vector<PartitionBounds>& bounds = extent.written;
+    CATAMARAN_ASSIGN_OR_RETURN(const std::vector<Offset> from,
+                               Resolve(admin.get(), partitions, extent, options_.offsets.from));
     CATAMARAN_RETURN_IF_ERROR(CheckStart(bounds));
     std::optional<std::vector<Offset>> until;
     if (bounded()) {
-      const OffsetPoint end = {OffsetPoint::Kind::kEnd, 0};
-      CATAMARAN_ASSIGN_OR_RETURN(until, ResolveAll(admin.get(), options_.topic, partitions, bounds,
-                                                   ends_at_time() ? end : *options_.offsets.until));
+      const OffsetPoint end =
+          ends_at_time() ? OffsetPoint{OffsetPoint::Kind::kEnd, 0} : *options_.offsets.until;
+      CATAMARAN_ASSIGN_OR_RETURN(until, Resolve(admin.get(), partitions, extent, end));
+      if (end.kind != OffsetPoint::Kind::kOffset) WarnOfOpenTransactions(partitions, extent);
     }
     std::vector<client::Consumer::Assignment> assignments = Assign(partitions, bounds, from, until);
     if (assignments.empty()) return absl::OkStatus();
@@ -151,6 +157,47 @@ class Consume : public Command {
     if (bounded() || !options_.partitions.empty()) return absl::OkStatus();
     return consumer_->FollowNewPartitions(options_.topic,
                                           static_cast<int32_t>(topic.partitions.size()));
+  }
+
+  // In this order, a readable end is below the written one only because of an open transaction.
+  absl::StatusOr<Extent> LookUpExtent(client::Admin* admin,
+                                      const std::vector<PartitionIndex>& partitions) const {
+    constexpr auto kAll = client::IsolationLevel::kReadUncommitted;
+    Extent extent;
+    CATAMARAN_ASSIGN_OR_RETURN(extent.written,
+                               LookUpBounds(admin, options_.topic, partitions, kAll));
+    CATAMARAN_ASSIGN_OR_RETURN(extent.readable,
+                               LookUpBounds(admin, options_.topic, partitions, options_.isolation));
+    for (size_t i = 0; i < partitions.size(); ++i) {
+      const PartitionBounds& later = extent.readable[i];
+      extent.written[i] = {later.start, std::max(extent.written[i].end, later.end)};
+    }
+    return extent;
+  }
+
+  absl::StatusOr<std::vector<Offset>> Resolve(client::Admin* admin,
+                                              const std::vector<PartitionIndex>& partitions,
+                                              const Extent& extent, OffsetPoint point) const {
+    if (point.kind == OffsetPoint::Kind::kLast) {
+      return FindLastRecords(global_, options_.topic, options_.isolation, partitions,
+                             extent.readable, point.value);
+    }
+    const bool by_time = point.kind == OffsetPoint::Kind::kTime;
+    return ResolveAll(admin, options_.topic, partitions, by_time ? extent.written : extent.readable,
+                      point);
+  }
+
+  void WarnOfOpenTransactions(const std::vector<PartitionIndex>& partitions,
+                              const Extent& extent) const {
+    std::vector<std::string> held;
+    for (size_t i = 0; i < partitions.size(); ++i) {
+      const Offset end = extent.readable[i].end;
+      if (end >= extent.written[i].end) continue;
+      held.push_back(Cat(options_.topic, "-", partitions[i].value(), " at offset ", end.value()));
+    }
+    if (held.empty()) return;
+    console_->Warn(Cat("Reading ends before an open transaction: ", Join(held, ", "),
+                       ". --isolation read_uncommitted also reads the records from there on."));
   }
 
   void NarrowToKey(int32_t partition_count) {

@@ -242,7 +242,7 @@ absl::StatusOr<std::vector<Offset>> ResolveAll(client::Admin* admin, const std::
       queries.push_back(
           {{topic, partition}, client::StartPosition::AtTime(TimestampMs(point.value))});
     }
-    auto answers = admin->ListOffsets(queries);
+    auto answers = admin->ListOffsets(queries, client::IsolationLevel::kReadUncommitted);
     if (!answers.ok()) return answers.status();
     for (size_t i = 0; i < partitions.size(); ++i) {
       CATAMARAN_RETURN_IF_ERROR((*answers)[i].status);

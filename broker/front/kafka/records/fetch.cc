@@ -77,7 +77,7 @@ ErrorCode CodeOfFetch(const absl::Status& status, int16_t version) {
 
 FetchResponse::Partition ToFetched(int32_t index, PartitionRead read, int16_t version) {
   FetchResponse::Partition out{.partition_index = index, .high_watermark = -1};
-  out.aborted_transactions.emplace();  // there are no transactions
+  out.aborted_transactions.emplace();
   out.records = Records();
   if (!read.status.ok()) {
     out.diverging_epoch = {static_cast<int32_t>(NumberIn(read.status, "diverged_epoch")),
@@ -92,7 +92,11 @@ FetchResponse::Partition ToFetched(int32_t index, PartitionRead read, int16_t ve
   out.last_stable_offset = view.last_stable.value();
   out.log_start_offset = view.log_start.value();
   out.preferred_read_replica = read.preferred.value();
-  if (read.preferred == kNoBroker) out.records->parts = ReadWindow::TakeRuns(&read.outcome.data);
+  if (read.preferred != kNoBroker) return out;
+  out.records->parts = ReadWindow::TakeRuns(&read.outcome.data);
+  for (const storage::AbortedTransaction& aborted : read.outcome.data.aborted) {
+    out.aborted_transactions->push_back({aborted.producer.value(), aborted.first_offset.value()});
+  }
   return out;
 }
 

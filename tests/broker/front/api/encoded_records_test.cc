@@ -40,7 +40,7 @@ class EncodedRecordsTest : public testing::Test {
     AddBatch(std::vector<Record>(count, Record{.value = value}), epoch);
   }
   EncodedRecords Encode(Offset from = Offset(0), int64_t bytes_max = INT32_MAX) const {
-    return EncodedRecords::From(runs_, end_,
+    return EncodedRecords::From({.batches_runs = runs_, .next_offset = end_},
                                 {.from = from, .records_max = INT32_MAX, .bytes_max = bytes_max})
         .value();
   }
@@ -105,7 +105,8 @@ TEST_F(EncodedRecordsTest, AWalkThatIsCutEndsWithTheEpochOfItsLastRecord) {
 TEST_F(EncodedRecordsTest, ABatchThatIsCutShortIsAnError) {
   AddValues(/*count=*/3, /*bytes=*/100, LeaderEpoch(1));
   const Buffer cut = runs_[0].Sub(0, runs_[0].size() - 1);
-  EXPECT_EQ(ReasonOf(EncodedRecords::From({cut}, end_, {}).status()), Reason::kCorruptBatch);
+  EXPECT_EQ(ReasonOf(EncodedRecords::From({.batches_runs = {cut}}, {}).status()),
+            Reason::kCorruptBatch);
 }
 
 }  // namespace
