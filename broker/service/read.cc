@@ -32,7 +32,8 @@ void JoinReads(storage::ReadResult later, storage::ReadResult* all) {
   all->bytes += later.bytes;
   std::vector<storage::AbortedTransaction>& aborted = all->aborted;
   aborted.insert(aborted.end(), later.aborted.begin(), later.aborted.end());
-  std::ranges::sort(aborted, {}, &storage::AbortedTransaction::first_offset);
+  std::sort(aborted.begin(), aborted.end(),
+            [](const auto& a, const auto& b) { return a.first_offset < b.first_offset; });
   aborted.erase(std::unique(aborted.begin(), aborted.end()), aborted.end());
 }
 

@@ -1,7 +1,6 @@
 // ConsumeReaders: from partitions to messages of records.
 #include <algorithm>
 #include <limits>
-#include <ranges>
 #include <utility>
 
 #include "base/error.h"
@@ -234,12 +233,12 @@ void ConsumeReaders::Skip(const Name& name, Reader& reader, v1::ConsumeResponse:
 
 void ConsumeReaders::CommitAfterSent(const Name& name, const Reader& reader,
                                      client::GroupPosition position) {
-  for (ConsumeOutbox::Sent& sent : std::views::reverse(outbox_->unacknowledged())) {
-    if (sent.name != name || sent.claim != reader.claim || sent.turn != reader.turn) continue;
-    sent.position = std::move(position);
-    return;
-  }
-  member_->MarkHandled(name, reader.claim, std::move(position));
+  std::deque<ConsumeOutbox::Sent>& waiting = outbox_->unacknowledged();
+  const auto last = std::find_if(waiting.rbegin(), waiting.rend(), [&](const auto& sent) {
+    return sent.name == name && sent.claim == reader.claim && sent.turn == reader.turn;
+  });
+  if (last == waiting.rend()) return member_->MarkHandled(name, reader.claim, std::move(position));
+  last->position = std::move(position);
 }
 
 // Checks whether compaction has removed tombstones that the group hasn't read, since last time.
