@@ -1,5 +1,5 @@
-// Admin manages topics, offsets, consumer groups, brokers, the metadata quorum and security. Each
-// method is a blocking call to any broker.
+// Admin manages topics, offsets, consumer groups, transactions, brokers, the metadata quorum and
+// security. Each method is a blocking call to any broker.
 #pragma once
 
 #include <cstdint>
@@ -20,6 +20,7 @@
 #include "client/group.h"
 #include "client/quorum.h"
 #include "client/security.h"
+#include "client/transaction.h"
 
 namespace catamaran::client {
 
@@ -239,6 +240,15 @@ class Admin {
   // Deletes the group and its committed offsets. kUnknownGroup, kGroupNotEmpty.
   absl::Status DeleteGroup(std::string_view group, bool validate_only = false);
 
+  // The ids of writers and of Kafka's producers that this client can describe, sorted. These three
+  // methods return kUnsupportedVersion until the cluster has feature level 7.
+  absl::StatusOr<TransactionList> ListTransactions(const TransactionFilter& filter = {});
+  // kUnknownTransaction.
+  absl::StatusOr<TransactionDescription> DescribeTransaction(std::string_view id);
+  // Aborts the transaction that is open now, in all its partitions and groups. kUnknownTransaction,
+  // kInvalidTransactionState (none is open).
+  absl::Status AbortTransaction(std::string_view id);
+
   // The quorum as its leader sees it, confirmed by a majority. With `stale`, the local view of any
   // node, also without a leader. kLeaderUnknown, kNotSupported (a broker without a quorum).
   absl::StatusOr<QuorumDescription> DescribeQuorum(bool stale = false);
@@ -283,6 +293,7 @@ class Admin {
                                    const std::vector<std::string>& remove = {});
 
  private:
+  friend class Writer;
   class Impl;
   explicit Admin(std::unique_ptr<Impl> impl);
   std::unique_ptr<Impl> impl_;

@@ -76,6 +76,12 @@ struct GroupMember {
   Duration last_heartbeat_ago{0};
 };
 
+// The oldest open transaction of a partition. Readers of committed records stop at it.
+struct OpenTransaction {
+  ProducerId producer_id = kNoProducerId;  // Admin::ListTransactions finds its id by this
+  Offset first_offset{0};
+};
+
 // A partition of a topic that the group reads or has committed offsets in.
 struct GroupProgress {
   TopicPartition partition;
@@ -87,6 +93,7 @@ struct GroupProgress {
   std::optional<int64_t> lag_records;
   std::optional<Duration> lag;  // age of the first record that it still has to read
   std::string member_id;        // empty: no member has this partition
+  std::optional<OpenTransaction> open_transaction = {};
 };
 
 struct GroupDescription {

@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,6 +15,7 @@
 #include "absl/status/statusor.h"
 #include "client/consumer.h"
 #include "client/group.h"
+#include "client/transaction.h"
 
 namespace catamaran::client {
 
@@ -83,6 +85,9 @@ class GroupConsumer {
   // The last known committed offset, without a request to a broker. Absent: none. kInvalidArgument:
   // the partition isn't assigned to this member.
   absl::StatusOr<std::optional<GroupPosition>> Committed(const TopicPartition& partition) const;
+  // For Writer::Transact: the offsets after these records, which the last Poll has returned.
+  // kFencedMemberEpoch: the member has lost one of their partitions since then.
+  absl::StatusOr<TransactionProgress> ProgressAfter(std::span<const ConsumedRecord> records) const;
 
   // Like the methods of Consumer, for partitions of this member. Their effects end when the member
   // loses the partition.

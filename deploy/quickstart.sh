@@ -158,6 +158,7 @@ catamaran cluster health --exit-when-healthy="${READY_SECONDS_MAX}s"
 
 step "5/5 Connected cars: $CARS cars send $READINGS readings to two consumer groups"
 catamaran topic create cars --partitions 4
+catamaran -q topic create cars-archive --partitions 2
 # start_hot NUMBER: starts a member of the group "hot", and returns when it has partitions.
 start_hot() {
   connected_cars hot --session-seconds "$SESSION_SECONDS" >"$work/hot-$1" 2>"$work/hot-$1.log" &
@@ -170,8 +171,9 @@ start_hot() {
 }
 start_hot 1
 start_hot 2
-# The member of the group "cold" stops half-way. After its restart it resumes at the group's committed offsets.
-cold() { connected_cars cold --session-seconds "$SESSION_SECONDS" --archive "$work/archive" --readings "$1"; }
+# The member of the group "cold" copies the readings to an archive in transactions, and stops half-way. After its
+# restart it resumes at the group's committed offsets.
+cold() { connected_cars cold --session-seconds "$SESSION_SECONDS" --archive cars-archive --readings "$1"; }
 cold $((READINGS / 2)) >"$work/cold-half" 2>/dev/null &
 reader_pids[0]=$!
 kill -9 "${reader_pids[1]}"

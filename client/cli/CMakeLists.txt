@@ -8,7 +8,7 @@ catamaran_library(
   COLD report/broker_report.cc report/config_report.cc report/doctor_report.cc report/document.cc report/group_report.cc
        report/health_report.cc report/partition_report.cc report/quorum_report.cc report/report.cc
        report/restart_report.cc report/security_report.cc report/setting_units.cc
-       report/table.cc report/topic_report.cc console.cc failure.cc interrupts.cc
+       report/table.cc report/topic_report.cc report/transaction_report.cc console.cc failure.cc interrupts.cc
        contexts.cc dev/dev_cluster.cc dev/dev_secrets.cc
        dev/dev_directory.cc dev/port_claims.cc dev/process.cc doctor/doctor_checks.cc doctor/local_ports.cc
        doctor/machine.cc doctor/machine_checks.cc doctor/prober.cc
@@ -37,6 +37,7 @@ catamaran_library(
        command/context/delete.cc command/context/list.cc command/context/set.cc command/context/use.cc
        command/quota/change.cc command/quota/list.cc command/token.cc command/user/alter.cc command/user/create.cc
        command/user/delete.cc command/user/list.cc command/whoami.cc
+       command/transaction/abort.cc command/transaction/describe.cc command/transaction/list.cc
   DEPS catamaran_cli_text catamaran_client)
 # The list names the commands' classes without their definitions, so it must not see the definition of New.
 set_source_files_properties(command/commands.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -25,6 +25,10 @@ std::string HintOf(Reason reason) {
       return "catamaran group list shows all consumer groups.";
     case Reason::kGroupNotEmpty:
       return "Stop the members of the group first. For reset-offsets, --fence removes them.";
+    case Reason::kUnknownTransaction:
+      return "catamaran transaction list --all shows all ids.";
+    case Reason::kInvalidTransactionState:
+      return "catamaran transaction list shows the unfinished transactions.";
     case Reason::kUnknownBroker:
       return "catamaran broker list shows all brokers.";
     case Reason::kTopicExists:

@@ -67,6 +67,13 @@ class GroupConsumerCore {
     return member_.Commit(positions, now);
   }
   absl::StatusOr<std::optional<GroupPosition>> Committed(const TopicPartition& name) const;
+  // The id of the partition's topic, if the last Poll returned records of the partition and the
+  // member has had it ever since.
+  std::optional<TopicId> InHands(const TopicPartition& name) const {
+    const auto it = parts_.find(name);
+    if (it == parts_.end() || !it->second.in_hands) return std::nullopt;
+    return it->second.partition.topic_id;
+  }
   absl::Status Seek(const TopicPartition& name, const StartPosition& position, MonotonicTime now);
   absl::Status SetPaused(const TopicPartition& name, bool paused);
 

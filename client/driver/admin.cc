@@ -54,6 +54,7 @@ std::shared_ptr<Admin::Impl::Peer> Admin::Impl::PeerAt(const std::string& addres
     peer->batches = v1::BatchService::NewStub(peer->channel);
     peer->groups = v1::GroupService::NewStub(peer->channel);
     peer->security = v1::SecurityService::NewStub(peer->channel);
+    peer->transactions = v1::TransactionService::NewStub(peer->channel);
   }
   return peer;
 }

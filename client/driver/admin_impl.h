@@ -29,6 +29,7 @@
 #include "catamaran/v1/quorum.grpc.pb.h"
 #include "catamaran/v1/security_service.grpc.pb.h"
 #include "catamaran/v1/topic_service.grpc.pb.h"
+#include "catamaran/v1/transaction_service.grpc.pb.h"
 #include "client/admin.h"
 #include "client/core/leader_hint.h"
 #include "client/core/messages.h"
@@ -65,9 +66,11 @@ class Admin::Impl {
     std::unique_ptr<v1::BatchService::Stub> batches;
     std::unique_ptr<v1::GroupService::Stub> groups;
     std::unique_ptr<v1::SecurityService::Stub> security;
+    std::unique_ptr<v1::TransactionService::Stub> transactions;
   };
-  // kRead: changes nothing, so its outcome is never in doubt.
-  enum class Repeat : uint8_t { kRead, kSafe, kOnlyIfRejected };
+  // kRead: changes nothing, so its outcome is never in doubt. kUntilDeadline: also continues while
+  // no broker can be reached, and returns the last error, whatever became of earlier attempts.
+  enum class Repeat : uint8_t { kRead, kSafe, kOnlyIfRejected, kUntilDeadline };
   static Repeat RepeatOf(bool safe) { return safe ? Repeat::kSafe : Repeat::kOnlyIfRejected; }
 
   // Calls `call(peer, context, response)` on one broker after the other until it's answered for
@@ -172,6 +175,8 @@ absl::StatusOr<Response> Admin::Impl::Invoke(Repeat repeat, Call call, Monotonic
       absl::StatusOr<std::shared_ptr<Peer>> peer = Connect();
       status = peer.status();
       if (peer.ok()) address = (*peer)->address;
+      const bool waits = repeat == Repeat::kUntilDeadline && IsRetriable(ReasonOf(status));
+      if (waits && BackOff(failures, deadline)) continue;
     }
     if (!address.empty()) {
       // If no other attempt can follow, waiting is the only way to an answer.
@@ -184,7 +189,7 @@ absl::StatusOr<Response> Admin::Impl::Invoke(Repeat repeat, Call call, Monotonic
       }
       status = response.status();
       const bool unknown = OutcomeOf(status) == Outcome::kUnknown;
-      may_be_done |= unknown && repeat != Repeat::kRead;
+      may_be_done |= unknown && (repeat == Repeat::kSafe || repeat == Repeat::kOnlyIfRejected);
       if (auto hint = core::LeaderHintOf(status); hint.has_value() && hint->address != address) {
         leader = std::move(hint->address);
         if (!leader.empty() && ++redirects <= kAdminRedirectsMax) continue;

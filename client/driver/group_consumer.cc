@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "base/mutex.h"
 #include "base/thread_executor.h"
@@ -77,6 +78,7 @@ class GroupConsumer::Impl {
   template <class StartCommit>
   absl::Status CommitAndWait(StartCommit commit);
   void Close(Duration timeout, bool handled);
+  const std::string& group() const { return options_.group; }
   const std::string& member_id() const { return name_.member_id; }
 
  private:
@@ -403,6 +405,39 @@ void GroupConsumer::CommitAsync(const Positions& positions, CommitCallback callb
 absl::StatusOr<std::optional<GroupPosition>> GroupConsumer::Committed(
     const TopicPartition& partition) const {
   return impl_->Ask([&](const core::GroupConsumerCore& core) { return core.Committed(partition); });
+}
+
+absl::StatusOr<TransactionProgress> GroupConsumer::ProgressAfter(
+    std::span<const ConsumedRecord> records) const {
+  TransactionProgress progress{impl_->group(), {}, member_id()};
+  for (const ConsumedRecord& record : records) {  // those of one partition are consecutive
+    std::vector<ProcessedRecords>& all = progress.partitions;
+    if (all.empty() || all.back().partition.partition != record.partition ||
+        all.back().partition.topic != record.topic) {
+      all.push_back({{std::string(record.topic), record.partition}, {}, record.offset});
+    }
+    all.back().next.offset = record.offset + 1;
+    all.back().next.leader_epoch = record.leader_epoch;
+  }
+  // Under one lock, so that the member has had these partitions from the Poll up to this epoch.
+  return impl_->Ask(
+      [&](const core::GroupConsumerCore& core) -> absl::StatusOr<TransactionProgress> {
+        progress.member_epoch = core.member().epoch().value();
+        for (ProcessedRecords& processed : progress.partitions) {
+          const TopicPartition& name = processed.partition;
+          const std::optional<TopicId> topic_id = core.InHands(name);
+          if (!topic_id.has_value()) {
+            return MakeError(
+                Reason::kFencedMemberEpoch,
+                absl::StrCat("This member has lost ", name.topic, "-", name.partition.value(),
+                             " since it read the records. The group reads them again."),
+                {{"topic", name.topic}, {"partition", absl::StrCat(name.partition.value())}});
+          }
+          processed.topic_id = *topic_id;
+          processed.next.tombstones_from = core.reading().Progress(name)->tombstones_from;
+        }
+        return std::move(progress);
+      });
 }
 
 absl::Status GroupConsumer::Seek(const TopicPartition& partition, StartPosition position) {

@@ -4,7 +4,7 @@
 //
 //   connected_cars drive --brokers HOST:PORT --topic cars --cars 20 --readings 5000
 //   connected_cars hot   --brokers HOST:PORT --topic cars     # any number of them, until SIGTERM
-//   connected_cars cold  --brokers HOST:PORT --topic cars --readings 5000 --archive FILE
+//   connected_cars cold  --brokers HOST:PORT --topic cars --readings 5000 --archive TOPIC
 #include <CLI/CLI.hpp>
 #include <cstdint>
 #include <cstdio>
@@ -30,7 +30,7 @@ struct Options {
   int cars = 20;
   int64_t readings = 5000;
   uint64_t seed = 1;
-  std::string archive = "cars.archive";
+  std::string archive = "cars-archive";
   int session_seconds = 45;
 };
 
@@ -92,7 +92,7 @@ int Main(int argc, char** argv) {
       ->capture_default_str();
   app.add_option("--seed", options.seed, "drive: seed of the generated readings")
       ->capture_default_str();
-  app.add_option("--archive", options.archive, "cold: the file that keeps all readings")
+  app.add_option("--archive", options.archive, "cold: the topic that keeps all readings")
       ->capture_default_str();
   app.add_option("--session-seconds", options.session_seconds,
                  "hot, cold: seconds until the partitions of a failed reader move to another one")

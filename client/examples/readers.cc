@@ -2,16 +2,14 @@
 
 #include <csignal>
 #include <cstdio>
-#include <fstream>
-#include <map>
 #include <memory>
 #include <optional>
-#include <sstream>
 #include <utility>
 
 #include "base/error.h"
 #include "client/examples/telemetry.h"
 #include "client/group_consumer.h"
+#include "client/writer.h"
 
 namespace catamaran::examples {
 namespace {
@@ -22,65 +20,49 @@ constexpr size_t kWorstCars = 3;
 
 volatile std::sig_atomic_t stopped = 0;
 
-absl::StatusOr<std::unique_ptr<client::GroupConsumer>> Join(const ReaderOptions& options) {
-  client::GroupConsumerOptions consumer;
-  consumer.group = options.group;
-  consumer.subscription.topics = {options.topic};
-  consumer.subscription.session_timeout = options.session_timeout;
-  consumer.offset_reset = client::OffsetReset::kEarliest;
-  consumer.commit_interval = std::chrono::seconds(1);
-  consumer.on_assigned = [](const std::vector<client::TopicPartition>& partitions) {
+void Configure(const ReaderOptions& options, client::GroupConsumerOptions* consumer) {
+  consumer->group = options.group;
+  consumer->subscription.topics = {options.topic};
+  consumer->subscription.session_timeout = options.session_timeout;
+  consumer->offset_reset = client::OffsetReset::kEarliest;
+  consumer->commit_interval = std::chrono::seconds(1);
+  consumer->on_assigned = [](const std::vector<client::TopicPartition>& partitions) {
     for (const client::TopicPartition& partition : partitions) {
       std::fprintf(stderr, "reads %s-%d\n", partition.topic.c_str(), partition.partition.value());
     }
   };
-  return client::GroupConsumer::Create(options.client, consumer);
 }
 
-// One line per reading: partition, offset, and the reading as received.
-class Archive {
- public:
-  explicit Archive(const std::string& path) : out_(path, std::ios::app) {
-    std::ifstream in(path);
-    bool torn = false;  // the last line of a killed reader is incomplete
-    for (std::string line; std::getline(in, line); torn = in.eof()) Count(line);
-    if (torn) out_ << '\n';
-  }
+// No other consumer could use a record that isn't a reading: it's reported and skipped.
+std::optional<Reading> ReadingOf(const client::ConsumedRecord& record) {
+  const absl::StatusOr<Reading> reading = FromJson(record.value.value_or(""));
+  if (reading.ok()) return *reading;
+  std::fprintf(stderr, "not a reading: %s\n", reading.status().ToString().c_str());
+  return std::nullopt;
+}
 
-  // Returns false if the archive already has the record.
-  absl::StatusOr<bool> Add(const client::ConsumedRecord& record) {
-    auto last = last_offsets_.find(record.partition.value());
-    if (last != last_offsets_.end() && record.offset.value() <= last->second) return false;
-    std::ostringstream line;
-    line << record.partition.value() << ' ' << record.offset.value() << ' '
-         << record.value.value_or("");
-    Count(line.str());
-    out_ << line.str() << '\n';
-    if (!out_) return absl::DataLossError("the archive can't be written");
-    return true;
-  }
-  absl::Status Flush() {
-    out_.flush();
-    return out_ ? absl::OkStatus() : absl::DataLossError("the archive can't be written");
+// Adds up the archive's committed records. It doesn't look for duplicates: there are none.
+class ArchiveTotals {
+ public:
+  explicit ArchiveTotals(std::unique_ptr<client::Consumer> consumer)
+      : consumer_(std::move(consumer)) {}
+
+  absl::Status CatchUp() {
+    CATAMARAN_ASSIGN_OR_RETURN(const client::PolledRecords records, consumer_->Poll(Duration(0)));
+    for (const client::ConsumedRecord& record : records) {
+      if (const auto reading = ReadingOf(record); reading.has_value()) totals_.Add(*reading);
+    }
+    const MonotonicTime now = SystemClock().Now();
+    if (!records.empty()) quiet_since_ = now;
+    if (now - quiet_since_ <= kQuietTimeMax) return absl::OkStatus();
+    return absl::DeadlineExceededError("no more readings arrived. Check that 'drive' is running");
   }
   const FuelTotals& totals() const { return totals_; }
 
  private:
-  void Count(const std::string& line) {
-    std::istringstream words(line);
-    int32_t partition = 0;
-    int64_t offset = 0;
-    std::string json;
-    if (!(words >> partition >> offset) || !std::getline(words >> std::ws, json)) return;
-    const absl::StatusOr<Reading> reading = FromJson(json);
-    if (!reading.ok()) return;  // the last line of a killed reader is incomplete: it's read again
-    last_offsets_[partition] = offset;
-    totals_.Add(*reading);
-  }
-
-  std::ofstream out_;
-  std::map<int32_t, int64_t> last_offsets_;
+  const std::unique_ptr<client::Consumer> consumer_;
   FuelTotals totals_;
+  MonotonicTime quiet_since_ = SystemClock().Now();
 };
 
 }  // namespace
@@ -91,17 +73,16 @@ void StopOnSignals() {
 }
 
 absl::Status RunHot(const ReaderOptions& options) {
-  CATAMARAN_ASSIGN_OR_RETURN(std::unique_ptr<client::GroupConsumer> consumer, Join(options));
+  client::GroupConsumerOptions member;
+  Configure(options, &member);
+  CATAMARAN_ASSIGN_OR_RETURN(auto consumer, client::GroupConsumer::Create(options.client, member));
   while (stopped == 0) {
     // Everything that the last Poll returned has been printed. Calling Poll again lets the group
     // commit these offsets.
     CATAMARAN_ASSIGN_OR_RETURN(client::PolledRecords records, consumer->Poll(kTick));
     for (const client::ConsumedRecord& record : records) {
-      const absl::StatusOr<Reading> reading = FromJson(record.value.value_or(""));
-      if (!reading.ok()) {  // no other consumer could use it either: report and skip it
-        std::fprintf(stderr, "not a reading: %s\n", reading.status().ToString().c_str());
-        continue;
-      }
+      const std::optional<Reading> reading = ReadingOf(record);
+      if (!reading.has_value()) continue;
       const std::optional<std::string> reason = NeedsAttention(*reading);
       if (!reason.has_value()) continue;
       std::printf("%s needs attention: %s\n", reading->car.c_str(), reason->c_str());
@@ -113,22 +94,30 @@ absl::Status RunHot(const ReaderOptions& options) {
 }
 
 absl::Status RunCold(const ReaderOptions& options) {
-  Archive archive(options.archive);
-  CATAMARAN_ASSIGN_OR_RETURN(std::unique_ptr<client::GroupConsumer> consumer, Join(options));
-  MonotonicTime quiet_since = SystemClock().Now();
-  while (stopped == 0 && archive.totals().readings() < options.readings) {
-    CATAMARAN_ASSIGN_OR_RETURN(client::PolledRecords records, consumer->Poll(kTick, 1'000));
+  CATAMARAN_ASSIGN_OR_RETURN(auto consumer, client::Consumer::Create(options.client, {}));
+  CATAMARAN_RETURN_IF_ERROR(consumer->FollowNewPartitions(options.archive, 0));
+  ArchiveTotals archive(std::move(consumer));
+  absl::Status counting;
+
+  client::ProcessOptions process;
+  Configure(options, &process);
+  process.compression = Codec::kZstd;
+  process.should_stop = [&] {
+    counting = archive.CatchUp();
+    return stopped != 0 || !counting.ok() || archive.totals().readings() >= options.readings;
+  };
+  // One transaction stores these records and commits the group's offsets.
+  const auto to_archive = [&](std::span<const client::ConsumedRecord> records) {
+    std::vector<client::WriterRecord> kept;
     for (const client::ConsumedRecord& record : records) {
-      CATAMARAN_RETURN_IF_ERROR(archive.Add(record).status());
+      const std::optional<Reading> reading = ReadingOf(record);
+      if (!reading.has_value()) continue;
+      kept.push_back({.topic = options.archive, .key = reading->car, .value = ToJson(*reading)});
     }
-    CATAMARAN_RETURN_IF_ERROR(archive.Flush());
-    const MonotonicTime now = SystemClock().Now();
-    if (!records.empty()) quiet_since = now;
-    if (now - quiet_since > kQuietTimeMax) {
-      return absl::DeadlineExceededError("no more readings arrived. Check that 'drive' is running");
-    }
-  }
-  consumer->Close();
+    return kept;
+  };
+  CATAMARAN_RETURN_IF_ERROR(client::Process(options.client, process, to_archive));
+  CATAMARAN_RETURN_IF_ERROR(counting);
   std::printf("%s\n", archive.totals().Summary().c_str());
   for (const std::string& line : archive.totals().Worst(kWorstCars)) {
     std::printf("  %s\n", line.c_str());

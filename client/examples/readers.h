@@ -17,7 +17,7 @@ struct ReaderOptions {
   std::string group;
   Duration session_timeout{0};  // how soon others take over from a reader that died
   int64_t readings = 0;         // cold: how many the archive shall have in the end
-  std::string archive;          // cold: where they're kept
+  std::string archive;          // cold: the topic that keeps them
 };
 
 // SIGINT and SIGTERM end a reader from now on.
@@ -27,8 +27,8 @@ void StopOnSignals();
 // least once, so a car may be named twice when its reader died.
 absl::Status RunHot(const ReaderOptions& options);
 
-// Keeps every reading in a file, and prints what they sum up to: exactly once, since the file knows
-// which readings it has, whenever its reader was killed.
+// Copies every reading to the archive, and prints the archive's totals. Exactly once, also if a
+// reader is killed, since it stores readings and offsets in one transaction.
 absl::Status RunCold(const ReaderOptions& options);
 
 }  // namespace catamaran::examples

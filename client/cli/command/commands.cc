@@ -22,6 +22,12 @@ const std::vector<CommandEntry> kCommands = {
     {"group describe", New<class GroupDescribe>},
     {"group reset-offsets", New<class GroupResetOffsets>},
     {"group delete", New<class GroupDelete>},
+    {"transaction", nullptr, "Show transactions, and abort one that holds back readers",
+     "  catamaran transaction list\n"
+     "  catamaran transaction describe payments-1"},
+    {"transaction list", New<class TransactionList>},
+    {"transaction describe", New<class TransactionDescribe>},
+    {"transaction abort", New<class TransactionAbort>},
     {"cluster", nullptr, "Show the cluster and check its health",
      "  catamaran cluster info\n"
      "  catamaran cluster doctor\n"

@@ -83,6 +83,10 @@ std::vector<std::string> LiveNames(const Candidates& candidates) {
     auto groups = admin->ListGroups();
     if (!groups.ok()) return names;
     for (const client::GroupSummary& group : groups->groups) names.push_back(group.group);
+  } else if (candidates.names == Names::kTransactions) {
+    auto list = admin->ListTransactions();
+    if (!list.ok()) return names;
+    for (const client::TransactionSummary& each : list->transactions) names.push_back(each.id);
   } else {
     auto quorum = admin->DescribeQuorum(/*stale=*/true);
     if (!quorum.ok()) return names;
@@ -120,7 +124,8 @@ std::string CompletionsOf(const std::vector<std::string>& words) {
   for (const std::string& word : candidates.words) out += word + "\n";
   if (candidates.names == Names::kNone || candidates.names == Names::kFiles) return out;
   for (const std::string& name : LiveNames(candidates)) {
-    if (name.starts_with(words.back())) out += name + "\n";
+    // Shells insert a candidate without quotes, and other people choose these names.
+    if (name.starts_with(words.back()) && ShellWord(name) == name) out += name + "\n";
   }
   return out;
 }

@@ -64,6 +64,8 @@ std::string_view CauseText(LagCause cause) {
       return "the member commits no offsets: it is stuck or slow";
     case LagCause::kReadsTooSlowly:
       return "the member reads more slowly than producers write, or is catching up";
+    case LagCause::kOpenTransaction:
+      return "the member waits for an open transaction";
   }
   return "";
 }
@@ -97,7 +99,51 @@ Row MemberRow(const GroupMember& member) {
           Field("last_heartbeat_ago_ms", InMilliseconds(member.last_heartbeat_ago))};
 }
 
-Row PositionRow(const GroupDescription& group, const GroupProgress& position, TimestampMs now) {
+Value OpenTransactionOf(const GroupProgress& position, const TransactionsByProducer& known) {
+  const std::optional<client::OpenTransaction>& open = position.open_transaction;
+  if (!open.has_value()) return Value();
+  const auto it = known.find(open->producer_id);
+  return Members({{"producer_id", open->producer_id},
+                  {"first_offset", open->first_offset},
+                  {"id", it == known.end() ? Value() : it->second.id},
+                  {"age_ms", it == known.end() ? Value() : InMilliseconds(it->second.age)}});
+}
+
+// Two lines for each open transaction: where it holds back readers, and what to do.
+std::string OpenTransactionsText(const GroupDescription& group,
+                                 const TransactionsByProducer& known) {
+  std::map<ProducerId, std::vector<std::string>> places;
+  for (const GroupProgress& position : group.positions) {
+    const std::optional<client::OpenTransaction>& open = position.open_transaction;
+    if (!open.has_value()) continue;
+    places[open->producer_id].push_back(
+        Cat(NameOf(position.partition), " at offset ", open->first_offset.value()));
+  }
+  std::string text;
+  for (const auto& [producer_id, names] : places) {
+    const std::string effect = Cat(" holds back readers of ", Printable(Join(names, ", ")), ".\n");
+    const auto it = known.find(producer_id);
+    if (it == known.end()) {
+      text += Cat("A transaction of producer id ", producer_id.value(), effect,
+                  "  It ends at its timeout at the latest. catamaran transaction list -o wide "
+                  "shows its id to a user who can describe the id.\n");
+      continue;
+    }
+    const client::TransactionSummary& transaction = it->second;
+    text += Cat("The transaction of ", Printable(transaction.id), ", begun ",
+                FormatDuration(transaction.age.value_or(Duration(0))), " ago,", effect);
+    text += transaction.state == client::TransactionState::kOpen
+                ? Cat("  It is aborted at its timeout of ", FormatDuration(transaction.timeout),
+                      ". If its producer has failed, end it now: catamaran transaction abort ",
+                      transaction.id.starts_with('-') ? "-- " : "", ShellWord(transaction.id), "\n")
+                : "  It is decided, and readers continue when its partitions have the result. If "
+                  "that takes long, see catamaran cluster health.\n";
+  }
+  return text;
+}
+
+Row PositionRow(const GroupDescription& group, const GroupProgress& position, TimestampMs now,
+                const TransactionsByProducer& transactions) {
   const auto& committed = position.committed;
   const GroupMember* reader = FindMember(group, position.member_id);
   const LagCause cause = LagCauseOf(group, position, now);
@@ -116,14 +162,16 @@ Row PositionRow(const GroupDescription& group, const GroupProgress& position, Ti
           .As(lags ? FormatDuration(*position.lag) : ""),
       Column("MEMBER", "member_id", position.member_id)
           .As(reader == nullptr ? "" : ShortName(*reader)),
-      Column("CAUSE", "lag_cause", LagCauseName(cause)).As(std::string(CauseText(cause)))};
+      Column("CAUSE", "lag_cause", LagCauseName(cause)).As(std::string(CauseText(cause))),
+      Field("open_transaction", OpenTransactionOf(position, transactions))};
 }
 
-Report DescribeGroup(const GroupDescription& group, TimestampMs now) {
+Report DescribeGroup(const GroupDescription& group, TimestampMs now,
+                     const TransactionsByProducer& transactions) {
   const std::optional<int64_t> lag = TotalLag(group);
   const Report members = Tabulate(group.members, MemberRow);
   const Report positions = Tabulate(group.positions, [&](const GroupProgress& position) {
-    return PositionRow(group, position, now);
+    return PositionRow(group, position, now, transactions);
   });
   Report report = Itemize(
       {Column("Group", "group", group.group),
@@ -144,6 +192,8 @@ Report DescribeGroup(const GroupDescription& group, TimestampMs now) {
     report.wide += MissingTopicText(topic) + "\n";
   }
   if (!group.positions.empty()) report.Append(positions);
+  const std::string open = OpenTransactionsText(group, transactions);
+  if (!open.empty()) report.Append({.table = open});
   return report;
 }
 
@@ -190,6 +240,11 @@ std::string_view GroupStateText(GroupState state) {
 
 LagCause LagCauseOf(const GroupDescription& group, const GroupProgress& progress, TimestampMs now) {
   if (!progress.log_end_offset.has_value()) return LagCause::kNoLeader;
+  if (progress.open_transaction.has_value() && !progress.member_id.empty()) {
+    const Offset read = progress.committed.has_value() ? progress.committed->offset : Offset(0);
+    // Many consumers don't commit past the marker of the transaction before.
+    if (read + 1 >= progress.open_transaction->first_offset) return LagCause::kOpenTransaction;
+  }
   if (LagOf(progress) == 0) return LagCause::kNone;
   const GroupMember* reader = FindMember(group, progress.member_id);
   if (reader == nullptr) {
@@ -222,6 +277,8 @@ std::string_view LagCauseName(LagCause cause) {
       return "nothing_stored";
     case LagCause::kReadsTooSlowly:
       return "reads_too_slowly";
+    case LagCause::kOpenTransaction:
+      return "open_transaction";
   }
   return "";
 }
@@ -272,9 +329,12 @@ Report GroupListReport(const client::GroupList& list, const std::map<std::string
   return Within("groups", report);
 }
 
-Report GroupDescribeReport(const std::vector<GroupDescription>& groups, TimestampMs now) {
+Report GroupDescribeReport(const std::vector<GroupDescription>& groups, TimestampMs now,
+                           const TransactionsByProducer& transactions) {
   std::vector<Report> reports;
-  for (const GroupDescription& group : groups) reports.push_back(DescribeGroup(group, now));
+  for (const GroupDescription& group : groups) {
+    reports.push_back(DescribeGroup(group, now, transactions));
+  }
   return Within("groups", Concatenate(reports));
 }
 

@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "client/cli/report/report.h"
 #include "client/group.h"
+#include "client/transaction.h"
 
 namespace catamaran::cli {
 
@@ -18,13 +19,14 @@ std::string_view GroupStateText(client::GroupState state);
 
 // Why a group lags in a partition, as far as known.
 enum class LagCause : uint8_t {
-  kNone,            // it doesn't lag, or no more than between two commits
-  kNoLeader,        // the partition's leader can't be reached
-  kNobodyReads,     // no member has the partition
-  kChangesHands,    // the partition is being assigned to a member
-  kMemberSilent,    // the member has sent no heartbeat lately
-  kNothingStored,   // the member sends heartbeats, but has committed no offset for a while
-  kReadsTooSlowly,  // the member commits offsets, but lags
+  kNone,             // it doesn't lag, or no more than between two commits
+  kNoLeader,         // the partition's leader can't be reached
+  kNobodyReads,      // no member has the partition
+  kChangesHands,     // the partition is being assigned to a member
+  kMemberSilent,     // the member has sent no heartbeat lately
+  kNothingStored,    // the member sends heartbeats, but has committed no offset for a while
+  kReadsTooSlowly,   // the member commits offsets, but lags
+  kOpenTransaction,  // the member has read up to a transaction that isn't decided
 };
 LagCause LagCauseOf(const client::GroupDescription& group, const client::GroupProgress& progress,
                     TimestampMs now);
@@ -45,7 +47,10 @@ struct GroupLag {
 GroupLag LagOfGroup(const client::GroupDescription& group);
 
 Report GroupListReport(const client::GroupList& list, const std::map<std::string, GroupLag>& lags);
-Report GroupDescribeReport(const std::vector<client::GroupDescription>& groups, TimestampMs now);
+// The open transactions whose ids are known.
+using TransactionsByProducer = std::map<ProducerId, client::TransactionSummary>;
+Report GroupDescribeReport(const std::vector<client::GroupDescription>& groups, TimestampMs now,
+                           const TransactionsByProducer& transactions = {});
 
 // The change of a group's committed offset in one partition.
 struct PositionMove {

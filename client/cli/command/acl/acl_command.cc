@@ -4,7 +4,9 @@ namespace catamaran::cli {
 
 Flag AclCommand::DefineAcls(Flags& flags) {
   const Flag principal = flags.Argument("PRINCIPAL", &principal_);
-  flags.Plain("--producer-of", "TOPIC", &produced_, "What a producer needs: write to this topic")
+  flags
+      .Plain("--producer-of", "TOPIC", &produced_,
+             "What a producer needs: write to this topic, and use the ids of --transactional-id")
       .Completes(Names::kTopics);
   flags
       .Plain("--consumer-of", "TOPIC", &consumed_,
@@ -19,7 +21,8 @@ Flag AclCommand::DefineAcls(Flags& flags) {
              "A topic. For topics, groups and ids, a * at the end makes a prefix, as in 'orders-*'")
       .Completes(Names::kTopics);
   flags.Plain("--group", "GROUP", &groups_, "A consumer group").Completes(Names::kGroups);
-  flags.Plain("--transactional-id", "ID", &transactional_ids_, "A transactional id");
+  flags.Plain("--transactional-id", "ID", &transactional_ids_,
+              "A writer's name, or a Kafka producer's transactional.id");
   flags.Switch("--cluster", &cluster_, "The cluster");
   flags.Plain("--host", "ADDRESS", &host_, "The IP address that the principal connects from");
   return principal;
@@ -50,6 +53,8 @@ std::vector<client::Acl> AclCommand::Acls() const {
     }
   };
   add(AclOperation::kWrite, AclResource::kTopic, produced_);
+  if (!produced_.empty())
+    add(AclOperation::kWrite, AclResource::kTransactionalId, transactional_ids_);
   add(AclOperation::kRead, AclResource::kTopic, consumed_);
   if (!consumed_.empty()) add(AclOperation::kRead, AclResource::kGroup, groups_);
   std::vector<AclOperation> operations;
@@ -60,7 +65,9 @@ std::vector<client::Acl> AclCommand::Acls() const {
   for (AclOperation operation : operations) {
     add(operation, AclResource::kTopic, topics_);
     if (consumed_.empty() || !operations_.empty()) add(operation, AclResource::kGroup, groups_);
-    add(operation, AclResource::kTransactionalId, transactional_ids_);
+    if (produced_.empty() || !operations_.empty()) {
+      add(operation, AclResource::kTransactionalId, transactional_ids_);
+    }
     if (cluster_) add(operation, AclResource::kCluster, {""});
     const bool has_resource =
         cluster_ || !topics_.empty() || !groups_.empty() || !transactional_ids_.empty();

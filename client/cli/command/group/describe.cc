@@ -1,3 +1,5 @@
+#include <set>
+
 #include "client/cli/command/command.h"
 #include "client/cli/report/group_report.h"
 
@@ -30,9 +32,31 @@ class GroupDescribe : public AdminCommand {
       const std::string progress = lag > 0 ? Cat(Plural(*lag, "record"), " left to read")
                                            : "The lag of some partitions isn't known";
       if (!done && Pause(deadline, progress)) continue;
-      return Show(GroupDescribeReport(groups, SystemClock().WallNow()),
+      return Show(GroupDescribeReport(groups, SystemClock().WallNow(), TryTransactions(groups)),
                   done ? ExitCode::kOk : ExitCode::kDeadline);
     }
+  }
+
+  // The report does without the ids that the user can't describe, or that aren't found in time.
+  TransactionsByProducer TryTransactions(const std::vector<client::GroupDescription>& groups) {
+    constexpr size_t kProducerIdsMax = 10'000;  // of ListTransactions
+    std::set<ProducerId> ids;
+    for (const client::GroupDescription& group : groups) {
+      for (const client::GroupProgress& position : group.positions) {
+        if (!position.open_transaction.has_value() || ids.size() == kProducerIdsMax) continue;
+        ids.insert(position.open_transaction->producer_id);
+      }
+    }
+    if (ids.empty()) return {};
+    const auto admin = OpenImpatientAdmin(global_, std::chrono::seconds(3));
+    if (!admin.ok()) return {};
+    const auto list = (*admin)->ListTransactions({.producer_ids = {ids.begin(), ids.end()}});
+    if (!list.ok()) return {};
+    TransactionsByProducer found;
+    for (const client::TransactionSummary& each : list->transactions) {
+      if (each.producer.has_value()) found[each.producer->id] = each;
+    }
+    return found;
   }
 
   // During a rebalance, some partitions aren't listed.
