@@ -9,6 +9,7 @@
 #include "broker/front/kafka/login.h"
 #include "broker/front/kafka/metadata.h"
 #include "broker/front/kafka/records/records.h"
+#include "broker/front/kafka/transactions/transactions.h"
 #include "broker/front/kafka/wire/codec.h"
 #include "broker/security/quotas.h"
 #include "broker/service/rights.h"
@@ -17,6 +18,8 @@ namespace catamaran::broker::kafka {
 namespace {
 
 constexpr size_t kClientIdBytesMax = 255;
+// Clients that know this version use an epoch for each transaction (KIP-890).
+constexpr int16_t kTransactionVersion = 2;
 
 ApiVersionsResponse Advertised(ErrorCode error) {
   ApiVersionsResponse response{.error_code = error};
@@ -29,8 +32,16 @@ ApiVersionsResponse Advertised(ErrorCode error) {
   return response;
 }
 
-void ServeApiVersions(const Call&, ApiVersionsRequest, Respond<ApiVersionsResponse> respond) {
-  respond(Advertised(ErrorCode::kNone));
+void ServeApiVersions(const Call& call, ApiVersionsRequest, Respond<ApiVersionsResponse> respond) {
+  ApiVersionsResponse response = Advertised(ErrorCode::kNone);
+  const int32_t level = call.context->metadata->image()->feature_level();
+  if (level >= metadata::kFeatureLevelOfTransactions) {
+    constexpr char kName[] = "transaction.version";
+    response.supported_features = {{kName, kTransactionVersion, kTransactionVersion}};
+    response.finalized_features = {{kName, kTransactionVersion, kTransactionVersion}};
+    response.finalized_features_epoch = level;  // clients believe the broker with the highest one
+  }
+  respond(std::move(response));
 }
 
 // In version 0, which every client reads. The client then asks again with a version of the list.
@@ -49,6 +60,7 @@ std::vector<Handler> MakeHandlers() {
   AddGroupHandlers(&all);
   AddAdminHandlers(&all);
   AddRecordHandlers(&all);
+  AddTransactionHandlers(&all);
   std::sort(all.begin(), all.end(),
             [](const Handler& a, const Handler& b) { return a.api.key < b.api.key; });
   return all;

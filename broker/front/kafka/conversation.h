@@ -13,8 +13,10 @@ namespace catamaran::broker::kafka {
 
 class Conversation {
  public:
-  explicit Conversation(Login first) : login(std::move(first)) {}
+  Conversation(Login first, MonotonicTime accepted)
+      : accepted_at(accepted), login(std::move(first)) {}
 
+  const MonotonicTime accepted_at;  // on the service's clock
   Login login;
   FetchSession fetch_session;
   FirstBatches first_batches;

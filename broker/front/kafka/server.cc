@@ -108,8 +108,9 @@ void Server::Enter(size_t shard, Channel channel, Entrance entrance) {
     entrance.arrival.certificate_subject = std::move(peer.subject);
     entrance.arrival.certificate_expires = peer.expires;
   }
-  Serve(shard, std::move(channel), std::make_shared<Conversation>(Login(std::move(entrance))),
-        std::nullopt);
+  const MonotonicTime accepted_at = entrance.accepted_at;
+  Serve(shard, std::move(channel),
+        std::make_shared<Conversation>(Login(std::move(entrance)), accepted_at), std::nullopt);
 }
 
 void Server::Serve(size_t shard, Channel channel, std::shared_ptr<Conversation> conversation,

@@ -23,7 +23,13 @@ constexpr AclOperation kAclOperations[] = {AclOperation::kRead,
                                            AclOperation::kIdempotentWrite};
 static_assert(std::size(kAclOperations) == static_cast<size_t>(Operation::kIdempotentWrite) + 1);
 // The operations that Kafka has for each Resource, in its order.
-constexpr int32_t kOperationsOf[] = {0b1101'1111'1000, 0b1101'0100'1000, 0b1'1111'1010'0000};
+constexpr int32_t kOperationsOf[] = {0b1101'1111'1000, 0b1101'0100'1000, 0b1'1111'1010'0000,
+                                     0b1'0001'0000};
+constexpr ErrorCode kDenials[] = {
+    ErrorCode::kTopicAuthorizationFailed, ErrorCode::kGroupAuthorizationFailed,
+    ErrorCode::kClusterAuthorizationFailed, ErrorCode::kTransactionalIdAuthorizationFailed};
+static_assert(std::size(kDenials) == static_cast<size_t>(Resource::kTransactionalId) + 1);
+static_assert(std::size(kOperationsOf) == std::size(kDenials));
 
 }  // namespace
 
@@ -37,12 +43,7 @@ std::string TlsKeyOf(const std::string& listener) {
 
 ErrorCode CodeOf(const absl::Status& status) {
   if (status.ok()) return ErrorCode::kNone;
-  if (absl::IsPermissionDenied(status)) {
-    const Resource kind = DeniedKind(status);
-    if (kind == Resource::kCluster) return ErrorCode::kClusterAuthorizationFailed;
-    return kind == Resource::kTopic ? ErrorCode::kTopicAuthorizationFailed
-                                    : ErrorCode::kGroupAuthorizationFailed;
-  }
+  if (absl::IsPermissionDenied(status)) return kDenials[static_cast<size_t>(DeniedKind(status))];
   switch (ReasonOf(status)) {
     case Reason::kInvalidArgument:
     case Reason::kUnknownBroker:
@@ -83,6 +84,10 @@ ErrorCode CodeOf(const absl::Status& status) {
       return ErrorCode::kInvalidProducerEpoch;
     case Reason::kUnknownProducer:
       return ErrorCode::kUnknownProducerId;
+    case Reason::kUnknownTransaction:
+      return ErrorCode::kInvalidProducerIdMapping;
+    case Reason::kInvalidTransactionState:
+      return ErrorCode::kInvalidTxnState;
     case Reason::kOutOfOrderSequence:
       return ErrorCode::kOutOfOrderSequenceNumber;
     case Reason::kOffsetOutOfRange:

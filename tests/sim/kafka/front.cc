@@ -111,8 +111,10 @@ absl::Status SimKafkaFront::Listen() {
 
 ConnectionEvents SimKafkaFront::Accept(std::unique_ptr<Connection> connection) {
   const auto session = std::make_shared<broker::kafka::Session>(
-      home_, std::make_shared<broker::kafka::Conversation>(broker::kafka::Login(
-                 broker::Caller{.address = absl::StrCat("sim:client:", ++accepted_)})));
+      home_,
+      std::make_shared<broker::kafka::Conversation>(
+          broker::kafka::Login(broker::Caller{.address = absl::StrCat("sim:client:", ++accepted_)}),
+          home_->Now()));
   const auto stream = std::make_shared<SimFrameStream>(std::move(connection), shard_, session);
   session->Attach(stream);
   return stream->Events();

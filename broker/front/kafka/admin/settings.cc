@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "broker/config/live_settings.h"
 #include "broker/config/security_config.h"
+#include "broker/coordinator/transaction/commands.h"
 #include "broker/front/kafka/translate.h"
 #include "metadata/controller/placement.h"
 #include "metadata/image/dynamic_config.h"
@@ -183,6 +184,9 @@ void AddFixedSettings(const Context& context, const metadata::MetadataImage& ima
   add("process.roles", ConfigType::kList, "broker,controller");
   add("socket.request.max.bytes", ConfigType::kInt,
       Cat(std::max(config.kafka_request_bytes, config.request_bytes)));
+  add("transaction.max.timeout.ms", ConfigType::kInt,
+      Cat(kTransactionTimeoutMax / std::chrono::milliseconds(1)));
+  add("transaction.partition.verification.enable", ConfigType::kBool, "true");
 }
 
 }  // namespace

@@ -1,46 +1,42 @@
-// Committed offsets: OffsetCommit, OffsetFetch, OffsetDelete.
+// Committed offsets: OffsetCommit, TxnOffsetCommit, OffsetFetch, OffsetDelete.
 #include <algorithm>
 #include <map>
 #include <set>
 
 #include "base/error.h"
+#include "broker/front/kafka/conversation.h"
 #include "broker/front/kafka/groups/parts.h"
+#include "broker/front/kafka/named_partition.h"
+#include "broker/front/kafka/transactions/transactions.h"
+#include "broker/front/kafka/wire/transactions.h"
 #include "broker/service/rights.h"
+#include "broker/service/transactions/transactions.h"
 
 namespace catamaran::broker::kafka {
 namespace {
 
-absl::StatusOr<TopicPartitionId> PartitionNamed(const Call& call,
-                                                const metadata::MetadataImage& image,
-                                                Operation operation, const std::string& name,
-                                                int32_t index) {
-  CATAMARAN_ASSIGN_OR_RETURN(
-      const metadata::TopicRef topic,
-      FindTopic(*call.context->service, image, call.caller, operation, name));
-  if (index < 0 || static_cast<size_t>(index) >= topic->partitions.size()) {
-    return MakeError(Reason::kUnknownPartition, "The partition doesn't exist.");
-  }
-  return TopicPartitionId{topic->id, PartitionIndex(index)};
-}
+constexpr int16_t kTxnCommitAbortableFrom = 4;
+constexpr int16_t kTxnCommitAddsFrom = 5;  // it adds its group to the transaction
 
 // Gives the response an entry for each partition of the request, and calls
 // `visit(partition, requested, error_code*)` for those that exist. Their code is kAskAgain until
 // the coordinator has answered, since Gather also sends a response whose callback was dropped.
+// `denial`: the code of all partitions, unless it's kNone.
 template <class Request, class Visit>
-void MirrorPartitions(const Call& call, Operation on_group, const Request& request,
+void MirrorPartitions(const Call& call, ErrorCode denial, const Request& request,
                       typename Request::Response* response, Visit visit) {
   const metadata::ImageRef image = call.context->metadata->image();
-  const absl::Status allowed = call.context->groups->Authorize(call, on_group, request.group_id);
   response->topics.reserve(request.topics.size());
   for (const auto& topic : request.topics) {
     response->topics.push_back({topic.name});
     auto& entries = response->topics.back().partitions;
     entries.reserve(topic.partitions.size());  // the pointers must stay valid
     for (const auto& each : topic.partitions) {
-      const auto id = allowed.ok() ? PartitionNamed(call, *image, Operation::kRead, topic.name,
-                                                    each.partition_index)
-                                   : allowed;
-      entries.push_back({each.partition_index, id.ok() ? kAskAgain : CodeOf(id.status())});
+      entries.push_back({each.partition_index, denial});
+      if (denial != ErrorCode::kNone) continue;
+      const auto id =
+          PartitionNamed(call, *image, Operation::kRead, topic.name, each.partition_index);
+      entries.back().error_code = id.ok() ? kAskAgain : CodeOf(id.status());
       if (id.ok()) visit(*id, each, &entries.back().error_code);
     }
   }
@@ -62,20 +58,17 @@ ErrorCode CommitCodeOf(const absl::Status& status) {
   }
 }
 
-void ServeOffsetCommit(const Call& call, OffsetCommitRequest request,
-                       Respond<OffsetCommitResponse> respond) {
-  // Without a generation, the sender is a tool, or a consumer that assigns partitions itself.
-  const bool is_member = request.generation_id_or_member_epoch >= 0;
-  CommitCommand command{.group = request.group_id,
-                        .member_id = is_member ? request.member_id : "",
-                        .member_epoch = request.generation_id_or_member_epoch,
-                        .instance_id = request.group_instance_id.value_or("")};
+// Fills in the command's offsets, and returns the codes of their entries in the response.
+template <class Request>
+std::vector<ErrorCode*> TakeOffsets(const Call& call, ErrorCode denial, const Request& request,
+                                    typename Request::Response* response, CommitCommand* command) {
   ErrorCode refusal = ErrorCode::kNone;
-  if (is_member && request.member_id.empty()) refusal = ErrorCode::kUnknownMemberId;
+  if (command->member_epoch >= 0 && request.member_id.empty()) {
+    refusal = ErrorCode::kUnknownMemberId;
+  }
   if (!IsPrintableName(request.group_id)) refusal = ErrorCode::kInvalidGroupId;
-  const auto response = Gather(std::move(respond));
-  std::vector<ErrorCode*> codes;  // in the order of command.offsets
-  const auto add = [&](const TopicPartitionId& id, const OffsetCommitRequest::Partition& each,
+  std::vector<ErrorCode*> codes;
+  const auto add = [&](const TopicPartitionId& id, const typename Request::Partition& each,
                        ErrorCode* code) {
     const std::string text = each.committed_metadata.value_or("");
     const ErrorCode refused =
@@ -89,10 +82,26 @@ void ServeOffsetCommit(const Call& call, OffsetCommitRequest request,
       offset.leader_epoch = LeaderEpoch(each.committed_leader_epoch);
     }
     offset.metadata = text;
-    command.offsets.emplace_back(id, std::move(offset));
+    command->offsets.emplace_back(id, std::move(offset));
     codes.push_back(code);
   };
-  MirrorPartitions(call, Operation::kRead, request, response.get(), add);
+  MirrorPartitions(call, denial, request, response, add);
+  return codes;
+}
+
+void ServeOffsetCommit(const Call& call, OffsetCommitRequest request,
+                       Respond<OffsetCommitResponse> respond) {
+  // Without a generation, the sender is a tool, or a consumer that assigns partitions itself.
+  const bool is_member = request.generation_id_or_member_epoch >= 0;
+  CommitCommand command{.group = request.group_id,
+                        .member_id = is_member ? request.member_id : "",
+                        .member_epoch = request.generation_id_or_member_epoch,
+                        .instance_id = request.group_instance_id.value_or("")};
+  const auto response = Gather(std::move(respond));
+  const ErrorCode denial =
+      CodeOf(call.context->groups->Authorize(call, Operation::kRead, request.group_id));
+  const std::vector<ErrorCode*> codes =
+      TakeOffsets(call, denial, request, response.get(), &command);
   if (codes.empty()) return;
   command.reply = [response, codes](const absl::StatusOr<std::vector<absl::Status>>& stored) {
     for (size_t i = 0; i < codes.size(); ++i) {
@@ -100,6 +109,74 @@ void ServeOffsetCommit(const Call& call, OffsetCommitRequest request,
     }
   };
   call.context->groups->Commit(call, std::move(command));
+}
+
+// ---- committing in a transaction ----
+
+// A producer ends at a code that it doesn't expect here. Version 0 and 1 don't expect kAskAgain,
+// and sarama and kafkajs don't expect kConcurrentTransactions.
+ErrorCode TxnCommitCodeOf(const absl::Status& status, int16_t version) {
+  switch (ReasonOf(status)) {
+    case Reason::kUnsupportedVersion:
+    case Reason::kUnknownTransaction:
+    case Reason::kProducerFenced:
+      return TransactionCodeOf(status, /*knows_fenced=*/false);
+    case Reason::kInvalidTransactionState:
+      return version >= kTxnCommitAbortableFrom ? ErrorCode::kTransactionAbortable
+                                                : ErrorCode::kInvalidTxnState;
+    case Reason::kTransactionPending:
+      return version >= kTxnCommitAddsFrom ? ErrorCode::kConcurrentTransactions
+                                           : ErrorCode::kCoordinatorNotAvailable;
+    default:
+      break;
+  }
+  switch (const ErrorCode code = CommitCodeOf(status)) {
+    case ErrorCode::kStaleMemberEpoch:
+    case ErrorCode::kRebalanceInProgress:
+    case ErrorCode::kGroupIdNotFound:
+      return ErrorCode::kIllegalGeneration;  // the producer aborts, and its consumer joins again
+    default:
+      return code;
+  }
+}
+
+void CommitInTransaction(const Call& call, const TxnOffsetCommitRequest& request,
+                         Respond<TxnOffsetCommitResponse> respond) {
+  Transactions& transactions = *call.context->service->transactions;
+  absl::Status allowed = transactions.Authorize(call, Operation::kWrite, request.transactional_id);
+  if (allowed.ok()) {
+    allowed = call.context->groups->Authorize(call, Operation::kRead, request.group_id);
+  }
+  CommitCommand command{.group = request.group_id,
+                        .member_id = request.member_id,
+                        .member_epoch = request.generation_id,
+                        .instance_id = request.group_instance_id.value_or("")};
+  command.transaction = {.producer = PairOf(request),
+                         .connected_at = call.conversation->accepted_at};
+  const auto response = Gather(std::move(respond));
+  const std::vector<ErrorCode*> codes =
+      TakeOffsets(call, TransactionCodeOf(allowed), request, response.get(), &command);
+  if (codes.empty()) return;
+  for (ErrorCode* code : codes) *code = ErrorCode::kCoordinatorNotAvailable;
+  command.reply = [response, codes, turn = call.turn, version = call.version](
+                      const absl::StatusOr<std::vector<absl::Status>>& stored) {
+    if (DisconnectIfOld(*turn, stored.status())) return;
+    for (size_t i = 0; i < codes.size(); ++i) {
+      *codes[i] = TxnCommitCodeOf(stored.ok() ? (*stored)[i] : stored.status(), version);
+    }
+  };
+  transactions.CommitOffsets(call, {request.transactional_id, call.version >= kTxnCommitAddsFrom},
+                             std::move(command));
+}
+
+void ServeTxnOffsetCommit(const Call& call, TxnOffsetCommitRequest request,
+                          Respond<TxnOffsetCommitResponse> respond) {
+  const bool is_ahead =
+      std::any_of(request.topics.begin(), request.topics.end(), [&](const auto& topic) {
+        return IsAheadOfMetadata(call, Operation::kRead, topic.name, topic.partitions,
+                                 &TxnOffsetCommitRequest::Partition::partition_index);
+      });
+  ServeOnceCurrent(is_ahead, CommitInTransaction, call, std::move(request), std::move(respond));
 }
 
 // ---- fetching ----
@@ -131,18 +208,23 @@ void ListOffsetsByTopic(const ServiceContext& service, const Caller& caller,
             : CodeOf(service.authorizer->Authorize(caller, Operation::kDescribe, TopicNamed(name)));
     out->push_back({name});
     for (const auto& [index, found] : partitions) {
-      const StoredOffset offset = found.value_or(StoredOffset{.offset = Offset(-1)});
-      out->back().partitions.push_back(
-          {index, offset.offset.value(), offset.leader_epoch.value(), offset.metadata, error});
+      const bool is_unstable = found.has_value() && found->offset == kUnstableOffset;
+      const StoredOffset offset =
+          found.has_value() && !is_unstable ? *found : StoredOffset{.offset = Offset(-1)};
+      out->back().partitions.push_back({index, offset.offset.value(), offset.leader_epoch.value(),
+                                        offset.metadata,
+                                        is_unstable ? ErrorCode::kUnstableOffsetCommit : error});
     }
   }
 }
 
 // `Wanted` and `Found` are the request and the response, or from version 8 on one of their groups.
 template <class Wanted, class Found>
-void FetchOffsetsOfGroup(const Call& call, const Wanted& wanted, std::shared_ptr<Found> out) {
+void FetchOffsetsOfGroup(const Call& call, const Wanted& wanted, bool require_stable,
+                         std::shared_ptr<Found> out) {
   out->error_code = kAskAgain;
   FetchOffsetsCommand command{wanted.group_id};
+  if (require_stable) command.if_pending = FetchOffsetsCommand::IfPending::kMark;
   std::optional<NamedOffsets> asked;
   if (wanted.topics.has_value()) {
     asked.emplace();
@@ -179,7 +261,7 @@ void FetchOffsetsOfGroup(const Call& call, const Wanted& wanted, std::shared_ptr
 void ServeOffsetFetch(const Call& call, OffsetFetchRequest request,
                       Respond<OffsetFetchResponse> respond) {
   const auto response = Gather(std::move(respond));
-  if (call.version < 8) return FetchOffsetsOfGroup(call, request, response);
+  if (call.version < 8) return FetchOffsetsOfGroup(call, request, request.require_stable, response);
   response->groups.reserve(request.groups.size());  // the pointers must stay valid
   std::set<std::string_view> seen;
   for (const OffsetFetchRequest::Group& group : request.groups) {
@@ -187,7 +269,7 @@ void ServeOffsetFetch(const Call& call, OffsetFetchRequest request,
     response->groups.push_back({.group_id = group.group_id, .error_code = kAskAgain});
     if (seen.size() > kGroupsPerRequestMax) continue;
     FetchOffsetsOfGroup(
-        call, group,
+        call, group, request.require_stable,
         std::shared_ptr<OffsetFetchResponse::Group>(response, &response->groups.back()));
   }
 }
@@ -200,7 +282,9 @@ void ServeOffsetDelete(const Call& call, OffsetDeleteRequest request,
   response->error_code = kAskAgain;
   std::vector<TopicPartitionId> ids;
   std::vector<ErrorCode*> codes;
-  MirrorPartitions(call, Operation::kDelete, request, response.get(),
+  const ErrorCode denial =
+      CodeOf(call.context->groups->Authorize(call, Operation::kDelete, request.group_id));
+  MirrorPartitions(call, denial, request, response.get(),
                    [&](const TopicPartitionId& id, const auto&, ErrorCode* code) {
                      ids.push_back(id);
                      codes.push_back(code);
@@ -220,6 +304,7 @@ void ServeOffsetDelete(const Call& call, OffsetDeleteRequest request,
 
 void AddCommitHandlers(std::vector<Handler>* handlers) {
   handlers->push_back(Row(ServeOffsetCommit, Operation::kRead, Resource::kGroup));
+  handlers->push_back(Row(ServeTxnOffsetCommit, Operation::kWrite, Resource::kTransactionalId));
   handlers->push_back(Row(ServeOffsetFetch, Operation::kDescribe, Resource::kGroup));
   handlers->push_back(Row(ServeOffsetDelete, Operation::kDelete, Resource::kGroup));
 }

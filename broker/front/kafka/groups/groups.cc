@@ -4,6 +4,8 @@
 #include "base/text.h"
 #include "broker/coordinator/group/refusal.h"
 #include "broker/front/kafka/groups/parts.h"
+#include "broker/front/kafka/transactions/transactions.h"
+#include "broker/service/transactions/transactions.h"
 
 namespace catamaran::broker::kafka {
 namespace {
@@ -27,7 +29,7 @@ void SetCoordinator(const metadata::MetadataImage& image, const absl::StatusOr<B
   out->error_code = DeniedOr(broker.status(), out->error_code);
   const std::string key = listener.empty() ? "listen.kafka" : Cat("listeners.", listener);
   out->error_message = broker.ok() ? Cat("Broker ", broker->value(),
-                                         " coordinates the group, but has no such listener for "
+                                         " is the coordinator, but has no such listener for "
                                          "Kafka's protocol. Set `",
                                          key, "` on all brokers.")
                                    : MessageOf(broker.status());
@@ -57,23 +59,26 @@ void ServeFindCoordinator(const Call& call, FindCoordinatorRequest request,
   for (size_t i = 0; i < response->coordinators.size(); ++i) {
     FoundCoordinator* out = &response->coordinators[i];
     out->key = std::move(request.coordinator_keys[i]);
+    auto found = [response, out, context = call.context,
+                  listener = call.caller.listener](const absl::StatusOr<BrokerId>& broker) {
+      SetCoordinator(*context->metadata->image(), broker, listener, out);
+    };
+    Transactions* const transactions = call.context->service->transactions;
     if (i >= kGroupsPerRequestMax) {
       out->error_code = kAskAgain;
-    } else if (request.key_type == kTransactionKey) {
-      out->error_code = ErrorCode::kTransactionalIdAuthorizationFailed;  // which no client retries
-      out->error_message =
-          "Catamaran doesn't support transactions. Remove `transactional.id` from the producer's "
-          "settings.";
-    } else if (request.key_type != kGroupKey) {
+    } else if (request.key_type == kGroupKey) {
+      call.context->groups->Locate(call, Operation::kDescribe, out->key, /*create=*/true, found);
+    } else if (request.key_type != kTransactionKey) {
       out->error_code = ErrorCode::kInvalidRequest;
-      out->error_message = "Catamaran has coordinators only for consumer groups.";
+      out->error_message = "Catamaran has coordinators only for consumer groups and transactions.";
+    } else if (const absl::Status allowed =
+                   transactions->Authorize(call, Operation::kDescribe, out->key);
+               !allowed.ok()) {
+      const ErrorCode code = TransactionCodeOf(allowed);
+      if (code != ErrorCode::kNotCoordinator) out->error_code = code;
+      out->error_message = MessageOf(allowed);
     } else {
-      call.context->groups->Locate(
-          call, Operation::kDescribe, out->key, /*create=*/true,
-          [response, out, context = call.context,
-           listener = call.caller.listener](const absl::StatusOr<BrokerId>& broker) {
-            SetCoordinator(*context->metadata->image(), broker, listener, out);
-          });
+      transactions->Locate(call, Operation::kDescribe, out->key, /*create=*/true, found);
     }
   }
 }

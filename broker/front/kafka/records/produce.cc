@@ -4,33 +4,39 @@
 
 #include "base/error.h"
 #include "broker/front/kafka/conversation.h"
+#include "broker/front/kafka/named_partition.h"
 #include "broker/front/kafka/records/records.h"
+#include "broker/front/kafka/transactions/transactions.h"
 #include "broker/front/kafka/translate.h"
 #include "broker/service/append.h"
+#include "broker/service/transactions/transactions.h"
 
 namespace catamaran::broker::kafka {
 namespace {
 
 constexpr int16_t kProduceZstdFrom = 7;
+constexpr int16_t kProduceAbortableFrom = 11;
+constexpr int16_t kProduceAddsFrom = 12;  // a batch adds its partition to the transaction
 constexpr size_t kCheckedOnShardBytesMax = 64 << 10;
 
 std::string_view BatchOf(const ProduceRequest::PartitionData& data) {
   return data.records.has_value() ? data.records->parts.front().view() : "";
 }
 
-// Whether the request names a partition that this broker doesn't know, or not yet.
-bool IsAheadOfMetadata(const Call& call, const ProduceRequest& request) {
-  const metadata::ImageRef image = call.context->metadata->image();
-  for (const ProduceRequest::TopicData& topic : request.topic_data) {
-    const auto known =
-        FindTopic(*call.context->service, *image, call.caller, Operation::kWrite, topic.name);
-    if (absl::IsNotFound(known.status())) return true;
-    if (!known.ok()) continue;
-    for (const ProduceRequest::PartitionData& data : topic.partition_data) {
-      if (data.index >= std::ssize((*known)->partitions)) return true;
-    }
+// For a batch that went through its transaction's coordinator.
+ErrorCode TransactionalCodeOf(const absl::Status& status, int16_t version) {
+  switch (ReasonOf(status)) {
+    case Reason::kUnsupportedVersion:
+      return TransactionCodeOf(status);
+    case Reason::kInvalidTransactionState:
+      return version >= kProduceAbortableFrom ? ErrorCode::kTransactionAbortable
+                                              : ErrorCode::kInvalidTxnState;
+    case Reason::kTransactionPending:  // older clients don't retry the first of these codes
+      return version >= kProduceAddsFrom ? ErrorCode::kConcurrentTransactions
+                                         : ErrorCode::kNotEnoughReplicas;
+    default:
+      return CodeOf(status);
   }
-  return false;
 }
 
 // One request, on its connection's shard.
@@ -42,6 +48,7 @@ class Producing : public std::enable_shared_from_this<Producing> {
   void Start(const ProduceRequest& request) {
     const ServiceContext& service = *call_.context->service;
     wants_answer_ = request.acks != 0;
+    sender_ = {request.transactional_id.value_or(""), call_.version >= kProduceAddsFrom};
     // Also without an answer, a request takes its place until it's stored. That slows the client
     // down, where a full queue would drop its records.
     append_.policy.acks = request.acks == -1 ? Acks::kAll : Acks::kLeader;
@@ -54,13 +61,16 @@ class Producing : public std::enable_shared_from_this<Producing> {
     if (sent_.empty()) return Finish();
     const bool alone = std::any_of(sent_.begin(), sent_.end(),
                                    [](const Sent& sent) { return sent.alone.has_value(); });
-    Append(
-        service, call_, std::move(append_),
-        [turn = call_.turn, alone] {
-          if (!alone) turn->LetNextBegin();
-        },
-        OnShard<absl::StatusOr<AppendAnswer>>(
-            call_, [self = shared_from_this()](const auto& answer) { self->OnAppended(answer); }));
+    Task dispatched = [turn = call_.turn, alone] {
+      if (!alone) turn->LetNextBegin();
+    };
+    auto reply = OnShard<absl::StatusOr<AppendAnswer>>(
+        call_, [self = shared_from_this()](const auto& answer) { self->OnAppended(answer); });
+    if (std::any_of(sent_.begin(), sent_.end(), std::mem_fn(&Sent::is_in_transaction))) {
+      return service.transactions->Append(call_, sender_, std::move(append_), std::move(dispatched),
+                                          std::move(reply));
+    }
+    Append(service, call_, std::move(append_), std::move(dispatched), std::move(reply));
   }
 
  private:
@@ -69,6 +79,7 @@ class Producing : public std::enable_shared_from_this<Producing> {
     Result* result;
     FirstBatches::Partition partition;
     std::optional<BatchHeader> alone;  // see FirstBatches
+    bool is_in_transaction = false;
   };
 
   void AddTopic(const ProduceRequest& request, const ProduceRequest::TopicData& topic) {
@@ -76,9 +87,6 @@ class Producing : public std::enable_shared_from_this<Producing> {
     ErrorCode error =
         topic.name.size() > kKeptNameBytesMax ? ErrorCode::kInvalidTopic : ErrorCode::kNone;
     if (request.acks < -1 || request.acks > 1) error = ErrorCode::kInvalidRequiredAcks;
-    if (!request.transactional_id.value_or("").empty()) {
-      error = ErrorCode::kTransactionalIdAuthorizationFailed;
-    }
     response_.responses.push_back({topic.name});
     std::vector<Result>& results = response_.responses.back().partition_responses;
     results.reserve(topic.partition_data.size());
@@ -100,7 +108,15 @@ class Producing : public std::enable_shared_from_this<Producing> {
     if (header->codec() == Codec::kZstd && call_.version < kProduceZstdFrom) {
       return ErrorCode::kUnsupportedCompressionType;
     }
-    const auto verdict = call_.conversation->first_batches.Judge(sent.partition, *header);
+    sent.is_in_transaction = header->is_transactional() && !sender_.id.empty();
+    // A new leader could lack the batch, and the transaction would commit without it.
+    if (sent.is_in_transaction && append_.policy.acks != Acks::kAll) {
+      return ErrorCode::kInvalidRequiredAcks;
+    }
+    // The partition demands that such a producer begins each epoch with sequence 0.
+    const auto verdict = sent.is_in_transaction && sender_.adds
+                             ? FirstBatches::Verdict::kKnown
+                             : call_.conversation->first_batches.Judge(sent.partition, *header);
     if (verdict == FirstBatches::Verdict::kBehind) return ErrorCode::kNotLeaderOrFollower;
     if (verdict == FirstBatches::Verdict::kAlone) sent.alone = *header;
     append_.batches.push_back({address, std::string(batch)});
@@ -112,7 +128,8 @@ class Producing : public std::enable_shared_from_this<Producing> {
     for (size_t i = 0; i < sent_.size(); ++i) {
       const Sent& sent = sent_[i];
       const absl::Status& status = answer.ok() ? (*answer)[i].status() : answer.status();
-      sent.result->error_code = CodeOf(status);
+      sent.result->error_code =
+          sent.is_in_transaction ? TransactionalCodeOf(status, call_.version) : CodeOf(status);
       sent.result->error_message = MessageOf(status);
       if (status.ok()) {
         const ProduceOutcome& outcome = *(*answer)[i];
@@ -148,6 +165,7 @@ class Producing : public std::enable_shared_from_this<Producing> {
   const Call call_;
   Respond<ProduceResponse> respond_;
   bool wants_answer_ = true;
+  TransactionalSender sender_;
   AppendRequest append_{.batches_max = kPartitionsMax,
                         .checked_here_bytes_max = kCheckedOnShardBytesMax,
                         .dialect = Dialect::kKafka};
@@ -155,20 +173,27 @@ class Producing : public std::enable_shared_from_this<Producing> {
   ProduceResponse response_;
 };
 
+void StartProducing(const Call& call, const ProduceRequest& request,
+                    Respond<ProduceResponse> respond) {
+  std::make_shared<Producing>(call, std::move(respond))->Start(request);
+}
+
 }  // namespace
 
 void ServeProduce(const Call& call, ProduceRequest request, Respond<ProduceResponse> respond) {
-  const auto producing = std::make_shared<Producing>(call, std::move(respond));
-  if (!IsAheadOfMetadata(call, request)) return producing->Start(request);
-  call.context->metadata->Refresh(OnShard<bool>(
-      call, [producing, request = std::move(request)](bool) { producing->Start(request); }));
+  const bool is_ahead =
+      std::any_of(request.topic_data.begin(), request.topic_data.end(), [&](const auto& topic) {
+        return IsAheadOfMetadata(call, Operation::kWrite, topic.name, topic.partition_data,
+                                 &ProduceRequest::PartitionData::index);
+      });
+  ServeOnceCurrent(is_ahead, StartProducing, call, std::move(request), std::move(respond));
 }
 
 // As in Kafka, a producer without transactions gets a new id each time.
 void ServeInitProducerId(const Call& call, InitProducerIdRequest request,
                          Respond<InitProducerIdResponse> respond) {
-  if (!request.transactional_id.value_or("").empty()) {
-    return respond({.error_code = ErrorCode::kTransactionalIdAuthorizationFailed});
+  if (request.transactional_id.has_value()) {
+    return InitTransactionalProducer(call, std::move(request), std::move(respond));
   }
   IssueProducerId(
       *call.context->service, call.caller, std::nullopt,

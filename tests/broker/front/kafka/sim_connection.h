@@ -45,8 +45,8 @@ class SimConnection {
                             .authenticator = door.guards.authenticator,
                             .pass = door.pass,
                             .accepted_at = home_->Now()};
-    conversation_ = std::make_shared<Conversation>(door.listener == nullptr ? Login(door.caller)
-                                                                            : Login(entrance));
+    conversation_ = std::make_shared<Conversation>(
+        door.listener == nullptr ? Login(door.caller) : Login(entrance), entrance.accepted_at);
     session = std::make_shared<Session>(home_, conversation_);
     session->Attach(stream_);
   }
