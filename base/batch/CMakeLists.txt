@@ -1,4 +1,4 @@
 catamaran_library(
   NAME catamaran_batch
-  SOURCES batch.cc batch_builder.cc codec.cc filter.cc murmur2.cc validate.cc
+  SOURCES batch.cc batch_builder.cc codec.cc filter.cc marker.cc murmur2.cc validate.cc
   DEPS catamaran_base zstd lz4 snappy z)

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/batch/marker.h"
 #include "base/error.h"
 #include "base/random.h"
 
@@ -191,11 +192,16 @@ absl::Status Compaction::FindEndOnce() {
   bytes_read_ += std::min(header.size_bytes(), kHeaderWindowBytes);
   if (header.next_offset() > plan_.high_watermark) return end_search();
   if (!header.is_control() || !header.is_transactional()) return absl::OkStatus();
-  CATAMARAN_ASSIGN_OR_RETURN(const std::string_view marker,
+  CATAMARAN_ASSIGN_OR_RETURN(const std::string_view batch,
                              ends_scan_->Peek(ends_scan_->position(), header.size_bytes()));
-  const std::optional<bool> commits = MarkerCommits(marker);
-  if (!commits.has_value()) return absl::OkStatus();
-  const bool fits = outcomes_.Add(header.producer_id, header.base_offset, *commits);
+  // One wrong bit could turn a commit into an abort.
+  if (!BatchCrcMatches(batch)) {
+    return DamagedSegment(*segment.files, ends_scan_->position(),
+                          "a marker doesn't match its checksum.");
+  }
+  const std::optional<Marker> marker = ParseMarker(batch);
+  if (!marker.has_value()) return absl::OkStatus();
+  const bool fits = outcomes_.Add(header.producer_id, header.base_offset, marker->commits);
   return fits ? absl::OkStatus() : end_search();
 }
 
@@ -290,11 +296,13 @@ bool Compaction::KeepsRecord(const FilteredRecord& record) {
 }
 
 // The end of a transaction is kept while any of its records is. Otherwise readers would take the
-// transaction for open.
+// transaction for open. A replica that copies the log learns a producer's last transaction number
+// and its epoch from the remembered markers.
 bool Compaction::KeepsMarker(const BatchHeader& header) {
   if (!header.is_transactional()) return true;
   const bool has_records = in_transaction_.erase(header.producer_id) > 0;
   if (has_records || header.base_offset >= plan_.markers_before) return true;
+  if (std::ranges::binary_search(plan_.remembered, header.base_offset)) return true;
   missing_before_ = std::max(missing_before_, header.next_offset());
   return false;
 }

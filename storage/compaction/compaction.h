@@ -46,7 +46,8 @@ struct CompactionPlan {
   Offset dirty_from{0};         // everything below it was compacted before
   Offset tombstones_before{0};  // tombstones below it can be removed. Invariant: <= dirty_from
   Offset markers_before{0};     // the same for transaction markers
-  // Base offsets of the batches by which retries are recognized: their headers stay.
+  // Base offsets of the batches by which retries are recognized: their headers stay. Also those of
+  // the producers' last markers, which stay whole.
   std::vector<Offset> remembered;
   // Producers that also wrote after `segments`. Those batches might still be truncated, so the last
   // one before them stays known, too.

@@ -41,7 +41,8 @@ absl::Status SegmentWriter::Add(std::string_view batch, const BatchHeader& heade
     // The entry claims no more synced data than the batch's own offset implies.
     AppendBindEntry(MakeBindEntry(partition_, header, header.base_offset), &bind_pending_);
   }
-  ApplyBatch(header, segment_.appended, index_interval_bytes_, &segment_, &epochs_, nullptr);
+  ApplyBatch(header, segment_.appended, index_interval_bytes_, &segment_, &epochs_);
+  aborted_.Add(batch, header);
   return log_pending_.size() < kWriteBytes ? absl::OkStatus() : Flush();
 }
 
@@ -88,6 +89,8 @@ absl::Status SegmentWriter::Flush() {
 }
 
 absl::Status SegmentWriter::Finish() {
+  segment_.aborted = aborted_.index();
+  segment_.aborted_count = segment_.aborted.size();
   if (log_ == nullptr) return absl::OkStatus();
   CATAMARAN_RETURN_IF_ERROR(Flush());
   CATAMARAN_RETURN_IF_ERROR(log_->SyncData());

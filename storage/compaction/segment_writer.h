@@ -29,7 +29,7 @@ class SegmentWriter {
 
   // False: the source is unchanged and can stay.
   bool wrote() const { return log_ != nullptr; }
-  // The new segment, with its index and its final file names.
+  // The new segment, with its indexes and its final file names.
   Segment& segment() { return segment_; }
 
  private:
@@ -44,6 +44,7 @@ class SegmentWriter {
   const std::shared_ptr<SegmentFiles> source_;
   Segment segment_;
   EpochHistory epochs_;  // only needed by ApplyBatch
+  AbortedIndexBuilder aborted_;
   std::shared_ptr<File> log_;
   std::shared_ptr<File> bind_;
   // Data that isn't written yet, and the number of bytes that are.

@@ -4,12 +4,9 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
-#include <string_view>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "base/batch/batch.h"
 #include "base/ids.h"
 
 namespace catamaran::storage {
@@ -19,10 +16,6 @@ namespace catamaran::storage {
 inline constexpr size_t kTransactionOutcomesMax = 1'000'000;
 
 enum class TransactionOutcome : uint8_t { kCommitted, kAborted, kOpen };
-
-// Whether a control batch commits its producer's transaction (true) or aborts it. nullopt: it is a
-// different batch. `batch` must be complete.
-std::optional<bool> MarkerCommits(std::string_view batch);
 
 class TransactionOutcomes {
  public:

@@ -62,7 +62,6 @@ StageResult PartitionLog::Stage(std::vector<StageRequest> requests, LeaderEpoch 
     return result;
   }
   Impl::WritePlan plan = impl.BeginWrite(now);
-  ProducerOverlay& producers = plan.job->producers;
   const bool log_append = impl.config.timestamp_type == TimestampType::kLogAppendTime;
   for (StageRequest& request : requests) {
     const auto parsed = ParseBatchHeader(request.bytes);
@@ -70,9 +69,8 @@ StageResult PartitionLog::Stage(std::vector<StageRequest> requests, LeaderEpoch 
       result.decisions.push_back(NotABatch());
       continue;
     }
-    if (parsed->has_producer()) {
-      impl.MakeRoomForProducer(*parsed, *plan.job);
-      auto known = producers.Check(impl.state.producers, *parsed);
+    if (parsed->has_producer() || parsed->is_control()) {
+      auto known = impl.CheckProducer(*parsed, request, *plan.job);
       if (!known.ok()) {
         result.decisions.push_back(known.status());
         continue;
@@ -92,6 +90,18 @@ StageResult PartitionLog::Stage(std::vector<StageRequest> requests, LeaderEpoch 
   }
   result.job = impl.EndWrite(std::move(plan));
   return result;
+}
+
+absl::StatusOr<std::optional<Appended>> PartitionLog::Impl::CheckProducer(
+    const BatchHeader& header, const StageRequest& request, const WriteJob::State& job) {
+  MakeRoomForProducer(header, job);
+  if (!header.is_control())
+    return job.producers.Check(state.producers, header, request.transaction);
+  const std::optional<Marker> marker = ParseMarker(request.bytes);
+  if (!marker.has_value()) {
+    return MakeError(Reason::kCorruptBatch, "The control batch to append isn't a marker.");
+  }
+  return job.producers.Check(state.producers, *marker, request.transaction);
 }
 
 absl::StatusOr<WriteJob> PartitionLog::StageCopies(const std::vector<Buffer>& runs,
@@ -151,6 +161,7 @@ PartitionLog::Impl::WritePlan PartitionLog::Impl::BeginWrite(TimestampMs now) {
     plan.files = last.files;
     plan.bytes = last.bytes;
     plan.batches = last.batches;
+    plan.aborted = last.aborted_count;
     plan.created = last.created;
     plan.takes_more = !roll_pending && !last.finished;
   }
@@ -183,11 +194,13 @@ void PartitionLog::Impl::MakeRoomForProducer(const BatchHeader& header,
 void PartitionLog::Impl::AddToWrite(const BatchHeader& header, Buffer bytes, WritePlan* plan) {
   WriteJob::State& job = *plan->job;
   const bool full = plan->bytes + bytes.size() > static_cast<uint64_t>(config.segment_bytes) ||
-                    job.now - plan->created >= config.segment_ms;
+                    job.now - plan->created >= config.segment_ms ||
+                    plan->aborted >= kAbortedPerSegmentMax;
   if (!plan->takes_more || (plan->batches > 0 && full)) {
     plan->files = std::make_shared<SegmentFiles>(fs, identity.directory, header.base_offset);
     plan->bytes = 0;
     plan->batches = 0;
+    plan->aborted = 0;
     plan->created = job.now;
     plan->takes_more = true;
     plan->begin_extent = true;
@@ -201,8 +214,10 @@ void PartitionLog::Impl::AddToWrite(const BatchHeader& header, Buffer bytes, Wri
     job.extents.push_back(std::move(extent));
     plan->begin_extent = false;
   }
-  if (header.has_producer() && !header.is_control()) {
-    job.producers.Add(state.producers, header, HeardAt(header, job));
+  TransactionStep step;
+  if (header.has_producer()) {
+    step = job.producers.Add(state.producers, header, HeardAt(header, job), bytes.view());
+    if (step.kind == TransactionStep::Kind::kAborts) ++plan->aborted;
   }
   WriteJob::State::Extent& extent = job.extents.back();
   extent.parts.push_back(bytes.view());
@@ -211,7 +226,7 @@ void PartitionLog::Impl::AddToWrite(const BatchHeader& header, Buffer bytes, Wri
   plan->bytes += bytes.size();
   ++plan->batches;
   plan->next = header.next_offset();
-  job.batches.push_back({header, std::move(bytes), job.extents.size() - 1});
+  job.batches.push_back({header, std::move(bytes), job.extents.size() - 1, step});
 }
 
 std::optional<WriteJob> PartitionLog::Impl::EndWrite(WritePlan plan) {
@@ -243,7 +258,7 @@ absl::Status PartitionLog::FinishWrite(WriteJob job, bool expects_readers) {
     const WriteJob::State::Extent& extent = done.extents[batch.extent];
     if (state.segments.empty() || state.segments.back().files != extent.files) {
       if (!state.segments.empty() && state.segments.back().finished) {
-        state.segments.back().index.Clear();
+        state.segments.back().UnloadIndexes();
       }
       Segment segment;
       segment.base = batch.header.base_offset;
@@ -252,8 +267,8 @@ absl::Status PartitionLog::FinishWrite(WriteJob job, bool expects_readers) {
       impl.roll_pending = false;
     }
     Segment& segment = state.segments.back();
-    ApplyBatch(batch.header, done.now, impl.config.index_interval_bytes, &segment, &state.epochs,
-               nullptr);
+    ApplyBatch(batch.header, done.now, impl.config.index_interval_bytes, &segment, &state.epochs);
+    state.transactions.Apply(batch.step, batch.header, &segment);
     segment.appended = impl.Stamp(done.now);
     if (batch.header.base_offset >= done.known_before) {
       NoteArrival(batch.header, impl.config, done.now, &segment);

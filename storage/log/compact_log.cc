@@ -10,6 +10,7 @@
 #include "storage/compaction/compaction.h"
 #include "storage/compaction/segment_writer.h"
 #include "storage/log/log_impl.h"
+#include "storage/segment/aborted_file.h"
 
 namespace catamaran::storage {
 namespace {
@@ -102,7 +103,7 @@ void PartitionLog::Impl::BeginCompaction(TimestampMs now, const CompactionBounds
   const int64_t retention = config.delete_retention_ms;
   const Offset told = may_age ? bounds.copied : Offset(0);
   plan.tombstones_before = std::min(state.cleaned.CleanFor(retention, now), told);
-  // The last marker of a producer that this log remembers is needed for the producer's epoch.
+  // Other replicas might remember a producer that this log has forgotten, or never knew.
   plan.markers_before =
       std::min(state.cleaned.CleanFor(std::max(retention, config.producer_expiry_ms), now), told);
   const Offset end = plan.segments.back().end;
@@ -111,6 +112,9 @@ void PartitionLog::Impl::BeginCompaction(TimestampMs now, const CompactionBounds
     if (last != nullptr && last->base_offset >= end) plan.went_on.insert(id);
     for (int i = 0; i < producer.batch_count; ++i) {
       plan.remembered.push_back(producer.batches[static_cast<size_t>(i)].base_offset);
+    }
+    if (producer.has_marker()) {
+      plan.remembered.insert(plan.remembered.end(), {producer.ended_at, producer.numbered.offset});
     }
   }
   for (const Segment& segment : state.segments) {
@@ -210,7 +214,11 @@ std::vector<Segment> PartitionLog::Impl::TakeSwap(const SegmentSwap& swap, Times
       begin->max_timestamp = std::max(begin->max_timestamp, segment.max_timestamp);
       begin->came_old = std::max(begin->came_old, segment.came_old);
     }
-    if (end == state.segments.end()) begin->index = swap.index;  // for the checkpoint
+    if (end == state.segments.end()) {
+      begin->index = swap.index;  // for the checkpoint
+    } else {
+      begin->UnloadIndexes();
+    }
     state.segments.erase(begin + 1, end);
     state.cleaned.NoteMissingBefore(swap.missing_before);
   }
@@ -228,6 +236,7 @@ void PartitionLog::Impl::FinishCompaction(const MaintenanceJob::State& job) {
     const SegmentSwap& swap = *compaction->swap();
     if (!swap.old.empty()) DropFromTail(swap.made.end);
     TakeSwap(swap, job.now);
+    state.DropOldTransactions();
     compaction->SwapDone();
   }
   if (job.status.ok() && !compaction->done()) return;
@@ -297,6 +306,10 @@ absl::Status MaintenanceJob::State::PrepareSwap(const SegmentSwap& swap) {
   if (swap.old.empty()) return absl::OkStatus();
   named = true;
   CATAMARAN_RETURN_IF_ERROR(NameSegment(*swap.made.files));
+  if (swap.made.aborted_count > 0) {
+    CATAMARAN_RETURN_IF_ERROR(
+        WriteAbortedFileIfThereIsRoom(*swap.made.files, EncodeAbortedFile(swap.made)));
+  }
   return WriteIndexIfThereIsRoom(*swap.made.files, swap.index);
 }
 

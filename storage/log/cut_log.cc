@@ -162,7 +162,7 @@ absl::Status MaintenanceJob::State::RunTruncate() {
       continue;
     }
     // These index the previous content. The segment might be sealed again without new ones.
-    for (std::string_view suffix : {kIndexSuffix, kTimeIndexSuffix}) {
+    for (std::string_view suffix : {kIndexSuffix, kTimeIndexSuffix, kAbortedSuffix}) {
       CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(*fs, files.PathOf(suffix)));
     }
     CATAMARAN_RETURN_IF_ERROR(files.log.Truncate(scanner.position()));

@@ -60,6 +60,7 @@ struct WriteJob::State {
     BatchHeader header;
     Buffer bytes;
     size_t extent = 0;
+    TransactionStep step;
   };
 
   FileSystem* fs = nullptr;
@@ -101,6 +102,10 @@ struct ReadJob::State {
   Offset from{0};
   Offset limit{0};
   size_t max_bytes = 0;
+  // If the read lists aborted transactions: those that the shard had in memory and that might
+  // overlap it, and whether the segment's file has more.
+  std::vector<AbortedTransaction> aborted;
+  bool use_aborted_file = false;
 
   // Makes it a read from the disk.
   void Aim(const TopicPartitionId& of, const Segment& segment, int64_t interval, Offset first,
@@ -138,6 +143,7 @@ struct MaintenanceJob::State {
   // kCheckpoint, kClose, kSwap: files to sync, indexes to write, then the checkpoint.
   std::vector<std::shared_ptr<SegmentFiles>> to_sync;
   std::vector<std::pair<std::shared_ptr<SegmentFiles>, SparseIndex>> indexes;
+  std::vector<std::pair<std::shared_ptr<SegmentFiles>, std::string>> aborted_files;
   std::string checkpoint;
   bool keeps_producers = false;   // afterwards, no producer state is missing
   bool leaves_checkpoint = true;  // false: everything is synced, but the next start reads the log
@@ -237,6 +243,7 @@ struct PartitionLog::Impl {
     std::shared_ptr<SegmentFiles> files;
     uint64_t bytes = 0;
     uint64_t batches = 0;
+    size_t aborted = 0;  // transactions, or more
     TimestampMs created{0};
     bool takes_more = false;
     bool begin_extent = true;
@@ -244,6 +251,10 @@ struct PartitionLog::Impl {
   WritePlan BeginWrite(TimestampMs now);
   // Forgets the producers that were idle longest, if the one of this batch has no place.
   void MakeRoomForProducer(const BatchHeader& header, const WriteJob::State& job);
+  // As ProducerOverlay::Check(), for any batch.
+  absl::StatusOr<std::optional<Appended>> CheckProducer(const BatchHeader& header,
+                                                        const StageRequest& request,
+                                                        const WriteJob::State& job);
   // `header` is the header of the stamped batch `bytes`.
   void AddToWrite(const BatchHeader& header, Buffer bytes, WritePlan* plan);
   std::optional<WriteJob> EndWrite(WritePlan plan);  // nullopt: nothing to write
@@ -263,6 +274,9 @@ struct PartitionLog::Impl {
   // First segment whose end is past `offset`; segments.size() when none.
   size_t SegmentOf(Offset offset) const;
   bool ReadFromTail(Offset from, size_t max_bytes, Offset limit, ReadResult* result);
+  // Appends the aborted transactions that overlap the offsets from `from` to before `to`. False: a
+  // segment has more of them in its file.
+  bool FindAborted(Offset from, Offset to, std::vector<AbortedTransaction>* found) const;
   void AddToTail(std::vector<WriteJob::State::Batch>& batches);
   void DropFromTail(Offset before);
   std::unique_ptr<MaintenanceJob::State> NewMaintenance(MaintenanceJob::State::Kind kind);

@@ -19,15 +19,15 @@ void AppendBytes(std::string_view bytes, std::string* out) {
   out->append(bytes);
 }
 
-// Written only for logs that compaction has changed.
-void EncodeCompaction(const LogState& state, std::string* out) {
+// Written only for logs that compaction has changed, or if `more_follows`.
+void EncodeCompaction(const LogState& state, bool more_follows, std::string* out) {
   std::vector<std::pair<uint32_t, int32_t>> generations;  // of the rows with one
   for (size_t i = 0; i < state.segments.size(); ++i) {
     const auto& files = state.segments[i].files;
     const int32_t generation = files == nullptr ? 0 : files->name.generation;
     if (generation != 0) generations.emplace_back(static_cast<uint32_t>(i), generation);
   }
-  if (generations.empty() && state.cleaned.empty()) return;
+  if (generations.empty() && state.cleaned.empty() && !more_follows) return;
   state.cleaned.EncodeTo(out);
   AppendBigEndian<uint32_t>(out, static_cast<uint32_t>(generations.size()));
   for (const auto& [row, generation] : generations) {
@@ -47,6 +47,32 @@ absl::Status DecodeCompaction(ByteReader* reader, LogCheckpoint* checkpoint) {
     checkpoint->segments[row].generation = generation;
   }
   return reader->ok() ? absl::OkStatus() : Malformed();
+}
+
+bool HasTransactionsToStore(const LogState& state) {
+  return !state.transactions.empty() ||
+         std::ranges::any_of(state.segments, [](const Segment& s) { return s.aborted_count > 0; });
+}
+
+void EncodeTransactions(const LogState& state, std::string* out) {
+  state.transactions.EncodeTo(out);
+  for (const Segment& segment : state.segments) {
+    AppendBigEndian<uint32_t>(out, static_cast<uint32_t>(segment.aborted_count));
+  }
+  if (!state.segments.empty()) state.segments.back().aborted.EncodeTo(out);
+}
+
+absl::Status DecodeTransactions(ByteReader* reader, LogCheckpoint* checkpoint) {
+  if (reader->remaining() == 0) return absl::OkStatus();
+  CATAMARAN_ASSIGN_OR_RETURN(checkpoint->transactions, TransactionState::DecodeFrom(reader));
+  if (checkpoint->segments.empty()) return absl::OkStatus();
+  for (CheckpointSegment& row : checkpoint->segments) {
+    row.aborted_count = reader->ReadBigEndian<uint32_t>();
+  }
+  CATAMARAN_ASSIGN_OR_RETURN(checkpoint->last_aborted, AbortedIndex::DecodeFrom(reader));
+  const bool is_whole =
+      checkpoint->last_aborted.size() == checkpoint->segments.back().aborted_count;
+  return is_whole ? absl::OkStatus() : Malformed();
 }
 
 // Whether the rows are contiguous, in ascending order, and end at `end`.
@@ -87,7 +113,9 @@ std::string EncodeLogCheckpoint(const LogState& state) {
   AppendBytes(index.EncodeTimes(), &body);
   state.epochs.EncodeTo(&body);
   EncodeProducers(state.producers, &body);
-  EncodeCompaction(state, &body);
+  const bool has_transactions = HasTransactionsToStore(state);
+  EncodeCompaction(state, has_transactions, &body);
+  if (has_transactions) EncodeTransactions(state, &body);
   return EncodeFrame(FileKind::kLogCheckpoint, body);
 }
 
@@ -123,7 +151,9 @@ absl::StatusOr<LogCheckpoint> DecodeLogCheckpoint(std::string_view file) {
   CATAMARAN_ASSIGN_OR_RETURN(checkpoint.producers, DecodeProducers(&reader));
   if (!reader.ok()) return Malformed();
   CATAMARAN_RETURN_IF_ERROR(DecodeCompaction(&reader, &checkpoint));
+  CATAMARAN_RETURN_IF_ERROR(DecodeTransactions(&reader, &checkpoint));
   if (!reader.ok() || reader.remaining() != 0) return Malformed();
+  checkpoint.transactions.FindOpen(checkpoint.producers);
   return checkpoint;
 }
 
@@ -155,7 +185,7 @@ absl::StatusOr<Offset> DecodeLogStart(std::string_view file) {
 }
 
 void ApplyBatch(const BatchHeader& header, TimestampMs now, int64_t index_interval,
-                Segment* segment, EpochHistory* epochs, ProducerMap* producers) {
+                Segment* segment, EpochHistory* epochs) {
   if (segment->batches == 0) segment->created = now;
   segment->index.MaybeAdd(
       {header.base_offset, segment->bytes, segment->batches, segment->max_timestamp},
@@ -166,7 +196,6 @@ void ApplyBatch(const BatchHeader& header, TimestampMs now, int64_t index_interv
   segment->max_timestamp = std::max(segment->max_timestamp, header.max_timestamp);
   segment->appended = now;
   epochs->Assign(header.leader_epoch, header.base_offset);
-  if (producers != nullptr) ReplayProducerBatch(header, now, producers);
 }
 
 }  // namespace catamaran::storage

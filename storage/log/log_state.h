@@ -10,6 +10,7 @@
 #include "storage/log/epoch_history.h"
 #include "storage/log/partition_log.h"
 #include "storage/log/producer_state.h"
+#include "storage/log/transaction_state.h"
 #include "storage/segment/segment.h"
 
 namespace catamaran::storage {
@@ -18,6 +19,11 @@ namespace catamaran::storage {
 // Invariants: log_start <= synced_end <= end; recovery_end <= synced_end; segments are contiguous
 // and only the last may be empty; epochs are those of the batches in [log_start, end).
 struct LogState {
+  // Call it when the log start or the clean end has risen.
+  void DropOldTransactions() {
+    transactions.DropBefore(log_start, cleaned.clean_end(), &producers);
+  }
+
   bool directory_ready = false;  // the directory and its topic-id file exist, names synced
   bool clean_on_disk = false;    // "checkpoint.clean" exists; remove it before a write
   bool lacks_producers = false;  // see PartitionLog::lacks_producers()
@@ -29,6 +35,7 @@ struct LogState {
   std::vector<Segment> segments;
   EpochHistory epochs;
   ProducerMap producers;
+  TransactionState transactions;  // Invariant: its open ones are those of `producers`
   CleanHistory cleaned;
   int64_t recovered_bytes = 0;
   int64_t truncated_bytes = 0;
@@ -46,6 +53,7 @@ struct CheckpointSegment {
   TimestampMs max_timestamp = kNoTimestamp;
   TimestampMs created{0};
   TimestampMs appended{0};
+  size_t aborted_count = 0;
 };
 
 // The state of the log at `end`. Everything below it is durable, and recovery begins there.
@@ -54,8 +62,10 @@ struct LogCheckpoint {
   Offset high_watermark{0};
   std::vector<CheckpointSegment> segments;  // the last one up to `end`
   SparseIndex last_index;                   // of the last segment
+  AbortedIndex last_aborted;                // of the last segment
   EpochHistory epochs;
   ProducerMap producers;
+  TransactionState transactions;
   CleanHistory cleaned;
 };
 
@@ -70,10 +80,9 @@ absl::StatusOr<TopicPartitionId> DecodeTopicId(std::string_view file);
 std::string EncodeLogStart(Offset log_start);
 absl::StatusOr<Offset> DecodeLogStart(std::string_view file);
 
-// Adds a batch to the state: updates the segment's bounds, its index, the epochs and the producers.
-// Appends and recovery both use it, so that they result in the same state. Appends pass no
-// `producers`, because their overlay has them.
+// Adds a batch to the state: updates the segment's bounds, its index and the epochs. Appends and
+// recovery both use it, so that they result in the same state.
 void ApplyBatch(const BatchHeader& header, TimestampMs now, int64_t index_interval,
-                Segment* segment, EpochHistory* epochs, ProducerMap* producers);
+                Segment* segment, EpochHistory* epochs);
 
 }  // namespace catamaran::storage

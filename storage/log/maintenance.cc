@@ -9,6 +9,7 @@
 #include "storage/log/log_impl.h"
 #include "storage/log/recovery.h"
 #include "storage/log/retention.h"
+#include "storage/segment/aborted_file.h"
 #include "storage/segment/batch_scanner.h"
 #include "storage/segment/binding.h"
 
@@ -81,7 +82,10 @@ void PartitionLog::Impl::FillCheckpoint(MaintenanceJob::State* job, bool seals_l
     const bool active = i + 1 == state.segments.size() && !seals_last;
     if (segment.finished || (active && segment.end <= state.recovery_end)) continue;
     job->to_sync.push_back(segment.files);
-    if (!active) job->indexes.emplace_back(segment.files, segment.index);
+    if (active) continue;
+    job->indexes.emplace_back(segment.files, segment.index);
+    if (segment.aborted_count > 0)
+      job->aborted_files.emplace_back(segment.files, EncodeAbortedFile(segment));
   }
   job->checkpoint = EncodeLogCheckpoint(state);
   checkpoint_wanted = false;
@@ -111,8 +115,9 @@ std::optional<Offset> PartitionLog::RetentionStart(TimestampMs now, Offset high_
   Impl& impl = *impl_;
   LogState& state = impl.state;
   impl.DateStamps(now);
-  const ExpiredPart expired = FindExpired({impl.config, impl.may_age, now, high_watermark},
-                                          &state.segments, state.log_start);
+  const Offset stable = LastStable(high_watermark).offset;
+  const ExpiredPart expired =
+      FindExpired({impl.config, impl.may_age, now, stable}, &state.segments, state.log_start);
   Offset start = state.log_start;
   if (expired.segments > 0) start = state.segments[expired.segments - 1].end;
   if (expired.all) start = state.end;
@@ -176,8 +181,9 @@ std::optional<MaintenanceJob> PartitionLog::TakeMaintenance(TimestampMs now, Off
                               impl.unchecked_bytes >= kRecoveryBytesMax;
   LogConfig retention = impl.config;
   if (!apply_retention) retention.delete_old_segments = false;
+  const Offset stable = LastStable(high_watermark).offset;
   ExpiredPart expired =
-      FindExpired({retention, impl.may_age, now, high_watermark}, &state.segments, state.log_start);
+      FindExpired({retention, impl.may_age, now, stable}, &state.segments, state.log_start);
   if (removes_all) expired = {count, true};
   MaintenanceJob job;
   // They take turns: a busy log always has a checkpoint due, and a full disk refuses it.
@@ -337,13 +343,14 @@ absl::Status PartitionLog::FinishMaintenance(MaintenanceJob job) {
         for (const auto& [files, index] : done.indexes) {
           if (files != segment.files) continue;
           segment.finished = true;
-          if (&segment != &state.segments.back()) segment.index.Clear();
+          if (&segment != &state.segments.back()) segment.UnloadIndexes();
         }
       }
       break;
     case MaintenanceJob::State::Kind::kMoveLogStart: {
       state.log_start = std::max(state.log_start, done.log_start);
       state.epochs.TrimFront(state.log_start);
+      state.DropOldTransactions();
       auto& segments = state.segments;
       segments.erase(segments.begin(),
                      segments.begin() + static_cast<ptrdiff_t>(done.to_remove.size()));
@@ -449,6 +456,9 @@ absl::Status MaintenanceJob::State::SyncForCheckpoint() {
   }
   for (const auto& [files, index] : indexes) {
     CATAMARAN_RETURN_IF_ERROR(WriteIndexIfThereIsRoom(*files, index));
+  }
+  for (const auto& [files, content] : aborted_files) {
+    CATAMARAN_RETURN_IF_ERROR(WriteAbortedFileIfThereIsRoom(*files, content));
   }
   return absl::OkStatus();
 }

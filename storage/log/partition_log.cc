@@ -65,6 +65,7 @@ Offset PartitionLog::known_high_watermark() const { return impl_->state.high_wat
 void PartitionLog::SetHighWatermark(Offset high_watermark) {
   LogState& state = impl_->state;
   state.high_watermark = std::max(state.high_watermark, std::min(high_watermark, state.end));
+  state.transactions.SetHighWatermark(state.high_watermark);
 }
 LeaderEpoch PartitionLog::last_epoch() const { return impl_->state.epochs.last_epoch(); }
 const absl::Status& PartitionLog::health() const { return impl_->health; }
@@ -122,6 +123,46 @@ bool PartitionLog::ServeDamaged() {
   return true;
 }
 
+// ---- transactions ----
+
+StableEnd PartitionLog::LastStable(Offset high_watermark) const {
+  const StableEnd stable = impl_->state.transactions.LastStable(high_watermark);
+  if (stable.offset >= impl_->state.log_start) return stable;
+  // A follower can delete the beginning of a transaction before it has the marker.
+  const Offset start = std::min(impl_->state.log_start, high_watermark);
+  return {start, start < high_watermark ? stable.producer : kNoProducerId};
+}
+
+bool PartitionLog::has_open_transactions() const {
+  return !impl_->state.transactions.open().empty();
+}
+
+bool PartitionLog::HasOpenTransaction(ProducerId id) const {
+  const auto it = impl_->state.producers.find(id);
+  return it != impl_->state.producers.end() && it->second.is_open();
+}
+
+std::vector<OpenTransaction> PartitionLog::OpenTransactions() const {
+  std::vector<OpenTransaction> open;
+  for (const auto& [first_offset, id] : impl_->state.transactions.open()) {
+    open.push_back({{id, impl_->state.producers.at(id).epoch}, first_offset});
+  }
+  return open;
+}
+
+std::vector<ProducerDescription> PartitionLog::DescribeProducers() const {
+  std::vector<ProducerDescription> described;
+  for (const auto& [id, entry] : impl_->state.producers) {
+    ProducerDescription& producer = described.emplace_back();
+    producer.producer = {id, entry.epoch};
+    if (entry.batch_count > 0) producer.last_sequence = entry.last_batch()->last_sequence;
+    producer.last_seen = entry.last_seen == kUndated ? kNoTimestamp : entry.last_seen;
+    if (entry.is_open()) producer.open_from = entry.open_from;
+  }
+  std::ranges::sort(described, {}, &ProducerDescription::producer);
+  return described;
+}
+
 // ---- durability ----
 
 SyncTarget PartitionLog::TakeSync() const {
@@ -171,6 +212,13 @@ void PartitionLog::CheckInvariants() const {
     CATAMARAN_CHECK(last || segment.end == state.segments[i + 1].base, "segments have a gap");
     CATAMARAN_CHECK((segment.bytes == 0) == (segment.batches == 0), "batches without bytes");
     CATAMARAN_CHECK(segment.files->name.base == segment.base, "a segment has another's files");
+    CATAMARAN_CHECK(!segment.has_aborted_on_disk() || (segment.finished && !last),
+                    "aborted transactions are in no file and not in memory");
+  }
+  for (const auto& [first_offset, id] : state.transactions.open()) {
+    CATAMARAN_CHECK(HasOpenTransaction(id) && state.producers.at(id).open_from == first_offset &&
+                        first_offset < state.end,
+                    "an open transaction isn't its producer's");
   }
   for (size_t i = 1; i < state.epochs.entries().size(); ++i) {
     const EpochStart& previous = state.epochs.entries()[i - 1];

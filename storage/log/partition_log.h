@@ -47,8 +47,11 @@ inline constexpr size_t kProducersPerPartitionMax = 100'000;
 // At that limit, a new producer replaces one that has been idle for this long. Clients give up
 // retrying a batch sooner.
 inline constexpr int64_t kProducerIdleMinMs = 600'000;
+// A marker that would add a producer is accepted up to this many. Producers with an open
+// transaction are known already, so their markers are never rejected.
+inline constexpr size_t kProducersWithMarkersMax = kProducersPerPartitionMax * 3 / 2;
 inline constexpr size_t kStageBytesMax = 64u << 20;  // bytes of one WriteJob
-inline constexpr size_t kProducersPerPage = 4'000;   // at most 716 KB
+inline constexpr size_t kProducersPerPage = 4'000;   // at most 876 KB
 
 // The offsets of an accepted batch.
 struct Appended {
@@ -80,8 +83,15 @@ struct OpenTransaction {
 struct ProducerDescription {
   ProducerPair producer;
   Sequence last_sequence = kNoSequence;
-  TimestampMs last_seen{0};
+  TimestampMs last_seen{0};         // kNoTimestamp: the clock wasn't confirmed then
   std::optional<Offset> open_from;  // the first offset of its open transaction
+};
+
+// Everything below `offset` is committed, and belongs to no transaction without a committed marker.
+struct StableEnd {
+  Offset offset{0};
+  ProducerId producer = kNoProducerId;  // whose transaction holds it below the high watermark
+  bool operator==(const StableEnd&) const = default;
 };
 
 // A batch to append, already validated (ValidateProducedBatch) for this topic.
@@ -93,7 +103,9 @@ struct StageRequest {
 struct StageResult {
   // One per request, in order: the batch's offsets (valid after the write has succeeded, for a
   // duplicate immediately), or the reason for its rejection: kOutOfOrderSequence, kProducerFenced,
-  // kStorageFailed (latched), kLimitExceeded (producers per partition).
+  // kStorageFailed (latched), kLimitExceeded (producers per partition), kTransactionPending,
+  // kInvalidTransactionState. An outdated marker is a duplicate with the offset of its producer's
+  // last marker, or with -1 if there is none.
   std::vector<absl::StatusOr<Appended>> decisions;
   // Absent if there is nothing to write: all batches were rejected or are duplicates.
   std::optional<WriteJob> job;
@@ -169,6 +181,15 @@ class PartitionLog {
   // appends until it is opened again.
   const absl::Status& health() const;
 
+  // ---- transactions ----
+  // The last stable offset, in [log_start(), `high_watermark`]. The high watermark must not be
+  // below known_high_watermark(). Transactions whose marker is below that one cost no memory.
+  StableEnd LastStable(Offset high_watermark) const;
+  bool has_open_transactions() const;
+  bool HasOpenTransaction(ProducerId id) const;
+  std::vector<OpenTransaction> OpenTransactions() const;       // by first offset
+  std::vector<ProducerDescription> DescribeProducers() const;  // by id
+
   // ---- append ----
   bool write_in_flight() const;
   // Prepares a write of client batches, with offsets from end() on. No write can be in flight.
@@ -196,9 +217,11 @@ class PartitionLog {
   // Reads whole batches, beginning with the one that contains `from`: at least one, then as many as
   // fit into `max_bytes`, all below `limit` (high watermark or last stable offset).
   // kOffsetOutOfRange (metadata: log_start, log_end) if `from` is outside [log_start, limit]. At
-  // exactly `limit`, the job is empty.
-  absl::StatusOr<ReadJob> PlanRead(Offset from, size_t max_bytes, Offset limit);
+  // exactly `limit`, the job is empty. `lists_aborted`: fills in ReadResult::aborted.
+  absl::StatusOr<ReadJob> PlanRead(Offset from, size_t max_bytes, Offset limit,
+                                   bool lists_aborted = false);
   // Finds the first record with a timestamp of at least `timestamp` and an offset below `limit`.
+  // Markers don't count.
   // nullopt: there is none. The returned job is blocking: it reads and decompresses one batch.
   absl::AnyInvocable<absl::StatusOr<std::optional<OffsetAndTimestamp>>()> PlanTimestampLookup(
       TimestampMs timestamp, Offset limit);
@@ -229,9 +252,9 @@ class PartitionLog {
   void MoveRecoveryPoint();
   // The next job that is due, if any (none while one is in flight): apply retention, roll by age,
   // finish sealed segments (sync, write indexes and producer snapshot), move the recovery point,
-  // delete files of removed segments. Retention never removes offsets at or above `high_watermark`.
-  // Without `apply_retention`, only segments below log_start()
-  // are removed: the leader sets a follower's log start.
+  // delete files of removed segments. Retention stops at the last stable offset. Without
+  // `apply_retention`, only segments below log_start() are removed: the leader sets a follower's
+  // log start.
   std::optional<MaintenanceJob> TakeMaintenance(TimestampMs now, Offset high_watermark,
                                                 bool apply_retention = true);
   // Whether a segment has no readable record. The next jobs of TakeMaintenance() remove it.
@@ -252,7 +275,8 @@ class PartitionLog {
   // No tombstone is missing from this offset on. A follower whose log ends below it might have
   // values that were deleted since, so it can't continue and must start over.
   Offset tombstones_complete_from() const;
-  // Raises log_start (delete-records). This is durable when the returned job has run.
+  // Raises log_start (delete-records). This is durable when the returned job has run. A leader must
+  // stop at its last stable offset. A follower that lags can pass its own.
   // kOffsetOutOfRange above `high_watermark`; kOverloaded while another maintenance job is in
   // flight: retry after it has finished.
   absl::Status CheckDeletable(Offset offset, Offset high_watermark) const;

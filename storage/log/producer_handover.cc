@@ -36,7 +36,7 @@ ProducerPage PartitionLog::ProducersPast(ProducerId after, Offset end) const {
   ProducerMap told;
   for (ProducerId id : ids) {
     const ProducerEntry below = EntryBelow(producers.at(id), end);
-    if (below.batch_count > 0) told.emplace(id, below);
+    if (below.batch_count > 0 || below.has_marker()) told.emplace(id, below);
   }
   EncodeProducers(told, &page.producers);
   return page;

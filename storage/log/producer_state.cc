@@ -1,6 +1,7 @@
 #include "storage/log/producer_state.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "base/error.h"
@@ -13,6 +14,8 @@ namespace {
 constexpr size_t kEncodedProducerBytes = 19;
 // sequences i32, offsets i64, time i64.
 constexpr size_t kEncodedBatchBytes = 32;
+// Added to the count of a producer whose transaction fields follow.
+constexpr int8_t kHasTransactionsFlag = 0x40;
 
 absl::Status OutOfOrder(const BatchHeader& header, Sequence expected) {
   return MakeError(Reason::kOutOfOrderSequence,
@@ -36,14 +39,79 @@ absl::Status Fenced(const BatchHeader& header, ProducerEpoch current) {
                     {"received_epoch", Cat(header.producer_epoch.value())}});
 }
 
+absl::Status TooManyProducers() {
+  return MakeError(
+      Reason::kLimitExceeded,
+      Cat("The partition has reached its limit of ", kProducersPerPartitionMax,
+          " idempotent producers, and none has been idle for ", kProducerIdleMinMs / 60'000,
+          " minutes. Reuse producers, or use producers without idempotence."),
+      {{"limit", Cat(kProducersPerPartitionMax)}});
+}
+
+absl::Status CheckTransaction(const ProducerEntry& entry, const BatchHeader& header,
+                              TransactionNumber number) {
+  const auto rejected = [&header](Reason reason, std::string_view why) {
+    return MakeError(
+        reason, Cat("The batch of producer ", header.producer_id.value(), " was rejected: ", why),
+        {{"producer_id", Cat(header.producer_id.value())}});
+  };
+  if (!header.is_transactional()) {
+    if (!entry.is_open()) return absl::OkStatus();
+    return rejected(Reason::kInvalidTransactionState,
+                    "it isn't transactional, but the producer has an open transaction in this "
+                    "partition. End the transaction first.");
+  }
+  if (number <= entry.numbered.number) {
+    return rejected(Reason::kTransactionPending,
+                    "the transaction that it was permitted for has ended in this partition. Retry "
+                    "after a short pause.");
+  }
+  if (entry.is_open() && header.producer_epoch > entry.epoch) {
+    return rejected(Reason::kTransactionPending,
+                    "the transaction of an earlier producer epoch is still open in this partition. "
+                    "Retry after a short pause.");
+  }
+  return absl::OkStatus();
+}
+
+bool IsOutdated(const ProducerEntry& entry, const Marker& marker, std::optional<Offset> orphan_at) {
+  if (marker.number == TransactionNumber(0)) {
+    return marker.commits || !entry.is_open() || orphan_at != entry.open_from;
+  }
+  if (marker.number <= entry.numbered.number) return true;
+  return entry.is_open() && marker.producer.epoch < entry.epoch;
+}
+
+void BeginProducerEpoch(ProducerEpoch epoch, ProducerEntry* entry) {
+  entry->epoch = epoch;
+  entry->batch_count = 0;
+  entry->batches = {};
+}
+
+void EncodeTransactionFields(const ProducerEntry& entry, std::string* out) {
+  AppendBigEndian<int64_t>(out, entry.open_from.value());
+  AppendBigEndian<int64_t>(out, entry.ended_at.value());
+  AppendBigEndian<int64_t>(out, entry.numbered.number.value());
+  AppendBigEndian<int64_t>(out, entry.numbered.offset.value());
+  AppendBigEndian<int16_t>(out, entry.numbered.epoch.value());
+}
+
+// Returns false if they are malformed.
+bool DecodeTransactionFields(ByteReader* reader, ProducerEntry* entry) {
+  entry->open_from = Offset(reader->ReadBigEndian<int64_t>());
+  entry->ended_at = Offset(reader->ReadBigEndian<int64_t>());
+  entry->numbered.number = TransactionNumber(reader->ReadBigEndian<int64_t>());
+  entry->numbered.offset = Offset(reader->ReadBigEndian<int64_t>());
+  entry->numbered.epoch = ProducerEpoch(reader->ReadBigEndian<int16_t>());
+  return reader->ok() && entry->open_from >= kNoOffset &&
+         (!entry->is_open() || entry->batch_count > 0) && entry->numbered.offset >= kNoOffset &&
+         entry->numbered.offset <= entry->ended_at && entry->numbered.number.value() >= 0;
+}
+
 }  // namespace
 
-void ProducerEntry::Remember(const BatchHeader& header, TimestampMs now) {
-  if (header.producer_epoch != epoch) {
-    epoch = header.producer_epoch;
-    batch_count = 0;
-    batches = {};
-  }
+TransactionStep ProducerEntry::Remember(const BatchHeader& header, TimestampMs now) {
+  if (header.producer_epoch != epoch) BeginProducerEpoch(header.producer_epoch, this);
   if (batch_count == kProducerBatchesRemembered) {
     std::move(batches.begin() + 1, batches.end(), batches.begin());
     --batch_count;
@@ -57,10 +125,25 @@ void ProducerEntry::Remember(const BatchHeader& header, TimestampMs now) {
                           ? header.max_timestamp
                           : kNoTimestamp;
   last_seen = now;
+  if (!header.is_transactional()) return {};
+  if (!is_open()) open_from = header.base_offset;
+  return {TransactionStep::Kind::kWrites, open_from};
+}
+
+TransactionStep ProducerEntry::Remember(const Marker& marker, Offset offset, TimestampMs now) {
+  if (marker.producer.epoch > epoch) BeginProducerEpoch(marker.producer.epoch, this);
+  if (marker.number > TransactionNumber(0))
+    numbered = {marker.number, offset, marker.producer.epoch};
+  ended_at = offset;
+  last_seen = now;
+  if (!is_open()) return {};
+  return {marker.commits ? TransactionStep::Kind::kCommits : TransactionStep::Kind::kAborts,
+          std::exchange(open_from, kNoOffset)};
 }
 
 bool ProducerEntry::SameAnswers(const ProducerEntry& other) const {
-  return epoch == other.epoch && batch_count == other.batch_count &&
+  return epoch == other.epoch && batch_count == other.batch_count && open_from == other.open_from &&
+         ended_at == other.ended_at && numbered == other.numbered &&
          std::equal(batches.begin(), batches.begin() + batch_count, other.batches.begin());
 }
 
@@ -70,22 +153,18 @@ const ProducerEntry* ProducerOverlay::Find(const ProducerMap& base, ProducerId i
   return nullptr;
 }
 
-absl::StatusOr<std::optional<Appended>> ProducerOverlay::Check(const ProducerMap& base,
-                                                               const BatchHeader& header) const {
+absl::StatusOr<std::optional<Appended>> ProducerOverlay::Check(
+    const ProducerMap& base, const BatchHeader& header, const TransactionTerms& terms) const {
+  static constexpr ProducerEntry kUnknown;
   const ProducerEntry* entry = Find(base, header.producer_id);
   if (entry == nullptr) {
-    if (base.size() + added_ >= kProducersPerPartitionMax) {
-      return MakeError(
-          Reason::kLimitExceeded,
-          Cat("The partition has reached its limit of ", kProducersPerPartitionMax,
-              " idempotent producers, and none has been idle for ", kProducerIdleMinMs / 60'000,
-              " minutes. Reuse producers, or use producers without idempotence."),
-          {{"limit", Cat(kProducersPerPartitionMax)}});
-    }
-    return std::nullopt;
+    if (base.size() + added_ >= kProducersPerPartitionMax) return TooManyProducers();
+    entry = &kUnknown;
   }
   if (header.producer_epoch < entry->epoch) return Fenced(header, entry->epoch);
-  if (header.producer_epoch > entry->epoch) {
+  CATAMARAN_RETURN_IF_ERROR(CheckTransaction(*entry, header, terms.number));
+  if (entry->batch_count == 0 && !terms.starts_at_zero) return std::nullopt;
+  if (entry->batch_count == 0 || header.producer_epoch > entry->epoch) {
     if (header.base_sequence != Sequence(0)) return OutOfOrder(header, Sequence(0));
     return std::nullopt;
   }
@@ -96,23 +175,41 @@ absl::StatusOr<std::optional<Appended>> ProducerOverlay::Check(const ProducerMap
       return Appended{batch.base_offset, batch.last_offset, batch.append_time, true};
     }
   }
-  if (const RememberedBatch* last = entry->last_batch(); last != nullptr) {
-    const Sequence expected = AddSequence(last->last_sequence, 1);
-    if (header.base_sequence != expected) return OutOfOrder(header, expected);
-  }
+  const Sequence expected = AddSequence(entry->last_batch()->last_sequence, 1);
+  if (header.base_sequence != expected) return OutOfOrder(header, expected);
   return std::nullopt;
 }
 
-void ProducerOverlay::Add(const ProducerMap& base, const BatchHeader& header, TimestampMs now) {
-  auto [it, inserted] = changed_.try_emplace(header.producer_id);
+absl::StatusOr<std::optional<Appended>> ProducerOverlay::Check(
+    const ProducerMap& base, const Marker& marker, const TransactionTerms& terms) const {
+  const ProducerEntry* known = Find(base, marker.producer.id);
+  const ProducerEntry entry = known != nullptr ? *known : ProducerEntry();
+  if (IsOutdated(entry, marker, terms.orphan_at)) {
+    return Appended{entry.ended_at, entry.ended_at, kNoTimestamp, true};
+  }
+  if (known == nullptr && base.size() + added_ >= kProducersWithMarkersMax)
+    return TooManyProducers();
+  return std::nullopt;
+}
+
+ProducerEntry& ProducerOverlay::Change(const ProducerMap& base, ProducerId id) {
+  auto [it, inserted] = changed_.try_emplace(id);
   if (inserted) {
-    if (auto old = base.find(header.producer_id); old != base.end()) {
+    if (auto old = base.find(id); old != base.end()) {
       it->second = old->second;
     } else {
       ++added_;
     }
   }
-  it->second.Remember(header, now);
+  return it->second;
+}
+
+TransactionStep ProducerOverlay::Add(const ProducerMap& base, const BatchHeader& header,
+                                     TimestampMs now, std::string_view bytes) {
+  if (!header.is_control()) return Change(base, header.producer_id).Remember(header, now);
+  const std::optional<Marker> marker = ParseMarker(bytes);
+  if (!marker.has_value()) return {};
+  return Change(base, header.producer_id).Remember(*marker, header.base_offset, now);
 }
 
 void ProducerOverlay::MergeInto(ProducerMap* base) {
@@ -121,30 +218,45 @@ void ProducerOverlay::MergeInto(ProducerMap* base) {
   added_ = 0;
 }
 
-void ReplayProducerBatch(const BatchHeader& header, TimestampMs now, ProducerMap* producers) {
-  if (!header.has_producer() || header.is_control()) return;
+TransactionStep ReplayProducerBatch(const BatchHeader& header, TimestampMs now,
+                                    ProducerMap* producers, std::string_view bytes) {
+  if (!header.has_producer()) return {};
+  if (header.is_control()) {
+    const std::optional<Marker> marker = ParseMarker(bytes);
+    if (!marker.has_value()) return {};
+    return (*producers)[header.producer_id].Remember(*marker, header.base_offset, now);
+  }
   ProducerEntry& entry = (*producers)[header.producer_id];
-  if (header.producer_epoch < entry.epoch) return;
-  entry.Remember(header, now);
+  // The leader had forgotten the producer. A transaction is open all the same.
+  if (header.producer_epoch < entry.epoch && !header.is_transactional()) return {};
+  return entry.Remember(header, now);
 }
 
 ProducerEntry EntryBelow(const ProducerEntry& entry, Offset end) {
   ProducerEntry below = entry;
+  below.open_from = kNoOffset;
   while (below.batch_count > 0 && below.batches[below.batch_count - 1].last_offset >= end) {
     below.batches[--below.batch_count] = RememberedBatch();
   }
+  if (below.numbered.offset >= end) below.numbered = RememberedMarker();
+  if (below.ended_at >= end) below.ended_at = below.numbered.offset;
+  // What was left out might have raised the epoch.
+  const bool is_whole = below.batch_count == entry.batch_count && below.ended_at == entry.ended_at;
+  if (below.batch_count == 0 && !is_whole) below.epoch = below.numbered.epoch;
   return below;
 }
 
 void LearnProducer(ProducerId id, const ProducerEntry& told, ProducerMap* producers) {
-  if (told.batch_count == 0) return;
-  auto [it, inserted] = producers->try_emplace(id, told);
-  ProducerEntry& known = it->second;
-  if (inserted || told.epoch < known.epoch) return;
-  if (told.epoch > known.epoch) {
-    known = told;
-    return;
+  if (told.batch_count == 0 && !told.has_marker()) return;
+  ProducerEntry& known = (*producers)[id];
+  if (told.numbered.offset > known.numbered.offset) known.numbered = told.numbered;
+  known.ended_at = std::max(known.ended_at, told.ended_at);
+  // Only its marker can end an open transaction, and that has the transaction's epoch.
+  if (told.epoch > known.epoch && !known.is_open()) {
+    BeginProducerEpoch(told.epoch, &known);
+    known.last_seen = told.last_seen;
   }
+  if (told.epoch != known.epoch) return;
   std::vector<RememberedBatch> all(known.batches.begin(),
                                    known.batches.begin() + known.batch_count);
   all.insert(all.end(), told.batches.begin(), told.batches.begin() + told.batch_count);
@@ -163,7 +275,7 @@ size_t ExpireProducers(TimestampMs now, int64_t expiry_ms, ProducerMap* producer
   size_t expired = 0;
   for (auto it = producers->begin(); it != producers->end();) {
     auto current = it++;
-    if (now - current->second.last_seen > expiry_ms) {
+    if (now - current->second.last_seen > expiry_ms && !current->second.is_open()) {
       producers->erase(current);
       ++expired;
     }
@@ -174,7 +286,7 @@ size_t ExpireProducers(TimestampMs now, int64_t expiry_ms, ProducerMap* producer
 size_t ForgetIdleProducers(TimestampMs seen_before, size_t count, ProducerMap* producers) {
   std::vector<std::pair<TimestampMs, ProducerId>> idle;
   for (const auto& [id, entry] : *producers) {
-    if (entry.last_seen < seen_before) idle.emplace_back(entry.last_seen, id);
+    if (entry.last_seen < seen_before && !entry.is_open()) idle.emplace_back(entry.last_seen, id);
   }
   if (idle.size() > count) {
     std::nth_element(idle.begin(), idle.begin() + static_cast<ptrdiff_t>(count), idle.end());
@@ -195,7 +307,10 @@ void EncodeProducers(const ProducerMap& producers, std::string* out) {
     AppendBigEndian<int64_t>(out, id.value());
     AppendBigEndian<int16_t>(out, entry.epoch.value());
     AppendBigEndian<int64_t>(out, entry.last_seen.value());
-    AppendBigEndian<int8_t>(out, entry.batch_count);
+    const bool has_transactions = entry.is_open() || entry.has_marker();
+    AppendBigEndian<int8_t>(
+        out,
+        static_cast<int8_t>(entry.batch_count | (has_transactions ? kHasTransactionsFlag : 0)));
     for (int i = 0; i < entry.batch_count; ++i) {
       const RememberedBatch& batch = entry.batches[i];
       AppendBigEndian<int32_t>(out, batch.first_sequence.value());
@@ -204,6 +319,7 @@ void EncodeProducers(const ProducerMap& producers, std::string* out) {
       AppendBigEndian<int64_t>(out, batch.last_offset.value());
       AppendBigEndian<int64_t>(out, batch.append_time.value());
     }
+    if (has_transactions) EncodeTransactionFields(entry, out);
   }
 }
 
@@ -220,7 +336,8 @@ absl::StatusOr<ProducerMap> DecodeProducers(ByteReader* reader) {
     ProducerEntry entry;
     entry.epoch = ProducerEpoch(reader->ReadBigEndian<int16_t>());
     entry.last_seen = TimestampMs(reader->ReadBigEndian<int64_t>());
-    entry.batch_count = reader->ReadBigEndian<int8_t>();
+    const auto flagged_count = reader->ReadBigEndian<int8_t>();
+    entry.batch_count = static_cast<int8_t>(flagged_count & ~kHasTransactionsFlag);
     if (!reader->ok() || id.value() < 0 || entry.batch_count < 0 ||
         entry.batch_count > kProducerBatchesRemembered ||
         reader->remaining() < static_cast<size_t>(entry.batch_count) * kEncodedBatchBytes) {
@@ -234,6 +351,8 @@ absl::StatusOr<ProducerMap> DecodeProducers(ByteReader* reader) {
       batch.last_offset = Offset(reader->ReadBigEndian<int64_t>());
       batch.append_time = TimestampMs(reader->ReadBigEndian<int64_t>());
     }
+    const bool has_transactions = (flagged_count & kHasTransactionsFlag) != 0;
+    if (has_transactions && !DecodeTransactionFields(reader, &entry)) return malformed();
     if (!producers.emplace(id, entry).second) return malformed();
   }
   return producers;

@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "storage/log/log_impl.h"
+#include "storage/segment/aborted_file.h"
 #include "storage/segment/batch_scanner.h"
 #include "storage/segment/binding.h"
 
@@ -181,6 +182,18 @@ absl::StatusOr<ReadResult> Collect(SegmentReader& reader, const TopicPartitionId
   return result;
 }
 
+// Keeps those that begin below `end`, by first offset. A segment's index can repeat a transaction
+// that spans segments, with a later first offset.
+std::vector<AbortedTransaction> SortAborted(std::vector<AbortedTransaction> aborted, Offset end) {
+  std::erase_if(aborted, [end](const AbortedTransaction& a) { return a.first_offset >= end; });
+  std::ranges::sort(
+      aborted, {}, [](const AbortedTransaction& a) { return std::pair(a.marker, a.first_offset); });
+  aborted.erase(std::ranges::unique(aborted, {}, &AbortedTransaction::marker).begin(),
+                aborted.end());
+  std::ranges::sort(aborted, {}, &AbortedTransaction::first_offset);
+  return aborted;
+}
+
 // A segment to search for a timestamp.
 struct LookupPart {
   std::shared_ptr<SegmentFiles> files;
@@ -239,6 +252,7 @@ absl::StatusOr<std::optional<OffsetAndTimestamp>> Lookup::SearchSegment(
     const BatchHeader& header = scanner.header();
     if (header.base_offset >= limit) return std::nullopt;
     if (header.max_timestamp < timestamp || header.next_offset() <= log_start) continue;
+    if (header.is_control()) continue;
     CATAMARAN_ASSIGN_OR_RETURN(const auto found, SearchBatch(scanner.bytes()));
     if (found.has_value()) return found;
   }
@@ -311,7 +325,18 @@ void PartitionLog::Impl::DropFromTail(Offset before) {
 
 // ---- plan ----
 
-absl::StatusOr<ReadJob> PartitionLog::PlanRead(Offset from, size_t max_bytes, Offset limit) {
+bool PartitionLog::Impl::FindAborted(Offset from, Offset to,
+                                     std::vector<AbortedTransaction>* found) const {
+  state.transactions.spanning().Find(from, to, found);
+  for (size_t i = SegmentOf(from); i < state.segments.size() && state.segments[i].base < to; ++i) {
+    if (state.segments[i].has_aborted_on_disk()) return false;
+    state.segments[i].aborted.Find(from, to, found);
+  }
+  return true;
+}
+
+absl::StatusOr<ReadJob> PartitionLog::PlanRead(Offset from, size_t max_bytes, Offset limit,
+                                               bool lists_aborted) {
   Impl& impl = *impl_;
   limit = std::min(limit, impl.state.end);
   if (from < impl.state.log_start || from > limit) {
@@ -327,11 +352,18 @@ absl::StatusOr<ReadJob> PartitionLog::PlanRead(Offset from, size_t max_bytes, Of
   ReadJob::State& state = *job.state_;
   state.result.next_offset = from;
   if (from == limit || impl.ReadFromTail(from, max_bytes, limit, &state.result)) {
-    state.in_memory = true;
-    return job;
+    const Offset next = state.result.next_offset;
+    state.in_memory =
+        !lists_aborted || next == from || impl.FindAborted(from, next, &state.aborted);
+    if (state.in_memory) return job;
+    state.result = ReadResult();
+    state.aborted.clear();
   }
-  state.Aim(impl.identity.partition, impl.state.segments[impl.SegmentOf(from)],
-            impl.config.index_interval_bytes, from, limit, max_bytes);
+  const Segment& segment = impl.state.segments[impl.SegmentOf(from)];
+  state.Aim(impl.identity.partition, segment, impl.config.index_interval_bytes, from, limit,
+            max_bytes);
+  state.use_aborted_file =
+      lists_aborted && !impl.FindAborted(from, std::min(limit, segment.end), &state.aborted);
   return job;
 }
 
@@ -423,7 +455,12 @@ bool ReadJob::in_memory() const { return state_->in_memory; }
 
 absl::StatusOr<ReadResult> ReadJob::Run() {
   State& state = *state_;
-  if (state.in_memory) return std::move(state.result);
+  if (state.in_memory) {
+    if (!state.aborted.empty()) {
+      state.result.aborted = SortAborted(std::move(state.aborted), state.result.next_offset);
+    }
+    return std::move(state.result);
+  }
   const auto read = [&state]() -> absl::StatusOr<ReadResult> {
     if (state.use_segment_index) {
       CATAMARAN_ASSIGN_OR_RETURN(
@@ -440,6 +477,13 @@ absl::StatusOr<ReadResult> ReadJob::Run() {
   absl::StatusOr<ReadResult> result = read();
   if (!result.ok()) return ReadError(result.status());
   result->from_disk = true;
+  if (result->bytes == 0) return result;
+  if (state.use_aborted_file) {
+    const auto index = LoadAbortedIndex(state.files, state.segment_bytes, state.partition);
+    if (!index.ok()) return ReadError(index.status());
+    (*index)->Find(state.from, result->next_offset, &state.aborted);
+  }
+  result->aborted = SortAborted(std::move(state.aborted), result->next_offset);
   return result;
 }
 

@@ -67,6 +67,7 @@ class Loader {
   // The producers' writes in between are unknown, so any sequence number can follow.
   void ForgetProducers() {
     state_.producers.clear();
+    state_.transactions = TransactionState();
     state_.lacks_producers = true;
   }
   absl::Status AddTail();
@@ -279,13 +280,18 @@ absl::Status Loader::AdoptCheckpoint(LogCheckpoint checkpoint) {
     segment.max_timestamp = row.max_timestamp;
     segment.created = row.created;
     segment.appended = row.appended;
+    segment.aborted_count = row.aborted_count;
     segment.finished = !last;
     segment.files = std::make_shared<SegmentFiles>(fs_, identity_.directory, row.name());
     state_.segments.push_back(std::move(segment));
   }
-  if (!state_.segments.empty()) state_.segments.back().index = std::move(checkpoint.last_index);
+  if (!state_.segments.empty()) {
+    state_.segments.back().index = std::move(checkpoint.last_index);
+    state_.segments.back().aborted = std::move(checkpoint.last_aborted);
+  }
   state_.epochs = std::move(checkpoint.epochs);
   state_.producers = std::move(checkpoint.producers);
+  state_.transactions = std::move(checkpoint.transactions);
   state_.cleaned = std::move(checkpoint.cleaned);
   state_.end = checkpoint.end;
   state_.recovery_end = checkpoint.end;
@@ -407,8 +413,10 @@ absl::StatusOr<bool> Loader::ScanSegment(size_t index) {
       break;
     }
     scanned.push_back(MakeBindEntry(identity_.partition, header, state_.recovery_end));
-    ApplyBatch(header, now_, config_.index_interval_bytes, &segment, &state_.epochs,
-               &state_.producers);
+    ApplyBatch(header, now_, config_.index_interval_bytes, &segment, &state_.epochs);
+    const TransactionStep transaction =
+        ReplayProducerBatch(header, now_, &state_.producers, scanner.bytes());
+    state_.transactions.Apply(transaction, header, &segment);
     NoteArrival(header, config_, now_, &segment);
     state_.end = segment.end;
     state_.cleaned.Note(header);
@@ -535,6 +543,8 @@ absl::StatusOr<LogState> Loader::Load() {
   state_.epochs.TrimFront(state_.log_start);
   state_.cleaned.TrimBack(state_.end);
   state_.high_watermark = std::clamp(state_.high_watermark, state_.log_start, state_.end);
+  state_.transactions.SetHighWatermark(state_.high_watermark);
+  state_.DropOldTransactions();
   state_.synced_end = state_.end;
   return std::move(state_);
 }

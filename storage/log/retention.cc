@@ -49,7 +49,7 @@ bool IsTooMuch(const RetentionRules& rules, int64_t rest, Segment* segment) {
 // active segment, the time of its last append counts: a producer that copies old records with their
 // timestamps must not lose them while it writes.
 bool IsLastTooOld(const RetentionRules& rules, Segment* last) {
-  if (last->end > rules.high_watermark) return false;
+  if (last->end > rules.last_stable) return false;
   const Dated dated = DateOf(*last, rules);
   return IsTooOld(rules, last->appended > dated.from ? Dated{last->appended, true} : dated, last);
 }
@@ -64,7 +64,7 @@ ExpiredPart FindExpired(const RetentionRules& rules, std::vector<Segment>* segme
   while (expired.segments + 1 < segments->size()) {
     Segment& segment = (*segments)[expired.segments];
     // Segments that aren't sealed in the checkpoint yet are kept: recovery begins there.
-    if (segment.end > rules.high_watermark || !segment.finished) return expired;
+    if (segment.end > rules.last_stable || !segment.finished) return expired;
     total -= static_cast<int64_t>(segment.bytes);
     const bool goes = segment.end <= log_start ||
                       IsTooOld(rules, DateOf(segment, rules), &segment) ||

@@ -24,7 +24,7 @@ struct RetentionRules {
   const LogConfig& config;
   bool may_age = true;  // PartitionLog::SetAging
   TimestampMs now{0};
-  Offset high_watermark{0};  // nothing at or above it is deleted
+  Offset last_stable{0};  // nothing at or above it is deleted
 };
 
 struct ExpiredPart {

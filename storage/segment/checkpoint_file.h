@@ -17,6 +17,7 @@ enum class FileKind : uint16_t {
   kLogCheckpoint = 3,
   kOffsetIndex = 4,
   kTimeIndex = 5,
+  kAbortedIndex = 6,
 };
 
 inline constexpr uint32_t kFrameMagic = 0x43544C47;  // "CTLG"

@@ -185,7 +185,8 @@ SegmentFiles::SegmentFiles(FileSystem& file_system, const std::string& dir,
       name(segment),
       log(file_system, Cat(dir, "/", SegmentFileName(segment, kLogSuffix))),
       bind(file_system, Cat(dir, "/", SegmentFileName(segment, kBindSuffix))),
-      index(IndexPool()) {}
+      index(IndexPool()),
+      aborted(IndexPool()) {}
 
 std::string SegmentFiles::PathOf(std::string_view suffix) const {
   return Cat(directory, "/", SegmentFileName(name, suffix));

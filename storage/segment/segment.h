@@ -11,6 +11,7 @@
 
 #include "base/file_system.h"
 #include "base/ids.h"
+#include "storage/segment/aborted_index.h"
 #include "storage/segment/cache_pool.h"
 #include "storage/segment/deleted_segment.h"
 #include "storage/segment/sparse_index.h"
@@ -28,10 +29,11 @@ inline constexpr std::string_view kLogSuffix = ".log";
 inline constexpr std::string_view kBindSuffix = ".bind";
 inline constexpr std::string_view kIndexSuffix = ".index";
 inline constexpr std::string_view kTimeIndexSuffix = ".timeindex";
+inline constexpr std::string_view kAbortedSuffix = ".aborted";
 // In the order of removal. An index that outlives its log file could be taken for the index of a
 // later segment with the same name.
-inline constexpr std::string_view kSegmentSuffixes[] = {kIndexSuffix, kTimeIndexSuffix, kLogSuffix,
-                                                        kBindSuffix};
+inline constexpr std::string_view kSegmentSuffixes[] = {kIndexSuffix, kTimeIndexSuffix,
+                                                        kAbortedSuffix, kLogSuffix, kBindSuffix};
 
 // Names a segment's files: "<20-digit base offset><suffix>" as appended,
 // "<base>.<generation><suffix>" as rewritten by compaction. A log never uses the same name for
@@ -117,7 +119,8 @@ struct SegmentFiles {
   const SegmentName name;
   PooledFile log;
   PooledFile bind;
-  CacheSlot index;  // of a finished segment: shared_ptr<const SparseIndex>, loaded when needed
+  CacheSlot index;    // of a finished segment: shared_ptr<const SparseIndex>, loaded when needed
+  CacheSlot aborted;  // the same for its AbortedIndex
 
   std::string PathOf(std::string_view suffix) const;
 };
@@ -150,8 +153,17 @@ struct Segment {
   DeletedSegment deletion;  // why retention deletes it, if it does
   bool finished = false;    // takes no more batches, is synced, and has its index on disk
   SparseIndex index;        // of a segment that isn't finished, and of the last one
+  // The aborted transactions that lie within it. In memory as long as `index` is.
+  AbortedIndex aborted;
+  size_t aborted_count = 0;
   std::shared_ptr<SegmentFiles> files;
 
+  bool has_aborted_on_disk() const { return aborted.size() < aborted_count; }
+  // Call it when the segment is finished and no longer the last one.
+  void UnloadIndexes() {
+    index.Clear();
+    aborted = AbortedIndex();
+  }
   IndexEntry Begin() const { return {base, 0, 0, kNoTimestamp}; }
 };
 

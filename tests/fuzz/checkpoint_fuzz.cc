@@ -16,7 +16,7 @@ namespace {
 
 void RunOne(std::string_view input) {
   for (FileKind kind : {FileKind::kTopicId, FileKind::kLogStart, FileKind::kLogCheckpoint,
-                        FileKind::kOffsetIndex, FileKind::kTimeIndex}) {
+                        FileKind::kOffsetIndex, FileKind::kTimeIndex, FileKind::kAbortedIndex}) {
     const auto body = DecodeFrame(kind, input);
     if (body.ok()) CATAMARAN_CHECK(EncodeFrame(kind, *body) == input, "a frame round trips");
   }

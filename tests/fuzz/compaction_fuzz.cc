@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "base/batch/filter.h"
+#include "base/batch/marker.h"
 #include "base/check.h"
 #include "base/crc32c.h"
 #include "base/varint.h"
-#include "storage/compaction/transaction_outcomes.h"
 
 namespace catamaran {
 namespace {
@@ -64,7 +64,10 @@ void RunOne(std::string_view bytes) {
   mended[16] = kBatchMagic;
   StoreBigEndian<uint32_t>(mended.data() + 17, Crc32c(std::string_view(mended).substr(21)));
   Filter(mended, choice);
-  storage::MarkerCommits(mended);
+  if (const std::optional<Marker> marker = ParseMarker(mended)) {
+    CATAMARAN_CHECK(ParseMarker(EncodeMarker(*marker, TimestampMs(1))) == marker,
+                    "a marker round trips");
+  }
 }
 
 }  // namespace

@@ -59,8 +59,8 @@ TEST(StorageFormatsTest, Checkpoint) {
   LogState state;
   Segment segment;
   segment.base = Offset(1000);
-  ApplyBatch(header, TimestampMs(1'700'000'000'100), 16'384, &segment, &state.epochs,
-             &state.producers);
+  ApplyBatch(header, TimestampMs(1'700'000'000'100), 16'384, &segment, &state.epochs);
+  ReplayProducerBatch(header, segment.appended, &state.producers);
   state.end = segment.end;
   state.high_watermark = Offset(1001);
   state.segments.push_back(std::move(segment));

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/batch/batch.h"
+#include "base/batch/marker.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/file_system.h"
@@ -39,6 +40,7 @@ struct BatchSpec {
   Sequence sequence{0};
   Codec codec = Codec::kNone;
   char fill = 'v';
+  bool transactional = false;
 };
 
 inline std::string MakeBatch(const BatchSpec& spec) {
@@ -48,6 +50,7 @@ inline std::string MakeBatch(const BatchSpec& spec) {
     options.producer_id = spec.producer;
     options.producer_epoch = spec.epoch;
     options.base_sequence = spec.sequence;
+    options.transactional = spec.transactional;
   }
   BatchBuilder builder(options);
   for (int i = 0; i < spec.records; ++i) {
@@ -83,7 +86,7 @@ class LogHarness {
                                                   absl::Status* status,
                                                   LeaderEpoch epoch = LeaderEpoch(1)) {
     std::vector<StageRequest> requests;
-    for (std::string& batch : batches) requests.push_back({std::move(batch)});
+    for (std::string& batch : batches) requests.push_back({std::move(batch), terms});
     StageResult staged = log_->Stage(std::move(requests), epoch, now);
     *status = absl::OkStatus();
     if (staged.job.has_value()) {
@@ -208,6 +211,7 @@ class LogHarness {
   }
 
   TimestampMs now{1'000'000};
+  TransactionTerms terms{.number = TransactionNumber(1)};  // of the next appends
 
  private:
   FileSystem& fs_;

@@ -9,6 +9,23 @@
 #include "broker/replica/core/scrubber.h"
 
 namespace catamaran::broker {
+namespace {
+
+absl::Status BlockedByTransaction(const ReplicaState& replica, Offset before) {
+  const storage::StableEnd stable = replica.log->LastStable(replica.high_watermark);
+  return MakeError(
+      Reason::kTransactionPending,
+      absl::StrCat("The records of partition ", replica.name(), " before offset ", before.value(),
+                   " can't be deleted yet: producer ", stable.producer.value(),
+                   " has an open transaction from offset ", stable.offset.value(),
+                   ". Nothing was deleted. Delete only up to that offset, or retry when the "
+                   "transaction has ended. 'catamaran transaction list' shows it."),
+      {{"partition", replica.name()},
+       {"last_stable_offset", absl::StrCat(stable.offset.value())},
+       {"producer_id", absl::StrCat(stable.producer.value())}});
+}
+
+}  // namespace
 
 Leader::Leader(ReplicaState& replica, Scrubber& scrubber, Offset deleting_to)
     : replica_(replica),
@@ -148,7 +165,6 @@ void Leader::DeleteRecords(DeleteRecordsCommand command) {
   command.before = before;
   replica_.WakeBy(command.deadline);
   deletions_.push_back(std::move(command));
-  DeleteBefore(before);
 }
 
 // The in-sync followers first: see wanted_log_start_.
@@ -157,10 +173,13 @@ Offset Leader::LogStartDue() const {
   return in_sync_.LogStartOfAll(wanted_log_start_);
 }
 
-// Under an earlier leader, this replica might have deleted records that others still have.
+// Also starts the deletions that the last stable offset allows. Under an earlier leader, this
+// replica might have deleted records that others still have.
 void Leader::AnswerDeletions() {
   const Offset start = in_sync_.LogStartOfAll(log_.log_start());
   std::erase_if(deletions_, [this, start](DeleteRecordsCommand& command) {
+    // A replica that starts over must find every open transaction in the log that it copies.
+    if (*command.before <= replica_.last_stable()) DeleteBefore(*command.before);
     if (*command.before > start) return false;
     replica_.Answer([reply = std::move(command.reply), start]() mutable { reply(start); });
     return true;
@@ -173,6 +192,10 @@ void Leader::ExpireDeletions() {
     if (command.deadline > replica_.now.mono) {
       replica_.WakeBy(command.deadline);
       return false;
+    }
+    if (*command.before > wanted_log_start_) {
+      replica_.Refuse(command, BlockedByTransaction(replica_, *command.before));
+      return true;
     }
     replica_.Refuse(
         command,

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/batch/batch.h"
+#include "base/batch/marker.h"
 #include "base/error.h"
 #include "broker/replica/core/producer_successors.h"
 #include "broker/replica/core/replica_limits.h"
@@ -21,16 +22,23 @@ LeaderEpoch EpochAt(const std::vector<storage::EpochStart>& epochs, Offset offse
   return epoch;
 }
 
+// Whether the command is refused because it would bring something to `count`. Parses the batch only
+// past the limit.
+bool Exceeds(const ProduceCommand& command, size_t count, size_t limit, size_t extra_for_markers) {
+  return count > limit && (count > limit + extra_for_markers || !ParseMarker(command.batch));
+}
+
 }  // namespace
 
 // ---- the queue ----
 
 absl::Status ProduceQueue::CheckRoom(const ReplicaState& replica,
                                      const ProduceCommand& command) const {
-  if (commands.size() >= kQueuedProducesMax) {
+  if (Exceeds(command, commands.size() + 1, kQueuedProducesMax, kExtraMarkersMax)) {
     return replica.Overloaded("queued batches", kQueuedProducesMax);
   }
-  if (bytes + command.batch.size() > kQueuedProduceBytesMax) {
+  if (Exceeds(command, bytes + command.batch.size(), kQueuedProduceBytesMax,
+              kExtraMarkerBytesMax)) {
     return replica.Overloaded("queued bytes", kQueuedProduceBytesMax);
   }
   return absl::OkStatus();
@@ -67,7 +75,8 @@ void ProduceQueue::RefuseAll(ReplicaState& replica, const absl::Status& status) 
 void ProduceQueue::CheckInvariants(const ReplicaState& replica) const {
   size_t sum = 0;
   for (const ProduceCommand& command : commands) sum += command.batch.size();
-  CATAMARAN_CHECK(sum == bytes && bytes <= kQueuedProduceBytesMax, replica.name());
+  CATAMARAN_CHECK(sum == bytes && bytes <= kQueuedProduceBytesMax + kExtraMarkerBytesMax,
+                  replica.name());
 }
 
 // ---- admission ----
@@ -104,8 +113,9 @@ absl::Status Produces::Admit(const ProduceCommand& command) const {
                      {{"partition", replica_.name()}});
   }
   CATAMARAN_RETURN_IF_ERROR(queue_.CheckRoom(replica_, command));
-  if (awaiting_sync_.size() + awaiting_sync_by_all_.size() + awaiting_high_watermark_.size() >=
-      kWaitingAcksMax) {
+  const size_t awaiting =
+      awaiting_sync_.size() + awaiting_sync_by_all_.size() + awaiting_high_watermark_.size();
+  if (Exceeds(command, awaiting + 1, kWaitingAcksMax, kExtraMarkersMax)) {
     return replica_.Overloaded("batches waiting for acknowledgment", kWaitingAcksMax);
   }
   return absl::OkStatus();
@@ -152,7 +162,7 @@ absl::Status Produces::CheckSuccessors(const ProduceCommand& command,
                                        absl::flat_hash_set<ProducerId>* staged) const {
   if (command.successors == nullptr || command.successors->empty()) return absl::OkStatus();
   const auto header = ParseBatchHeader(command.batch);
-  if (!header.ok() || !header->has_producer()) return absl::OkStatus();
+  if (!header.ok() || !header->has_producer() || header->is_control()) return absl::OkStatus();
   const auto successors = command.successors->Of(header->producer_id);
   // No write is in flight now, so the log knows of all but those that are staged with this one.
   const auto writes_here = [&](ProducerId id) {
@@ -189,7 +199,7 @@ void Produces::Stage() {
       replica_.Refuse(queue[i], status);
       continue;
     }
-    requests.push_back({std::move(queue[i].batch)});
+    requests.push_back({std::move(queue[i].batch), queue[i].transaction});
     commands.push_back(&queue[i]);
   }
   storage::StageResult staged =

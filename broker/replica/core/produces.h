@@ -24,7 +24,7 @@ struct ProduceQueue {
   void CheckInvariants(const ReplicaState& replica) const;
 
   std::vector<ProduceCommand> commands;
-  size_t bytes = 0;  // Invariant: sum of their batches; <= kQueuedProduceBytesMax
+  size_t bytes = 0;  // Invariant: sum of their batches; within the bounds of replica_limits.h
 };
 
 class Produces {

@@ -11,6 +11,8 @@
 namespace catamaran::broker {
 namespace {
 
+constexpr Offset kNoneParked{INT64_MAX};
+
 // Where this log diverged from one with a record of `epoch` before `offset`, and the epoch that
 // ends there (KIP-320). nullopt: this log has or had that record. One leader writes each epoch, in
 // one order, so all older records are then the same, too.
@@ -52,7 +54,9 @@ PartitionView Readers::view() const {
   view.log_start = replica_.log->log_start();
   if (leader != nullptr) view.log_start = std::max(view.log_start, leader->inherited_log_start());
   view.high_watermark = replica_.high_watermark;
-  view.last_stable = replica_.last_stable();
+  const storage::StableEnd stable = replica_.log->LastStable(replica_.high_watermark);
+  view.last_stable = std::clamp(view.log_start, stable.offset, view.high_watermark);
+  if (view.last_stable < view.high_watermark) view.unstable_producer = stable.producer;
   view.log_end = replica_.log->end();
   view.end_known = leader != nullptr ? leader->knows_end() : !replica_.leading();
   if (replica_.leading() && replica_.config.log.compact)
@@ -143,7 +147,8 @@ void Readers::ServeRead(ReadCommand command) {
       return;
     }
     replica_.WakeBy(command.deadline);
-    lowest_parked_ = parked_.empty() ? command.offset : std::min(lowest_parked_, command.offset);
+    if (parked_.empty()) lowest_parked_.fill(kNoneParked);
+    NoteParked(command);
     parked_.push_back(std::move(command));
     return;
   }
@@ -157,7 +162,8 @@ void Readers::ServeRead(ReadCommand command) {
     }
     bytes_max = static_cast<size_t>(reserved);
   }
-  absl::StatusOr<storage::ReadJob> job = replica_.log->PlanRead(command.offset, bytes_max, limit);
+  absl::StatusOr<storage::ReadJob> job =
+      replica_.log->PlanRead(command.offset, bytes_max, limit, command.read_committed);
   if (!job.ok()) {
     if (command.budget != nullptr) command.budget->GiveBack(reserved);
     Answer(command, WhyNotReadable(command.offset, job.status()));
@@ -192,11 +198,19 @@ void Readers::FinishRead(ReplicaOutput::Read read, absl::StatusOr<storage::ReadR
   Answer(command, absl::OkStatus(), *std::move(result));
 }
 
+void Readers::NoteParked(const ReadCommand& read) {
+  Offset& lowest = lowest_parked_[read.read_committed];
+  lowest = std::min(lowest, read.offset);
+}
+
 void Readers::WakeParked() {
-  lowest_parked_ = replica_.last_stable();
+  lowest_parked_.fill(kNoneParked);
   // ServeRead() parks no read below its limit, so it doesn't change `parked_` here.
   std::erase_if(parked_, [this](ReadCommand& read) {
-    if (read.offset >= ReadLimit(read.read_committed)) return false;
+    if (read.offset >= ReadLimit(read.read_committed)) {
+      NoteParked(read);
+      return false;
+    }
     ServeRead(std::move(read));
     return true;
   });
@@ -227,7 +241,8 @@ void Readers::OnTick() {
 void Readers::CheckInvariants() const {
   CATAMARAN_CHECK(parked_.empty() || !std::holds_alternative<Idle>(role_), replica_.name());
   for (const ReadCommand& read : parked_) {
-    CATAMARAN_CHECK(read.offset >= std::max(lowest_parked_, ReadLimit(read.read_committed)),
+    CATAMARAN_CHECK(read.offset >= std::max(lowest_parked_[read.read_committed],
+                                            ReadLimit(read.read_committed)),
                     replica_.name());
   }
 }
@@ -245,9 +260,9 @@ void Readers::ServeOffset(OffsetCommand command) {
     return;
   }
   if (!command.at_or_after.has_value()) {
-    replica_.Answer([reply = std::move(command.reply),
-                     answer = OffsetAnswer{view(), std::nullopt,
-                                           replica_.log->EndOfEpoch(command.end_of)}]() mutable {
+    OffsetAnswer answer{view(), std::nullopt, replica_.log->EndOfEpoch(command.end_of)};
+    if (command.wants_producers) answer.producers = replica_.log->DescribeProducers();
+    replica_.Answer([reply = std::move(command.reply), answer = std::move(answer)]() mutable {
       reply(std::move(answer));
     });
     return;

@@ -2,6 +2,7 @@
 // can outlive the role that admitted it, and is answered all the same.
 #pragma once
 
+#include <array>
 #include <vector>
 
 #include "broker/replica/core/commands.h"
@@ -29,9 +30,10 @@ class Readers {
   void Cancel(uint64_t token, std::vector<ReadCommand>& reads);
   void RejectParked(const absl::Status& reason);
   void OnTick();
-  // Serves the parked reads that the high watermark has passed.
+  // Serves the parked reads that their limit has passed.
   void Advance() {
-    if (!parked_.empty() && lowest_parked_ < ReadLimit(/*read_committed=*/false)) WakeParked();
+    if (!parked_.empty() && (IsDue(/*read_committed=*/true) || IsDue(/*read_committed=*/false)))
+      WakeParked();
   }
 
   PartitionView view() const;
@@ -40,6 +42,10 @@ class Readers {
   void CheckInvariants() const;
 
  private:
+  bool IsDue(bool read_committed) const {
+    return lowest_parked_[read_committed] < ReadLimit(read_committed);
+  }
+  void NoteParked(const ReadCommand& read);
   void WakeParked();
   bool IsStartKnown() const;
   absl::Status WhyNotReadable(Offset offset, const absl::Status& why) const;
@@ -49,7 +55,8 @@ class Readers {
   const Role& role_;
   Scrubber& scrubber_;
   std::vector<ReadCommand> parked_;  // Invariant: empty while the role is Idle
-  Offset lowest_parked_{0};          // Invariant: no parked read has a lower offset
+  // By ReadCommand::read_committed. Invariant: no such parked read has a lower offset.
+  std::array<Offset, 2> lowest_parked_ = {};
 };
 
 }  // namespace catamaran::broker

@@ -17,6 +17,9 @@ inline constexpr size_t kWaitingAcksMax = 100'000;
 inline constexpr size_t kParkedReadsMax = 10'000;
 inline constexpr size_t kWaitingDeletionsMax = 1'000;
 inline constexpr size_t kWaitingForOpenMax = 10'000;  // requests of any kind while the log opens
+// Markers can exceed the bounds of produces by so many, since readers wait for them.
+inline constexpr size_t kExtraMarkersMax = 100'000;
+inline constexpr size_t kExtraMarkerBytesMax = kExtraMarkersMax * 128;
 // A sync that runs and one that joins the service's next round.
 inline constexpr int kSyncsInFlightMax = 2;
 static_assert(kQueuedProduceBytesMax >= kBatchBytesLimit, "the largest batch must fit the queue");

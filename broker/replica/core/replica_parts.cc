@@ -94,6 +94,7 @@ void ReplicaParts::OnWriteDone(storage::WriteJob job) {
   const bool copies = std::exchange(replica.write, WriteKind::kNone) == WriteKind::kCopies;
   const Offset end_before = replica.log->end();
   const bool expects_readers = !copies || replica.config.followers_serve_readers;
+  replica.log->SetHighWatermark(replica.high_watermark);  // it forgets stable transactions
   const absl::Status status = replica.log->FinishWrite(std::move(job), expects_readers);
   if (!copies) produced_records += replica.log->end() - end_before;
   if (Leader* leads = AsLeader(role)) leads->OnWriteDone(status);

@@ -50,8 +50,8 @@ struct ReplicaState {
   bool writing() const { return write != WriteKind::kNone; }
   bool maintaining() const { return job != JobKind::kNone; }
   bool truncating() const { return job == JobKind::kTruncation; }
-  // The first open transaction's first offset, once there are transactions.
-  Offset last_stable() const { return high_watermark; }
+  // Only with a log. It never falls, unless the high watermark does.
+  Offset last_stable() const { return log->LastStable(high_watermark).offset; }
   void Become(ReplicaPhase next);  // CHECKs the transition
 
   // ---- effects ----

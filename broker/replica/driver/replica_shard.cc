@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/batch/marker.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/periodic.h"
@@ -57,9 +58,22 @@ void ReplicaShard::Warn(const std::string& text) const {
 
 // ---- requests ----
 
+// A marker that ends a transaction always passes: retention can't free space beyond an open one.
+// Clients can cause any number of other markers.
+bool ReplicaShard::TakeSpace(TopicPartitionId partition, const ProduceCommand& command) {
+  const auto bytes = static_cast<int64_t>(command.batch.size());
+  if (space_->Take(bytes)) return true;
+  const std::optional<Marker> marker = ParseMarker(command.batch);
+  if (!marker.has_value()) return false;
+  if (space_->TakeWithReserve(bytes)) return true;
+  const auto it = replicas_.find(partition);
+  const storage::PartitionLog* log = it != replicas_.end() ? it->second->core.log() : nullptr;
+  return log != nullptr && log->HasOpenTransaction(marker->producer.id);
+}
+
 void ReplicaShard::Produce(TopicPartitionId partition, ProduceCommand command) {
   executor_->Post([self = shared_from_this(), partition, command = std::move(command)]() mutable {
-    if (!self->space_->Take(static_cast<int64_t>(command.batch.size()))) {
+    if (!self->TakeSpace(partition, command)) {
       if (command.reply != nullptr) command.reply(StorageFull());
       return;
     }
@@ -119,6 +133,25 @@ void ReplicaShard::DeleteRecords(TopicPartitionId partition, DeleteRecordsComman
     }
     (*replica)->core.DeleteRecords(std::move(command), self->Now());
     self->Drain(*replica);
+  });
+}
+
+void ReplicaShard::ListOpenTransactions(
+    absl::AnyInvocable<void(std::vector<LedTransaction>)> reply) {
+  executor_->Post([self = shared_from_this(), reply = std::move(reply)]() mutable {
+    std::vector<LedTransaction> led;
+    std::erase_if(self->with_transactions_, [&](const TopicPartitionId& partition) {
+      const auto it = self->replicas_.find(partition);
+      if (it == self->replicas_.end()) return true;
+      const ReplicaCore& core = it->second->core;
+      if (core.log() == nullptr || !core.log()->has_open_transactions()) return true;
+      if (!core.leading()) return false;
+      for (const storage::OpenTransaction& open : core.log()->OpenTransactions()) {
+        led.push_back({partition, core.view().leader_epoch, open});
+      }
+      return false;
+    });
+    reply(std::move(led));
   });
 }
 

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -57,6 +58,7 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   void CancelReads(TopicPartitionId partition, uint64_t token);
   void ListOffset(TopicPartitionId partition, OffsetCommand command);
   void DeleteRecords(TopicPartitionId partition, DeleteRecordsCommand command);
+  void ListOpenTransactions(absl::AnyInvocable<void(std::vector<LedTransaction>)> reply);
   // Subscribes to metadata, opens the logs of the existing directories and calls `ready` on the
   // executor when all of them are open or have failed to open.
   void Start(std::shared_ptr<const std::vector<std::string>> directories,
@@ -103,6 +105,7 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   using ReplicaRef = std::shared_ptr<Replica>;
 
   Times Now() const;
+  bool TakeSpace(TopicPartitionId partition, const ProduceCommand& command);
   absl::StatusOr<ReplicaRef> FindOrCreate(TopicPartitionId partition);
   void CloseFormer(const CatalogTopic& topic, TopicPartitionId partition);
   ReplicaRef Create(const CatalogTopic& topic, PartitionIndex partition);
@@ -174,6 +177,8 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
 
   // The current and future replicas. Ordered, so that the simulation is deterministic.
   std::map<TopicPartitionId, ReplicaRef> replicas_;
+  // Those with an open transaction, and those that had one since the last listing.
+  std::set<TopicPartitionId> with_transactions_;
   // Directories whose log is being closed or deleted: by which replica (null: it was never opened),
   // and which replica opens it next. Invariant: no directory's log is open twice.
   struct Closing {

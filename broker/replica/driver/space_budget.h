@@ -32,6 +32,14 @@ class SpaceBudget {
     return true;
   }
 
+  // The same for a marker, which can use half of the reserve.
+  bool TakeWithReserve(int64_t bytes) {
+    const auto half = static_cast<int64_t>(reserve_.load(std::memory_order_relaxed) / 2);
+    if (half > 0 && left_.load(std::memory_order_relaxed) + half < bytes) return false;
+    left_.fetch_sub(bytes, std::memory_order_relaxed);
+    return true;
+  }
+
   // So many bytes found no room, here or on the disk itself. It counts as full until they would.
   void NoteRejected(int64_t bytes) {
     MutexLock lock(&mu_);

@@ -37,15 +37,9 @@ inline std::string MakeKeyedBatch(const std::vector<KeyedRecord>& records,
   return *std::move(batch);
 }
 
-// The end of a transaction.
+// The end of a transaction, without a number.
 inline std::string MakeMarker(ProducerId producer, ProducerEpoch epoch, bool commits) {
-  BatchBuilder builder({.producer_id = producer, .producer_epoch = epoch, .transactional = true});
-  const char key[4] = {0, 0, 0, static_cast<char>(commits ? 1 : 0)};
-  builder.Add(TimestampMs(1'000), std::string_view(key, 4), std::string(6, '\0'));
-  std::string batch = *builder.Build();
-  batch[22] = static_cast<char>(batch[22] | 0x20);  // control
-  StoreBigEndian<uint32_t>(batch.data() + 17, Crc32c(std::string_view(batch).substr(21)));
-  return batch;
+  return EncodeMarker({{producer, epoch}, TransactionNumber(0), commits}, TimestampMs(1'000));
 }
 
 inline std::string Stamped(std::string batch, Offset base, LeaderEpoch epoch = LeaderEpoch(1)) {
