@@ -23,7 +23,8 @@ catamaran_library(
           coordinator/group/classic_storage.cc coordinator/group/consumer_protocol.cc coordinator/group/coordinator.cc
           coordinator/group/consumer_group.cc coordinator/group/group.cc coordinator/group/loading.cc
           coordinator/group/members.cc coordinator/group/offsets.cc coordinator/group/records.cc
-          coordinator/group/targets.cc coordinator/group/types.cc
+          coordinator/group/recent_producers.cc coordinator/group/targets.cc coordinator/group/transactions.cc
+          coordinator/group/types.cc
   DEPS catamaran_metadata re2
   GRPC)
 # What brokers say to each other. The opening uses Asio, which needs exceptions.

@@ -232,8 +232,9 @@ bool MemberCore::is_settled() const {
 }
 
 bool MemberCore::is_looking_up() const {
-  return std::any_of(held_.begin(), held_.end(),
-                     [](const auto& item) { return item.second.stage == Stage::kLookedUp; });
+  return std::any_of(held_.begin(), held_.end(), [](const auto& item) {
+    return item.second.stage == Stage::kLookedUp && item.second.times_pending == 0;
+  });
 }
 
 // ---- offsets ----

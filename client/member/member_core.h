@@ -137,7 +137,7 @@ class MemberCore {
   MemberEpoch epoch() const { return epoch_; }
   // Whether the coordinator has confirmed that the member has all of its assigned partitions.
   bool is_settled() const;
-  // Whether an assigned partition still waits for its committed offset.
+  // Whether an assigned partition still waits for its committed offset, and not for a transaction.
   bool is_looking_up() const;
   // The latest committed offset of an assigned partition, as far as known.
   std::optional<GroupPosition> StoredPosition(const TopicPartition& name) const;
@@ -161,6 +161,7 @@ class MemberCore {
     bool revoke_reported = false;     // from kFinishing on
     bool handled_is_unsaid = false;   // to the commit queue
     bool replaced_is_unsaid = false;  // as it was when an explicit commit took its place
+    int64_t times_pending = 0;        // how often a transaction has held up its look-up
     std::optional<GroupPosition> handled;
     std::optional<GroupPosition> stored;
   };
@@ -202,6 +203,7 @@ class MemberCore {
   bool IsGoodbye() const { return phase_ == Phase::kLeaving && held_.empty(); }
   std::optional<SendCommit> TakeCommit(MonotonicTime now);
   std::optional<SendFetchPositions> TakeFetchPositions(MonotonicTime now);
+  void PositionsFailed(const absl::Status& status, MonotonicTime now);
   void GiveUpRequests(MonotonicTime now);
   void AcceptHeartbeat(const Heartbeat& asked, const HeartbeatAnswer& answer, MonotonicTime now);
   void HeartbeatFailed(const Heartbeat& asked, const absl::Status& status, MonotonicTime now);

@@ -47,6 +47,14 @@ bool IsFenced(const absl::Status& status) {
   return reason == Reason::kFencedMemberEpoch || reason == Reason::kUnknownMember;
 }
 
+// Whether a look-up failed because a transaction has an offset of this partition.
+bool IsPendingIn(const absl::Status& status, TopicId topic, PartitionIndex partition) {
+  if (NumberIn(status, "partition") != partition.value()) return false;
+  const ErrorMetadata metadata = GetErrorDetail(status)->metadata;
+  const ErrorMetadata::value_type named("topic_id", topic.uuid.ToString());
+  return std::find(metadata.begin(), metadata.end(), named) != metadata.end();
+}
+
 }  // namespace
 
 // Doubles after each failure: a coordinator with slow followers might need more time.
@@ -213,9 +221,17 @@ void MemberCore::OnCommit(MemberRequest request, const CommitAnswer& answer, Mon
 
 std::optional<SendFetchPositions> MemberCore::TakeFetchPositions(MonotonicTime now) {
   if (positions_.request != kNoMemberRequest || now < positions_retry_at_) return std::nullopt;
+  const auto is_unknown = [](const Held& held) {
+    return held.stage == Stage::kLookedUp && !held.position_known;
+  };
+  // A partition that waits for a long transaction must not hold up the others.
+  int64_t fewest = INT64_MAX;
+  for (const auto& [name, held] : held_) {
+    if (is_unknown(held)) fewest = std::min(fewest, held.times_pending);
+  }
   SendFetchPositions send;
   for (const auto& [name, held] : held_) {
-    if (held.stage != Stage::kLookedUp || held.position_known) continue;
+    if (!is_unknown(held) || held.times_pending > fewest) continue;
     send.partitions.push_back({name, held.topic_id});
     positions_.asked.emplace(name, held.claim);
   }
@@ -233,13 +249,7 @@ void MemberCore::OnPositions(MemberRequest request, const FetchPositionsAnswer& 
   const PositionsRequest asked = std::exchange(positions_, PositionsRequest());
   if (IsAccessError(answer.status())) return GoOut(answer.status());
   const bool none = ReasonOf(answer.status()) == Reason::kUnknownGroup;
-  if (!answer.ok() && !none) {
-    trouble_ = answer.status();
-    AskAnyBroker();
-    ++positions_failures_;
-    positions_retry_at_ = now + BackoffAfter(options_.backoff, positions_failures_, random_);
-    return;
-  }
+  if (!answer.ok() && !none) return PositionsFailed(answer.status(), now);
   positions_failures_ = 0;
   for (const auto& [name, claim] : asked.asked) {
     auto it = held_.find(name);
@@ -253,6 +263,20 @@ void MemberCore::OnPositions(MemberRequest request, const FetchPositionsAnswer& 
     if (it == held_.end() || it->second.topic_id != topic_id) continue;
     if (it->second.stage == Stage::kLookedUp) it->second.stored = position.position;
   }
+}
+
+void MemberCore::PositionsFailed(const absl::Status& status, MonotonicTime now) {
+  trouble_ = status;
+  if (ReasonOf(status) == Reason::kTransactionPending) {
+    for (auto& [name, held] : held_) {
+      if (!IsPendingIn(status, held.topic_id, name.partition)) continue;
+      if (++held.times_pending == 1) return;  // the others are looked up at once
+    }
+  } else {
+    AskAnyBroker();
+  }
+  ++positions_failures_;
+  positions_retry_at_ = now + BackoffAfter(options_.backoff, positions_failures_, random_);
 }
 
 // ---- time ----

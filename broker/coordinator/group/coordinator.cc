@@ -117,8 +117,12 @@ void GroupCoordinator::SetTopics(metadata::ImageRef image, const std::vector<Top
   for (auto& [name, group] : groups_) {
     for (const TopicId& topic : removed) {
       group.begun_with.erase(topic);
-      auto it = group.offsets.lower_bound({topic, PartitionIndex(INT32_MIN)});
-      while (it != group.offsets.end() && it->first.topic == topic) Forget(group, (it++)->first);
+      const auto forget_topic = [&](const auto& offsets) {
+        auto it = offsets.lower_bound({topic, PartitionIndex(INT32_MIN)});
+        while (it != offsets.end() && it->first.topic == topic) ForgetAll(group, (it++)->first);
+      };
+      forget_topic(group.offsets);
+      forget_topic(group.pending);
     }
     ConsumerGroup* const consumers = group.consumers();
     if (consumers == nullptr) continue;
@@ -183,7 +187,8 @@ void GroupCoordinator::RemoveLateMembers(const std::string& name, const Times& n
 }
 
 bool GroupCoordinator::IsVacant(const Group& group) const {
-  return MemberCount(group) == 0 && group.offsets.empty() && !live_.contains(group.name);
+  return MemberCount(group) == 0 && group.offsets.empty() && group.pending.empty() &&
+         !live_.contains(group.name);
 }
 
 void GroupCoordinator::RemoveVacantGroups() {
@@ -204,7 +209,7 @@ void GroupCoordinator::ExpireGroups(const Times& now) {
     // (KAFKA-13636).
     if (MemberCount(group) > 0) continue;
     const TimestampMs last = std::max(group.last_commit, group.empty_since);
-    if (WallTime(now) - last >= kept_ms) expired.push_back(name);
+    if (group.pending.empty() && WallTime(now) - last >= kept_ms) expired.push_back(name);
   }
   for (const std::string& name : expired) RemoveGroup(name);
 }
@@ -263,6 +268,8 @@ GroupCoordinator::Output GroupCoordinator::TakeOutput(const Times& now) {
     if (GroupMember* member = MemberOf(*group, id)) AnswerHeartbeat(*group, *member);
   }
   due_.clear();
+  AnswerWaitingFetches(now);
+  recent_.ForgetOld(now.mono, &output_.records);
   const bool too_long_ago = !output_.answers.empty() && now.mono - proved_ >= kProofInterval;
   const bool proves = needs_proof_ || too_long_ago;
   if (output_.records.empty() && proves) {
@@ -287,12 +294,13 @@ void GroupCoordinator::Close(const absl::Status& reason) {
       reply(reason);
     }
   }
+  for (WaitingFetch& fetch : std::exchange(waiting_, {})) fetch.command.reply(reason);
   for (auto& answer : output_.answers) answer(reason);
   output_ = {};
 }
 
 void GroupCoordinator::CheckInvariants() const {
-  int64_t bytes = 0;
+  int64_t bytes = CheckPending();
   int64_t classic_bytes = 0;
   for (const auto& [name, group] : groups_) {
     CheckGroup(group);

@@ -26,6 +26,7 @@
 #include "absl/status/status.h"
 #include "broker/coordinator/group/commands.h"
 #include "broker/coordinator/group/group.h"
+#include "broker/coordinator/group/recent_producers.h"
 #include "broker/coordinator/group/records.h"
 #include "metadata/image/group_config.h"
 #include "metadata/image/image.h"
@@ -36,7 +37,7 @@ struct GroupOptions {
   // A group that has had no members and no commits for this long is deleted with its committed
   // offsets.
   Duration offsets_retention = std::chrono::hours(24 * 7);
-  // Limit for the memory of all committed offsets together: about a million without metadata.
+  // Limit for the memory of all committed and pending offsets: about a million without metadata.
   int64_t position_bytes_max = 128 << 20;
   // Limit for the memory of all classic members together.
   int64_t classic_bytes_max = 128 << 20;
@@ -69,7 +70,11 @@ inline constexpr int64_t kGroupClockStepMs = 60'000;
 // gets a real time once a clock is confirmed. Until then it doesn't expire, not even in an earlier
 // version, since this value is far in the future.
 inline constexpr TimestampMs kUndated{INT64_MAX / 4};
-// Between ticks while any group has members, and while none has.
+// A read waits for a transaction until that has had pending offsets for this long.
+inline constexpr Duration kPendingWaitMax = std::chrono::seconds(3);
+// Further reads don't wait.
+inline constexpr size_t kWaitingFetchesMax = 1'000;
+// Between ticks while any group has members or a read waits, and otherwise.
 inline constexpr Duration kTickInterval = std::chrono::milliseconds(100);
 inline constexpr Duration kIdleTickInterval = std::chrono::seconds(20);
 // If the time between two ticks is longer, the excess doesn't count for timeouts, because no
@@ -111,13 +116,15 @@ class GroupCoordinator {
   void ClassicHeartbeat(ClassicHeartbeatCommand command, const Times& now);
   void ClassicLeave(ClassicLeaveCommand command, const Times& now);
 
-  // Topics were created or deleted, or have more partitions. Deletes the committed offsets of
+  // Topics were created or deleted, or have more partitions. Deletes the offsets of
   // `removed` topics.
   void SetTopics(metadata::ImageRef image, const std::vector<TopicId>& removed);
   // Ends sessions, waiting heartbeats and groups that have timed out. Call it again after
   // tick_interval().
   void Tick(const Times& now);
-  Duration tick_interval() const { return live_.empty() ? kIdleTickInterval : kTickInterval; }
+  Duration tick_interval() const {
+    return live_.empty() && waiting_.empty() ? kIdleTickInterval : kTickInterval;
+  }
 
   // The next output will have at least this many records.
   size_t pending_records() const { return output_.records.size(); }
@@ -133,6 +140,32 @@ class GroupCoordinator {
   void CheckInvariants() const;
 
  private:
+  // The sender of a commit that its group accepts.
+  struct Committer {
+    Group* group = nullptr;
+    const GroupMember* member = nullptr;  // null: a classic member, or none
+    MemberEpoch epoch{0};                 // of the commit; 0 without `member`
+  };
+  // The pending offsets of one producer in one group.
+  struct OpenTransaction {
+    ProducerEpoch epoch{0};
+    TransactionNumber number{0};
+    MonotonicTime since;
+    std::set<TopicPartitionId> partitions;  // Invariant: not empty
+  };
+  struct WaitingFetch {
+    struct Awaited {
+      MonotonicTime until;
+      TopicPartitionId partition;
+      ProducerId producer = kNoProducerId;
+      TransactionNumber number{0};
+      auto operator<=>(const Awaited&) const = default;
+    };
+    FetchOffsetsCommand command;
+    std::vector<Awaited> awaited;  // the oldest last
+  };
+  using PendingFilter = absl::FunctionRef<bool(ProducerId, const PendingOffset&)>;
+
   void FinishGroup(Group& group, ClassicGroup classic, const Times& now);
   Group* Find(const std::string& name);
   absl::StatusOr<Group*> FindOrCreate(const std::string& name);
@@ -162,11 +195,19 @@ class GroupCoordinator {
   void ChangeClassic(Group& group, const Times& now,
                      absl::FunctionRef<void(ClassicGroup&, const ClassicGroup::Step&)> change);
 
-  // kLimitExceeded if the committed offsets would need too much memory after this growth.
+  absl::StatusOr<Committer> FindCommitter(const CommitCommand& command, const Times& now);
+  // Whether the partition exists, and the sender can commit for it.
+  absl::Status CheckPartition(const Committer& committer, const TopicPartitionId& partition) const;
+  absl::Status CommitOffset(const Committer& committer, int64_t sequence,
+                            const TopicPartitionId& partition, StoredOffset offset,
+                            const Times& now);
+  // kLimitExceeded if the offsets would need too much memory after this growth.
   absl::Status CheckRoom(int64_t growth) const;
   void Store(Group& group, const TopicPartitionId& partition, StoredOffset offset);
   void StoreStarts(Group& group, const Times& now);
   void Forget(Group& group, const TopicPartitionId& partition);
+  // Removes the committed offset, if there is one, and the pending ones.
+  void ForgetAll(Group& group, TopicPartitionId partition);
   void ForgetUnknownTopics(Group& group);
   void RemoveGroup(const std::string& name);
   void ExpireGroups(const Times& now);
@@ -177,6 +218,33 @@ class GroupCoordinator {
   void TickGroup(Group& group, Duration unheard, const Times& now);
 
   void FenceMembers(Group& group, const Times& now);
+
+  // ---- transactions.cc ----
+  void StorePending(Group& group, const TopicPartitionId& partition,
+                    const CommitTransaction& transaction, StoredOffset offset, const Times& now);
+  void NotePending(const ProducerInGroup& who, const TopicPartitionId& partition,
+                   const PendingOffset& pending, const Times& now);
+  // Call them after storing what replaces the pending offsets: if only the first records were
+  // stored, a committed transaction would otherwise lose its offsets.
+  void DropPending(Group& group, TopicPartitionId partition, PendingFilter is_dropped);
+  void DropPending(Group& group, TopicPartitionId partition);
+  void DropTransaction(Group& group, ProducerId producer);
+  void LoadPending(Group& group, const Times& now);
+  bool HasEnded(const ProducerInGroup& who, TransactionNumber number) const;
+  // Refuses a commit that is late.
+  absl::Status CheckTransaction(const CommitCommand& command, const Times& now);
+  // Whether every offset of a call of Transact can be stored.
+  absl::Status CheckAllOffsets(const Committer& committer, const CommitCommand& command) const;
+  absl::StatusOr<std::vector<absl::Status>> CommitInTransaction(const Committer& committer,
+                                                                CommitCommand& command,
+                                                                const Times& now);
+  void CommitPending(Group& group, const TopicPartitionId& partition, ProducerId producer,
+                     const Times& now);
+  // `pending`: the partitions that the command asks for and that have pending offsets.
+  void AwaitTransactions(FetchOffsetsCommand command, const PartitionSet& pending);
+  void AnswerWaitingFetches(const Times& now);
+  // Checks the invariants of pending offsets, and returns their memory.
+  int64_t CheckPending() const;
 
   void MarkChanged(const Group& group) { changed_.insert(group.name); }
   void Settle(Group& group, ConsumerGroup& consumers, const Times& now);
@@ -205,6 +273,9 @@ class GroupCoordinator {
   // Until FinishLoading: the log can have records of both kinds for one group.
   std::map<std::string, ClassicGroup> replayed_classic_;
   OfferedIds offered_ids_;
+  std::map<ProducerInGroup, OpenTransaction> open_;  // Invariant: lists every Group::pending
+  RecentProducers recent_;
+  std::vector<WaitingFetch> waiting_;
   Output output_;
   bool needs_proof_ = false;  // an answer requires proof that this is still the coordinator
   MonotonicTime proved_;      // time of the last such proof

@@ -28,6 +28,8 @@ struct Group {
   int vacant_looks = 0;  // in a row that found neither members nor offsets. Not stored
   TimestampMs last_commit{0};
   std::map<TopicPartitionId, StoredOffset> offsets;
+  // Invariant: no inner map is empty.
+  std::map<TopicPartitionId, std::map<ProducerId, PendingOffset>> pending;
   // The number of partitions that each topic had when the group began to read it. For these, the
   // members decide where to start. Partitions that are added later get committed offset 0 at once.
   // Not stored: after loading, a coordinator derives it from the committed offsets (see
@@ -65,6 +67,13 @@ bool IsGone(const Group& group);
 
 // The approximate memory that a committed offset needs.
 int64_t PositionBytes(const StoredOffset& offset);
+// The same while it's pending. That is more, so a marker never needs room.
+int64_t PendingBytes(const StoredOffset& offset);
+
+// Clients aren't told which tombstones were removed. So an offset that a client supplies gets what
+// the committed one knows, unless it goes back.
+void KeepTombstonesFrom(const Group& group, const TopicPartitionId& partition,
+                        StoredOffset& offset);
 
 // Stops the process if an invariant is violated.
 void CheckGroup(const Group& group);

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/error.h"
 #include "broker/coordinator/group/coordinator.h"
 
@@ -16,6 +17,10 @@ using ClassicGroups = std::map<std::string, ClassicGroup>;
 void ReplayTombstone(const GroupRecordKey& key, Group& group, ClassicGroups& classic) {
   if (key.type == GroupRecordType::kOffset) {
     group.offsets.erase(key.partition);
+  } else if (key.type == GroupRecordType::kPendingOffset) {
+    auto& all = group.pending[key.partition];
+    all.erase(key.producer);
+    if (all.empty()) group.pending.erase(key.partition);
   } else if (key.type == GroupRecordType::kGroup) {
     group.empty_since = kNoTimestamp;
   } else if (key.type == GroupRecordType::kClassicGroup) {
@@ -42,6 +47,10 @@ struct ReplayValue {
     group.last_commit = std::max(group.last_commit, value.committed_at);
     group.offsets[key.partition] = std::move(value);
   }
+  void operator()(PendingOffset& value) const {
+    group.pending[key.partition][key.producer] = std::move(value);
+  }
+  void operator()(const EndedValue&) const { CATAMARAN_CHECK(false, "it belongs to no Group"); }
   void operator()(const GroupValue& value) const {
     group.epoch = std::max(group.epoch, value.epoch);
     group.empty_since = value.empty_since;
@@ -88,6 +97,12 @@ bool DropGivenUp(const absl::flat_hash_map<TopicPartitionId, MemberEpoch>& lates
 absl::Status GroupCoordinator::Replay(std::string_view key, std::optional<std::string_view> value) {
   CATAMARAN_ASSIGN_OR_RETURN(std::optional<ParsedGroupRecord> record, ParseGroupRecord(key, value));
   if (!record.has_value() || record->key.type == GroupRecordType::kMark) return absl::OkStatus();
+  if (record->key.type == GroupRecordType::kEndedTransaction) {
+    std::optional<TransactionNumber> ended;
+    if (record->value.has_value()) ended = std::get<EndedValue>(*record->value).number;
+    recent_.Replay({record->key.group, record->key.producer}, ended);
+    return absl::OkStatus();
+  }
   if (!record->value.has_value()) {
     if (Group* group = Find(record->key.group)) {
       ReplayTombstone(record->key, *group, replayed_classic_);
@@ -106,6 +121,7 @@ void GroupCoordinator::FinishLoading(metadata::ImageRef image, const Times& now)
   proved_ = ticked_ = now.mono;
   const Duration grace = std::min(options_.offsets_retention, kExpiryAfterLoadMax);
   expiry_at_ = now.mono + std::max(kExpiryInterval, grace);
+  recent_.FinishLoading(now.mono);
   for (const auto& [name, group] : groups_) {
     for (const auto& [partition, offset] : group.offsets) position_bytes_ += PositionBytes(offset);
   }
@@ -119,6 +135,7 @@ void GroupCoordinator::FinishLoading(metadata::ImageRef image, const Times& now)
 
 void GroupCoordinator::FinishGroup(Group& group, ClassicGroup classic, const Times& now) {
   ForgetUnknownTopics(group);
+  LoadPending(group, now);
   ConsumerGroup& consumers = *group.consumers();
   absl::flat_hash_map<TopicPartitionId, MemberEpoch> latest;
   for (auto it = consumers.members.begin(); it != consumers.members.end();) {

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "broker/coordinator/group/coordinator.h"
+#include "broker/coordinator/group/refusal.h"
 #include "broker/coordinator/group/resume.h"
 
 namespace catamaran::broker {
@@ -33,6 +34,32 @@ int64_t GrowthBy(const Group* group, const TopicPartitionId& partition,
   const auto stored = group->offsets.find(partition);
   return PositionBytes(offset) -
          (stored == group->offsets.end() ? 0 : PositionBytes(stored->second));
+}
+
+const Holding* HoldingOf(const GroupMember& member, const TopicPartitionId& partition) {
+  const Holding* const assigned = FindHolding(member.assigned, partition);
+  return assigned != nullptr ? assigned : FindHolding(member.revoking, partition);
+}
+
+// Those that a read asks for.
+PartitionSet PendingPartitions(const Group& group, const FetchOffsetsCommand& command) {
+  PartitionSet pending;
+  for (const auto& [partition, all] : group.pending) {
+    const bool is_asked = command.partitions.has_value()
+                              ? Contains(*command.partitions, partition)
+                              : !command.after.has_value() || partition > *command.after;
+    if (is_asked) pending.push_back(partition);
+  }
+  return pending;
+}
+
+PartitionOffsets MarkUnstable(const PartitionOffsets& committed, const PartitionSet& pending,
+                              size_t count_max) {
+  std::map<TopicPartitionId, StoredOffset> all(committed.begin(), committed.end());
+  for (const TopicPartitionId& partition : pending) all[partition] = {.offset = kUnstableOffset};
+  PartitionOffsets marked(all.begin(), all.end());
+  marked.resize(std::min(marked.size(), count_max));
+  return marked;
 }
 
 }  // namespace
@@ -88,6 +115,11 @@ void GroupCoordinator::Forget(Group& group, const TopicPartitionId& partition) {
   group.offsets.erase(it);
 }
 
+void GroupCoordinator::ForgetAll(Group& group, TopicPartitionId partition) {
+  if (group.offsets.contains(partition)) Forget(group, partition);
+  DropPending(group, partition);
+}
+
 // The coordinator that stored a committed offset knew the topic, and was replaced before this
 // image. So if the image doesn't have the topic, the topic was deleted.
 void GroupCoordinator::ForgetUnknownTopics(Group& group) {
@@ -101,91 +133,116 @@ void GroupCoordinator::ForgetUnknownTopics(Group& group) {
   }
 }
 
-void GroupCoordinator::Commit(CommitCommand command, const Times& now) {
-  using Results = std::vector<absl::Status>;
+absl::StatusOr<GroupCoordinator::Committer> GroupCoordinator::FindCommitter(
+    const CommitCommand& command, const Times& now) {
   Group* group = Find(command.group);
   GroupMember* member = nullptr;
   absl::Status refusal;
   ClassicGroup* const classic = group == nullptr ? nullptr : group->classic();
   needs_proof_ |= classic != nullptr;
+  // Kafka's producers don't have to name a member, and can commit during a rebalance (KIP-447).
+  const bool is_producer = command.transaction && command.transaction->connected_at.has_value();
   if (!command.member_id.empty() && classic != nullptr) {
     refusal = classic->AdmitCommit({command.member_id, command.instance_id, command.member_epoch},
                                    now.mono);
-  } else if (!command.member_id.empty()) {
+    if (is_producer && RefusalOf(refusal) == Refusal::kRebalancing) refusal = absl::OkStatus();
+  } else if (!command.member_id.empty() || (is_producer && command.member_epoch >= 0)) {
     member = FindMember(group, command.member_id, command.member_epoch, &refusal);
-  } else if (group != nullptr && MemberCount(*group) > 0) {
+  } else if (!is_producer && group != nullptr && MemberCount(*group) > 0) {
     refusal = NotEmpty(*group,
                        "Only members can commit its offsets. Stop all members, or join the group.");
-  } else if (absl::StatusOr<Group*> created = FindOrCreate(command.group); created.ok()) {
-    group = *created;
   } else {
-    refusal = created.status();
+    CATAMARAN_ASSIGN_OR_RETURN(group, FindOrCreate(command.group));
   }
-  if (!refusal.ok()) return Answer<Results>(std::move(command.reply), refusal);
-  Results results;
-  results.reserve(command.offsets.size());
-  for (auto& [partition, offset] : command.offsets) {
-    if (image_->FindPartition(partition) == nullptr) {
-      results.push_back(
-          MakeError(Reason::kUnknownPartition,
-                    "The partition doesn't exist, or was deleted. Its offset wasn't committed.",
-                    {{"topic_id", partition.topic.uuid.ToString()},
-                     {"partition", absl::StrCat(partition.partition.value())}}));
-      continue;
-    }
-    const auto stored = group->offsets.find(partition);
-    if (member != nullptr && !(member->is_kafka && member->epoch.value() == command.member_epoch)) {
-      const Holding* holding = FindHolding(member->assigned, partition);
-      if (holding == nullptr) holding = FindHolding(member->revoking, partition);
-      const bool holds = holding != nullptr && holding->since != kFormerLife &&
-                         holding->since.value() <= command.member_epoch;
-      if (!holds) {
-        results.push_back(NotHeld(*member, command.member_epoch));
-        continue;
-      }
-      // The stored commit is newer, and overtook this one on the network.
-      const bool is_late = command.sequence != 0 && stored != group->offsets.end() &&
-                           stored->second.member_epoch >= holding->since &&
-                           command.sequence < stored->second.sequence;
-      if (is_late) {
-        results.push_back(absl::OkStatus());
-        continue;
-      }
-    }
-    if (offset.offset < Offset(0)) {
-      if (stored != group->offsets.end()) Forget(*group, partition);
-      results.push_back(absl::OkStatus());
-      continue;
-    }
-    if (absl::Status full = CheckRoom(GrowthBy(group, partition, offset)); !full.ok()) {
-      results.push_back(std::move(full));
-      continue;
-    }
-    // A resume has the client's offsets, and clients aren't told which tombstones were removed.
-    if (command.sequence >= kResumeSequenceMin && !offset.tombstones_from.has_value() &&
-        stored != group->offsets.end() && offset.offset >= stored->second.offset) {
-      offset.tombstones_from = stored->second.tombstones_from;
-    }
+  if (!refusal.ok()) return refusal;
+  // With an epoch from another client, commits of members that join later would seem outdated.
+  return Committer{group, member, MemberEpoch(member == nullptr ? 0 : command.member_epoch)};
+}
+
+absl::Status GroupCoordinator::CheckPartition(const Committer& committer,
+                                              const TopicPartitionId& partition) const {
+  if (image_->FindPartition(partition) == nullptr) {
+    return MakeError(Reason::kUnknownPartition,
+                     "The partition doesn't exist, or was deleted. Its offset wasn't committed.",
+                     {{"topic_id", partition.topic.uuid.ToString()},
+                      {"partition", absl::StrCat(partition.partition.value())}});
+  }
+  const GroupMember* const member = committer.member;
+  if (member == nullptr || (member->is_kafka && member->epoch == committer.epoch)) {
+    return absl::OkStatus();
+  }
+  const Holding* const holding = HoldingOf(*member, partition);
+  const bool holds =
+      holding != nullptr && holding->since != kFormerLife && holding->since <= committer.epoch;
+  return holds ? absl::OkStatus() : NotHeld(*member, committer.epoch.value());
+}
+
+absl::Status GroupCoordinator::CommitOffset(const Committer& committer, int64_t sequence,
+                                            const TopicPartitionId& partition, StoredOffset offset,
+                                            const Times& now) {
+  CATAMARAN_RETURN_IF_ERROR(CheckPartition(committer, partition));
+  Group& group = *committer.group;
+  const Offset next = offset.offset;
+  const Holding* const holding = committer.member == nullptr || sequence == 0
+                                     ? nullptr
+                                     : HoldingOf(*committer.member, partition);
+  // Whether the member has sent `other` after this commit, which was overtaken. Its transactions
+  // have no place among its numbered commits, but they only move forward.
+  const auto is_newer = [&](const StoredOffset& other) {
+    if (holding == nullptr || other.member_epoch < holding->since) return false;
+    return other.sequence == kTransactedSequence ? next <= other.offset : sequence < other.sequence;
+  };
+  const auto stored = group.offsets.find(partition);
+  if (stored != group.offsets.end() && is_newer(stored->second)) return absl::OkStatus();
+  if (next >= Offset(0)) {
+    CATAMARAN_RETURN_IF_ERROR(CheckRoom(GrowthBy(&group, partition, offset)));
+    if (sequence >= kResumeSequenceMin) KeepTombstonesFrom(group, partition, offset);
     offset.committed_at = WallTime(now);
-    // Only for commits of members. With an epoch from another client, commits of members that join
-    // later would seem outdated.
-    offset.member_epoch = MemberEpoch(member == nullptr ? 0 : command.member_epoch);
-    offset.sequence = member == nullptr ? 0 : command.sequence;
-    Store(*group, partition, std::move(offset));
-    results.push_back(absl::OkStatus());
+    offset.member_epoch = committer.epoch;
+    offset.sequence = committer.member == nullptr ? 0 : sequence;
+    Store(group, partition, std::move(offset));
+  } else if (stored != group.offsets.end()) {
+    Forget(group, partition);
   }
-  if (IsGone(*group)) {
+  DropPending(group, partition,
+              [&](ProducerId, const PendingOffset& pending) { return !is_newer(pending.offset); });
+  return absl::OkStatus();
+}
+
+void GroupCoordinator::Commit(CommitCommand command, const Times& now) {
+  using Results = std::vector<absl::Status>;
+  const absl::Status late = command.transaction ? CheckTransaction(command, now) : absl::OkStatus();
+  const absl::StatusOr<Committer> committer = late.ok() ? FindCommitter(command, now) : late;
+  if (!committer.ok()) return Answer<Results>(std::move(command.reply), committer.status());
+  absl::StatusOr<Results> results = Results();
+  if (command.transaction) {
+    results = CommitInTransaction(*committer, command, now);
+  } else {
+    results->reserve(command.offsets.size());
+    for (auto& [partition, offset] : command.offsets) {
+      results->push_back(
+          CommitOffset(*committer, command.sequence, partition, std::move(offset), now));
+    }
+  }
+  if (IsGone(*committer->group)) {
     groups_.erase(command.group);  // it is new, and nothing was stored
   } else {
-    NoteIdle(*group, now);
+    NoteIdle(*committer->group, now);
   }
   needs_proof_ = true;
   Answer<Results>(std::move(command.reply), std::move(results));
 }
 
 void GroupCoordinator::FetchOffsets(FetchOffsetsCommand command) {
+  using IfPending = FetchOffsetsCommand::IfPending;
   PartitionOffsets found;
   if (const Group* group = Find(command.group)) {
+    const PartitionSet pending = command.if_pending == IfPending::kIgnore
+                                     ? PartitionSet()
+                                     : PendingPartitions(*group, command);
+    if (!pending.empty() && command.if_pending == IfPending::kWait) {
+      return AwaitTransactions(std::move(command), pending);
+    }
     if (!command.partitions.has_value()) {
       auto it = command.after.has_value() ? group->offsets.upper_bound(*command.after)
                                           : group->offsets.begin();
@@ -198,6 +255,7 @@ void GroupCoordinator::FetchOffsets(FetchOffsetsCommand command) {
         if (it != group->offsets.end()) found.emplace_back(*it);
       }
     }
+    if (!pending.empty()) found = MarkUnstable(found, pending, command.count_max);
   }
   // Another coordinator might have acknowledged a later commit. With an older offset, consumers
   // would go back.
@@ -236,10 +294,9 @@ void GroupCoordinator::AlterOffsets(AlterOffsetsCommand command, const Times& no
   for (auto& [partition, offset] : command.offsets) {
     offset.committed_at = WallTime(now);
     Store(*group, partition, std::move(offset));
+    DropPending(*group, partition);
   }
-  for (const TopicPartitionId& partition : command.removals) {
-    if (group->offsets.contains(partition)) Forget(*group, partition);
-  }
+  for (const TopicPartitionId& partition : command.removals) ForgetAll(*group, partition);
   group->last_commit = WallTime(now);
   NoteIdle(*group, now);
   Answer<bool>(std::move(command.reply), true);
@@ -264,8 +321,8 @@ void GroupCoordinator::DeleteOffsets(DeleteOffsetsCommand command) {
     if ((consumers != nullptr && consumers->holders.contains(partition)) ||
         (topic != nullptr && subscribed->contains(topic->name))) {
       kept.push_back(partition);
-    } else if (group->offsets.contains(partition)) {
-      Forget(*group, partition);
+    } else {
+      ForgetAll(*group, partition);
     }
   }
   Answer<PartitionSet>(std::move(command.reply), std::move(kept));
@@ -287,6 +344,7 @@ void GroupCoordinator::DeleteGroup(DeleteGroupCommand command) {
 void GroupCoordinator::RemoveGroup(const std::string& name) {
   Group& group = *Find(name);
   while (!group.offsets.empty()) Forget(group, group.offsets.begin()->first);
+  while (!group.pending.empty()) DropPending(group, group.pending.begin()->first);
   if (MemberCount(group) > 0) return;
   if (ClassicGroup* classic = group.classic()) classic->Erase(name, &output_.records);
   output_.records.push_back(

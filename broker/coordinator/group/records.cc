@@ -20,13 +20,23 @@ using HeldList = google::protobuf::RepeatedPtrField<GroupAssignmentRecord::HeldP
 constexpr size_t kTopicIdBytes = 16;
 // In the order of GroupRecordValue.
 constexpr std::array kValueTypes = {
-    GroupRecordType::kOffset,     GroupRecordType::kGroup,        GroupRecordType::kMember,
-    GroupRecordType::kAssignment, GroupRecordType::kClassicGroup, GroupRecordType::kClassicMember};
+    GroupRecordType::kOffset,        GroupRecordType::kGroup,
+    GroupRecordType::kMember,        GroupRecordType::kAssignment,
+    GroupRecordType::kClassicGroup,  GroupRecordType::kClassicMember,
+    GroupRecordType::kPendingOffset, GroupRecordType::kEndedTransaction};
 static_assert(kValueTypes.size() == std::variant_size_v<GroupRecordValue>);
 
 bool NamesMember(GroupRecordType type) {
   return type == GroupRecordType::kMember || type == GroupRecordType::kAssignment ||
          type == GroupRecordType::kClassicMember;
+}
+
+bool NamesProducer(GroupRecordType type) {
+  return type == GroupRecordType::kPendingOffset || type == GroupRecordType::kEndedTransaction;
+}
+
+bool NamesPartition(GroupRecordType type) {
+  return type == GroupRecordType::kOffset || type == GroupRecordType::kPendingOffset;
 }
 
 int64_t ToMs(Duration duration) {
@@ -48,7 +58,8 @@ std::string EncodeKey(const GroupRecordKey& key) {
   std::string out(1, static_cast<char>(key.type));
   if (key.type == GroupRecordType::kMark) return out;
   AppendName(&out, key.group);
-  if (key.type == GroupRecordType::kOffset) {
+  if (NamesProducer(key.type)) AppendBigEndian<int64_t>(&out, key.producer.value());
+  if (NamesPartition(key.type)) {
     out += key.partition.topic.uuid.ToBytes();
     AppendBigEndian<int32_t>(&out, key.partition.partition.value());
   } else if (NamesMember(key.type)) {
@@ -86,7 +97,7 @@ bool Read(const HeldList& in, Holdings* out) {
   return std::adjacent_find(out->begin(), out->end(), not_rising) == out->end();
 }
 
-std::string Encode(const StoredOffset& value) {
+internal::v1::OffsetRecord RecordOf(const StoredOffset& value) {
   internal::v1::OffsetRecord record;
   record.set_offset(value.offset.value());
   if (value.leader_epoch != kNoLeaderEpoch) record.set_leader_epoch(value.leader_epoch.value());
@@ -97,6 +108,23 @@ std::string Encode(const StoredOffset& value) {
   if (value.tombstones_from.has_value()) {
     record.set_tombstones_from(value.tombstones_from->value());
   }
+  return record;
+}
+
+std::string Encode(const StoredOffset& value) { return RecordOf(value).SerializeAsString(); }
+
+std::string Encode(const PendingOffset& value) {
+  internal::v1::PendingOffsetRecord record;
+  *record.mutable_offset() = RecordOf(value.offset);
+  record.set_producer_epoch(value.epoch.value());
+  record.set_number(value.number.value());
+  record.set_order(value.order);
+  return record.SerializeAsString();
+}
+
+std::string Encode(const EndedValue& value) {
+  internal::v1::EndedTransactionRecord record;
+  record.set_number(value.number.value());
   return record.SerializeAsString();
 }
 
@@ -163,9 +191,7 @@ bool Parse(std::string_view bytes, Record* record) {
   return record->ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
 }
 
-std::optional<GroupRecordValue> ParseOffset(std::string_view bytes) {
-  internal::v1::OffsetRecord record;
-  if (!Parse(bytes, &record)) return std::nullopt;
+StoredOffset OffsetIn(internal::v1::OffsetRecord& record) {
   StoredOffset value;
   value.offset = Offset(record.offset());
   if (record.has_leader_epoch()) value.leader_epoch = LeaderEpoch(record.leader_epoch());
@@ -175,6 +201,26 @@ std::optional<GroupRecordValue> ParseOffset(std::string_view bytes) {
   value.sequence = record.sequence();
   if (record.has_tombstones_from()) value.tombstones_from = Offset(record.tombstones_from());
   return value;
+}
+
+std::optional<GroupRecordValue> ParseOffset(std::string_view bytes) {
+  internal::v1::OffsetRecord record;
+  if (!Parse(bytes, &record)) return std::nullopt;
+  return OffsetIn(record);
+}
+
+std::optional<GroupRecordValue> ParsePending(std::string_view bytes) {
+  internal::v1::PendingOffsetRecord record;
+  if (!Parse(bytes, &record) || record.order() == INT64_MAX) return std::nullopt;
+  return PendingOffset{OffsetIn(*record.mutable_offset()),
+                       ProducerEpoch(static_cast<int16_t>(record.producer_epoch())),
+                       TransactionNumber(record.number()), record.order()};
+}
+
+std::optional<GroupRecordValue> ParseEnded(std::string_view bytes) {
+  internal::v1::EndedTransactionRecord record;
+  if (!Parse(bytes, &record)) return std::nullopt;
+  return EndedValue{TransactionNumber(record.number())};
 }
 
 std::optional<GroupRecordValue> ParseGroup(std::string_view bytes) {
@@ -260,6 +306,10 @@ std::optional<GroupRecordValue> ParseValue(GroupRecordType type, std::string_vie
       return ParseClassicGroup(bytes);
     case GroupRecordType::kClassicMember:
       return ParseClassicMember(bytes);
+    case GroupRecordType::kPendingOffset:
+      return ParsePending(bytes);
+    case GroupRecordType::kEndedTransaction:
+      return ParseEnded(bytes);
   }
   return std::nullopt;
 }
@@ -294,7 +344,9 @@ absl::StatusOr<std::optional<ParsedGroupRecord>> ParseGroupRecord(
     return std::optional<ParsedGroupRecord>();
   }
   parsed.key.group = ReadName(reader);
-  if (parsed.key.type == GroupRecordType::kOffset) {
+  if (NamesProducer(parsed.key.type))
+    parsed.key.producer = ProducerId(reader.ReadBigEndian<int64_t>());
+  if (NamesPartition(parsed.key.type)) {
     const std::optional<Uuid> topic = Uuid::FromBytes(reader.ReadBytes(kTopicIdBytes));
     const int32_t partition = reader.ReadBigEndian<int32_t>();
     if (topic.has_value()) parsed.key.partition = {TopicId{*topic}, PartitionIndex(partition)};

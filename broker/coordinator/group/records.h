@@ -23,13 +23,16 @@ enum class GroupRecordType : uint8_t {
   kAssignment = 4,
   kClassicGroup = 10,
   kClassicMember = 11,
+  kPendingOffset = 12,
+  kEndedTransaction = 13,
 };
 
 struct GroupRecordKey {
   GroupRecordType type = GroupRecordType::kMark;
-  std::string group;           // all but kMark
-  std::string member;          // kMember, kAssignment, kClassicMember
-  TopicPartitionId partition;  // kOffset
+  std::string group;                    // all but kMark
+  std::string member;                   // kMember, kAssignment, kClassicMember
+  TopicPartitionId partition;           // kOffset, kPendingOffset
+  ProducerId producer = kNoProducerId;  // kPendingOffset, kEndedTransaction
   bool operator==(const GroupRecordKey&) const = default;
 };
 
@@ -66,8 +69,13 @@ struct ClassicMemberValue {
   std::string assignment;
   bool operator==(const ClassicMemberValue&) const = default;
 };
-using GroupRecordValue = std::variant<StoredOffset, GroupValue, MemberValue, AssignmentValue,
-                                      ClassicGroupValue, ClassicMemberValue>;
+struct EndedValue {
+  TransactionNumber number{0};
+  bool operator==(const EndedValue&) const = default;
+};
+using GroupRecordValue =
+    std::variant<StoredOffset, GroupValue, MemberValue, AssignmentValue, ClassicGroupValue,
+                 ClassicMemberValue, PendingOffset, EndedValue>;
 
 // A record as stored in the log. Without a value it's a tombstone.
 struct GroupLogRecord {

@@ -70,6 +70,18 @@ struct StoredOffset {
   bool operator==(const StoredOffset&) const = default;
 };
 
+// StoredOffset::sequence of an offset that a member has committed in a transaction. Persisted.
+inline constexpr int64_t kTransactedSequence = INT64_MIN;
+
+// An offset that is committed if its transaction commits.
+struct PendingOffset {
+  StoredOffset offset;
+  ProducerEpoch epoch{0};
+  TransactionNumber number{0};
+  int64_t order = 0;  // above that of each pending offset of the partition that came before
+  bool operator==(const PendingOffset&) const = default;
+};
+
 enum class GroupPhase : uint8_t {
   kEmpty,        // no members
   kReconciling,  // members are releasing partitions, or about to get some

@@ -105,6 +105,8 @@ std::optional<v1::ConsumeResponse::Assignment> ConsumeMember::NextAssignment(
     assignment_due_ = kNever;
   }
   assignment.set_member_id(calls_.member_id());
+  // Records of a partition follow only after an assignment that adds it, so this epoch covers them.
+  assignment.set_member_epoch(core_.epoch().value());
   FillTopics(core_.Reading(), assignment.mutable_partitions());
   FillTopics(gone, assignment.mutable_revoked());
   if (resumable_) {

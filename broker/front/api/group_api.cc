@@ -253,6 +253,7 @@ void GroupApi::FetchHere(const CallContext& call, const v1::FetchOffsetsRequest&
                          Reply<v1::FetchOffsetsResponse> reply) {
   FetchOffsetsCommand command;
   command.group = request.group();
+  command.if_pending = FetchOffsetsCommand::IfPending::kWait;
   if (request.partitions_size() > 0) {
     command.partitions = ToPartitionSet(*context_, call.caller, request.partitions());
   } else {
