@@ -7,7 +7,7 @@ endforeach()
 catamaran_binary(
   NAME cluster_faults
   SOURCES any_broker.cc broker_failover.cc cluster_faults.cc disks.cc fault_storm.cc group_kills.cc kept_records.cc
-          quorum_kills.cc replica_kills.cc slow_disk.cc stuck_follower.cc subcommand.cc
+          quorum_kills.cc replica_kills.cc slow_disk.cc stuck_follower.cc subcommand.cc transfers.cc
   DEPS catamaran_client catamaran_harness GTest::gmock  # GoogleTest is in the level's precompiled header
   LEVEL TEST
   GRPC)

@@ -1,6 +1,7 @@
 // Four real brokers on disks and cables of their own, in a storm of faults, while producers write
 // with acks=all and a reader follows: nothing acknowledged may be missing at the end, stand twice
-// or out of order, and nothing that was read may change.
+// or out of order, and nothing that was read may change. Transactions move money between accounts
+// meanwhile (transfers.h).
 //
 //   cluster_faults fault_storm CATAMARAND [--minutes=N] [--rate=N] [--seed=N] [broker flags ...]
 //
@@ -29,6 +30,7 @@
 #include "tests/cluster/disks.h"
 #include "tests/cluster/kept_records.h"
 #include "tests/cluster/subcommand.h"
+#include "tests/cluster/transfers.h"
 #include "tests/harness/broker_group.h"
 
 namespace catamaran::cluster::fault_storm {
@@ -45,7 +47,8 @@ class Storm {
   Storm(BrokerGroup* group, Disks* disks, client::Admin* admin, uint64_t seed)
       : group_(group), disks_(disks), admin_(admin), random_(seed) {}
 
-  void Run(MonotonicTime end, const std::vector<std::unique_ptr<Writer>>& writers);
+  void Run(MonotonicTime end, const std::vector<std::unique_ptr<Writer>>& writers,
+           const Transfers& transfers);
   void Print(Duration took) const;
 
  private:
@@ -66,7 +69,7 @@ class Storm {
   void CutPower();
   void CutPowerOfAll();
   void RestartInTurn();
-  void Move() { MoveAll(*admin_, kNodes, ++round_); }
+  void Move();
 
   int AnyNode() { return static_cast<int>(random_.Between(1, kNodes)); }
   // The leader of a partition, more often than not: there it hurts.
@@ -75,6 +78,7 @@ class Storm {
   void Demand(const absl::Status& status) {
     if (!status.ok()) Problem(status.ToString());
   }
+  bool IsInSync() const { return AllInSync(*admin_) && AllInSync(*admin_, kAccounts); }
   // All brokers run, and all replicas are in sync.
   void AwaitRecovery(const char* fault);
 
@@ -103,7 +107,7 @@ const Storm::Fault Storm::kFaults[] = {
 
 int Storm::Victim() {
   if (random_.OneIn(3)) return AnyNode();
-  const auto topic = admin_->DescribeTopic(kTopic);
+  const auto topic = admin_->DescribeTopic(random_.OneIn(2) ? kTopic : kAccounts);
   if (!topic.ok()) return AnyNode();
   const auto& partition = topic->partitions[random_.Below(kPartitions)];
   return partition.leader == kNoBroker ? AnyNode() : partition.leader.value();
@@ -194,8 +198,13 @@ void Storm::RestartInTurn() {
     group_->Signal(node, SIGTERM);
     group_->Wait(node);
     group_->Start(node);
-    if (!Await([&] { return AllInSync(*admin_); })) Problem("a restarted broker isn't in sync");
+    if (!Await([&] { return IsInSync(); })) Problem("a restarted broker isn't in sync");
   }
+}
+
+void Storm::Move() {
+  MoveAll(*admin_, kNodes, ++round_);
+  MoveAll(*admin_, kNodes, round_, kAccounts);
 }
 
 // ---- the storm ----
@@ -205,12 +214,13 @@ void Storm::AwaitRecovery(const char* fault) {
     for (int node = 1; node <= kNodes; ++node) {
       if (group_->HasEnded(node)) group_->Spawn(node);
     }
-    return AllInSync(*admin_);
+    return IsInSync();
   });
   if (!recovered) Problem(absl::StrCat(fault, ": not all replicas come into sync again"));
 }
 
-void Storm::Run(MonotonicTime end, const std::vector<std::unique_ptr<Writer>>& writers) {
+void Storm::Run(MonotonicTime end, const std::vector<std::unique_ptr<Writer>>& writers,
+                const Transfers& transfers) {
   while (SystemClock().Now() < end && problems == 0) {
     const Fault& fault = kFaults[random_.Below(std::size(kFaults))];
     for (const auto& writer : writers) writer->TakeLongestSilence();
@@ -223,6 +233,7 @@ void Storm::Run(MonotonicTime end, const std::vector<std::unique_ptr<Writer>>& w
     std::printf("%s: nothing acknowledged for %.0f ms, in sync after %.0f ms\n", fault.name,
                 Milliseconds(silence), Milliseconds(SystemClock().Now() - began));
     std::fflush(stdout);
+    if (!transfers.AwaitNext()) Problem(absl::StrCat(fault.name, ": transfers don't continue"));
   }
 }
 
@@ -273,24 +284,28 @@ void Main(Arguments arguments) {
   client.bootstrap = group.addresses();
   const auto admin = client::Admin::Create(client);
   if (!admin.ok()) return Problem(admin.status().ToString());
-  if (const auto created = (*admin)->CreateTopic(
-          {.name = kTopic, .partition_count = kPartitions, .replication_factor = kReplicas});
-      !created.ok()) {
-    Problem(created.status().ToString());
+  for (const char* topic : {kTopic, kAccounts}) {
+    const auto created = (*admin)->CreateTopic(
+        {.name = topic, .partition_count = kPartitions, .replication_factor = kReplicas});
+    if (!created.ok()) Problem(created.status().ToString());
   }
   std::vector<std::unique_ptr<Writer>> writers;
   for (int w = 0; w < kWriters; ++w) {
     writers.push_back(std::make_unique<Writer>(group.addresses(), w, rate));
   }
   LiveReader reader(group.addresses());
+  Transfers transfers(group.addresses());
+  // The internal topics get their replicas while all brokers run.
+  if (!transfers.AwaitNext()) Problem("transfers don't begin");
   Storm storm(&group, disks->get(), admin->get(), static_cast<uint64_t>(seed));
   const MonotonicTime start = SystemClock().Now();
-  storm.Run(start + std::chrono::minutes(minutes), writers);
+  storm.Run(start + std::chrono::minutes(minutes), writers, transfers);
   const Duration took = SystemClock().Now() - start;
   for (auto& writer : writers) writer->Finish();
   const Records stored = ReadAll(group.addresses());
   Check(writers, stored);
   CheckReader(reader.Finish(), stored);
+  transfers.Finish();
   storm.Print(took);
   std::printf("seed %d\n", seed);
   for (int node = 1; node <= kNodes && problems > 0; ++node) {

@@ -16,7 +16,8 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-std::unique_ptr<client::Consumer> ReaderOfAll(const std::vector<std::string>& brokers) {
+std::unique_ptr<client::Consumer> ReaderOfAll(const std::vector<std::string>& brokers,
+                                              const std::string& topic) {
   client::ClientOptions options;
   options.bootstrap = brokers;
   auto consumer = client::Consumer::Create(options, {});
@@ -26,7 +27,7 @@ std::unique_ptr<client::Consumer> ReaderOfAll(const std::vector<std::string>& br
   }
   std::vector<client::Consumer::Assignment> all;
   for (int32_t p = 0; p < kPartitions; ++p) {
-    all.push_back({{kTopic, PartitionIndex(p)}, client::StartPosition::Earliest()});
+    all.push_back({{topic, PartitionIndex(p)}, client::StartPosition::Earliest()});
   }
   if (!(*consumer)->Assign(all).ok()) Problem("Assign");
   return *std::move(consumer);
@@ -34,8 +35,8 @@ std::unique_ptr<client::Consumer> ReaderOfAll(const std::vector<std::string>& br
 
 }  // namespace
 
-bool AllInSync(client::Admin& admin) {
-  const auto topic = admin.DescribeTopic(kTopic);
+bool AllInSync(client::Admin& admin, const std::string& name) {
+  const auto topic = admin.DescribeTopic(name);
   return topic.ok() && std::all_of(topic->partitions.begin(), topic->partitions.end(),
                                    [](const client::PartitionDescription& partition) {
                                      return partition.leader != kNoBroker &&
@@ -43,11 +44,11 @@ bool AllInSync(client::Admin& admin) {
                                    });
 }
 
-void MoveAll(client::Admin& admin, int nodes, int round) {
+void MoveAll(client::Admin& admin, int nodes, int round, const std::string& name) {
   std::vector<client::PartitionAssignment> assignments;
   for (int32_t p = 0; p < kPartitions; ++p) {
     client::PartitionAssignment& assignment = assignments.emplace_back();
-    assignment.partition = {kTopic, PartitionIndex(p)};
+    assignment.partition = {name, PartitionIndex(p)};
     for (int i = 0; i < kReplicas; ++i) {
       assignment.replicas.push_back(BrokerId(1 + (p + round + i) % nodes));
     }
@@ -57,7 +58,7 @@ void MoveAll(client::Admin& admin, int nodes, int round) {
     return Problem(moved.status().ToString());
   }
   const bool arrived = Await([&] {
-    const auto topic = admin.DescribeTopic(kTopic);
+    const auto topic = admin.DescribeTopic(name);
     return topic.ok() && std::all_of(topic->partitions.begin(), topic->partitions.end(),
                                      [&](const client::PartitionDescription& partition) {
                                        const auto p =
@@ -185,9 +186,9 @@ void PrintLatencies(const char* when, const std::vector<Duration>& sorted) {
 
 // ---- reading ----
 
-Records ReadAll(const std::vector<std::string>& brokers) {
+Records ReadAll(const std::vector<std::string>& brokers, const std::string& topic) {
   Records records;
-  const std::unique_ptr<client::Consumer> consumer = ReaderOfAll(brokers);
+  const std::unique_ptr<client::Consumer> consumer = ReaderOfAll(brokers, topic);
   const MonotonicTime deadline = SystemClock().Now() + kPatience;
   while (consumer != nullptr && SystemClock().Now() < deadline) {
     const auto polled = consumer->Poll(milliseconds(200));
@@ -208,15 +209,15 @@ Records ReadAll(const std::vector<std::string>& brokers) {
   return records;
 }
 
-LiveReader::LiveReader(const std::vector<std::string>& brokers)
+LiveReader::LiveReader(const std::vector<std::string>& brokers, const std::string& topic)
     : executor_(MakeThreadExecutor("reader", SystemClock())) {
-  executor_->Post([this, brokers] { Read(brokers); });
+  executor_->Post([this, brokers, topic] { Read(brokers, topic); });
 }
 
 LiveReader::~LiveReader() { stopping_ = true; }
 
-void LiveReader::Read(const std::vector<std::string>& brokers) {
-  const std::unique_ptr<client::Consumer> consumer = ReaderOfAll(brokers);
+void LiveReader::Read(const std::vector<std::string>& brokers, const std::string& topic) {
+  const std::unique_ptr<client::Consumer> consumer = ReaderOfAll(brokers, topic);
   std::map<int32_t, int64_t> next;
   while (consumer != nullptr && !stopping_) {
     const auto polled = consumer->Poll(milliseconds(100));
@@ -225,7 +226,9 @@ void LiveReader::Read(const std::vector<std::string>& brokers) {
     }
     for (const client::ConsumedRecord& record : *polled) {
       const Place place{record.partition.value(), record.offset.value()};
-      if (place.offset != std::exchange(next[place.partition], place.offset + 1)) {
+      const int64_t expected = std::exchange(next[place.partition], place.offset + 1);
+      // Only kTopic has a record at each offset.
+      if (place.offset < expected || (topic == kTopic && place.offset > expected)) {
         Problem(absl::StrCat("a reader was passed on to offset ", place.offset));
       }
       records_[place] = std::string(*record.value);

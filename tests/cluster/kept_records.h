@@ -24,11 +24,11 @@ inline constexpr int kReplicas = 3;
 inline constexpr int32_t kPartitions = 4;
 inline constexpr char kTopic[] = "kept";
 
-// Every partition of kTopic has a leader and kReplicas replicas in sync.
-bool AllInSync(client::Admin& admin);
+// Every partition of the topic has a leader and kReplicas replicas in sync.
+bool AllInSync(client::Admin& admin, const std::string& name = kTopic);
 // Gives every partition other replicas among `nodes` brokers, by `round`, and waits until they have
 // them.
-void MoveAll(client::Admin& admin, int nodes, int round);
+void MoveAll(client::Admin& admin, int nodes, int round, const std::string& name = kTopic);
 
 struct Place {
   int32_t partition = 0;
@@ -89,18 +89,18 @@ void PrintLatencies(const char* when, const std::vector<Duration>& sorted);
 
 using Records = std::map<Place, std::string>;
 // All that is in the log now, from its start to its end.
-Records ReadAll(const std::vector<std::string>& brokers);
+Records ReadAll(const std::vector<std::string>& brokers, const std::string& topic = kTopic);
 
 // Reads all the time: what was read once may never be another, and nothing is passed over.
 class LiveReader {
  public:
-  explicit LiveReader(const std::vector<std::string>& brokers);
+  explicit LiveReader(const std::vector<std::string>& brokers, const std::string& topic = kTopic);
   ~LiveReader();
   // Ends the reading; everything that it has read.
   Records Finish();
 
  private:
-  void Read(const std::vector<std::string>& brokers);
+  void Read(const std::vector<std::string>& brokers, const std::string& topic);
 
   std::atomic<bool> stopping_{false};
   Records records_;

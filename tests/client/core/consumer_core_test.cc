@@ -66,6 +66,19 @@ TEST_F(ConsumerCoreTest, ReadsFromEveryKindOfStart) {
   EXPECT_EQ(Poll(), Values{"f"});
 }
 
+TEST_F(ConsumerCoreTest, TheEndIsBeforeAnOpenTransactionButATimeCanBeBehindIt) {
+  Start();
+  Store({"open"}, 0, Codec::kNone, 1000);
+  Store({"later"}, 0, Codec::kNone, 2000);
+  cluster->Partition("t", 0).open_from = Offset(0);
+  Assign(0, StartPosition::Latest());
+  EXPECT_EQ(Poll(), (Values{"open", "later"}));
+  ASSERT_TRUE(core->Seek(Name(0), StartPosition::AtTime(TimestampMs(1500)), loop.now()).ok());
+  EXPECT_EQ(Poll(), Values{"later"});
+  ASSERT_TRUE(core->Seek(Name(0), StartPosition::AtTime(TimestampMs(9000)), loop.now()).ok());
+  EXPECT_EQ(Poll(), Values{});
+}
+
 TEST_F(ConsumerCoreTest, ABatchIsHandedOutInPieces) {
   Start();
   Store({"a", "b", "c", "d", "e"}, 0, Codec::kSnappy);

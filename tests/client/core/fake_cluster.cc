@@ -407,12 +407,15 @@ void FakeCluster::Send(const SendListOffsets& send, std::function<void(ListOffse
     FakePartition* partition = Find(lookup.partition);
     result.status = CheckLeader(send.address, partition, lookup.leader_epoch);
     if (!result.status.ok()) continue;
+    const bool is_stable = send.isolation_level == IsolationLevel::kReadCommitted;
+    const Offset end = is_stable ? partition->open_from.value_or(partition->end) : partition->end;
     switch (lookup.at.kind) {
       case StartPosition::Kind::kEarliest:
         result.offset = partition->log_start;
         break;
       case StartPosition::Kind::kTimestamp:
         for (const StoredBatch& batch : partition->log) {
+          if (batch.base_offset >= end) break;
           if (ParseBatchHeader(batch.bytes)->max_timestamp >= lookup.at.timestamp) {
             result.offset = batch.base_offset;
             break;
@@ -420,7 +423,7 @@ void FakeCluster::Send(const SendListOffsets& send, std::function<void(ListOffse
         }
         break;
       default:
-        result.offset = partition->end;
+        result.offset = end;
     }
   }
   loop_->After(Delay(), [done, found] { done(found); });

@@ -75,6 +75,7 @@ struct FakePartition {
   Offset log_start{0};
   Offset end{0};
   std::optional<Offset> tombstones_from;
+  std::optional<Offset> open_from;  // of a transaction; only lookups of offsets heed it
   struct Producer {
     ProducerEpoch epoch;
     std::vector<std::pair<BatchHeader, Offset>> last;  // at most 5

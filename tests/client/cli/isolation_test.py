@@ -1,0 +1,94 @@
+#!/usr/bin/env python3
+"""`catamaran consume` on topics with markers, and with open and aborted transactions.
+
+  isolation_test.py --catamaran PATH --catamarand PATH [unittest arguments]
+"""
+
+import json
+import pathlib
+import subprocess
+import sys
+import unittest
+from typing import Any
+
+sys.path += [str(pathlib.Path(__file__).resolve().parents[2] / folder) for folder in ("harness", "conformance")]
+import brokers
+from open_transaction import open_transaction
+
+BASE_MS = 1_700_000_000_000
+UNCOMMITTED = ("--isolation", "read_uncommitted")
+
+
+class IsolationTest(unittest.TestCase):
+    broker: brokers.Broker
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.broker = cls.enterClassContext(brokers.Broker(kafka=True))
+
+    def setUp(self) -> None:
+        self.topic = self._testMethodName  # also the name of its transactions and of its group
+        self.cli("topic", "create", self.topic, "--partitions", "1")
+
+    def cli(self, *words: str, stdin: bytes = b"") -> subprocess.CompletedProcess[bytes]:
+        result = brokers.run(self.broker.client, *words, stdin=stdin)
+        self.assertEqual(result.returncode, 0, f"{words}: {result.stderr.decode()}")
+        return result
+
+    def produce(self, value: str, time_ms: int = BASE_MS) -> None:
+        self.cli("produce", self.topic, "--json", stdin=json.dumps({"value": value, "timestamp_ms": time_ms}).encode())
+
+    def begin(self, value: str) -> None:
+        open_transaction(self.broker, self.topic, self.topic, value)
+
+    def abort(self) -> None:
+        self.cli("transaction", "abort", self.topic, "--yes")
+        brokers.wait_for("the marker", lambda: b"open transaction" not in self.consume("end:end").stderr)
+
+    def consume(self, offsets: str, *words: str) -> subprocess.CompletedProcess[bytes]:
+        return self.cli("consume", self.topic, "--offset", offsets, *words)
+
+    def read(self, offsets: str, *words: str) -> list[str]:
+        return self.consume(offsets, *words).stdout.decode().split()
+
+    def position(self) -> Any:
+        return json.loads(self.cli("group", "describe", self.topic, "-o", "json").stdout)["groups"][0]["offsets"][0]
+
+    def test_ranges_count_only_records(self) -> None:
+        for value in "abc":
+            self.produce(value)
+            self.begin("aborted")
+            self.abort()
+        self.assertEqual(self.read("start:end"), ["a", "b", "c"])
+        self.assertEqual(self.read("1:3"), [])
+        for count, last in enumerate(["", "c", "bc", "abc", "abc"]):
+            self.assertEqual(self.read(f"-{count}:end"), list(last))
+        self.assertEqual(self.read("-2:-1"), ["b"])
+        self.assertEqual(self.read("-1", "--num", "1"), ["c"])
+        self.assertEqual(self.read("-3:end", *UNCOMMITTED), ["aborted", "c", "aborted"])
+
+    def test_a_range_ends_before_an_open_transaction(self) -> None:
+        self.produce("before")
+        self.begin("open")
+        self.produce("behind")
+        self.produce("later", BASE_MS + 1)
+        self.assertEqual(self.read("start:end"), ["before"])
+        self.assertEqual(self.read("-1:end"), ["before"])
+        self.assertIn(f"open transaction: {self.topic}-0 at offset 1.", self.consume("3:end").stderr.decode())
+        self.assertEqual(self.read("start:end", *UNCOMMITTED), ["before", "open", "behind", "later"])
+        self.assertEqual(self.read(f"@{BASE_MS + 1}:end", *UNCOMMITTED), ["later"])
+        self.assertNotIn(b"open transaction", self.consume("start:end", *UNCOMMITTED).stderr)
+
+    def test_a_group_has_no_lag_before_aborted_records(self) -> None:
+        self.produce("a")
+        self.begin("aborted")
+        self.assertEqual(self.read("start", "--group", self.topic, "--num", "1"), ["a"])
+        self.assertEqual(self.position()["lag_records"], 1)
+        self.abort()
+        self.assertEqual(self.position()["lag_records"], 0)
+        self.produce("b")
+        self.assertEqual(self.read("start", "--group", self.topic, "--num", "1"), ["b"])
+
+
+if __name__ == "__main__":
+    brokers.main()
