@@ -302,7 +302,8 @@ bool Compaction::KeepsMarker(const BatchHeader& header) {
   if (!header.is_transactional()) return true;
   const bool has_records = in_transaction_.erase(header.producer_id) > 0;
   if (has_records || header.base_offset >= plan_.markers_before) return true;
-  if (std::ranges::binary_search(plan_.remembered, header.base_offset)) return true;
+  if (std::binary_search(plan_.remembered.begin(), plan_.remembered.end(), header.base_offset))
+    return true;
   missing_before_ = std::max(missing_before_, header.next_offset());
   return false;
 }

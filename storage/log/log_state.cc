@@ -51,7 +51,8 @@ absl::Status DecodeCompaction(ByteReader* reader, LogCheckpoint* checkpoint) {
 
 bool HasTransactionsToStore(const LogState& state) {
   return !state.transactions.empty() ||
-         std::ranges::any_of(state.segments, [](const Segment& s) { return s.aborted_count > 0; });
+         std::any_of(state.segments.begin(), state.segments.end(),
+                     [](const Segment& s) { return s.aborted_count > 0; });
 }
 
 void EncodeTransactions(const LogState& state, std::string* out) {

@@ -159,7 +159,8 @@ std::vector<ProducerDescription> PartitionLog::DescribeProducers() const {
     producer.last_seen = entry.last_seen == kUndated ? kNoTimestamp : entry.last_seen;
     if (entry.is_open()) producer.open_from = entry.open_from;
   }
-  std::ranges::sort(described, {}, &ProducerDescription::producer);
+  std::sort(described.begin(), described.end(),
+            [](const auto& a, const auto& b) { return a.producer < b.producer; });
   return described;
 }
 

@@ -185,12 +185,15 @@ absl::StatusOr<ReadResult> Collect(SegmentReader& reader, const TopicPartitionId
 // Keeps those that begin below `end`, by first offset. A segment's index can repeat a transaction
 // that spans segments, with a later first offset.
 std::vector<AbortedTransaction> SortAborted(std::vector<AbortedTransaction> aborted, Offset end) {
-  std::erase_if(aborted, [end](const AbortedTransaction& a) { return a.first_offset >= end; });
-  std::ranges::sort(
-      aborted, {}, [](const AbortedTransaction& a) { return std::pair(a.marker, a.first_offset); });
-  aborted.erase(std::ranges::unique(aborted, {}, &AbortedTransaction::marker).begin(),
-                aborted.end());
-  std::ranges::sort(aborted, {}, &AbortedTransaction::first_offset);
+  using Aborted = const AbortedTransaction&;
+  std::erase_if(aborted, [end](Aborted a) { return a.first_offset >= end; });
+  std::sort(aborted.begin(), aborted.end(), [](Aborted a, Aborted b) {
+    return std::pair(a.marker, a.first_offset) < std::pair(b.marker, b.first_offset);
+  });
+  const auto same = [](Aborted a, Aborted b) { return a.marker == b.marker; };
+  aborted.erase(std::unique(aborted.begin(), aborted.end(), same), aborted.end());
+  std::sort(aborted.begin(), aborted.end(),
+            [](Aborted a, Aborted b) { return a.first_offset < b.first_offset; });
   return aborted;
 }
 

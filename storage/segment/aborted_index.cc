@@ -6,6 +6,14 @@
 #include "base/error.h"
 
 namespace catamaran::storage {
+namespace {
+
+auto FirstEndingFrom(const std::vector<AbortedTransaction>& entries, Offset offset) {
+  return std::partition_point(entries.begin(), entries.end(),
+                              [offset](const AbortedTransaction& a) { return a.marker < offset; });
+}
+
+}  // namespace
 
 void AbortedIndex::Add(const AbortedTransaction& aborted) {
   entries_.push_back(aborted);
@@ -13,15 +21,14 @@ void AbortedIndex::Add(const AbortedTransaction& aborted) {
 }
 
 void AbortedIndex::Find(Offset from, Offset to, std::vector<AbortedTransaction>* found) const {
-  auto it = std::ranges::lower_bound(entries_, from, {}, &AbortedTransaction::marker);
-  for (; it != entries_.end() && it->marker - to < longest_; ++it) {
+  for (auto it = FirstEndingFrom(entries_, from);
+       it != entries_.end() && it->marker - to < longest_; ++it) {
     if (it->first_offset < to) found->push_back(*it);
   }
 }
 
 void AbortedIndex::DropBefore(Offset offset) {
-  entries_.erase(entries_.begin(),
-                 std::ranges::lower_bound(entries_, offset, {}, &AbortedTransaction::marker));
+  entries_.erase(entries_.begin(), FirstEndingFrom(entries_, offset));
 }
 
 void AbortedIndex::EncodeTo(std::string* out) const {
