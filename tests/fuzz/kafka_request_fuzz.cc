@@ -4,7 +4,8 @@
 // Each input has a new broker, so it can be reproduced alone. The broker has the topic "t" with two
 // partitions and a record, and has issued a producer id. If the input has a request of groups, it
 // also has the classic group "g" in generation 1 with a committed offset, and the consumer group
-// "h" with the member "a". If it has a request of SASL, its connections need a login
+// "h" with the member "a". If it has a request of transactions, it has those groups and the
+// transactional id "x" in epoch 0. If it has a request of SASL, its connections need a login
 // (fake_logins.h).
 #include <algorithm>
 #include <list>
@@ -12,10 +13,12 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "base/text.h"
+#include "base/varint.h"
 #include "broker/front/kafka/translate.h"
 #include "broker/front/kafka/wire/admin.h"
 #include "broker/front/kafka/wire/discovery.h"
 #include "broker/front/kafka/wire/groups.h"
+#include "broker/front/kafka/wire/transactions.h"
 #include "tests/broker/front/kafka/fake_logins.h"
 #include "tests/broker/front/kafka/fuzz_input.h"
 #include "tests/broker/front/kafka/requests.h"
@@ -47,7 +50,7 @@ bool IsAnswer(const Buffer& frame, const ParsedRequest& to, std::tuple<Requests.
 }
 
 using AllRequests = decltype(std::tuple_cat(AdminRequests(), DiscoveryRequests(), GroupsRequests(),
-                                            RecordsRequests()));
+                                            RecordsRequests(), TransactionsRequests()));
 using SaslRequests = std::tuple<SaslHandshakeRequest, SaslAuthenticateRequest>;
 using WaitingRequests = std::tuple<FetchRequest, JoinGroupRequest, SyncGroupRequest>;
 template <class Tuple>
@@ -68,7 +71,7 @@ bool IsWithoutAcks(const Buffer& frame, const ParsedRequest& parsed) {
 
 class Trial {
  public:
-  Trial(bool with_groups, bool with_login) {
+  Trial(bool with_groups, bool with_transactions, bool with_login) {
     broker_.endpoints[kKafkaEndpoint] = "sim:9092";
     broker_.controller_limits.partitions_max = kClusterPartitionsMax;
     broker_.limits.decompressed_bytes_max = kDecompressedBytesMax;
@@ -78,7 +81,8 @@ class Trial {
     ids_.emplace_back(kFuzzTopicId, broker_.TopicIdOf("t"));
     Connect();
     CATAMARAN_CHECK(Ask(InitProducerIdRequest{}).producer_id > 0, "a producer id");
-    if (with_groups) MakeGroups();
+    if (with_groups || with_transactions) MakeGroups();
+    if (with_transactions) MakeProducer();
     if (!with_login) return;
     door_ = {.guards = {.authenticator = &logins_}, .listener = &listener_};
     Connect();
@@ -165,6 +169,18 @@ class Trial {
                     "the groups are there");
   }
 
+  void MakeProducer() {
+    Ask(FindCoordinatorRequest{.key_type = 1, .coordinator_keys = {"x"}});
+    const InitProducerIdResponse producer = Ask(InitProducerIdRequest{"x", 10'000});
+    CATAMARAN_CHECK(producer.error_code == ErrorCode::kNone, "the transactional id is there");
+    ids_.emplace_back(FuzzTransactionalBatch(kFuzzProducerId),
+                      FuzzTransactionalBatch(producer.producer_id));
+    ids_.emplace_back();
+    AppendBigEndian(&ids_.back().first, kFuzzProducerId);
+    AppendBigEndian(&ids_.back().second, producer.producer_id);
+    Connect();  // after the coordinator's start
+  }
+
   // False: the request is still in progress.
   static bool TakeAnswer(SimConnection& connection, const ParsedRequest& request,
                          Duration patience) {
@@ -197,15 +213,18 @@ void Try(std::string_view input) {
       absl::StrSplit(ToAbsl(input), absl::MaxSplits(ToAbsl(kFuzzSeparator), kRequestsMax - 1));
   bool any_readable = false;
   bool with_groups = false;
+  bool with_transactions = false;
   bool with_login = false;
   for (const std::string& frame : frames) {
     const absl::StatusOr<ParsedRequest> request = ParseRequest(Buffer::Copy(frame));
     any_readable |= request.ok();
     with_groups |= request.ok() && IsOneOf(request->handler->api, kAllOf<GroupsRequests>);
+    with_transactions |=
+        request.ok() && IsOneOf(request->handler->api, kAllOf<TransactionsRequests>);
     with_login |= request.ok() && IsOneOf(request->handler->api, kAllOf<SaslRequests>);
   }
   if (!any_readable) return;
-  Trial trial(with_groups, with_login);
+  Trial trial(with_groups, with_transactions, with_login);
   for (const std::string& frame : frames) trial.Run(frame);
   trial.Finish();
 }

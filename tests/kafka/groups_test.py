@@ -178,10 +178,13 @@ class OneBrokerTest(GroupTest):
         self.assert_is_refused(EAGER)
         self.assert_is_refused(CONSUMER)
 
-    def test_transactions_are_refused(self):
-        producer = confluent_kafka.Producer({**self.settings, "transactional.id": "t"})
-        message = self.assert_fails(KafkaError.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, producer.init_transactions)
-        self.assertIn("doesn't support transactions", message)
+    def test_a_second_producer_of_a_transactional_id_fences_the_first(self):
+        first, second = (confluent_kafka.Producer({**self.settings, "transactional.id": self.name}) for _ in range(2))
+        first.init_transactions()
+        second.init_transactions()
+        first.begin_transaction()
+        self.assert_fails(KafkaError._FENCED, first.send_offsets_to_transaction, [TopicPartition(self.name, 0, 1)],
+                          self.consumer(EAGER).consumer_group_metadata())
 
 
 class FailoverTest(GroupTest):

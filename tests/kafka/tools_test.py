@@ -195,10 +195,9 @@ class Tools(harness.ClusterTest):
                      self.tool("ConsumerPerformance", f"{records} --timeout 60000").splitlines() if line[:1] != "[")
         self.assertEqual(row[head.index("data.consumed.in.nMsg")], "20000")
 
-    def test_a_transaction_is_refused_without_retries(self):
-        self.needs_catamaran()
+    def test_a_transaction(self):
         arguments = f"--topic {self.topic} --num-records 1 --record-size 1 --throughput -1 --transactional-id t"
-        self.assertIn("TransactionalIdAuthorization", self.tool("ProducerPerformance", arguments, refused=True))
+        self.assertIn("1 records sent", self.tool("ProducerPerformance", arguments))
 
     def test_client_compatibility(self):
         features = ("offsets-for-times", "cluster-id", "create-topics", "describe-acls", "describe-configs",

@@ -16,13 +16,15 @@
 namespace catamaran::broker::kafka {
 namespace {
 
-// What Kafka asks for each API. A request is about the topic "cars" and the group "readers".
+// What Kafka asks for each API. A request is about the topic "cars", the group "readers" and the
+// transactional id "transfers".
 using metadata::AclOperation;
 using metadata::AclResource;
 using Need = std::pair<AclOperation, AclResource>;
 constexpr Need OnTopic(AclOperation operation) { return {operation, AclResource::kTopic}; }
 constexpr Need OnGroup(AclOperation operation) { return {operation, AclResource::kGroup}; }
 constexpr Need OnCluster(AclOperation operation) { return {operation, AclResource::kCluster}; }
+constexpr Need OnId(AclOperation operation) { return {operation, AclResource::kTransactionalId}; }
 const std::map<std::string_view, std::vector<Need>> kNeeds = {
     {"ApiVersions", {}},
     {"SaslHandshake", {}},
@@ -55,6 +57,15 @@ const std::map<std::string_view, std::vector<Need>> kNeeds = {
     {"OffsetCommit", {OnGroup(AclOperation::kRead), OnTopic(AclOperation::kRead)}},
     {"OffsetDelete", {OnGroup(AclOperation::kDelete), OnTopic(AclOperation::kRead)}},
     {"DeleteGroups", {OnGroup(AclOperation::kDelete)}},
+    {"AddPartitionsToTxn", {OnId(AclOperation::kWrite), OnTopic(AclOperation::kWrite)}},
+    {"AddOffsetsToTxn", {OnId(AclOperation::kWrite), OnGroup(AclOperation::kRead)}},
+    {"TxnOffsetCommit",
+     {OnId(AclOperation::kWrite), OnGroup(AclOperation::kRead), OnTopic(AclOperation::kRead)}},
+    {"EndTxn", {OnId(AclOperation::kWrite)}},
+    {"DescribeTransactions", {OnId(AclOperation::kDescribe)}},
+    {"ListTransactions", {OnId(AclOperation::kDescribe)}},
+    {"DescribeProducers", {OnTopic(AclOperation::kRead)}},
+    {"WriteTxnMarkers", {OnCluster(AclOperation::kAlter)}},
     {"DescribeAcls", {OnCluster(AclOperation::kDescribe)}},
     {"DescribeUserScramCredentials", {OnCluster(AclOperation::kDescribe)}},
     {"DescribeLogDirs", {OnCluster(AclOperation::kDescribe)}},
@@ -70,7 +81,7 @@ const std::map<std::string_view, std::vector<Need>> kNeeds = {
     {"AlterClientQuotas", {OnCluster(AclOperation::kAlterConfigs)}},
 };
 
-// Has valid requests for the topic "cars" and the group "readers".
+// Has valid requests for these names.
 class KafkaAuthorizationTest : public KafkaTest {
  protected:
   using Right = TestAuthorizer::Right;
@@ -86,7 +97,9 @@ class KafkaAuthorizationTest : public KafkaTest {
     ASSERT_TRUE(broker().Produce("cars", "private").ok());
     id_ = *Uuid::FromBytes(broker().TopicIdOf("cars"));
     Ask(FindCoordinatorRequest{.coordinator_keys = {"readers"}});
+    Ask(FindCoordinatorRequest{.key_type = 1, .coordinator_keys = {"transfers"}});
     RunFor(std::chrono::seconds(1));
+    producer_ = Ask(InitProducerIdRequest{"transfers", 60'000}).producer_id;
     ASSERT_EQ(Ask(Committing(0)).topics.at(0).partitions.at(0).error_code, kNone);
   }
   static OffsetCommitRequest Committing(int64_t offset) {
@@ -147,6 +160,24 @@ class KafkaAuthorizationTest : public KafkaTest {
     Add(ListGroupsRequest{}, list);
     Add(DeleteGroupsRequest{{"readers"}}, CODE_OF(.results.at(0)));
 
+    Add(AddPartitionsToTxnRequest{"transfers", producer_, 0, {{"cars", {0}}}},
+        [](const auto& response) {
+          return response.results_by_topic_v3_and_below.at(0)
+              .results_by_partition.at(0)
+              .partition_error_code;
+        });
+    Add(AddOffsetsToTxnRequest{"transfers", producer_, 0, "readers"}, CODE_OF());
+    Add(
+        TxnOffsetCommitRequest{
+            "transfers", "readers", producer_, 0, -1, "", {}, {{"cars", {{0, 1}}}}},
+        CODE_OF(.topics.at(0).partitions.at(0)));
+    Add(EndTxnRequest{"transfers", producer_, 0, false}, CODE_OF());
+    Add(WriteTxnMarkersRequest{{{producer_, 0, false, {{"cars", {0}}}}}},
+        CODE_OF(.markers.at(0).topics.at(0).partitions.at(0)));
+    Add(DescribeProducersRequest{{{"cars", {0}}}}, CODE_OF(.topics.at(0).partitions.at(0)));
+    Add(DescribeTransactionsRequest{{"transfers"}}, CODE_OF(.transaction_states.at(0)));
+    Add(ListTransactionsRequest{}, list);
+
     Add(CreateTopicsRequest{{{"cars", 1, 1}}}, CODE_OF(.topics.at(0)));
     Add(DeleteTopicsRequest{{{{}, id_}}}, CODE_OF(.responses.at(0)));
     Add(DeleteTopicsRequest{{{"cars"}}}, CODE_OF(.responses.at(0)));
@@ -192,7 +223,7 @@ class KafkaAuthorizationTest : public KafkaTest {
       EXPECT_TRUE(cases_.contains(handler.api.name)) << "Add a request to AddCases.";
       const auto kind = static_cast<size_t>(handler.resource);
       const Right needed(handler.operation, handler.resource,
-                         std::array{"cars", "readers", ""}[kind]);
+                         std::array{"cars", "readers", "", "transfers"}[kind]);
       const Right also_enough = handler.api.name == "ListGroups"
                                     ? Right(Operation::kDescribe, Resource::kCluster, "")
                                     : needed;
@@ -201,10 +232,11 @@ class KafkaAuthorizationTest : public KafkaTest {
       };
       for (auto [it, end] = cases_.equal_range(handler.api.name); it != end; ++it) {
         broker().authorizer.denied.clear();
-        ExpectRefused(handler.api, it->second,
-                      std::array{kTopicAuthorizationFailed, kGroupAuthorizationFailed,
-                                 kClusterAuthorizationFailed}[kind],
-                      !only_its_right, only_its_right && handler.operation == Operation::kDescribe);
+        ExpectRefused(
+            handler.api, it->second,
+            std::array{kTopicAuthorizationFailed, kGroupAuthorizationFailed,
+                       kClusterAuthorizationFailed, kTransactionalIdAuthorizationFailed}[kind],
+            !only_its_right, only_its_right && handler.operation == Operation::kDescribe);
         EXPECT_TRUE(!only_its_right || broker().authorizer.denied.contains(needed));
       }
     }
@@ -230,8 +262,8 @@ class KafkaAuthorizationTest : public KafkaTest {
       expected = kUnknownTopicId;
     const auto [code, answer] = Try(api, one);
     EXPECT_EQ(code.value_or(expected), expected);
-    for (const std::string& name :
-         std::vector<std::string>{"cars", "readers", "private", "__consumer", id_.ToBytes()}) {
+    for (const std::string& name : std::vector<std::string>{
+             "cars", "readers", "transfers", "private", "__consumer", id_.ToBytes()}) {
       const bool is_new = hides_names && request.view().find(name) == std::string::npos;
       EXPECT_FALSE(is_new && answer.find(name) != std::string::npos) << name;
     }
@@ -241,6 +273,7 @@ class KafkaAuthorizationTest : public KafkaTest {
   }
 
   Uuid id_ = Uuid::FromRandom(9, 9);
+  int64_t producer_ = 7;
   std::multimap<std::string_view, Case> cases_;
 };
 
@@ -310,7 +343,9 @@ class KafkaAclTest : public KafkaAuthorizationTest {
   static metadata::Acl Allowing(Need need) {
     const char* name = need.second == AclResource::kTopic   ? "cars"
                        : need.second == AclResource::kGroup ? "readers"
-                                                            : metadata::kClusterResourceName;
+                       : need.second == AclResource::kTransactionalId
+                           ? "transfers"
+                           : metadata::kClusterResourceName;
     return {need.second, metadata::AclPattern::kLiteral, name, "User:ada", "*",
             need.first,  metadata::AclEffect::kAllow};
   }
@@ -331,6 +366,7 @@ class KafkaAclTest : public KafkaAuthorizationTest {
   }
   static ErrorCode DenialOf(Need need) {
     if (need.second == AclResource::kCluster) return kClusterAuthorizationFailed;
+    if (need.second == AclResource::kTransactionalId) return kTransactionalIdAuthorizationFailed;
     return need.second == AclResource::kTopic ? kTopicAuthorizationFailed
                                               : kGroupAuthorizationFailed;
   }
@@ -406,9 +442,9 @@ TEST_F(KafkaAclTest, TheRightsOfKafkaAreEnough) {
     ConnectAsAda();
     const auto [code, answer] = Try(api, one);
     if (code.has_value()) {
-      EXPECT_THAT(*code, ::testing::Not(::testing::AnyOf(kTopicAuthorizationFailed,
-                                                         kGroupAuthorizationFailed,
-                                                         kClusterAuthorizationFailed)));
+      EXPECT_THAT(*code, ::testing::Not(::testing::AnyOf(
+                             kTopicAuthorizationFailed, kGroupAuthorizationFailed,
+                             kClusterAuthorizationFailed, kTransactionalIdAuthorizationFailed)));
     } else {
       EXPECT_THAT(answer, ::testing::HasSubstr(Allowing(needs.at(0)).name));
     }
@@ -420,6 +456,44 @@ TEST_F(KafkaAclTest, AWriterGetsAProducerIdAndTheClustersDescriberAllGroups) {
   EXPECT_EQ(Ask(InitProducerIdRequest{}).error_code, kNone);
   SetAcls({Allowing(OnCluster(AclOperation::kDescribe))});
   EXPECT_EQ(Ask(ListGroupsRequest{}).groups.size(), 1u);
+}
+
+TEST_F(KafkaAclTest, AProducerNeedsItsTransactionalIdAndItsTopic) {
+  const auto find = [&] { return Ask(FindCoordinatorRequest{"transfers", 1}, 3).error_code; };
+  const auto produce = [&] {
+    BatchBuilder batch({Codec::kNone,
+                        {},
+                        ProducerId(producer_),
+                        ProducerEpoch(0),
+                        Sequence(0),
+                        /*transactional=*/true});
+    batch.Add(TimestampMs(1), "key", "value");
+    const Records records{{Buffer::FromString(*batch.Build())}};
+    const ProduceRequest request{"transfers", -1, 0, {{"cars", {{0, records}}}}};
+    return Ask(request).responses.at(0).partition_responses.at(0).error_code;
+  };
+  const auto describe = [&] {
+    return Ask(DescribeTransactionsRequest{{"transfers"}}).transaction_states.at(0);
+  };
+  const InitProducerIdRequest init{"transfers", 60'000};
+  SetAcls({Allowing(OnTopic(AclOperation::kWrite))});
+  EXPECT_EQ(find(), kTransactionalIdAuthorizationFailed);
+  SetAcls(AllowingAll({OnTopic(AclOperation::kWrite), OnId(AclOperation::kDescribe)}));
+  EXPECT_EQ(find(), kNone);
+  EXPECT_EQ(Ask(init).error_code, kTransactionalIdAuthorizationFailed);
+  EXPECT_EQ(produce(), kTransactionalIdAuthorizationFailed);
+  SetAcls({Allowing(OnId(AclOperation::kWrite))});
+  EXPECT_EQ(produce(), kTopicAuthorizationFailed);
+  EXPECT_EQ(describe().transaction_state, "Empty");
+
+  SetAcls(AllowingAll({OnTopic(AclOperation::kWrite), OnId(AclOperation::kWrite)}));
+  EXPECT_EQ(produce(), kNone);
+  EXPECT_EQ(describe().topics.size(), 1u);
+  SetAcls({Allowing(OnTopic(AclOperation::kWrite))});
+  EXPECT_EQ(produce(), kTransactionalIdAuthorizationFailed) << "also in an open transaction";
+  SetAcls({Allowing(OnId(AclOperation::kWrite))});
+  EXPECT_TRUE(describe().topics.empty());
+  EXPECT_EQ(Ask(init).error_code, kNone);
 }
 
 TEST_F(KafkaAclTest, AuthorizedOperationsAreTheCallers) {
@@ -501,6 +575,8 @@ TEST_F(KafkaAclTest, ABrokerThatCannotDecideNeverSaysThatTopicsAreGone) {
                 .error_code,
             kLeaderNotAvailable);
   EXPECT_EQ(Ask(ListGroupsRequest{}).error_code, kCoordinatorLoadInProgress);
+  EXPECT_EQ(Ask(ListTransactionsRequest{}).error_code, kCoordinatorLoadInProgress);
+  EXPECT_EQ(Ask(FindCoordinatorRequest{"transfers", 1}, 3).error_code, kCoordinatorNotAvailable);
   Send(MetadataRequest{});
   EXPECT_FALSE(client_->Receive().has_value());
 }

@@ -22,6 +22,7 @@ class FuzzSeeds : public std::map<std::string, std::string> {
   FuzzSeeds() {
     AddRecords();
     AddGroups();
+    AddTransactions();
     AddAdministration();
     AddSecurity();
     Chain("login", {"ApiVersions", "SaslHandshake", "SaslAuthenticate", "SaslAuthenticate.v1",
@@ -32,6 +33,11 @@ class FuzzSeeds : public std::map<std::string, std::string> {
     Chain("group-ends", {"LeaveGroup", "OffsetDelete", "DeleteGroups", "ListGroups"});
     Chain("topic-changes", {"ConsumerGroupHeartbeat", "CreatePartitions", "DeleteTopics",
                             "ConsumerGroupDescribe", "OffsetFetch"});
+    Chain("transaction-old", {"AddPartitionsToTxn", "Produce.v11", "AddOffsetsToTxn",
+                              "TxnOffsetCommit.v3", "OffsetFetch.v7", "EndTxn.v4", "Fetch"});
+    Chain("transaction-ends",
+          {"TxnOffsetCommit", "AddPartitionsToTxn", "DescribeTransactions", "DeleteTopics",
+           "WriteTxnMarkers", "EndTxn", "InitProducerId.v4", "ListTransactions"});
   }
 
  private:
@@ -81,6 +87,27 @@ class FuzzSeeds : public std::map<std::string, std::string> {
     Add(DescribeGroupsRequest{{"g", "h"}});
     Add(ListGroupsRequest{{"Stable"}, {"classic"}});
     Add(DeleteGroupsRequest{{"g"}});
+  }
+
+  void AddTransactions() {
+    constexpr int64_t kId = kFuzzProducerId;
+    const Records records{{Buffer::FromString(FuzzTransactionalBatch(kId))}};
+    const TxnOffsetCommitRequest commit{
+        "x", "g", kId, 0, 1, std::string(kFuzzMemberId), {}, {{"t", {{0, 2}}}}};
+    Add(FindCoordinatorRequest{"x", 1}, 3);
+    Add(InitProducerIdRequest{"x", 1'000, kId, 0}, 4);
+    Add(AddPartitionsToTxnRequest{"x", kId, 0, {{"t", {0, 1}}}});
+    Add(ProduceRequest{"x", -1, 0, {{"t", {{0, records}}}}}, 11);
+    Add(AddOffsetsToTxnRequest{"x", kId, 0, "g"});
+    Add(commit);
+    Add(commit, 3);
+    Add(OffsetFetchRequest{.group_id = "g", .require_stable = true}, 7);
+    Add(EndTxnRequest{"x", kId, 0, false});
+    Add(EndTxnRequest{"x", kId, 0, true}, 4);
+    Add(WriteTxnMarkersRequest{{{kId, 0, false, {{"t", {0}}}}}});
+    Add(DescribeProducersRequest{{{"t", {0, 1}}}});
+    Add(DescribeTransactionsRequest{{"x", "y"}});
+    Add(ListTransactionsRequest{{"Ongoing"}, {kId}, 0, "x.*"});
   }
 
   void AddAdministration() {

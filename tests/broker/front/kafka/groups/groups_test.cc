@@ -20,8 +20,7 @@ TEST_F(KafkaCoordinatorTest, FindCoordinatorCreatesTheInternalTopic) {
   EXPECT_TRUE(topic.is_internal);
 }
 
-TEST_F(KafkaCoordinatorTest, FindCoordinatorKnowsOnlyGroups) {
-  EXPECT_EQ(Ask(FindCoordinatorRequest{"x", 1}, 1).error_code, kTransactionalIdAuthorizationFailed);
+TEST_F(KafkaCoordinatorTest, FindCoordinatorRefusesOtherKindsOfKeys) {
   EXPECT_EQ(CodesOf(Ask(FindCoordinatorRequest{"", 9, {"x"}}).coordinators),
             Codes({kInvalidRequest}));
 }

@@ -226,9 +226,6 @@ TEST_F(KafkaRecordsTest, ProduceRefusesWhatKafkaRefuses) {
   const auto code = [&](ProduceRequest request, int16_t version = 12) {
     return Ask(std::move(request), version).responses.at(0).partition_responses.at(0).error_code;
   };
-  ProduceRequest transactional = Producing(Batch({1}));
-  transactional.transactional_id = "x";
-  EXPECT_EQ(code(transactional), ErrorCode::kTransactionalIdAuthorizationFailed);
   EXPECT_EQ(code(Producing(Batch({1}), 0, 2)), ErrorCode::kInvalidRequiredAcks);
   EXPECT_EQ(code(Producing(Batch({1}), 2)), ErrorCode::kUnknownTopicOrPartition);
   EXPECT_EQ(code(Producing(Batch({1}) + Batch({1}))), ErrorCode::kInvalidRecord);
@@ -263,8 +260,6 @@ TEST_F(KafkaRecordsTest, InitProducerIdNeverGivesAnIdTwice) {
   EXPECT_GT(second, first);
   Restart();
   EXPECT_GT(Ask(InitProducerIdRequest{}).producer_id, second);
-  EXPECT_EQ(Ask(InitProducerIdRequest{.transactional_id = "x"}).error_code,
-            ErrorCode::kTransactionalIdAuthorizationFailed);
 }
 
 TEST_F(KafkaRecordsTest, AFetchOfACompactedLogHasTheNextRecordAndNoEmptyBatch) {
