@@ -27,6 +27,12 @@ catamaran_library(
           coordinator/group/types.cc
   DEPS catamaran_metadata re2
   GRPC)
+catamaran_library(
+  NAME catamaran_transaction
+  COLD coordinator/transaction/coordinator.cc coordinator/transaction/markers.cc coordinator/transaction/operators.cc
+       coordinator/transaction/producers.cc coordinator/transaction/records.cc coordinator/transaction/writers.cc
+  DEPS catamaran_metadata catamaran_batch
+  GRPC)
 # What brokers say to each other. The opening uses Asio, which needs exceptions.
 catamaran_library(NAME catamaran_peer_opening COLD peer/opening.cc DEPS catamaran_net)
 catamaran_library(
@@ -81,7 +87,10 @@ catamaran_library(
        service/admin/loss_findings.cc service/admin/partitions.cc service/admin/quorum.cc
        service/admin/restart_check.cc service/admin/security.cc service/admin/settings.cc node/group_metrics.cc node/node.cc
        observe/quorum_state.cc process/broker.cc process/quorum_watch.cc process/registration.cc
-  DEPS catamaran_group catamaran_member_core catamaran_peer catamaran_security
+       front/api/peer_api.cc front/api/remote_peer.cc front/api/transact.cc front/api/transaction_api.cc
+       service/transactions/here.cc service/transactions/network.cc service/transactions/permitted.cc
+       service/transactions/transactions.cc service/transactions/watch.cc
+  DEPS catamaran_group catamaran_member_core catamaran_peer catamaran_security catamaran_transaction
   GRPC)
 catamaran_library(NAME catamaran_grpc_pollers SOURCES runtime/grpc_pollers.cc DEPS catamaran_net GRPC)
 catamaran_library(

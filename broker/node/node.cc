@@ -2,6 +2,9 @@
 
 #include <utility>
 
+#include "broker/front/api/remote_peer.h"
+#include "broker/service/transactions/watch.h"
+
 namespace catamaran::broker {
 namespace {
 
@@ -36,6 +39,11 @@ NodeSeams WithClocks(NodeSeams seams, std::shared_ptr<const ClockWatch> clocks) 
   return seams;
 }
 
+std::function<std::shared_ptr<TransactionPeer>(BrokerId)> PeersOver(RemoteCalls* calls, Clock* clock) {
+  if (calls == nullptr) return nullptr;
+  return [calls, clock](BrokerId broker) { return MakeRemotePeer(calls, clock, broker); };
+}
+
 }  // namespace
 
 BrokerNode::BrokerNode(NodeSeams seams, std::vector<Executor*> shards, NodeOptions options)
@@ -57,6 +65,7 @@ BrokerNode::BrokerNode(NodeSeams seams, std::vector<Executor*> shards, NodeOptio
                 .catalog = catalog_.get(),
                 .replicas = &replicas_,
                 .producer_ids = &producer_ids_,
+                .transactions = &transactions_,
                 .counters = seams.counters,
                 .limits = options.limits,
                 .topic_defaults = options.topic_defaults,
@@ -78,12 +87,22 @@ BrokerNode::BrokerNode(NodeSeams seams, std::vector<Executor*> shards, NodeOptio
           .warn = seams.warn,
           .groups = options.groups,
           .clocks = clocks_})),
+      transaction_network_(TransactionNetwork::Create(
+          {.context = &context_,
+           .executor = options.group_executor != nullptr ? options.group_executor : shards.front(),
+           .groups = groups_,
+           .reach = PeersOver(options.remote_calls, seams.clock),
+           .warn = seams.warn,
+           .clocks = clocks_,
+           .limits = options.transactions})),
+      transaction_watch_(std::make_shared<TransactionWatch>(&context_, transaction_network_)),
       produce_api_(&context_, &producer_ids_),
       fetch_api_(&context_),
       batch_api_(&context_),
       offsets_api_(&context_),
       group_service_(&context_, groups_.get()),
       group_api_(&context_, &fetch_api_, &group_service_),
+      peer_api_(transaction_network_.get()),
       quorum_api_(options.quorum),
       group_metrics_(std::make_shared<GroupMetrics>(
           &context_, &fetch_api_, groups_,
@@ -109,13 +128,17 @@ ApiHandlers BrokerNode::handlers() {
           .clocks = &clock_api_,
           .configs = &config_api_,
           .partitions = &partition_api_,
-          .security = &security_api_};
+          .security = &security_api_,
+ .transactions = &transaction_api_,
+ .peers = &peer_api_};
 }
 
 void BrokerNode::Start(absl::AnyInvocable<void(absl::Status)> ready) {
   clocks_->Start();
   replicas_.Start(std::move(ready));
   groups_->Start();
+  transaction_network_->Start();
+  transaction_watch_->Start();
   group_metrics_->Start();
 }
 
@@ -124,6 +147,8 @@ void BrokerNode::Stop(absl::AnyInvocable<void(bool clean)> done) {
   context_.activity->stopping = true;
   clocks_->Stop();
   group_metrics_->Stop();
+  transaction_watch_->Stop();
+  transaction_network_->Stop([] {});  // on the same executor as the groups, so it ends before them
   groups_->Stop([this, done = std::move(done)]() mutable { replicas_.Stop(std::move(done)); });
 }
 

@@ -15,6 +15,7 @@
 #include "base/random.h"
 #include "broker/clocks/clock_watch.h"
 #include "broker/coordinator/group_coordinators.h"
+#include "broker/coordinator/transaction/coordinator.h"
 #include "broker/front/api/api_context.h"
 #include "broker/front/api/hand_over.h"
 #include "broker/front/api/handlers.h"
@@ -24,6 +25,7 @@
 #include "broker/service/admin/cluster_tally.h"
 #include "broker/service/groups.h"
 #include "broker/service/producer_ids.h"
+#include "broker/service/transactions/transactions.h"
 
 namespace catamaran::broker {
 
@@ -33,9 +35,10 @@ struct NodeOptions {
   ReplicaManagerOptions replicas;
   ApiLimits limits;
   uint64_t seed = 0;  // for all random choices
-  // Runs the group coordinators, which can take tens of milliseconds at a time. Null: a shard does.
+  // Runs the coordinators, which can take tens of milliseconds at a time. Null: a shard does.
   Executor* group_executor = nullptr;
   GroupOptions groups;
+  TransactionOptions transactions;
   // For calls that other brokers must answer. Null: they are rejected. Must outlive the node's
   // calls.
   RemoteCalls* remote_calls = nullptr;
@@ -79,6 +82,7 @@ class BrokerNode {
   BatchApi& batch_api() { return batch_api_; }
   OffsetsApi& offsets_api() { return offsets_api_; }
   GroupApi& group_api() { return group_api_; }
+  TransactionApi& transaction_api() { return transaction_api_; }
   ClockApi& clock_api() { return clock_api_; }
   Groups& group_service() { return group_service_; }
   GroupCoordinators& groups() { return *groups_; }
@@ -97,6 +101,9 @@ class BrokerNode {
   RemoteBrokers others_;
   ApiContext context_;
   const std::shared_ptr<GroupCoordinators> groups_;
+  const std::shared_ptr<TransactionNetwork> transaction_network_;
+  const std::shared_ptr<TransactionWatch> transaction_watch_;
+  Transactions transactions_{&context_, transaction_network_, transaction_watch_};
   ProduceApi produce_api_;
   FetchApi fetch_api_;
   BatchApi batch_api_;
@@ -110,6 +117,8 @@ class BrokerNode {
   ConfigApi config_api_{&context_};
   PartitionApi partition_api_{&context_};
   SecurityApi security_api_{&context_};
+  TransactionApi transaction_api_{&context_};
+  PeerApi peer_api_;
   QuorumApi quorum_api_;
   const std::shared_ptr<GroupMetrics> group_metrics_;
 };

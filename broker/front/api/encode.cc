@@ -80,6 +80,7 @@ absl::StatusOr<std::string> Encode(const Records& records, const PartitionRecord
   builder_options.producer_id = options.producer_id;
   builder_options.producer_epoch = options.producer_epoch;
   builder_options.base_sequence = options.base_sequence;
+  builder_options.transactional = options.transactional;
   for (const int32_t index : part.indexes) {
     builder_options.expected_bytes += static_cast<size_t>(BytesOf(records[index]));
   }
@@ -109,8 +110,8 @@ absl::StatusOr<std::string> Encode(const Records& records, const PartitionRecord
   CATAMARAN_ASSIGN_OR_RETURN(std::string batch, builder.Build());
   // Only a batch that might be invalid is decoded again, for the verdict and its words.
   if (!is_plain || std::ssize(batch) > config.max_message_bytes) {
-    CATAMARAN_RETURN_IF_ERROR(ValidateBatch(batch, config, context));
-  } else if (options.producer_id != kNoProducerId) {
+    CATAMARAN_RETURN_IF_ERROR(ValidateBatch(batch, config, context, Dialect::kOurs, options.transactional));
+  } else if (options.producer_id != kNoProducerId && !options.transactional) {
     CATAMARAN_RETURN_IF_ERROR(
         context.producer_ids->Check(options.producer_id, options.producer_epoch.value()));
   }

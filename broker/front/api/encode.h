@@ -39,6 +39,7 @@ struct EncodeOptions {
   ProducerId producer_id = kNoProducerId;
   ProducerEpoch producer_epoch = kNoProducerEpoch;
   Sequence base_sequence = kNoSequence;
+  bool transactional = false;
 };
 
 // One validated batch for the topic. Errors as ValidateProducedBatch, with `record_index` counting

@@ -14,6 +14,7 @@
 namespace catamaran::broker {
 
 class TransactionNetwork;
+class TransactionWatch;
 
 // Who writes in a transaction of Kafka's protocol.
 struct TransactionalSender {
@@ -54,8 +55,8 @@ struct OpenTransactionStats {
 class Transactions {
  public:
   // `context` must outlive it and the calls.
-  Transactions(const ServiceContext* context, std::shared_ptr<TransactionNetwork> network)
-      : context_(context), network_(std::move(network)) {}
+  Transactions(const ServiceContext* context, std::shared_ptr<TransactionNetwork> network, std::shared_ptr<TransactionWatch> watch)
+      : context_(context), network_(std::move(network)), watch_(std::move(watch)) {}
 
   // Whether the cluster's feature level has transactions. Otherwise kUnsupportedVersion.
   absl::Status CheckEnabled() const;
@@ -85,7 +86,9 @@ class Transactions {
   void GetWriter(const CallContext& call, GetWriterCommand command);
   // Leaves out the topics and groups that the caller can't describe.
   void Describe(const CallContext& call, DescribeTransactionCommand command);
+  // Needs the right to write to the id, or to alter the cluster. Use ForAbort for its Locate.
   void Abort(const CallContext& call, const std::string& id, Reply<bool> reply);
+  CallContext ForAbort(const CallContext& call) const;
   // The ids that are coordinated here and that the caller can describe.
   void List(const CallContext& call, TransactionFilter filter,
             absl::AnyInvocable<void(TransactionListing)> reply);
@@ -114,6 +117,7 @@ class Transactions {
 
   const ServiceContext* const context_;
   const std::shared_ptr<TransactionNetwork> network_;
+  const std::shared_ptr<TransactionWatch> watch_;
 };
 
 }  // namespace catamaran::broker

@@ -1,0 +1,189 @@
+// Coordinates the transactions of one partition of __transaction_state: a core without threads,
+// clock or I/O (../core.h). README.md has its invariants. One owner.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/times.h"
+#include "broker/coordinator/transaction/commands.h"
+#include "broker/coordinator/transaction/records.h"
+#include "broker/coordinator/transaction/state.h"
+#include "metadata/image/image.h"
+
+namespace catamaran::broker {
+
+// The limits are those of one partition of __transaction_state.
+struct TransactionOptions {
+  size_t ids_max = 20'000;
+  int64_t bytes_max = 64 << 20;  // of participants, and of writers' states and answers
+  // An idle id is forgotten after this time, unless it's a writer with a state.
+  Duration retention = std::chrono::hours(24 * 7);
+  // A producer id is replaced when it reaches this epoch.
+  ProducerEpoch epoch_max{32'767};
+};
+
+// At a limit, ids that have been idle for this long make room. Clients stop retrying sooner.
+inline constexpr Duration kIdIdleMin = std::chrono::minutes(15);
+// Of one id. Its next transaction waits until it has fewer.
+inline constexpr size_t kEndingTransactionsMax = 4;
+// Calls of Transact that write or wait for their markers.
+inline constexpr size_t kRunningWritesMax = 1'000;
+inline constexpr size_t kHeldCommandsMax = 10'000;
+// A writer's transaction is aborted after this time.
+inline constexpr Duration kWriteTimeout = std::chrono::seconds(15);
+// An attempt to deliver markers ends within this time.
+inline constexpr Duration kMarkerAttemptMax = std::chrono::seconds(5);
+
+// What a coordinator needs from its broker.
+struct TransactionSeams {
+  // A producer id that was never used, and that leads an inquiry to this id's coordinator. nullopt:
+  // ask again in a moment.
+  std::function<std::optional<ProducerId>(const std::string& id)> new_producer_id;
+  // Called from Output::answers. Results return as MarkedCommand, but can be lost.
+  std::function<void(const std::string& id, const MarkerOrder&)> deliver;
+};
+
+class TransactionCoordinator {
+ public:
+  struct Output {
+    std::vector<TransactionLogRecord> records;  // each is consistent by itself
+    std::vector<absl::AnyInvocable<void(const absl::Status& stored)>> answers;
+    int64_t committed = 0;
+    int64_t aborted = 0;
+    int64_t timed_out = 0;  // of the aborted ones
+  };
+  using Command = TransactionCommand;
+
+  TransactionCoordinator(TransactionOptions options, TransactionSeams seams)
+      : options_(options), seams_(std::move(seams)) {}
+  TransactionCoordinator(const TransactionCoordinator&) = delete;
+  TransactionCoordinator& operator=(const TransactionCoordinator&) = delete;
+
+  absl::Status Replay(std::string_view key, std::optional<std::string_view> value);
+  void FinishLoading(const metadata::ImageRef&, const Times& now);
+  void Handle(Command command, const Times& now);
+  static void Reject(Command command, const absl::Status& status);
+  // Whoever delivers markers knows which topics are gone.
+  void SetTopics(const metadata::ImageRef&, const std::vector<TopicId>&) {}
+  void Tick(const Times& now);
+  Duration tick_interval() const;
+  size_t pending_records() const { return changed_.size(); }
+  Output TakeOutput(const Times& now);
+  static TransactionLogRecord Mark() { return EncodeProofRecord(); }
+  void Close(const absl::Status& reason);
+
+  // By id, of those that are `visible`.
+  std::vector<TransactionDescription> List(const TransactionFilter& filter,
+                                           const std::function<bool(const std::string&)>& visible,
+                                           MonotonicTime now) const;
+  void CheckInvariants() const;
+
+ private:
+  using Id = std::pair<const std::string, IdState>;
+  struct Held {
+    Command command;
+    MonotonicTime until;
+  };
+
+  // Each returns false if the command must wait. It's then called again when something has changed,
+  // so whatever it did before must be safe to repeat.
+  bool Decide(InitProducerCommand& command);  // producers.cc
+  bool Decide(PermitCommand& command);
+  bool Decide(EndTransactionCommand& command);
+  bool Decide(BeginWriteCommand& command);  // writers.cc
+  bool Decide(FinishWriteCommand& command);
+  bool Decide(GetWriterCommand& command);
+  bool Decide(MarkedCommand& command);  // markers.cc
+  bool Decide(InquireCommand& command);
+  bool Decide(DescribeTransactionCommand& command);  // operators.cc
+  bool Decide(AbortTransactionCommand& command);
+
+  // OK if `producer` is the current pair of `id`, which can be null.
+  absl::Status CheckCurrent(const std::string& name, const Id* id, ProducerPair producer) const;
+  absl::Status Extend(Id& id, const Participants& added);
+  bool EndUnderPreviousPair(Id& id, EndTransactionCommand& command);
+  void RaiseEpoch(ProducerState& producer);
+  bool AnswerWithPair(Id& id, TransactionReply<ProducerPair>& reply);
+  std::optional<ProducerId> NewProducerId(const std::string& name);
+
+  std::optional<WriteTicket> TakeTicket(const std::string& name);
+  void ReturnTicket(const Transaction& finished);
+
+  void Open(Id& id, ProducerPair producer, TransactionNumber number, Duration timeout);
+  // Decides the open transaction. Its markers leave with the next output, once that is stored.
+  void End(Id& id, bool commits);
+  // Ends it without its owner, which then finds out.
+  void Abort(Id& id);
+  void SendMarkers(Id& id);
+
+  Id* Find(const std::string& name);
+  // kLimitExceeded unless there's room for so much more, if necessary without idle ids. It never
+  // forgets `keep`.
+  absl::Status MakeRoom(size_t ids, int64_t bytes, const std::string& keep);
+  bool CanForget(const Id& id) const;
+  void Forget(const std::string& name);
+  void ForgetOldIds();
+  void DateLoadedTransactions();
+  // Call one of them after each change of an id: it must be stored before the answers, or needn't.
+  void Store(Id& id);
+  void Account(Id& id);
+  void RetryHeld(const std::string& name);
+  TimestampMs ConfirmedTime() const { return now_.may_age ? now_.wall : kNoTimestamp; }
+
+  // Answers from memory, which a replaced coordinator can do, too. `result`: an Answer or an error.
+  template <class Answer, class Result>
+  bool AnswerUnproved(TransactionReply<Answer>& reply, Result result) {
+    output_.answers.push_back([to = std::move(reply), what = std::move(result)](
+                                  const absl::Status& stored) mutable {
+      stored.ok() ? to(std::move(what)) : to(stored);
+    });
+    return true;
+  }
+  // Answers once a record has shown that this is still the coordinator.
+  template <class Result, class To>
+  bool Answer(To& reply, Result result) {
+    needs_proof_ = true;
+    return AnswerUnproved(reply, std::move(result));
+  }
+
+  const TransactionOptions options_;
+  const TransactionSeams seams_;
+  Times now_;
+  std::map<std::string, IdState> ids_;
+  int64_t bytes_ = 0;           // Invariant: the sum of IdState::bytes
+  std::set<std::string> busy_;  // Invariant: the ids with an unfinished transaction
+
+  std::map<std::string, std::vector<Held>> held_;
+  size_t held_count_ = 0;        // Invariant: of all in held_; <= kHeldCommandsMax
+  bool awaits_producer_id_ = false;
+  std::set<std::string> woken_;  // changed since the last output, so markers or commands are due
+
+  // Writers share producer ids, which no other coordinator uses, not even after a load.
+  std::set<ProducerId> writers_producers_;
+  std::vector<WriteTicket> spare_tickets_;  // the last of each id that no transaction has
+
+  std::set<std::string> changed_;   // to be stored with the next output
+  std::set<std::string> outdated_;  // their records list markers that have arrived
+  bool needs_proof_ = false;
+  Output output_;
+
+  MonotonicTime loaded_;
+  bool is_dated_ = false;  // DateLoadedTransactions has run
+  MonotonicTime store_outdated_at_;
+  MonotonicTime forget_old_at_;
+  MonotonicTime make_room_at_;
+};
+
+// kUnknownTransaction.
+absl::Status UnknownTransactionalId(const std::string& id);
+// The memory of participants, for the limit.
+inline int64_t ParticipantBytes(size_t count) { return static_cast<int64_t>(count) * 96; }
+
+}  // namespace catamaran::broker

@@ -1,0 +1,72 @@
+// What a transaction coordinator knows about one id: plain values.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "broker/coordinator/transaction/commands.h"
+
+namespace catamaran::broker {
+
+// One that isn't finished: it's open, or decided and some markers might be missing.
+struct Transaction {
+  Marker marker() const { return {{producer.id, marker_epoch}, number, commits}; }
+
+  ProducerPair producer;  // as in its batches
+  TransactionNumber number{0};
+  Participants participants;            // once it's decided: those that might lack their marker
+  TimestampMs began_at = kNoTimestamp;  // only from a confirmed clock
+  bool commits = false;                 // once it's decided
+  ProducerEpoch marker_epoch{0};        // the same
+
+  // Not stored.
+  MonotonicTime began;
+  MonotonicTime due;  // open: its timeout. Decided: when its markers are sent (again)
+};
+
+// Of a producer of Kafka's protocol.
+struct ProducerState {
+  ProducerPair current;  // nobody is told one with the highest epoch: it only ends a transaction
+  // What `current` replaced, while the holder of that can continue.
+  std::optional<ProducerPair> previous;
+  bool previous_committed = false;
+  Duration timeout{0};
+  TransactionNumber number{0};         // of its newest transaction
+  std::optional<bool> last_committed;  // absent: none was decided since it started
+
+  // Not stored.
+  bool previous_aborted = false;  // by its holder
+  MonotonicTime newest_connection;
+};
+
+// Of a writer: its last committed transaction.
+struct WriterCommit {
+  int64_t sequence = 0;  // 0: it has none, and no record
+  std::string digest;
+  std::string state;
+  std::string answer;
+
+  std::string open_digest;  // not stored
+};
+
+struct IdState {
+  ProducerState* producer() { return std::get_if<ProducerState>(&kind); }
+  const ProducerState* producer() const { return std::get_if<ProducerState>(&kind); }
+  WriterCommit* writer() { return std::get_if<WriterCommit>(&kind); }
+  const WriterCommit* writer() const { return std::get_if<WriterCommit>(&kind); }
+  bool is_busy() const { return open.has_value() || !ending.empty(); }
+
+  std::variant<ProducerState, WriterCommit> kind;
+  // Of a writer, only committed transactions are stored: the inquiry aborts the others.
+  std::optional<Transaction> open;
+  std::vector<Transaction> ending;        // the oldest first
+  TimestampMs updated_at = kNoTimestamp;  // only from a confirmed clock
+
+  // Not stored.
+  MonotonicTime touched;
+  int64_t bytes = 0;  // as counted for the coordinator's limit
+};
+
+}  // namespace catamaran::broker

@@ -1,0 +1,144 @@
+// TransactionNetwork: what this broker sends to participants.
+#include "broker/service/transactions/network.h"
+
+#include <map>
+#include <utility>
+
+#include "broker/service/transactions/join.h"
+
+namespace catamaran::broker {
+namespace {
+
+BrokerId LeaderIn(const metadata::MetadataImage& image, const TopicPartitionId& partition) {
+  const metadata::PartitionState* const state = image.FindPartition(partition);
+  return state == nullptr ? kNoBroker : state->leader;
+}
+
+}  // namespace
+
+std::shared_ptr<TransactionNetwork> TransactionNetwork::Create(TransactionNetworkOptions options) {
+  const auto network = std::make_shared<TransactionNetwork>(options);
+  const ServiceContext* const context = options.context;
+  TransactionSeams seams;
+  seams.new_producer_id = [context](const std::string& id) {
+    return context->producer_ids->NextAtHand(kTransactionPartitions,
+                                             PartitionForKey(id, kTransactionPartitions).value());
+  };
+  // The coordinators must not own the network, which owns them.
+  seams.deliver = [weak = std::weak_ptr(network)](const std::string& id, const MarkerOrder& order) {
+    const auto self = weak.lock();
+    if (self != nullptr && !self->stopped_) self->Deliver(id, order);
+  };
+  network->coordinators_ = std::make_shared<TransactionCoordinators>(CoordinatorOptions<TransactionCoordinator>{
+      .executor = options.executor,
+      .clock = context->clock,
+      .metadata = context->metadata,
+      .catalog = context->catalog,
+      .replicas = context->replicas,
+      .clocks = options.clocks,
+      .topic = TransactionsTopic(),
+      .make_core = [limits = options.limits, seams] { return std::make_unique<TransactionCoordinator>(limits, seams); },
+      .on_output =
+          [counters = context->counters](const TransactionCoordinator::Output& output) {
+            counters->Add(Counter::kTransactionsCommitted, output.committed);
+            counters->Add(Counter::kTransactionsAborted, output.aborted);
+            counters->Add(Counter::kTransactionsTimedOut, output.timed_out);
+          },
+      .warn = options.warn});
+  return network;
+}
+
+void TransactionNetwork::Stop(absl::AnyInvocable<void()> done) {
+  stopped_ = true;
+  coordinators_->Stop(std::move(done));
+}
+
+std::shared_ptr<TransactionPeer> TransactionNetwork::Peer(BrokerId broker) {
+  if (broker == context_->self || broker == kNoBroker || !options_.reach) return shared_from_this();
+  return options_.reach(broker);
+}
+
+std::shared_ptr<TransactionPeer> TransactionNetwork::PeerOfCoordinator(PartitionIndex partition) {
+  const metadata::ImageRef image = context_->metadata->image();
+  const metadata::TopicRef topic = image->FindTopic(kTransactionsTopic);
+  return Peer(topic == nullptr ? kNoBroker : LeaderIn(*image, {topic->id, partition}));
+}
+
+void TransactionNetwork::Deliver(const std::string& id, const MarkerOrder& order) {
+  const metadata::ImageRef image = context_->metadata->image();
+  std::map<BrokerId, Participants> by_leader;
+  std::set<Participant> deleted;
+  for (const Participant& participant : order.participants.all) {
+    BrokerId leader = kNoBroker;
+    if (const auto* partition = std::get_if<TopicPartitionId>(&participant)) {
+      if (image->revision() >= order.participants.revision && image->FindTopic(partition->topic) == nullptr) {
+        deleted.insert(participant);
+        continue;
+      }
+      leader = LeaderIn(*image, *partition);
+    } else if (const auto place = groups().Find(std::get<std::string>(participant)); place.ok()) {
+      leader = place->leader;
+    } else if (ReasonOf(place.status()) == Reason::kUnknownTopic) {
+      // No group was ever used. The next attempt finds its coordinator.
+      groups().Locate(std::get<std::string>(participant), /*create=*/true, kNever, [](const auto&) {});
+    }
+    by_leader[leader].all.insert(participant);
+  }
+  if (!deleted.empty()) coordinators_->Submit(id, MarkedCommand{id, order.marker, deleted});
+  for (auto& [leader, participants] : by_leader) {
+    const size_t count = participants.all.size();
+    Peer(leader)->WriteMarkers(
+        {order.marker, std::move(participants)},
+        [coordinators = coordinators_, id, marker = order.marker, count](absl::StatusOr<std::set<Participant>> answer) {
+          std::set<Participant> marked = std::move(answer).value_or(std::set<Participant>());
+          const bool has_failed = marked.size() < count;
+          coordinators->Submit(id, MarkedCommand{id, marker, std::move(marked), has_failed});
+        });
+  }
+}
+
+void TransactionNetwork::Spread(TransactionPart whole, Reply<std::vector<Offset>> reply) {
+  if (whole.group.empty()) return SpreadWith(kNoBroker, std::move(whole), std::move(reply));
+  const std::string group = whole.group;
+  groups().Locate(group, /*create=*/true, kNever,
+                  [self = shared_from_this(), whole = std::move(whole), reply = std::move(reply)](
+                      const absl::StatusOr<GroupCoordinators::Place>& place) mutable {
+                    if (!place.ok()) return reply(place.status());
+                    self->SpreadWith(place->leader, std::move(whole), std::move(reply));
+                  });
+}
+
+void TransactionNetwork::SpreadWith(BrokerId group_coordinator, TransactionPart whole,
+                                    Reply<std::vector<Offset>> reply) {
+  struct Share {
+    TransactionPart part;
+    std::vector<size_t> indexes;  // of its batches in `whole`
+  };
+  std::map<BrokerId, Share> shares;
+  std::vector<TransactionPart::Batch> batches = std::exchange(whole.batches, {});
+  const WriteTicket ticket = whole.ticket;
+  if (!whole.group.empty()) shares[group_coordinator].part = std::move(whole);
+  const metadata::ImageRef image = context_->metadata->image();
+  for (size_t i = 0; i < batches.size(); ++i) {
+    Share& share = shares[LeaderIn(*image, batches[i].partition)];
+    share.part.ticket = ticket;
+    share.part.batches.push_back(std::move(batches[i]));
+    share.indexes.push_back(i);
+  }
+  // It's sure to fail, and the other partitions would be left with aborted records.
+  if (shares.contains(kNoBroker)) {
+    return reply(MakeError(Reason::kLeaderUnknown, "One of the partitions has no leader."));
+  }
+  using Offsets = absl::StatusOr<std::vector<Offset>>;
+  const auto join = Join<Offsets>::Of(shares.size(), std::vector<Offset>(batches.size()), std::move(reply));
+  for (auto& [leader, share] : shares) {
+    Peer(leader)->WritePart(std::move(share.part), [join, indexes = std::move(share.indexes)](const Offsets& stored) {
+      join->Add([&](Offsets& all) {
+        if (all.ok() && !stored.ok()) all = stored.status();
+        for (size_t i = 0; all.ok() && i < indexes.size(); ++i) (*all)[indexes[i]] = (*stored)[i];
+      });
+    });
+  }
+}
+
+}  // namespace catamaran::broker

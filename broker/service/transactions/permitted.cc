@@ -1,0 +1,125 @@
+// Transactions: the batches and offsets of Kafka's producers, which need a permit.
+#include <utility>
+
+#include "base/error.h"
+#include "base/text.h"
+#include "broker/service/transactions/network.h"
+#include "broker/service/transactions/transactions.h"
+
+namespace catamaran::broker {
+namespace {
+
+// `command.reply` gets only rejections: whatever became of the call, nothing else was written.
+void AskForPermit(const ServiceContext& context, TransactionNetwork& network, PermitCommand command) {
+  if (command.producer.id.value() < 0 || command.producer.epoch.value() < 0) {
+    return command.reply(UnknownTransactionalId(command.id));
+  }
+  command.participants.revision = context.metadata->image()->revision();
+  command.reply = [reply = std::move(command.reply)](const absl::StatusOr<TransactionNumber>& number) mutable {
+    const bool is_unanswered = !number.ok() && (OutcomeOf(number.status()) == Outcome::kUnknown || ReasonOf(number.status()) == Reason::kShuttingDown);
+    if (!is_unanswered) return reply(number);
+    reply(CoordinatorChanges(kTransactionSubject, "it hasn't answered"));
+  };
+  const PartitionIndex coordinator = PartitionForKey(command.id, kTransactionPartitions);
+  network.PeerOfCoordinator(coordinator)->Permit(std::move(command));
+}
+
+// A transactional batch of a request.
+struct BatchToPermit {
+  size_t index = 0;
+  Permits::Key key;
+  Permits::Holder holder;
+  std::optional<TransactionNumber> number;
+};
+
+// Forgets the permits that partitions refuse.
+Reply<AppendAnswer> CheckingPermits(std::shared_ptr<TransactionNetwork> network,
+                                    std::vector<BatchToPermit> batches, Reply<AppendAnswer> reply) {
+  return [network = std::move(network), batches = std::move(batches), reply = std::move(reply)](
+             absl::StatusOr<AppendAnswer> answer) mutable {
+    for (const BatchToPermit& batch : batches) {
+      if (!answer.ok() || !batch.number || (*answer)[batch.index].ok()) continue;
+      if (ReasonOf((*answer)[batch.index].status()) == Reason::kTransactionPending) {
+        network->permits().Remove(batch.key, *batch.number);
+      }
+    }
+    reply(std::move(answer));
+  };
+}
+
+}  // namespace
+
+void Transactions::Append(const CallContext& call, const TransactionalSender& sender,
+                          AppendRequest request, Task dispatched, Reply<AppendAnswer> reply) {
+  const absl::Status allowed = Authorize(call, Operation::kWrite, sender.id);
+  const MonotonicTime now = context_->clock->Now();
+  PermitCommand command = {.id = sender.id, .adds = sender.adds};
+  std::vector<BatchToPermit> batches;
+  for (size_t i = 0; i < request.batches.size(); ++i) {
+    // An error in the place of its topic is a batch's answer.
+    PartitionAddress& address = request.batches[i].partition;
+    const absl::StatusOr<BatchHeader> header = ParseBatchHeader(request.batches[i].bytes);
+    if (!allowed.ok()) address.topic = allowed;
+    if (!allowed.ok() || !header.ok() || !header->is_transactional() || header->is_control()) continue;
+    const auto found = FindLedPartition(*context_, call.caller, Operation::kWrite, address);
+    const ProducerPair producer = {header->producer_id, header->producer_epoch};
+    if (batches.empty()) command.producer = producer;
+    if (!found.ok() || producer != command.producer) {
+      address.topic = !found.ok() ? found.status()
+                                  : MakeError(Reason::kInvalidRecord, "The batches of a transaction's request must have one producer id and epoch.");
+      continue;
+    }
+    const metadata::TopicState& topic = *found->topic->topic;
+    const LeaderEpoch leader_epoch = topic.partitions[static_cast<size_t>(address.partition.value())].leader_epoch;
+    BatchToPermit batch = {i, {producer.id, {topic.id, address.partition}}, {sender.id, producer.epoch, leader_epoch}};
+    batch.number = network_->permits().Find(batch.key, batch.holder, now);
+    if (!batch.number.has_value()) command.participants.all.insert(batch.key.second);
+    batches.push_back(std::move(batch));
+  }
+  command.reply = [this, call, now, adds = sender.adds, batches = std::move(batches),
+                   request = std::move(request), dispatched = std::move(dispatched),
+                   reply = std::move(reply)](const absl::StatusOr<TransactionNumber>& permit) mutable {
+    for (BatchToPermit& batch : batches) {
+      AppendRequest::Batch& sent = request.batches[batch.index];
+      if (!batch.number.has_value() && permit.ok()) {
+        batch.number = *permit;
+        network_->permits().Add(batch.key, batch.holder, *permit, now);
+      }
+      if (batch.number.has_value()) {
+        sent.transaction = {.number = *batch.number, .starts_at_zero = adds};
+      } else {
+        sent.partition.topic = permit.status();
+      }
+    }
+    // With less, a failover could take a committed transaction's records.
+    request.policy.acks = Acks::kAll;
+    broker::Append(*context_, call, std::move(request), std::move(dispatched),
+                   CheckingPermits(network_, std::move(batches), std::move(reply)));
+  };
+  if (command.participants.all.empty()) return command.reply(TransactionNumber(0));
+  AskForPermit(*context_, *network_, std::move(command));
+}
+
+void Transactions::CommitOffsets(const CallContext& call, const TransactionalSender& sender,
+                                 CommitCommand command) {
+  absl::Status allowed = Authorize(call, Operation::kWrite, sender.id);
+  if (allowed.ok()) allowed = context_->authorizer->Authorize(call.caller, Operation::kRead, GroupNamed(command.group));
+  const auto place = network_->groups().Find(command.group);
+  if (allowed.ok() && (!place.ok() || place->leader != context_->self)) {
+    allowed = CoordinatorMoves("this broker isn't the coordinator");
+  }
+  if (!allowed.ok()) return command.reply(allowed);
+  PermitCommand permit = {.id = sender.id,
+                          .producer = command.transaction->producer,
+                          .participants = {.all = {command.group}},
+                          .adds = sender.adds};
+  permit.reply = [network = network_, command = std::move(command)](const absl::StatusOr<TransactionNumber>& number) mutable {
+    if (!number.ok()) return command.reply(number.status());
+    command.transaction->number = *number;
+    std::string group = command.group;
+    network->groups().Submit(std::move(group), std::move(command));
+  };
+  AskForPermit(*context_, *network_, std::move(permit));
+}
+
+}  // namespace catamaran::broker

@@ -1,0 +1,102 @@
+#include "broker/service/transactions/watch.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/periodic.h"
+#include "broker/service/transactions/join.h"
+
+namespace catamaran::broker {
+
+void TransactionWatch::Start() {
+  if (stopped_) return;
+  context_->executor->PostAt(NextPeriod(context_->clock->Now(), kInquiryInterval),
+                             [self = shared_from_this()] { self->Look(); });
+}
+
+void TransactionWatch::Look() {
+  if (stopped_) return;
+  if (context_->metadata->image()->FindTopic(kTransactionsTopic) == nullptr) return Start();
+  using Sightings = std::vector<Sighting>;
+  const auto join = Join<Sightings>::Of(2, {}, [self = shared_from_this()](const Sightings& open) {
+    if (!self->stopped_) self->OnSeen(open);
+    self->Start();
+  });
+  context_->replicas->ListOpenTransactions([join](const std::vector<LedTransaction>& led) {
+    join->Add([&](Sightings& open) {
+      for (const LedTransaction& one : led) {
+        open.push_back({one.partition, one.open.producer, one.open.first_offset, one.leader_epoch});
+      }
+    });
+  });
+  const auto in_groups = std::make_shared<Sightings>();
+  network_->groups().Visit(
+      [in_groups](const GroupCoordinator& core) {
+        for (const PendingTransaction& one : core.PendingTransactions()) {
+          in_groups->push_back({.participant = one.group, .producer = one.producer, .number = one.number});
+        }
+      },
+      [join, in_groups](bool) {
+        join->Add([&](Sightings& open) { open.insert(open.end(), in_groups->begin(), in_groups->end()); });
+      });
+}
+
+void TransactionWatch::OnSeen(const std::vector<Sighting>& open) {
+  const MonotonicTime now = context_->clock->Now();
+  std::map<PartitionIndex, std::vector<Sighting>> lasting;
+  {
+    MutexLock lock(&mu_);
+    const std::map<Sighting, MonotonicTime> before = std::exchange(first_seen_, {});
+    for (const Sighting& sighting : open) {
+      const auto seen = before.find(sighting);
+      first_seen_[sighting] = seen == before.end() ? now : seen->second;
+      if (seen != before.end()) lasting[CoordinatorOf(sighting.producer.id)].push_back(sighting);
+    }
+  }
+  for (const auto& [coordinator, all] : lasting) {
+    for (auto it = all.begin(); it != all.end();) {
+      const auto end = it + std::min<ptrdiff_t>(all.end() - it, kInquiriesPerCallMax);
+      Ask(coordinator, {std::exchange(it, end), end});
+    }
+  }
+}
+
+void TransactionWatch::Ask(PartitionIndex coordinator, std::vector<Sighting> open) {
+  InquireCommand command;
+  for (const Sighting& one : open) command.inquiries.push_back({one.producer, one.participant});
+  // After an error, the next round asks again.
+  command.reply = [self = shared_from_this(), open = std::move(open)](const absl::StatusOr<std::vector<size_t>>& orphans) {
+    if (!orphans.ok() || self->stopped_) return;
+    for (const size_t index : *orphans) self->AbortOrphan(open[index]);
+  };
+  network_->PeerOfCoordinator(coordinator)->Inquire(coordinator, std::move(command));
+}
+
+// It might have got its marker since it was seen, and the producer's next one might be open. So the
+// abort names it: by its offset under this leader, or by its number.
+void TransactionWatch::AbortOrphan(const Sighting& orphan) {
+  Counters* const counters = context_->counters;
+  if (const auto* partition = std::get_if<TopicPartitionId>(&orphan.participant)) {
+    return network_->AppendMarker(
+        {partition->topic, partition->partition, orphan.leader_epoch}, {.producer = orphan.producer},
+        orphan.first_offset, [counters](const absl::StatusOr<ProduceOutcome>& outcome) {
+          if (outcome.ok() && !outcome->appended.duplicate) counters->Add(Counter::kTransactionsOrphaned);
+        });
+  }
+  const std::string& group = std::get<std::string>(orphan.participant);
+  network_->groups().Submit(
+      group, EndInGroupCommand{group, orphan.producer.id, orphan.number, /*commits=*/false,
+                               [counters](const absl::StatusOr<bool>& was_pending) {
+                                 if (was_pending.value_or(false)) counters->Add(Counter::kTransactionsOrphaned);
+                               }});
+}
+
+OpenTransactionStats TransactionWatch::stats() const {
+  const MonotonicTime now = context_->clock->Now();
+  MutexLock lock(&mu_);
+  OpenTransactionStats stats = {.open = std::ssize(first_seen_)};
+  for (const auto& [sighting, seen] : first_seen_) stats.oldest_age = std::max(stats.oldest_age, now - seen);
+  return stats;
+}
+
+}  // namespace catamaran::broker
