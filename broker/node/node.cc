@@ -39,7 +39,8 @@ NodeSeams WithClocks(NodeSeams seams, std::shared_ptr<const ClockWatch> clocks) 
   return seams;
 }
 
-std::function<std::shared_ptr<TransactionPeer>(BrokerId)> PeersOver(RemoteCalls* calls, Clock* clock) {
+std::function<std::shared_ptr<TransactionPeer>(BrokerId)> PeersOver(RemoteCalls* calls,
+                                                                    Clock* clock) {
   if (calls == nullptr) return nullptr;
   return [calls, clock](BrokerId broker) { return MakeRemotePeer(calls, clock, broker); };
 }
@@ -129,8 +130,8 @@ ApiHandlers BrokerNode::handlers() {
           .configs = &config_api_,
           .partitions = &partition_api_,
           .security = &security_api_,
- .transactions = &transaction_api_,
- .peers = &peer_api_};
+          .transactions = &transaction_api_,
+          .peers = &peer_api_};
 }
 
 void BrokerNode::Start(absl::AnyInvocable<void(absl::Status)> ready) {

@@ -1,4 +1,5 @@
 add_subdirectory(coordinator/group)
+catamaran_test(NAME transaction_test FOLDERS coordinator/transaction DEPS catamaran_transaction GRPC)
 add_subdirectory(replica/core)
 
 catamaran_test(

@@ -197,7 +197,8 @@ TransactionCoordinator::Output TransactionCoordinator::TakeOutput(const Times& n
     outdated_.erase(name);
     const Id* const id = Find(name);
     // A forgotten id can be back as a writer that has committed nothing.
-    const bool has_record = id != nullptr && (id->second.writer() == nullptr || id->second.writer()->sequence > 0);
+    const bool has_record =
+        id != nullptr && (id->second.writer() == nullptr || id->second.writer()->sequence > 0);
     output_.records.push_back(EncodeIdRecord(name, has_record ? &id->second : nullptr));
   }
   if (std::exchange(needs_proof_, false) && output_.records.empty()) {
@@ -252,7 +253,8 @@ void TransactionCoordinator::ForgetOldIds() {
     if (!CanForget(id)) continue;
     if (id.second.updated_at == kNoTimestamp) {
       Store(id);
-    } else if (may_forget && now_.wall - id.second.updated_at >= options_.retention / milliseconds(1)) {
+    } else if (may_forget &&
+               now_.wall - id.second.updated_at >= options_.retention / milliseconds(1)) {
       old.push_back(id.first);
     }
   }
@@ -292,10 +294,13 @@ void TransactionCoordinator::CheckInvariants() const {
   int64_t bytes = 0;
   size_t busy = 0;
   for (const auto& [name, state] : ids_) {
-    CATAMARAN_CHECK(state.bytes == BytesOfId(state) && state.is_busy() == busy_.contains(name), name);
+    CATAMARAN_CHECK(state.bytes == BytesOfId(state) && state.is_busy() == busy_.contains(name),
+                    name);
     CATAMARAN_CHECK(state.ending.size() + state.open.has_value() <= kEndingTransactionsMax, name);
     if (const ProducerState* producer = state.producer(); producer != nullptr && state.open) {
-      CATAMARAN_CHECK(state.open->producer == producer->current && state.open->number == producer->number, name);
+      CATAMARAN_CHECK(
+          state.open->producer == producer->current && state.open->number == producer->number,
+          name);
     }
     bytes += state.bytes;
     busy += state.is_busy();

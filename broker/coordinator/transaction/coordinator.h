@@ -140,10 +140,10 @@ class TransactionCoordinator {
   // Answers from memory, which a replaced coordinator can do, too. `result`: an Answer or an error.
   template <class Answer, class Result>
   bool AnswerUnproved(TransactionReply<Answer>& reply, Result result) {
-    output_.answers.push_back([to = std::move(reply), what = std::move(result)](
-                                  const absl::Status& stored) mutable {
-      stored.ok() ? to(std::move(what)) : to(stored);
-    });
+    output_.answers.push_back(
+        [to = std::move(reply), what = std::move(result)](const absl::Status& stored) mutable {
+          stored.ok() ? to(std::move(what)) : to(stored);
+        });
     return true;
   }
   // Answers once a record has shown that this is still the coordinator.
@@ -161,7 +161,7 @@ class TransactionCoordinator {
   std::set<std::string> busy_;  // Invariant: the ids with an unfinished transaction
 
   std::map<std::string, std::vector<Held>> held_;
-  size_t held_count_ = 0;        // Invariant: of all in held_; <= kHeldCommandsMax
+  size_t held_count_ = 0;  // Invariant: of all in held_; <= kHeldCommandsMax
   bool awaits_producer_id_ = false;
   std::set<std::string> woken_;  // changed since the last output, so markers or commands are due
 

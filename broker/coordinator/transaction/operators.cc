@@ -23,7 +23,8 @@ std::vector<const Transaction*> UnfinishedOf(const IdState& state) {
   return unfinished;
 }
 
-TransactionDescription SummaryOfId(const std::string& name, const IdState& state, MonotonicTime now) {
+TransactionDescription SummaryOfId(const std::string& name, const IdState& state,
+                                   MonotonicTime now) {
   TransactionDescription summary = {.id = name, .phase = PhaseOfId(state)};
   if (const auto unfinished = UnfinishedOf(state); !unfinished.empty()) {
     summary.age = now - unfinished.front()->began;
@@ -53,7 +54,8 @@ std::vector<TransactionDescription> TransactionCoordinator::List(
     const TransactionFilter& filter, const std::function<bool(const std::string&)>& visible,
     MonotonicTime now) const {
   std::vector<TransactionDescription> listed;
-  for (auto it = ids_.upper_bound(filter.after); it != ids_.end() && listed.size() < filter.count_max; ++it) {
+  for (auto it = ids_.upper_bound(filter.after);
+       it != ids_.end() && listed.size() < filter.count_max; ++it) {
     const auto& [name, state] = *it;
     if ((filter.include_finished || state.is_busy()) &&
         (filter.producers.empty() || UsesOneOf(state, filter.producers)) && visible(name)) {
@@ -94,9 +96,10 @@ bool TransactionCoordinator::Decide(AbortTransactionCommand& command) {
                             "ends as soon as its partitions have leaders."));
   }
   if (producer != nullptr && *producer != id->second.open->producer) {
-    return Answer(command.reply,
-                  MakeError(Reason::kProducerFenced,
-                            "The producer's open transaction has another epoch, so it wasn't aborted."));
+    return Answer(
+        command.reply,
+        MakeError(Reason::kProducerFenced,
+                  "The producer's open transaction has another epoch, so it wasn't aborted."));
   }
   Abort(*id);
   return Answer(command.reply, true);

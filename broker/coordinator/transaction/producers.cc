@@ -81,19 +81,21 @@ bool TransactionCoordinator::AnswerWithPair(Id& id, TransactionReply<ProducerPai
 bool TransactionCoordinator::Decide(InitProducerCommand& command) {
   Id* id = Find(command.id);
   if (id == nullptr) {
-    if (absl::Status room = MakeRoom(1, 0, command.id); !room.ok()) return Answer(command.reply, room);
+    if (absl::Status room = MakeRoom(1, 0, command.id); !room.ok())
+      return Answer(command.reply, room);
     const std::optional<ProducerId> fresh = NewProducerId(command.id);
     if (!fresh.has_value()) return false;
-    const ProducerState producer = {.current = {*fresh, ProducerEpoch(0)}, .timeout = command.timeout};
+    const ProducerState producer = {.current = {*fresh, ProducerEpoch(0)},
+                                    .timeout = command.timeout};
     Store(*ids_.emplace(command.id, IdState{.kind = producer}).first);
     return Answer(command.reply, producer.current);
   }
   IdState& state = id->second;
   if (state.producer() == nullptr) {
-    return Answer(command.reply,
-                  MakeError(Reason::kInvalidArgument,
-                            Cat("'", Shown(command.id), "' is the name of a writer that uses "
-                                "Transact. Choose another transactional id.")));
+    return Answer(command.reply, MakeError(Reason::kInvalidArgument,
+                                           Cat("'", Shown(command.id),
+                                               "' is the name of a writer that uses "
+                                               "Transact. Choose another transactional id.")));
   }
   ProducerState& producer = *state.producer();
   const bool is_repeated = command.current.has_value() && command.current == producer.previous;
@@ -126,7 +128,8 @@ absl::Status TransactionCoordinator::Extend(Id& id, const Participants& added) {
   IdState& state = id.second;
   std::set<Participant> fresh;
   for (const Participant& participant : added.all) {
-    if (!state.open || !state.open->participants.all.contains(participant)) fresh.insert(participant);
+    if (!state.open || !state.open->participants.all.contains(participant))
+      fresh.insert(participant);
   }
   if (state.open.has_value() && fresh.empty()) return absl::OkStatus();
   size_t count = 0;
@@ -137,10 +140,11 @@ absl::Status TransactionCoordinator::Extend(Id& id, const Participants& added) {
     groups += static_cast<size_t>(std::distance(some->lower_bound(std::string()), some->end()));
   }
   if (groups > kGroupsPerTransactionMax || count - groups > kPartitionsPerTransactionMax) {
-    return MakeError(Reason::kLimitExceeded,
-                     Cat("A transaction can have ", kPartitionsPerTransactionMax, " partitions and ",
-                         kGroupsPerTransactionMax, " groups. Use smaller transactions."),
-                     {{"limit", Cat(kPartitionsPerTransactionMax)}});
+    return MakeError(
+        Reason::kLimitExceeded,
+        Cat("A transaction can have ", kPartitionsPerTransactionMax, " partitions and ",
+            kGroupsPerTransactionMax, " groups. Use smaller transactions."),
+        {{"limit", Cat(kPartitionsPerTransactionMax)}});
   }
   CATAMARAN_RETURN_IF_ERROR(MakeRoom(0, ParticipantBytes(fresh.size()), id.first));
   ProducerState& producer = *state.producer();
@@ -164,7 +168,8 @@ bool TransactionCoordinator::Decide(PermitCommand& command) {
   } else if (!state.open || !std::all_of(asked.begin(), asked.end(), [&](const Participant& one) {
                return state.open->participants.all.contains(one);
              })) {
-    status = WrongState(command.id, "has no open transaction with this partition or group. Add it first.");
+    status = WrongState(command.id,
+                        "has no open transaction with this partition or group. Add it first.");
   }
   if (!status.ok()) return Answer(command.reply, status);
   if (AwaitsMarker(state, command.participants)) return false;
@@ -179,7 +184,8 @@ bool TransactionCoordinator::EndUnderPreviousPair(Id& id, EndTransactionCommand&
   if (command.commits == producer.previous_committed) return AnswerWithPair(id, command.reply);
   // After a timeout, Streams recovers from being fenced, but not from a wrong state.
   const bool by_holder = producer.previous_committed || producer.previous_aborted;
-  return Answer(command.reply, by_holder ? EndedOtherwise(id.first) : FencedProducer(id.first, command.producer));
+  return Answer(command.reply,
+                by_holder ? EndedOtherwise(id.first) : FencedProducer(id.first, command.producer));
 }
 
 bool TransactionCoordinator::Decide(EndTransactionCommand& command) {

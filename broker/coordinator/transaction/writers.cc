@@ -8,7 +8,8 @@ namespace {
 
 absl::Status NotAWriter(const std::string& id) {
   return MakeError(Reason::kInvalidArgument,
-                   Cat("'", Shown(id), "' is the transactional id of a Kafka producer. Choose "
+                   Cat("'", Shown(id),
+                       "' is the transactional id of a Kafka producer. Choose "
                        "another name for the writer."),
                    {{"field", "writer"}});
 }
@@ -16,14 +17,15 @@ absl::Status NotAWriter(const std::string& id) {
 absl::Status OtherSequence(const BeginWriteCommand& command, int64_t last) {
   const std::string what =
       last == 0 ? "has committed no transaction, or was idle for so long that it was forgotten"
-      : command.sequence == last
-          ? Cat("has committed other content as transaction ", last)
-          : Cat("has committed transaction ", last, " as its last one");
-  return MakeError(Reason::kVersionMismatch,
-                   Cat("Writer '", Shown(command.id), "' ", what, ", so transaction ", command.sequence,
-                       " was rejected. If another instance uses this name, stop one of them. "
-                       "Otherwise continue with ", last + 1, "."),
-                   {{"writer", Shown(command.id)}, {"last_sequence", Cat(last)}});
+      : command.sequence == last ? Cat("has committed other content as transaction ", last)
+                                 : Cat("has committed transaction ", last, " as its last one");
+  return MakeError(
+      Reason::kVersionMismatch,
+      Cat("Writer '", Shown(command.id), "' ", what, ", so transaction ", command.sequence,
+          " was rejected. If another instance uses this name, stop one of them. "
+          "Otherwise continue with ",
+          last + 1, "."),
+      {{"writer", Shown(command.id)}, {"last_sequence", Cat(last)}});
 }
 
 }  // namespace
@@ -62,11 +64,13 @@ bool TransactionCoordinator::Decide(BeginWriteCommand& command) {
     return Answer(command.reply, OtherSequence(command, last->sequence));
   }
   if (id != nullptr && id->second.ending.size() >= kEndingTransactionsMax) return false;
-  absl::Status room = MakeRoom(id == nullptr ? 1 : 0, ParticipantBytes(command.participants.all.size()), command.id);
+  absl::Status room = MakeRoom(id == nullptr ? 1 : 0,
+                               ParticipantBytes(command.participants.all.size()), command.id);
   if (spare_tickets_.empty() && writers_producers_.size() >= kRunningWritesMax) {
-    room = MakeError(Reason::kOverloaded,
-                     Cat("The coordinator runs ", kRunningWritesMax,
-                         " transactions of writers, which is its limit. Retry after a short pause."));
+    room =
+        MakeError(Reason::kOverloaded,
+                  Cat("The coordinator runs ", kRunningWritesMax,
+                      " transactions of writers, which is its limit. Retry after a short pause."));
   }
   if (!room.ok()) return Answer(command.reply, room);
   const std::optional<WriteTicket> ticket = TakeTicket(command.id);

@@ -110,7 +110,8 @@ absl::StatusOr<std::string> Encode(const Records& records, const PartitionRecord
   CATAMARAN_ASSIGN_OR_RETURN(std::string batch, builder.Build());
   // Only a batch that might be invalid is decoded again, for the verdict and its words.
   if (!is_plain || std::ssize(batch) > config.max_message_bytes) {
-    CATAMARAN_RETURN_IF_ERROR(ValidateBatch(batch, config, context, Dialect::kOurs, options.transactional));
+    CATAMARAN_RETURN_IF_ERROR(
+        ValidateBatch(batch, config, context, Dialect::kOurs, options.transactional));
   } else if (options.producer_id != kNoProducerId && !options.transactional) {
     CATAMARAN_RETURN_IF_ERROR(
         context.producer_ids->Check(options.producer_id, options.producer_epoch.value()));

@@ -10,7 +10,8 @@ namespace catamaran::broker {
 namespace {
 
 absl::Status CheckPeerCall(const CallContext& call, bool is_well_formed) {
-  if (!call.caller.is_broker) return MakeError(Reason::kPermissionDenied, "Only brokers can make this call.");
+  if (!call.caller.is_broker)
+    return MakeError(Reason::kPermissionDenied, "Only brokers can make this call.");
   if (is_well_formed) return absl::OkStatus();
   return MakeError(Reason::kInvalidArgument, "The request of another broker is malformed.");
 }
@@ -37,7 +38,8 @@ std::optional<TransactionPart> ParsePart(internal::v1::WritePartRequest& request
   for (auto& batch : *request.mutable_batches()) {
     const std::optional<Uuid> topic = Uuid::FromBytes(batch.topic_id());
     if (!topic.has_value()) return std::nullopt;
-    part.batches.push_back({{{*topic}, PartitionIndex(batch.partition())}, std::move(*batch.mutable_data())});
+    part.batches.push_back(
+        {{{*topic}, PartitionIndex(batch.partition())}, std::move(*batch.mutable_data())});
   }
   for (const auto& offset : offsets.offsets()) {
     const std::optional<Uuid> topic = Uuid::FromBytes(offset.topic_id());
@@ -45,8 +47,10 @@ std::optional<TransactionPart> ParsePart(internal::v1::WritePartRequest& request
     StoredOffset next = {.offset = Offset(offset.next().offset()),
                          .leader_epoch = LeaderEpoch(offset.next().leader_epoch()),
                          .metadata = offset.next().metadata()};
-    if (offset.next().has_tombstones_from()) next.tombstones_from = Offset(offset.next().tombstones_from());
-    part.offsets.emplace_back(TopicPartitionId{{*topic}, PartitionIndex(offset.partition())}, std::move(next));
+    if (offset.next().has_tombstones_from())
+      next.tombstones_from = Offset(offset.next().tombstones_from());
+    part.offsets.emplace_back(TopicPartitionId{{*topic}, PartitionIndex(offset.partition())},
+                              std::move(next));
     part.first_offsets.emplace_back(offset.first_offset());
   }
   return part;
@@ -58,20 +62,25 @@ void PeerApi::Permit(const CallContext& call, internal::v1::PermitRequest reques
                      Reply<internal::v1::PermitResponse> reply) {
   const std::optional<ProducerPair> producer = ParsePair(request.producer());
   std::optional<Participants> participants = ParseParticipants(request.participants());
-  if (absl::Status status = CheckPeerCall(call, producer && participants); !status.ok()) return reply(status);
+  if (absl::Status status = CheckPeerCall(call, producer && participants); !status.ok())
+    return reply(status);
   here_->Permit({request.id(), *producer, *std::move(participants), request.adds(),
-                 FillingResponse<TransactionNumber>(std::move(reply), [](TransactionNumber number, auto* out) {
-                   out->set_number(number.value());
-                 })});
+                 FillingResponse<TransactionNumber>(std::move(reply),
+                                                    [](TransactionNumber number, auto* out) {
+                                                      out->set_number(number.value());
+                                                    })});
 }
 
 void PeerApi::WritePart(const CallContext& call, internal::v1::WritePartRequest request,
                         Reply<internal::v1::WritePartResponse> reply) {
   std::optional<TransactionPart> part = ParsePart(request);
-  if (absl::Status status = CheckPeerCall(call, part.has_value()); !status.ok()) return reply(status);
-  here_->WritePart(*std::move(part), FillingResponse<std::vector<Offset>>(std::move(reply), [](const auto& offsets, auto* out) {
-                     for (const Offset offset : offsets) out->add_base_offsets(offset.value());
-                   }));
+  if (absl::Status status = CheckPeerCall(call, part.has_value()); !status.ok())
+    return reply(status);
+  here_->WritePart(*std::move(part), FillingResponse<std::vector<Offset>>(
+                                         std::move(reply), [](const auto& offsets, auto* out) {
+                                           for (const Offset offset : offsets)
+                                             out->add_base_offsets(offset.value());
+                                         }));
 }
 
 void PeerApi::WriteMarkers(const CallContext& call, internal::v1::WriteMarkersRequest request,
@@ -81,7 +90,8 @@ void PeerApi::WriteMarkers(const CallContext& call, internal::v1::WriteMarkersRe
   const absl::Status status = CheckPeerCall(call, producer && participants && request.number() > 0);
   if (!status.ok()) return reply(status);
   here_->WriteMarkers(
-      {{*producer, TransactionNumber(request.number()), request.commits()}, *std::move(participants)},
+      {{*producer, TransactionNumber(request.number()), request.commits()},
+       *std::move(participants)},
       FillingResponse<std::set<Participant>>(std::move(reply), [](const auto& marked, auto* out) {
         ToProto(Participants{.all = marked}, out->mutable_marked());
       }));
@@ -93,20 +103,24 @@ void PeerApi::Inquire(const CallContext& call, internal::v1::InquireRequest requ
   for (const auto& question : request.questions()) {
     const std::optional<ProducerPair> producer = ParsePair(question.producer());
     const std::optional<Participants> one = ParseParticipants(question.participant());
-    if (producer && one && one->all.size() == 1) command.inquiries.push_back({*producer, *one->all.begin()});
+    if (producer && one && one->all.size() == 1)
+      command.inquiries.push_back({*producer, *one->all.begin()});
   }
-  const absl::Status status = CheckPeerCall(call, std::ssize(command.inquiries) == request.questions_size());
+  const absl::Status status =
+      CheckPeerCall(call, std::ssize(command.inquiries) == request.questions_size());
   if (!status.ok()) return reply(status);
-  command.reply = FillingResponse<std::vector<size_t>>(std::move(reply), [](const auto& orphans, auto* out) {
-    for (const size_t index : orphans) out->add_orphans(static_cast<uint32_t>(index));
-  });
+  command.reply =
+      FillingResponse<std::vector<size_t>>(std::move(reply), [](const auto& orphans, auto* out) {
+        for (const size_t index : orphans) out->add_orphans(static_cast<uint32_t>(index));
+      });
   here_->Inquire(PartitionIndex(request.coordinator()), std::move(command));
 }
 
 void PeerApi::AbortProducer(const CallContext& call, internal::v1::AbortProducerRequest request,
                             Reply<internal::v1::AbortProducerResponse> reply) {
   const std::optional<ProducerPair> producer = ParsePair(request.producer());
-  if (absl::Status status = CheckPeerCall(call, producer.has_value()); !status.ok()) return reply(status);
+  if (absl::Status status = CheckPeerCall(call, producer.has_value()); !status.ok())
+    return reply(status);
   here_->AbortProducer(*producer, FillingResponse<bool>(std::move(reply), [](bool, auto*) {}));
 }
 

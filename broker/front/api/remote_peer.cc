@@ -67,7 +67,8 @@ class RemotePeer final : public TransactionPeer {
     Call<internal::v1::InquireResponse>(
         Method::kInquire, request, kTransactionWaitMax, std::move(command.reply),
         [count = command.inquiries.size()](const auto& response) {
-          std::optional orphans = std::vector<size_t>(response.orphans().begin(), response.orphans().end());
+          std::optional orphans =
+              std::vector<size_t>(response.orphans().begin(), response.orphans().end());
           for (const size_t index : response.orphans()) {
             if (index >= count) orphans.reset();
           }
@@ -78,8 +79,9 @@ class RemotePeer final : public TransactionPeer {
   void AbortProducer(ProducerPair producer, Reply<bool> reply) override {
     internal::v1::AbortProducerRequest request;
     ToProto(producer, request.mutable_producer());
-    Call<internal::v1::AbortProducerResponse>(Method::kAbortProducer, request, kTransactionWaitMax, std::move(reply),
-        [](const auto&) { return std::optional(true); });
+    Call<internal::v1::AbortProducerResponse>(Method::kAbortProducer, request, kTransactionWaitMax,
+                                              std::move(reply),
+                                              [](const auto&) { return std::optional(true); });
   }
 
   void WritePart(TransactionPart part, Reply<std::vector<Offset>> reply) override {
@@ -87,7 +89,8 @@ class RemotePeer final : public TransactionPeer {
     Call<internal::v1::WritePartResponse>(
         Method::kWritePart, ToPartRequest(std::move(part)), kWritePartTimeMax, std::move(reply),
         [count](const auto& response) {
-          std::optional offsets = std::vector<Offset>(response.base_offsets().begin(), response.base_offsets().end());
+          std::optional offsets =
+              std::vector<Offset>(response.base_offsets().begin(), response.base_offsets().end());
           return offsets->size() == count ? offsets : std::nullopt;
         });
   }
@@ -109,9 +112,11 @@ class RemotePeer final : public TransactionPeer {
  private:
   // `parse` returns nullopt for a response that doesn't fit the request.
   template <class Response, class Request, class Answer, class Parse>
-  void Call(Method method, const Request& request, Duration wait, Reply<Answer> reply, Parse parse) {
+  void Call(Method method, const Request& request, Duration wait, Reply<Answer> reply,
+            Parse parse) {
     CallRemote<Response>(
-        *calls_, broker_, method, BrokerItself(), request, clock_->Now() + wait + kRemoteAnswerGrace,
+        *calls_, broker_, method, BrokerItself(), request,
+        clock_->Now() + wait + kRemoteAnswerGrace,
         [parse, reply = std::move(reply)](const absl::StatusOr<Response>& response) mutable {
           if (!response.ok()) return reply(response.status());
           std::optional<Answer> answer = parse(*response);

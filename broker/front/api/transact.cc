@@ -1,6 +1,6 @@
-// The steps: find the partitions, get a ticket from the coordinator, have each participant store its
-// part, and store the decision. A retry is recognized at the second step. So only a denial ends a
-// call before that: any other error might have appeared since the transaction was committed.
+// The steps: find the partitions, get a ticket from the coordinator, have each participant store
+// its part, and store the decision. A retry is recognized at the second step. So only a denial ends
+// a call before that: any other error might have appeared since the transaction was committed.
 #include "broker/front/api/transact.h"
 
 #include <map>
@@ -27,7 +27,8 @@ constexpr size_t kEncodedRecordOverheadBytes = 32;
 
 absl::Status CheckProgress(const v1::TransactRequest::Progress& progress) {
   CATAMARAN_RETURN_IF_ERROR(CheckGroupName(progress.group()));
-  if (progress.member_id().size() > kMemberIdBytesMax) return InvalidField("member_id", "is too long.");
+  if (progress.member_id().size() > kMemberIdBytesMax)
+    return InvalidField("member_id", "is too long.");
   const auto count = static_cast<size_t>(progress.partitions_size());
   if (count < 1 || count > kTransactPartitionsMax) {
     return InvalidField("progress", Cat("must have 1 to ", kTransactPartitionsMax, " partitions."));
@@ -48,9 +49,11 @@ absl::Status AsRejection(const absl::Status& failure) {
       reason != Reason::kProducerFenced && reason != Reason::kFencedEpoch) {
     return failure;
   }
-  return MakeError(Reason::kLeaderUnknown,
-                   Cat("The transaction was aborted, since a part of it couldn't be stored. Send it "
-                       "again after a short pause. That part's error: ", failure.message()));
+  return MakeError(
+      Reason::kLeaderUnknown,
+      Cat("The transaction was aborted, since a part of it couldn't be stored. Send it "
+          "again after a short pause. That part's error: ",
+          failure.message()));
 }
 
 // Its steps follow each other, on any threads.
@@ -58,13 +61,16 @@ class Transacting : public std::enable_shared_from_this<Transacting> {
  public:
   Transacting(const ApiContext* context, CallContext call, v1::TransactRequest request,
               Reply<v1::TransactResponse> reply)
-      : context_(context), call_(std::move(call)), request_(std::move(request)), reply_(std::move(reply)),
+      : context_(context),
+        call_(std::move(call)),
+        request_(std::move(request)),
+        reply_(std::move(reply)),
         is_small_(request_.ByteSizeLong() <= kTransactInlineBytesMax) {}
 
   void Start() {
     Run([this] {
       request_.DiscardUnknownFields();
-      digest_ = Sha256(request_.SerializeAsString());
+      digest_ = Digest(ScramHash::kSha256, request_.SerializeAsString());
       Begin(/*is_refreshed=*/false);
     });
   }
@@ -95,7 +101,8 @@ class Transacting : public std::enable_shared_from_this<Transacting> {
       });
     }
     if (absl::IsPermissionDenied(refusal_)) return reply_(refusal_);
-    BeginWriteCommand command = {.id = request_.writer(), .sequence = request_.sequence(), .digest = digest_};
+    BeginWriteCommand command = {
+        .id = request_.writer(), .sequence = request_.sequence(), .digest = digest_};
     if (refusal_.ok()) {
       for (const auto& [name, target] : targets_) {
         command.participants.all.insert(TopicPartitionId{target.topic->topic->id, name.second});
@@ -107,18 +114,22 @@ class Transacting : public std::enable_shared_from_this<Transacting> {
   }
 
   absl::Status FindTargets() {
-    std::map<std::string_view, std::pair<CatalogTopicRef, PartitionIndex>> topics;  // and for no key
+    std::map<std::string_view, std::pair<CatalogTopicRef, PartitionIndex>>
+        topics;  // and for no key
     for (int32_t i = 0; i < request_.records_size(); ++i) {
       const v1::TransactRequest::Write& write = request_.records(i);
       auto& [topic, keyless] = topics[write.topic()];
       if (topic == nullptr) {
-        CATAMARAN_ASSIGN_OR_RETURN(topic, FindTopic(*context_, call_.caller, Operation::kWrite, write.topic()));
-        keyless = PartitionIndex(static_cast<int32_t>(context_->random->Below(topic->topic->partitions.size())));
+        CATAMARAN_ASSIGN_OR_RETURN(
+            topic, FindTopic(*context_, call_.caller, Operation::kWrite, write.topic()));
+        keyless = PartitionIndex(
+            static_cast<int32_t>(context_->random->Below(topic->topic->partitions.size())));
       }
       const auto count = static_cast<int32_t>(topic->topic->partitions.size());
-      const PartitionIndex partition = write.has_partition()       ? PartitionIndex(write.partition())
-                                       : write.record().has_key() ? PartitionForKey(write.record().key(), count)
-                                                                  : keyless;
+      const PartitionIndex partition = write.has_partition() ? PartitionIndex(write.partition())
+                                       : write.record().has_key()
+                                           ? PartitionForKey(write.record().key(), count)
+                                           : keyless;
       if (partition.value() < 0 || partition.value() >= count) {
         return context_->catalog->CheckLeader(*topic, partition);
       }
@@ -127,7 +138,8 @@ class Transacting : public std::enable_shared_from_this<Transacting> {
       target.indexes.push_back(i);
       if (targets_.size() > kTransactPartitionsMax) {
         return MakeError(Reason::kLimitExceeded,
-                         Cat("A call of Transact can write to ", kTransactPartitionsMax, " partitions. Use smaller transactions."),
+                         Cat("A call of Transact can write to ", kTransactPartitionsMax,
+                             " partitions. Use smaller transactions."),
                          {{"limit", Cat(kTransactPartitionsMax)}});
       }
     }
@@ -136,7 +148,8 @@ class Transacting : public std::enable_shared_from_this<Transacting> {
 
   absl::Status FindProgress() {
     const v1::TransactRequest::Progress& progress = request_.progress();
-    CATAMARAN_RETURN_IF_ERROR(context_->authorizer->Authorize(call_.caller, Operation::kRead, GroupNamed(progress.group())));
+    CATAMARAN_RETURN_IF_ERROR(context_->authorizer->Authorize(call_.caller, Operation::kRead,
+                                                              GroupNamed(progress.group())));
     whole_.group = progress.group();
     whole_.member_id = progress.member_id();
     whole_.member_epoch = progress.member_epoch();
@@ -145,10 +158,12 @@ class Transacting : public std::enable_shared_from_this<Transacting> {
     for (const v1::TransactRequest::Processed& processed : progress.partitions()) {
       const v1::PartitionOffset& next = processed.next();
       CATAMARAN_ASSIGN_OR_RETURN(const TopicPartitionId partition,
-          FindPartition(*context_, *image, call_.caller, next.topic(), next.topic_id(), next.partition()));
+                                 FindPartition(*context_, *image, call_.caller, next.topic(),
+                                               next.topic_id(), next.partition()));
       if (!seen.insert(partition).second) return InvalidField("progress", "has a partition twice.");
       whole_.offsets.emplace_back(partition, *ToStoredOffset(next));
-      whole_.first_offsets.emplace_back(processed.has_first_offset() ? processed.first_offset() : -1);
+      whole_.first_offsets.emplace_back(processed.has_first_offset() ? processed.first_offset()
+                                                                     : -1);
     }
     return absl::OkStatus();
   }
@@ -164,10 +179,11 @@ class Transacting : public std::enable_shared_from_this<Transacting> {
     Run([this] {
       if (refusal_.ok()) refusal_ = EncodeTargets();
       if (!refusal_.ok()) return Finish(refusal_);
-      context_->transactions->Write(std::move(whole_), [self = shared_from_this()](const auto& stored) {
-        if (stored.ok()) self->NoteOffsets(*stored);
-        self->Finish(stored.status());
-      });
+      context_->transactions->Write(std::move(whole_),
+                                    [self = shared_from_this()](const auto& stored) {
+                                      if (stored.ok()) self->NoteOffsets(*stored);
+                                      self->Finish(stored.status());
+                                    });
     });
   }
 
@@ -190,11 +206,13 @@ class Transacting : public std::enable_shared_from_this<Transacting> {
           if (bytes > config.max_message_bytes && !part.indexes.empty()) break;
           part.indexes.push_back(*next);
         }
-        CATAMARAN_ASSIGN_OR_RETURN(std::string batch, Encode(records, part, config, options, *context_));
+        CATAMARAN_ASSIGN_OR_RETURN(std::string batch,
+                                   Encode(records, part, config, options, *context_));
         target.last_batch = whole_.batches.size();
         target.last_batch_records = std::ssize(part.indexes);
         whole_.batches.push_back({{target.topic->topic->id, name.second}, std::move(batch)});
-        options.base_sequence = AddSequence(options.base_sequence, static_cast<int32_t>(part.indexes.size()));
+        options.base_sequence =
+            AddSequence(options.base_sequence, static_cast<int32_t>(part.indexes.size()));
       }
     }
     return absl::OkStatus();
@@ -237,7 +255,8 @@ class Transacting : public std::enable_shared_from_this<Transacting> {
 
 absl::Status CheckTransact(const v1::TransactRequest& request) {
   if (request.sequence() < 1) {
-    return InvalidField("sequence", "must be 1 for a writer's first transaction, and then rise by one.");
+    return InvalidField("sequence",
+                        "must be 1 for a writer's first transaction, and then rise by one.");
   }
   if (request.records_size() > kRecordsPerRequestMax) {
     return InvalidField("records", Cat("can have at most ", kRecordsPerRequestMax, " entries."));

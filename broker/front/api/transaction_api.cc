@@ -29,14 +29,17 @@ constexpr char kTransactionTokenMark = 'a';
 // forwards the call. `seeker`: who must be allowed to do `operation` to the id.
 template <class Request, class Response, class Here>
 void AtCoordinator(const ApiContext* context, const CallContext& call, const CallContext& seeker,
-                   Method method, std::string id, Request request, Reply<Response> reply, Here here) {
+                   Method method, std::string id, Request request, Reply<Response> reply,
+                   Here here) {
   context->transactions->Locate(
       seeker, InfoOf(method).operation, id, /*create=*/method == Method::kTransact,
-      [=, request = std::move(request), reply = std::move(reply)](const absl::StatusOr<BrokerId>& coordinator) mutable {
+      [=, request = std::move(request),
+       reply = std::move(reply)](const absl::StatusOr<BrokerId>& coordinator) mutable {
         if (!coordinator.ok()) return reply(coordinator.status());
         if (*coordinator == context->self) return here(std::move(request), std::move(reply));
         if (call.forwarded || context->remote_calls == nullptr) {
-          return reply(CoordinatorChanges(kTransactionSubject, "another broker is now the coordinator"));
+          return reply(
+              CoordinatorChanges(kTransactionSubject, "another broker is now the coordinator"));
         }
         const MonotonicTime until = context->clock->Now() + kCoordinatorAnswerMax;
         CallRemote<Response>(*context->remote_calls, *coordinator, method, call.caller, request,
@@ -44,7 +47,8 @@ void AtCoordinator(const ApiContext* context, const CallContext& call, const Cal
       });
 }
 
-void ToSummary(const TransactionDescription& description, BrokerId self, v1::TransactionSummary* out) {
+void ToSummary(const TransactionDescription& description, BrokerId self,
+               v1::TransactionSummary* out) {
   constexpr std::chrono::milliseconds kMillisecond(1);
   static_assert(static_cast<int>(TransactionPhase::kAborted) + 1 == v1::TRANSACTION_STATE_ABORTED);
   out->set_id(description.id);
@@ -61,7 +65,9 @@ void ToSummary(const TransactionDescription& description, BrokerId self, v1::Tra
 }
 
 absl::StatusOr<TransactionFilter> ToTransactionFilter(const v1::ListTransactionsRequest& request) {
-  CATAMARAN_ASSIGN_OR_RETURN(const int32_t size, PageSizeOf(request.page_size(), kTransactionsPageSizeMax, kTransactionsPageSizeMax));
+  CATAMARAN_ASSIGN_OR_RETURN(
+      const int32_t size,
+      PageSizeOf(request.page_size(), kTransactionsPageSizeMax, kTransactionsPageSizeMax));
   const std::string& token = request.page_token();
   if (!token.empty() && token[0] != kTransactionTokenMark) return InvalidPageToken();
   if (request.producer_ids_size() > kListedProducersMax) {
@@ -77,23 +83,32 @@ absl::StatusOr<TransactionFilter> ToTransactionFilter(const v1::ListTransactions
 // Sorts the ids, and keeps the first `size`. A token in `page` says that some source has more.
 void CutTransactionPage(size_t size, v1::ListTransactionsResponse* page) {
   auto& listed = *page->mutable_transactions();
-  std::sort(listed.begin(), listed.end(), [](const auto& a, const auto& b) { return a.id() < b.id(); });
+  std::sort(listed.begin(), listed.end(),
+            [](const auto& a, const auto& b) { return a.id() < b.id(); });
   // While a coordinator changes, two brokers can list an id.
-  listed.erase(std::unique(listed.begin(), listed.end(), [](const auto& a, const auto& b) { return a.id() == b.id(); }), listed.end());
-  const bool has_more = std::ssize(listed) > static_cast<ptrdiff_t>(size) || !page->next_page_token().empty();
+  listed.erase(std::unique(listed.begin(), listed.end(),
+                           [](const auto& a, const auto& b) { return a.id() == b.id(); }),
+               listed.end());
+  const bool has_more =
+      std::ssize(listed) > static_cast<ptrdiff_t>(size) || !page->next_page_token().empty();
   while (std::ssize(listed) > static_cast<ptrdiff_t>(size)) listed.RemoveLast();
-  if (has_more && !listed.empty()) page->set_next_page_token(kTransactionTokenMark + listed.rbegin()->id());
+  if (has_more && !listed.empty())
+    page->set_next_page_token(kTransactionTokenMark + listed.rbegin()->id());
 }
 
-void ListTransactionsHere(const ApiContext* context, const CallContext& call, const TransactionFilter& filter,
+void ListTransactionsHere(const ApiContext* context, const CallContext& call,
+                          const TransactionFilter& filter,
                           Reply<v1::ListTransactionsResponse> reply) {
   context->transactions->List(
-      call, filter, [self = context->self, size = filter.count_max - 1, reply = std::move(reply)](const TransactionListing& listing) mutable {
+      call, filter,
+      [self = context->self, size = filter.count_max - 1,
+       reply = std::move(reply)](const TransactionListing& listing) mutable {
         v1::ListTransactionsResponse page;
         for (const auto& one : listing.transactions) ToSummary(one, self, page.add_transactions());
         CutTransactionPage(size, &page);
         if (!listing.is_whole) {
-          ToProto(CoordinatorChanges(kTransactionSubject, "some ids are still being loaded"), page.mutable_incomplete());
+          ToProto(CoordinatorChanges(kTransactionSubject, "some ids are still being loaded"),
+                  page.mutable_incomplete());
         }
         reply(std::move(page));
       });
@@ -103,14 +118,16 @@ void ListTransactionsHere(const ApiContext* context, const CallContext& call, co
 
 void TransactionApi::Transact(const CallContext& call, v1::TransactRequest request,
                               Reply<v1::TransactResponse> reply) {
-  absl::Status status = context_->transactions->Authorize(call, Operation::kWrite, request.writer());
+  absl::Status status =
+      context_->transactions->Authorize(call, Operation::kWrite, request.writer());
   if (status.ok()) status = CheckTransact(request);
   if (!status.ok()) return reply(status);
   std::string id = request.writer();
-  AtCoordinator(context_, call, call, Method::kTransact, std::move(id), std::move(request), std::move(reply),
-                [context = context_, call](v1::TransactRequest here, Reply<v1::TransactResponse> to) {
-                  RunTransact(context, call, std::move(here), std::move(to));
-                });
+  AtCoordinator(
+      context_, call, call, Method::kTransact, std::move(id), std::move(request), std::move(reply),
+      [context = context_, call](v1::TransactRequest here, Reply<v1::TransactResponse> to) {
+        RunTransact(context, call, std::move(here), std::move(to));
+      });
 }
 
 void TransactionApi::GetWriter(const CallContext& call, v1::GetWriterRequest request,
@@ -120,10 +137,12 @@ void TransactionApi::GetWriter(const CallContext& call, v1::GetWriterRequest req
     const bool is_new = ReasonOf(response.status()) == Reason::kUnknownTransaction;
     reply(is_new ? Response() : std::move(response));
   };
-  AtCoordinator(context_, call, call, Method::kGetWriter, request.writer(), request, std::move(reply),
+  AtCoordinator(
+      context_, call, call, Method::kGetWriter, request.writer(), request, std::move(reply),
       [context = context_, call](const v1::GetWriterRequest& here, Reply<Response> to) {
         context->transactions->GetWriter(
-            call, {here.writer(), [to = std::move(to)](const absl::StatusOr<WriterState>& writer) mutable {
+            call, {here.writer(),
+                   [to = std::move(to)](const absl::StatusOr<WriterState>& writer) mutable {
                      if (!writer.ok()) return to(writer.status());
                      Response response;
                      response.set_sequence(writer->sequence);
@@ -133,7 +152,8 @@ void TransactionApi::GetWriter(const CallContext& call, v1::GetWriterRequest req
       });
 }
 
-void TransactionApi::DescribeTransaction(const CallContext& call, v1::DescribeTransactionRequest request,
+void TransactionApi::DescribeTransaction(const CallContext& call,
+                                         v1::DescribeTransactionRequest request,
                                          Reply<v1::DescribeTransactionResponse> reply) {
   using Response = v1::DescribeTransactionResponse;
   const auto convert = [context = context_](const TransactionDescription& description) {
@@ -150,10 +170,13 @@ void TransactionApi::DescribeTransaction(const CallContext& call, v1::DescribeTr
     ToProto(partitions, *context->metadata->image(), response.mutable_partitions());
     return response;
   };
-  AtCoordinator(context_, call, call, Method::kDescribeTransaction, request.id(), request, std::move(reply),
-      [context = context_, call, convert](const v1::DescribeTransactionRequest& here, Reply<Response> to) {
+  AtCoordinator(
+      context_, call, call, Method::kDescribeTransaction, request.id(), request, std::move(reply),
+      [context = context_, call, convert](const v1::DescribeTransactionRequest& here,
+                                          Reply<Response> to) {
         context->transactions->Describe(
-            call, {here.id(), [convert, to = std::move(to)](const absl::StatusOr<TransactionDescription>& found) mutable {
+            call, {here.id(), [convert, to = std::move(to)](
+                                  const absl::StatusOr<TransactionDescription>& found) mutable {
                      found.ok() ? to(convert(*found)) : to(found.status());
                    }});
       });
@@ -162,11 +185,14 @@ void TransactionApi::DescribeTransaction(const CallContext& call, v1::DescribeTr
 void TransactionApi::AbortTransaction(const CallContext& call, v1::AbortTransactionRequest request,
                                       Reply<v1::AbortTransactionResponse> reply) {
   using Response = v1::AbortTransactionResponse;
-  AtCoordinator(context_, call, context_->transactions->ForAbort(call), Method::kAbortTransaction, request.id(), request, std::move(reply),
+  AtCoordinator(
+      context_, call, context_->transactions->ForAbort(call), Method::kAbortTransaction,
+      request.id(), request, std::move(reply),
       [context = context_, call](const v1::AbortTransactionRequest& here, Reply<Response> to) {
-        context->transactions->Abort(call, here.id(), [to = std::move(to)](const absl::StatusOr<bool>& aborted) mutable {
-          aborted.ok() ? to(Response()) : to(aborted.status());
-        });
+        context->transactions->Abort(
+            call, here.id(), [to = std::move(to)](const absl::StatusOr<bool>& aborted) mutable {
+              aborted.ok() ? to(Response()) : to(aborted.status());
+            });
       });
 }
 
@@ -175,26 +201,34 @@ void TransactionApi::ListTransactions(const CallContext& call, v1::ListTransacti
   using Page = v1::ListTransactionsResponse;
   absl::Status status = CheckAdmitted(*context_->authorizer, call.caller);
   if (status.ok()) status = context_->transactions->CheckEnabled();
-  const absl::StatusOr<TransactionFilter> filter = status.ok() ? ToTransactionFilter(request) : status;
+  const absl::StatusOr<TransactionFilter> filter =
+      status.ok() ? ToTransactionFilter(request) : status;
   if (!filter.ok()) return reply(filter.status());
   RemoteCalls* const others = context_->remote_calls;
-  if (call.forwarded || others == nullptr) return ListTransactionsHere(context_, call, *filter, std::move(reply));
+  if (call.forwarded || others == nullptr)
+    return ListTransactionsHere(context_, call, *filter, std::move(reply));
   const std::set<BrokerId> leaders = context_->transactions->Coordinators();
-  const auto join = Join<Page>::Of(leaders.size(), {}, [size = filter->count_max - 1, reply = std::move(reply)](Page all) mutable {
-    CutTransactionPage(size, &all);
-    reply(std::move(all));
-  });
+  const auto join =
+      Join<Page>::Of(leaders.size(), {},
+                     [size = filter->count_max - 1, reply = std::move(reply)](Page all) mutable {
+                       CutTransactionPage(size, &all);
+                       reply(std::move(all));
+                     });
   const auto add = [join](const absl::StatusOr<Page>& part) {
-    join->Add([&](Page& all) { part.ok() ? all.MergeFrom(*part) : ToProto(part.status(), all.mutable_incomplete()); });
+    join->Add([&](Page& all) {
+      part.ok() ? all.MergeFrom(*part) : ToProto(part.status(), all.mutable_incomplete());
+    });
   };
-  const MonotonicTime deadline = std::min(call.deadline, context_->clock->Now() + kTransactionListPatience);
+  const MonotonicTime deadline =
+      std::min(call.deadline, context_->clock->Now() + kTransactionListPatience);
   for (const BrokerId leader : leaders) {
     if (leader == kNoBroker) {
       add(CoordinatorChanges(kTransactionSubject, "some ids have no coordinator"));
     } else if (leader == context_->self) {
       ListTransactionsHere(context_, call, *filter, add);
     } else {
-      CallRemote<Page>(*others, leader, Method::kListTransactions, call.caller, request, deadline, add);
+      CallRemote<Page>(*others, leader, Method::kListTransactions, call.caller, request, deadline,
+                       add);
     }
   }
 }

@@ -14,7 +14,8 @@ absl::StatusOr<std::vector<Offset>> BaseOffsetsOf(const absl::StatusOr<AppendAns
   if (!answer.ok()) return answer.status();
   std::vector<Offset> offsets;
   for (const absl::StatusOr<ProduceOutcome>& outcome : *answer) {
-    if (outcome.ok() ? outcome->appended.duplicate : ReasonOf(outcome.status()) == Reason::kOutOfOrderSequence) {
+    if (outcome.ok() ? outcome->appended.duplicate
+                     : ReasonOf(outcome.status()) == Reason::kOutOfOrderSequence) {
       return MakeError(Reason::kProducerFenced, "Another client has used the producer id.");
     }
     if (!outcome.ok()) return outcome.status();
@@ -35,7 +36,8 @@ void TransactionNetwork::Inquire(PartitionIndex coordinator, InquireCommand comm
 }
 
 void TransactionNetwork::AbortProducer(ProducerPair producer, Reply<bool> reply) {
-  coordinators_->SubmitAt(CoordinatorOf(producer.id), AbortTransactionCommand{producer, std::move(reply)});
+  coordinators_->SubmitAt(CoordinatorOf(producer.id),
+                          AbortTransactionCommand{producer, std::move(reply)});
 }
 
 void TransactionNetwork::WritePart(TransactionPart part, Reply<std::vector<Offset>> reply) {
@@ -90,7 +92,8 @@ void TransactionNetwork::AppendMarker(const PartitionAddress& address, const Mar
 
 void TransactionNetwork::WriteMarkers(MarkerOrder order, Reply<std::set<Participant>> reply) {
   const Marker& marker = order.marker;
-  const auto join = Join<std::set<Participant>>::Of(order.participants.all.size(), {}, std::move(reply));
+  const auto join =
+      Join<std::set<Participant>>::Of(order.participants.all.size(), {}, std::move(reply));
   for (const Participant& participant : order.participants.all) {
     const auto done = [join, participant](const auto& outcome) {
       join->Add([&](std::set<Participant>& marked) {
@@ -102,7 +105,8 @@ void TransactionNetwork::WriteMarkers(MarkerOrder order, Reply<std::set<Particip
       AppendMarker({partition->topic, partition->partition}, marker, std::nullopt, done);
     } else {
       const std::string& group = std::get<std::string>(participant);
-      groups().Submit(group, EndInGroupCommand{group, marker.producer.id, marker.number, marker.commits, done});
+      groups().Submit(
+          group, EndInGroupCommand{group, marker.producer.id, marker.number, marker.commits, done});
     }
   }
 }

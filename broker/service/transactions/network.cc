@@ -29,22 +29,24 @@ std::shared_ptr<TransactionNetwork> TransactionNetwork::Create(TransactionNetwor
     const auto self = weak.lock();
     if (self != nullptr && !self->stopped_) self->Deliver(id, order);
   };
-  network->coordinators_ = std::make_shared<TransactionCoordinators>(CoordinatorOptions<TransactionCoordinator>{
-      .executor = options.executor,
-      .clock = context->clock,
-      .metadata = context->metadata,
-      .catalog = context->catalog,
-      .replicas = context->replicas,
-      .clocks = options.clocks,
-      .topic = TransactionsTopic(),
-      .make_core = [limits = options.limits, seams] { return std::make_unique<TransactionCoordinator>(limits, seams); },
-      .on_output =
-          [counters = context->counters](const TransactionCoordinator::Output& output) {
-            counters->Add(Counter::kTransactionsCommitted, output.committed);
-            counters->Add(Counter::kTransactionsAborted, output.aborted);
-            counters->Add(Counter::kTransactionsTimedOut, output.timed_out);
-          },
-      .warn = options.warn});
+  network->coordinators_ =
+      std::make_shared<TransactionCoordinators>(CoordinatorOptions<TransactionCoordinator>{
+          .executor = options.executor,
+          .clock = context->clock,
+          .metadata = context->metadata,
+          .catalog = context->catalog,
+          .replicas = context->replicas,
+          .clocks = options.clocks,
+          .topic = TransactionsTopic(),
+          .make_core = [limits = options.limits,
+                        seams] { return std::make_unique<TransactionCoordinator>(limits, seams); },
+          .on_output =
+              [counters = context->counters](const TransactionCoordinator::Output& output) {
+                counters->Add(Counter::kTransactionsCommitted, output.committed);
+                counters->Add(Counter::kTransactionsAborted, output.aborted);
+                counters->Add(Counter::kTransactionsTimedOut, output.timed_out);
+              },
+          .warn = options.warn});
   return network;
 }
 
@@ -71,7 +73,8 @@ void TransactionNetwork::Deliver(const std::string& id, const MarkerOrder& order
   for (const Participant& participant : order.participants.all) {
     BrokerId leader = kNoBroker;
     if (const auto* partition = std::get_if<TopicPartitionId>(&participant)) {
-      if (image->revision() >= order.participants.revision && image->FindTopic(partition->topic) == nullptr) {
+      if (image->revision() >= order.participants.revision &&
+          image->FindTopic(partition->topic) == nullptr) {
         deleted.insert(participant);
         continue;
       }
@@ -80,7 +83,8 @@ void TransactionNetwork::Deliver(const std::string& id, const MarkerOrder& order
       leader = place->leader;
     } else if (ReasonOf(place.status()) == Reason::kUnknownTopic) {
       // No group was ever used. The next attempt finds its coordinator.
-      groups().Locate(std::get<std::string>(participant), /*create=*/true, kNever, [](const auto&) {});
+      groups().Locate(std::get<std::string>(participant), /*create=*/true, kNever,
+                      [](const auto&) {});
     }
     by_leader[leader].all.insert(participant);
   }
@@ -89,7 +93,8 @@ void TransactionNetwork::Deliver(const std::string& id, const MarkerOrder& order
     const size_t count = participants.all.size();
     Peer(leader)->WriteMarkers(
         {order.marker, std::move(participants)},
-        [coordinators = coordinators_, id, marker = order.marker, count](absl::StatusOr<std::set<Participant>> answer) {
+        [coordinators = coordinators_, id, marker = order.marker,
+         count](absl::StatusOr<std::set<Participant>> answer) {
           std::set<Participant> marked = std::move(answer).value_or(std::set<Participant>());
           const bool has_failed = marked.size() < count;
           coordinators->Submit(id, MarkedCommand{id, marker, std::move(marked), has_failed});
@@ -130,14 +135,17 @@ void TransactionNetwork::SpreadWith(BrokerId group_coordinator, TransactionPart 
     return reply(MakeError(Reason::kLeaderUnknown, "One of the partitions has no leader."));
   }
   using Offsets = absl::StatusOr<std::vector<Offset>>;
-  const auto join = Join<Offsets>::Of(shares.size(), std::vector<Offset>(batches.size()), std::move(reply));
+  const auto join =
+      Join<Offsets>::Of(shares.size(), std::vector<Offset>(batches.size()), std::move(reply));
   for (auto& [leader, share] : shares) {
-    Peer(leader)->WritePart(std::move(share.part), [join, indexes = std::move(share.indexes)](const Offsets& stored) {
-      join->Add([&](Offsets& all) {
-        if (all.ok() && !stored.ok()) all = stored.status();
-        for (size_t i = 0; all.ok() && i < indexes.size(); ++i) (*all)[indexes[i]] = (*stored)[i];
-      });
-    });
+    Peer(leader)->WritePart(std::move(share.part),
+                            [join, indexes = std::move(share.indexes)](const Offsets& stored) {
+                              join->Add([&](Offsets& all) {
+                                if (all.ok() && !stored.ok()) all = stored.status();
+                                for (size_t i = 0; all.ok() && i < indexes.size(); ++i)
+                                  (*all)[indexes[i]] = (*stored)[i];
+                              });
+                            });
   }
 }
 

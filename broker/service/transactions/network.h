@@ -57,7 +57,8 @@ class TransactionNetwork final : public TransactionPeer,
 
  private:
   void Deliver(const std::string& id, const MarkerOrder& order);
-  void SpreadWith(BrokerId group_coordinator, TransactionPart whole, Reply<std::vector<Offset>> reply);
+  void SpreadWith(BrokerId group_coordinator, TransactionPart whole,
+                  Reply<std::vector<Offset>> reply);
 
   const TransactionNetworkOptions options_;
   const ServiceContext* const context_;

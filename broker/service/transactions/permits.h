@@ -30,10 +30,12 @@ class Permits {
     bool operator==(const Holder&) const = default;
   };
 
-  std::optional<TransactionNumber> Find(const Key& key, const Holder& holder, MonotonicTime now) const {
+  std::optional<TransactionNumber> Find(const Key& key, const Holder& holder,
+                                        MonotonicTime now) const {
     MutexLock lock(&mu_);
     const auto it = permits_.find(key);
-    if (it == permits_.end() || it->second.holder != holder || now - it->second.asked >= kPermitLife) {
+    if (it == permits_.end() || it->second.holder != holder ||
+        now - it->second.asked >= kPermitLife) {
       return std::nullopt;
     }
     return it->second.number;

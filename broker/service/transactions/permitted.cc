@@ -10,13 +10,16 @@ namespace catamaran::broker {
 namespace {
 
 // `command.reply` gets only rejections: whatever became of the call, nothing else was written.
-void AskForPermit(const ServiceContext& context, TransactionNetwork& network, PermitCommand command) {
+void AskForPermit(const ServiceContext& context, TransactionNetwork& network,
+                  PermitCommand command) {
   if (command.producer.id.value() < 0 || command.producer.epoch.value() < 0) {
     return command.reply(UnknownTransactionalId(command.id));
   }
   command.participants.revision = context.metadata->image()->revision();
-  command.reply = [reply = std::move(command.reply)](const absl::StatusOr<TransactionNumber>& number) mutable {
-    const bool is_unanswered = !number.ok() && (OutcomeOf(number.status()) == Outcome::kUnknown || ReasonOf(number.status()) == Reason::kShuttingDown);
+  command.reply = [reply = std::move(command.reply)](
+                      const absl::StatusOr<TransactionNumber>& number) mutable {
+    const bool is_unanswered = !number.ok() && (OutcomeOf(number.status()) == Outcome::kUnknown ||
+                                                ReasonOf(number.status()) == Reason::kShuttingDown);
     if (!is_unanswered) return reply(number);
     reply(CoordinatorChanges(kTransactionSubject, "it hasn't answered"));
   };
@@ -35,8 +38,8 @@ struct BatchToPermit {
 // Forgets the permits that partitions refuse.
 Reply<AppendAnswer> CheckingPermits(std::shared_ptr<TransactionNetwork> network,
                                     std::vector<BatchToPermit> batches, Reply<AppendAnswer> reply) {
-  return [network = std::move(network), batches = std::move(batches), reply = std::move(reply)](
-             absl::StatusOr<AppendAnswer> answer) mutable {
+  return [network = std::move(network), batches = std::move(batches),
+          reply = std::move(reply)](absl::StatusOr<AppendAnswer> answer) mutable {
     for (const BatchToPermit& batch : batches) {
       if (!answer.ok() || !batch.number || (*answer)[batch.index].ok()) continue;
       if (ReasonOf((*answer)[batch.index].status()) == Reason::kTransactionPending) {
@@ -60,25 +63,33 @@ void Transactions::Append(const CallContext& call, const TransactionalSender& se
     PartitionAddress& address = request.batches[i].partition;
     const absl::StatusOr<BatchHeader> header = ParseBatchHeader(request.batches[i].bytes);
     if (!allowed.ok()) address.topic = allowed;
-    if (!allowed.ok() || !header.ok() || !header->is_transactional() || header->is_control()) continue;
+    if (!allowed.ok() || !header.ok() || !header->is_transactional() || header->is_control())
+      continue;
     const auto found = FindLedPartition(*context_, call.caller, Operation::kWrite, address);
     const ProducerPair producer = {header->producer_id, header->producer_epoch};
     if (batches.empty()) command.producer = producer;
     if (!found.ok() || producer != command.producer) {
-      address.topic = !found.ok() ? found.status()
-                                  : MakeError(Reason::kInvalidRecord, "The batches of a transaction's request must have one producer id and epoch.");
+      address.topic =
+          !found.ok()
+              ? found.status()
+              : MakeError(
+                    Reason::kInvalidRecord,
+                    "The batches of a transaction's request must have one producer id and epoch.");
       continue;
     }
     const metadata::TopicState& topic = *found->topic->topic;
-    const LeaderEpoch leader_epoch = topic.partitions[static_cast<size_t>(address.partition.value())].leader_epoch;
-    BatchToPermit batch = {i, {producer.id, {topic.id, address.partition}}, {sender.id, producer.epoch, leader_epoch}};
+    const LeaderEpoch leader_epoch =
+        topic.partitions[static_cast<size_t>(address.partition.value())].leader_epoch;
+    BatchToPermit batch = {
+        i, {producer.id, {topic.id, address.partition}}, {sender.id, producer.epoch, leader_epoch}};
     batch.number = network_->permits().Find(batch.key, batch.holder, now);
     if (!batch.number.has_value()) command.participants.all.insert(batch.key.second);
     batches.push_back(std::move(batch));
   }
   command.reply = [this, call, now, adds = sender.adds, batches = std::move(batches),
                    request = std::move(request), dispatched = std::move(dispatched),
-                   reply = std::move(reply)](const absl::StatusOr<TransactionNumber>& permit) mutable {
+                   reply =
+                       std::move(reply)](const absl::StatusOr<TransactionNumber>& permit) mutable {
     for (BatchToPermit& batch : batches) {
       AppendRequest::Batch& sent = request.batches[batch.index];
       if (!batch.number.has_value() && permit.ok()) {
@@ -103,7 +114,9 @@ void Transactions::Append(const CallContext& call, const TransactionalSender& se
 void Transactions::CommitOffsets(const CallContext& call, const TransactionalSender& sender,
                                  CommitCommand command) {
   absl::Status allowed = Authorize(call, Operation::kWrite, sender.id);
-  if (allowed.ok()) allowed = context_->authorizer->Authorize(call.caller, Operation::kRead, GroupNamed(command.group));
+  if (allowed.ok())
+    allowed =
+        context_->authorizer->Authorize(call.caller, Operation::kRead, GroupNamed(command.group));
   const auto place = network_->groups().Find(command.group);
   if (allowed.ok() && (!place.ok() || place->leader != context_->self)) {
     allowed = CoordinatorMoves("this broker isn't the coordinator");
@@ -113,7 +126,8 @@ void Transactions::CommitOffsets(const CallContext& call, const TransactionalSen
                           .producer = command.transaction->producer,
                           .participants = {.all = {command.group}},
                           .adds = sender.adds};
-  permit.reply = [network = network_, command = std::move(command)](const absl::StatusOr<TransactionNumber>& number) mutable {
+  permit.reply = [network = network_, command = std::move(command)](
+                     const absl::StatusOr<TransactionNumber>& number) mutable {
     if (!number.ok()) return command.reply(number.status());
     command.transaction->number = *number;
     std::string group = command.group;

@@ -24,7 +24,8 @@ absl::Status Transactions::CheckEnabled() const {
 
 absl::Status Transactions::Authorize(const CallContext& call, Operation operation,
                                      const std::string& id) const {
-  CATAMARAN_RETURN_IF_ERROR(context_->authorizer->Authorize(call.caller, operation, TransactionalIdNamed(id)));
+  CATAMARAN_RETURN_IF_ERROR(
+      context_->authorizer->Authorize(call.caller, operation, TransactionalIdNamed(id)));
   CATAMARAN_RETURN_IF_ERROR(CheckEnabled());
   if (IsPrintableName(id)) return absl::OkStatus();
   return MakeError(Reason::kInvalidArgument,
@@ -56,7 +57,8 @@ void Transactions::Locate(const CallContext& call, Operation operation, const st
 std::set<BrokerId> Transactions::Coordinators() const {
   std::set<BrokerId> leaders;
   if (const metadata::TopicRef topic = context_->metadata->image()->FindTopic(kTransactionsTopic)) {
-    for (const metadata::PartitionState& partition : topic->partitions) leaders.insert(partition.leader);
+    for (const metadata::PartitionState& partition : topic->partitions)
+      leaders.insert(partition.leader);
   }
   return leaders;
 }
@@ -64,13 +66,15 @@ std::set<BrokerId> Transactions::Coordinators() const {
 template <class Command>
 void Transactions::Submit(const CallContext& call, Operation operation, Command command) {
   std::string id = command.id;
-  if (absl::Status allowed = Authorize(call, operation, id); !allowed.ok()) return command.reply(allowed);
+  if (absl::Status allowed = Authorize(call, operation, id); !allowed.ok())
+    return command.reply(allowed);
   if constexpr (requires { command.participants; }) {
     command.participants.revision = context_->metadata->image()->revision();
     for (const Participant& participant : command.participants.all) {
       const auto* const group = std::get_if<std::string>(&participant);
       if (group == nullptr || IsPrintableName(*group)) continue;
-      return command.reply(MakeError(Reason::kInvalidArgument, "The group's name isn't valid.", {{"field", "group"}}));
+      return command.reply(MakeError(Reason::kInvalidArgument, "The group's name isn't valid.",
+                                     {{"field", "group"}}));
     }
   }
   network_->coordinators().Submit(std::move(id), std::move(command));
@@ -80,7 +84,8 @@ void Transactions::Init(const CallContext& call, InitProducerCommand command) {
   absl::Status status = Authorize(call, Operation::kWrite, command.id);
   if (status.ok() && (command.timeout <= Duration(0) || command.timeout > kTransactionTimeoutMax)) {
     const int64_t max = kTransactionTimeoutMax / std::chrono::milliseconds(1);
-    status = MakeError(Reason::kInvalidArgument, Cat("A transaction's timeout must be 1 to ", max, " ms."),
+    status = MakeError(Reason::kInvalidArgument,
+                       Cat("A transaction's timeout must be 1 to ", max, " ms."),
                        {{"timeout_ms_max", Cat(max)}});
   }
   if (!status.ok()) return command.reply(status);
@@ -138,21 +143,28 @@ CallContext Transactions::ForAbort(const CallContext& call) const {
 }
 
 void Transactions::Abort(const CallContext& call, const std::string& id, Reply<bool> reply) {
-  if (absl::Status allowed = Authorize(ForAbort(call), Operation::kWrite, id); !allowed.ok()) return reply(allowed);
-  reply = Audited(context_->guards.audit, call.caller, {{"abort_transaction", "transactional id", id}}, std::move(reply));
+  if (absl::Status allowed = Authorize(ForAbort(call), Operation::kWrite, id); !allowed.ok())
+    return reply(allowed);
+  reply = Audited(context_->guards.audit, call.caller,
+                  {{"abort_transaction", "transactional id", id}}, std::move(reply));
   network_->coordinators().Submit(id, AbortTransactionCommand{id, std::move(reply)});
 }
 
-void Transactions::AbortProducer(const CallContext& call, ProducerPair producer, Reply<bool> reply) {
-  absl::Status status = context_->authorizer->Authorize(call.caller, Operation::kAlter, kTheCluster);
+void Transactions::AbortProducer(const CallContext& call, ProducerPair producer,
+                                 Reply<bool> reply) {
+  absl::Status status =
+      context_->authorizer->Authorize(call.caller, Operation::kAlter, kTheCluster);
   if (status.ok()) status = CheckEnabled();
-  if (status.ok() && (producer.id.value() < 0 || producer.epoch.value() < 0 || Coordinators().empty())) {
+  if (status.ok() &&
+      (producer.id.value() < 0 || producer.epoch.value() < 0 || Coordinators().empty())) {
     status = MakeError(Reason::kInvalidTransactionState, "This producer has no open transaction.");
   }
   if (!status.ok()) return reply(status);
   reply = Audited(context_->guards.audit, call.caller,
-                  {{"abort_transaction", "cluster", "", Cat("producer ", producer.id.value())}}, std::move(reply));
-  network_->PeerOfCoordinator(CoordinatorOf(producer.id))->AbortProducer(producer, std::move(reply));
+                  {{"abort_transaction", "cluster", "", Cat("producer ", producer.id.value())}},
+                  std::move(reply));
+  network_->PeerOfCoordinator(CoordinatorOf(producer.id))
+      ->AbortProducer(producer, std::move(reply));
 }
 
 void Transactions::List(const CallContext& call, TransactionFilter filter,
@@ -164,7 +176,8 @@ void Transactions::List(const CallContext& call, TransactionFilter filter,
     return authorizer->May(caller, Operation::kDescribe, TransactionalIdNamed(id));
   };
   network_->coordinators().Visit(
-      [listing, visible, clock = context_->clock, filter = std::move(filter)](const TransactionCoordinator& core) {
+      [listing, visible, clock = context_->clock,
+       filter = std::move(filter)](const TransactionCoordinator& core) {
         for (TransactionDescription& one : core.List(filter, visible, clock->Now())) {
           listing->transactions.push_back(std::move(one));
         }

@@ -55,7 +55,8 @@ struct OpenTransactionStats {
 class Transactions {
  public:
   // `context` must outlive it and the calls.
-  Transactions(const ServiceContext* context, std::shared_ptr<TransactionNetwork> network, std::shared_ptr<TransactionWatch> watch)
+  Transactions(const ServiceContext* context, std::shared_ptr<TransactionNetwork> network,
+               std::shared_ptr<TransactionWatch> watch)
       : context_(context), network_(std::move(network)), watch_(std::move(watch)) {}
 
   // Whether the cluster's feature level has transactions. Otherwise kUnsupportedVersion.

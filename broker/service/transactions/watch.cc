@@ -33,11 +33,14 @@ void TransactionWatch::Look() {
   network_->groups().Visit(
       [in_groups](const GroupCoordinator& core) {
         for (const PendingTransaction& one : core.PendingTransactions()) {
-          in_groups->push_back({.participant = one.group, .producer = one.producer, .number = one.number});
+          in_groups->push_back(
+              {.participant = one.group, .producer = one.producer, .number = one.number});
         }
       },
       [join, in_groups](bool) {
-        join->Add([&](Sightings& open) { open.insert(open.end(), in_groups->begin(), in_groups->end()); });
+        join->Add([&](Sightings& open) {
+          open.insert(open.end(), in_groups->begin(), in_groups->end());
+        });
       });
 }
 
@@ -65,7 +68,8 @@ void TransactionWatch::Ask(PartitionIndex coordinator, std::vector<Sighting> ope
   InquireCommand command;
   for (const Sighting& one : open) command.inquiries.push_back({one.producer, one.participant});
   // After an error, the next round asks again.
-  command.reply = [self = shared_from_this(), open = std::move(open)](const absl::StatusOr<std::vector<size_t>>& orphans) {
+  command.reply = [self = shared_from_this(),
+                   open = std::move(open)](const absl::StatusOr<std::vector<size_t>>& orphans) {
     if (!orphans.ok() || self->stopped_) return;
     for (const size_t index : *orphans) self->AbortOrphan(open[index]);
   };
@@ -77,17 +81,19 @@ void TransactionWatch::Ask(PartitionIndex coordinator, std::vector<Sighting> ope
 void TransactionWatch::AbortOrphan(const Sighting& orphan) {
   Counters* const counters = context_->counters;
   if (const auto* partition = std::get_if<TopicPartitionId>(&orphan.participant)) {
-    return network_->AppendMarker(
-        {partition->topic, partition->partition, orphan.leader_epoch}, {.producer = orphan.producer},
-        orphan.first_offset, [counters](const absl::StatusOr<ProduceOutcome>& outcome) {
-          if (outcome.ok() && !outcome->appended.duplicate) counters->Add(Counter::kTransactionsOrphaned);
-        });
+    return network_->AppendMarker({partition->topic, partition->partition, orphan.leader_epoch},
+                                  {.producer = orphan.producer}, orphan.first_offset,
+                                  [counters](const absl::StatusOr<ProduceOutcome>& outcome) {
+                                    if (outcome.ok() && !outcome->appended.duplicate)
+                                      counters->Add(Counter::kTransactionsOrphaned);
+                                  });
   }
   const std::string& group = std::get<std::string>(orphan.participant);
   network_->groups().Submit(
       group, EndInGroupCommand{group, orphan.producer.id, orphan.number, /*commits=*/false,
                                [counters](const absl::StatusOr<bool>& was_pending) {
-                                 if (was_pending.value_or(false)) counters->Add(Counter::kTransactionsOrphaned);
+                                 if (was_pending.value_or(false))
+                                   counters->Add(Counter::kTransactionsOrphaned);
                                }});
 }
 
@@ -95,7 +101,8 @@ OpenTransactionStats TransactionWatch::stats() const {
   const MonotonicTime now = context_->clock->Now();
   MutexLock lock(&mu_);
   OpenTransactionStats stats = {.open = std::ssize(first_seen_)};
-  for (const auto& [sighting, seen] : first_seen_) stats.oldest_age = std::max(stats.oldest_age, now - seen);
+  for (const auto& [sighting, seen] : first_seen_)
+    stats.oldest_age = std::max(stats.oldest_age, now - seen);
   return stats;
 }
 

@@ -34,9 +34,9 @@ class TransactionWatch : public std::enable_shared_from_this<TransactionWatch> {
   struct Sighting {
     Participant participant;
     ProducerPair producer;
-    Offset first_offset{0};        // in a partition
-    LeaderEpoch leader_epoch{0};   // the same
-    TransactionNumber number{0};   // in a group
+    Offset first_offset{0};       // in a partition
+    LeaderEpoch leader_epoch{0};  // the same
+    TransactionNumber number{0};  // in a group
     auto operator<=>(const Sighting&) const = default;
   };
 
