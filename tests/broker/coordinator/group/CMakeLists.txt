@@ -1,6 +1,6 @@
 catamaran_binary(
   NAME group_sim
-  SOURCES classic_sim.cc group_sim.cc group_sim_main.cc sim_coordinator.cc sim_member.cc
+  SOURCES classic_sim.cc group_sim.cc group_sim_main.cc sim_coordinator.cc sim_member.cc sim_transactions.cc
   DEPS catamaran_campaign catamaran_group
   GRPC)
 set(seeds 300)
@@ -9,3 +9,5 @@ if(CATAMARAN_SANITIZE)
 endif()
 catamaran_check(NAME group_sim COMMAND group_sim --seeds=${seeds} TIMEOUT 300 LABELS sim)
 catamaran_check(NAME group_sim_classic COMMAND group_sim --classic --seeds=${seeds} TIMEOUT 300 LABELS sim)
+math(EXPR seeds "${seeds} / 3")
+catamaran_check(NAME group_sim_transactions COMMAND group_sim --transactions --seeds=${seeds} TIMEOUT 300 LABELS sim)

@@ -21,7 +21,8 @@ std::string NameOf(const TopicPartitionId& partition) {
 
 }  // namespace
 
-GroupSim::GroupSim(uint64_t seed) : random_(seed), topics_(seed) {
+GroupSim::GroupSim(uint64_t seed, bool has_transactions) : random_(seed), topics_(seed) {
+  if (has_transactions) transactions_ = std::make_unique<SimTransactions>(this);
   topics_.Create("a", static_cast<int32_t>(random_.Between(1, 5)));
   if (random_.OneIn(2)) topics_.Create("b1", 3);
 }
@@ -34,6 +35,8 @@ Times GroupSim::Now() const {
 }
 
 bool GroupSim::is_idle() const {
+  // The last transactions must end.
+  if (transactions_ != nullptr && queue_.now() > kBegin + kDisturbed + kCalm / 2) return true;
   return queue_.now() > kBegin + kIdleFrom && queue_.now() < kBegin + kIdleTo;
 }
 
@@ -45,6 +48,7 @@ campaign::SeedResult GroupSim::Run() {
   NewCoordinator();
   for (int i = 0; i < 2; ++i) ChangeMembers();
   Disturb();
+  if (transactions_ != nullptr) Inquire();
   while (failure_.empty() && queue_.now() < kBegin + kDisturbed) {
     queue_.RunOne();
     CheckOwners();
@@ -75,7 +79,7 @@ void GroupSim::Disturb() {
       ChangeTopics();
       break;
     case 3:
-      ResetPosition();
+      if (transactions_ == nullptr) ResetPosition();
       break;
     case 4:
     case 5:
@@ -163,6 +167,11 @@ void GroupSim::NewCoordinator() {
   });
 }
 
+void GroupSim::Inquire() {
+  if (coordinators_.back()->serves()) transactions_->AbortOrphans(coordinators_.back()->core());
+  queue_.After(std::chrono::seconds(2), [this] { Inquire(); });
+}
+
 void GroupSim::OnCoordinatorGone(int32_t epoch) {
   if (epoch == log_.epoch() && coordinators_.back()->is_gone()) NewCoordinator();
 }
@@ -210,6 +219,7 @@ void GroupSim::OnStored(const GroupCoordinator& core) {
   const auto group = core.groups().find(kGroup);
   for (const auto& [partition, floor] : floors_) {
     if (floor == 0 || image()->FindPartition(partition) == nullptr) continue;
+    if (group != core.groups().end() && group->second.pending.contains(partition)) continue;
     const auto stored = group == core.groups().end() ? std::map<TopicPartitionId, StoredOffset>()
                                                      : group->second.offsets;
     const auto it = stored.find(partition);
@@ -247,6 +257,7 @@ void GroupSim::CheckSettled() {
   if (group == coordinator.core().groups().end() || PhaseOf(group->second) != GroupPhase::kStable) {
     return Fail("G8: the group isn't stable");
   }
+  if (transactions_ != nullptr) transactions_->CheckSettled(coordinator.core());
   std::set<TopicPartitionId> read;
   std::string states;
   for (const auto& member : members_) {

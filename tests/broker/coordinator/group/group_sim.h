@@ -73,6 +73,7 @@ class SimMember : public std::enable_shared_from_this<SimMember> {
     bool is_asked = false;
     bool finishing = false;
     int64_t stored = -1;
+    int64_t claim = 0;  // answers for an earlier one count for nothing
   };
   bool InSession() const;
   void Turn();  // again and again while it runs
@@ -82,7 +83,9 @@ class SimMember : public std::enable_shared_from_this<SimMember> {
   void GiveAllUp();
   void Follow();
   void Ask(const TopicPartitionId& partition);
+  Held* Find(const TopicPartitionId& partition, int64_t claim);
   void Handle();
+  void Transact();
   void CommitSome();
 
   GroupSim* const sim_;
@@ -103,11 +106,46 @@ class SimMember : public std::enable_shared_from_this<SimMember> {
   int64_t commit_ = 0;
   bool is_committing_ = false;
   MonotonicTime commit_at_;
+  int64_t last_claim_ = 0;
+  bool is_transacting_ = false;
+};
+
+// What a transaction coordinator does for calls of Transact, as a group sees it.
+class SimTransactions {
+ public:
+  struct Request {
+    std::string member_id;
+    int32_t member_epoch = 0;
+    PartitionOffsets offsets;
+    std::vector<Offset> first_offsets;
+  };
+
+  explicit SimTransactions(GroupSim* sim) : sim_(sim) {}
+  // Calls `done` after the decision. False: the transaction was aborted, or its answer got lost.
+  void Transact(Request request, std::function<void(bool)> done);
+  void AbortOrphans(const GroupCoordinator& core);
+  void CheckSettled(const GroupCoordinator& core) const;
+
+ private:
+  using Id = std::pair<ProducerId, TransactionNumber>;
+
+  bool IsUnlucky(uint64_t one_in);
+  void Decide(const Id& id, bool commits);
+  void MarkUntilDone(const Id& id, bool commits);
+  void Mark(const Id& id, bool commits);
+
+  GroupSim* const sim_;
+  int64_t last_producer_ = 0;
+  TransactionNumber last_number_{0};
+  std::vector<ProducerId> free_;  // all their transactions have markers
+  std::map<Id, std::pair<Request, std::function<void(bool)>>> undecided_;
+  std::set<Id> unmarked_;
+  std::map<TopicPartitionId, Offset> processed_;  // by committed transactions: everything below it
 };
 
 class GroupSim {
  public:
-  explicit GroupSim(uint64_t seed);
+  GroupSim(uint64_t seed, bool has_transactions);
   ~GroupSim();
   campaign::SeedResult Run();
 
@@ -120,6 +158,8 @@ class GroupSim {
   Times Now() const;
   const metadata::ImageRef& image() const { return topics_.image(); }
   bool calm() const { return calm_; }
+  // Null unless the members process records in transactions.
+  SimTransactions* transactions() { return transactions_.get(); }
   void Fail(const std::string& what);
   void OnCoordinatorGone(int32_t epoch);
   void OnStored(const GroupCoordinator& core);
@@ -142,6 +182,7 @@ class GroupSim {
   void ChangeMembers();
   void ChangeTopics();
   void ResetPosition();
+  void Inquire();
   void CheckOwners();
   void CheckSettled();
   std::shared_ptr<SimMember> Pick();
@@ -152,6 +193,7 @@ class GroupSim {
   TestTopics topics_;
   std::vector<std::shared_ptr<SimCoordinator>> coordinators_;  // the last is the log's leader
   std::vector<std::shared_ptr<SimMember>> members_;
+  std::unique_ptr<SimTransactions> transactions_;
   int next_member_ = 0;
   bool calm_ = false;
   std::string failure_;

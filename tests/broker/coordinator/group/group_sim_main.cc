@@ -8,18 +8,22 @@
 
 int main(int argc, char** argv) {
   bool classic = false;
+  bool transactions = false;
   catamaran::campaign::Simulation simulation{
       .name = "group_sim",
       .usage =
           "  --classic         the members use Kafka's classic protocol\n"
+          "  --transactions    the members process records in transactions\n"
           "In this program, the default of --start is 1.\n",
       .has_trace = false};
-  simulation.take_flag = [&classic](std::string_view flag) {
-    return classic = flag == "--classic";
+  simulation.take_flag = [&](std::string_view flag) {
+    classic |= flag == "--classic";
+    transactions |= flag == "--transactions";
+    return flag == "--classic" || flag == "--transactions";
   };
-  simulation.run = [&classic](uint64_t seed, bool) {
+  simulation.run = [&](uint64_t seed, bool) {
     using namespace catamaran::broker;
-    return classic ? RunClassicSim(seed) : GroupSim(seed).Run();
+    return classic ? RunClassicSim(seed) : GroupSim(seed, transactions).Run();
   };
   std::vector<std::string_view> arguments = {"--start=1"};
   arguments.insert(arguments.end(), argv + 1, argv + argc);

@@ -53,6 +53,12 @@ std::vector<Example> Examples() {
        ClassicMemberValue{
            {"i", "c", "h", kSessionTimeoutDefault, kRebalanceTimeoutDefault, {{"range", "\xfe"}}},
            "\xff"}},
+      {"group-pending",
+       {GroupRecordType::kPendingOffset, "hot", "", partition, ProducerId(7)},
+       PendingOffset{{.offset = Offset(1'000)}, ProducerEpoch(2), TransactionNumber(4), 1}},
+      {"group-ended",
+       {GroupRecordType::kEndedTransaction, "hot", "", {}, ProducerId(7)},
+       EndedValue{TransactionNumber(4)}},
   };
 }
 

@@ -149,7 +149,13 @@ void SimMember::Follow() {
                           self->Follow();
                         });
   }
-  for (const TopicPartitionId& partition : told_) held_.try_emplace(partition);
+  for (const TopicPartitionId& partition : told_)
+    held_.try_emplace(partition, Held{.claim = ++last_claim_});
+}
+
+SimMember::Held* SimMember::Find(const TopicPartitionId& partition, int64_t claim) {
+  const auto it = held_.find(partition);
+  return it != held_.end() && it->second.claim == claim ? &it->second : nullptr;
 }
 
 void SimMember::Ask(const TopicPartitionId& partition) {
@@ -160,24 +166,25 @@ void SimMember::Ask(const TopicPartitionId& partition) {
     FetchOffsetsCommand command;
     command.group = GroupSim::kGroup;
     command.partitions = PartitionSet{partition};
+    command.if_pending = FetchOffsetsCommand::IfPending::kWait;
     command.reply = [done = std::move(done), answer](absl::StatusOr<PartitionOffsets> result) {
       *answer = std::move(result);
       done();
     };
     core.FetchOffsets(std::move(command));
   };
-  auto again = [self = shared_from_this(), life = life_, partition] {
-    const auto it = self->held_.find(partition);
-    if (life == self->life_ && it != self->held_.end()) it->second.is_asked = false;
+  const int64_t claim = held_[partition].claim;
+  auto again = [self = shared_from_this(), claim, partition] {
+    if (Held* held = self->Find(partition, claim)) held->is_asked = false;
   };
   const int64_t floor = sim_->FloorOf(partition);
-  sim_->Send(call, [self = shared_from_this(), life = life_, partition, floor, answer, again] {
-    const auto it = self->held_.find(partition);
-    if (life != self->life_ || it == self->held_.end() || it->second.position.has_value()) return;
+  sim_->Send(call, [self = shared_from_this(), claim, partition, floor, answer, again] {
+    Held* const held = self->Find(partition, claim);
+    if (held == nullptr || held->position.has_value()) return;
     if (!answer->ok()) return again();
     const int64_t position = (*answer)->empty() ? 0 : (**answer)[0].second.offset.value();
     self->sim_->Fetched(partition, floor, position);
-    it->second.position = it->second.stored = position;
+    held->position = held->stored = position;
   });
   sim_->queue().After(kPatience, again);  // it may have got lost
 }
@@ -190,11 +197,37 @@ void SimMember::Handle() {
       if (!held.is_asked) Ask(partition);
       continue;
     }
-    if (sim_->is_idle()) continue;
+    if (sim_->is_idle() || sim_->transactions() != nullptr) continue;
     const int64_t next = *held.position + sim_->random().Between(0, 5);
     sim_->Handled(partition, *held.position, next);
     held.position = next;
   }
+  if (sim_->transactions() != nullptr && !sim_->is_idle() && !is_transacting_) Transact();
+}
+
+// Its position moves only after a success. CommitSome then acknowledges it, as a stream does.
+void SimMember::Transact() {
+  SimTransactions::Request request{id_, epoch_};
+  std::vector<int64_t> claims;
+  for (const auto& [partition, held] : held_) {
+    if (!held.position.has_value() || !sim_->random().OneIn(4)) continue;
+    const Offset first(*held.position);
+    request.offsets.push_back({partition, {.offset = first + sim_->random().Between(1, 5)}});
+    request.first_offsets.push_back(first);
+    claims.push_back(held.claim);
+  }
+  if (claims.empty()) return;
+  is_transacting_ = true;
+  sim_->transactions()->Transact(
+      request, [self = shared_from_this(), offsets = request.offsets, claims](bool committed) {
+        self->is_transacting_ = false;
+        for (size_t i = 0; i < offsets.size(); ++i) {
+          Held* const held = self->Find(offsets[i].first, claims[i]);
+          if (held == nullptr) continue;
+          held->position = offsets[i].second.offset.value();
+          if (!committed) *held = {.finishing = held->finishing, .claim = ++self->last_claim_};
+        }
+      });
 }
 
 void SimMember::CommitSome() {
