@@ -9,13 +9,11 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/connectivity"
-	"google.golang.org/grpc/peer"
 
 	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
 )
 
-// The time limit of an Admin's call or a Commit whose context has no deadline.
+// The time limit of an Admin's or Writer's call, or of a Commit, whose context has no deadline.
 const callTimeout = 30 * time.Second
 
 // Topic describes a topic.
@@ -33,8 +31,9 @@ type AdminOptions struct {
 	Security *Security // TLS and the login. Nil: neither.
 }
 
-// Admin manages topics, users, ACLs and quotas. It retries calls until their context is done, or for 30 seconds if the
-// context has no deadline. A retry never makes a change twice. All methods are safe for concurrent use.
+// Admin manages topics, transactions, users, ACLs and quotas. It retries calls until their context is done, or for 30
+// seconds if the context has no deadline. A retry never makes a change twice, except in AbortTransaction. All methods are
+// safe for concurrent use.
 type Admin struct{ connections *connections }
 
 // NewAdmin returns an admin client for the cluster of these brokers ("host:port"). It finds the others.
@@ -132,35 +131,23 @@ func callTopics[Request, Response any](
 }
 
 // call repeats an attempt until it has a result. That is safe since each change has a request id or is idempotent.
-func (a *Admin) call(ctx context.Context, attempt func(context.Context, *grpc.ClientConn, grpc.CallOption) error) error {
+func (a *Admin) call(ctx context.Context, attempt unaryAttempt) error {
 	ctx, cancel := withDefaultTimeout(ctx)
 	defer cancel()
-	deadline, _ := ctx.Deadline()
-	limitMax := time.Until(deadline)
-	if len(a.connections.list()) > 1 {
-		limitMax /= 2 // A broker that hangs must leave time for another one.
-	}
 	route := newRoute(a.connections)
+	limitMax := route.attemptLimit(ctx)
 	var uncertain *Error // The last error with an unknown outcome.
 	inDoubt := false     // An attempt with such an error was sent, so it might have made the change.
 	for {
-		attemptCtx, cancel := context.WithTimeout(ctx, min(route.patience(a.connections.firstResponseTimeout), limitMax))
-		var sentTo peer.Peer
-		err := attempt(attemptCtx, route.current, grpc.Peer(&sentTo))
-		if attemptCtx.Err() != nil {
-			route.silences++ // The call might just need longer.
-		}
-		cancel()
-		if err == nil {
-			route.reached()
+		failure, sent := route.try(ctx, limitMax, attempt)
+		if failure == nil {
 			return nil
 		}
-		if route.current.GetState() == connectivity.Shutdown {
+		if route.isClosed() {
 			return ErrClosed
 		}
-		failure := route.explain(err)
 		if failure.Outcome == Unknown {
-			uncertain, inDoubt = failure, inDoubt || sentTo.Addr != nil
+			uncertain, inDoubt = failure, inDoubt || sent
 		} else if inDoubt && deniesAccess[failure.Reason] { // For example, the change was the caller's own password.
 			failure.Outcome = Unknown
 			failure.Message += " An earlier attempt got no answer, and might have succeeded."

@@ -29,6 +29,10 @@ type ConsumerOptions struct {
 	SessionTimeout time.Duration // If the connection is broken for this long, other members get the partitions. 0: 45 s.
 	OnGap          func(Gap)     // Called by Next when records can't be read any more. Default: logs a warning.
 
+	// Also read the records of open and aborted transactions. Default: only committed records, so an open transaction
+	// holds back the later records of its partitions.
+	ReadUncommitted bool
+
 	ClientID string    // The name of this client for the brokers' quotas. Empty: "catamaran-go".
 	Security *Security // TLS and the login. Nil: neither.
 }
@@ -67,20 +71,29 @@ func NewConsumer(options ConsumerOptions) (*Consumer, error) {
 }
 
 func newConsumer(options ConsumerOptions, checkDelay time.Duration) (*Consumer, error) {
-	if options.Group == "" || len(options.Topics) == 0 {
-		return nil, invalid("group", "Group or Topics is empty. Set both.")
-	}
-	options.Topics = slices.Clone(options.Topics)
-	if options.OnGap == nil {
-		options.OnGap = func(gap Gap) { slog.Warn("catamaran: records can't be read any more", "gap", gap) }
-	}
-	connections, err := connect(options.Brokers, options.ClientID, options.Security)
+	connections, err := options.prepare()
 	if err != nil {
 		return nil, err
 	}
+	return startConsumer(connections, newMember(&options), checkDelay), nil
+}
+
+// prepare checks the options, adds their defaults, and returns the connections that they describe.
+func (o *ConsumerOptions) prepare() (*connections, error) {
+	if o.Group == "" || len(o.Topics) == 0 {
+		return nil, invalid("group", "Group or Topics is empty. Set both.")
+	}
+	o.Topics = slices.Clone(o.Topics)
+	if o.OnGap == nil {
+		o.OnGap = func(gap Gap) { slog.Warn("catamaran: records can't be read any more", "gap", gap) }
+	}
+	return connect(o.Brokers, o.ClientID, o.Security)
+}
+
+func startConsumer(connections *connections, m *member, checkDelay time.Duration) *Consumer {
 	ctx, cancel := context.WithCancel(context.Background())
 	c := &Consumer{
-		connections: connections, member: newMember(&options), commitTimeout: callTimeout, closeTimeout: closeTimeout,
+		connections: connections, member: m, commitTimeout: callTimeout, closeTimeout: closeTimeout,
 		cancel: cancel, done: make(chan struct{}),
 	}
 	watched := make(chan struct{})
@@ -94,7 +107,7 @@ func newConsumer(options ConsumerOptions, checkDelay time.Duration) (*Consumer, 
 		cancel()
 		<-watched
 	}()
-	return c, nil
+	return c
 }
 
 // Next returns the next record. It counts the previous one as processed. If ctx is done, it returns the error of ctx, even
@@ -150,6 +163,12 @@ func (c *Consumer) Commit(ctx context.Context) error {
 // if that commit fails. It waits for at most 15 seconds, or until ctx is done. If the group hasn't answered by then, the
 // partitions stay assigned until the session timeout.
 func (c *Consumer) Close(ctx context.Context) error {
+	defer c.connections.close()
+	return c.leave(ctx)
+}
+
+// leave is Close, but leaves the connections open.
+func (c *Consumer) leave(ctx context.Context) error {
 	wasRunning := c.member.leave()
 	var err error
 	if wasRunning && c.member.mightBeMember() {
@@ -162,7 +181,6 @@ func (c *Consumer) Close(ctx context.Context) error {
 	}
 	c.cancel()
 	<-c.done
-	c.connections.close()
 	if err == nil && wasRunning {
 		err = c.member.uncommitted()
 	}

@@ -38,6 +38,11 @@ const (
 	ReasonTopicExists       = "TOPIC_EXISTS"
 	ReasonUnauthenticated   = "UNAUTHENTICATED"
 	ReasonUnknownTopic      = "UNKNOWN_TOPIC"
+
+	ReasonInvalidTransactionState = "INVALID_TRANSACTION_STATE"
+	ReasonTransactionPending      = "TRANSACTION_PENDING"
+	ReasonUnknownTransaction      = "UNKNOWN_TRANSACTION"
+	ReasonVersionMismatch         = "VERSION_MISMATCH"
 )
 
 // Error is an error of a broker, or of the connection to it. Get it with errors.As.
@@ -60,6 +65,7 @@ var (
 	retriableReasons = map[string]bool{
 		"NOT_LEADER": true, "LEADER_UNKNOWN": true, "FENCED_EPOCH": true, "NOT_ENOUGH_REPLICAS": true, "OVERLOADED": true,
 		"QUOTA_EXCEEDED": true, "STORAGE_FULL": true, "DEADLINE_EXCEEDED": true, "SHUTTING_DOWN": true, "LOGIN_EXPIRED": true,
+		"TRANSACTION_PENDING": true,
 	}
 	unknownReasons = map[string]bool{
 		"INTERNAL": true, "STORAGE_FAILED": true, "OUTCOME_UNKNOWN": true, "CANCELLED": true,

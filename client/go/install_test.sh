@@ -41,14 +41,12 @@ import (
 var caFile, password, brokers = "", "", []string{}
 
 func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
-	defer stop()
-	for _, example := range []func(context.Context) error{Manage, Store, Read, Stubs} {
-		if err := example(ctx); errors.Is(err, context.Canceled) {
-			ctx = context.Background()
-		} else if err != nil {
+	for _, example := range []func(context.Context) error{Manage, Store, Read, Stubs, Write, Process} {
+		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+		if err := example(ctx); err != nil && !errors.Is(err, context.Canceled) {
 			panic(err)
 		}
+		stop()
 	}
 }
 PROGRAM
@@ -78,7 +76,9 @@ from_git() {
   GOPRIVATE=${REPOSITORY%/*} go get "$MODULE@$commit"
 }
 
-# The consumer's example runs until it's interrupted.
+catamaran() { "$build/client/cli/catamaran" --brokers "$ADDRESS" --quiet "$@"; }
+
+# run_program NUMBER: the examples of the consumer and of the loop run until they are interrupted.
 run_program() {
   local line printed=
   coproc timeout 60 ./program
@@ -86,10 +86,12 @@ run_program() {
   exec 3<&"${COPROC[0]}"
   while read -r line <&3; do
     printed+="$line; "
-    [[ $line != "car-1 is parked" ]] || kill -INT "$pid"
+    [[ $line != transaction* ]] || printed+="$(catamaran consume invoices --num 1); "
+    [[ $line != "car-1 is parked" && $line != transaction* ]] || kill -INT "$pid"
   done
   wait "$pid"
-  if [[ $printed != "stored in partition 0 at offset $1; car-1 is parked; group billing; " ]]; then
+  local expected="stored in partition 0 at offset 0; car-1 is parked; group billing; "
+  if [[ $printed != "${expected}transaction $1 ended at line 2; due; " ]]; then
     echo "The program printed: $printed" >&2
     exit 1
   fi
@@ -112,9 +114,9 @@ git -C "$folder/repository" -c user.name=test -c user.email=test@example.com com
 "$build/broker/catamarand" --data.directory="$folder/data" --listen.client="$ADDRESS" \
   --listen.peer="127.0.0.1:$peer" --listen.http="127.0.0.1:$http" >"$folder/log" 2>&1 &
 broker=$!
-"$build/client/cli/catamaran" --brokers "$ADDRESS" --quiet cluster info --wait 60s >/dev/null
+catamaran cluster info --wait 60s >/dev/null
 
-offset=0
+runs=0
 for way in from_checkout from_proxy_folder from_git; do
   mkdir -p "$folder/$way"
   cd "$folder/$way"
@@ -125,6 +127,9 @@ for way in from_checkout from_proxy_folder from_git; do
   "$way"
   go mod tidy
   go build -o program .
-  run_program $((offset++))
+  catamaran topic create invoices
+  run_program $((++runs))
+  for topic in cars invoices; do catamaran topic delete "$topic" --yes; done
+  catamaran group delete sales --yes
   echo "$way: the README's examples have run."
 done

@@ -20,17 +20,18 @@ const partialCommitInterval = time.Second
 // Progress is counted in versions: each processed record or gap makes a new one. A commit covers all progress up to a
 // version, which is also its id.
 type member struct {
-	options  *ConsumerOptions
-	now      func() time.Time
-	sendable signal
-	changed  signal // There might be something for Next or Commit.
+	options   *ConsumerOptions
+	transacts bool // Transactions commit its offsets, so its own commits can fail without harm.
+	now       func() time.Time
+	sendable  signal
+	changed   signal // There might be something for Next or Commit.
 
 	mu      sync.Mutex
 	token   []byte // Resumes the membership. Nil before the first stream, and with an older broker.
 	stream  memberStream
 	claims  map[topicPartition]*claim
-	inHand  step  // What the caller got last, until it counts as processed.
-	failure error // Why the member has ended, for all later calls.
+	inHand  []step // What the caller got last, until it counts as processed.
+	failure error  // Why the member has ended, for all later calls.
 	leaving bool
 
 	version   int64
@@ -61,10 +62,11 @@ type claim struct {
 
 // step is the progress that one record or gap makes.
 type step struct {
-	claim       *claim // Nil: no step.
+	claim       *claim
 	offset      int64
 	leaderEpoch int32
 	isGap       bool
+	isRepeated  bool  // The record was processed before, so the step only completes its message.
 	completes   int64 // The id of the message that it is the end of, if that is from this stream. Otherwise 0.
 }
 
@@ -78,28 +80,65 @@ func newMember(options *ConsumerOptions) *member {
 func (m *member) take(ctx context.Context) (*StoredRecord, *Gap, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.failure != nil {
-		return nil, nil, m.failure
-	}
-	m.process()
-	if err := ctx.Err(); err != nil {
+	if err := m.beginTake(ctx); err != nil {
 		return nil, nil, err
 	}
 	for len(m.stream.queue) > 0 {
-		first := m.stream.queue[0]
-		if records := first.message.GetRecords(); records != nil {
-			if record := m.takeRecord(records, first.claim); record != nil {
-				return record, nil, nil
-			}
-			continue
+		if record, gap, err := m.takeFirst(); record != nil || gap != nil || err != nil {
+			return record, gap, err
 		}
-		m.stream.dropFirst()
-		if gap := first.message.GetGap(); gap != nil {
-			return nil, m.takeGap(gap, first.claim), nil
-		}
-		return nil, nil, stoppedError(first.message.GetStopped())
 	}
 	return nil, nil, nil
+}
+
+// takeBunch is like take, but returns as much as one transaction can process. Nil: nothing has arrived.
+func (m *member) takeBunch(ctx context.Context, recordsMax int) (*bunch, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if err := m.beginTake(ctx); err != nil {
+		return nil, err
+	}
+	var b *bunch
+	for len(m.stream.queue) > 0 && (b == nil || len(b.records) < recordsMax && b.accepts(m.stream.queue[0])) {
+		first := m.stream.queue[0]
+		record, gap, err := m.takeFirst()
+		if err != nil {
+			return nil, err
+		}
+		if record == nil && gap == nil {
+			continue
+		}
+		if b == nil {
+			b = newBunch(m.options.Group, first.assignment)
+		}
+		if record != nil {
+			b.addRecord(record, first.message.GetRecords().GetTopicId())
+		} else {
+			b.addGap(gap, first.message.GetGap().GetTopicId(), m.inHand[len(m.inHand)-1].leaderEpoch)
+		}
+	}
+	return b, nil
+}
+
+func (m *member) beginTake(ctx context.Context) error {
+	if m.failure != nil {
+		return m.failure
+	}
+	m.process()
+	return ctx.Err()
+}
+
+// takeFirst takes from the first message in the queue. It returns nothing for a record that is skipped.
+func (m *member) takeFirst() (*StoredRecord, *Gap, error) {
+	first := m.stream.queue[0]
+	if records := first.message.GetRecords(); records != nil {
+		return m.takeRecord(records, first.claim), nil, nil
+	}
+	m.stream.dropFirst()
+	if gap := first.message.GetGap(); gap != nil {
+		return nil, m.takeGap(gap, first.claim), nil
+	}
+	return nil, nil, stoppedError(first.message.GetStopped())
 }
 
 // takeRecord returns nil for a record that was processed before the membership was resumed.
@@ -113,19 +152,24 @@ func (m *member) takeRecord(message *v1.ConsumeResponse_Records, c *claim) *Stor
 		next.completes = message.GetMessageId()
 		m.stream.dropFirst()
 	}
-	if c.version > 0 && next.offset <= c.offset && next.leaderEpoch <= c.leaderEpoch {
+	next.isRepeated = c.version > 0 && next.offset <= c.offset && next.leaderEpoch <= c.leaderEpoch
+	if next.isRepeated && len(m.inHand) == 0 { // An acknowledgment also covers all earlier messages.
 		m.acknowledge(next)
+	} else {
+		m.inHand = append(m.inHand, next)
+	}
+	if next.isRepeated {
 		return nil
 	}
-	m.inHand = next
 	return storedRecord(c.topic, c.partition, record)
 }
 
 func (m *member) takeGap(gap *v1.ConsumeResponse_Gap, c *claim) *Gap {
-	m.inHand = step{claim: c, offset: gap.GetResumesAt(), leaderEpoch: -1, isGap: true, completes: gap.GetMessageId()}
+	next := step{claim: c, offset: gap.GetResumesAt(), leaderEpoch: -1, isGap: true, completes: gap.GetMessageId()}
 	if c.version > 0 && c.offset == gap.GetResumesAt() {
-		m.inHand.leaderEpoch = c.leaderEpoch
+		next.leaderEpoch = c.leaderEpoch
 	}
+	m.inHand = append(m.inHand, next)
 	return &Gap{
 		Topic: gap.GetTopic(), Partition: gap.GetPartition(), Cause: gapCauses[gap.GetCause()],
 		Position: gap.GetPosition(), ResumesAt: gap.GetResumesAt(), Records: gap.GetRecords(),
@@ -146,18 +190,21 @@ func stoppedError(stopped *v1.ConsumeResponse_Stopped) *Error {
 
 // process counts what the caller has in hand as processed.
 func (m *member) process() {
-	done, c := m.inHand, m.inHand.claim
-	if c == nil {
+	if len(m.inHand) == 0 {
 		return
 	}
-	m.inHand = step{}
-	if m.holds(c) {
-		m.version++
-		c.version, c.offset, c.leaderEpoch, c.acknowledged = m.version, done.offset, done.leaderEpoch, false
-	} else if !done.isGap {
-		m.lose()
+	for _, done := range m.inHand {
+		switch c := done.claim; {
+		case done.isRepeated:
+		case m.holds(c):
+			m.version++
+			c.version, c.offset, c.leaderEpoch, c.acknowledged = m.version, done.offset, done.leaderEpoch, false
+		case !done.isGap:
+			m.lose()
+		}
+		m.acknowledge(done)
 	}
-	m.acknowledge(done)
+	m.inHand = m.inHand[:0]
 	if m.stream.returned > 0 && m.now().Sub(m.stream.uncommittedSince) >= partialCommitInterval {
 		m.stream.uncommittedSince = m.now()
 		m.commit()

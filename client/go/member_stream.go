@@ -24,6 +24,8 @@ type memberStream struct {
 	outbox    []*v1.ConsumeRequest
 	halfClose bool // After the outbox.
 
+	assignment *v1.ConsumeResponse_Assignment // The last one.
+
 	queue            []arrival // Not completely returned yet. The credit of the stream limits it.
 	returned         int       // Records of the first one.
 	uncommittedSince time.Time // When the first of them was returned, or the last commit for them was started.
@@ -31,8 +33,9 @@ type memberStream struct {
 
 // arrival is a message with records, a gap or a stopped partition.
 type arrival struct {
-	message *v1.ConsumeResponse
-	claim   *claim
+	message    *v1.ConsumeResponse
+	claim      *claim
+	assignment *v1.ConsumeResponse_Assignment // The last one before the message.
 }
 
 func (s *memberStream) dropFirst() {
@@ -50,6 +53,9 @@ func (m *member) open(func(error)) *v1.ConsumeRequest {
 	}
 	if m.options.StartAtEnd {
 		open.OffsetReset = v1.OffsetReset_OFFSET_RESET_LATEST
+	}
+	if m.options.ReadUncommitted {
+		open.IsolationLevel = v1.IsolationLevel_ISOLATION_LEVEL_READ_UNCOMMITTED
 	}
 	if m.token != nil {
 		open.Processed = m.offsets(func(c *claim) bool { return c.version > 0 })
@@ -160,7 +166,7 @@ func (m *member) enqueue(message *v1.ConsumeResponse, partition topicPartition) 
 	if c == nil {
 		c = &claim{topicPartition: partition}
 	}
-	m.stream.queue = append(m.stream.queue, arrival{message, c})
+	m.stream.queue = append(m.stream.queue, arrival{message, c, m.stream.assignment})
 	return c
 }
 
@@ -170,7 +176,7 @@ func (m *member) assign(assignment *v1.ConsumeResponse_Assignment) {
 	}
 	assigned, revoked := topicIDs(assignment.GetPartitions()), topicIDs(assignment.GetRevoked())
 	isFirst := !m.stream.joined
-	m.stream.joined = true
+	m.stream.joined, m.stream.assignment = true, assignment
 	for partition, c := range m.claims {
 		_, isRevoked := revoked[partition]
 		c.revoked = c.revoked || isRevoked || isFirst && !assignment.GetResumed()
@@ -244,6 +250,9 @@ func (m *member) answered(answer *v1.ConsumeResponse_Committed) {
 }
 
 func (m *member) warn(e *Error) {
+	if m.transacts {
+		return
+	}
 	slog.Warn("catamaran: offsets might not be committed", "group", m.options.Group, "reason", e.Reason, "cause", e.Message)
 }
 
@@ -260,7 +269,10 @@ func (m *member) ended(e *Error) streamEnd {
 	defer m.mu.Unlock()
 	defer m.changed.raise()
 	stream := m.stream
-	m.stream, m.inHand.completes = memberStream{}, 0
+	m.stream = memberStream{}
+	for i := range m.inHand {
+		m.inHand[i].completes = 0
+	}
 	for _, c := range m.claims {
 		c.messages, c.acknowledged = 0, false
 	}

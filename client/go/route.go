@@ -4,9 +4,14 @@ import (
 	"context"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/connectivity"
+	"google.golang.org/grpc/peer"
+	"google.golang.org/grpc/status"
 )
 
 // route chooses the broker for each attempt: the same one as long as it works, then the next one.
@@ -30,6 +35,40 @@ func (r *route) reached() {
 func (r *route) patience(usual time.Duration) time.Duration {
 	return max(usual, min(min(usual, silenceMax)<<min(r.silences, 16), silenceMax))
 }
+
+// unaryAttempt makes one call on the connection, with the option.
+type unaryAttempt func(context.Context, *grpc.ClientConn, grpc.CallOption) error
+
+// attemptLimit returns the longest time for one attempt of a call that starts now. ctx must have a deadline.
+func (r *route) attemptLimit(ctx context.Context) time.Duration {
+	deadline, _ := ctx.Deadline()
+	if len(r.connections.list()) > 1 {
+		return time.Until(deadline) / 2 // A broker that hangs must leave time for another one.
+	}
+	return time.Until(deadline)
+}
+
+// try makes one attempt at the current broker. After a failure, `sent` says whether the request might have reached it.
+func (r *route) try(ctx context.Context, limitMax time.Duration, attempt unaryAttempt) (failure *Error, sent bool) {
+	ctx, cancel := context.WithTimeout(ctx, min(r.patience(r.connections.firstResponseTimeout), limitMax))
+	defer cancel()
+	var sentTo peer.Peer
+	err := attempt(ctx, r.current, grpc.Peer(&sentTo))
+	if err == nil {
+		r.reached()
+		return nil, true
+	}
+	if ctx.Err() != nil {
+		r.silences++ // The call might just need longer.
+	}
+	// The broker's gRPC library doesn't read a request that is far above the limit.
+	if answer := status.Convert(err); answer.Code() == codes.ResourceExhausted && strings.Contains(answer.Message(), "larger than max") {
+		return newError("REQUEST_TOO_LARGE", answer.Message(), nil), true
+	}
+	return r.explain(err), sentTo.Addr != nil
+}
+
+func (r *route) isClosed() bool { return r.current.GetState() == connectivity.Shutdown }
 
 // explain converts the error of an attempt. A broker with a bad certificate is like one that is down, unless no other
 // broker can be reached.
@@ -65,6 +104,11 @@ func (r *route) moveOn(e *Error) time.Duration {
 	if r.failures%len(all) != 0 && e.Reason != "OVERLOADED" && e.Reason != "QUOTA_EXCEEDED" {
 		return 0
 	}
-	delay := min(retryDelayMin<<min(rounds, 10), retryDelayMax)
-	return max(delay/2+rand.N(delay/2), e.RetryDelay)
+	return max(retryDelay(rounds), e.RetryDelay)
+}
+
+// retryDelay returns a random pause that grows with the number of earlier pauses.
+func retryDelay(pauses int) time.Duration {
+	delay := min(retryDelayMin<<min(pauses, 10), retryDelayMax)
+	return delay/2 + rand.N(delay/2)
 }

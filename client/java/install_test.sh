@@ -20,6 +20,7 @@ address=127.0.0.1:$(free_port)
 "$build/broker/catamarand" --data.directory="$folder/data" --listen.client="$address" \
   --listen.http="127.0.0.1:$(free_port)" --listen.peer="127.0.0.1:$(free_port)" 2>"$folder/log" &
 broker=$!
+catamaran() { timeout 120 "$build/client/cli/catamaran" --brokers "$address" --quiet "$@"; }
 
 # block LANGUAGE NUMBER: that block of code in README.md.
 block() {
@@ -28,8 +29,8 @@ block() {
     inside' "$here/README.md"
 }
 
-# run NAME SOURCE PROTOBUF [DEPENDENCY]: the programs as a project with the jar that SOURCE has installed, and with a
-# topic and a group of their own. PROTOBUF is the start of the version that they must get.
+# run NAME SOURCE PROTOBUF [DEPENDENCY]: the programs as a project with the jar that SOURCE has installed, and with
+# names of their own. PROTOBUF is the start of the version that they must get.
 run() (
   mkdir -p "$folder/$1/src/main/java"
   cd "$folder/$1"
@@ -48,14 +49,20 @@ run() (
 </project>
 END
   local own="s/127.0.0.1:7400/$address/; s/\"cars\"/\"$1\"/; s/\"billing\"/\"$1\"/"
-  block java 1 | sed "$own" >src/main/java/Store.java
-  block java 2 | sed "$own" >src/main/java/Read.java
+  own+="; s/\"import\"/\"$1\"/; s/\"sales\"/\"$1-sales\"/; s/\"invoices\"/\"$1-invoices\"/"
+  local programs=(Store Read Write Sales) number=0
+  for program in "${programs[@]}"; do block java $((++number)) | sed "$own" >"src/main/java/$program.java"; done
   maven compile org.apache.maven.plugins:maven-dependency-plugin:3.9.0:copy-dependencies
   cmp target/dependency/catamaran-client-*.jar "$2"/target/catamaran-client-*.jar
   ls target/dependency/protobuf-java-"$3".*.jar
-  for program in Store Read; do timeout 120 java -cp "target/classes:target/dependency/*" "$program"; done | tee output
+  catamaran topic create "$1-invoices"
+  for program in "${programs[@]}"; do
+    timeout 120 java -cp "target/classes:target/dependency/*" "$program"
+  done | tee output
   grep -qx 'partition [01], offset 0' output
   grep -qx parked output
+  grep -qx 'transaction 1 ended at line 2' output
+  [[ $(catamaran consume "$1-invoices" --num 1) == sold ]]
 )
 
 git clone --quiet --depth 1 "file://$(git -C "$here" rev-parse --show-toplevel)" "$folder/clone"

@@ -314,6 +314,61 @@ func (x *ProducerIdentity) GetProducerEpoch() int32 {
 	return 0
 }
 
+// A transaction that is open in a partition.
+type OpenTransaction struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// ListTransactions finds its name by this id.
+	ProducerId int64 `protobuf:"varint,1,opt,name=producer_id,json=producerId,proto3" json:"producer_id,omitempty"`
+	// Offset of its first record there.
+	FirstOffset   int64 `protobuf:"varint,2,opt,name=first_offset,json=firstOffset,proto3" json:"first_offset,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OpenTransaction) Reset() {
+	*x = OpenTransaction{}
+	mi := &file_catamaran_v1_common_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OpenTransaction) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OpenTransaction) ProtoMessage() {}
+
+func (x *OpenTransaction) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_common_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OpenTransaction.ProtoReflect.Descriptor instead.
+func (*OpenTransaction) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_common_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *OpenTransaction) GetProducerId() int64 {
+	if x != nil {
+		return x.ProducerId
+	}
+	return 0
+}
+
+func (x *OpenTransaction) GetFirstOffset() int64 {
+	if x != nil {
+		return x.FirstOffset
+	}
+	return 0
+}
+
 // Information about a stored batch.
 type Receipt struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -340,7 +395,7 @@ type Receipt struct {
 
 func (x *Receipt) Reset() {
 	*x = Receipt{}
-	mi := &file_catamaran_v1_common_proto_msgTypes[1]
+	mi := &file_catamaran_v1_common_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -352,7 +407,7 @@ func (x *Receipt) String() string {
 func (*Receipt) ProtoMessage() {}
 
 func (x *Receipt) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_common_proto_msgTypes[1]
+	mi := &file_catamaran_v1_common_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -365,7 +420,7 @@ func (x *Receipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Receipt.ProtoReflect.Descriptor instead.
 func (*Receipt) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_common_proto_rawDescGZIP(), []int{1}
+	return file_catamaran_v1_common_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Receipt) GetBaseOffset() int64 {
@@ -438,7 +493,7 @@ type Error struct {
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_catamaran_v1_common_proto_msgTypes[2]
+	mi := &file_catamaran_v1_common_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -450,7 +505,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_common_proto_msgTypes[2]
+	mi := &file_catamaran_v1_common_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -463,7 +518,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_common_proto_rawDescGZIP(), []int{2}
+	return file_catamaran_v1_common_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Error) GetCode() int32 {
@@ -509,7 +564,11 @@ const file_catamaran_v1_common_proto_rawDesc = "" +
 	"\x10ProducerIdentity\x12\x1f\n" +
 	"\vproducer_id\x18\x01 \x01(\x03R\n" +
 	"producerId\x12%\n" +
-	"\x0eproducer_epoch\x18\x02 \x01(\x05R\rproducerEpoch\"\x8d\x02\n" +
+	"\x0eproducer_epoch\x18\x02 \x01(\x05R\rproducerEpoch\"U\n" +
+	"\x0fOpenTransaction\x12\x1f\n" +
+	"\vproducer_id\x18\x01 \x01(\x03R\n" +
+	"producerId\x12!\n" +
+	"\ffirst_offset\x18\x02 \x01(\x03R\vfirstOffset\"\x8d\x02\n" +
 	"\aReceipt\x12\x1f\n" +
 	"\vbase_offset\x18\x01 \x01(\x03R\n" +
 	"baseOffset\x12\x1f\n" +
@@ -565,19 +624,20 @@ func file_catamaran_v1_common_proto_rawDescGZIP() []byte {
 }
 
 var file_catamaran_v1_common_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_catamaran_v1_common_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
+var file_catamaran_v1_common_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
 var file_catamaran_v1_common_proto_goTypes = []any{
 	(Acks)(0),                // 0: catamaran.v1.Acks
 	(Durability)(0),          // 1: catamaran.v1.Durability
 	(IsolationLevel)(0),      // 2: catamaran.v1.IsolationLevel
 	(Compression)(0),         // 3: catamaran.v1.Compression
 	(*ProducerIdentity)(nil), // 4: catamaran.v1.ProducerIdentity
-	(*Receipt)(nil),          // 5: catamaran.v1.Receipt
-	(*Error)(nil),            // 6: catamaran.v1.Error
-	nil,                      // 7: catamaran.v1.Error.MetadataEntry
+	(*OpenTransaction)(nil),  // 5: catamaran.v1.OpenTransaction
+	(*Receipt)(nil),          // 6: catamaran.v1.Receipt
+	(*Error)(nil),            // 7: catamaran.v1.Error
+	nil,                      // 8: catamaran.v1.Error.MetadataEntry
 }
 var file_catamaran_v1_common_proto_depIdxs = []int32{
-	7, // 0: catamaran.v1.Error.metadata:type_name -> catamaran.v1.Error.MetadataEntry
+	8, // 0: catamaran.v1.Error.metadata:type_name -> catamaran.v1.Error.MetadataEntry
 	1, // [1:1] is the sub-list for method output_type
 	1, // [1:1] is the sub-list for method input_type
 	1, // [1:1] is the sub-list for extension type_name
@@ -598,7 +658,7 @@ func file_catamaran_v1_common_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_catamaran_v1_common_proto_rawDesc), len(file_catamaran_v1_common_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   4,
+			NumMessages:   5,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

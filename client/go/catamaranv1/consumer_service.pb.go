@@ -171,8 +171,10 @@ type FetchResponse struct {
 	NextOffsetEpoch *int32 `protobuf:"varint,7,opt,name=next_offset_epoch,json=nextOffsetEpoch,proto3,oneof" json:"next_offset_epoch,omitempty"`
 	// As in PartitionData.
 	TombstonesFrom *int64 `protobuf:"varint,8,opt,name=tombstones_from,json=tombstonesFrom,proto3,oneof" json:"tombstones_from,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The transaction that begins at last_stable_offset. Absent: none is open.
+	OpenTransaction *OpenTransaction `protobuf:"bytes,9,opt,name=open_transaction,json=openTransaction,proto3" json:"open_transaction,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *FetchResponse) Reset() {
@@ -261,6 +263,13 @@ func (x *FetchResponse) GetTombstonesFrom() int64 {
 	return 0
 }
 
+func (x *FetchResponse) GetOpenTransaction() *OpenTransaction {
+	if x != nil {
+		return x.OpenTransaction
+	}
+	return nil
+}
+
 var File_catamaran_v1_consumer_service_proto protoreflect.FileDescriptor
 
 const file_catamaran_v1_consumer_service_proto_rawDesc = "" +
@@ -277,7 +286,7 @@ const file_catamaran_v1_consumer_service_proto_rawDesc = "" +
 	"\vmax_wait_ms\x18\a \x01(\x05R\tmaxWaitMs\x12E\n" +
 	"\x0fisolation_level\x18\b \x01(\x0e2\x1c.catamaran.v1.IsolationLevelR\x0eisolationLevel\x12+\n" +
 	"\x0flast_read_epoch\x18\t \x01(\x05H\x00R\rlastReadEpoch\x88\x01\x01B\x12\n" +
-	"\x10_last_read_epoch\"\x89\x03\n" +
+	"\x10_last_read_epoch\"\xd3\x03\n" +
 	"\rFetchResponse\x124\n" +
 	"\arecords\x18\x01 \x03(\v2\x1a.catamaran.v1.StoredRecordR\arecords\x12\x1f\n" +
 	"\vnext_offset\x18\x02 \x01(\x03R\n" +
@@ -287,7 +296,8 @@ const file_catamaran_v1_consumer_service_proto_rawDesc = "" +
 	"\x10log_start_offset\x18\x05 \x01(\x03R\x0elogStartOffset\x12\x19\n" +
 	"\btopic_id\x18\x06 \x01(\fR\atopicId\x12/\n" +
 	"\x11next_offset_epoch\x18\a \x01(\x05H\x00R\x0fnextOffsetEpoch\x88\x01\x01\x12,\n" +
-	"\x0ftombstones_from\x18\b \x01(\x03H\x01R\x0etombstonesFrom\x88\x01\x01B\x14\n" +
+	"\x0ftombstones_from\x18\b \x01(\x03H\x01R\x0etombstonesFrom\x88\x01\x01\x12H\n" +
+	"\x10open_transaction\x18\t \x01(\v2\x1d.catamaran.v1.OpenTransactionR\x0fopenTransactionB\x14\n" +
 	"\x12_next_offset_epochB\x12\n" +
 	"\x10_tombstones_from2S\n" +
 	"\x0fConsumerService\x12@\n" +
@@ -308,21 +318,23 @@ func file_catamaran_v1_consumer_service_proto_rawDescGZIP() []byte {
 
 var file_catamaran_v1_consumer_service_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
 var file_catamaran_v1_consumer_service_proto_goTypes = []any{
-	(*FetchRequest)(nil),  // 0: catamaran.v1.FetchRequest
-	(*FetchResponse)(nil), // 1: catamaran.v1.FetchResponse
-	(IsolationLevel)(0),   // 2: catamaran.v1.IsolationLevel
-	(*StoredRecord)(nil),  // 3: catamaran.v1.StoredRecord
+	(*FetchRequest)(nil),    // 0: catamaran.v1.FetchRequest
+	(*FetchResponse)(nil),   // 1: catamaran.v1.FetchResponse
+	(IsolationLevel)(0),     // 2: catamaran.v1.IsolationLevel
+	(*StoredRecord)(nil),    // 3: catamaran.v1.StoredRecord
+	(*OpenTransaction)(nil), // 4: catamaran.v1.OpenTransaction
 }
 var file_catamaran_v1_consumer_service_proto_depIdxs = []int32{
 	2, // 0: catamaran.v1.FetchRequest.isolation_level:type_name -> catamaran.v1.IsolationLevel
 	3, // 1: catamaran.v1.FetchResponse.records:type_name -> catamaran.v1.StoredRecord
-	0, // 2: catamaran.v1.ConsumerService.Fetch:input_type -> catamaran.v1.FetchRequest
-	1, // 3: catamaran.v1.ConsumerService.Fetch:output_type -> catamaran.v1.FetchResponse
-	3, // [3:4] is the sub-list for method output_type
-	2, // [2:3] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	4, // 2: catamaran.v1.FetchResponse.open_transaction:type_name -> catamaran.v1.OpenTransaction
+	0, // 3: catamaran.v1.ConsumerService.Fetch:input_type -> catamaran.v1.FetchRequest
+	1, // 4: catamaran.v1.ConsumerService.Fetch:output_type -> catamaran.v1.FetchResponse
+	4, // [4:5] is the sub-list for method output_type
+	3, // [3:4] is the sub-list for method input_type
+	3, // [3:3] is the sub-list for extension type_name
+	3, // [3:3] is the sub-list for extension extendee
+	0, // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_catamaran_v1_consumer_service_proto_init() }

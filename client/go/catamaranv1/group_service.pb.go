@@ -2390,7 +2390,9 @@ type ConsumeResponse_Assignment struct {
 	ResumeToken []byte `protobuf:"bytes,4,opt,name=resume_token,json=resumeToken,proto3" json:"resume_token,omitempty"`
 	// In the first assignment of a stream: the member of Open.resume_token has kept its membership
 	// all the time. Then the offsets in Open.processed are committed, except those in `revoked`.
-	Resumed       bool `protobuf:"varint,5,opt,name=resumed,proto3" json:"resumed,omitempty"`
+	Resumed bool `protobuf:"varint,5,opt,name=resumed,proto3" json:"resumed,omitempty"`
+	// For TransactRequest.Progress.
+	MemberEpoch   int32 `protobuf:"varint,6,opt,name=member_epoch,json=memberEpoch,proto3" json:"member_epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2458,6 +2460,13 @@ func (x *ConsumeResponse_Assignment) GetResumed() bool {
 		return x.Resumed
 	}
 	return false
+}
+
+func (x *ConsumeResponse_Assignment) GetMemberEpoch() int32 {
+	if x != nil {
+		return x.MemberEpoch
+	}
+	return 0
 }
 
 // Records of one partition, in order.
@@ -3177,9 +3186,11 @@ type DescribeGroupResponse_Position struct {
 	// Time since the first of these records was stored, in milliseconds. -1: not known.
 	LagMs int64 `protobuf:"varint,5,opt,name=lag_ms,json=lagMs,proto3" json:"lag_ms,omitempty"`
 	// The member that this partition is assigned to. Empty: none.
-	MemberId      string `protobuf:"bytes,6,opt,name=member_id,json=memberId,proto3" json:"member_id,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	MemberId string `protobuf:"bytes,6,opt,name=member_id,json=memberId,proto3" json:"member_id,omitempty"`
+	// The transaction that holds back readers of committed records. Absent: none is open.
+	OpenTransaction *OpenTransaction `protobuf:"bytes,7,opt,name=open_transaction,json=openTransaction,proto3" json:"open_transaction,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *DescribeGroupResponse_Position) Reset() {
@@ -3254,6 +3265,13 @@ func (x *DescribeGroupResponse_Position) GetMemberId() string {
 	return ""
 }
 
+func (x *DescribeGroupResponse_Position) GetOpenTransaction() *OpenTransaction {
+	if x != nil {
+		return x.OpenTransaction
+	}
+	return nil
+}
+
 var File_catamaran_v1_group_service_proto protoreflect.FileDescriptor
 
 const file_catamaran_v1_group_service_proto_rawDesc = "" +
@@ -3312,7 +3330,7 @@ const file_catamaran_v1_group_service_proto_rawDesc = "" +
 	"partitions\x18\x01 \x03(\v2\x1d.catamaran.v1.TopicPartitionsR\n" +
 	"partitions\x12\x16\n" +
 	"\x06resume\x18\x02 \x01(\bR\x06resumeB\x06\n" +
-	"\x04kind\"\x89\r\n" +
+	"\x04kind\"\xac\r\n" +
 	"\x0fConsumeResponse\x12J\n" +
 	"\n" +
 	"assignment\x18\x01 \x01(\v2(.catamaran.v1.ConsumeResponse.AssignmentH\x00R\n" +
@@ -3328,7 +3346,7 @@ const file_catamaran_v1_group_service_proto_rawDesc = "" +
 	"intervalMs\x12!\n" +
 	"\fresume_token\x18\x02 \x01(\fR\vresumeToken\x1a\n" +
 	"\n" +
-	"\bStopping\x1a\xde\x01\n" +
+	"\bStopping\x1a\x81\x02\n" +
 	"\n" +
 	"Assignment\x12\x1b\n" +
 	"\tmember_id\x18\x01 \x01(\tR\bmemberId\x12=\n" +
@@ -3337,7 +3355,8 @@ const file_catamaran_v1_group_service_proto_rawDesc = "" +
 	"partitions\x127\n" +
 	"\arevoked\x18\x03 \x03(\v2\x1d.catamaran.v1.TopicPartitionsR\arevoked\x12!\n" +
 	"\fresume_token\x18\x04 \x01(\fR\vresumeToken\x12\x18\n" +
-	"\aresumed\x18\x05 \x01(\bR\aresumed\x1a\xf4\x01\n" +
+	"\aresumed\x18\x05 \x01(\bR\aresumed\x12!\n" +
+	"\fmember_epoch\x18\x06 \x01(\x05R\vmemberEpoch\x1a\xf4\x01\n" +
 	"\aRecords\x12\x1d\n" +
 	"\n" +
 	"message_id\x18\x01 \x01(\x03R\tmessageId\x12\x14\n" +
@@ -3463,7 +3482,7 @@ const file_catamaran_v1_group_service_proto_rawDesc = "" +
 	"\fmember_count\x18\x03 \x01(\x05R\vmemberCount\x122\n" +
 	"\x15coordinator_broker_id\x18\x04 \x01(\x05R\x13coordinatorBrokerId\",\n" +
 	"\x14DescribeGroupRequest\x12\x14\n" +
-	"\x05group\x18\x01 \x01(\tR\x05group\"\xf1\a\n" +
+	"\x05group\x18\x01 \x01(\tR\x05group\"\xbb\b\n" +
 	"\x15DescribeGroupResponse\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12.\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x18.catamaran.v1.GroupStateR\x05state\x12\x1f\n" +
@@ -3487,7 +3506,7 @@ const file_catamaran_v1_group_service_proto_rawDesc = "" +
 	"\x05owned\x18\b \x03(\v2\x1d.catamaran.v1.TopicPartitionsR\x05owned\x125\n" +
 	"\x06target\x18\t \x03(\v2\x1d.catamaran.v1.TopicPartitionsR\x06target\x121\n" +
 	"\x15last_heartbeat_ago_ms\x18\n" +
-	" \x01(\x03R\x12lastHeartbeatAgoMs\x1a\xea\x01\n" +
+	" \x01(\x03R\x12lastHeartbeatAgoMs\x1a\xb4\x02\n" +
 	"\bPosition\x12;\n" +
 	"\tcommitted\x18\x01 \x01(\v2\x1d.catamaran.v1.PartitionOffsetR\tcommitted\x12&\n" +
 	"\x0fcommitted_at_ms\x18\x02 \x01(\x03R\rcommittedAtMs\x12$\n" +
@@ -3495,7 +3514,8 @@ const file_catamaran_v1_group_service_proto_rawDesc = "" +
 	"\vlag_records\x18\x04 \x01(\x03R\n" +
 	"lagRecords\x12\x15\n" +
 	"\x06lag_ms\x18\x05 \x01(\x03R\x05lagMs\x12\x1b\n" +
-	"\tmember_id\x18\x06 \x01(\tR\bmemberId\"O\n" +
+	"\tmember_id\x18\x06 \x01(\tR\bmemberId\x12H\n" +
+	"\x10open_transaction\x18\a \x01(\v2\x1d.catamaran.v1.OpenTransactionR\x0fopenTransaction\"O\n" +
 	"\x12DeleteGroupRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12#\n" +
 	"\rvalidate_only\x18\x02 \x01(\bR\fvalidateOnly\"\x15\n" +
@@ -3585,6 +3605,7 @@ var file_catamaran_v1_group_service_proto_goTypes = []any{
 	(*Error)(nil),                              // 43: catamaran.v1.Error
 	(IsolationLevel)(0),                        // 44: catamaran.v1.IsolationLevel
 	(*StoredRecord)(nil),                       // 45: catamaran.v1.StoredRecord
+	(*OpenTransaction)(nil),                    // 46: catamaran.v1.OpenTransaction
 }
 var file_catamaran_v1_group_service_proto_depIdxs = []int32{
 	24, // 0: catamaran.v1.ConsumeRequest.open:type_name -> catamaran.v1.ConsumeRequest.Open
@@ -3637,29 +3658,30 @@ var file_catamaran_v1_group_service_proto_depIdxs = []int32{
 	3,  // 47: catamaran.v1.DescribeGroupResponse.Member.owned:type_name -> catamaran.v1.TopicPartitions
 	3,  // 48: catamaran.v1.DescribeGroupResponse.Member.target:type_name -> catamaran.v1.TopicPartitions
 	6,  // 49: catamaran.v1.DescribeGroupResponse.Position.committed:type_name -> catamaran.v1.PartitionOffset
-	4,  // 50: catamaran.v1.GroupService.Consume:input_type -> catamaran.v1.ConsumeRequest
-	8,  // 51: catamaran.v1.GroupService.GroupHeartbeat:input_type -> catamaran.v1.GroupHeartbeatRequest
-	10, // 52: catamaran.v1.GroupService.GroupSession:input_type -> catamaran.v1.GroupSessionRequest
-	12, // 53: catamaran.v1.GroupService.CommitOffsets:input_type -> catamaran.v1.CommitOffsetsRequest
-	14, // 54: catamaran.v1.GroupService.FetchOffsets:input_type -> catamaran.v1.FetchOffsetsRequest
-	16, // 55: catamaran.v1.GroupService.AlterOffsets:input_type -> catamaran.v1.AlterOffsetsRequest
-	18, // 56: catamaran.v1.GroupService.ListGroups:input_type -> catamaran.v1.ListGroupsRequest
-	20, // 57: catamaran.v1.GroupService.DescribeGroup:input_type -> catamaran.v1.DescribeGroupRequest
-	22, // 58: catamaran.v1.GroupService.DeleteGroup:input_type -> catamaran.v1.DeleteGroupRequest
-	5,  // 59: catamaran.v1.GroupService.Consume:output_type -> catamaran.v1.ConsumeResponse
-	9,  // 60: catamaran.v1.GroupService.GroupHeartbeat:output_type -> catamaran.v1.GroupHeartbeatResponse
-	11, // 61: catamaran.v1.GroupService.GroupSession:output_type -> catamaran.v1.GroupSessionResponse
-	13, // 62: catamaran.v1.GroupService.CommitOffsets:output_type -> catamaran.v1.CommitOffsetsResponse
-	15, // 63: catamaran.v1.GroupService.FetchOffsets:output_type -> catamaran.v1.FetchOffsetsResponse
-	17, // 64: catamaran.v1.GroupService.AlterOffsets:output_type -> catamaran.v1.AlterOffsetsResponse
-	19, // 65: catamaran.v1.GroupService.ListGroups:output_type -> catamaran.v1.ListGroupsResponse
-	21, // 66: catamaran.v1.GroupService.DescribeGroup:output_type -> catamaran.v1.DescribeGroupResponse
-	23, // 67: catamaran.v1.GroupService.DeleteGroup:output_type -> catamaran.v1.DeleteGroupResponse
-	59, // [59:68] is the sub-list for method output_type
-	50, // [50:59] is the sub-list for method input_type
-	50, // [50:50] is the sub-list for extension type_name
-	50, // [50:50] is the sub-list for extension extendee
-	0,  // [0:50] is the sub-list for field type_name
+	46, // 50: catamaran.v1.DescribeGroupResponse.Position.open_transaction:type_name -> catamaran.v1.OpenTransaction
+	4,  // 51: catamaran.v1.GroupService.Consume:input_type -> catamaran.v1.ConsumeRequest
+	8,  // 52: catamaran.v1.GroupService.GroupHeartbeat:input_type -> catamaran.v1.GroupHeartbeatRequest
+	10, // 53: catamaran.v1.GroupService.GroupSession:input_type -> catamaran.v1.GroupSessionRequest
+	12, // 54: catamaran.v1.GroupService.CommitOffsets:input_type -> catamaran.v1.CommitOffsetsRequest
+	14, // 55: catamaran.v1.GroupService.FetchOffsets:input_type -> catamaran.v1.FetchOffsetsRequest
+	16, // 56: catamaran.v1.GroupService.AlterOffsets:input_type -> catamaran.v1.AlterOffsetsRequest
+	18, // 57: catamaran.v1.GroupService.ListGroups:input_type -> catamaran.v1.ListGroupsRequest
+	20, // 58: catamaran.v1.GroupService.DescribeGroup:input_type -> catamaran.v1.DescribeGroupRequest
+	22, // 59: catamaran.v1.GroupService.DeleteGroup:input_type -> catamaran.v1.DeleteGroupRequest
+	5,  // 60: catamaran.v1.GroupService.Consume:output_type -> catamaran.v1.ConsumeResponse
+	9,  // 61: catamaran.v1.GroupService.GroupHeartbeat:output_type -> catamaran.v1.GroupHeartbeatResponse
+	11, // 62: catamaran.v1.GroupService.GroupSession:output_type -> catamaran.v1.GroupSessionResponse
+	13, // 63: catamaran.v1.GroupService.CommitOffsets:output_type -> catamaran.v1.CommitOffsetsResponse
+	15, // 64: catamaran.v1.GroupService.FetchOffsets:output_type -> catamaran.v1.FetchOffsetsResponse
+	17, // 65: catamaran.v1.GroupService.AlterOffsets:output_type -> catamaran.v1.AlterOffsetsResponse
+	19, // 66: catamaran.v1.GroupService.ListGroups:output_type -> catamaran.v1.ListGroupsResponse
+	21, // 67: catamaran.v1.GroupService.DescribeGroup:output_type -> catamaran.v1.DescribeGroupResponse
+	23, // 68: catamaran.v1.GroupService.DeleteGroup:output_type -> catamaran.v1.DeleteGroupResponse
+	60, // [60:69] is the sub-list for method output_type
+	51, // [51:60] is the sub-list for method input_type
+	51, // [51:51] is the sub-list for extension type_name
+	51, // [51:51] is the sub-list for extension extendee
+	0,  // [0:51] is the sub-list for field type_name
 }
 
 func init() { file_catamaran_v1_group_service_proto_init() }

@@ -33,6 +33,7 @@ type command struct {
 	Commit            *bool             `json:"commit"`
 	Count             int               `json:"count"`
 	TimeoutMs         int64             `json:"timeout_ms"`
+	transactionFields
 }
 
 type security struct {
@@ -69,6 +70,14 @@ type record struct {
 	Key       content  `json:"key"`
 	Value     content  `json:"value"`
 	Headers   []header `json:"headers,omitempty"`
+}
+
+func (r *record) toSend() catamaran.Record {
+	sent := catamaran.Record{Topic: r.Topic, Partition: r.Partition, Key: r.Key, Value: r.Value}
+	for _, h := range r.Headers {
+		sent.Headers = append(sent.Headers, catamaran.Header(h))
+	}
+	return sent
 }
 
 type header catamaran.Header
@@ -123,12 +132,16 @@ type driver struct {
 	admin      *catamaran.Admin
 	deliveries []*catamaran.Delivery
 	readers    map[string]*catamaran.Consumer
+	writers    map[string]*catamaran.Writer
+	copiers    map[string]func() error // Each stops its loop.
 }
 
 type answer map[string]any
 
 func main() {
-	d := driver{readers: map[string]*catamaran.Consumer{}}
+	d := driver{
+		readers: map[string]*catamaran.Consumer{}, writers: map[string]*catamaran.Writer{}, copiers: map[string]func() error{},
+	}
 	input := bufio.NewReader(os.Stdin)
 	output := json.NewEncoder(os.Stdout)
 	for {
@@ -194,7 +207,7 @@ func (d *driver) run(ctx context.Context, c *command) (answer, error) {
 		delete(d.readers, c.Reader)
 		return answer{}, reader.Close(ctx)
 	}
-	return nil, fmt.Errorf("%q isn't a command", c.Do)
+	return d.runTransactions(ctx, c)
 }
 
 func (d *driver) connect(c *command) (err error) {
@@ -210,11 +223,8 @@ func (d *driver) connect(c *command) (err error) {
 
 func (d *driver) send(ctx context.Context, c *command) error {
 	for _, r := range c.Records {
-		sent := catamaran.Record{Topic: c.Topic, Partition: c.Partition, Key: r.Key, Value: r.Value}
-		for _, h := range r.Headers {
-			sent.Headers = append(sent.Headers, catamaran.Header(h))
-		}
-		delivery, err := d.producer.Send(ctx, sent)
+		r.Topic, r.Partition = c.Topic, c.Partition
+		delivery, err := d.producer.Send(ctx, r.toSend())
 		if err != nil {
 			return err
 		}
@@ -268,6 +278,12 @@ func (d *driver) close() {
 	ctx := context.Background()
 	for _, reader := range d.readers {
 		reader.Close(ctx)
+	}
+	for _, stop := range d.copiers {
+		stop()
+	}
+	for _, writer := range d.writers {
+		writer.Close()
 	}
 	if d.producer != nil {
 		d.producer.Close(ctx)

@@ -1,5 +1,6 @@
 package io.catamaran.client;
 
+import io.catamaran.v1.AbortTransactionRequest;
 import io.catamaran.v1.Acl;
 import io.catamaran.v1.CreateAclsRequest;
 import io.catamaran.v1.CreatePartitionsRequest;
@@ -7,11 +8,15 @@ import io.catamaran.v1.CreateTopicRequest;
 import io.catamaran.v1.DeleteAclsRequest;
 import io.catamaran.v1.DeleteTopicRequest;
 import io.catamaran.v1.DeleteUserRequest;
+import io.catamaran.v1.DescribeTransactionRequest;
+import io.catamaran.v1.DescribeTransactionResponse;
 import io.catamaran.v1.GetTopicRequest;
 import io.catamaran.v1.ListAclsRequest;
 import io.catamaran.v1.ListQuotasRequest;
 import io.catamaran.v1.ListTopicsRequest;
 import io.catamaran.v1.ListTopicsResponse;
+import io.catamaran.v1.ListTransactionsRequest;
+import io.catamaran.v1.ListTransactionsResponse;
 import io.catamaran.v1.ListUsersRequest;
 import io.catamaran.v1.Quota;
 import io.catamaran.v1.QuotaEntity;
@@ -20,6 +25,9 @@ import io.catamaran.v1.SecurityServiceGrpc.SecurityServiceBlockingStub;
 import io.catamaran.v1.Topic;
 import io.catamaran.v1.TopicServiceGrpc;
 import io.catamaran.v1.TopicServiceGrpc.TopicServiceBlockingStub;
+import io.catamaran.v1.TransactionServiceGrpc;
+import io.catamaran.v1.TransactionServiceGrpc.TransactionServiceBlockingStub;
+import io.catamaran.v1.TransactionSummary;
 import io.catamaran.v1.UpdateQuotaRequest;
 import io.catamaran.v1.UpdateUserRequest;
 import io.catamaran.v1.User;
@@ -36,8 +44,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * Manages topics, users, ACLs and quotas. Thread-safe. Each call retries on all brokers for up to 30 seconds,
- * makes its change at most once, and then throws a {@link CatamaranException}.
+ * Manages topics, transactions, users, ACLs and quotas. Thread-safe. Each call retries on all brokers for up to 30
+ * seconds, and then throws a {@link CatamaranException}. It makes its change at most once, except for
+ * {@link #abortTransaction}.
  */
 public final class Admin {
   private static final long TIMEOUT_MS = 30_000;
@@ -105,6 +114,38 @@ public final class Admin {
     return names;
   }
 
+  /**
+   * The writers and transactional ids with an unfinished transaction, or all of them, sorted. Throws if some are
+   * missing because their coordinators can't be reached.
+   */
+  public List<TransactionSummary> listTransactions(boolean includeFinished) {
+    List<TransactionSummary> all = new ArrayList<>();
+    String token = "";
+    do {
+      ListTransactionsRequest request =
+          ListTransactionsRequest.newBuilder().setIncludeFinished(includeFinished).setPageToken(token).build();
+      ListTransactionsResponse page = callTransactions(stub -> stub.listTransactions(request));
+      if (page.hasIncomplete()) throw CatamaranException.from(page.getIncomplete());
+      all.addAll(page.getTransactionsList());
+      token = page.getNextPageToken();
+    } while (!token.isEmpty());
+    return all;
+  }
+
+  /** A writer or transactional id with its unfinished transactions. UNKNOWN_TRANSACTION: the id isn't in use. */
+  public DescribeTransactionResponse describeTransaction(String id) {
+    DescribeTransactionRequest request = DescribeTransactionRequest.newBuilder().setId(id).build();
+    return callTransactions(stub -> stub.describeTransaction(request));
+  }
+
+  /**
+   * Aborts the open transaction of an id. INVALID_TRANSACTION_STATE: none is open. A retry after a lost answer can
+   * get that error too, or abort the id's next transaction.
+   */
+  public void abortTransaction(String id) {
+    callTransactions(stub -> stub.abortTransaction(AbortTransactionRequest.newBuilder().setId(id).build()));
+  }
+
   /** Creates a user. One that logs in with a certificate or a token needs no password: pass null. */
   public User createUser(String name, String password, List<String> groups) {
     return updateUser(name, password, groups, List.of(), UserExpectation.USER_EXPECTATION_NEW);
@@ -168,6 +209,10 @@ public final class Admin {
     return call(TopicServiceGrpc::newBlockingStub, request);
   }
 
+  private <T> T callTransactions(Function<TransactionServiceBlockingStub, T> request) {
+    return call(TransactionServiceGrpc::newBlockingStub, request);
+  }
+
   private <T> T callSecurity(Function<SecurityServiceBlockingStub, T> request) {
     return call(SecurityServiceGrpc::newBlockingStub, request);
   }
@@ -184,7 +229,7 @@ public final class Admin {
         brokers.answered(broker, channel);
         return answer;
       } catch (StatusRuntimeException e) {
-        CatamaranException error = brokers.judge(broker, CatamaranException.from(e));
+        CatamaranException error = brokers.judge(broker, CatamaranException.fromUnary(e));
         // It's safe to repeat a change whose outcome is unknown: it has a request id, or it sets a state.
         if (error.reason().equals(CatamaranException.OUTCOME_UNKNOWN)) {
           doubt = error;

@@ -182,7 +182,12 @@ final class Brokers {
   /** The pause after so many failures in a row: none until all brokers were tried. */
   synchronized long pauseMs(int failures) {
     if (failures % all.size() != 0) return 0;
-    long most = Math.min(BACKOFF_MS_MAX, BACKOFF_MS_MIN << Math.min(failures / all.size() - 1, 10));
+    return backoffMs(failures / all.size() - 1);
+  }
+
+  /** A random pause that grows with the number of earlier pauses. */
+  static long backoffMs(int pauses) {
+    long most = Math.min(BACKOFF_MS_MAX, BACKOFF_MS_MIN << Math.min(pauses, 10));
     return ThreadLocalRandom.current().nextLong(most / 2, most + 1);
   }
 

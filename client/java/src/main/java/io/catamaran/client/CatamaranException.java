@@ -4,6 +4,7 @@ import com.google.protobuf.Any;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.ErrorInfo;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
@@ -31,7 +32,7 @@ public final class CatamaranException extends RuntimeException {
   // The columns "retriable" and "outcome" of docs/errors.md. A test compares them.
   private static final Set<String> RETRIABLE =
       Set.of("NOT_LEADER", "LEADER_UNKNOWN", "FENCED_EPOCH", "NOT_ENOUGH_REPLICAS", "OVERLOADED",
-          "QUOTA_EXCEEDED", "STORAGE_FULL", "DEADLINE_EXCEEDED", "SHUTTING_DOWN", LOGIN_EXPIRED);
+          "QUOTA_EXCEEDED", "STORAGE_FULL", "DEADLINE_EXCEEDED", "SHUTTING_DOWN", LOGIN_EXPIRED, "TRANSACTION_PENDING");
   private static final Set<String> UNKNOWN =
       Set.of("INTERNAL", "STORAGE_FAILED", OUTCOME_UNKNOWN, "CANCELLED");
 
@@ -121,6 +122,13 @@ public final class CatamaranException extends RuntimeException {
         : ". If no call succeeds, check that both sides use TLS or neither does, and the client's certificate.";
     return new CatamaranException(
         OUTCOME_UNKNOWN, "The call failed with " + describe(status) + advice, Map.of(), failure);
+  }
+
+  /** The error of a failed unary call, which an older broker might not have. */
+  static CatamaranException fromUnary(StatusRuntimeException failure) {
+    if (failure.getStatus().getCode() != Status.Code.UNIMPLEMENTED || fromBroker(failure) != null) return from(failure);
+    return new CatamaranException(
+        "NOT_SUPPORTED", "The broker doesn't have this call. Upgrade the cluster.", Map.of(), failure);
   }
 
   /** What gRPC says about a failure. */

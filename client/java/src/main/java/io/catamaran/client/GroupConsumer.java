@@ -46,9 +46,15 @@ public final class GroupConsumer implements AutoCloseable {
   }
 
   GroupConsumer(Brokers brokers, String group, Collection<String> topics, GroupConsumerOptions options) {
+    this(brokers, group, topics, options, false);
+  }
+
+  /** With {@code transacts}, transactions commit the offsets, so the consumer's own commits can fail without harm. */
+  GroupConsumer(
+      Brokers brokers, String group, Collection<String> topics, GroupConsumerOptions options, boolean transacts) {
     ConsumeRequest.Open settings = ConsumeRequest.Open.newBuilder()
         .setGroup(group).addAllTopics(topics).setReportGaps(true)
-        .setOffsetReset(options.offsetReset).setInstanceId(options.instanceId)
+        .setOffsetReset(options.offsetReset).setIsolationLevel(options.isolationLevel).setInstanceId(options.instanceId)
         .setSessionTimeoutMs((int) options.sessionTimeout.toMillis())
         .setCredit(ConsumeRequest.Credit.newBuilder().setRecords(CREDIT_RECORDS).setBytes(CREDIT_BYTES))
         .build();
@@ -56,7 +62,9 @@ public final class GroupConsumer implements AutoCloseable {
     this.brokers = brokers;
     this.link = new Link<>("Group " + group, brokers, loop,
         (channel, responses) -> GroupServiceGrpc.newStub(channel).consume(responses), new Events());
-    this.member = new Member(settings, link::send, error -> warn("couldn't commit offsets", error.getMessage()));
+    this.member = new Member(settings, link::send, error -> {
+      if (!transacts) warn("couldn't commit offsets", error.getMessage());
+    });
     if (topics.isEmpty()) warn("has no topics", "It will get no records.");
     synchronized (loop) {
       link.open(member.open());
@@ -79,12 +87,21 @@ public final class GroupConsumer implements AutoCloseable {
    *     such as when another consumer has taken this one's instance id: each later call throws it again.
    */
   public ConsumerRecords poll(Duration timeout, int recordsMax) throws InterruptedException {
+    return poll(timeout, recordsMax, null);
+  }
+
+  /** As {@link #poll(Duration, int)}, but returns only what the bunch accepts, and waits until {@link #wakeup}. */
+  ConsumerRecords poll(Bunch bunch, int recordsMax) throws InterruptedException {
+    return poll(WAIT_MAX, recordsMax, bunch);
+  }
+
+  private ConsumerRecords poll(Duration timeout, int recordsMax, Bunch bunch) throws InterruptedException {
     long deadline = deadlineAfter(timeout);
     synchronized (loop) {
       while (true) {
         requireOpen();
         member.markProcessed();
-        ConsumerRecords records = member.take(recordsMax);
+        ConsumerRecords records = member.take(recordsMax, bunch);
         if (records.hasContent()) return records;
         member.markProcessed();
         long wait = deadline - System.nanoTime();

@@ -1,11 +1,13 @@
 package io.catamaran.client;
 
+import io.catamaran.v1.IsolationLevel;
 import io.catamaran.v1.OffsetReset;
 import java.time.Duration;
 
 /** Settings of a {@link GroupConsumer}. */
 public final class GroupConsumerOptions {
   OffsetReset offsetReset = OffsetReset.OFFSET_RESET_EARLIEST;
+  IsolationLevel isolationLevel = IsolationLevel.ISOLATION_LEVEL_READ_COMMITTED;
   Duration sessionTimeout = Duration.ZERO;
   String instanceId = "";
   Security security;
@@ -15,6 +17,15 @@ public final class GroupConsumerOptions {
   /** Where a new group starts. Default: at the first record. */
   public GroupConsumerOptions offsetReset(OffsetReset reset) {
     offsetReset = reset;
+    return this;
+  }
+
+  /**
+   * With ISOLATION_LEVEL_READ_UNCOMMITTED, the consumer also reads the records of open and aborted transactions.
+   * Default: only committed records, so an open transaction holds back the later records of its partitions.
+   */
+  public GroupConsumerOptions isolationLevel(IsolationLevel level) {
+    isolationLevel = level;
     return this;
   }
 

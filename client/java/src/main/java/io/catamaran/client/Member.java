@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * The logic of a group's member over a series of Consume streams, without threads, clock or sockets.
@@ -76,11 +77,13 @@ final class Member {
   private static final class Message {
     final ConsumeResponse response;
     final Claim claim;
+    final ConsumeResponse.Assignment assignment; // the last one before it
     int taken; // so many of its records were returned or skipped
 
-    Message(ConsumeResponse response, Claim claim) {
+    Message(ConsumeResponse response, Claim claim, ConsumeResponse.Assignment assignment) {
       this.response = response;
       this.claim = claim;
+      this.assignment = assignment;
     }
   }
 
@@ -91,6 +94,7 @@ final class Member {
     boolean isResuming; // its `open` had a token
     boolean isResumable; // it began with `alive`: its broker is newer than 0.2
     boolean hasJoined;
+    ConsumeResponse.Assignment assignment; // the last one
     long takenId; // the last message that left the inbox
     long acknowledgedId;
     long waitingId; // of the waiting commit; 0: it isn't sent
@@ -186,6 +190,7 @@ final class Member {
   private void onAssignment(ConsumeResponse.Assignment assignment) {
     boolean isFirst = !stream.hasJoined;
     stream.hasJoined = true;
+    stream.assignment = assignment;
     token = assignment.getResumeToken();
     if (isFirst && !assignment.getResumed()) forgetMembership();
     for (TopicPartitions topic : assignment.getRevokedList()) {
@@ -209,7 +214,7 @@ final class Member {
 
   private void receive(ConsumeResponse response, String topic, ByteString topicId, int partition) {
     if (!stream.hasJoined) onAssignment(ConsumeResponse.Assignment.getDefaultInstance());
-    stream.inbox.addLast(new Message(response, claim(topic, topicId, partition)));
+    stream.inbox.addLast(new Message(response, claim(topic, topicId, partition), stream.assignment));
   }
 
   private Claim claim(String topic, ByteString topicId, int partition) {
@@ -228,10 +233,16 @@ final class Member {
    * might have skipped records.
    */
   ConsumerRecords take(int recordsMax) {
+    return take(recordsMax, null);
+  }
+
+  /** The same. With a bunch, it takes only what the bunch accepts, and adds that to the bunch. */
+  ConsumerRecords take(int recordsMax, Bunch bunch) {
     if (failure != null) throw failure;
     hasLostRecords = false;
     ConsumerRecords result = new ConsumerRecords();
-    while (!stream.inbox.isEmpty() && result.size() < recordsMax) {
+    Predicate<Message> hasRoom = next -> result.size() < recordsMax && (bunch == null || bunch.accepts(next.assignment));
+    while (!stream.inbox.isEmpty() && hasRoom.test(stream.inbox.peekFirst())) {
       Message message = stream.inbox.peekFirst();
       if (message.response.hasStopped()) {
         if (result.hasContent()) break;
@@ -239,9 +250,10 @@ final class Member {
       }
       inHand.add(message.claim);
       if (message.response.hasGap()) {
+        if (bunch != null) bunch.addGap(message.assignment, message.response.getGap());
         takeGap(message.response.getGap(), message.claim, result);
       } else {
-        takeRecords(message, recordsMax, result);
+        takeRecords(message, hasRoom, bunch, result);
       }
     }
     return result;
@@ -256,14 +268,15 @@ final class Member {
     finishMessage(gap.getMessageId(), gap.getResumesAt());
   }
 
-  private void takeRecords(Message message, int recordsMax, ConsumerRecords result) {
+  private void takeRecords(Message message, Predicate<Message> hasRoom, Bunch bunch, ConsumerRecords result) {
     ConsumeResponse.Records records = message.response.getRecords();
     int count = records.getRecordsCount();
     while (message.taken < count && message.claim.hasPassed(records.getRecords(message.taken))) message.taken++;
     StoredRecord last = null;
-    while (message.taken < count && result.size() < recordsMax) {
+    while (message.taken < count && hasRoom.test(message)) {
       last = records.getRecords(message.taken++);
       result.records.add(new ConsumerRecord(records.getTopic(), records.getPartition(), last));
+      if (bunch != null) bunch.addRecord(message.assignment, records, last);
     }
     if (last != null) message.claim.moveTo(last.getOffset() + 1, last.getLeaderEpoch());
     if (message.taken == count) finishMessage(records.getMessageId(), records.getRecords(count - 1).getOffset() + 1);

@@ -1,2 +1,2 @@
-/** A producer, a group consumer and topic administration for Catamaran. client/java/README.md shows how to use them. */
+/** A producer, a group consumer, transactions and administration for Catamaran. client/java/README.md has examples. */
 package io.catamaran.client;

@@ -6,6 +6,9 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
+import io.catamaran.v1.TransactRequest;
+import io.catamaran.v1.TransactResponse;
+import io.catamaran.v1.TransactionSummary;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
@@ -17,9 +20,13 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.stream.Collectors;
 
 /** Translates the commands of tests/conformance/README.md into calls of the library. */
 public final class ConformanceDriver {
@@ -31,6 +38,9 @@ public final class ConformanceDriver {
   private Admin admin;
   private Producer producer;
   private final Map<String, GroupConsumer> readers = new HashMap<>();
+  private final Map<String, Writer> writers = new HashMap<>();
+  private final Map<String, Processor> copiers = new HashMap<>();
+  private final Map<String, FutureTask<Void>> copies = new HashMap<>(); // the runs of the copiers
   private List<CompletableFuture<Delivery>> sent = new ArrayList<>();
 
   public static void main(String[] args) throws Exception {
@@ -47,6 +57,8 @@ public final class ConformanceDriver {
       out.println(GSON.toJson(answer));
     }
     driver.readers.values().forEach(GroupConsumer::close);
+    driver.writers.values().forEach(Writer::close);
+    driver.copiers.values().forEach(Processor::stop); // The process ends after their threads.
     if (driver.producer != null) driver.producer.close();
   }
 
@@ -105,7 +117,89 @@ public final class ConformanceDriver {
         readers.remove(command.get("reader").getAsString()).close();
         break;
       default:
+        runTransactions(command, answer);
+    }
+  }
+
+  private void runTransactions(JsonObject command, JsonObject answer) throws InterruptedException {
+    switch (command.get("do").getAsString()) {
+      case "open_writer":
+        Writer writer = new Writer(bootstrap, command.get("name").getAsString(), new WriterOptions().security(security));
+        writers.put(command.get("writer").getAsString(), writer);
+        answer.addProperty("sequence", writer.sequence());
+        answer.addProperty("state", new String(writer.state(), StandardCharsets.UTF_8));
+        break;
+      case "transact":
+        transact(writers.get(command.get("writer").getAsString()), command, answer);
+        break;
+      case "start_copy":
+        startCopy(command.get("copier").getAsString(), command);
+        break;
+      case "stop_copy":
+        stopCopy(command.get("copier").getAsString());
+        break;
+      case "describe_transaction":
+        TransactionSummary summary = admin.describeTransaction(command.get("id").getAsString()).getTransaction();
+        answer.addProperty("state", summary.getState().name().replace("TRANSACTION_STATE_", "").toLowerCase(Locale.ROOT));
+        answer.addProperty("sequence", summary.getSequence());
+        break;
+      case "list_transactions":
+        answer.add("ids", GSON.toJsonTree(admin.listTransactions(true).stream().map(TransactionSummary::getId).toArray()));
+        break;
+      case "abort_transaction":
+        admin.abortTransaction(command.get("id").getAsString());
+        break;
+      default:
         throw new IllegalArgumentException("unknown command " + command);
+    }
+  }
+
+  private static void transact(Writer writer, JsonObject command, JsonObject answer) {
+    List<Record> records = new ArrayList<>();
+    for (JsonElement record : command.getAsJsonArray("records")) {
+      records.add(record(record.getAsJsonObject(), record.getAsJsonObject()));
+    }
+    TransactRequest.Progress progress = command.has("progress") ? progress(command.getAsJsonObject("progress")) : null;
+    JsonArray partitions = new JsonArray();
+    for (TransactResponse.Written written : writer.transact(records, progress, bytes(command.get("state")))) {
+      partitions.add(GSON.toJsonTree(Map.of("topic", written.getTopic(), "partition", written.getPartition(),
+          "first_offset", written.getFirstOffset(), "last_offset", written.getLastOffset())));
+    }
+    answer.addProperty("sequence", writer.sequence());
+    answer.add("partitions", partitions);
+  }
+
+  private static TransactRequest.Progress progress(JsonObject json) {
+    TransactRequest.Progress.Builder progress =
+        TransactRequest.Progress.newBuilder().setGroup(json.get("group").getAsString());
+    for (JsonElement element : json.getAsJsonArray("offsets")) {
+      JsonObject offset = element.getAsJsonObject();
+      TransactRequest.Processed.Builder processed = progress.addPartitionsBuilder();
+      processed.getNextBuilder().setTopic(offset.get("topic").getAsString())
+          .setPartition(offset.get("partition").getAsInt()).setOffset(offset.get("offset").getAsLong());
+      if (offset.has("first_offset")) processed.setFirstOffset(offset.get("first_offset").getAsLong());
+    }
+    return progress.build();
+  }
+
+  private void startCopy(String name, JsonObject command) {
+    String to = command.get("to").getAsString();
+    Processor copier = new Processor(bootstrap, command.get("group").getAsString(),
+        List.of(command.get("from").getAsString()), new ProcessorOptions().consumer(readerOptions(command)));
+    copiers.put(name, copier);
+    copies.put(name, new FutureTask<>(() -> {
+      copier.run(records -> records.stream().map(r -> Record.of(to, r.key(), r.value())).collect(Collectors.toList()));
+      return null;
+    }));
+    new Thread(copies.get(name)).start();
+  }
+
+  private void stopCopy(String name) throws InterruptedException {
+    copiers.remove(name).stop();
+    try {
+      copies.remove(name).get();
+    } catch (ExecutionException e) {
+      throw (CatamaranException) e.getCause();
     }
   }
 
@@ -147,9 +241,10 @@ public final class ConformanceDriver {
     }
   }
 
-  private static Record record(JsonObject command, JsonObject json) {
-    Record record = Record.of(command.get("topic").getAsString(), bytes(json.get("key")), bytes(json.get("value")));
-    if (command.has("partition")) record = record.withPartition(command.get("partition").getAsInt());
+  /** {@code target} has the topic and the partition. */
+  private static Record record(JsonObject target, JsonObject json) {
+    Record record = Record.of(target.get("topic").getAsString(), bytes(json.get("key")), bytes(json.get("value")));
+    if (target.has("partition")) record = record.withPartition(target.get("partition").getAsInt());
     if (json.has("headers")) {
       for (JsonElement header : json.getAsJsonArray("headers")) {
         JsonArray pair = header.getAsJsonArray();

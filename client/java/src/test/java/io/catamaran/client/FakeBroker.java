@@ -3,6 +3,7 @@ package io.catamaran.client;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 
 import com.google.protobuf.Any;
+import com.google.protobuf.ByteString;
 import com.google.rpc.ErrorInfo;
 import io.catamaran.v1.Broker;
 import io.catamaran.v1.ClusterServiceGrpc;
@@ -10,11 +11,18 @@ import io.catamaran.v1.ConsumeRequest;
 import io.catamaran.v1.ConsumeResponse;
 import io.catamaran.v1.GetMetadataRequest;
 import io.catamaran.v1.GetMetadataResponse;
+import io.catamaran.v1.GetWriterRequest;
+import io.catamaran.v1.GetWriterResponse;
 import io.catamaran.v1.GroupServiceGrpc;
+import io.catamaran.v1.ListTransactionsRequest;
+import io.catamaran.v1.ListTransactionsResponse;
 import io.catamaran.v1.ProduceSessionRequest;
 import io.catamaran.v1.ProduceSessionResponse;
 import io.catamaran.v1.ProducerServiceGrpc;
 import io.catamaran.v1.Topic;
+import io.catamaran.v1.TransactRequest;
+import io.catamaran.v1.TransactResponse;
+import io.catamaran.v1.TransactionServiceGrpc;
 import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.inprocess.InProcessChannelBuilder;
@@ -22,6 +30,8 @@ import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
+import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -46,6 +56,11 @@ final class FakeBroker implements AutoCloseable {
       this.answers = answers;
     }
 
+    /** The requests that {@link #next} hasn't returned. */
+    List<Q> unread() {
+      return List.copyOf(requests);
+    }
+
     Q next() throws InterruptedException {
       return take(requests);
     }
@@ -63,9 +78,14 @@ final class FakeBroker implements AutoCloseable {
     }
 
     void fail(Status.Code code, String reason) {
+      fail(code, reason, Map.of());
+    }
+
+    void fail(Status.Code code, String reason, Map<String, String> metadata) {
       answers.onError(StatusProto.toStatusException(com.google.rpc.Status.newBuilder()
           .setCode(code.value())
-          .addDetails(Any.pack(ErrorInfo.newBuilder().setDomain("catamaran").setReason(reason).build()))
+          .addDetails(Any.pack(
+              ErrorInfo.newBuilder().setDomain("catamaran").setReason(reason).putAllMetadata(metadata).build()))
           .build()));
     }
 
@@ -88,6 +108,8 @@ final class FakeBroker implements AutoCloseable {
 
   final BlockingQueue<Call<ProduceSessionRequest, ProduceSessionResponse>> sessions = new LinkedBlockingQueue<>();
   final BlockingQueue<Call<ConsumeRequest, ConsumeResponse>> members = new LinkedBlockingQueue<>();
+  final BlockingQueue<Call<TransactRequest, TransactResponse>> transactions = new LinkedBlockingQueue<>();
+  final BlockingQueue<ListTransactionsResponse> transactionPages = new LinkedBlockingQueue<>();
   final BlockingQueue<String> others = new LinkedBlockingQueue<>(); // brokers in the metadata
   final BlockingQueue<String> topics = new LinkedBlockingQueue<>(); // that exist
   final String name = UUID.randomUUID().toString();
@@ -105,6 +127,24 @@ final class FakeBroker implements AutoCloseable {
           @Override
           public StreamObserver<ConsumeRequest> consume(StreamObserver<ConsumeResponse> answers) {
             return add(members, new Call<>(answers));
+          }
+        })
+        .addService(new TransactionServiceGrpc.TransactionServiceImplBase() {
+          @Override
+          public void getWriter(GetWriterRequest request, StreamObserver<GetWriterResponse> answers) {
+            answers.onNext(GetWriterResponse.newBuilder().setSequence(7).setState(ByteString.copyFromUtf8("old")).build());
+            answers.onCompleted();
+          }
+
+          @Override
+          public void transact(TransactRequest request, StreamObserver<TransactResponse> answers) {
+            add(transactions, new Call<>(answers)).onNext(request);
+          }
+
+          @Override
+          public void listTransactions(ListTransactionsRequest request, StreamObserver<ListTransactionsResponse> answers) {
+            answers.onNext(transactionPages.remove());
+            answers.onCompleted();
           }
         })
         .addService(new ClusterServiceGrpc.ClusterServiceImplBase() {
