@@ -1,12 +1,13 @@
 // The driver of this library for tests/conformance, whose README.md has the protocol.
-/** @import { Bootstrap, ConnectionOptions, Data, StoredRecord } from './index.js' */
+/** @import { Bootstrap, ConnectionOptions, Data, StoredRecord, Writer } from './index.js' */
 import { readFile } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
-import { Admin, CatamaranError, Consumer, Producer } from './index.js';
+import { Admin, CatamaranError, Consumer, openWriter, processRecords, Producer } from './index.js';
 
 const SHOWN_BYTES_MAX = 1_000;
 
 /** @typedef {string | null | undefined | { fill: string, bytes: number }} Given */
+/** @typedef {{ key: Given, value: Given, headers?: [string, Given][] }} GivenRecord */
 
 /** @type {{ bootstrap: Bootstrap, options: ConnectionOptions, admin: Admin, producer: Producer }} */
 let client;
@@ -14,9 +15,20 @@ let client;
 const results = [];
 /** @type {Record<string, Consumer>} */
 const readers = {};
+/** @type {Record<string, Writer>} */
+const writers = {};
+/** @type {Record<string, { stop: AbortController, ended: Promise<object | void> }>} */
+const copiers = {};
 
 /** @type {(given: Given) => Data} */
 const toData = (given) => (given && typeof given === 'object' ? Buffer.alloc(given.bytes, given.fill) : given ?? null);
+
+/** @param {GivenRecord} record */
+const toRecord = ({ key, value, headers = [] }) => ({
+  key: toData(key),
+  value: toData(value),
+  headers: headers.map(([name, data]) => /** @type {[string, Data]} */ ([name, toData(data)])),
+});
 
 /** @param {Buffer | null} data */
 function shown(data) {
@@ -63,13 +75,11 @@ const commands = {
 
   list_topics: async () => ({ topics: (await client.admin.listTopics()).map(({ name }) => name) }),
 
-  /** @param {{ topic: string, partition?: number, records: { key: Given, value: Given, headers?: [string, Given][] }[] }} _ */
+  /** @param {{ topic: string, partition?: number, records: GivenRecord[] }} _ */
   async send({ topic, partition, records }) {
-    for (const { key, value, headers = [] } of records) {
+    for (const record of records) {
       await client.producer.ready();
-      results.push(client.producer.send(topic, {
-        partition, key: toData(key), value: toData(value), headers: headers.map(([name, data]) => [name, toData(data)]),
-      }).catch(failure));
+      results.push(client.producer.send(topic, { partition, ...toRecord(record) }).catch(failure));
     }
   },
 
@@ -101,6 +111,42 @@ const commands = {
   commit: ({ reader }) => readers[reader].commit(),
 
   close_reader: ({ reader }) => readers[reader].close({ processed: true }),
+
+  async open_writer({ writer, name }) {
+    const { sequence, state } = writers[writer] = await openWriter(client.bootstrap, name, client.options);
+    return { sequence, state: `${state}` };
+  },
+
+  /** @param {{ writer: string, records: any[], state?: string, progress?: { group: string, offsets: any[] } }} _ */
+  async transact({ writer, records, state, progress: given }) {
+    const progress = given && {
+      group: given.group, partitions: given.offsets.map((one) => ({ ...one, firstOffset: one.first_offset })),
+    };
+    const written = await writers[writer].transact(records.map((one) => ({ ...one, ...toRecord(one) })), { progress, state });
+    const partitions = written.map(({ topic, partition, firstOffset, lastOffset }) => (
+      { topic, partition, first_offset: firstOffset, last_offset: lastOffset }));
+    return { sequence: writers[writer].sequence, partitions };
+  },
+
+  async start_copy({ copier, group, from, to, session_timeout_ms: sessionTimeoutMs }) {
+    const stop = new AbortController();
+    const ended = processRecords(client.bootstrap, group, from,
+      (records) => records.map(({ key, value }) => ({ topic: to, key, value })),
+      { ...client.options, sessionTimeoutMs, signal: stop.signal });
+    copiers[copier] = { stop, ended: ended.catch(failure) };
+  },
+
+  stop_copy({ copier }) {
+    copiers[copier].stop.abort();
+    return copiers[copier].ended;
+  },
+
+  list_transactions: async () => (
+    { ids: (await client.admin.listTransactions({ includeFinished: true })).map(({ id }) => id) }),
+
+  describe_transaction: ({ id }) => client.admin.describeTransaction(id).then(({ state, sequence }) => ({ state, sequence })),
+
+  abort_transaction: ({ id }) => client.admin.abortTransaction(id),
 };
 
 // Nothing is closed at the end: clients that nobody waits for let the process end.

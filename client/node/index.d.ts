@@ -133,6 +133,8 @@ export class Producer {
 export interface ConsumerOptions extends ConnectionOptions {
   /** Where a new group starts. `error` fails with OFFSET_OUT_OF_RANGE instead, also at a gap. Default: earliest. */
   start?: 'earliest' | 'latest' | 'error';
+  /** `read_committed`, the default, waits for open transactions and skips aborted ones. */
+  isolation?: 'read_committed' | 'read_uncommitted';
   /** A name that the member keeps across restarts, and with it its partitions. A second process replaces the first. */
   instanceId?: string;
   /** The group excludes a member that doesn't reply for so long. Default: 45,000. */
@@ -178,6 +180,111 @@ export class Consumer {
   close(options?: { processed?: boolean }): Promise<void>;
 }
 
+/** A record of a transaction. */
+export interface Write extends ProducerRecord {
+  topic: string;
+}
+
+/** The records of one partition that a transaction has processed. */
+export interface Processed {
+  topic: string;
+  partition: number;
+  /** The offset to commit: that of the last record, plus 1. */
+  offset: number;
+  /** The offset of the first record. If the group is past it, the transaction fails with VERSION_MISMATCH. */
+  firstOffset?: number;
+  /** Of the last record, if they are known. */
+  topicId?: Uint8Array;
+  leaderEpoch?: number;
+}
+
+/** The offsets that a transaction commits. */
+export interface Progress {
+  group: string;
+  partitions: Processed[];
+  /** Without them, the group must have no members. */
+  memberId?: string;
+  memberEpoch?: number;
+}
+
+/** Where the records of one partition are. Records of others can be between them. */
+export interface Written {
+  topic: string;
+  partition: number;
+  firstOffset: number;
+  lastOffset: number;
+}
+
+export interface WriterOptions extends AdminOptions {
+  /** How the brokers compress the records. Default: none. */
+  compression?: ProducerOptions['compression'];
+}
+
+/** A named series of transactions. If two writers use one name, the slower one fails with VERSION_MISMATCH from then on. */
+export interface Writer {
+  /** The number of the last committed transaction with this name. 0: there is none. */
+  readonly sequence: number;
+  /** The state that this transaction has stored. */
+  readonly state: Buffer;
+  /**
+   * Stores the records, commits the offsets and replaces the state (absent: keeps it), all or nothing. One call at a
+   * time. Returns one entry for each partition that got records, sorted. After OUTCOME_UNKNOWN, the writer accepts only
+   * the same content again, which then takes effect once.
+   */
+  transact(
+    records: Iterable<Write>, options?: { progress?: Progress; state?: string | Uint8Array; timeoutMs?: number },
+  ): Promise<Written[]>;
+  /** Disconnects. A transaction that has no answer yet fails with OUTCOME_UNKNOWN. */
+  close(): Promise<void>;
+}
+
+/** Asks for the sequence number and the state of a name, which has 1 to 249 bytes. ACLs know it as a transactional id. */
+export function openWriter(bootstrap: Bootstrap, name: string, options?: WriterOptions): Promise<Writer>;
+
+/** Returns the records to store for these records, if any. */
+export type Handler = (records: StoredRecord[]) => Iterable<Write> | void | Promise<Iterable<Write> | void>;
+
+/**
+ * The handler gets about `prefetchRecords` and `prefetchBytes` (here 1 MiB) at most, and its output must fit into a
+ * request. The `signal` ends the loop after the current transaction.
+ */
+export interface ProcessOptions extends WriterOptions, Omit<ConsumerOptions, 'isolation' | 'onStopped'> {
+  /** The name of the loop's writer, which no other process must use. Default: the group, a dot and random letters. */
+  writer?: string;
+}
+
+/**
+ * Reads topics as a member of a group. Stores the handler's output and the offsets of its input in one transaction.
+ * After a crash, a lost partition or an outage, the handler can get a record again, but only one of its outputs is
+ * stored. Rejects with an exception of the handler, or with an error that no retry can fix.
+ */
+export function processRecords(
+  bootstrap: Bootstrap, group: string, topics: string | string[], handler: Handler, options?: ProcessOptions,
+): Promise<void>;
+
+/** A writer or a transactional id of Kafka's protocol, and its newest transaction. */
+export interface TransactionSummary {
+  id: string;
+  isWriter: boolean;
+  /** empty, open, committing, aborting, committed or aborted. */
+  state: string;
+  /** Null for a writer without an unfinished transaction. */
+  producer: { id: number; epoch: number } | null;
+  /** Of its oldest unfinished transaction. Null: it has none. */
+  ageMs: number | null;
+  timeoutMs: number;
+  /** Of a writer's last committed transaction. */
+  sequence: number;
+  /** A broker id. */
+  coordinator: number;
+}
+
+/** With the partitions and groups that wait for an outcome. */
+export interface Transaction extends TransactionSummary {
+  partitions: { topic: string; partition: number }[];
+  groups: string[];
+}
+
 export interface Topic {
   name: string;
   /** The numbers are broker ids. `leader` is null while the partition has none. */
@@ -198,7 +305,7 @@ export interface AdminOptions extends ConnectionOptions {
   timeoutMs?: number;
 }
 
-/** Manages topics. A change is made only once, however often the client must send it. */
+/** Manages topics and transactions. A change is made only once, however often the client must send it. */
 export class Admin {
   constructor(bootstrap: Bootstrap, options?: AdminOptions);
   /** Fails with TOPIC_EXISTS if the name is taken. */
@@ -210,6 +317,12 @@ export class Admin {
   describeTopic(name: string): Promise<Topic>;
   /** Returns all topics, sorted by name. */
   listTopics(options?: { includeInternal?: boolean }): Promise<Topic[]>;
+  /** Returns the ids that have an unfinished transaction, sorted. `producerIds`: only those with one of these. */
+  listTransactions(options?: { includeFinished?: boolean; producerIds?: number[] }): Promise<TransactionSummary[]>;
+  /** Fails with UNKNOWN_TRANSACTION if the id isn't in use. */
+  describeTransaction(id: string): Promise<Transaction>;
+  /** Aborts the id's open transaction, or fails with INVALID_TRANSACTION_STATE. An unknown outcome isn't retried. */
+  abortTransaction(id: string): Promise<void>;
   /** Disconnects. Calls that have no answer yet fail. */
   close(): Promise<void>;
 }

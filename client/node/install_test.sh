@@ -53,12 +53,13 @@ try() {
   [[ $(head -n 1001 records | grep -c -E '^car-[0-9]+ is (parked|driving)$') -eq 1001 ]]
   kill -INT $!
   wait $!
-  expect 4 "$open" '^a car was sold$'
-  expect 5 "$closed" '^logged in, and found 0 topics$'
+  expect 4 "$open" '^the order is confirmed$'
+  expect 5 "$open" '^a car was sold$'
+  expect 6 "$closed" '^logged in, and found 0 topics$'
   "$catamaran" --quiet --brokers "$open" topic delete cars --yes >/dev/null
 }
 
-if [[ $(grep -c '^```js$' "$package/README.md") -ne 5 ]]; then
+if [[ $(grep -c '^```js$' "$package/README.md") -ne 6 ]]; then
   echo "This test must run each example of README.md." >&2
   exit 1
 fi

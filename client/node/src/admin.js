@@ -1,9 +1,10 @@
-// Manages topics.
-/** @import { AdminOptions, Bootstrap, Topic, TopicOptions } from '../index.js' */
-/** @import { Method, Topic as TopicMessage } from './messages.js' */
+// Manages topics and transactions.
+/** @import { AdminOptions, Bootstrap, Topic, TopicOptions, Transaction, TransactionSummary } from '../index.js' */
+/** @import { Method, Topic as TopicMessage, TransactionSummary as SummaryMessage } from './messages.js' */
 import { randomUUID } from 'node:crypto';
 import { Brokers } from './brokers.js';
 import { integer, text } from './checks.js';
+import { fromMessage } from './errors.js';
 
 /** @type {(topic: TopicMessage) => Topic} */
 const toTopic = ({ name, partitions, configs }) => ({
@@ -11,6 +12,18 @@ const toTopic = ({ name, partitions, configs }) => ({
   partitions: partitions.map(({ partition, leader, replicas, in_sync_replicas: inSyncReplicas }) => (
     { partition, leader: leader < 0 ? null : leader, replicas, inSyncReplicas })),
   configs: Object.fromEntries(configs.map((entry) => [entry.name, entry.value])),
+});
+
+/** @type {(summary: SummaryMessage) => TransactionSummary} */
+const toSummary = ({ id, state, producer, sequence, ...more }) => ({
+  id,
+  isWriter: more.is_writer,
+  state: /^TRANSACTION_STATE_(?!UNSPECIFIED)(\w+)$/.exec(`${state}`)?.[1].toLowerCase() ?? 'unknown',
+  producer: producer && { id: producer.producer_id, epoch: producer.producer_epoch },
+  ageMs: more.age_ms < 0 ? null : more.age_ms,
+  timeoutMs: more.timeout_ms,
+  sequence,
+  coordinator: more.coordinator_broker_id,
 });
 
 export class Admin {
@@ -71,6 +84,39 @@ export class Admin {
     return topics;
   }
 
+  /** @param {{ includeFinished?: boolean, producerIds?: number[] }} options */
+  async listTransactions({ includeFinished = false, producerIds = [] } = {}) {
+    /** @type {TransactionSummary[]} */
+    const transactions = [];
+    const ids = producerIds.map((id) => integer('a producer id', id, 0, Number.MAX_SAFE_INTEGER));
+    const request = { include_finished: includeFinished, producer_ids: ids, page_token: '' };
+    do {
+      const page = await this.#call('TransactionService/ListTransactions', request);
+      if (page.incomplete) throw fromMessage(page.incomplete);
+      transactions.push(...page.transactions.map(toSummary));
+      request.page_token = page.next_page_token;
+    } while (request.page_token);
+    return transactions;
+  }
+
+  /**
+   * @param {string} id
+   * @returns {Promise<Transaction>}
+   */
+  async describeTransaction(id) {
+    const answer = await this.#call('TransactionService/DescribeTransaction', { id: text('id', id) });
+    const partitions = answer.partitions.flatMap(({ topic, partitions: numbers }) => (
+      numbers.map((partition) => ({ topic, partition }))));
+    return { ...toSummary(answer.transaction), partitions, groups: answer.groups };
+  }
+
+  /** @param {string} id */
+  async abortTransaction(id) {
+    // A second request could abort the id's next transaction.
+    const change = { doubt: `The transaction of ${id} might have been aborted.`, isRepeatable: false };
+    await this.#call('TransactionService/AbortTransaction', { id: text('id', id) }, change);
+  }
+
   async close() {
     this.#brokers.close();
   }
@@ -84,17 +130,17 @@ export class Admin {
    */
   #change(method, name, fields) {
     const request = { ...fields, name: text('topic', name), request_id: randomUUID() };
-    return this.#call(method, request, `The change of topic ${name} might have been made.`);
+    return this.#call(method, request, { doubt: `The change of topic ${name} might have been made.` });
   }
 
   /**
    * @template {Method} M
    * @param {M} method
    * @param {object} request
-   * @param {string} [doubt]
+   * @param {import('./brokers.js').Change} [change]
    */
-  async #call(method, request, doubt) {
-    const response = await this.#brokers.call(method, request, this.#timeoutMs, { doubt });
+  async #call(method, request, change) {
+    const response = await this.#brokers.call(method, request, this.#timeoutMs, change);
     this.#brokers.learn();
     return response;
   }

@@ -15,8 +15,10 @@ import { encode } from './wire.js';
 
 export const SILENCE_MS = 5_000;
 export const SILENCE_MS_MAX = 30_000;
-const PAUSE_MS_MIN = 50;
-const PAUSE_MS_MAX = 1_000;
+export const PAUSE_MS_MIN = 50;
+export const PAUSE_MS_MAX = 1_000;
+// A transaction's retry with less time would only turn a clear refusal into an unknown outcome.
+const ATTEMPT_MS_MIN = 1_000;
 const LEARN_INTERVAL_MS = 300_000;
 // A token can expire on its way. If fresh ones are expired for this long, the callback is at fault.
 const LOGIN_MS_MAX = 10_000;
@@ -74,6 +76,14 @@ export class Backoff {
     return Math.max(pauseMs, failure instanceof CatamaranError ? failure.retryDelayMs : 0);
   }
 }
+
+/**
+ * @typedef {object} Change
+ * @property {string} [doubt] what might have happened without an answer
+ * @property {boolean} [isRepeatable] whether it can be sent again then
+ * @property {{ wasInDoubt: boolean, endsDoubt: (error: CatamaranError) => boolean }} [exactlyOnce] for a transaction:
+ *   it's sent again after every unknown outcome, and only some refusals show that no earlier attempt can take effect
+ */
 
 export class Brokers {
   #security;
@@ -195,19 +205,19 @@ export class Brokers {
    * Calls brokers until one answers, or until the time is over.
    * @template {Method} M
    * @param {M} method
-   * @param {object} request
+   * @param {object | Uint8Array[]} request its fields, or its encoded parts
    * @param {number} timeoutMs
-   * @param {{ doubt?: string, isRepeatable?: boolean }} [change] `doubt`: what might have happened without an answer
+   * @param {Change} [change]
    * @returns {Promise<Responses[M]>}
    */
-  async call(method, request, timeoutMs, { doubt, isRepeatable = true } = {}) {
-    const parts = encode(method, request);
+  async call(method, request, timeoutMs, { doubt, isRepeatable = true, exactlyOnce } = {}) {
+    const parts = Array.isArray(request) ? request : encode(method, request);
     const { signal } = this.#closing;
     if (signal.aborted) throw new Error('the client is closed');
     const deadline = performance.now() + timeoutMs;
     const backoff = new Backoff();
     let limitMs = SILENCE_MS;
-    let isInDoubt = false;
+    let isInDoubt = exactlyOnce?.wasInDoubt ?? false;
     for (;;) {
       const leftMs = Math.max(1, deadline - performance.now());
       const startMs = Math.min(limitMs, leftMs);
@@ -216,15 +226,16 @@ export class Brokers {
       const failure = this.onFailure(attempt.call.connection, attempt.failure);
       const error = failure instanceof CatamaranError ? failure : undefined;
       if (attempt.isLate && attempt.call.hasStarted) limitMs = Math.min(2 * limitMs, SILENCE_MS_MAX);
-      if (isFinal(error) && !ACCESS_REASONS.has(error.reason)) throw error;
+      if (isFinal(error) && (exactlyOnce?.endsDoubt(error) ?? !ACCESS_REASONS.has(error.reason))) throw error;
       isInDoubt ||= error ? error.outcome === 'unknown' : attempt.call.hasStarted;
       const pauseMs = backoff.pauseAfter(failure, this.round);
-      const canHelp = !error || error.retriable || error.reason === 'OUTCOME_UNKNOWN';
+      const canHelp = !error || error.retriable || error.reason === 'OUTCOME_UNKNOWN' || (exactlyOnce && !isFinal(error));
       const isSafe = isRepeatable || !isInDoubt;
-      if (canHelp && isSafe && !backoff.isLoginHopeless && performance.now() + pauseMs < deadline) {
+      const hasTime = performance.now() + pauseMs + (exactlyOnce ? ATTEMPT_MS_MIN : 0) < deadline;
+      if (canHelp && isSafe && !backoff.isLoginHopeless && hasTime) {
         if (await sleep(pauseMs, true, { signal }).catch(() => false)) continue;
       }
-      if (doubt && isInDoubt && error?.outcome !== 'unknown') throw outcomeUnknown(doubt, failure);
+      if (doubt && isInDoubt && (exactlyOnce || error?.outcome !== 'unknown')) throw outcomeUnknown(doubt, failure);
       const when = signal.aborted ? 'before the client was closed' : `within ${Math.round(timeoutMs)} ms`;
       const text = `No broker answered ${when}. Last error: ${failure.message}`;
       throw error ?? new CatamaranError('DEADLINE_EXCEEDED', text);

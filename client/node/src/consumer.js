@@ -1,7 +1,8 @@
 // Reads topics as a member of a consumer group: runs a Member, and lets the user wait for it.
-/** @import { Bootstrap, ConsumerOptions, Gap, Stopped, StoredRecord } from '../index.js' */
+/** @import { Bootstrap, ConsumerOptions, Gap, Processed, Progress, Stopped, StoredRecord } from '../index.js' */
 /** @import { Failure } from './errors.js' */
-/** @import { ConsumeResponse, Records, WireRecord } from './messages.js' */
+/** @import { Bunch } from './member.js' */
+/** @import { ConsumeResponse, PartitionName, WireRecord } from './messages.js' */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Brokers } from './brokers.js';
 import { choice, integer, text } from './checks.js';
@@ -12,6 +13,7 @@ import { encode } from './wire.js';
 
 const METHOD = 'GroupService/Consume';
 const STARTS = { latest: 1, earliest: 2, error: 3 };
+const ISOLATIONS = { read_committed: 2, read_uncommitted: 1 };
 const SESSION_MS_MAX = 1_800_000;
 const LEAVE_MS_MAX = 15_000;
 const COMMIT_INTERVAL_MS = 1_000; // while the records of one message are processed
@@ -19,13 +21,45 @@ const BUSY_MS_MAX = 100; // then the event loop gets its turn, even if more reco
 const NEW_TOPIC_MS = 2_000; // a topic that was just created might not be known to every broker yet
 const NOT_LEFT = 'no broker confirmed that the member has left. The group might read some records again.';
 
-/** @type {(from: Records, record: WireRecord) => StoredRecord} */
+/** @type {(from: PartitionName, record: WireRecord) => StoredRecord} */
 const toStoredRecord = ({ topic, partition }, { offset, timestamp_ms: time, key, value, headers }) => ({
   topic, partition, offset, timestamp: new Date(time), key, value,
   headers: headers.map((header) => [header.key, header.value]),
 });
 
+/** @typedef {{ records: StoredRecord[], progress: Omit<Progress, 'group'> }} Input of one transaction */
+
+/** @type {(bunch: Bunch) => Input} */
+function toInput({ after, parts }) {
+  /** @type {Map<string, Processed>} */
+  const partitions = new Map();
+  for (const { claim: { name: { topic, topic_id: topicId, partition }, isRewound }, records } of parts) {
+    const key = `${topic}/${partition}`;
+    const firstOffset = isRewound ? undefined : partitions.get(key)?.firstOffset ?? records[0].offset;
+    const { offset, leader_epoch: leaderEpoch } = records[records.length - 1];
+    partitions.set(key, { topic, topicId, partition, firstOffset, offset: offset + 1, leaderEpoch });
+  }
+  return {
+    records: parts.flatMap(({ claim, records }) => records.map((record) => toStoredRecord(claim.name, record))),
+    progress: { memberId: after.member_id, memberEpoch: after.member_epoch, partitions: [...partitions.values()] },
+  };
+}
+
+/**
+ * For process.js, instead of `poll`: the records of `next` count as processed only after `confirm`.
+ * @type {(consumer: Consumer) => { next(): Promise<Input | undefined>, confirm(): void, sessionTimeoutMs(): number }}
+ */
+export let bunchesOf;
+
 export class Consumer {
+  static {
+    bunchesOf = (consumer) => ({
+      next: () => /** @type {Promise<Input | undefined>} */ (consumer.#next(true)),
+      confirm: () => consumer.#member.confirm(),
+      sessionTimeoutMs: () => consumer.#settings.session_timeout_ms,
+    });
+  }
+
   #brokers;
   #member;
   #link;
@@ -66,6 +100,7 @@ export class Consumer {
       topics: [topics].flat().map((topic) => text('topic', topic)),
       instance_id: text('instanceId', instanceId),
       offset_reset: choice('start', start, STARTS),
+      isolation_level: choice('isolation', options.isolation ?? 'read_committed', ISOLATIONS),
       session_timeout_ms: integer('sessionTimeoutMs', sessionTimeoutMs, 1_000, SESSION_MS_MAX),
       credit: {
         records: integer('prefetchRecords', prefetchRecords, 1, 1_000_000),
@@ -116,7 +151,16 @@ export class Consumer {
    * @param {{ timeoutMs?: number }} options
    * @returns {Promise<StoredRecord | undefined>}
    */
-  async poll({ timeoutMs } = {}) {
+  poll({ timeoutMs } = {}) {
+    return /** @type {Promise<StoredRecord | undefined>} */ (this.#next(false, timeoutMs));
+  }
+
+  /**
+   * @param {boolean} isForTransaction
+   * @param {number} [timeoutMs]
+   * @returns {Promise<StoredRecord | Input | undefined>}
+   */
+  async #next(isForTransaction, timeoutMs) {
     if (this.#isPolling) throw new Error('a consumer takes one poll or loop at a time');
     const now = performance.now();
     const deadline = timeoutMs === undefined ? Infinity : now + integer('timeoutMs', timeoutMs, 0);
@@ -127,7 +171,8 @@ export class Consumer {
       for (;;) {
         if (member.error) throw member.error;
         if (this.#closed || this.#signal?.aborted) return void await this.close({ processed: true });
-        const { message, record } = member.take() ?? {};
+        const { message, record, bunch } = (isForTransaction ? member.takeBunch() : member.take()) ?? {};
+        if (bunch) return toInput(bunch);
         if (message?.records && record) return toStoredRecord(message.records, record);
         if (message) {
           if (message.gap) await this.#onGap(message.gap);

@@ -5,6 +5,8 @@
 // processed, and records that come again nevertheless are skipped. The broker doesn't let their acknowledgment undo
 // a commit.
 //
+// A user of transactions calls `takeBunch` instead of `take`. Those records are processed only after `confirm`.
+//
 // | event                          | buffered records | progress            | a waiting commit    |
 // | ------------------------------ | ---------------- | ------------------- | ------------------- |
 // | a partition is revoked         | still returned   | until acknowledged  | continues           |
@@ -18,6 +20,7 @@
 import { CatamaranError, fromMessage, isFinal, reasonOf } from './errors.js';
 
 const OFFSETS_MAX = 10_000; // in one request
+const BUNCH_MESSAGES_MAX = 1_000; // a transaction commits the offsets of at most so many partitions
 const NO_EPOCH = -1;
 const JOIN_AGAIN_REASONS = new Set(['FENCED_MEMBER_EPOCH', 'UNKNOWN_MEMBER']);
 
@@ -28,11 +31,14 @@ const JOIN_AGAIN_REASONS = new Set(['FENCED_MEMBER_EPOCH', 'UNKNOWN_MEMBER']);
  * @property {Position} [processed]
  * @property {Position} [told] the last value of `processed` that this stream knows, so that a Commit needn't name it
  * @property {boolean} isSought whether `processed` comes from a seek, after which nothing was processed
+ * @property {boolean} [isRewound] whether a gap has moved it to before the committed offset, since the last transaction
  * @property {number} generation of the last seek on this stream
  * @property {boolean} isLost whether its progress can't be committed any more
  *
  * @typedef {{ offset: number, leader_epoch: number }} Position
- * @typedef {{ claim: Claim, next: number, records?: Records, gap?: Gap, stopped?: Stopped }} Message
+ * @typedef {{ claim: Claim, next: number, after: Assignment, records?: Records, gap?: Gap, stopped?: Stopped }} Message
+ * @typedef {{ claim: Claim, records: WireRecord[] }} Part what isn't processed of a message: at least one record
+ * @typedef {{ after: Assignment, parts: Part[] }} Bunch of consecutive messages after one assignment
  * @typedef {{ deadline: number, upTo: number, claim?: Claim, done: (error?: CatamaranError) => void }} Waiter
  * @typedef {{ positions: Map<Claim, Position>, waiter?: Waiter }} Commit
  */
@@ -68,6 +74,9 @@ function processedCount(records, processed) {
   return first < 0 ? records.length : first;
 }
 
+/** @type {(message: Message) => WireRecord[]} */
+const unprocessed = ({ claim, records }) => records?.records.slice(processedCount(records.records, claim.processed)) ?? [];
+
 export class Member {
   /** 0 on a stream of an older broker, which can't resume a membership and doesn't number its answers to commits. */
   aliveIntervalMs = 0;
@@ -86,6 +95,10 @@ export class Member {
   #messages = [];
   /** @type {{ message: Message, record: WireRecord } | undefined} what the user is processing */
   #hand;
+  /** @type {Bunch | undefined} what the user is processing in a transaction */
+  #bunch;
+  /** @type {Assignment} the last one */
+  #assignment = { member_id: '', member_epoch: 0, partitions: [], revoked: [], resume_token: Buffer.of(), resumed: false };
   /** @type {Claim | undefined} of the last step */
   #lastClaim;
   #steps = 0; // counts processed records, gaps and seeks
@@ -116,7 +129,7 @@ export class Member {
   }
 
   get isProcessing() {
-    return this.#hand !== undefined;
+    return this.#hand !== undefined || this.#bunch !== undefined;
   }
 
   get isCommitting() {
@@ -127,7 +140,7 @@ export class Member {
 
   /**
    * Returns the next record, which is then in the user's hands, or a notice. A notice stays the next until `pass`.
-   * @returns {{ message: Message, record?: WireRecord } | undefined}
+   * @returns {{ message: Message, record?: WireRecord, bunch?: undefined } | undefined}
    */
   take() {
     this.settle();
@@ -157,6 +170,34 @@ export class Member {
     this.#acknowledge();
   }
 
+  /**
+   * Like `take`, with all records up to the next notice or assignment. They stay the next until `confirm`.
+   * @returns {{ message?: Message, record?: undefined, bunch?: Bunch } | undefined}
+   */
+  takeBunch() {
+    for (let first; (first = this.#messages[0]); this.#acknowledge()) {
+      if (first.gap || (first.stopped && this.#has(first.claim))) return { message: first };
+      if (unprocessed(first).length === 0) continue;
+      const { after } = first;
+      const messages = this.#messages.slice(0, BUNCH_MESSAGES_MAX);
+      const end = messages.findIndex((message) => !message.records || message.after !== after);
+      const parts = messages.slice(0, end < 0 ? undefined : end)
+        .map((message) => ({ claim: message.claim, records: unprocessed(message) }));
+      return { bunch: this.#bunch = { after, parts: parts.filter(({ records }) => records.length > 0) } };
+    }
+    return undefined;
+  }
+
+  /** A transaction has committed the offsets of the bunch. The next `takeBunch` acknowledges its messages. */
+  confirm() {
+    for (const { claim, records } of this.#bunch?.parts ?? []) {
+      const { offset, leader_epoch } = records[records.length - 1];
+      this.#advance(claim, claim.told = { offset: offset + 1, leader_epoch }, false);
+      claim.isRewound = false;
+    }
+    this.#bunch = undefined;
+  }
+
   /** @param {Message} message a notice that the user has taken note of */
   pass(message) {
     if (message !== this.#messages[0]) return; // its stream has ended, and it comes again
@@ -165,6 +206,7 @@ export class Member {
     this.#acknowledge();
     if (!gap || (claim.isSought && gap.position !== at)) return; // it was sent before the seek
     if (gap.resumes_at > at || gap.cause === 'CAUSE_LOST') {
+      claim.isRewound ||= gap.resumes_at < gap.position;
       this.#advance(claim, claim.told = { offset: gap.resumes_at, leader_epoch: NO_EPOCH }, false);
     }
   }
@@ -229,12 +271,12 @@ export class Member {
     const name = records ?? gap ?? stopped;
     if (name) {
       const claim = this.#claims.get(keyOf(name)) ?? { ...newClaim(name), isLost: true };
-      this.#messages.push({ claim, next: 0, records, gap, stopped });
+      this.#messages.push({ claim, next: 0, after: this.#assignment, records, gap, stopped });
     } else if (alive) {
       this.aliveIntervalMs = alive.interval_ms;
       this.#send({ alive: {} });
     } else if (assignment) {
-      this.#onAssignment(assignment);
+      this.#onAssignment(this.#assignment = assignment);
     } else if (committed) {
       this.#onCommitted(committed);
     }

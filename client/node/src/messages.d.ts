@@ -53,6 +53,8 @@ export interface TopicPartitions {
 }
 
 export interface Assignment {
+  member_id: string;
+  member_epoch: number;
   partitions: TopicPartitions[];
   revoked: TopicPartitions[];
   resume_token: Buffer;
@@ -107,6 +109,18 @@ export interface Topic {
   configs: { name: string; value: string }[];
 }
 
+export interface TransactionSummary {
+  id: string;
+  is_writer: boolean;
+  /** A number if the broker is newer than proto/. */
+  state: string | number;
+  producer: { producer_id: number; producer_epoch: number } | null;
+  age_ms: number;
+  timeout_ms: number;
+  sequence: number;
+  coordinator_broker_id: number;
+}
+
 /** The response of each method. */
 export interface Responses {
   'ClusterService/GetMetadata': { brokers: { address: string }[]; topics: Topic[] };
@@ -118,6 +132,17 @@ export interface Responses {
   'TopicService/DeleteTopic': {};
   'TopicService/GetTopic': { topic: Topic };
   'TopicService/ListTopics': { topics: Topic[]; next_page_token: string };
+  'TransactionService/AbortTransaction': {};
+  'TransactionService/DescribeTransaction': {
+    transaction: TransactionSummary; partitions: TopicPartitions[]; groups: string[];
+  };
+  'TransactionService/GetWriter': { sequence: number; state: Buffer };
+  'TransactionService/ListTransactions': {
+    transactions: TransactionSummary[]; next_page_token: string; incomplete: ErrorMessage | null;
+  };
+  'TransactionService/Transact': {
+    partitions: { topic: string; partition: number; first_offset: number; last_offset: number }[];
+  };
 }
 
 export type Method = keyof Responses;

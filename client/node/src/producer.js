@@ -10,7 +10,7 @@ import { Session } from './session.js';
 import { encodeSend } from './wire.js';
 
 const ACKS = { leader: 2, all: 3 };
-const COMPRESSIONS = { none: 0, gzip: 2, snappy: 3, lz4: 4, zstd: 5 };
+export const COMPRESSIONS = { none: 0, gzip: 2, snappy: 3, lz4: 4, zstd: 5 };
 const RECORD_OVERHEAD_BYTES = 256; // about what its promise and its entry take
 const ACKNOWLEDGE_MS_MAX = 10_000; // then the broker ends the stream, and another one can try
 const IDLE_MS_MAX = 300_000; // then a topic's session ends

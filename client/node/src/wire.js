@@ -7,7 +7,8 @@ import { CatamaranError } from './errors.js';
 const root = new protobuf.Root();
 /** @type {(origin: string, file: string) => string} */
 root.resolvePath = (_, file) => fileURLToPath(new URL(`../proto/${file}`, import.meta.url));
-root.loadSync(['cluster', 'group', 'producer'].map((name) => `catamaran/v1/${name}_service.proto`), { keepCase: true });
+const SERVICES = ['cluster', 'group', 'producer', 'transaction'];
+root.loadSync(SERVICES.map((name) => `catamaran/v1/${name}_service.proto`), { keepCase: true });
 // What a failed call has in its trailer: the messages of google.rpc, with the fields that brokers set.
 protobuf.parse(`syntax = "proto3";
   message Status { repeated Any details = 3; }

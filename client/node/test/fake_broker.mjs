@@ -6,8 +6,9 @@ import { promisify } from 'node:util';
 import grpc from '@grpc/grpc-js';
 import loader from '@grpc/proto-loader';
 
+const SERVICES = ['cluster', 'group', 'producer', 'transaction'];
 /** @type {any} */
-export const services = loader.loadSync(['cluster', 'group', 'producer'].map((name) => `catamaran/v1/${name}_service.proto`), {
+export const services = loader.loadSync(SERVICES.map((name) => `catamaran/v1/${name}_service.proto`), {
   includeDirs: [fileURLToPath(new URL('../proto', import.meta.url))], keepCase: true, longs: String,
 });
 
@@ -55,6 +56,9 @@ export class FakeBroker {
     server.addService(services['catamaran.v1.ProducerService'], { ProduceSession: stream, Produce: unary });
     server.addService(services['catamaran.v1.GroupService'], { Consume: stream });
     server.addService(services['catamaran.v1.TopicService'], { CreateTopic: unary, ListTopics: unary });
+    server.addService(services['catamaran.v1.TransactionService'], {
+      Transact: unary, GetWriter: unary, ListTransactions: unary, DescribeTransaction: unary, AbortTransaction: unary,
+    });
     server.addService(services['catamaran.v1.ClusterService'], {
       GetMetadata: (_, answer) => answer(null, { brokers: broker.addresses.map((address) => ({ address })) }),
     });
@@ -82,7 +86,9 @@ export class FakeBroker {
     stream.open = (await stream.read()).open;
     stream.write({ alive: { interval_ms: 60_000, resume_token: Buffer.from('token') } });
     await stream.read();
-    stream.write({ assignment: { partitions: [{ topic: 't', partitions: [0] }], resumed } });
+    stream.write({
+      assignment: { member_id: 'm', member_epoch: 1, partitions: [{ topic: 't', partitions: [0] }], resumed },
+    });
     stream.records = (id, ...offsets) => stream.write(
       { records: { message_id: id, topic: 't', records: offsets.map((offset) => ({ offset })) } });
     return stream;

@@ -1,5 +1,5 @@
 // A program as a user writes it. It's only compiled: here, and by install_test.sh against the installed package.
-import { Admin, CatamaranError, consume, Consumer, produce, Producer } from 'catamaran';
+import { Admin, CatamaranError, consume, Consumer, openWriter, processRecords, produce, Producer } from 'catamaran';
 import type { ConsumeOptions, Place, StoredRecord } from 'catamaran';
 
 export async function use(signal: AbortSignal, handle: (record: StoredRecord) => Promise<void>): Promise<Place[]> {
@@ -25,6 +25,13 @@ export async function use(signal: AbortSignal, handle: (record: StoredRecord) =>
     await handle(record);
     await consumer.commit({ timeoutMs: 5_000 });
   }
+
+  const writer = await openWriter('a:7400', 'importer');
+  await writer.transact([{ topic: 'cars', value: 'sold' }], { state: `${writer.sequence}` });
+  // @ts-expect-error: each record needs its topic
+  await writer.transact([{ value: 'sold' }]);
+  await processRecords('a:7400', 'copy', 'cars', (records) => records.map(({ value }) => ({ topic: 'copies', value })));
+  await processRecords('a:7400', 'look', 'cars', async (records) => { await handle(records[0]); }, { signal });
 
   const options: ConsumeOptions = { signal, onGap: (gap) => console.log(gap.resumes_at) };
   for await (const record of consume('a:7400', 'billing', ['cars'], options)) await handle(record);

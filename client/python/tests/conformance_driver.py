@@ -12,13 +12,15 @@ import inspect
 import json
 import pathlib
 import sys
+import threading
 import time
+from concurrent.futures import Future
 from types import ModuleType
 from typing import Any
 
 import catamaran
 import catamaran.aio
-from catamaran import CatamaranError, Record, Security
+from catamaran import CatamaranError, Processed, Progress, Record, Security, Write
 
 Json = dict[str, Any]
 SHOWN_BYTES_MAX = 1_000
@@ -61,12 +63,32 @@ def to_security(token_file: str | None = None, **given: Any) -> Security:
     return Security(token=pathlib.Path(token_file).read_text if token_file else None, **given)
 
 
+def to_write(topic: str, key: Any = None, value: Any = None, headers: Any = (), partition: int | None = None) -> Write:
+    return Write(topic, to_bytes(value), to_bytes(key), [(name, to_bytes(one)) for name, one in headers], partition)
+
+
+def copy(processor: Any, topic: str, ended: Future[None]) -> None:
+    def handle(records: list[Record]) -> list[Write]:
+        return [Write(topic, record.value, record.key) for record in records]
+
+    async def handle_async(records: list[Record]) -> list[Write]:
+        return handle(records)
+
+    try:
+        is_async = isinstance(processor, catamaran.aio.Processor)
+        ended.set_result(asyncio.run(processor.run(handle_async)) if is_async else processor.run(handle))
+    except Exception as error:
+        ended.set_exception(error)
+
+
 class Driver:
     def __init__(self, library: ModuleType) -> None:
         self.library = library
         self.loop = asyncio.new_event_loop()
         self.sent: list[Any] = []
         self.consumers: dict[str, Any] = {}
+        self.writers: dict[str, Any] = {}
+        self.copiers: dict[str, tuple[Any, Future[None]]] = {}
 
     def wait(self, result: Any) -> Any:
         """What a call of either library returns."""
@@ -145,6 +167,42 @@ class Driver:
 
     def close_reader(self, reader: str) -> Json:
         self.wait(self.consumers.pop(reader).close())
+        return {}
+
+    def open_writer(self, writer: str, name: str) -> Json:
+        opened = self.writers[writer] = self.library.Writer(self.bootstrap, name, security=self.security)
+        if self.library is catamaran.aio:
+            self.wait(opened.open())
+        return {"sequence": opened.sequence, "state": opened.state.decode()}
+
+    def transact(self, writer: str, records: list[Json], state: str | None = None, progress: Any = None) -> Json:
+        offsets = progress and Progress(progress["group"], [Processed(**one) for one in progress["offsets"]])
+        written = self.wait(self.writers[writer].transact([to_write(**one) for one in records], offsets, state))
+        return {"sequence": self.writers[writer].sequence, "partitions": [one._asdict() for one in written]}
+
+    def start_copy(self, copier: str, group: str, to: str, session_timeout_ms: int = 45_000, **source: str) -> Json:
+        options = {"group": group, "session_timeout": session_timeout_ms / 1000, "security": self.security}
+        processor = self.library.Processor(self.bootstrap, source["from"], **options)
+        ended: Future[None] = Future()
+        self.copiers[copier] = processor, ended
+        threading.Thread(target=copy, args=(processor, to, ended), daemon=True).start()
+        return {}
+
+    def stop_copy(self, copier: str) -> Json:
+        processor, ended = self.copiers.pop(copier)
+        processor.stop()
+        ended.result()
+        return {}
+
+    def list_transactions(self) -> Json:
+        return {"ids": [one.id for one in self.wait(self.admin.list_transactions(include_finished=True))]}
+
+    def describe_transaction(self, id: str) -> Json:
+        transaction = self.wait(self.admin.describe_transaction(id))
+        return {"state": transaction.state, "sequence": transaction.sequence}
+
+    def abort_transaction(self, id: str) -> Json:
+        self.wait(self.admin.abort_transaction(id))
         return {}
 
 

@@ -20,6 +20,7 @@ STREAMS: dict[str, Any] = {
 CALLS: dict[str, Any] = {
     "ClusterService/GetMetadata": _proto.GetMetadataRequest,
     "ConsumerService/Fetch": _proto.FetchRequest,
+    "GroupService/DescribeGroup": _proto.DescribeGroupRequest,
     "SecurityService/CreateAcls": _proto.CreateAclsRequest,
     "SecurityService/DeleteAcls": _proto.DeleteAclsRequest,
     "SecurityService/UpdateQuota": _proto.UpdateQuotaRequest,
@@ -27,6 +28,11 @@ CALLS: dict[str, Any] = {
     "TopicService/CreateTopic": _proto.CreateTopicRequest,
     "TopicService/GetTopic": _proto.GetTopicRequest,
     "TopicService/ListTopics": _proto.ListTopicsRequest,
+    "TransactionService/AbortTransaction": _proto.AbortTransactionRequest,
+    "TransactionService/DescribeTransaction": _proto.DescribeTransactionRequest,
+    "TransactionService/GetWriter": _proto.GetWriterRequest,
+    "TransactionService/ListTransactions": _proto.ListTransactionsRequest,
+    "TransactionService/Transact": _proto.TransactRequest,
 }
 
 

@@ -10,7 +10,17 @@ import sys
 from catamaran import Admin
 
 # What each example prints, in their order. The one for TLS needs a closed cluster: test_security.py runs it.
-OUTPUTS = ["'cars'", "offset 0", "b'parked'", "value=b'driving'", "b'charging'", None, "RecordMetadata("]
+OUTPUTS = [
+    "'cars'",
+    "offset 0",
+    "b'parked'",
+    "value=b'driving'",
+    "b'line 2'",
+    "b'sold'",
+    "b'charging'",
+    None,
+    "RecordMetadata(",
+]
 ENDLESS = "b'parked'"  # Ctrl-C ends this one
 
 
@@ -37,6 +47,7 @@ def main(address: str) -> None:
             run(example.replace("localhost:7400", address), expected)
     with Admin(address) as admin:
         admin.delete_topic("cars")
+        admin.delete_topic("sales")
     print("The examples of the README work.")
 
 

@@ -52,6 +52,7 @@ class ConsumerTest(unittest.TestCase):
         consumer, stream = self.open()
         self.assertEqual(("billing", ["cars"]), (self.settings.group, list(self.settings.topics)))
         self.assertEqual(_proto.OFFSET_RESET_EARLIEST, self.settings.offset_reset)
+        self.assertEqual(_proto.ISOLATION_LEVEL_READ_COMMITTED, self.settings.isolation_level)
         stream.send(records(1, range(5, 7)))
         stream.send(records(2, range(7, 10)))
         self.assertEqual(Record("cars", 0, 5, 0, None, b"5"), next(consumer))
@@ -211,6 +212,23 @@ class PartitionConsumerTest(unittest.TestCase):
             self.read({0: 99})
         self.assertEqual("OFFSET_OUT_OF_RANGE", raised.exception.reason)
         self.assertIn("cars-0: ", str(raised.exception))
+
+    def test_the_isolation_decides_where_the_end_is(self) -> None:
+        """Offsets 1, 2 and 5 are markers. A transaction is open from 3 on, which the first answer doesn't know yet."""
+
+        def answer(name: str, request: Any, context: grpc.ServicerContext) -> Any:
+            end = 6 if request.isolation_level == _proto.ISOLATION_LEVEL_READ_UNCOMMITTED else 3
+            return _proto.FetchResponse(
+                records=[_proto.StoredRecord(offset=request.offset)] if request.offset in (0, 3, 4) else [],
+                next_offset=min(request.offset + 1, end),
+                high_watermark=6,
+                last_stable_offset=3 if request.offset else -1,
+            )
+
+        self.broker.on_call = answer
+        self.assertEqual([0], self.read({0: 0}))
+        self.assertEqual([0, 3, 4], self.read({0: 0}, isolation="read_uncommitted"))
+        self.assertRaisesRegex(ValueError, "read_committed", self.read, {0: 0}, isolation="serializable")
 
     def test_waits_for_new_records(self) -> None:
         with PartitionConsumer(self.broker.address, "cars", {0: 7}) as consumer:

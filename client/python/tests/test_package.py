@@ -115,6 +115,8 @@ WAITS = {
     "Consumer": "consumer = catamaran.Consumer(sys.argv[1], 'cars', group='g'); wait = consumer.poll",
     "PartitionConsumer": "wait = catamaran.PartitionConsumer(sys.argv[1], 'cars', {0: 0}).poll",
     "Producer": "producer = catamaran.Producer(sys.argv[1]); producer.send('cars', b''); wait = producer.flush",
+    "Writer": "wait = lambda: catamaran.Writer(sys.argv[1], 'w')",
+    "Processor": "wait = lambda: catamaran.Processor(sys.argv[1], 'cars', group='g').run(print)",
     "Admin": "wait = catamaran.Admin(sys.argv[1]).list_topics",
 }
 

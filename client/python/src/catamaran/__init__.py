@@ -14,11 +14,14 @@ from catamaran.errors import (
     UnauthenticatedError,
     UnknownGroupError,
     UnknownTopicError,
+    UnknownTransactionError,
 )
 from catamaran.partition_consumer import PartitionConsumer
+from catamaran.processor import Processor
 from catamaran.producer import Producer
 from catamaran.records import Gap, Record
 from catamaran.security import Security
+from catamaran.writer import Processed, Progress, Write, Writer, Written
 
 __all__ = [
     "Acl",
@@ -29,7 +32,10 @@ __all__ = [
     "OutcomeUnknownError",
     "PartitionConsumer",
     "PermissionDeniedError",
+    "Processed",
+    "Processor",
     "Producer",
+    "Progress",
     "Quota",
     "Record",
     "RecordMetadata",
@@ -40,5 +46,9 @@ __all__ = [
     "UnauthenticatedError",
     "UnknownGroupError",
     "UnknownTopicError",
+    "UnknownTransactionError",
     "User",
+    "Write",
+    "Writer",
+    "Written",
 ]

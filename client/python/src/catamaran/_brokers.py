@@ -15,7 +15,7 @@ from google.protobuf.message import Message
 
 from catamaran import _proto
 from catamaran._forks import ForkCheck
-from catamaran.errors import ACCESS_REASONS, CatamaranError, describe, from_rpc, is_final, make_error
+from catamaran.errors import ACCESS_REASONS, UNKNOWN, CatamaranError, describe, from_rpc, is_final, make_error
 from catamaran.security import NO_TOKEN, Credentials, Security
 
 Request = TypeVar("Request", bound=Message)
@@ -50,12 +50,35 @@ OPTIONS = [
 _HANDSHAKE_FAILED = re.compile("SSL_ERROR_SSL|Hostname Verification|is not in peer certificate")
 _CLOSED_AT_ONCE = re.compile("failed to connect.*(closed|reset|End of TCP|Broken pipe|handshake)", re.IGNORECASE)
 _NOT_CONNECTED = re.compile("failed to connect|DNS resolution|errors resolving", re.IGNORECASE)
+_TOO_LARGE = re.compile("RESOURCE_EXHAUSTED.*larger than max")  # the broker's gRPC didn't pass the request on
 _BUSY_REASONS = {"OVERLOADED", "QUOTA_EXCEEDED"}
 
 
 class Connection(NamedTuple):
     address: str
     channel: grpc.Channel
+
+
+class Failure(NamedTuple):
+    """Of one attempt. `error` is None if the connection failed."""
+
+    error: CatamaranError | None
+    text: str
+
+    @property
+    def is_unknown(self) -> bool:
+        """Whether the request might have taken effect."""
+        return self.error.outcome == UNKNOWN if self.error else not _NOT_CONNECTED.search(self.text)
+
+    @property
+    def cause(self) -> str:
+        """The text without the broker's verdict, which doesn't hold for earlier attempts."""
+        return self.text.partition(" The request was rejected")[0]
+
+    def after(self, timeout: float) -> CatamaranError:
+        """The error of a call that ends with this attempt, and that has surely changed nothing."""
+        text = f"No broker answered within {timeout:g} s. Last error: {self.text}"
+        return self.error or make_error("DEADLINE_EXCEEDED", text)
 
 
 class Backoff:
@@ -246,9 +269,19 @@ class Brokers:
             channel.close()
 
     def call(
-        self, method: str, request: Request, response: type[Response], timeout: float, changes: bool = False
+        self,
+        method: str,
+        request: Request,
+        response: type[Response],
+        timeout: float,
+        changes: bool = False,
+        at_most_once: bool = False,
     ) -> Response:
-        """Calls any broker until one answers. `changes`: a call without an answer might have changed something."""
+        """Calls any broker until one answers.
+
+        changes: a call without an answer might have changed something.
+        at_most_once: such a call isn't sent again, since it could change something else by then.
+        """
         deadline = time.monotonic() + timeout
         backoff = Backoff(self)
         # Without an id, an overdue attempt of a change could take effect after a later change. So it's waited for.
@@ -256,33 +289,42 @@ class Brokers:
         limit = SILENCE_SECONDS if is_repeatable else timeout
         in_doubt = was_sent = False  # of an attempt with an unknown outcome
         while True:
-            connection, started = self.connect(), time.monotonic()
-            future = self.start(connection, method, request, response, max(min(limit, deadline - started), 0.001))
-            try:
-                return future.result()
-            except grpc.RpcError as failure:
-                error, text = self.on_failure(connection, failure)
-            except BaseException:  # KeyboardInterrupt
-                future.cancel()
-                raise
+            started = time.monotonic()
+            answer = self.attempt(method, request, response, min(limit, deadline - started))
+            if not isinstance(answer, Failure):
+                return answer
+            error = answer.error
             is_unknown = error is None or (is_repeatable and error.reason == "OUTCOME_UNKNOWN")
-            if error and error.reason in ACCESS_REASONS and was_sent:  # the change might be of the caller's own login
-                text = text.partition(" The request was rejected")[0]
-                raise make_error("OUTCOME_UNKNOWN", f"The change might have been made. Last error: {text}")
+            # The change might be of the caller's own login.
+            if (error and error.reason in ACCESS_REASONS and was_sent) or (at_most_once and answer.is_unknown):
+                raise make_error("OUTCOME_UNKNOWN", f"The change might have been made. Last error: {answer.cause}")
             if error and not error.retriable and not is_unknown:
                 raise error
             if changes and is_unknown:
-                in_doubt, was_sent = True, was_sent or not _NOT_CONNECTED.search(text)
+                in_doubt, was_sent = True, was_sent or answer.is_unknown
             limit = max(limit, 2 * (time.monotonic() - started))
             pause = backoff.seconds(error)
             if time.monotonic() + pause < deadline:
                 time.sleep(pause)
             elif in_doubt:
-                raise make_error("OUTCOME_UNKNOWN", f"The change might have been made. Last error: {text}")
-            elif error:
-                raise error
+                raise make_error("OUTCOME_UNKNOWN", f"The change might have been made. Last error: {answer.text}")
             else:
-                raise make_error("DEADLINE_EXCEEDED", f"No broker answered within {timeout:g} s. Last error: {text}")
+                raise answer.after(timeout)
+
+    def attempt(self, method: str, request: Request, response: type[Response], timeout: float) -> Response | Failure:
+        """Calls the current broker once."""
+        connection = self.connect()
+        future = self.start(connection, method, request, response, max(timeout, 0.001))
+        try:
+            return future.result()
+        except grpc.RpcError as failure:
+            error, text = self.on_failure(connection, failure)
+            if error is None and _TOO_LARGE.search(text):
+                error = make_error("REQUEST_TOO_LARGE", text)
+            return Failure(error, text)
+        except BaseException:  # KeyboardInterrupt
+            future.cancel()
+            raise
 
     def start(
         self, connection: Connection, method: str, request: Request, response: type[Response], timeout: float

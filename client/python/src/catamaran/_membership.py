@@ -9,6 +9,8 @@ Invariants:
 3. Only a seek or a gap moves a committed offset backwards.
 4. While the membership lasts and a partition stays, the user gets each of its records once.
 
+A user of transactions calls `take_bunch` instead of `advance`. Those records are processed only after `confirm`.
+
 | event                             | buffered records | progress                 | waiting commits          |
 | --------------------------------- | ---------------- | ------------------------ | ------------------------ |
 | the stream ends                   | dropped          | sent with the next open  | wait                     |
@@ -22,7 +24,8 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from typing import NamedTuple
 
 from catamaran import _proto
 from catamaran._columns import Columns
@@ -38,6 +41,7 @@ _CAUSES = {
     Response.Gap.CAUSE_LOST: "lost",
     Response.Gap.CAUSE_TOMBSTONES: "tombstones",
 }
+BUNCH_PARTITIONS_MAX = 1_000  # as in a transaction
 _NO_RECORDS: Iterator[Record] = iter(())
 
 
@@ -53,6 +57,7 @@ class _Claim:
     is_covered: bool = True  # by this stream's `open`, an acknowledgment or a seek, or there is no offset
     is_refused: bool = False  # the broker takes no more commits for it
     generation: int = 0  # of its last seek on this stream
+    is_rewound: bool = False  # by a gap, to before the committed offset. Until the next transaction
     must_seek: bool = False  # the user's seek waits for a stream
 
     def move(self, offset: int, leader_epoch: int | None) -> None:
@@ -82,6 +87,39 @@ class _Message:
     content: Columns | Gap
     generation: int = 0
     settled: int = 0  # so many records count as processed
+    assignment: Response.Assignment | None = None  # the last one before it
+
+
+class Span(NamedTuple):
+    """The records of one partition in a bunch."""
+
+    claim: _Claim
+    first_offset: int | None  # None: it can be below the committed offset
+    next_offset: int
+    leader_epoch: int
+
+
+@dataclass
+class Bunch:
+    """Records for one transaction: those of consecutive messages after one assignment."""
+
+    member_id: str
+    member_epoch: int
+    stream: object  # that brought them
+    message_id: int | None = None  # of the last message
+    records: list[Record] = field(default_factory=list)
+    spans: dict[tuple[str, int], Span] = field(default_factory=dict)
+
+    def add(self, message: _Message, content: Columns) -> None:
+        self.message_id, claim = message.message_id, message.claim
+        pairs = zip(content.records, content.leader_epochs)
+        new = [record for record, leader_epoch in pairs if not claim.has_processed(record.offset, leader_epoch)]
+        if new:
+            name = claim.topic, claim.partition
+            first = None if claim.is_rewound else new[0].offset
+            first = self.spans[name].first_offset if name in self.spans else first
+            self.spans[name] = Span(claim, first, new[-1].offset + 1, content.leader_epochs[-1])
+            self.records += new
 
 
 @dataclass(eq=False)
@@ -106,6 +144,7 @@ class Membership:
         self._settings = settings
         self._token = b""  # empty with a broker of 0.2, which can't resume
         self._has_stream = False
+        self._assignment = Response.Assignment()  # the last one
         self.is_greeted = False  # this stream has had an `alive`
         self._has_left = False  # this stream is half-closed
         self._claims: dict[tuple[str, int], _Claim] = {}  # of the assigned partitions
@@ -159,13 +198,15 @@ class Membership:
             return error
         claim = self._claims.get((topic, partition)) or _Claim(topic, given.topic_id, partition)
         if kind == "records":
-            return _Message(claim, given.message_id, Columns(topic, partition, response, encoded), given.generation)
+            content = Columns(topic, partition, response, encoded)
+            return _Message(claim, given.message_id, content, given.generation, assignment=self._assignment)
         cause = _CAUSES.get(given.cause, "unknown")
         gap = Gap(topic, partition, cause, given.position, given.resumes_at, given.records)
         return _Message(claim, given.message_id, gap)
 
     def _on_assignment(self, assignment: Response.Assignment) -> None:
         self._token = (assignment.resume_token or self._token) if self.is_greeted else b""
+        self._assignment = assignment
         is_first, self.is_joined = not self.is_joined, True
         if is_first and not assignment.resumed:
             text = "The group has excluded this member, so the offsets weren't committed. Their records come again."
@@ -273,6 +314,7 @@ class Membership:
             is_before_seek = claim.leader_epoch is None and claim.offset not in (None, content.position)
             if is_over and not is_before_seek:
                 claim.move(content.resumes_at, None)
+                claim.is_rewound |= content.resumes_at < content.position
                 self._progress += 1
         else:
             count = content.taken() - (0 if includes_last else 1)
@@ -317,6 +359,41 @@ class Membership:
     def _check(self) -> None:
         if self.error is not None and not self.is_closing:
             raise self.error.with_traceback(None)
+
+    # ---- records for transactions ----
+
+    def take_bunch(self) -> Bunch | Gap | None:
+        """Like `advance`. The previous bunch must be confirmed, since acknowledging a later message would cover it."""
+        self._check()
+        self._settle()
+        while bunch := self._gather():
+            if bunch.records:
+                return bunch
+            self.confirm(bunch)  # a new stream has repeated them
+        news = self.advance()
+        return news if isinstance(news, Gap) else None
+
+    def _gather(self) -> Bunch | None:
+        first = self._messages[0] if self._messages else None
+        if not isinstance(first, _Message) or first.assignment is None:
+            return None
+        bunch = Bunch(first.assignment.member_id, first.assignment.member_epoch, self.requests)
+        while self._messages and len(bunch.spans) < BUNCH_PARTITIONS_MAX:
+            message = self._messages[0]
+            if not isinstance(message, _Message) or message.assignment is not first.assignment:
+                break
+            assert isinstance(message.content, Columns)  # a gap has no assignment
+            self._messages.popleft()
+            bunch.add(message, message.content)
+        return bunch
+
+    def confirm(self, bunch: Bunch) -> None:
+        """A transaction has committed the offsets of this bunch."""
+        for span in bunch.spans.values():
+            span.claim.move(span.next_offset, span.leader_epoch)
+            span.claim.is_covered, span.claim.is_rewound = True, False
+        if bunch.stream is self.requests:
+            self._send(Request(acknowledge=Request.Acknowledge(message_id=bunch.message_id)))
 
     # ---- commits ----
 

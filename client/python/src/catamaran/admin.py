@@ -1,4 +1,4 @@
-"""Manages topics, users, ACLs and quotas, and shows consumer groups."""
+"""Manages topics, users, ACLs and quotas, and shows consumer groups and transactions."""
 
 from __future__ import annotations
 
@@ -13,6 +13,7 @@ from catamaran._brokers import CLIENT_ID, Bootstrap, Brokers
 from catamaran.access import Acl, Quota, User, from_acl, to_acl, to_quota, to_user
 from catamaran.errors import from_message
 from catamaran.security import Security
+from catamaran.transactions import OpenTransaction, Transaction, TransactionSummary, to_summary, to_transaction
 
 
 @dataclass(frozen=True)
@@ -63,6 +64,7 @@ class GroupOffset:
     log_end: int | None
     lag: int | None
     member_id: str | None
+    open_transaction: OpenTransaction | None = None
 
 
 @dataclass(frozen=True)
@@ -175,10 +177,40 @@ class Admin:
                 _known(position.log_end_offset),
                 _known(position.lag_records),
                 position.member_id or None,
+                _open_transaction(position),
             )
             for position in answer.positions
         ]
         return Group(answer.group, _state(answer.state), members, offsets)
+
+    def list_transactions(
+        self, include_finished: bool = False, producer_ids: Iterable[int] = ()
+    ) -> list[TransactionSummary]:
+        """Returns the ids that have an unfinished transaction, sorted. `producer_ids`: only those with one of these."""
+        transactions: list[TransactionSummary] = []
+        request = _proto.ListTransactionsRequest(include_finished=include_finished, producer_ids=producer_ids)
+        while True:
+            page = self._read("TransactionService/ListTransactions", request, _proto.ListTransactionsResponse)
+            if page.HasField("incomplete"):
+                raise from_message(page.incomplete)
+            transactions += map(to_summary, page.transactions)
+            if not page.next_page_token:
+                return transactions
+            request.page_token = page.next_page_token
+
+    def describe_transaction(self, id: str) -> Transaction:
+        """Returns the newest transaction of a writer or a transactional id. Raises UnknownTransactionError."""
+        request, response = _proto.DescribeTransactionRequest(id=id), _proto.DescribeTransactionResponse
+        return to_transaction(self._read("TransactionService/DescribeTransaction", request, response))
+
+    def abort_transaction(self, id: str) -> None:
+        """Aborts the open transaction of an id. Reason if it has none: INVALID_TRANSACTION_STATE.
+
+        After an unknown outcome, the request isn't sent again: it could abort the id's next transaction.
+        """
+        method, request = "TransactionService/AbortTransaction", _proto.AbortTransactionRequest(id=id)
+        response = _proto.AbortTransactionResponse
+        self._brokers.call(method, request, response, self._timeout, changes=True, at_most_once=True)
 
     def create_user(self, name: str, password: str | None = None, groups: Iterable[str] = ()) -> User:
         """Creates a user. One that logs in with a certificate or a token needs no password. Reason: USER_EXISTS."""
@@ -269,6 +301,11 @@ def _topic(topic: _proto.Topic) -> Topic:
         for one in topic.partitions
     ]
     return Topic(topic.name, partitions, {config.name: config.value for config in topic.configs})
+
+
+def _open_transaction(position: Any) -> OpenTransaction | None:
+    found = position.open_transaction
+    return OpenTransaction(found.producer_id, found.first_offset) if position.HasField("open_transaction") else None
 
 
 def _known(value: int) -> int | None:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Callable, Coroutine, Iterable
+from collections.abc import Awaitable, Callable, Coroutine, Iterable
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial, wraps
 from typing import TYPE_CHECKING, Any, TypeVar
@@ -18,16 +18,18 @@ from catamaran._brokers import CLIENT_ID, Bootstrap
 from catamaran._delivery import DeliveryFuture as Delivery
 from catamaran.consumer import BaseConsumer
 from catamaran.partition_consumer import BasePartitionConsumer
+from catamaran.processor import BaseProcessor
 from catamaran.producer import BaseProducer, Bytes, HeadersArgument, to_headers
 from catamaran.records import Record
 from catamaran.security import Security
+from catamaran.writer import BaseWriter, Progress, Write, Written
 
 if TYPE_CHECKING:
     from typing_extensions import Concatenate, ParamSpec
 
     P = ParamSpec("P")
 
-__all__ = ["Admin", "Consumer", "Delivery", "PartitionConsumer", "Producer"]
+__all__ = ["Admin", "Consumer", "Delivery", "PartitionConsumer", "Processor", "Producer", "Writer"]
 
 T = TypeVar("T")
 
@@ -191,6 +193,60 @@ class PartitionConsumer(BasePartitionConsumer):
                 self._start(offsets)
 
 
+class Writer(BaseWriter):
+    """As `catamaran.Writer`. `async with`, `open` or the first `transact` asks for `sequence` and `state`."""
+
+    async def open(self) -> None:
+        if self._last is None:
+            last = await _in_thread(self._fetch_last)
+            self._last = self._last or last  # another task might have been quicker
+
+    async def transact(
+        self,
+        records: Iterable[Write],
+        progress: Progress | None = None,
+        state: Bytes | None = None,
+        *,
+        timeout: float | None = None,
+    ) -> list[Written]:
+        """Stores the records, commits the offsets and replaces the state. A cancellation is an unknown outcome."""
+        await self.open()
+        with self._transaction(records, progress, state, timeout) as send:
+            return await _in_thread(send)
+
+    async def close(self) -> None:
+        await _in_thread(self._brokers.close)
+
+    async def __aenter__(self) -> Writer:
+        try:
+            await self.open()
+        except BaseException:
+            await self.close()
+            raise
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()
+
+
+class Processor(BaseProcessor):
+    """As `catamaran.Processor`. `on_gap` runs on a background thread."""
+
+    async def run(self, handler: Callable[[list[Record]], Awaitable[Iterable[Write] | None]]) -> None:
+        """Awaits the handler with each bunch of records, until `stop` or a cancellation."""
+        self._begin()
+        executor = ThreadPoolExecutor(1, "catamaran-process")  # so `_leave` follows a step that was canceled
+        try:
+            while not self._is_stopped:
+                if bunch := await asyncio.wrap_future(executor.submit(self._take)):
+                    output = list(await handler(bunch.records) or ())
+                    await asyncio.wrap_future(executor.submit(self._store, bunch, output))
+        finally:
+            left = executor.submit(self._leave)
+            executor.shutdown(wait=False)
+            await asyncio.shield(asyncio.wrap_future(left))
+
+
 def _awaitable(
     method: Callable[Concatenate[blocking.Admin, P], T],
 ) -> Callable[Concatenate[Admin, P], Coroutine[Any, Any, T]]:
@@ -225,6 +281,9 @@ class Admin:
     describe_topic = _awaitable(blocking.Admin.describe_topic)
     list_groups = _awaitable(blocking.Admin.list_groups)
     describe_group = _awaitable(blocking.Admin.describe_group)
+    list_transactions = _awaitable(blocking.Admin.list_transactions)
+    describe_transaction = _awaitable(blocking.Admin.describe_transaction)
+    abort_transaction = _awaitable(blocking.Admin.abort_transaction)
     create_user = _awaitable(blocking.Admin.create_user)
     update_user = _awaitable(blocking.Admin.update_user)
     delete_user = _awaitable(blocking.Admin.delete_user)

@@ -13,7 +13,7 @@ from catamaran._brokers import CLIENT_ID, Bootstrap, Brokers
 from catamaran._member import Member
 from catamaran._membership import Commit
 from catamaran.errors import make_error
-from catamaran.records import Gap, Record
+from catamaran.records import Gap, Record, to_isolation
 from catamaran.records import log_gap as log_gap
 from catamaran.security import Security
 
@@ -34,6 +34,7 @@ class BaseConsumer:
         *,
         group: str,
         start: str = "earliest",
+        isolation: str = "read_committed",
         instance_id: str | None = None,
         on_gap: Callable[[Gap], object] = log_gap,
         # With too few bytes, the broker sends many small messages. So the records are the usual limit.
@@ -51,6 +52,7 @@ class BaseConsumer:
             topics=[topics] if isinstance(topics, str) else topics,
             instance_id=instance_id,
             offset_reset=_STARTS[start],
+            isolation_level=to_isolation(isolation),
             credit=_proto.ConsumeRequest.Credit(records=prefetch_records, bytes=prefetch_bytes),
             session_timeout_ms=int(session_timeout * 1000),
             report_gaps=True,
@@ -114,6 +116,7 @@ class Consumer(BaseConsumer):
     bootstrap: addresses of brokers, such as "localhost:7400" or a list of them. One that answers is enough.
     topics: their names. A topic that doesn't exist yet is read as soon as it is created.
     start: where a new group starts: "earliest", "latest", or "error" to raise an error instead.
+    isolation: "read_committed" waits for open transactions and skips aborted ones. "read_uncommitted" does neither.
     instance_id: a name that this member keeps across restarts. Its partitions then stay assigned to it.
     on_gap: called when records can't be read any more. Default: a warning of the logger `catamaran`.
     prefetch_records, prefetch_bytes: how much the broker sends before records are processed. Use few records if each

@@ -31,6 +31,7 @@ _RETRIABLE = frozenset(
         "DEADLINE_EXCEEDED",
         "SHUTTING_DOWN",
         "LOGIN_EXPIRED",
+        "TRANSACTION_PENDING",
     }
 )
 
@@ -79,6 +80,10 @@ class UnknownGroupError(CatamaranError):
     """No consumer group with this name has members or committed offsets."""
 
 
+class UnknownTransactionError(CatamaranError):
+    """No writer or transactional id has this name."""
+
+
 class RecordTooLargeError(CatamaranError):
     """The record exceeds the topic's `max.message.bytes`, or the broker's limit for a request."""
 
@@ -103,6 +108,7 @@ _CLASSES: dict[str, type[CatamaranError]] = {
     "UNKNOWN_TOPIC": UnknownTopicError,
     "TOPIC_EXISTS": TopicExistsError,
     "UNKNOWN_GROUP": UnknownGroupError,
+    "UNKNOWN_TRANSACTION": UnknownTransactionError,
     "RECORD_TOO_LARGE": RecordTooLargeError,
     "REQUEST_TOO_LARGE": RecordTooLargeError,
     **dict.fromkeys(_UNKNOWN_OUTCOMES, OutcomeUnknownError),

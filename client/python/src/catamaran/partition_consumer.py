@@ -16,7 +16,7 @@ from catamaran._brokers import CLIENT_ID, SILENCE_SECONDS, SILENCE_SECONDS_MAX, 
 from catamaran._columns import Columns
 from catamaran._signal import Signal
 from catamaran.errors import CatamaranError, in_partition, logger, make_error
-from catamaran.records import Gap, Record, log_gap
+from catamaran.records import Gap, Record, log_gap, to_isolation
 from catamaran.security import Security
 
 Offset = Union[int, str]
@@ -36,7 +36,8 @@ class _Position:
         self.is_start = isinstance(offset, str)  # the real offset isn't known yet
         self.next = offset if isinstance(offset, int) else _ANY_END if offset == "latest" else 0
         self.epoch: int | None = None  # of the last record before `next`
-        self.end: int | None = None  # the high watermark of the first response
+        self.has_answer = False
+        self.end: int | None = None  # of what could be read, in the first response that knew it
         self.call: grpc.Future[Any] | None = None
         self.backoff = Backoff(brokers)
         self.limit = SILENCE_SECONDS  # for an answer, after the broker's wait for records
@@ -53,6 +54,7 @@ class BasePartitionConsumer:
         offsets: Offset | Mapping[int, Offset] = "earliest",
         *,
         stop_at_end: bool = False,
+        isolation: str = "read_committed",
         on_gap: Callable[[Gap], object] = log_gap,
         timeout: float = 30.0,
         security: Security | None = None,
@@ -64,6 +66,7 @@ class BasePartitionConsumer:
                 raise ValueError(f'offset "{offset}" isn\'t valid: use a number, "earliest" or "latest"')
         self._topic = topic
         self._stop_at_end = stop_at_end
+        self._isolation = to_isolation(isolation)
         self._on_gap = on_gap
         self._timeout = timeout
         self._brokers = Brokers(bootstrap, options, security, client_id)
@@ -127,7 +130,8 @@ class BasePartitionConsumer:
             offset=position.next,
             max_records=FETCH_RECORDS_MAX,
             max_bytes=FETCH_BYTES_MAX,
-            max_wait_ms=0 if position.is_start or self._stop_at_end else FETCH_WAIT_MS,
+            max_wait_ms=0 if position.is_start or (self._stop_at_end and not position.has_answer) else FETCH_WAIT_MS,
+            isolation_level=self._isolation,
             last_read_epoch=position.epoch,
         )
         connection = self._brokers.connect()
@@ -149,17 +153,18 @@ class BasePartitionConsumer:
             return
         position.failing_since, position.limit = None, SILENCE_SECONDS
         position.backoff.reset()
-        position.is_start = False
-        if position.end is None:
-            stable = response.last_stable_offset
-            position.end = stable if stable >= 0 else response.high_watermark
+        position.is_start, position.has_answer = False, True
         if response.HasField("next_offset_epoch"):
             position.epoch = response.next_offset_epoch
         elif response.next_offset != position.next:
             position.epoch = None
         position.next = response.next_offset
+        is_committed = self._isolation == _proto.ISOLATION_LEVEL_READ_COMMITTED
+        end = response.last_stable_offset if is_committed else response.high_watermark
+        if position.end is None and end >= 0:
+            position.end = end
         self._records = Columns(self._topic, position.partition, response, response.SerializeToString()).records
-        if self._stop_at_end and position.next >= position.end:
+        if self._stop_at_end and position.end is not None and position.next >= position.end:
             self._reading.discard(position.partition)
         else:
             self._fetch(position)  # while the user processes these records
@@ -220,6 +225,7 @@ class PartitionConsumer(BasePartitionConsumer):
     bootstrap: addresses of brokers, such as "localhost:7400" or a list of them. One that answers is enough.
     offsets: where to start in each partition: an offset, "earliest" or "latest". A single value is for all partitions.
     stop_at_end: whether to end after the records that exist now. Otherwise the iterator waits for new records.
+    isolation: "read_committed" waits for open transactions and skips aborted ones. "read_uncommitted" does neither.
     on_gap: called when records can't be read any more. Default: a warning of the logger `catamaran`.
     timeout: after how many seconds of failed requests for a partition an error is raised.
     security: TLS and the login. Default: neither.

@@ -52,6 +52,12 @@ def to_headers(headers: HeadersArgument) -> Headers:
     return [(str(name), to_bytes(content, "a header's value")) for name, content in pairs]
 
 
+def to_compression(name: str | None) -> int:
+    if name not in _COMPRESSIONS:
+        raise ValueError(f'compression "{name}" isn\'t valid: use "gzip", "snappy", "lz4", "zstd" or None')
+    return _COMPRESSIONS[name]
+
+
 class BaseProducer:
     """All of a producer but its waits, which differ between threads and asyncio."""
 
@@ -71,13 +77,11 @@ class BaseProducer:
     ) -> None:
         if acks not in _ACKS:
             raise ValueError(f'acks "{acks}" isn\'t valid: use "all" or "leader"')
-        if compression not in _COMPRESSIONS:
-            raise ValueError(f'compression "{compression}" isn\'t valid: use "gzip", "snappy", "lz4", "zstd" or None')
+        self._compression = to_compression(compression)
         if delivery_timeout <= 0:
             raise ValueError(f"delivery_timeout {delivery_timeout} isn't valid: use a number of seconds above 0")
         self._brokers = Brokers(bootstrap, options, security, client_id)
         self._acks = _ACKS[acks]
-        self._compression = _COMPRESSIONS[compression]
         self._buffer_bytes = buffer_bytes
         self._limits = Limits(batch_bytes, linger, delivery_timeout)
         self._request_timeout = min(REQUEST_SECONDS_MAX, delivery_timeout / 4)

@@ -4,7 +4,13 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from catamaran import _proto
 from catamaran.errors import logger
+
+_ISOLATIONS = {
+    "read_committed": _proto.ISOLATION_LEVEL_READ_COMMITTED,
+    "read_uncommitted": _proto.ISOLATION_LEVEL_READ_UNCOMMITTED,
+}
 
 
 class Record(NamedTuple):
@@ -34,6 +40,12 @@ class Gap(NamedTuple):
     position: int
     resumes_at: int
     records: int
+
+
+def to_isolation(name: str) -> int:
+    if name not in _ISOLATIONS:
+        raise ValueError(f'isolation "{name}" isn\'t valid: use "read_committed" or "read_uncommitted"')
+    return _ISOLATIONS[name]
 
 
 def log_gap(gap: Gap) -> None:
