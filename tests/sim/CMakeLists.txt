@@ -10,6 +10,9 @@ catamaran_library(
           sim_remote_calls.cc sim_server.cc sim_witness.cc slow_disk_trial.cc
   COLD kafka/classic_member.cc kafka/client.cc kafka/clients.cc kafka/commit_history.cc kafka/consumer_member.cc
        kafka/front.cc kafka/member.cc kafka/producer.cc kafka/reader.cc
+       transactions/ledger.cc transactions/operator.cc transactions/plan.cc transactions/power_cuts.cc
+       transactions/producer.cc transactions/readers.cc transactions/stable_offsets.cc transactions/stage.cc
+       transactions/trial.cc transactions/writer.cc
   DEPS catamaran_sim catamaran_raft_sim_store catamaran_broker_node catamaran_client catamaran_kafka
   GRPC)
 catamaran_test(NAME sim_test FOLDERS . SOURCES consume_client.cc consume_link.cc DEPS catamaran_sim_scenario GRPC)

@@ -147,11 +147,11 @@ void SimBroker::MakeMachine() {
 
 void SimBroker::MakeBroker() {
   Life& life = *life_;
-  life.remote_calls =
-      std::make_unique<SimRemoteCalls>(life.transport.get(), &node_.clock(), life.rpc.get());
+  life.remote_calls = std::make_unique<SimRemoteCalls>(life.transport.get(), &node_.clock(),
+                                                       life.rpc.get(), before_call_);
   life.front = std::make_unique<SimFront>(life.transport.get(), &node_.clock(), life.rpc.get(),
                                           BrokerAddress(id_.value()));
-  if (plan_.kafka.members > 0) {
+  if (plan_.kafka.members > 0 || plan_.has_transactions()) {
     life.kafka = std::make_unique<SimKafkaFront>(life.front.get(), life.transport.get(),
                                                  plan_.kafka, random_.Fork(),
                                                  [this](const std::string& text) { Say(text); });
@@ -232,6 +232,7 @@ broker::NodeOptions SimBroker::NodeOptions() const {
     options.clocks.tolerance = std::chrono::hours(24 * 365 * 100);
   }
   options.limits.stream_window_bytes = plan_.stream_window_bytes;
+  if (const auto max = plan_.transactions.epoch_max) options.transactions.epoch_max = *max;
   return options;
 }
 
@@ -327,6 +328,7 @@ void SimBroker::OnStarted(const absl::Status& status) {
 void SimBroker::Die(Death death) {
   CATAMARAN_CHECK(state_ != State::kDown, "what is down can't die");
   Say(death == Death::kPowerLoss ? "loses power" : "is killed");
+  if (death == Death::kPowerLoss) ++power_cuts_;
   if (death == Death::kPowerLoss) network_->TakeDown(host_);
   // Tasks of the dead process must not reach the disk any more; its handles die with the restart.
   if (death == Death::kPowerLoss) disk_.Crash();
@@ -396,6 +398,7 @@ uint64_t SimBroker::StartSeenOf(const raft::ReplicaId& replica) {
 
 void SimBroker::LosePowerWhileDown() {
   CATAMARAN_CHECK(state_ == State::kDown, "a running broker dies of it");
+  ++power_cuts_;
   disk_.Crash();
   disk_.Restart(SimCrash::kPowerLoss);
 }

@@ -53,6 +53,9 @@ class SimBroker {
   // As SIGTERM: `stopped` is called when everything is on disk and the process has ended.
   void StopCleanly(std::function<void()> stopped);
 
+  // From the next start on, `hook` runs right before each call to another broker is sent.
+  void BeforeCalls(std::function<void(broker::Method)> hook) { before_call_ = std::move(hook); }
+
   State state() const { return state_; }
   broker::BrokerPhase phase() const { return phase_; }  // of this life or the last one
   BrokerId id() const { return id_; }
@@ -66,6 +69,7 @@ class SimBroker {
   metadata::ImageRef newest_image() const;  // the latest metadata that any of its lives had
   int64_t epoch() const;                    // of this life's registration; 0 before it has one
   uint64_t starts() const { return starts_; }
+  uint64_t power_cuts() const { return power_cuts_; }
   const std::vector<std::string>& warnings() const { return warnings_; }
 
  private:
@@ -103,6 +107,8 @@ class SimBroker {
   broker::Counters counters_;
   metadata::ImageRef past_image_ = std::make_shared<metadata::MetadataImage>();
   uint64_t starts_ = 0;
+  uint64_t power_cuts_ = 0;
+  std::function<void(broker::Method)> before_call_ = [](broker::Method) {};
   bool has_old_copy_ = false;  // was put back in some life
   std::vector<std::string> warnings_;
   std::map<TopicPartitionId, int32_t> partition_epochs_;  // past those that were traced

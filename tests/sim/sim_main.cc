@@ -5,6 +5,7 @@
 
 #include "tests/sim/harness/campaign.h"
 #include "tests/sim/scenario.h"
+#include "tests/sim/transactions/trial.h"
 
 namespace catamaran::sim {
 namespace {
@@ -74,6 +75,7 @@ constexpr std::string_view kMustBeSeen[] = {
 struct Flags {
   int brokers = 1;
   bool moves = false;
+  bool transactions = false;
   Sabotage sabotage = Sabotage::kNone;
 
   bool Take(std::string_view flag) {
@@ -87,14 +89,15 @@ struct Flags {
       sabotage = static_cast<Sabotage>(s);
       return true;
     }
-    if (flag != "--moves") return false;
-    moves = true;
-    return true;
+    moves |= flag == "--moves";
+    transactions |= flag == "--transactions";
+    return flag == "--moves" || flag == "--transactions";
   }
 
   Plan PlanOf(uint64_t seed) const {
     Plan plan = MakePlan(seed, sabotage, brokers);
     plan.moves = moves;
+    if (transactions) PlanTransactions(&plan);
     return plan;
   }
 };
@@ -103,6 +106,7 @@ std::string Usage() {
   std::string usage =
       "  --brokers=1..7    the size of the cluster (default 1)\n"
       "  --moves           reassign partitions\n"
+      "  --transactions    run transactions of all kinds, and no other clients\n"
       "  --sabotage=NAME   plant one of these bugs:\n";
   for (int s = 1; s < kSabotages; ++s) {
     usage.append(22, ' ').append(SabotageName(static_cast<Sabotage>(s))).append("\n");

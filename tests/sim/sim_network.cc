@@ -1,6 +1,7 @@
 #include "tests/sim/sim_network.h"
 
 #include <algorithm>
+#include <optional>
 #include <set>
 
 #include "absl/strings/str_cat.h"
@@ -33,6 +34,8 @@ class SimNetwork::Hub : public MessageHub {
     link.clogged_until = std::max(link.clogged_until, world_.Now() + duration);
   }
 
+  void HoldNext(Duration duration, bool answers) { hold_ = {world_.Now() + duration, answers}; }
+
   void Break(const std::string& first, const std::string& second, SimBreak how) {
     std::vector<uint64_t> affected;
     for (const auto& [id, connection] : connections_) {
@@ -58,6 +61,10 @@ class SimNetwork::Hub : public MessageHub {
   struct Held {
     Route route;
     Task delivery;
+  };
+  struct Hold {
+    MonotonicTime until;
+    bool answers = false;
   };
   struct Link {
     SimLinkOptions options;
@@ -91,8 +98,14 @@ class SimNetwork::Hub : public MessageHub {
   }
 
   void Carry(const Route& route, Task delivery) override {
+    const std::optional<Hold> hold = std::exchange(hold_, std::nullopt);
     auto connection = connections_.find(route.connection);
     if (connection == connections_.end()) return;  // half-open, or its host lost power
+    if (hold.has_value()) {
+      MonotonicTime& last =
+          connection->second.last_arrival[route.outbound != hold->answers ? 0 : 1];
+      last = std::max(last, hold->until);
+    }
     std::string from = HostOf(route.from);
     std::string to = HostOf(route.to);
     if (down_.contains(from) || down_.contains(to)) return;
@@ -161,6 +174,7 @@ class SimNetwork::Hub : public MessageHub {
   std::map<std::pair<std::string, std::string>, Link> links_;  // by host
   std::map<uint64_t, Live> connections_;
   std::set<std::string> down_;
+  std::optional<Hold> hold_;
   uint64_t messages_carried_ = 0;
 };
 
@@ -200,6 +214,7 @@ void SimNetwork::HealAll() { hub_->HealAll(); }
 void SimNetwork::Clog(const std::string& from, const std::string& to, Duration duration) {
   hub_->Clog(from, to, duration);
 }
+void SimNetwork::HoldNext(Duration duration, bool answers) { hub_->HoldNext(duration, answers); }
 void SimNetwork::Break(const std::string& first, const std::string& second, SimBreak how) {
   hub_->Break(first, second, how);
 }

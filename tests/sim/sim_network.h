@@ -51,6 +51,10 @@ class SimNetwork {
   void HealAll();  // also ends clogs
   // Everything sent from now on arrives only after `duration`.
   void Clog(const std::string& from, const std::string& to, Duration duration);
+  // The next message that anybody sends, and all that follow it on its connection, arrive only
+  // after `duration`, also if the sender closes the connection. `answers`: those in the other
+  // direction do. HealAll doesn't end it.
+  void HoldNext(Duration duration, bool answers);
   // Breaks every connection between the two hosts.
   void Break(const std::string& first, const std::string& second, SimBreak how);
   // Power loss: what is under way to or from the host is lost, and nobody is told. Connections of

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -105,9 +106,18 @@ struct SlowDiskPlan {
 
 // Kafka's clients (kafka/clients.h). They use the topics that aren't recreated.
 struct KafkaPlan {
-  int members = 0;         // of the group; 0: this seed has no Kafka clients, and no front for them
+  int members = 0;         // of the group; 0: this seed has neither it nor the producer
   bool classic = false;    // the group's protocol
   bool few_calls = false;  // requests often wait for admission
+};
+
+// Transactions of all kinds (transactions/README.md).
+struct TransactionPlan {
+  std::vector<TopicPlan> topics;  // empty: this seed has none. `recreate`: it's only deleted
+  Duration timeout{0};            // of Kafka's producers
+  Duration pause_max{0};          // between the transactions of a client
+  double hold_chance = 0;         // of each request that belongs to a transaction
+  std::optional<ProducerEpoch> epoch_max;
 };
 
 struct Plan {
@@ -142,6 +152,9 @@ struct Plan {
   int wrong_clock_broker = 0;  // 0: none
   SlowDiskPlan slow_disk;
   KafkaPlan kafka;
+  TransactionPlan transactions;
+
+  bool has_transactions() const { return !transactions.topics.empty(); }
 };
 
 Plan MakePlan(uint64_t seed, Sabotage sabotage, int brokers = 1);

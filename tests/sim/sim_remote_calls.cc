@@ -27,6 +27,7 @@ broker::RemoteCalls::CancelCall SimRemoteCalls::Call(BrokerId broker, Method met
   const Duration timeout = std::clamp<Duration>(deadline - clock_->Now(), Duration(0), kTimeoutMax);
   executor_->Post([this, broker, timeout, waiting, answer, method,
                    request = WithCaller(caller, request)]() mutable {
+    before_call_(method);
     carrier_.Forward(BrokersEndpoint(BrokerAddress(broker.value())), method, std::move(request),
                      timeout, [waiting, answer](absl::StatusOr<std::string_view> bytes) {
                        if (bytes.ok()) {

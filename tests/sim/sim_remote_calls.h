@@ -1,6 +1,9 @@
 // RemoteCalls over the simulated network: what broker/front/grpc/remote_channels.h does with gRPC.
 #pragma once
 
+#include <functional>
+#include <utility>
+
 #include "base/executor.h"
 #include "base/transport.h"
 #include "broker/front/api/remote_calls.h"
@@ -11,8 +14,13 @@ namespace catamaran::sim {
 // Lives on `executor`; calls come from any.
 class SimRemoteCalls final : public broker::RemoteCalls {
  public:
-  SimRemoteCalls(Transport* transport, Clock* clock, Executor* executor)
-      : clock_(clock), executor_(executor), carrier_(transport, clock, executor, &tap_) {}
+  // `before_call` runs right before each request is sent.
+  SimRemoteCalls(Transport* transport, Clock* clock, Executor* executor,
+                 std::function<void(Method)> before_call)
+      : clock_(clock),
+        executor_(executor),
+        before_call_(std::move(before_call)),
+        carrier_(transport, clock, executor, &tap_) {}
 
   CancelCall Call(BrokerId broker, Method method, const broker::Caller& caller, std::string request,
                   MonotonicTime deadline, Done reply) override;
@@ -20,6 +28,7 @@ class SimRemoteCalls final : public broker::RemoteCalls {
  private:
   Clock* const clock_;
   Executor* const executor_;
+  const std::function<void(Method)> before_call_;
   CarrierTap tap_;  // hears, and says nothing
   SimCarrier carrier_;
 };

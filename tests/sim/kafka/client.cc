@@ -29,18 +29,20 @@ std::string ToString(const client::TopicPartition& partition) {
   return absl::StrCat(partition.topic, "-", partition.partition.value());
 }
 
-KafkaClient::KafkaClient(const ClientWorld& world, std::string name, Duration tick_max)
+KafkaClient::KafkaClient(const ClientWorld& world, std::string name, Duration tick_max,
+                         const std::vector<TopicPlan>* topics)
     : world_(world),
       name_(std::move(name)),
       node_(*world.world, name_),
       random_(world.world->random().Fork()),
+      plans_(topics != nullptr ? *topics : world.plan->topics),
       executor_(node_.MakeExecutor("main")),
       transport_(world.network->MakeTransport(name_)),
       tick_(Between(tick_max / 4, tick_max)),
       request_timeout_(Between(std::chrono::milliseconds(500), std::chrono::seconds(5))),
       metadata_at_(Now()) {
-  for (const TopicPlan& topic : world.plan->topics) {
-    if (!topic.recreate) topics_.push_back(topic.name);
+  for (const TopicPlan& topic : plans_) {
+    if (topics != nullptr || !topic.recreate) topics_.push_back(topic.name);
   }
   executor_->Post([this] { Run(); });
 }
@@ -94,6 +96,7 @@ void KafkaClient::Receive(Route route, const Buffer& frame) {
   if (pending.empty()) return Violate("got an answer without a request");
   const OnFrame done = std::move(pending.front().done);
   pending.pop_front();
+  links_.at(route).has_answered = true;
   done(&frame);
 }
 
@@ -106,6 +109,15 @@ void KafkaClient::Drop(Route route) {
 size_t KafkaClient::InFlight(Route route) const {
   const auto link = links_.find(route);
   return link == links_.end() ? 0 : link->second.pending.size();
+}
+
+bool KafkaClient::HasAnswered(Route route) const {
+  const auto link = links_.find(route);
+  return link != links_.end() && link->second.has_answered;
+}
+
+void KafkaClient::Disconnect() {
+  while (!links_.empty()) Drop(links_.begin()->first);
 }
 
 // ---- metadata ----
@@ -136,8 +148,8 @@ void KafkaClient::OnMetadata(const kafka::MetadataResponse& response) {
     }
     const TopicId id{topic.topic_id};
     world_.history->OnTopicSeen(*topic.name, id, static_cast<int32_t>(topic.partitions.size()));
-    const auto plan = absl::c_find_if(
-        world_.plan->topics, [&](const TopicPlan& each) { return each.name == topic.name; });
+    const auto plan =
+        absl::c_find_if(plans_, [&](const TopicPlan& each) { return each.name == topic.name; });
     for (const auto& told : topic.partitions) {
       const PartitionIndex index(told.partition_index);
       Leader& leader = leaders_[{*topic.name, index}];

@@ -21,7 +21,9 @@ namespace kafka = broker::kafka;
 // It sends requests in Tick(), every few milliseconds. So a failed request is followed by a pause.
 class KafkaClient {
  public:
-  KafkaClient(const ClientWorld& world, std::string name, Duration tick_max);
+  // `topics`: null for Plan::topics, without those that are recreated.
+  KafkaClient(const ClientWorld& world, std::string name, Duration tick_max,
+              const std::vector<TopicPlan>* topics = nullptr);
   virtual ~KafkaClient() = default;
 
   const std::string& name() const { return name_; }
@@ -51,17 +53,21 @@ class KafkaClient {
   // `done` gets a pointer to the response, or null if the connection has ended. The connection is
   // closed when a request takes `wait` longer than the client's timeout.
   template <class Request, class Done>
-  void Call(Route route, Request request, Done done, Duration wait = Duration(0)) {
+  void Call(Route route, Request request, Done done, Duration wait = Duration(0),
+            int16_t version = Request::kApi.version_max) {
     const int32_t id = ++last_request_;
-    Send(route, kafka::EncodeRequest(std::move(request), id), wait,
-         [this, id, done = std::move(done)](const Buffer* frame) {
+    Send(route, kafka::EncodeRequest(std::move(request), id, version), wait,
+         [this, id, version, done = std::move(done)](const Buffer* frame) {
            if (frame == nullptr) return done(nullptr);
-           const auto response = kafka::DecodeResponse<Request>(*frame, id);
+           const auto response = kafka::DecodeResponse<Request>(*frame, id, version);
            if (response.has_value()) return done(&*response);
            Violate("got something other than the answer to its " + std::string(Request::kApi.name));
          });
   }
   size_t InFlight(Route route) const;
+  // Whether the route has a connection on which an answer has arrived.
+  bool HasAnswered(Route route) const;
+  void Disconnect();
   int32_t AnyBroker();
   // For an error that the caller doesn't handle. One that Java's client retries makes this one ask
   // for metadata. Any other is a violation.
@@ -90,6 +96,7 @@ class KafkaClient {
   struct Link {
     std::unique_ptr<Connection> connection;
     std::deque<Pending> pending;
+    bool has_answered = false;
   };
 
   void Run();
@@ -99,6 +106,7 @@ class KafkaClient {
   void AskMetadata();
   void OnMetadata(const kafka::MetadataResponse& response);
 
+  const std::vector<TopicPlan>& plans_;
   const std::unique_ptr<Executor> executor_;
   const std::unique_ptr<Transport> transport_;
   const Duration tick_;
