@@ -2,6 +2,7 @@
 // Poll have succeeded, and otherwise destroys the consumer without Close. So the consumer's own
 // commits pass only what the handler doesn't get: markers, aborted records and gaps.
 #include <cstdio>
+#include <set>
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
@@ -72,7 +73,10 @@ class ProcessLoop {
     while (!ShouldStop()) {
       CATAMARAN_ASSIGN_OR_RETURN(const PolledRecords polled,
                                  consumer->Poll(kStopCheckInterval, options_.records_max));
-      for (const ReadGap& gap : polled.gaps()) WarnOf(gap);
+      for (const ReadGap& gap : polled.gaps()) {
+        WarnOf(gap);
+        if (gap.cause == ReadGap::Cause::kLost) rewound_.insert(gap.partition);
+      }
       CATAMARAN_RETURN_IF_ERROR(Handle(polled, *consumer, *writer));
     }
     consumer->Close();
@@ -87,12 +91,8 @@ class ProcessLoop {
       handler_failed_ = !results.ok();
       CATAMARAN_RETURN_IF_ERROR(results.status());
       CATAMARAN_ASSIGN_OR_RETURN(TransactionProgress progress, consumer.ProgressAfter(bunch));
-      // After a log has lost its end, its new records are below the committed offset.
-      for (const ReadGap& gap : polled.gaps()) {
-        if (gap.cause != ReadGap::Cause::kLost) continue;
-        for (ProcessedRecords& processed : progress.partitions) {
-          if (processed.partition == gap.partition) processed.first_offset.reset();
-        }
+      for (ProcessedRecords& processed : progress.partitions) {
+        if (rewound_.erase(processed.partition) > 0) processed.first_offset.reset();
       }
       CATAMARAN_RETURN_IF_ERROR(writer.Transact(*results, progress).status());
       failures_ = 0;
@@ -121,6 +121,8 @@ class ProcessLoop {
   const ProcessOptions& options_;
   const ProcessHandler& handler_;
   Random random_{RandomSeedFromSystem()};
+  // Their logs have lost their end, so their next records are below the committed offset.
+  std::set<TopicPartition> rewound_;
   int failures_ = 0;  // since the last committed transaction
   bool handler_failed_ = false;
 };

@@ -1,4 +1,5 @@
 // The driver of the C++ client library for tests/conformance (README.md).
+#include <atomic>
 #include <deque>
 #include <fstream>
 #include <future>
@@ -10,9 +11,11 @@
 #include <vector>
 
 #include "base/error.h"
+#include "base/thread_executor.h"
 #include "client/admin.h"
 #include "client/group_consumer.h"
 #include "client/producer.h"
+#include "client/writer.h"
 
 namespace catamaran::client {
 namespace {
@@ -56,6 +59,69 @@ Json ToJson(const ConsumedRecord& record) {
   return json;
 }
 
+WriterRecord ToWriterRecord(const Json& given) {
+  WriterRecord record{.topic = given.at("topic"),
+                      .key = ToBytes(given.value("key", Json())),
+                      .value = ToBytes(given.value("value", Json()))};
+  if (given.contains("partition")) {
+    record.partition = PartitionIndex(given.at("partition").get<int32_t>());
+  }
+  for (const Json& header : given.value("headers", Json::array())) {
+    record.headers.emplace_back(header.at(0).get<std::string>(), ToBytes(header.at(1)));
+  }
+  return record;
+}
+
+TransactionProgress ToProgress(const Json& given) {
+  TransactionProgress progress{.group = given.at("group")};
+  for (const Json& offset : given.at("offsets")) {
+    ProcessedRecords& processed = progress.partitions.emplace_back();
+    processed.partition = {offset.at("topic"),
+                           PartitionIndex(offset.at("partition").get<int32_t>())};
+    processed.next.offset = Offset(offset.at("offset").get<int64_t>());
+    if (!offset.contains("first_offset")) continue;
+    processed.first_offset = Offset(offset.at("first_offset").get<int64_t>());
+  }
+  return progress;
+}
+
+// Runs the loop on a thread of its own.
+class Copier {
+ public:
+  Copier(const ClientOptions& client, const Json& command) {
+    ProcessOptions options;
+    options.group = command.at("group");
+    options.subscription.topics = {command.at("from").get<std::string>()};
+    if (command.contains("session_timeout_ms")) {
+      options.subscription.session_timeout =
+          milliseconds(command.at("session_timeout_ms").get<int64_t>());
+    }
+    options.should_stop = [this] { return stopped_.load(); };
+    const auto copy = [to = command.at("to").get<std::string>()](auto records) {
+      std::vector<WriterRecord> copies;
+      for (const ConsumedRecord& record : records) {
+        copies.push_back({.topic = to,
+                          .key = std::optional<std::string>(record.key),
+                          .value = std::optional<std::string>(record.value)});
+      }
+      return copies;
+    };
+    thread_->Post(
+        [this, client, options, copy] { end_.set_value(Process(client, options, copy)); });
+  }
+  ~Copier() { stopped_ = true; }
+
+  absl::Status Stop() {
+    stopped_ = true;
+    return end_.get_future().get();
+  }
+
+ private:
+  std::atomic<bool> stopped_ = false;
+  std::promise<absl::Status> end_;
+  const std::unique_ptr<Executor> thread_ = MakeThreadExecutor("copier", SystemClock());
+};
+
 class Driver {
  public:
   Json Do(const Json& command) {
@@ -75,6 +141,20 @@ class Driver {
     if (what == "close_reader") {
       readers_.extract(command.at("reader").get<std::string>()).mapped()->Close();
       return Json::object();
+    }
+    if (what == "open_writer") return OpenWriter(command);
+    if (what == "transact") return Transact(command);
+    if (what == "start_copy") {
+      copiers_[command.at("copier")] = std::make_unique<Copier>(options_, command);
+      return Json::object();
+    }
+    if (what == "stop_copy") {
+      return Answer(copiers_.extract(command.at("copier").get<std::string>()).mapped()->Stop());
+    }
+    if (what == "list_transactions") return ListTransactions();
+    if (what == "describe_transaction") return DescribeTransaction(command);
+    if (what == "abort_transaction") {
+      return Answer(admin_->AbortTransaction(command.at("id").get<std::string>()));
     }
     return ToJson(MakeError(Reason::kInvalidArgument, "There is no command " + what));
   }
@@ -215,10 +295,56 @@ class Driver {
     return answer;
   }
 
+  Json OpenWriter(const Json& command) {
+    auto opened = Writer::Open(options_, command.at("name"));
+    if (!opened.ok()) return ToJson(opened.status());
+    const auto& writer = writers_[command.at("writer")] = *std::move(opened);
+    return {{"sequence", writer->sequence()}, {"state", writer->state()}};
+  }
+
+  Json Transact(const Json& command) {
+    std::vector<WriterRecord> records;
+    for (const Json& given : command.at("records")) records.push_back(ToWriterRecord(given));
+    std::optional<TransactionProgress> progress;
+    if (command.contains("progress")) progress = ToProgress(command.at("progress"));
+    Writer& writer = *writers_.at(command.at("writer"));
+    const auto written =
+        writer.Transact(records, progress, ToBytes(command.value("state", Json())));
+    if (!written.ok()) return ToJson(written.status());
+    Json partitions = Json::array();
+    for (const WrittenRecords& each : *written) {
+      partitions.push_back({{"topic", each.partition.topic},
+                            {"partition", each.partition.partition.value()},
+                            {"first_offset", each.first_offset.value()},
+                            {"last_offset", each.last_offset.value()}});
+    }
+    return {{"sequence", writer.sequence()}, {"partitions", partitions}};
+  }
+
+  Json ListTransactions() {
+    const auto list = admin_->ListTransactions({.include_finished = true});
+    if (!list.ok()) return ToJson(list.status());
+    if (!list->incomplete.ok()) return ToJson(list->incomplete);
+    Json ids = Json::array();
+    for (const TransactionSummary& transaction : list->transactions) ids.push_back(transaction.id);
+    return {{"ids", ids}};
+  }
+
+  Json DescribeTransaction(const Json& command) {
+    constexpr const char* kStates[] = {"unknown",  "empty",     "open",   "committing",
+                                       "aborting", "committed", "aborted"};
+    const auto described = admin_->DescribeTransaction(command.at("id").get<std::string>());
+    if (!described.ok()) return ToJson(described.status());
+    return {{"state", kStates[static_cast<size_t>(described->transaction.state)]},
+            {"sequence", described->transaction.sequence}};
+  }
+
   ClientOptions options_;
   std::unique_ptr<Producer> producer_;
   std::unique_ptr<Admin> admin_;
   std::map<std::string, std::unique_ptr<GroupConsumer>> readers_;
+  std::map<std::string, std::unique_ptr<Writer>> writers_;
+  std::map<std::string, std::unique_ptr<Copier>> copiers_;
   std::vector<std::future<absl::StatusOr<Delivery>>> sent_;
 };
 

@@ -241,9 +241,9 @@ std::string_view GroupStateText(GroupState state) {
 LagCause LagCauseOf(const GroupDescription& group, const GroupProgress& progress, TimestampMs now) {
   if (!progress.log_end_offset.has_value()) return LagCause::kNoLeader;
   if (progress.open_transaction.has_value() && !progress.member_id.empty()) {
-    const Offset read = progress.committed.has_value() ? progress.committed->offset : Offset(0);
-    // Many consumers don't commit past the marker of the transaction before.
-    if (read + 1 >= progress.open_transaction->first_offset) return LagCause::kOpenTransaction;
+    // Not the committed offset: markers and aborted records can follow that.
+    const Offset unread = *progress.log_end_offset - progress.lag_records.value_or(INT64_MAX);
+    if (unread >= progress.open_transaction->first_offset) return LagCause::kOpenTransaction;
   }
   if (LagOf(progress) == 0) return LagCause::kNone;
   const GroupMember* reader = FindMember(group, progress.member_id);

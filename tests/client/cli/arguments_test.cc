@@ -323,15 +323,16 @@ TEST_F(ArgumentsTest, EveryGlobalFlagHasAVariable) {
 TEST_F(ArgumentsTest, Security) {
   ExpectAccepted({"acl allow ada --producer-of a --consumer-of b* --group g", "acl list",
                   "acl deny * --operation all --cluster", "acl check --producer-of a",
+                  "acl allow ada --producer-of a --transactional-id w.*",
                   "quota set --for-user * producer_byte_rate=1MB request_percentage=0.5",
                   "quota unset --for-client c", "user create ada --no-password --group ops",
                   "--config file topic create t --config retention.ms=1d"});
   for (const char* line :
        {"acl allow ada", "acl allow ada --topic a", "acl allow ada --operation read",
         "acl allow ada --producer-of a --group g", "acl allow ada --producer-of a --operation read",
-        "acl check --producer-of a*", "acl remove _ --topic a", "acl remove ada --topic _",
-        "quota set producer_byte_rate=1", "quota set --for-user a rate=1",
-        "quota set --for-user a request_percentage=1MB",
+        "acl allow ada --consumer-of a --transactional-id w", "acl check --producer-of a*",
+        "acl remove _ --topic a", "acl remove ada --topic _", "quota set producer_byte_rate=1",
+        "quota set --for-user a rate=1", "quota set --for-user a request_percentage=1MB",
         "quota set --for-user a producer_byte_rate=0", "user alter ada",
         "context set a --brokers b"}) {
     EXPECT_EQ(Refused(line).code, ExitCode::kUsage) << line;

@@ -65,6 +65,40 @@ TEST(GroupReport, TellsWhyAGroupLags) {
   EXPECT_EQ(CauseOf(group, 1), LagCause::kNone);
 }
 
+TEST(GroupReport, AnOpenTransactionIsTheCauseOnceTheMemberHasReachedIt) {
+  GroupDescription group = Billing();
+  group.positions[0].open_transaction = {ProducerId(17), Offset(14)};
+  group.positions[1].open_transaction = {ProducerId(17), Offset(0)};
+  EXPECT_EQ(CauseOf(group), LagCause::kReadsTooSlowly);
+  EXPECT_EQ(CauseOf(group, 1), LagCause::kNobodyReads);
+  group.positions[0].lag_records = 1;  // 10 to 13 are markers and aborted records
+  EXPECT_EQ(CauseOf(group), LagCause::kOpenTransaction);
+}
+
+TEST(GroupReport, NamesAnOpenTransactionAndSaysWhatToDo) {
+  GroupDescription group = Billing();
+  group.positions[0].open_transaction = {ProducerId(17), Offset(10)};
+  group.positions[1].open_transaction = {ProducerId(17), Offset(2)};
+  EXPECT_THAT(
+      GroupDescribeReport({group}, kReportTime).table,
+      HasSubstr("A transaction of producer id 17 holds back readers of cars-0 at offset 10, "
+                "cars-1 at offset 2.\n"));
+
+  TransactionsByProducer known;
+  known[ProducerId(17)] = {.id = "-a b\n",
+                           .state = client::TransactionState::kOpen,
+                           .age = seconds(12),
+                           .timeout = seconds(45)};
+  const Report report = GroupDescribeReport({group}, kReportTime, known);
+  EXPECT_THAT(report.table, HasSubstr("The transaction of -a b\\n, begun 12.0 s ago, holds back"));
+  EXPECT_THAT(report.wide, HasSubstr("catamaran transaction abort -- '-a b\\n'\n"));
+  EXPECT_THAT(WriteJsonLine(report.document),
+              HasSubstr(R"({"producer_id":17,"first_offset":10,"id":"-a b\n","age_ms":12000})"));
+
+  known[ProducerId(17)].state = client::TransactionState::kCommitting;
+  EXPECT_THAT(GroupDescribeReport({group}, kReportTime, known).table, Not(HasSubstr("abort")));
+}
+
 TEST(GroupReport, DescribesWhoReadsWhat) {
   const Report report = GroupDescribeReport({Billing()}, kReportTime);
   EXPECT_THAT(report.table, HasSubstr("8 records"));

@@ -121,6 +121,14 @@ class SecureTest(unittest.TestCase):
         self.assertEqual(self.cli(*ada, *read).stdout, b"one\n")
         self.assertEqual(self.cli(*ada, *read, "--group", "g").stdout, b"one\n")
 
+        writer = ("ada", "--producer-of", "cars-us", "--transactional-id")
+        granted = self.document("acl", "allow", *writer, "g.*")["acls"]
+        self.assertEqual([(acl["operation"], acl["resource"], acl["name"]) for acl in granted],
+                         [("write", "topic", "cars-us"), ("write", "transactional-id", "g.")])
+        self.everywhere("acl", "check", *writer, "g.1")
+        self.cli("acl", "check", *writer, "h.1", code=10)
+        self.assertEqual(len(self.document("acl", "list", "--transactional-id", "g.1")["acls"]), 1)
+
         (self.root / "token").write_bytes(self.cli(*ada, "token").stdout)
         self.assertEqual(self.document("whoami", "--token-file", self.root / "token")["principal"], "User:ada")
 

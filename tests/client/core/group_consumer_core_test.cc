@@ -276,6 +276,23 @@ TEST_F(GroupConsumerCoreTest, WhoDoesNotPollGivesItsPlaceToOthersUntilItDoes) {
   EXPECT_EQ(coordinator->member_count(), 2u);
 }
 
+TEST_F(GroupConsumerCoreTest, PolledRecordsAreInHandsUntilTheirPartitionIsLost) {
+  GroupConsumerOptions options;
+  options.poll_interval_max = seconds(10);
+  Reader* stuck = Start("a", options);
+  Run(seconds(1), {stuck});
+  Store(0, 2);
+  Run(seconds(1), {});
+  ASSERT_TRUE(stuck->Poll().ok());
+  EXPECT_EQ(stuck->core.InHands(PartitionOf(0).name), cluster.IdOf("t"));
+  EXPECT_EQ(stuck->core.InHands(PartitionOf(1).name), std::nullopt);
+  Run(seconds(15), {});
+  stuck->core.Subscribe({.topics = {"t"}}, loop.now());
+  Run(seconds(2), {});
+  ASSERT_EQ(stuck->core.member().Reading().size(), 2u);
+  EXPECT_EQ(stuck->core.InHands(PartitionOf(0).name), std::nullopt) << "others had it meanwhile";
+}
+
 TEST_F(GroupConsumerCoreTest, ClosingStoresWhatWasPolledAndLeavesAtOnce) {
   Store(0, 4);
   Reader* reader = Start("a");

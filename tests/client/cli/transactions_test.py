@@ -1,0 +1,75 @@
+#!/usr/bin/env python3
+"""`catamaran transaction`, and what `group describe` says of an open transaction, against a real broker.
+
+transactions_test.py --catamaran PATH --catamarand PATH [unittest arguments]
+"""
+
+import json
+import pathlib
+import subprocess
+import sys
+import unittest
+from typing import Any
+
+sys.path += [str(pathlib.Path(__file__).resolve().parents[2] / folder) for folder in ("harness", "conformance")]
+import brokers
+from open_transaction import open_transaction
+
+
+class TransactionsTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.broker = self.enterContext(brokers.Broker(kafka=True))
+
+    def cli(self, *words: str, stdin: bytes = b"", code: int = 0) -> subprocess.CompletedProcess[bytes]:
+        done = brokers.run(self.broker.client, *words, stdin=stdin)
+        self.assertEqual(done.returncode, code, f"{words}: {done.stdout!r} {done.stderr!r}")
+        return done
+
+    def document(self, *words: str) -> Any:
+        return json.loads(self.cli(*words, "-o", "json").stdout)
+
+    def refusal(self, *words: str, code: int) -> Any:
+        return brokers.error_of(self.cli(*words, "-o", "json", code=code))["reason"]
+
+    def state(self, name: str) -> Any:
+        return self.document("transaction", "describe", name)["state"]
+
+    def test_an_operator_finds_and_aborts_the_transaction_that_holds_a_group_back(self) -> None:
+        self.assertEqual(self.document("transaction", "list"), {"transactions": []})
+        self.assertEqual(self.refusal("transaction", "describe", "stuck", code=3), "UNKNOWN_TRANSACTION")
+        self.cli("topic", "create", "cars", "--partitions=1")
+        self.cli("produce", "cars", stdin=b"before\n")
+        open_transaction(self.broker, "stuck", "cars", "aborted")
+        self.cli("produce", "cars", stdin=b"behind\n")
+        read = ("consume", "cars", "--group", "g", "--num", "1")
+        self.assertEqual(self.cli(*read).stdout, b"before\n")
+
+        described = self.document("transaction", "describe", "stuck")
+        self.assertEqual((described["state"], described["partitions"]), ("open", [{"topic": "cars", "partition": 0}]))
+        held = self.document("group", "describe", "g")["groups"][0]["offsets"][0]["open_transaction"]
+        self.assertEqual((held["id"], held["first_offset"]), ("stuck", 1))
+        self.assertEqual(held["producer_id"], described["producer_id"])
+        self.assertIn(b"catamaran transaction abort stuck\n", self.cli("group", "describe", "g").stdout)
+        self.assertEqual(self.cli("transaction", "list", "-o", "name").stdout, b"stuck\n")
+
+        self.assertIn(b"--yes", self.cli("transaction", "abort", "stuck", code=4).stderr)
+        self.assertEqual(self.document("transaction", "abort", "stuck", "--dry-run")["outcome"], "would_be_aborted")
+        self.assertEqual(self.state("stuck"), "open")
+        self.assertEqual(self.document("transaction", "abort", "stuck", "--yes"), {"id": "stuck", "outcome": "aborted"})
+        self.assertEqual(self.cli(*read).stdout, b"behind\n")
+
+        brokers.wait_for("the end of the abort", lambda: self.state("stuck") == "aborted")
+        self.assertEqual(self.refusal("transaction", "abort", "stuck", "--yes", code=4), "INVALID_TRANSACTION_STATE")
+        self.assertEqual(self.cli("transaction", "list", "-o", "name").stdout, b"")
+        self.assertEqual(self.cli("transaction", "list", "--all", "-o", "name").stdout, b"stuck\n")
+
+    def test_completion_offers_no_id_that_a_shell_would_interpret(self) -> None:
+        self.cli("topic", "create", "cars", "--partitions=1")
+        for name in ("pay-1", "pay-$HOME"):
+            open_transaction(self.broker, name, "cars", "value")
+        complete = ("__complete", "transaction", "abort", "pay")  # it offers nothing if the broker is slow
+        self.assertEqual(brokers.wait_for("candidates", lambda: self.cli(*complete).stdout), b"pay-1\n")
+
+
+if __name__ == "__main__":
+    brokers.main()
