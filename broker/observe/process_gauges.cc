@@ -15,6 +15,7 @@
 #include "broker/replica/driver/replica_shard.h"
 #include "broker/service/admin/brokers.h"
 #include "broker/service/admin/cluster_tally.h"
+#include "broker/service/transactions/transactions.h"
 
 namespace catamaran::broker {
 namespace {
@@ -62,6 +63,22 @@ void AddProcessGauges(std::vector<SampledGauge>* gauges) {
                      "Limit of open files and sockets for the broker's process",
                      &OpenFilesMax,
                      {}});
+}
+
+void AddTransactionGauges(const Transactions* transactions, std::vector<SampledGauge>* gauges) {
+  gauges->push_back({"transactions_open",
+                     "Open transactions in the partitions and groups that this broker leads. Each "
+                     "counts once for each of them",
+                     [transactions] { return static_cast<double>(transactions->stats().open); },
+                     {}});
+  gauges->push_back(
+      {"transaction_oldest_open_seconds",
+       "Time for which this broker has seen the oldest open transaction of its partitions and "
+       "groups. 0 if none is open",
+       [transactions] {
+         return std::chrono::duration<double>(transactions->stats().oldest_age).count();
+       },
+       {}});
 }
 
 // Metrics of the whole cluster, which every broker exports. One pass over the partitions is enough
@@ -263,6 +280,7 @@ std::vector<SampledGauge> MakeProcessGauges(const GaugeSources& sources) {
                       return static_cast<double>(lag_ms) / 1000.0;
                     },
                     {}});
+  AddTransactionGauges(sources.node->context().transactions, &gauges);
   AddClusterGauges(sources, &gauges);
   double start = static_cast<double>(SystemClock().WallNow().value()) / 1000.0;
   gauges.push_back({"node_incarnation_start_timestamp_seconds",

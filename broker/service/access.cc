@@ -60,7 +60,8 @@ absl::Status CheckNotInternal(const metadata::TopicState& topic) {
       absl::StrCat(
           "Topic '", topic.name,
           "' is internal: clients can read it, but can't write to it or delete from it. To change "
-          "the committed offsets of a consumer group, use 'catamaran group reset-offsets'."),
+          "the committed offsets of a consumer group, use 'catamaran group reset-offsets'. To end "
+          "a transaction, use 'catamaran transaction abort'."),
       {{"topic", topic.name}});
 }
 

@@ -128,6 +128,11 @@ DASHBOARDS = {
         ("Members", "short", by_group("group_members")),
         ("Rebalances", "cps", [(rate("group_rebalances_total"), "{{instance}}")]),
         ("Time to commit offsets", "s", quantiles("group_commit_duration")),
+        ("Transactions",),
+        ("Ended transactions", "cps", [(f"sum({rate(f'transactions_{end}_total')})", end.replace("_", " "))
+                                       for end in ("committed", "aborted", "timed_out")]),
+        ("Open transactions in partitions and groups", "short", by_instance("transactions_open")),
+        ("Age of the oldest open transaction", "s", by_instance("transaction_oldest_open_seconds")),
     ]),
     "node": ("Catamaran: brokers", [
         ("Processor cores in use", "short", [(rate("cpu_seconds_total"), "{{instance}}")]),

@@ -251,6 +251,15 @@ groups:
           summary: 'The lag of consumer group {{ $labels.group }} keeps growing'
           description: 'The oldest record that it hasn''t read yet is {{ $value | humanizeDuration }} old.'
           runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamarangroupfallsbehind
+      - alert: CatamaranTransactionStaysOpen
+        expr: catamaran_transaction_oldest_open_seconds > 900
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'A transaction holds back readers at broker {{ $labels.instance }}'
+          description: 'It has been open for {{ $value | humanizeDuration }}.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamarantransactionstaysopen
       - alert: CatamaranCertificateExpiring
         expr: >-
           catamaran_tls_certificate_expiry_timestamp_seconds - time() > 0

@@ -411,6 +411,23 @@ tests:
         exp_samples:
           - labels: 'ALERTS{alertname="CatamaranGroupFallsBehind", alertstate="firing", severity="warning", instance="a:7401", job="catamaran", group="bills"}'
             value: 1
+  - name: CatamaranTransactionStaysOpen
+    interval: 1m
+    input_series:
+      - series: 'catamaran_transaction_oldest_open_seconds{instance="a:7401", job="catamaran"}'
+        values: 0+60x30 0x30
+    promql_expr_test:
+      - expr: ALERTS{alertname="CatamaranTransactionStaysOpen", alertstate="firing"}
+        eval_time: 15m
+        exp_samples: []
+      - expr: ALERTS{alertname="CatamaranTransactionStaysOpen", alertstate="firing"}
+        eval_time: 20m
+        exp_samples:
+          - labels: 'ALERTS{alertname="CatamaranTransactionStaysOpen", alertstate="firing", severity="warning", instance="a:7401", job="catamaran"}'
+            value: 1
+      - expr: ALERTS{alertname="CatamaranTransactionStaysOpen", alertstate="firing"}
+        eval_time: 32m
+        exp_samples: []
   - name: CatamaranCertificateExpiring
     interval: 1m
     input_series:

@@ -1,7 +1,8 @@
-// Requests as a client could send them: any bytes that parse as a message go to the real handlers
-// of a node in virtual time. Nothing may crash, every call must be answered, and the replicas'
-// invariants must hold. First byte: which method; the rest: the message. In the simulation's
-// metadata the topic "t" has a known name; the bytes "TTTTTTTTTTTTTTTT" stand for its id.
+// Requests as a client or another broker could send them: any bytes that parse as a message go to
+// the real handlers of a node in virtual time. Nothing may crash, every call must be answered, and
+// the replicas' invariants must hold. First byte: which method; the rest: the message. In the
+// simulation's metadata the topic "t" has a known name; the bytes "TTTTTTTTTTTTTTTT" stand for its
+// id.
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -39,7 +40,9 @@ class Fuzzed {
     }
     ProduceApi& produce = broker_.node().produce_api();
     BatchApi& batch = broker_.node().batch_api();
-    switch (method % 9) {
+    TransactionApi& transactions = *broker_.node().handlers().transactions;
+    PeerApi& peers = *broker_.node().handlers().peers;
+    switch (method % 19) {
       case 0:
         Call(&ProduceApi::Produce, produce, message);
         break;
@@ -70,6 +73,36 @@ class Fuzzed {
         Stream<v1::ProduceSessionRequest, v1::ProduceSessionResponse>(
             message, [&](auto writer) { return produce.ProduceSession({}, writer); });
         break;
+      case 9:
+        Call(&TransactionApi::Transact, transactions, message);
+        break;
+      case 10:
+        Call(&TransactionApi::GetWriter, transactions, message);
+        break;
+      case 11:
+        Call(&TransactionApi::ListTransactions, transactions, message);
+        break;
+      case 12:
+        Call(&TransactionApi::DescribeTransaction, transactions, message);
+        break;
+      case 13:
+        Call(&TransactionApi::AbortTransaction, transactions, message);
+        break;
+      case 14:
+        Call(&PeerApi::Permit, peers, message, BrokerItself());
+        break;
+      case 15:
+        Call(&PeerApi::WritePart, peers, message, BrokerItself());
+        break;
+      case 16:
+        Call(&PeerApi::WriteMarkers, peers, message, BrokerItself());
+        break;
+      case 17:
+        Call(&PeerApi::Inquire, peers, message, BrokerItself());
+        break;
+      case 18:
+        Call(&PeerApi::AbortProducer, peers, message, BrokerItself());
+        break;
     }
     broker_.CheckInvariants();
   }
@@ -77,11 +110,13 @@ class Fuzzed {
  private:
   template <class Api, class Request, class Response>
   void Call(void (Api::*handler)(const CallContext&, Request, Reply<Response>), Api& api,
-            const std::string& bytes) {
+            const std::string& bytes, const Caller& caller = {}) {
     Request request;
     if (!request.ParseFromString(bytes)) return;
     auto answer = broker_.Await<Response>(
-        [&](auto reply) { (api.*handler)({}, std::move(request), std::move(reply)); },
+        [&](auto reply) {
+          (api.*handler)({.caller = caller}, std::move(request), std::move(reply));
+        },
         std::chrono::minutes(10));
     CATAMARAN_CHECK(
         !absl::IsDeadlineExceeded(answer.status()) || answer.status().message() != "no answer",

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "base/error.h"
 #include "broker/coordinator/transaction/records.h"
 #include "broker/service/transactions/peer.h"
@@ -27,10 +28,16 @@ Reply<Answer> FillingResponse(Reply<Response> reply, Fill fill) {
   };
 }
 
+std::optional<Participants> ParseAndCheck(const internal::v1::Participants& participants) {
+  if (!absl::c_all_of(participants.groups(), IsPrintableName)) return std::nullopt;
+  return ParseParticipants(participants);
+}
+
 std::optional<TransactionPart> ParsePart(internal::v1::WritePartRequest& request) {
   const std::optional<ProducerPair> producer = ParsePair(request.producer());
   if (!producer.has_value() || request.number() < 1) return std::nullopt;
   const auto& offsets = request.offsets();
+  if (!offsets.group().empty() && !IsPrintableName(offsets.group())) return std::nullopt;
   TransactionPart part = {.ticket = {*producer, TransactionNumber(request.number())},
                           .group = offsets.group(),
                           .member_id = offsets.member_id(),
@@ -61,7 +68,7 @@ std::optional<TransactionPart> ParsePart(internal::v1::WritePartRequest& request
 void PeerApi::Permit(const CallContext& call, internal::v1::PermitRequest request,
                      Reply<internal::v1::PermitResponse> reply) {
   const std::optional<ProducerPair> producer = ParsePair(request.producer());
-  std::optional<Participants> participants = ParseParticipants(request.participants());
+  std::optional<Participants> participants = ParseAndCheck(request.participants());
   if (absl::Status status = CheckPeerCall(call, producer && participants); !status.ok())
     return reply(status);
   here_->Permit({request.id(), *producer, *std::move(participants), request.adds(),
@@ -86,7 +93,7 @@ void PeerApi::WritePart(const CallContext& call, internal::v1::WritePartRequest 
 void PeerApi::WriteMarkers(const CallContext& call, internal::v1::WriteMarkersRequest request,
                            Reply<internal::v1::WriteMarkersResponse> reply) {
   const std::optional<ProducerPair> producer = ParsePair(request.producer());
-  std::optional<Participants> participants = ParseParticipants(request.participants());
+  std::optional<Participants> participants = ParseAndCheck(request.participants());
   const absl::Status status = CheckPeerCall(call, producer && participants && request.number() > 0);
   if (!status.ok()) return reply(status);
   here_->WriteMarkers(
@@ -102,7 +109,7 @@ void PeerApi::Inquire(const CallContext& call, internal::v1::InquireRequest requ
   InquireCommand command;
   for (const auto& question : request.questions()) {
     const std::optional<ProducerPair> producer = ParsePair(question.producer());
-    const std::optional<Participants> one = ParseParticipants(question.participant());
+    const std::optional<Participants> one = ParseAndCheck(question.participant());
     if (producer && one && one->all.size() == 1)
       command.inquiries.push_back({*producer, *one->all.begin()});
   }

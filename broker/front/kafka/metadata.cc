@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "broker/config/config.h"
 #include "broker/coordinator/group_coordinators.h"
+#include "broker/coordinator/transaction_coordinators.h"
 #include "broker/front/kafka/translate.h"
 #include "broker/service/access.h"
 #include "broker/service/admin/changes.h"
@@ -117,7 +118,7 @@ class MissingTopics : public std::enable_shared_from_this<MissingTopics> {
   using Created = absl::StatusOr<metadata::Answer>;
 
   void Create(const std::string& name) {
-    if (name == kOffsetsTopic) return;  // the first group creates it
+    if (name == kOffsetsTopic || name == kTransactionsTopic) return;  // created on first use
     const bool valid = metadata::ValidateTopicName(name, /*internal=*/false).ok();
     errors_[name] = valid ? ErrorCode::kLeaderNotAvailable : ErrorCode::kInvalidTopic;
     if (!valid || ++submitted_ > kTopicsCreatedMax) return;

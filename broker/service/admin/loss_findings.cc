@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/text.h"
+#include "broker/coordinator/transaction_coordinators.h"
 #include "broker/replica/driver/topic_catalog.h"
 
 namespace catamaran::broker {
@@ -29,6 +30,15 @@ std::string OffsetsOf(std::string_view partition, Offset from, Offset to) {
 
 std::string WayPast(const metadata::TopicState& topic, PartitionIndex partition, Offset next) {
   const std::string where = Cat(topic.name, " --partition ", partition.value());
+  if (topic.name == kTransactionsTopic) {
+    return Cat(
+        "The writers and transactional ids that are stored there have stopped. 'catamaran "
+        "topic delete-records ",
+        where, " --before ", next.value(),
+        "' lets them continue without what was stored up to the damage. Writers can lose "
+        "their sequence number and state, and a transaction that was ending can be aborted "
+        "in some of its partitions.");
+  }
   if (topic.internal) {
     return Cat("The groups that are stored there have stopped. 'catamaran topic delete-records ",
                where, " --before ", next.value(),

@@ -109,6 +109,38 @@ TEST_F(MemberCoreTest, JoinsLooksUpPositionsAndSaysWhatItOwns) {
   EXPECT_EQ(core->StoredPosition(P(1).name), At(40));
 }
 
+TEST_F(MemberCoreTest, APartitionThatWaitsForATransactionHoldsUpNoOther) {
+  using Partitions = std::vector<GroupPartition>;
+  const auto refuse = [&](const char* partition) {
+    core->OnPositions(out.fetch_positions.value().request,
+                      MakeError(Reason::kTransactionPending, "Pending.",
+                                {{"topic_id", kTopic.uuid.ToString()}, {"partition", partition}}),
+                      now);
+    Advance();
+  };
+  const auto answer = [&] {
+    core->OnPositions(out.fetch_positions.value().request, std::vector<PositionOfPartition>(), now);
+    Advance();
+  };
+  Start();
+  Answer(1, {{P(0), P(1), P(2)}});
+  refuse("0");
+  refuse("2");
+  EXPECT_EQ(out.fetch_positions.value().coordinator, BrokerId(2));
+  answer();
+  EXPECT_EQ(core->Reading(), Partitions{P(1)});
+  EXPECT_FALSE(core->is_looking_up());
+
+  EXPECT_EQ(out.fetch_positions.value().partitions, (Partitions{P(0), P(2)}));
+  refuse("0");
+  EXPECT_FALSE(out.fetch_positions.has_value()) << "it pauses";
+  Advance(seconds(1));
+  answer();
+  EXPECT_EQ(core->Reading(), (Partitions{P(1), P(2)}));
+  answer();
+  EXPECT_EQ(core->Reading(), (Partitions{P(0), P(1), P(2)}));
+}
+
 TEST_F(MemberCoreTest, WaitsAtTheCoordinatorBetweenNews) {
   Join(1);
   EXPECT_EQ(beat.wait_max, seconds(5));

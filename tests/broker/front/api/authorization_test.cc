@@ -18,7 +18,8 @@
 namespace catamaran::broker {
 namespace {
 
-// A valid request of each method, for the topic "cars" with the id $ID, and the group "readers".
+// A valid request of each method, for the topic "cars" with the id $ID, the group "readers", and
+// the writer "mover".
 const std::map<Method, std::string> kValidRequests = {
     {Method::kInitProducerId, ""},
     {Method::kProduce, "topic: 'cars' records { value: 'v' }"},
@@ -88,16 +89,33 @@ const std::map<Method, std::string> kValidRequests = {
      "principal: 'User:bob' resource: ACL_RESOURCE_CLUSTER operation: ACL_OPERATION_ALTER"},
     {Method::kListQuotas, ""},
     {Method::kUpdateQuota, "entity { user: 'bob' } set { key: 'producer_byte_rate' value: 1e6 }"},
+    {Method::kTransact, "writer: 'mover' sequence: 2 records { topic: 'cars' }"},
+    {Method::kGetWriter, "writer: 'mover'"},
+    {Method::kListTransactions, "include_finished: true"},
+    {Method::kDescribeTransaction, "id: 'mover'"},
+    {Method::kAbortTransaction, "id: 'mover'"},
+    {Method::kPermit, "id: 'mover' producer { id: 1 } participants { groups: 'readers' }"},
+    {Method::kWritePart,
+     "producer { id: 1 } number: 1 offsets { group: 'readers' offsets { topic_id: $ID } }"},
+    {Method::kWriteMarkers, "producer { id: 1 } number: 1 participants { groups: 'readers' }"},
+    {Method::kInquire, "questions { producer { id: 16 } participant { groups: 'readers' } }"},
+    {Method::kAbortProducer, "producer { id: 1 }"},
 };
 
 // They leave out what is denied.
 const std::set<Method> kListingMethods = {Method::kListGroups, Method::kListTopics,
-                                          Method::kGetMetadata, Method::kWatchMetadata};
+                                          Method::kGetMetadata, Method::kWatchMetadata,
+                                          Method::kListTransactions};
 // They need no right.
 const std::set<Method> kOpenMethods = {Method::kGetClusterInfo, Method::kLogin};
 
 bool IsAnsweredWithoutRights(Method method) {
   return kListingMethods.contains(method) || kOpenMethods.contains(method);
+}
+
+// What the valid requests name. The cluster has no name.
+std::string NameOfResource(Resource resource) {
+  return std::array{"cars", "readers", "", "mover"}[static_cast<size_t>(resource)];
 }
 
 class AuthorizationTest : public testing::Test {
@@ -112,6 +130,11 @@ class AuthorizationTest : public testing::Test {
     id_ = broker_.TopicIdOf("cars");
     ASSERT_FALSE(
         IsDenial(Ask(Method::kCommitOffsets, "group: 'readers' offsets { topic: 'cars' }")));
+  }
+
+  void CreateWriter() {
+    ASSERT_EQ(Ask(Method::kTransact, "writer: 'mover' sequence: 1 state: 'private'"), "");
+    broker_.world.RunFor(std::chrono::seconds(1));
   }
 
   // The bytes of all answers, or the text of the error.
@@ -145,8 +168,8 @@ class AuthorizationTest : public testing::Test {
     const std::string answer = Ask(info.method, kValidRequests.at(info.method));
     const bool refused = IsDenial(answer) || (unknown && IsUnknownId(answer));
     EXPECT_EQ(refused, !IsAnsweredWithoutRights(info.method)) << answer;
-    for (const std::string& name :
-         std::vector<std::string>{"cars", "readers", "private", "__consumer", id_}) {
+    for (const std::string& name : std::vector<std::string>{"cars", "readers", "mover", "private",
+                                                            "__consumer", "__transaction", id_}) {
       if (sent_.find(name) == std::string::npos) {
         EXPECT_THAT(answer, testing::Not(testing::HasSubstr(name)));
       }
@@ -245,6 +268,7 @@ class AuthorizationTest : public testing::Test {
 
 TEST_F(AuthorizationTest, ACallerWithoutRightsChangesAndLearnsNothing) {
   CreateTopicAndGroup();
+  CreateWriter();
   broker_.authorizer.DenyAll();
   for (const MethodInfo& info : kMethods) ExpectRefused(info);
 }
@@ -256,18 +280,18 @@ TEST_F(AuthorizationTest, WhatDoesNotExistIsDeniedToo) {
 
 TEST_F(AuthorizationTest, EachMethodNeedsTheRightOfItsRow) {
   CreateTopicAndGroup();
+  CreateWriter();
   for (const MethodInfo& info : kMethods) {
-    if (kOpenMethods.contains(info.method)) continue;
-    const char* name = info.resource == Resource::kTopic   ? "cars"
-                       : info.resource == Resource::kGroup ? "readers"
-                                                           : "";
-    const Right needed(info.operation, info.resource, name);
+    if (kOpenMethods.contains(info.method) || !info.is_public()) continue;
+    const Right needed(info.operation, info.resource, NameOfResource(info.resource));
     broker_.authorizer.denies = [&](const Right& right) {
       // Also for other topics, or an id would look unknown, and for the cluster, whose describer
       // sees all groups.
       const bool same_operation = std::get<Operation>(right) == info.operation;
       return right == needed || right == Right(info.operation, info.resource, "") ||
-             (same_operation && info.method == Method::kListGroups);
+             (same_operation && info.method == Method::kListGroups) ||
+             (info.method == Method::kAbortTransaction &&
+              right == Right(Operation::kAlter, Resource::kCluster, ""));
     };
     broker_.authorizer.denied.clear();
     const std::string answer = Ask(info.method, kValidRequests.at(info.method));
@@ -275,6 +299,51 @@ TEST_F(AuthorizationTest, EachMethodNeedsTheRightOfItsRow) {
     EXPECT_TRUE(broker_.authorizer.denied.contains(needed)) << info.full_name;
   }
   broker_.authorizer.denies = nullptr;
+}
+
+TEST_F(AuthorizationTest, TransactNeedsARightForEachOfItsParts) {
+  CreateTopicAndGroup();
+  CreateWriter();
+  const std::string request =
+      kValidRequests.at(Method::kTransact) +
+      " progress { group: 'readers' partitions { next { topic: 'cars' offset: 1 } } }";
+  const std::set<Right> needed = {{Operation::kWrite, Resource::kTransactionalId, "mover"},
+                                  {Operation::kWrite, Resource::kTopic, "cars"},
+                                  {Operation::kRead, Resource::kGroup, "readers"},
+                                  {Operation::kRead, Resource::kTopic, "cars"}};
+  const std::string before = StoredStateOf(broker_);
+  for (const Right& missing : needed) {
+    broker_.authorizer.denies = [&](const Right& right) { return right == missing; };
+    EXPECT_TRUE(IsDenial(Ask(Method::kTransact, request))) << std::get<std::string>(missing);
+    EXPECT_EQ(StoredStateOf(broker_), before);
+  }
+  broker_.authorizer.denies = [&](const Right& right) { return !needed.contains(right); };
+  v1::TransactResponse response;
+  EXPECT_TRUE(response.ParseFromString(Ask(Method::kTransact, request)));
+  EXPECT_EQ(response.partitions_size(), 1);
+  broker_.authorizer.denies = nullptr;
+}
+
+TEST_F(AuthorizationTest, WhoCanAlterTheClusterCanAbortAnyTransaction) {
+  CreateWriter();
+  broker_.authorizer.denies = [](const Right& right) {
+    return right != Right(Operation::kAlter, Resource::kCluster, "");
+  };
+  EXPECT_THAT(Ask(Method::kAbortTransaction, kValidRequests.at(Method::kAbortTransaction)),
+              testing::HasSubstr("INVALID_TRANSACTION_STATE"));
+  EXPECT_TRUE(IsDenial(Ask(Method::kTransact, "writer: 'mover' sequence: 2")));
+}
+
+TEST_F(AuthorizationTest, NoRightOpensTheCallsOfBrokers) {
+  CreateTopicAndGroup();
+  CreateWriter();
+  for (const MethodInfo& info : kMethods) {
+    if (info.is_public()) continue;
+    call_.caller = {};  // has all rights
+    ExpectRefused(info);
+    call_.caller = BrokerItself();
+    EXPECT_FALSE(IsDenial(Ask(info.method, kValidRequests.at(info.method)))) << info.full_name;
+  }
 }
 
 TEST_F(AuthorizationTest, AHiddenTopicShowsInNoGroupAndNoList) {
@@ -363,6 +432,7 @@ class AclWalkTest : public AuthorizationTest, public testing::WithParamInterface
     acls_.Confirm(SystemClock().Now());
     AuthorizationTest::SetUp();
     CreateTopicAndGroup();
+    if (kMethods[GetParam()].label.starts_with("TransactionService/")) CreateWriter();
     call_.caller = {.principal = "User:ada", .address = "ipv4:127.0.0.1:1"};
   }
 
@@ -380,10 +450,14 @@ TEST_P(AclWalkTest, OnlyTheRightOfItsRowLetsAMethodThrough) {
   const MethodInfo& info = kMethods[GetParam()];
   ASSERT_NO_FATAL_FAILURE(ExpectRefused(info));
 
-  const auto resource = std::array{AclResource::kTopic, AclResource::kGroup,
-                                   AclResource::kCluster}[static_cast<size_t>(info.resource)];
-  const std::string name = std::array{
-      "cars", "readers", metadata::kClusterResourceName}[static_cast<size_t>(info.resource)];
+  if (info.method == Method::kTransact) {
+    Allow(AclOperation::kWrite, AclResource::kTransactionalId, "mover");
+  }
+  const auto resource =
+      std::array{AclResource::kTopic, AclResource::kGroup, AclResource::kCluster,
+                 AclResource::kTransactionalId}[static_cast<size_t>(info.resource)];
+  const std::string name = info.resource == Resource::kCluster ? metadata::kClusterResourceName
+                                                               : NameOfResource(info.resource);
   if (info.resource == Resource::kCluster) {
     Allow(AclOperation::kAll, AclResource::kGroup, name);
   } else {
@@ -406,7 +480,7 @@ TEST_P(AclWalkTest, OnlyTheRightOfItsRowLetsAMethodThrough) {
   Allow(operations.at(info.operation), resource, name);
   if (info.resource == Resource::kGroup) Allow(AclOperation::kRead, AclResource::kTopic, "cars");
   const std::string answer = Ask(info.method, kValidRequests.at(info.method));
-  EXPECT_FALSE(IsDenial(answer) || IsUnknownId(answer)) << answer;
+  EXPECT_EQ(IsDenial(answer) || IsUnknownId(answer), !info.is_public()) << answer;
   if (kListingMethods.contains(info.method)) {
     EXPECT_THAT(answer, testing::HasSubstr(name));
   }

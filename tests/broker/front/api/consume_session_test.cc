@@ -9,6 +9,8 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/service/transactions/transactions.h"
+#include "gmock/gmock.h"
 #include "google/protobuf/text_format.h"
 #include "tests/broker/sim_broker.h"
 
@@ -133,6 +135,69 @@ class ConsumeSessionTest : public testing::Test {
   CallContext call_;
   std::vector<std::pair<std::shared_ptr<ScriptedConsumer>, std::shared_ptr<const void>>> streams_;
 };
+
+// ---- transactions ----
+
+TEST_F(ConsumeSessionTest, TransactAcceptsTheEpochOfAnAssignmentWhileThePartitionStays) {
+  const Response::Assignment assignment = Open().assignment();
+  v1::TransactRequest request;
+  request.set_writer("w");
+  request.mutable_progress()->set_group("g");
+  request.mutable_progress()->set_member_id(assignment.member_id());
+  request.mutable_progress()->set_member_epoch(assignment.member_epoch());
+  v1::PartitionOffset* const next = request.mutable_progress()->add_partitions()->mutable_next();
+  next->set_topic("t");
+  const auto transact = [&](int64_t sequence) {
+    request.set_sequence(sequence);
+    next->set_offset(sequence);
+    return broker_.Await<v1::TransactResponse>([&](auto reply) {
+      broker_.node().handlers().transactions->Transact({}, request, std::move(reply));
+    });
+  };
+  EXPECT_EQ(transact(1).status(), absl::OkStatus());
+  Run(1);
+  EXPECT_EQ(Committed(), 1);
+  ResetAndFence(0);
+  EXPECT_EQ(ReasonOf(transact(2).status()), Reason::kFencedMemberEpoch);
+}
+
+TEST_F(ConsumeSessionTest, AStreamReadsItsOtherPartitionsWhileATransactionHasAnOffset) {
+  ASSERT_TRUE(broker_.Submit(metadata::CreatePartitionsCommand{"t", 2}).ok());
+  ResetAndFence(7);
+  Transactions& transactions = *broker_.node().context().transactions;
+  ASSERT_TRUE(broker_
+                  .Await<BrokerId>([&](auto reply) {
+                    transactions.Locate({}, Operation::kWrite, "id", /*create=*/true,
+                                        std::move(reply));
+                  })
+                  .ok());
+  const ProducerPair producer =
+      broker_
+          .Await<ProducerPair>([&](auto reply) {
+            transactions.Init({}, {"id", std::chrono::hours(1), std::nullopt, std::move(reply)});
+          })
+          .value();
+  const TopicId topic = broker_.metadata().image()->FindTopic("t")->id;
+  ASSERT_TRUE(broker_
+                  .Await<std::vector<absl::Status>>([&](auto reply) {
+                    transactions.CommitOffsets(
+                        {}, {"id", /*adds=*/true},
+                        {.group = "g",
+                         .offsets = {{{topic, PartitionIndex(0)}, {Offset(9)}}},
+                         .reply = std::move(reply),
+                         .transaction = CommitTransaction{producer}});
+                  })
+                  .ok());
+
+  ScriptedConsumer& client = Open();
+  Run(30);
+  ASSERT_EQ(client.assignment().partitions_size(), 1);
+  EXPECT_THAT(client.assignment().partitions(0).partitions(), testing::ElementsAre(1));
+  transactions.End({}, {"id", producer, /*commits=*/true, /*raises_epoch=*/true,
+                        broker_.node().context().clock->Now(), [](const auto&) {}});
+  Run(2);
+  EXPECT_THAT(client.offsets, testing::ElementsAre(9));
+}
 
 // ---- signs of life ----
 

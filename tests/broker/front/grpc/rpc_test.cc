@@ -408,6 +408,18 @@ TEST_F(RpcTest, OnlyBrokersCanSayWhoCalls) {
   EXPECT_EQ(counted(brokers.channel), 0);
 }
 
+TEST_F(RpcTest, OnlyTheBrokersPortHasThePeerServiceAndOnlyForBrokers) {
+  ListenerForBrokers brokers(broker_);
+  for (const MethodInfo& info : kMethods) {
+    if (info.is_public()) continue;
+    const std::string path = "/" + std::string(info.full_name);
+    const std::shared_ptr<grpc::Channel> clients = std::exchange(channel_, brokers.channel);
+    EXPECT_EQ(InfoOf(CallWithBytes(path, "")).reason(), "PERMISSION_DENIED") << path;
+    channel_ = clients;
+    EXPECT_EQ(CallWithBytes(path, "").error_code(), grpc::StatusCode::UNIMPLEMENTED) << path;
+  }
+}
+
 TEST_F(RpcTest, BrokersForwardNoStreams) {
   ListenerForBrokers brokers(broker_);
   grpc::ClientContext context;

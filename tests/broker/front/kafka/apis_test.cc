@@ -119,6 +119,7 @@ TEST_F(KafkaDiscoveryTest, MetadataCreatesTopicsOnlyIfClientAndBrokerAllowIt) {
   EXPECT_EQ(describe("a b", true).error_code, kInvalidTopic);
   EXPECT_EQ(describe("__catamaran_x", true).error_code, kInvalidTopic);
   EXPECT_EQ(describe("__consumer_offsets", true).error_code, kUnknownTopicOrPartition);
+  EXPECT_EQ(describe("__transaction_state", true).error_code, kUnknownTopicOrPartition);
   EXPECT_EQ(describe("new", true).partitions.at(0).leader_id, 0);
   client_->config.kafka_auto_create_topics = false;
   EXPECT_EQ(describe("other", true).error_code, kUnknownTopicOrPartition);
