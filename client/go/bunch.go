@@ -58,4 +58,7 @@ func (b *bunch) advance(partition topicPartition, topicID []byte, from, to int64
 	}
 	processed := &b.progress.Partitions[index]
 	processed.Offset, processed.LeaderEpoch = to, &leaderEpoch
+	if processed.FirstOffset != nil && to < *processed.FirstOffset { // A gap of lost records leads back.
+		processed.FirstOffset = nil
+	}
 }

@@ -213,6 +213,15 @@ func TestAGapIsPartOfItsBunch(t *testing.T) {
 	b.want("m at 1, t-1 0..1, t-0 7..20")
 }
 
+func TestAGapThatLeadsBackLeavesNoFirstOffsetAboveTheNextOne(t *testing.T) {
+	b := newBunchTest(t)
+	b.receive(gapMessage(1, 100, 90))
+	b.arrived(2, 0, 1, 90)
+	if got := must(b.takeBunch(context.Background(), 100)).progress.Partitions[0]; got.FirstOffset != nil || got.Offset != 91 {
+		t.Errorf("the progress is %+v", got)
+	}
+}
+
 func TestABunchHasABoundedSize(t *testing.T) {
 	b := newBunchTest(t)
 	b.arrived(1, 0, bunchBytesMax/2, 0, 1, 2)

@@ -51,7 +51,10 @@ final class Bunch {
   TransactRequest.Progress progress(String group) {
     TransactRequest.Progress.Builder progress = TransactRequest.Progress.newBuilder()
         .setGroup(group).setMemberId(assignment.getMemberId()).setMemberEpoch(assignment.getMemberEpoch());
-    partitions.values().forEach(progress::addPartitions);
+    for (TransactRequest.Processed.Builder partition : partitions.values()) {
+      boolean leadsBack = partition.getNext().getOffset() < partition.getFirstOffset(); // after a gap of lost records
+      progress.addPartitions(leadsBack ? partition.clearFirstOffset() : partition);
+    }
     return progress.build();
   }
 }

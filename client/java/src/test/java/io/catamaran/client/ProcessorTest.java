@@ -5,6 +5,7 @@ import static io.catamaran.client.WriterTest.OK;
 import static io.catamaran.client.WriterTest.OTHER_WRITER;
 import static io.catamaran.client.WriterTest.PROCESSED_BEFORE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -173,6 +174,15 @@ class ProcessorTest {
       assertNext("", "m at 1, t-0 5..9, t-1 0..1");
       assertNext("ack 3", "m at 2, t-0 9..21");
       assertNext("ack 5", "");
+    }
+
+    @Test
+    void haveNoFirstOffsetAboveTheNextOne() {
+      receive(assignment(1), gap(1, 100, 90));
+      Bunch bunch = new Bunch();
+      member.take(100, bunch);
+      assertFalse(bunch.progress("g").getPartitions(0).hasFirstOffset());
+      assertEquals(90, bunch.progress("g").getPartitions(0).getNext().getOffset());
     }
 
     @Test
