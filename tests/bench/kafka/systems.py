@@ -85,17 +85,19 @@ class System(abc.ABC):
 class Catamaran(System):
     name = "Catamaran"
 
-    def __init__(self, shape: Shape, directory: pathlib.Path, broker_program: str, program: str) -> None:
+    def __init__(self, shape: Shape, directory: pathlib.Path, broker_program: str, program: str,
+                 kafka: bool = False) -> None:
         super().__init__(shape, directory)
         self.broker_program = broker_program
         self.program = program
+        self.kafka = kafka  # whether the brokers also serve Kafka's protocol
         self.cluster: brokers.Cluster | None = None
 
     def start(self) -> None:
         self.version = machine.run([self.broker_program, "--version"]).split()[-1]
         brokers.use(self.broker_program, self.program)
         self.directory.mkdir()
-        self.cluster = brokers.Cluster(self.shape.brokers, parent=self.directory)
+        self.cluster = brokers.Cluster(self.shape.brokers, kafka=self.kafka, parent=self.directory)
         self.cluster.start()
         self.brokers = [broker.process.pid for broker in self.cluster.brokers]
         self.addresses = self.cluster.addresses
