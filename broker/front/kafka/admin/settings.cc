@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "broker/config/live_settings.h"
 #include "broker/config/security_config.h"
-#include "broker/coordinator/transaction/commands.h"
+#include "broker/coordinator/transaction_coordinators.h"
 #include "broker/front/kafka/translate.h"
 #include "metadata/controller/placement.h"
 #include "metadata/image/dynamic_config.h"
@@ -187,6 +187,9 @@ void AddFixedSettings(const Context& context, const metadata::MetadataImage& ima
   add("transaction.max.timeout.ms", ConfigType::kInt,
       Cat(kTransactionTimeoutMax / std::chrono::milliseconds(1)));
   add("transaction.partition.verification.enable", ConfigType::kBool, "true");
+  add("transaction.state.log.num.partitions", ConfigType::kInt, Cat(kTransactionPartitions));
+  add("transactional.id.expiration.ms", ConfigType::kInt,
+      Cat(TransactionOptions().retention / std::chrono::milliseconds(1)));
 }
 
 }  // namespace

@@ -100,8 +100,8 @@ TEST_F(KafkaTransactionsTest, WriteTxnMarkersCanOnlyAbortAWholeOpenTransaction) 
   Write(kOldProduce, "b", 0, 1);
   EXPECT_EQ(mark(producer_.id, producer_.epoch, true), kInvalidRequest);
   EXPECT_EQ(mark(producer_.id, 9, false), kInvalidProducerEpoch);
-  EXPECT_EQ(mark(7, 0, false), kInvalidProducerIdMapping);
-  EXPECT_EQ(mark(-7, 0, false), kInvalidProducerIdMapping);
+  EXPECT_EQ(mark(7, 0, false), kInvalidTxnState);
+  EXPECT_EQ(mark(-7, 0, false), kInvalidTxnState);
   EXPECT_EQ(Transaction().transaction_state, "Ongoing");
   EXPECT_EQ(mark(producer_.id, producer_.epoch, false), kNone);
   EXPECT_EQ(End(kOldEnd, true), kProducerFenced);

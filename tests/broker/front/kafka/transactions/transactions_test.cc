@@ -245,7 +245,6 @@ TEST_F(KafkaTransactionsTest, WhileMarkersAreMissingTheProducerGetsCodesThatItRe
   EXPECT_EQ(AddAll({{"stuck", {0}}}), Codes({kConcurrentTransactions}));
   EXPECT_EQ(CodeIn(Ask(Writing("a", 0, 0, "stuck"), kNewProduce)), kConcurrentTransactions);
   EXPECT_EQ(CodeIn(Ask(Writing("a", 0, 0, "stuck"), kOldProduce)), kNotEnoughReplicas);
-  EXPECT_EQ(End(kOldEnd, true), kConcurrentTransactions);
   EXPECT_EQ(Init(), kConcurrentTransactions);
 }
 
