@@ -1,4 +1,9 @@
 add_subdirectory(cli)
+catamaran_check(
+  NAME examples_transactions_test
+  COMMAND python3 tests/client/examples/transactions_test.py
+          --catamaran $<TARGET_FILE:catamaran> --catamarand $<TARGET_FILE:catamarand>
+  TIMEOUT 300)
 
 catamaran_library(
   NAME catamaran_client_fakes

@@ -45,6 +45,7 @@ describe('a writer', { timeout: 120_000 }, () => {
     assert.deepEqual(first.records, [{ topic: 't', partition: 0, record: { key: Buffer.of() } }]);
     assert.deepEqual(second.records, [{ topic: 't', record: { value: Buffer.from('one') } }]);
     assert.deepEqual([writer.sequence, writer.state], [6, Buffer.of()]);
+    // @ts-expect-error: a value is text or bytes
     await assert.rejects(writer.transact([{ topic: 't', value: 5 }]), TypeError);
   });
 
@@ -92,6 +93,7 @@ describe('the bunches of a member', () => {
 
   function start() {
     const sent = [];
+    /** @type {any} the messages have only the fields that matter here */
     const member = new Member((request) => sent.push(request), () => {}, false);
     const assign = (epoch, resumed = false) => member.onResponse({
       assignment: { member_epoch: epoch, partitions: [{ ...name, partitions: [0] }], revoked: [], resumed, resume_token: Buffer.of(1) },
