@@ -40,8 +40,8 @@ class Script:
         self._sent: dict[str, list[Json]] = {}  # that were stored, by topic, in order
         self._flushing: list[tuple[str, Json]] = []
         self._topics: dict[str, str] = {}  # the first one of each reader
-        self._read: dict[tuple[int, int], Json] = {}
-        self._readers: dict[tuple[int, int], set[str]] = {}
+        self._read: dict[tuple[str, int, int], Json] = {}
+        self._readers: dict[tuple[str, int, int], set[str]] = {}
 
     def play(self) -> None:
         for step in self._case["steps"]:
@@ -125,9 +125,9 @@ class Script:
 
     def _note(self, reader: str, records: list[Json]) -> None:
         for record in records:
-            before = self._read.setdefault(place(record), record)
+            before = self._read.setdefault((record["topic"], *place(record)), record)
             self._compare(record, content(record), content(before))
-            self._readers.setdefault(place(record), set()).add(reader)
+            self._readers.setdefault((record["topic"], *place(record)), set()).add(reader)
 
     # ---- steps of the harness ----
 
@@ -203,7 +203,7 @@ class Script:
         wait_for(f"{count} members with partitions", settled)
 
     def _read_all(self, topic: str, readers: list[list[str]], each_reads: bool = False) -> None:
-        wanted = {place(record) for record in self._sent[topic]}
+        wanted = {(topic, *place(record)) for record in self._sent[topic]}
         before = {reader: sum(reader in readers_of for readers_of in self._readers.values()) for _, reader in readers}
         deadline = time.monotonic() + WAIT_SECONDS_MAX
         while missing := wanted - self._read.keys():
