@@ -20,7 +20,7 @@ import tempfile
 BASE = ["base", "base/batch"]
 METADATA = ["metadata/image", "metadata/controller", "metadata/service"]
 REPLICA = ["broker/metrics", "broker/clocks", "broker/peer", "broker/replica/core", "broker/replica/driver"]
-GROUPS = ["broker/coordinator", "broker/coordinator/group", "broker/coordinator/rules", "broker/coordinator/transaction"]
+GROUPS = [f"broker/coordinator{part}" for part in ("", "/group", "/rules", "/transaction")]
 ARROWS = {
     "base": [],
     "base/batch": ["base"],

@@ -59,12 +59,16 @@ void ReplicaShard::Warn(const std::string& text) const {
 // ---- requests ----
 
 // A marker that ends a transaction always passes: retention can't free space beyond an open one.
-// Clients can cause any number of other markers.
+// Clients can cause any number of other markers, and of the decisions that markers wait for.
 bool ReplicaShard::TakeSpace(TopicPartitionId partition, const ProduceCommand& command) {
+  constexpr std::string_view kDecisionsTopic = "__transaction_state";
   const auto bytes = static_cast<int64_t>(command.batch.size());
   if (space_->Take(bytes)) return true;
   const std::optional<Marker> marker = ParseMarker(command.batch);
-  if (!marker.has_value()) return false;
+  if (!marker.has_value()) {
+    const absl::StatusOr<CatalogTopicRef> topic = catalog_->FindById(partition.topic);
+    return topic.ok() && (*topic)->topic->name == kDecisionsTopic && space_->TakeWithReserve(bytes);
+  }
   if (space_->TakeWithReserve(bytes)) return true;
   const auto it = replicas_.find(partition);
   const storage::PartitionLog* log = it != replicas_.end() ? it->second->core.log() : nullptr;

@@ -2,6 +2,7 @@
 
 #include "broker/coordinator/rules/old_connection.h"
 #include "tests/broker/coordinator/transaction/rig.h"
+#include "tests/docs/format_example.h"
 
 namespace catamaran::broker {
 namespace {
@@ -388,6 +389,13 @@ TEST_F(TransactionCoreTest, IdleIdsMakeRoomExceptWritersWithAState) {
   Pass(2min);
   EXPECT_EQ(Said(Describe("t")), "UNKNOWN_TRANSACTION");
   EXPECT_EQ(Said(Describe("kept")), "OK");
+}
+
+TEST_F(TransactionCoreTest, ARecordHasTheDocumentedBytes) {
+  const IdState state = {.kind = WriterCommit{2, "d", "s"}, .updated_at = TimestampMs(1'000)};
+  const TransactionLogRecord record = EncodeIdRecord("w", &state);
+  EXPECT_EQ(record.key, FormatExample("transaction-key"));
+  EXPECT_EQ(record.value, FormatExample("transaction-value"));
 }
 
 TEST_F(TransactionCoreTest, DamagedRecordsAreRefusedAndLaterTypesSkipped) {
