@@ -31,7 +31,8 @@ class TransactTest : public testing::Test {
     return request;
   }
   template <class Request, class Response>
-  absl::StatusOr<Response> Call(void (TransactionApi::*method)(const CallContext&, Request, Reply<Response>),
+  absl::StatusOr<Response> Call(void (TransactionApi::*method)(const CallContext&, Request,
+                                                               Reply<Response>),
                                 const std::string& text) {
     return broker_.Await<Response>([&](auto reply) {
       (broker_.node().transaction_api().*method)({}, Parsed<Request>(text), std::move(reply));
@@ -45,10 +46,12 @@ class TransactTest : public testing::Test {
     return status.ok() ? "OK" : std::string(ReasonName(ReasonOf(status)));
   }
   static std::string To(const std::string& topic, const std::string& value, int partition = 0) {
-    return Cat("records { topic: '", topic, "' partition: ", partition, " record { value: '", value, "' } } ");
+    return Cat("records { topic: '", topic, "' partition: ", partition, " record { value: '", value,
+               "' } } ");
   }
   static std::string Processed(int first, int next) {
-    return Cat("progress { group: 'g' partitions { first_offset: ", first, " next { topic: 't' offset: ", next, " } } } ");
+    return Cat("progress { group: 'g' partitions { first_offset: ", first,
+               " next { topic: 't' offset: ", next, " } } } ");
   }
   Values Read(const std::string& topic, int partition = 0) {
     Run(1);
@@ -60,7 +63,8 @@ class TransactTest : public testing::Test {
   }
   int64_t Committed() {
     const auto response = broker_.Await<v1::FetchOffsetsResponse>([&](auto reply) {
-      broker_.node().group_api().FetchOffsets({}, Parsed<v1::FetchOffsetsRequest>("group: 'g'"), std::move(reply));
+      broker_.node().group_api().FetchOffsets({}, Parsed<v1::FetchOffsetsRequest>("group: 'g'"),
+                                              std::move(reply));
     });
     EXPECT_TRUE(response.ok()) << response.status();
     return response->offsets().empty() ? -1 : response->offsets(0).offset();
@@ -72,10 +76,12 @@ class TransactTest : public testing::Test {
 
 TEST_F(TransactTest, ARetryGetsTheFirstAnswerEvenIfItsTopicIsGone) {
   EXPECT_EQ(Call(&TransactionApi::GetWriter, "writer: 'w'")->sequence(), 0);
-  const std::string request = To("t", "a") + To("small", "b") + To("t", "c") + Processed(0, 7) + "state: 's'";
+  const std::string request =
+      To("t", "a") + To("small", "b") + To("t", "c") + Processed(0, 7) + "state: 's'";
   auto first = Transact(1, request);
   ASSERT_TRUE(first.ok()) << first.status();
-  EXPECT_EQ(first->ShortDebugString(), "partitions { topic: \"small\" } partitions { topic: \"t\" last_offset: 1 }");
+  EXPECT_EQ(first->ShortDebugString(),
+            "partitions { topic: \"small\" } partitions { topic: \"t\" last_offset: 1 }");
   EXPECT_EQ(Committed(), 7);
   ASSERT_TRUE(broker_.DeleteTopic("small").ok());
   broker_.Kill();
@@ -84,14 +90,16 @@ TEST_F(TransactTest, ARetryGetsTheFirstAnswerEvenIfItsTopicIsGone) {
   EXPECT_EQ(Transact(1, request)->ShortDebugString(), first->ShortDebugString());
   EXPECT_EQ(Outcome(1, To("t", "other")), "VERSION_MISMATCH");
   EXPECT_EQ(Outcome(2, request), "UNKNOWN_TOPIC");
-  EXPECT_EQ(Call(&TransactionApi::GetWriter, "writer: 'w'")->ShortDebugString(), "sequence: 1 state: \"s\"");
+  EXPECT_EQ(Call(&TransactionApi::GetWriter, "writer: 'w'")->ShortDebugString(),
+            "sequence: 1 state: \"s\"");
   EXPECT_EQ(Read("t"), (Values{"a", "c"}));
 }
 
 TEST_F(TransactTest, ARefusedPartAbortsTheOthersAndUsesNoSequence) {
   EXPECT_EQ(Outcome(1, To("t", "a") + Processed(0, 5)), "OK");
   EXPECT_EQ(Outcome(2, To("t", "twice") + Processed(4, 9)), "VERSION_MISMATCH");
-  EXPECT_EQ(Outcome(2, To("t", "beside") + To("small", std::string(3000, 'x'))), "RECORD_TOO_LARGE");
+  EXPECT_EQ(Outcome(2, To("t", "beside") + To("small", std::string(3000, 'x'))),
+            "RECORD_TOO_LARGE");
   EXPECT_EQ(Outcome(2, To("t", "b") + Processed(5, 6)), "OK");
   EXPECT_EQ(Read("t"), (Values{"a", "b"}));
   EXPECT_EQ(Committed(), 6);
@@ -102,7 +110,8 @@ TEST_F(TransactTest, ARefusedPartAbortsTheOthersAndUsesNoSequence) {
 TEST_F(TransactTest, RecordsAreSplitIntoBatchesThatTheirTopicAccepts) {
   Values values;
   std::string request;
-  for (int i = 0; i < 200; ++i) request += To("small", values.emplace_back(Cat(i, std::string(500, 'x'))));
+  for (int i = 0; i < 200; ++i)
+    request += To("small", values.emplace_back(Cat(i, std::string(500, 'x'))));
   const auto written = Transact(1, request);
   ASSERT_TRUE(written.ok()) << written.status();
   EXPECT_EQ(written->partitions(0).last_offset(), 199);
@@ -117,12 +126,14 @@ TEST_F(TransactTest, BadRequestsAreRefused) {
   EXPECT_EQ(Outcome(1, Processed(3, 2)), "INVALID_ARGUMENT");
   EXPECT_EQ(Outcome(1, To("t", "a", 2)), "UNKNOWN_PARTITION");
   EXPECT_EQ(Outcome(1, To("__transaction_state", "a")), "INVALID_TOPIC_NAME");
-  EXPECT_EQ(ReasonOf(Call(&TransactionApi::Transact, "sequence: 1").status()), Reason::kInvalidArgument);
+  EXPECT_EQ(ReasonOf(Call(&TransactionApi::Transact, "sequence: 1").status()),
+            Reason::kInvalidArgument);
   ASSERT_TRUE(broker_.CreateTopic("wide", 1001).ok());
   std::string everywhere;
   for (int i = 0; i < 1001; ++i) everywhere += To("wide", "a", i);
   EXPECT_EQ(Outcome(1, everywhere), "LIMIT_EXCEEDED");
-  EXPECT_EQ(Call(&TransactionApi::ListTransactions, "include_finished: true")->transactions_size(), 0);
+  EXPECT_EQ(Call(&TransactionApi::ListTransactions, "include_finished: true")->transactions_size(),
+            0);
 }
 
 TEST_F(TransactTest, WhatACrashLeavesOpenIsAbortedAndTheRetryIsStoredOnce) {
@@ -132,7 +143,9 @@ TEST_F(TransactTest, WhatACrashLeavesOpenIsAbortedAndTheRetryIsStoredOnce) {
   const int64_t stored = broker_.counters().Get(Counter::kProduceBatches);
   broker_.node().transaction_api().Transact(
       {}, Parsed<v1::TransactRequest>("writer: 'w' sequence: 2 " + request), [](const auto&) {});
-  ASSERT_TRUE(broker_.world.RunUntil([&] { return broker_.counters().Get(Counter::kProduceBatches) > stored; }, std::chrono::seconds(10)));
+  ASSERT_TRUE(broker_.world.RunUntil(
+      [&] { return broker_.counters().Get(Counter::kProduceBatches) > stored; },
+      std::chrono::seconds(10)));
   broker_.Kill();
   ASSERT_TRUE(broker_.Start().ok());
   ASSERT_TRUE(broker_.Produce("t", "plain").ok());
@@ -164,10 +177,18 @@ TEST_F(TransactTest, ABatchUnderAWritersProducerIdCannotReplaceItsRecord) {
     forged.batches.push_back({address});
     broker_.node().context().transactions->DescribeProducers({}, address, std::move(reply));
   });
-  BatchBuilder builder({.producer_id = producers->at(0).producer.id, .producer_epoch = ProducerEpoch(1), .base_sequence = Sequence(0)});
+  BatchBuilder builder({.producer_id = producers->at(0).producer.id,
+                        .producer_epoch = ProducerEpoch(1),
+                        .base_sequence = Sequence(0)});
   builder.Add(broker_.node_host.clock().WallNow(), "k", "forged");
   forged.batches[0].bytes = *builder.Build();
-  ASSERT_TRUE(broker_.Await<AppendAnswer>([&](auto reply) { Append(broker_.node().context(), {}, forged, [] {}, std::move(reply)); })->at(0).ok());
+  ASSERT_TRUE(broker_
+                  .Await<AppendAnswer>([&](auto reply) {
+                    Append(
+                        broker_.node().context(), {}, forged, [] {}, std::move(reply));
+                  })
+                  ->at(0)
+                  .ok());
   EXPECT_EQ(Outcome(2, To("t", "b")), "LEADER_UNKNOWN");
   EXPECT_EQ(Outcome(2, To("t", "b")), "OK");
   EXPECT_EQ(Read("t"), (Values{"a", "forged", "b"}));
@@ -177,7 +198,8 @@ TEST_F(TransactTest, ADeletedTopicNeedsNoMarker) {
   producers_.Write("p", "a");
   ASSERT_TRUE(broker_.DeleteTopic("t").ok());
   producers_.Commit("p");
-  EXPECT_EQ(Call(&TransactionApi::DescribeTransaction, "id: 'p'")->transaction().state(), v1::TRANSACTION_STATE_COMMITTED);
+  EXPECT_EQ(Call(&TransactionApi::DescribeTransaction, "id: 'p'")->transaction().state(),
+            v1::TRANSACTION_STATE_COMMITTED);
 }
 
 TEST_F(TransactTest, ATransactionEndsWhileOnlyTheDisksReserveIsLeft) {
@@ -190,7 +212,8 @@ TEST_F(TransactTest, ATransactionEndsWhileOnlyTheDisksReserveIsLeft) {
 }
 
 TEST_F(TransactTest, OperatorsListInPagesDescribeAndAbort) {
-  EXPECT_EQ(ReasonOf(Call(&TransactionApi::DescribeTransaction, "id: 'p'").status()), Reason::kUnknownTransaction);
+  EXPECT_EQ(ReasonOf(Call(&TransactionApi::DescribeTransaction, "id: 'p'").status()),
+            Reason::kUnknownTransaction);
   EXPECT_EQ(Outcome(1, ""), "OK");
   for (const char* id : {"q", "p", "r"}) producers_.Write(id, "a", 1);
   const auto ids = [&](const std::string& request) {
