@@ -72,6 +72,32 @@ constexpr std::string_view kMustBeSeen[] = {
     "kafka offset out of range",
 };
 
+// The same with --transactions, in a cluster.
+constexpr std::string_view kMustBeSeenOfTransactions[] = {
+    "transactions: TV1 committed",
+    "transactions: TV1 aborted",
+    "transactions: TV2 committed",
+    "transactions: TV2 aborted",
+    "transactions: Transact committed",
+    "transactions: Transact aborted",
+    "transactions: Transact answered as a duplicate",
+    "transactions: writer stopped by another instance",
+    "transactions: offsets refused",
+    "transactions: offset was unstable",
+    "transactions: timed out",
+    "transactions: orphan aborted",
+    "transactions: zombie fenced",
+    "transactions: init with a pair",
+    "transactions: new producer id",
+    "transactions: held EndTxn",
+    "transactions: held PeerService/WriteMarkers",
+    "transactions: held PeerService/WritePart",
+    "transactions: topic deleted",
+    "transactions: Kafka's Fetch listed an aborted transaction",
+    "a log was compacted",
+    "retention removed a segment",
+};
+
 struct Flags {
   int brokers = 1;
   bool moves = false;
@@ -118,7 +144,11 @@ int Main(int argc, char** argv) {
   Flags flags;
   campaign::Simulation simulation{
       .name = "catamaran_sim_run", .usage = Usage(), .must_be_seen = kMustBeSeen};
-  simulation.take_flag = [&flags](std::string_view flag) { return flags.Take(flag); };
+  simulation.take_flag = [&](std::string_view flag) {
+    const bool is_valid = flags.Take(flag);
+    if (flags.transactions) simulation.must_be_seen = kMustBeSeenOfTransactions;
+    return is_valid;
+  };
   simulation.run = [&flags](uint64_t seed, bool verbose) {
     const RunResult result = RunScenario(flags.PlanOf(seed), {.verbose = verbose});
     return campaign::SeedResult{.violation = result.violation,

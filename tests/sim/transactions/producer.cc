@@ -13,6 +13,7 @@ using kafka::ErrorCode;
 
 constexpr Duration kTransactionalRetryPause = std::chrono::milliseconds(100);
 constexpr int32_t kTransactionalProduceTimeoutMs = 2'000;
+constexpr Duration kOpenAfterLoadMin = std::chrono::seconds(3);
 // The newest versions of the older protocol.
 constexpr int16_t kOlderProduce = 11;
 constexpr int16_t kOlderEnd = 4;
@@ -176,8 +177,10 @@ bool TransactionalProducer::Accept(ErrorCode error, std::string_view api) {
 
 void TransactionalProducer::NoteTimeout() {
   const MonotonicTime since = std::min(open_since_, stray_add_since_);
-  // The brokers' clocks drift.
-  might_have_timed_out_ |= since != kNever && ledger_.Now() - since > timeout_ * 95 / 100;
+  // A new coordinator dates a transaction by the wall clock. All clocks drift.
+  const bool clocks_differ = world_.plan->faults.wall_jump != Duration(0);
+  const Duration least = clocks_differ ? std::min(timeout_, kOpenAfterLoadMin) : timeout_;
+  might_have_timed_out_ |= since != kNever && ledger_.Now() - since > least * 95 / 100;
 }
 
 void TransactionalProducer::OnFenced(const std::string& what) {
