@@ -82,7 +82,7 @@ class ExamplesTest(unittest.TestCase):
         def importer(count: int) -> contextlib.AbstractContextManager["subprocess.Popen[str]"]:
             file.write_text("".join(line + "\n" for line in lines[:count]))
             # Debian's Python has Debian's grpcio.
-            return running(stubs, "/usr/bin/python3", EXAMPLES / "import_lines.py", broker.client, file, "lines")
+            return running(stubs, "/usr/bin/python3", EXAMPLES / "transact.py", broker.client, file, "lines")
 
         with importer(500) as process:
             self.await_line(process, "are stored")

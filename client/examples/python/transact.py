@@ -5,7 +5,7 @@
   mkdir -p stubs
   protoc -I proto --python_out=stubs --grpc_out=stubs --plugin=protoc-gen-grpc="$(which grpc_python_plugin)" \\
     catamaran/v1/{common,records,group_service,transaction_service}.proto
-  PYTHONPATH=stubs python3 client/examples/python/import_lines.py 127.0.0.1:7400 FILE TOPIC
+  PYTHONPATH=stubs python3 client/examples/python/transact.py 127.0.0.1:7400 FILE TOPIC
 
 Run it again after a crash, or when the file has grown: it continues behind the last line that was stored.
 """
