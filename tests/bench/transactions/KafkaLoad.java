@@ -113,14 +113,13 @@ public final class KafkaLoad {
     return offset - before;
   }
 
-  /** A commit begins in each interval, so the time of the commit is part of it. */
+  /** The time to the next commit counts from the end of the previous one. */
   private long committed(Producer<byte[], byte[]> producer, long nanos) throws Exception {
     long start = System.nanoTime();
     long records = 0;
-    for (long lastCommit = start; lastCommit - start < nanos; ) {
+    while (System.nanoTime() - start < nanos) {
       producer.beginTransaction();
-      records += send(producer, lastCommit + number("commit_ms") * 1_000_000L);
-      lastCommit = System.nanoTime();
+      records += send(producer, System.nanoTime() + number("commit_ms") * 1_000_000L);
       producer.commitTransaction();
     }
     return records;

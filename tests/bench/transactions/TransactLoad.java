@@ -16,6 +16,7 @@ public final class TransactLoad {
   private static final long LEAD_IN = SECOND / 2;
   private static final int PARTITIONS = 3;
   private static final int CALL_SECONDS_MAX = 60;
+  private static final int RETRY_MS = 100;
 
   private final Map<String, String> words = new HashMap<>();
   private final String name = "load-" + UUID.randomUUID();  // of the writer and the group
@@ -58,11 +59,25 @@ public final class TransactLoad {
     int pauseMs = number("pause_ms");
     for (long start = System.nanoTime(); System.nanoTime() - start < nanos; calls++) {
       long sent = System.nanoTime();
-      call.accept(channels.get((int) (calls % channels.size())));
+      repeat(call, channels.get((int) (calls % channels.size())));
       times.add(System.nanoTime() - sent);
       if (pauseMs > 0) Thread.sleep(pauseMs);
     }
     return times;
+  }
+
+  /** Calls are refused while new topics get their leaders. The retries count as part of the call. */
+  private static void repeat(Consumer<Channel> call, Channel channel) throws InterruptedException {
+    for (long start = System.nanoTime();; Thread.sleep(RETRY_MS)) {
+      try {
+        call.accept(channel);
+        return;
+      } catch (StatusRuntimeException e) {
+        boolean isOver = System.nanoTime() - start > CALL_SECONDS_MAX * SECOND;
+        if (isOver || e.getStatus().getCode() != Status.Code.UNAVAILABLE) throw e;
+        System.err.println("A call is repeated: " + e.getMessage());
+      }
+    }
   }
 
   private void transact(Channel channel) {

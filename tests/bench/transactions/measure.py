@@ -13,7 +13,8 @@ partitions, three replicas and min.insync.replicas=2. Catamaran syncs every writ
              topic, __transaction_state and __consumer_offsets
   transact   the median time of Transact with that content, and of one Produce of the 10 records to one partition with
              acks=all. Both use Java's gRPC stubs, back to back and with a pause of 20 ms after each call
-  bulk       records of 1 KiB per second of Kafka's producer, with a commit every 100 ms and with idempotence alone
+  bulk       records of 1 KiB per second of Kafka's producer, with a commit after every 100 ms of sending, and with
+             idempotence alone
   plain      load without transactions on this build and on --old, with the same clients. Left out without --old
 
 Runs that are compared take turns, except those of Apache Kafka, which runs alone. Each run goes to standard error.
