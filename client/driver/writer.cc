@@ -60,7 +60,10 @@ absl::StatusOr<std::vector<WrittenRecords>> Writer::Transact(
     return rpc::FromProto(*response);
   }
   const absl::Status& error = response.status();
-  if (ReasonOf(error) == Reason::kVersionMismatch && NumberIn(error, "last_sequence") >= 0) {
+  // If the other instance is further, it might have continued after a lost attempt of this one.
+  const int64_t last = NumberIn(error, "last_sequence");
+  if (ReasonOf(error) == Reason::kVersionMismatch && last >= 0 &&
+      (!is_in_doubt || last <= request.sequence())) {
     return replaced_ = error;
   }
   if (!is_in_doubt) return error;
