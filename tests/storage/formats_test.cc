@@ -3,11 +3,13 @@
 #include "gtest/gtest.h"
 #include "storage/data_directory.h"
 #include "storage/log/log_state.h"
+#include "storage/segment/aborted_file.h"
 #include "storage/segment/binding.h"
 #include "storage/segment/checkpoint_file.h"
 #include "storage/segment/sparse_index.h"
 #include "tests/docs/format_example.h"
 #include "tests/sim/sim_file_system.h"
+#include "tests/storage/transaction_harness.h"
 
 namespace catamaran::storage {
 namespace {
@@ -70,6 +72,29 @@ TEST(StorageFormatsTest, Checkpoint) {
   EXPECT_EQ(decoded->end, Offset(1002));
   EXPECT_EQ(decoded->high_watermark, Offset(1001));
   EXPECT_EQ(decoded->producers.at(ProducerId(4711)).batch_count, 1);
+}
+
+TEST(StorageFormatsTest, Transactions) {
+  LogState state;
+  const auto append = [&state](std::string batch) {
+    PatchBaseOffset(batch.data(), state.end);
+    PatchLeaderEpoch(batch.data(), LeaderEpoch(7));
+    const BatchHeader header = *ParseBatchHeader(batch);
+    const TimestampMs now(1'700'000'000'100);
+    ApplyBatch(header, now, 16'384, &state.segments.back(), &state.epochs);
+    const TransactionStep step = ReplayProducerBatch(header, now, &state.producers, batch);
+    state.transactions.Apply(step, header, &state.segments.back());
+    state.end = header.next_offset();
+  };
+  state.end = state.high_watermark = state.segments.emplace_back().base = Offset(1000);
+  append(DataOf(PairOf(4711, 3), 10, 9).bytes);
+  append(AbortOf(PairOf(4711, 4), 9).bytes);
+  EXPECT_EQ(EncodeAbortedFile(state.segments.back()), FormatExample("aborted-index"));
+  EXPECT_EQ(EncodeLogCheckpoint(state), FormatExample("checkpoint-transactions"));
+  const auto decoded = DecodeLogCheckpoint(FormatExample("checkpoint-transactions"));
+  ASSERT_TRUE(decoded.ok()) << decoded.status();
+  EXPECT_EQ(decoded->transactions.LastStable(Offset(1001)).offset, Offset(1000));
+  EXPECT_EQ(decoded->last_aborted.entries(), state.segments.back().aborted.entries());
 }
 
 TEST(StorageFormatsTest, DirectoryIdentity) {

@@ -85,8 +85,14 @@ class LogHarness {
   std::vector<absl::StatusOr<Appended>> AppendAll(std::vector<std::string> batches,
                                                   absl::Status* status,
                                                   LeaderEpoch epoch = LeaderEpoch(1)) {
+    const TransactionTerms permit{.number = TransactionNumber(INT64_MAX)};
     std::vector<StageRequest> requests;
-    for (std::string& batch : batches) requests.push_back({std::move(batch), terms});
+    for (std::string& batch : batches) requests.push_back({std::move(batch), permit});
+    return Stage(std::move(requests), status, epoch);
+  }
+  std::vector<absl::StatusOr<Appended>> Stage(std::vector<StageRequest> requests,
+                                              absl::Status* status,
+                                              LeaderEpoch epoch = LeaderEpoch(1)) {
     StageResult staged = log_->Stage(std::move(requests), epoch, now);
     *status = absl::OkStatus();
     if (staged.job.has_value()) {
@@ -211,7 +217,6 @@ class LogHarness {
   }
 
   TimestampMs now{1'000'000};
-  TransactionTerms terms{.number = TransactionNumber(1)};  // of the next appends
 
  private:
   FileSystem& fs_;

@@ -10,11 +10,12 @@
 #include "storage/log/log_state.h"
 #include "storage/log/producer_state.h"
 #include "tests/storage/log_harness.h"
+#include "tests/storage/transaction_harness.h"
 
 namespace catamaran::storage {
 
 struct ModelBatch {
-  std::string payload;
+  std::string bytes;
   BatchHeader header;  // as stamped
 };
 
@@ -25,7 +26,7 @@ class LogModel {
     std::string stamped = batch;
     PatchBaseOffset(stamped.data(), base);
     PatchLeaderEpoch(stamped.data(), epoch);
-    ModelBatch entry{Payload(stamped), *ParseBatchHeader(stamped)};
+    ModelBatch entry{stamped, *ParseBatchHeader(stamped)};
     batches.erase(batches.lower_bound(base.value()), batches.end());
     batches[base.value()] = entry;
     attempted_end = entry.header.next_offset();
@@ -35,7 +36,9 @@ class LogModel {
   std::string ProducersAt(Offset at) const {
     ProducerMap producers;
     for (const auto& [base, header] : Headers()) {
-      if (header.base_offset < at) ReplayProducerBatch(header, TimestampMs(0), &producers);
+      if (header.base_offset >= at) break;
+      const std::string marker = header.is_control() ? batches.at(base).bytes : "";
+      ReplayProducerBatch(header, TimestampMs(0), &producers, marker);
     }
     std::string out;
     EncodeProducers(producers, &out);
@@ -102,12 +105,38 @@ class LogModel {
       auto it = batches.find(header.base_offset.value());
       ASSERT_NE(it, batches.end());
       EXPECT_EQ(header, it->second.header);
-      EXPECT_EQ(Payload(batch), it->second.payload);
+      EXPECT_EQ(Payload(batch), Payload(it->second.bytes));
       next = header.next_offset();
     }
     EXPECT_EQ(next, log.end());
     EXPECT_EQ(log.epochs(), EpochsAt(log.log_start(), log.end()));
     EXPECT_EQ(log.EncodeProducerState(), ProducersAt(log.end()));
+    CheckTransactions(log, read_bytes);
+  }
+
+  // A reader of committed records gets them all, up to the first open transaction.
+  void CheckTransactions(PartitionLog& log, size_t read_bytes) const {
+    Offset stable = log.end();
+    std::vector<int64_t> committed;
+    std::map<ProducerId, bool> commits;  // by the producer's next marker
+    for (auto it = batches.rbegin(); it != batches.rend(); ++it) {
+      const BatchHeader& header = it->second.header;
+      if (header.base_offset >= log.end() || header.last_offset() < log.log_start()) continue;
+      if (header.is_control()) {
+        commits[header.producer_id] = ParseMarker(it->second.bytes)->commits;
+      } else if (header.is_transactional() && !commits.contains(header.producer_id)) {
+        stable = std::max(header.base_offset, log.log_start());
+        committed.clear();
+      } else if (!header.is_transactional() || commits[header.producer_id]) {
+        const int64_t first = std::max(header.base_offset, log.log_start()).value();
+        for (int64_t at = header.last_offset().value(); at >= first; --at) committed.push_back(at);
+      }
+    }
+    std::reverse(committed.begin(), committed.end());
+    ASSERT_EQ(log.LastStable(log.end()).offset, stable);
+    if (!commits.empty()) {
+      EXPECT_EQ(ReadCommitted(log, log.log_start(), stable, read_bytes), committed);
+    }
   }
 
   std::map<int64_t, ModelBatch> batches;

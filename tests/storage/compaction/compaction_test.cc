@@ -170,7 +170,10 @@ TEST_F(CompactionTest, TransactionsCountByTheirEnd) {
   EXPECT_EQ(OffsetsOf("b"), std::vector<int64_t>{10});
   EXPECT_EQ(OffsetsOf("c"), std::vector<int64_t>{9});
 
-  // The ends of what has no records left go in time, that of a record stays.
+  // The ends of what has no records left go in time. That of a record stays, and a producer's last.
+  EndTransaction(aborter, true);
+  EndTransaction(committer, true);
+  Compact();
   h_.now = h_.now + kDay;
   Compact();
   std::vector<int64_t> markers;
@@ -178,7 +181,8 @@ TEST_F(CompactionTest, TransactionsCountByTheirEnd) {
     const BatchHeader header = *ParseBatchHeader(batch);
     if (header.is_control()) markers.push_back(header.producer_id.value());
   }
-  EXPECT_EQ(markers, (std::vector<int64_t>{committer.value(), slow.value()}));
+  EXPECT_EQ(markers, (std::vector<int64_t>{committer.value(), slow.value(), aborter.value(),
+                                           committer.value()}));
 }
 
 TEST_F(CompactionTest, SequencesOutliveTheirRecords) {

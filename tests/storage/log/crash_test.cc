@@ -103,9 +103,11 @@ class Workload {
   }
 
  private:
-  // Two producers take turns, some batches have none, one is larger than a sector. What comes at an
-  // offset depends on the log before it only, so that a workload goes on well after a recovery.
+  // Two producers take turns, one with transactions. Some batches have none, one is larger than a
+  // sector. What comes at an offset depends on the log before it only, so that a workload goes on
+  // well after a recovery.
   std::string NextBatch(Offset at) {
+    if (at.value() % 7 == 5) return MarkerOf(PairOf(2), at.value(), at.value() % 3 == 0).bytes;
     BatchSpec spec;
     spec.records = 1 + static_cast<int>(at.value() % 2);
     spec.value_bytes = at.value() % 7 == 3 ? 1'900 : 150 + static_cast<size_t>(at.value() % 100);
@@ -113,13 +115,14 @@ class Workload {
     if (at.value() % 3 != 0) {
       spec.producer = ProducerId(at.value() % 3);
       spec.sequence = NextSequence(spec.producer);
+      spec.transactional = spec.producer == ProducerId(2);
     }
     return MakeBatch(spec);
   }
   Sequence NextSequence(ProducerId producer) const {
     Sequence next(0);
     for (const auto& [base, batch] : model_.batches) {
-      if (batch.header.producer_id == producer) {
+      if (batch.header.producer_id == producer && !batch.header.is_control()) {
         next = AddSequence(batch.header.last_sequence(), 1);
       }
     }
@@ -174,6 +177,9 @@ TEST(CrashTest, WorkloadCoversWhatItShould) {
   ASSERT_TRUE(workload.Run());
   EXPECT_GT(model.log_start, Offset(7)) << "retention did nothing";
   EXPECT_GT(model.end, Offset(50));
+  const std::vector<FileInfo> files = *disk.List("topic-3");
+  EXPECT_TRUE(std::any_of(files.begin(), files.end(),
+                          [](const FileInfo& file) { return file.name.ends_with(".aborted"); }));
   EXPECT_GT(WorkloadOperations(), 150u);
 }
 

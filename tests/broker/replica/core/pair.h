@@ -342,6 +342,10 @@ class Pair {
       } else {
         core.OnFollowAnswer(from, *answer, now_);
       }
+    } else if (auto* ask = std::get_if<ProducersRequest>(&message.body)) {
+      core.OnProducersRequest(from, *ask);
+    } else if (auto* producers = std::get_if<ProducersAnswer>(&message.body)) {
+      core.OnProducers(from, *producers, now_);
     } else if (auto* damage = std::get_if<RepairRequest>(&message.body)) {
       core.OnRepairRequest(from, from_follower, *damage);
     } else if (auto* mended = std::get_if<RepairAnswer>(&message.body)) {

@@ -18,6 +18,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "base/batch/batch.h"
+#include "base/batch/marker.h"
 #include "base/error.h"
 #include "broker/replica/core/producer_successors.h"
 #include "tests/sim/sim_file_system.h"
@@ -80,7 +81,7 @@ class ReplicaScript {
   void SetPartition() { core_->SetPartition(partition_, "leader:1", Now()); }
 
   void Dispatch() {
-    if (verb_ == "produce") {
+    if (verb_ == "produce" || verb_ == "marker") {
       Produce();
     } else if (verb_ == "read") {
       Read();
@@ -137,8 +138,13 @@ class ReplicaScript {
     }
   }
 
-  void Produce() {
+  std::string Batch(TransactionNumber transaction) const {
+    if (verb_ == "marker") {
+      const ProducerPair producer{ProducerId(Int("producer", 0)), ProducerEpoch(0)};
+      return EncodeMarker({producer, transaction, Has("commit")}, Now().wall);
+    }
     BatchBuilderOptions options;
+    options.transactional = Has("transaction");
     if (Has("producer")) {
       options.producer_id = ProducerId(Int("producer", 0));
       options.producer_epoch = ProducerEpoch(0);
@@ -149,8 +155,13 @@ class ReplicaScript {
     for (int64_t i = 0; i < Int("records", 1); ++i) {
       builder.Add(TimestampMs(100 + i), std::nullopt, value);
     }
+    return builder.Build().value();
+  }
+
+  void Produce() {
     ProduceCommand command;
-    command.batch = builder.Build().value();
+    command.transaction.number = TransactionNumber(Int("transaction", 0));
+    command.batch = Batch(command.transaction.number);
     std::string acks = Has("acks") ? arguments_["acks"] : "all";
     command.acks = acks == "none" ? Acks::kNone : acks == "leader" ? Acks::kLeader : Acks::kAll;
     command.raise_to_sync = Has("durable");
@@ -175,6 +186,7 @@ class ReplicaScript {
     command.offset = Offset(Int("offset", 0));
     command.bytes_max = static_cast<size_t>(Int("bytes", 1 << 20));
     command.deadline = now_ + std::chrono::milliseconds(Int("wait", 0));
+    command.read_committed = !Has("uncommitted");
     command.token = static_cast<uint64_t>(Int("token", 0));
     if (Has("epoch")) command.expected_epoch = LeaderEpoch(static_cast<int32_t>(Int("epoch", 0)));
     command.last_read_epoch = LeaderEpoch(static_cast<int32_t>(Int("last", -1)));
@@ -188,6 +200,10 @@ class ReplicaScript {
         text = absl::StrCat(outcome.data.bytes > 0 ? "batches" : "nothing", " next ",
                             outcome.data.next_offset.value());
       }
+      for (const storage::AbortedTransaction& aborted : outcome.data.aborted) {
+        absl::StrAppend(&text, ", producer ", aborted.producer.value(), " aborted ",
+                        aborted.first_offset.value(), "..", aborted.marker.value());
+      }
       Say(absl::StrCat("answer ", name, ": ", text, " (high watermark ",
                        outcome.view.high_watermark.value(), ")"));
     };
@@ -197,6 +213,7 @@ class ReplicaScript {
   void Offsets() {
     OffsetCommand command;
     if (Has("time")) command.at_or_after = TimestampMs(Int("time", 0));
+    command.wants_producers = Has("producers");
     command.reply = [this](absl::StatusOr<OffsetAnswer> answer) {
       if (!answer.ok()) {
         Say(absl::StrCat("offsets: ", std::string(ReasonName(ReasonOf(answer.status())))));
@@ -205,14 +222,27 @@ class ReplicaScript {
       } else {
         Say(absl::StrCat("offsets: ", answer->view.log_start.value(), "..",
                          answer->view.high_watermark.value()));
+        SayTransactions(*answer);
       }
     };
     core_->ListOffset(std::move(command));
+  }
+  void SayTransactions(const OffsetAnswer& answer) {
+    if (answer.view.unstable_producer != kNoProducerId) {
+      Say(absl::StrCat("  last stable ", answer.view.last_stable.value(), " because of producer ",
+                       answer.view.unstable_producer.value()));
+    }
+    for (const storage::ProducerDescription& each : answer.producers) {
+      Say(absl::StrCat("  producer ", each.producer.id.value(), " sequence ",
+                       each.last_sequence.value(),
+                       each.open_from ? absl::StrCat(" open from ", each.open_from->value()) : ""));
+    }
   }
 
   void DeleteRecords() {
     DeleteRecordsCommand command;
     if (Has("before")) command.before = Offset(Int("before", 0));
+    if (Has("timeout")) command.deadline = now_ + std::chrono::milliseconds(Int("timeout", 0));
     command.reply = [this](absl::StatusOr<Offset> start) {
       Say(start.ok()
               ? absl::StrCat("deleted: log start ", start->value())

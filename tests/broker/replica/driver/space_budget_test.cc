@@ -19,6 +19,15 @@ TEST(SpaceBudget, ABurstBetweenTwoChecksStopsAtTheReserve) {
   EXPECT_EQ(budget.space().total_bytes, 9'000'000u);
 }
 
+TEST(SpaceBudget, MarkersCanUseHalfOfTheReserve) {
+  SpaceBudget budget(100);
+  budget.Refill({.free_bytes = 110, .total_bytes = 2'000});
+  EXPECT_FALSE(budget.Take(30));
+  EXPECT_TRUE(budget.TakeWithReserve(30));
+  EXPECT_TRUE(budget.TakeWithReserve(30));
+  EXPECT_FALSE(budget.TakeWithReserve(1));
+}
+
 TEST(SpaceBudget, WhatMayNotBeWrittenYetIsHeldBack) {
   SpaceBudget budget(100);
   budget.Refill({.free_bytes = 1'100, .total_bytes = 2'000});
