@@ -6,6 +6,7 @@
 #include "absl/strings/escaping.h"
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/front/api/record_walk.h"
 #include "storage/aside.h"
 
 namespace catamaran::broker {
@@ -20,6 +21,7 @@ meanwhile. Run these commands as its user.
 
   list     Prints the directory and the offsets of each log that was set aside.
   read     Prints the records of one of these logs as JSON lines, for 'catamaran produce --json'.
+           Leaves out transactions that the log shows as aborted.
   confirm  Confirms the loss, so that the cluster is healthy again. Deletes nothing: remove the
            directory that it names when you no longer need it.
 )";
@@ -69,18 +71,19 @@ std::string JsonLine(PartitionIndex partition, const Record& record) {
 }
 
 absl::Status PrintBatches(std::string_view run, PartitionIndex partition, Offset from,
-                          std::FILE* out) {
+                          HiddenBatches* hidden, std::FILE* out) {
   while (!run.empty()) {
     CATAMARAN_ASSIGN_OR_RETURN(const BatchHeader header, ParseBatchHeader(run));
-    CATAMARAN_ASSIGN_OR_RETURN(const BatchRecords batch,
-                               BatchRecords::Open(run.substr(0, header.size_bytes()), INT32_MAX));
+    const std::string_view bytes = run.substr(0, header.size_bytes());
+    run.remove_prefix(bytes.size());
+    if (hidden->Hides(header)) continue;
+    CATAMARAN_ASSIGN_OR_RETURN(const BatchRecords batch, BatchRecords::Open(bytes, INT32_MAX));
     CATAMARAN_ASSIGN_OR_RETURN(const std::vector<Record> records, batch.ReadAll());
     std::string lines;
     for (const Record& record : records) {
       if (record.offset >= from) lines += JsonLine(partition, record);
     }
     CATAMARAN_RETURN_IF_ERROR(Print(lines, out));
-    run.remove_prefix(header.size_bytes());
   }
   return absl::OkStatus();
 }
@@ -100,11 +103,13 @@ absl::Status ReadAside(const std::string& given, Offset from, std::FILE* out) {
   CATAMARAN_ASSIGN_OR_RETURN(
       const auto log, storage::PartitionLog::Open(*fs, {path.filename(), *id}, {}, TimestampMs(0)));
   for (Offset next = std::max(from, log->log_start()); next < log->end();) {
-    CATAMARAN_ASSIGN_OR_RETURN(storage::ReadJob job,
-                               log->PlanRead(next, kAsideReadBytes, log->end()));
+    CATAMARAN_ASSIGN_OR_RETURN(
+        storage::ReadJob job,
+        log->PlanRead(next, kAsideReadBytes, log->end(), /*lists_aborted=*/true));
     CATAMARAN_ASSIGN_OR_RETURN(const storage::ReadResult read, job.Run());
+    HiddenBatches hidden(read.aborted);
     for (const Buffer& run : read.batches_runs) {
-      CATAMARAN_RETURN_IF_ERROR(PrintBatches(run.view(), id->partition, next, out));
+      CATAMARAN_RETURN_IF_ERROR(PrintBatches(run.view(), id->partition, next, &hidden, out));
     }
     next = read.next_offset;
   }

@@ -155,6 +155,8 @@ absl::StatusOr<LogCheckpoint> DecodeLogCheckpoint(std::string_view file) {
   CATAMARAN_RETURN_IF_ERROR(DecodeTransactions(&reader, &checkpoint));
   if (!reader.ok() || reader.remaining() != 0) return Malformed();
   checkpoint.transactions.FindOpen(checkpoint.producers);
+  const auto& open = checkpoint.transactions.open();
+  if (!open.empty() && open.rbegin()->first >= checkpoint.end) return Malformed();
   return checkpoint;
 }
 

@@ -28,7 +28,7 @@ LogConfig CrashConfig() {
 class Workload {
  public:
   Workload(SimFileSystem& disk, LogModel& model, LogConfig config = CrashConfig())
-      : h_(disk, config), model_(model) {}
+      : disk_(disk), h_(disk, config), model_(model) {}
   LogHarness& harness() { return h_; }
 
   // False when it was cut short.
@@ -65,6 +65,9 @@ class Workload {
   bool Maintain() {
     model_.log_start_attempted = h_.log().end();
     const bool ok = h_.Maintain().ok();
+    for (const FileInfo& file : disk_.List("topic-3").value_or(std::vector<FileInfo>())) {
+      wrote_aborted_index |= file.name.ends_with(".aborted");
+    }
     model_.log_start = h_.log().log_start();
     if (ok) model_.log_start_attempted = model_.log_start;
     return ok;
@@ -102,12 +105,16 @@ class Workload {
     return true;
   }
 
+  bool wrote_aborted_index = false;
+
  private:
   // Two producers take turns, one with transactions. Some batches have none, one is larger than a
   // sector. What comes at an offset depends on the log before it only, so that a workload goes on
   // well after a recovery.
   std::string NextBatch(Offset at) {
-    if (at.value() % 7 == 5) return MarkerOf(PairOf(2), at.value(), at.value() % 3 == 0).bytes;
+    if (at.value() % 7 == 4 || at.value() % 7 == 5) {
+      return MarkerOf(PairOf(2), at.value(), at.value() % 3 == 0).bytes;
+    }
     BatchSpec spec;
     spec.records = 1 + static_cast<int>(at.value() % 2);
     spec.value_bytes = at.value() % 7 == 3 ? 1'900 : 150 + static_cast<size_t>(at.value() % 100);
@@ -129,6 +136,7 @@ class Workload {
     return next;
   }
 
+  SimFileSystem& disk_;
   LogHarness h_;
   LogModel& model_;
 };
@@ -177,9 +185,7 @@ TEST(CrashTest, WorkloadCoversWhatItShould) {
   ASSERT_TRUE(workload.Run());
   EXPECT_GT(model.log_start, Offset(7)) << "retention did nothing";
   EXPECT_GT(model.end, Offset(50));
-  const std::vector<FileInfo> files = *disk.List("topic-3");
-  EXPECT_TRUE(std::any_of(files.begin(), files.end(),
-                          [](const FileInfo& file) { return file.name.ends_with(".aborted"); }));
+  EXPECT_TRUE(workload.wrote_aborted_index);
   EXPECT_GT(WorkloadOperations(), 150u);
 }
 

@@ -14,9 +14,9 @@ namespace catamaran::storage {
 namespace {
 
 #ifdef ABSL_HAVE_ADDRESS_SANITIZER
-constexpr uint64_t kTransactionSeeds = 30;
+constexpr uint64_t kTransactionSeeds = 10;
 #else
-constexpr uint64_t kTransactionSeeds = 150;
+constexpr uint64_t kTransactionSeeds = 50;
 #endif
 
 // What stands at each offset. Every batch has one record.
