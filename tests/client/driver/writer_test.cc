@@ -17,11 +17,11 @@
 namespace catamaran::client {
 namespace {
 
-grpc::Status Refusal(Reason reason, const std::string& metadata_key = "") {
+grpc::Status Refusal(Reason reason, const std::string& metadata_key = "", int value = 9) {
   google::rpc::ErrorInfo info;
   info.set_domain("catamaran");
   info.set_reason(std::string(ReasonName(reason)));
-  if (!metadata_key.empty()) (*info.mutable_metadata())[metadata_key] = "9";
+  if (!metadata_key.empty()) (*info.mutable_metadata())[metadata_key] = std::to_string(value);
   google::rpc::Status details;
   details.add_details()->PackFrom(info);
   return {grpc::StatusCode::ABORTED, info.reason(), details.SerializeAsString()};
@@ -146,10 +146,15 @@ TEST_F(WriterTest, InDoubtItAcceptsOnlyTheSameContent) {
 }
 
 TEST_F(WriterTest, AnotherInstanceEndsItAlsoInDoubt) {
-  service_.FailWith({BrokenConnection(), Refusal(Reason::kVersionMismatch, "last_sequence")});
+  service_.FailWith({BrokenConnection(), Refusal(Reason::kVersionMismatch, "last_sequence", 8)});
   EXPECT_EQ(ReasonOf(Write("a")), Reason::kVersionMismatch);
-  EXPECT_EQ(NumberIn(Write("a"), "last_sequence"), 9);
+  EXPECT_EQ(NumberIn(Write("a"), "last_sequence"), 8);
   EXPECT_EQ(service_.TakeRequests().size(), 2u);
+}
+
+TEST_F(WriterTest, AnInstanceThatIsFurtherLeavesItInDoubt) {
+  service_.FailWith({BrokenConnection(), Refusal(Reason::kVersionMismatch, "last_sequence", 9)});
+  EXPECT_EQ(ReasonOf(Write("a")), Reason::kOutcomeUnknown);
 }
 
 TEST_F(WriterTest, RefusesTextsThatTheBrokerCouldNotParse) {
