@@ -149,7 +149,7 @@ void CommitInTransaction(const Call& call, const TxnOffsetCommitRequest& request
   }
   CommitCommand command{.group = request.group_id,
                         .member_id = request.member_id,
-                        .member_epoch = request.generation_id,
+                        .member_epoch = request.generation_id_or_member_epoch,
                         .instance_id = request.group_instance_id.value_or("")};
   command.transaction = {.producer = PairOf(request),
                          .connected_at = call.conversation->accepted_at};
