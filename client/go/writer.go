@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"strconv"
 	"sync"
 	"unicode/utf8"
 
@@ -147,19 +148,26 @@ func (w *Writer) Transact(ctx context.Context, transaction Transaction) ([]Writt
 		answer, err = v1.NewTransactionServiceClient(connection).Transact(ctx, request, option)
 		return err
 	})
+	inDoubt = inDoubt || w.doubt != nil
 	switch {
 	case failure == nil:
 		w.sequence, w.state, w.doubt = request.Sequence, request.State, nil
 		return convert(answer.GetPartitions(), writtenFromProto), nil
-	case failure.Reason == ReasonVersionMismatch && failure.Metadata["last_sequence"] != "":
+	case isReplaced(failure, request.Sequence, inDoubt):
 		w.failure = failure
 		return nil, failure
-	case inDoubt || w.doubt != nil:
+	case inDoubt:
 		w.doubt = proto.Clone(request).(*v1.TransactRequest) // The caller can change the bytes of its records.
 		return nil, newError(ReasonOutcomeUnknown, "The transaction might have been committed. Send it again, or open writer "+
 			w.name+" again and continue from its state. Last error: "+failure.Reason+": "+failure.Message, nil)
 	}
 	return nil, withoutEffect(ctx, failure)
+}
+
+// An instance that is further might have continued after a lost attempt of this one.
+func isReplaced(failure *Error, sequence int64, inDoubt bool) bool {
+	last, err := strconv.ParseInt(failure.Metadata["last_sequence"], 10, 64)
+	return failure.Reason == ReasonVersionMismatch && err == nil && (!inDoubt || last <= sequence)
 }
 
 func (w *Writer) request(transaction *Transaction) (*v1.TransactRequest, error) {

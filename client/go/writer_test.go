@@ -109,8 +109,10 @@ func (f *fakeTransactions) transact(w *Writer, transaction Transaction, results 
 	}
 }
 
-func versionMismatch(key string) error {
-	info := &errdetails.ErrorInfo{Reason: ReasonVersionMismatch, Metadata: map[string]string{key: "9"}}
+func versionMismatch(key string) error { return versionMismatchAt(key, "8") }
+
+func versionMismatchAt(key, value string) error {
+	info := &errdetails.ErrorInfo{Reason: ReasonVersionMismatch, Metadata: map[string]string{key: value}}
 	return must(status.New(codes.Aborted, "mismatch").WithDetails(info)).Err()
 }
 
@@ -236,6 +238,12 @@ func TestAnotherInstanceEndsTheWriter(t *testing.T) {
 	wantFailure(t, err, ReasonVersionMismatch, "")
 	_, err = broker.transact(w, transactionOf("a"))
 	wantFailure(t, err, ReasonVersionMismatch, "")
+}
+
+func TestAnInstanceThatIsFurtherLeavesTheWriterInDoubt(t *testing.T) {
+	w, broker := newTestWriter(t)
+	_, err := broker.transact(w, transactionOf("a"), errBroken, versionMismatchAt("last_sequence", "9"))
+	wantFailure(t, err, ReasonOutcomeUnknown, "")
 }
 
 func TestAnOlderBrokerHasNoWriters(t *testing.T) {

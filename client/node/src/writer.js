@@ -102,7 +102,10 @@ class Writer {
     }
     this.#isBusy = true;
     try {
-      const exactlyOnce = { wasInDoubt: !!this.#inDoubt, endsDoubt: isReplaced };
+      // An instance that is further might have continued after a lost attempt of this one.
+      /** @param {CatamaranError} error */
+      const endsDoubt = (error) => isReplaced(error) && Number(error.metadata.last_sequence) <= next.sequence;
+      const exactlyOnce = { wasInDoubt: !!this.#inDoubt, endsDoubt };
       const { partitions } = await this.#brokers.call(METHOD, [request], timeoutMs, { doubt, exactlyOnce });
       this.#last = next;
       this.#inDoubt = undefined;

@@ -6,7 +6,8 @@ import { Member } from '../src/member.js';
 import { FakeBroker, refusal } from './fake_broker.mjs';
 
 const BROKEN = { code: 14, details: 'the connection broke' };
-const REPLACED = refusal('VERSION_MISMATCH', { last_sequence: '9' });
+const REPLACED = refusal('VERSION_MISMATCH', { last_sequence: '1' });
+const FURTHER = refusal('VERSION_MISMATCH', { last_sequence: '99' });
 const PROCESSED_BEFORE = refusal('VERSION_MISMATCH', { committed_offset: '9' });
 const ONE = [{ topic: 't', value: 'one' }];
 const OTHER = [{ topic: 't', value: 'other' }];
@@ -79,6 +80,17 @@ describe('a writer', { timeout: 120_000 }, () => {
     await writer.transact(ONE);
     await writer.transact(OTHER);
     assert.deepEqual((await requests).map(({ sequence }) => sequence), ['5', '6']);
+  });
+
+  it('stays in doubt if another instance is further', async (test) => {
+    const { fails } = await start(test);
+    await fails('OUTCOME_UNKNOWN', ONE, BROKEN, FURTHER);
+  });
+
+  it('is stopped by an instance that is further if it has no doubt', async (test) => {
+    const { fails } = await start(test);
+    await fails('VERSION_MISMATCH', ONE, FURTHER);
+    await fails('VERSION_MISMATCH', OTHER);
   });
 
   it('is stopped permanently by another instance', async (test) => {

@@ -21,7 +21,8 @@ from catamaran.transactions import OpenTransaction, Transaction
 Response = _proto.ConsumeResponse
 
 BROKEN = None  # a failure without a reason
-REPLACED = ("VERSION_MISMATCH", {"last_sequence": "9"})
+REPLACED = ("VERSION_MISMATCH", {"last_sequence": "1"})
+FURTHER = ("VERSION_MISMATCH", {"last_sequence": "99"})
 PROCESSED_BEFORE = ("VERSION_MISMATCH", {"committed_offset": "9"})
 ONE, OTHER = [Write("t", "one")], [Write("t", "other")]
 
@@ -108,6 +109,12 @@ class WriterTest(unittest.TestCase):
     def test_without_an_answer_in_time_it_is_in_doubt(self) -> None:
         self.assertEqual("OUTCOME_UNKNOWN", self.reason_of(ONE, self.broker.closed, timeout=0.2))
         self.assertEqual("OUTCOME_UNKNOWN", self.reason_of(OTHER))
+
+    def test_an_instance_that_is_further_leaves_it_in_doubt(self) -> None:
+        self.assertEqual("OUTCOME_UNKNOWN", self.reason_of(ONE, BROKEN, FURTHER))
+
+    def test_an_instance_that_is_further_stops_it_without_doubt(self) -> None:
+        self.assertEqual(["VERSION_MISMATCH"] * 2, [self.reason_of(ONE, FURTHER), self.reason_of(OTHER)])
 
     def test_another_instance_stops_it_permanently(self) -> None:
         self.assertEqual("VERSION_MISMATCH", self.reason_of(ONE, BROKEN, REPLACED))

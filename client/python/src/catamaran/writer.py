@@ -172,7 +172,8 @@ class BaseWriter:
                     Written(one.topic, one.partition, one.first_offset, one.last_offset) for one in answer.partitions
                 ]
             error = answer.error
-            if error and _is_replaced(error):
+            # An instance that is further might have continued after a lost attempt of this one.
+            if error and _is_replaced(error) and int(error.metadata["last_sequence"]) <= request.sequence:
                 raise error
             is_in_doubt = is_in_doubt or answer.is_unknown
             pause = backoff.seconds(error)

@@ -99,11 +99,14 @@ public final class Writer implements AutoCloseable {
       doubt = null;
       return answer.getPartitionsList();
     } catch (CatamaranException e) {
-      if (e.reason().equals(VERSION_MISMATCH) && e.metadata().containsKey("last_sequence")) {
+      boolean isInDoubt = doubt != null || calls.isInDoubt();
+      String last = e.reason().equals(VERSION_MISMATCH) ? e.metadata().get("last_sequence") : null;
+      // An instance that is further might have continued after a lost attempt of this one.
+      if (last != null && (!isInDoubt || Long.parseLong(last) <= request.getSequence())) {
         failure = e;
         throw e;
       }
-      if (doubt == null && !calls.isInDoubt()) throw withoutEffect(e);
+      if (!isInDoubt) throw withoutEffect(e);
       doubt = request;
       throw new CatamaranException(CatamaranException.OUTCOME_UNKNOWN, "The transaction might have been committed. "
           + "Send it again, or open writer " + name + " again and continue from its state. Last error: "

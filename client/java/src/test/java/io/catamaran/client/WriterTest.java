@@ -32,6 +32,7 @@ class WriterTest {
   static final String OK = "ok";
   static final String BROKEN = "broken";
   static final String OTHER_WRITER = "last_sequence";
+  static final String FURTHER_WRITER = "further";
   static final String PROCESSED_BEFORE = "committed_offset";
 
   private static final TransactResponse.Written WRITTEN = TransactResponse.Written.newBuilder().setLastOffset(3).build();
@@ -62,7 +63,9 @@ class WriterTest {
     } else if (result.equals(BROKEN)) {
       call.breakConnection();
     } else if (result.equals(OTHER_WRITER) || result.equals(PROCESSED_BEFORE)) {
-      call.fail(Status.Code.ABORTED, "VERSION_MISMATCH", Map.of(result, "9"));
+      call.fail(Status.Code.ABORTED, "VERSION_MISMATCH", Map.of(result, Long.toString(request.getSequence())));
+    } else if (result.equals(FURTHER_WRITER)) {
+      call.fail(Status.Code.ABORTED, "VERSION_MISMATCH", Map.of(OTHER_WRITER, "99"));
     } else {
       call.fail(Status.Code.UNAVAILABLE, result);
     }
@@ -164,6 +167,11 @@ class WriterTest {
   void endsWhenAnotherInstanceHasUsedItsName() throws Exception {
     assertEquals("VERSION_MISMATCH", transact("a", null, BROKEN, OTHER_WRITER));
     assertEquals("VERSION_MISMATCH", transact("a", null));
+  }
+
+  @Test
+  void staysInDoubtIfAnotherInstanceIsFurther() throws Exception {
+    assertEquals("OUTCOME_UNKNOWN", transact("a", null, BROKEN, FURTHER_WRITER));
   }
 
   @Test
