@@ -76,25 +76,25 @@ from_git() {
   GOPRIVATE=${REPOSITORY%/*} go get "$MODULE@$commit"
 }
 
-catamaran() { "$build/client/cli/catamaran" --brokers "$ADDRESS" --quiet "$@"; }
+catamaran() { timeout 120 "$build/client/cli/catamaran" --brokers "$ADDRESS" --quiet "$@"; }
 
 # run_program NUMBER: the examples of the consumer and of the loop run until they are interrupted.
 run_program() {
   local line printed=
-  coproc timeout 60 ./program
+  coproc exec setpriv --pdeathsig KILL ./program # `timeout` would pass on only the first interrupt
   local pid=$COPROC_PID
   exec 3<&"${COPROC[0]}"
-  while read -r line <&3; do
+  while read -r -t 60 line <&3; do
     printed+="$line; "
-    [[ $line != transaction* ]] || printed+="$(catamaran consume invoices --num 1); "
+    [[ $line != transaction* ]] || printed+="$(catamaran consume invoices --offset start --num 1); "
     [[ $line != "car-1 is parked" && $line != transaction* ]] || kill -INT "$pid"
   done
-  wait "$pid"
   local expected="stored in partition 0 at offset 0; car-1 is parked; group billing; "
   if [[ $printed != "${expected}transaction $1 ended at line 2; due; " ]]; then
     echo "The program printed: $printed" >&2
     exit 1
   fi
+  wait "$pid"
 }
 
 GOBIN=$folder/bin go -C "$module" install google.golang.org/protobuf/cmd/protoc-gen-go

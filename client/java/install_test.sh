@@ -48,10 +48,12 @@ run() (
   <dependencies>$(block xml 1)${4:-}</dependencies>
 </project>
 END
-  local own="s/127.0.0.1:7400/$address/; s/\"cars\"/\"$1\"/; s/\"billing\"/\"$1\"/"
+  local own="s/127.0.0.1:7400/$address/; s/\"cars\"/\"$1\"/g; s/\"billing\"/\"$1\"/"
   own+="; s/\"import\"/\"$1\"/; s/\"sales\"/\"$1-sales\"/; s/\"invoices\"/\"$1-invoices\"/"
-  local programs=(Store Read Write Sales) number=0
-  for program in "${programs[@]}"; do block java $((++number)) | sed "$own" >"src/main/java/$program.java"; done
+  local programs=(Store Read Write Sales)
+  for index in "${!programs[@]}"; do
+    block java $((index + 1)) | sed "$own" >"src/main/java/${programs[index]}.java"
+  done
   maven compile org.apache.maven.plugins:maven-dependency-plugin:3.9.0:copy-dependencies
   cmp target/dependency/catamaran-client-*.jar "$2"/target/catamaran-client-*.jar
   ls target/dependency/protobuf-java-"$3".*.jar
@@ -62,7 +64,7 @@ END
   grep -qx 'partition [01], offset 0' output
   grep -qx parked output
   grep -qx 'transaction 1 ended at line 2' output
-  [[ $(catamaran consume "$1-invoices" --num 1) == sold ]]
+  [[ $(catamaran consume "$1-invoices" --offset start --num 1) == sold ]]
 )
 
 git clone --quiet --depth 1 "file://$(git -C "$here" rev-parse --show-toplevel)" "$folder/clone"
