@@ -230,10 +230,13 @@ void Storm::Run(MonotonicTime end, const std::vector<std::unique_ptr<Writer>>& w
     Duration silence{0};
     for (const auto& writer : writers) silence = std::max(silence, writer->TakeLongestSilence());
     silences_[fault.name].push_back(silence);
-    std::printf("%s: nothing acknowledged for %.0f ms, in sync after %.0f ms\n", fault.name,
-                Milliseconds(silence), Milliseconds(SystemClock().Now() - began));
-    std::fflush(stdout);
+    const Duration in_sync = SystemClock().Now() - began;
     if (!transfers.AwaitNext()) Problem(absl::StrCat(fault.name, ": transfers don't continue"));
+    std::printf(
+        "%s: nothing acknowledged for %.0f ms, in sync after %.0f ms, transfers after %.0f ms\n",
+        fault.name, Milliseconds(silence), Milliseconds(in_sync),
+        Milliseconds(SystemClock().Now() - began));
+    std::fflush(stdout);
   }
 }
 

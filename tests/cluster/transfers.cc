@@ -21,8 +21,10 @@ namespace {
 constexpr int kTellers = 3;
 constexpr Duration kBetweenTransfers = std::chrono::milliseconds(10);
 constexpr Duration kBetweenAttempts = std::chrono::milliseconds(50);
-// Shorter than most faults, so that an attempt overtakes the one before it.
-constexpr Duration kAttemptTime = std::chrono::seconds(2);
+// The first attempt is shorter than most faults, so that the next one overtakes it. Later ones get
+// more time, since each attempt of a refused transaction does all of its work again.
+constexpr Duration kAttemptTimeMin = std::chrono::seconds(1);
+constexpr Duration kAttemptTimeMax = std::chrono::seconds(16);
 
 // Calls some brokers in turn. One owner.
 class AnyOfBrokers {
@@ -46,14 +48,16 @@ class AnyOfBrokers {
                                                              Response*),
                                 const Request& request) {
     const MonotonicTime deadline = SystemClock().Now() + kPatience;
+    Duration limit = kAttemptTimeMin;
     for (;; Pause(kBetweenAttempts)) {
       grpc::ClientContext context;
-      context.set_deadline(gpr_time_from_nanos(kAttemptTime.count(), GPR_TIMESPAN));
+      context.set_deadline(gpr_time_from_nanos(limit.count(), GPR_TIMESPAN));
       Stub stub(Next());
       Response response;
       const absl::Status status =
           client::rpc::FromGrpcStatus((stub.*method)(&context, request, &response), "a broker");
       if (status.ok()) return response;
+      if (absl::IsDeadlineExceeded(status)) limit = std::min(2 * limit, kAttemptTimeMax);
       const bool is_unknown = OutcomeOf(status) == Outcome::kUnknown;
       unknown_ += is_unknown;
       const bool is_final = !is_unknown && !IsRetriable(ReasonOf(status));

@@ -92,7 +92,8 @@ PartitionLag LagProbe::LagOf(const ReadPosition& position,
   lag.records = std::max<int64_t>(lag.log_end - first, 0);
   if (lag.records == 0) {
     lag.ms = 0;
-  } else if (response.ok() && response->records_size() > 0) {
+  } else if (response.ok() && response->records_size() > 0 &&
+             response->records(0).timestamp_ms() != kNoTimestamp.value()) {
     const int64_t now = context_->clock->WallNow().value();
     lag.ms = std::max<int64_t>(now - response->records(0).timestamp_ms(), 0);
   }

@@ -84,6 +84,7 @@ class IsolationTest(unittest.TestCase):
         self.begin("aborted")
         self.assertEqual(self.read("start", "--group", self.topic, "--num", "1"), ["a"])
         self.assertEqual(self.position()["lag_records"], 1)
+        self.assertIsNone(self.position()["lag_ms"], "that record has no timestamp")
         self.abort()
         self.assertEqual(self.position()["lag_records"], 0)
         self.produce("b")
