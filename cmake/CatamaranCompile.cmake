@@ -62,6 +62,9 @@ function(catamaran_precompile name level grpc)
   # beside it: the sum of the headers.
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     set_target_properties(${name} PROPERTIES CXX_COMPILER_LAUNCHER ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/sum_headers.sh)
+  else()
+    set(launcher ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/remove_output.sh ${CMAKE_CXX_COMPILER_LAUNCHER})
+    set_target_properties(${name} PROPERTIES CXX_COMPILER_LAUNCHER "${launcher}")
   endif()
 endfunction()
 
