@@ -52,7 +52,7 @@ class TransactionsTest(unittest.TestCase):
         self.assertIn(b"catamaran transaction abort stuck\n", self.cli("group", "describe", "g").stdout)
         self.assertEqual(self.cli("transaction", "list", "-o", "name").stdout, b"stuck\n")
 
-        self.assertIn(b"--yes", self.cli("transaction", "abort", "stuck", code=4).stderr)
+        self.assertIn(b"--yes", self.cli("transaction", "abort", "stuck", code=2).stderr)
         self.assertEqual(self.document("transaction", "abort", "stuck", "--dry-run")["outcome"], "would_be_aborted")
         self.assertEqual(self.state("stuck"), "open")
         self.assertEqual(self.document("transaction", "abort", "stuck", "--yes"), {"id": "stuck", "outcome": "aborted"})
