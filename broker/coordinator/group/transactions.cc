@@ -171,7 +171,8 @@ absl::Status GroupCoordinator::CheckTransaction(const CommitCommand& command, co
   const ProducerInGroup who{command.group, transaction.producer.id};
   if (transaction.connected_at.has_value() &&
       !recent_.UseConnection(who, *transaction.connected_at, now.mono)) {
-    return OldConnection();
+    // A connection as old as the load passes unless a newer one was seen since.
+    return OldConnection(!recent_.UseConnection(who, loaded_.mono, now.mono));
   }
   if (!HasEnded(who, transaction.number)) return absl::OkStatus();
   return MakeError(Reason::kTransactionPending,

@@ -8,16 +8,18 @@
 
 namespace catamaran::broker {
 
-// The front closes the connection. A client that still waits for the answer sends the request
-// again.
-inline absl::Status OldConnection() {
+// `is_sure`: this coordinator has seen the newer connection.
+inline absl::Status OldConnection(bool is_sure) {
   return MakeError(Reason::kTransactionPending,
                    "The request might belong to an earlier transaction, since its connection is "
                    "older than the producer's newest one or than the coordinator.",
-                   {{"old_connection", "1"}});
+                   {{"old_connection", is_sure ? "1" : "0"}});
 }
 
 inline bool IsOldConnection(const absl::Status& status) {
+  return NumberIn(status, "old_connection") >= 0;
+}
+inline bool IsSurelyOldConnection(const absl::Status& status) {
   return NumberIn(status, "old_connection") == 1;
 }
 

@@ -200,7 +200,7 @@ bool TransactionCoordinator::Decide(EndTransactionCommand& command) {
   const bool is_open = id->second.open.has_value();
   if (!command.raises_epoch) {
     if (is_open && command.connected_at < producer->newest_connection) {
-      return AnswerUnproved(command.reply, OldConnection());
+      return AnswerUnproved(command.reply, OldConnection(producer->newest_connection != loaded_));
     }
     producer->newest_connection = std::max(producer->newest_connection, command.connected_at);
     if (!is_open && command.commits == producer->last_committed.value_or(false)) {

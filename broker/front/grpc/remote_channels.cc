@@ -149,6 +149,7 @@ struct RemoteChannels::OneCall {
   BrokerId broker = kNoBroker;
   std::shared_ptr<Connection> connection;
   int64_t bytes = 0;
+  bool is_for_client = true;
   grpc::ClientContext context;
   grpc::ByteBuffer request;
   grpc::ByteBuffer response;
@@ -198,8 +199,10 @@ absl::Status RemoteChannels::Admit(BrokerId broker, const std::string& address, 
                      "The broker is stopping. Send the request to another broker.");
   }
   if (address.empty()) return Unreached(broker, "its address isn't known");
-  if (calls_.size() >= options_.calls_max ||
-      (bytes_ > 0 && bytes_ + call->bytes > options_.inflight_bytes_max)) {
+  // Transactions must end even if clients have used up the limits.
+  const int share = call->is_for_client ? 1 : 2;
+  if (calls_.size() >= share * options_.calls_max ||
+      (bytes_ > 0 && bytes_ + call->bytes > share * options_.inflight_bytes_max)) {
     return MakeError(
         Reason::kOverloaded,
         "This broker has too many requests to other brokers in progress. The request was rejected. "
@@ -217,6 +220,7 @@ RemoteCalls::CancelCall RemoteChannels::Call(BrokerId broker, Method method, con
                                              Done reply) {
   auto call = std::make_shared<OneCall>();
   call->broker = broker;
+  call->is_for_client = InfoOf(method).is_public() || InfoOf(method).work() != Work::kControl;
   call->bytes = static_cast<int64_t>(request.size());
   const std::string address = options_.address_of(broker);
   absl::Status admitted;

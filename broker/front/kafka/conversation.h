@@ -16,7 +16,7 @@ class Conversation {
   Conversation(Login first, MonotonicTime accepted)
       : accepted_at(accepted), login(std::move(first)) {}
 
-  const MonotonicTime accepted_at;  // on the service's clock
+  MonotonicTime accepted_at;  // on the service's clock; see transactions/late_requests.h
   Login login;
   FetchSession fetch_session;
   FirstBatches first_batches;

@@ -8,6 +8,9 @@
 namespace catamaran::broker {
 namespace {
 
+// Less than the whole attempt, so that a slow partition doesn't cost the results of the others.
+constexpr Duration kMarkerTimeMax = kMarkerAttemptMax - std::chrono::seconds(1);
+
 // A part is sent once. So a duplicate, like a wrong sequence, shows that somebody else has used its
 // producer id.
 absl::StatusOr<std::vector<Offset>> BaseOffsetsOf(const absl::StatusOr<AppendAnswer>& answer) {
@@ -84,7 +87,7 @@ void TransactionNetwork::AppendMarker(const PartitionAddress& address, const Mar
   context_->replicas->Produce(*found->topic, found->partition,
                               {.batch = EncodeMarker(marker, context_->clock->WallNow()),
                                .raise_to_sync = true,
-                               .deadline = context_->clock->Now() + kMarkerAttemptMax,
+                               .deadline = context_->clock->Now() + kMarkerTimeMax,
                                .expected_epoch = address.leader_epoch,
                                .transaction = {.orphan_at = orphan_at},
                                .reply = std::move(reply)});

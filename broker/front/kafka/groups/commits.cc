@@ -4,9 +4,9 @@
 #include <set>
 
 #include "base/error.h"
-#include "broker/front/kafka/conversation.h"
 #include "broker/front/kafka/groups/parts.h"
 #include "broker/front/kafka/named_partition.h"
+#include "broker/front/kafka/transactions/late_requests.h"
 #include "broker/front/kafka/transactions/transactions.h"
 #include "broker/front/kafka/wire/transactions.h"
 #include "broker/service/rights.h"
@@ -147,26 +147,32 @@ void CommitInTransaction(const Call& call, const TxnOffsetCommitRequest& request
   if (allowed.ok()) {
     allowed = call.context->groups->Authorize(call, Operation::kRead, request.group_id);
   }
-  CommitCommand command{.group = request.group_id,
-                        .member_id = request.member_id,
-                        .member_epoch = request.generation_id_or_member_epoch,
-                        .instance_id = request.group_instance_id.value_or("")};
-  command.transaction = {.producer = PairOf(request),
-                         .connected_at = call.conversation->accepted_at};
+  CommitCommand taken{.member_epoch = request.generation_id_or_member_epoch};
   const auto response = Gather(std::move(respond));
   const std::vector<ErrorCode*> codes =
-      TakeOffsets(call, TransactionCodeOf(allowed), request, response.get(), &command);
+      TakeOffsets(call, TransactionCodeOf(allowed), request, response.get(), &taken);
   if (codes.empty()) return;
   for (ErrorCode* code : codes) *code = ErrorCode::kCoordinatorNotAvailable;
-  command.reply = [response, codes, turn = call.turn, version = call.version](
-                      const absl::StatusOr<std::vector<absl::Status>>& stored) {
-    if (DisconnectIfOld(*turn, stored.status())) return;
-    for (size_t i = 0; i < codes.size(); ++i) {
-      *codes[i] = TxnCommitCodeOf(stored.ok() ? (*stored)[i] : stored.status(), version);
-    }
-  };
-  transactions.CommitOffsets(call, {request.transactional_id, call.version >= kTxnCommitAddsFrom},
-                             std::move(command));
+  using Outcomes = std::vector<absl::Status>;
+  SubmitUnlessLate<Outcomes>(
+      call,
+      [&transactions, call, request, offsets = std::move(taken.offsets)](MonotonicTime connected_at,
+                                                                         Reply<Outcomes> reply) {
+        transactions.CommitOffsets(
+            call, {request.transactional_id, call.version >= kTxnCommitAddsFrom},
+            {.group = request.group_id,
+             .member_id = request.member_id,
+             .member_epoch = request.generation_id_or_member_epoch,
+             .offsets = offsets,
+             .reply = std::move(reply),
+             .instance_id = request.group_instance_id.value_or(""),
+             .transaction = {{.producer = PairOf(request), .connected_at = connected_at}}});
+      },
+      [response, codes, version = call.version](const absl::StatusOr<Outcomes>& stored) {
+        for (size_t i = 0; i < codes.size(); ++i) {
+          *codes[i] = TxnCommitCodeOf(stored.ok() ? (*stored)[i] : stored.status(), version);
+        }
+      });
 }
 
 void ServeTxnOffsetCommit(const Call& call, TxnOffsetCommitRequest request,

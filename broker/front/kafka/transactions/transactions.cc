@@ -6,9 +6,8 @@
 #include <chrono>
 
 #include "base/error.h"
-#include "broker/coordinator/rules/old_connection.h"
-#include "broker/front/kafka/conversation.h"
 #include "broker/front/kafka/named_partition.h"
+#include "broker/front/kafka/transactions/late_requests.h"
 #include "broker/front/kafka/translate.h"
 #include "broker/front/kafka/wire/transactions.h"
 #include "broker/service/groups.h"
@@ -89,20 +88,24 @@ void ServeAddOffsetsToTxn(const Call& call, AddOffsetsToTxnRequest request,
 }
 
 void ServeEndTxn(const Call& call, EndTxnRequest request, Respond<EndTxnResponse> respond) {
-  EndTransactionCommand command{.id = request.transactional_id,
-                                .producer = PairOf(request),
-                                .commits = request.committed,
-                                .raises_epoch = call.version >= kEndRaisesEpochFrom,
-                                .connected_at = call.conversation->accepted_at};
-  command.reply = [respond = std::move(respond), turn = call.turn,
-                   version = call.version](const absl::StatusOr<ProducerPair>& next) mutable {
-    if (DisconnectIfOld(*turn, next.status())) return;
-    const ProducerPair pair = next.value_or(ProducerPair());
-    respond({.error_code = TransactionCodeOf(next.status(), version >= kAddAndEndFencedFrom),
-             .producer_id = pair.id.value(),
-             .producer_epoch = pair.epoch.value()});
-  };
-  call.context->service->transactions->End(call, std::move(command));
+  SubmitUnlessLate<ProducerPair>(
+      call,
+      [call, request](MonotonicTime connected_at, Reply<ProducerPair> reply) {
+        call.context->service->transactions->End(
+            call, {.id = request.transactional_id,
+                   .producer = PairOf(request),
+                   .commits = request.committed,
+                   .raises_epoch = call.version >= kEndRaisesEpochFrom,
+                   .connected_at = connected_at,
+                   .reply = std::move(reply)});
+      },
+      [respond = std::move(respond),
+       version = call.version](const absl::StatusOr<ProducerPair>& next) mutable {
+        const ProducerPair pair = next.value_or(ProducerPair());
+        respond({.error_code = TransactionCodeOf(next.status(), version >= kAddAndEndFencedFrom),
+                 .producer_id = pair.id.value(),
+                 .producer_epoch = pair.epoch.value()});
+      });
 }
 
 }  // namespace
@@ -155,12 +158,6 @@ ErrorCode TransactionCodeOf(const absl::Status& status, bool knows_fenced) {
     default:  // sarama and librdkafka don't retry REQUEST_TIMED_OUT in all of these APIs.
       return ErrorCode::kCoordinatorNotAvailable;
   }
-}
-
-bool DisconnectIfOld(Turn& turn, const absl::Status& status) {
-  if (!IsOldConnection(status)) return false;
-  turn.Disconnect(std::string(status.message()));
-  return true;
 }
 
 }  // namespace catamaran::broker::kafka

@@ -20,9 +20,6 @@ void InitTransactionalProducer(const Call& call, InitProducerIdRequest request,
 // `knows_fenced`: the request's version has PRODUCER_FENCED (KIP-588).
 ErrorCode TransactionCodeOf(const absl::Status& status, bool knows_fenced = false);
 
-// True: the status is OldConnection(), so the connection was closed in the place of a response.
-bool DisconnectIfOld(Turn& turn, const absl::Status& status);
-
 template <class Message>
 ProducerPair PairOf(const Message& message) {
   return {ProducerId(message.producer_id), ProducerEpoch(message.producer_epoch)};

@@ -56,9 +56,9 @@ class OtherBroker final : public v1::ConsumerService::CallbackService {
 // One call and its answer.
 struct Asked {
   Asked(RemoteChannels& channels, const google::protobuf::Message& request,
-        Duration timeout = std::chrono::seconds(30)) {
+        Duration timeout = std::chrono::seconds(30), Method method = Method::kFetch) {
     cancel =
-        channels.Call(kOther, Method::kFetch, Caller(), request.SerializeAsString(),
+        channels.Call(kOther, method, Caller(), request.SerializeAsString(),
                       SystemClock().Now() + timeout, [this](absl::StatusOr<std::string> result) {
                         answer = std::move(result);
                         answered.Notify();
@@ -164,6 +164,8 @@ TEST(RemoteChannelsTest, RefusesPastItsBoundsAndWhenItStops) {
   for (size_t i = 0; i < options.calls_max; ++i) asked.emplace_back(channels, Silent());
   Asked refused(channels, Silent());
   EXPECT_EQ(ReasonOf(refused.Wait().status()), Reason::kOverloaded);
+  Asked markers(channels, Silent(), std::chrono::seconds(30), Method::kWriteMarkers);
+  EXPECT_NE(ReasonOf(markers.Wait().status()), Reason::kOverloaded);
   channels.Shutdown(Duration(0));
   for (Asked& each : asked) EXPECT_FALSE(each.Wait().ok());
   Asked after(channels, Silent());

@@ -70,6 +70,7 @@ class SimConnection {
   }
   const Context& context() const { return context_; }
   const Login& login() const { return conversation_->login; }
+  Conversation& conversation() { return *conversation_; }
   bool closed() const { return stream_->closed; }
 
   BrokerConfig config;

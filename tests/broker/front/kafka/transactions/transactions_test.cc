@@ -89,6 +89,25 @@ TEST_F(KafkaTransactionsTest, ALateEndOfTheOldProtocolLeavesTheNextTransactionOp
   EXPECT_EQ(Visible(), "a");
 }
 
+TEST_F(KafkaTransactionsTest, AConnectionOlderThanTheCoordinatorIsServedOnlyIfItStaysOpen) {
+  Add();
+  Write(kOldProduce, "a", 0);
+  AddGroup();
+  EXPECT_EQ(SendOffset(kOldCommit, 4), kNone);
+  Restart();
+  Reconnect();
+  client_->conversation().accepted_at = MonotonicTime();
+  client_->Send(EncodeRequest(Ending(false), 1, kOldEnd));
+  client_->session->OnClosed("");
+  Reconnect();
+  client_->conversation().accepted_at = MonotonicTime();
+  EXPECT_EQ(SendOffset(kOldCommit, 5), kNone);
+  client_->conversation().accepted_at = MonotonicTime();
+  EXPECT_EQ(End(kOldEnd, true), kNone);
+  EXPECT_EQ(Visible(), "a");
+  EXPECT_EQ(Stable().committed_offset, 5);
+}
+
 TEST_F(KafkaTransactionsTest, AddPartitionsToTxnAddsAllOrNone) {
   EXPECT_EQ(AddAll({{"t", {0, 2, -1}}, {"none", {0}}, {"__consumer_offsets", {0}}}),
             Codes({kOperationNotAttempted, kUnknownTopicOrPartition, kUnknownTopicOrPartition,
