@@ -79,7 +79,8 @@ Trial::Trial(const ClientWorld& world, const Brokers* brokers, RunUntil run_unti
   for (const auto& broker : *brokers) {
     broker->BeforeCalls([this](Method method) {
       const broker::MethodInfo& info = broker::InfoOf(method);
-      if (!info.is_public() || method == Method::kTransact) stage_.MaybeHold(info.label);
+      if (info.is_public() && method != Method::kTransact) return;
+      stage_.MaybeHold(info.full_name.substr(info.full_name.find('/') + 1));
     });
   }
 }
