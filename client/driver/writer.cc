@@ -53,6 +53,14 @@ absl::StatusOr<std::vector<WrittenRecords>> Writer::Transact(
                        OutcomeOf(rpc::FromGrpcStatus(status, peer.address)) == Outcome::kUnknown;
         return status;
       });
+  if (response.ok() && response->duplicate() && !is_in_doubt) {
+    replaced_ = MakeError(Reason::kVersionMismatch,
+                          absl::StrCat("Another instance of the writer ", name_,
+                                       " has committed the same content as transaction ",
+                                       request.sequence(), ". Stop one of them."),
+                          {{"writer", name_}, {"last_sequence", absl::StrCat(request.sequence())}});
+    return replaced_;
+  }
   if (response.ok()) {
     ++sequence_;
     state_ = request.state();
@@ -60,10 +68,11 @@ absl::StatusOr<std::vector<WrittenRecords>> Writer::Transact(
     return rpc::FromProto(*response);
   }
   const absl::Status& error = response.status();
-  // If the other instance is further, it might have continued after a lost attempt of this one.
+  // Any other number leaves the doubt: after a lost attempt of this writer, another instance might
+  // have continued, or the name might have been forgotten.
   const int64_t last = NumberIn(error, "last_sequence");
   if (ReasonOf(error) == Reason::kVersionMismatch && last >= 0 &&
-      (!is_in_doubt || last <= request.sequence())) {
+      (!is_in_doubt || last == request.sequence())) {
     return replaced_ = error;
   }
   if (!is_in_doubt) return error;

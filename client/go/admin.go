@@ -32,8 +32,7 @@ type AdminOptions struct {
 }
 
 // Admin manages topics, transactions, users, ACLs and quotas. It retries calls until their context is done, or for 30
-// seconds if the context has no deadline. A retry never makes a change twice, except in AbortTransaction. All methods are
-// safe for concurrent use.
+// seconds if the context has no deadline. A retry never makes a change twice. All methods are safe for concurrent use.
 type Admin struct{ connections *connections }
 
 // NewAdmin returns an admin client for the cluster of these brokers ("host:port"). It finds the others.
@@ -123,15 +122,23 @@ func callTopics[Request, Response any](
 	ctx context.Context, a *Admin,
 	method func(v1.TopicServiceClient, context.Context, Request, ...grpc.CallOption) (Response, error), request Request,
 ) (answer Response, err error) {
-	err = a.call(ctx, func(ctx context.Context, connection *grpc.ClientConn, option grpc.CallOption) (err error) {
+	err = a.call(ctx, repeatAlways, func(ctx context.Context, connection *grpc.ClientConn, option grpc.CallOption) (err error) {
 		answer, err = method(v1.NewTopicServiceClient(connection), ctx, request, option)
 		return err
 	})
 	return answer, err
 }
 
-// call repeats an attempt until it has a result. That is safe since each change has a request id or is idempotent.
-func (a *Admin) call(ctx context.Context, attempt unaryAttempt) error {
+// repeat says when a request can be sent again.
+type repeat int
+
+const (
+	repeatAlways     repeat = iota // It changes nothing, has a request id or is idempotent.
+	repeatIfRejected               // A second request could make a second change.
+)
+
+// call repeats an attempt until it has a result.
+func (a *Admin) call(ctx context.Context, when repeat, attempt unaryAttempt) error {
 	ctx, cancel := withDefaultTimeout(ctx)
 	defer cancel()
 	route := newRoute(a.connections)
@@ -156,6 +163,10 @@ func (a *Admin) call(ctx context.Context, attempt unaryAttempt) error {
 			if failure.Reason != ReasonTLSFailed {
 				route.reached()
 			}
+			return failure
+		}
+		if inDoubt && when == repeatIfRejected {
+			route.moveOn(failure) // For the next call.
 			return failure
 		}
 		if !route.failed(ctx, failure) {

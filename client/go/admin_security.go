@@ -163,7 +163,7 @@ func callSecurity[Request, Response any](
 	ctx context.Context, a *Admin,
 	method func(v1.SecurityServiceClient, context.Context, Request, ...grpc.CallOption) (Response, error), request Request,
 ) (answer Response, err error) {
-	err = a.call(ctx, func(ctx context.Context, connection *grpc.ClientConn, option grpc.CallOption) (err error) {
+	err = a.call(ctx, repeatAlways, func(ctx context.Context, connection *grpc.ClientConn, option grpc.CallOption) (err error) {
 		answer, err = method(v1.NewSecurityServiceClient(connection), ctx, request, option)
 		return err
 	})

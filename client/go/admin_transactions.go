@@ -35,7 +35,7 @@ func (a *Admin) Transactions(ctx context.Context, includeFinished bool) ([]Trans
 	var incomplete error
 	request := &v1.ListTransactionsRequest{IncludeFinished: includeFinished}
 	for {
-		page, err := callTransactions(ctx, a, v1.TransactionServiceClient.ListTransactions, request)
+		page, err := callTransactions(ctx, a, repeatAlways, v1.TransactionServiceClient.ListTransactions, request)
 		if err != nil {
 			return nil, err
 		}
@@ -52,7 +52,7 @@ func (a *Admin) Transactions(ctx context.Context, includeFinished bool) ([]Trans
 // DescribeTransaction describes one id. If the id isn't in use, the error has the reason UNKNOWN_TRANSACTION.
 func (a *Admin) DescribeTransaction(ctx context.Context, id string) (TransactionInfo, error) {
 	request := &v1.DescribeTransactionRequest{Id: id}
-	answer, err := callTransactions(ctx, a, v1.TransactionServiceClient.DescribeTransaction, request)
+	answer, err := callTransactions(ctx, a, repeatAlways, v1.TransactionServiceClient.DescribeTransaction, request)
 	if err != nil {
 		return TransactionInfo{}, err
 	}
@@ -65,9 +65,11 @@ func (a *Admin) DescribeTransaction(ctx context.Context, id string) (Transaction
 }
 
 // AbortTransaction aborts the open transaction of an id. If none is open, the error has the reason
-// INVALID_TRANSACTION_STATE. A retry after a lost answer can get that error too, or abort the id's next transaction.
+// INVALID_TRANSACTION_STATE. After an unknown outcome, the request isn't sent again: it could abort the id's next
+// transaction.
 func (a *Admin) AbortTransaction(ctx context.Context, id string) error {
-	_, err := callTransactions(ctx, a, v1.TransactionServiceClient.AbortTransaction, &v1.AbortTransactionRequest{Id: id})
+	request := &v1.AbortTransactionRequest{Id: id}
+	_, err := callTransactions(ctx, a, repeatIfRejected, v1.TransactionServiceClient.AbortTransaction, request)
 	return err
 }
 
@@ -86,10 +88,10 @@ func transactionFromProto(summary *v1.TransactionSummary) TransactionInfo {
 }
 
 func callTransactions[Request, Response any](
-	ctx context.Context, a *Admin,
+	ctx context.Context, a *Admin, when repeat,
 	method func(v1.TransactionServiceClient, context.Context, Request, ...grpc.CallOption) (Response, error), request Request,
 ) (answer Response, err error) {
-	err = a.call(ctx, func(ctx context.Context, connection *grpc.ClientConn, option grpc.CallOption) (err error) {
+	err = a.call(ctx, when, func(ctx context.Context, connection *grpc.ClientConn, option grpc.CallOption) (err error) {
 		answer, err = method(v1.NewTransactionServiceClient(connection), ctx, request, option)
 		return err
 	})

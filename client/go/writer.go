@@ -150,6 +150,11 @@ func (w *Writer) Transact(ctx context.Context, transaction Transaction) ([]Writt
 	})
 	inDoubt = inDoubt || w.doubt != nil
 	switch {
+	case failure == nil && answer.GetDuplicate() && !inDoubt:
+		last := strconv.FormatInt(request.Sequence, 10)
+		w.failure = newError(ReasonVersionMismatch, "Another instance of writer "+w.name+" has committed the same content as "+
+			"transaction "+last+". Stop one of them.", map[string]string{"writer": w.name, "last_sequence": last})
+		return nil, w.failure
 	case failure == nil:
 		w.sequence, w.state, w.doubt = request.Sequence, request.State, nil
 		return convert(answer.GetPartitions(), writtenFromProto), nil
@@ -164,10 +169,11 @@ func (w *Writer) Transact(ctx context.Context, transaction Transaction) ([]Writt
 	return nil, withoutEffect(ctx, failure)
 }
 
-// An instance that is further might have continued after a lost attempt of this one.
+// Only the request's own number ends a doubt: after a lost attempt of this writer, another instance might have continued,
+// or the name might have been forgotten.
 func isReplaced(failure *Error, sequence int64, inDoubt bool) bool {
 	last, err := strconv.ParseInt(failure.Metadata["last_sequence"], 10, 64)
-	return failure.Reason == ReasonVersionMismatch && err == nil && (!inDoubt || last <= sequence)
+	return failure.Reason == ReasonVersionMismatch && err == nil && (!inDoubt || last == sequence)
 }
 
 func (w *Writer) request(transaction *Transaction) (*v1.TransactRequest, error) {

@@ -17,13 +17,17 @@ import (
 	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
 )
 
-var errBroken = status.Error(codes.Unavailable, "the connection broke")
+var (
+	errBroken    = status.Error(codes.Unavailable, "the connection broke")
+	errDuplicate = errors.New("stands for a success with `duplicate`")
+)
 
 // fakeTransactions passes each Transact to the test, which answers it. Every writer is at sequence 7.
 type fakeTransactions struct {
 	v1.UnimplementedTransactionServiceServer
-	t     *testing.T
-	calls chan fakeTransact
+	t      *testing.T
+	calls  chan fakeTransact
+	aborts chan error // The results of the next calls of AbortTransaction. Without any, it succeeds.
 }
 
 type fakeTransact struct {
@@ -32,7 +36,7 @@ type fakeTransact struct {
 }
 
 func newFakeTransactions(t *testing.T) *fakeTransactions {
-	return &fakeTransactions{t: t, calls: make(chan fakeTransact)}
+	return &fakeTransactions{t: t, calls: make(chan fakeTransact), aborts: make(chan error, 2)}
 }
 
 func (f *fakeTransactions) register(server *grpc.Server) {
@@ -51,9 +55,21 @@ func (f *fakeTransactions) Transact(ctx context.Context, request *v1.TransactReq
 	}
 	select {
 	case err := <-call.result:
+		if errors.Is(err, errDuplicate) {
+			return &v1.TransactResponse{Duplicate: true}, nil
+		}
 		return &v1.TransactResponse{Partitions: []*v1.TransactResponse_Written{{Topic: "t", Partition: 1, FirstOffset: 2, LastOffset: 3}}}, err
 	case <-ctx.Done():
 		return nil, ctx.Err()
+	}
+}
+
+func (f *fakeTransactions) AbortTransaction(context.Context, *v1.AbortTransactionRequest) (*v1.AbortTransactionResponse, error) {
+	select {
+	case err := <-f.aborts:
+		return nil, err
+	default:
+		return &v1.AbortTransactionResponse{}, nil
 	}
 }
 
@@ -240,10 +256,47 @@ func TestAnotherInstanceEndsTheWriter(t *testing.T) {
 	wantFailure(t, err, ReasonVersionMismatch, "")
 }
 
-func TestAnInstanceThatIsFurtherLeavesTheWriterInDoubt(t *testing.T) {
+func TestAnyOtherLastSequenceEndsOnlyAWriterWithoutDoubt(t *testing.T) {
+	for _, last := range []string{"9", "0"} {
+		w, broker := newTestWriter(t)
+		_, err := broker.transact(w, transactionOf("a"), errBroken, versionMismatchAt("last_sequence", last))
+		wantFailure(t, err, ReasonOutcomeUnknown, "")
+		must(broker.transact(w, transactionOf("a"), nil))
+		w, broker = newTestWriter(t)
+		_, err = broker.transact(w, transactionOf("a"), versionMismatchAt("last_sequence", last))
+		wantFailure(t, err, ReasonVersionMismatch, "")
+		_, err = broker.transact(w, transactionOf("b"))
+		wantFailure(t, err, ReasonVersionMismatch, "")
+	}
+}
+
+func TestADuplicateIsTheWritersOwnOnlyInDoubt(t *testing.T) {
 	w, broker := newTestWriter(t)
-	_, err := broker.transact(w, transactionOf("a"), errBroken, versionMismatchAt("last_sequence", "9"))
+	must(broker.transact(w, transactionOf("a"), errBroken, errDuplicate))
+	_, err := broker.transact(w, transactionOf("b"), errBroken, brokerError(ReasonPermissionDenied))
 	wantFailure(t, err, ReasonOutcomeUnknown, "")
+	must(broker.transact(w, transactionOf("b"), errDuplicate))
+
+	_, err = broker.transact(w, transactionOf("c"), brokerError("NOT_LEADER"), errDuplicate)
+	wantFailure(t, err, ReasonVersionMismatch, "Another instance")
+	_, err = broker.transact(w, transactionOf("d"))
+	var failure *Error
+	if !errors.As(err, &failure) || failure.Metadata["last_sequence"] != "10" || w.Sequence() != 9 {
+		t.Errorf("the error is %#v, and the writer is at %d", err, w.Sequence())
+	}
+}
+
+func TestAnAbortIsRepeatedOnlyIfItHadNoEffect(t *testing.T) {
+	broker := newFakeTransactions(t)
+	admin := newTestAdmin(t, nil, serve(t, broker.register))
+	for _, unknown := range []error{errBroken, brokerError(ReasonOutcomeUnknown)} {
+		broker.aborts <- brokerError("NOT_LEADER")
+		broker.aborts <- unknown
+		wantFailure(t, admin.AbortTransaction(testContext(t), "w"), ReasonOutcomeUnknown, "")
+	}
+	if err := admin.AbortTransaction(testContext(t), "w"); err != nil {
+		t.Error(err)
+	}
 }
 
 func TestAnOlderBrokerHasNoWriters(t *testing.T) {

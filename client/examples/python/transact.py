@@ -54,6 +54,7 @@ def main(address: str, path: str, topic: str) -> None:
             request = transaction_service_pb2.TransactRequest(
                 writer=writer, sequence=sequence, state=b"%d" % file.tell(),
                 records=[{"topic": topic, "record": {"value": line.removesuffix(b"\n")}} for line in lines])
+            # `duplicate` needs no check: with this position in its state, another instance has stored these very lines.
             call(stub.Transact, request)
             print(f"{file.tell()} bytes are stored", flush=True)
 

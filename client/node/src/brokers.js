@@ -81,8 +81,9 @@ export class Backoff {
  * @typedef {object} Change
  * @property {string} [doubt] what might have happened without an answer
  * @property {boolean} [isRepeatable] whether it can be sent again then
- * @property {{ wasInDoubt: boolean, endsDoubt: (error: CatamaranError) => boolean }} [exactlyOnce] for a transaction:
- *   it's sent again after every unknown outcome, and only some refusals show that no earlier attempt can take effect
+ * @property {{ isInDoubt: boolean, endsDoubt: (error: CatamaranError) => boolean }} [exactlyOnce] for a transaction:
+ *   it's sent again after every unknown outcome, which sets `isInDoubt`. Only some refusals show that no earlier attempt
+ *   can take effect.
  */
 
 export class Brokers {
@@ -217,7 +218,7 @@ export class Brokers {
     const deadline = performance.now() + timeoutMs;
     const backoff = new Backoff();
     let limitMs = SILENCE_MS;
-    let isInDoubt = exactlyOnce?.wasInDoubt ?? false;
+    let isInDoubt = exactlyOnce?.isInDoubt ?? false;
     for (;;) {
       const leftMs = Math.max(1, deadline - performance.now());
       const startMs = Math.min(limitMs, leftMs);
@@ -228,6 +229,7 @@ export class Brokers {
       if (attempt.isLate && attempt.call.hasStarted) limitMs = Math.min(2 * limitMs, SILENCE_MS_MAX);
       if (isFinal(error) && (exactlyOnce?.endsDoubt(error) ?? !ACCESS_REASONS.has(error.reason))) throw error;
       isInDoubt ||= error ? error.outcome === 'unknown' : attempt.call.hasStarted;
+      if (exactlyOnce) exactlyOnce.isInDoubt = isInDoubt;
       const pauseMs = backoff.pauseAfter(failure, this.round);
       const canHelp = !error || error.retriable || error.reason === 'OUTCOME_UNKNOWN' || (exactlyOnce && !isFinal(error));
       const isSafe = isRepeatable || !isInDoubt;

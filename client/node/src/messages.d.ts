@@ -142,6 +142,7 @@ export interface Responses {
   };
   'TransactionService/Transact': {
     partitions: { topic: string; partition: number; first_offset: number; last_offset: number }[];
+    duplicate: boolean;
   };
 }
 

@@ -50,6 +50,14 @@ const toProgress = ({ group, partitions, memberId = '', memberEpoch = 0 }) => ({
 /** @param {CatamaranError} error */
 const isReplaced = ({ reason, metadata }) => reason === 'VERSION_MISMATCH' && 'last_sequence' in metadata;
 
+/**
+ * @param {string} writer
+ * @param {number} sequence
+ */
+const committedByOther = (writer, sequence) => new CatamaranError('VERSION_MISMATCH',
+  `Another instance of writer ${writer} has committed the same content as transaction ${sequence}. Stop one of them.`,
+  { metadata: { writer, last_sequence: `${sequence}` } });
+
 class Writer {
   #brokers;
   #settings;
@@ -102,11 +110,13 @@ class Writer {
     }
     this.#isBusy = true;
     try {
-      // An instance that is further might have continued after a lost attempt of this one.
+      // Any other number leaves the doubt: after a lost attempt of this writer, another instance might have continued,
+      // or the name might have been forgotten.
       /** @param {CatamaranError} error */
-      const endsDoubt = (error) => isReplaced(error) && Number(error.metadata.last_sequence) <= next.sequence;
-      const exactlyOnce = { wasInDoubt: !!this.#inDoubt, endsDoubt };
-      const { partitions } = await this.#brokers.call(METHOD, [request], timeoutMs, { doubt, exactlyOnce });
+      const endsDoubt = (error) => isReplaced(error) && Number(error.metadata.last_sequence) === next.sequence;
+      const exactlyOnce = { isInDoubt: !!this.#inDoubt, endsDoubt };
+      const { partitions, duplicate } = await this.#brokers.call(METHOD, [request], timeoutMs, { doubt, exactlyOnce });
+      if (duplicate && !exactlyOnce.isInDoubt) throw committedByOther(this.#settings.writer, next.sequence);
       this.#last = next;
       this.#inDoubt = undefined;
       this.#brokers.learn();

@@ -6,9 +6,11 @@ import { Member } from '../src/member.js';
 import { FakeBroker, refusal } from './fake_broker.mjs';
 
 const BROKEN = { code: 14, details: 'the connection broke' };
-const REPLACED = refusal('VERSION_MISMATCH', { last_sequence: '1' });
+const REPLACED = refusal('VERSION_MISMATCH', { last_sequence: '5' });
+const FORGOTTEN = refusal('VERSION_MISMATCH', { last_sequence: '0' });
 const FURTHER = refusal('VERSION_MISMATCH', { last_sequence: '99' });
 const PROCESSED_BEFORE = refusal('VERSION_MISMATCH', { committed_offset: '9' });
+const DUPLICATE = { duplicate: true };
 const ONE = [{ topic: 't', value: 'one' }];
 const OTHER = [{ topic: 't', value: 'other' }];
 
@@ -82,9 +84,27 @@ describe('a writer', { timeout: 120_000 }, () => {
     assert.deepEqual((await requests).map(({ sequence }) => sequence), ['5', '6']);
   });
 
-  it('stays in doubt if another instance is further', async (test) => {
+  it('stays in doubt after any other last sequence', async (test) => {
     const { fails } = await start(test);
     await fails('OUTCOME_UNKNOWN', ONE, BROKEN, FURTHER);
+    await fails('OUTCOME_UNKNOWN', ONE, FORGOTTEN);
+  });
+
+  it('is stopped by a forgotten name if it has no doubt', async (test) => {
+    const { fails } = await start(test);
+    await fails('VERSION_MISMATCH', ONE, FORGOTTEN);
+    await fails('VERSION_MISMATCH', OTHER);
+  });
+
+  it('takes a duplicate for its own only in doubt', async (test) => {
+    const { broker, writer, fails } = await start(test);
+    await Promise.all([writer.transact(ONE), answer(broker, BROKEN, DUPLICATE)]);
+    await fails('OUTCOME_UNKNOWN', ONE, BROKEN, refusal('UNKNOWN_TOPIC'));
+    await Promise.all([writer.transact(ONE), answer(broker, DUPLICATE)]);
+
+    await fails('VERSION_MISMATCH', ONE, refusal('LEADER_UNKNOWN'), DUPLICATE);
+    await assert.rejects(writer.transact(OTHER), { metadata: { writer: 'w', last_sequence: '7' } });
+    assert.equal(writer.sequence, 6);
   });
 
   it('is stopped by an instance that is further if it has no doubt', async (test) => {

@@ -21,14 +21,16 @@ from catamaran.transactions import OpenTransaction, Transaction
 Response = _proto.ConsumeResponse
 
 BROKEN = None  # a failure without a reason
-REPLACED = ("VERSION_MISMATCH", {"last_sequence": "1"})
+DUPLICATE = _proto.TransactResponse(duplicate=True)
+REPLACED = ("VERSION_MISMATCH", {"last_sequence": "5"})
+FORGOTTEN = ("VERSION_MISMATCH", {"last_sequence": "0"})
 FURTHER = ("VERSION_MISMATCH", {"last_sequence": "99"})
 PROCESSED_BEFORE = ("VERSION_MISMATCH", {"committed_offset": "9"})
 ONE, OTHER = [Write("t", "one")], [Write("t", "other")]
 
 
 class Coordinator(MockBroker):
-    """Each Transact takes the next of `outcomes`: a failure, or an event to wait for. Without any, it succeeds."""
+    """Each Transact takes the next of `outcomes`: a failure, a response, or an event to wait for. Else it succeeds."""
 
     def __init__(self, test: unittest.TestCase) -> None:
         super().__init__()
@@ -50,6 +52,8 @@ class Coordinator(MockBroker):
             return _proto.GetWriterResponse(sequence=4, state=b"old")
         outcome = self.outcomes.pop(0) if self.outcomes else True
         self.requests.put(request)
+        if outcome is DUPLICATE:
+            return outcome
         if isinstance(outcome, threading.Event):
             outcome.wait(WAIT_SECONDS)
         elif isinstance(outcome, grpc.StatusCode):
@@ -110,8 +114,24 @@ class WriterTest(unittest.TestCase):
         self.assertEqual("OUTCOME_UNKNOWN", self.reason_of(ONE, self.broker.closed, timeout=0.2))
         self.assertEqual("OUTCOME_UNKNOWN", self.reason_of(OTHER))
 
-    def test_an_instance_that_is_further_leaves_it_in_doubt(self) -> None:
+    def test_any_other_last_sequence_leaves_it_in_doubt(self) -> None:
         self.assertEqual("OUTCOME_UNKNOWN", self.reason_of(ONE, BROKEN, FURTHER))
+        self.assertEqual("OUTCOME_UNKNOWN", self.reason_of(ONE, FORGOTTEN))
+
+    def test_a_forgotten_name_stops_it_without_doubt(self) -> None:
+        self.assertEqual(["VERSION_MISMATCH"] * 2, [self.reason_of(ONE, FORGOTTEN), self.reason_of(OTHER)])
+
+    def test_a_duplicate_is_its_own_only_in_doubt(self) -> None:
+        self.broker.outcomes = [BROKEN, DUPLICATE]
+        self.writer.transact(ONE)
+        self.assertEqual("OUTCOME_UNKNOWN", self.reason_of(ONE, BROKEN, "PERMISSION_DENIED"))
+        self.broker.outcomes = [DUPLICATE]
+        self.writer.transact(ONE)
+
+        self.assertEqual("VERSION_MISMATCH", self.reason_of(ONE, "LEADER_UNKNOWN", DUPLICATE))
+        with self.assertRaises(CatamaranError) as later:
+            self.writer.transact(OTHER)
+        self.assertEqual(("7", 6), (later.exception.metadata["last_sequence"], self.writer.sequence))
 
     def test_an_instance_that_is_further_stops_it_without_doubt(self) -> None:
         self.assertEqual(["VERSION_MISMATCH"] * 2, [self.reason_of(ONE, FURTHER), self.reason_of(OTHER)])

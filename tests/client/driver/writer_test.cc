@@ -36,6 +36,10 @@ class ScriptedTransactions : public v1::TransactionService::Service {
     MutexLock lock(&mu_);
     failures_ = std::move(failures);
   }
+  void AnswerAsDuplicates() {
+    MutexLock lock(&mu_);
+    is_duplicate_ = true;
+  }
   std::vector<v1::TransactRequest> TakeRequests() {
     MutexLock lock(&mu_);
     return std::exchange(requests_, {});
@@ -49,8 +53,9 @@ class ScriptedTransactions : public v1::TransactionService::Service {
     return grpc::Status::OK;
   }
   grpc::Status Transact(grpc::ServerContext*, const v1::TransactRequest* request,
-                        v1::TransactResponse*) override {
+                        v1::TransactResponse* response) override {
     MutexLock lock(&mu_);
+    response->set_duplicate(is_duplicate_);
     requests_.push_back(*request);
     return NextAnswer();
   }
@@ -67,6 +72,7 @@ class ScriptedTransactions : public v1::TransactionService::Service {
   }
 
   Mutex mu_;
+  bool is_duplicate_ ABSL_GUARDED_BY(mu_) = false;
   std::deque<grpc::Status> failures_ ABSL_GUARDED_BY(mu_);
   std::vector<v1::TransactRequest> requests_ ABSL_GUARDED_BY(mu_);
 };
@@ -152,9 +158,34 @@ TEST_F(WriterTest, AnotherInstanceEndsItAlsoInDoubt) {
   EXPECT_EQ(service_.TakeRequests().size(), 2u);
 }
 
-TEST_F(WriterTest, AnInstanceThatIsFurtherLeavesItInDoubt) {
-  service_.FailWith({BrokenConnection(), Refusal(Reason::kVersionMismatch, "last_sequence", 9)});
-  EXPECT_EQ(ReasonOf(Write("a")), Reason::kOutcomeUnknown);
+TEST_F(WriterTest, AnyOtherLastSequenceLeavesItInDoubt) {
+  for (const int last : {9, 0}) {
+    service_.FailWith(
+        {BrokenConnection(), Refusal(Reason::kVersionMismatch, "last_sequence", last)});
+    EXPECT_EQ(ReasonOf(Write("a")), Reason::kOutcomeUnknown) << last;
+  }
+}
+
+TEST_F(WriterTest, WithoutDoubtEveryLastSequenceEndsIt) {
+  service_.FailWith({Refusal(Reason::kVersionMismatch, "last_sequence", 0)});
+  EXPECT_EQ(ReasonOf(Write("a")), Reason::kVersionMismatch);
+  EXPECT_EQ(ReasonOf(Write("b")), Reason::kVersionMismatch);
+}
+
+TEST_F(WriterTest, ADuplicateIsItsOwnOnlyInDoubt) {
+  service_.AnswerAsDuplicates();
+  service_.FailWith({BrokenConnection()});
+  EXPECT_TRUE(Write("a").ok());
+  service_.FailWith({BrokenConnection(), Refusal(Reason::kPermissionDenied)});
+  EXPECT_EQ(ReasonOf(Write("b")), Reason::kOutcomeUnknown);
+  EXPECT_TRUE(Write("b").ok());
+
+  service_.FailWith({Refusal(Reason::kOverloaded)});
+  EXPECT_EQ(ReasonOf(Write("c")), Reason::kVersionMismatch);
+  service_.TakeRequests();
+  EXPECT_EQ(NumberIn(Write("d"), "last_sequence"), 10);
+  EXPECT_TRUE(service_.TakeRequests().empty());
+  EXPECT_EQ(writer_->sequence(), 9);
 }
 
 TEST_F(WriterTest, RefusesTextsThatTheBrokerCouldNotParse) {

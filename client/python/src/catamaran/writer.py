@@ -168,12 +168,15 @@ class BaseWriter:
             seconds = min(limit, deadline - started)
             answer = self._brokers.attempt("TransactionService/Transact", request, _proto.TransactResponse, seconds)
             if not isinstance(answer, Failure):
+                if answer.duplicate and not is_in_doubt:
+                    raise self._committed_by_other(request)
                 return [
                     Written(one.topic, one.partition, one.first_offset, one.last_offset) for one in answer.partitions
                 ]
             error = answer.error
-            # An instance that is further might have continued after a lost attempt of this one.
-            if error and _is_replaced(error) and int(error.metadata["last_sequence"]) <= request.sequence:
+            # Any other number leaves the doubt: after a lost attempt of this writer, another instance might have
+            # continued, or the name might have been forgotten.
+            if error and _is_replaced(error) and int(error.metadata["last_sequence"]) == request.sequence:
                 raise error
             is_in_doubt = is_in_doubt or answer.is_unknown
             pause = backoff.seconds(error)
@@ -183,6 +186,14 @@ class BaseWriter:
                 raise answer.after(timeout)
             limit = max(limit, 2 * (time.monotonic() - started))
             time.sleep(pause)
+
+    def _committed_by_other(self, request: Request) -> CatamaranError:
+        return make_error(
+            "VERSION_MISMATCH",
+            f"Another instance of writer {self.name} has committed the same content as transaction {request.sequence}. "
+            "Stop one of them.",
+            {"writer": self.name, "last_sequence": str(request.sequence)},
+        )
 
     def _unknown(self, request: Request, cause: str) -> CatamaranError:
         return make_error(

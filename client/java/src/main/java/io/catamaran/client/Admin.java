@@ -45,12 +45,17 @@ import java.util.function.Function;
 
 /**
  * Manages topics, transactions, users, ACLs and quotas. Thread-safe. Each call retries on all brokers for up to 30
- * seconds, and then throws a {@link CatamaranException}. It makes its change at most once, except for
- * {@link #abortTransaction}.
+ * seconds, and then throws a {@link CatamaranException}. It makes its change at most once.
  */
 public final class Admin {
   private static final long TIMEOUT_MS = 30_000;
   private static final int ATTEMPTS_MIN = 3; // fit into the timeout, also if no broker answers
+
+  /** When a request can be sent again. */
+  private enum Repeat {
+    ALWAYS, // it changes nothing, has a request id, or sets a state
+    IF_REJECTED // a second request could make a second change
+  }
 
   private final Brokers brokers;
   private final long timeoutNanos;
@@ -139,11 +144,12 @@ public final class Admin {
   }
 
   /**
-   * Aborts the open transaction of an id. INVALID_TRANSACTION_STATE: none is open. A retry after a lost answer can
-   * get that error too, or abort the id's next transaction.
+   * Aborts the open transaction of an id. INVALID_TRANSACTION_STATE: none is open. After an unknown outcome, the
+   * request isn't sent again: it could abort the id's next transaction.
    */
   public void abortTransaction(String id) {
-    callTransactions(stub -> stub.abortTransaction(AbortTransactionRequest.newBuilder().setId(id).build()));
+    AbortTransactionRequest request = AbortTransactionRequest.newBuilder().setId(id).build();
+    call(TransactionServiceGrpc::newBlockingStub, Repeat.IF_REJECTED, stub -> stub.abortTransaction(request));
   }
 
   /** Creates a user. One that logs in with a certificate or a token needs no password: pass null. */
@@ -206,31 +212,34 @@ public final class Admin {
   }
 
   private <T> T callTopics(Function<TopicServiceBlockingStub, T> request) {
-    return call(TopicServiceGrpc::newBlockingStub, request);
+    return call(TopicServiceGrpc::newBlockingStub, Repeat.ALWAYS, request);
   }
 
   private <T> T callTransactions(Function<TransactionServiceBlockingStub, T> request) {
-    return call(TransactionServiceGrpc::newBlockingStub, request);
+    return call(TransactionServiceGrpc::newBlockingStub, Repeat.ALWAYS, request);
   }
 
   private <T> T callSecurity(Function<SecurityServiceBlockingStub, T> request) {
-    return call(SecurityServiceGrpc::newBlockingStub, request);
+    return call(SecurityServiceGrpc::newBlockingStub, Repeat.ALWAYS, request);
   }
 
-  private <S extends AbstractStub<S>, T> T call(Function<ManagedChannel, S> service, Function<S, T> request) {
+  private <S extends AbstractStub<S>, T> T call(
+      Function<ManagedChannel, S> service, Repeat repeat, Function<S, T> request) {
     long deadline = System.nanoTime() + timeoutNanos;
     String broker = brokers.first();
     CatamaranException doubt = null; // of an attempt that might have made the change
-    for (int attempt = 1;; attempt++) {
+    for (int failures = 1;; failures++) {
       ManagedChannel channel = brokers.connect(broker);
+      Attempt attempt = new Attempt();
       try {
         long left = Math.min(deadline - System.nanoTime(), timeoutNanos / ATTEMPTS_MIN);
-        T answer = request.apply(service.apply(channel).withDeadlineAfter(left, TimeUnit.NANOSECONDS));
+        T answer = request.apply(
+            service.apply(channel).withInterceptors(attempt).withDeadlineAfter(left, TimeUnit.NANOSECONDS));
         brokers.answered(broker, channel);
         return answer;
       } catch (StatusRuntimeException e) {
         CatamaranException error = brokers.judge(broker, CatamaranException.fromUnary(e));
-        // It's safe to repeat a change whose outcome is unknown: it has a request id, or it sets a state.
+        boolean mayBeDone = attempt.isSent && error.outcome() == CatamaranException.Outcome.UNKNOWN;
         if (error.reason().equals(CatamaranException.OUTCOME_UNKNOWN)) {
           doubt = error;
         } else if (!error.isRetriable()) {
@@ -240,9 +249,10 @@ public final class Admin {
               "An attempt got no answer. Last error: " + error.getMessage(), Map.of(), doubt);
         }
         if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED) brokers.wasSilent(broker);
-        long pauseMs = brokers.pauseMs(attempt);
+        long pauseMs = brokers.pauseMs(failures);
         if (System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(pauseMs) - deadline > 0) throw error;
-        broker = brokers.next(broker);
+        broker = brokers.next(broker); // the next call avoids the failed one, too
+        if (mayBeDone && repeat == Repeat.IF_REJECTED) throw error;
         try {
           Thread.sleep(pauseMs);
         } catch (InterruptedException interrupted) {

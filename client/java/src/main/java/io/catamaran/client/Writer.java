@@ -92,21 +92,37 @@ public final class Writer implements AutoCloseable {
           + " might have been committed, so this one wasn't sent. Send the previous one again, or open the writer "
           + "again and continue from its state.");
     }
+    TransactResponse answer = send(request);
+    if (answer.getDuplicate() && !isInDoubt()) {
+      String last = Long.toString(request.getSequence());
+      failure = new CatamaranException(VERSION_MISMATCH, "Another instance of writer " + name
+          + " has committed the same content as transaction " + last + ". Stop one of them.",
+          Map.of("writer", name, "last_sequence", last), null);
+      throw failure;
+    }
+    sequence = request.getSequence();
+    state = request.getState();
+    doubt = null;
+    return answer.getPartitionsList();
+  }
+
+  /** Whether an attempt of the last request, in this call or an earlier one, had an unknown outcome. */
+  private boolean isInDoubt() {
+    return doubt != null || calls.isInDoubt();
+  }
+
+  private TransactResponse send(TransactRequest request) {
     try {
-      TransactResponse answer = calls.call(stub -> stub.transact(request));
-      sequence = request.getSequence();
-      state = request.getState();
-      doubt = null;
-      return answer.getPartitionsList();
+      return calls.call(stub -> stub.transact(request));
     } catch (CatamaranException e) {
-      boolean isInDoubt = doubt != null || calls.isInDoubt();
       String last = e.reason().equals(VERSION_MISMATCH) ? e.metadata().get("last_sequence") : null;
-      // An instance that is further might have continued after a lost attempt of this one.
-      if (last != null && (!isInDoubt || Long.parseLong(last) <= request.getSequence())) {
+      // Any other number leaves the doubt: after a lost attempt of this writer, another instance might have continued,
+      // or the name might have been forgotten.
+      if (last != null && (!isInDoubt() || Long.parseLong(last) == request.getSequence())) {
         failure = e;
         throw e;
       }
-      if (!isInDoubt) throw withoutEffect(e);
+      if (!isInDoubt()) throw withoutEffect(e);
       doubt = request;
       throw new CatamaranException(CatamaranException.OUTCOME_UNKNOWN, "The transaction might have been committed. "
           + "Send it again, or open writer " + name + " again and continue from its state. Last error: "

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import com.google.protobuf.Any;
 import com.google.protobuf.ByteString;
 import com.google.rpc.ErrorInfo;
+import io.catamaran.v1.AbortTransactionRequest;
+import io.catamaran.v1.AbortTransactionResponse;
 import io.catamaran.v1.Broker;
 import io.catamaran.v1.ClusterServiceGrpc;
 import io.catamaran.v1.ConsumeRequest;
@@ -109,6 +111,7 @@ final class FakeBroker implements AutoCloseable {
   final BlockingQueue<Call<ProduceSessionRequest, ProduceSessionResponse>> sessions = new LinkedBlockingQueue<>();
   final BlockingQueue<Call<ConsumeRequest, ConsumeResponse>> members = new LinkedBlockingQueue<>();
   final BlockingQueue<Call<TransactRequest, TransactResponse>> transactions = new LinkedBlockingQueue<>();
+  final BlockingQueue<Call<AbortTransactionRequest, AbortTransactionResponse>> aborts = new LinkedBlockingQueue<>();
   final BlockingQueue<ListTransactionsResponse> transactionPages = new LinkedBlockingQueue<>();
   final BlockingQueue<String> others = new LinkedBlockingQueue<>(); // brokers in the metadata
   final BlockingQueue<String> topics = new LinkedBlockingQueue<>(); // that exist
@@ -139,6 +142,11 @@ final class FakeBroker implements AutoCloseable {
           @Override
           public void transact(TransactRequest request, StreamObserver<TransactResponse> answers) {
             add(transactions, new Call<>(answers)).onNext(request);
+          }
+
+          @Override
+          public void abortTransaction(AbortTransactionRequest request, StreamObserver<AbortTransactionResponse> answers) {
+            add(aborts, new Call<>(answers)).onNext(request);
           }
 
           @Override

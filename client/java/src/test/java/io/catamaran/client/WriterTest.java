@@ -30,9 +30,11 @@ import org.junit.jupiter.api.Timeout;
 class WriterTest {
   // What the broker does with an attempt. Any other word is the reason of an error.
   static final String OK = "ok";
+  static final String DUPLICATE = "duplicate";
   static final String BROKEN = "broken";
   static final String OTHER_WRITER = "last_sequence";
   static final String FURTHER_WRITER = "further";
+  static final String FORGOTTEN = "forgotten";
   static final String PROCESSED_BEFORE = "committed_offset";
 
   private static final TransactResponse.Written WRITTEN = TransactResponse.Written.newBuilder().setLastOffset(3).build();
@@ -57,15 +59,15 @@ class WriterTest {
   static TransactRequest answer(FakeBroker broker, String result) throws InterruptedException {
     Call<TransactRequest, TransactResponse> call = FakeBroker.take(broker.transactions);
     TransactRequest request = call.next();
-    if (result.equals(OK)) {
-      call.answer(TransactResponse.newBuilder().addPartitions(WRITTEN).build());
+    if (result.equals(OK) || result.equals(DUPLICATE)) {
+      call.answer(TransactResponse.newBuilder().addPartitions(WRITTEN).setDuplicate(result.equals(DUPLICATE)).build());
       call.end();
     } else if (result.equals(BROKEN)) {
       call.breakConnection();
     } else if (result.equals(OTHER_WRITER) || result.equals(PROCESSED_BEFORE)) {
       call.fail(Status.Code.ABORTED, "VERSION_MISMATCH", Map.of(result, Long.toString(request.getSequence())));
-    } else if (result.equals(FURTHER_WRITER)) {
-      call.fail(Status.Code.ABORTED, "VERSION_MISMATCH", Map.of(OTHER_WRITER, "99"));
+    } else if (result.equals(FURTHER_WRITER) || result.equals(FORGOTTEN)) {
+      call.fail(Status.Code.ABORTED, "VERSION_MISMATCH", Map.of(OTHER_WRITER, result.equals(FORGOTTEN) ? "0" : "99"));
     } else {
       call.fail(Status.Code.UNAVAILABLE, result);
     }
@@ -170,8 +172,41 @@ class WriterTest {
   }
 
   @Test
-  void staysInDoubtIfAnotherInstanceIsFurther() throws Exception {
+  void staysInDoubtAfterAnyOtherLastSequence() throws Exception {
     assertEquals("OUTCOME_UNKNOWN", transact("a", null, BROKEN, FURTHER_WRITER));
+    assertEquals("OUTCOME_UNKNOWN", transact("a", null, FORGOTTEN));
+  }
+
+  @Test
+  void withoutDoubtEveryLastSequenceEndsIt() throws Exception {
+    assertEquals("VERSION_MISMATCH", transact("a", null, FORGOTTEN));
+    assertEquals("VERSION_MISMATCH", transact("b", null));
+  }
+
+  @Test
+  void aDuplicateIsItsOwnOnlyInDoubt() throws Exception {
+    assertEquals(OK, transact("a", null, BROKEN, DUPLICATE));
+    assertEquals("OUTCOME_UNKNOWN", transact("b", null, BROKEN, "PERMISSION_DENIED"));
+    assertEquals(OK, transact("b", null, DUPLICATE));
+
+    assertEquals("VERSION_MISMATCH", transact("c", null, "NOT_LEADER", DUPLICATE));
+    CatamaranException later = assertThrows(CatamaranException.class, () -> writer.transact(List.of()));
+    assertEquals("10", later.metadata().get("last_sequence"));
+    assertEquals(9, writer.sequence());
+  }
+
+  @Test
+  void anAbortIsRepeatedOnlyIfItHadNoEffect() throws Exception {
+    boolean[] isDown = {false};
+    Brokers brokers = new Brokers(broker.name, name -> InProcessChannelBuilder.forName(
+        (isDown[0] = !isDown[0]) ? "down" : name), FakeBroker.NEVER_MS); // every other connection fails
+    FutureTask<String> call = new FutureTask<>(() ->
+        assertThrows(CatamaranException.class, () -> new Admin(brokers, 30_000).abortTransaction("w")).reason());
+    new Thread(call).start();
+    FakeBroker.take(broker.aborts).fail(Status.Code.UNAVAILABLE, "NOT_LEADER");
+    FakeBroker.take(broker.aborts).breakConnection();
+    assertEquals("OUTCOME_UNKNOWN", call.get());
+    assertNull(broker.aborts.peek(), "an attempt too many");
   }
 
   @Test
