@@ -37,7 +37,7 @@ readonly STAGES=(
   "benchmarks:compiles the benchmarks"
   "conformance:all conformance cases with all client libraries"
   "packages:Debian and client packages, installed and used with real brokers; deploy/{k8s,helm} on a real API server"
-  "kafka:Kafka's clients in four languages, its tools, Connect, Streams and MirrorMaker, with real brokers"
+  "kafka:Kafka's clients in four languages, its tools, Connect, Streams, Flink and MirrorMaker, with real brokers"
   "mutations:plants each bug of tests/mutations in a copy of the tree, where a test must find it"
 )
 readonly USUAL_STAGES=(deps lint build test clients)

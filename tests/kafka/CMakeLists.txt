@@ -20,4 +20,5 @@ kafka_check(kafka_confluent_kip848 clients_test.py ConfluentKip848.test_shares_a
 kafka_check(kafka_kafka_python clients_test.py KafkaPython)
 kafka_check(kafka_stored stored_test.py Compression Confluent)
 kafka_check(kafka_broker_kill kill_test.py Confluent)
+kafka_check(kafka_transactions transactions_test.py Confluent)
 kafka_check(kafka_security security_test.py Kcat Confluent Optional)

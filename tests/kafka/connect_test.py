@@ -1,8 +1,9 @@
-"""Two distributed workers of Kafka Connect copy a file through a topic. The worker of each task is killed in turn."""
+"""Distributed workers of Kafka Connect copy a file, at least once or exactly once, while they are killed."""
 
 import json
 import urllib.request
 
+import crashes
 import harness
 import programs
 from witness import Witness
@@ -13,7 +14,7 @@ CONNECTORS = ("source", "sink")
 INTERNAL_TOPICS = {"config": "connect-configs", "offset": "connect-offsets", "status": "connect-status"}
 
 
-class Connect(harness.ClusterTest):
+class Workers:
     BROKERS = 3
 
     def client_settings(self):
@@ -63,6 +64,8 @@ class Connect(harness.ClusterTest):
         with open(self.source, "a") as file:
             file.write("".join(f"{part}-{n}\n" for n in range(LINES)))
 
+
+class Connect(Workers, harness.ClusterTest):
     def wait_until_copied(self):
         for connector in CONNECTORS:
             harness.wait_for(f"the task of {connector}", lambda: self.worker_of(connector))
@@ -104,6 +107,43 @@ class Connect(harness.ClusterTest):
         for topic in INTERNAL_TOPICS.values():
             self.assertEqual(witness.setting(topic, "cleanup.policy"), "compact")
             self.assertTrue(witness.read(topic), f"{topic} is empty")
+
+
+class ExactlyOnce(Workers, harness.ClusterTest):
+    def client_settings(self):
+        return {**super().client_settings(), "exactly.once.source.support": "enabled"}
+
+    def feed(self):
+        self.append(self.source.stat().st_size)
+
+    def wait_until_stored(self):
+        lines = harness.whole_lines(self.source)
+        harness.wait_for("the last line", lambda: self.worker_of("source") and lines[-1] in self.stored())
+        self.assertTrue(self.stored() == lines, "the topic differs from the file")
+
+    def stored(self):
+        return [each.value().decode() for each in self.witness.read(TOPIC)]
+
+    def test_a_source_writes_once_while_a_broker_and_its_worker_are_killed(self):
+        self.needs_catamaran()
+        harness.fetch("java")
+        self.witness = Witness(self.cluster)
+        self.witness.create(TOPIC)
+        self.source = self.cluster.directory / "source"
+        self.workers = {}
+        self.append("first")
+        self.start_worker()
+        self.rest("connectors/source/config", {
+            "connector.class": "FileStreamSource", "file": str(self.source), "topic": TOPIC,
+            "exactly.once.support": "required", "transaction.boundary": "interval"})
+        self.wait_until_stored()
+        ((address, worker),) = self.workers.items()
+        crashes.kill_coordinator(self.cluster, worker, "workers-source", self.feed)
+        self.wait_until_stored()
+        crashes.kill_application(self.cluster, self.workers.pop(address), "workers-source", self.feed)
+        self.feed()
+        self.start_worker()
+        self.wait_until_stored()
 
 
 if __name__ == "__main__":

@@ -13,7 +13,7 @@ readonly out
 
 make_jars() {
   local profile
-  for profile in old-client streams connect; do
+  for profile in old-client streams connect flink; do
     mvn --quiet --batch-mode --no-transfer-progress --strict-checksums --file java/pom.xml \
       --activate-profiles "$profile" dependency:copy-dependencies \
       -DincludeScope=runtime "-DoutputDirectory=$out/jars/$profile"
@@ -21,7 +21,7 @@ make_jars() {
 }
 
 make_classes() {
-  javac -J-XX:TieredStopAtLevel=1 -proc:none -d "$out/classes" -cp "$out/jars/streams/*" java/*.java
+  javac -J-XX:TieredStopAtLevel=1 -proc:none -d "$out/classes" -cp "$out/jars/streams/*:$out/jars/flink/*" java/*.java
 }
 
 make_go() {

@@ -3,8 +3,9 @@
 #
 #   tests/kafka/run.sh [--build DIR] [PART ...]
 #
-# The parts are: clients stored defaults kill tools connect streams mirror oidc security. Without one, all run.
-# A part can name a class or a test: clients:Sarama, tools:Tools.test_topics. DIR is the build tree: build/release.
+# The parts are: clients stored defaults kill transactions tools connect streams mirror oidc security.
+# Without one, all run. A part can name a class or a test: clients:Sarama, tools:Tools.test_topics.
+# DIR is the build tree: build/release.
 set -euo pipefail
 here=$(cd -P "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 readonly here
@@ -14,7 +15,7 @@ if [[ ${1:-} == --build && $# -ge 2 ]]; then
   build=$2
   shift 2
 fi
-[[ $# -gt 0 ]] || set -- clients stored defaults kill tools connect streams mirror oidc security
+[[ $# -gt 0 ]] || set -- clients stored defaults kill transactions tools connect streams mirror oidc security
 for part; do
   if [[ ! -e $here/${part%%:*}_test.py ]]; then
     sed -n '2,/^set /{/^#/s/^# \{0,1\}//p}' "${BASH_SOURCE[0]}" >&2

@@ -5,6 +5,8 @@ import json
 import re
 import time
 
+import confluent_kafka
+
 import harness
 import programs
 from harness import eventually
@@ -198,6 +200,52 @@ class Tools(harness.ClusterTest):
     def test_a_transaction(self):
         arguments = f"--topic {self.topic} --num-records 1 --record-size 1 --throughput -1 --transactional-id t"
         self.assertIn("1 records sent", self.tool("ProducerPerformance", arguments))
+
+    def transactions(self, arguments):
+        return self.tool("TransactionsCommand", arguments)
+
+    def open_transaction(self):
+        """After the 20 records of fill(). Its id is the topic's name."""
+        self.fill()
+        producer = confluent_kafka.Producer({"bootstrap.servers": self.cluster.bootstrap, "log_level": 0,
+                                             "transactional.id": self.topic, "transaction.timeout.ms": 900000})
+        producer.init_transactions()
+        producer.begin_transaction()
+        producer.produce(self.topic, "undecided")
+        producer.flush()
+        return producer
+
+    def assert_aborted(self, producer):
+        self.witness.write(self.topic, [{"value": "later"}])
+        eventually(lambda: [each.value() for each in self.witness.read(self.topic)[20:]], [b"later"])
+        self.assertRaisesRegex(confluent_kafka.KafkaException, "(?i)fenced", producer.commit_transaction)
+
+    def test_shows_transactions(self):
+        producer = self.open_transaction()
+        partition = f"--topic {self.topic} --partition 0"
+        coordinator = self.witness.coordinator(self.topic)
+        listed = re.search(rf"{self.topic}\s+{coordinator}\s+(\d+)\s+Ongoing", self.transactions("list"))
+        self.assertTrue(listed)
+        self.assertRegex(self.transactions(f"describe --transactional-id {self.topic}"),
+                         rf"{coordinator}\s+{self.topic}\s+{listed[1]}\s+0\s+Ongoing\s+900000\s.*{self.topic}-0")
+        self.assertRegex(self.transactions(f"describe-producers {partition}"), rf"(?m)^{listed[1]}\s+0\s.*\s20\s*$")
+        # With no time allowed, the tool asks the coordinator about every open transaction.
+        _head, *hanging = self.transactions(f"find-hanging {partition} --max-transaction-timeout 0").splitlines()
+        self.assertEqual(hanging, [])
+        producer.commit_transaction()
+        self.wait_for_output("TransactionsCommand", "list", rf"{self.topic}\s.*CompleteCommit")
+        self.assertRegex(self.transactions(f"describe-producers {partition}"), rf"(?m)^{listed[1]}\s.*\sNone\s*$")
+
+    def test_aborts_a_transaction(self):
+        self.needs_catamaran()  # Kafka aborts it only in the partition, and doesn't fence
+        producer = self.open_transaction()
+        self.transactions(f"abort --topic {self.topic} --partition 0 --start-offset 20")
+        self.assert_aborted(producer)
+
+    def test_terminates_a_transaction(self):
+        producer = self.open_transaction()
+        self.transactions(f"forceTerminateTransaction --transactionalId {self.topic}")
+        self.assert_aborted(producer)
 
     def test_client_compatibility(self):
         features = ("offsets-for-times", "cluster-id", "create-topics", "describe-acls", "describe-configs",

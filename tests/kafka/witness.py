@@ -101,6 +101,18 @@ class Witness:
         found = only(self._admin.list_consumer_group_offsets([client.ConsumerGroupTopicPartitions(group)]))
         return [each.offset for each in sorted(found.topic_partitions) if each.topic == topic]
 
+    def coordinator(self, name, is_transaction=True):
+        """The id of the broker that coordinates a transactional id or a group."""
+        body = struct.pack(f">h{len(name)}s?", len(name), name.encode(), is_transaction)
+
+        def attempt():
+            # FindCoordinator, version 1. A message follows the error code.
+            answer = self._request(self._addresses[0].split(":"), 10, 1, body)
+            error, length = struct.unpack_from(">4xhh", answer)
+            return None if error else struct.unpack_from(">i", answer, 8 + max(length, 0))
+
+        return harness.wait_for(f"the coordinator of {name}", attempt)[0]
+
     def batches(self, topic):
         """Base offset, codec and number of records of each batch in partition 0, which no client library shows."""
         metadata = self._admin.list_topics(timeout=harness.WAIT_SECONDS_MAX)

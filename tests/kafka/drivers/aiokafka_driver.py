@@ -3,7 +3,7 @@
 import asyncio
 import itertools
 from collections.abc import Iterable
-from typing import Any
+from typing import Any, ClassVar
 
 import aiokafka
 from aiokafka import admin
@@ -20,6 +20,8 @@ def check(results: Iterable[Any]) -> None:
 
 
 class Commands:
+    producers: ClassVar[dict[str, aiokafka.AIOKafkaProducer]] = {}
+
     def __init__(self, bootstrap: str, client: admin.AIOKafkaAdminClient) -> None:
         self.bootstrap = bootstrap
         self.admin = client
@@ -88,15 +90,40 @@ class Commands:
     async def committed(self, group: str) -> list[int]:
         return [each.offset for each in (await self.admin.list_consumer_group_offsets(group)).values()]
 
+    async def begin(self, name: str) -> None:
+        if name not in self.producers:
+            self.producers[name] = aiokafka.AIOKafkaProducer(bootstrap_servers=self.bootstrap, transactional_id=name)
+            await self.producers[name].start()
+        await self.producers[name].begin_transaction()
+
+    async def write(self, name: str, topic: str, partition: str, value: str) -> None:
+        await self.producers[name].send_and_wait(topic, value.encode(), partition=int(partition))
+
+    async def advance(self, name: str, offset: str) -> None:
+        await self.producers[name].send_offsets_to_transaction({aiokafka.TopicPartition(name, 0): int(offset)}, name)
+
+    async def commit(self, name: str) -> None:
+        await self.producers[name].commit_transaction()
+
+    async def abort(self, name: str) -> None:
+        await self.producers[name].abort_transaction()
+
+    async def read_committed(self, topic: str, count: str) -> list[str]:
+        async with aiokafka.AIOKafkaConsumer(bootstrap_servers=self.bootstrap, isolation_level="read_committed",
+                                             auto_offset_reset="earliest") as consumer:
+            consumer.assign([aiokafka.TopicPartition(topic, 0)])
+            return [(await consumer.getone()).value.decode() for _ in range(int(count))]
+
 
 class Driver:
-    """Runs each command in an event loop of its own."""
+    """Runs an event loop during each command."""
 
     def __init__(self, _variant: str, bootstrap: str) -> None:
         self.bootstrap = bootstrap
+        self.runner = asyncio.Runner()
 
     def __getattr__(self, command: str) -> Any:
-        return lambda *words: asyncio.run(self.run(command, *words))
+        return lambda *words: self.runner.run(self.run(command, *words))
 
     async def run(self, command: str, *words: str) -> Any:
         client = admin.AIOKafkaAdminClient(bootstrap_servers=self.bootstrap)

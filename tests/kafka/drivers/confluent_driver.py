@@ -99,6 +99,38 @@ class Driver:
     def delete_group(self, group):
         only(self.admin.delete_consumer_groups([group]))
 
+    def begin(self, name):
+        if name not in self.producers:
+            self.producers[name] = client.Producer({**self.settings, "transactional.id": name})
+            self.producers[name].init_transactions()
+        self.producers[name].begin_transaction()
+
+    def write(self, name, topic, partition, value):
+        reports = []
+        self.producers[name].produce(topic, value, partition=int(partition),
+                                     on_delivery=lambda _, message: reports.append(message))
+        self.producers[name].flush()
+        checked(*reports)
+
+    def advance(self, name, offset):
+        consumer = client.Consumer({"group.id": name})
+        self.producers[name].send_offsets_to_transaction([client.TopicPartition(name, 0, int(offset))],
+                                                         consumer.consumer_group_metadata())
+        consumer.close()
+
+    def commit(self, name):
+        self.producers[name].commit_transaction()
+
+    def abort(self, name):
+        self.producers[name].abort_transaction()
+
+    def read_committed(self, topic, count):
+        """That is librdkafka's default."""
+        self.consumer.assign([client.TopicPartition(topic, 0, 0)])
+        values = [checked(each).value().decode() for each in self.consumer.consume(int(count))]
+        self.consumer.unassign()
+        return values
+
 
 def member(protocol, bootstrap, group, topic):
     settings = {"bootstrap.servers": bootstrap, "group.id": group, "group.protocol": protocol,

@@ -18,6 +18,7 @@ class Driver:
         self.servers = bootstrap.split(",")
         self.admin = kafka.KafkaAdminClient(bootstrap_servers=self.servers)
         self.consumer = kafka.KafkaConsumer(bootstrap_servers=self.servers, fetch_max_wait_ms=serve.FETCH_WAIT_MS)
+        self.producers = {}
 
     def produce(self, topic, codec, *records):
         producer = kafka.KafkaProducer(bootstrap_servers=self.servers, linger_ms=100,
@@ -77,6 +78,33 @@ class Driver:
 
     def delete_group(self, group):
         check(self.admin.delete_groups([group])[group])
+
+    def begin(self, name):
+        if name not in self.producers:
+            self.producers[name] = kafka.KafkaProducer(bootstrap_servers=self.servers, transactional_id=name)
+            self.producers[name].init_transactions()
+        self.producers[name].begin_transaction()
+
+    def write(self, name, topic, partition, value):
+        self.producers[name].send(topic, value.encode(), partition=int(partition)).get()
+
+    def advance(self, name, offset):
+        offsets = {kafka.TopicPartition(name, 0): kafka.OffsetAndMetadata(int(offset), "", -1)}
+        self.producers[name].send_offsets_to_transaction(offsets, name)
+
+    def commit(self, name):
+        self.producers[name].commit_transaction()
+
+    def abort(self, name):
+        self.producers[name].abort_transaction()
+
+    def read_committed(self, topic, count):
+        consumer = kafka.KafkaConsumer(bootstrap_servers=self.servers, isolation_level="read_committed",
+                                       auto_offset_reset="earliest")
+        consumer.assign([kafka.TopicPartition(topic, 0)])
+        values = [each.value.decode() for each in itertools.islice(consumer, int(count))]
+        consumer.close()
+        return values
 
 
 def member(_variant, bootstrap, group, topic):

@@ -78,6 +78,14 @@ public final class Driver {
       case "committed" -> admin.listConsumerGroupOffsets(name).partitionsToOffsetAndMetadata().get().values().stream()
           .map(OffsetAndMetadata::offset).toList();
       case "delete_group" -> done(admin.deleteConsumerGroups(names).all());
+      case "begin" -> done(() -> producers.computeIfAbsent(name, Driver::transactional).beginTransaction());
+      case "write" -> done(
+          producers.get(name).send(new ProducerRecord<>(words[2], Integer.valueOf(words[3]), null, words[4])));
+      case "advance" -> done(() -> producers.get(name).sendOffsetsToTransaction(
+          Map.of(partition, new OffsetAndMetadata(Long.parseLong(words[2]))), new ConsumerGroupMetadata(name)));
+      case "commit" -> done(producers.get(name)::commitTransaction);
+      case "abort" -> done(producers.get(name)::abortTransaction);
+      case "read_committed" -> readCommitted(partition, Integer.parseInt(words[2]));
       default -> throw new IllegalArgumentException("unknown command " + words[0]);
     };
   }
@@ -91,6 +99,18 @@ public final class Driver {
   private static List<?> done(Future<?> change) throws Exception {
     change.get();
     return List.of();
+  }
+
+  private static List<?> done(Runnable call) {
+    call.run();
+    return List.of();
+  }
+
+  private static Producer<String, String> transactional(String id) {
+    var producer =
+        new KafkaProducer<>(with(Map.of("transactional.id", id)), new StringSerializer(), new StringSerializer());
+    producer.initTransactions();
+    return producer;
   }
 
   private static List<Long> produce(String topic, String codec, String[] records) throws Exception {
@@ -128,6 +148,15 @@ public final class Driver {
       }
     }
     return records;
+  }
+
+  private static List<String> readCommitted(TopicPartition partition, int count) {
+    var values = new ArrayList<String>();
+    try (var consumer = consumer(Map.of("isolation.level", "read_committed", "auto.offset.reset", "earliest"))) {
+      consumer.assign(List.of(partition));
+      while (values.size() < count) consumer.poll(POLL).forEach(record -> values.add(record.value()));
+    }
+    return values;
   }
 
   private static void member(String group, String topic, Future<?> endOfInput) {

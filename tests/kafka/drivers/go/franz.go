@@ -74,6 +74,7 @@ func franzDriver(brokers []string) driver {
 	admin := kadm.NewClient(franzClient(brokers))
 	ctx := context.Background()
 	producers := map[string]*kgo.Client{}
+	transactions := franzTransactions(brokers)
 	return func(command string, words []string) (result []any) {
 		switch command {
 		case "produce":
@@ -135,7 +136,7 @@ func franzDriver(brokers []string) driver {
 		case "delete_group":
 			check(must(admin.DeleteGroups(ctx, words[0])).Error())
 		default:
-			panic("unknown command " + command)
+			return transactions(command, words)
 		}
 		return result
 	}

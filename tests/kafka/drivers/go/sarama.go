@@ -51,6 +51,7 @@ func saramaConsume(brokers []string, topic string, offset, count int64) (records
 func saramaDriver(brokers []string) driver {
 	client := must(sarama.NewClient(brokers, nil))
 	admin := must(sarama.NewClusterAdminFromClient(client))
+	transactions := saramaTransactions(brokers)
 	return func(command string, words []string) (result []any) {
 		switch command {
 		case "produce":
@@ -101,7 +102,7 @@ func saramaDriver(brokers []string) driver {
 		case "delete_group":
 			check(admin.DeleteConsumerGroup(words[0]))
 		default:
-			panic("unknown command " + command)
+			return transactions(command, words)
 		}
 		return result
 	}

@@ -45,6 +45,10 @@ async function startReader(topic) {
   await consumer.run({ autoCommit: false, eachMessage: async ({ message }) => reader.take(message) });
 }
 
+// By transactional id.
+const producers = {};
+const transactions = {};
+
 const commands = {
   async produce(topic, codec, ...records) {
     const producer = kafka.producer({ idempotent: true, createPartitioner: Partitioners.DefaultPartitioner });
@@ -108,6 +112,36 @@ const commands = {
   async delete_group(group) {
     await admin.deleteGroups([group]).catch((error) => Promise.reject(error.groups?.[0].error ?? error));
   },
+  async begin(transactionalId) {
+    if (!producers[transactionalId]) {
+      producers[transactionalId] = kafka.producer({ transactionalId, idempotent: true, maxInFlightRequests: 1 });
+      await producers[transactionalId].connect();
+    }
+    transactions[transactionalId] = await producers[transactionalId].transaction();
+  },
+  async write(id, topic, partition, value) {
+    await transactions[id].send({ topic, messages: [{ partition: Number(partition), value }] });
+  },
+  async advance(id, offset) {
+    const topics = [{ topic: id, partitions: [{ partition: 0, offset }] }];
+    await transactions[id].sendOffsets({ consumerGroupId: id, topics });
+  },
+  commit: (id) => transactions[id].commit(),
+  abort: (id) => transactions[id].abort(),
+  // That is kafkajs's default.
+  async read_committed(topic, count) {
+    const consumer = kafka.consumer({ groupId: `${topic}-reader`, maxWaitTimeInMs: 10 });
+    const values = [];
+    await consumer.subscribe({ topic, fromBeginning: true });
+    await new Promise((resolve, reject) => {
+      const eachMessage = async ({ partition, message }) => {
+        if (partition === 0 && values.push(message.value) === Number(count)) resolve();
+      };
+      consumer.run({ autoCommit: false, eachMessage }).catch(reject);
+    });
+    await consumer.disconnect();
+    return values;
+  },
 };
 
 async function serve() {
@@ -122,6 +156,7 @@ async function serve() {
     }
   }
   await reader?.consumer.disconnect();
+  for (const producer of Object.values(producers)) await producer.disconnect();
   await admin.disconnect();
 }
 
