@@ -22,7 +22,7 @@ class TransactTest : public testing::Test {
     ASSERT_TRUE(broker_.CreateTopic("t", 2).ok());
     ASSERT_TRUE(broker_.CreateTopic("small", 1, {{"max.message.bytes", "2000"}}).ok());
   }
-  void Run(int seconds) { broker_.world.RunFor(std::chrono::seconds(seconds)); }
+  void Run(int count) { broker_.world.RunFor(std::chrono::seconds(count)); }
 
   template <class Request>
   static Request Parsed(const std::string& text) {
