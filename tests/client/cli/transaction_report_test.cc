@@ -23,9 +23,9 @@ TEST(TransactionReport, ListsBothKinds) {
                                              .coordinator = BrokerId(1)};
   const Report report = TransactionListReport({writer, OpenOfKafka()});
   EXPECT_EQ(report.table,
-            "ID       KIND    STATE      AGE     TIMEOUT  SEQUENCE\n"
-            "ledger   writer  committed  -       30.0 s         41\n"
-            "pay\\x1b  kafka   open       12.0 s  45.0 s          -\n");
+            "ID       KIND    STATE         AGE  TIMEOUT  SEQUENCE\n"
+            "ledger   writer  committed       -   30.0 s        41\n"
+            "pay\\x1b  kafka   open       12.0 s   45.0 s         -\n");
   EXPECT_THAT(report.wide, testing::HasSubstr("PRODUCER-ID"));
   EXPECT_EQ(WriteJsonLine(report.document.Find("transactions")->array()->front()),
             R"({"id":"ledger","is_writer":true,"state":"committed","age_ms":null,)"
