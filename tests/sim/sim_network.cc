@@ -34,6 +34,10 @@ class SimNetwork::Hub : public MessageHub {
     link.clogged_until = std::max(link.clogged_until, world_.Now() + duration);
   }
 
+  bool IsBlocked(const std::string& from, const std::string& to) {
+    const Link& link = LinkOf(from, to);
+    return link.cut || link.clogged_until > world_.Now();
+  }
   void HoldNext(Duration duration, bool answers) { hold_ = {world_.Now() + duration, answers}; }
 
   void Break(const std::string& first, const std::string& second, SimBreak how) {
@@ -215,6 +219,9 @@ void SimNetwork::Clog(const std::string& from, const std::string& to, Duration d
   hub_->Clog(from, to, duration);
 }
 void SimNetwork::HoldNext(Duration duration, bool answers) { hub_->HoldNext(duration, answers); }
+bool SimNetwork::IsBlocked(const std::string& from, const std::string& to) const {
+  return hub_->IsBlocked(from, to);
+}
 void SimNetwork::Break(const std::string& first, const std::string& second, SimBreak how) {
   hub_->Break(first, second, how);
 }

@@ -55,6 +55,8 @@ class SimNetwork {
   // after `duration`, also if the sender closes the connection. `answers`: those in the other
   // direction do. HealAll doesn't end it.
   void HoldNext(Duration duration, bool answers);
+  // Whether it is cut or clogged now.
+  bool IsBlocked(const std::string& from, const std::string& to) const;
   // Breaks every connection between the two hosts.
   void Break(const std::string& first, const std::string& second, SimBreak how);
   // Power loss: what is under way to or from the host is lost, and nobody is told. Connections of

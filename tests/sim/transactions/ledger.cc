@@ -124,7 +124,7 @@ void Ledger::OnAborted(Transaction* transaction, std::string_view how) {
 }
 
 void Ledger::Blame(Transaction* transaction, const std::string& what) {
-  if (!transaction->follows_late_end) return Violate(ToString(*transaction) + " " + what);
+  if (!transaction->meets_late_request) return Violate(ToString(*transaction) + " " + what);
   if (!std::exchange(transaction->was_excused, true)) Count("exception for a late EndTxn");
 }
 
@@ -306,6 +306,9 @@ void Ledger::CheckStableRead(const StableRead& read) {
     if (read.source != nullptr && !Precedes(*read.source, later)) continue;
     for (const Progress& progress : later.offsets) {
       if (progress.cursor != read.cursor || progress.stored_at >= read.asked_at) continue;
+      if (read.source != nullptr && read.source->meets_late_request) {
+        return Blame(read.source, "has replaced a later offset");
+      }
       Blame(&later, absl::StrCat("is committed, but a stable read of ", read.cursor.group, " at ",
                                  read.asked_at.since_start.count(), " returned the offset of ",
                                  read.source == nullptr ? "nobody" : ToString(*read.source)));

@@ -72,9 +72,9 @@ class Ledger {
     int64_t sequence = 0;  // of a writer
     Fate fate = Fate::kOpen;
     MonotonicTime committed_by = kNever;
-    // The first exception: an EndTxn of the older protocol, for an earlier transaction with the
-    // same epoch, was given up on a connection that the broker might not have accepted yet.
-    bool follows_late_end = false;
+    // The first exception: a request of the older protocol, of an earlier transaction with the same
+    // epoch, can arrive late without the broker noticing. Or this one's offsets can.
+    bool meets_late_request = false;
     bool was_excused = false;
   };
   // The result of a read_committed read: all records from `from` up to `next`.
@@ -111,7 +111,7 @@ class Ledger {
   // `how`: completes "..., but". A violation if the opposite is known.
   void OnCommitted(Transaction* transaction, std::string_view how);
   void OnAborted(Transaction* transaction, std::string_view how);
-  // A violation, unless the transaction follows a late EndTxn.
+  // A violation, unless the first exception applies.
   void Blame(Transaction* transaction, const std::string& what);
   // The second exception: whether it applies to what was written since then. Counts it if so.
   bool ExcuseLoss(const Partition& partition, MonotonicTime since);
@@ -133,7 +133,7 @@ class Ledger {
   struct StableRead {
     Cursor cursor;
     MonotonicTime asked_at;
-    const Transaction* source = nullptr;  // null: there was no offset
+    Transaction* source = nullptr;  // null: there was no offset
   };
 
   Transaction* Add(const std::string& owner, const std::string& kind);

@@ -183,6 +183,15 @@ void TransactionalProducer::NoteTimeout() {
   might_have_timed_out_ |= since != kNever && ledger_.Now() - since > least * 95 / 100;
 }
 
+// True: if the request still arrives, the broker can take its connection for a new one, or for one
+// that is still open.
+bool TransactionalProducer::NoteUnanswered(int32_t broker, bool was_accepted) {
+  const bool looks_live =
+      !is_newer_ && (!was_accepted || world_.network->IsBlocked(name_, BrokerHost(broker)));
+  has_late_request_ |= looks_live;
+  return looks_live;
+}
+
 void TransactionalProducer::OnFenced(const std::string& what) {
   Say("is fenced by " + what);
   // After a timeout, the pair still gets a new epoch.
@@ -215,7 +224,7 @@ void TransactionalProducer::Adopt(int64_t id, int16_t epoch) {
   pair_ = pair;
   sequences_.clear();
   open_since_ = stray_add_since_ = kNever;
-  might_have_timed_out_ = met_stray_ = has_late_end_ = false;
+  might_have_timed_out_ = met_stray_ = has_late_request_ = false;
 }
 
 // ---- the steps ----
@@ -251,7 +260,7 @@ void TransactionalProducer::Init() {
 
 void TransactionalProducer::Begin() {
   transaction_ = ledger_.Begin(id_, is_newer_ ? "TV2" : "TV1", &random_);
-  transaction_->follows_late_end = has_late_end_;
+  transaction_->meets_late_request = has_late_request_;
   open_since_ = ledger_.Now();
   queues_.clear();
   for (Ledger::Write& write : transaction_->writes) {
@@ -389,11 +398,12 @@ void TransactionalProducer::CommitOffsets() {
                              .committed_offset = progress.next,
                              .committed_metadata = absl::StrCat(transaction_->id)});
   Ask(*broker, std::move(request), kOlderOffsetCommit,
-      [this, &progress](const kafka::TxnOffsetCommitResponse* response) {
-        if (response == nullptr ||
-            !Accept(response->topics.at(0).partitions.at(0).error_code, "TxnOffsetCommit")) {
+      [this, broker, &progress](const kafka::TxnOffsetCommitResponse* response) {
+        if (response == nullptr) {
+          transaction_->meets_late_request |= NoteUnanswered(*broker, /*was_accepted=*/true);
           return;
         }
+        if (!Accept(response->topics.at(0).partitions.at(0).error_code, "TxnOffsetCommit")) return;
         progress.stored_at = ledger_.Now();
         has_added_group_ = false;
         if (++offsets_stored_ == transaction_->offsets.size()) step_ = Step::kEnd;
@@ -420,10 +430,10 @@ void TransactionalProducer::End() {
   if (commits_) ledger_.OnCommitSent(transaction_);
   Ask(*broker, kafka::EndTxnRequest{id_, pair_->id.value(), pair_->epoch.value(), commits_},
       kOlderEnd,
-      [this, was_accepted = HasAnswered({*broker})](const kafka::EndTxnResponse* response) {
+      [this, broker, was_accepted = HasAnswered({*broker})](const kafka::EndTxnResponse* response) {
         if (response != nullptr) return OnEnded(*response);
         end_is_unknown_ = true;
-        has_late_end_ |= !is_newer_ && !was_accepted;
+        NoteUnanswered(*broker, was_accepted);
       });
 }
 

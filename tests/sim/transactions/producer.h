@@ -48,6 +48,7 @@ class TransactionalProducer final : public KafkaClient {
   bool Accept(kafka::ErrorCode error, std::string_view api);
   void OnFenced(const std::string& what);
   void NoteTimeout();
+  bool NoteUnanswered(int32_t broker, bool was_accepted);
   void Adopt(int64_t id, int16_t epoch);
 
   void Init();
@@ -92,7 +93,7 @@ class TransactionalProducer final : public KafkaClient {
   MonotonicTime stray_add_since_ = kNever;  // a request without an answer can open one later
   bool might_have_timed_out_ = false;
   bool met_stray_ = false;
-  bool has_late_end_ = false;
+  bool has_late_request_ = false;
 
   // Of the transaction.
   Ledger::Transaction* transaction_ = nullptr;

@@ -8,7 +8,9 @@ namespace catamaran::sim {
 
 void Stage::MaybeHold(std::string_view request) {
   const Duration left = world.plan->safety - ledger.Now().since_start;
-  if (left <= Duration(0) || !random_.Chance(world.plan->transactions.hold_chance)) return;
+  // The request that does the most harm is one of the rarest.
+  const double chance = world.plan->transactions.hold_chance * (request == "EndTxn" ? 4 : 1);
+  if (left <= Duration(0) || !random_.Chance(chance)) return;
   // A short hold reorders requests whose senders still wait.
   const Duration most = random_.OneIn(2) ? left : std::min<Duration>(left, std::chrono::seconds(3));
   const Duration time(random_.Between(0, most.count()));
