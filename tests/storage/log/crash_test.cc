@@ -112,7 +112,7 @@ class Workload {
   // sector. What comes at an offset depends on the log before it only, so that a workload goes on
   // well after a recovery.
   std::string NextBatch(Offset at) {
-    if (at.value() % 7 == 4 || at.value() % 7 == 5) {
+    if (at.value() % 4 == 1 && at.value() % 3 != 2) {
       return MarkerOf(PairOf(2), at.value(), at.value() % 3 == 0).bytes;
     }
     BatchSpec spec;

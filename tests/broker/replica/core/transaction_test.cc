@@ -163,12 +163,15 @@ TEST_F(ReplicaTransactionTest, AReplicaThatStartsOverWithinATransactionGivesTheS
 }
 
 TEST_F(ReplicaTransactionTest, AMarkerPassesAFullQueueButNotTooFewReplicas) {
+  ReplicaConfig config;
+  pair_.Configure(config);
   const storage::StageRequest plain = DataOf({}, -1, 0);
   for (size_t i = 0; i <= kQueuedProducesMax; ++i) Submit(kFirst, plain);
   const Answer& batch = Submit(kFirst, plain);
   EXPECT_TRUE(Send(kFirst, AbortOf(kWriter, 1)).ok());
   EXPECT_EQ(ReasonOf(batch.status()), Reason::kOverloaded);
-  pair_.SetMinimum(2);
+  config.min_insync_replicas = 2;
+  pair_.Configure(config);
   EXPECT_EQ(ReasonOf(Send(kFirst, AbortOf(kWriter, 2)).status()), Reason::kNotEnoughReplicas);
 }
 
