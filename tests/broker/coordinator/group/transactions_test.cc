@@ -220,9 +220,9 @@ TEST_F(GroupTransactionsTest, ALateAcknowledgmentUndoesNoTransaction) {
   Do("end producer=8 number=1 commit");
   Do("restart");
   EXPECT_EQ(Do(commit + "sequence=2 t:0@5"), "commit: ok");
-  EXPECT_EQ(Do("fetch mark"), "positions: t:0@9");
+  EXPECT_EQ(Do("fetch t:0 mark"), "positions: t:0@9");
   Do(commit + "sequence=3 t:0@10");
-  EXPECT_EQ(Do("fetch mark"), "positions: t:0@10");
+  EXPECT_EQ(Do("fetch t:0 mark"), "positions: t:0@10");
 
   // The next owner can go back.
   Do(commit + "producer=7 number=2 first=10 t:0@20");
@@ -230,7 +230,7 @@ TEST_F(GroupTransactionsTest, ALateAcknowledgmentUndoesNoTransaction) {
   Do("leave a");
   ASSERT_EQ(Do("join b topics=t"), "b: epoch 4 [t:0 t:1 t:2]");
   Do("commit member=b epoch=4 sequence=1 t:0@3");
-  EXPECT_EQ(Do("fetch mark"), "positions: t:0@3");
+  EXPECT_EQ(Do("fetch t:0 mark"), "positions: t:0@3");
 }
 
 // ---- reads ----

@@ -330,7 +330,7 @@ TEST_F(AuthorizationTest, WhoCanAlterTheClusterCanAbortAnyTransaction) {
     return right != Right(Operation::kAlter, Resource::kCluster, "");
   };
   EXPECT_THAT(Ask(Method::kAbortTransaction, kValidRequests.at(Method::kAbortTransaction)),
-              testing::HasSubstr("INVALID_TRANSACTION_STATE"));
+              testing::HasSubstr("No transaction is open"));
   EXPECT_TRUE(IsDenial(Ask(Method::kTransact, "writer: 'mover' sequence: 2")));
 }
 
