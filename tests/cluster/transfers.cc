@@ -276,9 +276,12 @@ Transfers::Transfers(const std::vector<std::string>& brokers)
 Transfers::~Transfers() = default;
 
 bool Transfers::AwaitNext() const {
-  return std::all_of(tellers_.begin(), tellers_.end(), [](const auto& teller) {
-    const int64_t running = teller->sequence() + 1;
-    return Await([&] { return teller->sequence() > running || problems > 0; });
+  std::vector<int64_t> running;
+  for (const auto& teller : tellers_) running.push_back(teller->sequence() + 1);
+  const auto has_passed = [](const auto& teller, int64_t one) { return teller->sequence() > one; };
+  return Await([&] {
+    return problems > 0 ||
+           std::equal(tellers_.begin(), tellers_.end(), running.begin(), has_passed);
   });
 }
 
