@@ -33,9 +33,17 @@ absl::StatusOr<CoordinatorFinder::Place> CoordinatorFinder::Find(std::string_vie
 void CoordinatorFinder::Locate(const std::string& key, bool create, MonotonicTime deadline,
                                Found found) {
   absl::StatusOr<Place> place = Find(key);
-  if (place.ok() || (!create && ReasonOf(place.status()) == Reason::kUnknownTopic)) {
-    return found(std::move(place));
-  }
+  if (place.ok()) return found(std::move(place));
+  // Only current metadata can show that the topic doesn't exist.
+  found = [self = shared_from_this(), key,
+           to = std::move(found)](absl::StatusOr<Place> first) mutable {
+    if (ReasonOf(first.status()) != Reason::kUnknownTopic) return to(std::move(first));
+    self->metadata_->Refresh([self, key, to = std::move(to)](bool is_current) mutable {
+      absl::StatusOr<Place> again = self->Find(key);
+      if (is_current || again.ok()) return to(std::move(again));
+      to(CoordinatorChanges(self->topic_.subject, "this broker's metadata might be outdated"));
+    });
+  };
   deadline = std::min(deadline, clock_->Now() + kCoordinatorWaitMax);
   executor_->Post([self = shared_from_this(),
                    waiter = Waiter{key, create, deadline, std::move(found)}]() mutable {

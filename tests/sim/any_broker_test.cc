@@ -292,6 +292,14 @@ TEST_F(AnyBrokerTest, ABrokerThatWasCutOffBeforeTheFirstGroupDoesNotSayThatThere
       << another;
 }
 
+// It still knows a controller, but can't know what that has committed.
+TEST_F(AnyBrokerTest, ABrokerWhoseMetadataMightLagDoesNotSayThatThereIsNoGroup) {
+  const int follower = brokers_[0]->metadata()->leadership().leader->node.value() % 3 + 1;
+  EXPECT_TRUE(FetchOffsets(follower).ok()) << "there is none";
+  CutOff(follower);
+  EXPECT_EQ(ReasonOf(FetchOffsets(follower).status()), Reason::kLeaderUnknown);
+}
+
 TEST_F(AnyBrokerTest, AForwardedCallGoesNoFurther) {
   v1::ProduceRequest request;
   request.set_topic(kTopic);

@@ -39,18 +39,11 @@ void Transactions::Locate(const CallContext& call, Operation operation, const st
   if (absl::Status allowed = Authorize(call, operation, id); !allowed.ok()) return found(allowed);
   network_->coordinators().Locate(
       id, create, call.deadline,
-      [network = network_, metadata = context_->metadata, id, found = std::move(found)](
+      [id, found = std::move(found)](
           const absl::StatusOr<TransactionCoordinators::Place>& place) mutable {
         if (place.ok()) return found(place->leader);
-        if (ReasonOf(place.status()) != Reason::kUnknownTopic) return found(place.status());
-        // Only current metadata can show that there's no transaction at all.
-        metadata->Refresh([network, id, found = std::move(found)](bool current) mutable {
-          const auto again = network->coordinators().Find(id);
-          if (again.ok()) return found(again->leader);
-          found(current && ReasonOf(again.status()) == Reason::kUnknownTopic
-                    ? UnknownTransactionalId(id)
-                    : CoordinatorChanges(kTransactionSubject, "this broker doesn't know it yet"));
-        });
+        const bool has_none = ReasonOf(place.status()) == Reason::kUnknownTopic;
+        found(has_none ? UnknownTransactionalId(id) : place.status());
       });
 }
 
