@@ -181,7 +181,7 @@ absl::Status ValidateBatch(std::string_view batch, const metadata::TopicConfig& 
   if (in_transaction) return absl::OkStatus();  // its coordinator has checked the producer
   if (header.is_transactional()) {
     return MakeError(
-        Reason::kInvalidTransactionState,
+        dialect == Dialect::kKafka ? Reason::kInvalidTransactionState : Reason::kNotSupported,
         "The batch has the transactional bit, but isn't part of a transaction. Clear the bit, or "
         "use Transact or a Kafka producer with a transactional id.",
         {{"producer_id", absl::StrCat(header.producer_id.value())}});

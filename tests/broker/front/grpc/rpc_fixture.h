@@ -168,7 +168,8 @@ class RealBroker {
                          .batch = &node_->batch_api(),
                          .offsets = &node_->offsets_api(),
                          .topics = node_->handlers().topics,
-                         .cluster = node_->handlers().cluster}};
+                         .cluster = node_->handlers().cluster,
+                         .peers = node_->handlers().peers}};
   }
   BrokerNode& node() { return *node_; }
   RpcServer& server() { return *server_; }
