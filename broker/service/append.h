@@ -60,8 +60,8 @@ void AppendValid(const ServiceContext& context, const FoundPartition& partition,
                  const storage::TransactionTerms& transaction = {});
 
 // The one validation of a batch. Also kUnknownProducer for a producer id that was never issued,
-// kLeaderUnknown while that isn't sure, and kInvalidTransactionState for a transactional batch
-// that isn't `in_transaction`, since nothing would ever end it.
+// kLeaderUnknown while that isn't sure, and kNotSupported (for Kafka: kInvalidTransactionState)
+// for a transactional batch that isn't `in_transaction`, since nothing would ever end it.
 absl::Status ValidateBatch(std::string_view batch, const metadata::TopicConfig& config,
                            const ServiceContext& context, Dialect dialect = Dialect::kOurs,
                            bool in_transaction = false);
