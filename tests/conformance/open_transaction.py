@@ -1,4 +1,4 @@
-"""Leaves a transaction open. Only Kafka's protocol can do that, so this speaks the four requests that it takes."""
+"""Leaves a transaction open. Only Kafka's protocol can do that, so this speaks the few requests that it takes."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ import struct
 from brokers import Broker, wait_for
 
 PRODUCE, FIND_COORDINATOR, INIT_PRODUCER_ID, ADD_PARTITIONS = (0, 3), (10, 1), (22, 0), (24, 0)  # key and version
+ADD_OFFSETS = (25, 0)
 TIMEOUT_MS = 600_000  # longer than any case
 TRANSACTIONAL = 0x10
 
@@ -31,8 +32,8 @@ def _batch(producer: bytes, value: bytes) -> bytes:
     return struct.pack(">qiibI", 0, len(checked) + 9, -1, 2, _crc32c(checked)) + checked
 
 
-def open_transaction(broker: Broker, name: str, topic: str, value: str) -> None:
-    """Stores a record in partition 0. The broker must be the only one."""
+def open_transaction(broker: Broker, name: str, topic: str, value: str, group: str = "") -> None:
+    """Stores a record in partition 0, and adds the group if there is one. The broker must be the only one."""
     with broker.connect("kafka") as connection, connection.makefile("rb") as answers:
 
         def call(api: tuple[int, int], body: bytes, error_at: int) -> bytes:
@@ -52,6 +53,8 @@ def open_transaction(broker: Broker, name: str, topic: str, value: str) -> None:
         producer = call(INIT_PRODUCER_ID, _string(name) + struct.pack(">i", TIMEOUT_MS), error_at=4)[6:]
         partition = struct.pack(">i", 1) + _string(topic) + struct.pack(">ii", 1, 0)
         call(ADD_PARTITIONS, _string(name) + producer + partition, error_at=-2)
+        if group:
+            call(ADD_OFFSETS, _string(name) + producer + _string(group), error_at=4)
         batch = _batch(producer, value.encode())
         records = partition + struct.pack(">i", len(batch)) + batch
         call(PRODUCE, _string(name) + struct.pack(">hi", -1, 30_000) + records, error_at=-22)

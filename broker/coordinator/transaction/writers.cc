@@ -23,7 +23,7 @@ absl::Status OtherSequence(const BeginWriteCommand& command, int64_t last) {
       Reason::kVersionMismatch,
       Cat("Writer '", Shown(command.id), "' ", what, ", so transaction ", command.sequence,
           " was rejected. If another instance uses this name, stop one of them. "
-          "Otherwise continue with ",
+          "Otherwise open the writer again: its next number is ",
           last + 1, "."),
       {{"writer", Shown(command.id)}, {"last_sequence", Cat(last)}});
 }

@@ -56,6 +56,13 @@ absl::Status AsRejection(const absl::Status& failure) {
           failure.message()));
 }
 
+absl::Status InTopic(const std::string& topic, const absl::Status& error) {
+  ErrorDetail detail = GetErrorDetail(error).value_or(ErrorDetail());
+  std::erase_if(detail.metadata, [](const auto& entry) { return entry.first == "topic"; });
+  detail.metadata.emplace_back("topic", topic);
+  return MakeError(detail.reason, Cat("Topic '", topic, "': ", error.message()), detail.metadata);
+}
+
 // Its steps follow each other, on any threads.
 class Transacting : public std::enable_shared_from_this<Transacting> {
  public:
@@ -206,11 +213,11 @@ class Transacting : public std::enable_shared_from_this<Transacting> {
           if (bytes > config.max_message_bytes && !part.indexes.empty()) break;
           part.indexes.push_back(*next);
         }
-        CATAMARAN_ASSIGN_OR_RETURN(std::string batch,
-                                   Encode(records, part, config, options, *context_));
+        absl::StatusOr<std::string> batch = Encode(records, part, config, options, *context_);
+        if (!batch.ok()) return InTopic(target.topic->topic->name, batch.status());
         target.last_batch = whole_.batches.size();
         target.last_batch_records = std::ssize(part.indexes);
-        whole_.batches.push_back({{target.topic->topic->id, name.second}, std::move(batch)});
+        whole_.batches.push_back({{target.topic->topic->id, name.second}, *std::move(batch)});
         options.base_sequence =
             AddSequence(options.base_sequence, static_cast<int32_t>(part.indexes.size()));
       }

@@ -14,7 +14,7 @@ namespace {
 absl::Status BlockedByTransaction(const ReplicaState& replica, Offset before) {
   const storage::StableEnd stable = replica.log->LastStable(replica.high_watermark);
   return MakeError(
-      Reason::kTransactionPending,
+      Reason::kOffsetOutOfRange,
       absl::StrCat("The records of partition ", replica.name(), " before offset ", before.value(),
                    " can't be deleted yet: producer ", stable.producer.value(),
                    " has an open transaction from offset ", stable.offset.value(),
@@ -144,7 +144,7 @@ void Leader::CheckInvariants() const {
 // ---- deleting records ----
 
 void Leader::DeleteRecords(DeleteRecordsCommand command) {
-  const Offset before = command.before.value_or(replica_.high_watermark);
+  const Offset before = command.before.value_or(replica_.last_stable());
   absl::Status status = log_.health();
   if (!status.ok() && OthersMayLead(replica_.partition)) {
     status =
@@ -154,6 +154,9 @@ void Leader::DeleteRecords(DeleteRecordsCommand command) {
                   {{"partition", replica_.name()}});
   }
   if (status.ok()) status = log_.CheckDeletable(before, replica_.high_watermark);
+  // A replica that starts over must find every open transaction in the log that it copies.
+  if (status.ok() && before > replica_.last_stable())
+    status = BlockedByTransaction(replica_, before);
   if (!status.ok()) {
     replica_.Refuse(command, status);
     return;
@@ -165,6 +168,7 @@ void Leader::DeleteRecords(DeleteRecordsCommand command) {
   command.before = before;
   replica_.WakeBy(command.deadline);
   deletions_.push_back(std::move(command));
+  DeleteBefore(before);
 }
 
 // The in-sync followers first: see wanted_log_start_.
@@ -173,13 +177,10 @@ Offset Leader::LogStartDue() const {
   return in_sync_.LogStartOfAll(wanted_log_start_);
 }
 
-// Also starts the deletions that the last stable offset allows. Under an earlier leader, this
-// replica might have deleted records that others still have.
+// Under an earlier leader, this replica might have deleted records that others still have.
 void Leader::AnswerDeletions() {
   const Offset start = in_sync_.LogStartOfAll(log_.log_start());
   std::erase_if(deletions_, [this, start](DeleteRecordsCommand& command) {
-    // A replica that starts over must find every open transaction in the log that it copies.
-    if (*command.before <= replica_.last_stable()) DeleteBefore(*command.before);
     if (*command.before > start) return false;
     replica_.Answer([reply = std::move(command.reply), start]() mutable { reply(start); });
     return true;
@@ -192,10 +193,6 @@ void Leader::ExpireDeletions() {
     if (command.deadline > replica_.now.mono) {
       replica_.WakeBy(command.deadline);
       return false;
-    }
-    if (*command.before > wanted_log_start_) {
-      replica_.Refuse(command, BlockedByTransaction(replica_, *command.before));
-      return true;
     }
     replica_.Refuse(
         command,

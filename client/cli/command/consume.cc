@@ -197,7 +197,8 @@ class Consume : public Command {
     }
     if (held.empty()) return;
     console_->Warn(Cat("Reading ends before an open transaction: ", Join(held, ", "),
-                       ". --isolation read_uncommitted also reads the records from there on."));
+                       ". catamaran transaction list shows it. --isolation read_uncommitted also "
+                       "reads the records from there on."));
   }
 
   void NarrowToKey(int32_t partition_count) {

@@ -126,7 +126,7 @@ std::string OpenTransactionsText(const GroupDescription& group,
     if (it == known.end()) {
       text += Cat("A transaction of producer id ", producer_id.value(), effect,
                   "  It ends at its timeout at the latest. catamaran transaction list -o wide "
-                  "shows its id to a user who can describe the id.\n");
+                  "shows its id, if its coordinator answers and you can describe the id.\n");
       continue;
     }
     const client::TransactionSummary& transaction = it->second;

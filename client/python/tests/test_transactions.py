@@ -136,6 +136,10 @@ class WriterTest(unittest.TestCase):
     def test_an_instance_that_is_further_stops_it_without_doubt(self) -> None:
         self.assertEqual(["VERSION_MISMATCH"] * 2, [self.reason_of(ONE, FURTHER), self.reason_of(OTHER)])
 
+    def test_a_record_without_a_list_is_a_type_error(self) -> None:
+        with self.assertRaisesRegex(TypeError, "list of Write"):
+            self.reason_of(ONE[0])
+
     def test_another_instance_stops_it_permanently(self) -> None:
         self.assertEqual("VERSION_MISMATCH", self.reason_of(ONE, BROKEN, REPLACED))
         self.broker.sent()

@@ -63,6 +63,14 @@ class TransactionsTest(unittest.TestCase):
         self.assertEqual(self.cli("transaction", "list", "-o", "name").stdout, b"")
         self.assertEqual(self.cli("transaction", "list", "--all", "-o", "name").stdout, b"stuck\n")
 
+    def test_a_group_that_lags_is_told_of_a_transaction_with_its_offsets(self) -> None:
+        for topic in ("cars", "sales"):
+            self.cli("topic", "create", topic, "--partitions=1")
+        self.cli("produce", "cars", stdin=b"read\nunread\n")
+        self.cli("consume", "cars", "--group", "g", "--num", "1")
+        open_transaction(self.broker, "stuck", "sales", "value", group="g")
+        brokers.wait_for("the warning", lambda: b"transaction of stuck" in self.cli("group", "describe", "g").stderr)
+
     def test_completion_offers_no_id_that_a_shell_would_interpret(self) -> None:
         self.cli("topic", "create", "cars", "--partitions=1")
         for name in ("pay-1", "pay-$HOME"):

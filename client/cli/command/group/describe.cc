@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <set>
 
 #include "client/cli/command/command.h"
@@ -32,6 +33,7 @@ class GroupDescribe : public AdminCommand {
       const std::string progress = lag > 0 ? Cat(Plural(*lag, "record"), " left to read")
                                            : "The lag of some partitions isn't known";
       if (!done && Pause(deadline, progress)) continue;
+      if (lag > 0) WarnOfHeldOffsets(groups);
       return Show(GroupDescribeReport(groups, SystemClock().WallNow(), TryTransactions(groups)),
                   done ? ExitCode::kOk : ExitCode::kDeadline);
     }
@@ -57,6 +59,30 @@ class GroupDescribe : public AdminCommand {
       if (each.producer.has_value()) found[each.producer->id] = each;
     }
     return found;
+  }
+
+  // A member that gets a partition waits while a transaction has an offset of it.
+  void WarnOfHeldOffsets(const std::vector<client::GroupDescription>& groups) {
+    constexpr Duration kAgeMin = std::chrono::seconds(3);
+    constexpr size_t kDescribedMax = 20;
+    const auto admin = OpenImpatientAdmin(global_, std::chrono::seconds(3));
+    auto list = admin.ok() ? (*admin)->ListTransactions() : admin.status();
+    if (!list.ok()) return;
+    std::vector<client::TransactionSummary>& all = list->transactions;
+    std::sort(all.begin(), all.end(), [](const auto& a, const auto& b) { return a.age > b.age; });
+    for (size_t i = 0; i < std::min(all.size(), kDescribedMax) && all[i].age >= kAgeMin; ++i) {
+      const auto described = (*admin)->DescribeTransaction(all[i].id);
+      if (!described.ok()) return;
+      for (const client::GroupDescription& group : groups) {
+        if (std::count(described->groups.begin(), described->groups.end(), group.group) == 0)
+          continue;
+        console_->Warn(Cat("The transaction of ", Printable(all[i].id), ", begun ",
+                           FormatDuration(*all[i].age), " ago, commits offsets of ",
+                           Printable(group.group),
+                           ". A member that gets their partitions waits until it ends. See "
+                           "catamaran transaction describe."));
+      }
+    }
   }
 
   // During a rebalance, some partitions aren't listed.

@@ -66,6 +66,8 @@ class Written(NamedTuple):
 
 
 def _to_request(records: Iterable[Write], progress: Progress | None) -> Request:
+    if isinstance(records, Write):
+        raise TypeError("expected a list of Write, and got a single one")
     request = Request()
     for one in records:
         key, value = to_bytes(one.key, "key"), to_bytes(one.value, "value")

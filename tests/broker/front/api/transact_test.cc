@@ -125,6 +125,8 @@ TEST_F(TransactTest, BadRequestsAreRefused) {
   EXPECT_EQ(Outcome(1, "progress { group: 'g' }"), "INVALID_ARGUMENT");
   EXPECT_EQ(Outcome(1, Processed(3, 2)), "INVALID_ARGUMENT");
   EXPECT_EQ(Outcome(1, To("t", "a", 2)), "UNKNOWN_PARTITION");
+  EXPECT_THAT(Transact(1, To("small", std::string(3000, 'x'))).status().ToString(),
+              testing::HasSubstr("Topic 'small'"));
   EXPECT_EQ(Outcome(1, To("__transaction_state", "a")), "INVALID_TOPIC_NAME");
   EXPECT_EQ(ReasonOf(Call(&TransactionApi::Transact, "sequence: 1").status()),
             Reason::kInvalidArgument);
