@@ -117,12 +117,12 @@ void GroupCoordinator::SetTopics(metadata::ImageRef image, const std::vector<Top
   for (auto& [name, group] : groups_) {
     for (const TopicId& topic : removed) {
       group.begun_with.erase(topic);
-      const auto forget_topic = [&](const auto& offsets) {
+      const auto forget_topic = [&](Group& of, const auto& offsets) {
         auto it = offsets.lower_bound({topic, PartitionIndex(INT32_MIN)});
-        while (it != offsets.end() && it->first.topic == topic) ForgetAll(group, (it++)->first);
+        while (it != offsets.end() && it->first.topic == topic) ForgetAll(of, (it++)->first);
       };
-      forget_topic(group.offsets);
-      forget_topic(group.pending);
+      forget_topic(group, group.offsets);
+      forget_topic(group, group.pending);
     }
     ConsumerGroup* const consumers = group.consumers();
     if (consumers == nullptr) continue;
