@@ -35,18 +35,43 @@ struct BatchToPermit {
   std::optional<TransactionNumber> number;
 };
 
-// Forgets the permits that partitions refuse.
-Reply<AppendAnswer> CheckingPermits(std::shared_ptr<TransactionNetwork> network,
-                                    std::vector<BatchToPermit> batches, Reply<AppendAnswer> reply) {
-  return [network = std::move(network), batches = std::move(batches),
-          reply = std::move(reply)](absl::StatusOr<AppendAnswer> answer) mutable {
-    for (const BatchToPermit& batch : batches) {
-      if (!answer.ok() || !batch.number || (*answer)[batch.index].ok()) continue;
-      if (ReasonOf((*answer)[batch.index].status()) == Reason::kTransactionPending) {
-        network->permits().Remove(batch.key, *batch.number);
-      }
+// A leader that was replaced lacks the batches that its successor has stored. So a wrong sequence,
+// at which the producer aborts, counts only once the controller has confirmed the leader.
+void ConfirmGaps(metadata::MetadataService* metadata, std::vector<BatchToPermit> gaps,
+                 AppendAnswer answer, Reply<AppendAnswer> reply) {
+  metadata->Refresh([metadata, gaps = std::move(gaps), answer = std::move(answer),
+                     reply = std::move(reply)](bool is_current) mutable {
+    const metadata::ImageRef image = metadata->image();
+    for (const BatchToPermit& batch : gaps) {
+      const metadata::PartitionState* const state = image->FindPartition(batch.key.second);
+      if (is_current && state != nullptr && state->leader_epoch == batch.holder.leader_epoch)
+        continue;
+      answer[batch.index] =
+          MakeError(Reason::kLeaderUnknown,
+                    "This broker might not lead the partition any more. The batch "
+                    "was rejected. Retry after a short pause.");
     }
     reply(std::move(answer));
+  });
+}
+
+// Forgets the permits that partitions refuse.
+Reply<AppendAnswer> CheckingRefusals(metadata::MetadataService* metadata,
+                                     std::shared_ptr<TransactionNetwork> network,
+                                     std::vector<BatchToPermit> batches,
+                                     Reply<AppendAnswer> reply) {
+  return [metadata, network = std::move(network), batches = std::move(batches),
+          reply = std::move(reply)](absl::StatusOr<AppendAnswer> answer) mutable {
+    std::vector<BatchToPermit> gaps;
+    for (const BatchToPermit& batch : batches) {
+      if (!answer.ok() || !batch.number || (*answer)[batch.index].ok()) continue;
+      const Reason reason = ReasonOf((*answer)[batch.index].status());
+      if (reason == Reason::kTransactionPending)
+        network->permits().Remove(batch.key, *batch.number);
+      if (reason == Reason::kOutOfOrderSequence) gaps.push_back(batch);
+    }
+    if (gaps.empty()) return reply(std::move(answer));
+    ConfirmGaps(metadata, std::move(gaps), *std::move(answer), std::move(reply));
   };
 }
 
@@ -104,8 +129,9 @@ void Transactions::Append(const CallContext& call, const TransactionalSender& se
     }
     // With less, a failover could take a committed transaction's records.
     request.policy.acks = Acks::kAll;
-    broker::Append(*context_, call, std::move(request), std::move(dispatched),
-                   CheckingPermits(network_, std::move(batches), std::move(reply)));
+    broker::Append(
+        *context_, call, std::move(request), std::move(dispatched),
+        CheckingRefusals(context_->metadata, network_, std::move(batches), std::move(reply)));
   };
   if (command.participants.all.empty()) return command.reply(TransactionNumber(0));
   AskForPermit(*context_, *network_, std::move(command));
