@@ -138,7 +138,7 @@ class WriterTest(unittest.TestCase):
 
     def test_a_record_without_a_list_is_a_type_error(self) -> None:
         with self.assertRaisesRegex(TypeError, "list of Write"):
-            self.reason_of(ONE[0])
+            self.reason_of(ONE[0])  # type: ignore[arg-type]
 
     def test_another_instance_stops_it_permanently(self) -> None:
         self.assertEqual("VERSION_MISMATCH", self.reason_of(ONE, BROKEN, REPLACED))
