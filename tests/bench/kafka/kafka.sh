@@ -11,6 +11,7 @@
 # KAFKA_VERSION      release to fetch and run: 4.4.0
 # KAFKA_HEAP         heap of each Java process: 1g, which is the default of Kafka's own start script
 # KAFKA_REQUEST_LOG  `debug` adds every request to DIR/broker-N/log: off
+# KAFKA_SETTINGS     more settings of the brokers, as NAME=VALUE with spaces between them
 # KAFKA_SECRETS      a directory with ca.pem, broker.pem (certificate and key) and the password of the user admin in
 #                    the file password. It turns on TLS on all links, SCRAM and ACLs
 set -euo pipefail
@@ -86,6 +87,7 @@ share.coordinator.state.topic.min.isr=$(((count + 1) / 2))
 log.segment.delete.delay.ms=1000
 SETTINGS
     [[ -z ${KAFKA_SECRETS:-} ]] || closed_settings >>"$folder/broker-$id/server.properties"
+    tr ' ' '\n' <<<"${KAFKA_SETTINGS:-}" >>"$folder/broker-$id/server.properties"
   done
 }
 

@@ -134,9 +134,11 @@ class Catamaran(System):
 class Kafka(System):
     name = "Apache Kafka"
 
-    def __init__(self, shape: Shape, directory: pathlib.Path, port: int, secrets: pathlib.Path | None = None) -> None:
+    def __init__(self, shape: Shape, directory: pathlib.Path, port: int, secrets: pathlib.Path | None = None,
+                 settings: str = "") -> None:
         super().__init__(shape, directory)
         self.secrets = secrets
+        self.settings = settings  # of the brokers, as NAME=VALUE with spaces between them
         self.port = port
         self.process: subprocess.Popen[bytes] | None = None
 
@@ -144,8 +146,8 @@ class Kafka(System):
         log = pathlib.Path(f"{self.directory}.log")
         with open(log, "wb") as output:
             self.process = machine.start(
-                ["env", f"KAFKA_SECRETS={self.secrets or ''}", KAFKA, "start", str(self.shape.brokers),
-                 str(self.directory), str(self.port)], output)
+                ["env", f"KAFKA_SECRETS={self.secrets or ''}", f"KAFKA_SETTINGS={self.settings}", KAFKA, "start",
+                 str(self.shape.brokers), str(self.directory), str(self.port)], output)
         deadline = time.monotonic() + READY_SECONDS_MAX
         while not self.is_ready():
             if self.process.poll() is not None or time.monotonic() > deadline:

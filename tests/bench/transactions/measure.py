@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures transactions, each kind beside what it must be compared with.
 
-  tests/bench/transactions/measure.py --old OLD_BUILD                       everything: about 5 minutes
+  tests/bench/transactions/measure.py --old OLD_BUILD                       everything: about 7 minutes
   tests/bench/transactions/measure.py --only transact,bulk --seconds 10
   tests/bench/transactions/measure.py --seconds 1 --warm-up 0 --rounds 1    a trial: cold JVMs make the figures useless
 
@@ -9,8 +9,9 @@ Needs a JDK 17 or newer, Maven, a release build and an idle machine. A cluster h
 partitions, three replicas and min.insync.replicas=2. Catamaran syncs every write to disk, which is its default.
 
   kafka      transactions per second of Kafka's producer for Java, each with 10 records of 100 bytes in 3 partitions and
-             an offset. Apache Kafka runs with its default, which syncs nothing, and then with flush.messages=1 on the
-             topic, __transaction_state and __consumer_offsets
+             an offset. The first row has all defaults, with which Apache Kafka mostly waits between retries. The other
+             two shorten these waits. In the last one Apache Kafka syncs as well: it has flush.messages=1 on the topic,
+             __transaction_state and __consumer_offsets
   transact   the median time of Transact with that content, and of one Produce of the 10 records to one partition with
              acks=all. Both use Java's gRPC stubs, back to back and with a pause of 20 ms after each call
   bulk       records of 1 KiB per second of Kafka's producer, with a commit after every 100 ms of sending, and with
@@ -25,6 +26,7 @@ import argparse
 import contextlib
 import dataclasses
 import functools
+import itertools
 import os
 import pathlib
 import shlex
@@ -51,6 +53,11 @@ SMALL = {"records": 10, "record_bytes": 100}
 BULK = {"record_bytes": SHAPE.record_bytes, "commit_ms": 100, "producer.linger.ms": systems.LINGER_MS,
         "producer.batch.size": systems.BATCH_BYTES}
 KAFKA_SYNCED = {"topic.flush.messages": 1, "internal.flush.messages": 1}
+# Apache Kafka answers CONCURRENT_TRANSACTIONS while the markers of the previous transaction are on their way, and while
+# it adds another partition. The producer then waits for 100 ms to send its offsets again, and a leader waits for 20 ms
+# to add its partition again (KAFKA-18654). linger.ms has no effect here, since a commit sends the batches at once.
+TUNED_PRODUCER = {"retry.backoff.ms": 1}
+TUNED_KAFKA = {"add.partitions.to.txn.retry.backoff.ms": 1}
 PAUSE_MS = 20
 # `catamaran bench` takes a number of records: so many for each second of a run.
 PLAIN_RECORDS = 100_000
@@ -78,13 +85,17 @@ class Row:
                 same_client.with_spread(self.baseline_figures), f"{ratio:.2f}"]
 
 
+def as_line(words: Words) -> str:
+    return " ".join(f"{name}={value}" for name, value in words.items())
+
+
 @contextlib.contextmanager
 def java_client(command: list[str]) -> Iterator[Callable[[Words], float]]:
     """A function that makes a run in a JVM, which stays warm. The clients' own time limits end a run that hangs."""
     with subprocess.Popen(brokers.tied(command), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
         def run(words: Words) -> float:
             assert process.stdin and process.stdout
-            print(" ".join(f"{name}={value}" for name, value in words.items()), file=process.stdin, flush=True)
+            print(as_line(words), file=process.stdin, flush=True)
             answer = process.stdout.readline()
             try:
                 return float(answer)
@@ -114,20 +125,29 @@ class Benchmark:
         self.options = options
         self.directory = directory
         self.versions: set[str] = set()
+        self.kafka_ports = itertools.count(options.port, 2 * SHAPE.brokers)
 
     def kafka(self) -> list[Row]:
         small = {"load": "small", **SMALL}
+        tuned = {**small, **{f"producer.{name}": value for name, value in TUNED_PRODUCER.items()}}
         with self.catamaran() as cluster, self.kafka_client() as client:
-            [ours] = self.in_turns({"Catamaran": self.kafka_run(client, cluster, small)})
-        with running(systems.Kafka(SHAPE, self.directory / "kafka", self.options.port)) as kafka, \
-                self.kafka_client() as client:
-            self.versions.add(f"{kafka.name} {kafka.version}")
-            # In this order, since the settings of the internal topics stay.
-            [default] = self.in_turns({"Kafka": self.kafka_run(client, kafka, small)}, KAFKA_WARM_UP_FACTOR)
-            [synced] = self.in_turns({"Kafka, synced": self.kafka_run(client, kafka, {**small, **KAFKA_SYNCED})})
+            ours, ours_tuned = self.in_turns({"Catamaran": self.kafka_run(client, cluster, small),
+                                              "Catamaran, tuned": self.kafka_run(client, cluster, tuned)})
+        with self.kafka_client() as client:
+            # The brokers' setting needs a restart. The client stays, and is warm for the slow runs with the defaults.
+            with self.apache_kafka("tuned-kafka", TUNED_KAFKA) as kafka:
+                # In this order, since the settings of the internal topics stay.
+                [cached] = self.in_turns({"Kafka, tuned": self.kafka_run(client, kafka, tuned)}, KAFKA_WARM_UP_FACTOR)
+                [synced] = self.in_turns(
+                    {"Kafka, tuned and synced": self.kafka_run(client, kafka, {**tuned, **KAFKA_SYNCED})})
+            with self.apache_kafka("kafka", {}) as kafka:
+                [default] = self.in_turns({"Kafka": self.kafka_run(client, kafka, small)})
         what = "transactions per second of one Java producer"
-        return [Row(f"{what}, default durability", ours, "Apache Kafka, page cache", default),
-                Row(f"{what}, equal durability", ours, "Apache Kafka, fsync", synced)]
+        what_tuned = f"{what} with `{as_line(TUNED_PRODUCER)}`"
+        kafka_tuned = f"Apache Kafka with `{as_line(TUNED_KAFKA)}`"
+        return [Row(f"{what}, all defaults", ours, "Apache Kafka, page cache", default),
+                Row(f"{what_tuned}, default durability", ours_tuned, f"{kafka_tuned}, page cache", cached),
+                Row(f"{what_tuned}, equal durability", ours_tuned, f"{kafka_tuned}, fsync", synced)]
 
     def transact(self) -> list[Row]:
         machine.run([str(compare.ROOT / "tests/conformance/make_driver.sh"), "java"], seconds_max=1800)
@@ -207,6 +227,14 @@ class Benchmark:
             self.versions.add(f"{system.name} {system.version}")
             yield system
 
+    @contextlib.contextmanager
+    def apache_kafka(self, name: str, settings: Words) -> Iterator[systems.Kafka]:
+        """Each cluster has its own ports, since the brokers of the previous one might still be ending."""
+        port = next(self.kafka_ports)
+        with running(systems.Kafka(SHAPE, self.directory / name, port, settings=as_line(settings))) as system:
+            self.versions.add(f"{system.name} {system.version}")
+            yield system
+
     def kafka_client(self) -> contextlib.AbstractContextManager[Callable[[Words], float]]:
         machine.run([systems.KAFKA, "fetch"], seconds_max=1800)
         return java_client([systems.KAFKA, "run", f"{HERE}/KafkaLoad.java"])
@@ -251,7 +279,7 @@ def parse_arguments() -> argparse.Namespace:
         ("seconds", compare.number(1, 30), "3", "length of a run"),
         ("warm-up", compare.number(0, 90), "8", "seconds of load for a new JVM, at least; 4 times that for Kafka"),
         ("rounds", compare.number(1, 99), "3", "runs of each figure"),
-        ("port", compare.number(1024, 65000), "19300", "the first of Kafka's six ports"),
+        ("port", compare.number(1024, 65000), "19300", "the first of Kafka's twelve ports"),
         ("build", path, str(compare.ROOT / "build/release"), "build tree"),
         ("old", path, None, "an earlier build tree, for `plain`"),
         ("data", path, "/var/tmp", "directory on the disk to measure")]
