@@ -143,6 +143,10 @@ bool Follower::MustKeepAside() const {
 void Follower::OnTruncated(const absl::Status& status) {
   if (!status.ok()) return FollowAgain(kFollowAgainAfterDamage);
   if (session_.begins_anew) return FollowAgain(Duration(0));
+  // A truncation also removes a damaged batch and all after it, which the leader wouldn't send.
+  // This repeats only while the log shrinks: no agreement but a reset is past the log's end.
+  const Agreement& agreement = session_.agreement;
+  if (!agreement.reset && log_.end() < agreement.next) return FollowAgain(kFollowAgainAfter);
   if (!log_.lacks_producers()) return BeginCopying();
   session_.phase = Phase::kLearning;
   Send(ProducersRequest{session_.number, kNoProducerId});

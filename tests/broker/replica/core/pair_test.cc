@@ -325,6 +325,27 @@ TEST(ReplicaDamageTest, ALeaderThatNobodyReplacesTriesItsDiskAgain) {
   EXPECT_EQ(pair.core(kFirst).phase(), ReplicaPhase::kServing);
 }
 
+// Seed 702258: nothing was written afterwards, so the follower never noticed what it lacked.
+TEST(ReplicaDamageTest, AFollowerCopiesWhatItsTruncationTookBelowTheAgreement) {
+  constexpr uint64_t kMagicPosition = 16;
+  Pair pair;
+  pair.Configure(ReplicaConfig());
+  pair.Write("a", "1");
+  const auto second_batch = static_cast<uint64_t>(pair.core(kFirst).log()->stats().size_bytes);
+  pair.Write("b", "2");
+  pair.Write("c", "3");
+  pair.Run(5);
+  pair.Connect(false);
+  pair.Write("first", "4");
+  pair.LeadUncleanly(kSecond);
+  ASSERT_TRUE(
+      pair.disk(kFirst).FlipBit("t-0/00000000000000000000.log", second_batch + kMagicPosition, 3));
+  pair.Connect(true);
+  EXPECT_TRUE(pair.core(kFirst).copying());
+  EXPECT_EQ(pair.core(kFirst).log()->end(), Offset(3));
+  EXPECT_EQ(pair.ValuesOf(kFirst), pair.ValuesOf(kSecond));
+}
+
 // Seed 7200000085: those who read from the follower waited for it.
 TEST(ReplicaHighWatermarkTest, IsToldWhereNothingIsWritten) {
   Pair pair;
