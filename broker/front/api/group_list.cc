@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
-#include "base/mutex.h"
+#include "base/join.h"
 #include "broker/front/api/api_error.h"
 #include "broker/front/api/group_api.h"
 #include "broker/front/api/group_convert.h"
@@ -53,39 +53,18 @@ v1::ListGroupsResponse ToPage(const Summaries& groups, size_t size, bool has_mor
   return page;
 }
 
-// Collects what each broker says, on any thread.
-class GatheredGroups {
- public:
-  GatheredGroups(size_t waiting, size_t page_size, Reply<v1::ListGroupsResponse> reply)
-      : page_size_(page_size), waiting_(waiting), reply_(std::move(reply)) {}
+// What the brokers have said.
+struct GatheredGroups {
+  Summaries groups;
+  bool has_more = false;
+  std::optional<v1::Error> incomplete;
 
   void Add(const absl::StatusOr<v1::ListGroupsResponse>& part) {
-    v1::ListGroupsResponse page;
-    {
-      MutexLock lock(&mu_);
-      if (part.ok()) {
-        has_more_ = has_more_ || !part->next_page_token().empty();
-        for (const auto& group : part->groups()) groups_[group.group()] = group;
-        if (part->has_incomplete()) incomplete_ = part->incomplete();
-      } else {
-        incomplete_.emplace();
-        ToProto(part.status(), &*incomplete_);
-      }
-      if (--waiting_ > 0) return;
-      page = ToPage(groups_, page_size_, has_more_);
-      if (incomplete_.has_value()) *page.mutable_incomplete() = *incomplete_;
-    }
-    reply_(std::move(page));
+    if (!part.ok()) return ToProto(part.status(), &incomplete.emplace());
+    has_more = has_more || !part->next_page_token().empty();
+    for (const auto& group : part->groups()) groups[group.group()] = group;
+    if (part->has_incomplete()) incomplete = part->incomplete();
   }
-
- private:
-  const size_t page_size_;
-  Mutex mu_;
-  size_t waiting_ ABSL_GUARDED_BY(mu_);
-  Summaries groups_ ABSL_GUARDED_BY(mu_);
-  bool has_more_ ABSL_GUARDED_BY(mu_) = false;
-  std::optional<v1::Error> incomplete_ ABSL_GUARDED_BY(mu_);
-  Reply<v1::ListGroupsResponse> reply_;  // called by the last answer
 };
 
 }  // namespace
@@ -97,11 +76,16 @@ void GroupApi::ListGroups(const CallContext& call, v1::ListGroupsRequest request
   if (call.forwarded || others == nullptr) return ListHere(call, request, std::move(reply));
   const std::set<BrokerId> leaders = groups_->Coordinators();
   if (leaders.empty()) return reply(v1::ListGroupsResponse());
-  auto gather =
-      std::make_shared<GatheredGroups>(leaders.size(), PageSize(request), std::move(reply));
+  const auto join = Join<GatheredGroups>::Of(
+      leaders.size(), {},
+      [size = PageSize(request), reply = std::move(reply)](const GatheredGroups& all) mutable {
+        v1::ListGroupsResponse page = ToPage(all.groups, size, all.has_more);
+        if (all.incomplete.has_value()) *page.mutable_incomplete() = *all.incomplete;
+        reply(std::move(page));
+      });
   const MonotonicTime deadline = std::min(call.deadline, context_->clock->Now() + kListPatience);
-  const auto add = [gather](const absl::StatusOr<v1::ListGroupsResponse>& part) {
-    gather->Add(part);
+  const auto add = [join](const absl::StatusOr<v1::ListGroupsResponse>& part) {
+    join->Add([&](GatheredGroups& all) { all.Add(part); });
   };
   for (BrokerId leader : leaders) {
     if (leader == kNoBroker) {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/join.h"
 #include "base/text.h"
 #include "broker/coordinator/transaction_coordinators.h"
 #include "broker/front/api/api_error.h"
@@ -12,7 +13,6 @@
 #include "broker/front/api/remote_calls.h"
 #include "broker/front/api/transact.h"
 #include "broker/service/rights.h"
-#include "broker/service/transactions/join.h"
 #include "broker/service/transactions/transactions.h"
 
 namespace catamaran::broker {

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "base/join.h"
 #include "broker/replica/driver/replica_shard.h"
 
 namespace catamaran::broker {
@@ -157,22 +158,11 @@ void ReplicaManager::DeleteRecords(const CatalogTopic& topic, PartitionIndex par
 
 void ReplicaManager::ListOpenTransactions(
     absl::AnyInvocable<void(std::vector<LedTransaction>)> reply) {
-  struct Gathering {
-    std::vector<std::vector<LedTransaction>> parts;  // each shard writes its own
-    std::atomic<size_t> shards;
-    absl::AnyInvocable<void(std::vector<LedTransaction>)> reply;
-  };
-  const auto gathering = std::make_shared<Gathering>();
-  gathering->parts.resize(shards_.size());
-  gathering->shards = shards_.size();
-  gathering->reply = std::move(reply);
-  for (size_t i = 0; i < shards_.size(); ++i) {
-    shards_[i]->ListOpenTransactions([gathering, i](std::vector<LedTransaction> led) {
-      gathering->parts[i] = std::move(led);
-      if (gathering->shards.fetch_sub(1) > 1) return;
-      std::vector<LedTransaction> all;
-      for (const auto& part : gathering->parts) all.insert(all.end(), part.begin(), part.end());
-      gathering->reply(std::move(all));
+  using Led = std::vector<LedTransaction>;
+  const auto join = Join<Led>::Of(shards_.size(), {}, std::move(reply));
+  for (const auto& shard : shards_) {
+    shard->ListOpenTransactions([join](const Led& led) {
+      join->Add([&](Led& all) { all.insert(all.end(), led.begin(), led.end()); });
     });
   }
 }

@@ -3,37 +3,11 @@
 #include <algorithm>
 #include <memory>
 
-#include "base/mutex.h"
+#include "base/join.h"
 #include "broker/replica/driver/replica_shard.h"
 #include "broker/service/access.h"
 
 namespace catamaran::broker {
-namespace {
-
-// Collects the sizes from all shards. The last shard sends the answer.
-class SizesGathering {
- public:
-  SizesGathering(size_t shards, Reply<ReplicaSizes> reply)
-      : shards_(shards), reply_(std::move(reply)) {}
-
-  void Add(ReplicaSizes of_shard) {
-    {
-      MutexLock lock(&mu_);
-      sizes_.merge(of_shard);
-      if (--shards_ > 0) return;
-      of_shard = std::move(sizes_);
-    }
-    reply_(std::move(of_shard));
-  }
-
- private:
-  Mutex mu_;
-  size_t shards_ ABSL_GUARDED_BY(mu_);
-  ReplicaSizes sizes_ ABSL_GUARDED_BY(mu_);
-  Reply<ReplicaSizes> reply_;
-};
-
-}  // namespace
 
 void PlanMoves(const ServiceContext& context, const Caller& caller, size_t copies_max,
                Reply<std::vector<metadata::PlannedMove>> reply) {
@@ -56,9 +30,9 @@ void MeasureReplicas(const ServiceContext& context, const Caller& caller,
   const absl::StatusOr<metadata::ImageRef> image = ImageFor(context, caller, Operation::kDescribe);
   if (!image.ok()) return reply(image.status());
   const auto& shards = context.replicas->shards();
-  const auto gathering = std::make_shared<SizesGathering>(shards.size(), std::move(reply));
+  const auto join = Join<ReplicaSizes>::Of(shards.size(), {}, std::move(reply));
   for (const std::shared_ptr<ReplicaShard>& shard : shards) {
-    shard->executor()->Post([&context, caller, gathering, shard, image] {
+    shard->executor()->Post([&context, caller, join, shard, image] {
       ReplicaSizes sizes;
       shard->ForEachReplica([&](const ReplicaCore& core) {
         const int64_t bytes = core.log() == nullptr ? 0 : core.log()->stats().size_bytes;
@@ -68,7 +42,7 @@ void MeasureReplicas(const ServiceContext& context, const Caller& caller,
         if (topic == nullptr || !MayDescribe(context, **image, caller, id.topic)) return;
         sizes[{topic->name, id.partition}] = bytes;
       });
-      gathering->Add(std::move(sizes));
+      join->Add([&](ReplicaSizes& all) { all.merge(sizes); });
     });
   }
 }

@@ -2,7 +2,7 @@
 #include <utility>
 
 #include "base/error.h"
-#include "broker/service/transactions/join.h"
+#include "base/join.h"
 #include "broker/service/transactions/network.h"
 
 namespace catamaran::broker {

@@ -4,7 +4,7 @@
 #include <map>
 #include <utility>
 
-#include "broker/service/transactions/join.h"
+#include "base/join.h"
 
 namespace catamaran::broker {
 namespace {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/join.h"
 #include "base/periodic.h"
-#include "broker/service/transactions/join.h"
 
 namespace catamaran::broker {
 

@@ -7,7 +7,7 @@
 #include "absl/functional/any_invocable.h"
 #include "base/mutex.h"
 
-namespace catamaran::broker {
+namespace catamaran {
 
 // Collects a value. Calls `done` with it after `parts` calls of Add, or at once if that is 0.
 template <class Value>
@@ -42,4 +42,4 @@ class Join {
   Done done_;
 };
 
-}  // namespace catamaran::broker
+}  // namespace catamaran
