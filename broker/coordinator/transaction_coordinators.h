@@ -6,10 +6,11 @@
 
 #include "broker/coordinator/topic_coordinators.h"
 #include "broker/coordinator/transaction/coordinator.h"
+#include "metadata/image/transactions_topic.h"
 
 namespace catamaran::broker {
 
-inline constexpr char kTransactionsTopic[] = "__transaction_state";
+using metadata::kTransactionsTopic;
 inline constexpr char kTransactionSubject[] = "transaction";
 // Part of the format: the remainder of a producer id names its coordinator.
 inline constexpr int32_t kTransactionPartitions = 16;

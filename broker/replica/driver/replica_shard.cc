@@ -11,6 +11,7 @@
 #include "base/periodic.h"
 #include "broker/clocks/clock_watch.h"
 #include "metadata/image/kafka_settings.h"
+#include "metadata/image/transactions_topic.h"
 
 namespace catamaran::broker {
 namespace {
@@ -61,13 +62,13 @@ void ReplicaShard::Warn(const std::string& text) const {
 // A marker that ends a transaction always passes: retention can't free space beyond an open one.
 // Clients can cause any number of other markers, and of the decisions that markers wait for.
 bool ReplicaShard::TakeSpace(TopicPartitionId partition, const ProduceCommand& command) {
-  constexpr std::string_view kDecisionsTopic = "__transaction_state";
   const auto bytes = static_cast<int64_t>(command.batch.size());
   if (space_->Take(bytes)) return true;
   const std::optional<Marker> marker = ParseMarker(command.batch);
   if (!marker.has_value()) {
     const absl::StatusOr<CatalogTopicRef> topic = catalog_->FindById(partition.topic);
-    return topic.ok() && (*topic)->topic->name == kDecisionsTopic && space_->TakeWithReserve(bytes);
+    return topic.ok() && (*topic)->topic->name == metadata::kTransactionsTopic &&
+           space_->TakeWithReserve(bytes);
   }
   if (space_->TakeWithReserve(bytes)) return true;
   const auto it = replicas_.find(partition);
