@@ -1171,8 +1171,9 @@ type DeleteRecordsRequest struct {
 	Topic string `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
 	// The partition.
 	Partition int32 `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
-	// All records before this offset are deleted. -1: all records (up to the high watermark). Above
-	// the high watermark, the error is OFFSET_OUT_OF_RANGE.
+	// All records before this offset are deleted. -1: all records up to the last stable offset, where
+	// the first open transaction begins. A later offset is refused. Above the high watermark, the
+	// error is OFFSET_OUT_OF_RANGE.
 	BeforeOffset  int64 `protobuf:"varint,3,opt,name=before_offset,json=beforeOffset,proto3" json:"before_offset,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
