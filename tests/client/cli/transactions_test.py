@@ -34,6 +34,14 @@ class TransactionsTest(unittest.TestCase):
     def state(self, name: str) -> Any:
         return self.document("transaction", "describe", name)["state"]
 
+    def test_group_describe_says_that_it_checks_only_the_oldest_transactions(self) -> None:
+        self.cli("topic", "create", "cars", "--partitions=1")
+        self.cli("produce", "cars", stdin=b"read\nleft\n")
+        self.cli("consume", "cars", "--group", "g", "--num", "1")
+        for number in range(21):
+            open_transaction(self.broker, f"open-{number}", "cars", "value")
+        brokers.wait_for("the warning", lambda: b"Only the 20 oldest" in self.cli("group", "describe", "g").stderr)
+
     def test_an_operator_finds_and_aborts_the_transaction_that_holds_a_group_back(self) -> None:
         self.assertEqual(self.document("transaction", "list"), {"transactions": []})
         self.assertEqual(self.refusal("transaction", "describe", "stuck", code=3), "UNKNOWN_TRANSACTION")

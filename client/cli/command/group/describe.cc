@@ -67,12 +67,18 @@ class GroupDescribe : public AdminCommand {
     constexpr size_t kDescribedMax = 20;
     const auto admin = OpenImpatientAdmin(global_, std::chrono::seconds(3));
     auto list = admin.ok() ? (*admin)->ListTransactions() : admin.status();
-    if (!list.ok()) return;
+    if (!list.ok()) return WarnOfUnseenTransactions(list.status());
+    WarnOfUnseenTransactions(list->incomplete);
     std::vector<client::TransactionSummary>& all = list->transactions;
     std::sort(all.begin(), all.end(), [](const auto& a, const auto& b) { return a.age > b.age; });
-    for (size_t i = 0; i < std::min(all.size(), kDescribedMax) && all[i].age >= kAgeMin; ++i) {
+    for (size_t i = 0; i < all.size() && all[i].age >= kAgeMin; ++i) {
+      if (i == kDescribedMax) {
+        return console_->Warn(Cat("Only the ", kDescribedMax,
+                                  " oldest transactions were checked for offsets that members "
+                                  "wait for. catamaran transaction list shows all."));
+      }
       const auto described = (*admin)->DescribeTransaction(all[i].id);
-      if (!described.ok()) return;
+      if (!described.ok()) return WarnOfUnseenTransactions(described.status());
       for (const client::GroupDescription& group : groups) {
         if (std::count(described->groups.begin(), described->groups.end(), group.group) == 0)
           continue;
@@ -83,6 +89,14 @@ class GroupDescribe : public AdminCommand {
                            "catamaran transaction describe."));
       }
     }
+  }
+
+  void WarnOfUnseenTransactions(const absl::Status& status) {
+    // A cluster that isn't upgraded yet has no transactions.
+    if (status.ok() || absl::IsUnimplemented(status)) return;
+    if (ReasonOf(status) == Reason::kUnsupportedVersion) return;
+    console_->Warn(Cat("Not all transactions were checked for offsets that members wait for: ",
+                       std::string(status.message())));
   }
 
   // During a rebalance, some partitions aren't listed.
