@@ -8,6 +8,7 @@ import json
 import pathlib
 import subprocess
 import sys
+import time
 import unittest
 from typing import Any
 
@@ -41,6 +42,23 @@ class TransactionsTest(unittest.TestCase):
         for number in range(21):
             open_transaction(self.broker, f"open-{number}", "cars", "value")
         brokers.wait_for("the warning", lambda: b"Only the 20 oldest" in self.cli("group", "describe", "g").stderr)
+
+    def gauge(self, name: str) -> float:
+        lines = self.broker.get("/metrics")[1].splitlines()
+        return next(float(line.split()[-1]) for line in lines if line.startswith(f"catamaran_{name}"))
+
+    def test_the_gauges_follow_the_open_transactions(self) -> None:
+        self.cli("topic", "create", "cars", "--partitions=1")
+        began = time.monotonic()
+        for name in ("a", "b"):
+            open_transaction(self.broker, name, "cars", "value")
+        brokers.wait_for("two open transactions", lambda: self.gauge("transactions_open") == 2)
+        age = brokers.wait_for("an age", lambda: self.gauge("transaction_oldest_open_seconds"))
+        self.assertTrue(0 < age <= time.monotonic() - began, age)
+        for name in ("a", "b"):
+            self.cli("transaction", "abort", name, "--yes")
+        brokers.wait_for("no open transaction", lambda: self.gauge("transactions_open") == 0)
+        self.assertEqual(self.gauge("transaction_oldest_open_seconds"), 0)
 
     def test_an_operator_finds_and_aborts_the_transaction_that_holds_a_group_back(self) -> None:
         self.assertEqual(self.document("transaction", "list"), {"transactions": []})
