@@ -14,6 +14,26 @@ BrokerId LeaderIn(const metadata::MetadataImage& image, const TopicPartitionId& 
   return state == nullptr ? kNoBroker : state->leader;
 }
 
+constexpr Duration kTimeoutWarningInterval = std::chrono::minutes(1);
+
+// Counts the ended transactions of all coordinators, which share one executor.
+std::function<void(const TransactionCoordinator::Output&)> CountingEnds(
+    const TransactionNetworkOptions& options) {
+  return [context = options.context, warn = options.warn,
+          quiet_until =
+              std::make_shared<MonotonicTime>()](const TransactionCoordinator::Output& output) {
+    context->counters->Add(Counter::kTransactionsCommitted, output.committed);
+    context->counters->Add(Counter::kTransactionsAborted, output.aborted);
+    context->counters->Add(Counter::kTransactionsTimedOut, output.timed_out);
+    if (output.timed_out == 0 || !warn || context->clock->Now() < *quiet_until) return;
+    *quiet_until = context->clock->Now() + kTimeoutWarningInterval;
+    warn(
+        "A transaction was aborted because its timeout has passed. This is logged at most once a "
+        "minute. 'catamaran transaction list --all' shows the ids whose last transaction was "
+        "aborted. Check their producers, or raise their transaction.timeout.ms.");
+  };
+}
+
 }  // namespace
 
 std::shared_ptr<TransactionNetwork> TransactionNetwork::Create(TransactionNetworkOptions options) {
@@ -40,12 +60,7 @@ std::shared_ptr<TransactionNetwork> TransactionNetwork::Create(TransactionNetwor
           .topic = TransactionsTopic(),
           .make_core = [limits = options.limits,
                         seams] { return std::make_unique<TransactionCoordinator>(limits, seams); },
-          .on_output =
-              [counters = context->counters](const TransactionCoordinator::Output& output) {
-                counters->Add(Counter::kTransactionsCommitted, output.committed);
-                counters->Add(Counter::kTransactionsAborted, output.aborted);
-                counters->Add(Counter::kTransactionsTimedOut, output.timed_out);
-              },
+          .on_output = CountingEnds(options),
           .warn = options.warn});
   return network;
 }

@@ -35,6 +35,9 @@ class TransactionNetwork final : public TransactionPeer,
 
   void Start() { coordinators_->Start(); }
   void Stop(absl::AnyInvocable<void()> done);
+  void Warn(const std::string& text) const {
+    if (options_.warn) options_.warn(text);
+  }
 
   // A broker that can't be called, such as kNoBroker, is replaced with this one, which refuses.
   std::shared_ptr<TransactionPeer> Peer(BrokerId broker);

@@ -11,6 +11,21 @@
 #include "broker/service/transactions/watch.h"
 
 namespace catamaran::broker {
+namespace {
+
+// Readers and the producer notice an abort, so it's logged also without an audit log.
+Reply<bool> LoggingAbort(std::shared_ptr<TransactionNetwork> network, const Caller& caller,
+                         const std::string& whose, Reply<bool> reply) {
+  return [network = std::move(network),
+          text = Cat(caller.principal, " aborted the open transaction of ", whose,
+                     ". Check that its producer sends the records again."),
+          reply = std::move(reply)](const absl::StatusOr<bool>& aborted) mutable {
+    if (aborted.ok()) network->Warn(text);
+    reply(aborted);
+  };
+}
+
+}  // namespace
 
 absl::Status Transactions::CheckEnabled() const {
   const int32_t level = context_->metadata->image()->feature_level();
@@ -140,6 +155,7 @@ void Transactions::Abort(const CallContext& call, const std::string& id, Reply<b
     return reply(allowed);
   reply = Audited(context_->guards.audit, call.caller,
                   {{"abort_transaction", "transactional id", id}}, std::move(reply));
+  reply = LoggingAbort(network_, call.caller, Cat("'", id, "'"), std::move(reply));
   network_->coordinators().Submit(id, AbortTransactionCommand{id, std::move(reply)});
 }
 
@@ -156,6 +172,8 @@ void Transactions::AbortProducer(const CallContext& call, ProducerPair producer,
   reply = Audited(context_->guards.audit, call.caller,
                   {{"abort_transaction", "cluster", "", Cat("producer ", producer.id.value())}},
                   std::move(reply));
+  reply =
+      LoggingAbort(network_, call.caller, Cat("producer ", producer.id.value()), std::move(reply));
   network_->PeerOfCoordinator(CoordinatorOf(producer.id))
       ->AbortProducer(producer, std::move(reply));
 }

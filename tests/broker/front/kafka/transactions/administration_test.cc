@@ -111,5 +111,27 @@ TEST_F(KafkaTransactionsTest, WriteTxnMarkersCanOnlyAbortAWholeOpenTransaction) 
   EXPECT_EQ(Visible(0) + Visible(1), "ac");
 }
 
+TEST_F(KafkaTransactionsTest, AbortsByOperatorsAndTimeoutsAreLogged) {
+  const auto logged = [&](const std::string& text) {
+    return std::count_if(broker().warnings.begin(), broker().warnings.end(),
+                         [&](const std::string& line) { return line.find(text) != line.npos; });
+  };
+  Add();
+  const WriteTxnMarkersRequest abort{{{producer_.id, producer_.epoch, false, {{"t", {0}}}}}};
+  Ask(abort);
+  Ask(abort);  // nothing is open any more
+  EXPECT_EQ(logged(std::string(kAnonymous) + " aborted the open transaction of producer"), 1);
+
+  for (const char* name : {"y", "z"}) {
+    StartProducer(name);
+    Add();
+    RunFor(std::chrono::seconds(1));
+  }
+  EXPECT_EQ(logged("its timeout has passed"), 0);
+  RunFor(std::chrono::milliseconds(kTimeoutMs));
+  EXPECT_EQ(broker().counters().Get(Counter::kTransactionsTimedOut), 2);
+  EXPECT_EQ(logged("its timeout has passed"), 1);
+}
+
 }  // namespace
 }  // namespace catamaran::broker::kafka
