@@ -21,8 +21,11 @@ class Cases:
         cls.witness = Witness(cls.cluster)
 
     def setUp(self) -> None:
-        # The transactional id, its group, and the topic whose offset the group commits.
-        self.name = self.id().partition(".")[2].replace("_", "-")
+        # The transactional id, its group, and the topic whose offset the group commits. The two coordinators are on
+        # different brokers, so that a test can kill one of them alone.
+        names = (f"{self.id().partition('.')[2].replace('_', '-')}-{number}" for number in range(100))
+        self.name = next(name for name in names
+                         if self.witness.coordinator(name) != self.witness.coordinator(name, is_transaction=False))
         self.output = f"{self.name}-output"
         self.witness.create(self.name)
         self.witness.create(self.output, PARTITIONS)
