@@ -1,11 +1,15 @@
 // What metadata of many partitions costs: replay, one change, a dead broker, snapshots, look-ups.
-//   metadata_bench [partitions = 100000]
-// Two images of as many partitions, factor 3 on three brokers: ten topics, and topics of ten
-// partitions. "kept" is the memory that stays allocated by what the line made (jemalloc's count).
+//   metadata_bench [PARTITIONS = 100000]
+// Two images of as many partitions, factor 3 on three brokers: ten or more large topics, and topics
+// of ten partitions.
+//   metadata_bench PARTITIONS BROKERS [PARTITIONS_PER_TOPIC = 1000]
+// The controller of a cluster of that size, without Raft: creating the topics, a broker's failure
+// and return, snapshots.
+// "kept" is the memory that stays allocated by what the line made (jemalloc's count).
 #include <jemalloc/jemalloc.h>
 
+#include <algorithm>
 #include <cstdio>
-#include <cstdlib>
 #include <memory>
 #include <string>
 #include <utility>
@@ -14,6 +18,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/random.h"
+#include "base/text.h"
 #include "metadata/controller/controller.h"
 #include "metadata/controller/placement.h"
 #include "metadata/image/entry_codec.h"
@@ -75,10 +80,10 @@ ImageBuilder::Built ReplayAll(const ImageRef& base, const std::vector<Record>& r
   return *std::move(built);
 }
 
-std::vector<Record> BrokerRecords(Random& random) {
+std::vector<Record> BrokerRecords(int32_t brokers, Random& random) {
   std::vector<Record> records;
   records.emplace_back().mutable_cluster()->set_cluster_id(random.NextUuid().ToBytes());
-  for (int32_t id = 0; id < kBrokers; ++id) {
+  for (int32_t id = 0; id < brokers; ++id) {
     auto* broker = records.emplace_back().mutable_broker();
     broker->set_broker_id(id);
     broker->set_broker_epoch(id + 1);
@@ -257,7 +262,7 @@ void Table(int32_t topics, int32_t partitions) {
   const size_t count = static_cast<size_t>(topics) * static_cast<size_t>(partitions);
   std::printf("%d topics of %d partitions, factor %d\n", topics, partitions, kFactor);
   const ImageRef start =
-      ReplayAll(std::make_shared<const MetadataImage>(), BrokerRecords(random)).image;
+      ReplayAll(std::make_shared<const MetadataImage>(), BrokerRecords(kBrokers, random)).image;
   ImageRef image;
   {
     const std::vector<Record> records = TopicRecords(*start, topics, partitions, random);
@@ -286,9 +291,127 @@ void TableOfPlacement() {
   }
 }
 
-int Main(int32_t partitions) {
-  CATAMARAN_CHECK(partitions >= 1'000, "at least a thousand partitions");
-  Table(10, partitions / 10);
+// The steps of MetadataService for a command, without its quorum.
+class LoneController {
+ public:
+  explicit LoneController(int32_t brokers) {
+    limits_.partitions_max = INT32_MAX;
+    image_ = ReplayAll(image_, BrokerRecords(brokers, random_)).image;
+    Run(ClaimControllerCommand{BrokerId(0)});
+  }
+
+  void Run(const Command& command) { image_ = ReplayAll(image_, Decide(command)).image; }
+
+  // Prints each step. The controller takes all of them, and decodes and replays twice.
+  void Measure(const char* what, const Command& command) {
+    std::printf("%s\n", what);
+    Line decide("decide");
+    std::vector<Record> records = WrapLargeBatch(Decide(command));
+    const size_t count = std::max<size_t>(records.size(), 1);
+    decide.Print(count, count);
+    Line encode("encode");
+    const std::vector<Buffer> entries = EncodeEntries(image_->revision() + 1, records);
+    encode.Print(count);
+    Line decode("decode");
+    size_t bytes = 0;
+    for (const Buffer& entry : entries) {
+      CATAMARAN_CHECK(DecodeEntry(entry).ok(), "the entry can be read");
+      bytes += entry.size();
+    }
+    decode.Print(count);
+    Line replay("replay");
+    const ImageRef next = ReplayAll(image_, records).image;
+    replay.Print(count, count);
+    image_ = next;
+    std::printf("  %-46s %10.2f MiB, %zu records\n", "size in the log",
+                static_cast<double>(bytes) / (1 << 20), records.size());
+  }
+
+  const ImageRef& image() const { return image_; }
+  int64_t EpochOf(BrokerId broker) const { return image_->brokers().at(broker).epoch; }
+
+ private:
+  std::vector<Record> Decide(const Command& command) {
+    absl::StatusOr<Decision> decision = Handle(command, {}, *image_, limits_, random_);
+    CATAMARAN_CHECK(decision.ok(), decision.status().ToString());
+    return std::move(decision->records);
+  }
+
+  Random random_{7};
+  ControllerLimits limits_;
+  ImageRef image_ = std::make_shared<const MetadataImage>();
+};
+
+// What the leaders ask for when the broker has caught up: a command for each of its replicas.
+std::vector<Command> RejoinCommands(const LoneController& controller, BrokerId broker) {
+  std::vector<Command> commands;
+  for (const auto& [name, topic] : controller.image()->topics()) {
+    for (size_t i = 0; i < topic->partitions.size(); ++i) {
+      const PartitionState& state = topic->partitions[i];
+      if (!Holds(state.replicas, broker)) continue;
+      AlterPartitionCommand command;
+      command.broker = state.leader;
+      command.epoch = controller.EpochOf(state.leader);
+      command.partition = {topic->id, PartitionIndex(static_cast<int32_t>(i))};
+      command.leader_epoch = state.leader_epoch;
+      command.partition_epoch = state.partition_epoch;
+      for (BrokerId id : state.replicas) command.in_sync.push_back({id, controller.EpochOf(id)});
+      commands.push_back(std::move(command));
+    }
+  }
+  return commands;
+}
+
+void TableOfCluster(int32_t partitions, int32_t brokers, int32_t per_topic) {
+  std::printf("%d partitions in topics of %d, factor %d, on %d brokers\n", partitions, per_topic,
+              kFactor, brokers);
+  const auto count = static_cast<size_t>(partitions);
+  LoneController controller(brokers);
+  Line create("create the topics: decide, replay");
+  for (int32_t made = 0; made < partitions; made += per_topic) {
+    CreateTopicCommand command;
+    command.name = Cat("orders-of-customer-", made / per_topic);
+    command.partition_count = std::min(per_topic, partitions - made);
+    command.replication_factor = kFactor;
+    controller.Run(command);
+  }
+  create.Print(count, count);
+  TableOfSnapshots(controller.image(), count);
+
+  const BrokerId broker(1);
+  const int64_t epoch = controller.EpochOf(broker);
+  controller.Measure("a broker fails", FenceBrokerCommand{broker, epoch, false});
+  controller.Measure("it is unfenced",
+                     UnfenceBrokerCommand{broker, epoch, controller.image()->revision()});
+  const std::vector<Command> commands = RejoinCommands(controller, broker);
+  std::printf("its %zu replicas get in sync\n", commands.size());
+  Line rejoin("one command each: decide, replay");
+  for (const Command& command : commands) controller.Run(command);
+  rejoin.Print(std::max<size_t>(commands.size(), 1));
+  controller.Measure("it gets its partitions back", ElectLeadersCommand{});
+}
+
+int Main(const std::vector<std::string>& arguments) {
+  const auto number = [&arguments](size_t at, int32_t otherwise) {
+    return at < arguments.size() ? ParseNumber<int32_t>(arguments[at]).value_or(0) : otherwise;
+  };
+  const int32_t partitions = number(0, 100'000);
+  const int32_t brokers = number(1, kBrokers);
+  const int32_t per_topic = number(2, 1'000);
+  if (arguments.size() > 3 || partitions < 1'000 || brokers < kFactor || per_topic < 1 ||
+      per_topic > kPartitionsPerTopicMax) {
+    std::fprintf(stderr,
+                 "Usage: metadata_bench [PARTITIONS [BROKERS [PARTITIONS_PER_TOPIC]]]\n"
+                 "Use at least 1000 partitions and %d brokers, and 1 to %d partitions per topic.\n",
+                 kFactor, kPartitionsPerTopicMax);
+    return 2;
+  }
+  if (arguments.size() > 1) {
+    TableOfCluster(partitions, brokers, per_topic);
+    return 0;
+  }
+  const int32_t topics = std::max(10, (partitions - 1) / kPartitionsPerTopicMax + 1);
+  Table(topics, partitions / topics);
   Table(partitions / 10, 10);
   TableOfPlacement();
   return 0;
@@ -298,5 +421,5 @@ int Main(int32_t partitions) {
 }  // namespace catamaran::metadata
 
 int main(int argc, char** argv) {
-  return catamaran::metadata::Main(argc > 1 ? std::atoi(argv[1]) : 100'000);
+  return catamaran::metadata::Main(std::vector<std::string>(argv + 1, argv + argc));
 }
