@@ -5,16 +5,9 @@
 
 namespace catamaran::broker {
 
-int64_t CountBehind(const metadata::MetadataImage& image, BrokerId broker) {
-  int64_t behind = 0;
-  for (const auto& [name, topic] : image.topics()) {
-    for (const metadata::PartitionState& partition : topic->partitions) {
-      const bool led = partition.leader != kNoBroker;
-      const bool held = metadata::Holds(partition.replicas, broker);
-      behind += led && held && !metadata::Holds(partition.in_sync_replicas, broker) ? 1 : 0;
-    }
-  }
-  return behind;
+bool IsBehind(const metadata::PartitionState& partition, BrokerId broker) {
+  return partition.leader != kNoBroker && metadata::Holds(partition.replicas, broker) &&
+         !metadata::Holds(partition.in_sync_replicas, broker);
 }
 
 void InSyncGate::OnImage(int64_t behind) {

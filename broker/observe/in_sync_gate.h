@@ -12,8 +12,8 @@
 
 namespace catamaran::broker {
 
-// The number of partitions with a leader whose replica on `broker` isn't in sync.
-int64_t CountBehind(const metadata::MetadataImage& image, BrokerId broker);
+// Whether the partition has a leader, and a replica on `broker` that isn't in sync.
+bool IsBehind(const metadata::PartitionState& partition, BrokerId broker);
 
 // Once passed, it stays passed: if a replica falls behind later, that's no reason to redirect
 // clients to another broker.
@@ -22,8 +22,8 @@ class InSyncGate {
   // `timeout` 0: doesn't wait.
   InSyncGate(Clock* clock, Duration timeout) : clock_(clock), timeout_(timeout) {}
 
-  // Call it with CountBehind() of an image that shows this run of the broker as unfenced. One
-  // thread.
+  // Call it with the number of partitions for which IsBehind() is true, in an image that shows this
+  // run of the broker as unfenced. One thread.
   void OnImage(int64_t behind);
 
   // Any thread.

@@ -23,10 +23,10 @@
 #include "broker/observe/fencing_log.h"
 #include "broker/observe/in_sync_gate.h"
 #include "broker/observe/leadership_log.h"
-#include "broker/observe/led_partitions.h"
 #include "broker/observe/metrics_export.h"
 #include "broker/observe/metrics_login.h"
 #include "broker/observe/old_broker_log.h"
+#include "broker/observe/partition_count.h"
 #include "broker/observe/partition_metrics.h"
 #include "broker/observe/probes.h"
 #include "broker/observe/process_gauges.h"
@@ -370,7 +370,10 @@ void BrokerProcessImpl::WatchImage() {
   security_.KeepConfirming(&broker_->metadata(), metadata_executor_.get());
   live_settings_ =
       MakeLiveSettings(broker_->self(), config_, &broker_->node().replicas(), admission_.get());
-  auto count = [this, self = broker_->self(), led = LedPartitions(broker_->self())](
+  const BrokerId self = broker_->self();
+  PartitionCount led([self](const auto& partition) { return partition.leader == self; });
+  PartitionCount behind([self](const auto& partition) { return IsBehind(partition, self); });
+  auto count = [this, led, behind](
                    const metadata::ImageRef& image,
                    const std::shared_ptr<const metadata::MetadataDelta>& delta) mutable {
     live_settings_->OnImage(*image);
@@ -378,9 +381,8 @@ void BrokerProcessImpl::WatchImage() {
       if (broker.fenced && !broker.stopped_cleanly) remote_calls_->CancelCallsTo(broker.id);
     }
     counters_.Change(Gauge::kPartitions, led.Apply(*delta));
-    if (!in_sync_.passed() && broker_->IsUnfencedIn(*image)) {
-      in_sync_.OnImage(CountBehind(*image, self));
-    }
+    behind.Apply(*delta);
+    if (!in_sync_.passed() && broker_->IsUnfencedIn(*image)) in_sync_.OnImage(behind.count());
   };
   broker_->metadata().Subscribe(metadata_executor_.get(), std::move(count));
 }

@@ -1,5 +1,6 @@
 #include "broker/observe/in_sync_gate.h"
 
+#include "broker/observe/partition_count.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/broker/image_fixture.h"
@@ -13,6 +14,10 @@ constexpr Duration kTimeout = std::chrono::seconds(60);
 class InSyncGateTest : public ImageTest {
  protected:
   void Pass(Duration time) { world_.RunFor(time); }
+  int64_t CountBehind(int32_t id) const {
+    PartitionCount behind([id](const auto& state) { return IsBehind(state, BrokerId(id)); });
+    return behind.Apply(*metadata::DiffImages(metadata::MetadataImage(), *image_));
+  }
 
   sim::World world_{1};
   sim::SimClock clock_{world_, Duration(0), TimestampMs(0)};
@@ -52,16 +57,16 @@ TEST_F(InSyncGateTest, CountsWhatMayComeBackIntoSync) {
   Brokers(3);
   Topic("cars", 3, {1, 2, 3}, "1");
   Topic("lonely", 2, {2}, "1");
-  EXPECT_EQ(CountBehind(*image_, BrokerId(2)), 0);
+  EXPECT_EQ(CountBehind(2), 0);
   Fence(2);
   ComeBack(2);
   // Nobody else holds what is lonely: it leads that again, and nothing can be behind it.
-  EXPECT_EQ(CountBehind(*image_, BrokerId(2)), 3);
-  EXPECT_EQ(CountBehind(*image_, BrokerId(3)), 0);
+  EXPECT_EQ(CountBehind(2), 3);
+  EXPECT_EQ(CountBehind(3), 0);
   // With no leader there's nobody to copy from, and nothing to wait for.
   Fence(1);
   Fence(3);
-  EXPECT_EQ(CountBehind(*image_, BrokerId(2)), 0);
+  EXPECT_EQ(CountBehind(2), 0);
 }
 
 }  // namespace

@@ -12,6 +12,7 @@
 #include "gtest/gtest.h"
 #include "metadata/image/broker_list.h"
 #include "metadata/image/chunked_list.h"
+#include "metadata/image/list_changes.h"
 #include "metadata/image/topic_index.h"
 
 namespace catamaran::metadata {
@@ -135,6 +136,36 @@ TEST(ChunkedList, AChangeSharesTheOtherChunks) {
   back.Mutable(5) = "5";
   back.Mutable(6) = "6";
   EXPECT_TRUE(before == again) << "equal by elements";
+}
+
+struct CountsComparisons {
+  int value = 0;
+  int* comparisons = nullptr;
+  bool operator==(const CountsComparisons& other) const {
+    ++*comparisons;
+    return value == other.value;
+  }
+};
+
+TEST(ChunkedList, FindsChangesWithoutReadingSharedChunks) {
+  using Counting = ChunkedList<CountsComparisons, 4>;
+  int comparisons = 0;
+  Counting before;
+  Counting::Editor fill(&before);
+  for (int i = 0; i < 102; ++i) fill.PushBack({i, &comparisons});
+  fill.Finish();
+  EXPECT_EQ(ChangedIndexes(Counting(), before).size(), 102u);
+  EXPECT_TRUE(ChangedIndexes(before, before).empty());
+  EXPECT_EQ(comparisons, 0);
+
+  Counting after = before;
+  Counting::Editor editor(&after);
+  editor.Mutable(7).value = -1;
+  editor.Mutable(40).value = 40;
+  for (int i = 102; i < 105; ++i) editor.PushBack({i, &comparisons});
+  editor.Finish();
+  EXPECT_EQ(ChangedIndexes(before, after), (std::vector<size_t>{7, 102, 103, 104}));
+  EXPECT_EQ(comparisons, 4 + 4 + 2) << "the three chunks that were copied";
 }
 
 struct Named {
