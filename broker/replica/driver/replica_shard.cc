@@ -11,6 +11,7 @@
 #include "base/periodic.h"
 #include "broker/clocks/clock_watch.h"
 #include "metadata/image/kafka_settings.h"
+#include "metadata/image/list_changes.h"
 #include "metadata/image/transactions_topic.h"
 
 namespace catamaran::broker {
@@ -183,12 +184,8 @@ absl::StatusOr<ReplicaShard::ReplicaRef> ReplicaShard::FindOrCreate(TopicPartiti
 // Closes and removes the log of an older topic with the same name. This shard might not have
 // received the older topic's deletion yet.
 void ReplicaShard::CloseFormer(const CatalogTopic& topic, TopicPartitionId partition) {
-  const std::string directory = PartitionName(topic.topic->name, partition.partition);
-  const auto it = std::find_if(replicas_.begin(), replicas_.end(), [&](const auto& entry) {
-    return entry.first.partition == partition.partition &&
-           entry.second->core.identity().directory == directory;
-  });
-  if (it == replicas_.end()) return;
+  const auto it = by_directory_.find(PartitionName(topic.topic->name, partition.partition));
+  if (it == by_directory_.end()) return;
   CloseReplica(it->second, /*remove=*/true,
                MakeError(Reason::kUnknownTopic,
                          absl::StrCat("Topic '", topic.topic->name,
@@ -208,6 +205,7 @@ ReplicaShard::ReplicaRef ReplicaShard::Create(const CatalogTopic& topic, Partiti
   replica->key = ShardKey(topic.topic->name, partition);
   bool inserted = replicas_.emplace(id, replica).second;
   CATAMARAN_CHECK(inserted, replica->core.identity().directory);
+  by_directory_[replica->core.identity().directory] = replica;
   maintenance_.Add(replica);
   replica->core.SetPartition(state, catalog_->AddressOf(state.leader), Now());
   return replica;
@@ -332,12 +330,10 @@ void ReplicaShard::ApplyTopic(const CatalogTopic& topic) {
   const metadata::TopicState& now = *topic.topic;
   metadata::TopicRef& applied = applied_[now.id];
   const bool same_settings = applied != nullptr && applied->version == now.version;
-  for (size_t i = 0; i < now.partitions.size(); ++i) {
+  const metadata::ChunkedList<metadata::PartitionState> none;
+  const auto& current = same_settings ? applied->partitions : none;
+  for (size_t i : metadata::ChangedIndexes(current, now.partitions)) {
     const metadata::PartitionState& state = now.partitions[i];
-    if (same_settings && i < applied->partitions.size() &&
-        applied->partitions[i].partition_epoch == state.partition_epoch) {
-      continue;
-    }
     const PartitionIndex index(static_cast<int32_t>(i));
     const auto it = replicas_.find({now.id, index});
     if (!metadata::Holds(state.replicas, catalog_->self())) {
@@ -363,6 +359,7 @@ void ReplicaShard::MaybeOpen(const CatalogTopic& topic, PartitionIndex index) {
   const bool there = directories_ != nullptr &&
                      std::binary_search(directories_->begin(), directories_->end(), directory);
   if (!there && state.replicas.size() < 2) return;
+  CloseFormer(topic, {topic.topic->id, index});
   const ReplicaRef replica = Create(topic, index);
   if (there) {
     replica->opening_at_start = true;
@@ -403,6 +400,7 @@ void ReplicaShard::CloseReplica(ReplicaRef replica, bool remove, const absl::Sta
   const storage::LogIdentity& identity = replica->core.identity();
   closing_.try_emplace(identity.directory, Closing{replica, nullptr});
   replicas_.erase(identity.partition);
+  by_directory_.erase(identity.directory);
   maintenance_.Remove(*replica);
   replica->core.Close(remove, reason);
   // An older log of this directory is still closing. This replica was waiting for that, and is
@@ -536,6 +534,7 @@ void ReplicaShard::ForEachReplica(const std::function<void(const ReplicaCore&)>&
 }
 
 void ReplicaShard::CheckInvariants() const {
+  CATAMARAN_CHECK(by_directory_.size() == replicas_.size(), "a directory has one replica");
   for (const auto& [id, replica] : replicas_) {
     replica->core.CheckInvariants();
     CATAMARAN_CHECK(id == replica->core.identity().partition, replica->core.identity().directory);

@@ -177,6 +177,7 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
 
   // The current and future replicas. Ordered, so that the simulation is deterministic.
   std::map<TopicPartitionId, ReplicaRef> replicas_;
+  std::map<std::string, ReplicaRef> by_directory_;  // Invariant: the same replicas
   // Those with an open transaction, and those that had one since the last listing.
   std::set<TopicPartitionId> with_transactions_;
   // Directories whose log is being closed or deleted: by which replica (null: it was never opened),

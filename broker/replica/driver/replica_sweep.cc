@@ -3,7 +3,6 @@
 // removed. All others are kept.
 #include <algorithm>
 #include <optional>
-#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -61,11 +60,9 @@ absl::Status MoveAside(FileSystem& fs, const std::string& directory) {
 }
 
 void ReplicaShard::SweepDirectories(const metadata::ImageRef& image) {
-  std::set<std::string> opened;
-  for (const auto& [id, replica] : replicas_) opened.insert(replica->core.identity().directory);
   for (const std::string& directory : *directories_) {
     const auto [topic, partition] = NamedAfter(directory);
-    if (!slot_.Owns(ShardKey(topic, partition)) || opened.contains(directory)) continue;
+    if (!slot_.Owns(ShardKey(topic, partition)) || by_directory_.contains(directory)) continue;
     Sweep(directory, image);
   }
 }
