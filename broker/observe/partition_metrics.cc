@@ -1,10 +1,12 @@
 #include "broker/observe/partition_metrics.h"
 
 #include <algorithm>
+#include <array>
 #include <memory>
 #include <string>
 #include <utility>
 
+#include "absl/container/inlined_vector.h"
 #include "base/mutex.h"
 #include "broker/replica/driver/replica_shard.h"
 #include "broker/runtime/latch.h"
@@ -47,31 +49,47 @@ std::vector<MetricTable> EmptyTables() {
   return tables;
 }
 
-// The metrics of one replica. Runs on its shard.
-void AddReplica(const ReplicaCore& core, std::vector<MetricTable>* tables) {
-  if (core.log() == nullptr) return;
-  const std::string& directory = core.identity().directory;  // "<topic>-<partition>"
-  const size_t dash = directory.rfind('-');
-  const std::vector<std::pair<std::string, std::string>> labels = {
-      {"topic", directory.substr(0, dash)}, {"partition", directory.substr(dash + 1)}};
-  const auto add = [&](Table table, int64_t value) {
-    (*tables)[table].series.push_back({labels, static_cast<double>(value)});
-  };
+// The numbers of one replica. Its shard only copies them, since labels take many allocations, and
+// the shard serves no client meanwhile.
+struct ReplicaSample {
+  std::string directory;                  // "<topic>-<partition>"
+  std::array<int64_t, kLag> values = {};  // by Table
+  absl::InlinedVector<std::pair<BrokerId, int64_t>, 2> lags;
+};
+
+ReplicaSample SampleOf(const ReplicaCore& core) {
+  ReplicaSample sample;
+  sample.directory = core.identity().directory;
   const PartitionView view = core.view();
-  add(kLogStart, view.log_start.value());
-  add(kHighWatermark, view.high_watermark.value());
-  add(kLogEnd, view.log_end.value());
-  add(kProduced, core.produced_records());
-  add(kBytes, core.log()->stats().size_bytes);
-  add(kLeads, core.leading() ? 1 : 0);
-  if (!core.leading()) return;
-  add(kInSync, static_cast<int64_t>(core.in_sync().committed().in_sync_replicas.size()));
+  sample.values[kLogStart] = view.log_start.value();
+  sample.values[kHighWatermark] = view.high_watermark.value();
+  sample.values[kLogEnd] = view.log_end.value();
+  sample.values[kProduced] = core.produced_records();
+  sample.values[kBytes] = core.log()->stats().size_bytes;
+  if (!core.leading()) return sample;
+  sample.values[kLeads] = 1;
+  sample.values[kInSync] = static_cast<int64_t>(core.in_sync().committed().in_sync_replicas.size());
   for (const FollowerState& follower : core.in_sync().followers()) {
     if (follower.written_end.value() < 0) continue;  // it isn't copying, so its lag is unknown
     const int64_t lag = std::max<int64_t>(0, view.log_end.value() - follower.written_end.value());
+    sample.lags.emplace_back(follower.broker, lag);
+  }
+  return sample;
+}
+
+void AddSeries(const ReplicaSample& sample, std::vector<MetricTable>* tables) {
+  const size_t dash = sample.directory.rfind('-');
+  const std::vector<std::pair<std::string, std::string>> labels = {
+      {"topic", sample.directory.substr(0, dash)},
+      {"partition", sample.directory.substr(dash + 1)}};
+  for (size_t table = 0; table < sample.values.size(); ++table) {
+    if (table == kInSync && sample.values[kLeads] == 0) continue;
+    (*tables)[table].series.push_back({labels, static_cast<double>(sample.values[table])});
+  }
+  for (const auto& [follower, lag] : sample.lags) {
     MetricTable::Series& series = (*tables)[kLag].series.emplace_back();
     series.labels = labels;
-    series.labels.emplace_back("follower", std::to_string(follower.broker.value()));
+    series.labels.emplace_back("follower", std::to_string(follower.value()));
     series.value = static_cast<double>(lag);
   }
 }
@@ -80,7 +98,7 @@ void AddReplica(const ReplicaCore& core, std::vector<MetricTable>* tables) {
 struct Told {
   Latch ready;
   Mutex mu;
-  std::vector<MetricTable> tables ABSL_GUARDED_BY(mu);
+  std::vector<ReplicaSample> samples ABSL_GUARDED_BY(mu);
 };
 
 }  // namespace
@@ -90,11 +108,13 @@ std::vector<MetricTable> PartitionMetrics(const ReplicaManager& replicas) {
   for (const std::shared_ptr<ReplicaShard>& shard : replicas.shards()) {
     const std::shared_ptr<Told>& told = all.emplace_back(std::make_shared<Told>());
     shard->executor()->Post([shard, told] {
-      std::vector<MetricTable> tables = EmptyTables();
-      shard->ForEachReplica([&tables](const ReplicaCore& core) { AddReplica(core, &tables); });
+      std::vector<ReplicaSample> samples;
+      shard->ForEachReplica([&samples](const ReplicaCore& core) {
+        if (core.log() != nullptr) samples.push_back(SampleOf(core));
+      });
       {
         MutexLock lock(&told->mu);
-        told->tables = std::move(tables);
+        told->samples = std::move(samples);
       }
       told->ready.Set();
     });
@@ -104,11 +124,7 @@ std::vector<MetricTable> PartitionMetrics(const ReplicaManager& replicas) {
   for (const std::shared_ptr<Told>& told : all) {
     if (!told->ready.WaitUntil(deadline).ok()) continue;
     MutexLock lock(&told->mu);
-    for (size_t i = 0; i < merged.size(); ++i) {
-      std::vector<MetricTable::Series>& from = told->tables[i].series;
-      merged[i].series.insert(merged[i].series.end(), std::make_move_iterator(from.begin()),
-                              std::make_move_iterator(from.end()));
-    }
+    for (const ReplicaSample& sample : told->samples) AddSeries(sample, &merged);
   }
   return merged;
 }
