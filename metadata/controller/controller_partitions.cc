@@ -108,6 +108,8 @@ void MaybeSetMinInSync(const TopicState& topic, size_t index, const PartitionSta
       before.move && !after.move && after.replicas.size() > before.move->origin.size();
   if (!grew || NeedsMinInSync(topic.configs, before.move->origin.size(), image, limits)) return;
   size_t smallest = after.replicas.size();
+  // Before the loop, which would otherwise read the whole topic for each of its partitions.
+  if (!NeedsMinInSync(topic.configs, smallest, image, limits)) return;
   for (size_t i = 0; i < topic.partitions.size(); ++i) {
     if (i != index) smallest = std::min(smallest, SettledReplicas(topic.partitions[i]).size());
   }
