@@ -81,6 +81,12 @@ def memory_mib(process: int) -> float:
     return int(re.findall(r"^VmRSS:\s+(\d+) kB", status, re.MULTILINE)[0]) / 1024
 
 
+def bytes_read_from_disk(processes: list[int]) -> int:
+    """What running processes have read that wasn't in the page cache."""
+    texts = (pathlib.Path(f"/proc/{process}/io").read_text() for process in processes)
+    return sum(int(re.findall(r"^read_bytes: (\d+)", text, re.MULTILINE)[0]) for text in texts)
+
+
 def available_memory() -> int:
     """Bytes that programs and the page cache can still take."""
     text = pathlib.Path("/proc/meminfo").read_text()

@@ -145,7 +145,7 @@ def measure(options, system, rows, directory):
     return version, results
 
 
-def shown(value):
+def shown(value: float) -> str:
     """Three significant digits."""
     return f"{float(f'{value:.3g}'):,.0f}" if value >= 100 else f"{value:.3g}"
 

@@ -1,14 +1,18 @@
 """Runs Catamaran and Apache Kafka, each with its own benchmark programs."""
 
 import abc
+import contextlib
 import dataclasses
 import json
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import time
+from collections.abc import Iterator
+from typing import TypeVar
 
 import machine
 
@@ -55,11 +59,12 @@ class System(abc.ABC):
         self.directory = directory
         self.version = ""
         self.addresses = ""
+        self.kafka_addresses = ""  # for Kafka's protocol
         self.brokers: list[int] = []  # process ids
 
     @abc.abstractmethod
     def start(self) -> None:
-        """Returns when all brokers are ready, and sets version, addresses and brokers."""
+        """Returns when all brokers are ready, and sets the version, the addresses and the brokers."""
 
     @abc.abstractmethod
     def stop(self) -> None:
@@ -82,6 +87,19 @@ class System(abc.ABC):
         """Reads from the first record on. Returns records per second."""
 
 
+AnySystem = TypeVar("AnySystem", bound=System)
+
+
+@contextlib.contextmanager
+def running(system: AnySystem) -> Iterator[AnySystem]:
+    try:
+        system.start()
+        yield system
+    finally:
+        system.stop()
+        shutil.rmtree(system.directory, ignore_errors=True)
+
+
 class Catamaran(System):
     name = "Catamaran"
 
@@ -101,6 +119,7 @@ class Catamaran(System):
         self.cluster.start()
         self.brokers = [broker.process.pid for broker in self.cluster.brokers]
         self.addresses = self.cluster.addresses
+        self.kafka_addresses = ",".join(broker.kafka for broker in self.cluster.brokers if broker.kafka)
 
     def stop(self) -> None:
         if self.cluster is not None:
@@ -166,7 +185,7 @@ class Kafka(System):
         if not file.exists():
             return False
         rows = [line.split() for line in file.read_text().splitlines()]
-        self.addresses = ",".join(address for address, _ in rows)
+        self.addresses = self.kafka_addresses = ",".join(address for address, _ in rows)
         self.brokers = [int(process) for _, process in rows]
         return True
 

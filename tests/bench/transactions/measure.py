@@ -38,7 +38,6 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterator, Mapping
-from typing import TypeVar
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path += [str(HERE.parent / "kafka"), str(HERE.parents[1] / "harness")]
@@ -69,7 +68,6 @@ LEFT_BYTES_MAX = 64 << 20
 
 Run = Callable[[], float]
 Words = Mapping[str, object]
-AnySystem = TypeVar("AnySystem", bound=systems.System)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -106,16 +104,6 @@ def java_client(command: list[str]) -> Iterator[Callable[[Words], float]]:
             yield run
         finally:
             process.kill()
-
-
-@contextlib.contextmanager
-def running(system: AnySystem) -> Iterator[AnySystem]:
-    try:
-        system.start()
-        yield system
-    finally:
-        system.stop()
-        shutil.rmtree(system.directory, ignore_errors=True)
 
 
 class Benchmark:
@@ -223,15 +211,16 @@ class Benchmark:
         """A cluster of the build that this option names. The command line is always that of --build."""
         broker = f"{getattr(self.options, option)}/broker/catamarand"
         program = f"{self.options.build}/client/cli/catamaran"
-        with running(systems.Catamaran(SHAPE, self.directory / option, broker, program, kafka=True)) as system:
+        system = systems.Catamaran(SHAPE, self.directory / option, broker, program, kafka=True)
+        with systems.running(system):
             self.versions.add(f"{system.name} {system.version}")
             yield system
 
     @contextlib.contextmanager
     def apache_kafka(self, name: str, settings: Words) -> Iterator[systems.Kafka]:
         """Each cluster has its own ports, since the brokers of the previous one might still be ending."""
-        port = next(self.kafka_ports)
-        with running(systems.Kafka(SHAPE, self.directory / name, port, settings=as_line(settings))) as system:
+        system = systems.Kafka(SHAPE, self.directory / name, next(self.kafka_ports), settings=as_line(settings))
+        with systems.running(system):
             self.versions.add(f"{system.name} {system.version}")
             yield system
 
@@ -240,13 +229,9 @@ class Benchmark:
         return java_client([systems.KAFKA, "run", f"{HERE}/KafkaLoad.java"])
 
     def kafka_run(self, client: Callable[[Words], float], system: systems.System, words: Words) -> Run:
-        addresses = system.addresses
-        if isinstance(system, systems.Catamaran) and system.cluster:
-            addresses = ",".join(broker.kafka for broker in system.cluster.brokers)
-
         def run() -> float:
             with self.leaving_no_data():
-                return client({"producer.bootstrap.servers": addresses, "seconds": self.options.seconds,
+                return client({"producer.bootstrap.servers": system.kafka_addresses, "seconds": self.options.seconds,
                                "topic.min.insync.replicas": SHAPE.min_in_sync, **words})
 
         return run
