@@ -14,7 +14,6 @@
 namespace catamaran::cluster {
 namespace {
 
-constexpr int64_t kImageBytes = int64_t{2} << 30;  // sparse
 constexpr int64_t kBlockBytes = 4'096;
 constexpr Duration kStopPatience = std::chrono::seconds(30);
 
@@ -44,12 +43,12 @@ absl::Status Disks::Mount(int node) {
   return RunCommand({"mount", "-t", "ext4", "-o", "loop", Image(node), Mountpoint(node)});
 }
 
-absl::StatusOr<std::unique_ptr<Disks>> Disks::Make(BrokerGroup* group) {
+absl::StatusOr<std::unique_ptr<Disks>> Disks::Make(BrokerGroup* group, int64_t bytes) {
   std::unique_ptr<Disks> disks(new Disks(group));
   for (int node = 1; node <= group->size(); ++node) {
     std::filesystem::create_directory(disks->Mountpoint(node));
     std::ofstream(disks->Image(node)).close();
-    std::filesystem::resize_file(disks->Image(node), kImageBytes);
+    std::filesystem::resize_file(disks->Image(node), static_cast<uintmax_t>(bytes));
     // No blocks for root alone: the broker is root here.
     absl::Status made = RunCommand({"mkfs.ext4", "-q", "-F", "-m", "0", disks->Image(node)});
     if (made.ok()) made = disks->Mount(node);

@@ -2,6 +2,7 @@
 // lies, so that it can fill up, and lose what wasn't synced. Needs root and loop devices.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
@@ -15,8 +16,9 @@ namespace catamaran::cluster {
 // Kills the brokers and unmounts when destroyed, which must be before the group's end.
 class Disks {
  public:
-  // Before the first Spawn.
-  static absl::StatusOr<std::unique_ptr<Disks>> Make(BrokerGroup* group);
+  // Before the first Spawn. An image is sparse: only what is written takes space, and time when the
+  // power is cut.
+  static absl::StatusOr<std::unique_ptr<Disks>> Make(BrokerGroup* group, int64_t bytes);
   ~Disks();
 
   // Another program takes all but `left` bytes of the node's disk, and gives them back.

@@ -3,7 +3,14 @@
 // or out of order, and nothing that was read may change. Transactions move money between accounts
 // meanwhile (transfers.h).
 //
-//   cluster_faults fault_storm CATAMARAND [--minutes=N] [--rate=N] [--seed=N] [broker flags ...]
+//   cluster_faults fault_storm CATAMARAND [flags ...] [broker flags ...]
+//
+//   --minutes=N           of faults: 1
+//   --partitions=N        of the producers' topic. Each producer writes to all of them in turn: 4
+//   --rate=N              records per second of each producer: 200, or one for each partition
+//   --power-cuts=PERCENT  so many of the faults are power cuts, half of them of all machines. The
+//                         others are of any kind: 0
+//   --seed=N              1
 //
 // One fault after the other, drawn by the seed; after each all replicas must come into sync again
 // by themselves. A broker that ended because of a fault is started again, as a supervisor would.
@@ -41,14 +48,50 @@ using std::chrono::seconds;
 
 constexpr int kNodes = 4;
 constexpr int kWriters = 2;
+// Each producer writes to each partition at least this often.
+constexpr int kVisitSecondsMax = 10;
+
+using Writers = std::vector<std::unique_ptr<Writer>>;
+
+struct Plan {
+  int minutes = 0;
+  int32_t partitions = 0;
+  int rate = 0;
+  int power_cuts_percent = 0;
+  int seed = 0;
+};
+
+Plan TakePlan(Arguments& arguments) {
+  Plan plan;
+  plan.minutes = arguments.TakeNumber("minutes", 1);
+  plan.partitions = arguments.TakeNumber("partitions", kPartitions, 1);
+  plan.rate = arguments.TakeNumber("rate", std::max(200, plan.partitions),
+                                   1 + (plan.partitions - 1) / kVisitSecondsMax);
+  plan.power_cuts_percent = arguments.TakeNumber("power-cuts", 0, 0, 100);
+  plan.seed = arguments.TakeNumber("seed", 1);
+  return plan;
+}
+
+// A disk is full only when a fault fills it, even if its broker has every partition and each record
+// is a batch of its own. mkfs.ext4 makes an inode for each 16 KiB.
+int64_t DiskBytes(const Plan& plan) {
+  constexpr int64_t kBaseBytes = int64_t{2} << 30;
+  constexpr int64_t kPartitionBytes = 256 << 10;
+  constexpr int64_t kRecordBytes = 256;
+  const int64_t records = int64_t{plan.minutes} * 60 * plan.rate * kWriters;
+  return kBaseBytes + plan.partitions * kPartitionBytes + records * kRecordBytes;
+}
 
 class Storm {
  public:
-  Storm(BrokerGroup* group, Disks* disks, client::Admin* admin, uint64_t seed)
-      : group_(group), disks_(disks), admin_(admin), random_(seed) {}
+  Storm(BrokerGroup* group, Disks* disks, client::Admin* admin, const Plan& plan)
+      : group_(group),
+        disks_(disks),
+        admin_(admin),
+        plan_(plan),
+        random_(static_cast<uint64_t>(plan.seed)) {}
 
-  void Run(MonotonicTime end, const std::vector<std::unique_ptr<Writer>>& writers,
-           const Transfers& transfers);
+  void Run(MonotonicTime end, const Writers& writers, const Transfers& transfers);
   void Print(Duration took) const;
 
  private:
@@ -71,6 +114,7 @@ class Storm {
   void RestartInTurn();
   void Move();
 
+  const Fault& NextFault();
   int AnyNode() { return static_cast<int>(random_.Between(1, kNodes)); }
   // The leader of a partition, more often than not: there it hurts.
   int Victim();
@@ -81,10 +125,13 @@ class Storm {
   bool IsInSync() const { return AllInSync(*admin_) && AllInSync(*admin_, kAccounts); }
   // All brokers run, and all replicas are in sync.
   void AwaitRecovery(const char* fault);
+  // Waits until each partition has acknowledged another record, so that a fault finds all in use.
+  bool AwaitWrites(Writer& writer) const;
 
   BrokerGroup* const group_;
   Disks* const disks_;
   client::Admin* const admin_;
+  const Plan plan_;
   Random random_;
   int round_ = 0;
   std::map<std::string, std::vector<Duration>> silences_;  // by kind of fault
@@ -105,11 +152,20 @@ const Storm::Fault Storm::kFaults[] = {
     {"all partitions move to other brokers", &Storm::Move},
 };
 
+const Storm::Fault& Storm::NextFault() {
+  if (plan_.power_cuts_percent == 0 || random_.Between(1, 100) > plan_.power_cuts_percent) {
+    return kFaults[random_.Below(std::size(kFaults))];
+  }
+  const auto cut = random_.OneIn(2) ? &Storm::CutPower : &Storm::CutPowerOfAll;
+  return *std::find_if(std::begin(kFaults), std::end(kFaults),
+                       [&](const Fault& fault) { return fault.happen == cut; });
+}
+
 int Storm::Victim() {
   if (random_.OneIn(3)) return AnyNode();
   const auto topic = admin_->DescribeTopic(random_.OneIn(2) ? kTopic : kAccounts);
   if (!topic.ok()) return AnyNode();
-  const auto& partition = topic->partitions[random_.Below(kPartitions)];
+  const auto& partition = topic->partitions[random_.Below(topic->partitions.size())];
   return partition.leader == kNoBroker ? AnyNode() : partition.leader.value();
 }
 
@@ -203,7 +259,7 @@ void Storm::RestartInTurn() {
 }
 
 void Storm::Move() {
-  MoveAll(*admin_, kNodes, ++round_);
+  MoveAll(*admin_, kNodes, ++round_, kTopic, plan_.partitions);
   MoveAll(*admin_, kNodes, round_, kAccounts);
 }
 
@@ -219,10 +275,19 @@ void Storm::AwaitRecovery(const char* fault) {
   if (!recovered) Problem(absl::StrCat(fault, ": not all replicas come into sync again"));
 }
 
-void Storm::Run(MonotonicTime end, const std::vector<std::unique_ptr<Writer>>& writers,
-                const Transfers& transfers) {
+bool Storm::AwaitWrites(Writer& writer) const {
+  writer.ForgetTimes();
+  int32_t next = 0;
+  return Await([&] {
+    while (next < plan_.partitions && writer.AcknowledgedAfter(next, MonotonicTime())) ++next;
+    return next == plan_.partitions;
+  });
+}
+
+void Storm::Run(MonotonicTime end, const Writers& writers, const Transfers& transfers) {
   while (SystemClock().Now() < end && problems == 0) {
-    const Fault& fault = kFaults[random_.Below(std::size(kFaults))];
+    if (!AwaitWrites(*writers.front())) return Problem("some partition acknowledges nothing");
+    const Fault& fault = NextFault();
     for (const auto& writer : writers) writer->TakeLongestSilence();
     const MonotonicTime began = SystemClock().Now();
     (this->*fault.happen)();
@@ -270,14 +335,12 @@ void CheckReader(const Records& read, const Records& stored) {
 }  // namespace
 
 void Main(Arguments arguments) {
-  const int minutes = arguments.TakeNumber("minutes", 1);
-  const int rate = arguments.TakeNumber("rate", 200, 1);
-  const int seed = arguments.TakeNumber("seed", 1);
+  const Plan plan = TakePlan(arguments);
   if (!std::filesystem::exists("/dev/loop-control"))
     Skip("this test needs the right to use loop devices.");
   BrokerGroup group(arguments.binary, kNodes, arguments.flags, GroupNetwork::kNamespaces);
   if (problems > 0) return;
-  const auto disks = Disks::Make(&group);
+  const auto disks = Disks::Make(&group, DiskBytes(plan));
   if (!disks.ok()) return Problem(disks.status().ToString());
   group.AllowExits();
   group.RunUnder({"env", absl::StrCat("LD_PRELOAD=", FAILING_SYNC),
@@ -288,29 +351,31 @@ void Main(Arguments arguments) {
   const auto admin = client::Admin::Create(client);
   if (!admin.ok()) return Problem(admin.status().ToString());
   for (const char* topic : {kTopic, kAccounts}) {
+    const int32_t partitions = std::string_view(topic) == kTopic ? plan.partitions : kPartitions;
     const auto created = (*admin)->CreateTopic(
-        {.name = topic, .partition_count = kPartitions, .replication_factor = kReplicas});
-    if (!created.ok()) Problem(created.status().ToString());
+        {.name = topic, .partition_count = partitions, .replication_factor = kReplicas});
+    if (!created.ok()) return Problem(created.status().ToString());
   }
-  std::vector<std::unique_ptr<Writer>> writers;
+  Writers writers;
   for (int w = 0; w < kWriters; ++w) {
-    writers.push_back(std::make_unique<Writer>(group.addresses(), w, rate));
+    writers.push_back(
+        std::make_unique<Writer>(group.addresses(), w, plan.rate, /*padding=*/0, plan.partitions));
   }
-  LiveReader reader(group.addresses());
+  LiveReader reader(group.addresses(), kTopic, plan.partitions);
   Transfers transfers(group.addresses());
   // The internal topics get their replicas while all brokers run.
   if (!transfers.AwaitNext()) Problem("transfers don't begin");
-  Storm storm(&group, disks->get(), admin->get(), static_cast<uint64_t>(seed));
+  Storm storm(&group, disks->get(), admin->get(), plan);
   const MonotonicTime start = SystemClock().Now();
-  storm.Run(start + std::chrono::minutes(minutes), writers, transfers);
+  storm.Run(start + std::chrono::minutes(plan.minutes), writers, transfers);
   const Duration took = SystemClock().Now() - start;
   for (auto& writer : writers) writer->Finish();
-  const Records stored = ReadAll(group.addresses());
+  const Records stored = ReadAll(group.addresses(), kTopic, plan.partitions);
   Check(writers, stored);
   CheckReader(reader.Finish(), stored);
   transfers.Finish();
   storm.Print(took);
-  std::printf("seed %d\n", seed);
+  std::printf("%d partitions, seed %d\n", plan.partitions, plan.seed);
   for (int node = 1; node <= kNodes && problems > 0; ++node) {
     const std::string kept = absl::StrCat(group.directory(), "-", node, ".log");
     std::filesystem::copy_file(absl::StrCat(group.directory(), "/", node, ".log"), kept);

@@ -16,8 +16,11 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
+// Brokers copy only a few partitions at a time, so a move gets kPatience for each so many.
+constexpr int32_t kPartitionsMovedInPatience = 250;
+
 std::unique_ptr<client::Consumer> ReaderOfAll(const std::vector<std::string>& brokers,
-                                              const std::string& topic) {
+                                              const std::string& topic, int32_t partitions) {
   client::ClientOptions options;
   options.bootstrap = brokers;
   auto consumer = client::Consumer::Create(options, {});
@@ -26,7 +29,7 @@ std::unique_ptr<client::Consumer> ReaderOfAll(const std::vector<std::string>& br
     return nullptr;
   }
   std::vector<client::Consumer::Assignment> all;
-  for (int32_t p = 0; p < kPartitions; ++p) {
+  for (int32_t p = 0; p < partitions; ++p) {
     all.push_back({{topic, PartitionIndex(p)}, client::StartPosition::Earliest()});
   }
   if (!(*consumer)->Assign(all).ok()) Problem("Assign");
@@ -44,9 +47,10 @@ bool AllInSync(client::Admin& admin, const std::string& name) {
                                    });
 }
 
-void MoveAll(client::Admin& admin, int nodes, int round, const std::string& name) {
+void MoveAll(client::Admin& admin, int nodes, int round, const std::string& name,
+             int32_t partitions) {
   std::vector<client::PartitionAssignment> assignments;
-  for (int32_t p = 0; p < kPartitions; ++p) {
+  for (int32_t p = 0; p < partitions; ++p) {
     client::PartitionAssignment& assignment = assignments.emplace_back();
     assignment.partition = {name, PartitionIndex(p)};
     for (int i = 0; i < kReplicas; ++i) {
@@ -57,7 +61,7 @@ void MoveAll(client::Admin& admin, int nodes, int round, const std::string& name
   if (const auto moved = admin.ReassignPartitions(assignments); !moved.ok()) {
     return Problem(moved.status().ToString());
   }
-  const bool arrived = Await([&] {
+  const auto have_arrived = [&] {
     const auto topic = admin.DescribeTopic(name);
     return topic.ok() && std::all_of(topic->partitions.begin(), topic->partitions.end(),
                                      [&](const client::PartitionDescription& partition) {
@@ -66,16 +70,22 @@ void MoveAll(client::Admin& admin, int nodes, int round, const std::string& name
                                        return partition.target_replicas.empty() &&
                                               partition.replicas == assignments[p].replicas;
                                      });
-  });
-  if (!arrived) return Problem("the partitions don't arrive where they're to lie");
-  std::printf("%d partitions moved in %.0f ms\n", kPartitions,
+  };
+  if (!Await(have_arrived, kPatience * (1 + partitions / kPartitionsMovedInPatience))) {
+    return Problem("the partitions don't arrive where they're to lie");
+  }
+  std::printf("%d partitions moved in %.0f ms\n", partitions,
               Milliseconds(SystemClock().Now() - began));
 }
 
 // ---- writing ----
 
-Writer::Writer(const std::vector<std::string>& brokers, int index, int rate, int padding)
-    : index_(index), rate_(rate), padding_(static_cast<size_t>(padding), 'x') {
+Writer::Writer(const std::vector<std::string>& brokers, int index, int rate, int padding,
+               int32_t partitions)
+    : index_(index),
+      rate_(rate),
+      padding_(static_cast<size_t>(padding), 'x'),
+      partitions_(partitions) {
   client::ClientOptions options;
   options.bootstrap = brokers;
   auto producer = client::Producer::Create(options, {});
@@ -139,7 +149,7 @@ void Writer::Send(MonotonicTime intended) {
   if (!padding_.empty()) headers.push_back({"padding", padding_});
   const absl::Status status =
       producer_->Send({.topic = kTopic,
-                       .partition = PartitionIndex(static_cast<int32_t>(number % kPartitions)),
+                       .partition = PartitionIndex(static_cast<int32_t>(number % partitions_)),
                        .value = value,
                        .headers = headers},
                       [this, number, intended](const absl::StatusOr<client::Delivery>& delivery) {
@@ -186,9 +196,10 @@ void PrintLatencies(const char* when, const std::vector<Duration>& sorted) {
 
 // ---- reading ----
 
-Records ReadAll(const std::vector<std::string>& brokers, const std::string& topic) {
+Records ReadAll(const std::vector<std::string>& brokers, const std::string& topic,
+                int32_t partitions) {
   Records records;
-  const std::unique_ptr<client::Consumer> consumer = ReaderOfAll(brokers, topic);
+  const std::unique_ptr<client::Consumer> consumer = ReaderOfAll(brokers, topic, partitions);
   const MonotonicTime deadline = SystemClock().Now() + kPatience;
   while (consumer != nullptr && SystemClock().Now() < deadline) {
     const auto polled = consumer->Poll(milliseconds(200));
@@ -201,23 +212,23 @@ Records ReadAll(const std::vector<std::string>& brokers, const std::string& topi
     }
     const auto progress = consumer->ProgressOfAll();
     const auto at_end = [](const client::PartitionProgress& p) { return p.at_end; };
-    if (progress.size() == kPartitions && std::all_of(progress.begin(), progress.end(), at_end)) {
-      return records;
-    }
+    if (std::count_if(progress.begin(), progress.end(), at_end) == partitions) return records;
   }
   Problem("the log can't be read to its end");
   return records;
 }
 
-LiveReader::LiveReader(const std::vector<std::string>& brokers, const std::string& topic)
+LiveReader::LiveReader(const std::vector<std::string>& brokers, const std::string& topic,
+                       int32_t partitions)
     : executor_(MakeThreadExecutor("reader", SystemClock())) {
-  executor_->Post([this, brokers, topic] { Read(brokers, topic); });
+  executor_->Post([this, brokers, topic, partitions] { Read(brokers, topic, partitions); });
 }
 
 LiveReader::~LiveReader() { stopping_ = true; }
 
-void LiveReader::Read(const std::vector<std::string>& brokers, const std::string& topic) {
-  const std::unique_ptr<client::Consumer> consumer = ReaderOfAll(brokers, topic);
+void LiveReader::Read(const std::vector<std::string>& brokers, const std::string& topic,
+                      int32_t partitions) {
+  const std::unique_ptr<client::Consumer> consumer = ReaderOfAll(brokers, topic, partitions);
   std::map<int32_t, int64_t> next;
   while (consumer != nullptr && !stopping_) {
     const auto polled = consumer->Poll(milliseconds(100));

@@ -21,14 +21,15 @@
 namespace catamaran::cluster {
 
 inline constexpr int kReplicas = 3;
-inline constexpr int32_t kPartitions = 4;
+inline constexpr int32_t kPartitions = 4;  // unless a test names another number
 inline constexpr char kTopic[] = "kept";
 
 // Every partition of the topic has a leader and kReplicas replicas in sync.
 bool AllInSync(client::Admin& admin, const std::string& name = kTopic);
 // Gives every partition other replicas among `nodes` brokers, by `round`, and waits until they have
 // them.
-void MoveAll(client::Admin& admin, int nodes, int round, const std::string& name = kTopic);
+void MoveAll(client::Admin& admin, int nodes, int round, const std::string& name = kTopic,
+             int32_t partitions = kPartitions);
 
 struct Place {
   int32_t partition = 0;
@@ -40,7 +41,8 @@ struct Place {
 // in a header make them larger. What it gives out without a lock is to be read after Finish.
 class Writer {
  public:
-  Writer(const std::vector<std::string>& brokers, int index, int rate, int padding = 0);
+  Writer(const std::vector<std::string>& brokers, int index, int rate, int padding = 0,
+         int32_t partitions = kPartitions);
 
   // Since when partition `p` acknowledges again after `since`; nullopt: not yet.
   std::optional<MonotonicTime> AcknowledgedAfter(int32_t p, MonotonicTime since) const;
@@ -68,6 +70,7 @@ class Writer {
   const int index_;
   const int rate_;
   const std::string padding_;
+  const int32_t partitions_;
   std::unique_ptr<client::Producer> producer_;
   std::atomic<bool> stopping_{false};
   int64_t next_ = 0;
@@ -89,18 +92,20 @@ void PrintLatencies(const char* when, const std::vector<Duration>& sorted);
 
 using Records = std::map<Place, std::string>;
 // All that is in the log now, from its start to its end.
-Records ReadAll(const std::vector<std::string>& brokers, const std::string& topic = kTopic);
+Records ReadAll(const std::vector<std::string>& brokers, const std::string& topic = kTopic,
+                int32_t partitions = kPartitions);
 
 // Reads all the time: what was read once may never be another, and nothing is passed over.
 class LiveReader {
  public:
-  explicit LiveReader(const std::vector<std::string>& brokers, const std::string& topic = kTopic);
+  explicit LiveReader(const std::vector<std::string>& brokers, const std::string& topic = kTopic,
+                      int32_t partitions = kPartitions);
   ~LiveReader();
   // Ends the reading; everything that it has read.
   Records Finish();
 
  private:
-  void Read(const std::vector<std::string>& brokers, const std::string& topic);
+  void Read(const std::vector<std::string>& brokers, const std::string& topic, int32_t partitions);
 
   std::atomic<bool> stopping_{false};
   Records records_;

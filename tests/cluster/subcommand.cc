@@ -9,13 +9,15 @@
 
 namespace catamaran::cluster {
 
-int Arguments::TakeNumber(const std::string& name, int otherwise, int least) {
+int Arguments::TakeNumber(const std::string& name, int otherwise, int least, int most) {
   const std::string start = "--" + name + "=";
   int number = otherwise;
   std::erase_if(flags, [&](const std::string& flag) {
     if (!flag.starts_with(start)) return false;
-    if (absl::SimpleAtoi(flag.substr(start.size()), &number) && number >= least) return true;
-    std::fprintf(stderr, "%s isn't valid: use a number of at least %d\n", flag.c_str(), least);
+    if (absl::SimpleAtoi(flag.substr(start.size()), &number) && number >= least && number <= most) {
+      return true;
+    }
+    std::fprintf(stderr, "%s isn't valid: use a number from %d to %d\n", flag.c_str(), least, most);
     std::exit(2);
   });
   return number;

@@ -1,14 +1,16 @@
 // The command line of the programs of this folder: PROGRAM SUBCOMMAND CATAMARAND [flags ...]
 #pragma once
 
+#include <limits>
 #include <string>
 #include <vector>
 
 namespace catamaran::cluster {
 
 struct Arguments {
-  // Removes --name=N from the flags. Ends the program unless N is a number of at least `least`.
-  int TakeNumber(const std::string& name, int otherwise, int least = 0);
+  // Removes --name=N from the flags. Ends the program unless N is from `least` to `most`.
+  int TakeNumber(const std::string& name, int otherwise, int least = 0,
+                 int most = std::numeric_limits<int>::max());
   // Removes --name from the flags.
   bool TakeSwitch(const std::string& name);
 
