@@ -6,14 +6,14 @@ void CachePool::SetCapacity(size_t capacity) {
   std::vector<std::shared_ptr<void>> evicted;
   MutexLock lock(&mu_);
   capacity_ = capacity;
-  EvictLocked(&evicted);
+  EvictLocked(0, &evicted);
 }
 
 void CachePool::EvictAll() {
   std::vector<std::shared_ptr<void>> evicted;
   MutexLock lock(&mu_);
   const size_t capacity = std::exchange(capacity_, 0);
-  EvictLocked(&evicted);
+  EvictLocked(0, &evicted);
   capacity_ = capacity;
 }
 
@@ -27,51 +27,72 @@ size_t CachePool::used() const {
   return used_;
 }
 
-void CachePool::EvictLocked(std::vector<std::shared_ptr<void>>* evicted) {
-  while (used_ > capacity_ && !recent_.empty()) {
-    CacheSlot* slot = recent_.back();
-    evicted->push_back(std::move(slot->value_));
-    RemoveLocked(slot);
+void CachePool::EvictLocked(size_t cost, std::vector<std::shared_ptr<void>>* evicted) {
+  size_t chances = recent_.size();  // a bound, since other threads keep using the slots
+  while (used_ + cost > capacity_ && !recent_.empty()) {
+    CacheSlot* const slot = recent_.back();
+    if (chances > 0 && slot->TakeUsed()) {
+      --chances;
+      recent_.splice(recent_.begin(), recent_, slot->place_);
+    } else {
+      evicted->push_back(RemoveLocked(slot));
+    }
   }
 }
 
-void CachePool::RemoveLocked(CacheSlot* slot) {
-  used_ -= slot->cost_;
-  recent_.erase(slot->place_);
-  slot->value_.reset();
-  slot->cost_ = 0;
+std::shared_ptr<void> CachePool::RemoveLocked(CacheSlot* slot) {
+  std::shared_ptr<void> value = slot->Exchange(nullptr);
+  if (value != nullptr) {
+    used_ -= slot->cost_;
+    recent_.erase(slot->place_);
+  }
+  return value;
 }
 
 std::shared_ptr<void> CacheSlot::GetRaw() {
-  MutexLock lock(&pool_.mu_);
-  if (value_ == nullptr) return nullptr;
-  pool_.recent_.splice(pool_.recent_.begin(), pool_.recent_, place_);
+  MutexLock lock(&mu_);
+  used_ = true;
   return value_;
 }
 
+std::shared_ptr<void> CacheSlot::Exchange(std::shared_ptr<void> value) {
+  MutexLock lock(&mu_);
+  used_ = false;
+  return std::exchange(value_, std::move(value));
+}
+
+bool CacheSlot::TakeUsed() {
+  MutexLock lock(&mu_);
+  return std::exchange(used_, false);
+}
+
 void CacheSlot::Put(std::shared_ptr<void> value, size_t cost) {
+  std::shared_ptr<void> replaced;
   std::vector<std::shared_ptr<void>> evicted;
   MutexLock lock(&pool_.mu_);
-  if (value_ != nullptr) {
-    evicted.push_back(std::move(value_));
-    value_ = nullptr;
-    pool_.RemoveLocked(this);
+  if (value == nullptr || cost > pool_.capacity_) {
+    replaced = pool_.RemoveLocked(this);
+    return;
   }
-  if (value == nullptr || cost > pool_.capacity_) return;
-  value_ = std::move(value);
-  cost_ = cost;
+  // Out of the list while others are evicted for it. A concurrent Get finds the old or new value.
+  std::list<CacheSlot*> own;
+  replaced = Exchange(std::move(value));
+  if (replaced != nullptr) {
+    pool_.used_ -= cost_;
+    own.splice(own.begin(), pool_.recent_, place_);
+  } else {
+    place_ = own.insert(own.begin(), this);
+  }
+  pool_.EvictLocked(cost, &evicted);
+  pool_.recent_.splice(pool_.recent_.begin(), own);
   pool_.used_ += cost;
-  pool_.recent_.push_front(this);
-  place_ = pool_.recent_.begin();
-  pool_.EvictLocked(&evicted);
+  cost_ = cost;
 }
 
 void CacheSlot::Clear() {
   std::shared_ptr<void> dropped;
   MutexLock lock(&pool_.mu_);
-  if (value_ == nullptr) return;
-  dropped = std::move(value_);
-  pool_.RemoveLocked(this);
+  dropped = pool_.RemoveLocked(this);
 }
 
 CachePool& FileHandlePool() {

@@ -1,5 +1,6 @@
 // A limit for the whole process on things that many logs have and can reload: open files, loaded
-// indexes and recent batches. The pool evicts the least recently used ones.
+// indexes and recent batches. The pool evicts the oldest one that wasn't used since the pool last
+// looked at it ("second chance"), so that a use takes no lock of the pool.
 #pragma once
 
 #include <cstddef>
@@ -28,14 +29,17 @@ class CachePool {
  private:
   friend class CacheSlot;
 
-  // Moves what no longer fits out, so that it is destroyed after the lock is released.
-  void EvictLocked(std::vector<std::shared_ptr<void>>* evicted) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void RemoveLocked(CacheSlot* slot) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // Makes room for `cost`. Moves what no longer fits out, so that it is destroyed after the lock is
+  // released.
+  void EvictLocked(size_t cost, std::vector<std::shared_ptr<void>>* evicted)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // Returns the value that the slot had, or null.
+  std::shared_ptr<void> RemoveLocked(CacheSlot* slot) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   mutable Mutex mu_;
   size_t capacity_ ABSL_GUARDED_BY(mu_);
   size_t used_ ABSL_GUARDED_BY(mu_) = 0;
-  std::list<CacheSlot*> recent_ ABSL_GUARDED_BY(mu_);  // the most recently used first
+  std::list<CacheSlot*> recent_ ABSL_GUARDED_BY(mu_);  // the next one to look at is the last
 };
 
 // One object that can be in the pool. Thread-safe; not movable, since the pool points at it.
@@ -59,10 +63,18 @@ class CacheSlot {
  private:
   friend class CachePool;
   std::shared_ptr<void> GetRaw();
+  // Returns the previous value.
+  std::shared_ptr<void> Exchange(std::shared_ptr<void> value);
+  // Whether it was used since the last call.
+  bool TakeUsed();
 
-  // All guarded by pool_.mu_, which the analysis can't name from here.
   CachePool& pool_;
-  std::shared_ptr<void> value_;
+
+  Mutex mu_;                                          // taken after pool_.mu_
+  std::shared_ptr<void> value_ ABSL_GUARDED_BY(mu_);  // changes only under pool_.mu_, too
+  bool used_ ABSL_GUARDED_BY(mu_) = false;
+
+  // Guarded by pool_.mu_, which the analysis can't name from here. Valid while there is a value.
   size_t cost_ = 0;
   std::list<CacheSlot*>::iterator place_;
 };

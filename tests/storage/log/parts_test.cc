@@ -258,6 +258,20 @@ TEST(CachePoolTest, EvictsTheLeastRecentlyUsed) {
   EXPECT_EQ(pool.used(), 0u);
 }
 
+TEST(CachePoolTest, KeepsANewOrGrownValueWhenAllOthersWereUsed) {
+  CachePool pool(2);
+  CacheSlot a(pool), b(pool), c(pool);
+  for (CacheSlot* slot : {&a, &b, &c}) {
+    slot->Put(std::make_shared<int>(1), 1);
+    EXPECT_NE(slot->Get<int>(), nullptr);
+  }
+  EXPECT_EQ(a.Get<int>(), nullptr);
+  b.Put(std::make_shared<int>(2), 2);
+  EXPECT_EQ(*b.Get<int>(), 2);
+  EXPECT_EQ(c.Get<int>(), nullptr);
+  EXPECT_EQ(pool.used(), 2u);
+}
+
 TEST(PooledFileTest, FewHandlesServeManyFiles) {
   sim::SimFileSystem disk(1);
   const size_t capacity = FileHandlePool().capacity();
