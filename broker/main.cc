@@ -25,6 +25,7 @@
 #include "broker/process/service_manager.h"
 #include "broker/process/stop_signals.h"
 #include "broker/process/version.h"
+#include "broker/runtime/descriptor_reserve.h"
 #include "broker/runtime/logging.h"
 #include "storage/segment/cache_pool.h"
 
@@ -192,15 +193,14 @@ int AwaitStop(const StopSignals& signals, const ServiceManager& manager,
 }
 
 // Raises the limit of open files to the hard limit: shells and container engines start a process
-// with a low one. Partition logs use at most a third of it, because connections need the rest.
+// with a low one. Partition logs get their share of it.
 void UseOpenFilesLimit() {
   rlimit limit{};
   if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
   const rlim_t soft = std::exchange(limit.rlim_cur, limit.rlim_max);
   // If that failed, catamaran_open_files_max shows it.
   if (soft != limit.rlim_max && setrlimit(RLIMIT_NOFILE, &limit) != 0) limit.rlim_cur = soft;
-  storage::FileHandlePool().SetCapacity(
-      std::min<size_t>(storage::kOpenFilesMaxDefault, limit.rlim_cur / 3));
+  storage::FileHandlePool().SetCapacity(LogFilesWithin(limit.rlim_cur, 0));
 }
 
 int Serve(const Arguments& arguments, const BrokerConfig& config) {

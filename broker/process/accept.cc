@@ -22,7 +22,6 @@ namespace catamaran::broker {
 namespace {
 
 constexpr Duration kTellAgainAfter = std::chrono::seconds(10);
-static_assert(kReservedDescriptorsMax >= storage::kOpenFilesMaxDefault + 100);
 
 bool PassesByItself(int error) {
   return error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM;
@@ -83,6 +82,14 @@ SpareDescriptors& Spares() {
 // Opened at the start, while descriptors are free.
 [[maybe_unused]] const SpareDescriptors& opened = Spares();
 
+// The logs don't get these descriptors back: it's unknown when the connections have ended.
+void CloseLogFilesFor(int connection) {
+  rlimit limit{};
+  if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
+  storage::FileHandlePool().LowerCapacity(
+      LogFilesWithin(limit.rlim_cur, static_cast<rlim_t>(connection)));
+}
+
 void TellNowAndThen() {
   static std::atomic<Duration::rep> tell_from{0};
   const Duration::rep now = SystemClock().Now().since_start.count();
@@ -101,6 +108,7 @@ extern "C" int accept4(int listener, sockaddr* address, socklen_t* length, int f
   catamaran::broker::SpareDescriptors& spares = catamaran::broker::Spares();
   const auto taken = static_cast<int>(syscall(SYS_accept4, listener, address, length, flags));
   const int error = errno;
+  if (taken >= 0) catamaran::broker::CloseLogFilesFor(taken);
   if (taken >= 0 && spares.incomplete()) spares.Fill();
   if (taken >= 0 && catamaran::broker::ReserveWith(taken) > 0) {
     catamaran::NoteOpenFilesExhausted(catamaran::SystemClock().Now());

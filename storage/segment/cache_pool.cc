@@ -1,11 +1,20 @@
 #include "storage/segment/cache_pool.h"
 
+#include <algorithm>
+
 namespace catamaran::storage {
 
 void CachePool::SetCapacity(size_t capacity) {
   std::vector<std::shared_ptr<void>> evicted;
   MutexLock lock(&mu_);
   capacity_ = capacity;
+  EvictLocked(0, &evicted);
+}
+
+void CachePool::LowerCapacity(size_t capacity) {
+  std::vector<std::shared_ptr<void>> evicted;
+  MutexLock lock(&mu_);
+  capacity_ = std::min(capacity_, capacity);
   EvictLocked(0, &evicted);
 }
 

@@ -22,6 +22,8 @@ class CachePool {
 
   // Evicts immediately if the capacity is lowered.
   void SetCapacity(size_t capacity);
+  // Does nothing if the capacity is lower already.
+  void LowerCapacity(size_t capacity);
   void EvictAll();
   size_t capacity() const;
   size_t used() const;
