@@ -1,4 +1,5 @@
 #include <pthread.h>
+#include <sys/resource.h>
 
 #include <atomic>
 #include <deque>
@@ -95,6 +96,16 @@ class Lane {
 // event loops hang gives up its partition leadership.
 constexpr Duration kQuickWriteMax = std::chrono::milliseconds(10);
 constexpr Duration kNoQuickWrites = std::chrono::seconds(10);
+// A write that never slept only lost the processor to other threads, and more threads would make
+// that worse. It counts from this time on, since some sandboxes don't report sleeps.
+constexpr Duration kPreemptedWriteMax = std::chrono::milliseconds(100);
+
+// How often this thread has given up the processor to wait for something.
+long SleepsOfThisThread() {
+  rusage usage{};
+  getrusage(RUSAGE_THREAD, &usage);
+  return usage.ru_nvcsw;
+}
 
 class IoThreadPool : public IoPool {
  public:
@@ -114,10 +125,12 @@ class IoThreadPool : public IoPool {
     if (start < lanes_until_.load(std::memory_order_relaxed)) {
       return Submit(IoLane::kWrite, std::move(job), reply_to, std::move(done));
     }
+    const long sleeps = SleepsOfThisThread();
     std::move(job)();
     job = nullptr;  // destroys the captured objects before `done` can run
     const MonotonicTime end = SystemClock().Now();
-    if (end - start >= kQuickWriteMax) {
+    const Duration took = end - start;
+    if (took >= kPreemptedWriteMax || (took >= kQuickWriteMax && SleepsOfThisThread() != sleeps)) {
       lanes_until_.store(end + kNoQuickWrites, std::memory_order_relaxed);
     }
     reply_to->Post(std::move(done));

@@ -231,7 +231,7 @@ TEST(ThreadExecutorTest, KeepsTheOrderOfEachPoster) {
   EXPECT_TRUE(gate.WaitFor(kPosters));
 }
 
-// Whether a quick write that takes `time` runs on the executor that submits it.
+// Whether a quick write that waits for `time`, as for a disk, runs on the executor that submits it.
 bool RunsInPlace(IoPool& pool, Executor& executor, Duration time) {
   Gate gate;
   bool in_place = false;
@@ -240,8 +240,10 @@ bool RunsInPlace(IoPool& pool, Executor& executor, Duration time) {
         [&] {
           const MonotonicTime end = SystemClock().Now() + time;
           in_place = executor.IsCurrent();
-          while (SystemClock().Now() < end) {
-          }
+          Mutex mu;
+          CondVar never;
+          MutexLock lock(&mu);
+          while (SystemClock().Now() < end) never.WaitFor(&mu, time);
         },
         &executor, [&] { gate.Add(); });
   });
