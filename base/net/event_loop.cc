@@ -14,6 +14,9 @@ namespace {
 
 // Events of sockets that are handled while tasks wait.
 constexpr int kEventsPerPollMax = 64;
+// After a wait, the events that are ready are handled together, for at most this time. Their tasks
+// then run together, too, and share their writes to files and sockets.
+constexpr Duration kGatherEventsMax = std::chrono::microseconds(200);
 
 thread_local EventLoop* current_loop = nullptr;
 
@@ -70,6 +73,9 @@ void EventLoop::Wait(MonotonicTime until) {
     });
   }
   reactor.io.run_one();
+  const MonotonicTime end = Now() + kGatherEventsMax;
+  for (int i = 1; i < kEventsPerPollMax && reactor.io.poll_one() > 0 && Now() < end; ++i) {
+  }
 }
 
 void EventLoop::Poll() {

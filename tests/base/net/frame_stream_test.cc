@@ -86,6 +86,37 @@ TEST_F(FrameStreamTest, ABusyConnectionLetsTasksRun) {
   EXPECT_EQ(kept_->frames.size(), 1'000u);
 }
 
+TEST(EventLoopTest, ReadyConnectionsAreReadBeforeTheirTasksRun) {
+  struct StoppedClock : Clock {
+    MonotonicTime Now() const override { return {}; }
+    TimestampMs WallNow() const override { return TimestampMs(0); }
+  } clock;
+  Descriptor others[3];
+  int frames = 0;
+  std::vector<int> frames_before_task;
+  Gate ran;
+  EventLoop loop("loop", clock);
+  loop.Call([&] {
+    for (Descriptor& other : others) {
+      int pair[2];
+      ASSERT_EQ(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair), 0);
+      other = Descriptor(pair[0]);
+      const auto kept = std::make_shared<KeptFrames>();
+      kept->on_first = [&] {
+        ++frames;
+        loop.Post([&] {
+          frames_before_task.push_back(frames);
+          ran.Add();
+        });
+      };
+      FrameStream::Start(loop, Descriptor(pair[1]), kept);
+      ASSERT_EQ(send(other.get(), "\0\0\0\0", 4, MSG_NOSIGNAL), 4);
+    }
+  });
+  ASSERT_TRUE(ran.WaitFor(3));
+  EXPECT_EQ(frames_before_task, std::vector<int>(3, 3));
+}
+
 TEST_F(FrameStreamTest, BusyTasksLetConnectionsRun) {
   std::function<void()> again = [&] {
     if (kept_->closed.count() == 0) loop_.Post(again);
