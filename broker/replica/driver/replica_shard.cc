@@ -302,6 +302,7 @@ void ReplicaShard::ApplyDelta(const metadata::ImageRef& image,
     for (const auto& [id, replica] : replicas_) {
       replica->core.ReconsiderInSync(Now());
       if (replica->core.has_output()) Drain(replica);
+      Arm(replica);
     }
   }
   if (!started_) {
@@ -438,17 +439,18 @@ void ReplicaShard::EndClosing(const std::string& directory) {
 
 // ---- time ----
 
+// A core's deadline only gets later by its Tick, so an earlier entry can stay.
 void ReplicaShard::Arm(const ReplicaRef& replica) {
-  MonotonicTime deadline = replica->core.next_deadline();
-  if (deadline == kNever) return;
-  if (!replica->armed) {
-    replica->armed = true;
-    armed_.push_back(replica);
-  }
+  const MonotonicTime deadline = replica->core.next_deadline();
+  if (deadline >= replica->wake_at) return;
+  if (replica->wake_at != kNever) deadlines_.erase(replica->deadline);
+  replica->wake_at = deadline;
+  replica->deadline = deadlines_.emplace(deadline, replica);
   ArmTimer(deadline);
 }
 
 void ReplicaShard::ArmTimer(MonotonicTime when) {
+  if (timer_at_ <= when) return;
   when = std::max(when, seams_.clock->Now() + kDeadlineResolution);
   if (timer_at_ <= when) return;
   if (timer_ != kNoTimer) executor_->Cancel(timer_);
@@ -461,19 +463,12 @@ void ReplicaShard::OnDeadlines() {
   timer_ = kNoTimer;
   Times now = Now();
   std::vector<ReplicaRef> due;
-  MonotonicTime next = kNever;
-  std::erase_if(armed_, [&](const ReplicaRef& replica) {
-    const MonotonicTime deadline = replica->core.next_deadline();
-    if (deadline > now.mono && deadline != kNever) {
-      next = std::min(next, deadline);
-      return false;
-    }
-    due.push_back(replica);
-    return true;
-  });
-  if (next != kNever) ArmTimer(next);
+  while (!deadlines_.empty() && deadlines_.begin()->first <= now.mono) {
+    due.push_back(std::move(deadlines_.extract(deadlines_.begin()).mapped()));
+    due.back()->wake_at = kNever;
+  }
+  if (!deadlines_.empty()) ArmTimer(deadlines_.begin()->first);
   for (const ReplicaRef& replica : due) {
-    replica->armed = false;
     replica->core.Tick(now);
     Drain(replica);
   }

@@ -81,6 +81,10 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   int64_t compaction_lag_ms() const { return compaction_lag_ms_; }
 
  private:
+  struct Replica;
+  using ReplicaRef = std::shared_ptr<Replica>;
+  // Replicas with equal deadlines keep the order in which they were added.
+  using Deadlines = std::multimap<MonotonicTime, ReplicaRef>;
   struct Replica {
     Replica(BrokerId self, storage::LogIdentity identity, ReplicaConfig config,
             uint64_t first_session)
@@ -88,7 +92,8 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
     ReplicaCore core;
     std::optional<size_t> turn;      // in maintenance_; none once it is closing
     uint32_t key = 0;                // ShardKey()
-    bool armed = false;              // is in armed_
+    MonotonicTime wake_at = kNever;  // its key in deadlines_; kNever: it isn't there
+    Deadlines::iterator deadline;    // its entry there
     bool opening_at_start = false;   // counted in opening_at_start_
     bool discard_local_log = false;  // its directory is damaged and is deleted first
     bool given_up = false;           // a new replica replaces it and copies everything again
@@ -102,7 +107,6 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
     int64_t cleanable_bytes = 0;
     int64_t dirty_bytes = 0;
   };
-  using ReplicaRef = std::shared_ptr<Replica>;
 
   Times Now() const;
   bool TakeSpace(TopicPartitionId partition, const ProduceCommand& command);
@@ -201,7 +205,7 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   bool telling_log_ends_ = false;  // a task or command for them is running
   ReadWindow read_window_;
   std::deque<WaitingRead> waiting_reads_;  // for space in the window
-  std::vector<ReplicaRef> armed_;          // those with a deadline
+  Deadlines deadlines_;
   MonotonicTime timer_at_ = kNever;
   TimerId timer_ = kNoTimer;
   MaintenanceRounds<Replica> maintenance_;  // has those of replicas_

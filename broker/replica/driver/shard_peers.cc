@@ -146,6 +146,7 @@ void ReplicaShard::OnPeerReady(PeerOrigin leader) {
       if (!leader.lane.Owns(replica->key)) continue;
       replica->core.OnPeerReady(leader.broker, self->Now());
       if (replica->core.has_output()) self->Drain(replica);
+      self->Arm(replica);
     }
   });
 }
