@@ -162,11 +162,11 @@ void ReplicaShard::ListOpenTransactions(
 }
 
 absl::StatusOr<ReplicaShard::ReplicaRef> ReplicaShard::FindOrCreate(TopicPartitionId partition) {
-  auto it = replicas_.find(partition);
-  if (it != replicas_.end()) {
+  if (const auto it = by_id_.find(partition); it != by_id_.end()) {
+    ReplicaRef replica = it->second;
     // The caller might have newer metadata than this shard.
-    if (!it->second->core.leading()) Refresh(it->second);
-    return it->second;
+    if (!replica->core.leading()) Refresh(replica);
+    return replica;
   }
   if (stopping_) return ShuttingDown();
   CATAMARAN_ASSIGN_OR_RETURN(CatalogTopicRef topic, catalog_->FindById(partition.topic));
@@ -206,6 +206,7 @@ ReplicaShard::ReplicaRef ReplicaShard::Create(const CatalogTopic& topic, Partiti
   bool inserted = replicas_.emplace(id, replica).second;
   CATAMARAN_CHECK(inserted, replica->core.identity().directory);
   by_directory_[replica->core.identity().directory] = replica;
+  by_id_.emplace(id, replica);
   maintenance_.Add(replica);
   replica->core.SetPartition(state, catalog_->AddressOf(state.leader), Now());
   return replica;
@@ -402,6 +403,7 @@ void ReplicaShard::CloseReplica(ReplicaRef replica, bool remove, const absl::Sta
   closing_.try_emplace(identity.directory, Closing{replica, nullptr});
   replicas_.erase(identity.partition);
   by_directory_.erase(identity.directory);
+  by_id_.erase(identity.partition);
   maintenance_.Remove(*replica);
   replica->core.Close(remove, reason);
   // An older log of this directory is still closing. This replica was waiting for that, and is
@@ -530,6 +532,7 @@ void ReplicaShard::ForEachReplica(const std::function<void(const ReplicaCore&)>&
 
 void ReplicaShard::CheckInvariants() const {
   CATAMARAN_CHECK(by_directory_.size() == replicas_.size(), "a directory has one replica");
+  CATAMARAN_CHECK(by_id_.size() == replicas_.size(), "the two maps of replicas differ");
   for (const auto& [id, replica] : replicas_) {
     replica->core.CheckInvariants();
     CATAMARAN_CHECK(id == replica->core.identity().partition, replica->core.identity().directory);

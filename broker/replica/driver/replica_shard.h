@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "base/executor.h"
@@ -182,6 +183,8 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   // The current and future replicas. Ordered, so that the simulation is deterministic.
   std::map<TopicPartitionId, ReplicaRef> replicas_;
   std::map<std::string, ReplicaRef> by_directory_;  // Invariant: the same replicas
+  // The same, for the look-up of each request and message. Never iterated.
+  absl::flat_hash_map<TopicPartitionId, ReplicaRef> by_id_;
   // Those with an open transaction, and those that had one since the last listing.
   std::set<TopicPartitionId> with_transactions_;
   // Directories whose log is being closed or deleted: by which replica (null: it was never opened),

@@ -119,7 +119,7 @@ struct ReplicaShard::PeerMessageHandler {
 
 void ReplicaShard::Deliver(const PeerOrigin& from, PeerMessage message) {
   ReplicaRef replica;
-  if (auto it = replicas_.find(message.partition); it != replicas_.end()) {
+  if (auto it = by_id_.find(message.partition); it != by_id_.end()) {
     replica = it->second;
   } else if (std::holds_alternative<FollowRequest>(message.body)) {
     if (auto made = FindOrCreate(message.partition); made.ok()) replica = *made;
