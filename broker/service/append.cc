@@ -2,9 +2,10 @@
 
 #include <atomic>
 #include <memory>
-#include <set>
 #include <utility>
+#include <vector>
 
+#include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
 #include "base/batch/filter.h"
 #include "base/error.h"
@@ -42,10 +43,12 @@ absl::Status CheckShape(const CallContext& call, const AppendRequest& request) {
   // Another broker sends several of one partition, in their order, once their producer is known
   // there.
   if (count == 1 || call.forwarded) return absl::OkStatus();
-  std::set<std::pair<TopicId, PartitionIndex>> seen;
+  absl::flat_hash_set<TopicPartitionId> seen;
+  seen.reserve(count);
   for (const AppendRequest::Batch& batch : request.batches) {
     const PartitionAddress& address = batch.partition;
-    if (address.topic.ok() && !seen.emplace(*address.topic, address.partition).second) {
+    if (address.topic.ok() &&
+        !seen.insert(TopicPartitionId{*address.topic, address.partition}).second) {
       return MakeError(
           Reason::kInvalidArgument,
           absl::StrCat("Partition ", address.partition.value(),
@@ -95,10 +98,53 @@ absl::Status Prepare(const ServiceContext& context, const metadata::TopicConfig&
 
 using Targets = std::vector<absl::StatusOr<FoundPartition>>;  // one for each batch
 
+// Looks the topic up and authorizes the caller once for the batches that follow each other in it.
+Targets FindTargets(const ServiceContext& context, const Caller& caller,
+                    const AppendRequest& request) {
+  Targets targets;
+  targets.reserve(request.batches.size());
+  CatalogTopicRef topic;
+  for (const AppendRequest::Batch& batch : request.batches) {
+    const PartitionAddress& address = batch.partition;
+    if (topic != nullptr && address.topic.ok() && *address.topic == topic->topic->id &&
+        context.catalog->CheckLeader(*topic, address.partition).ok()) {
+      targets.push_back(FoundPartition{topic, address.partition, address.leader_epoch});
+      continue;
+    }
+    targets.push_back(FindLedPartition(context, caller, Operation::kWrite, address));
+    if (targets.back().ok()) topic = targets.back()->topic;
+  }
+  return targets;
+}
+
+ProduceCommand ToProduceCommand(const ServiceContext& context, const FoundPartition& partition,
+                                std::string batch, const AckPolicy& policy, MonotonicTime arrived,
+                                ProduceReply reply, const storage::TransactionTerms& transaction) {
+  ProduceCommand command;
+  command.transaction = transaction;
+  command.acks = policy.acks;
+  command.raise_to_sync = policy.raise_to_sync;
+  command.deadline = policy.deadline;
+  // Anybody can ask for a successor of any id, which must not stop a transaction.
+  if (transaction.number == TransactionNumber(0))
+    command.successors = context.producer_ids->successors();
+  command.expected_epoch = partition.expected_epoch;
+  command.reply = [arrived, bytes = batch.size(), clock = context.clock,
+                   counters = context.counters,
+                   reply = std::move(reply)](absl::StatusOr<ProduceOutcome> outcome) mutable {
+    CountAppend(*counters, outcome, bytes, clock->Now() - arrived);
+    reply(std::move(outcome));
+  };
+  command.batch = std::move(batch);
+  return command;
+}
+
 void CheckAndDispatch(const ServiceContext& context, AppendRequest& request, const Targets& targets,
                       Reply<AppendAnswer> reply) {
   const MonotonicTime arrived = context.clock->Now();
   auto gather = std::make_shared<GatheredAppends>(request.batches.size(), std::move(reply));
+  std::vector<ReplicaManager::PartitionProduce> produces;
+  produces.reserve(request.batches.size());
   for (size_t i = 0; i < request.batches.size(); ++i) {
     AppendRequest::Batch& batch = request.batches[i];
     const absl::StatusOr<FoundPartition>& partition = targets[i];
@@ -111,11 +157,13 @@ void CheckAndDispatch(const ServiceContext& context, AppendRequest& request, con
       gather->Set(i, status);
       continue;
     }
-    AppendValid(
+    ProduceCommand command = ToProduceCommand(
         context, *partition, std::move(batch.bytes), request.policy, arrived,
         [gather, i](absl::StatusOr<ProduceOutcome> outcome) { gather->Set(i, std::move(outcome)); },
         batch.transaction.value_or(storage::TransactionTerms()));
+    produces.push_back({partition->topic.get(), partition->partition, std::move(command)});
   }
+  if (!produces.empty()) context.replicas->Produce(std::move(produces));
 }
 
 }  // namespace
@@ -129,11 +177,10 @@ void Append(const ServiceContext& context, const CallContext& call, AppendReques
   }
   bool quick = true;
   size_t bytes = 0;
-  Targets targets;
-  targets.reserve(request.batches.size());
-  for (const AppendRequest::Batch& batch : request.batches) {
-    const auto& target = targets.emplace_back(
-        FindLedPartition(context, call.caller, Operation::kWrite, batch.partition));
+  Targets targets = FindTargets(context, call.caller, request);
+  for (size_t i = 0; i < targets.size(); ++i) {
+    const AppendRequest::Batch& batch = request.batches[i];
+    const absl::StatusOr<FoundPartition>& target = targets[i];
     quick = quick && (!target.ok() || IsQuickToPrepare(batch.bytes, target->topic->config));
     bytes += batch.bytes.size();
   }
@@ -152,23 +199,9 @@ void Append(const ServiceContext& context, const CallContext& call, AppendReques
 void AppendValid(const ServiceContext& context, const FoundPartition& partition, std::string batch,
                  const AckPolicy& policy, MonotonicTime arrived, ProduceReply reply,
                  const storage::TransactionTerms& transaction) {
-  ProduceCommand command;
-  command.transaction = transaction;
-  command.acks = policy.acks;
-  command.raise_to_sync = policy.raise_to_sync;
-  command.deadline = policy.deadline;
-  // Anybody can ask for a successor of any id, which must not stop a transaction.
-  if (transaction.number == TransactionNumber(0))
-    command.successors = context.producer_ids->successors();
-  command.expected_epoch = partition.expected_epoch;
-  command.reply = [arrived, bytes = batch.size(), clock = context.clock,
-                   counters = context.counters,
-                   reply = std::move(reply)](absl::StatusOr<ProduceOutcome> outcome) mutable {
-    CountAppend(*counters, outcome, bytes, clock->Now() - arrived);
-    reply(std::move(outcome));
-  };
-  command.batch = std::move(batch);
-  context.replicas->Produce(*partition.topic, partition.partition, std::move(command));
+  context.replicas->Produce(*partition.topic, partition.partition,
+                            ToProduceCommand(context, partition, std::move(batch), policy, arrived,
+                                             std::move(reply), transaction));
 }
 
 absl::Status ValidateBatch(std::string_view batch, const metadata::TopicConfig& config,

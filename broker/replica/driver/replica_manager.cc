@@ -136,6 +136,17 @@ void ReplicaManager::Produce(const CatalogTopic& topic, PartitionIndex partition
   ShardOf(topic, partition).Produce({topic.topic->id, partition}, std::move(command));
 }
 
+void ReplicaManager::Produce(std::vector<PartitionProduce> produces) {
+  std::vector<std::vector<std::pair<TopicPartitionId, ProduceCommand>>> by_shard(shards_.size());
+  for (PartitionProduce& produce : produces) {
+    by_shard[ShardIndexOf(*produce.topic, produce.partition)].emplace_back(
+        TopicPartitionId{produce.topic->topic->id, produce.partition}, std::move(produce.command));
+  }
+  for (size_t i = 0; i < by_shard.size(); ++i) {
+    if (!by_shard[i].empty()) shards_[i]->Produce(std::move(by_shard[i]));
+  }
+}
+
 void ReplicaManager::Read(const CatalogTopic& topic, PartitionIndex partition,
                           ReadCommand command) {
   ShardOf(topic, partition).Read({topic.topic->id, partition}, std::move(command));

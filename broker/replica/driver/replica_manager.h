@@ -50,6 +50,14 @@ class ReplicaManager {
 
   // The caller must have found the topic and checked that this broker leads the partition.
   void Produce(const CatalogTopic& topic, PartitionIndex partition, ProduceCommand command);
+  // Each shard gets its commands in one task, in their order. So it wakes up once, and sends their
+  // copies together.
+  struct PartitionProduce {
+    const CatalogTopic* topic = nullptr;
+    PartitionIndex partition{0};
+    ProduceCommand command;
+  };
+  void Produce(std::vector<PartitionProduce> produces);
   void Read(const CatalogTopic& topic, PartitionIndex partition, ReadCommand command);
   void CancelReads(const CatalogTopic& topic, PartitionIndex partition, uint64_t token);
   void ListOffset(const CatalogTopic& topic, PartitionIndex partition, OffsetCommand command);
@@ -77,8 +85,11 @@ class ReplicaManager {
 
  private:
   struct SpaceWatch;
+  size_t ShardIndexOf(const CatalogTopic& topic, PartitionIndex partition) const {
+    return ShardKey(topic.topic->name, partition) % shards_.size();
+  }
   ReplicaShard& ShardOf(const CatalogTopic& topic, PartitionIndex partition) {
-    return *shards_[ShardKey(topic.topic->name, partition) % shards_.size()];
+    return *shards_[ShardIndexOf(topic, partition)];
   }
 
   const NodeSeams seams_;

@@ -79,18 +79,25 @@ bool ReplicaShard::TakeSpace(TopicPartitionId partition, const ProduceCommand& c
 
 void ReplicaShard::Produce(TopicPartitionId partition, ProduceCommand command) {
   executor_->Post([self = shared_from_this(), partition, command = std::move(command)]() mutable {
-    if (!self->TakeSpace(partition, command)) {
-      if (command.reply != nullptr) command.reply(StorageFull());
-      return;
-    }
-    absl::StatusOr<ReplicaRef> replica = self->FindOrCreate(partition);
-    if (!replica.ok()) {
-      if (command.reply != nullptr) command.reply(replica.status());
-      return;
-    }
-    (*replica)->core.Produce(std::move(command), self->Now());
-    self->Drain(*replica);
+    self->ProduceHere(partition, std::move(command));
   });
+}
+
+void ReplicaShard::Produce(std::vector<std::pair<TopicPartitionId, ProduceCommand>> commands) {
+  executor_->Post([self = shared_from_this(), commands = std::move(commands)]() mutable {
+    for (auto& [partition, command] : commands) self->ProduceHere(partition, std::move(command));
+  });
+}
+
+void ReplicaShard::ProduceHere(TopicPartitionId partition, ProduceCommand command) {
+  const absl::StatusOr<ReplicaRef> replica =
+      TakeSpace(partition, command) ? FindOrCreate(partition) : StorageFull();
+  if (!replica.ok()) {
+    if (command.reply != nullptr) command.reply(replica.status());
+    return;
+  }
+  (*replica)->core.Produce(std::move(command), Now());
+  Drain(*replica);
 }
 
 void ReplicaShard::Read(TopicPartitionId partition, ReadCommand command) {

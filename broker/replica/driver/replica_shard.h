@@ -10,6 +10,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
@@ -55,6 +56,8 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
 
   // Any thread.
   void Produce(TopicPartitionId partition, ProduceCommand command);
+  // In their order, in one task.
+  void Produce(std::vector<std::pair<TopicPartitionId, ProduceCommand>> commands);
   void Read(TopicPartitionId partition, ReadCommand command);
   void CancelReads(TopicPartitionId partition, uint64_t token);
   void ListOffset(TopicPartitionId partition, OffsetCommand command);
@@ -111,6 +114,7 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
 
   Times Now() const;
   bool TakeSpace(TopicPartitionId partition, const ProduceCommand& command);
+  void ProduceHere(TopicPartitionId partition, ProduceCommand command);
   absl::StatusOr<ReplicaRef> FindOrCreate(TopicPartitionId partition);
   void CloseFormer(const CatalogTopic& topic, TopicPartitionId partition);
   ReplicaRef Create(const CatalogTopic& topic, PartitionIndex partition);
