@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/periodic.h"
 #include "broker/replica/core/leader.h"
 #include "broker/replica/core/scrubber.h"
 #include "storage/segment/binding.h"
@@ -318,7 +319,10 @@ void Leader::Tell(Copying* copying) {
 MonotonicTime Leader::WhenToTell(const Copying& copying) const {
   const bool awaited =
       replica_.config.followers_serve_readers || copying.log_start < wanted_log_start_;
-  return copying.told + (awaited ? kTellFollowersAfter : kTellUnreadFollowersAfter);
+  if (awaited) return copying.told + kTellFollowersAfter;
+  // All partitions use the same moments, so that they share one wake-up and one frame per link.
+  constexpr Duration kPeriod = kTellUnreadFollowersAfter / 2;
+  return NextPeriod(copying.told + kPeriod, kPeriod);
 }
 
 }  // namespace catamaran::broker

@@ -3,6 +3,7 @@
 #include "tests/broker/replica/core/pair.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
 
 #include "base/error.h"
@@ -74,6 +75,23 @@ TEST(ReplicaTellTest, TheLeaderDoesNotWakeBeforeItTellsAFollower) {
   pair.Run(1, milliseconds(1));
   ASSERT_EQ(pair.core(kFirst).view().high_watermark, Offset(1));
   EXPECT_GT(pair.core(kFirst).next_deadline(), pair.now().mono + kTellFollowersAfter);
+}
+
+TEST(ReplicaTellTest, PartitionsWrittenAtDifferentTimesTellTheirFollowersTogether) {
+  std::set<MonotonicTime> moments;
+  for (int later = 0; later < 10; ++later) {
+    Pair pair;
+    ReplicaConfig config;
+    config.followers_serve_readers = false;
+    pair.Configure(config);
+    pair.Admit();
+    pair.Run(later, milliseconds(1));
+    pair.Produce("k", "v", [](const absl::StatusOr<ProduceOutcome>&) {});
+    pair.Run(1, milliseconds(1));
+    moments.insert(pair.core(kFirst).next_deadline());
+    EXPECT_LE(pair.core(kFirst).next_deadline(), pair.now().mono + kTellUnreadFollowersAfter);
+  }
+  EXPECT_LE(moments.size(), 2u);
 }
 
 TEST(ReplicaCacheTest, AFollowerWithoutReadersLeavesTheTailCacheToLeaders) {
