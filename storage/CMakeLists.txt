@@ -7,5 +7,5 @@ catamaran_library(
           segment/cache_pool.cc segment/checkpoint_file.cc segment/segment.cc segment/segment_walk.cc
           segment/sparse_index.cc compaction/clean_history.cc compaction/compaction.cc compaction/offset_map.cc
           compaction/segment_writer.cc compaction/transaction_outcomes.cc aside.cc data_directory.cc former_directory.cc
-          sync_service.cc
+          journal/journal.cc journal/journal_file.cc sync_service.cc
   DEPS catamaran_base catamaran_batch absl::flat_hash_map absl::flat_hash_set absl::btree)

@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "storage/aside.h"
+#include "storage/journal/journal_file.h"
 
 namespace catamaran::storage {
 namespace {
@@ -163,6 +164,14 @@ bool KeepSpare(FileSystem& fs) {
   return size.ok() && (*size >= kSpareBytes || (*file)->Allocate(kSpareBytes).ok());
 }
 
+// Runs `step`, and on a full disk once more without the spare file.
+template <class Step>
+absl::Status WithSpare(FileSystem& fs, const Step& step) {
+  const absl::Status status = step();
+  const bool is_full = ReasonOf(status) == Reason::kStorageFull;
+  return is_full && fs.Remove(std::string(kSpareFile)).ok() ? step() : status;
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<DataDirectory>> DataDirectory::Open(FileSystem& fs,
@@ -179,6 +188,7 @@ absl::StatusOr<std::unique_ptr<DataDirectory>> DataDirectory::Open(FileSystem& f
   DirectoryIdentity& identity = directory->identity_;
   if (found.has_value()) {
     identity = *found;
+    CATAMARAN_RETURN_IF_ERROR(WithSpare(fs, [&fs] { return ReplayJournal(fs); }));
   } else {
     identity.node = expected.node;
     identity.directory = DirectoryId{random.NextUuid()};

@@ -36,9 +36,10 @@ class DataDirectory {
     // Nil: any cluster. A directory without a cluster matches every value.
     ClusterId cluster;
   };
-  // Blocking. Locks, reads or creates `meta.properties`. Writes nothing if it returns an error:
-  // kDirectoryInUse, kDirectoryMismatch (another cluster or node; not empty but without identity),
-  // kUnsupportedVersion (a newer format), kCorruptLog (unreadable identity).
+  // Blocking. Locks, reads or creates `meta.properties`, and replays the journal. Writes nothing if
+  // it rejects the directory: kDirectoryInUse, kDirectoryMismatch (another cluster or node; not
+  // empty but without identity), kUnsupportedVersion (a newer format), kCorruptLog (unreadable
+  // identity).
   static absl::StatusOr<std::unique_ptr<DataDirectory>> Open(FileSystem& fs,
                                                              const Expectation& expected,
                                                              Random& random);

@@ -1,27 +1,46 @@
 #include "storage/sync_service.h"
 
 #include <algorithm>
+#include <atomic>
+#include <iterator>
 #include <utility>
 
 #include "absl/container/flat_hash_set.h"
 #include "base/error.h"
 #include "base/mutex.h"
+#include "storage/journal/journal.h"
 #include "storage/segment/cache_pool.h"
 
 namespace catamaran::storage {
 namespace {
 
+constexpr uint64_t kJournaledBytesPerRoundMax = 4 << 20;
+
 struct Request {
   std::vector<std::shared_ptr<File>> files;
+  std::vector<JournalEntry> entries;
   Executor* reply_to = nullptr;
   SyncDone done;
 };
 
+// Distinct, and in the order of requests, not by address, so that a simulated run can be repeated.
+std::vector<File*> FilesOf(const std::vector<Request>& round, bool also_with_entries) {
+  absl::flat_hash_set<File*> seen;
+  std::vector<File*> files;
+  for (const Request& request : round) {
+    if (!request.entries.empty() && !also_with_entries) continue;
+    for (const auto& file : request.files) {
+      if (seen.insert(file.get()).second) files.push_back(file.get());
+    }
+  }
+  return files;
+}
+
 // Shared by the service and the running sync, which can outlive it.
 class Rounds : public std::enable_shared_from_this<Rounds> {
  public:
-  Rounds(SyncStrategy strategy, FileSystem& fs, IoPool& pool)
-      : strategy_(strategy), fs_(fs), pool_(pool) {}
+  Rounds(SyncStrategy strategy, FileSystem& fs, IoPool& pool, Journal* journal, IoPool& background)
+      : strategy_(strategy), fs_(fs), pool_(pool), journal_(journal), background_(background) {}
 
   void Add(Request request) {
     {
@@ -53,7 +72,8 @@ class Rounds : public std::enable_shared_from_this<Rounds> {
       round.swap(waiting_);
       status = failed_;
     }
-    if (status.ok()) status = SyncFiles(round);
+    if (status.ok()) status = SyncRound(round);
+    if (status.ok()) MaybeRetire(round.front().reply_to);
     bool more = false;
     {
       MutexLock lock(&mu_);
@@ -65,15 +85,33 @@ class Rounds : public std::enable_shared_from_this<Rounds> {
     Answer(std::move(round), status);
   }
 
-  absl::Status SyncFiles(const std::vector<Request>& round) {
-    // In the order of requests, not by address, so that a simulated run can be repeated.
-    absl::flat_hash_set<File*> seen;
-    std::vector<File*> files;
-    for (const Request& request : round) {
-      for (const auto& file : request.files) {
-        if (seen.insert(file.get()).second) files.push_back(file.get());
-      }
+  absl::Status SyncRound(std::vector<Request>& round) {
+    const std::vector<File*> files = FilesOf(round, /*also_with_entries=*/true);
+    // A broker that only ever syncs one file at a time gets no journal.
+    if (journal_ == nullptr || (files.size() < 2 && !has_journaled_)) return SyncFiles(files);
+    const std::vector<File*> others = FilesOf(round, /*also_with_entries=*/false);
+    if (others.size() > kAdaptiveFilesMax || others.size() == files.size()) return SyncFiles(files);
+    std::vector<JournalEntry> entries;
+    for (Request& request : round) {
+      std::move(request.entries.begin(), request.entries.end(), std::back_inserter(entries));
     }
+    if (JournalRecordBytes(entries) > kJournaledBytesPerRoundMax) return SyncFiles(files);
+    CATAMARAN_ASSIGN_OR_RETURN(const bool journaled, journal_->Append(entries));
+    has_journaled_ |= journaled;
+    return SyncFiles(journaled ? others : files);
+  }
+
+  // After a failed sync, the journal's next append fails. Other failures are tried again.
+  void MaybeRetire(Executor* reply_to) {
+    if (journal_ == nullptr || !journal_->has_full_file() || retiring_.exchange(true)) return;
+    const auto retire = [self = shared_from_this()] {
+      self->journal_->RetireFullFiles().IgnoreError();
+      self->retiring_ = false;
+    };
+    background_.Submit(IoLane::kSync, retire, reply_to, [] {});
+  }
+
+  absl::Status SyncFiles(const std::vector<File*>& files) {
     const bool all = strategy_ == SyncStrategy::kSyncfs ||
                      (strategy_ == SyncStrategy::kAdaptive && files.size() > kAdaptiveFilesMax);
     if (all && !files.empty() && fs_.SyncAllIsReliable()) return fs_.SyncAll();
@@ -111,6 +149,10 @@ class Rounds : public std::enable_shared_from_this<Rounds> {
   const SyncStrategy strategy_;
   FileSystem& fs_;
   IoPool& pool_;
+  Journal* const journal_;  // can be null
+  IoPool& background_;
+  bool has_journaled_ = false;  // of the running round
+  std::atomic<bool> retiring_{false};
   Mutex mu_;
   bool in_flight_ ABSL_GUARDED_BY(mu_) = false;
   std::vector<Request> waiting_ ABSL_GUARDED_BY(mu_);
@@ -119,11 +161,11 @@ class Rounds : public std::enable_shared_from_this<Rounds> {
 
 class SyncServiceImpl : public SyncService {
  public:
-  SyncServiceImpl(SyncStrategy strategy, FileSystem& fs, IoPool& pool)
-      : rounds_(std::make_shared<Rounds>(strategy, fs, pool)) {}
+  explicit SyncServiceImpl(std::shared_ptr<Rounds> rounds) : rounds_(std::move(rounds)) {}
 
-  void Sync(std::vector<std::shared_ptr<File>> files, Executor* reply_to, SyncDone done) override {
-    rounds_->Add({std::move(files), reply_to, std::move(done)});
+  void Sync(std::vector<std::shared_ptr<File>> files, std::vector<JournalEntry> entries,
+            Executor* reply_to, SyncDone done) override {
+    rounds_->Add({std::move(files), std::move(entries), reply_to, std::move(done)});
   }
 
  private:
@@ -133,7 +175,15 @@ class SyncServiceImpl : public SyncService {
 }  // namespace
 
 std::unique_ptr<SyncService> MakeSyncService(SyncStrategy strategy, FileSystem& fs, IoPool& pool) {
-  return std::make_unique<SyncServiceImpl>(strategy, fs, pool);
+  return std::make_unique<SyncServiceImpl>(
+      std::make_shared<Rounds>(strategy, fs, pool, nullptr, pool));
+}
+
+std::unique_ptr<SyncService> MakeSyncService(SyncStrategy strategy, Journal& journal, IoPool& pool,
+                                             IoPool& background) {
+  const bool uses = strategy == SyncStrategy::kAdaptive && journal.SyncAllIsReliable();
+  return std::make_unique<SyncServiceImpl>(
+      std::make_shared<Rounds>(strategy, journal, pool, uses ? &journal : nullptr, background));
 }
 
 }  // namespace catamaran::storage

@@ -5,20 +5,23 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "base/executor.h"
 #include "base/file_system.h"
+#include "storage/journal/journal_entry.h"
 
 namespace catamaran::storage {
+
+class Journal;
 
 enum class SyncStrategy : uint8_t {
   kFdatasync,  // one fdatasync per distinct file of the round
   kSyncfs,     // one syncfs per round, whatever the number of files
-  kAdaptive,   // fdatasync up to kAdaptiveFilesMax distinct files, else syncfs
+  kAdaptive,   // the journal; fdatasync up to kAdaptiveFilesMax other files, else syncfs
 };
 
 inline constexpr size_t kAdaptiveFilesMax = 2;  // README.md has the measurement
@@ -31,12 +34,18 @@ class SyncService {
  public:
   virtual ~SyncService() = default;
   // Posts `done` to `reply_to` when all data written to the files before this call is durable, or
-  // the sync has failed.
-  virtual void Sync(std::vector<std::shared_ptr<File>> files, Executor* reply_to,
-                    SyncDone done) = 0;
+  // the sync has failed. `entries`, if there are any, are all of it that no earlier call covers.
+  virtual void Sync(std::vector<std::shared_ptr<File>> files, std::vector<JournalEntry> entries,
+                    Executor* reply_to, SyncDone done) = 0;
+  void Sync(std::vector<std::shared_ptr<File>> files, Executor* reply_to, SyncDone done) {
+    Sync(std::move(files), {}, reply_to, std::move(done));
+  }
 };
 
 // `fs` and `pool` must outlive the service.
 std::unique_ptr<SyncService> MakeSyncService(SyncStrategy strategy, FileSystem& fs, IoPool& pool);
+// For files that were opened through `journal`. Its full files are retired on `background`.
+std::unique_ptr<SyncService> MakeSyncService(SyncStrategy strategy, Journal& journal, IoPool& pool,
+                                             IoPool& background);
 
 }  // namespace catamaran::storage

@@ -263,7 +263,8 @@ constexpr ConfigKey kKeys[] = {
            &Config::io_threads),
     Text("durability", "sync_strategy", kEnum, "adaptive", "fdatasync|syncfs|adaptive",
          "How a group of writes is synced to disk. fdatasync: one call per file. syncfs: one call "
-         "for the whole file system. adaptive: fdatasync for few files, syncfs for many.",
+         "for the whole file system. adaptive: a journal for small writes; otherwise fdatasync for "
+         "few files, syncfs for many.",
          &Config::sync_strategy),
     Number("storage", "free_bytes_reserve", kBytes, "64MiB", 0, 1024 * kGiB,
            "Free space to keep on the disk of the data directory. When less would be left, writes "

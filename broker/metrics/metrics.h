@@ -41,6 +41,10 @@ namespace catamaran::broker {
   X(kLogSyncErrors, "log_sync_errors_total", "",                                                   \
     "Failed syncs to disk. Stays at 1 after the first failure, since the partition logs then "     \
     "reject appends until the broker restarts")                                                    \
+  X(kJournalBytes, "journal_bytes_total", "",                                                      \
+    "Bytes written to the journal, which makes small writes to many partitions durable together")  \
+  X(kJournalRetirements, "journal_retirements_total", "",                                          \
+    "Journal files that became free again. Each takes a sync of the whole file system")            \
   X(kLogsOpened, "log_opens_total", "", "Partition logs that were opened")                         \
   X(kLogRecoveries, "log_recoveries_total", "",                                                    \
     "Partition logs that needed a recovery scan when they were opened")                            \

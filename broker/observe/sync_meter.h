@@ -54,14 +54,15 @@ class SyncFailureMeter final : public storage::SyncService {
   SyncFailureMeter(std::unique_ptr<storage::SyncService> inner, Counters* counters)
       : inner_(std::move(inner)), counters_(counters) {}
 
-  void Sync(std::vector<std::shared_ptr<File>> files, Executor* reply_to,
-            storage::SyncDone done) override {
+  using SyncService::Sync;
+  void Sync(std::vector<std::shared_ptr<File>> files, std::vector<storage::JournalEntry> entries,
+            Executor* reply_to, storage::SyncDone done) override {
     auto counted = [done = std::move(done), failed = failed_,
                     counters = counters_](const absl::Status& status) mutable {
       if (!status.ok() && !failed->exchange(true)) counters->Add(Counter::kLogSyncErrors);
       done(status);
     };
-    inner_->Sync(std::move(files), reply_to, std::move(counted));
+    inner_->Sync(std::move(files), std::move(entries), reply_to, std::move(counted));
   }
 
  private:

@@ -132,6 +132,7 @@ class BrokerProcessImpl final : public BrokerProcess, private Front {
   std::unique_ptr<FileSystem> disk_;
   std::unique_ptr<FileSystem> fs_;  // disk_, until a sync fails
   std::unique_ptr<storage::DataDirectory> directory_;
+  std::unique_ptr<storage::Journal> journal_;  // fs_, for the logs
   std::unique_ptr<IoPool> pool_;
   std::unique_ptr<DiskWatch> disk_watch_;
   std::unique_ptr<RoundMeter> round_meter_;
@@ -207,8 +208,11 @@ void BrokerProcessImpl::MakeDisk() {
   pool_ = MakeIoThreadPool(pool);
   disk_watch_ = MakeDiskWatch(pool_.get(), disk_.get());
   round_meter_ = std::make_unique<RoundMeter>(disk_watch_->pool(), &SystemClock(), &counters_);
+  journal_ = std::make_unique<storage::Journal>(*fs_, random_.Fork(),
+                                                MakeJournalOptions(*fs_, &counters_));
   sync_ = std::make_unique<SyncFailureMeter>(
-      storage::MakeSyncService(SyncStrategyOf(config_.sync_strategy, *fs_), *fs_, *round_meter_),
+      storage::MakeSyncService(SyncStrategyOf(config_.sync_strategy, *fs_), *journal_,
+                               *round_meter_, *pool_),
       &counters_);
 }
 
@@ -269,7 +273,7 @@ StorageTrouble BrokerProcessImpl::OwnTrouble() {
 BrokerSeams BrokerProcessImpl::MakeSeams() {
   BrokerSeams seams;
   seams.clock = &SystemClock();
-  seams.fs = fs_.get();
+  seams.fs = journal_.get();
   seams.directory = directory_.get();
   seams.pool = pool_.get();
   seams.disk = disk_watch_.get();
@@ -485,7 +489,10 @@ absl::Status BrokerProcessImpl::Run() {
 bool BrokerProcessImpl::Stop(Duration timeout) {
   const MonotonicTime deadline = SystemClock().Now() + timeout;
   auto stopped = std::make_shared<Latch>();
-  broker_->Stop(deadline, [stopped] { stopped->Set(); });
+  broker_->Stop(deadline, [this, stopped] {
+    journal_->Clear().IgnoreError();  // otherwise the next start replays it
+    stopped->Set();
+  });
   return stopped->WaitUntil(deadline).ok();
 }
 

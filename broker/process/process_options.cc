@@ -55,6 +55,19 @@ AdmissionOptions MakeAdmissionOptions(const BrokerConfig& config) {
   return options;
 }
 
+storage::JournalOptions MakeJournalOptions(FileSystem& files, Counters* counters) {
+  constexpr uint64_t kPartOfDisk = 128;
+  storage::JournalOptions options;
+  if (const absl::StatusOr<FreeSpace> space = files.GetFreeSpace(); space.ok()) {
+    options.file_bytes = std::min(options.file_bytes, space->total_bytes / kPartOfDisk);
+  }
+  options.on_appended = [counters](uint64_t bytes) {
+    counters->Add(Counter::kJournalBytes, static_cast<int64_t>(bytes));
+  };
+  options.on_retired = [counters] { counters->Add(Counter::kJournalRetirements); };
+  return options;
+}
+
 storage::SyncStrategy SyncStrategyOf(std::string_view name, const FileSystem& files) {
   if (name == "fdatasync") return storage::SyncStrategy::kFdatasync;
   if (!files.SyncAllIsReliable()) {

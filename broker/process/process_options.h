@@ -10,6 +10,7 @@
 #include "broker/front/grpc/server.h"
 #include "broker/node/node.h"
 #include "broker/service/admin/findings.h"
+#include "storage/journal/journal.h"
 #include "storage/sync_service.h"
 
 namespace catamaran::broker {
@@ -17,6 +18,7 @@ namespace catamaran::broker {
 NodeOptions MakeNodeOptions(const BrokerConfig& config);
 RpcOptions MakeRpcOptions(const BrokerConfig& config);
 AdmissionOptions MakeAdmissionOptions(const BrokerConfig& config);
+storage::JournalOptions MakeJournalOptions(FileSystem& files, Counters* counters);
 
 // Storage problems that only this broker knows about, for the cluster's health. Thread-safe.
 StorageTrouble TroubleOf(BrokerNode& node, const Counters& counters, const DiskWatch& disk,

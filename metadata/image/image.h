@@ -120,7 +120,7 @@ struct ReplicaCount {
 // The feature levels of the metadata that this version supports. Each level adds record types.
 // Records of a level above the cluster's are never written (FeatureLevelRecord).
 inline constexpr int32_t kFeatureLevelMin = 1;
-inline constexpr int32_t kFeatureLevelMax = 7;
+inline constexpr int32_t kFeatureLevelMax = 8;
 // From this level on, settings can be changed at run time.
 inline constexpr int32_t kFeatureLevelOfConfigs = 2;
 // From this level on, partitions can be reassigned, brokers can be removed, and the metadata lists
@@ -142,6 +142,8 @@ inline constexpr int32_t kFeatureLevelOfComputedMinInSync = 5;
 inline constexpr int32_t kFeatureLevelOfSecurity = 6;
 // From this level on, there are transactions: their markers, records and calls between brokers.
 inline constexpr int32_t kFeatureLevelOfTransactions = 7;
+// From this level on, acknowledged records can be in a broker's journal alone.
+inline constexpr int32_t kFeatureLevelOfJournal = 8;
 
 struct BrokerInfo {
   BrokerId id = kNoBroker;

@@ -267,6 +267,7 @@ absl::Status PartitionLog::FinishWrite(WriteJob job, bool expects_readers) {
       impl.roll_pending = false;
     }
     Segment& segment = state.segments.back();
+    impl.KeepForJournal(segment, batch.bytes);
     ApplyBatch(batch.header, done.now, impl.config.index_interval_bytes, &segment, &state.epochs);
     state.transactions.Apply(batch.step, batch.header, &segment);
     segment.appended = impl.Stamp(done.now);
@@ -281,6 +282,16 @@ absl::Status PartitionLog::FinishWrite(WriteJob job, bool expects_readers) {
   done.producers.MergeInto(&state.producers);
   if (expects_readers) impl.AddToTail(done.batches);
   return absl::OkStatus();
+}
+
+void PartitionLog::Impl::KeepForJournal(const Segment& segment, const Buffer& batch) {
+  if (!unsynced.is_whole) return;
+  unsynced.bytes += batch.size();
+  if (!config.uses_journal || unsynced.bytes > kJournaledBytesPerLogMax) {
+    unsynced = {.is_whole = false};
+    return;
+  }
+  unsynced.entries.push_back({{segment.files, &segment.files->log.path()}, segment.bytes, batch});
 }
 
 // ---- the job ----

@@ -24,6 +24,7 @@ struct LogConfig {
   int64_t index_interval_bytes = 16 << 10;    // index.interval.bytes: one index entry per this much
   int64_t producer_expiry_ms = 86'400'000;    // the state of idle producers expires after this
   TimestampType timestamp_type = TimestampType::kCreateTime;
+  bool uses_journal = false;  // keeps small appends for SyncTarget::entries
 };
 
 struct LogIdentity {

@@ -45,6 +45,13 @@ struct TailCache {
   size_t bytes = 0;
 };
 
+// What a log has written since its last sync was taken, if that is little.
+struct UnsyncedAppends {
+  std::vector<JournalEntry> entries;
+  size_t bytes = 0;
+  bool is_whole = true;  // otherwise there are no entries (J1 in storage/journal/README.md)
+};
+
 struct WriteJob::State {
   // Consecutive batches that go to one segment.
   struct Extent {
@@ -229,6 +236,7 @@ struct PartitionLog::Impl {
   uint64_t unchecked_bytes = 0;                   // appended since the recovery point last moved
   std::shared_ptr<Mutex> maintenance_running;     // null before the first job
   CacheSlot tail;
+  UnsyncedAppends unsynced;
   // The current run, also between its steps. Null: none.
   std::shared_ptr<Compaction> compaction;
   TimestampMs compaction_failed{INT64_MIN / 2};  // when a run last failed
@@ -277,6 +285,8 @@ struct PartitionLog::Impl {
   // Appends the aborted transactions that overlap the offsets from `from` to before `to`. False: a
   // segment has more of them in its file.
   bool FindAborted(Offset from, Offset to, std::vector<AbortedTransaction>* found) const;
+  // Before the batch counts for its segment.
+  void KeepForJournal(const Segment& segment, const Buffer& batch);
   void AddToTail(std::vector<WriteJob::State::Batch>& batches);
   void DropFromTail(Offset before);
   std::unique_ptr<MaintenanceJob::State> NewMaintenance(MaintenanceJob::State::Kind kind);

@@ -12,6 +12,7 @@
 #include "base/buffer.h"
 #include "base/file_system.h"
 #include "base/ids.h"
+#include "storage/journal/journal_entry.h"
 #include "storage/segment/deleted_segment.h"
 
 namespace catamaran::storage {
@@ -44,6 +45,9 @@ class WriteJob {
 struct SyncTarget {
   Offset end{0};
   std::vector<std::shared_ptr<File>> files;  // usually one: the active segment's log file
+  // If there are any: all that was written to the files since the last target was taken. Once that
+  // one is durable, the journal can take these instead.
+  std::vector<JournalEntry> entries = {};
 };
 
 // The producer's transactional batches from `first_offset` up to the marker are aborted.

@@ -320,7 +320,10 @@ absl::Status PartitionLog::FinishMaintenance(MaintenanceJob job) {
   impl.maintenance_in_flight = false;
   const bool reloads = done.kind == MaintenanceJob::State::Kind::kTruncate ||
                        done.kind == MaintenanceJob::State::Kind::kReset;
-  if (reloads) impl.write_in_flight = false;
+  if (reloads) {
+    impl.write_in_flight = false;
+    impl.unsynced = {.is_whole = false};
+  }
   if (done.unmarked) state.clean_on_disk = false;
   if (!done.status.ok()) {
     impl.FinishCompaction(done);

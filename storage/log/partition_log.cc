@@ -166,9 +166,10 @@ std::vector<ProducerDescription> PartitionLog::DescribeProducers() const {
 
 // ---- durability ----
 
-SyncTarget PartitionLog::TakeSync() const {
+SyncTarget PartitionLog::TakeSync() {
   const LogState& state = impl_->state;
   SyncTarget target;
+  target.entries = std::exchange(impl_->unsynced, {}).entries;
   target.end = state.end;
   for (size_t i = impl_->SegmentOf(state.synced_end); i < state.segments.size(); ++i) {
     const auto& files = state.segments[i].files;

@@ -210,7 +210,7 @@ class PartitionLog {
 
   // ---- durability ----
   bool needs_sync() const { return synced_end() < end(); }
-  SyncTarget TakeSync() const;
+  SyncTarget TakeSync();  // each must be synced, and in this order
   void FinishSync(const SyncTarget& target, const absl::Status& status);  // an error latches
 
   // ---- read ----

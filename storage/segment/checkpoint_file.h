@@ -18,6 +18,7 @@ enum class FileKind : uint16_t {
   kOffsetIndex = 4,
   kTimeIndex = 5,
   kAbortedIndex = 6,
+  kJournalRecord = 7,
 };
 
 inline constexpr uint32_t kFrameMagic = 0x43544C47;  // "CTLG"

@@ -93,10 +93,10 @@ class EarlySyncService final : public storage::SyncService {
  public:
   explicit EarlySyncService(std::unique_ptr<storage::SyncService> service)
       : service_(std::move(service)) {}
-  void Sync(std::vector<std::shared_ptr<File>> files, Executor* reply_to,
-            storage::SyncDone done) override {
+  void Sync(std::vector<std::shared_ptr<File>> files, std::vector<storage::JournalEntry> entries,
+            Executor* reply_to, storage::SyncDone done) override {
     reply_to->Post([done = std::move(done)]() mutable { done(absl::OkStatus()); });
-    service_->Sync(std::move(files), reply_to, [](const absl::Status&) {});
+    service_->Sync(std::move(files), std::move(entries), reply_to, [](const absl::Status&) {});
   }
 
  private:

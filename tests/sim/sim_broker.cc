@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/latched_file_system.h"
 #include "broker/disks/disk_watch.h"
+#include "storage/journal/journal.h"
 #include "tests/sim/kafka/front.h"
 #include "tests/sim/sim_front.h"
 #include "tests/sim/sim_network.h"
@@ -33,6 +34,7 @@ constexpr Duration kScrubRound = std::chrono::seconds(3);
 // Everything of one life of the process, in the order made.
 struct SimBroker::Life {
   std::unique_ptr<FileSystem> files;
+  std::unique_ptr<storage::Journal> journal;
   std::unique_ptr<Executor> rpc;
   std::unique_ptr<Executor> steps;
   std::unique_ptr<Executor> meta;
@@ -140,9 +142,12 @@ void SimBroker::MakeMachine() {
   life.disk = std::make_unique<broker::DiskWatch>(std::move(disk));
   life.transport = network_->MakeTransport(host_);
   life.files = LatchSyncFailures(files_.files());
-  life.sync =
-      SabotageSync(storage::MakeSyncService(plan_.sync_strategy, *life.files, *life.disk->pool()),
-                   plan_.sabotage);
+  storage::JournalOptions journal;
+  journal.file_bytes = plan_.journal_file_bytes;
+  life.journal = std::make_unique<storage::Journal>(*life.files, random_.Fork(), journal);
+  life.sync = SabotageSync(
+      storage::MakeSyncService(plan_.sync_strategy, *life.journal, *life.disk->pool(), *life.pool),
+      plan_.sabotage);
 }
 
 void SimBroker::MakeBroker() {
@@ -184,7 +189,7 @@ broker::BrokerSeams SimBroker::Seams() {
   Life& life = *life_;
   broker::BrokerSeams seams;
   seams.clock = &node_.clock();
-  seams.fs = life.files.get();
+  seams.fs = life.journal.get();
   seams.directory = life.directory.get();
   seams.pool = life.pool.get();
   seams.disk = life.disk.get();
@@ -425,7 +430,10 @@ void SimBroker::StopCleanly(std::function<void()> stopped) {
   CATAMARAN_CHECK(state_ == State::kUp, "only a running broker stops");
   state_ = State::kStopping;
   life_->stopped = std::move(stopped);
-  life_->broker->Stop(node_.clock().Now() + kStopTimeout, [this] { OnStopped(); });
+  life_->broker->Stop(node_.clock().Now() + kStopTimeout, [this] {
+    life_->journal->Clear().IgnoreError();
+    OnStopped();
+  });
 }
 
 // From a task of the broker: the process ends in an event of its own.

@@ -151,7 +151,8 @@ void MakeEnvironment(Random& random, Plan* plan) {
   plan->shards = static_cast<int>(random.Between(1, 3));
   plan->sync_strategy = OneOf<storage::SyncStrategy>(
       random, {storage::SyncStrategy::kFdatasync, storage::SyncStrategy::kSyncfs,
-               storage::SyncStrategy::kAdaptive});
+               storage::SyncStrategy::kAdaptive, storage::SyncStrategy::kAdaptive});
+  plan->journal_file_bytes = (uint64_t{16} << 10) << (plan->seed % 3 * 4);
   plan->free_bytes_min = OneOf<uint64_t>(random, {0, 64 << 10, 1 << 20});
   plan->stream_window_bytes = OneOf<int64_t>(random, {16 << 10, 256 << 10, 16 << 20});
   plan->snapshot_after_bytes = OneOf<uint64_t>(random, {256, 4 << 10, 16 << 20});

@@ -136,6 +136,7 @@ struct Plan {
   SimLinkOptions links;
   int shards = 1;
   storage::SyncStrategy sync_strategy = storage::SyncStrategy::kAdaptive;
+  uint64_t journal_file_bytes = 64 << 10;
   uint64_t free_bytes_min = 0;
   int64_t stream_window_bytes = 0;
   uint64_t snapshot_after_bytes = 0;  // of metadata

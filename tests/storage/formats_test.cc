@@ -2,6 +2,7 @@
 #include "base/batch/filter.h"
 #include "gtest/gtest.h"
 #include "storage/data_directory.h"
+#include "storage/journal/journal_file.h"
 #include "storage/log/log_state.h"
 #include "storage/segment/aborted_file.h"
 #include "storage/segment/binding.h"
@@ -109,6 +110,15 @@ TEST(StorageFormatsTest, DirectoryIdentity) {
   EXPECT_EQ((*opened)->identity().directory.uuid.ToString(),
             "ffeeddcc-bbaa-4998-8776-655443322110");
   EXPECT_EQ((*opened)->LoadStarts(), "0-6,1029384756,2017263544");
+}
+
+TEST(StorageFormatsTest, JournalRecord) {
+  const JournalEntry entries[] = {
+      {std::make_shared<std::string>("t-3/00000000000000001000.log"), 101, Buffer::Copy("ab")}};
+  std::string expected = FormatExample("journal-record");
+  expected.resize(4096);
+  EXPECT_EQ(EncodeJournalRecord(4711, entries), expected);
+  EXPECT_EQ(JournalFileName(4711), "journal.4711");
 }
 
 }  // namespace

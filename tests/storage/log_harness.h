@@ -12,6 +12,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/file_system.h"
+#include "storage/journal/journal.h"
 #include "storage/log/partition_log.h"
 #include "storage/segment/cache_pool.h"
 
@@ -114,12 +115,13 @@ class LogHarness {
     return Append(MakeBatch(spec), epoch);
   }
 
-  absl::Status Sync() {
+  // `journal`: the log's file system, if it uses one.
+  absl::Status Sync(Journal* journal = nullptr) {
     const SyncTarget target = log_->TakeSync();
-    absl::Status status;
+    const auto journaled = target.entries.empty() ? false : journal->Append(target.entries);
+    absl::Status status = journaled.status();
     for (const auto& file : target.files) {
-      status = file->SyncData();
-      if (!status.ok()) break;
+      if (status.ok() && !*journaled) status = file->SyncData();
     }
     log_->FinishSync(target, status);
     log_->CheckInvariants();

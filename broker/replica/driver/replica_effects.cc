@@ -224,9 +224,10 @@ void ReplicaShard::StartWrite(const ReplicaRef& replica, storage::WriteJob write
 }
 
 void ReplicaShard::StartSync(const ReplicaRef& replica, storage::SyncTarget target) {
-  std::vector<std::shared_ptr<File>> files = target.files;
+  std::vector<std::shared_ptr<File>> files = std::move(target.files);
+  std::vector<storage::JournalEntry> entries = std::move(target.entries);
   seams_.sync->Sync(
-      std::move(files), executor_,
+      std::move(files), std::move(entries), executor_,
       [self = shared_from_this(), replica, target = std::move(target)](const absl::Status& status) {
         if (!status.ok()) {
           self->Warn(absl::StrCat(

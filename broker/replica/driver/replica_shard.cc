@@ -226,6 +226,8 @@ ReplicaConfig ReplicaShard::ConfigOf(const CatalogTopic& topic,
   config.throttle = throttle_;
   const metadata::ImageRef image = seams_.metadata->image();
   config.keeps_aside = image->feature_level() >= metadata::kFeatureLevelOfAside;
+  config.log.uses_journal =
+      config.sync && image->feature_level() >= metadata::kFeatureLevelOfJournal;
   config.followers_serve_readers =
       std::any_of(state.replicas.begin(), state.replicas.end(), [&image](BrokerId id) {
         const auto broker = image->brokers().find(id);

@@ -1,5 +1,5 @@
 // Crashes at every mutating operation of a scripted workload, each with several choices of what the
-// disk kept (invariants.md S1, X12, P10, P15).
+// disk kept (invariants.md S1, X12, P10, P15), without and with the journal.
 #include <functional>
 
 #include "gtest/gtest.h"
@@ -16,8 +16,12 @@ using sim::SimFileSystem;
 constexpr uint64_t kSeedsPerPoint = 4;
 constexpr uint64_t kSecondCrashesMax = 40;
 
+class CrashTest : public testing::TestWithParam<bool> {};
+INSTANTIATE_TEST_SUITE_P(Journal, CrashTest, testing::Bool());
+
 LogConfig CrashConfig() {
   LogConfig config;
+  config.uses_journal = CrashTest::GetParam();
   config.segment_bytes = 3'000;
   config.index_interval_bytes = 500;
   config.retention_bytes = 6'000;
@@ -28,7 +32,10 @@ LogConfig CrashConfig() {
 class Workload {
  public:
   Workload(SimFileSystem& disk, LogModel& model, LogConfig config = CrashConfig())
-      : disk_(disk), h_(disk, config), model_(model) {}
+      : disk_(disk),
+        journal_(disk, Random(1), {.file_bytes = 12 << 10}),
+        h_(journal_, config),
+        model_(model) {}
   LogHarness& harness() { return h_; }
 
   // False when it was cut short.
@@ -49,7 +56,10 @@ class Workload {
     return AppendSome(8) && Sync() && Maintain() && AppendSome(2) && Sync() && Close() && Open();
   }
 
-  bool Open() { return h_.Open().ok(); }
+  bool Open() {
+    if (!std::exchange(has_started_, true) && !ReplayJournal(disk_).ok()) return false;
+    return h_.Open().ok();
+  }
   bool Close() {
     const bool ok = h_.Close().ok();
     // A close syncs everything.
@@ -58,9 +68,9 @@ class Workload {
   }
   bool Sync() {
     const Offset end = h_.log().end();
-    if (!h_.Sync().ok()) return false;
+    if (!h_.Sync(&journal_).ok()) return false;
     model_.synced_end = end;
-    return true;
+    return journal_.RetireFullFiles().ok();
   }
   bool Maintain() {
     model_.log_start_attempted = h_.log().end();
@@ -137,6 +147,8 @@ class Workload {
   }
 
   SimFileSystem& disk_;
+  Journal journal_;
+  bool has_started_ = false;
   LogHarness h_;
   LogModel& model_;
 };
@@ -150,6 +162,7 @@ struct Seen {
 
 void CheckAndGoOn(SimFileSystem& disk, LogModel& model, Offset end_min, Seen* seen = nullptr) {
   Workload after(disk, model);
+  ASSERT_TRUE(ReplayJournal(disk).ok());
   const absl::Status opened = after.harness().Open();
   ASSERT_TRUE(opened.ok()) << opened;
   if (seen != nullptr) {
@@ -178,7 +191,7 @@ uint64_t WorkloadOperations() {
   });
 }
 
-TEST(CrashTest, WorkloadCoversWhatItShould) {
+TEST_P(CrashTest, WorkloadCoversWhatItShould) {
   SimFileSystem disk(1);
   LogModel model;
   Workload workload(disk, model);
@@ -186,10 +199,11 @@ TEST(CrashTest, WorkloadCoversWhatItShould) {
   EXPECT_GT(model.log_start, Offset(7)) << "retention did nothing";
   EXPECT_GT(model.end, Offset(50));
   EXPECT_TRUE(workload.wrote_aborted_index);
+  EXPECT_EQ(disk.List("")->size(), GetParam() ? 3u : 1u) << "the log, and two journal files";
   EXPECT_GT(WorkloadOperations(), 150u);
 }
 
-TEST(CrashTest, PowerLossAtEveryOperation) {
+TEST_P(CrashTest, PowerLossAtEveryOperation) {
   const uint64_t operations = WorkloadOperations();
   Seen seen;
   for (uint64_t at = 1; at <= operations; ++at) {
@@ -212,7 +226,7 @@ TEST(CrashTest, PowerLossAtEveryOperation) {
   EXPECT_GT(seen.exact, 0);
 }
 
-TEST(CrashTest, ProcessDeathAtEveryOperation) {
+TEST_P(CrashTest, ProcessDeathAtEveryOperation) {
   const uint64_t operations = WorkloadOperations();
   for (uint64_t at = 1; at <= operations; ++at) {
     SCOPED_TRACE(testing::Message() << "operation " << at);
@@ -230,7 +244,7 @@ TEST(CrashTest, ProcessDeathAtEveryOperation) {
   }
 }
 
-TEST(CrashTest, SecondCrashDuringRecovery) {
+TEST_P(CrashTest, SecondCrashDuringRecovery) {
   const uint64_t operations = WorkloadOperations();
   for (uint64_t at = 1; at <= operations; at += 2) {
     for (uint64_t second = 1; second <= kSecondCrashesMax; ++second) {
@@ -255,11 +269,11 @@ TEST(CrashTest, SecondCrashDuringRecovery) {
   }
 }
 
-TEST(CrashTest, DeletionAtEveryOperation) {
+TEST_P(CrashTest, DeletionAtEveryOperation) {
   const auto fill = [](SimFileSystem& disk, LogModel& model) {
     Workload workload(disk, model);
-    EXPECT_TRUE(workload.Open() && workload.AppendSome(20) && workload.Maintain() &&
-                workload.AppendSome(3));
+    EXPECT_TRUE(workload.Open() && workload.AppendSome(20) && workload.Sync() &&
+                workload.Maintain() && workload.AppendSome(3));
     return workload.harness().Delete().ok();
   };
   LogModel counted;
@@ -269,8 +283,8 @@ TEST(CrashTest, DeletionAtEveryOperation) {
   LogModel before_delete;
   SimFileSystem probe2(1);
   Workload workload2(probe2, before_delete);
-  ASSERT_TRUE(workload2.Open() && workload2.AppendSome(20) && workload2.Maintain() &&
-              workload2.AppendSome(3));
+  ASSERT_TRUE(workload2.Open() && workload2.AppendSome(20) && workload2.Sync() &&
+              workload2.Maintain() && workload2.AppendSome(3));
   for (uint64_t at = probe2.operation_count() + 1; at <= operations; ++at) {
     SCOPED_TRACE(testing::Message() << "operation " << at);
     SimFileSystem disk(at);
@@ -278,6 +292,7 @@ TEST(CrashTest, DeletionAtEveryOperation) {
     disk.SetCrashAfter(at);
     ASSERT_FALSE(fill(disk, model));
     disk.Restart();
+    ASSERT_TRUE(ReplayJournal(disk).ok());
     // Whatever is left can be removed, and then a new log begins from nothing.
     ASSERT_TRUE(RemoveLogDirectory(disk, "topic-3").ok());
     LogModel fresh;
@@ -290,12 +305,12 @@ TEST(CrashTest, DeletionAtEveryOperation) {
 }
 
 // The same for truncation: old or new end, never in between or beyond.
-TEST(CrashTest, TruncationAtEveryOperation) {
+TEST_P(CrashTest, TruncationAtEveryOperation) {
   LogConfig keep_all = CrashConfig();
   keep_all.retention_bytes = -1;
   const auto fill = [](SimFileSystem& disk, LogModel& model, Workload& workload) {
-    EXPECT_TRUE(workload.Open() && workload.AppendSome(25) && workload.Sync() &&
-                workload.Maintain());
+    EXPECT_TRUE(workload.Open() && workload.AppendSome(12) && workload.Sync() &&
+                workload.AppendSome(13) && workload.Sync() && workload.Maintain());
     const uint64_t begun = disk.operation_count();
     model.synced_end = Offset(15);
     return std::make_pair(begun, workload.harness().Truncate(Offset(15)).ok());

@@ -1,0 +1,105 @@
+// Makes small appends to many files durable by one write (README.md). It's also the file system of
+// the logs, so that no file changes in a way that replay would undo.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "base/file_system.h"
+#include "base/mutex.h"
+#include "base/random.h"
+#include "storage/journal/journal_file.h"
+
+namespace catamaran::storage {
+
+struct JournalOptions {
+  uint64_t file_bytes = kJournalFileBytesMax;  // at most that
+  // For metrics. Thread-safe; can be empty.
+  std::function<void(uint64_t bytes)> on_appended;
+  std::function<void()> on_retired;
+};
+
+// Thread-safe, and blocking.
+class Journal final : public FileSystem {
+ public:
+  // `fs` must outlive it, and have no journal files (ReplayJournal()).
+  Journal(FileSystem& fs, Random random, JournalOptions options = {})
+      : fs_(fs), options_(std::move(options)), random_(random) {}
+
+  // Makes the entries durable, which must have been written to their files. False: it can't now, so
+  // sync those. An error is final. One call at a time, and only if SyncAllIsReliable().
+  absl::StatusOr<bool> Append(std::span<const JournalEntry> entries);
+  bool has_full_file() const;
+  absl::Status RetireFullFiles();
+  // For a clean stop, after the last Append(): retires all entries, and removes the files.
+  absl::Status Clear();
+
+  absl::StatusOr<std::shared_ptr<File>> Open(const std::string& path, OpenMode mode) override;
+  absl::Status Rename(const std::string& from, const std::string& to) override;
+  absl::Status Remove(const std::string& path) override { return fs_.Remove(path); }
+  absl::Status MakeDirectory(const std::string& path) override { return fs_.MakeDirectory(path); }
+  absl::Status RemoveDirectory(const std::string& path) override {
+    return fs_.RemoveDirectory(path);
+  }
+  absl::StatusOr<std::vector<FileInfo>> List(const std::string& directory) override {
+    return fs_.List(directory);
+  }
+  absl::StatusOr<FileInfo> Stat(const std::string& path) override { return fs_.Stat(path); }
+  absl::Status SyncDirectory(const std::string& directory) override {
+    return fs_.SyncDirectory(directory);
+  }
+  absl::Status SyncAll() override { return fs_.SyncAll(); }
+  bool SyncAllIsReliable() const override { return fs_.SyncAllIsReliable(); }
+  absl::StatusOr<FreeSpace> GetFreeSpace() override { return fs_.GetFreeSpace(); }
+  absl::StatusOr<std::unique_ptr<DirectoryLock>> Lock(const std::string& path) override {
+    return fs_.Lock(path);
+  }
+
+ private:
+  class GuardedFile;
+
+  // One of the two files. Append() owns it until it's full, and then Retire().
+  struct Half {
+    uint64_t id = 0;
+    std::shared_ptr<File> file;  // null: there is none
+    uint64_t end = 0;
+    bool full = false;
+    // Where the entries of each path end. Their directories are there, too.
+    absl::flat_hash_map<std::string, uint64_t> ends;
+  };
+  // Where a record goes.
+  struct Place {
+    Half* half = nullptr;  // null: nowhere
+    uint64_t id = 0;
+    std::shared_ptr<File> file;  // null: it must be created first
+    uint64_t position = 0;
+  };
+
+  Place Reserve(std::span<const JournalEntry> entries);
+  absl::StatusOr<bool> CreateFile(Half& half);
+  // Retires the entries of this file or directory that end after `size`.
+  absl::Status Release(const std::string& path, uint64_t size = 0);
+  absl::Status RetireFull(bool keeps_files) ABSL_EXCLUSIVE_LOCKS_REQUIRED(retiring_);
+  absl::Status Retire(Half& half, bool keeps_file);
+  uint64_t NewId();
+  // Keeps the first failure of a sync, and returns it.
+  absl::Status Latch(const absl::Status& synced);
+
+  FileSystem& fs_;
+  const JournalOptions options_;
+  Mutex retiring_;    // taken before mu_
+  mutable Mutex mu_;  // never held while the disk works
+  Random random_ ABSL_GUARDED_BY(mu_);
+  std::array<Half, 2> halves_ ABSL_GUARDED_BY(mu_);
+  size_t current_ ABSL_GUARDED_BY(mu_) = 0;
+  absl::Status failure_ ABSL_GUARDED_BY(mu_);
+};
+
+}  // namespace catamaran::storage

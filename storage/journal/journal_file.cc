@@ -1,0 +1,161 @@
+#include "storage/journal/journal_file.h"
+
+#include <map>
+#include <optional>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/error.h"
+#include "base/text.h"
+#include "base/varint.h"
+#include "storage/segment/checkpoint_file.h"
+#include "storage/segment/segment.h"
+
+namespace catamaran::storage {
+namespace {
+
+constexpr std::string_view kJournalPrefix = "journal.";
+constexpr size_t kJournalIdBytes = 8;
+constexpr size_t kJournalEntryHeaderBytes = 2 + 8 + 4;
+
+uint64_t WholeBlocks(uint64_t bytes) {
+  return (bytes + kJournalBlockBytes - 1) / kJournalBlockBytes * kJournalBlockBytes;
+}
+
+size_t BodyBytes(std::span<const JournalEntry> entries) {
+  size_t bytes = kJournalIdBytes;
+  for (const JournalEntry& entry : entries) {
+    bytes += kJournalEntryHeaderBytes + entry.path->size() + entry.bytes.size();
+  }
+  return bytes;
+}
+
+std::optional<uint64_t> JournalIdOf(std::string_view name) {
+  if (!name.starts_with(kJournalPrefix)) return std::nullopt;
+  const auto id = ParseNumber<uint64_t>(name.substr(kJournalPrefix.size()));
+  return id.has_value() && JournalFileName(*id) == name ? id : std::nullopt;
+}
+
+// The body of the record at the beginning of `bytes`, if it's intact and has this id.
+std::optional<std::string_view> JournalRecordAt(std::string_view bytes, uint64_t id) {
+  if (bytes.size() < kFrameHeaderBytes + kJournalIdBytes) return std::nullopt;
+  if (LoadBigEndian<uint64_t>(bytes.data() + kFrameHeaderBytes) != id) return std::nullopt;
+  const size_t length = LoadBigEndian<uint32_t>(bytes.data() + kFrameHeaderBytes - 4);
+  const auto body = DecodeFrame(FileKind::kJournalRecord,
+                                bytes.substr(0, kFrameHeaderBytes + length + kFrameTrailerBytes));
+  if (!body.ok() || body->size() < kJournalIdBytes) return std::nullopt;
+  return *body;
+}
+
+class JournalReplay {
+ public:
+  explicit JournalReplay(FileSystem& fs) : fs_(fs) {}
+
+  absl::Status ReplayFile(const std::string& name, uint64_t id) {
+    CATAMARAN_ASSIGN_OR_RETURN(const std::string file,
+                               ReadWholeFile(fs_, name, kJournalFileBytesMax));
+    uint64_t expected = 0;
+    for (uint64_t at = 0; at < file.size();) {
+      const auto body = JournalRecordAt(std::string_view(file).substr(at), id);
+      if (!body.has_value()) {
+        at += kJournalBlockBytes;
+        continue;
+      }
+      if (at != expected) NoteDamage(name, expected);
+      CATAMARAN_ASSIGN_OR_RETURN(const bool whole, WriteEntries(body->substr(kJournalIdBytes)));
+      if (!whole) NoteDamage(name, at);
+      at += WholeBlocks(kFrameHeaderBytes + body->size() + kFrameTrailerBytes);
+      expected = at;
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status Finish() {
+    if (logs_.empty()) return damage_;
+    if (fs_.SyncAllIsReliable()) {
+      CATAMARAN_RETURN_IF_ERROR(fs_.SyncAll());
+    } else {
+      for (auto& [path, log] : logs_) CATAMARAN_RETURN_IF_ERROR(log.SyncData());
+    }
+    return damage_;
+  }
+
+ private:
+  // False: they are malformed.
+  absl::StatusOr<bool> WriteEntries(std::string_view rest) {
+    while (rest.size() >= kJournalEntryHeaderBytes) {
+      const size_t path_bytes = LoadBigEndian<uint16_t>(rest.data());
+      const auto position = LoadBigEndian<uint64_t>(rest.data() + 2);
+      const size_t bytes = LoadBigEndian<uint32_t>(rest.data() + 10);
+      rest.remove_prefix(kJournalEntryHeaderBytes);
+      if (rest.size() < path_bytes + bytes) return false;
+      const std::string path(rest.substr(0, path_bytes));
+      PooledFile& log = logs_.try_emplace(path, fs_, path).first->second;
+      const absl::Status written = log.WriteAt(position, rest.substr(path_bytes, bytes));
+      if (absl::IsNotFound(written)) {
+        log.MarkRemoved();
+      } else if (!written.ok()) {
+        return written;
+      }
+      rest.remove_prefix(path_bytes + bytes);
+    }
+    return rest.empty();
+  }
+
+  void NoteDamage(const std::string& name, uint64_t position) {
+    damage_ = MakeError(
+        Reason::kCorruptLog,
+        Cat("The file ", name, " in the data directory is damaged at byte ", position,
+            ". After a power failure, this broker might lack records that it has acknowledged. If "
+            "other brokers have its partitions, start it with an empty data directory. Otherwise, "
+            "remove the file to accept the loss: its intact records are in their logs."),
+        {{"file", name}});
+  }
+
+  FileSystem& fs_;
+  std::map<std::string, PooledFile> logs_;
+  absl::Status damage_;
+};
+
+}  // namespace
+
+std::string JournalFileName(uint64_t id) { return Cat(kJournalPrefix, id); }
+
+uint64_t JournalRecordBytes(std::span<const JournalEntry> entries) {
+  return WholeBlocks(kFrameHeaderBytes + BodyBytes(entries) + kFrameTrailerBytes);
+}
+
+std::string EncodeJournalRecord(uint64_t id, std::span<const JournalEntry> entries) {
+  std::string body;
+  body.reserve(BodyBytes(entries));
+  AppendBigEndian<uint64_t>(&body, id);
+  for (const JournalEntry& entry : entries) {
+    AppendBigEndian<uint16_t>(&body, static_cast<uint16_t>(entry.path->size()));
+    AppendBigEndian<uint64_t>(&body, entry.position);
+    AppendBigEndian<uint32_t>(&body, static_cast<uint32_t>(entry.bytes.size()));
+    body.append(*entry.path).append(entry.bytes.view());
+  }
+  std::string record = EncodeFrame(FileKind::kJournalRecord, body);
+  record.resize(WholeBlocks(record.size()));
+  return record;
+}
+
+// In any order: two entries for the same place have the same bytes (J3).
+absl::Status ReplayJournal(FileSystem& fs) {
+  CATAMARAN_ASSIGN_OR_RETURN(const std::vector<FileInfo> files, fs.List(""));
+  JournalReplay replay(fs);
+  std::vector<std::string> names;
+  for (const FileInfo& file : files) {
+    const std::optional<uint64_t> id = JournalIdOf(file.name);
+    if (file.is_directory || !id.has_value()) continue;
+    CATAMARAN_RETURN_IF_ERROR(replay.ReplayFile(file.name, *id));
+    names.push_back(file.name);
+  }
+  CATAMARAN_RETURN_IF_ERROR(replay.Finish());
+  for (const std::string& name : names) CATAMARAN_RETURN_IF_ERROR(fs.Remove(name));
+  // Also without any: the last process might have died before it synced their removal.
+  return fs.SyncDirectory("");
+}
+
+}  // namespace catamaran::storage
