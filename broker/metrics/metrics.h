@@ -35,8 +35,8 @@ namespace catamaran::broker {
     "Writes to partition logs. One write can contain several batches")                             \
   X(kLogAppendErrors, "log_append_errors_total", "", "Writes to partition logs that failed")       \
   X(kLogAppendsBlocked, "log_appends_blocked_total", "",                                           \
-    "Small writes that kept a shard busy for 10 ms or more. After each, other threads do such "    \
-    "writes for 10 s")                                                                             \
+    "Small writes that kept a shard busy for 10 ms or more. If one waited for the disk, other "    \
+    "threads do such writes for 10 s")                                                             \
   X(kLogSyncs, "log_syncs_total", "", "Syncs to disk. One sync can cover several partitions")      \
   X(kLogSyncErrors, "log_sync_errors_total", "",                                                   \
     "Failed syncs to disk. Stays at 1 after the first failure, since the partition logs then "     \
