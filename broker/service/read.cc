@@ -59,7 +59,7 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
     deadline_ = now;
     if (request_.bytes_min > 0) deadline_ = std::min(now + request_.wait_max, call.deadline);
     const size_t count = request_.partitions.size();
-    parts_.resize(count);
+    parts_ = std::vector<Part>(count);
     outstanding_ = count;
     // An error answers at once, so partitions that can't be read are found before any read waits.
     for (size_t i = 0; i < count; ++i) {
@@ -70,24 +70,29 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
       if (target.ok()) {
         part.target = *std::move(target);
         part.token = context_->replicas->NextReadToken();
-        if (request_.follows_redirects && part.target.preferred != kNoBroker) full_ = true;
+        if (request_.follows_redirects && part.target.preferred != kNoBroker) Complete();
       } else {
         part.status = target.status();
-        full_ = true;
+        Complete();
       }
     }
     if (call.cancellation != nullptr) {
       call.cancellation->OnCancel([weak = weak_from_this()] {
-        if (auto self = weak.lock()) self->Complete(/*by=*/std::nullopt);
+        if (auto self = weak.lock()) self->Complete();
       });
     }
+    std::vector<ReplicaManager::PartitionCommand> reads;
+    reads.reserve(count);
     for (size_t i = 0; i < count; ++i) {
-      if (parts_[i].status.ok()) {
-        Read(i);
+      const Part& part = parts_[i];
+      if (part.status.ok()) {
+        reads.push_back({part.target.topic.get(), part.target.partition, CommandFor(i)});
       } else {
-        OnRead(i, parts_[i].status, {}, /*counted=*/false);
+        OnRead(i, part.status, {}, /*counted=*/false);
       }
     }
+    context_->replicas->Read(std::move(reads),
+                             [self = shared_from_this()] { self->MaybeCancelReads(); });
   }
 
  private:
@@ -96,7 +101,7 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
     FoundPartition target;
     uint64_t token = 0;
     Offset next;
-    bool waiting = true;  // a read is outstanding
+    std::atomic<bool> is_done{false};  // no read is outstanding, and none follows
     int64_t bytes = 0;
     ReadOutcome outcome;      // of the last read, with the data of all
     bool has_record = false;  // surely; known only with `needs_records`
@@ -108,7 +113,7 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
   }
 
   // `searches`: for the first record, whatever the limits in bytes are.
-  void Read(size_t i, bool searches = false) {
+  ReadCommand CommandFor(size_t i, bool searches = false) {
     const Part& part = parts_[i];
     ReadCommand command;
     command.offset = part.next;
@@ -123,14 +128,22 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
     command.deadline = full_.load(std::memory_order_relaxed) ? MonotonicTime{} : deadline_;
     command.token = part.token;
     if (!searches) command.budget = budget_;
-    command.reply = [self = shared_from_this(), i](absl::Status status, ReadOutcome outcome) {
-      self->OnRead(i, std::move(status), std::move(outcome), /*counted=*/true);
-    };
-    ReadPartition(*context_, caller_, part.target.topic, part.target.partition, std::move(command));
-    // The cancel of Complete() may have overtaken this read.
-    if (full_.load()) {
-      context_->replicas->CancelReads(*part.target.topic, part.target.partition, part.token);
-    }
+    command.reply =
+        CheckedReply(*context_, caller_, part.target.topic, part.target.partition,
+                     [self = shared_from_this(), i](absl::Status status, ReadOutcome outcome) {
+                       self->OnRead(i, std::move(status), std::move(outcome), /*counted=*/true);
+                     });
+    return command;
+  }
+
+  void ReadMore(size_t i, bool searches) {
+    const Part& part = parts_[i];
+    context_->replicas->Read(*part.target.topic, part.target.partition, CommandFor(i, searches));
+    if (full_.load()) CancelRead(part);  // an earlier cancel might have overtaken this read
+  }
+
+  void CancelRead(const Part& part) {
+    context_->replicas->CancelReads(*part.target.topic, part.target.partition, part.token);
   }
 
   // Removes the batches without records from `data`, and those that don't fit after the first with
@@ -190,25 +203,27 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
     part.bytes += bytes;
     part.outcome.data.next_offset = part.next;
     const int64_t total = bytes_.fetch_add(bytes) + bytes;
-    if (!part.status.ok() || holds_window || total >= request_.bytes_min || total >= bytes_max_) {
-      Complete(i);
-    }
-    if (searches) return Read(i, /*searches=*/true);
-    // Not enough yet, and this partition may give more: it goes on waiting.
-    if (bytes > 0 && part.status.ok() && !full_.load() && part.bytes < PartitionBytesMax(i)) {
-      Read(i);
-      return;
-    }
+    const bool ends_wait =
+        !part.status.ok() || holds_window || total >= request_.bytes_min || total >= bytes_max_;
+    // Not enough yet, and this partition might give more.
+    const bool wants_more =
+        !ends_wait && bytes > 0 && !full_.load() && part.bytes < PartitionBytesMax(i);
+    part.is_done = !searches && !wants_more;
+    if (ends_wait) Complete();
+    if (searches || wants_more) return ReadMore(i, searches);
     if (outstanding_.fetch_sub(1, std::memory_order_acq_rel) == 1) Answer();
   }
 
-  // `by`: the partition whose read ended the wait, if one did.
-  void Complete(std::optional<size_t> by) {
-    if (full_.exchange(true)) return;
-    for (size_t i = 0; i < parts_.size(); ++i) {
-      const Part& part = parts_[i];
-      if (i == by || part.token == 0) continue;
-      context_->replicas->CancelReads(*part.target.topic, part.target.partition, part.token);
+  void Complete() {
+    if (!full_.exchange(true)) MaybeCancelReads();
+  }
+
+  // Called when the wait ends, and when all reads have started. The later call cancels, so that a
+  // read which is answered at once costs no second task.
+  void MaybeCancelReads() {
+    if (!may_cancel_.exchange(true)) return;
+    for (const Part& part : parts_) {
+      if (!part.is_done.load()) CancelRead(part);
     }
   }
 
@@ -242,6 +257,7 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
   std::atomic<size_t> outstanding_{0};
   std::atomic<int64_t> bytes_{0};
   std::atomic<bool> full_{false};  // enough, or an error: nothing waits any more
+  std::atomic<bool> may_cancel_{false};
 };
 
 absl::Status CheckShape(const ReadRequest& request) {

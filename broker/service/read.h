@@ -53,6 +53,9 @@ void Read(const ServiceContext& context, const CallContext& call, ReadRequest re
 // lost its right while the read waited, the outcome has only the bytes that the budget gave for it.
 void ReadPartition(const ServiceContext& context, std::shared_ptr<const Caller> caller,
                    const CatalogTopicRef& topic, PartitionIndex partition, ReadCommand command);
+// Adds those checks to the reply of a read that goes to its replica in another way.
+ReadReply CheckedReply(const ServiceContext& context, std::shared_ptr<const Caller> caller,
+                       const CatalogTopicRef& topic, PartitionIndex partition, ReadReply unchecked);
 
 void CountRead(Counters& counters, const absl::Status& status, size_t bytes);
 

@@ -35,11 +35,11 @@ absl::Status CheckStillMayRead(const Authorizer& authorizer, const Caller& calle
 
 }  // namespace
 
-void ReadPartition(const ServiceContext& context, std::shared_ptr<const Caller> caller,
-                   const CatalogTopicRef& topic, PartitionIndex partition, ReadCommand command) {
-  command.reply = [&context, caller = std::move(caller), topic, partition,
-                   reply = std::move(command.reply)](absl::Status status,
-                                                     ReadOutcome outcome) mutable {
+ReadReply CheckedReply(const ServiceContext& context, std::shared_ptr<const Caller> caller,
+                       const CatalogTopicRef& topic, PartitionIndex partition,
+                       ReadReply unchecked) {
+  return [&context, caller = std::move(caller), topic, partition, reply = std::move(unchecked)](
+             absl::Status status, ReadOutcome outcome) mutable {
     if (absl::Status lost = CheckStillMayRead(*context.authorizer, *caller, *topic); !lost.ok()) {
       ReadOutcome withheld;
       withheld.data.bytes = outcome.data.bytes;
@@ -62,6 +62,12 @@ void ReadPartition(const ServiceContext& context, std::shared_ptr<const Caller> 
       reply(std::move(status), std::move(outcome));
     });
   };
+}
+
+void ReadPartition(const ServiceContext& context, std::shared_ptr<const Caller> caller,
+                   const CatalogTopicRef& topic, PartitionIndex partition, ReadCommand command) {
+  command.reply =
+      CheckedReply(context, std::move(caller), topic, partition, std::move(command.reply));
   context.replicas->Read(*topic, partition, std::move(command));
 }
 

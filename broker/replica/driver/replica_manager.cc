@@ -152,6 +152,29 @@ void ReplicaManager::Read(const CatalogTopic& topic, PartitionIndex partition,
   ShardOf(topic, partition).Read({topic.topic->id, partition}, std::move(command));
 }
 
+void ReplicaManager::Read(std::vector<PartitionCommand> reads, Task started) {
+  if (reads.empty()) return started();
+  struct Starting {
+    std::atomic<size_t> reads;
+    Task started;
+  };
+  const auto starting = std::make_shared<Starting>();
+  starting->reads = reads.size();
+  starting->started = std::move(started);
+  std::vector<std::vector<std::pair<TopicPartitionId, ReadCommand>>> by_shard(shards_.size());
+  for (PartitionCommand& read : reads) {
+    by_shard[ShardIndexOf(*read.topic, read.partition)].emplace_back(
+        TopicPartitionId{read.topic->topic->id, read.partition}, std::move(read.command));
+  }
+  for (size_t i = 0; i < shards_.size(); ++i) {
+    const size_t count = by_shard[i].size();
+    if (count == 0) continue;
+    shards_[i]->Read(std::move(by_shard[i]), [starting, count] {
+      if (starting->reads.fetch_sub(count) == count) starting->started();
+    });
+  }
+}
+
 void ReplicaManager::CancelReads(const CatalogTopic& topic, PartitionIndex partition,
                                  uint64_t token) {
   ShardOf(topic, partition).CancelReads({topic.topic->id, partition}, token);

@@ -59,6 +59,14 @@ class ReplicaManager {
   };
   void Produce(std::vector<PartitionProduce> produces);
   void Read(const CatalogTopic& topic, PartitionIndex partition, ReadCommand command);
+  struct PartitionCommand {
+    const CatalogTopic* topic = nullptr;
+    PartitionIndex partition{0};
+    ReadCommand command;
+  };
+  // With one task for each shard. Calls `started` once, on any thread, when each read is answered
+  // or waits.
+  void Read(std::vector<PartitionCommand> reads, Task started);
   void CancelReads(const CatalogTopic& topic, PartitionIndex partition, uint64_t token);
   void ListOffset(const CatalogTopic& topic, PartitionIndex partition, OffsetCommand command);
   void DeleteRecords(const CatalogTopic& topic, PartitionIndex partition,

@@ -102,16 +102,28 @@ void ReplicaShard::ProduceHere(TopicPartitionId partition, ProduceCommand comman
 
 void ReplicaShard::Read(TopicPartitionId partition, ReadCommand command) {
   executor_->Post([self = shared_from_this(), partition, command = std::move(command)]() mutable {
-    absl::StatusOr<ReplicaRef> replica = self->FindOrCreate(partition);
-    if (!replica.ok()) {
-      ReadOutcome outcome;
-      outcome.data.next_offset = command.offset;
-      command.reply(replica.status(), std::move(outcome));
-      return;
-    }
-    (*replica)->core.Read(std::move(command), self->Now());
-    self->Drain(*replica);
+    self->ReadHere(partition, std::move(command));
   });
+}
+
+void ReplicaShard::Read(std::vector<std::pair<TopicPartitionId, ReadCommand>> reads, Task started) {
+  executor_->Post([self = shared_from_this(), reads = std::move(reads),
+                   started = std::move(started)]() mutable {
+    for (auto& [partition, command] : reads) self->ReadHere(partition, std::move(command));
+    started();
+  });
+}
+
+void ReplicaShard::ReadHere(TopicPartitionId partition, ReadCommand command) {
+  absl::StatusOr<ReplicaRef> replica = FindOrCreate(partition);
+  if (!replica.ok()) {
+    ReadOutcome outcome;
+    outcome.data.next_offset = command.offset;
+    command.reply(replica.status(), std::move(outcome));
+    return;
+  }
+  (*replica)->core.Read(std::move(command), Now());
+  Drain(*replica);
 }
 
 void ReplicaShard::CancelReads(TopicPartitionId partition, uint64_t token) {

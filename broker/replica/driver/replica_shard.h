@@ -59,6 +59,8 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   // In their order, in one task.
   void Produce(std::vector<std::pair<TopicPartitionId, ProduceCommand>> commands);
   void Read(TopicPartitionId partition, ReadCommand command);
+  // In one task, which calls `started` at its end.
+  void Read(std::vector<std::pair<TopicPartitionId, ReadCommand>> reads, Task started);
   void CancelReads(TopicPartitionId partition, uint64_t token);
   void ListOffset(TopicPartitionId partition, OffsetCommand command);
   void DeleteRecords(TopicPartitionId partition, DeleteRecordsCommand command);
@@ -116,6 +118,7 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   bool TakeSpace(TopicPartitionId partition, const ProduceCommand& command);
   void ProduceHere(TopicPartitionId partition, ProduceCommand command);
   absl::StatusOr<ReplicaRef> FindOrCreate(TopicPartitionId partition);
+  void ReadHere(TopicPartitionId partition, ReadCommand command);
   void CloseFormer(const CatalogTopic& topic, TopicPartitionId partition);
   ReplicaRef Create(const CatalogTopic& topic, PartitionIndex partition);
   void ApplyDelta(const metadata::ImageRef& image, const metadata::MetadataDelta& delta);
