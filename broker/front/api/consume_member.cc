@@ -20,6 +20,8 @@ constexpr client::core::BackoffOptions kMemberBackoff{.max = std::chrono::millis
 // A resume is sent again if it has no answer after this time. The earlier one still counts.
 constexpr Duration kResumeAgainAfter = std::chrono::seconds(1);
 constexpr Duration kResumeAnswerTime = std::chrono::seconds(10);
+// The core's `wake_at` leaves out that a heartbeat with news can be repeated before its usual time.
+constexpr Duration kCoreRestMax = std::chrono::milliseconds(50);
 
 bool IsNoMember(const absl::Status& status) {
   const Reason reason = ReasonOf(status);
@@ -61,9 +63,13 @@ ConsumeMember::Changes ConsumeMember::Advance() {
                          "The group coordinator didn't answer in time, so the offsets might not be "
                          "committed. The member stays in the group until its session times out.");
   }
-  if (resume_.has_value()) return {};
+  if (resume_.has_value() || (!is_core_changed_ && now < core_rests_until_)) return {};
 
   client::core::MemberCore::Output output = core_.Advance(now);
+  // What a run has done can give the next one more to do.
+  is_core_changed_ = !output.lost.empty() || !output.revoked.empty() || !output.taken.empty() ||
+                     !output.committed.empty() || output.heartbeat.has_value();
+  had_uncommitted_ = core_.has_uncommitted();
   Changes changes;
   changes.fenced = std::exchange(was_joined_, is_joined()) && !is_joined() && !core_.is_out();
   changes.lost = std::move(output.lost);
@@ -82,6 +88,7 @@ ConsumeMember::Changes ConsumeMember::Advance() {
   commit_ = std::move(output.commit);
   fetch_positions_ = std::move(output.fetch_positions);
   core_wake_at_ = output.wake_at;
+  core_rests_until_ = std::min(core_wake_at_, now + kCoreRestMax);
   return changes;
 }
 
@@ -154,8 +161,8 @@ MonotonicTime ConsumeMember::wake_at() const {
 // ---- offsets ----
 
 void ConsumeMember::MarkStart(const Name& name, Claim claim, Offset offset) {
-  core_.MarkHandled(name, claim, {offset, kNoLeaderEpoch, ""});
-  core_.CommitSoon();
+  ChangeCore().MarkHandled(name, claim, {offset, kNoLeaderEpoch, ""});
+  ChangeCore().CommitSoon();
   starting_.insert(name);
 }
 
@@ -164,13 +171,13 @@ bool ConsumeMember::IsStarting(const Name& name) const {
 }
 
 void ConsumeMember::Release(const Name& name, Claim claim) {
-  core_.Release(name, claim, clock_->Now());
+  ChangeCore().Release(name, claim, clock_->Now());
   core_wake_at_ = clock_->Now();
 }
 
 void ConsumeMember::Commit(int64_t commit_id, const Positions& positions, bool with_handled) {
   const size_t offsets = std::max<size_t>(positions.size(), 1);
-  open_commits_[core_.Commit(positions, with_handled, clock_->Now())] = {commit_id, offsets};
+  open_commits_[ChangeCore().Commit(positions, with_handled, clock_->Now())] = {commit_id, offsets};
   open_offsets_ += offsets;
 }
 
@@ -183,16 +190,16 @@ void ConsumeMember::Leave(MonotonicTime deadline) {
   needs_signs_of_life_ = false;
   // The core would wait for the answer to this join.
   if (heartbeat_.has_value() && heartbeat_->epoch == kMemberJoins) {
-    core_.OnHeartbeat(std::exchange(heartbeat_, std::nullopt)->request, absl::CancelledError(),
-                      now);
+    ChangeCore().OnHeartbeat(std::exchange(heartbeat_, std::nullopt)->request,
+                             absl::CancelledError(), now);
   }
-  core_.Leave(/*keep_place=*/is_static_, now, leave_by_);
+  ChangeCore().Leave(/*keep_place=*/is_static_, now, leave_by_);
   core_wake_at_ = now;
 }
 
 void ConsumeMember::Detach() {
   aim_ = Aim::kDetach;
-  core_.CommitSoon();
+  ChangeCore().CommitSoon();
   core_wake_at_ = clock_->Now();
 }
 
@@ -254,7 +261,7 @@ void ConsumeMember::SendHeartbeat() {
   calls_.Heartbeat(request, [this, post = post_, id = request.request](auto answer) {
     post([this, id, answer = std::move(answer)] {
       if (answer.ok() && id == last_heartbeat_) heartbeat_due_ = kNever;
-      core_.OnHeartbeat(id, answer, clock_->Now());
+      ChangeCore().OnHeartbeat(id, answer, clock_->Now());
     });
   });
 }
@@ -262,17 +269,19 @@ void ConsumeMember::SendHeartbeat() {
 void ConsumeMember::SendCommit(const client::core::SendCommit& request) {
   calls_.Commit(request, [this, post = post_, id = request.request](CommitAnswer answer) {
     post([this, id, answer = std::move(answer)] {
-      core_.OnCommit(id, answer, clock_->Now());
+      ChangeCore().OnCommit(id, answer, clock_->Now());
       if (aim_ != Aim::kDetach) return;
       commit_was_fenced_ |= IsNoMember(answer.status());
-      core_.CommitSoon();
+      ChangeCore().CommitSoon();
     });
   });
 }
 
 void ConsumeMember::SendFetchPositions(const client::core::SendFetchPositions& request) {
   calls_.FetchPositions(request, [this, post = post_, id = request.request](auto answer) {
-    post([this, id, answer = std::move(answer)] { core_.OnPositions(id, answer, clock_->Now()); });
+    post([this, id, answer = std::move(answer)] {
+      ChangeCore().OnPositions(id, answer, clock_->Now());
+    });
   });
 }
 

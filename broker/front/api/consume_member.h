@@ -55,10 +55,11 @@ class ConsumeMember {
   bool awaits_sign_of_life() const { return heartbeat_.has_value() && !has_sign_of_life_; }
 
   void MarkHandled(const Name& name, Claim claim, client::GroupPosition position) {
-    core_.MarkHandled(name, claim, std::move(position));
+    // The core runs again anyway while it has offsets to commit.
+    (had_uncommitted_ ? core_ : ChangeCore()).MarkHandled(name, claim, std::move(position));
   }
   void MarkMoved(const Name& name, Claim claim, client::GroupPosition position) {
-    core_.MarkMoved(name, claim, std::move(position));
+    ChangeCore().MarkMoved(name, claim, std::move(position));
   }
   // Commits the offset at which a group without a committed offset starts.
   void MarkStart(const Name& name, Claim claim, Offset offset);
@@ -98,6 +99,11 @@ class ConsumeMember {
     size_t offsets = 0;
   };
 
+  // For every change of the core.
+  client::core::MemberCore& ChangeCore() {
+    is_core_changed_ = true;
+    return core_;
+  }
   bool HasSignOfLife() const { return has_sign_of_life_ || !needs_signs_of_life_; }
   void SendResume();
   void OnResumeAnswer(int attempt, const client::core::CommitAnswer& answer);
@@ -137,6 +143,10 @@ class ConsumeMember {
   std::optional<client::core::SendCommit> commit_;
   std::optional<client::core::SendFetchPositions> fetch_positions_;
   MonotonicTime core_wake_at_ = kNever;
+  // A run of the core looks at all partitions, so most events of a busy stream skip it.
+  bool is_core_changed_ = true;   // since its last run began
+  bool had_uncommitted_ = false;  // after its last run
+  MonotonicTime core_rests_until_;
 
   client::core::MemberRequest last_heartbeat_ = client::core::kNoMemberRequest;
   MonotonicTime heartbeat_due_ = kNever;   // the answer to the first one since the last success

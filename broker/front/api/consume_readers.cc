@@ -32,6 +32,7 @@ void ConsumeReaders::Apply(const ConsumeMember::Changes& changes) {
 
 void ConsumeReaders::Begin(const client::core::MemberCore::Taken& taken) {
   Reader& reader = readers_[taken.partition.name];
+  active_.insert(taken.partition.name);
   reader.topic_id = taken.partition.topic_id;
   reader.claim = taken.claim;
   reader.needs_start = !taken.position.has_value();
@@ -42,6 +43,7 @@ void ConsumeReaders::Begin(const client::core::MemberCore::Taken& taken) {
 }
 
 void ConsumeReaders::End(const Name& name) {
+  active_.erase(name);
   if (auto ended = readers_.extract(name)) ended.mapped().DropFetch();
 }
 
@@ -64,7 +66,8 @@ void ConsumeReaders::CancelFetches() {
 MonotonicTime ConsumeReaders::wake_at() const {
   const MonotonicTime now = context_->clock->Now();
   MonotonicTime wake = kNever;
-  for (const auto& [name, reader] : readers_) {
+  for (const Name& name : active_) {
+    const Reader& reader = readers_.at(name);
     if (reader.again_at > now) wake = std::min(wake, reader.again_at);
     if (reader.fetched.has_value() && gather_until_ > now) wake = std::min(wake, gather_until_);
   }
@@ -139,6 +142,7 @@ absl::Status ConsumeReaders::Seek(const v1::ConsumeRequest::Seek& seek) {
     reader->again_at = MonotonicTime();
     reader->generation = seek.generation();
     ++reader->turn;
+    active_.insert(partition.name);
     member_->MarkMoved(partition.name, reader->claim,
                        {to.offset, to.leader_epoch, "", to.tombstones_from});
   }
@@ -148,8 +152,10 @@ absl::Status ConsumeReaders::Seek(const v1::ConsumeRequest::Seek& seek) {
 void ConsumeReaders::Pause(const v1::ConsumeRequest::Pause& pause) {
   for (const v1::TopicPartitions& topic : pause.partitions()) {
     for (int32_t partition : topic.partitions()) {
-      Reader* const reader = FindReader({{topic.topic(), PartitionIndex(partition)}, {}});
+      const Name name{topic.topic(), PartitionIndex(partition)};
+      Reader* const reader = FindReader({name, {}});
       if (reader == nullptr) continue;
+      active_.insert(name);
       reader->paused = !pause.resume();
       if (reader->paused) reader->DropFetch();  // its records would take the room of others
     }

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -42,7 +43,7 @@ class ConsumeReaders {
   MonotonicTime wake_at() const;
   // From now on, revoked partitions are released without waiting for acknowledgments.
   void ExpectNoAcknowledgments();
-  void CancelFetches();
+  void CancelFetches();  // for good: don't call Pump() afterwards
 
   // These four ignore a partition that the member has just lost, since the client can't know that.
   absl::Status Acknowledge(int64_t message_id);
@@ -85,6 +86,11 @@ class ConsumeReaders {
     MonotonicTime again_at;      // after a failure
 
     bool IsRead() const { return !finishing && !paused && !stopped; }
+    // It has no records and no room, and needs nothing until an answer or a command.
+    bool IsAtRest() const {
+      if (fetched.has_value() || was_dropped) return false;
+      return fetch != nullptr ? expected_bytes == 0 : !IsRead();
+    }
     void DropFetch();
   };
 
@@ -123,6 +129,9 @@ class ConsumeReaders {
   const PostToStream post_;
 
   std::map<Name, Reader> readers_;
+  // An event looks only at these. Invariant: until CancelFetches(), it has all readers that aren't
+  // at rest.
+  std::set<Name> active_;
   Name last_served_;
   MonotonicTime gather_until_;  // while the credit is low, no records are sent before it
   bool expects_acknowledgments_ = true;

@@ -39,15 +39,14 @@ void ConsumeReaders::Pump() {
   std::vector<Name> order = InTurn();
   SendFetched(order);
   FetchMore(std::move(order));
+  std::erase_if(active_, [this](const Name& name) { return readers_.at(name).IsAtRest(); });
 }
 
-// The partition that was served last comes last.
+// The active partitions. The one that was served last comes last.
 std::vector<ConsumeReaders::Name> ConsumeReaders::InTurn() const {
-  std::vector<Name> order;
-  for (auto it = readers_.upper_bound(last_served_); it != readers_.end(); ++it) {
-    order.push_back(it->first);
-  }
-  for (auto it = readers_.begin(); order.size() < readers_.size(); ++it) order.push_back(it->first);
+  const auto first = active_.upper_bound(last_served_);
+  std::vector<Name> order(first, active_.end());
+  order.insert(order.end(), active_.begin(), first);
   return order;
 }
 
@@ -95,7 +94,8 @@ int64_t ConsumeReaders::FetchedBytesMax() const {
 // Bytes that are fetched and not sent yet, or reserved.
 int64_t ConsumeReaders::HeldBytes() const {
   int64_t held = 0;
-  for (const auto& [name, reader] : readers_) {
+  for (const Name& name : active_) {
+    const Reader& reader = readers_.at(name);
     if (reader.fetched.has_value()) held += reader.fetched->records.held_bytes();
     if (reader.fetch != nullptr) held += reader.expected_bytes;
   }
@@ -133,6 +133,7 @@ void ConsumeReaders::OnFetched(const Name& name, Reader& reader,
                                absl::StatusOr<ConsumeFetched> fetched) {
   const MonotonicTime due = std::exchange(reader.answer_due, kNever);
   const bool had_room = std::exchange(reader.expected_bytes, 0) > 0;
+  active_.insert(name);
   reader.fetch = nullptr;
   reader.was_dropped = false;
   if (ReasonOf(fetched.status()) == Reason::kOffsetOutOfRange) {
