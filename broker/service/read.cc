@@ -18,6 +18,13 @@ void CountRead(Counters& counters, const absl::Status& status, size_t bytes) {
   counters.Add(Counter::kFetchBytes, static_cast<int64_t>(bytes));
 }
 
+int64_t AnswerBytesMax(const ServiceContext& context, int64_t bytes_max) {
+  // The answer must fit into a message, with room for everything but the batches.
+  const int64_t limit = std::min(kFetchBatchesBytesDefault,
+                                 static_cast<int64_t>(context.limits.request_bytes_max * 15 / 16));
+  return bytes_max == 0 ? limit : std::min(bytes_max, limit);
+}
+
 namespace {
 
 // What one read takes while it looks for a record. It also gets one larger batch.
@@ -29,6 +36,7 @@ constexpr int64_t kAbortedEntryBytes = 24;
 void JoinReads(storage::ReadResult later, storage::ReadResult* all) {
   if (later.bytes == 0) return;
   for (Buffer& run : later.batches_runs) all->batches_runs.push_back(std::move(run));
+  all->from_disk |= later.from_disk;
   all->bytes += later.bytes;
   std::vector<storage::AbortedTransaction>& aborted = all->aborted;
   aborted.insert(aborted.end(), later.aborted.begin(), later.aborted.end());
@@ -48,16 +56,9 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
 
   void Start(const CallContext& call) {
     caller_ = std::make_shared<const Caller>(call.caller);
-    const MonotonicTime now = context_->clock->Now();
-    bytes_max_ = request_.bytes_max == 0
-                     ? kFetchBatchesBytesDefault
-                     : std::min<int64_t>(request_.bytes_max, kFetchBatchesBytesDefault);
-    // The answer must fit into a message, with room for everything but the batches.
-    bytes_max_ =
-        std::min(bytes_max_, static_cast<int64_t>(context_->limits.request_bytes_max * 15 / 16));
-    budget_ = std::make_shared<ReadBudget>(bytes_max_);
-    deadline_ = now;
-    if (request_.bytes_min > 0) deadline_ = std::min(now + request_.wait_max, call.deadline);
+    bytes_max_ = AnswerBytesMax(*context_, request_.bytes_max);
+    bytes_ = request_.bytes_elsewhere;
+    if (MayWait()) deadline_ = std::min(context_->clock->Now() + request_.wait_max, call.deadline);
     const size_t count = request_.partitions.size();
     parts_ = std::vector<Part>(count);
     outstanding_ = count;
@@ -67,15 +68,18 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
       absl::StatusOr<FoundPartition> target = FindReadablePartition(
           *context_, call.caller, request_.partitions[i].partition, request_.rack);
       part.next = request_.partitions[i].offset;
+      part.last_epoch = request_.partitions[i].last_read_epoch;
       if (target.ok()) {
         part.target = *std::move(target);
         part.token = context_->replicas->NextReadToken();
+        if (PartitionRead* earlier = request_.partitions[i].earlier) TakeOver(earlier, &part);
         if (request_.follows_redirects && part.target.preferred != kNoBroker) Complete();
       } else {
         part.status = target.status();
         Complete();
       }
     }
+    budget_ = std::make_shared<ReadBudget>(bytes_max_ - bytes_);
     if (call.cancellation != nullptr) {
       call.cancellation->OnCancel([weak = weak_from_this()] {
         if (auto self = weak.lock()) self->Complete();
@@ -105,7 +109,24 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
     int64_t bytes = 0;
     ReadOutcome outcome;      // of the last read, with the data of all
     bool has_record = false;  // surely; known only with `needs_records`
+    LeaderEpoch last_epoch = kNoLeaderEpoch;
   };
+
+  bool MayWait() const { return request_.bytes_min > 0 && request_.wait_max > Duration(0); }
+  Offset ReadableEnd(const PartitionView& view) const {
+    return request_.read_committed ? view.last_stable : view.high_watermark;
+  }
+
+  void TakeOver(PartitionRead* earlier, Part* part) {
+    // The log of another leader might not continue these batches.
+    part->target.expected_epoch = earlier->outcome.view.leader_epoch;
+    part->outcome.data = std::exchange(earlier->outcome.data, {});
+    part->next = part->outcome.data.next_offset;
+    part->bytes = static_cast<int64_t>(part->outcome.data.bytes);
+    part->has_record = earlier->has_record;
+    part->last_epoch = earlier->last_epoch;
+    bytes_ += part->bytes;
+  }
 
   int64_t PartitionBytesMax(size_t i) const {
     const int64_t bytes = request_.partitions[i].bytes_max;
@@ -127,6 +148,7 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
     command.from_follower = part.target.follows;
     command.deadline = full_.load(std::memory_order_relaxed) ? MonotonicTime{} : deadline_;
     command.token = part.token;
+    command.watch = asked.watch;
     if (!searches) command.budget = budget_;
     command.reply =
         CheckedReply(*context_, caller_, part.target.topic, part.target.partition,
@@ -150,7 +172,7 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
   // one. Returns true if a record is still missing, and one might follow.
   bool KeepRecords(size_t i, const PartitionView& view, storage::ReadResult* data) {
     Part& part = parts_[i];
-    const Offset end = request_.read_committed ? view.last_stable : view.high_watermark;
+    const Offset end = ReadableEnd(view);
     std::vector<Buffer> kept;
     int64_t bytes = 0;
     bool is_cut = false;
@@ -165,6 +187,7 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
           data->next_offset = batch.base_offset;
           break;
         }
+        part.last_epoch = batch.leader_epoch;
         const bool leads_to_end = !part.has_record && batch.next_offset() >= end;
         if (batch.record_count == 0 && !leads_to_end) {
           if (at > begin) kept.push_back(run.Sub(begin, at - begin));
@@ -206,8 +229,9 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
     const bool ends_wait =
         !part.status.ok() || holds_window || total >= request_.bytes_min || total >= bytes_max_;
     // Not enough yet, and this partition might give more.
-    const bool wants_more =
-        !ends_wait && bytes > 0 && !full_.load() && part.bytes < PartitionBytesMax(i);
+    const bool wants_more = !ends_wait && bytes > 0 && !full_.load() &&
+                            part.bytes < PartitionBytesMax(i) &&
+                            (MayWait() || part.next < ReadableEnd(part.outcome.view));
     part.is_done = !searches && !wants_more;
     if (ends_wait) Complete();
     if (searches || wants_more) return ReadMore(i, searches);
@@ -229,7 +253,7 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
 
   void Answer() {
     std::vector<PartitionRead> answer(parts_.size());
-    int64_t sent = 0;
+    int64_t sent = request_.bytes_elsewhere;
     for (size_t i = 0; i < parts_.size(); ++i) {
       Part& part = parts_[i];
       // Several first batches larger than the limit don't fit together: the later ones are read
@@ -241,7 +265,8 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
       } else {
         sent += bytes;
       }
-      answer[i] = {std::move(part.status), std::move(part.outcome), part.target.preferred};
+      answer[i] = {std::move(part.status), std::move(part.outcome), part.target.preferred,
+                   part.has_record, part.last_epoch};
     }
     reply_(std::move(answer));
   }

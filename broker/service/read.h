@@ -14,16 +14,30 @@
 
 namespace catamaran::broker {
 
+struct PartitionRead {
+  absl::Status status;
+  ReadOutcome outcome;  // the partition's bounds as far as known, with an error, too
+  BrokerId preferred = kNoBroker;
+  // These two are known only with ReadRequest::needs_records.
+  bool has_record = false;                  // surely
+  LeaderEpoch last_epoch = kNoLeaderEpoch;  // of what ends before the next offset
+};
+
 struct ReadRequest {
   struct Partition {
     PartitionAddress partition;
     Offset offset{0};
     int64_t bytes_max = 0;                         // 0: kFetchPartitionBytesDefault
     LeaderEpoch last_read_epoch = kNoLeaderEpoch;  // of the record before `offset`, if known
+    std::shared_ptr<ReadWatch> watch = nullptr;
+    // What an earlier request for the same answer has read from `offset`. Read() takes its batches
+    // before it returns, and continues after them.
+    PartitionRead* earlier = nullptr;
   };
   std::vector<Partition> partitions;
-  int64_t bytes_min = 0;  // waits for so many, up to `wait_max`
-  int64_t bytes_max = 0;  // 0: kFetchBatchesBytesDefault
+  int64_t bytes_min = 0;        // waits for so many, up to `wait_max`
+  int64_t bytes_max = 0;        // 0: kFetchBatchesBytesDefault
+  int64_t bytes_elsewhere = 0;  // of other partitions in the same answer: they count for both
   Duration wait_max{0};
   bool read_committed = true;
   std::string rack;  // of the reader, can be empty
@@ -36,11 +50,8 @@ struct ReadRequest {
   bool follows_redirects = false;
 };
 
-struct PartitionRead {
-  absl::Status status;
-  ReadOutcome outcome;  // the partition's bounds as far as known, with an error, too
-  BrokerId preferred = kNoBroker;
-};
+// The bytes of batches that an answer can have, if its request has this `bytes_max`.
+int64_t AnswerBytesMax(const ServiceContext& context, int64_t bytes_max);
 
 // One answer for each partition, in order, when `bytes_min` have come, at an error, or at the end
 // of the time. kInvalidArgument for a request out of range.

@@ -18,7 +18,7 @@ class Conversation {
 
   MonotonicTime accepted_at;  // on the service's clock; see transactions/late_requests.h
   Login login;
-  FetchSession fetch_session;
+  FetchSession fetch_session;  // belongs to the running fetch, on any thread
   FirstBatches first_batches;
 
   void NoteBatchFor(size_t shard) {

@@ -22,6 +22,7 @@
 namespace catamaran::broker {
 
 class ProducerSuccessors;
+class ReadWatch;
 
 // When a produce is answered (catamaran.v1.Acks).
 enum class Acks : uint8_t { kNone, kLeader, kAll };
@@ -122,6 +123,7 @@ struct ReadCommand {
   bool from_follower = false;
   uint64_t token = 0;                  // names it to CancelReads; 0: can't be cancelled
   std::shared_ptr<ReadBudget> budget;  // may be absent
+  std::shared_ptr<ReadWatch> watch;    // can be null
   ReadReply reply;
 };
 

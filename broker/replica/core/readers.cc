@@ -12,6 +12,7 @@ namespace catamaran::broker {
 namespace {
 
 constexpr Offset kNoneParked{INT64_MAX};
+constexpr size_t kSweptWatchesMin = 16;
 
 // Where this log diverged from one with a record of `epoch` before `offset`, and the epoch that
 // ends there (KIP-320). nullopt: this log has or had that record. One leader writes each epoch, in
@@ -133,6 +134,10 @@ void Readers::ServeRead(ReadCommand command) {
     Answer(command, status);
     return;
   }
+  if (command.watch != nullptr && !Arm(command.watch)) {
+    Answer(command, replica_.Overloaded("readers", kReadWatchesMax));
+    return;
+  }
   const Offset limit = ReadLimit(command.read_committed);
   // Reads past the limit wait, too: a new leader might not know yet that all in-sync replicas have
   // the records that the reader has seen (KIP-207).
@@ -225,6 +230,7 @@ void Readers::Cancel(uint64_t token, std::vector<ReadCommand>& reads) {
 
 void Readers::RejectParked(const absl::Status& reason) {
   for (ReadCommand& read : std::exchange(parked_, {})) Answer(read, reason);
+  FireWatches();
 }
 
 void Readers::OnTick() {
@@ -239,12 +245,50 @@ void Readers::OnTick() {
 }
 
 void Readers::CheckInvariants() const {
+  if (!watches_.empty()) {
+    CATAMARAN_CHECK(!std::holds_alternative<Idle>(role_) && watched_ == Bounds(), replica_.name());
+  }
   CATAMARAN_CHECK(parked_.empty() || !std::holds_alternative<Idle>(role_), replica_.name());
   for (const ReadCommand& read : parked_) {
     CATAMARAN_CHECK(read.offset >= std::max(lowest_parked_[read.read_committed],
                                             ReadLimit(read.read_committed)),
                     replica_.name());
   }
+}
+
+// ---- watches ----
+
+bool Readers::Arm(const std::shared_ptr<ReadWatch>& watch) {
+  if (watch->is_armed()) return true;
+  if (watches_.empty()) {
+    watched_ = Bounds();
+    sweep_at_ = kSweptWatchesMin;
+  } else if (watches_.size() >= sweep_at_) {
+    std::erase_if(watches_, [](const std::weak_ptr<ReadWatch>& each) { return each.expired(); });
+    if (watches_.size() >= kReadWatchesMax) return false;
+    sweep_at_ = std::clamp(2 * watches_.size(), kSweptWatchesMin, kReadWatchesMax);
+  }
+  watch->is_armed_ = true;
+  watches_.push_back(watch);
+  return true;
+}
+
+void Readers::FireWatches() {
+  std::vector<std::shared_ptr<ReadWatch>> fired;
+  fired.reserve(watches_.size());
+  for (const std::weak_ptr<ReadWatch>& each : watches_) {
+    if (std::shared_ptr<ReadWatch> watch = each.lock()) {
+      watch->is_armed_ = false;
+      fired.push_back(std::move(watch));
+    }
+  }
+  watches_.clear();
+  if (fired.empty()) return;
+  // First, so that a client finds a record that was acknowledged, also without waiting.
+  auto& answers = replica_.Out().answers;
+  answers.emplace(answers.begin(), [fired = std::move(fired)] {
+    for (const std::shared_ptr<ReadWatch>& watch : fired) watch->OnFired();
+  });
 }
 
 // ---- offsets ----

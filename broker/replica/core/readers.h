@@ -3,9 +3,11 @@
 #pragma once
 
 #include <array>
+#include <memory>
 #include <vector>
 
 #include "broker/replica/core/commands.h"
+#include "broker/replica/core/read_watch.h"
 #include "broker/replica/core/replica_state.h"
 
 namespace catamaran::broker {
@@ -28,10 +30,12 @@ class Readers {
   // Answers the reads of this token with no bytes: the parked ones, or those in `reads`.
   void Cancel(uint64_t token) { Cancel(token, parked_); }
   void Cancel(uint64_t token, std::vector<ReadCommand>& reads);
+  // Also fires the watches: their readers get the error from their next read.
   void RejectParked(const absl::Status& reason);
   void OnTick();
-  // Serves the parked reads that their limit has passed.
+  // Serves the parked reads that their limit has passed, and fires the watches after a change.
   void Advance() {
+    if (!watches_.empty() && watched_ != Bounds()) FireWatches();
     if (!parked_.empty() && (IsDue(/*read_committed=*/true) || IsDue(/*read_committed=*/false)))
       WakeParked();
   }
@@ -47,6 +51,11 @@ class Readers {
   }
   void NoteParked(const ReadCommand& read);
   void WakeParked();
+  std::array<Offset, 3> Bounds() const {
+    return {replica_.log->log_start(), replica_.last_stable(), replica_.high_watermark};
+  }
+  bool Arm(const std::shared_ptr<ReadWatch>& watch);  // false: there are too many
+  void FireWatches();
   bool IsStartKnown() const;
   absl::Status WhyNotReadable(Offset offset, const absl::Status& why) const;
   absl::Status CheckLastRead(Offset offset, LeaderEpoch epoch) const;
@@ -57,6 +66,11 @@ class Readers {
   std::vector<ReadCommand> parked_;  // Invariant: empty while the role is Idle
   // By ReadCommand::read_committed. Invariant: no such parked read has a lower offset.
   std::array<Offset, 2> lowest_parked_ = {};
+  // The armed watches, and dropped ones until the next sweep. Invariant: empty while the role is
+  // Idle.
+  std::vector<std::weak_ptr<ReadWatch>> watches_;
+  std::array<Offset, 3> watched_ = {};  // Invariant: Bounds(), while there are watches
+  size_t sweep_at_ = 0;                 // so many watches
 };
 
 }  // namespace catamaran::broker

@@ -15,6 +15,7 @@ inline constexpr size_t kQueuedProduceBytesMax = 64u << 20;
 inline constexpr size_t kQueuedProducesMax = 10'000;
 inline constexpr size_t kWaitingAcksMax = 100'000;
 inline constexpr size_t kParkedReadsMax = 10'000;
+inline constexpr size_t kReadWatchesMax = 100'000;
 inline constexpr size_t kWaitingDeletionsMax = 1'000;
 inline constexpr size_t kWaitingForOpenMax = 10'000;  // requests of any kind while the log opens
 // Markers can exceed the bounds of produces by so many, since readers wait for them.
