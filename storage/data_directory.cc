@@ -188,7 +188,8 @@ absl::StatusOr<std::unique_ptr<DataDirectory>> DataDirectory::Open(FileSystem& f
   DirectoryIdentity& identity = directory->identity_;
   if (found.has_value()) {
     identity = *found;
-    CATAMARAN_RETURN_IF_ERROR(WithSpare(fs, [&fs] { return ReplayJournal(fs); }));
+    CATAMARAN_RETURN_IF_ERROR(
+        WithSpare(fs, [&] { return ReplayJournal(fs, identity.start_counter); }));
   } else {
     identity.node = expected.node;
     identity.directory = DirectoryId{random.NextUuid()};

@@ -96,12 +96,14 @@ class Rounds : public std::enable_shared_from_this<Rounds> {
       std::move(request.entries.begin(), request.entries.end(), std::back_inserter(entries));
     }
     if (JournalRecordBytes(entries) > kJournaledBytesPerRoundMax) return SyncFiles(files);
+    // First, since entries can follow their bytes. Recovery could take a gap there for damage.
+    CATAMARAN_RETURN_IF_ERROR(SyncFiles(others));
     CATAMARAN_ASSIGN_OR_RETURN(const bool journaled, journal_->Append(entries));
     has_journaled_ |= journaled;
-    return SyncFiles(journaled ? others : files);
+    return journaled ? absl::OkStatus() : SyncFiles(files);
   }
 
-  // After a failed sync, the journal's next append fails. Other failures are tried again.
+  // After a failure, the journal's next append fails.
   void MaybeRetire(Executor* reply_to) {
     if (journal_ == nullptr || !journal_->has_full_file() || retiring_.exchange(true)) return;
     const auto retire = [self = shared_from_this()] {
@@ -151,7 +153,7 @@ class Rounds : public std::enable_shared_from_this<Rounds> {
   IoPool& pool_;
   Journal* const journal_;  // can be null
   IoPool& background_;
-  bool has_journaled_ = false;  // of the running round
+  bool has_journaled_ = false;  // ever; only the running round uses it
   std::atomic<bool> retiring_{false};
   Mutex mu_;
   bool in_flight_ ABSL_GUARDED_BY(mu_) = false;

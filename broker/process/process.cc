@@ -204,12 +204,15 @@ void BrokerProcessImpl::MakeDisk() {
   for (IoLane lane : {IoLane::kWrite, IoLane::kSync, IoLane::kRead}) {
     pool.threads[static_cast<size_t>(lane)] = threads;
   }
+  ++pool.threads[static_cast<size_t>(
+      IoLane::kSync)];  // no sync waits while the journal retires a file
   pool.threads[static_cast<size_t>(IoLane::kCompute)] = static_cast<int>(ShardCount(config_));
   pool_ = MakeIoThreadPool(pool);
   disk_watch_ = MakeDiskWatch(pool_.get(), disk_.get());
   round_meter_ = std::make_unique<RoundMeter>(disk_watch_->pool(), &SystemClock(), &counters_);
-  journal_ = std::make_unique<storage::Journal>(*fs_, random_.Fork(),
-                                                MakeJournalOptions(*fs_, &counters_));
+  journal_ = std::make_unique<storage::Journal>(
+      *fs_, random_.Fork(),
+      MakeJournalOptions(*fs_, directory_->identity().start_counter, &counters_));
   sync_ = std::make_unique<SyncFailureMeter>(
       storage::MakeSyncService(SyncStrategyOf(config_.sync_strategy, *fs_), *journal_,
                                *round_meter_, *pool_),
@@ -490,7 +493,10 @@ bool BrokerProcessImpl::Stop(Duration timeout) {
   const MonotonicTime deadline = SystemClock().Now() + timeout;
   auto stopped = std::make_shared<Latch>();
   broker_->Stop(deadline, [this, stopped] {
-    journal_->Clear().IgnoreError();  // otherwise the next start replays it
+    if (const absl::Status cleared = journal_->Clear(); !cleared.ok()) {
+      Log(LogLevel::kWarning, "data_plane",
+          Cat("The journal stays until the next start: ", cleared.message()));
+    }
     stopped->Set();
   });
   return stopped->WaitUntil(deadline).ok();

@@ -55,9 +55,9 @@ AdmissionOptions MakeAdmissionOptions(const BrokerConfig& config) {
   return options;
 }
 
-storage::JournalOptions MakeJournalOptions(FileSystem& files, Counters* counters) {
+storage::JournalOptions MakeJournalOptions(FileSystem& files, uint64_t start, Counters* counters) {
   constexpr uint64_t kPartOfDisk = 128;
-  storage::JournalOptions options;
+  storage::JournalOptions options{.start = start};
   if (const absl::StatusOr<FreeSpace> space = files.GetFreeSpace(); space.ok()) {
     options.file_bytes = std::min(options.file_bytes, space->total_bytes / kPartOfDisk);
   }

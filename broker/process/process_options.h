@@ -18,7 +18,7 @@ namespace catamaran::broker {
 NodeOptions MakeNodeOptions(const BrokerConfig& config);
 RpcOptions MakeRpcOptions(const BrokerConfig& config);
 AdmissionOptions MakeAdmissionOptions(const BrokerConfig& config);
-storage::JournalOptions MakeJournalOptions(FileSystem& files, Counters* counters);
+storage::JournalOptions MakeJournalOptions(FileSystem& files, uint64_t start, Counters* counters);
 
 // Storage problems that only this broker knows about, for the cluster's health. Thread-safe.
 StorageTrouble TroubleOf(BrokerNode& node, const Counters& counters, const DiskWatch& disk,

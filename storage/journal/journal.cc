@@ -88,7 +88,8 @@ Journal::Place Journal::Reserve(std::span<const JournalEntry> entries) {
 
 absl::StatusOr<bool> Journal::CreateFile(Half& half) {
   const uint64_t id = NewId();
-  absl::StatusOr<std::shared_ptr<File>> file = fs_.Open(JournalFileName(id), OpenMode::kCreateNew);
+  absl::StatusOr<std::shared_ptr<File>> file =
+      fs_.Open(JournalFileName(options_.start, id), OpenMode::kCreateNew);
   if (!file.ok()) return false;
   CATAMARAN_RETURN_IF_ERROR(Latch(fs_.SyncDirectory("")));
   MutexLock lock(&mu_);
@@ -145,11 +146,11 @@ absl::Status Journal::RetireFull(bool keeps_files) {
 }
 
 absl::Status Journal::Retire(Half& half, bool keeps_file) {
-  const std::string name = JournalFileName(half.id);
+  const std::string name = JournalFileName(options_.start, half.id);
   Half next{.id = NewId(), .file = half.file};
-  if (!keeps_file || !fs_.Rename(name, JournalFileName(next.id)).ok()) {
+  if (!keeps_file || !fs_.Rename(name, JournalFileName(options_.start, next.id)).ok()) {
     const absl::Status removed = fs_.Remove(name);
-    if (!removed.ok() && !absl::IsNotFound(removed)) return removed;
+    if (!absl::IsNotFound(removed)) CATAMARAN_RETURN_IF_ERROR(Latch(removed));
     next.file = nullptr;
   }
   CATAMARAN_RETURN_IF_ERROR(Latch(fs_.SyncDirectory("")));
@@ -165,9 +166,9 @@ uint64_t Journal::NewId() {
   return random_.Next();
 }
 
-absl::Status Journal::Latch(const absl::Status& synced) {
+absl::Status Journal::Latch(const absl::Status& status) {
   MutexLock lock(&mu_);
-  failure_.Update(synced);
+  failure_.Update(status);
   return failure_;
 }
 

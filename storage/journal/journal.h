@@ -20,6 +20,7 @@
 namespace catamaran::storage {
 
 struct JournalOptions {
+  uint64_t start = 0;                          // DirectoryIdentity::start_counter
   uint64_t file_bytes = kJournalFileBytesMax;  // at most that
   // For metrics. Thread-safe; can be empty.
   std::function<void(uint64_t bytes)> on_appended;
@@ -89,8 +90,8 @@ class Journal final : public FileSystem {
   absl::Status RetireFull(bool keeps_files) ABSL_EXCLUSIVE_LOCKS_REQUIRED(retiring_);
   absl::Status Retire(Half& half, bool keeps_file);
   uint64_t NewId();
-  // Keeps the first failure of a sync, and returns it.
-  absl::Status Latch(const absl::Status& synced);
+  // Keeps the first failure, and returns it.
+  absl::Status Latch(const absl::Status& status);
 
   FileSystem& fs_;
   const JournalOptions options_;

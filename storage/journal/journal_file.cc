@@ -15,7 +15,6 @@
 namespace catamaran::storage {
 namespace {
 
-constexpr std::string_view kJournalPrefix = "journal.";
 constexpr size_t kJournalIdBytes = 8;
 constexpr size_t kJournalEntryHeaderBytes = 2 + 8 + 4;
 
@@ -31,10 +30,31 @@ size_t BodyBytes(std::span<const JournalEntry> entries) {
   return bytes;
 }
 
-std::optional<uint64_t> JournalIdOf(std::string_view name) {
-  if (!name.starts_with(kJournalPrefix)) return std::nullopt;
-  const auto id = ParseNumber<uint64_t>(name.substr(kJournalPrefix.size()));
-  return id.has_value() && JournalFileName(*id) == name ? id : std::nullopt;
+struct JournalName {
+  std::string name;
+  uint64_t start = 0;
+  uint64_t id = 0;
+};
+
+absl::StatusOr<std::vector<JournalName>> ListJournal(FileSystem& fs) {
+  CATAMARAN_ASSIGN_OR_RETURN(const std::vector<FileInfo> files, fs.List(""));
+  std::vector<JournalName> found;
+  for (const FileInfo& file : files) {
+    const std::vector<std::string_view> parts = Split(file.name, '.');
+    if (file.is_directory || parts.size() != 3) continue;
+    const uint64_t start = ParseNumber<uint64_t>(parts[1]).value_or(0);
+    const uint64_t id = ParseNumber<uint64_t>(parts[2]).value_or(0);
+    if (file.name == JournalFileName(start, id)) found.push_back({file.name, start, id});
+  }
+  return found;
+}
+
+absl::Status JournalIsNewer(const std::string& name) {
+  return MakeError(Reason::kDirectoryMismatch,
+                   Cat("The file ", name,
+                       " is newer than the rest of the data directory. To restore a backup, copy "
+                       "it into an empty directory."),
+                   {{"file", name}});
 }
 
 // The body of the record at the beginning of `bytes`, if it's intact and has this id.
@@ -63,8 +83,7 @@ class JournalReplay {
         continue;
       }
       if (at != expected) NoteDamage(name, expected);
-      CATAMARAN_ASSIGN_OR_RETURN(const bool whole, WriteEntries(body->substr(kJournalIdBytes)));
-      if (!whole) NoteDamage(name, at);
+      if (!WriteEntries(body->substr(kJournalIdBytes))) NoteDamage(name, at);
       at += WholeBlocks(kFrameHeaderBytes + body->size() + kFrameTrailerBytes);
       expected = at;
     }
@@ -72,18 +91,18 @@ class JournalReplay {
   }
 
   absl::Status Finish() {
-    if (logs_.empty()) return damage_;
+    if (logs_.empty()) return failure_;
     if (fs_.SyncAllIsReliable()) {
       CATAMARAN_RETURN_IF_ERROR(fs_.SyncAll());
     } else {
       for (auto& [path, log] : logs_) CATAMARAN_RETURN_IF_ERROR(log.SyncData());
     }
-    return damage_;
+    return failure_;
   }
 
  private:
   // False: they are malformed.
-  absl::StatusOr<bool> WriteEntries(std::string_view rest) {
+  bool WriteEntries(std::string_view rest) {
     while (rest.size() >= kJournalEntryHeaderBytes) {
       const size_t path_bytes = LoadBigEndian<uint16_t>(rest.data());
       const auto position = LoadBigEndian<uint64_t>(rest.data() + 2);
@@ -96,7 +115,7 @@ class JournalReplay {
       if (absl::IsNotFound(written)) {
         log.MarkRemoved();
       } else if (!written.ok()) {
-        return written;
+        NoteFailure(path, written);
       }
       rest.remove_prefix(path_bytes + bytes);
     }
@@ -104,23 +123,33 @@ class JournalReplay {
   }
 
   void NoteDamage(const std::string& name, uint64_t position) {
-    damage_ = MakeError(
+    failure_ = MakeError(
         Reason::kCorruptLog,
         Cat("The file ", name, " in the data directory is damaged at byte ", position,
-            ". After a power failure, this broker might lack records that it has acknowledged. If "
-            "other brokers have its partitions, start it with an empty data directory. Otherwise, "
-            "remove the file to accept the loss: its intact records are in their logs."),
+            ". If other brokers have this broker's partitions, start it with an empty data "
+            "directory. Otherwise, remove the file to accept the risk: after a power failure, "
+            "partitions can lose what they have acknowledged from then on."),
         {{"file", name}});
+  }
+
+  void NoteFailure(const std::string& path, const absl::Status& status) {
+    if (!failure_.ok()) return;
+    failure_ = MakeError(
+        ReasonOf(status) == Reason::kStorageFull ? Reason::kStorageFull : Reason::kStorageFailed,
+        Cat("Records from the journal can't be written to ", path, ": ", status.message(),
+            " Correct that and start the broker again. Or start it with an empty data directory, "
+            "if other brokers have its partitions."),
+        {{"file", path}});
   }
 
   FileSystem& fs_;
   std::map<std::string, PooledFile> logs_;
-  absl::Status damage_;
+  absl::Status failure_;
 };
 
 }  // namespace
 
-std::string JournalFileName(uint64_t id) { return Cat(kJournalPrefix, id); }
+std::string JournalFileName(uint64_t start, uint64_t id) { return Cat("journal.", start, ".", id); }
 
 uint64_t JournalRecordBytes(std::span<const JournalEntry> entries) {
   return WholeBlocks(kFrameHeaderBytes + BodyBytes(entries) + kFrameTrailerBytes);
@@ -142,18 +171,16 @@ std::string EncodeJournalRecord(uint64_t id, std::span<const JournalEntry> entri
 }
 
 // In any order: two entries for the same place have the same bytes (J3).
-absl::Status ReplayJournal(FileSystem& fs) {
-  CATAMARAN_ASSIGN_OR_RETURN(const std::vector<FileInfo> files, fs.List(""));
-  JournalReplay replay(fs);
-  std::vector<std::string> names;
-  for (const FileInfo& file : files) {
-    const std::optional<uint64_t> id = JournalIdOf(file.name);
-    if (file.is_directory || !id.has_value()) continue;
-    CATAMARAN_RETURN_IF_ERROR(replay.ReplayFile(file.name, *id));
-    names.push_back(file.name);
+absl::Status ReplayJournal(FileSystem& fs, uint64_t last_start) {
+  CATAMARAN_ASSIGN_OR_RETURN(const std::vector<JournalName> files, ListJournal(fs));
+  for (const JournalName& file : files) {
+    if (file.start > last_start) return JournalIsNewer(file.name);
   }
+  JournalReplay replay(fs);
+  for (const JournalName& file : files)
+    CATAMARAN_RETURN_IF_ERROR(replay.ReplayFile(file.name, file.id));
   CATAMARAN_RETURN_IF_ERROR(replay.Finish());
-  for (const std::string& name : names) CATAMARAN_RETURN_IF_ERROR(fs.Remove(name));
+  for (const JournalName& file : files) CATAMARAN_RETURN_IF_ERROR(fs.Remove(file.name));
   // Also without any: the last process might have died before it synced their removal.
   return fs.SyncDirectory("");
 }

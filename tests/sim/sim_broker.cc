@@ -142,16 +142,16 @@ void SimBroker::MakeMachine() {
   life.disk = std::make_unique<broker::DiskWatch>(std::move(disk));
   life.transport = network_->MakeTransport(host_);
   life.files = LatchSyncFailures(files_.files());
-  storage::JournalOptions journal;
+}
+
+void SimBroker::MakeBroker() {
+  Life& life = *life_;
+  storage::JournalOptions journal{.start = life.directory->identity().start_counter};
   journal.file_bytes = plan_.journal_file_bytes;
   life.journal = std::make_unique<storage::Journal>(*life.files, random_.Fork(), journal);
   life.sync = SabotageSync(
       storage::MakeSyncService(plan_.sync_strategy, *life.journal, *life.disk->pool(), *life.pool),
       plan_.sabotage);
-}
-
-void SimBroker::MakeBroker() {
-  Life& life = *life_;
   life.remote_calls = std::make_unique<SimRemoteCalls>(life.transport.get(), &node_.clock(),
                                                        life.rpc.get(), before_call_);
   life.front = std::make_unique<SimFront>(life.transport.get(), &node_.clock(), life.rpc.get(),

@@ -118,7 +118,7 @@ TEST(StorageFormatsTest, JournalRecord) {
   std::string expected = FormatExample("journal-record");
   expected.resize(4096);
   EXPECT_EQ(EncodeJournalRecord(4711, entries), expected);
-  EXPECT_EQ(JournalFileName(4711), "journal.4711");
+  EXPECT_EQ(JournalFileName(7, 4711), "journal.7.4711");
 }
 
 }  // namespace

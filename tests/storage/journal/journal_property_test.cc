@@ -46,7 +46,7 @@ class JournalTrial {
 
   void Start() {
     disk_.SetCrashAfter(random_.OneIn(3) ? 1 + random_.Below(12) : 0);
-    if (!ReplayJournal(disk_).ok()) {
+    if (!ReplayJournal(disk_, 0).ok()) {
       ASSERT_TRUE(disk_.crashed());
       disk_.Restart();
       return Start();
@@ -104,7 +104,8 @@ class JournalTrial {
   }
 
   void Append(LogHarness& log, Expected& expected) {
-    const size_t bytes = random_.OneIn(20) ? 40'000 : 1 + random_.Below(3'000);
+    const size_t bytes =
+        random_.OneIn(20) ? 40'000 : 1 + random_.Below(random_.OneIn(2) ? 100 : 3'000);
     const std::string batch = MakeBatch({.value_bytes = bytes, .timestamp = TimestampMs(++clock_)});
     expected.written.push_back(Payload(batch));
     const absl::Status status = log.Append(batch).status();
@@ -117,15 +118,18 @@ class JournalTrial {
 
   void Sync() {
     std::vector<std::string> names;
-    for (const auto& [name, expected] : expected_) {
+    for (auto& [name, expected] : expected_) {
+      if (!expected.is_unknown && random_.OneIn(4)) {  // two requests of a log in one round
+        logs_->RequestSync(name);
+        Append((*logs_)[name], expected);
+      }
       if (!expected.is_unknown && !random_.OneIn(4)) names.push_back(name);
     }
     const bool synced = logs_->Sync(names).ok();
     for (const std::string& name : names) {
-      Expected& expected = expected_[name];
-      expected.is_unknown = !synced;
-      if (synced) expected.durable = expected.written.size();
+      if (synced) expected_[name].durable = expected_[name].written.size();
     }
+    for (auto& [name, expected] : expected_) expected.is_unknown |= !synced;
   }
 
   Random random_;

@@ -157,7 +157,7 @@ TEST_F(JournalTest, ADamagedRecordEndsTheStartUntilAnOperatorDecides) {
   const std::string file = JournalFiles().at(0);
   for (uint64_t at = kJournalBlockBytes; at < kJournalBlockBytes + 100; ++at) {
     ASSERT_TRUE(disk_.FlipBit(file, at, 3));
-    const absl::Status replayed = ReplayJournal(disk_);
+    const absl::Status replayed = ReplayJournal(disk_, 0);
     ASSERT_EQ(ReasonOf(replayed), Reason::kCorruptLog) << at;
     ASSERT_THAT(std::string(replayed.message()), testing::HasSubstr(file));
     ASSERT_TRUE(disk_.FlipBit(file, at, 3));
@@ -166,6 +166,26 @@ TEST_F(JournalTest, ADamagedRecordEndsTheStartUntilAnOperatorDecides) {
   EXPECT_EQ(ReasonOf(LosePower()), Reason::kCorruptLog);
   ASSERT_TRUE(disk_.Remove(file).ok());
   ASSERT_TRUE(Start().ok());
+  ExpectEverywhere(3);
+}
+
+TEST_F(JournalTest, ItIsNotReplayedIntoABackupThatWasCopiedOverIt) {
+  WriteRounds(1);
+  const std::string file = JournalFiles().at(0);
+  ASSERT_TRUE(disk_.Rename(file, "journal.2" + file.substr(file.rfind('.'))).ok());
+  const uint64_t operations = disk_.operation_count();
+  EXPECT_EQ(ReasonOf(ReplayJournal(disk_, 1)), Reason::kDirectoryMismatch);
+  EXPECT_EQ(disk_.operation_count(), operations);
+  EXPECT_TRUE(ReplayJournal(disk_, 3).ok()) << "an older release was started, and has refused";
+}
+
+TEST_F(JournalTest, ALogThatFailsIsNamedAndTheOthersAreReplayed) {
+  WriteRounds(3);
+  disk_.FailNext(Operation::kWrite, 1, "a-3/");
+  EXPECT_THAT(std::string(LosePower().message()), testing::HasSubstr("a-3/"));
+  ASSERT_TRUE(disk_.Remove(JournalFiles().at(0)).ok());
+  names_.erase(names_.begin());
+  ASSERT_TRUE(LosePower().ok());
   ExpectEverywhere(3);
 }
 

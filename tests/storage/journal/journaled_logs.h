@@ -49,20 +49,20 @@ class JournaledLogs {
     return logs_.try_emplace(name, journal_, config, name).first->second;
   }
 
-  // In one round.
+  void RequestSync(const std::string& name) {
+    PartitionLog& log = (*this)[name].log();
+    const SyncTarget target = log.TakeSync();
+    service_->Sync(target.files, target.entries, &rounds_,
+                   [this, &log, target](const absl::Status& status) {
+                     log.FinishSync(target, status);
+                     synced_.Update(status);
+                   });
+  }
+  // In one round with the earlier requests.
   absl::Status Sync(const std::vector<std::string>& names) {
-    absl::Status all;
-    for (const std::string& name : names) {
-      PartitionLog& log = (*this)[name].log();
-      const SyncTarget target = log.TakeSync();
-      service_->Sync(target.files, target.entries, &rounds_,
-                     [&log, &all, target](const absl::Status& status) {
-                       log.FinishSync(target, status);
-                       all.Update(status);
-                     });
-    }
+    for (const std::string& name : names) RequestSync(name);
     rounds_.Run();
-    return all;
+    return synced_;
   }
 
   LogConfig config;
@@ -72,6 +72,7 @@ class JournaledLogs {
   const std::unique_ptr<FileSystem> files_;
   Journal journal_;
   HeldJobs rounds_;
+  absl::Status synced_;
   const std::unique_ptr<SyncService> service_;
   std::map<std::string, LogHarness> logs_;
 };

@@ -57,7 +57,7 @@ class Workload {
   }
 
   bool Open() {
-    if (!std::exchange(has_started_, true) && !ReplayJournal(disk_).ok()) return false;
+    if (!std::exchange(has_started_, true) && !ReplayJournal(disk_, 0).ok()) return false;
     return h_.Open().ok();
   }
   bool Close() {
@@ -162,7 +162,7 @@ struct Seen {
 
 void CheckAndGoOn(SimFileSystem& disk, LogModel& model, Offset end_min, Seen* seen = nullptr) {
   Workload after(disk, model);
-  ASSERT_TRUE(ReplayJournal(disk).ok());
+  ASSERT_TRUE(ReplayJournal(disk, 0).ok());
   const absl::Status opened = after.harness().Open();
   ASSERT_TRUE(opened.ok()) << opened;
   if (seen != nullptr) {
@@ -292,7 +292,7 @@ TEST_P(CrashTest, DeletionAtEveryOperation) {
     disk.SetCrashAfter(at);
     ASSERT_FALSE(fill(disk, model));
     disk.Restart();
-    ASSERT_TRUE(ReplayJournal(disk).ok());
+    ASSERT_TRUE(ReplayJournal(disk, 0).ok());
     // Whatever is left can be removed, and then a new log begins from nothing.
     ASSERT_TRUE(RemoveLogDirectory(disk, "topic-3").ok());
     LogModel fresh;
