@@ -2,6 +2,7 @@
 
 #include <dirent.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -38,6 +39,10 @@ double CpuSeconds() {
 }
 
 double OpenFiles() {
+  // From Linux 6.2 on, the size is the number of entries.
+  if (struct stat info{}; stat("/proc/self/fd", &info) == 0 && info.st_size > 0) {
+    return static_cast<double>(info.st_size);
+  }
   DIR* const directory = opendir("/proc/self/fd");
   if (directory == nullptr) return 0;
   int64_t entries = 0;
