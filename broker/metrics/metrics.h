@@ -26,7 +26,7 @@ namespace catamaran::broker {
     "Record batches of producers that were rejected or failed")                                    \
   X(kFetchBytes, "fetch_bytes_total", "", "Bytes of record batches that clients read")             \
   X(kFetchRequests, "fetch_requests_total", "",                                                    \
-    "Reads of partitions by clients. A request for several partitions counts once for each")       \
+    "Reads of partitions by clients. A Kafka fetch reads only the partitions that have changed")   \
   X(kFetchErrors, "fetch_errors_total", "", "Reads of partitions by clients that failed")          \
   X(kFetchFromMemory, "fetch_memory_total", "",                                                    \
     "Reads of partitions that were served from memory")                                            \
