@@ -6,6 +6,9 @@
 
 namespace catamaran::storage {
 
+// A sync is twice as quick if it needn't make the file longer. So a file grows in few steps.
+constexpr uint64_t kJournalGrowthSteps = 32;
+
 class Journal::GuardedFile final : public File {
  public:
   GuardedFile(Journal& journal, std::string path, std::shared_ptr<File> file)
@@ -57,7 +60,8 @@ absl::StatusOr<bool> Journal::Append(std::span<const JournalEntry> entries) {
     CATAMARAN_ASSIGN_OR_RETURN(const bool created, CreateFile(*place.half));
     return created ? Append(entries) : false;
   }
-  const std::string record = EncodeJournalRecord(place.id, entries);
+  std::string record = EncodeJournalRecord(place.id, entries);
+  record.resize(place.bytes);
   if (!place.file->WriteAt(place.position, record).ok()) {
     MutexLock lock(&mu_);
     if (place.half->id == place.id) place.half->full = true;  // no record can follow a gap (J4)
@@ -83,7 +87,10 @@ Journal::Place Journal::Reserve(std::span<const JournalEntry> entries) {
     known->second = std::max(known->second, entry.position + entry.bytes.size());
     if (is_new) half.ends[ParentDirectory(*entry.path)] = UINT64_MAX;
   }
-  return {&half, half.id, half.file, std::exchange(half.end, half.end + bytes)};
+  const uint64_t position = std::exchange(half.end, half.end + bytes);
+  if (half.end <= half.size) return {&half, half.id, half.file, position, bytes};
+  half.size = std::min(half.end + options_.file_bytes / kJournalGrowthSteps, options_.file_bytes);
+  return {&half, half.id, half.file, position, half.size - position};
 }
 
 absl::StatusOr<bool> Journal::CreateFile(Half& half) {
@@ -147,11 +154,11 @@ absl::Status Journal::RetireFull(bool keeps_files) {
 
 absl::Status Journal::Retire(Half& half, bool keeps_file) {
   const std::string name = JournalFileName(options_.start, half.id);
-  Half next{.id = NewId(), .file = half.file};
+  Half next{.id = NewId(), .file = half.file, .size = half.size};
   if (!keeps_file || !fs_.Rename(name, JournalFileName(options_.start, next.id)).ok()) {
     const absl::Status removed = fs_.Remove(name);
     if (!absl::IsNotFound(removed)) CATAMARAN_RETURN_IF_ERROR(Latch(removed));
-    next.file = nullptr;
+    next = {};
   }
   CATAMARAN_RETURN_IF_ERROR(Latch(fs_.SyncDirectory("")));
   if (options_.on_retired) options_.on_retired();

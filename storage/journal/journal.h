@@ -70,7 +70,8 @@ class Journal final : public FileSystem {
   struct Half {
     uint64_t id = 0;
     std::shared_ptr<File> file;  // null: there is none
-    uint64_t end = 0;
+    uint64_t size = 0;           // of the file
+    uint64_t end = 0;            // of its records
     bool full = false;
     // Where the entries of each path end. Their directories are there, too.
     absl::flat_hash_map<std::string, uint64_t> ends;
@@ -81,6 +82,7 @@ class Journal final : public FileSystem {
     uint64_t id = 0;
     std::shared_ptr<File> file;  // null: it must be created first
     uint64_t position = 0;
+    uint64_t bytes = 0;  // to write: the record, and zeros if the file grows
   };
 
   Place Reserve(std::span<const JournalEntry> entries);
