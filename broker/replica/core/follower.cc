@@ -92,7 +92,7 @@ void Follower::OnLeaderLost() {
 
 // An earlier request used another connection, or was never sent.
 void Follower::OnLeaderReady() {
-  if (!replica_.truncating()) session_ = Session();
+  if (!replica_.truncating()) FollowAgain(Duration(0));
 }
 
 // ---- truncating ----

@@ -162,13 +162,16 @@ void ReplicaManager::Read(std::vector<PartitionCommand> reads, Task started) {
   starting->reads = reads.size();
   starting->started = std::move(started);
   std::vector<std::vector<std::pair<TopicPartitionId, ReadCommand>>> by_shard(shards_.size());
+  // The shards share a budget, so the one with the first reads must start first.
+  std::vector<size_t> in_turn;
   for (PartitionCommand& read : reads) {
-    by_shard[ShardIndexOf(*read.topic, read.partition)].emplace_back(
-        TopicPartitionId{read.topic->topic->id, read.partition}, std::move(read.command));
+    const size_t i = ShardIndexOf(*read.topic, read.partition);
+    if (by_shard[i].empty()) in_turn.push_back(i);
+    by_shard[i].emplace_back(TopicPartitionId{read.topic->topic->id, read.partition},
+                             std::move(read.command));
   }
-  for (size_t i = 0; i < shards_.size(); ++i) {
+  for (const size_t i : in_turn) {
     const size_t count = by_shard[i].size();
-    if (count == 0) continue;
     shards_[i]->Read(std::move(by_shard[i]), [starting, count] {
       if (starting->reads.fetch_sub(count) == count) starting->started();
     });

@@ -39,7 +39,7 @@ class RingingWatch final : public ReadWatch {
 void FetchSession::Close() {
   id_ = 0;
   wanted_.clear();
-  due_.clear();
+  due_ = std::vector<FetchKey>();  // and its memory
 }
 
 ErrorCode FetchSession::Begin(const FetchRequest& request, bool by_topic_id) {
@@ -81,11 +81,13 @@ ErrorCode FetchSession::Add(const FetchRequest& request) {
   // A full request gives all its partitions new turns. The others are gone.
   const uint64_t gone_until = incremental_ ? 0 : last_turn_;
   size_t count = incremental_ ? wanted_.size() : 0;
+  size_t named = 0;
   for (const FetchRequest::Topic& topic : request.topics) {
     FetchKey key{topic.topic, topic.topic_id};
     for (const FetchRequest::Partition& asked : topic.partitions) {
       key.partition = asked.partition;
-      if (topic.topic.size() > kKeptNameBytesMax) return ErrorCode::kInvalidRequest;
+      if (topic.topic.size() > kKeptNameBytesMax || ++named > kPartitionsMax)
+        return ErrorCode::kInvalidRequest;
       Wanted& wanted = wanted_[key];
       if (asked.current_leader_epoch != wanted.asked.current_leader_epoch) wanted.watch = nullptr;
       wanted.asked = asked;
@@ -136,11 +138,10 @@ void FetchSession::Review(int64_t revision, MonotonicTime now,
 FetchSession::Entries FetchSession::TakeDue() {
   bell_->TakeChanged(&due_);
   Entries entries;
-  for (const FetchKey& key : due_) {
+  for (const FetchKey& key : std::exchange(due_, {})) {
     const auto it = wanted_.find(key);
     if (it != wanted_.end() && !IsQuiet(it->second)) entries.push_back(&*it);
   }
-  due_.clear();
   SortInTurn(&entries);
   entries.erase(std::unique(entries.begin(), entries.end()), entries.end());
   return entries;

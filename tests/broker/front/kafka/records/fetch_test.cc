@@ -184,6 +184,18 @@ TEST_F(KafkaFetchTest, WhatAFullAnswerLeftOutComesNext) {
   }
 }
 
+TEST_F(KafkaFetchTest, PartitionsOfAllShardsTakeTurnsInSmallAnswers) {
+  constexpr int32_t kPartitions = 6;
+  ASSERT_TRUE(broker().CreateTopic("busy", kPartitions).ok());
+  Follow("busy", kPartitions);
+  for (int32_t i = 0; i < 20 * kPartitions; ++i) Write(i % kPartitions, 1'000);
+  for (int32_t i = 0; i < 3 * kPartitions; ++i) {
+    Begin({.max_wait_ms = kLongWaitMs, .min_bytes = 1, .max_bytes = 1});
+    EndEarly();
+  }
+  for (int32_t i = 0; i < kPartitions; ++i) EXPECT_GT(read_[i], 0) << "partition " << i;
+}
+
 TEST_F(KafkaFetchTest, AnOffsetThatDoesNotMoveOrMovesBackGetsItsRecordsAgain) {
   Follow("t", 2);
   Write(0);
