@@ -12,6 +12,8 @@ using client::TopicDescription;
 constexpr size_t kShortTopicIdCharacters = 8;
 
 Report PartitionsOf(const TopicWithOffsets& described) {
+  // Compaction removes records and leaves their offsets unused.
+  const char* counted = HasPolicy(described.topic, "compact") ? "OFFSETS" : "RECORDS";
   return Tabulate(described.topic.partitions, [&](const client::PartitionDescription& partition) {
     const auto i = static_cast<size_t>(partition.partition.value());
     const bool known = i < described.bounds.size() && described.bounds[i].has_value();
@@ -20,7 +22,8 @@ Report PartitionsOf(const TopicWithOffsets& described) {
       return known ? std::optional(number) : std::nullopt;
     };
     return Row{
-        Column("PARTITION", "partition", partition.partition), Leader(partition.leader),
+        Column("PARTITION", "partition", partition.partition),
+        Leader(partition.leader),
         Column("EPOCH", "leader_epoch", partition.leader_epoch).Wide(),
         Column("REPLICAS", "replicas", partition.replicas),
         Column("IN-SYNC", "in_sync_replicas", partition.in_sync_replicas),
@@ -28,8 +31,7 @@ Report PartitionsOf(const TopicWithOffsets& described) {
         Field("target_replicas", partition.target_replicas).If(!partition.target_replicas.empty()),
         Column("START", known ? "log_start_offset" : "", if_known(bounds.start)),
         Column("END", known ? "high_watermark" : "", if_known(bounds.end)),
-        // Not records: markers take offsets, and compaction leaves some unused.
-        Column("OFFSETS", if_known(bounds.end - bounds.start))};
+        Column(counted, if_known(bounds.end - bounds.start))};
   });
 }
 
