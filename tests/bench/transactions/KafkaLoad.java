@@ -91,12 +91,22 @@ public final class KafkaLoad {
       admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.TOPIC, topic), changes)).all().get();
     }
     double rate = rate(nanos -> transactions(producer, nanos));
-    var stable = new ListConsumerGroupOffsetsOptions().requireStable(true);
-    var stored = admin.listConsumerGroupOffsets(name, stable).partitionsToOffsetAndMetadata().get();
-    if (stored.get(new TopicPartition(name, 0)).offset() != offset) {
+    long stored = stableOffset(admin);
+    if (stored != offset) {
       throw new IllegalStateException("the last transaction committed offset " + offset + ", but the group has " + stored);
     }
     return rate;
+  }
+
+  /** Apache Kafka confirms a commit before it writes the markers. Until then, its answer has no offset. */
+  private long stableOffset(Admin admin) throws Exception {
+    var stable = new ListConsumerGroupOffsetsOptions().requireStable(true);
+    for (long start = System.nanoTime(); System.nanoTime() - start < 30 * SECOND; ) {
+      var offsets = admin.listConsumerGroupOffsets(name, stable).partitionsToOffsetAndMetadata().get();
+      var stored = offsets.get(new TopicPartition(name, 0));
+      if (stored != null) return stored.offset();
+    }
+    throw new IllegalStateException("the group has no stable offset 30 s after the last commit");
   }
 
   @SuppressWarnings("removal")  // Otherwise only a consumer has the metadata of a group.
