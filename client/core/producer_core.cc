@@ -374,7 +374,11 @@ void ProducerCore::SendBatches(MonotonicTime now, Output* output) {
     }
     by_broker[leader].push_back(queue.get());
   }
-  for (const auto& [broker, queues] : by_broker) SendTo(broker, queues, now, output);
+  for (const auto& [broker, queues] : by_broker) {
+    const auto is_its = [id = broker](const auto& request) { return request.second.broker == id; };
+    if (std::ranges::count_if(requests_, is_its) >= kBusyBrokerRequests) continue;
+    SendTo(broker, queues, now, output);  // all that is ready, so that no partition starves
+  }
 }
 
 void ProducerCore::SendTo(BrokerId broker, const std::vector<PartitionQueue*>& queues,

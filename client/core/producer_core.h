@@ -30,6 +30,10 @@ namespace catamaran::client::core {
 // The share of the request timeout that the broker can wait for the acknowledgment. So its answer
 // arrives before the client's timeout.
 inline constexpr double kAckTimeoutShare = 0.9;
+// While a broker has so many requests without an answer, batches wait and then share the next ones.
+// Otherwise a producer of many partitions sends a request for each record when it can least afford
+// that.
+inline constexpr int kBusyBrokerRequests = 32;
 
 struct ProducerCoreOptions {
   ProducerOptions producer;  // on_batch isn't used here

@@ -42,6 +42,24 @@ TEST_F(ProducerCoreTest, ALoneRecordDoesNotWaitForTheLinger) {
   EXPECT_EQ(cluster->Values("t", 0).size(), 2u);
 }
 
+TEST_F(ProducerCoreTest, ThePartitionsOfABusyBrokerShareRequests) {
+  constexpr int kPartitions = 1'000;
+  Start({}, 1);
+  cluster->CreateTopic("wide", kPartitions);
+  SendValue("warm", 0, "wide");
+  RunFor(seconds(1));
+  size_t requests_max = 0;
+  for (int partition = 0; partition < kPartitions; ++partition) {
+    SendValue("v", partition, "wide");
+    driver->Pump();
+    requests_max = std::max(requests_max, driver->core.requests_in_flight());
+  }
+  EXPECT_EQ(requests_max, size_t{kBusyBrokerRequests});
+  RunFor(milliseconds(100));
+  EXPECT_EQ(driver->completed, 1 + kPartitions);
+  EXPECT_TRUE(outcomes.errors.empty());
+}
+
 TEST_F(ProducerCoreTest, LeavesALeaderThatHangsWhenThereIsAnother) {
   Start({}, 3);
   SendValue("a");
