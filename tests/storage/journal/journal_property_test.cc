@@ -46,8 +46,8 @@ class JournalTrial {
 
   void Start() {
     disk_.SetCrashAfter(random_.OneIn(3) ? 1 + random_.Below(12) : 0);
-    if (!ReplayJournal(disk_, 0).ok()) {
-      ASSERT_TRUE(disk_.crashed());
+    if (const absl::Status replayed = ReplayJournal(disk_, 0); !replayed.ok()) {
+      ASSERT_TRUE(disk_.crashed()) << replayed;
       disk_.Restart();
       return Start();
     }
