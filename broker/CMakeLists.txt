@@ -65,7 +65,8 @@ catamaran_library(
 catamaran_library(
   NAME catamaran_broker_node
   SOURCES replica/driver/losses.cc replica/driver/replica_effects.cc replica/driver/replica_manager.cc replica/driver/replica_shard.cc
-          replica/driver/replica_sweep.cc replica/driver/shard_peers.cc replica/driver/shard_scrub.cc
+          replica/driver/replica_sweep.cc replica/driver/shard_maintenance.cc replica/driver/shard_peers.cc
+          replica/driver/shard_scrub.cc
           replica/driver/topic_catalog.cc service/access.cc service/append.cc
           service/groups.cc service/offsets.cc
           service/producer_ids.cc service/read.cc service/read_partition.cc coordinator/coordinated_topic.cc

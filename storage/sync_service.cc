@@ -52,6 +52,10 @@ class Rounds : public std::enable_shared_from_this<Rounds> {
     Begin();
   }
 
+  bool can_sync_all() const {
+    return strategy_ != SyncStrategy::kFdatasync && fs_.SyncAllIsReliable();
+  }
+
  private:
   // A sync is running. Its job takes all requests that wait when it starts, so they share it.
   void Begin() {
@@ -114,9 +118,8 @@ class Rounds : public std::enable_shared_from_this<Rounds> {
   }
 
   absl::Status SyncFiles(const std::vector<File*>& files) {
-    const bool all = strategy_ == SyncStrategy::kSyncfs ||
-                     (strategy_ == SyncStrategy::kAdaptive && files.size() > kAdaptiveFilesMax);
-    if (all && !files.empty() && fs_.SyncAllIsReliable()) return fs_.SyncAll();
+    const size_t files_max = strategy_ == SyncStrategy::kAdaptive ? kAdaptiveFilesMax : 0;
+    if (files.size() > files_max && can_sync_all()) return fs_.SyncAll();
     for (File* file : files) {
       absl::Status synced = file->SyncData();
       if (ReasonOf(synced) == Reason::kLimitExceeded) {
@@ -169,6 +172,7 @@ class SyncServiceImpl : public SyncService {
             Executor* reply_to, SyncDone done) override {
     rounds_->Add({std::move(files), std::move(entries), reply_to, std::move(done)});
   }
+  bool can_sync_all() const override { return rounds_->can_sync_all(); }
 
  private:
   const std::shared_ptr<Rounds> rounds_;

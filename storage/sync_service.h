@@ -40,6 +40,8 @@ class SyncService {
   void Sync(std::vector<std::shared_ptr<File>> files, Executor* reply_to, SyncDone done) {
     Sync(std::move(files), {}, reply_to, std::move(done));
   }
+  // Whether its strategy allows a sync of the whole file system instead of many files.
+  virtual bool can_sync_all() const = 0;
 };
 
 // `fs` and `pool` must outlive the service.

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -125,6 +126,9 @@ class MaintenanceJob {
   MaintenanceJob& operator=(MaintenanceJob&&) noexcept;
   ~MaintenanceJob();
   void Run();
+  // As Run() for each, but closes share their syncs. For logs on one file system with a reliable
+  // SyncAll(), each of which has no other job.
+  static void RunTogether(std::span<MaintenanceJob* const> jobs);
   const absl::Status& status() const;
   // The segments whose last readable record it deletes. Each is reported once in the life of a log.
   // The files of one that isn't finished are removed by a later job.

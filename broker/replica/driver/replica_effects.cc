@@ -240,50 +240,6 @@ void ReplicaShard::StartSync(const ReplicaRef& replica, storage::SyncTarget targ
       });
 }
 
-void ReplicaShard::StartMaintenance(const ReplicaRef& replica, storage::MaintenanceJob job) {
-  auto running = std::make_shared<storage::MaintenanceJob>(std::move(job));
-  // A stop waits for closing logs, and many close at the same time, so they use the lane with more
-  // threads.
-  const bool closing = replica->core.phase() == ReplicaPhase::kClosing;
-  const IoLane lane = closing ? IoLane::kSync : IoLane::kBackground;
-  seams_.pool->Submit(
-      lane,
-      [running, tell = seams_.on_deleted, partition = replica->core.identity().directory,
-       leads = replica->core.leading()]() {
-        running->Run();
-        if (!running->status().ok() || !tell) return;
-        for (const auto& segment : running->deleted_segments()) tell(partition, segment, leads);
-      },
-      executor_,
-      [self = shared_from_this(), replica, running, closing]() {
-        if (!running->status().ok()) {
-          self->Warn(absl::StrCat("maintenance of ", replica->core.identity().directory,
-                                  " failed: ", std::string(running->status().message())));
-          if (ReasonOf(running->status()) == Reason::kStorageFull) {
-            self->space_->NoteMaintenanceRefused();
-          }
-          // If one log isn't closed cleanly, the broker doesn't report a clean stop.
-          if (closing && !replica->failed) {
-            replica->failed = true;
-            self->seams_.counters->Change(Gauge::kLogsFailed, 1);
-          }
-        } else {
-          self->seams_.counters->Add(Counter::kSegmentsDeleted,
-                                     static_cast<int64_t>(running->deleted_segments().size()));
-        }
-        const storage::CompactionProgress compacted = running->compaction();
-        if (running->status().ok() && compacted.bytes_read + compacted.bytes_freed != 0) {
-          self->seams_.counters->Add(Counter::kCompactionBytesRead, compacted.bytes_read);
-          self->seams_.counters->Add(Counter::kCompactionBytesFreed,
-                                     std::max<int64_t>(0, compacted.bytes_freed));
-        }
-        if (compacted.run_ended) self->seams_.counters->Add(Counter::kCompactionRuns);
-        replica->core.OnMaintenanceDone(std::move(*running), self->Now());
-        if (replica->core.VerifiedAt().has_value()) self->MaybeTellLogEnd(replica);
-        self->Drain(replica);
-      });
-}
-
 void ReplicaShard::StartRead(const ReplicaRef& replica, ReplicaCore::Output::Read read) {
   waiting_reads_.push_back({replica, std::move(read)});
   StartWaitingReads();

@@ -147,6 +147,8 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   void StartWrite(const ReplicaRef& replica, storage::WriteJob job);
   void StartSync(const ReplicaRef& replica, storage::SyncTarget target);
   void StartMaintenance(const ReplicaRef& replica, storage::MaintenanceJob job);
+  void StartWaitingCloses();
+  void OnMaintenanceDone(const ReplicaRef& replica, storage::MaintenanceJob job, bool closing);
   void StartRead(const ReplicaRef& replica, ReplicaCore::Output::Read read);
   void StartWaitingReads();
   void CancelWaitingReads(const ReplicaRef& replica, uint64_t token);
@@ -201,6 +203,9 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
     ReplicaRef next;  // can be null
   };
   std::map<std::string, Closing> closing_;
+  // During a stop, closes wait here for the running ones, and then share their syncs.
+  std::vector<std::pair<ReplicaRef, storage::MaintenanceJob>> waiting_closes_;
+  bool closes_run_ = false;
   struct WaitingRead {
     ReplicaRef replica;
     ReplicaCore::Output::Read read;
