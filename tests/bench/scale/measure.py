@@ -34,6 +34,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 PARTITIONS_MAX = 1_000_000
 TOPIC_SIZE_MAX = 10_000
 TOPICS_PER_COMMAND = 100
+COMMAND_SECONDS_MAX = 300  # the most that --timeout takes
 POLL_SECONDS = 0.25
 
 
@@ -104,7 +105,7 @@ class Run:
                                lambda: sum(len(self.partitions) - gauge(each, "logs_open") for each in self.running))
 
     def command(self, *words: str) -> None:
-        seconds = max(self.deadline - time.monotonic(), 1)
+        seconds = min(max(self.deadline - time.monotonic(), 1), COMMAND_SECONDS_MAX)
         machine.run([brokers.CATAMARAN, f"--brokers={self.cluster.addresses}", "--quiet", f"--timeout={seconds:.0f}s",
                      *words], seconds)
 
