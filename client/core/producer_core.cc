@@ -376,7 +376,7 @@ void ProducerCore::SendBatches(MonotonicTime now, Output* output) {
   }
   for (const auto& [broker, queues] : by_broker) {
     const auto is_its = [id = broker](const auto& request) { return request.second.broker == id; };
-    if (std::ranges::count_if(requests_, is_its) >= kBusyBrokerRequests) continue;
+    if (std::count_if(requests_.begin(), requests_.end(), is_its) >= kBusyBrokerRequests) continue;
     SendTo(broker, queues, now, output);  // all that is ready, so that no partition starves
   }
 }

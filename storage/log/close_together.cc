@@ -30,7 +30,7 @@ void MaintenanceJob::RunTogether(std::span<MaintenanceJob* const> jobs) {
     return state.kind == State::Kind::kClose && !state.checkpoint.empty() &&
            state.leaves_checkpoint && state.indexes.empty();
   };
-  const bool are_many = std::ranges::count_if(jobs, is_plain_close) > kClosesAloneMax;
+  const bool are_many = std::count_if(jobs.begin(), jobs.end(), is_plain_close) > kClosesAloneMax;
   std::vector<State*> joined;
   for (MaintenanceJob* job : jobs) {
     State& state = *job->state_;

@@ -31,7 +31,7 @@ class LogsToClose {
     for (LogHarness& log : logs_) jobs.push_back(&jobs_.emplace_back(log.log().Close()));
     MaintenanceJob::RunTogether(jobs);
     return static_cast<int>(
-        std::ranges::count_if(jobs, [](auto* job) { return !job->status().ok(); }));
+        std::count_if(jobs.begin(), jobs.end(), [](auto* job) { return !job->status().ok(); }));
   }
 
   void LosePowerAndCheck() {
