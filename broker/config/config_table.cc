@@ -248,7 +248,7 @@ constexpr ConfigKey kKeys[] = {
     Number("limits", "calls", kInteger, "50000", 1, 1'000'000,
            "Maximum number of concurrent requests and streams, for all connections together.",
            &Config::calls),
-    Number("limits", "partitions", kInteger, "20000", 1, 1'000'000,
+    Number("limits", "partitions", kInteger, "100000", 1, 1'000'000,
            "Maximum number of partitions in the cluster.", &Config::partitions),
     Number("limits", "metadata_watches", kInteger, "1000", 1, 100'000,
            "Maximum number of concurrent WatchMetadata streams.", &Config::metadata_watches),

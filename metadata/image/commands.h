@@ -290,7 +290,7 @@ inline constexpr size_t kReplicasPerPartitionMax = 100;
 // Limits from the configuration of one broker (limits.partitions, topic.*). Settings of the cluster
 // override them (WithClusterLimits).
 struct ControllerLimits {
-  int64_t partitions_max = 20'000;                    // of all topics together
+  int64_t partitions_max = 100'000;                   // of all topics together
   std::map<std::string, std::string> topic_defaults;  // checked; origin kBroker
   int32_t default_partition_count = kDefaultPartitionCount;
   int32_t default_replication_factor = 0;  // 0: see placement.h

@@ -44,7 +44,7 @@ constexpr DynamicSetting kSettings[] = {
     {{"limits.connections", kInt, "10000", kCallLimitMin, 1'000'000, "", true,
       "Maximum number of connections of a broker that have a request or stream in progress."},
      true},
-    {{"limits.partitions", kInt, "20000", 1, 1'000'000, "", true,
+    {{"limits.partitions", kInt, "100000", 1, 1'000'000, "", true,
       "Maximum number of partitions in the cluster."},
      false},
     {{"limits.streams", kInt, "10000", 1, 1'000'000, "", true,

@@ -7,7 +7,7 @@ class ConfigSet : public ConfigCommand {
     flags.Help(
         "Change settings. They take effect immediately and survive restarts. If one value is "
         "invalid, nothing changes. Times and sizes can have a unit, such as 7d or 1GB",
-        "  catamaran config set cluster topic.retention.ms=1d limits.partitions=50000\n"
+        "  catamaran config set cluster topic.retention.ms=1d limits.partitions=200000\n"
         "  catamaran config set group/billing consumer.session.timeout.ms=20s\n"
         "  catamaran config set topic/cars retention.bytes=1GB --dry-run");
     DefineScope(flags);
