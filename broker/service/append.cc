@@ -124,6 +124,7 @@ ProduceCommand ToProduceCommand(const ServiceContext& context, const FoundPartit
   command.transaction = transaction;
   command.acks = policy.acks;
   command.raise_to_sync = policy.raise_to_sync;
+  command.can_wait = policy.batches >= context.limits.wide_request_batches;
   command.deadline = policy.deadline;
   // Anybody can ask for a successor of any id, which must not stop a transaction.
   if (transaction.number == TransactionNumber(0))
@@ -175,6 +176,7 @@ void Append(const ServiceContext& context, const CallContext& call, AppendReques
     dispatched();
     return;
   }
+  request.policy.batches = request.batches.size();
   bool quick = true;
   size_t bytes = 0;
   Targets targets = FindTargets(context, call.caller, request);

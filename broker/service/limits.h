@@ -43,6 +43,9 @@ struct ApiLimits {
   int64_t fetch_buffers_bytes = 256 << 20;
   // A compressed batch is refused if it would grow beyond this.
   size_t decompressed_bytes_max = 64u << 20;
+  // A producer that sends so many batches in one request collects them anyway. So they can wait for
+  // a shared write (ProduceCommand::can_wait).
+  size_t wide_request_batches = 16;
 };
 static_assert(kFetchBatchesBytesDefault <= kFetchStreamCreditMax);
 

@@ -237,6 +237,7 @@ broker::NodeOptions SimBroker::NodeOptions() const {
     options.clocks.tolerance = std::chrono::hours(24 * 365 * 100);
   }
   options.limits.stream_window_bytes = plan_.stream_window_bytes;
+  options.limits.wide_request_batches = plan_.wide_request_batches;
   if (const auto max = plan_.transactions.epoch_max) options.transactions.epoch_max = *max;
   return options;
 }

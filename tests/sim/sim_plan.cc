@@ -153,6 +153,7 @@ void MakeEnvironment(Random& random, Plan* plan) {
       random, {storage::SyncStrategy::kFdatasync, storage::SyncStrategy::kSyncfs,
                storage::SyncStrategy::kAdaptive, storage::SyncStrategy::kAdaptive});
   plan->journal_file_bytes = (uint64_t{16} << 10) << (plan->seed % 3 * 4);
+  plan->wide_request_batches = 1 + plan->seed / 3 % 2;
   plan->free_bytes_min = OneOf<uint64_t>(random, {0, 64 << 10, 1 << 20});
   plan->stream_window_bytes = OneOf<int64_t>(random, {16 << 10, 256 << 10, 16 << 20});
   plan->snapshot_after_bytes = OneOf<uint64_t>(random, {256, 4 << 10, 16 << 20});

@@ -139,6 +139,7 @@ struct Plan {
   uint64_t journal_file_bytes = 64 << 10;
   uint64_t free_bytes_min = 0;
   int64_t stream_window_bytes = 0;
+  size_t wide_request_batches = 1;
   uint64_t snapshot_after_bytes = 0;  // of metadata
   size_t file_handles = 0;            // capacities of the caches
   size_t index_cache_bytes = 0;

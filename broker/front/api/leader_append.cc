@@ -181,7 +181,8 @@ class LeaderAppend : public std::enable_shared_from_this<LeaderAppend> {
 }  // namespace
 
 void AppendAtLeaders(const ApiContext& context, const CallContext& call, CatalogTopicRef topic,
-                     const AckPolicy& policy, std::vector<OutgoingBatch> batches) {
+                     AckPolicy policy, std::vector<OutgoingBatch> batches) {
+  policy.batches = batches.size();
   std::make_shared<LeaderAppend>(&context, call, policy)
       ->Send(topic, std::move(batches), /*may_try_again=*/true);
 }

@@ -22,6 +22,6 @@ struct OutgoingBatch {
 // size limit). A batch that went to the wrong broker is retried once, then fails with
 // kLeaderUnknown.
 void AppendAtLeaders(const ApiContext& context, const CallContext& call, CatalogTopicRef topic,
-                     const AckPolicy& policy, std::vector<OutgoingBatch> batches);
+                     AckPolicy policy, std::vector<OutgoingBatch> batches);
 
 }  // namespace catamaran::broker

@@ -74,6 +74,9 @@ struct ProduceCommand {
   std::string batch;  // exactly one batch, validated for this topic
   Acks acks = Acks::kAll;
   bool raise_to_sync = false;  // wait for the sync on a topic whose durability is async
+  // With Acks::kAll, it can wait until the log's earlier batches are committed, and share its
+  // write.
+  bool can_wait = false;
   MonotonicTime deadline = kNever;
   std::optional<LeaderEpoch> expected_epoch;
   // Checked when the batch is staged, since its producer might replace its id while the batch

@@ -153,10 +153,20 @@ void Produces::Advance() {
   }
   if (!log_.health().ok()) FailWhatTheLogCannotTake();
   // A stage without a job (only duplicates and refusals) leaves room for the next at once.
-  while (!replica_.writing() && !queue_.commands.empty()) Stage();
+  while (!replica_.writing() && !queue_.commands.empty() && !Gathers()) Stage();
 }
 
 // ---- write ----
+
+// A small write costs nearly as much as a large one, here and on each follower. The busier the
+// brokers are, the longer a commit takes, and the more batches share the next write.
+bool Produces::Gathers() const {
+  const auto waits = [](const ProduceCommand& command) {
+    return command.can_wait && command.acks == Acks::kAll;
+  };
+  return replica_.high_watermark < log_.end() && queue_.bytes < kGatheredBytesMax &&
+         std::all_of(queue_.commands.begin(), queue_.commands.end(), waits);
+}
 
 absl::Status Produces::CheckSuccessors(const ProduceCommand& command,
                                        absl::flat_hash_set<ProducerId>* staged) const {
@@ -338,8 +348,8 @@ void Produces::Expire(PendingAck& waiter) {
 
 void Produces::CheckInvariants() const {
   queue_.CheckInvariants(replica_);
-  CATAMARAN_CHECK(replica_.writing() || (queue_.commands.empty() && writing_.empty()),
-                  replica_.name());
+  CATAMARAN_CHECK(replica_.writing() || writing_.empty(), replica_.name());
+  CATAMARAN_CHECK(replica_.writing() || queue_.commands.empty() || Gathers(), replica_.name());
   const auto by_offset = [](const PendingAck& a, const PendingAck& b) {
     return a.appended.last_offset < b.appended.last_offset;
   };

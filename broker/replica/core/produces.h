@@ -1,6 +1,6 @@
 // A leader's produces, from their admission to their answer:
 //
-//   queued    while a write is in flight; then all of them are staged together
+//   queued    while a write is in flight, or they gather; then all of them are staged together
 //   writing   until the write is done. From here on, a failure is an unknown outcome
 //   awaiting  the leader's own sync, the sync of all in-sync replicas, or the high watermark
 #pragma once
@@ -60,6 +60,8 @@ class Produces {
   // Adds this batch's id to it.
   absl::Status CheckSuccessors(const ProduceCommand& command,
                                absl::flat_hash_set<ProducerId>* staged) const;
+  // Whether the queued batches wait until the log's earlier ones are committed.
+  bool Gathers() const;
   void Stage();
   void Settle(PendingAck waiter);
   void Release(PendingAcks& awaiting, Offset bound);
@@ -70,8 +72,8 @@ class Produces {
   ReplicaState& replica_;
   storage::PartitionLog& log_;
   InSync& in_sync_;
-  ProduceQueue queue_;                // Invariant: only non-empty while a write is in flight
-  std::vector<PendingAck> writing_;   // Invariant: the same
+  ProduceQueue queue_;                // Invariant: empty, unless a write is in flight or it gathers
+  std::vector<PendingAck> writing_;   // Invariant: empty, unless a write is in flight
   PendingAcks awaiting_sync_;         // the leader's own
   PendingAcks awaiting_sync_by_all_;  // of the maximal in-sync set, on an async topic
   PendingAcks awaiting_high_watermark_;

@@ -21,6 +21,8 @@ inline constexpr size_t kWaitingForOpenMax = 10'000;  // requests of any kind wh
 // Markers can exceed the bounds of produces by so many, since readers wait for them.
 inline constexpr size_t kExtraMarkersMax = 100'000;
 inline constexpr size_t kExtraMarkerBytesMax = kExtraMarkersMax * 128;
+// Batches wait for a shared write up to this size. The write then still fits on the shard.
+inline constexpr size_t kGatheredBytesMax = 48 << 10;
 // A sync that runs and one that joins the service's next round.
 inline constexpr int kSyncsInFlightMax = 2;
 static_assert(kQueuedProduceBytesMax >= kBatchBytesLimit, "the largest batch must fit the queue");

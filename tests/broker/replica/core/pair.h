@@ -116,6 +116,7 @@ class Pair {
     command.deadline = now_.mono + seconds(5);
     command.reply = std::move(reply);
     command.acks = acks;
+    command.can_wait = can_wait;
     nodes_[leader_].core->Produce(std::move(command), now_);
   }
 
@@ -139,8 +140,7 @@ class Pair {
       }
     };
     nodes_[leader_].core->ListOffset(std::move(command));
-    while (Drive()) {
-    }
+    Settle();
     return earliest;
   }
   void Read(BrokerId from, Offset offset, MonotonicTime deadline = {}) {
@@ -152,8 +152,7 @@ class Pair {
     command.from_follower = true;
     command.reply = [this](const absl::Status& answer, const ReadOutcome&) { read = answer; };
     nodes_[from].core->Read(std::move(command), now_);
-    while (Drive()) {
-    }
+    Settle();
   }
   // The other one says that a session is over which it had with the leader when that followed it.
   void EndFormerSession(uint64_t session) {
@@ -161,6 +160,11 @@ class Pair {
                                        session, now_);
   }
 
+  // Does all that is due now.
+  void Settle() {
+    while (Drive()) {
+    }
+  }
   // Time goes by: steps, each with a turn of maintenance.
   void Run(int steps, Duration step = milliseconds(100)) {
     for (int i = 0; i < steps; ++i) {
@@ -171,8 +175,7 @@ class Pair {
         node.core->Tick(now_);
         node.core->Maintain(now_);
       }
-      while (Drive()) {
-      }
+      Settle();
     }
   }
 
@@ -184,6 +187,7 @@ class Pair {
   void Scrub(BrokerId id) {
     while (core(id).Scrub(now_)) Run(1);
   }
+  bool can_wait = false;  // of the next produces
   // Messages arrive with the next step of Run().
   bool far_apart = false;
   // Followers go while batches are read from disk for them.

@@ -80,6 +80,27 @@ TEST_F(KafkaRecordsTest, ProduceRequestsInAPipelineAreStoredAndAnsweredInOrder) 
   EXPECT_LT(broker().counters().Get(Counter::kLogAppends), 200) << "they didn't overlap";
 }
 
+TEST_F(KafkaRecordsTest, OnlyWideRequestsWaitForASharedWrite) {
+  const auto wide = static_cast<int32_t>(ApiLimits().wide_request_batches);
+  ASSERT_TRUE(broker().CreateTopic("wide", wide).ok());
+  broker().node_host.SlowSyncs(seconds(5));
+  const auto writes_of_five_requests = [this](int32_t width) {
+    ProduceRequest request = {.acks = -1, .timeout_ms = 60'000, .topic_data = {{"wide", {}}}};
+    for (int32_t i = 0; i < width; ++i) {
+      request.topic_data[0].partition_data.push_back({i, Records{{Buffer::Copy(Batch({1}))}}});
+    }
+    const int64_t before = broker().counters().Get(Counter::kLogAppends);
+    for (int i = 0; i < 5; ++i) {
+      Send(request);
+      RunFor(std::chrono::milliseconds(500));
+    }
+    for (int i = 0; i < 5; ++i) EXPECT_EQ(Produced().error_code, ErrorCode::kNone);
+    return broker().counters().Get(Counter::kLogAppends) - before;
+  };
+  EXPECT_EQ(writes_of_five_requests(wide - 1), 5 * (wide - 1));
+  EXPECT_EQ(writes_of_five_requests(wide), 2 * wide);
+}
+
 TEST_F(KafkaRecordsTest, BatchesBehindAFailedFirstOneDoNotOvertakeIt) {
   const ProducerId id(Ask(InitProducerIdRequest{}).producer_id);
   const auto batch = [&](int32_t sequence) {
