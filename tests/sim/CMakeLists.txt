@@ -35,7 +35,7 @@ else()
   catamaran_sim_check(sim_cluster_moves --brokers=4 --moves --start=1 --seeds=25)
   catamaran_sim_check(sim_cluster_twins --brokers=3 --start=101 --seeds=3 --twin)
   # So many seeds see every fault and every way out of it.
-  catamaran_sim_check(sim_coverage --start=61 --seeds=120 --coverage)
+  catamaran_sim_check(sim_coverage --start=301 --seeds=120 --coverage)
   catamaran_sim_check(sim_transactions --transactions --brokers=3 --start=1 --seeds=20 --coverage)
   catamaran_sim_check(sim_transactions_twins --transactions --start=1 --seeds=4 --twin)
 endif()
