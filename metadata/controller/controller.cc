@@ -88,7 +88,7 @@ absl::Status CheckPartitionCount(int64_t wanted, int64_t added, const MetadataIm
         Cat("A topic can have 1 to ", kPartitionsPerTopicMax, " partitions, not ", wanted, "."),
         {{"partition_count", Cat(wanted)}, {"max", Cat(kPartitionsPerTopicMax)}});
   }
-  if (image.partition_count() + added > limits.partitions_max) {
+  if (added > 0 && image.partition_count() + added > limits.partitions_max) {
     return MakeError(Reason::kLimitExceeded,
                      Cat("The cluster would have ", image.partition_count() + added,
                          " partitions, and the limit is ", limits.partitions_max,
@@ -194,7 +194,9 @@ absl::StatusOr<Decision> Decide(const CreateTopicCommand& command, const Metadat
   int32_t count =
       command.partition_count == 0 ? limits.default_partition_count : command.partition_count;
   if (!command.assignments.empty()) count = static_cast<int32_t>(command.assignments.size());
-  CATAMARAN_RETURN_IF_ERROR(CheckPartitionCount(count, count, image, limits));
+  // Users' topics must not prevent it by their partitions either.
+  CATAMARAN_RETURN_IF_ERROR(
+      CheckPartitionCount(count, command.internal ? 0 : count, image, limits));
   int32_t factor = command.replication_factor;
   if (factor == 0) factor = limits.default_replication_factor;
   if (command.assignments.empty()) {

@@ -112,6 +112,9 @@ TEST_F(ControllerTest, HoldsTheLimits) {
   EXPECT_EQ(ReasonIn(machine_.Run(CreateTopic("b", 3))), Reason::kLimitExceeded);
   EXPECT_EQ(ReasonIn(machine_.Run(CreatePartitionsCommand{"a", 11})), Reason::kLimitExceeded);
   EXPECT_TRUE(machine_.Run(CreatePartitionsCommand{"a", 10}).ok());
+  CreateTopicCommand own = CreateTopic("__consumer_offsets", 16);
+  own.internal = true;
+  EXPECT_TRUE(machine_.Run(own).ok()) << "groups work at the limit";
 }
 
 TEST_F(ControllerTest, RefusesMoreReplicasThanBrokers) {
