@@ -12,6 +12,8 @@ namespace catamaran::cli {
 namespace {
 
 constexpr size_t kReadBytes = 256u << 10;
+// The summary for people only counts more partitions than these.
+constexpr size_t kListedPartitionsMax = 12;
 
 Value NumberOrNull(int64_t number) { return number > 0 ? Value(number) : Value(); }
 
@@ -274,6 +276,9 @@ class Produce : public SendingCommand {
                  {"stopped_after_record", NumberOrNull(stopped_early_ ? last_accepted_.record : 0)},
                  {"stopped_after_line", NumberOrNull(stopped_early_ ? last_accepted_.line : 0)},
                  {"partitions", std::move(partitions)}});
+    if (places.size() > kListedPartitionsMax) {
+      places = {Cat(Plural(std::ssize(places), "partition"), "; -o json lists their offsets")};
+    }
     std::string count = Plural(counts.stored, "record");
     report.table =
         acknowledged

@@ -102,6 +102,12 @@ class TopicTest(WithBroker):
         self.run_cli("topic", "delete", "one", "absent", "--yes", code=8)
         self.run_cli("topic", "delete", "absent1", "absent2", "--yes", code=3)
 
+    def test_the_summary_of_produce_counts_many_partitions(self):
+        self.run_cli("topic", "create", "many", "--partitions", "13")
+        keyed = b"".join(b"%d:v\n" % key for key in range(500))
+        produced = self.run_cli("produce", "many", "--key-separator", ":", stdin=keyed)
+        self.assertIn(b"Stored 500 records in many: 13 partitions; -o json lists their offsets.", produced.stdout)
+
     def test_delete_records(self):
         self.topic("trim")
         self.run_cli("produce", "trim", stdin=b"a\nb\nc\nd\n")

@@ -12,9 +12,9 @@ class TopicCreate : public AdminCommand {
         "  catamaran topic create cars --if-not-exists -c retention.ms=1d -c durability=async\n"
         "  catamaran topic create cars --assignment 1,2 --assignment 2,3");
     flags.Argument("TOPIC", &names_);
-    flags.Number(
-        "-p,--partitions", &topic_.partition_count, 1, kPartitionsMax,
-        "Number of partitions of each topic. Default: the setting cluster.default_partitions");
+    flags.Number("-p,--partitions", &topic_.partition_count, 1, kPartitionsMax,
+                 "Number of partitions of each topic, at most 10,000. Default: the setting "
+                 "cluster.default_partitions");
     flags.Number("-r,--replication-factor", &topic_.replication_factor, 1, kReplicationFactorMax,
                  "Number of replicas of each partition. Default: the setting "
                  "cluster.default_replication_factor");
