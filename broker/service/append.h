@@ -19,7 +19,7 @@ struct AckPolicy {
   Acks acks = Acks::kAll;
   bool raise_to_sync = false;  // waits for the sync on a topic whose durability is async
   MonotonicTime deadline = kNever;
-  size_t batches = 1;  // that are acknowledged together. Append sets it
+  size_t batches = 1;  // of the request; set by the function that gets them all
 };
 
 // Whose expectations a batch is held against.

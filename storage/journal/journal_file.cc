@@ -127,8 +127,8 @@ class JournalReplay {
         Reason::kCorruptLog,
         Cat("The file ", name, " in the data directory is damaged at byte ", position,
             ". If other brokers have this broker's partitions, start it with an empty data "
-            "directory. Otherwise, remove the file to accept the risk: after a power failure, "
-            "partitions can lose what they have acknowledged from then on."),
+            "directory. Otherwise, remove the file and start again. If the machine has lost power, "
+            "some of the last acknowledged records can then be missing."),
         {{"file", name}});
   }
 
