@@ -12,7 +12,7 @@ set -euo pipefail
 readonly INSTALL_ATTEMPTS=3
 
 readonly BUILD_PACKAGES=(
-  ca-certificates ccache cmake dpkg-dev g++ help2man mold ninja-build pkg-config python3
+  ca-certificates ccache cmake dpkg-dev esbuild g++ help2man mold ninja-build pkg-config python3
   libabsl-dev libgrpc++-dev libprotobuf-dev libre2-dev protobuf-compiler protobuf-compiler-grpc
   libbz2-dev liblz4-dev libsnappy-dev libzstd-dev zlib1g-dev
   libcli11-dev libfmt-dev libspdlog-dev libtomlplusplus-dev nlohmann-json3-dev
