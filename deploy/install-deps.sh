@@ -22,7 +22,7 @@ readonly BUILD_PACKAGES=(
 readonly TEST_PACKAGES=(
   clang-14 clang-format-14 libclang-rt-14-dev llvm-14
   libbenchmark-dev libgmock-dev libgtest-dev
-  curl iproute2 kcat openssl procps prometheus python3-grpcio python3-protobuf python3-yaml shellcheck
+  chromium curl iproute2 kcat openssl procps prometheus python3-grpcio python3-protobuf python3-yaml shellcheck
 )
 readonly PACKAGING_PACKAGES=(debootstrap iproute2 lintian openssl python3-yaml)
 # A command, and the packages that have it. These commands are often installed in other ways.

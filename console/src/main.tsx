@@ -1,4 +1,6 @@
 import { render } from "preact";
-import { useState } from "preact/hooks";
+import { finishOidcLogin } from "./api/session";
+import { App } from "./frame/app";
 
-render(<h1>{useState.name && "Catamaran"}</h1>, document.body);
+const loginError = await finishOidcLogin();
+render(<App loginError={loginError} />, document.body);

@@ -6,6 +6,6 @@ catamaran_check(NAME ci_test COMMAND python3 tests/tidy/ci_test.py LABELS lint)
 catamaran_check(NAME format COMMAND python3 tests/tidy/tools.py format LABELS lint)
 catamaran_check(NAME shellcheck COMMAND python3 tests/tidy/tools.py shell LABELS lint)
 # The first run of these downloads its tool, and go vet compiles gRPC.
-foreach(tool ruff mypy go typescript)
+foreach(tool ruff mypy go typescript console)
   catamaran_check(NAME lint_${tool} COMMAND python3 tests/tidy/tools.py ${tool} LABELS lint TIMEOUT 600)
 endforeach()

@@ -7,6 +7,7 @@
   tools.py mypy             mypy --strict over the same files, without test cases
   tools.py go [--fix]       gofmt over Go files, and go vet over client/go
   tools.py typescript       tsc --strict over client/node: its source, its declarations and its tests
+  tools.py console [--fix]  tsc --strict, and Biome's formatter and linter, over console; the hashes of its libraries
 
 tests/tools/fetch.sh installs the tools that Debian doesn't have.
 """
@@ -99,6 +100,17 @@ def check_typescript(fix: bool) -> bool:
     return all([run(tsc, "--project", folder) for folder in ("client/node", "client/node/test")])
 
 
+def check_console(fix: bool) -> bool:
+    fetch("typescript")
+    programs = TOOLS / "typescript/node_modules/.bin"
+    return all([
+        run("sha256sum", "--check", "--quiet", "SHA256SUMS", folder="console/vendor"),
+        run(programs / "biome", "check", "--error-on-warnings", *(["--write"] if fix else []), folder="console"),
+        run(sys.executable, "-B", "console/scripts/generate.py", "types", TOOLS / "console/api.d.ts"),
+        run(programs / "tsc", "--project", "console"),
+    ])
+
+
 CHECKS = {
     "format": check_format,
     "shell": check_shell,
@@ -106,19 +118,20 @@ CHECKS = {
     "mypy": check_mypy,
     "go": check_go,
     "typescript": check_typescript,
+    "console": check_console,
 }
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("tool", choices=CHECKS)
-    parser.add_argument("--fix", action="store_true", help="format, ruff, go: rewrite the files")
+    parser.add_argument("--fix", action="store_true", help="format, ruff, go, console: rewrite the files")
     options = parser.parse_args()
     try:
         ok = CHECKS[options.tool](options.fix)
     except FileNotFoundError as error:
         sys.exit(f"{options.tool}: {error.filename} is missing. deploy/install-deps.sh test installs the tools.")
-    advice = "fix what stands above" + (", or try --fix" if options.tool in ("format", "ruff", "go") else "")
+    advice = "fix what stands above" + (", or try --fix" if options.tool in ("format", "ruff", "go", "console") else "")
     print(f"{options.tool}: " + ("passed" if ok else f"FAILED: {advice}"))
     return 0 if ok else 1
 

@@ -1,0 +1,51 @@
+import { useEffect, useState } from "preact/hooks";
+import { ApiError, isBrokerReachable, loginDemands } from "../api/client";
+import { SELDOM, usePoll } from "../api/poll";
+import { getSession, SessionContext, userOf } from "../api/session";
+import { useStore } from "../lib/store";
+import { forgetCharts } from "../ui/chart";
+import { Loaded } from "../ui/states";
+import { Toast } from "../ui/toast";
+import { Frame } from "./frame";
+import { Login } from "./login";
+
+const EXPIRED = new ApiError("LOGIN_EXPIRED", "Your login has ended. Log in again to continue where you were.");
+
+/** Shows the login or the pages. The URL stays the same during a login, so the user returns to the same place. */
+export function App({ loginError }: { loginError?: ApiError }) {
+  const session = usePoll(getSession, useStore(loginDemands), SELDOM);
+  const user = session.data && userOf(session.data);
+  // Set while a login is wanted although the cluster might not need one.
+  const [prompt, setPrompt] = useState<{ error?: ApiError } | undefined>(loginError && { error: loginError });
+
+  useEffect(() => {
+    if (!user) return;
+    setPrompt(undefined);
+    return () => {
+      forgetCharts();
+      setPrompt({ error: EXPIRED });
+    };
+  }, [user]);
+
+  return (
+    <>
+      {!useStore(isBrokerReachable) && (
+        <p class="banner" role="alert">
+          The broker at {location.host} doesn't answer, so this page shows old data. It reconnects automatically.
+        </p>
+      )}
+      <Loaded from={session}>
+        {(data) => (
+          <SessionContext.Provider value={data}>
+            {data.principal && (user || !prompt) ? (
+              <Frame key={data.principal} onLogIn={() => setPrompt({})} />
+            ) : (
+              <Login reason={prompt?.error} onSkip={data.principal ? () => setPrompt(undefined) : undefined} />
+            )}
+          </SessionContext.Provider>
+        )}
+      </Loaded>
+      <Toast />
+    </>
+  );
+}

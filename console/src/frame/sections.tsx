@@ -1,0 +1,54 @@
+// The sections of the console. The first segment of the path is the section's name.
+import type { ComponentChildren } from "preact";
+import type { Rights } from "../api/rights";
+import { BrokerPage } from "../pages/brokers/broker";
+import { BrokersPage } from "../pages/brokers/brokers";
+import { ConnectPage } from "../pages/connect/connect";
+import { GroupPage } from "../pages/groups/group";
+import { GroupsPage } from "../pages/groups/groups";
+import { OverviewPage } from "../pages/overview/overview";
+import { SecurityPage } from "../pages/security/security";
+import { ClusterSettingsPage } from "../pages/settings/scopes";
+import { TopicPage } from "../pages/topics/topic";
+import { TopicsPage } from "../pages/topics/topics";
+import { TransactionPage, TransactionsPage } from "../pages/transactions/transactions";
+import type { IconName } from "../ui/icon";
+
+export interface Section {
+  name: IconName;
+  title: string;
+  /** The right on the cluster that the section needs. */
+  needs?: "DESCRIBE" | "DESCRIBE_CONFIGS";
+  /** Gets the rest of the path. */
+  page: (entry?: string, view?: string) => ComponentChildren;
+}
+
+export const SECTIONS: Section[] = [
+  { name: "overview", title: "Overview", page: () => <OverviewPage /> },
+  {
+    name: "topics",
+    title: "Topics",
+    page: (name, view) => (name ? <TopicPage key={name} name={name} view={view} /> : <TopicsPage />),
+  },
+  {
+    name: "groups",
+    title: "Groups",
+    page: (name, view) => (name ? <GroupPage key={name} name={name} view={view} /> : <GroupsPage />),
+  },
+  {
+    name: "transactions",
+    title: "Transactions",
+    page: (id) => (id ? <TransactionPage key={id} id={id} /> : <TransactionsPage />),
+  },
+  {
+    name: "brokers",
+    title: "Brokers",
+    needs: "DESCRIBE",
+    page: (id, view) => (id ? <BrokerPage key={id} id={Number(id)} view={view} /> : <BrokersPage />),
+  },
+  { name: "security", title: "Security", needs: "DESCRIBE", page: (view) => <SecurityPage view={view} /> },
+  { name: "settings", title: "Settings", needs: "DESCRIBE_CONFIGS", page: () => <ClusterSettingsPage /> },
+  { name: "connect", title: "Connect", page: () => <ConnectPage /> },
+];
+
+export const sectionsFor = (rights: Rights) => SECTIONS.filter(({ needs }) => !needs || rights.canSee(needs));

@@ -1,0 +1,56 @@
+import { useClusterRights } from "../api/rights";
+import { logOut, userOf, useSession } from "../api/session";
+import { link, useRoute } from "../lib/route";
+import { useStore } from "../lib/store";
+import { useAttempt } from "../ui/action";
+import { Button } from "../ui/button";
+import { Icon, Logo } from "../ui/icon";
+import { Badge } from "../ui/layout";
+import { Failure } from "../ui/states";
+import { isDark, switchTheme } from "../ui/theme";
+import { PaletteButton } from "./palette";
+import { sectionsFor } from "./sections";
+
+export function Sidebar({ onLogIn }: { onLogIn: () => void }) {
+  const session = useSession();
+  const user = userOf(session);
+  const [current = "overview"] = useRoute().path;
+  const { error, attempt } = useAttempt();
+  return (
+    <aside class="sidebar" aria-label="Console">
+      <a class="brand" href={link([])}>
+        <Logo />
+        Catamaran
+      </a>
+      <PaletteButton />
+      <nav aria-label="Sections">
+        {sectionsFor(useClusterRights()).map(({ name, title }) => (
+          <a key={name} href={link([name])} aria-current={name === current ? "page" : undefined}>
+            <Icon name={name} />
+            {title}
+          </a>
+        ))}
+      </nav>
+      {error && <Failure error={error} />}
+      <div class="account">
+        <div class="identity">
+          {user && <strong>{user}</strong>}
+          {session.read_only && <Badge tone="warning">read-only</Badge>}
+          <small>
+            Broker {session.broker_id} · {session.version}
+          </small>
+        </div>
+        {!user && (session.password || session.oidc) && session.login !== "off" && (
+          <Button onClick={onLogIn}>Log in</Button>
+        )}
+        {user && <Button kind="quiet" icon="leave" label="Log out" onClick={() => attempt(logOut)} />}
+        <Button
+          kind="quiet"
+          icon="theme"
+          label={useStore(isDark) ? "Light theme" : "Dark theme"}
+          onClick={switchTheme}
+        />
+      </div>
+    </aside>
+  );
+}

@@ -1,0 +1,55 @@
+// Formats JSON without parsing its values: JSON.parse would round large numbers and drop repeated keys.
+
+export interface Token {
+  kind: "name" | "string" | "number" | "literal" | "mark";
+  text: string;
+}
+
+const TOKEN =
+  /\s*(?:("(?:[^"\\\n]|\\.)*")(?=(\s*:)?)|(-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)|(true|false|null)|([{}[\],:]))/y;
+const INDENT_LEVELS_MAX = 40;
+
+/** The tokens of an object or array, or undefined for other text. If the text was cut, its last token can be broken. */
+export function tokenize(text: string, isCut: boolean): Token[] | undefined {
+  if (!/^\s*[{[]/.test(text)) return undefined;
+  const tokens: Token[] = [];
+  let end = 0;
+  TOKEN.lastIndex = 0;
+  for (let match = TOKEN.exec(text); match; match = TOKEN.exec(text)) {
+    const [, string, colon, number, literal, mark = ""] = match;
+    const kind = colon ? "name" : string ? "string" : number ? "number" : literal ? "literal" : "mark";
+    const previous = tokens.at(-1)?.kind ?? "mark";
+    // Without the space between them, "1 2" would look like "12".
+    if (kind !== "mark" && previous !== "mark") return undefined;
+    tokens.push({ kind, text: string ?? number ?? literal ?? mark });
+    end = TOKEN.lastIndex;
+  }
+  const rest = text.slice(end).trimStart();
+  if (!rest) return tokens;
+  const isBrokenToken = isCut && /^(?:"(?:[^"\\]|\\.)*\\?|[\w.+-]{1,5})$/.test(rest);
+  return isBrokenToken ? [...tokens, { kind: "string", text: rest }] : undefined;
+}
+
+const opens = (token?: Token) => token?.text === "{" || token?.text === "[";
+const closes = (token?: Token) => token?.text === "}" || token?.text === "]";
+
+/** Adds line breaks and indentation to the marks. */
+export function indent(tokens: Token[]): Token[] {
+  let depth = 0;
+  const newLine = () => `\n${"  ".repeat(Math.min(Math.max(depth, 0), INDENT_LEVELS_MAX))}`;
+  return tokens.map((token, index) => {
+    let { text } = token;
+    if (opens(token)) {
+      depth++;
+      if (!closes(tokens[index + 1])) text += newLine();
+    } else if (closes(token)) {
+      depth--;
+      if (!opens(tokens[index - 1])) text = newLine() + text;
+    } else if (text === ",") {
+      text += newLine();
+    } else if (text === ":") {
+      text += " ";
+    }
+    return { kind: token.kind, text };
+  });
+}

@@ -1,0 +1,81 @@
+import type { ClusterHealthStatus, HealthFinding, HealthSeverity, PartitionHealth } from "catamaran/v1";
+import { useCall } from "../../api/poll";
+import { count, plural, sum } from "../../lib/format";
+import { link } from "../../lib/route";
+import { Badge, type Tone } from "../../ui/layout";
+import { Loaded, Notice } from "../../ui/states";
+import { BrokerLink } from "../links";
+
+const STATUSES: Record<ClusterHealthStatus, [Tone, string]> = {
+  CLUSTER_HEALTH_STATUS_UNSPECIFIED: ["neutral", "The cluster's health isn't known"],
+  CLUSTER_HEALTH_STATUS_HEALTHY: ["good", "The cluster is healthy"],
+  CLUSTER_HEALTH_STATUS_DEGRADED: ["warning", "The cluster is degraded"],
+  CLUSTER_HEALTH_STATUS_UNAVAILABLE: ["bad", "Parts of the cluster are unavailable"],
+};
+
+const SEVERITIES: Record<HealthSeverity, [Tone, string]> = {
+  HEALTH_SEVERITY_UNSPECIFIED: ["neutral", "unknown"],
+  HEALTH_SEVERITY_INFO: ["info", "info"],
+  HEALTH_SEVERITY_WARNING: ["warning", "warning"],
+  HEALTH_SEVERITY_CRITICAL: ["bad", "critical"],
+};
+
+/** The broker's texts have commands in backticks. */
+const WithCode = ({ text }: { text: string }) => (
+  <>{text.split("`").map((part, index) => (index % 2 ? <code key={index}>{part}</code> : part))}</>
+);
+
+export const Affected = ({ brokers = [], partitions }: { brokers?: number[]; partitions: PartitionHealth[] }) => (
+  <p class="row">
+    {brokers.map((id) => (
+      <BrokerLink key={id} id={id} />
+    ))}
+    {partitions.map(({ topic, partition }) => (
+      <a key={`${topic}-${partition}`} href={link(["topics", topic, "partitions"])}>
+        {topic}-{partition}
+      </a>
+    ))}
+  </p>
+);
+
+function Finding({ finding }: { finding: HealthFinding }) {
+  const [tone, severity] = SEVERITIES[finding.severity];
+  return (
+    <li>
+      <Badge tone={tone}>{severity}</Badge>
+      <div>
+        <p>{finding.message}</p>
+        {finding.action && (
+          <p class="muted">
+            Next step: <WithCode text={finding.action} />
+          </p>
+        )}
+        <Affected brokers={finding.broker_ids} partitions={finding.partitions} />
+      </div>
+    </li>
+  );
+}
+
+export const Health = () => (
+  <Loaded from={useCall("ClusterService/GetClusterHealth", {})}>
+    {({ status, findings, counts, controller_id }) => {
+      const [tone, title] = STATUSES[status];
+      const running = sum([counts?.brokers_running, counts?.brokers_draining]);
+      return (
+        <section class="card health">
+          <Notice tone={tone} title={title}>
+            <p>
+              Running: {count(running)} of {plural(sum([running, counts?.brokers_fenced]), "broker")}.{" "}
+              {controller_id < 0 ? "There is no controller." : `Broker ${controller_id} is the controller.`}
+            </p>
+          </Notice>
+          <ul class="findings">
+            {findings.map((finding) => (
+              <Finding key={finding.kind} finding={finding} />
+            ))}
+          </ul>
+        </section>
+      );
+    }}
+  </Loaded>
+);

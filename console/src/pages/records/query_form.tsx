@@ -1,0 +1,77 @@
+import { useLayoutEffect, useState } from "preact/hooks";
+import { localTime } from "../../lib/format";
+import { linkWith, navigate } from "../../lib/route";
+import { Button } from "../../ui/button";
+import { Input, Select, submitting } from "../../ui/form";
+import { hasPlace, MATCHES, PLACES, type Query } from "./query";
+
+const HOUR_MS = 3_600_000;
+const STARTS = { newest: "Newest", oldest: "Oldest", offset: "Offset", time: "Time" };
+const EXAMPLES = {
+  filter: "Search records",
+  regex: "(?i)error|timeout",
+  key: "The whole key",
+  where: "order.items.0.id=17",
+};
+
+function startOf(from: string): keyof typeof STARTS {
+  if (from === "") return "newest";
+  if (from === "start") return "oldest";
+  return from.startsWith("@") ? "time" : "offset";
+}
+
+/** The choice of the start takes effect at once, and everything else when the form is submitted. */
+export function QueryForm({ query, partitionCount }: { query: Query; partitionCount: number }) {
+  const [draft, setDraft] = useState(query);
+  const [start, setStart] = useState(startOf(query.from));
+  useLayoutEffect(() => {
+    setDraft(query);
+    setStart(startOf(query.from));
+  }, [JSON.stringify(query)]);
+
+  const edit = (changes: Partial<Query>) => setDraft({ ...draft, ...changes });
+  const apply = (changes: Partial<Query>) => {
+    const next = { ...draft, ...changes };
+    navigate(linkWith({ ...next, by: next.by === "filter" ? "" : next.by }));
+  };
+  // A new search covers the whole topic. The user can then choose "Newest" to follow the matches.
+  const submit = () => apply(draft.q && !query.q && !draft.from ? { from: "start" } : {});
+  const chooseStart = (chosen: keyof typeof STARTS) => {
+    const anHourAgo = `@${Math.floor(Date.now() / 1000) * 1000 - HOUR_MS}`;
+    apply({ from: { newest: "", oldest: "start", offset: "0", time: anHourAgo }[chosen] });
+  };
+  const editTime = (text: string) => text && edit({ from: `@${new Date(text).getTime()}` });
+
+  return (
+    <form class="toolbar query" onSubmit={submitting(submit)}>
+      <Select label="From" options={STARTS} value={start} onChange={chooseStart} />
+      {start === "offset" && (
+        <Input label="Offset" type="number" min={0} required value={draft.from} onChange={(from) => edit({ from })} />
+      )}
+      {start === "time" && (
+        <Input label="Time" type="datetime-local" value={localTime(Number(draft.from.slice(1)))} onChange={editTime} />
+      )}
+      <Input
+        label="Partition"
+        type="number"
+        min={0}
+        max={partitionCount - 1}
+        placeholder="All"
+        value={draft.partition}
+        onChange={(partition) => edit({ partition })}
+      />
+      <Input
+        label="Search"
+        type="search"
+        placeholder={EXAMPLES[draft.by]}
+        value={draft.q}
+        onChange={(q) => edit({ q })}
+      />
+      <Select label="Match" options={MATCHES} value={draft.by} onChange={(by) => edit({ by })} />
+      {hasPlace(draft) && (
+        <Select label="In" options={PLACES} value={draft.in} onChange={(place) => edit({ in: place })} />
+      )}
+      <Button>Apply</Button>
+    </form>
+  );
+}

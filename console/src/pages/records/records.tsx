@@ -1,0 +1,140 @@
+import type { Topic } from "catamaran/v1";
+import { useEffect, useMemo } from "preact/hooks";
+import { UNREACHABLE } from "../../api/client";
+import { PARTITIONS_MAX, type Range, recordsPath } from "../../api/records";
+import { bytes, count, plural } from "../../lib/format";
+import { setParams, useParam } from "../../lib/route";
+import { isTabVisible, useStore } from "../../lib/store";
+import { Button } from "../../ui/button";
+import { Command } from "../../ui/command";
+import { Closing, Dialog, DialogButton } from "../../ui/dialog";
+import { Icon } from "../../ui/icon";
+import { Badge, Card } from "../../ui/layout";
+import { Empty, Failure, Loading, Notice } from "../../ui/states";
+import { ForwardReader } from "./forward_reader";
+import { ProduceExample } from "./produce";
+import { consumeWords, type Query, selectionOf, tailLength, useQuery } from "./query";
+import { QueryForm } from "./query_form";
+import type { Reading } from "./reader";
+import { RecordDetails } from "./record_details";
+import { RecordTable } from "./record_table";
+import { TailReader } from "./tail_reader";
+
+function Summary({ reading, query }: { reading: Reading; query: Query }) {
+  const { records, scannedRecords, scannedBytes, skipped, fraction } = reading;
+  return (
+    <>
+      {query.q && query.from && <progress value={fraction} aria-label="Scanned part of the topic" />}
+      <span class="muted summary">
+        {plural(records.length, "record")}
+        {query.q && ` found in ${count(scannedRecords)} (${bytes(scannedBytes)})`}
+        {!query.from && skipped > 0 && `, ${count(skipped)} skipped because they arrived too fast`}
+      </span>
+    </>
+  );
+}
+
+/** Downloads all records of the query, not only the shown ones, or gives the command that reads them. */
+function Export({ topic, query, isLive, ranges }: { topic: Topic; query: Query; isLive: boolean; ranges?: Range[] }) {
+  const from = query.from || `-${tailLength(query, topic.partitions.length)}`;
+  // Only a stream of events accepts an offset that is outside of some partitions.
+  const offsets = /^\d+$/.test(from) ? ranges?.map((range) => range.from).join() : undefined;
+  const params = { ...selectionOf(query, topic.partitions.length), from: offsets ?? from };
+  return (
+    <>
+      <DialogButton kind="quiet" icon="terminal" text="Command">
+        <Dialog title="Read these records in a terminal">
+          <div class="stack">
+            <Command
+              words={consumeWords(topic.name, query, isLive ? from : `${from}:end`)}
+              request={{ path: recordsPath(topic.name, { ...params, follow: isLive ? "true" : "" }) }}
+            />
+          </div>
+        </Dialog>
+      </DialogButton>
+      <a class="button quiet" href={recordsPath(topic.name, { ...params, download: "true" })} download>
+        <Icon name="download" />
+        Download
+      </a>
+    </>
+  );
+}
+
+export function Records({ topic, canProduce }: { topic: Topic; canProduce: boolean }) {
+  const query = useQuery();
+  const partitionCount = topic.partitions.length;
+  const reader = useMemo(() => {
+    const selection = selectionOf(query, partitionCount);
+    return query.from
+      ? new ForwardReader(topic.name, selection, query.from)
+      : new TailReader(topic.name, selection, tailLength(query, partitionCount));
+  }, [topic.topic_id, partitionCount, JSON.stringify(query)]);
+  const reading = useStore(reader.state);
+  const { records, isLoading, hasMore, error } = reading;
+  const isLive = useParam("paused") === "" && !query.from;
+  const isVisible = useStore(isTabVisible);
+  const opened = /^(\d+)-(\d+)$/.exec(useParam("record"));
+
+  useEffect(() => () => reader.stop(), [reader]);
+  useEffect(() => (isVisible ? reader.resume(isLive) : reader.stop()), [reader, isLive, isVisible]);
+
+  const more = () => {
+    if (isLive) setParams({ paused: 1 });
+    reader.more();
+  };
+  const nothing =
+    query.q || query.from || hasMore ? (
+      <Empty icon="search" title={hasMore ? "No records so far" : "No records found"}>
+        <p>{hasMore ? "Only a part of the topic was read." : "Try another search, partition or start."}</p>
+      </Empty>
+    ) : (
+      <Empty icon="topics" title={isLive ? "Waiting for the first record" : "No records yet"}>
+        {canProduce && !topic.internal && <ProduceExample topic={topic.name} />}
+      </Empty>
+    );
+  return (
+    <Card>
+      <QueryForm query={query} partitionCount={partitionCount} />
+      <div class="toolbar status">
+        {isLive && <Badge tone={error ? "warning" : "good"}>{error ? "interrupted" : "live"}</Badge>}
+        <Summary reading={reading} query={query} />
+        <div class="actions">
+          {!query.from && (
+            <Button
+              kind="quiet"
+              icon={isLive ? "pause" : "play"}
+              onClick={() => setParams({ paused: isLive ? 1 : "" })}
+            >
+              {isLive ? "Pause" : "Follow"}
+            </Button>
+          )}
+          {reader instanceof ForwardReader && isLoading && (
+            <Button kind="quiet" icon="pause" onClick={() => reader.interrupt()}>
+              Stop
+            </Button>
+          )}
+          <Export topic={topic} query={query} isLive={isLive} ranges={reader.ranges} />
+        </div>
+      </div>
+      {partitionCount > PARTITIONS_MAX && !query.partition && (
+        <Notice tone="info">
+          These are the first {count(PARTITIONS_MAX)} partitions. Choose another one by its number.
+        </Notice>
+      )}
+      {error && error.reason !== UNREACHABLE && <Failure error={error} />}
+      {records.length > 0 ? <RecordTable records={records} /> : isLoading ? <Loading /> : !error && nothing}
+      {hasMore && (
+        <footer>
+          <Button disabled={isLoading} onClick={more}>
+            {query.from ? "Continue" : "Show older records"}
+          </Button>
+        </footer>
+      )}
+      {opened && (
+        <Closing onClose={() => setParams({ record: "" })}>
+          <RecordDetails key={opened[0]} topic={topic.name} partition={Number(opened[1])} offset={Number(opened[2])} />
+        </Closing>
+      )}
+    </Card>
+  );
+}

@@ -1,0 +1,63 @@
+import type { AclOperation, AclResource } from "catamaran/v1";
+import { rpc } from "../../api/client";
+import { SELDOM, useCall } from "../../api/poll";
+import { setParams, useRoute } from "../../lib/route";
+import { Command } from "../../ui/command";
+import { Input, Select } from "../../ui/form";
+import { Card } from "../../ui/layout";
+import { Loaded, Notice } from "../../ui/states";
+import { aclFlags, OPERATIONS, RESOURCES } from "./acl_words";
+import { AclTable } from "./acls";
+
+/** Explains why a user can do something, or why not. */
+export function AccessCheck() {
+  const { params } = useRoute();
+  const bind = <T extends string>(name: string, initial: T) => ({
+    value: (params.get(name) ?? initial) as T,
+    onChange: (value: T) => setParams({ [name]: value }),
+  });
+  const user = bind<string>("user", "");
+  const operation = bind<AclOperation>("operation", "ACL_OPERATION_READ");
+  const resource = bind<AclResource>("resource", "ACL_RESOURCE_TOPIC");
+  const name = bind<string>("name", "");
+  const isCluster = resource.value === "ACL_RESOURCE_CLUSTER";
+  const question = {
+    principal: user.value && `User:${user.value.replace(/^User:/, "")}`,
+    operation: operation.value,
+    resource: resource.value,
+    name: isCluster ? "" : name.value,
+  };
+  const isComplete = (isCluster || question.name !== "") && question.principal !== "User:";
+  const answer = useCall("SecurityService/CheckAccess", isComplete && question, SELDOM);
+
+  return (
+    <Card>
+      <div class="stack">
+        <div class="fields">
+          <Input label="User" placeholder="You" {...user} />
+          <Select label="Operation" options={OPERATIONS} {...operation} />
+          <Select label="Resource" options={RESOURCES} {...resource} />
+          {!isCluster && <Input label="Name" {...name} />}
+        </div>
+        {isComplete ? (
+          <Loaded from={answer}>
+            {({ allowed, explanation, acls }) => (
+              <>
+                <Notice tone={allowed ? "good" : "bad"} title={allowed ? "Allowed" : "Denied"}>
+                  <p>{explanation}</p>
+                </Notice>
+                {acls.length > 0 && <AclTable acls={acls} />}
+                <Command
+                  words={["acl", "check", question.principal || undefined, aclFlags(question)]}
+                  request={rpc("SecurityService/CheckAccess", question)}
+                />
+              </>
+            )}
+          </Loaded>
+        ) : (
+          <p class="muted">Enter a name to see whether the user has this right, and which ACLs decide that.</p>
+        )}
+      </div>
+    </Card>
+  );
+}

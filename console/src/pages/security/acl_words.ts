@@ -1,0 +1,35 @@
+// The parts of an ACL in the words of the command line.
+import type { Acl, AclOperation, AclResource } from "catamaran/v1";
+import { enumWords } from "../../lib/format";
+import type { Words } from "../../lib/shell";
+
+export const RESOURCES: Partial<Record<AclResource, string>> = {
+  ACL_RESOURCE_TOPIC: "Topic",
+  ACL_RESOURCE_GROUP: "Group",
+  ACL_RESOURCE_TRANSACTIONAL_ID: "Transactional id",
+  ACL_RESOURCE_CLUSTER: "Cluster",
+};
+
+export const operationWord = (operation: AclOperation) => enumWords(operation, "ACL_OPERATION_").replace(" ", "-");
+
+/** Those that a call can need. */
+export const OPERATIONS: Partial<Record<AclOperation, string>> = Object.fromEntries(
+  (["READ", "WRITE", "CREATE", "DELETE", "ALTER", "DESCRIBE", "DESCRIBE_CONFIGS", "ALTER_CONFIGS"] as const).map(
+    (name) => [`ACL_OPERATION_${name}`, operationWord(`ACL_OPERATION_${name}`)],
+  ),
+);
+
+/** A plain name is a user's. */
+export const principalOf = (text: string) => (/^(User|Group):/.test(text) ? text : `User:${text}`);
+
+/** A prefix ends with "*". */
+export const nameOf = ({ name, pattern }: Partial<Acl>) => (pattern === "ACL_PATTERN_PREFIXED" ? `${name}*` : name);
+
+export function aclFlags(acl: Pick<Acl, "operation" | "resource"> & Partial<Acl>): Words {
+  const resource = `--${enumWords(acl.resource, "ACL_RESOURCE_").replace(" ", "-")}`;
+  return [
+    ["--operation", operationWord(acl.operation)],
+    [resource, acl.resource !== "ACL_RESOURCE_CLUSTER" && (nameOf(acl) || "NAME")],
+    !!acl.host && acl.host !== "*" && ["--host", acl.host],
+  ];
+}

@@ -1,0 +1,124 @@
+import type { Acl, AclOperation, AclResource } from "catamaran/v1";
+import { rpc } from "../../api/client";
+import { SELDOM, useCall } from "../../api/poll";
+import { Action } from "../../ui/action";
+import { DialogButton } from "../../ui/dialog";
+import { Filter, Input, Select, useFilter, useForm } from "../../ui/form";
+import { Badge, Card } from "../../ui/layout";
+import { Empty, Loaded } from "../../ui/states";
+import { type Column, PagedTable } from "../../ui/table";
+import { aclFlags, nameOf, OPERATIONS, operationWord, principalOf, RESOURCES } from "./acl_words";
+
+const denies = (acl: Acl) => acl.effect === "ACL_EFFECT_DENY";
+
+function CreateAcl() {
+  const [form, bind] = useForm({
+    principal: "",
+    effect: "allow" as "allow" | "deny",
+    operation: "ACL_OPERATION_READ" as AclOperation,
+    resource: "ACL_RESOURCE_TOPIC" as AclResource,
+    name: "",
+    host: "",
+  });
+  const isCluster = form.resource === "ACL_RESOURCE_CLUSTER";
+  const name = isCluster ? "" : form.name;
+  const isPrefix = name.length > 1 && name.endsWith("*");
+  const acl: Acl = {
+    ...form,
+    principal: principalOf(form.principal || "NAME"),
+    effect: form.effect === "deny" ? "ACL_EFFECT_DENY" : "ACL_EFFECT_ALLOW",
+    name: isPrefix ? name.slice(0, -1) : name,
+    pattern: isPrefix ? "ACL_PATTERN_PREFIXED" : "ACL_PATTERN_LITERAL",
+  };
+  return (
+    <Action
+      title="Add an ACL"
+      verb="Add"
+      request={rpc("SecurityService/CreateAcls", { acls: [acl] })}
+      words={["acl", form.effect, acl.principal, aclFlags(acl)]}
+      done={({ created }) => (created > 0 ? "Added the ACL." : "This ACL already exists.")}
+    >
+      <Input label="Principal" required hint="A user's name, Group:NAME, or * for everybody." {...bind("principal")} />
+      <div class="fields">
+        <Select label="Effect" options={{ allow: "allow", deny: "deny" }} {...bind("effect")} />
+        <Select label="Operation" options={{ ...OPERATIONS, ACL_OPERATION_ALL: "all" }} {...bind("operation")} />
+        <Select label="Resource" options={RESOURCES} {...bind("resource")} />
+      </div>
+      <div class="fields">
+        {!isCluster && <Input label="Name" required hint="A * at the end makes a prefix." {...bind("name")} />}
+        <Input label="Host" placeholder="Any" hint="The client's IP address." {...bind("host")} />
+      </div>
+    </Action>
+  );
+}
+
+const RemoveAcl = ({ acl }: { acl: Acl }) => (
+  <Action
+    title="Remove an ACL"
+    verb="Remove"
+    request={rpc("SecurityService/DeleteAcls", { filters: [acl] })}
+    words={["acl", "remove", acl.principal, aclFlags(acl), denies(acl) && "--deny"]}
+    done={() => "Removed the ACL."}
+    isDangerous
+  >
+    <AclTable acls={[acl]} />
+    <p>The change reaches running clients within 5 seconds.</p>
+  </Action>
+);
+
+const COLUMNS: Column<Acl>[] = [
+  { title: "Principal", cell: (acl) => acl.principal },
+  { title: "Effect", cell: (acl) => (denies(acl) ? <Badge tone="bad">deny</Badge> : <Badge tone="good">allow</Badge>) },
+  { title: "Operation", cell: (acl) => operationWord(acl.operation) },
+  {
+    title: "Resource",
+    cell: (acl) => (
+      <>
+        {RESOURCES[acl.resource]} {acl.resource !== "ACL_RESOURCE_CLUSTER" && <code>{nameOf(acl)}</code>}
+      </>
+    ),
+  },
+  { title: "Host", style: "minor", cell: ({ host }) => (host === "*" ? <span class="muted">any</span> : host) },
+];
+
+const REMOVE: Column<Acl> = {
+  title: "Actions",
+  style: "actions",
+  cell: (acl) => (
+    <DialogButton kind="quiet" text="Remove">
+      <RemoveAcl acl={acl} />
+    </DialogButton>
+  ),
+};
+
+export const AclTable = ({ acls, canChange = false }: { acls: Acl[]; canChange?: boolean }) => (
+  <PagedTable label="ACLs" rows={acls} id={(acl) => JSON.stringify(acl)} columns={[...COLUMNS, canChange && REMOVE]} />
+);
+
+export function Acls({ canChange }: { canChange: boolean }) {
+  const matches = useFilter();
+  return (
+    <Card>
+      <div class="toolbar">
+        <Filter label="Filter by principal or name" />
+        {canChange && (
+          <DialogButton kind="primary" icon="plus" text="Add ACL">
+            <CreateAcl />
+          </DialogButton>
+        )}
+      </div>
+      <Loaded from={useCall("SecurityService/ListAcls", {}, SELDOM)}>
+        {({ acls }) => {
+          const shown = acls.filter(({ principal, name }) => matches(principal, name));
+          return shown.length > 0 ? (
+            <AclTable acls={shown} canChange={canChange} />
+          ) : (
+            <Empty icon="security" title="No ACLs to show">
+              <p>What no ACL allows is denied, except to administrators.</p>
+            </Empty>
+          );
+        }}
+      </Loaded>
+    </Card>
+  );
+}

@@ -1,0 +1,51 @@
+import { rpc } from "../../api/client";
+import { SELDOM, useCall } from "../../api/poll";
+import { useClusterRights } from "../../api/rights";
+import { Page } from "../../ui/layout";
+import { Settings } from "./settings";
+
+export const TopicSettings = ({ name, canChange }: { name: string; canChange: boolean }) => (
+  <Settings
+    name={`topic/${name}`}
+    origin="CONFIG_ORIGIN_TOPIC"
+    from={useCall("TopicService/GetTopic", { name }, SELDOM)}
+    settings={({ topic }) => topic?.configs}
+    update={(changes) => rpc("TopicService/UpdateTopicConfig", { name, ...changes })}
+    canChange={canChange}
+  />
+);
+
+export const GroupSettings = ({ name, canChange }: { name: string; canChange: boolean }) => (
+  <Settings
+    name={`group/${name}`}
+    origin="CONFIG_ORIGIN_GROUP"
+    from={useCall("ConfigService/GetGroupConfig", { group_id: name }, SELDOM)}
+    settings={({ config }) => config?.settings}
+    update={(changes) => rpc("ConfigService/UpdateGroupConfig", { group_id: name, ...changes })}
+    canChange={canChange}
+  />
+);
+
+export const BrokerSettings = ({ id }: { id: number }) => (
+  <Settings
+    name={`broker/${id}`}
+    origin="CONFIG_ORIGIN_BROKER_OVERRIDE"
+    from={useCall("ConfigService/GetBrokerConfig", { broker_id: id }, SELDOM)}
+    settings={({ config }) => config?.settings}
+    update={(changes) => rpc("ConfigService/UpdateBrokerConfig", { broker_id: id, ...changes })}
+    canChange={useClusterRights().canChange("ALTER_CONFIGS")}
+  />
+);
+
+export const ClusterSettingsPage = () => (
+  <Page title="Cluster settings">
+    <Settings
+      name="cluster"
+      origin="CONFIG_ORIGIN_CLUSTER"
+      from={useCall("ConfigService/GetClusterConfig", {}, SELDOM)}
+      settings={({ config }) => config?.settings}
+      update={(changes) => rpc("ConfigService/UpdateClusterConfig", changes)}
+      canChange={useClusterRights().canChange("ALTER_CONFIGS")}
+    />
+  </Page>
+);

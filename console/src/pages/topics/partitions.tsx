@@ -1,0 +1,63 @@
+import type { Partition, Topic } from "catamaran/v1";
+import { useCall } from "../../api/poll";
+import { bytes, count } from "../../lib/format";
+import { link } from "../../lib/route";
+import { Badge, Card } from "../../ui/layout";
+import { PagedTable } from "../../ui/table";
+
+function Replicas({ partition: { leader, replicas, in_sync_replicas, target_replicas } }: { partition: Partition }) {
+  return (
+    <div class="row tight">
+      {replicas.map((id) =>
+        in_sync_replicas.includes(id) ? (
+          <Badge key={id} tone={id === leader ? "info" : "neutral"}>
+            {id}
+          </Badge>
+        ) : (
+          <Badge key={id} tone="warning">
+            {id} not in sync
+          </Badge>
+        ),
+      )}
+      {target_replicas.length > 0 && <span class="muted">moving to {target_replicas.join(", ")}</span>}
+    </div>
+  );
+}
+
+export function Partitions({ topic }: { topic: Topic }) {
+  const { data } = useCall("ActivityService/GetActivity", { replicas_of: [topic.name], include_internal: true });
+  const replicas = new Map(data?.replicas.map((replica) => [`${replica.partition}@${replica.broker_id}`, replica]));
+  /** As the leader reports it. A replica that never had a record isn't in the answer. */
+  const reported = ({ partition, leader }: Partition, name: "log_start_offset" | "high_watermark" | "size_bytes") => {
+    const isKnown = data && leader >= 0 && !data.missing_broker_ids.includes(leader);
+    return isKnown ? (replicas.get(`${partition}@${leader}`)?.[name] ?? 0) : undefined;
+  };
+  return (
+    <Card>
+      <PagedTable
+        label="Partitions"
+        rows={topic.partitions}
+        id={({ partition }) => partition}
+        columns={[
+          {
+            title: "Partition",
+            cell: ({ partition }) => (
+              <a href={link(["topics", topic.name, "records"], { partition })}>
+                {topic.name}-{partition}
+              </a>
+            ),
+          },
+          {
+            title: "Leader",
+            style: "minor",
+            cell: ({ leader }) => (leader < 0 ? <Badge tone="bad">none</Badge> : `Broker ${leader}`),
+          },
+          { title: "Replicas", cell: (partition) => <Replicas partition={partition} /> },
+          { title: "Log start", style: "number minor", cell: (each) => count(reported(each, "log_start_offset")) },
+          { title: "High watermark", style: "number minor", cell: (each) => count(reported(each, "high_watermark")) },
+          { title: "Size", style: "number", cell: (each) => bytes(reported(each, "size_bytes")) },
+        ]}
+      />
+    </Card>
+  );
+}

@@ -1,0 +1,88 @@
+import type { Topic } from "catamaran/v1";
+import { useCall } from "../../api/poll";
+import { type Rights, useRights } from "../../api/rights";
+import { bytes, count, rate } from "../../lib/format";
+import { link } from "../../lib/route";
+import { DialogButton } from "../../ui/dialog";
+import { Figures, Page, Views } from "../../ui/layout";
+import { Empty, Loaded } from "../../ui/states";
+import { Produce } from "../records/produce";
+import { Records } from "../records/records";
+import { TopicSettings } from "../settings/scopes";
+import { Partitions } from "./partitions";
+import { AddPartitions, DeleteTopic } from "./topic_actions";
+import { TopicBadges } from "./topics";
+
+const Actions = ({ topic, rights }: { topic: Topic; rights: Rights }) => (
+  <>
+    {rights.canChange("DELETE") && (
+      <DialogButton text="Delete">
+        <DeleteTopic topic={topic} />
+      </DialogButton>
+    )}
+    {rights.canChange("ALTER") && (
+      <DialogButton text="Add partitions">
+        <AddPartitions topic={topic} />
+      </DialogButton>
+    )}
+    {rights.canChange("WRITE") && (
+      <DialogButton kind="primary" icon="plus" text="Produce">
+        <Produce topic={topic} />
+      </DialogButton>
+    )}
+  </>
+);
+
+export function TopicPage({ name, view }: { name: string; view?: string }) {
+  const rights = useRights("TOPIC", name);
+  const metadata = useCall("ClusterService/GetMetadata", { topics: [name] });
+  // The filter also finds the topics whose names contain this one.
+  const activity = useCall("ActivityService/GetActivity", {
+    topics: { contains: name, size: 1000 },
+    include_internal: true,
+  });
+  const topic = metadata.data?.topics[0];
+  const load = activity.data?.topics.find((each) => each.topic === name);
+
+  const content = (topic: Topic, allowed: Rights) => (
+    <>
+      <Figures
+        of={{
+          Records: count(load?.record_count),
+          Rate: rate(load?.records_per_second),
+          Size: bytes(load?.size_bytes),
+          Partitions: count(topic.partitions.length),
+          Replicas: count(topic.partitions[0]?.replicas.length),
+        }}
+      />
+      <Views
+        path={["topics", name]}
+        current={view}
+        views={{
+          Records: allowed.canSee("READ") && <Records topic={topic} canProduce={allowed.canChange("WRITE")} />,
+          Partitions: <Partitions topic={topic} />,
+          Settings: allowed.canSee("DESCRIBE_CONFIGS") && (
+            <TopicSettings name={name} canChange={allowed.canChange("ALTER_CONFIGS")} />
+          ),
+        }}
+      />
+    </>
+  );
+  const missing = (
+    <Empty icon="topics" title="This topic doesn't exist, or you can't see it">
+      <a href={link(["topics"])}>Show all topics</a>
+    </Empty>
+  );
+  return (
+    <Page
+      title={name}
+      parent="Topics"
+      badges={load && <TopicBadges topic={load} />}
+      actions={topic && !topic.internal && rights.data && <Actions topic={topic} rights={rights.data} />}
+    >
+      <Loaded from={metadata}>
+        {() => (topic ? <Loaded from={rights}>{(allowed) => content(topic, allowed)}</Loaded> : missing)}
+      </Loaded>
+    </Page>
+  );
+}

@@ -1,0 +1,123 @@
+import type { Topic } from "catamaran/v1";
+import { rpc } from "../../api/client";
+import { useClusterRights, useRights } from "../../api/rights";
+import { plural } from "../../lib/format";
+import { link } from "../../lib/route";
+import { flag } from "../../lib/shell";
+import { withoutUnit } from "../../lib/units";
+import { Action } from "../../ui/action";
+import { Input, Select, useForm } from "../../ui/form";
+import { Notice } from "../../ui/states";
+
+const PARTITIONS_MAX = 10_000;
+const CLEANUP_POLICIES = {
+  "": "The cluster's default",
+  delete: "Delete old records",
+  compact: "Keep the last record of each key",
+  "compact,delete": "Both",
+};
+
+export function CreateTopic({ suggestion = "" }: { suggestion?: string }) {
+  const [form, bind] = useForm({
+    name: suggestion,
+    partitions: "",
+    replicas: "",
+    retention: "",
+    cleanup: "" as keyof typeof CLEANUP_POLICIES,
+  });
+  const { name, partitions, replicas } = form;
+  const canCreateAny = useClusterRights().canChange("CREATE");
+  const rights = useRights("TOPIC", canCreateAny ? "" : name);
+  const isAllowed = canCreateAny || (rights.isCurrent && rights.data?.canChange("CREATE"));
+  const settings = Object.entries({
+    "retention.ms": withoutUnit("retention.ms", form.retention),
+    "cleanup.policy": form.cleanup,
+  }).filter(([, value]) => value);
+
+  return (
+    <Action
+      title="Create a topic"
+      verb="Create"
+      request={rpc("TopicService/CreateTopic", {
+        name,
+        partition_count: Number(partitions) || undefined,
+        replication_factor: Number(replicas) || undefined,
+        configs: settings.length > 0 ? Object.fromEntries(settings) : undefined,
+      })}
+      words={[
+        ["topic", "create", name || "NAME"],
+        flag("--partitions", partitions),
+        flag("--replication-factor", replicas),
+        settings.map((setting) => ["--config", setting.join("=")]),
+      ]}
+      isBlocked={!isAllowed}
+      done={() => `Created topic ${name}.`}
+      next={link(["topics", name])}
+    >
+      <Input label="Name" required hint="Letters, digits, dots, underscores and hyphens." {...bind("name")} />
+      {!isAllowed && rights.isCurrent && (
+        <Notice tone="warning">No ACL allows you to create a topic with this name.</Notice>
+      )}
+      <div class="fields">
+        <Input
+          label="Partitions"
+          type="number"
+          min={1}
+          max={PARTITIONS_MAX}
+          placeholder="Default"
+          {...bind("partitions")}
+        />
+        <Input label="Replicas" type="number" min={1} placeholder="Default" {...bind("replicas")} />
+      </div>
+      <div class="fields">
+        <Input
+          label="Retention"
+          placeholder="Default"
+          hint="Such as 12h or 30d. -1: no limit."
+          {...bind("retention")}
+        />
+        <Select label="Cleanup" options={CLEANUP_POLICIES} {...bind("cleanup")} />
+      </div>
+    </Action>
+  );
+}
+
+export function AddPartitions({ topic: { name, partitions } }: { topic: Topic }) {
+  const min = partitions.length + 1;
+  const [{ total }, bind] = useForm({ total: String(min) });
+  return (
+    <Action
+      title={`Add partitions to ${name}`}
+      verb="Add partitions"
+      request={rpc("TopicService/CreatePartitions", { name, partition_count: Number(total) })}
+      words={["topic", "add-partitions", name, "--partitions", total]}
+      done={() => `Topic ${name} now has ${plural(total, "partition")}.`}
+    >
+      <Input
+        label="New number of partitions"
+        type="number"
+        required
+        min={min}
+        max={PARTITIONS_MAX}
+        {...bind("total")}
+      />
+      <Notice tone="warning">
+        New records with an existing key might go to a different partition. Partitions can't be removed.
+      </Notice>
+    </Action>
+  );
+}
+
+export const DeleteTopic = ({ topic: { name, topic_id } }: { topic: Topic }) => (
+  <Action
+    title={`Delete ${name}`}
+    verb="Delete topic"
+    request={rpc("TopicService/DeleteTopic", { name, topic_id })}
+    words={["topic", "delete", name]}
+    confirm={name}
+    done={() => `Deleted topic ${name}.`}
+    next={link(["topics"])}
+  >
+    <p>This deletes the topic and all its records permanently.</p>
+  </Action>
+);

@@ -1,0 +1,82 @@
+import type { TopicActivity } from "catamaran/v1";
+import { useCall } from "../../api/poll";
+import { useSession } from "../../api/session";
+import { bytes, count, rate } from "../../lib/format";
+import { setParams, useParam } from "../../lib/route";
+import { DialogButton } from "../../ui/dialog";
+import { Checkbox, Filter } from "../../ui/form";
+import { Badge, Card, Page } from "../../ui/layout";
+import { Empty, Loaded } from "../../ui/states";
+import { type Column, Pager, Table } from "../../ui/table";
+import { useActivityPage } from "../activity_page";
+import { MissingBrokers, TopicLink } from "../links";
+import { CreateTopic } from "./topic_actions";
+
+export const TopicBadges = ({ topic }: { topic: TopicActivity }) => (
+  <>
+    {topic.internal && <Badge>internal</Badge>}
+    {topic.leaderless_count > 0 && <Badge tone="bad">{count(topic.leaderless_count)} without leader</Badge>}
+    {topic.under_replicated_count > 0 && (
+      <Badge tone="warning">{count(topic.under_replicated_count)} under-replicated</Badge>
+    )}
+    {topic.moving_count > 0 && <Badge tone="info">{count(topic.moving_count)} moving</Badge>}
+  </>
+);
+
+const COLUMNS: Column<TopicActivity>[] = [
+  {
+    title: "Topic",
+    order: "",
+    cell: (topic) => (
+      <div class="row">
+        <TopicLink name={topic.topic} />
+        <TopicBadges topic={topic} />
+      </div>
+    ),
+  },
+  { title: "Partitions", style: "number minor", cell: (topic) => count(topic.partition_count) },
+  { title: "Replicas", style: "number minor", cell: (topic) => topic.replication_factor },
+  { title: "Records", style: "number minor", cell: (topic) => count(topic.record_count) },
+  { title: "Size", style: "number", order: "size", cell: (topic) => bytes(topic.size_bytes) },
+  { title: "Rate", style: "number", order: "load", cell: (topic) => rate(topic.records_per_second) },
+];
+
+export function TopicsPage() {
+  const page = useActivityPage();
+  const include_internal = useParam("internal") === "1";
+  const activity = useCall("ActivityService/GetActivity", { topics: page, include_internal });
+  // An ACL can allow creating topics by their names, so only the dialog can tell whether the user can.
+  const create = !useSession().read_only && (
+    <DialogButton kind="primary" icon="plus" text="Create topic">
+      <CreateTopic />
+    </DialogButton>
+  );
+  const empty = (
+    <Empty icon="topics" title={page.contains ? "No topic has this name" : "No topics to show"}>
+      <p>{page.contains ? "Try a shorter part of the name." : "Create a topic to store records in it."}</p>
+    </Empty>
+  );
+  return (
+    <Page title="Topics" actions={create}>
+      <Card>
+        <div class="toolbar">
+          <Filter label="Filter topics" />
+          <Checkbox
+            label="Internal topics"
+            value={include_internal}
+            onChange={(isOn) => setParams({ internal: isOn ? 1 : "", page: "" })}
+          />
+        </div>
+        <Loaded from={activity}>
+          {({ topics, topic_count }) => (
+            <>
+              <Table label="Topics" rows={topics} columns={COLUMNS} id={({ topic }) => topic} empty={empty} />
+              <Pager total={topic_count} skipped={page.skip} />
+            </>
+          )}
+        </Loaded>
+      </Card>
+      <MissingBrokers ids={activity.data?.missing_broker_ids ?? []} />
+    </Page>
+  );
+}

@@ -1,0 +1,84 @@
+import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
+import { ApiError, type Post, send } from "../api/client";
+import { refreshAll } from "../api/poll";
+import { navigate } from "../lib/route";
+import type { Words } from "../lib/shell";
+import { Button } from "./button";
+import { Command } from "./command";
+import { Dialog, useClose } from "./dialog";
+import { Input, submitting } from "./form";
+import { Failure } from "./states";
+import { announce } from "./toast";
+
+/** The state of something that the user starts and waits for. */
+export function useAttempt() {
+  const [state, setState] = useState<{ isRunning?: boolean; error?: ApiError }>({});
+  const attempt = (action: () => Promise<void>) => {
+    setState({ isRunning: true });
+    action().then(
+      () => setState({}),
+      (thrown) => setState({ error: ApiError.of(thrown) }),
+    );
+  };
+  return { ...state, attempt };
+}
+
+interface ActionProps<T> {
+  title: string;
+  /** The text of the button that sends the request. */
+  verb: string;
+  request: Post<T>;
+  /** The same action on the command line. */
+  words: Words;
+  input?: string;
+  /** Returns the message for the user. It can throw an ApiError that it finds in the answer. */
+  done: (answer: T) => string;
+  /** The page to show afterwards. */
+  next?: string;
+  /** For what can't be undone: a name that the user must type first. */
+  confirm?: string;
+  isDangerous?: boolean;
+  isBlocked?: boolean;
+  isWide?: boolean;
+  children?: ComponentChildren;
+}
+
+const withoutPassword = ({ path, body }: Post<unknown>) => ({
+  path,
+  body: "password" in body && body.password ? { ...body, password: "PASSWORD" } : body,
+});
+
+/** The dialog of every change: a form, the command that does the same, and the broker's answer if it refuses. */
+export function Action<T>(props: ActionProps<T>) {
+  const { request, confirm, isDangerous = confirm !== undefined } = props;
+  const close = useClose();
+  const [typed, setTyped] = useState("");
+  const { isRunning, error, attempt } = useAttempt();
+  const isReady = !isRunning && !props.isBlocked && (confirm === undefined || typed === confirm);
+
+  const submit = async () => {
+    announce(props.done(await send(request)));
+    close();
+    if (props.next) navigate(props.next);
+    refreshAll();
+  };
+  return (
+    <Dialog title={props.title} style={props.isWide ? "wide" : undefined}>
+      <form onSubmit={submitting(() => attempt(submit))}>
+        <div class="stack">
+          {props.children}
+          {confirm !== undefined && <Input label={`Type ${confirm} to confirm`} value={typed} onChange={setTyped} />}
+          <Command words={props.words} input={props.input} request={withoutPassword(request)} />
+        </div>
+        <footer>
+          {error && <Failure error={error} />}
+          <Button onClick={close}>Cancel</Button>
+          <Button kind={isDangerous ? "danger" : "primary"} disabled={!isReady}>
+            {props.verb}
+          </Button>
+        </footer>
+      </form>
+    </Dialog>
+  );
+}

@@ -1,0 +1,126 @@
+// Charts of what this page has polled. Older history is in Prometheus.
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import uPlot from "uplot";
+import { clockTime, type Quantity } from "../lib/format";
+import { useStore } from "../lib/store";
+import { isDark } from "./theme";
+
+const HEIGHT = 140;
+const SPAN_MIN_MS = 60_000;
+const SPAN_MAX_MS = 600_000;
+/** After a longer pause, as in a hidden tab, the line is interrupted. */
+const GAP_MS = 15_000;
+const BINARY_STEPS = Array.from({ length: 50 }, (_, power) => 2 ** power);
+
+interface Sample {
+  time: number;
+  values: (number | null)[];
+}
+
+/** By the id of their chart, so that a chart continues after a visit to another page. */
+const histories = new Map<string, Sample[]>();
+
+export const forgetCharts = () => histories.clear();
+
+function record(id: string, sample: Sample): Sample[] {
+  const samples = (histories.get(id) ?? []).filter(({ time }) => time > sample.time - SPAN_MAX_MS);
+  const last = samples.at(-1)?.time;
+  if (last !== undefined && sample.time - last > GAP_MS) samples.push({ time: last + 1, values: [] });
+  if (last === undefined || sample.time > last) samples.push(sample);
+  histories.set(id, samples);
+  return samples;
+}
+
+interface ChartProps {
+  id: string;
+  title: string;
+  /** When the values were measured, in milliseconds since 1970. */
+  time: Quantity;
+  /** The newest value of each line, by its name. At most two lines. */
+  lines: Record<string, Quantity>;
+  format: (value: Quantity) => string;
+  /** Whether the ticks are powers of two. */
+  isBytes?: boolean;
+}
+
+function optionsFor(host: HTMLElement, { lines, format, isBytes }: ChartProps): uPlot.Options {
+  // A canvas needs plain colors, and only an element can resolve those of the theme.
+  const color = (name: string) => {
+    host.style.color = `var(--${name})`;
+    return getComputedStyle(host).color;
+  };
+  const axis = { stroke: color("muted"), font: `11px ${getComputedStyle(host).fontFamily}`, ticks: { show: false } };
+  const series = Object.keys(lines).map((_, index) => {
+    const stroke = color(`line-${index}`);
+    return { stroke, fill: stroke.replace("rgb(", "rgba(").replace(")", ", 0.1)"), width: 2, points: { show: false } };
+  });
+  return {
+    width: host.clientWidth,
+    height: HEIGHT,
+    padding: [8, 22, 0, 0],
+    legend: { show: false },
+    cursor: { y: false, drag: { x: false } },
+    ms: 1,
+    series: [{}, ...series],
+    scales: {
+      x: { range: (_, first, last) => [Math.min(first, last - SPAN_MIN_MS), last] },
+      y: { range: (_, __, highest) => [0, Math.max(highest * 1.15, 2)] },
+    },
+    axes: [
+      { ...axis, size: 26, space: 80, grid: { show: false }, values: (_, ticks) => ticks.map(clockTime) },
+      {
+        ...axis,
+        size: isBytes ? 72 : 56,
+        grid: { stroke: color("border"), width: 1 },
+        values: (_, ticks) => ticks.map(format),
+        ...(isBytes && { incrs: BINARY_STEPS }),
+      },
+    ],
+  };
+}
+
+export function Chart(props: ChartProps) {
+  const host = useRef<HTMLDivElement>(null);
+  const plot = useRef<uPlot | null>(null);
+  const [pointedAt, pointAt] = useState<number | null | undefined>(null);
+  const dark = useStore(isDark);
+  const values = Object.values(props.lines).map((value) => (Number(value) >= 0 ? Number(value) : null));
+  const samples = record(props.id, { time: Number(props.time), values });
+
+  useLayoutEffect(() => {
+    const element = host.current;
+    if (!element) return;
+    const hooks = { setCursor: [(self: uPlot) => pointAt(self.cursor.idx)] };
+    const chart = new uPlot({ ...optionsFor(element, props), hooks }, undefined, element);
+    const resizing = new ResizeObserver(() => chart.setSize({ width: element.clientWidth, height: HEIGHT }));
+    resizing.observe(element);
+    plot.current = chart;
+    return () => {
+      resizing.disconnect();
+      chart.destroy();
+    };
+  }, [dark]);
+
+  useEffect(() => {
+    const columns = values.map((_, line) => samples.map((sample) => sample.values[line] ?? null));
+    plot.current?.setData([samples.map(({ time }) => time), ...columns]);
+  }, [props.time, dark]);
+
+  const pointed = samples[pointedAt ?? -1];
+  return (
+    <section class="card chart">
+      <h2>
+        {props.title}
+        {pointed && ` at ${clockTime(pointed.time)}`}
+      </h2>
+      <p class="legend">
+        {Object.keys(props.lines).map((name, line) => (
+          <span key={name} class={`line-${line}`}>
+            <strong>{props.format((pointed?.values ?? values)[line] ?? undefined)}</strong> {name}
+          </span>
+        ))}
+      </p>
+      <div ref={host} class="plot" aria-hidden="true" />
+    </section>
+  );
+}
