@@ -45,7 +45,8 @@ catamaran_library(NAME catamaran_logging COLD runtime/logging.cc DEPS catamaran_
 # Identities, permissions, quotas and the audit log.
 catamaran_library(
   NAME catamaran_security
-  SOURCES security/accounts.cc
+  SOURCES front/call_quotas.cc
+          security/accounts.cc
           security/acl_authorizer.cc
           security/acl_index.cc
           service/authorizer.cc
@@ -77,7 +78,7 @@ catamaran_library(
           front/api/consume_session.cc front/api/data_convert.cc front/api/encode.cc front/api/fetch_answer.cc
           front/api/fetch_api.cc front/api/fetch_session.cc front/api/leader_append.cc front/api/leader_call.cc
           front/api/produce_api.cc front/api/produce_session.cc front/api/held_rights.cc front/api/listener_addresses.cc
-          front/api/produce_core.cc front/api/produce_terms.cc
+          front/api/message_sizes.cc front/api/produce_core.cc front/api/produce_terms.cc
   COLD front/api/clock_api.cc front/api/group_api.cc front/api/group_convert.cc front/api/group_lag.cc
        front/api/group_list.cc front/api/group_session.cc front/api/member_calls.cc front/api/offsets_api.cc
        front/api/broker_api.cc front/api/cluster_api.cc front/api/config_api.cc front/api/health_convert.cc
@@ -88,6 +89,7 @@ catamaran_library(
        service/admin/loss_findings.cc service/admin/partitions.cc service/admin/quorum.cc
        service/admin/restart_check.cc service/admin/security.cc service/admin/settings.cc node/group_metrics.cc node/node.cc
        observe/quorum_state.cc process/broker.cc process/quorum_watch.cc process/registration.cc
+       front/api/activity_api.cc front/api/cluster_activity.cc
        front/api/peer_api.cc front/api/remote_peer.cc front/api/transact.cc front/api/transaction_api.cc
        service/transactions/here.cc service/transactions/network.cc service/transactions/permitted.cc
        service/transactions/transactions.cc service/transactions/watch.cc
@@ -96,7 +98,7 @@ catamaran_library(
 catamaran_library(NAME catamaran_grpc_pollers SOURCES runtime/grpc_pollers.cc DEPS catamaran_net GRPC)
 catamaran_library(
   NAME catamaran_broker_rpc
-  SOURCES front/grpc/callers.cc front/grpc/message_codec.cc front/grpc/message_sizes.cc front/grpc/remote_channels.cc
+  SOURCES front/grpc/callers.cc front/grpc/message_codec.cc front/grpc/remote_channels.cc
           front/grpc/forwarded_server.cc front/grpc/server.cc front/grpc/services.cc front/grpc/status.cc
           front/grpc/entrance.cc front/grpc/gate.cc front/grpc/tls_credentials.cc front/grpc/unary_call.cc
   DEPS catamaran_broker_node catamaran_grpc_pollers gRPC::grpc++_reflection
@@ -114,6 +116,7 @@ catamaran_library(
   DEPS catamaran_broker_base catamaran_logging Boost::headers)
 # Boost has an Asio of its own.
 set_source_files_properties(front/http/http_parser.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+add_subdirectory(front/console)
 # What only the server process has.
 catamaran_library(
   NAME catamaran_broker_process
@@ -122,9 +125,9 @@ catamaran_library(
        peer/replication_setup.cc process/accept.cc process/aside_command.cc process/displaced.cc process/grpc_setup.cc process/kafka_front.cc
        process/live_appliers.cc process/process.cc process/process_options.cc process/recover_quorum.cc
        process/restart.cc process/security.cc process/service_manager.cc process/stop_signals.cc process/version.cc runtime/heartbeat.cc
-       config/quorum_setup.cc process/grpc_front.cc observe/peer_tls_log.cc
+       config/quorum_setup.cc process/console_front.cc process/grpc_front.cc observe/peer_tls_log.cc
        observe/metrics_login.cc observe/security_state.cc
-  DEPS catamaran_broker_http catamaran_broker_rpc catamaran_kafka catamaran_raft_recovery catamaran_raft_rocks
+  DEPS catamaran_broker_rpc catamaran_console catamaran_kafka catamaran_raft_recovery catamaran_raft_rocks
        prometheus-cpp::core
   GRPC)
 set_source_files_properties(process/version.cc PROPERTIES COMPILE_DEFINITIONS CATAMARAN_VERSION="${PROJECT_VERSION}")

@@ -60,6 +60,12 @@ foreach(component IN LISTS CPACK_COMPONENTS_ALL)
     file(COPY_FILE /usr/share/doc/${library}/copyright ${documents}/copyright.${library})
     file(APPEND ${documents}/copyright "\nThe program contains ${library} ${version}. See copyright.${library}.\n")
   endforeach()
+  if(component STREQUAL broker)
+    foreach(library preact uplot)
+      file(READ ${source}/console/vendor/${library}/LICENSE terms)
+      file(APPEND ${documents}/copyright "\nThe console contains ${library}, under these terms:\n\n${terms}")
+    endforeach()
+  endif()
   if(CPACK_CATAMARAN_${upper}_CONTAINS)
     execute_process(COMMAND dpkg-query --show "--showformat=\${source:Package} (= \${source:Version}), "
                             ${CPACK_CATAMARAN_${upper}_CONTAINS}

@@ -6,9 +6,9 @@
 #   deploy/quickstart.sh [--keep] [FILE]
 #
 # FILE: the file to store, line by line. Default: this machine's package log, /var/log/dpkg.log.
-# --keep: leave the brokers running on 127.0.0.1:7400, 7410 and 7420 (HTTP on 7401, 7411 and 7421; Kafka
-#         clients on 9092 to 9094 if these are free), and print commands to try next. Without it, the brokers use
-#         free ports, and everything except the build is removed at the end.
+# --keep: leave the brokers running on 127.0.0.1:7400, 7410 and 7420 (metrics on 7401, the console on 7404, and
+#         so on; Kafka clients on 9092 to 9094 if these are free), and print commands to try next. Without it, the
+#         brokers use free ports, and everything except the build is removed at the end.
 set -euo pipefail
 
 # Processor time of a build from nothing: on a current server, and on one that is a few years old.
@@ -90,18 +90,20 @@ has_listener() { grep -qsE ":$(printf %04X "$1") 0+:0000 0A " /proc/net/tcp /pro
 
 # start_broker NODE [FLAG ...]
 start_broker() {
-  local node=$1 port=0 http=0 kafka=0 pid deadline
+  local node=$1 port=0 http=0 kafka=0 console='' pid deadline
   shift
   if [[ $keep == yes ]]; then
     port=$((7390 + 10 * node))
     http=$((port + 1))
+    console=127.0.0.1:$((port + 4))
+    ! has_listener $((port + 4)) || console=127.0.0.1:0
     has_listener $((9091 + node)) || kafka=$((9091 + node))
   fi
   rm -f "$work/ports-$node"
   # In its own session, so that with --keep the brokers continue after the terminal is closed.
   setsid catamarand --node.id="$node" --data.directory="$work/data-$node" --listen.client="127.0.0.1:$port" \
-    --listen.http="127.0.0.1:$http" --listen.kafka="127.0.0.1:$kafka" --ports-file="$work/ports-$node" "$@" \
-    >>"$work/broker-$node.log" 2>&1 &
+    --listen.http="127.0.0.1:$http" --listen.kafka="127.0.0.1:$kafka" --listen.console="$console" \
+    --ports-file="$work/ports-$node" "$@" >>"$work/broker-$node.log" 2>&1 &
   pid=$!
   broker_pids[node - 1]=$pid
   deadline=$((SECONDS + READY_SECONDS_MAX))
@@ -208,6 +210,8 @@ The brokers are still running (processes ${broker_pids[*]}, data and logs in $wo
   catamaran consume cars --offset start --num 3 -f '%p %o %k %v\n'
   catamaran group describe cold
   curl -s http://127.0.0.1:7401/metrics | grep ^catamaran_
+The console is at:
+  http://$(value_of console 1)
 Kafka clients connect with:
   bootstrap.servers=$(value_of kafka 1),$(value_of kafka 2),$(value_of kafka 3)
 To stop the brokers and delete their data:

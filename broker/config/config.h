@@ -47,6 +47,7 @@ struct BrokerConfig {
   std::string advertised_replication;  // empty: derived from both
   std::string listen_kafka;            // empty: off
   std::string advertised_kafka;        // empty: derived from listen_kafka
+  std::string listen_console;          // empty: off
   // listeners
   struct Listener {
     std::string protocol;
@@ -64,6 +65,7 @@ struct BrokerConfig {
   std::string tls_client;
   std::string tls_kafka;
   std::string tls_http;
+  std::string tls_console;
   std::string tls_brokers;
   std::string tls_broker_name;
   std::string tls_broker_certificate;  // empty: tls_certificate, and so on
@@ -88,6 +90,12 @@ struct BrokerConfig {
   std::string oidc_ca;
   std::string oidc_user_claim;
   std::string oidc_groups_claim;
+  // console
+  std::string console_hosts;
+  int64_t console_login_lifetime_ms = 0;
+  std::string console_oidc_client_id;
+  std::string console_oidc_secret_file;
+  std::string console_oidc_scopes;
   // audit
   std::string audit_file;
   int64_t audit_file_bytes = 0;

@@ -96,6 +96,10 @@ constexpr ConfigKey kKeys[] = {
          "Address and port for clients that use Kafka's protocol, such as 127.0.0.1:9092. Set it "
          "on all brokers or on none. Empty: off. Port 0: any free port.",
          &Config::listen_kafka),
+    Text("listen", "console", kString, "", "",
+         "Address and port of the web console and the HTTP API, such as 127.0.0.1:7404. Empty: "
+         "off. Port 0: any free port.",
+         &Config::listen_console),
     Text("advertised", "client", kString, "", "",
          "HOST:PORT at which clients connect to this broker. Empty: listen.client, or this "
          "machine's name if that is a wildcard address. Port 0: the port that the broker listens "
@@ -133,6 +137,8 @@ constexpr ConfigKey kKeys[] = {
          &Config::tls_kafka),
     Text("tls", "http", kEnum, "off", "off|optional|required", "TLS on listen.http.",
          &Config::tls_http),
+    Text("tls", "console", kEnum, "off", "off|optional|required", "TLS on listen.console.",
+         &Config::tls_console),
     Text("tls", "brokers", kEnum, "off", "off|optional|required",
          "Mutual TLS on listen.peer and listen.replication. A running cluster goes to optional on "
          "all brokers first.",
@@ -200,6 +206,23 @@ constexpr ConfigKey kKeys[] = {
          &Config::oidc_user_claim),
     Text("oidc", "groups_claim", kString, "groups", "", "The claim with the user's groups.",
          &Config::oidc_groups_claim),
+    Text("console", "hosts", kString, "", "",
+         "Names by which browsers and curl reach listen.console, separated by commas, such as "
+         "'logs.example.org'. IP addresses, localhost and this broker's advertised names always "
+         "work.",
+         &Config::console_hosts),
+    Number("console", "login_lifetime_ms", kMilliseconds, "8h", 1'000, 86'400'000,
+           "How long a login to the console by password lasts.",
+           &Config::console_login_lifetime_ms),
+    Text("console", "oidc_client_id", kString, "", "",
+         "The console's client id at oidc.issuer. Empty: the console offers no login there.",
+         &Config::console_oidc_client_id),
+    Text("console", "oidc_secret_file", kString, "", "",
+         "File with that client's secret. Empty: it is a public client.",
+         &Config::console_oidc_secret_file),
+    Text("console", "oidc_scopes", kString, "openid", "",
+         "The scopes that the console asks the provider for, separated by spaces.",
+         &Config::console_oidc_scopes),
     Text("audit", "file", kString, "", "",
          "File of the audit log, which has JSON lines. '-': standard output. Empty: off.",
          &Config::audit_file),

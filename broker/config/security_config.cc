@@ -51,7 +51,8 @@ bool HasFirstAdmin(const BrokerConfig& config) {
 
 std::vector<ListenerOptions> AllListeners(const BrokerConfig& config) {
   std::vector<ListenerOptions> all;
-  for (Protocol protocol : {Protocol::kGrpc, Protocol::kKafka, Protocol::kHttp}) {
+  for (Protocol protocol :
+       {Protocol::kGrpc, Protocol::kKafka, Protocol::kHttp, Protocol::kConsole}) {
     for (ListenerOptions& one : ListenersOf(config, protocol)) all.push_back(std::move(one));
   }
   return all;
@@ -84,7 +85,10 @@ absl::Status CheckListeners(const BrokerConfig& config) {
     const bool has_scram = listener.protocol == Protocol::kKafka &&
                            (listener.mechanisms.contains(Mechanism::kScramSha256) ||
                             listener.mechanisms.contains(Mechanism::kScramSha512));
-    if (listener.login == LoginMode::kRequired && listener.tls == TlsMode::kOff && !has_scram) {
+    const bool is_local_console =
+        listener.protocol == Protocol::kConsole && IsOnLoopback(*ParseHostPort(listener.listen));
+    if (listener.login == LoginMode::kRequired && listener.tls == TlsMode::kOff && !has_scram &&
+        !is_local_console) {
       return Contradiction(Cat("'", LoginKeyOf(listener), "' requires a login on '", listener.key,
                                "', where nobody can log in without TLS. Set '", TlsKeyOf(listener),
                                "' to required."));
@@ -140,6 +144,10 @@ absl::Status CheckIdentityKeys(const BrokerConfig& config) {
     return Contradiction(
         "Set both 'oidc.issuer' and 'oidc.audience', or neither. Without an audience, every token "
         "of the provider would be valid here.");
+  }
+  if (!config.console_oidc_client_id.empty() && config.oidc_issuer.empty()) {
+    return Contradiction(
+        "'console.oidc_client_id' is set, but there is no provider. Set 'oidc.issuer'.");
   }
   const bool requires_login = config.security_login == "required";
   if ((config.security_permissions != "off" || requires_login) &&
@@ -253,6 +261,11 @@ std::vector<ListenerOptions> ListenersOf(const BrokerConfig& config, Protocol pr
   if (protocol == Protocol::kHttp) {
     set("listen.http", config.listen_http, "", config.tls_http);
     first.login = config.security_metrics_login ? LoginMode::kRequired : LoginMode::kOff;
+    return {first};
+  }
+  if (protocol == Protocol::kConsole) {
+    set("listen.console", config.listen_console, "", config.tls_console);
+    if (first.listen.empty()) return {};
     return {first};
   }
   if (protocol == Protocol::kGrpc) {

@@ -1,6 +1,6 @@
 // The only list of the methods of the broker's API (proto/catamaran/v1). It makes the gRPC
-// services, the simulation's dispatch, the labels of metrics, the names of calls between brokers,
-// and the right that each needs. A new method gets a row here and a handler.
+// services, the JSON gateway, the simulation's dispatch, the labels of metrics, the names of calls
+// between brokers, and the right that each needs. A new method gets a row here and a handler.
 #pragma once
 
 #include <array>
@@ -122,6 +122,8 @@ constexpr Work WorkOf(Operation operation, Resource resource) {
   X(TransactionService, DescribeTransaction, Unary, transactions, Together, kDescribe,         \
     kTransactionalId)                                                                          \
   X(TransactionService, AbortTransaction, Unary, transactions, Together, kWrite, kTransactionalId)
+#define CATAMARAN_ACTIVITY_SERVICE(X) \
+  X(ActivityService, GetActivity, Unary, activity, Together, kDescribe, kTopic)
 // Only for brokers, on their own port (proto/catamaran/internal/v1/transactions.proto).
 #define CATAMARAN_PEER_SERVICE(X)                                        \
   X(PeerService, Permit, Unary, peers, Together, kAlter, kCluster)       \
@@ -143,6 +145,7 @@ constexpr Work WorkOf(Operation operation, Resource resource) {
   CATAMARAN_PARTITION_SERVICE(X)   \
   CATAMARAN_SECURITY_SERVICE(X)    \
   CATAMARAN_TRANSACTION_SERVICE(X) \
+  CATAMARAN_ACTIVITY_SERVICE(X)    \
   CATAMARAN_PEER_SERVICE(X)
 
 enum class Method : uint8_t {

@@ -84,6 +84,9 @@ namespace catamaran::broker {
   X(kKafkaRequests, "kafka_requests_total", "", "Requests of clients that use Kafka's protocol")   \
   X(kKafkaDisconnects, "kafka_disconnects_total", "",                                              \
     "Connections of Kafka clients that the broker closed because of an error or a limit")          \
+  X(kConsoleRequests, "console_requests_total", "", "Requests to the API on listen.console")       \
+  X(kConsoleRefusals, "console_foreign_requests_total", "",                                        \
+    "Requests on listen.console that were refused because of their origin or host name")           \
   X(kQuorumLeaderChanges, "quorum_leader_changes_total", "",                                       \
     "Changes of the metadata quorum's leader that this broker noticed")                            \
   X(kTlsFailures, "tls_handshake_failures_total", "",                                              \
@@ -118,6 +121,8 @@ inline constexpr size_t kCounterCount = 0
   X(kAwaitingAdmission, "rpc_waiting", "Requests and streams that wait for room in the limits")   \
   X(kInflight, "rpc_inflight", "Requests and stream messages in progress")                        \
   X(kKafkaConnections, "kafka_connections", "Open connections of Kafka clients")                  \
+  X(kConsoleStreams, "console_streams",                                                           \
+    "Reads of records and watches that are open on listen.console")                               \
   X(kOpenStreams, "rpc_open_streams", "Open streams of clients")                                  \
   X(kParkedFetches, "fetch_parked", "Reads that are waiting for new records")                     \
   X(kPartitions, "partitions", "Partitions that this broker leads")                               \

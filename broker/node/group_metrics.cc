@@ -8,6 +8,10 @@ namespace catamaran::broker {
 
 namespace {
 
+// While somebody watches: the least pause after a round, and its increase for each partition.
+constexpr Duration kWatchedPause = std::chrono::seconds(1);
+constexpr Duration kWatchedPausePerPosition = std::chrono::milliseconds(2);
+
 // Of all partitions of the topics in which the group has a position: those without one are read
 // from their start.
 std::vector<ReadPosition> PositionsIn(const Group& group, const metadata::MetadataImage& image) {
@@ -37,8 +41,14 @@ struct GroupMetrics::Round {
 };
 
 void GroupMetrics::Start() {
-  executor_->PostAt(context_->clock->Now() + kGroupMetricsInterval,
-                    [self = shared_from_this()] { self->Measure(); });
+  MutexLock lock(&mu_);
+  earliest_ = context_->clock->Now();
+  MeasureAt(earliest_ + kGroupMetricsInterval);
+}
+
+void GroupMetrics::MeasureAt(MonotonicTime when) {
+  executor_->PostAt(when,
+                    [self = shared_from_this(), number = ++planned_] { self->Measure(number); });
 }
 
 void GroupMetrics::Stop() {
@@ -51,10 +61,19 @@ std::vector<GroupMetrics::Sample> GroupMetrics::samples() const {
   return samples_;
 }
 
-void GroupMetrics::Measure() {
+std::map<std::string, ActivityApi::Lag> GroupMetrics::Watch() {
+  MutexLock lock(&mu_);
+  if (earliest_ != kNever) MeasureAt(std::exchange(earliest_, kNever));
+  std::map<std::string, ActivityApi::Lag> lags;
+  for (const Sample& sample : samples_) lags[sample.group] = {sample.lag_records, sample.lag_ms};
+  return lags;
+}
+
+void GroupMetrics::Measure(uint64_t number) {
   {
     MutexLock lock(&mu_);
-    if (stopped_) return;
+    if (stopped_ || number != planned_) return;
+    earliest_ = kNever;
   }
   auto round = std::make_shared<Round>();
   const metadata::ImageRef image = context_->catalog->service()->image();
@@ -93,13 +112,14 @@ void GroupMetrics::OnMeasured(const Round& round, const std::vector<PartitionLag
     sample.lag_records += std::max<int64_t>(lags[i].records, 0);
     sample.lag_ms = std::max(sample.lag_ms, lags[i].ms);
   }
-  {
-    MutexLock lock(&mu_);
-    samples_.clear();
-    for (auto& [name, sample] : groups) samples_.push_back(std::move(sample));
-    if (stopped_) return;
-  }
-  Start();
+  MutexLock lock(&mu_);
+  samples_.clear();
+  for (auto& [name, sample] : groups) samples_.push_back(std::move(sample));
+  if (stopped_) return;
+  const MonotonicTime now = context_->clock->Now();
+  earliest_ = now + std::min(kWatchedPause + std::ssize(lags) * kWatchedPausePerPosition,
+                             kGroupMetricsInterval);
+  MeasureAt(now + kGroupMetricsInterval);
 }
 
 }  // namespace catamaran::broker

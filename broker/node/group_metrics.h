@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -10,6 +11,7 @@
 #include "base/executor.h"
 #include "base/mutex.h"
 #include "broker/coordinator/group_coordinators.h"
+#include "broker/front/api/activity_api.h"
 #include "broker/front/api/api_context.h"
 #include "broker/front/api/fetch_api.h"
 #include "broker/front/api/group_lag.h"
@@ -43,10 +45,13 @@ class GroupMetrics : public std::enable_shared_from_this<GroupMetrics> {
   void Stop();
   // As of the last round; by name.
   std::vector<Sample> samples() const;
+  // The same for somebody who asks again and again, so the next round starts sooner.
+  std::map<std::string, ActivityApi::Lag> Watch();
 
  private:
   struct Round;
-  void Measure();
+  void MeasureAt(MonotonicTime when) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Measure(uint64_t number);
   void OnVisited(std::shared_ptr<Round> round);
   void OnMeasured(const Round& round, const std::vector<PartitionLag>& lags);
 
@@ -57,6 +62,9 @@ class GroupMetrics : public std::enable_shared_from_this<GroupMetrics> {
   mutable Mutex mu_;
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
   std::vector<Sample> samples_ ABSL_GUARDED_BY(mu_);
+  uint64_t planned_ ABSL_GUARDED_BY(mu_) = 0;  // the number of the only timer that counts
+  // When Watch() can have the next round start. kNever: it has asked, or a round is running.
+  MonotonicTime earliest_ ABSL_GUARDED_BY(mu_) = kNever;
 };
 
 }  // namespace catamaran::broker

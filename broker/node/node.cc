@@ -131,6 +131,7 @@ ApiHandlers BrokerNode::handlers() {
           .partitions = &partition_api_,
           .security = &security_api_,
           .transactions = &transaction_api_,
+          .activity = &activity_api_,
           .peers = &peer_api_};
 }
 

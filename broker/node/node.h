@@ -121,6 +121,7 @@ class BrokerNode {
   PeerApi peer_api_;
   QuorumApi quorum_api_;
   const std::shared_ptr<GroupMetrics> group_metrics_;
+  ActivityApi activity_api_{&context_, &group_service_, [this] { return group_metrics_->Watch(); }};
 };
 
 }  // namespace catamaran::broker

@@ -37,6 +37,7 @@
 #include "broker/peer/peer_transport.h"
 #include "broker/peer/replication_setup.h"
 #include "broker/process/broker.h"
+#include "broker/process/console_front.h"
 #include "broker/process/displaced.h"
 #include "broker/process/grpc_front.h"
 #include "broker/process/grpc_setup.h"
@@ -87,6 +88,7 @@ class BrokerProcessImpl final : public BrokerProcess, private Front {
   HostPort client_address() const override { return grpc_.address(); }
   HostPort http_address() const override { return http_address_; }
   std::string kafka_address() const override { return kafka_.advertised(); }
+  std::string console_address() const override { return console_.address(); }
   std::string peer_address() const override {
     const std::vector<std::string> advertised = broker_->quorum().advertised;
     return advertised.empty() ? "" : advertised.front();
@@ -152,6 +154,7 @@ class BrokerProcessImpl final : public BrokerProcess, private Front {
   std::unique_ptr<MetricsExport> metrics_;
   GrpcFront grpc_;
   KafkaFront kafka_;
+  ConsoleFront console_;
   std::unique_ptr<LiveSettings> live_settings_;  // used on the metadata executor
   std::unique_ptr<HttpServer> http_;
 };
@@ -159,6 +162,7 @@ class BrokerProcessImpl final : public BrokerProcess, private Front {
 // After Stop(). ~Broker says why in this order.
 BrokerProcessImpl::~BrokerProcessImpl() {
   http_.reset();
+  console_.Stop(SystemClock().Now());
   replication_transport_.reset();
   // Ends the calls that other brokers forwarded, while the parts that answer them are there.
   forwarded_server_.reset();
@@ -409,6 +413,11 @@ ProbeSources BrokerProcessImpl::MakeProbeSources() const {
 absl::Status BrokerProcessImpl::Listen() {
   CATAMARAN_RETURN_IF_ERROR(grpc_.Listen(config_, MakeRpcParts()));
   CATAMARAN_RETURN_IF_ERROR(kafka_.Listen(&config_, broker_.get(), admission_));
+  metadata::RegisterBrokerCommand self;
+  grpc_.Describe(&self);
+  kafka_.Describe(&self);
+  CATAMARAN_RETURN_IF_ERROR(
+      console_.Listen(config_, security_.options().oidc, broker_.get(), self, admission_));
   return StartHttp();
 }
 
@@ -465,6 +474,7 @@ void BrokerProcessImpl::Open() {
 void BrokerProcessImpl::Shutdown(MonotonicTime deadline, Task done) {
   remote_calls_->Shutdown(RpcGrace(deadline));
   kafka_.Stop();
+  console_.Stop(SystemClock().Now() + RpcGrace(deadline));
   grpc_.Shutdown(RpcGrace(deadline));
   done();
 }

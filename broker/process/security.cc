@@ -20,7 +20,8 @@ namespace {
 
 bool AnyListener(const BrokerConfig& config, bool (*matches)(const ListenerOptions&)) {
   using Protocol = ListenerOptions::Protocol;
-  for (Protocol protocol : {Protocol::kGrpc, Protocol::kKafka, Protocol::kHttp}) {
+  for (Protocol protocol :
+       {Protocol::kGrpc, Protocol::kKafka, Protocol::kHttp, Protocol::kConsole}) {
     for (const ListenerOptions& listener : ListenersOf(config, protocol)) {
       if (matches(listener)) return true;
     }

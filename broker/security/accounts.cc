@@ -142,14 +142,15 @@ std::optional<std::string> Accounts::PasswordMark(const KnownSecurity& known, st
 
 bool Accounts::IsOwnToken(std::string_view token) { return token.starts_with(kTokenPrefix); }
 
-std::optional<Authenticator::Token> Accounts::IssueToken(const Caller& caller) const {
+std::optional<Authenticator::Token> Accounts::IssueToken(const Caller& caller,
+                                                         std::optional<Duration> lifetime) const {
   const KnownSecurity known = known_();
   const std::string_view name = UserNameOf(caller);
   const std::optional<std::string> mark = PasswordMark(known, name, caller.password_version);
   if (!mark) return std::nullopt;
   const bool by_cluster = !known.state->secret.empty();
   const TimestampMs expires(clock_->WallNow().value() +
-                            token_lifetime_ / std::chrono::milliseconds(1));
+                            lifetime.value_or(token_lifetime_) / std::chrono::milliseconds(1));
   const std::string text = Cat(kTokenPrefix, by_cluster ? kSignedByCluster : kSignedByProcess, ".",
                                absl::WebSafeBase64Escape(ToAbsl(name)), ".",
                                caller.password_version, ".", expires.value());

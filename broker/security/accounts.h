@@ -50,7 +50,8 @@ class Accounts {
 
   static bool IsOwnToken(std::string_view token);
   // nullopt if the caller's password isn't the present one.
-  std::optional<Authenticator::Token> IssueToken(const Caller& caller) const;
+  std::optional<Authenticator::Token> IssueToken(const Caller& caller,
+                                                 std::optional<Duration> lifetime) const;
   absl::StatusOr<Caller> CheckToken(std::string_view token) const;
   bool IsAdmin(std::string_view name) const {
     return !admin_password_.empty() && name == admin_user_;

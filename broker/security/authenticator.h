@@ -60,8 +60,10 @@ class Authenticator {
   virtual absl::Status CheckStillValid(const Caller& caller) const = 0;
   // Whether the configuration has this user, so that no stored one can stand for it.
   virtual bool IsFirstAdmin(std::string_view /*name*/) const { return false; }
-  // For WithHeader, at any broker. nullopt unless the caller has just sent a password.
-  virtual std::optional<Token> IssueToken(const Caller& caller) const = 0;
+  // For WithHeader, at any broker. nullopt unless the caller has just sent a password. Without
+  // `lifetime`, it's that of the options.
+  virtual std::optional<Token> IssueToken(const Caller& caller,
+                                          std::optional<Duration> lifetime = {}) const = 0;
 };
 
 }  // namespace catamaran::broker

@@ -79,8 +79,9 @@ class Logins final : public Authenticator {
     return accounts_.CheckStillValid(caller);
   }
   bool IsFirstAdmin(std::string_view name) const override { return accounts_.IsAdmin(name); }
-  std::optional<Token> IssueToken(const Caller& caller) const override {
-    return caller.sent_password ? accounts_.IssueToken(caller) : std::nullopt;
+  std::optional<Token> IssueToken(const Caller& caller,
+                                  std::optional<Duration> lifetime) const override {
+    return caller.sent_password ? accounts_.IssueToken(caller, lifetime) : std::nullopt;
   }
 
  private:

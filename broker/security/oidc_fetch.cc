@@ -61,8 +61,13 @@ bool IsSafeProviderUrl(std::string_view url) {
          (inet_pton(AF_INET, host.c_str(), address) == 1 && address[0] == 127);
 }
 
+std::string DiscoveryUrlOf(const std::string& issuer) {
+  return Cat(issuer, issuer.ends_with('/') ? "" : "/", ".well-known/openid-configuration");
+}
+
 absl::StatusOr<std::string> FetchFromProvider(const std::string& url, const std::string& ca_file,
-                                              const std::atomic<bool>& stop) {
+                                              const std::atomic<bool>& stop,
+                                              const ProviderForm* form) {
   const auto failure = [&url](const std::string& why) {
     return absl::UnavailableError(Cat(Shown(url.substr(0, 200)), ": ", why));
   };
@@ -86,6 +91,11 @@ absl::StatusOr<std::string> FetchFromProvider(const std::string& url, const std:
     set(CURLOPT_CAINFO, ca_file.c_str());
     set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));  // instead of the system's
   }
+  if (form != nullptr) set(CURLOPT_POSTFIELDS, form->fields.c_str());
+  if (form != nullptr && !form->password.empty()) {
+    set(CURLOPT_USERNAME, form->user.c_str());
+    set(CURLOPT_PASSWORD, form->password.c_str());
+  }
   set(CURLOPT_WRITEFUNCTION, &AppendToAnswer);
   set(CURLOPT_WRITEDATA, &answer);
   set(CURLOPT_NOPROGRESS, 0L);
@@ -99,8 +109,10 @@ absl::StatusOr<std::string> FetchFromProvider(const std::string& url, const std:
 
   if (answer.size() > kProviderAnswerBytesMax) return failure("the answer is larger than 1 MiB");
   if (code != CURLE_OK) return failure(Shown(error));
-  if (status != 200) return failure(Cat("the answer has HTTP status ", status));
-  return answer;
+  if (status == 200) return answer;
+  // The refusal of a form says what is wrong with it (RFC 6749, section 5.2).
+  return failure(Cat("the answer has HTTP status ", status,
+                     form == nullptr ? "" : Cat(": ", Shown(answer.substr(0, 200)))));
 }
 
 OidcProvider::OidcProvider(const OidcOptions& options, Clock* clock, Report report)
@@ -122,10 +134,8 @@ absl::StatusOr<size_t> OidcProvider::FetchKeys() {
   std::string url = options_.keys_url;
   if (url.empty()) {
     const std::string& issuer = options_.issuer;
-    const std::string discovery_url =
-        Cat(issuer, issuer.ends_with('/') ? "" : "/", ".well-known/openid-configuration");
     CATAMARAN_ASSIGN_OR_RETURN(const std::string discovery,
-                               FetchFromProvider(discovery_url, options_.ca_file, stop_));
+                               FetchFromProvider(DiscoveryUrlOf(issuer), options_.ca_file, stop_));
     CATAMARAN_ASSIGN_OR_RETURN(url, KeysUrlOf(discovery, issuer));
     if (IsPlainUrl(url) && !IsPlainUrl(issuer)) {
       return absl::UnavailableError("the discovery document's jwks_uri doesn't use https");

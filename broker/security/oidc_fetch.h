@@ -17,10 +17,22 @@ namespace catamaran::broker {
 // HTTPS, or HTTP to a loopback address.
 bool IsSafeProviderUrl(std::string_view url);
 
+// Makes a request a POST.
+struct ProviderForm {
+  std::string fields;  // encoded as in a URL
+  // For Basic authentication. Empty: none.
+  std::string user;
+  std::string password;
+};
+
+// Where the issuer describes itself.
+std::string DiscoveryUrlOf(const std::string& issuer);
+
 // Blocks for at most 10 s, or a second after `stop` is set. The answer must have status 200 and at
 // most 1 MiB. Redirects aren't followed.
 absl::StatusOr<std::string> FetchFromProvider(const std::string& url, const std::string& ca_file,
-                                              const std::atomic<bool>& stop);
+                                              const std::atomic<bool>& stop,
+                                              const ProviderForm* form = nullptr);
 
 // A verifier, and a thread that keeps its keys current.
 class OidcProvider {

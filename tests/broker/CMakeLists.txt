@@ -27,8 +27,8 @@ catamaran_test(
   GRPC)
 catamaran_test(
   NAME broker_test
-  FOLDERS clocks config coordinator coordinator/group disks front/api front/grpc node observe process runtime security
-          service
+  FOLDERS clocks config coordinator coordinator/group disks front/api front/console front/grpc node observe process
+          runtime security service
   DEPS catamaran_broker_process catamaran_raft_testing
   GRPC)
 
@@ -52,4 +52,14 @@ catamaran_check(
 catamaran_check(
   NAME kafka_bad_input_check
   COMMAND python3 tests/broker/front/kafka/bad_input_check.py ${programs}
+  TIMEOUT 300)
+catamaran_check(
+  NAME http_api_check
+  COMMAND python3 tests/broker/front/console/api_check.py --catamarand $<TARGET_FILE:catamarand> --catamaran
+          $<TARGET_FILE:catamaran>
+  TIMEOUT 300)
+catamaran_check(
+  NAME http_login_check
+  COMMAND python3 tests/broker/front/console/login_check.py --catamarand $<TARGET_FILE:catamarand> --catamaran
+          $<TARGET_FILE:catamaran>
   TIMEOUT 300)

@@ -18,8 +18,7 @@ inline std::string StoredStateOf(SimBroker& broker) {
       [&](auto reply) { MeasureReplicas(context, BrokerItself(), std::move(reply)); });
   std::string state = Cat("revision ", broker.metadata().image()->revision().value(), ", clock ",
                           static_cast<int>(OwnClock(context).report.verdict.state));
-  for (const auto& [partition, bytes] : sizes.value())
-    state += Cat(", ", partition.first, " ", bytes);
+  for (const ReplicaSize& size : sizes.value()) state += Cat(", ", size.topic, " ", size.bytes);
   return state;
 }
 

@@ -68,6 +68,10 @@ ARROWS = {
         "broker/front", "broker/security", *REPLICA, *GROUPS, *METADATA, *BASE
     ],
     "broker/front/http": ["broker/metrics", "broker/runtime", "broker/security", *BASE],
+    "broker/front/console": [
+        "broker/front", "broker/front/api", "broker/front/http", "broker/methods", "broker/runtime", "broker/security",
+        "broker/service", "storage", "proto", *BASE
+    ],
     "broker/node": ["broker/front/api", "broker/service", *REPLICA, *GROUPS, *METADATA, "storage", *BASE],
     "broker/observe": [
         "broker/config", "broker/disks", "broker/front/api", "broker/front/http", "broker/methods", "broker/node",
@@ -77,7 +81,7 @@ ARROWS = {
         "broker/config", "broker/disks", "broker/front", "broker/front/api", "broker/front/grpc", "broker/front/http",
         "broker/methods", "broker/node", "broker/observe", "broker/runtime", "broker/service", *REPLICA, *GROUPS,
         "broker/front/kafka", *METADATA, "storage", "raft/core", "raft/store", "raft/driver", "raft/recovery", "proto",
-        "broker/security", *BASE
+        "broker/front/console", "broker/security", *BASE
     ],
     "client": BASE,
     "client/member": ["client", *BASE],
@@ -97,7 +101,7 @@ LIBRARIES = [
     (r"spdlog/|fmt/", ["broker/runtime"]),
     (r"toml\+\+/|toml\.hpp", ["base"]),
     (r"CLI/", ["broker", "client/cli", "client/examples"]),
-    (r"nlohmann/", ["broker", "broker/security", "client/cli", "client/examples"]),
+    (r"nlohmann/", ["broker", "broker/front/console", "broker/security", "client/cli", "client/examples"]),
     (r"grpcpp/|grpc\+\+/|grpc/", [
         "broker", "broker/front/grpc", "broker/runtime", "client/rpc", "client/driver", "client/cli",
         "client/examples"

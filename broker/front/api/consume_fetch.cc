@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "broker/front/api/api_error.h"
 #include "broker/front/api/leader_call.h"
+#include "broker/replica/driver/read_window.h"
 #include "broker/service/access.h"
 #include "broker/service/read.h"
 #include "catamaran/v1/batch_service.pb.h"
@@ -128,6 +129,12 @@ class ConsumeFetchCall : public std::enable_shared_from_this<ConsumeFetchCall> {
 
   void Encode(storage::ReadResult read, ConsumeFetched fetched) {
     if (fetch_.bytes_max == 0) return reply_(std::move(fetched));
+    if (fetch_.as_batches) {
+      std::vector<Buffer> runs = ReadWindow::TakeRuns(&read);
+      fetched.batches = std::move(read);
+      fetched.batches.batches_runs = std::move(runs);
+      return reply_(std::move(fetched));
+    }
     const bool needs_pool = NeedsPool(read.batches_runs);
     auto encode = [self = shared_from_this(), read = std::move(read),
                    fetched = std::move(fetched)]() mutable {

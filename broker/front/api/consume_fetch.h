@@ -22,6 +22,7 @@ struct ConsumeFetch {
   // 0: only the partition's bounds are wanted.
   int64_t bytes_max = 0;
   Duration wait_max{0};
+  bool as_batches = false;  // the answer has `batches` instead of `records`
 };
 
 struct ConsumeFetched {
@@ -30,6 +31,7 @@ struct ConsumeFetched {
   Offset high_watermark{0};
   Offset last_stable{0};
   std::optional<Offset> tombstones_from;
+  storage::ReadResult batches;  // they don't count in the shard's window
 };
 
 // An in-sync follower on this broker answers only if it has records at the offset. Every other

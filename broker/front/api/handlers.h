@@ -2,6 +2,7 @@
 // The gRPC server and the simulated one call them.
 #pragma once
 
+#include "broker/front/api/activity_api.h"
 #include "broker/front/api/batch_api.h"
 #include "broker/front/api/broker_api.h"
 #include "broker/front/api/clock_api.h"
@@ -36,6 +37,7 @@ struct ApiHandlers {
   PartitionApi* partitions = nullptr;
   SecurityApi* security = nullptr;
   TransactionApi* transactions = nullptr;
+  ActivityApi* activity = nullptr;
   PeerApi* peers = nullptr;
 };
 

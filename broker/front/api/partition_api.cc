@@ -62,11 +62,12 @@ void PartitionApi::ListReplicaSizes(const CallContext& call, v1::ListReplicaSize
                                     Reply<v1::ListReplicaSizesResponse> reply) {
   const auto fill = [this](const ReplicaSizes& sizes, v1::ListReplicaSizesResponse* response) {
     response->set_broker_id(context_->self.value());
-    for (const auto& [partition, bytes] : sizes) {
+    for (const ReplicaSize& replica : sizes) {
+      if (replica.bytes == 0) continue;
       v1::ReplicaSize* out = response->add_replicas();
-      out->set_topic(partition.first);
-      out->set_partition(partition.second.value());
-      out->set_size_bytes(bytes);
+      out->set_topic(replica.topic);
+      out->set_partition(replica.partition.value());
+      out->set_size_bytes(replica.bytes);
     }
   };
   MeasureReplicas(*context_, call.caller, Translating<ReplicaSizes>(std::move(reply), fill));

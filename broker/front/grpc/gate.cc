@@ -56,7 +56,8 @@ TimestampMs ParseExpiry(std::string_view pem) {
 Gate::Gate(Parts parts)
     : parts_(std::move(parts)),
       authenticator_(parts_.service == nullptr ? nullptr : parts_.service->guards.authenticator),
-      quotas_(parts_.service == nullptr ? nullptr : parts_.service->guards.quotas) {}
+      quotas_(parts_.service == nullptr ? CallQuotas(nullptr, nullptr)
+                                        : CallQuotas(service().guards.quotas, service().clock)) {}
 
 absl::Status Gate::Identify(const grpc::ServerContextBase& context, Caller* caller) {
   caller->address = PlainAddress(std::move(caller->address));
@@ -135,31 +136,6 @@ void Gate::RecheckAll() {
 }
 
 // ---- quotas ----
-
-Duration Gate::ChargeRequest(const Caller& caller, Method method, size_t bytes) const {
-  if (!has_quotas()) return Duration(0);
-  const Duration for_time = quotas_->Charge(caller, QuotaKind::kRequestTime, 0);
-  if (InfoOf(method).work() != Work::kWriting) return for_time;
-  return std::max(for_time,
-                  quotas_->Charge(caller, QuotaKind::kProducedBytes, static_cast<double>(bytes)));
-}
-
-Duration Gate::ChargeAnswer(const Caller& caller, Method method, size_t bytes) const {
-  if (!has_quotas()) return Duration(0);
-  if (InfoOf(method).work() == Work::kReading || method == Method::kConsume) {
-    return quotas_->Charge(caller, QuotaKind::kConsumedBytes, static_cast<double>(bytes));
-  }
-  // TopicApi has counted the partitions.
-  const bool mutates = method == Method::kCreateTopic || method == Method::kCreatePartitions ||
-                       method == Method::kDeleteTopic;
-  return mutates ? quotas_->Charge(caller, QuotaKind::kMutations, 0) : Duration(0);
-}
-
-void Gate::ChargeTime(const Caller& caller, MonotonicTime since) const {
-  if (!has_quotas()) return;
-  const std::chrono::duration<double> seconds = service().clock->Now() - since;
-  quotas_->Charge(caller, QuotaKind::kRequestTime, seconds.count());
-}
 
 void Gate::RunAfter(Duration pause, Task task) const {
   service().executor->PostAt(service().clock->Now() + pause, std::move(task));

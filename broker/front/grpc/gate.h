@@ -11,8 +11,8 @@
 #include "absl/status/status.h"
 #include "base/executor.h"
 #include "base/mutex.h"
+#include "broker/front/call_quotas.h"
 #include "broker/security/authenticator.h"
-#include "broker/security/quotas.h"
 #include "broker/service/service_context.h"
 #include "google/protobuf/message.h"
 #include "grpcpp/grpcpp.h"
@@ -48,12 +48,7 @@ class Gate : public std::enable_shared_from_this<Gate> {
   std::shared_ptr<const void> KeepChecking(const Caller& caller, Recheck recheck);
 
   // ---- quotas ----
-  bool has_quotas() const { return quotas_ != nullptr && quotas_->any(); }
-  // Both return how long the caller must pause. With 0 bytes, they only ask.
-  Duration ChargeRequest(const Caller& caller, Method method, size_t bytes) const;
-  Duration ChargeAnswer(const Caller& caller, Method method, size_t bytes) const;
-  // For this thread's work on a request.
-  void ChargeTime(const Caller& caller, MonotonicTime since) const;
+  const CallQuotas& quotas() const { return quotas_; }
   // At the end of a pause, on a shard.
   void RunAfter(Duration pause, Task task) const;
 
@@ -74,7 +69,7 @@ class Gate : public std::enable_shared_from_this<Gate> {
 
   const Parts parts_;
   Authenticator* const authenticator_;
-  Quotas* const quotas_;
+  const CallQuotas quotas_;
 
   Mutex mu_;
   std::vector<std::weak_ptr<const Lasting>> lasting_ ABSL_GUARDED_BY(mu_);

@@ -10,7 +10,7 @@
 #include "broker/front/admission.h"
 #include "broker/front/api/consume_answer.h"
 #include "broker/front/api/fetch_answer.h"
-#include "broker/front/grpc/message_sizes.h"
+#include "broker/front/api/message_sizes.h"
 #include "grpcpp/grpcpp.h"
 
 namespace catamaran::broker {

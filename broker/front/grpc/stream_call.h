@@ -59,7 +59,7 @@ class StreamReactor final : public grpc::ServerBidiReactor<grpc::ByteBuffer, grp
     if (session_ == nullptr) return;
     // A read also fails when the call is cancelled or its connection breaks, before OnCancel().
     if (!ok) return context_->IsCancelled() ? carrier_->Abort() : session_->OnReadsDone();
-    const bool has_quotas = shared_->gate->has_quotas();
+    const bool has_quotas = shared_->gate->quotas().any();
     const MonotonicTime begun = has_quotas ? shared_->clock->Now() : start_;
     carrier_->ChargeRequest(carrier_->request()->Length());
     absl::StatusOr<Request> request =
@@ -69,7 +69,7 @@ class StreamReactor final : public grpc::ServerBidiReactor<grpc::ByteBuffer, grp
       return;
     }
     session_->OnMessage(*std::move(request));
-    if (has_quotas) shared_->gate->ChargeTime(carrier_->caller(), begun);
+    if (has_quotas) shared_->gate->quotas().ChargeTime(carrier_->caller(), begun);
   }
   void OnWriteDone(bool ok) override {
     auto session = session_;  // Pump() may finish the stream

@@ -101,7 +101,7 @@ class StreamCarrier final : public StreamWriter<Response>,
   const Caller& caller() const { return caller_; }
   // The next read waits until the caller's quotas allow it.
   void ChargeRequest(size_t bytes) {
-    if (!gate_->has_quotas()) return;
+    if (!gate_->quotas().any()) return;
     MutexLock lock(&mu_);
     // During a pause, only a member's reply is read. The pause continues as it is.
     if (!reads_paused_) Pause(Way::kReads, bytes);
@@ -153,8 +153,9 @@ class StreamCarrier final : public StreamWriter<Response>,
   }
   // Charges `bytes`. Unlike a unary call, a stream waits for all of its debt.
   void Pause(Way way, size_t bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    const Duration pause = way == Way::kReads ? gate_->ChargeRequest(caller_, method_, bytes)
-                                              : gate_->ChargeAnswer(caller_, method_, bytes);
+    const Duration pause = way == Way::kReads
+                               ? gate_->quotas().ChargeRequest(caller_, method_, bytes)
+                               : gate_->quotas().ChargeAnswer(caller_, method_, bytes);
     Paused(way) = pause > Duration(0);
     if (!Paused(way)) return;
     gate_->RunAfter(pause, [weak = this->weak_from_this(), way, more = pause >= kThrottleMax] {
@@ -197,7 +198,7 @@ class StreamCarrier final : public StreamWriter<Response>,
       // The first write carries the initial metadata, and gRPC 1.51 sits on both when it's told
       // that more follows.
       const bool more =
-          std::exchange(has_written_, true) && !queue_.empty() && !gate_->has_quotas();
+          std::exchange(has_written_, true) && !queue_.empty() && !gate_->quotas().any();
       return more ? Step::kWriteMore : Step::kWrite;
     }
     if (finish_.has_value()) {

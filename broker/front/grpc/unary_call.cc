@@ -41,7 +41,7 @@ bool UnaryCall::Begin(const MessageSizes& sizes, grpc::ByteBuffer* bytes,
                       google::protobuf::Message* request) {
   const absl::Status taken = [&]() -> absl::Status {
     CATAMARAN_RETURN_IF_ERROR(shared_->Identify(*context_, &call_));
-    identified_ = shared_->gate->has_quotas() ? shared_->clock->Now() : start_;
+    identified_ = shared_->gate->quotas().any() ? shared_->clock->Now() : start_;
     CATAMARAN_RETURN_IF_ERROR(CheckDebt());
     Admission& admission = *shared_->admission;
     CATAMARAN_RETURN_IF_ERROR(Inflate(admission.message_bytes_max(), bytes));
@@ -49,7 +49,7 @@ bool UnaryCall::Begin(const MessageSizes& sizes, grpc::ByteBuffer* bytes,
         InfoOf(method_).needs_metadata ? Admission::Needs::kMetadata : Admission::Needs::kNothing;
     CATAMARAN_ASSIGN_OR_RETURN(ticket_, admission.AdmitCall(connection_, SizeOf(sizes, bytes),
                                                             InfoOf(method_).work(), needs));
-    Owe(shared_->gate->ChargeRequest(call_.caller, method_, bytes->Length()));
+    Owe(shared_->gate->quotas().ChargeRequest(call_.caller, method_, bytes->Length()));
     return Decode(bytes, request);
   }();
   call_.cancellation = cancellation_;
@@ -71,18 +71,6 @@ UnaryCall::Claim UnaryCall::WhileAllowed(WaitingRead read) {
   return claim;
 }
 
-// A pause has a limit, so pauses alone wouldn't slow a client that makes many calls at a time.
-absl::Status UnaryCall::CheckDebt() const {
-  const Gate& gate = *shared_->gate;
-  if (gate.ChargeRequest(call_.caller, method_, 0) < kThrottleMax &&
-      gate.ChargeAnswer(call_.caller, method_, 0) < kThrottleMax) {
-    return absl::OkStatus();
-  }
-  return MakeError(Reason::kQuotaExceeded,
-                   "The client is far above its quota. The request was rejected. Retry after a "
-                   "pause and send less, or ask an administrator for a higher quota.");
-}
-
 void UnaryCall::Owe(Duration pause) {
   if (pause <= Duration(0)) return;
   const MonotonicTime now = shared_->clock->Now();
@@ -101,7 +89,7 @@ void UnaryCall::Send(grpc::ByteBuffer bytes) {
     if (!held.ok()) return End(held.status());
     answer_ = *std::move(held);
   }
-  Owe(shared_->gate->ChargeAnswer(call_.caller, method_, bytes.Length()));
+  Owe(shared_->gate->quotas().ChargeAnswer(call_.caller, method_, bytes.Length()));
   response_->Swap(&bytes);
   End(absl::OkStatus());
 }

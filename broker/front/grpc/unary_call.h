@@ -76,7 +76,7 @@ class UnaryCall final : public grpc::ServerUnaryReactor {
   // Ends the call if its login or the right to `read` ends before the handler's reply.
   Claim WhileAllowed(WaitingRead read);
   // The handler has returned.
-  void Dispatched() const { shared_->gate->ChargeTime(call_.caller, identified_); }
+  void Dispatched() const { shared_->gate->quotas().ChargeTime(call_.caller, identified_); }
 
   // One of these, once, on any thread.
   template <class Response>
@@ -100,7 +100,9 @@ class UnaryCall final : public grpc::ServerUnaryReactor {
  private:
   class UntakenAnswer;
 
-  absl::Status CheckDebt() const;
+  absl::Status CheckDebt() const {
+    return shared_->gate->quotas().CheckDebt(call_.caller, method_);
+  }
   void Owe(Duration pause);
   void Send(grpc::ByteBuffer bytes);
 

@@ -14,12 +14,12 @@
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "base/mutex.h"
 #include "base/net/accept.h"
 #include "base/net/event_loop.h"
 #include "base/net/socket.h"
 #include "base/text.h"
 #include "broker/front/http/http_parser.h"
+#include "broker/front/http/mailbox.h"
 #include "broker/runtime/descriptor_reserve.h"
 #include "broker/runtime/listen.h"
 
@@ -65,26 +65,11 @@ HttpResponse AnswerWithoutRoute(const std::vector<HttpRoute>& routes, std::strin
           .headers = {{"Allow", absl::StrJoin(methods, ", ")}}};
 }
 
-// Takes tasks to a loop from threads that can outlive it. Thread-safe.
-class Mailbox {
- public:
-  void DeliverTo(Executor* loop) {
-    MutexLock lock(&mu_);
-    loop_ = loop;
-  }
-  void Post(Task task) {
-    MutexLock lock(&mu_);
-    if (loop_ != nullptr) loop_->Post(std::move(task));
-  }
-
- private:
-  Mutex mu_;
-  Executor* loop_ ABSL_GUARDED_BY(mu_) = nullptr;
-};
-
 // A connection goes through these steps, and waits for only one thing at a time:
 //   ChooseTls, [handshake], then for each request: Read, OnHead, Read, Dispatch, Answer, Write;
 //   at last Linger and Close.
+// A stream repeats AwaitPiece and Write instead. Discard runs beside these, to notice a client that
+// has left.
 class HttpLoopImpl final : public HttpLoop {
  public:
   HttpLoopImpl(Descriptor listener, HttpOptions options, std::vector<HttpRoute> routes);
@@ -115,6 +100,9 @@ class HttpLoopImpl final : public HttpLoop {
     size_t body_bytes = 0;  // its part of bodies_bytes_
     bool is_head = false;
     bool keep_alive = false;
+    bool reads_chunks = false;
+    std::shared_ptr<HttpStream> stream;
+    std::shared_ptr<const void> credit;  // of `output`
     std::string output;
     size_t written = 0;
     Step after_output = nullptr;
@@ -133,6 +121,9 @@ class HttpLoopImpl final : public HttpLoop {
   void Refuse(const ConnectionRef& connection, HttpResponse response);
   void Send(const ConnectionRef& connection, std::string bytes, Step then);
   void Write(const ConnectionRef& connection);
+  void AwaitPiece(const ConnectionRef& connection);
+  void SendPiece(const ConnectionRef& connection, std::string bytes, HttpStream::Then then);
+  void EndWriting(const ConnectionRef& connection);
   void Linger(const ConnectionRef& connection);
   void Discard(const ConnectionRef& connection);
   void Close(const ConnectionRef& connection);
@@ -269,6 +260,7 @@ void HttpLoopImpl::OnHead(const ConnectionRef& connection) {
   NextTurn(connection);
   connection->is_head = parser.request().method == "HEAD";
   connection->keep_alive = parser.keep_alive() && !connection->reserved;
+  connection->reads_chunks = !parser.is_1_0();
   if (options_.tls == TlsMode::kRequired && !connection->client.encrypted) {
     return Refuse(connection, {"400 Bad Request", "This port requires TLS. Use https.\n"});
   }
@@ -306,9 +298,20 @@ void HttpLoopImpl::Dispatch(const ConnectionRef& connection) {
 void HttpLoopImpl::Answer(const ConnectionRef& connection, HttpResponse response) {
   NextTurn(connection);  // so a late reply finds no connection
   bodies_bytes_ -= std::exchange(connection->body_bytes, 0);
+  response.headers.insert(response.headers.end(), options_.headers.begin(), options_.headers.end());
+  if (response.stream != nullptr) {
+    connection->keep_alive = false;
+    if (connection->reads_chunks) response.headers.emplace_back("Transfer-Encoding", "chunked");
+  }
   std::string bytes = HeadOf(response, connection->keep_alive, SystemClock().WallNow());
   if (!connection->is_head) bytes += response.body;
+  connection->credit = std::move(response.credit);
   SetDeadline(connection, kHttpAnswerTimeout);
+  if (response.stream != nullptr && !connection->is_head) {
+    connection->stream = std::move(response.stream);
+    Continue(connection, Next::kGoOn, &HttpLoopImpl::Discard);
+    return Send(connection, std::move(bytes), &HttpLoopImpl::AwaitPiece);
+  }
   Send(connection, std::move(bytes),
        connection->keep_alive ? &HttpLoopImpl::AwaitRequest : &HttpLoopImpl::Linger);
 }
@@ -336,14 +339,45 @@ void HttpLoopImpl::Write(const ConnectionRef& connection) {
     if (wrote.next != Next::kGoOn) return Continue(connection, wrote.next, &HttpLoopImpl::Write);
   }
   std::string().swap(output);  // frees its memory
+  connection->credit = nullptr;
   Continue(connection, Next::kGoOn, connection->after_output);
+}
+
+void HttpLoopImpl::AwaitPiece(const ConnectionRef& connection) {
+  loop_.Cancel(std::exchange(connection->deadline, kNoTimer));
+  connection->stream->Next([this, mailbox = mailbox_, turn = connection->turn](
+                               std::string bytes, HttpStream::Then then) {
+    mailbox->Post([this, turn, then, piece = std::move(bytes)]() mutable {
+      const auto found = connections_.find(turn);
+      if (found != connections_.end())
+        SendPiece(ConnectionRef(found->second), std::move(piece), then);
+    });
+  });
+}
+
+void HttpLoopImpl::SendPiece(const ConnectionRef& connection, std::string bytes,
+                             HttpStream::Then then) {
+  NextTurn(connection);
+  if (connection->reads_chunks) {
+    if (!bytes.empty()) bytes = Cat(absl::Hex(bytes.size()), "\r\n", bytes, "\r\n");
+    if (then == HttpStream::Then::kEnd) bytes += "0\r\n\r\n";
+  }
+  const Step step =
+      then == HttpStream::Then::kMore ? &HttpLoopImpl::AwaitPiece : &HttpLoopImpl::EndWriting;
+  if (bytes.empty()) return Continue(connection, Next::kGoOn, step);
+  SetDeadline(connection, kHttpPieceTimeout);
+  Send(connection, std::move(bytes), step);
+}
+
+void HttpLoopImpl::EndWriting(const ConnectionRef& connection) {
+  connection->channel.EndWriting();
+  SetDeadline(connection, kHttpLingerTimeout);
 }
 
 // Closing a socket with unread bytes would reset the connection, and the client could lose the
 // answer.
 void HttpLoopImpl::Linger(const ConnectionRef& connection) {
-  connection->channel.EndWriting();
-  SetDeadline(connection, kHttpLingerTimeout);
+  EndWriting(connection);
   Discard(connection);
 }
 
@@ -362,6 +396,7 @@ void HttpLoopImpl::Close(const ConnectionRef& connection) {
   loop_.Cancel(std::exchange(connection->deadline, kNoTimer));
   bodies_bytes_ -= std::exchange(connection->body_bytes, 0);
   connections_.erase(std::exchange(connection->turn, 0));
+  if (const auto stream = std::exchange(connection->stream, nullptr)) stream->Cancel();
 }
 
 // ---- waiting ----

@@ -27,6 +27,8 @@ inline constexpr size_t kHttpReservedConnectionsMax = 8;
 inline constexpr Duration kHttpHeadTimeout = std::chrono::seconds(5);
 // Likewise for the client to read an answer.
 inline constexpr Duration kHttpAnswerTimeout = std::chrono::seconds(10);
+// And to read each piece of a stream.
+inline constexpr Duration kHttpPieceTimeout = std::chrono::seconds(60);
 // Time for the client to close the connection after the last answer. If the server closed first,
 // the client might lose the answer.
 inline constexpr Duration kHttpLingerTimeout = std::chrono::seconds(1);
@@ -53,6 +55,7 @@ struct HttpOptions {
   std::string host = "127.0.0.1";       // a name or an address
   int port = 0;                         // 0: any free port
   std::string setting = "listen.http";  // names the address in errors
+  HttpHeaders headers;                  // of every response
   TlsMode tls = TlsMode::kOff;
   // These must outlive the server. They are needed only with TLS.
   const TlsSource* certificates = nullptr;

@@ -35,7 +35,7 @@ std::string HeadOf(const HttpResponse& response, bool keep_alive, TimestampMs no
   for (const auto& [name, value] : response.headers) add(name, value);
   if (!response.status.starts_with("204")) {
     add("Content-Type", response.content_type);
-    add("Content-Length", Cat(response.body.size()));
+    if (response.stream == nullptr) add("Content-Length", Cat(response.body.size()));
   }
   return head + "\r\n";
 }

@@ -151,6 +151,7 @@ HttpParser::Event HttpParser::Parse() {
 
 const HttpRequest& HttpParser::request() const { return message_->request; }
 bool HttpParser::keep_alive() const { return message_->keep_alive(); }
+bool HttpParser::is_1_0() const { return message_->is_1_0; }
 bool HttpParser::has_body() const { return !message_->is_done(); }
 HttpResponse HttpParser::refusal() const { return *message_->refusal; }
 

@@ -37,6 +37,7 @@ class HttpParser {
   const HttpRequest& request() const;
   bool keep_alive() const;
   bool has_body() const;
+  bool is_1_0() const;
   bool expects_continue() const;
   // Returns the most bytes that the body can have. A larger body is refused.
   size_t AllowBody(size_t bytes_max);

@@ -29,20 +29,36 @@ void MeasureReplicas(const ServiceContext& context, const Caller& caller,
                      Reply<ReplicaSizes> reply) {
   const absl::StatusOr<metadata::ImageRef> image = ImageFor(context, caller, Operation::kDescribe);
   if (!image.ok()) return reply(image.status());
+  // The shards only copy numbers, since they serve no client meanwhile.
+  using Found = std::vector<std::pair<TopicId, ReplicaSize>>;
+  auto finish = [&context, caller, image = *image, reply = std::move(reply)](Found found) mutable {
+    ReplicaSizes sizes;
+    for (auto& [id, size] : found) {
+      const metadata::TopicRef topic = image->FindTopic(id);
+      if (topic == nullptr || !MayDescribe(context, *image, caller, id)) continue;
+      sizes.emplace_back(std::move(size)).topic = topic->name;
+    }
+    std::sort(sizes.begin(), sizes.end(), [](const ReplicaSize& a, const ReplicaSize& b) {
+      return std::tie(a.topic, a.partition) < std::tie(b.topic, b.partition);
+    });
+    reply(std::move(sizes));
+  };
   const auto& shards = context.replicas->shards();
-  const auto join = Join<ReplicaSizes>::Of(shards.size(), {}, std::move(reply));
-  for (const std::shared_ptr<ReplicaShard>& shard : shards) {
-    shard->executor()->Post([&context, caller, join, shard, image] {
-      ReplicaSizes sizes;
-      shard->ForEachReplica([&](const ReplicaCore& core) {
-        const int64_t bytes = core.log() == nullptr ? 0 : core.log()->stats().size_bytes;
-        if (bytes == 0) return;
-        const TopicPartitionId id = core.identity().partition;
-        const metadata::TopicRef topic = (*image)->FindTopic(id.topic);
-        if (topic == nullptr || !MayDescribe(context, **image, caller, id.topic)) return;
-        sizes[{topic->name, id.partition}] = bytes;
+  const auto join =
+      Join<Found>::Of(shards.size(), {}, [&context, finish = std::move(finish)](Found all) mutable {
+        context.RunOnPool(
+            [then = std::move(finish), all = std::move(all)]() mutable { then(std::move(all)); });
       });
-      join->Add([&](ReplicaSizes& all) { all.merge(sizes); });
+  for (const std::shared_ptr<ReplicaShard>& shard : shards) {
+    shard->executor()->Post([join, shard] {
+      Found found;
+      shard->ForEachReplica([&](const ReplicaCore& core) {
+        if (core.log() == nullptr || core.view().log_end == Offset(0)) return;
+        const TopicPartitionId id = core.identity().partition;
+        found.push_back(
+            {id.topic, {"", id.partition, core.log()->stats().size_bytes, core.view()}});
+      });
+      join->Add([&](Found& all) { all.insert(all.end(), found.begin(), found.end()); });
     });
   }
 }

@@ -2,9 +2,7 @@
 // cluster.
 #pragma once
 
-#include <map>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "broker/service/service_context.h"
@@ -16,8 +14,15 @@ namespace catamaran::broker {
 void PlanMoves(const ServiceContext& context, const Caller& caller, size_t copies_max,
                Reply<std::vector<metadata::PlannedMove>> reply);
 
-// Bytes by topic and partition, without empty replicas and topics that the caller can't describe.
-using ReplicaSizes = std::map<std::pair<std::string, PartitionIndex>, int64_t>;
+struct ReplicaSize {
+  std::string topic;
+  PartitionIndex partition{0};
+  int64_t bytes = 0;
+  PartitionView view;
+};
+// By topic and partition, without replicas that never had a record, and without topics that the
+// caller can't describe.
+using ReplicaSizes = std::vector<ReplicaSize>;
 void MeasureReplicas(const ServiceContext& context, const Caller& caller,
                      Reply<ReplicaSizes> reply);
 

@@ -48,12 +48,15 @@ bool ReadProcess(const Value& object, std::string_view name, ProcessId* out) {
 
 bool ReadBroker(const Value& value, DevBroker* broker) {
   constexpr int64_t kPortMax = 65'535;
-  const bool has_kafka = value.Find("kafka_port") != nullptr;
+  const auto read_if_there = [&value](std::string_view name, int* port) {
+    return value.Find(name) == nullptr || ReadNumber(value, name, kPortMax, port);
+  };
   return ReadNumber(value, "broker_id", kDevBrokersMax, &broker->id) &&
          ReadNumber(value, "client_port", kPortMax, &broker->client_port) &&
          ReadNumber(value, "http_port", kPortMax, &broker->http_port) &&
          ReadNumber(value, "peer_port", kPortMax, &broker->peer_port) &&
-         (!has_kafka || ReadNumber(value, "kafka_port", kPortMax, &broker->kafka_port)) &&
+         read_if_there("kafka_port", &broker->kafka_port) &&
+         read_if_there("console_port", &broker->console_port) &&
          ReadProcess(value, "process", &broker->process);
 }
 
@@ -93,6 +96,7 @@ std::string WriteDevCluster(const DevCluster& cluster) {
                                {"http_port", broker.http_port},
                                {"peer_port", broker.peer_port},
                                {"kafka_port", broker.kafka_port},
+                               {"console_port", broker.console_port},
                                {"process", ProcessValue(broker.process)}}));
   }
   return WriteJsonPretty(Members({{"format", cluster.secure ? kFormatSecure : kFormat},
@@ -183,6 +187,10 @@ std::string KafkaAddress(const DevBroker& broker) {
   return broker.kafka_port == 0 ? "" : Address(broker.kafka_port);
 }
 
+std::string ConsoleAddress(const DevBroker& broker) {
+  return broker.console_port == 0 ? "" : Address(broker.console_port);
+}
+
 std::string BootstrapOf(const DevCluster& cluster) {
   std::vector<std::string> addresses;
   for (const DevBroker& broker : cluster.brokers) addresses.push_back(ClientAddress(broker));
@@ -205,6 +213,7 @@ std::vector<std::string> BrokerFlags(const DevCluster& cluster, const std::strin
       Cat("--listen.http=", HttpAddress(broker)),
       Cat("--listen.peer=", PeerAddress(broker)),
       Cat("--listen.kafka=", KafkaAddress(broker)),
+      Cat("--listen.console=", ConsoleAddress(broker)),
       "--advertised.kafka=",
       "--advertised.client=",
       "--advertised.peer=",
@@ -252,6 +261,7 @@ Report DevReport(const std::string& directory, const DevCluster& cluster,
                Column("HTTP", "http_address", HttpAddress(broker)),
                Field("peer_address", PeerAddress(broker)),
                Column("KAFKA", "kafka_address", KafkaAddress(broker)),
+               Field("console_address", ConsoleAddress(broker)),
                Column("PID", "pid", broker.process.pid > 0 ? broker.process.pid : Value()).Right(),
                Column("LOG", "log", DevLogPath(directory, broker.id))};
   });
@@ -274,7 +284,13 @@ Report DevReport(const std::string& directory, const DevCluster& cluster,
   std::string details;
   bool some_ready = false;
   for (const DevBrokerStatus& status : brokers) {
-    some_ready |= status.state == "ready";
+    if (status.state == "ready" && !std::exchange(some_ready, true) &&
+        status.broker.console_port != 0) {
+      const std::string login = Cat(" (log in as ", kDevAdmin, ", with the password in ",
+                                    Printable(DevSecretsFolder(directory)), "/admin.password)");
+      usage.insert(0, Cat("Console: http://", ConsoleAddress(status.broker),
+                          cluster.secure ? login : "", "\n"));
+    }
     if (status.detail.empty()) continue;
     details += Cat("Broker ", status.broker.id, ": ", Printable(status.detail), "\n");
   }

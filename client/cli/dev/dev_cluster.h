@@ -31,6 +31,7 @@ inline constexpr int kDevBrokersMax = 9;
 // Broker i has client port base + 10 (i - 1). The next two ports are for HTTP and for peers.
 inline constexpr int kDevBasePortDefault = 7400;
 inline constexpr int kDevPortStep = 10;
+inline constexpr int kDevConsoleAfterClient = 4;
 inline constexpr int kDevBasePortMax = 65'535 - kDevPortStep * kDevBrokersMax;
 
 struct DevBroker {
@@ -38,8 +39,9 @@ struct DevBroker {
   int client_port = 0;
   int http_port = 0;
   int peer_port = 0;
-  int kafka_port = 0;  // 0: none, since an older version started the broker
-  ProcessId process;   // pid 0: it wasn't started, or has ended
+  int kafka_port = 0;    // 0: none, since an older version started the broker
+  ProcessId process;     // pid 0: it wasn't started, or has ended
+  int console_port = 0;  // 0: as for kafka_port
 
   bool operator==(const DevBroker&) const = default;
 };
@@ -79,7 +81,8 @@ void SetPortsFrom(int base, DevBroker* broker);
 std::string ClientAddress(const DevBroker& broker);
 std::string HttpAddress(const DevBroker& broker);
 std::string PeerAddress(const DevBroker& broker);
-std::string KafkaAddress(const DevBroker& broker);  // empty: none
+std::string KafkaAddress(const DevBroker& broker);    // empty: none
+std::string ConsoleAddress(const DevBroker& broker);  // likewise
 // "127.0.0.1:7400,127.0.0.1:7410": the value for CATAMARAN_BROKERS.
 std::string BootstrapOf(const DevCluster& cluster);
 

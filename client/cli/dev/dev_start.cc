@@ -27,9 +27,9 @@ constexpr int kOtherBases = 20;
 constexpr int kOtherBaseStep = 100;
 static_assert(kOtherBaseStep > kDevPortStep * kDevBrokersMax);
 static_assert(kDevBasePortDefault + kOtherBases * kOtherBaseStep <= kDevBasePortMax);
-// Kafka's usual port, and how many ports from there are tried before any free ones.
+// Kafka's usual port, and how many ports from a usual one are tried before any free ones.
 constexpr int kKafkaPortFirst = 9092;
-constexpr int kKafkaPortsTried = 100;
+constexpr int kPortsTried = 100;
 
 struct PortUse {
   int port;
@@ -94,29 +94,34 @@ absl::Status ChoosePorts(const std::vector<DevBroker*>& brokers, std::optional<i
   return TakeAnyPorts(brokers);
 }
 
-// A broker keeps its port if that is free. A port in use never fails the start, since Kafka itself
-// might run on this machine. `any`: leaves the usual ports to others.
-absl::Status ChooseKafkaPorts(bool any, DevCluster* cluster, PortClaims* claims) {
+// Chooses the ports for Kafka's clients and for the console. A broker keeps such a port if it's
+// free. A port in use never fails the start, since Kafka itself might run on this machine. `any`:
+// leaves the usual ports to others.
+absl::Status ChooseFurtherPorts(bool any, DevCluster* cluster, PortClaims* claims) {
   std::set<int> taken = {0};
-  for (const DevBroker& broker : cluster->brokers) {
+  std::vector<std::pair<int*, int>> ports;  // each with the first one to try
+  for (DevBroker& broker : cluster->brokers) {
     const int replication_port = broker.peer_port + 1;
     taken.insert({broker.client_port, broker.http_port, broker.peer_port, replication_port});
+    const int console_port = broker.client_port + kDevConsoleAfterClient;
+    ports.emplace_back(&broker.kafka_port, kKafkaPortFirst);
+    ports.emplace_back(&broker.console_port, std::min(console_port, 65'535 - kPortsTried));
   }
   const auto take = [&](int port) { return taken.insert(port).second && claims->Claim(port); };
-  for (DevBroker& broker : cluster->brokers) {
-    if (any || !take(broker.kafka_port)) broker.kafka_port = 0;
+  for (const auto& [port, first] : ports) {
+    if (any || !take(*port)) *port = 0;
   }
-  for (DevBroker& broker : cluster->brokers) {
-    for (int i = 0; !any && broker.kafka_port == 0 && i < kKafkaPortsTried; ++i) {
-      if (take(kKafkaPortFirst + i)) broker.kafka_port = kKafkaPortFirst + i;
+  for (const auto& [port, first] : ports) {
+    for (int i = 0; !any && *port == 0 && i < kPortsTried; ++i) {
+      if (take(first + i)) *port = first + i;
     }
-    for (int i = 0; broker.kafka_port == 0 && i < kKafkaPortsTried; ++i) {
-      CATAMARAN_ASSIGN_OR_RETURN(const std::vector<int> ports, FindFreePorts(kDevHost, 1));
-      if (take(ports[0])) broker.kafka_port = ports[0];
+    for (int i = 0; *port == 0 && i < kPortsTried; ++i) {
+      CATAMARAN_ASSIGN_OR_RETURN(const std::vector<int> free, FindFreePorts(kDevHost, 1));
+      if (take(free[0])) *port = free[0];
     }
-    if (broker.kafka_port == 0) {
+    if (*port == 0) {
       return MakeFailure(absl::StatusCode::kFailedPrecondition, "PORT_TAKEN",
-                         "No free port for Kafka clients was found.");
+                         "No free port for Kafka clients or the console was found.");
     }
   }
   return absl::OkStatus();
@@ -207,13 +212,14 @@ absl::Status DevStarter::PlanBrokers() {
     CATAMARAN_RETURN_IF_ERROR(TakeAnyPorts(open));
   } else if (ordered) {
     SetAllPortsFrom(*command_.base_port, open);
+    for (DevBroker* broker : open) broker->console_port = 0;  // it moves along
   } else if (!open.empty()) {
     std::optional<int> base;
     if (known > 0) base = cluster_.brokers.front().client_port;
     CATAMARAN_RETURN_IF_ERROR(ChoosePorts(open, base, &claims_));
   }
   for (const DevBroker& broker : cluster_.brokers) CATAMARAN_RETURN_IF_ERROR(CheckPorts(broker));
-  return ChooseKafkaPorts(command_.base_port == 0, &cluster_, &claims_);
+  return ChooseFurtherPorts(command_.base_port == 0, &cluster_, &claims_);
 }
 
 absl::Status DevStarter::FindProgram() {

@@ -279,7 +279,7 @@ TEST(Config, TheSampleIsUpToDateAndTrue) {
   const absl::StatusOr<LoadedConfig> sample = LoadConfig(File(active));
   ASSERT_TRUE(sample.ok()) << sample.status();
   const absl::StatusOr<LoadedConfig> defaults =
-      LoadConfig(File("[listen]\nkafka = \"127.0.0.1:9092\"\n"));
+      LoadConfig(File("[listen]\nkafka = \"127.0.0.1:9092\"\nconsole = \"127.0.0.1:7404\"\n"));
   for (size_t i = 0; i < ConfigKeys().size(); ++i) {
     EXPECT_EQ(sample->values[i].text, defaults->values[i].text) << defaults->values[i].key;
   }

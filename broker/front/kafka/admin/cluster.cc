@@ -1,4 +1,5 @@
 // DescribeCluster, DescribeQuorum, and the APIs of log directories.
+#include <map>
 #include <set>
 
 #include "broker/config/config.h"
@@ -56,9 +57,11 @@ DescribeQuorumResponse ToKafkaQuorum(const absl::StatusOr<QuorumView>& answer, i
 
 DescribeLogDirsResponse::Result DescribeDataDirectory(const Call& call,
                                                       const DescribeLogDirsRequest& request,
-                                                      ReplicaSizes sizes) {
+                                                      const ReplicaSizes& replicas) {
   using Key = std::pair<std::string_view, int32_t>;
   const Context& context = *call.context;
+  std::map<Key, int64_t> sizes;
+  for (const ReplicaSize& one : replicas) sizes[{one.topic, one.partition.value()}] = one.bytes;
   std::set<Key> asked;
   if (request.topics.has_value()) {
     for (const auto& topic : *request.topics) {
@@ -76,7 +79,7 @@ DescribeLogDirsResponse::Result DescribeDataDirectory(const Call& call,
       const Key key{topic->name, static_cast<int32_t>(i)};
       if (!metadata::Holds(topic->partitions[i].replicas, context.self)) continue;
       if (request.topics.has_value() && !asked.contains(key)) continue;
-      out.partitions.push_back({key.second, sizes[{topic->name, PartitionIndex(key.second)}]});
+      out.partitions.push_back({key.second, sizes[key]});
     }
     if (!out.partitions.empty()) result.topics.push_back(std::move(out));
   }

@@ -5,7 +5,8 @@ namespace catamaran::cli {
 class DevStart : public DevCommand {
   void Define(Flags& flags) override {
     flags.Help(
-        "Start a cluster of several brokers and run it until Ctrl-C. The brokers read their "
+        "Start a cluster of several brokers, print the address of its web console, and run it "
+        "until Ctrl-C. The brokers read their "
         "settings from catamarand's environment variables and from the file in CATAMARAN_CONFIG",
         "  catamaran dev start\n"
         "  catamaran dev start -n 1 --detach            # keeps running in the background\n"
@@ -15,7 +16,8 @@ class DevStart : public DevCommand {
                  "Number of brokers. Default: 3, or the number of an existing cluster",
                  "number of brokers: use 1 to 9");
     flags.Number("--base-port", &options_.base_port, 0, kDevBasePortMax,
-                 "Client port of broker 1. The next two ports are for HTTP and for other brokers. "
+                 "Client port of broker 1. The next four ports are for metrics, other brokers and "
+                 "the console. "
                  "Each further broker's ports are 10 higher. 0 uses any free ports. Default: the "
                  "ports of the last start, or 7400 if it is free",
                  "port: use 0 to 65445", "PORT");

@@ -94,6 +94,7 @@ const std::map<Method, std::string> kValidRequests = {
     {Method::kListTransactions, "include_finished: true"},
     {Method::kDescribeTransaction, "id: 'mover'"},
     {Method::kAbortTransaction, "id: 'mover'"},
+    {Method::kGetActivity, "topics { size: 9 } groups { size: 9 } include_internal: true"},
     {Method::kPermit, "id: 'mover' producer { id: 1 } participants { groups: 'readers' }"},
     {Method::kWritePart,
      "producer { id: 1 } number: 1 offsets { group: 'readers' offsets { topic_id: $ID } }"},
@@ -103,9 +104,9 @@ const std::map<Method, std::string> kValidRequests = {
 };
 
 // They leave out what is denied.
-const std::set<Method> kListingMethods = {Method::kListGroups, Method::kListTopics,
-                                          Method::kGetMetadata, Method::kWatchMetadata,
-                                          Method::kListTransactions};
+const std::set<Method> kListingMethods = {Method::kListGroups,       Method::kListTopics,
+                                          Method::kGetMetadata,      Method::kWatchMetadata,
+                                          Method::kListTransactions, Method::kGetActivity};
 // They need no right.
 const std::set<Method> kOpenMethods = {Method::kGetClusterInfo, Method::kLogin};
 
@@ -356,7 +357,7 @@ TEST_F(AuthorizationTest, AHiddenTopicShowsInNoGroupAndNoList) {
       return is_hidden && std::get<std::string>(right) == "cars";
     };
     for (Method method : {Method::kFetchOffsets, Method::kDescribeGroup, Method::kListReplicaSizes,
-                          Method::kDiagnoseCluster, Method::kWatchMetadata}) {
+                          Method::kDiagnoseCluster, Method::kWatchMetadata, Method::kGetActivity}) {
       const std::string answer =
           Ask(method, method == Method::kWatchMetadata ? after_now : kValidRequests.at(method));
       EXPECT_FALSE(IsDenial(answer)) << InfoOf(method).full_name;

@@ -1,5 +1,5 @@
 // What is known of a message before it's decoded, beside what its decoding takes.
-#include "broker/front/grpc/message_sizes.h"
+#include "broker/front/api/message_sizes.h"
 
 #include <gtest/gtest.h>
 

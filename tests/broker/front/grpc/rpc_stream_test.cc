@@ -39,6 +39,7 @@ TEST(RpcStreamTest, StreamsShareTheBudgetOfBytesInWork) {
       auto stub = v1::BatchService::NewStub(broker.Channel());
       grpc::ClientContext context;
       SetDeadline(context);
+      context.set_wait_for_ready(true);  // gRPC can fail one of several first connections at a time
       auto stream = stub->AppendStream(&context);
       std::thread sender([&] {
         for (int n = 0; n < kBatches; ++n) stream->Write(AppendRequest(topic, n, batch));

@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "base/thread_executor.h"
+#include "broker/runtime/latch.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/broker/front/http/raw_client.h"
@@ -19,6 +20,20 @@ using ::testing::HasSubstr;
 using ::testing::StartsWith;
 
 constexpr size_t kLargeAnswerBytes = 8u << 20;
+
+// After its pieces, it has nothing more to say.
+struct ScriptedStream : HttpStream {
+  void Next(Take take) override {
+    if (sent == pieces.size()) return;
+    const auto& [bytes, then] = pieces[sent++];
+    take(bytes, then);
+  }
+  void Cancel() override { cancelled.Set(); }
+
+  std::vector<std::pair<std::string, Then>> pieces;
+  size_t sent = 0;
+  Latch cancelled;
+};
 
 class HttpLoopTest : public ::testing::Test {
  protected:
@@ -38,6 +53,9 @@ class HttpLoopTest : public ::testing::Test {
     routes.push_back({"GET", "/kept", [this](const HttpClient&, HttpRequest, HttpReply reply) {
                         kept_ = std::move(reply);
                       }});
+    routes.push_back({"GET", "/stream", [this](const HttpClient&, HttpRequest, HttpReply reply) {
+                        reply({.stream = stream_});
+                      }});
     server_ = *HttpLoop::Start(options_, std::move(routes));
   }
 
@@ -56,6 +74,7 @@ class HttpLoopTest : public ::testing::Test {
   static constexpr std::string_view kClose = "Connection: close\r\n";
   HttpOptions options_;
   HttpReply kept_;
+  const std::shared_ptr<ScriptedStream> stream_ = std::make_shared<ScriptedStream>();
   std::unique_ptr<Executor> worker_ = MakeThreadExecutor("worker", SystemClock());
   std::unique_ptr<HttpLoop> server_;
 };
@@ -65,7 +84,7 @@ TEST_F(HttpLoopTest, OneConnectionGetsItsAnswersInOrder) {
   RawClient client = Sending(Post("/echo/a", 1) + "1" + Post("/nothing", 0) + Post("/large", 0) +
                              Post("/echo/b", 1) + "2");
   EXPECT_THAT(client.ReadThrough(">"), EndsWith("</echo/a 1>"));
-  EXPECT_THAT(client.ReadThrough(".\n"), EndsWith("Use /echo/*, /large or /kept.\n"));
+  EXPECT_THAT(client.ReadThrough(".\n"), EndsWith("Use /echo/*, /large, /kept or /stream.\n"));
   EXPECT_THAT(client.ReadThrough(".\n"), HasSubstr("\r\nAllow: GET, HEAD\r\n"));
   EXPECT_THAT(client.ReadThrough(">"), EndsWith("</echo/b 2>"));
   ASSERT_TRUE(client.Send("GET /large HTTP/1.1\r\nHost: x\r\n\r\n" + Post("/echo/c", 0, kClose)));
@@ -73,6 +92,24 @@ TEST_F(HttpLoopTest, OneConnectionGetsItsAnswersInOrder) {
   EXPECT_GT(rest.size(), kLargeAnswerBytes);
   EXPECT_NE(rest.find("xendHTTP/1.1 200"), std::string::npos);
   EXPECT_TRUE(rest.ends_with("</echo/c >"));
+}
+
+TEST_F(HttpLoopTest, OnlyAWholeStreamGetsItsLastChunk) {
+  using enum HttpStream::Then;
+  stream_->pieces = {{"a", kMore}, {"", kMore}, {"0123456789", kEnd}, {"b", kBreak}, {"c", kEnd}};
+  Start();
+  const std::string request = "GET /stream HTTP/1.1\r\nHost: x\r\n\r\n";
+  EXPECT_THAT(Sending(request).ReadToEnd(),
+              EndsWith("\r\n\r\n1\r\na\r\na\r\n0123456789\r\n0\r\n\r\n"));
+  EXPECT_THAT(Sending(request).ReadToEnd(), EndsWith("\r\n\r\n1\r\nb\r\n"));
+  EXPECT_THAT(Sending("GET /stream HTTP/1.0\r\n\r\n").ReadToEnd(), EndsWith("utf-8\r\n\r\nc"));
+}
+
+TEST_F(HttpLoopTest, ASilentStreamEndsWhenItsClientLeaves) {
+  Start();
+  EXPECT_THAT(Sending("GET /stream HTTP/1.1\r\nHost: x\r\n\r\n").ReadThrough("\r\n\r\n"),
+              HasSubstr("Transfer-Encoding: chunked"));
+  EXPECT_TRUE(stream_->cancelled.WaitUntil(SystemClock().Now() + std::chrono::seconds(30)).ok());
 }
 
 TEST_F(HttpLoopTest, AsksOnlyForABodyThatItTakes) {
@@ -87,7 +124,7 @@ TEST_F(HttpLoopTest, AsksOnlyForABodyThatItTakes) {
 TEST_F(HttpLoopTest, AnUnreadBodyIsNotTakenForARequest) {
   Start();
   const std::string body = Post("/echo/hidden", 0);
-  EXPECT_THAT(Sending(Post("/nothing", body.size()) + body).ReadToEnd(), EndsWith("/kept.\n"));
+  EXPECT_THAT(Sending(Post("/nothing", body.size()) + body).ReadToEnd(), EndsWith("/stream.\n"));
 }
 
 TEST_F(HttpLoopTest, AllBodiesTogetherAreLimited) {

@@ -31,7 +31,9 @@ class FakeLogins final : public Authenticator {
     if (!expired && caller.principal != removed) return absl::OkStatus();
     return MakeError(Reason::kLoginExpired, "Log in again.");
   }
-  std::optional<Token> IssueToken(const Caller&) const override { return std::nullopt; }
+  std::optional<Token> IssueToken(const Caller&, std::optional<Duration>) const override {
+    return std::nullopt;
+  }
 
   int64_t lifetime_ms = 0;  // of the next logins; 0: endless
   std::string removed;      // a principal

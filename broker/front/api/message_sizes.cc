@@ -1,4 +1,4 @@
-#include "broker/front/grpc/message_sizes.h"
+#include "broker/front/api/message_sizes.h"
 
 #include <cstdint>
 #include <string>

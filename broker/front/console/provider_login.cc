@@ -1,0 +1,124 @@
+#include "broker/front/console/provider_login.h"
+
+#include <openssl/sha.h>
+
+#include <array>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "base/error.h"
+#include "base/text.h"
+#include "broker/front/console/answers.h"
+#include "broker/front/console/json_text.h"
+#include "broker/front/console/session.h"
+#include "broker/front/console/url_text.h"
+#include "broker/security/oidc_fetch.h"
+#include "broker/security/scram.h"
+
+namespace catamaran::broker {
+namespace {
+
+// STATE:VERIFIER:REDIRECT_URI, each encoded as in a URL.
+constexpr std::string_view kFlowCookie = "oidc";
+constexpr Duration kFlowLifetime = std::chrono::minutes(10);
+constexpr size_t kRedirectUriBytesMax = 1'000;
+
+std::string ChallengeOf(const std::string& verifier) {
+  std::array<unsigned char, SHA256_DIGEST_LENGTH> hash{};
+  SHA256(reinterpret_cast<const unsigned char*>(verifier.data()), verifier.size(), hash.data());
+  return absl::WebSafeBase64Escape({reinterpret_cast<const char*>(hash.data()), hash.size()});
+}
+
+absl::Status ProviderFailed(std::string_view why) {
+  return MakeError(Reason::kUnauthenticated,
+                   Cat("The login at the OIDC provider failed: ", why,
+                       ". Try again, or ask an administrator to check the keys console.oidc_*."));
+}
+
+absl::StatusOr<std::string> ProviderEndpoint(const Console& console, std::string_view name) {
+  const OidcOptions& oidc = console.options.oidc;
+  const absl::StatusOr<std::string> discovery =
+      FetchFromProvider(DiscoveryUrlOf(oidc.issuer), oidc.ca_file, console.stopping);
+  if (!discovery.ok()) return ProviderFailed(FromAbsl(discovery.status().message()));
+  const std::string url = JsonTextOf(*discovery, name);
+  if (JsonTextOf(*discovery, "issuer") == oidc.issuer && IsSafeProviderUrl(url)) return url;
+  return ProviderFailed(Cat("its discovery document has another issuer, or no safe ", name));
+}
+
+absl::Status BeginFlow(Exchange& exchange) {
+  const ConsoleOptions& options = exchange.console->options;
+  const std::string redirect = JsonTextOf(exchange.request.body, "redirect_uri");
+  const std::string_view origin = exchange.request.header("origin");
+  if (origin.empty() || !redirect.starts_with(Cat(origin, "/")) ||
+      redirect.size() > kRedirectUriBytesMax) {
+    return MakeError(Reason::kInvalidArgument,
+                     "\"redirect_uri\" must be the console's own address.");
+  }
+  CATAMARAN_ASSIGN_OR_RETURN(std::string url,
+                             ProviderEndpoint(*exchange.console, "authorization_endpoint"));
+  const std::string state = absl::WebSafeBase64Escape(SecureRandomBytes(16));
+  const std::string verifier = absl::WebSafeBase64Escape(SecureRandomBytes(32));
+  url +=
+      Cat(url.find('?') == std::string::npos ? "?" : "&",
+          "response_type=code&client_id=", UrlEncoded(options.oidc_client_id),
+          "&scope=", UrlEncoded(options.oidc_scopes), "&redirect_uri=", UrlEncoded(redirect),
+          "&state=", state, "&code_challenge_method=S256&code_challenge=", ChallengeOf(verifier));
+  std::string json = "{\"url\":";
+  AppendJsonString(&json, Shown(url));
+  HttpResponse response = JsonResponse(json + "}");
+  SetOwnCookie(exchange, kFlowCookie, Cat(state, ":", verifier, ":", UrlEncoded(redirect)),
+               kFlowLifetime, &response.headers);
+  exchange.reply(std::move(response));
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> TokenForCode(const Exchange& exchange, const std::string& code) {
+  const Console& console = *exchange.console;
+  const ConsoleOptions& options = console.options;
+  const std::vector<std::string_view> flow = Split(OwnCookie(exchange, kFlowCookie), ':');
+  if (flow.size() != 3 || flow[0].empty() ||
+      flow[0] != JsonTextOf(exchange.request.body, "state")) {
+    return MakeError(Reason::kUnauthenticated,
+                     "This browser didn't begin this login, or it took too long. Log in again.");
+  }
+  CATAMARAN_ASSIGN_OR_RETURN(const std::string url, ProviderEndpoint(console, "token_endpoint"));
+  const ProviderForm form = {
+      .fields = Cat(
+          "grant_type=authorization_code&code=", UrlEncoded(code),
+          "&code_verifier=", UrlEncoded(flow[1]), "&redirect_uri=", UrlEncoded(UrlDecoded(flow[2])),
+          options.oidc_secret.empty() ? "&client_id=" + UrlEncoded(options.oidc_client_id) : ""),
+      .user = UrlEncoded(options.oidc_client_id),
+      .password = UrlEncoded(options.oidc_secret)};
+  const absl::StatusOr<std::string> answer =
+      FetchFromProvider(url, options.oidc.ca_file, console.stopping, &form);
+  if (!answer.ok()) return ProviderFailed(FromAbsl(answer.status().message()));
+  // The audience of an ID token is the client.
+  const char* const kind =
+      options.oidc.audience == options.oidc_client_id ? "id_token" : "access_token";
+  const std::string token = JsonTextOf(*answer, kind);
+  if (token.empty()) return ProviderFailed(Cat("its answer has no ", kind));
+  return token;
+}
+
+}  // namespace
+
+void ServeProviderLogin(Exchange exchange) {
+  const ConsoleRef console = exchange.console;
+  if (console->options.oidc_client_id.empty()) {
+    return exchange.Fail(
+        MakeError(Reason::kNotSupported,
+                  "This broker offers no login by OIDC: console.oidc_client_id is empty."));
+  }
+  const std::string code = JsonTextOf(exchange.request.body, "code");
+  if (code.empty()) {
+    if (const absl::Status begun = BeginFlow(exchange); !begun.ok()) exchange.Fail(begun);
+    return;
+  }
+  const absl::StatusOr<std::string> token = TokenForCode(exchange, code);
+  if (!token.ok()) return exchange.Fail(token.status());
+  HttpHeaders headers;
+  SetOwnCookie(exchange, kFlowCookie, "", Duration(0), &headers);
+  LogInWithToken(std::move(exchange), *token, std::move(headers));
+}
+
+}  // namespace catamaran::broker

@@ -1,0 +1,39 @@
+// Records as JSON lines, with the fields of `catamaran consume --output json`. Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "base/batch/batch.h"
+#include "catamaran/v1/records.pb.h"
+
+namespace catamaran::broker {
+
+// Of all records of a request together.
+inline constexpr int64_t kPostedHeadersMax = 500'000;
+
+struct PostedRecord {
+  v1::Record record;
+  std::optional<int32_t> partition;
+};
+
+// Objects, one after another or in an array. At least one, and at most kRecordsPerRequestMax. A key
+// or value that is neither a string nor null is taken as it's written. kInvalidArgument,
+// kRequestTooLarge.
+absl::StatusOr<std::vector<PostedRecord>> ParseRecordLines(std::string_view text);
+
+struct RecordSource {
+  std::string_view topic;
+  PartitionIndex partition{0};
+  LeaderEpoch leader_epoch{0};
+};
+// Without a line break. A key or value of more than `cut` bytes is shortened, and its size is
+// added.
+void AppendRecordLine(std::string* out, const RecordSource& source, const Record& record,
+                      size_t cut);
+
+}  // namespace catamaran::broker

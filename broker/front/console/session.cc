@@ -1,0 +1,206 @@
+#include "broker/front/console/session.h"
+
+#include <array>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "base/error.h"
+#include "base/text.h"
+#include "broker/front/console/answers.h"
+#include "broker/front/console/json_text.h"
+#include "broker/front/console/url_text.h"
+#include "broker/security/authenticator.h"
+
+namespace catamaran::broker {
+namespace {
+
+// A browser keeps 4 KiB in a cookie, and a provider's token with many groups is longer.
+constexpr size_t kTokenCookieBytesMax = 3'800;
+constexpr std::array<std::string_view, 3> kTokenCookies = {"login", "login-2", "login-3"};
+constexpr size_t kHttpClientIdBytesMax = 255;
+
+// The names of the configuration, in the order of their enums.
+constexpr std::array kModeNames = {"off", "optional", "required"};
+constexpr std::array kLoginKindNames = {"certificate", "scram-sha-256", "scram-sha-512", "plain",
+                                        "oauthbearer"};
+
+// Also if a proxy has ended the browser's TLS.
+bool UsesHttps(const Exchange& exchange) {
+  return exchange.client.encrypted || exchange.request.header("origin").starts_with("https://");
+}
+
+Authenticator* AuthenticatorOf(const Exchange& exchange) {
+  const bool has_logins = exchange.console->options.listener.login != LoginMode::kOff;
+  return has_logins ? exchange.console->api->guards.authenticator : nullptr;
+}
+
+// Nobody else can read what goes over loopback.
+Arrival ArrivalOf(const Exchange& exchange) {
+  const HttpClient& client = exchange.client;
+  return {.listener = &exchange.console->options.listener,
+          .address = client.address,
+          .encrypted = client.encrypted || IsFromLoopback(client),
+          .certificate_subject = client.certificate.subject,
+          .certificate_expires = client.certificate.expires};
+}
+
+// As the header "authorization" would have it.
+std::string LoginOf(const Exchange& exchange) {
+  std::string login(exchange.request.header("authorization"));
+  if (!login.empty()) return login;
+  for (const std::string_view name : kTokenCookies) login += OwnCookie(exchange, name);
+  return login.empty() ? login : "Bearer " + login;
+}
+
+absl::StatusOr<Caller> CallerOfLogin(const Exchange& exchange, std::string_view login) {
+  Authenticator* const authenticator = AuthenticatorOf(exchange);
+  if (authenticator == nullptr) {
+    return MakeError(Reason::kNotSupported, "This broker has no logins: security.login is off.");
+  }
+  return authenticator->WithHeader(ArrivalOf(exchange), login);
+}
+
+// Without a token, it removes them.
+void SetTokenCookies(const Exchange& exchange, std::string_view token, Duration lifetime,
+                     HttpHeaders* headers) {
+  for (const std::string_view name : kTokenCookies) {
+    const std::string_view part = token.substr(0, kTokenCookieBytesMax);
+    token.remove_prefix(part.size());
+    if (part.empty() && OwnCookie(exchange, name).empty()) continue;
+    SetOwnCookie(exchange, name, part, part.empty() ? Duration(0) : lifetime, headers);
+  }
+}
+
+nlohmann::json DescribeListeners(const std::vector<ListenerOptions>& listeners) {
+  nlohmann::json list = nlohmann::json::array();
+  for (const ListenerOptions& listener : listeners) {
+    nlohmann::json& one = list.emplace_back();
+    one["name"] = listener.name;
+    one["protocol"] = listener.protocol == ListenerOptions::Protocol::kKafka ? "kafka" : "grpc";
+    one["address"] = listener.advertised;
+    one["tls"] = kModeNames[static_cast<size_t>(listener.tls)];
+    one["login"] = kModeNames[static_cast<size_t>(listener.login)];
+    one["mechanisms"] = nlohmann::json::array();
+    for (const Mechanism mechanism : listener.mechanisms) {
+      one["mechanisms"].push_back(kLoginKindNames[static_cast<size_t>(mechanism)]);
+    }
+  }
+  return list;
+}
+
+}  // namespace
+
+void SetOwnCookie(const Exchange& exchange, std::string_view name, std::string_view value,
+                  Duration lifetime, HttpHeaders* headers) {
+  const bool secure =
+      UsesHttps(exchange) ||
+      !CookieOf(exchange.request.header("cookie"), Cat("__Host-catamaran-", name)).empty();
+  headers->emplace_back("Set-Cookie", Cat(secure ? "__Host-" : "", "catamaran-", name, "=", value,
+                                          "; Path=/; HttpOnly; SameSite=Strict; Max-Age=",
+                                          std::chrono::ceil<std::chrono::seconds>(lifetime).count(),
+                                          secure ? "; Secure" : ""));
+}
+
+// Over TLS, only the name that neither another host nor a page without TLS can set.
+std::string_view OwnCookie(const Exchange& exchange, std::string_view name) {
+  const std::string_view cookies = exchange.request.header("cookie");
+  const std::string_view secure = CookieOf(cookies, Cat("__Host-catamaran-", name));
+  return !secure.empty() || UsesHttps(exchange) ? secure
+                                                : CookieOf(cookies, Cat("catamaran-", name));
+}
+
+absl::Status Identify(Exchange* exchange) {
+  Caller caller = {.address = exchange->client.address};
+  if (AuthenticatorOf(*exchange) != nullptr) {
+    CATAMARAN_ASSIGN_OR_RETURN(caller, CallerOfLogin(*exchange, LoginOf(*exchange)));
+  }
+  const std::string_view id = exchange->request.header("catamaran-client-id");
+  caller.client_id = id.empty() ? "http" : Shown(id.substr(0, kHttpClientIdBytesMax));
+  exchange->caller = std::move(caller);
+  return absl::OkStatus();
+}
+
+void ServeSession(Exchange exchange) {
+  const Console& console = *exchange.console;
+  const ListenerOptions& listener = console.options.listener;
+  const Authenticator* const authenticator = AuthenticatorOf(exchange);
+  HttpHeaders cookies;
+  absl::StatusOr<Caller> caller = Caller();
+  if (authenticator != nullptr) {
+    const std::string login = LoginOf(exchange);
+    if (!login.empty()) caller = CallerOfLogin(exchange, login);
+    if (!caller.ok() && !absl::IsUnauthenticated(caller.status()))
+      return exchange.Fail(caller.status());
+    if (!caller.ok()) SetTokenCookies(exchange, "", Duration(0), &cookies);
+    if (!caller.ok() || login.empty()) caller = authenticator->WithoutLogin(ArrivalOf(exchange));
+  }
+  exchange.caller = caller.value_or(Caller{.principal = ""});
+  const auto offers = [&](Mechanism mechanism) {
+    return authenticator != nullptr && listener.mechanisms.contains(mechanism) &&
+           ArrivalOf(exchange).encrypted;
+  };
+  nlohmann::json session;
+  session["principal"] = exchange.caller.principal;
+  session["groups"] = exchange.caller.groups;
+  session["expires_at_ms"] = exchange.caller.expires.value();
+  session["login"] = kModeNames[static_cast<size_t>(listener.login)];
+  session["password"] = offers(Mechanism::kPlain);
+  session["oidc"] = offers(Mechanism::kOAuthBearer) && !console.options.oidc_client_id.empty();
+  session["read_only"] = exchange.is_read_only();
+  session["broker_id"] = console.api->self.value();
+  session["version"] = caller.ok() ? console.api->version : "";
+  session["listeners"] =
+      caller.ok() ? DescribeListeners(console.options.client_listeners) : nlohmann::json::array();
+  HttpResponse response =
+      JsonResponse(session.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
+  response.headers.insert(response.headers.end(), cookies.begin(), cookies.end());
+  exchange.reply(std::move(response));
+}
+
+void ServeLogin(Exchange exchange) {
+  const std::string& body = exchange.request.body;
+  const std::string user = JsonTextOf(body, "user");
+  if (!IsJson(body) || user.empty() || user.find(':') != std::string::npos) {
+    return exchange.Fail(
+        MakeError(Reason::kInvalidArgument,
+                  R"(Send {"user": ..., "password": ...}. The name can't have a colon.)"));
+  }
+  const absl::StatusOr<Caller> caller = CallerOfLogin(
+      exchange, "Basic " + absl::Base64Escape(Cat(user, ":", JsonTextOf(body, "password"))));
+  if (!caller.ok()) return exchange.Fail(caller.status());
+  const Duration lifetime = exchange.console->options.login_lifetime;
+  const auto token = AuthenticatorOf(exchange)->IssueToken(*caller, lifetime);
+  if (!token.has_value()) {
+    return exchange.Fail(MakeError(Reason::kUnauthenticated, "The password has just changed."));
+  }
+  HttpResponse response = JsonResponse("{}");
+  SetTokenCookies(exchange, token->text, lifetime, &response.headers);
+  exchange.reply(std::move(response));
+}
+
+void LogInWithToken(Exchange exchange, const std::string& token, HttpHeaders headers) {
+  const absl::StatusOr<Caller> caller = CallerOfLogin(exchange, "Bearer " + token);
+  if (!caller.ok()) return exchange.Fail(caller.status());
+  if (token.size() > kTokenCookies.size() * kTokenCookieBytesMax) {
+    return exchange.Fail(MakeError(
+        Reason::kUnauthenticated, Cat("The provider's token has ", token.size(),
+                                      " bytes, too many for cookies. Have it name fewer groups.")));
+  }
+  const std::chrono::milliseconds left(caller->expires.value() -
+                                       exchange.console->api->clock->WallNow().value());
+  HttpResponse response = JsonResponse("{}");
+  response.headers.insert(response.headers.end(), headers.begin(), headers.end());
+  SetTokenCookies(exchange, token,
+                  std::min<std::chrono::milliseconds>(left, std::chrono::days(400)),
+                  &response.headers);
+  exchange.reply(std::move(response));
+}
+
+void ServeLogout(Exchange exchange) {
+  HttpResponse response = JsonResponse("{}");
+  SetTokenCookies(exchange, "", Duration(0), &response.headers);
+  exchange.reply(std::move(response));
+}
+
+}  // namespace catamaran::broker
