@@ -14,7 +14,7 @@ function Row({ record }: { record: StoredRecord }) {
       <tr onClick={open}>
         <td>
           {/* For the keyboard. Its click reaches the row. */}
-          <button type="button" aria-label={`Partition ${record.partition}, offset ${record.offset}`}>
+          <button type="button">
             <span class="muted">{record.partition} /</span> {record.offset}
           </button>
         </td>

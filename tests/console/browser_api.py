@@ -1,0 +1,57 @@
+"""Prepares a cluster for the browser through the console's port, which is quicker than the command line."""
+
+import base64
+import contextlib
+import http.client
+import json
+import pathlib
+import sys
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
+import brokers
+
+
+class Api:
+    def __init__(self, address: str, login: str = "") -> None:
+        """`login` is USER:PASSWORD."""
+        self.address = address
+        self.headers = {"Content-Type": "application/json"}
+        if login:
+            self.headers["Authorization"] = "Basic " + base64.b64encode(login.encode()).decode()
+
+    def post(self, path: str, body: object) -> Any:
+        """Repeats the request while a leader is missing."""
+        def attempt() -> list[Any]:
+            with contextlib.closing(http.client.HTTPConnection(self.address, timeout=brokers.WAIT_SECONDS_MAX)) as web:
+                web.request("POST", f"/api/{path}", json.dumps(body), self.headers)
+                response = web.getresponse()
+                answer = json.load(response)
+            assert response.status == 200 or answer["reason"] == "LEADER_UNKNOWN", f"{path}: {answer}"
+            return [answer] if response.status == 200 else []
+
+        return brokers.wait_for(path, attempt)[0]
+
+    def call(self, method: str, **fields: object) -> Any:
+        return self.post(f"catamaran.v1.{method}", fields)
+
+    def create_topic(self, name: str, records: Iterable[Mapping[str, object]] = (), partitions: int = 1,
+                     **fields: object) -> None:
+        self.call("TopicService/CreateTopic", name=name, partition_count=partitions, **fields)
+        if listed := list(records):
+            self.produce(name, *listed)
+
+    def produce(self, topic: str, *records: Mapping[str, object]) -> None:
+        self.post(f"topics/{topic}/records", records)
+
+    def commit(self, group: str, topic: str, *offsets: int) -> None:
+        """One offset for each partition."""
+        commits = [{"topic": topic, "partition": index, "offset": offset} for index, offset in enumerate(offsets)]
+        results = self.call("GroupService/CommitOffsets", group=group, offsets=commits)["results"]
+        assert not any("error" in result for result in results), results
+
+    def join(self, group: str, topic: str, member: str, **subscription: object) -> None:
+        """Adds a member that stays for half an hour without a heartbeat."""
+        self.call("GroupService/GroupHeartbeat", group=group, member_id=member,
+                  subscription={"topics": [topic], "session_timeout_ms": 1_800_000, **subscription})

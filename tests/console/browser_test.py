@@ -1,0 +1,357 @@
+#!/usr/bin/env python3
+"""The console in Chromium, on a cluster of three brokers without logins."""
+
+import functools
+import http.server
+import json
+import os
+import subprocess
+import threading
+import unittest
+import urllib.parse
+
+from browser import CONTROL, Tab, brokers
+from browser_api import Api
+from browser_devtools import FOREIGN_HOST, Chromium
+
+MARKUP = "<img src=x onerror=alert(1)>'\"$(exit 7)"
+KEY, VALUE = 2, 3  # columns of the records
+
+
+@functools.cache
+def chromium():
+    return unittest.enterModuleContext(Chromium())
+
+
+class ConsoleTest(unittest.TestCase):
+    """The tests of a class share a cluster. Each has its own tab, topics and groups."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cls.enterClassContext(brokers.Cluster(3, console=True, kafka=True))
+        cls.api = Api(cls.cluster.brokers[0].console)
+
+    def setUp(self):
+        self.tab = self.enterContext(Tab(chromium(), f"http://{self.api.address}"))
+
+    def run_shown_command(self, *more):
+        """Runs it in a shell, as it is shown."""
+        command = " ".join([self.tab.command(), *more])
+        environment = {**brokers.environment(), "PATH": f"{os.path.dirname(brokers.CATAMARAN)}:{os.environ['PATH']}"}
+        done = subprocess.run(["sh", "-c", command], env=environment, stdin=subprocess.DEVNULL, capture_output=True,
+                              text=True, timeout=brokers.WAIT_SECONDS_MAX, check=False)
+        self.assertEqual(done.returncode, 0, f"{command}\n{done.stderr}")
+        return done.stdout
+
+    def search(self, text, match="Text"):
+        self.tab.choose("Match", match)
+        self.tab.fill("Search", text)
+        self.tab.press("Enter")
+
+
+class Records(ConsoleTest):
+    def test_produces_and_shows_each_kind_of_data(self):
+        tab = self.tab
+        self.api.create_topic("kinds", [{"key": None, "value": ""}, {"key": "null", "value_base64": "AP8="}])
+        tab.open("topics/kinds")
+        tab.click("Produce")
+        tab.fill("Key", "large")
+        tab.fill("Value", '{"id": 12345678901234567890123, "id": 1.10, "none": []}')
+        tab.fill("Headers", "source=test\nflag")
+        self.run_shown_command()
+        tab.click("Produce")
+        tab.see("Stored in kinds-0 at offset 3.")
+        by_command, by_form = self.cluster.records("kinds")[2:]
+        for field in ("key", "value", "headers"):
+            self.assertEqual(by_command[field], by_form[field])
+
+        compact = '{"id":12345678901234567890123,"id":1.10,"none":[]}'
+        tab.see_column("Records", VALUE, [compact, compact, "hex 00 ff", "empty"])
+        self.assertEqual(tab.evaluate("[...document.querySelectorAll('td.key')].map((cell) => cell.children.length)"),
+                         [0, 0, 0, 1], "only the null key is a label")
+        tab.click("0 / 3")
+        tab.see('{\n  "id": 12345678901234567890123,\n  "id": 1.10,\n  "none": []\n}', "source")
+        self.assertEqual(json.loads(self.run_shown_command()), by_form)
+
+    def test_searches_and_continues(self):
+        tab = self.tab
+        self.api.create_topic("parts", partitions=3, records=(
+            {"key": f"k{n}", "value": {"n": n, "note": "a.b" if n == 7 else "axb"},
+             "headers": [{"key": "trace", "value": "needle" if n == 200 else "hay"}],
+             "timestamp_ms": 1_700_000_000_000 + n} for n in range(250)))
+        tab.open("topics/parts")
+        self.search("needle")
+        tab.see_column("Records", KEY, ["k200"])
+        tab.see("1 record found in 250")
+        self.search("a.b")
+        tab.see_column("Records", KEY, ["k7"])
+        tab.click("Command")
+        self.assertEqual(json.loads(self.run_shown_command())["key"], "k7")
+        tab.press("Escape")
+        self.search("^k1[01]$", "Regex")
+        tab.see_column("Records", KEY, ["k10", "k11"])
+        self.search("n=42", "JSON field")
+        tab.see_column("Records", KEY, ["k42"])
+        tab.call("Page.reload")
+        tab.see("1 record found in 250")
+        download = tab.evaluate("fetch(user.visible('a[download]')[0].href).then((answer) => answer.text())")
+        self.assertEqual(json.loads(download)["key"], "k42")
+
+        tab.open("topics/parts?from=start")
+        tab.see("100 records")
+        tab.click("Continue")
+        tab.see("200 records")
+        tab.click("Continue")
+        tab.see_column("Records", KEY, [f"k{n}" for n in range(250)])
+        tab.open("topics/parts?from=@1700000000248")
+        tab.see_column("Records", KEY, ["k248", "k249"])
+
+    def test_explains_an_invalid_search(self):
+        self.api.create_topic("invalid")
+        self.tab.expect_errors(r"/records\?.*regex=.* 400 ")
+        self.tab.open("topics/invalid")
+        self.search("(", "Regex")
+        self.tab.see("INVALID_ARGUMENT")
+
+    def test_follows_pauses_and_goes_back(self):
+        tab = self.tab
+        self.api.create_topic("live", ({"key": str(n)} for n in range(150)))
+        tab.open("topics/live")
+        tab.see("100 records")
+        self.api.produce("live", {"key": "150"})
+        tab.see_column("Records", KEY, [str(n) for n in range(150, 49, -1)])
+
+        tab.evaluate("user.hide(true)")
+        tab.wait_for("the end of all requests", lambda: tab.text() and not tab.running)
+        self.api.produce("live", {"key": "151"})
+        tab.evaluate("user.hide(false)")
+        tab.see("102 records")
+        tab.click("Show older records")
+        tab.see_column("Records", KEY, [str(n) for n in range(151, -1, -1)])
+        self.api.produce("live", {"key": "152"})
+        tab.click("Follow")
+        tab.see_column("Records", KEY, [str(n) for n in range(152, 52, -1)])
+
+    def test_shows_the_start_of_a_large_record(self):
+        self.api.create_topic("large", [{"value": json.dumps(list(range(100_000)))}])
+        self.tab.open("topics/large?record=0-0")
+        self.tab.see("of which the first 64 KiB are shown", "[\n  0,\n  1,")
+
+
+class Administration(ConsoleTest):
+    def test_changes_and_deletes_a_topic(self):
+        tab = self.tab
+        self.api.create_topic("cars")
+        tab.open("topics/cars/settings")
+        tab.click("Change retention.ms")
+        tab.fill("Value", "36h")
+        self.run_shown_command("--dry-run")
+        tab.click("Save")
+        tab.see("129600000", "1.5 d")
+        tab.click("Add partitions")
+        tab.fill("New number of partitions", "3")
+        self.run_shown_command("--dry-run")
+        tab.click("Add partitions")
+        tab.click("Partitions")
+        tab.see_column("Partitions", 0, ["cars-0", "cars-1", "cars-2"])
+        tab.click("Delete")
+        self.run_shown_command("--dry-run")
+        self.assertFalse(tab.evaluate("user.click('Delete topic')"))
+        tab.fill("Type cars to confirm", "cars")
+        tab.click("Delete topic")
+        tab.see("Deleted topic cars.")
+        self.assertNotIn("cars", self.cluster.run("topic", "list", "-o", "name").split())
+
+    def test_resets_a_group_after_a_preview(self):
+        tab = self.tab
+        self.api.create_topic("sales", ({"partition": n % 2, "key": n} for n in range(20)), partitions=2)
+        self.api.commit("billing", "sales", 10, 4)
+        tab.open("groups")
+        tab.click("billing")
+        tab.see("No member is assigned to the partition.")
+        tab.click("Reset offsets")
+        tab.see("reads 14 records again, and skips 0 records")
+        tab.choose("Resume at", "A shift by some records")
+        tab.fill("Shift", "-5")
+        tab.see_column("New offsets", 2, ["5", "0"])
+        self.run_shown_command("--dry-run")
+        tab.click("Reset offsets")
+        tab.see_column("Committed offsets", 1, ["5", "0"])
+
+        self.api.join("billing", "sales", "worker")
+        tab.click("Reset offsets")
+        tab.choose("Resume at", "The end")
+        tab.see("skips 15 records", "The group has 1 member.")
+        self.assertFalse(tab.evaluate("user.click('Reset offsets')"))
+        tab.click("Fence the members: they join again and resume at the new offsets")
+        tab.click("Reset offsets")
+        tab.see_column("Committed offsets", 1, ["10", "10"])
+
+    def test_drains_a_broker_and_rebalances(self):
+        tab = self.tab
+        self.api.create_topic("lopsided", partitions=6, assignments=[{"replicas": [1]}] * 6)
+        tab.open("brokers/1")
+        tab.see("Not now.", "lopsided-0")
+        tab.open("brokers")
+        tab.click("Rebalance")
+        tab.see("The plan copies")
+        self.run_shown_command("--dry-run")
+        tab.click("Start the moves")
+        tab.open("topics/lopsided/partitions")
+        tab.see("Broker 2", "Broker 3")
+        self.cluster.run("topic", "delete", "lopsided", "--yes")
+
+        tab.open("brokers/2")
+        tab.click("Drain")
+        self.run_shown_command("--dry-run")
+        tab.click("Drain")
+        tab.see("The broker is drained")
+        tab.click("Stop draining")
+        tab.click("Stop draining")
+        tab.see("Broker 2 is no longer draining.")
+
+    def test_works_by_keyboard(self):
+        tab = self.tab
+        self.api.create_topic("keys-1")
+        self.api.create_topic("keys-2", [{"value": "typed"}])
+        tab.open("topics")
+        tab.see("keys-2")
+        tab.press("k", CONTROL)
+        tab.fill("Topic, group or page", "keys-")
+        tab.wait_for("both topics", lambda: tab.evaluate("user.visible('a').length") == 2)
+        tab.press("ArrowDown")
+        tab.press("Enter")
+        tab.see("typed")
+        tab.wait_for("the record", lambda: tab.press("Tab") or tab.evaluate("document.activeElement.matches('td *')"))
+        tab.press("Enter")
+        tab.see("Leader epoch")
+        tab.press("Escape")
+        tab.see_no("Leader epoch")
+        self.assertTrue(tab.evaluate("document.activeElement.matches('td *')"), "the focus returns")
+
+    def test_markup_stays_text(self):
+        tab, api = self.tab, self.api
+        api.create_topic("markup", [{"key": MARKUP, "value": MARKUP, "headers": [{"key": MARKUP, "value": MARKUP}]},
+                                    {"value": {MARKUP: MARKUP}}])
+        api.join("readers", "markup", MARKUP, instance_id=MARKUP, rack=MARKUP)
+        api.call("TransactionService/Transact", writer=MARKUP, sequence=1, records=[{"topic": "markup", "record": {}}])
+        api.call("SecurityService/UpdateUser", name=MARKUP, add_groups=[MARKUP])
+        api.call("SecurityService/UpdateQuota", entity={"user": MARKUP, "client_id": MARKUP},
+                 set={"producer_byte_rate": 1000})
+        api.call("SecurityService/CreateAcls", acls=[{"principal": f"User:{MARKUP}", "name": MARKUP,
+                                                      "resource": "ACL_RESOURCE_GROUP",
+                                                      "operation": "ACL_OPERATION_READ"}])
+        quoted = urllib.parse.quote(MARKUP, safe="")
+        for place, times in [("topics/markup", 2), ("topics/markup?record=0-0", 6), ("groups/readers/members", 3),
+                             ("transactions?finished=1", 1), (f"topics/{quoted}", 1), ("security/users", 2),
+                             (f"transactions/{quoted}", 1), ("security/quotas", 2), ("security/acls", 2)]:
+            tab.open(place)
+            tab.wait_for(f"the markup in {place}", lambda times=times: tab.text().count(MARKUP) == times)
+            self.assertIsNone(tab.evaluate("document.querySelector('img')?.outerHTML"))
+
+        tab.click("Remove")
+        self.run_shown_command("--yes")
+        self.assertEqual(api.call("SecurityService/ListAcls")["acls"], [], "the shell gets the names unchanged")
+
+    def test_another_origin_changes_nothing(self):
+        class EmptyPage(http.server.BaseHTTPRequestHandler):
+            def do_GET(self):
+                self.wfile.write(b"HTTP/1.0 200 OK\r\nContent-Type: text/html\r\n\r\n<title>other</title>")
+
+        server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), EmptyPage))
+        threading.Thread(target=server.serve_forever).start()
+        self.addCleanup(server.shutdown)
+        method = "api/catamaran.v1.TopicService/CreateTopic"
+        rebound = f"http://{FOREIGN_HOST}:{self.api.address.split(':')[1]}"
+
+        for page, target in [(f"http://127.0.0.1:{server.server_port}", self.tab.origin), (rebound, rebound)]:
+            with Tab(chromium(), page) as tab:
+                tab.expect_errors("")
+                tab.call("Page.setBypassCSP", enabled=True)  # a foreign page has its own policy
+                tab.open("")
+                tab.wait_for(page, lambda tab=tab, page=page: tab.evaluate("location.origin") == page)
+                for options in ({"mode": "no-cors"}, {"headers": {"Content-Type": "application/json"}}):
+                    request = json.dumps({"method": "POST", "body": '{"name": "forged"}', **options})
+                    self.assertFalse(tab.evaluate(f"fetch('{target}/{method}', {request}).then((r) => r.ok, () => 0)"))
+        self.assertNotIn("forged", self.cluster.run("topic", "list"))
+
+
+class Appearance(ConsoleTest):
+    def test_every_page_is_accessible_and_fits_a_phone(self):
+        tab, api = self.tab, self.api
+        api.create_topic("cars", [{"key": "a", "value": {"n": 1, "ok": True, "s": "x"}}, {"value_base64": "AP8="}])
+        api.commit("billing", "cars", 1)
+        api.join("billing", "cars", "worker")
+        api.call("TransactionService/Transact", writer="import", sequence=1, records=[{"topic": "cars", "record": {}}])
+        for words in ("user create ada --no-password --group ops", "acl deny ada --producer-of cars",
+                      "quota set --for-user ada producer_byte_rate=1MB"):
+            self.cluster.run(*words.split())
+
+        def check(place):
+            tab.wait_until_loaded()
+            tab.use_system_theme("light")
+            self.assertEqual(tab.accessibility_problems(), [], place)
+            tab.use_system_theme("dark")
+            self.assertEqual(tab.accessibility_problems(only="color-contrast"), [], place)
+            tab.resize(375, 700)
+            tab.wait_for(f"{place} to fit", lambda: tab.evaluate("document.documentElement.scrollWidth") == 375)
+            tab.resize(1360, 850)
+
+        for place, text, *dialogs in [
+            ("overview", "billing"), ("topics", "Partitions", "Create topic"), ("topics/cars", "00 ff", "Produce"),
+            ("topics/cars?record=0-0", "Leader epoch"), ("topics/cars/partitions", "cars-0"),
+            ("topics/cars/settings?q=retention", "retention.ms"), ("groups", "Lag time"),
+            ("groups/billing", "Committed", "Reset offsets"), ("groups/billing/members", "Last heartbeat"),
+            ("transactions?finished=1", "import"), ("transactions/import", "Coordinator"),
+            ("brokers", "Free", "Rebalance"), ("brokers/1", "Can I restart"), ("security/users", "ada"),
+            ("security/acls", "deny", "Add ACL"), ("security/quotas", "KiB/s"),
+            ("security/check-access?user=ada&name=cars", "Denied"), ("settings?q=log", "log.level"),
+            ("connect", "bootstrap.servers"), ("nowhere", "no such page"),
+        ]:
+            tab.open(place)
+            tab.see(text)
+            check(place)
+            for button in dialogs:
+                tab.click(button)
+                check(f"{place}: {button}")
+                tab.press("Escape")
+
+
+class Lifetime(ConsoleTest):
+    def test_from_the_first_record_through_failures(self):
+        tab = self.tab
+        own, second, third = self.cluster.brokers
+        tab.open("")
+        tab.see("The cluster is healthy")
+        tab.click("Create your first topic")
+        self.run_shown_command("--dry-run")
+        tab.click("Create")
+        tab.see("Waiting for the first record")
+        self.run_shown_command()
+        tab.click("curl")
+        self.run_shown_command()
+        tab.see_column("Records", VALUE, ["Hello, Catamaran"] * 2)
+
+        tab.expect_errors(r"/api/.* (503|504) ")  # while leaders are elected
+        third.kill()
+        tab.click("Overview")
+        tab.see("The cluster is degraded", "Broker 3 is fenced", "Next step:")
+        second.kill()
+        tab.see("The quorum has no leader. An election needs 2 of 3 voters")
+        second.spawn()
+        third.spawn()
+        tab.see("The cluster is healthy", "Running: 3 of 3 brokers.")
+
+        tab.open("topics/hello")
+        tab.see("2 records")
+        tab.expect_errors(r"/api/.*net::ERR_")
+        own.kill()
+        tab.see("doesn't answer")
+        self.cluster.run("produce", "hello", "--value", "meanwhile")
+        own.spawn()
+        tab.see_column("Records", VALUE, ["meanwhile", "Hello, Catamaran", "Hello, Catamaran"])
+        tab.see_no("doesn't answer")
+
+
+if __name__ == "__main__":
+    brokers.main()
