@@ -3,19 +3,24 @@
 
   browser_load.py [--build build/release] [--tabs 20] [--rounds 5]
 
-Browsers usually run on other machines than brokers. Here, Chromium gets only the processor time that the others leave.
+Browsers usually run on other machines than brokers. So the tabs' requests are recorded, and replayed without
+Chromium.
 """
 
 import argparse
+import concurrent.futures
 import contextlib
-import os
+import http.client
 import pathlib
 import statistics
 import subprocess
 import sys
+import threading
 import time
+import urllib.parse
 import urllib.request
 from collections.abc import Callable
+from typing import Any
 
 from browser import Tab
 from browser_api import Api
@@ -26,6 +31,8 @@ import brokers
 
 SEARCHED_RECORDS = {100: 3_000_000, 1024: 500_000}  # by the size of a value
 PAGES = ["overview", "topics", "topics/live", "groups", "brokers"]
+
+Request = tuple[float, str, str, str | None]  # seconds, method, URL, body
 
 
 def seconds_of(work: Callable[[], object]) -> float:
@@ -53,34 +60,61 @@ def measure_search(cluster: brokers.Cluster, api: Api, size: int, rounds: int) -
     cluster.run("topic", "delete", topic, "--yes")
 
 
-def yield_processor(process: int) -> None:
-    for thread in pathlib.Path(f"/proc/{process}/task").iterdir():
-        with contextlib.suppress(ProcessLookupError, FileNotFoundError):
-            os.sched_setscheduler(int(thread.name), os.SCHED_IDLE, os.sched_param(0))
+class RecordingTab(Tab):
+    def __init__(self, chromium: Chromium, origin: str) -> None:
+        self.requests: list[Request] = []
+        super().__init__(chromium, origin)
+
+    def _on_event(self, name: str, event: Any) -> None:
+        super()._on_event(name, event)
+        if name == "Network.requestWillBeSent" and "/api/" in (request := event["request"])["url"]:
+            self.requests.append((event["timestamp"], request["method"], request["url"], request.get("postData")))
 
 
-def measure_tabs(cluster: brokers.Cluster, api: Api, count: int, rounds: int) -> None:
-    api.create_topic("live", [{}], partitions=6)
-    api.commit("readers", "live", 0)
+def record_tabs(cluster: brokers.Cluster, count: int, work: Callable[[], object]) -> list[list[Request]]:
+    """What each tab asks for during `work`."""
     with Chromium() as chromium, contextlib.ExitStack() as stack:
-        tabs = [stack.enter_context(Tab(chromium, f"http://{cluster.brokers[number % 3].console}"))
+        tabs = [stack.enter_context(RecordingTab(chromium, f"http://{cluster.brokers[number % 3].console}"))
                 for number in range(count)]
         for number, tab in enumerate(tabs):
             tab.open(PAGES[number % len(PAGES)])
             tab.wait_until_loaded()
-            tab.call("Network.disable")
-        for process in chromium.call("SystemInfo.getProcessInfo")["processInfo"]:
-            yield_processor(process["id"])
+        start = time.monotonic()
+        work()
+        tabs[0].text()  # receives the events
+        return [[(each[0] - start, *each[1:]) for each in tab.requests if each[0] > start] for tab in tabs]
 
-        def median_ms(hidden: str) -> float:
-            for tab in tabs:
-                tab.evaluate(f"user.hide({hidden})")
+
+def replay(requests: list[Request], stop: threading.Event) -> None:
+    start = time.monotonic()
+    with contextlib.closing(http.client.HTTPConnection(urllib.parse.urlsplit(requests[0][2]).netloc)) as web:
+        for at, method, url, body in requests:
+            if stop.wait(start + at - time.monotonic()):
+                return
+            web.request(method, url[url.index("/api/"):], body and body.encode(), {"Content-Type": "application/json"})
+            with web.getresponse() as response:
+                assert response.read() and response.status == 200, url
+
+
+def measure_tabs(cluster: brokers.Cluster, api: Api, count: int, rounds: int) -> None:
+    api.create_topic("live", [{"value": 1}], partitions=6)
+    api.commit("readers", "live", 0)
+
+    def median_ms(tabs: list[list[Request]]) -> float:
+        stop = threading.Event()
+        with concurrent.futures.ThreadPoolExecutor(count) as pool:
+            replays = [pool.submit(replay, requests, stop) for requests in tabs]
             result = cluster.ask("bench", "produce", "live", "--rate", 2000, "--records", 12_000, "--size", 1024)
-            return float(result["latency_ms"]["p50"])
+            stop.set()
+        for each in replays:
+            each.result()
+        return float(result["latency_ms"]["p50"])
 
-        medians = [(median_ms("true"), median_ms("false")) for _ in range(rounds)]
+    tabs = record_tabs(cluster, count, lambda: median_ms([]))
+    medians = [(median_ms([]), median_ms(tabs)) for _ in range(rounds)]
     alone, watched = (statistics.median(column) for column in zip(*medians, strict=True))
-    print(f"producer's median: {alone:.2f} ms, with {count} tabs {watched:.2f} ms: {watched / alone:.2f}; {medians}")
+    print(f"producer's median: {alone:.2f} ms, with {sum(map(len, tabs))} requests of {count} tabs {watched:.2f} ms: "
+          f"{watched / alone:.2f}; {medians}")
 
 
 def main() -> None:

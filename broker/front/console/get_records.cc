@@ -1,5 +1,6 @@
 #include "broker/front/console/get_records.h"
 
+#include <algorithm>
 #include <deque>
 #include <memory>
 #include <numeric>
@@ -83,7 +84,7 @@ class RecordStream final : public HttpStream, public std::enable_shared_from_thi
   absl::StatusOr<std::vector<int32_t>> PartitionsOf(const CatalogTopic& topic) const {
     const auto count = static_cast<int32_t>(topic.topic->partitions.size());
     std::vector<int32_t> chosen = scan_.query().partitions;
-    if (!chosen.empty() && chosen.back() >= count) {
+    if (!chosen.empty() && *std::max_element(chosen.begin(), chosen.end()) >= count) {
       return MakeError(
           Reason::kUnknownPartition,
           Cat("Topic '", topic.topic->name, "' has the partitions 0 to ", count - 1, "."));

@@ -43,9 +43,9 @@ bool ReadQueryPartitions(std::string_view text, std::vector<int32_t>* partitions
     for (int64_t partition = first; partition <= last; ++partition) {
       if (!chosen.insert(static_cast<int32_t>(partition)).second) return false;
       if (std::ssize(chosen) > kPartitionsPerRequestMax) return false;
+      partitions->push_back(static_cast<int32_t>(partition));
     }
   }
-  partitions->assign(chosen.begin(), chosen.end());
   return true;
 }
 
@@ -69,7 +69,7 @@ bool ReadQueryPoint(std::string_view text, TimestampMs now, QueryPoint* point) {
   } else if (text.starts_with('-')) {
     *point = {kLast, {ParseNumber<int64_t>(text.substr(1)).value_or(-1)}};
   } else {
-    *point = {kOffsets};
+    *point = {text.find(',') == std::string_view::npos ? kOffset : kOffsets};
     for (const std::string_view offset : Split(text, ',')) {
       point->values.push_back(ParseNumber<int64_t>(offset).value_or(-1));
     }
@@ -98,6 +98,11 @@ bool ReadQueryPlaces(std::string_view text, QueryFilter* filter) {
 bool ReadQueryWhere(std::string_view text, QueryFilter* filter) {
   const size_t equals = text.find('=');
   if (equals == std::string_view::npos) return false;
+  // Other comparisons and JSONPath would find nothing.
+  if (text.find_first_of("<>!~[") < equals || text.substr(equals).starts_with("==") ||
+      text.starts_with("$.")) {
+    return false;
+  }
   for (const std::string_view part : Split(StripSpaces(text.substr(0, equals)), '.')) {
     if (part.empty()) return false;
     filter->path.emplace_back(part);
@@ -135,7 +140,8 @@ std::string ReadQueryParameter(const std::string& name, const std::string& text,
   }
   if (name == "in") return unless(ReadQueryPlaces(text, &filter), "Use some of key,value,headers");
   if (name == "where") {
-    return unless(ReadQueryWhere(text, &filter), "Use PATH=VALUE, such as order.items.0.id=17");
+    return unless(ReadQueryWhere(text, &filter),
+                  "Use PATH=VALUE, such as order.items.0.id=17. There is no other comparison");
   }
   if (name == "key") {
     filter.key = text;
@@ -200,6 +206,9 @@ absl::StatusOr<RecordQuery> ParseRecordQuery(const HttpRequest& request, Timesta
         Reason::kInvalidArgument,
         Cat("`", shown, "=", Shown(text.substr(0, 100)), "` isn't valid. ", advice, "."),
         {{"field", shown}});
+  }
+  if (!request.header("last-event-id").empty() && query.from.kind == QueryPoint::Kind::kOffset) {
+    query.from.kind = QueryPoint::Kind::kOffsets;  // the topic might have more partitions by now
   }
   const auto refuse = [](const char* why) { return MakeError(Reason::kInvalidArgument, why); };
   const bool has_events = query.format == RecordQuery::Format::kEvents;

@@ -22,10 +22,10 @@ inline constexpr int64_t kNoQueryLimit = std::numeric_limits<int64_t>::max();
 
 // Where a read begins or ends.
 struct QueryPoint {
-  enum class Kind : uint8_t { kStart, kEnd, kLast, kTime, kOffsets };
+  enum class Kind : uint8_t { kStart, kEnd, kLast, kTime, kOffset, kOffsets };
   Kind kind = Kind::kStart;
-  // kLast: how many offsets. kTime: milliseconds since 1970. kOffsets: one for all partitions, or
-  // one for each.
+  // kLast: how many offsets. kTime: milliseconds since 1970. kOffset: one for all partitions.
+  // kOffsets: one for each.
   std::vector<int64_t> values;
 };
 
@@ -48,7 +48,8 @@ struct QueryFilter {
 struct RecordQuery {
   enum class Format : uint8_t { kJson, kValue, kRaw, kEvents };
 
-  std::vector<int32_t> partitions;  // sorted, at most kPartitionsPerRequestMax. Empty: all
+  std::vector<int32_t>
+      partitions;  // in the order given, at most kPartitionsPerRequestMax. Empty: all
   QueryPoint from;
   QueryPoint until = {QueryPoint::Kind::kEnd};
   bool follow = false;

@@ -22,9 +22,8 @@ constexpr int64_t kScanWalkBytesMax = 4 << 20;
 constexpr Duration kScanTurnTime = std::chrono::milliseconds(50);
 constexpr Duration kProgressInterval = std::chrono::milliseconds(200);
 
-// `otherwise` is for a partition that was added after a list of offsets was made.
 int64_t OffsetOfPoint(const QueryPoint& point, size_t index, const ScanBounds& bounds,
-                      int64_t by_time, int64_t otherwise) {
+                      int64_t by_time) {
   switch (point.kind) {
     case QueryPoint::Kind::kStart:
       return bounds.log_start;
@@ -35,11 +34,12 @@ int64_t OffsetOfPoint(const QueryPoint& point, size_t index, const ScanBounds& b
     case QueryPoint::Kind::kTime:
       return by_time < 0 ? bounds.log_end
                          : std::min(std::max(by_time, bounds.log_start), bounds.log_end);
+    case QueryPoint::Kind::kOffset:
+      return point.values[0];
     case QueryPoint::Kind::kOffsets:
-      if (point.values.size() == 1) return point.values[0];
-      return index < point.values.size() ? point.values[index] : otherwise;
+      return index < point.values.size() ? point.values[index] : bounds.log_start;
   }
-  return otherwise;
+  return bounds.log_start;
 }
 
 int64_t DividedUp(int64_t amount, int64_t parts) { return amount / parts + (amount % parts != 0); }
@@ -47,16 +47,21 @@ int64_t DividedUp(int64_t amount, int64_t parts) { return amount / parts + (amou
 }  // namespace
 
 absl::Status RecordScan::Begin(const std::vector<ScanBounds>& all) {
-  if (std::max(query_.from.values.size(), query_.until.values.size()) > all.size()) {
+  const auto is_short = [&all](const QueryPoint& point) {
+    return point.kind == QueryPoint::Kind::kOffsets && point.values.size() < all.size();
+  };
+  // A read of a whole topic can continue after the topic has got more partitions.
+  if (std::max(query_.from.values.size(), query_.until.values.size()) > all.size() ||
+      is_short(query_.until) || (is_short(query_.from) && !query_.partitions.empty())) {
     return MakeError(Reason::kInvalidArgument,
-                     Cat("`from` or `until` has more offsets than the ", all.size(),
+                     Cat("`from` or `until` doesn't have as many offsets as the ", all.size(),
                          " partitions that are read. Give one offset for each, in their order."));
   }
   std::string ranges;
   for (const ScanBounds& bounds : all) {
     const auto [partition, start, end, at_from, at_until] = bounds;
     const size_t index = cursors_.size();
-    const int64_t from = OffsetOfPoint(query_.from, index, bounds, at_from, start);
+    const int64_t from = OffsetOfPoint(query_.from, index, bounds, at_from);
     if (!has_events() && (from < start || from > end)) {
       return MakeError(
           Reason::kOffsetOutOfRange,
@@ -65,7 +70,7 @@ absl::Status RecordScan::Begin(const std::vector<ScanBounds>& all) {
           {{"log_start", Cat(start)}, {"log_end", Cat(end)}});
     }
     Cursor& cursor = cursors_.emplace_back(Cursor{partition, std::min(from, end)});
-    cursor.until = std::min(OffsetOfPoint(query_.until, index, bounds, at_until, 0), end);
+    cursor.until = std::min(OffsetOfPoint(query_.until, index, bounds, at_until), end);
     SkipTo(start, &cursor);
     cursor.until = std::max(cursor.until, cursor.next);
     absl::StrAppend(&ranges, index == 0 ? "" : ",", "{\"partition\":", partition,

@@ -43,6 +43,11 @@ interface ChartProps {
   isBytes?: boolean;
 }
 
+function spanOf(times: ArrayLike<number>): [number, number] {
+  const last = times[times.length - 1] ?? Date.now();
+  return [Math.min(times[0] ?? last, last - SPAN_MIN_MS), last];
+}
+
 function optionsFor(host: HTMLElement, { lines, format, isBytes }: ChartProps): uPlot.Options {
   // A canvas needs plain colors, and only an element can resolve those of the theme.
   const color = (name: string) => {
@@ -63,7 +68,7 @@ function optionsFor(host: HTMLElement, { lines, format, isBytes }: ChartProps): 
     ms: 1,
     series: [{}, ...series],
     scales: {
-      x: { range: (_, first, last) => [Math.min(first, last - SPAN_MIN_MS), last] },
+      x: { range: ({ data }) => spanOf(data[0] ?? []) },
       y: { range: (_, __, highest) => [0, Math.max(highest * 1.15, 2)] },
     },
     axes: [

@@ -51,7 +51,7 @@ export function ConnectPage() {
     <Page title="Connect">
       <p class="muted">
         One address is enough: a client learns the others from the cluster. The examples use the topic{" "}
-        <code>hello</code>.
+        <code>hello</code>, so create it first.
       </p>
       {session.listeners.map((listener) => (
         <ListenerCard key={`${listener.protocol}/${listener.name}`} listener={listener} brokers={brokers} />

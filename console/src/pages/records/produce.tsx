@@ -15,8 +15,8 @@ function parseHeaders(text: string): Header[] {
     .split("\n")
     .filter((line) => line.trim())
     .map((line) => {
-      const [key = "", ...value] = line.split("=");
-      return { key, value: value.length > 0 ? value.join("=") : null };
+      const [, key = line, value = null] = /^(.*?)(?:=|: )(.*)$/.exec(line) ?? [];
+      return { key, value };
     });
 }
 

@@ -40,6 +40,7 @@ function Export({ topic, query, isLive, ranges }: { topic: Topic; query: Query; 
   // Only a stream of events accepts an offset that is outside of some partitions.
   const offsets = /^\d+$/.test(from) ? ranges?.map((range) => range.from).join() : undefined;
   const params = { ...selectionOf(query, topic.partitions.length), from: offsets ?? from };
+  const download = recordsPath(topic.name, { ...params, from: query.from ? params.from : "", download: "true" });
   return (
     <>
       <DialogButton kind="quiet" icon="terminal" text="Command">
@@ -52,7 +53,7 @@ function Export({ topic, query, isLive, ranges }: { topic: Topic; query: Query; 
           </div>
         </Dialog>
       </DialogButton>
-      <a class="button quiet" href={recordsPath(topic.name, { ...params, download: "true" })} download>
+      <a class="button quiet" href={download} download>
         <Icon name="download" />
         Download
       </a>
@@ -85,7 +86,11 @@ export function Records({ topic, canProduce }: { topic: Topic; canProduce: boole
   const nothing =
     query.q || query.from || hasMore ? (
       <Empty icon="search" title={hasMore ? "No records so far" : "No records found"}>
-        <p>{hasMore ? "Only a part of the topic was read." : "Try another search, partition or start."}</p>
+        <p>
+          {hasMore
+            ? "Only a part of the topic was read."
+            : "A search minds the case. Try another one, or another partition or start."}
+        </p>
       </Empty>
     ) : (
       <Empty icon="topics" title={isLive ? "Waiting for the first record" : "No records yet"}>

@@ -179,5 +179,20 @@ TEST_F(RecordScanTest, JsonLinesSkipNothing) {
   EXPECT_EQ(ReasonOf(late.Begin({{0, 5, 9}})), Reason::kOffsetOutOfRange);
 }
 
+TEST_F(RecordScanTest, AListOfOffsetsIsShortOnlyForNewPartitions) {
+  const auto first_offsets = [](const HttpRequest& request) {
+    RecordScan scan("t", *ParseRecordQuery(request, TimestampMs(1)), &SystemClock());
+    std::string offsets;
+    if (!scan.Begin({{0, 0, 9}, {1, 0, 9}, {2, 0, 9}}).ok()) return offsets;
+    for (const RecordScan::Read& read : scan.NextReads(3)) offsets += Cat(read.offset.value());
+    return offsets;
+  };
+  EXPECT_EQ(first_offsets({.query = "from=3"}), "333");
+  EXPECT_EQ(first_offsets({.query = "from=3,4"}), "340");
+  EXPECT_EQ(first_offsets({.headers = {{"last-event-id", "3"}}}), "300");
+  EXPECT_EQ(first_offsets({.query = "from=3,4&partition=0-2"}), "");
+  EXPECT_EQ(first_offsets({.query = "until=3,4"}), "");
+}
+
 }  // namespace
 }  // namespace catamaran::broker

@@ -61,17 +61,24 @@ absl::StatusOr<RecordQuery> QueryOfText(const std::string& text) {
 }
 
 TEST(RecordQueryTest, ReadsTimesAndRanges) {
-  EXPECT_THAT(QueryOfText("partition=7,0-2")->partitions, ElementsAre(0, 1, 2, 7));
+  EXPECT_THAT(QueryOfText("partition=7,0-2")->partitions, ElementsAre(7, 0, 1, 2));
   EXPECT_THAT(QueryOfText("from=@-1h")->from.values, ElementsAre(6'400'000));
   EXPECT_THAT(QueryOfText("until=@1970-01-01T01:00:05+01:00")->until.values, ElementsAre(5'000));
 }
 
 TEST(RecordQueryTest, NothingIsIgnored) {
-  for (const char* text :
-       {"form=start", "limit=0", "limit=1&limit=2", "from=", "from=1,x", "from=@then",
-        "partition=2-1", "partition=0-1000", "partition=1,1", "follow=yes", "follow&until=5",
-        "regex=(", "in=keys", "regex=(.{99}){9}\\pL{9}", "where=a", "where=a..b=1", "format=xml",
-        "newest=5", "format=raw&cut=5"}) {
+  for (const char* text : {"form=start",      "limit=0",
+                           "limit=1&limit=2", "from=",
+                           "from=1,x",        "from=@then",
+                           "partition=2-1",   "partition=0-1000",
+                           "partition=1,1",   "follow=yes",
+                           "follow&until=5",  "regex=(",
+                           "in=keys",         "regex=(.{99}){9}\\pL{9}",
+                           "where=a",         "where=a..b=1",
+                           "format=xml",      "where=a>=1",
+                           "where=a==1",      "where=a!=1",
+                           "where=$.a=1",     "newest=5",
+                           "format=raw&cut=5"}) {
     EXPECT_EQ(ReasonOf(QueryOfText(text).status()), Reason::kInvalidArgument) << text;
   }
 }
