@@ -38,7 +38,7 @@ def axe_source() -> str:
     return (ROOT / "build/tools/typescript/node_modules/axe-core/axe.min.js").read_text(encoding="utf-8")
 
 
-class Tab(contextlib.AbstractContextManager["Tab"]):
+class Tab:
     """Has its own cookies and storage."""
 
     def __init__(self, chromium: Chromium, origin: str) -> None:
