@@ -13,7 +13,7 @@ readonly INSTALL_ATTEMPTS=3
 
 readonly BUILD_PACKAGES=(
   ca-certificates ccache cmake dpkg-dev esbuild g++ help2man mold ninja-build pkg-config python3
-  libabsl-dev libgrpc++-dev libprotobuf-dev libre2-dev protobuf-compiler protobuf-compiler-grpc
+  libabsl-dev libgrpc++-dev libprotobuf-dev libprotoc-dev libre2-dev protobuf-compiler protobuf-compiler-grpc
   libbz2-dev liblz4-dev libsnappy-dev libzstd-dev zlib1g-dev
   libcli11-dev libfmt-dev libspdlog-dev libtomlplusplus-dev nlohmann-json3-dev
   libboost1.81-dev libcjose-dev libcurl4-openssl-dev libjansson-dev

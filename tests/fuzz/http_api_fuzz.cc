@@ -10,7 +10,6 @@
 #include "base/text.h"
 #include "base/utf8.h"
 #include "broker/front/console/answers.h"
-#include "broker/front/console/json_text.h"
 #include "broker/front/console/origins.h"
 #include "broker/front/console/record_lines.h"
 #include "broker/front/console/record_query.h"
@@ -19,6 +18,7 @@
 #include "catamaran/v1/producer_service.pb.h"
 #include "catamaran/v1/security_service.pb.h"
 #include "catamaran/v1/topic_service.pb.h"
+#include "schema/json_text.h"
 
 namespace catamaran::broker {
 namespace {

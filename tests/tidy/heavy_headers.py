@@ -30,7 +30,8 @@ HEAVY = {
     r"rocksdb/.*": ["raft/store/rocks_latched_files.h"],
     r"CLI/.*": ["client/cli/command/command_tree.h"],
     r"toml\+\+/.*": ["base/toml.h"],
-    r"(nlohmann|spdlog|fmt|re2)/.*|regex|iostream": [],
+    r"nlohmann/.*": ["schema/json_tree.h"],
+    r"(spdlog|fmt|re2)/.*|regex|iostream": [],
 }
 
 

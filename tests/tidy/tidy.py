@@ -24,6 +24,7 @@ GROUPS = [f"broker/coordinator{part}" for part in ("", "/group", "/rules", "/tra
 ARROWS = {
     "base": [],
     "base/batch": ["base"],
+    "schema": ["base"],
     "raft/core": ["base"],
     "raft/store": ["raft/core", "base"],
     "raft/driver": ["raft/core", "raft/store", "base"],
@@ -70,7 +71,7 @@ ARROWS = {
     "broker/front/http": ["broker/metrics", "broker/runtime", "broker/security", *BASE],
     "broker/front/console": [
         "broker/front", "broker/front/api", "broker/front/http", "broker/methods", "broker/runtime", "broker/security",
-        "broker/service", "storage", "proto", *BASE
+        "broker/service", "schema", "storage", "proto", *BASE
     ],
     "broker/node": ["broker/front/api", "broker/service", *REPLICA, *GROUPS, *METADATA, "storage", *BASE],
     "broker/observe": [
@@ -88,7 +89,7 @@ ARROWS = {
     "client/core": ["client", "client/member", *BASE],
     "client/rpc": ["client", "client/core", "client/member", "proto", *BASE],
     "client/driver": ["client", "client/core", "client/member", "client/rpc", "proto", *BASE],
-    "client/cli": ["client", "client/core", "client/driver", "client/rpc", "proto", *BASE],
+    "client/cli": ["client", "client/core", "client/driver", "client/rpc", "schema", "proto", *BASE],
     "client/examples": ["client", "client/core", "proto", *BASE],
     "tests": ["*"],
 }
@@ -101,7 +102,7 @@ LIBRARIES = [
     (r"spdlog/|fmt/", ["broker/runtime"]),
     (r"toml\+\+/|toml\.hpp", ["base"]),
     (r"CLI/", ["broker", "client/cli", "client/examples"]),
-    (r"nlohmann/", ["broker", "broker/front/console", "broker/security", "client/cli", "client/examples"]),
+    (r"nlohmann/", ["broker", "broker/front/console", "broker/security", "client/cli", "client/examples", "schema"]),
     (r"grpcpp/|grpc\+\+/|grpc/", [
         "broker", "broker/front/grpc", "broker/runtime", "client/rpc", "client/driver", "client/cli",
         "client/examples"

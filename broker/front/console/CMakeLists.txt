@@ -1,7 +1,7 @@
 catamaran_library(
   NAME catamaran_console
-  SOURCES json_text.cc record_lines.cc record_query.cc record_scan.cc
+  SOURCES record_lines.cc record_query.cc record_scan.cc
   COLD answers.cc exchange.cc gateway.cc get_records.cc origins.cc post_records.cc provider_login.cc server.cc session.cc
        url_text.cc watch_events.cc
-  DEPS catamaran_broker_http catamaran_broker_node catamaran_console_assets
+  DEPS catamaran_schema catamaran_broker_http catamaran_broker_node catamaran_console_assets
   GRPC)

@@ -5,9 +5,9 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/front/api/api_error.h"
-#include "broker/front/console/json_text.h"
 #include "google/protobuf/util/json_util.h"
 #include "google/protobuf/util/type_resolver_util.h"
+#include "schema/json_text.h"
 
 namespace catamaran::broker {
 namespace {

@@ -9,11 +9,11 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/front/console/answers.h"
-#include "broker/front/console/json_text.h"
 #include "broker/front/console/session.h"
 #include "broker/front/console/url_text.h"
 #include "broker/security/oidc_fetch.h"
 #include "broker/security/scram.h"
+#include "schema/json_text.h"
 
 namespace catamaran::broker {
 namespace {

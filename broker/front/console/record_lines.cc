@@ -7,8 +7,8 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "base/utf8.h"
-#include "broker/front/console/json_text.h"
 #include "broker/service/limits.h"
+#include "schema/json_text.h"
 
 namespace catamaran::broker {
 namespace {

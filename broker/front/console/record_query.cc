@@ -12,9 +12,9 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/front/console/answers.h"
-#include "broker/front/console/json_text.h"
 #include "broker/front/console/url_text.h"
 #include "broker/service/limits.h"
+#include "schema/json_text.h"
 
 namespace catamaran::broker {
 namespace {

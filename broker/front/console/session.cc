@@ -8,9 +8,9 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/front/console/answers.h"
-#include "broker/front/console/json_text.h"
 #include "broker/front/console/url_text.h"
 #include "broker/security/authenticator.h"
+#include "schema/json_text.h"
 
 namespace catamaran::broker {
 namespace {

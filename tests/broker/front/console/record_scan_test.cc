@@ -8,9 +8,9 @@
 #include "base/error.h"
 #include "base/random.h"
 #include "base/text.h"
-#include "broker/front/console/json_text.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "schema/json_text.h"
 
 namespace catamaran::broker {
 namespace {

@@ -1,9 +1,9 @@
-#include "broker/front/console/json_text.h"
+#include "schema/json_text.h"
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-namespace catamaran::broker {
+namespace catamaran {
 namespace {
 
 constexpr std::string_view kJsonSpaces = " \t\r\n";
@@ -108,4 +108,4 @@ std::string JsonTextOf(std::string_view object, std::string_view name) {
   return JsonStringOf(JsonPartOf(object, name).value_or("")).value_or("");
 }
 
-}  // namespace catamaran::broker
+}  // namespace catamaran

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace catamaran::broker {
+namespace catamaran {
 
 // `text` must be UTF-8.
 void AppendJsonString(std::string* out, std::string_view text);
@@ -42,4 +42,4 @@ std::optional<std::string_view> JsonPartOf(std::string_view value, std::string_v
 // The same if it's a string. Otherwise empty.
 std::string JsonTextOf(std::string_view object, std::string_view name);
 
-}  // namespace catamaran::broker
+}  // namespace catamaran

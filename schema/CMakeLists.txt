@@ -1,0 +1,6 @@
+catamaran_library(NAME catamaran_schema_base SOURCES json_text.cc COLD json_tree.cc wire.cc DEPS catamaran_base)
+foreach(format avro json protobuf)
+  add_subdirectory(${format})
+endforeach()
+catamaran_library(NAME catamaran_schema COLD schema.cc DEPS catamaran_schema_avro catamaran_schema_json
+                                                           catamaran_schema_protobuf)

@@ -1,0 +1,101 @@
+#include "schema/json_tree.h"
+
+#include <vector>
+
+#include "absl/container/flat_hash_set.h"
+#include "base/error.h"
+#include "base/text.h"
+
+namespace catamaran::schema {
+namespace {
+
+// The library's own builder has no limit of depth, and takes quadratic time for a large object.
+class TreeBuilder {
+ public:
+  explicit TreeBuilder(size_t depth_max) : depth_max_(depth_max) {}
+
+  bool null() { return Add(nullptr); }
+  bool boolean(bool value) { return Add(value); }
+  bool number_integer(int64_t value) { return Add(value); }
+  bool number_unsigned(uint64_t value) { return Add(value); }
+  bool number_float(double value, const std::string&) { return Add(value); }
+  bool string(std::string& value) { return Add(std::move(value)); }
+  bool binary(Json::binary_t&) { return false; }
+  bool start_object(size_t) { return Open(); }
+  bool start_array(size_t) { return Open(); }
+
+  bool key(std::string& name) {
+    if (!open_.back().seen.insert(name).second) {
+      return Fail(Cat("an object has \"", Shown(name.substr(0, 100)), "\" twice"));
+    }
+    open_.back().names.push_back(std::move(name));
+    return true;
+  }
+
+  bool end_object() {
+    Level level = Close();
+    Json::object_t members;
+    members.reserve(level.names.size());
+    for (size_t i = 0; i < level.names.size(); ++i) {
+      members.emplace_back(std::move(level.names[i]), std::move(level.values[i]));
+    }
+    return Add(std::move(members));
+  }
+
+  bool end_array() { return Add(Close().values); }
+
+  bool parse_error(size_t, const std::string&, const Json::exception& error) {
+    const std::string_view what = error.what();  // "[json.exception.NAME] the sentence"
+    return Fail(Shown(what.substr(what.find(' ') + 1, 300)));
+  }
+
+  Json& root() { return open_.front().values.front(); }
+  const std::string& problem() const { return problem_; }
+
+ private:
+  struct Level {
+    Json::array_t values;
+    std::vector<std::string> names;
+    absl::flat_hash_set<std::string> seen;
+  };
+
+  bool Add(Json value) {
+    open_.back().values.push_back(std::move(value));
+    return true;
+  }
+
+  bool Open() {
+    if (open_.size() > depth_max_) return Fail(Cat("it's nested more than ", depth_max_, " times"));
+    open_.emplace_back();
+    return true;
+  }
+
+  Level Close() {
+    Level level = std::move(open_.back());
+    open_.pop_back();
+    return level;
+  }
+
+  bool Fail(std::string problem) {
+    problem_ = std::move(problem);
+    return false;
+  }
+
+  const size_t depth_max_;
+  std::vector<Level> open_{1};
+  std::string problem_ = "it has a null byte";
+};
+
+}  // namespace
+
+absl::StatusOr<Json> ParseJsonTree(std::string_view text, size_t depth_max) {
+  TreeBuilder builder(depth_max);
+  // The library would take a null byte for the end.
+  if (text.find('\0') == std::string_view::npos && Json::sax_parse(text, &builder)) {
+    return absl::StatusOr<Json>(absl::in_place, std::move(builder.root()));
+  }
+  return MakeError(Reason::kInvalidSchema,
+                   Cat("The schema can't be read as JSON: ", builder.problem(), "."));
+}
+
+}  // namespace catamaran::schema

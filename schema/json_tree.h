@@ -1,0 +1,19 @@
+// JSON as a tree that keeps the order of members, for the texts of schemas. Pure.
+#pragma once
+
+#include <nlohmann/json.hpp>
+#include <string>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+
+namespace catamaran::schema {
+
+// Finding a member by its name takes time in proportion to the number of members.
+using Json = nlohmann::ordered_json;
+
+// INVALID_SCHEMA, with the line and the column, for what isn't JSON, is nested more than
+// `depth_max` times, or has a name twice in one object. Takes linear time.
+absl::StatusOr<Json> ParseJsonTree(std::string_view text, size_t depth_max);
+
+}  // namespace catamaran::schema

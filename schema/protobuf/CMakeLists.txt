@@ -1,0 +1,1 @@
+add_library(catamaran_schema_protobuf INTERFACE)

@@ -1,0 +1,3 @@
+foreach(format avro json protobuf)
+  add_subdirectory(${format})
+endforeach()
