@@ -136,6 +136,18 @@ class RecordIterator {
 
 // ---- validation (validate.cc) ----
 
+// A topic's further demand on each record.
+class RecordRule {
+ public:
+  // The error refuses the batch. `index` is for its words.
+  virtual absl::Status Check(int32_t index, const std::optional<std::string_view>& key,
+                             const std::optional<std::string_view>& value,
+                             const std::vector<RecordHeader>& headers) = 0;
+
+ protected:
+  ~RecordRule() = default;
+};
+
 // How a broker checks a client's batch; kafka-protocol.md section 1.
 struct ValidationOptions {
   size_t batch_bytes_max = 1u << 20;          // topic max.message.bytes
@@ -147,6 +159,7 @@ struct ValidationOptions {
   int64_t timestamp_after_max_ms = 3'600'000;   // message.timestamp.after.max.ms
   // Set: the check continues past a record that the topic rejects, for InvalidRecordsOf.
   bool lists_invalid_records = false;
+  RecordRule* rule = nullptr;
 };
 
 // OK if `bytes` is exactly one batch that can be appended unchanged. Checks length, magic, CRC,

@@ -97,7 +97,7 @@ absl::Status CheckHeader(const BatchHeader& header) {
   return absl::OkStatus();
 }
 
-// Checks the records in one pass. Allocates memory only if it rejects the batch.
+// Checks the records in one pass. Without a rule, it allocates memory only if it rejects the batch.
 class RecordChecker {
  public:
   RecordChecker(const BatchHeader& header, const ValidationOptions& options)
@@ -125,7 +125,12 @@ class RecordChecker {
       }
       if (!IsPlain(record, i)) [[unlikely]] {
         if (absl::Status status = CheckClosely(record, i); !status.ok()) {
-          return options_.lists_invalid_records ? ListFrom(i, at, end, std::move(status)) : status;
+          return ListFrom(i, at, end, std::move(status));
+        }
+      }
+      if (options_.rule != nullptr) {
+        if (absl::Status status = CheckRule(record, i); !status.ok()) [[unlikely]] {
+          return ListFrom(i, at, end, std::move(status));
         }
       }
       at = record.end;
@@ -139,14 +144,16 @@ class RecordChecker {
   }
 
  private:
-  // Adds the invalid records from the one at `at` on to `first`, its error.
+  // Adds the invalid records from the one at `at` on to `first`, its error, if that was asked for.
   absl::Status ListFrom(int32_t index, const char* at, const char* end, absl::Status first) {
+    if (!options_.lists_invalid_records) return first;
     std::string indexes;
     ParsedRecord record;
     for (; index < header_.record_count && ParseRecord(at, end, &record) == nullptr; ++index) {
       // Many records lack a key together, and an error's text takes long to make.
       const bool lacks_key = options_.key_required && !record.key.has_value();
-      if (lacks_key || (!IsPlain(record, index) && !CheckClosely(record, index).ok())) {
+      if (lacks_key || (!IsPlain(record, index) && !CheckClosely(record, index).ok()) ||
+          (options_.rule != nullptr && !CheckRule(record, index).ok())) {
         AppendBigEndian<int32_t>(&indexes, index);
       }
       at = record.end;
@@ -193,6 +200,16 @@ class RecordChecker {
         problem);
   }
 
+  // The record is well-formed. By value, so that the caller's can stay in registers.
+  absl::Status CheckRule(ParsedRecord record, int32_t index) {
+    headers_.clear();
+    VisitHeaders(record, [this](std::string_view key, auto value) -> const char* {
+      headers_.push_back({key, value});
+      return nullptr;
+    });
+    return options_.rule->Check(index, record.key, record.value, headers_);
+  }
+
   absl::Status CheckTimestamp(const ParsedRecord& record, int32_t index) const {
     int64_t timestamp;
     if (__builtin_add_overflow(header_.base_timestamp.value(), record.timestamp_delta,
@@ -235,6 +252,7 @@ class RecordChecker {
   const int64_t earliest_;
   const int64_t latest_;
   int64_t max_timestamp_ = kNoTimestamp.value();  // of the records so far
+  std::vector<RecordHeader> headers_;             // of one record, for the rule
 };
 
 absl::Status CheckSize(std::string_view bytes, const BatchHeader& header,
