@@ -43,6 +43,11 @@ const (
 	ReasonTransactionPending      = "TRANSACTION_PENDING"
 	ReasonUnknownTransaction      = "UNKNOWN_TRANSACTION"
 	ReasonVersionMismatch         = "VERSION_MISMATCH"
+
+	ReasonIncompatibleSchema = "INCOMPATIBLE_SCHEMA"
+	ReasonInvalidSchema      = "INVALID_SCHEMA"
+	ReasonSchemaConflict     = "SCHEMA_CONFLICT"
+	ReasonUnknownSchema      = "UNKNOWN_SCHEMA"
 )
 
 // Error is an error of a broker, or of the connection to it. Get it with errors.As.
