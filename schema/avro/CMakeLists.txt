@@ -1,1 +1,2 @@
-add_library(catamaran_schema_avro INTERFACE)
+catamaran_library(NAME catamaran_schema_avro SOURCES decoder.cc encoder.cc
+                  COLD avro_schema.cc parser.cc printer.cc resolution.cc DEPS catamaran_schema_base)

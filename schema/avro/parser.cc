@@ -1,0 +1,361 @@
+#include "schema/avro/parser.h"
+
+#include <algorithm>
+#include <cmath>
+#include <span>
+
+#include "absl/container/flat_hash_set.h"
+#include "absl/strings/ascii.h"
+#include "schema/avro/values.h"
+#include "schema/json_tree.h"
+
+namespace catamaran::schema::avro {
+namespace {
+
+// For all defaults of a schema together; encoder.cc says what a step is.
+constexpr int64_t kDefaultStepsMax = 4'000'000;
+
+// Members that are never custom properties. Java drops them where they mean nothing.
+constexpr std::string_view kTypeKeywords[] = {"aliases",   "doc",  "fields",  "items", "name",
+                                              "namespace", "size", "symbols", "type",  "values"};
+constexpr std::string_view kFieldKeywords[] = {"aliases", "default", "doc",
+                                               "name",    "order",   "type"};
+
+const Json* MemberOf(const Json& object, const char* name) {
+  const auto found = object.find(name);
+  return found == object.end() ? nullptr : &*found;
+}
+
+const std::string* TextOf(const Json& object, const char* name) {
+  const Json* member = MemberOf(object, name);
+  return member == nullptr ? nullptr : member->get_ptr<const std::string*>();
+}
+
+std::string Quoted(std::string_view text) { return Cat("\"", Shown(text.substr(0, 100)), "\""); }
+
+std::optional<Kind> KindNamed(std::string_view name) {
+  const auto found = std::find(kKindNames.begin(), kKindNames.end(), name);
+  if (found == kKindNames.end() || name == "union") return std::nullopt;
+  return static_cast<Kind>(found - kKindNames.begin());
+}
+
+// Java takes the letters of all scripts. We have no table of them, and take all that isn't ASCII.
+bool IsValidName(std::string_view name) {
+  const auto is_allowed = [](unsigned char c) {
+    return absl::ascii_isalnum(c) || c == '_' || c >= 0x80;
+  };
+  return !name.empty() && !absl::ascii_isdigit(static_cast<unsigned char>(name[0])) &&
+         std::all_of(name.begin(), name.end(), is_allowed);
+}
+
+std::string FullName(std::string_view name, std::string_view space) {
+  if (space.empty() || name.find('.') != std::string_view::npos) return std::string(name);
+  return Cat(space, ".", name);
+}
+
+// The one spelling of an alias of a type in `space`.
+std::string ShortAlias(std::string_view alias, std::string_view space) {
+  return std::string(NamespaceOf(alias) == space ? SimpleNameOf(alias) : alias);
+}
+
+// Java takes a number in quotes as the default of a float or a double.
+std::string DefaultText(const Type& type, const Json& value) {
+  if (IsFloating(type.kind) && value.is_string()) {
+    const std::optional<double> number = ParseNumber<double>(*value.get_ptr<const std::string*>());
+    if (number && std::isfinite(*number)) return Json(*number).dump();
+  }
+  return value.dump();
+}
+
+void KeepProperties(const Json& object, std::span<const std::string_view> keywords,
+                    Attributes* attributes) {
+  for (const auto& [name, value] : *object.get_ptr<const Json::object_t*>()) {
+    if (std::find(keywords.begin(), keywords.end(), name) != keywords.end()) continue;
+    attributes->properties.emplace_back(name, value.dump());
+  }
+}
+
+void InitializeType(Kind kind, Type* type) {
+  type->kind = kind;
+  type->name = KindName(kind);
+  type->is_empty = kind == Kind::kNull;
+}
+
+// All schemas share the primitives that have no properties.
+const Type* PlainPrimitive(Kind kind) {
+  static const Type* const primitives = [] {
+    auto* types = new std::array<Type, kPrimitiveKinds>;
+    for (size_t i = 0; i < types->size(); ++i) InitializeType(static_cast<Kind>(i), &(*types)[i]);
+    return types->data();
+  }();
+  return &primitives[static_cast<size_t>(kind)];
+}
+
+// Its recursion is as deep as the text, which ParseJsonTree limits.
+class Parser {
+ public:
+  explicit Parser(TypeGraph* graph) : graph_(*graph) {}
+
+  absl::StatusOr<const Type*> ParseText(std::string_view text, bool is_dependency) {
+    CATAMARAN_ASSIGN_OR_RETURN(const Json json, ParseJsonTree(text, kDepthMax));
+    is_in_dependency_ = is_dependency;
+    const size_t first = graph_.types.size();
+    CATAMARAN_ASSIGN_OR_RETURN(const Type* root, ParseType(json, ""));
+    // Only now, since a default can be of a record that was still open.
+    for (size_t i = first; i < graph_.types.size(); ++i) {
+      CATAMARAN_RETURN_IF_ERROR(CheckDefaults(graph_.types[i]));
+    }
+    return root;
+  }
+
+ private:
+  absl::StatusOr<const Type*> ParseType(const Json& json, std::string_view space) {
+    if (json.is_string()) return Lookup(*json.get_ptr<const std::string*>(), space);
+    if (json.is_array()) return ParseUnion(json, space);
+    if (!json.is_object()) {
+      return Invalid(Abridged(json.dump()), " isn't a type. Write a name, an object or an array");
+    }
+    const std::string* name = TextOf(json, "type");
+    if (name == nullptr) return Invalid("an object needs a \"type\" that is a string");
+    const std::optional<Kind> kind = *name == "error" ? Kind::kRecord : KindNamed(*name);
+    if (!kind || (IsPrimitive(*kind) && json.size() == 1)) return Lookup(*name, space);
+
+    Type& type = NewType(*kind);
+    type.is_error = *name == "error";
+    KeepProperties(json, kTypeKeywords, &type);
+    if (IsPrimitive(*kind)) return &type;
+    CATAMARAN_RETURN_IF_ERROR(IsNamed(*kind) ? ParseNamed(json, space, &type)
+                                             : ParseItems(json, space, &type));
+    if (type.height > kDepthMax) return Invalid("types are nested more than ", kDepthMax, " times");
+    return &type;
+  }
+
+  absl::StatusOr<const Type*> Lookup(const std::string& name, std::string_view space) {
+    const std::optional<Kind> kind = KindNamed(name);
+    if (kind && IsPrimitive(*kind)) return PlainPrimitive(*kind);
+    auto found = named_.find(FullName(name, space));
+    if (found == named_.end()) found = named_.find(name);
+    if (found != named_.end()) return found->second;
+    if (kind) {
+      return Invalid(Quoted(name), " needs an object of its own: {\"type\": ", Quoted(name),
+                     ", ...}");
+    }
+    return Invalid("the type ", Quoted(FullName(name, space)),
+                   " is unknown. Define it before its first use, or add a reference to its schema");
+  }
+
+  absl::StatusOr<const Type*> ParseUnion(const Json& json, std::string_view space) {
+    Type& type = NewType(Kind::kUnion);
+    for (const Json& element : json) {
+      CATAMARAN_ASSIGN_OR_RETURN(const Type* branch, ParseType(element, space));
+      if (branch->kind == Kind::kUnion) return Invalid("a union can't be a branch of a union");
+      CATAMARAN_RETURN_IF_ERROR(AddPosition("branch", branch->name, &type));
+      type.branches.push_back(branch);
+      ++type.branches_by_shape[static_cast<size_t>(ShapeOf(branch->kind))];
+      type.height = std::max(type.height, branch->height);
+    }
+    return &type;
+  }
+
+  absl::Status ParseItems(const Json& json, std::string_view space, Type* type) {
+    const char* const member = type->kind == Kind::kArray ? "items" : "values";
+    const Json* items = MemberOf(json, member);
+    if (items == nullptr) return Invalid("the ", type->name, " needs \"", member, "\"");
+    CATAMARAN_ASSIGN_OR_RETURN(type->items, ParseType(*items, space));
+    type->height = type->items->height + 1;
+    return absl::OkStatus();
+  }
+
+  absl::Status ParseNamed(const Json& json, std::string_view space, Type* type) {
+    const std::string* name = TextOf(json, "name");
+    if (name == nullptr) return Invalid("the ", type->name, " needs a \"name\" that is a string");
+    if (const std::string* own = TextOf(json, "namespace")) space = *own;
+    CATAMARAN_RETURN_IF_ERROR(Define(FullName(*name, space), type));
+    const std::string outer = std::exchange(place_, type->name);
+    CATAMARAN_RETURN_IF_ERROR(ParseDocAndAliases(json, NamespaceOf(type->name), type));
+    CATAMARAN_RETURN_IF_ERROR(type->kind == Kind::kRecord ? ParseFields(json, type)
+                              : type->kind == Kind::kEnum ? ParseSymbols(json, type)
+                                                          : ParseSize(json, type));
+    place_ = outer;
+    return absl::OkStatus();
+  }
+
+  absl::Status Define(std::string name, Type* type) {
+    if (name.rfind('.') == 0) name.erase(0, 1);  // ".Car" is in no namespace
+    CATAMARAN_RETURN_IF_ERROR(CheckName(name, /*can_have_dots=*/true));
+    if (const std::optional<Kind> kind = KindNamed(name); kind && IsPrimitive(*kind)) {
+      return Invalid(Quoted(name), " is the name of a primitive type. Choose another one");
+    }
+    if (!named_.emplace(name, type).second) {
+      return Invalid("the type ", Quoted(name),
+                     " is defined twice. After its definition, write only its name");
+    }
+    type->name = std::move(name);
+    return absl::OkStatus();
+  }
+
+  absl::Status ParseFields(const Json& json, Type* type) {
+    const Json* fields = MemberOf(json, "fields");
+    if (fields == nullptr || !fields->is_array()) {
+      return Invalid("a record needs \"fields\" that are an array");
+    }
+    type->fields.resize(fields->size());
+    size_t height = 0;
+    for (size_t i = 0; i < fields->size(); ++i) {
+      Field& field = type->fields[i];
+      CATAMARAN_RETURN_IF_ERROR(ParseField((*fields)[i], type, &field));
+      if (!field.type->is_empty) type->stored_fields.push_back(&field);
+      height = std::max(height, field.type->height);
+    }
+    type->height = height + 1;
+    type->is_empty = type->stored_fields.empty();
+    return absl::OkStatus();
+  }
+
+  absl::Status ParseField(const Json& json, Type* record, Field* field) {
+    place_ = record->name;
+    const std::string* name = TextOf(json, "name");
+    if (name == nullptr) return Invalid("each field needs a \"name\" that is a string");
+    CATAMARAN_RETURN_IF_ERROR(CheckName(*name));
+    CATAMARAN_RETURN_IF_ERROR(AddPosition("field", *name, record));
+    field->name = *name;
+    place_ = Cat(record->name, ".", *name);
+    const Json* type = MemberOf(json, "type");
+    if (type == nullptr) return Invalid("the field needs a \"type\"");
+    CATAMARAN_ASSIGN_OR_RETURN(field->type, ParseType(*type, NamespaceOf(record->name)));
+    if (const Json* value = MemberOf(json, "default")) {
+      field->default_value = DefaultText(*field->type, *value);
+    }
+    if (MemberOf(json, "order") != nullptr) {
+      const std::string* text = TextOf(json, "order");
+      const std::string order = text == nullptr ? "" : absl::AsciiStrToLower(*text);
+      if (order != "ascending" && order != "descending" && order != "ignore") {
+        return Invalid("\"order\" must be \"ascending\", \"descending\" or \"ignore\"");
+      }
+      if (order != "ascending") field->order = order;
+    }
+    KeepProperties(json, kFieldKeywords, field);
+    return ParseDocAndAliases(json, std::nullopt, field);
+  }
+
+  absl::Status ParseSymbols(const Json& json, Type* type) {
+    CATAMARAN_ASSIGN_OR_RETURN(type->symbols, ParseStrings(json, "symbols"));
+    for (const std::string& symbol : type->symbols) {
+      CATAMARAN_RETURN_IF_ERROR(CheckName(symbol));
+      CATAMARAN_RETURN_IF_ERROR(AddPosition("symbol", symbol, type));
+    }
+    std::erase_if(type->properties, [](const auto& entry) { return entry.first == "default"; });
+    if (const std::string* symbol = TextOf(json, "default")) {
+      if (!type->Find(*symbol)) return Invalid("the default ", Quoted(*symbol), " isn't a symbol");
+      type->default_value = Json(*symbol).dump();
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status ParseSize(const Json& json, Type* type) {
+    const Json* member = MemberOf(json, "size");
+    const int32_t size = member == nullptr ? -1 : ParseNumber<int32_t>(member->dump()).value_or(-1);
+    if (size < 0) return Invalid("a fixed needs a \"size\" from 0 to 2147483647");
+    type->size = static_cast<size_t>(size);
+    type->is_empty = size == 0;
+    return absl::OkStatus();
+  }
+
+  // `space` is that of a type. An alias can be any string, so that a bad name can be replaced.
+  absl::Status ParseDocAndAliases(const Json& json, std::optional<std::string_view> space,
+                                  Attributes* attributes) {
+    if (const std::string* doc = TextOf(json, "doc")) attributes->doc = Json(*doc).dump();
+    if (MemberOf(json, "aliases") == nullptr) return absl::OkStatus();
+    CATAMARAN_ASSIGN_OR_RETURN(auto aliases, ParseStrings(json, "aliases"));
+    absl::flat_hash_set<std::string> seen;
+    for (std::string& alias : aliases) {
+      if (space) alias = ShortAlias(alias, *space);
+      CATAMARAN_RETURN_IF_ERROR(CheckLength(alias));
+      if (seen.insert(alias).second) attributes->aliases.push_back(std::move(alias));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<std::vector<std::string>> ParseStrings(const Json& json, const char* name) const {
+    const Json* array = MemberOf(json, name);
+    const auto is_string = [](const Json& element) { return element.is_string(); };
+    if (array == nullptr || !array->is_array() ||
+        !std::all_of(array->begin(), array->end(), is_string)) {
+      return Invalid("\"", name, "\" must be an array of strings");
+    }
+    std::vector<std::string> strings;
+    for (const Json& element : *array) strings.push_back(*element.get_ptr<const std::string*>());
+    return strings;
+  }
+
+  absl::Status CheckLength(std::string_view name) const {
+    if (name.size() <= kNameBytesMax) return absl::OkStatus();
+    return Invalid("the name ", Quoted(name), " has more than ", kNameBytesMax, " bytes");
+  }
+
+  absl::Status CheckName(std::string_view name, bool can_have_dots = false) const {
+    CATAMARAN_RETURN_IF_ERROR(CheckLength(name));
+    const std::vector<std::string_view> parts = Split(name, '.');
+    if ((can_have_dots || parts.size() == 1) &&
+        std::all_of(parts.begin(), parts.end(), IsValidName)) {
+      return absl::OkStatus();
+    }
+    return Invalid(Quoted(name),
+                   " isn't a valid name. Use letters, digits and _, and don't start with a digit");
+  }
+
+  absl::Status AddPosition(const char* what, const std::string& name, Type* type) const {
+    if (type->positions.emplace(name, type->positions.size()).second) return absl::OkStatus();
+    return Invalid("the ", KindName(type->kind), " has the ", what, " ", Quoted(name), " twice");
+  }
+
+  absl::Status CheckDefaults(const Type& type) {
+    for (const Field& field : type.fields) {
+      if (field.default_value.empty()) continue;
+      const std::string why = WhyInvalidDefault(field, &default_steps_left_);
+      if (why.empty()) continue;
+      return MakeError(Reason::kInvalidSchema,
+                       Cat("The default of ", Abridged(Cat(type.name, ".", field.name), 200),
+                           " isn't valid. ", why));
+    }
+    return absl::OkStatus();
+  }
+
+  Type& NewType(Kind kind) {
+    Type& type = graph_.types.emplace_back();
+    InitializeType(kind, &type);
+    type.is_imported = is_in_dependency_;
+    return type;
+  }
+
+  template <class... Parts>
+  absl::Status Invalid(const Parts&... parts) const {
+    return MakeError(Reason::kInvalidSchema,
+                     Cat("The schema isn't valid Avro", place_.empty() ? "" : " at ",
+                         Abridged(place_, kPathBytesMax), ": ", parts..., "."));
+  }
+
+  TypeGraph& graph_;
+  absl::flat_hash_map<std::string, const Type*> named_;
+  bool is_in_dependency_ = false;
+  std::string place_;  // the type or the field that is being parsed
+  int64_t default_steps_left_ = kDefaultStepsMax;
+};
+
+}  // namespace
+
+absl::Status ParseTypes(const Source& source, TypeGraph* graph) {
+  Parser parser(graph);
+  absl::flat_hash_set<absl::string_view> texts;  // two names can stand for one schema
+  for (const Dependency& dependency : source.dependencies) {
+    if (!texts.insert(dependency.text).second) continue;
+    const absl::Status status = parser.ParseText(dependency.text, /*is_dependency=*/true).status();
+    if (status.ok()) continue;
+    return MakeError(Reason::kInvalidSchema, Cat("The reference ", Quoted(dependency.name),
+                                                 " can't be used. ", status.message()));
+  }
+  CATAMARAN_ASSIGN_OR_RETURN(graph->root, parser.ParseText(source.text, /*is_dependency=*/false));
+  return absl::OkStatus();
+}
+
+}  // namespace catamaran::schema::avro
