@@ -1,1 +1,5 @@
-add_library(catamaran_schema_json INTERFACE)
+catamaran_library(
+  NAME catamaran_schema_json
+  SOURCES payload.cc
+  COLD cases.cc compatibility.cc findings.cc json_schema.cc parser.cc prover.cc uri.cc
+  DEPS catamaran_schema_base re2)
