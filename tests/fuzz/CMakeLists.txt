@@ -15,3 +15,6 @@ foreach(name config group_record kafka_request metadata_record operator_request 
                    GRPC)
 endforeach()
 catamaran_fuzzer(NAME login_fuzz SOURCES login_fuzz.cc DEPS catamaran_security)
+foreach(name avro_schema avro_value)
+  catamaran_fuzzer(NAME ${name}_fuzz SOURCES ${name}_fuzz.cc DEPS catamaran_schema_avro)
+endforeach()

@@ -1,0 +1,23 @@
+<!-- The class path that run.sh copies into the build folder. -->
+<project>
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>catamaran</groupId>
+  <artifactId>avro-comparison</artifactId>
+  <version>1</version>
+  <packaging>pom</packaging>
+  <dependencies>
+    <dependency>
+      <groupId>org.apache.avro</groupId>
+      <artifactId>avro</artifactId>
+      <version>1.12.2</version>
+    </dependency>
+  </dependencies>
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <version>3.9.0</version>
+      </plugin>
+    </plugins>
+  </build>
+</project>
