@@ -79,6 +79,7 @@ catamaran_library(
           front/api/fetch_api.cc front/api/fetch_session.cc front/api/leader_append.cc front/api/leader_call.cc
           front/api/produce_api.cc front/api/produce_session.cc front/api/held_rights.cc front/api/listener_addresses.cc
           front/api/message_sizes.cc front/api/produce_core.cc front/api/produce_terms.cc
+          service/schemas/schema_rule.cc
   COLD front/api/clock_api.cc front/api/group_api.cc front/api/group_convert.cc front/api/group_lag.cc
        front/api/group_list.cc front/api/group_session.cc front/api/member_calls.cc front/api/offsets_api.cc
        front/api/broker_api.cc front/api/cluster_api.cc front/api/config_api.cc front/api/health_convert.cc
@@ -93,7 +94,9 @@ catamaran_library(
        front/api/peer_api.cc front/api/remote_peer.cc front/api/transact.cc front/api/transaction_api.cc
        service/transactions/here.cc service/transactions/network.cc service/transactions/permitted.cc
        service/transactions/transactions.cc service/transactions/watch.cc
-  DEPS catamaran_group catamaran_member_core catamaran_peer catamaran_security catamaran_transaction
+       front/api/schema_api.cc service/schemas/drafts.cc service/schemas/registry.cc service/schemas/schema_cache.cc
+       service/schemas/schema_reader.cc service/schemas/subject_rights.cc
+  DEPS catamaran_group catamaran_member_core catamaran_peer catamaran_schema catamaran_security catamaran_transaction
   GRPC)
 catamaran_library(NAME catamaran_grpc_pollers SOURCES runtime/grpc_pollers.cc DEPS catamaran_net GRPC)
 catamaran_library(

@@ -176,6 +176,7 @@ bool WritePortsFile(const std::string& path, const BrokerProcess& process) {
          << "peer=" << process.peer_address() << "\n";
     if (!process.kafka_address().empty()) file << "kafka=" << process.kafka_address() << "\n";
     if (!process.console_address().empty()) file << "console=" << process.console_address() << "\n";
+    if (!process.schemas_address().empty()) file << "schemas=" << process.schemas_address() << "\n";
     if (!file.flush()) return false;
   }
   return std::rename(temporary.c_str(), path.c_str()) == 0;

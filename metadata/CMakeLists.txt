@@ -9,5 +9,6 @@ catamaran_library(
           service/metadata_service.cc service/replicated_image.cc service/service_commands.cc service/service_core.cc
           service/service_disks.cc service/service_moves.cc service/service_refresh.cc service/service_sessions.cc
           service/watch_hub.cc image/security_records.cc image/security_rules.cc service/security_calls.cc
+          image/schema_records.cc image/schema_rules.cc controller/controller_schemas.cc service/schema_calls.cc
   DEPS catamaran_batch catamaran_internal_proto catamaran_raft_driver
   GRPC)

@@ -63,6 +63,18 @@ bool IsJson(std::string_view text) {
   return text.find('\0') == std::string_view::npos && nlohmann::json::accept(text);
 }
 
+std::string CompactJson(std::string_view text) {
+  std::string compact;
+  for (size_t at = 0; at < text.size(); ++at) {
+    const size_t last = text[at] == '"' ? EndOfJsonString(text, at) : at;
+    if (kJsonSpaces.find(text[at]) == std::string_view::npos) {
+      compact.append(text.substr(at, last + 1 - at));
+    }
+    at = last;
+  }
+  return compact;
+}
+
 std::optional<std::string> JsonStringOf(std::string_view value) {
   if (value.size() < 2 || value.front() != '"' || value.back() != '"') return std::nullopt;
   const std::string_view inside = value.substr(1, value.size() - 2);

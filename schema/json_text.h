@@ -12,6 +12,8 @@ namespace catamaran {
 void AppendJsonString(std::string* out, std::string_view text);
 
 bool IsJson(std::string_view text);
+// Valid JSON, without the spaces between its tokens.
+std::string CompactJson(std::string_view text);
 // What the JSON string `value` stands for. nullopt: it's anything else.
 std::optional<std::string> JsonStringOf(std::string_view value);
 

@@ -22,6 +22,15 @@ struct Framed {
   Payload payload;
 };
 
+// The value of the last of a record's `headers` with this name.
+template <class Headers>
+std::optional<std::string_view> LastHeader(const Headers& headers, std::string_view name) {
+  for (auto header = headers.rbegin(); header != headers.rend(); ++header) {
+    if (header->key == name) return header->value;
+  }
+  return std::nullopt;
+}
+
 // `header` is the value of the record's last kKeyHeader or kValueHeader, and wins over a prefix.
 // nullopt: the data names no schema.
 inline std::optional<Framed> Unframe(std::string_view data,

@@ -179,7 +179,8 @@ absl::Status CheckTogether(const BrokerConfig& config) {
   const HostPort peer = PeerListenAddress(config);
   for (const auto& [name, address] : {std::pair{"listen.client", &config.listen_client},
                                       std::pair{"listen.http", &config.listen_http},
-                                      std::pair{"listen.console", &config.listen_console}}) {
+                                      std::pair{"listen.console", &config.listen_console},
+                                      std::pair{"listen.schemas", &config.listen_schemas}}) {
     if (peer.port == 0 || JoinHostPort(peer) != *address) continue;
     return refuse(Cat("'", name, "' and the address for other brokers ('listen.peer', by default ",
                       "listen.client's port plus 2) are both ", *address,

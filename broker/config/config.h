@@ -48,6 +48,7 @@ struct BrokerConfig {
   std::string listen_kafka;            // empty: off
   std::string advertised_kafka;        // empty: derived from listen_kafka
   std::string listen_console;          // empty: off
+  std::string listen_schemas;          // empty: off
   // listeners
   struct Listener {
     std::string protocol;
@@ -66,6 +67,7 @@ struct BrokerConfig {
   std::string tls_kafka;
   std::string tls_http;
   std::string tls_console;
+  std::string tls_schemas;
   std::string tls_brokers;
   std::string tls_broker_name;
   std::string tls_broker_certificate;  // empty: tls_certificate, and so on

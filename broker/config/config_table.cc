@@ -100,6 +100,10 @@ constexpr ConfigKey kKeys[] = {
          "Address and port of the web console and the HTTP API, such as 127.0.0.1:7404. Empty: "
          "off. Port 0: any free port.",
          &Config::listen_console),
+    Text("listen", "schemas", kString, "", "",
+         "Address and port of the schema registry's REST API, such as 127.0.0.1:8081. Empty: off. "
+         "Port 0: any free port.",
+         &Config::listen_schemas),
     Text("advertised", "client", kString, "", "",
          "HOST:PORT at which clients connect to this broker. Empty: listen.client, or this "
          "machine's name if that is a wildcard address. Port 0: the port that the broker listens "
@@ -139,6 +143,8 @@ constexpr ConfigKey kKeys[] = {
          &Config::tls_http),
     Text("tls", "console", kEnum, "off", "off|optional|required", "TLS on listen.console.",
          &Config::tls_console),
+    Text("tls", "schemas", kEnum, "off", "off|optional|required", "TLS on listen.schemas.",
+         &Config::tls_schemas),
     Text("tls", "brokers", kEnum, "off", "off|optional|required",
          "Mutual TLS on listen.peer and listen.replication. A running cluster goes to optional on "
          "all brokers first.",

@@ -51,8 +51,8 @@ bool HasFirstAdmin(const BrokerConfig& config) {
 
 std::vector<ListenerOptions> AllListeners(const BrokerConfig& config) {
   std::vector<ListenerOptions> all;
-  for (Protocol protocol :
-       {Protocol::kGrpc, Protocol::kKafka, Protocol::kHttp, Protocol::kConsole}) {
+  for (Protocol protocol : {Protocol::kGrpc, Protocol::kKafka, Protocol::kHttp, Protocol::kConsole,
+                            Protocol::kSchemas}) {
     for (ListenerOptions& one : ListenersOf(config, protocol)) all.push_back(std::move(one));
   }
   return all;
@@ -85,10 +85,11 @@ absl::Status CheckListeners(const BrokerConfig& config) {
     const bool has_scram = listener.protocol == Protocol::kKafka &&
                            (listener.mechanisms.contains(Mechanism::kScramSha256) ||
                             listener.mechanisms.contains(Mechanism::kScramSha512));
-    const bool is_local_console =
-        listener.protocol == Protocol::kConsole && IsOnLoopback(*ParseHostPort(listener.listen));
+    const bool is_local_web =
+        (listener.protocol == Protocol::kConsole || listener.protocol == Protocol::kSchemas) &&
+        IsOnLoopback(*ParseHostPort(listener.listen));
     if (listener.login == LoginMode::kRequired && listener.tls == TlsMode::kOff && !has_scram &&
-        !is_local_console) {
+        !is_local_web) {
       return Contradiction(Cat("'", LoginKeyOf(listener), "' requires a login on '", listener.key,
                                "', where nobody can log in without TLS. Set '", TlsKeyOf(listener),
                                "' to required."));
@@ -263,8 +264,10 @@ std::vector<ListenerOptions> ListenersOf(const BrokerConfig& config, Protocol pr
     first.login = config.security_metrics_login ? LoginMode::kRequired : LoginMode::kOff;
     return {first};
   }
-  if (protocol == Protocol::kConsole) {
-    set("listen.console", config.listen_console, "", config.tls_console);
+  if (protocol == Protocol::kConsole || protocol == Protocol::kSchemas) {
+    protocol == Protocol::kConsole
+        ? set("listen.console", config.listen_console, "", config.tls_console)
+        : set("listen.schemas", config.listen_schemas, "", config.tls_schemas);
     if (first.listen.empty()) return {};
     return {first};
   }

@@ -124,6 +124,18 @@ constexpr Work WorkOf(Operation operation, Resource resource) {
   X(TransactionService, AbortTransaction, Unary, transactions, Together, kWrite, kTransactionalId)
 #define CATAMARAN_ACTIVITY_SERVICE(X) \
   X(ActivityService, GetActivity, Unary, activity, Together, kDescribe, kTopic)
+// A subject has the rights of its topic (broker/service/schemas/subject_rights.h).
+#define CATAMARAN_SCHEMA_SERVICE(X)                                                \
+  X(SchemaService, ListSubjects, Unary, schemas, Together, kDescribe, kTopic)      \
+  X(SchemaService, GetSubject, Unary, schemas, Together, kDescribe, kTopic)        \
+  X(SchemaService, ListSchemas, Unary, schemas, Together, kDescribe, kTopic)       \
+  X(SchemaService, GetSchema, Unary, schemas, Together, kDescribe, kTopic)         \
+  X(SchemaService, FindSchema, Unary, schemas, Together, kDescribe, kTopic)        \
+  X(SchemaService, CheckSchema, Unary, schemas, Together, kDescribe, kTopic)       \
+  X(SchemaService, RegisterSchema, Unary, schemas, Together, kWrite, kTopic)       \
+  X(SchemaService, DeleteSchemas, Unary, schemas, Together, kAlter, kTopic)        \
+  X(SchemaService, GetSchemaSettings, Unary, schemas, Together, kDescribe, kTopic) \
+  X(SchemaService, UpdateSchemaSettings, Unary, schemas, Together, kAlter, kTopic)
 // Only for brokers, on their own port (proto/catamaran/internal/v1/transactions.proto).
 #define CATAMARAN_PEER_SERVICE(X)                                        \
   X(PeerService, Permit, Unary, peers, Together, kAlter, kCluster)       \
@@ -146,6 +158,7 @@ constexpr Work WorkOf(Operation operation, Resource resource) {
   CATAMARAN_SECURITY_SERVICE(X)    \
   CATAMARAN_TRANSACTION_SERVICE(X) \
   CATAMARAN_ACTIVITY_SERVICE(X)    \
+  CATAMARAN_SCHEMA_SERVICE(X)      \
   CATAMARAN_PEER_SERVICE(X)
 
 enum class Method : uint8_t {

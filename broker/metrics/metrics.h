@@ -87,6 +87,9 @@ namespace catamaran::broker {
   X(kConsoleRequests, "console_requests_total", "", "Requests to the API on listen.console")       \
   X(kConsoleRefusals, "console_foreign_requests_total", "",                                        \
     "Requests on listen.console that were refused because of their origin or host name")           \
+  X(kRegistryRequests, "schema_requests_total", "", "Requests on listen.schemas")                  \
+  X(kSchemaRefusals, "schema_rejected_batches_total", "",                                          \
+    "Record batches that were rejected because of a topic's schema.validation settings")           \
   X(kQuorumLeaderChanges, "quorum_leader_changes_total", "",                                       \
     "Changes of the metadata quorum's leader that this broker noticed")                            \
   X(kTlsFailures, "tls_handshake_failures_total", "",                                              \

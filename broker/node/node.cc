@@ -67,6 +67,7 @@ BrokerNode::BrokerNode(NodeSeams seams, std::vector<Executor*> shards, NodeOptio
                 .replicas = &replicas_,
                 .producer_ids = &producer_ids_,
                 .transactions = &transactions_,
+                .schemas = &schemas_,
                 .counters = seams.counters,
                 .limits = options.limits,
                 .topic_defaults = options.topic_defaults,
@@ -132,6 +133,7 @@ ApiHandlers BrokerNode::handlers() {
           .security = &security_api_,
           .transactions = &transaction_api_,
           .activity = &activity_api_,
+          .schemas = &schema_api_,
           .peers = &peer_api_};
 }
 

@@ -25,6 +25,7 @@
 #include "broker/service/admin/cluster_tally.h"
 #include "broker/service/groups.h"
 #include "broker/service/producer_ids.h"
+#include "broker/service/schemas/schema_cache.h"
 #include "broker/service/transactions/transactions.h"
 
 namespace catamaran::broker {
@@ -98,6 +99,7 @@ class BrokerNode {
   ProducerIds producer_ids_;
   SharedRandom random_;
   TallyCache tallies_;
+  SchemaCache schemas_;
   RemoteBrokers others_;
   ApiContext context_;
   const std::shared_ptr<GroupCoordinators> groups_;
@@ -118,6 +120,7 @@ class BrokerNode {
   PartitionApi partition_api_{&context_};
   SecurityApi security_api_{&context_};
   TransactionApi transaction_api_{&context_};
+  SchemaApi schema_api_{&context_};
   PeerApi peer_api_;
   QuorumApi quorum_api_;
   const std::shared_ptr<GroupMetrics> group_metrics_;

@@ -138,6 +138,15 @@ void AddClusterGauges(const GaugeSources& sources, std::vector<SampledGauge>* ga
                        return active ? 1.0 : 0.0;
                      },
                      {}});
+  gauges->push_back(
+      {"schemas",
+       "Ids that the schema registry has given out. Its limit is 500,000",
+       [metadata] { return static_cast<double>(metadata->image()->schemas().schemas.size()); },
+       {}});
+  gauges->push_back({"schema_bytes",
+                     "Size of all schemas in the registry in bytes. Its limit is 64 MiB",
+                     [metadata] { return static_cast<double>(metadata->image()->schemas().bytes); },
+                     {}});
   gauges->push_back({"metadata_state_differs",
                      "1 if the metadata of this broker differed from the controller's. One of the "
                      "two copies is damaged",

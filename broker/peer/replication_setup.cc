@@ -18,7 +18,7 @@ absl::StatusOr<std::string> ReplicationListenEndpoint(const BrokerConfig& config
   };
   if (config.listen_replication.empty() &&
       (is_own(config.listen_client) || is_own(config.listen_http) || is_own(config.listen_kafka) ||
-       is_own(config.listen_console))) {
+       is_own(config.listen_console) || is_own(config.listen_schemas))) {
     listen.port = 0;  // this broker listens there itself in a moment
   }
   const absl::Status free = CheckListenable(listen.host, listen.port, "listen.replication");

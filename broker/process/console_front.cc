@@ -43,42 +43,63 @@ absl::StatusOr<std::string> ReadClientSecret(const std::string& path) {
                        ") can't be read, or is empty. Check its name and permissions."));
 }
 
+// Starts a server, and notes where it listens. Returns its URL for clients.
+absl::StatusOr<std::string> ListenOnWeb(ConsoleOptions options, Broker* broker,
+                                        std::shared_ptr<Admission> admission,
+                                        std::unique_ptr<ConsoleServer>* server,
+                                        std::string* listening) {
+  const auto console = std::make_shared<Console>();
+  console->options = std::move(options);
+  console->api = &broker->node().context();
+  console->handlers = broker->handlers();
+  console->admission = std::move(admission);
+  const ListenerOptions& listener = console->options.listener;
+  HostPort address = *ParseHostPort(listener.listen);
+  CATAMARAN_ASSIGN_OR_RETURN(*server, ConsoleServer::Start(console, address.host, address.port));
+  address.port = (*server)->port();
+  *listening = JoinHostPort(address);
+  address.host = AdvertisedHost(address.host);
+  return (listener.tls == TlsMode::kOff ? "http://" : "https://") + JoinHostPort(address);
+}
+
 }  // namespace
 
 absl::Status ConsoleFront::Listen(const BrokerConfig& config, const OidcOptions& oidc,
                                   Broker* broker, const metadata::RegisterBrokerCommand& self,
                                   std::shared_ptr<Admission> admission) {
+  std::string registry_url;
+  for (const ListenerOptions& listener : ListenersOf(config, ListenerOptions::Protocol::kSchemas)) {
+    CATAMARAN_ASSIGN_OR_RETURN(registry_url, ListenOnWeb({listener}, broker, admission,
+                                                         &schemas_server_, &schemas_address_));
+    Log(LogLevel::kInfo, "schemas_listening", "Serving the schema registry's REST API.",
+        {{"address", schemas_address_}, {"url", registry_url}});
+  }
   if (config.listen_console.empty()) return absl::OkStatus();
-  const auto console = std::make_shared<Console>();
-  console->api = &broker->node().context();
-  console->handlers = broker->handlers();
-  console->admission = std::move(admission);
-  ConsoleOptions& options = console->options;
-  options = {.listener = ListenersOf(config, ListenerOptions::Protocol::kConsole).front(),
-             .client_listeners = AdvertisedListeners(config, self),
-             .login_lifetime = std::chrono::milliseconds(config.console_login_lifetime_ms),
-             .oidc = oidc,
-             .oidc_client_id = config.console_oidc_client_id,
-             .oidc_scopes = config.console_oidc_scopes};
+  ConsoleOptions options = {
+      .listener = ListenersOf(config, ListenerOptions::Protocol::kConsole).front(),
+      .client_listeners = AdvertisedListeners(config, self),
+      .login_lifetime = std::chrono::milliseconds(config.console_login_lifetime_ms),
+      .oidc = oidc,
+      .oidc_client_id = config.console_oidc_client_id,
+      .oidc_scopes = config.console_oidc_scopes,
+      .schema_registry_url = registry_url};
   CATAMARAN_ASSIGN_OR_RETURN(options.oidc_secret,
                              ReadClientSecret(config.console_oidc_secret_file));
   for (const std::string_view host : Split(config.console_hosts, ',')) {
     options.hosts.insert(absl::AsciiStrToLower(ToAbsl(StripSpaces(host))));
   }
-  HostPort address = *ParseHostPort(config.listen_console);
-  CATAMARAN_ASSIGN_OR_RETURN(server_, ConsoleServer::Start(console, address.host, address.port));
-  address.port = server_->port();
-  address_ = JoinHostPort(address);
-  address.host = AdvertisedHost(address.host);
-  const char* const scheme = options.listener.tls == TlsMode::kOff ? "http://" : "https://";
+  CATAMARAN_ASSIGN_OR_RETURN(const std::string url, ListenOnWeb(std::move(options), broker,
+                                                                admission, &server_, &address_));
   Log(LogLevel::kInfo, "console_listening", "Serving the console and the HTTP API.",
-      {{"address", address_}, {"url", scheme + JoinHostPort(address)}});
+      {{"address", address_}, {"url", url}});
   return absl::OkStatus();
 }
 
 void ConsoleFront::Stop(MonotonicTime deadline) {
-  if (server_ != nullptr) server_->AwaitResponses(deadline);
-  server_.reset();
+  for (std::unique_ptr<ConsoleServer>* server : {&server_, &schemas_server_}) {
+    if (*server != nullptr) (*server)->AwaitResponses(deadline);
+    server->reset();
+  }
 }
 
 }  // namespace catamaran::broker

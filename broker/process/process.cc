@@ -89,6 +89,7 @@ class BrokerProcessImpl final : public BrokerProcess, private Front {
   HostPort http_address() const override { return http_address_; }
   std::string kafka_address() const override { return kafka_.advertised(); }
   std::string console_address() const override { return console_.address(); }
+  std::string schemas_address() const override { return console_.schemas_address(); }
   std::string peer_address() const override {
     const std::vector<std::string> advertised = broker_->quorum().advertised;
     return advertised.empty() ? "" : advertised.front();

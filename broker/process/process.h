@@ -23,8 +23,9 @@ class BrokerProcess {
 
   virtual HostPort client_address() const = 0;  // where it listens
   virtual HostPort http_address() const = 0;
-  virtual std::string peer_address() const = 0;     // as other brokers see it
-  virtual std::string kafka_address() const = 0;    // as clients see it; empty: no listener
+  virtual std::string peer_address() const = 0;   // as other brokers see it
+  virtual std::string kafka_address() const = 0;  // as clients see it; empty: no listener
+  virtual std::string schemas_address() const = 0;
   virtual std::string console_address() const = 0;  // where it listens; empty: nowhere
 
   // Whether the event loops run, as in /livez.

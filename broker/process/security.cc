@@ -20,8 +20,8 @@ namespace {
 
 bool AnyListener(const BrokerConfig& config, bool (*matches)(const ListenerOptions&)) {
   using Protocol = ListenerOptions::Protocol;
-  for (Protocol protocol :
-       {Protocol::kGrpc, Protocol::kKafka, Protocol::kHttp, Protocol::kConsole}) {
+  for (Protocol protocol : {Protocol::kGrpc, Protocol::kKafka, Protocol::kHttp, Protocol::kConsole,
+                            Protocol::kSchemas}) {
     for (const ListenerOptions& listener : ListenersOf(config, protocol)) {
       if (matches(listener)) return true;
     }

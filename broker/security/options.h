@@ -19,7 +19,7 @@ enum class PermissionMode : uint8_t { kOff, kLog, kEnforce };
 
 // A port for clients.
 struct ListenerOptions {
-  enum class Protocol : uint8_t { kGrpc, kKafka, kHttp, kConsole };
+  enum class Protocol : uint8_t { kGrpc, kKafka, kHttp, kConsole, kSchemas };
 
   std::string name;  // empty: the default one of its protocol
   Protocol protocol = Protocol::kGrpc;

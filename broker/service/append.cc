@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/batch/filter.h"
 #include "base/error.h"
+#include "broker/service/schemas/schema_rule.h"
 
 namespace catamaran::broker {
 namespace {
@@ -70,17 +71,25 @@ bool CorrectMaxTimestamp(const absl::Status& refusal, std::string* batch) {
 
 // True if this batch can be prepared on the thread that received it.
 bool IsQuickToPrepare(std::string_view batch, const metadata::TopicConfig& config) {
-  if (batch.size() > kValidateInlineBytesMax) return false;
+  if (batch.size() > kValidateInlineBytesMax || config.parses_schemas()) return false;
   if (config.codec.value_or(Codec::kNone) != Codec::kNone) return false;
   absl::StatusOr<BatchHeader> header = ParseBatchHeader(batch);
   return !header.ok() || header->codec() == Codec::kNone;
 }
 
-absl::Status Prepare(const ServiceContext& context, const metadata::TopicConfig& config,
-                     Dialect dialect, bool in_transaction, std::string* batch) {
-  absl::Status status = ValidateBatch(*batch, config, context, dialect, in_transaction);
+absl::Status Prepare(const ServiceContext& context, const CatalogTopic& topic, Dialect dialect,
+                     AppendRequest::Batch* sent) {
+  const metadata::TopicConfig& config = topic.config;
+  std::string* const batch = &sent->bytes;
+  std::optional<SchemaRule> rule;
+  if (config.checks_schemas()) rule.emplace(context, topic);
+  const auto validate = [&] {
+    return ValidateBatch(*batch, config, context, dialect, sent->transaction.has_value(),
+                         rule.has_value() ? &*rule : nullptr);
+  };
+  absl::Status status = validate();
   if (!status.ok() && dialect == Dialect::kKafka && CorrectMaxTimestamp(status, batch)) {
-    status = ValidateBatch(*batch, config, context, dialect, in_transaction);
+    status = validate();
   }
   if (!status.ok() || !config.codec || ParseBatchHeader(*batch)->codec() == config.codec) {
     return status;
@@ -140,22 +149,25 @@ ProduceCommand ToProduceCommand(const ServiceContext& context, const FoundPartit
   return command;
 }
 
-void CheckAndDispatch(const ServiceContext& context, AppendRequest& request, const Targets& targets,
-                      Reply<AppendAnswer> reply) {
-  const MonotonicTime arrived = context.clock->Now();
+// A request on its way to the replicas. The target of a refused batch becomes its error.
+struct Appending {
+  AppendRequest request;
+  Targets targets;
+  Task dispatched;
+  Reply<AppendAnswer> reply;
+};
+
+void Dispatch(const ServiceContext& context, Appending& appending, MonotonicTime arrived) {
+  auto& [request, targets, dispatched, reply] = appending;
   auto gather = std::make_shared<GatheredAppends>(request.batches.size(), std::move(reply));
   std::vector<ReplicaManager::PartitionProduce> produces;
   produces.reserve(request.batches.size());
   for (size_t i = 0; i < request.batches.size(); ++i) {
     AppendRequest::Batch& batch = request.batches[i];
     const absl::StatusOr<FoundPartition>& partition = targets[i];
-    const absl::Status status = partition.ok()
-                                    ? Prepare(context, partition->topic->config, request.dialect,
-                                              batch.transaction.has_value(), &batch.bytes)
-                                    : partition.status();
-    if (!status.ok()) {
-      CountAppend(*context.counters, status, 0, Duration(0));
-      gather->Set(i, status);
+    if (!partition.ok()) {
+      CountAppend(*context.counters, partition.status(), 0, Duration(0));
+      gather->Set(i, partition.status());
       continue;
     }
     ProduceCommand command = ToProduceCommand(
@@ -165,6 +177,44 @@ void CheckAndDispatch(const ServiceContext& context, AppendRequest& request, con
     produces.push_back({partition->topic.get(), partition->partition, std::move(command)});
   }
   if (!produces.empty()) context.replicas->Produce(std::move(produces));
+  dispatched();
+}
+
+// The schemas that the batches `unsure` name might have been registered a moment ago.
+void CheckAgainWhenCurrent(const ServiceContext& context, Appending appending,
+                           std::vector<size_t> unsure, MonotonicTime arrived) {
+  auto check = [&context, appending = std::move(appending), unsure = std::move(unsure),
+                arrived](bool current) mutable {
+    AppendRequest& request = appending.request;
+    for (const size_t i : unsure) {
+      const absl::Status status = current ? Prepare(context, *appending.targets[i]->topic,
+                                                    request.dialect, &request.batches[i])
+                                          : SchemasUnconfirmed();
+      if (!status.ok()) appending.targets[i] = status;
+    }
+    Dispatch(context, appending, arrived);
+  };
+  context.RunOnPoolWhenCurrent(std::move(check));
+}
+
+void CheckAndDispatch(const ServiceContext& context, Appending& appending) {
+  const MonotonicTime arrived = context.clock->Now();
+  AppendRequest& request = appending.request;
+  std::vector<size_t> unsure;
+  for (size_t i = 0; i < request.batches.size(); ++i) {
+    absl::StatusOr<FoundPartition>& target = appending.targets[i];
+    if (!target.ok()) continue;
+    const absl::Status status =
+        Prepare(context, *target->topic, request.dialect, &request.batches[i]);
+    if (status.ok()) continue;
+    if (LacksSchema(status)) {
+      unsure.push_back(i);
+    } else {
+      target = status;
+    }
+  }
+  if (unsure.empty()) return Dispatch(context, appending, arrived);
+  CheckAgainWhenCurrent(context, std::move(appending), std::move(unsure), arrived);
 }
 
 }  // namespace
@@ -186,16 +236,12 @@ void Append(const ServiceContext& context, const CallContext& call, AppendReques
     quick = quick && (!target.ok() || IsQuickToPrepare(batch.bytes, target->topic->config));
     bytes += batch.bytes.size();
   }
-  if (quick && bytes <= request.checked_here_bytes_max) {
-    CheckAndDispatch(context, request, targets, std::move(reply));
-    dispatched();
-    return;
-  }
-  context.RunOnPool([&context, request = std::move(request), targets = std::move(targets),
-                     dispatched = std::move(dispatched), reply = std::move(reply)]() mutable {
-    CheckAndDispatch(context, request, targets, std::move(reply));
-    dispatched();
-  });
+  quick = quick && bytes <= request.checked_here_bytes_max;
+  Appending appending = {std::move(request), std::move(targets), std::move(dispatched),
+                         std::move(reply)};
+  if (quick) return CheckAndDispatch(context, appending);
+  context.RunOnPool(
+      [&context, slow = std::move(appending)]() mutable { CheckAndDispatch(context, slow); });
 }
 
 void AppendValid(const ServiceContext& context, const FoundPartition& partition, std::string batch,
@@ -207,10 +253,12 @@ void AppendValid(const ServiceContext& context, const FoundPartition& partition,
 }
 
 absl::Status ValidateBatch(std::string_view batch, const metadata::TopicConfig& config,
-                           const ServiceContext& context, Dialect dialect, bool in_transaction) {
+                           const ServiceContext& context, Dialect dialect, bool in_transaction,
+                           RecordRule* rule) {
   ValidationOptions options = ToValidationOptions(config, context.clock->WallNow());
   options.decompressed_bytes_max = context.limits.decompressed_bytes_max;
   options.lists_invalid_records = dialect == Dialect::kKafka;
+  options.rule = rule;
   CATAMARAN_RETURN_IF_ERROR(ValidateProducedBatch(batch, options));
   CATAMARAN_ASSIGN_OR_RETURN(BatchHeader header, ParseBatchHeader(batch));
   if (in_transaction) return absl::OkStatus();  // its coordinator has checked the producer
@@ -240,6 +288,7 @@ void CountAppend(Counters& counters, const absl::StatusOr<ProduceOutcome>& outco
   counters.Observe(Histogram::kProduce, took);
   if (!outcome.ok()) {
     counters.Add(Counter::kProduceErrors);
+    if (IsRefusedBySchema(outcome.status())) counters.Add(Counter::kSchemaRefusals);
     return;
   }
   if (outcome->appended.duplicate) {

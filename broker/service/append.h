@@ -49,9 +49,9 @@ using AppendAnswer = std::vector<absl::StatusOr<ProduceOutcome>>;
 
 // Validates the batches, compresses them as their topics say, and passes them to their replicas.
 // `dispatched` is called once that is done, on this thread, or on the pool's if validation can take
-// long: what is appended later follows these batches. `reply` follows once, when every batch has
-// its answer; with acks=none immediately. kInvalidArgument for the whole request: no or too many
-// batches, or two for one partition, which only brokers send.
+// long or a schema might be new: what is appended later follows these batches. `reply` follows
+// once, when every batch has its answer; with acks=none immediately. kInvalidArgument for the whole
+// request: no or too many batches, or two for one partition, which only brokers send.
 void Append(const ServiceContext& context, const CallContext& call, AppendRequest request,
             Task dispatched, Reply<AppendAnswer> reply);
 
@@ -65,7 +65,7 @@ void AppendValid(const ServiceContext& context, const FoundPartition& partition,
 // for a transactional batch that isn't `in_transaction`, since nothing would ever end it.
 absl::Status ValidateBatch(std::string_view batch, const metadata::TopicConfig& config,
                            const ServiceContext& context, Dialect dialect = Dialect::kOurs,
-                           bool in_transaction = false);
+                           bool in_transaction = false, RecordRule* rule = nullptr);
 
 // ProducerIds::Issue, for a caller that can write to the cluster.
 void IssueProducerId(const ServiceContext& context, const Caller& caller,

@@ -21,6 +21,7 @@ namespace catamaran::broker {
 
 class OtherBrokers;
 class Quorum;
+class SchemaCache;
 class TallyCache;
 class Transactions;
 
@@ -37,6 +38,7 @@ struct ServiceContext {
   ReplicaManager* replicas = nullptr;
   ProducerIds* producer_ids = nullptr;
   Transactions* transactions = nullptr;
+  SchemaCache* schemas = nullptr;
   Counters* counters = nullptr;
   ApiLimits limits;
 
@@ -55,6 +57,12 @@ struct ServiceContext {
   // Runs `work`, which can take long and doesn't use the disk, off the calling thread.
   void RunOnPool(Task work) const {
     pool->Submit(IoLane::kCompute, std::move(work), executor, [] {});
+  }
+  // The same, after MetadataService::Refresh.
+  void RunOnPoolWhenCurrent(absl::AnyInvocable<void(bool current)> work) const {
+    metadata->Refresh([this, work = std::move(work)](bool current) mutable {
+      RunOnPool([current, then = std::move(work)]() mutable { then(current); });
+    });
   }
 };
 

@@ -14,6 +14,7 @@
 #include "metadata/image/hash.h"
 #include "metadata/image/kafka_settings.h"
 #include "metadata/image/producer_id_ranges.h"
+#include "metadata/image/schema_records.h"
 #include "metadata/image/security_records.h"
 #include "metadata/image/topic_config.h"
 
@@ -33,6 +34,8 @@ enum class CommandNumber : int32_t {
   kUpdateTopicConfig = 4,
   kUpdateConfig = 5,
   kUpdateSecurity = 6,
+  kDeleteSchemas = 7,
+  kUpdateSchemaSettings = 8,
 };
 
 absl::Status UnknownTopic(std::string_view name) {
@@ -454,7 +457,22 @@ Fingerprint FingerprintOf(const UpdateSecurityCommand& command) {
   return result;
 }
 
-// The cluster's own commands aren't repeated by request id.
+Fingerprint FingerprintOf(const DeleteSchemasCommand& command) {
+  Fingerprint result = Begin(CommandNumber::kDeleteSchemas, "schemas");
+  result.hash.AddString(command.subject);
+  result.hash.Add(command.permanent);
+  for (const int32_t version : command.versions) result.hash.AddSigned(version);
+  return result;
+}
+
+Fingerprint FingerprintOf(const UpdateSchemaSettingsCommand& command) {
+  Fingerprint result = Begin(CommandNumber::kUpdateSchemaSettings, "schemas");
+  HashSchemaSettings(command.set, result.hash);
+  for (bool flag : {command.reset_compatibility, command.reset_mode}) result.hash.Add(flag);
+  return result;
+}
+
+// The cluster's own commands aren't repeated by request id, nor are registrations of schemas.
 template <class ClusterCommand>
 std::optional<Fingerprint> FingerprintOf(const ClusterCommand&) {
   return std::nullopt;
@@ -477,6 +495,9 @@ absl::StatusOr<Decision> AnswerRepeated(const RequestResult& result, const Finge
     decision.configs_of_group = settings->group;
   } else if (fingerprint.number == CommandNumber::kUpdateSecurity) {
     decision.answer = SecurityAnswer{};
+  } else if (fingerprint.number == CommandNumber::kDeleteSchemas ||
+             fingerprint.number == CommandNumber::kUpdateSchemaSettings) {
+    decision.answer = SchemaAnswer{};
   } else if (fingerprint.number == CommandNumber::kDeleteTopic) {
     decision.answer = TopicDeletedAnswer{result.topic};
   } else if (image.FindTopic(result.topic) == nullptr) {

@@ -1,7 +1,7 @@
 // Internal parts of Handle(), with one function per command. controller.cc has the commands for
 // topics, controller_brokers.cc for brokers, controller_partitions.cc for leaders,
-// controller_configs.cc for settings, controller_moves.cc for moves of partitions, and
-// controller_security.cc for users, ACLs and quotas.
+// controller_configs.cc for settings, controller_moves.cc for moves of partitions,
+// controller_security.cc for users, ACLs and quotas, and controller_schemas.cc for schemas.
 #pragma once
 
 #include <functional>
@@ -52,6 +52,13 @@ absl::StatusOr<Decision> Decide(const MarkSlowDisksCommand& command, const Metad
                                 const ControllerLimits& limits, Random& random);
 absl::StatusOr<Decision> Decide(const UpdateSecurityCommand& command, const MetadataImage& image,
                                 const ControllerLimits& limits, Random& random);
+absl::StatusOr<Decision> Decide(const RegisterSchemaCommand& command, const MetadataImage& image,
+                                const ControllerLimits& limits, Random& random);
+absl::StatusOr<Decision> Decide(const DeleteSchemasCommand& command, const MetadataImage& image,
+                                const ControllerLimits& limits, Random& random);
+absl::StatusOr<Decision> Decide(const UpdateSchemaSettingsCommand& command,
+                                const MetadataImage& image, const ControllerLimits& limits,
+                                Random& random);
 // `limits` are the broker's own here; everywhere else they have what the cluster has set.
 absl::StatusOr<Decision> Decide(const UpdateConfigCommand& command, const MetadataImage& image,
                                 const ControllerLimits& limits, Random& random);

@@ -225,7 +225,8 @@ using Command =
                  FenceBrokerCommand, DrainBrokerCommand, ElectLeadersCommand, AlterPartitionCommand,
                  ReportLogEndsCommand, ReassignPartitionsCommand, DecommissionBrokerCommand,
                  AdvanceMovesCommand, RemoveBrokerCommand, RaiseFeatureLevelCommand,
-                 PublishStateHashCommand, MarkSlowDisksCommand, UpdateSecurityCommand>;
+                 PublishStateHashCommand, MarkSlowDisksCommand, UpdateSecurityCommand,
+                 RegisterSchemaCommand, DeleteSchemasCommand, UpdateSchemaSettingsCommand>;
 
 struct CommandOptions {
   // At most kRequestIdBytesMax. A repeated request with the same id gets the first answer, or is
@@ -269,9 +270,9 @@ struct FeatureLevelAnswer {
 struct ConfigAnswer {
   ScopedConfigs configs;
 };
-using Answer =
-    std::variant<TopicAnswer, TopicDeletedAnswer, ProducerIdBlock, BrokerAnswer, ElectionAnswer,
-                 PartitionAnswer, MovesAnswer, FeatureLevelAnswer, ConfigAnswer, SecurityAnswer>;
+using Answer = std::variant<TopicAnswer, TopicDeletedAnswer, ProducerIdBlock, BrokerAnswer,
+                            ElectionAnswer, PartitionAnswer, MovesAnswer, FeatureLevelAnswer,
+                            ConfigAnswer, SecurityAnswer, SchemaAnswer>;
 
 // Limits, as in docs/configuration.md.
 inline constexpr size_t kTopicNameBytesMax = 249;

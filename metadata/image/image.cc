@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "metadata/image/hash.h"
+#include "metadata/image/schema_records.h"
 #include "metadata/image/security_records.h"
 
 namespace catamaran::metadata {
@@ -86,6 +87,7 @@ MetadataImage::MetadataImage()
       replica_counts_(std::make_shared<std::map<BrokerId, ReplicaCount>>()),
       configs_(std::make_shared<DynamicConfigs>()),
       security_(std::make_shared<SecurityState>()),
+      schemas_(std::make_shared<SchemaState>()),
       moving_(std::make_shared<std::set<TopicPartitionId>>()) {}
 
 TopicRef MetadataImage::FindTopic(std::string_view name) const { return topics_->Get(name); }
@@ -159,6 +161,7 @@ uint64_t MetadataImage::StateHash() const {
     }
   }
   HashSecurity(*security_, hash);
+  HashSchemas(*schemas_, hash);
   return hash.value();
 }
 
@@ -171,6 +174,7 @@ bool MetadataImage::operator==(const MetadataImage& other) const {
          *replica_counts_ == *other.replica_counts_ && *topics_ == *other.topics_ &&
          *topics_by_id_ == *other.topics_by_id_ && *configs_ == *other.configs_ &&
          *moving_ == *other.moving_ && SameSecurity(*security_, *other.security_) &&
+         *schemas_ == *other.schemas_ &&
          std::equal(removed_topics_.begin(), removed_topics_.end(), other.removed_topics_.begin(),
                     other.removed_topics_.end(), same_chunk) &&
          std::equal(request_results_.begin(), request_results_.end(),

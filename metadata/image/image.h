@@ -17,6 +17,7 @@
 #include "metadata/image/broker_list.h"
 #include "metadata/image/chunked_list.h"
 #include "metadata/image/config_values.h"
+#include "metadata/image/schemas.h"
 #include "metadata/image/security.h"
 #include "metadata/image/topic_index.h"
 
@@ -120,7 +121,7 @@ struct ReplicaCount {
 // The feature levels of the metadata that this version supports. Each level adds record types.
 // Records of a level above the cluster's are never written (FeatureLevelRecord).
 inline constexpr int32_t kFeatureLevelMin = 1;
-inline constexpr int32_t kFeatureLevelMax = 8;
+inline constexpr int32_t kFeatureLevelMax = 9;
 // From this level on, settings can be changed at run time.
 inline constexpr int32_t kFeatureLevelOfConfigs = 2;
 // From this level on, partitions can be reassigned, brokers can be removed, and the metadata lists
@@ -144,6 +145,8 @@ inline constexpr int32_t kFeatureLevelOfSecurity = 6;
 inline constexpr int32_t kFeatureLevelOfTransactions = 7;
 // From this level on, acknowledged records can be in a broker's journal alone.
 inline constexpr int32_t kFeatureLevelOfJournal = 8;
+// From this level on, the metadata has schemas, and topics have settings to check records by them.
+inline constexpr int32_t kFeatureLevelOfSchemas = 9;
 
 struct BrokerInfo {
   BrokerId id = kNoBroker;
@@ -204,6 +207,7 @@ class MetadataImage {
   const std::shared_ptr<const DynamicConfigs>& shared_configs() const { return configs_; }
   // The same object until a user, an ACL or a quota changes.
   const std::shared_ptr<const SecurityState>& security() const { return security_; }
+  const SchemaState& schemas() const { return *schemas_; }
   // Producer ids below this were allocated to brokers, in blocks (M7 in docs/invariants.md).
   ProducerId next_producer_id() const { return next_producer_id_; }
 
@@ -244,6 +248,7 @@ class MetadataImage {
   std::shared_ptr<const std::map<BrokerId, ReplicaCount>> replica_counts_;
   std::shared_ptr<const DynamicConfigs> configs_;
   std::shared_ptr<const SecurityState> security_;
+  std::shared_ptr<const SchemaState> schemas_;
   int64_t partition_count_ = 0;
   // Oldest first. All chunks except the last are full, so only the last is ever copied.
   using ResultChunk = std::vector<RequestResult>;

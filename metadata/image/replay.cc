@@ -9,6 +9,7 @@
 #include "metadata/image/commands.h"
 #include "metadata/image/latest_list.h"
 #include "metadata/image/partition_codec.h"
+#include "metadata/image/schema_records.h"
 #include "metadata/image/security_records.h"
 #include "metadata/image/topic_config.h"
 
@@ -57,6 +58,7 @@ struct ImageBuilder::State {
   std::shared_ptr<DynamicConfigs> configs;
   std::map<TopicId, std::shared_ptr<TopicEdit>> touched;
   SecurityEdit security;
+  std::shared_ptr<SchemaEdit> schemas;
 
   // For the delta.
   std::vector<TopicId> updated_topics;
@@ -147,6 +149,7 @@ struct ImageBuilder::State {
   absl::Status Replay(const internal::v1::FeatureLevelRecord& record);
   absl::Status Replay(const internal::v1::StateHashRecord& record);
   absl::Status ReplaySecurity(const Record& record);
+  absl::Status ReplaySchemas(const Record& record);
   std::shared_ptr<const MetadataDelta> MakeDelta() const;
 };
 
@@ -462,6 +465,13 @@ absl::Status ImageBuilder::State::ReplaySecurity(const Record& record) {
   return Corrupt("a user, an ACL, a quota or the secret is malformed or doesn't fit");
 }
 
+absl::Status ImageBuilder::State::ReplaySchemas(const Record& record) {
+  if (next.feature_level_ < kFeatureLevelOfSchemas) return Corrupt("its feature level isn't set");
+  if (schemas == nullptr) schemas = std::make_shared<SchemaEdit>(&next.schemas_);
+  if (schemas->Replay(record)) return absl::OkStatus();
+  return Corrupt("a schema, a version or their settings are malformed or don't fit");
+}
+
 absl::Status ImageBuilder::State::Dispatch(const Record& record) {
   switch (record.record_case()) {
     case MetadataRecord::kBeginBatch:
@@ -520,6 +530,10 @@ absl::Status ImageBuilder::State::Dispatch(const Record& record) {
     case MetadataRecord::kAcl:
     case MetadataRecord::kSecret:
       return ReplaySecurity(record);
+    case MetadataRecord::kSchema:
+    case MetadataRecord::kSchemaVersion:
+    case MetadataRecord::kSchemaSettings:
+      return ReplaySchemas(record);
     case MetadataRecord::kControllerChange:
       next.controller_ = BrokerId(record.controller_change().controller_id());
       return absl::OkStatus();

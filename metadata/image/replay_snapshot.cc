@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "metadata/image/partition_codec.h"
 #include "metadata/image/replay.h"
+#include "metadata/image/schema_records.h"
 #include "metadata/image/security_records.h"
 
 namespace catamaran::metadata {
@@ -104,6 +105,17 @@ void WriteSecurity(const SecurityState& security, Sink& sink) {
 }
 
 template <class Sink>
+void WriteSchemas(const SchemaState& state, Sink& sink) {
+  for (const auto& [stored, ref] : state.schemas) WriteSchema(stored, sink.Next().mutable_schema());
+  for (const auto& [version, ref] : state.versions) {
+    WriteSchemaVersion(version, sink.Next().mutable_schema_version());
+  }
+  for (const auto& [settings, ref] : state.settings) {
+    WriteSchemaSettings(settings, sink.Next().mutable_schema_settings());
+  }
+}
+
+template <class Sink>
 void WriteImage(const MetadataImage& image, Sink& sink) {
   if (!image.cluster_id().uuid.is_nil()) {
     sink.Next().mutable_cluster()->set_cluster_id(image.cluster_id().uuid.ToBytes());
@@ -135,6 +147,7 @@ void WriteImage(const MetadataImage& image, Sink& sink) {
   }
   WriteConfigs(image.configs(), sink);
   WriteSecurity(*image.security(), sink);
+  WriteSchemas(image.schemas(), sink);
   for (const auto& [name, topic] : image.topics()) WriteTopic(*topic, sink);
   const std::vector<TopicId> removed = image.removed_topics();
   if (!removed.empty()) {

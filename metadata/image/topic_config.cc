@@ -16,6 +16,13 @@ constexpr int64_t kMaxLong = std::numeric_limits<int64_t>::max();
 constexpr int64_t kMaxInt = std::numeric_limits<int32_t>::max();
 constexpr std::string_view kMaxLongText = "9223372036854775807";
 
+constexpr std::string_view kConfluentsTopicStrategy =
+    "io.confluent.kafka.serializers.subject.TopicNameStrategy";
+constexpr std::string_view kConfluentsStrategies =
+    "io.confluent.kafka.serializers.subject.TopicNameStrategy|"
+    "io.confluent.kafka.serializers.subject.RecordNameStrategy|"
+    "io.confluent.kafka.serializers.subject.TopicRecordNameStrategy";
+
 using enum ConfigType;
 // name, type, default, min, max, allowed, has effect, meaning; sorted by name.
 constexpr ConfigDefinition kDefinitions[] = {
@@ -31,6 +38,16 @@ constexpr ConfigDefinition kDefinitions[] = {
      "Compression of stored batches. producer: as the producer sent them. Otherwise the broker "
      "compresses a batch again if it arrives with another codec."},
     {"compression.zstd.level", kInt, "3", -131072, 22, "", true, "Level of compression.type=zstd."},
+    {"confluent.key.schema.validation", kBool, "false", 0, 0, "", true,
+     "Confluent's name for schema.validation.key=id. It counts while that setting is off."},
+    {"confluent.key.subject.name.strategy", kString, kConfluentsTopicStrategy, 0, 0,
+     kConfluentsStrategies, true,
+     "Confluent's name for schema.strategy.key. It counts while that setting is topic."},
+    {"confluent.value.schema.validation", kBool, "false", 0, 0, "", true,
+     "Confluent's name for schema.validation.value=id. It counts while that setting is off."},
+    {"confluent.value.subject.name.strategy", kString, kConfluentsTopicStrategy, 0, 0,
+     kConfluentsStrategies, true,
+     "Confluent's name for schema.strategy.value. It counts while that setting is topic."},
     {"delete.retention.ms", kLong, "86400000", 0, kMaxLong, "", true,
      "How long a tombstone (a record without a value) is kept after compaction has removed the "
      "older records of its key, in milliseconds."},
@@ -104,6 +121,18 @@ constexpr ConfigDefinition kDefinitions[] = {
      "A segment is deleted when its newest record is older than this, in milliseconds. -1: no "
      "limit. If records are already older when they arrive, their age counts from the time of "
      "arrival."},
+    {"schema.strategy.key", kString, "topic", 0, 0, "topic|record|topic_record", true,
+     "The subject that must have a key's schema. topic: TOPIC-key. record: the full name of the "
+     "record or message. topic_record: TOPIC-NAME."},
+    {"schema.strategy.value", kString, "topic", 0, 0, "topic|record|topic_record", true,
+     "The subject that must have a value's schema. topic: TOPIC-value. record: the full name of "
+     "the record or message. topic_record: TOPIC-NAME."},
+    {"schema.validation.key", kString, "off", 0, 0, "off|id|full", true,
+     "How the broker checks each key that isn't null. id: it must name a schema of its subject. "
+     "full: its content must also fit that schema."},
+    {"schema.validation.value", kString, "off", 0, 0, "off|id|full", true,
+     "How the broker checks each value that isn't null. id: it must name a schema of its subject. "
+     "full: its content must also fit that schema."},
     {"segment.bytes", kInt, "1073741824", kSegmentBytesMin, kMaxInt, "", true,
      "Size at which a segment is closed and a new one is started, in bytes."},
     {"segment.index.bytes", kInt, "10485760", 4, kMaxInt, "", false,
@@ -195,6 +224,23 @@ std::pair<std::string_view, ConfigOrigin> Effective(
     }
   }
   return {definition.default_value, ConfigOrigin::kDefault};
+}
+
+// `part`: "key" or "value". `text` gives a setting's effective value.
+template <class Text>
+SchemaDemand DemandOf(std::string_view part, const Text& text) {
+  using enum SchemaDemand::Validation;
+  using enum SchemaDemand::Strategy;
+  SchemaDemand demand;
+  if (text(Cat("confluent.", part, ".schema.validation")) == "true") demand.validation = kId;
+  const std::string_view theirs = text(Cat("confluent.", part, ".subject.name.strategy"));
+  if (theirs.ends_with(".RecordNameStrategy")) demand.strategy = kRecord;
+  if (theirs.ends_with(".TopicRecordNameStrategy")) demand.strategy = kTopicRecord;
+  const std::string_view validation = text(Cat("schema.validation.", part));
+  if (validation != "off") demand.validation = validation == "id" ? kId : kFull;
+  const std::string_view strategy = text(Cat("schema.strategy.", part));
+  if (strategy != "topic") demand.strategy = strategy == "record" ? kRecord : kTopicRecord;
+  return demand;
 }
 
 }  // namespace
@@ -325,6 +371,8 @@ TopicConfig EffectiveTopicConfig(const std::map<std::string, std::string>& confi
   if (configs.contains("min.insync.replicas") || defaults.contains("min.insync.replicas")) {
     config.min_insync_replicas = static_cast<int32_t>(number("min.insync.replicas"));
   }
+  config.key_schema = DemandOf("key", text);
+  config.value_schema = DemandOf("value", text);
   config.unclean_leader_election = text("unclean.leader.election.enable") == "true";
   return config;
 }

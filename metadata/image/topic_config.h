@@ -1,6 +1,6 @@
 // Topic settings: one table with their names, types, ranges and defaults, and whether they have an
 // effect. The names are those of Kafka (all settings of 4.4, so that tools that copy settings work)
-// and our `durability`.
+// and our own: `durability` and those for schemas.
 #pragma once
 
 #include <cstdint>
@@ -25,6 +25,21 @@ inline constexpr size_t kTopicConfigsMax = 128;              // in one command
 
 // With three replicas or more, one can fail and nothing acknowledged depends on a single disk.
 inline constexpr int32_t DefaultMinInSync(size_t replicas) { return replicas >= 3 ? 2 : 1; }
+
+// What a topic demands of its keys, or of its values.
+struct SchemaDemand {
+  enum class Validation : uint8_t { kOff, kId, kFull };
+  // The subject that must have the schema: TOPIC-value, the record's name, or TOPIC-NAME.
+  enum class Strategy : uint8_t { kTopic, kRecord, kTopicRecord };
+  Validation validation = Validation::kOff;  // schema.validation.*
+  Strategy strategy = Strategy::kTopic;      // schema.strategy.*
+
+  bool is_on() const { return validation != Validation::kOff; }
+  bool needs_parsing() const {
+    return is_on() && (validation == Validation::kFull || strategy != Strategy::kTopic);
+  }
+  bool operator==(const SchemaDemand&) const = default;
+};
 
 // The effective settings of a topic. The broker copies the fields that storage needs.
 struct TopicConfig {
@@ -52,9 +67,15 @@ struct TopicConfig {
   int64_t flush_ms = 0;                  // flush.ms
   std::optional<Codec> codec;            // compression.type; none: the producer's
   std::optional<int> compression_level;  // compression.CODEC.level; none: the codec's default
+  SchemaDemand key_schema;
+  SchemaDemand value_schema;
   // Replication.
   std::optional<int32_t> min_insync_replicas;  // min.insync.replicas; none: DefaultMinInSync()
   bool unclean_leader_election = false;        // unclean.leader.election.enable
+
+  bool checks_schemas() const { return key_schema.is_on() || value_schema.is_on(); }
+  // Then the check of a batch can take long.
+  bool parses_schemas() const { return key_schema.needs_parsing() || value_schema.needs_parsing(); }
   bool operator==(const TopicConfig&) const = default;
 };
 
@@ -98,6 +119,11 @@ absl::Status ValidateConfigValue(const ConfigDefinition& definition, std::string
 absl::Status CheckTopicConfigName(std::string_view name);
 // Validates each setting, and their combination.
 absl::Status ValidateTopicConfigs(const std::map<std::string, std::string>& configs);
+
+// Ours, or one of Confluent's names for them.
+inline bool IsSchemaSetting(std::string_view name) {
+  return name.starts_with("schema.") || name.starts_with("confluent.");
+}
 
 // Whether acknowledged records of a topic are on disk: "sync" or "async".
 inline constexpr char kDurabilityName[] = "durability";

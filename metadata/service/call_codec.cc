@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "metadata/image/replay.h"
+#include "metadata/service/schema_calls.h"
 #include "metadata/service/security_calls.h"
 
 namespace catamaran::metadata {
@@ -391,6 +392,12 @@ absl::StatusOr<Command> ReadCommand(const MetadataCall& call) {
     case MetadataCall::kUpdateSecurity:
       if (auto command = ReadSecurityCall(call.update_security())) return *std::move(command);
       return Malformed("a user");
+    case MetadataCall::kRegisterSchema:
+      return ReadSchemaCall(call.register_schema());
+    case MetadataCall::kDeleteSchemas:
+      return ReadSchemaCall(call.delete_schemas());
+    case MetadataCall::kUpdateSchemaSettings:
+      return ReadSchemaCall(call.update_schema_settings());
     case MetadataCall::COMMAND_NOT_SET:
       break;
   }
@@ -551,6 +558,8 @@ absl::StatusOr<Answer> DecodeReply(const MetadataReply& reply) {
           {ReadConfigs(reply.config().values()), MetadataRevision(reply.config().version())}};
     case MetadataReply::kSecurity:
       return ReadSecurityAnswer(reply.security());
+    case MetadataReply::kSchema:
+      return SchemaAnswer{reply.schema().version(), reply.schema().id(), reply.schema().created()};
     case MetadataReply::ANSWER_NOT_SET:
       break;
   }

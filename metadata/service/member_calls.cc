@@ -16,7 +16,9 @@ bool TakesRequestId(const Command& command) {
          std::holds_alternative<CreatePartitionsCommand>(command) ||
          std::holds_alternative<UpdateTopicConfigCommand>(command) ||
          std::holds_alternative<UpdateConfigCommand>(command) ||
-         std::holds_alternative<UpdateSecurityCommand>(command);
+         std::holds_alternative<UpdateSecurityCommand>(command) ||
+         std::holds_alternative<DeleteSchemasCommand>(command) ||
+         std::holds_alternative<UpdateSchemaSettingsCommand>(command);
 }
 
 }  // namespace

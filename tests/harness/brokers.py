@@ -221,7 +221,7 @@ class BrokerProcess(Workspace):
 class Broker(BrokerProcess):
     """A broker on loopback. It has the same addresses after each start. A later flag overrides an earlier one."""
 
-    def __init__(self, *flags: str, node: int = 1, kafka: bool = False, console: bool = False,
+    def __init__(self, *flags: str, node: int = 1, kafka: bool = False, console: bool = False, schemas: bool = False,
                  parent: pathlib.Path | None = None) -> None:
         super().__init__(f"broker {node}", parent)
         self.node = node
@@ -229,6 +229,7 @@ class Broker(BrokerProcess):
         self.data = self.directory / "data"
         self.kafka = self.reserve_address() if kafka else ""
         self.console = self.reserve_address() if console else ""
+        self.schemas = self.reserve_address() if schemas else ""
         self._ports = self.directory / "ports"
         self.move()
 
@@ -242,7 +243,8 @@ class Broker(BrokerProcess):
     def command(self) -> list[Word]:
         listeners = [f"--listen.{name}={getattr(self, name)}"
                      for name in ("client", "http", "peer", "replication", "kafka")]
-        listeners += [f"--listen.console={self.console}"] if self.console else []  # released versions lack the key
+        listeners += [f"--listen.{name}={getattr(self, name)}"  # released versions lack these keys
+                      for name in ("console", "schemas") if getattr(self, name)]
         return [CATAMARAND, f"--node.id={self.node}", f"--data.directory={self.data}", f"--ports-file={self._ports}",
                 *listeners, *self.flags]
 
@@ -282,14 +284,15 @@ class Broker(BrokerProcess):
 class Cluster(Workspace):
     """Brokers 1 to `size`. Their flags can be changed until start(), which returns when the cluster is healthy."""
 
-    def __init__(self, size: int, *flags: str, kafka: bool = False, console: bool = False,
+    def __init__(self, size: int, *flags: str, kafka: bool = False, console: bool = False, schemas: bool = False,
                  parent: pathlib.Path | None = None) -> None:
         super().__init__(parent)
         self.size = size
         self.brokers: list[Broker] = []
         for node in range(1, size + 1):
             seeds = [f"--cluster.seeds={self.brokers[0].peer}"] if self.brokers else []
-            broker = Broker(*seeds, *flags, node=node, kafka=kafka, console=console, parent=self.directory)
+            broker = Broker(*seeds, *flags, node=node, kafka=kafka, console=console, schemas=schemas,
+                            parent=self.directory)
             self.brokers.append(self.push(broker))
             if size > 1:  # the last ones would wait for a quorum to take their partitions
                 self.callback(self.brokers[-1].kill)

@@ -30,8 +30,8 @@ ARROWS = {
     "raft/driver": ["raft/core", "raft/store", "base"],
     "raft/recovery": ["raft/core", "raft/store", "base"],
     "storage": BASE,
-    "metadata/image": ["proto", *BASE],
-    "metadata/controller": ["metadata/image", "proto", *BASE],
+    "metadata/image": ["schema", "proto", *BASE],
+    "metadata/controller": ["metadata/image", "schema", "proto", *BASE],
     "metadata/service": [
         "metadata/image", "metadata/controller", "raft/core", "raft/store", "raft/driver", "proto", *BASE
     ],
@@ -52,12 +52,12 @@ ARROWS = {
     "broker/coordinator/rules": BASE,
     "broker/coordinator": [*REPLICA, *GROUPS, *METADATA, "storage", "proto", *BASE],
     "broker/service": [
-        "broker/methods", "broker/security", *REPLICA, *GROUPS, *METADATA, "storage", "raft/driver", *BASE
+        "broker/methods", "broker/security", *REPLICA, *GROUPS, *METADATA, "schema", "storage", "raft/driver", *BASE
     ],
     "broker/front": ["broker/methods", "broker/metrics", "broker/security", "broker/service", *BASE],
     "broker/front/api": [
         "broker/methods", "broker/service", *REPLICA, *GROUPS, *METADATA, "storage", "client", "client/member",
-        "broker/security", "proto", *BASE
+        "broker/security", "schema", "proto", *BASE
     ],
     "broker/front/grpc": [
         "broker/methods", "broker/metrics", "broker/service", "broker/front", "broker/front/api", "broker/runtime",
@@ -71,7 +71,7 @@ ARROWS = {
     "broker/front/http": ["broker/metrics", "broker/runtime", "broker/security", *BASE],
     "broker/front/console": [
         "broker/front", "broker/front/api", "broker/front/http", "broker/methods", "broker/runtime", "broker/security",
-        "broker/service", "schema", "storage", "proto", *BASE
+        "broker/service", "metadata/image", "schema", "storage", "proto", *BASE
     ],
     "broker/node": ["broker/front/api", "broker/service", *REPLICA, *GROUPS, *METADATA, "storage", *BASE],
     "broker/observe": [

@@ -9,12 +9,20 @@
 #include "base/utf8.h"
 #include "broker/front/api/api_error.h"
 #include "broker/front/api/data_convert.h"
+#include "broker/service/schemas/schema_rule.h"
 
 namespace catamaran::broker {
 namespace {
 
 std::optional<std::string_view> View(bool has, const std::string& bytes) {
   return has ? std::optional<std::string_view>(bytes) : std::nullopt;
+}
+
+void ViewHeaders(const v1::Record& record, std::vector<RecordHeader>* headers) {
+  headers->clear();
+  for (const v1::RecordHeader& header : record.headers()) {
+    headers->push_back({header.key(), View(header.has_value(), header.value())});
+  }
 }
 
 int64_t BytesOf(const v1::Record& record) {
@@ -71,9 +79,33 @@ int64_t RecordBytes(const Records& records) {
   return bytes;
 }
 
+bool KnowsSchemas(const ApiContext& context, const CatalogTopic& topic,
+                  absl::FunctionRef<const v1::Record*()> next_record) {
+  if (!topic.config.checks_schemas()) return true;
+  SchemaRule rule(context, topic);
+  std::vector<RecordHeader> headers;
+  while (const v1::Record* record = next_record()) {
+    ViewHeaders(*record, &headers);
+    if (!rule.Knows(View(record->has_key(), record->key()),
+                    View(record->has_value(), record->value()), headers)) {
+      return false;
+    }
+  }
+  return true;
+}
+
+bool KnowsSchemas(const ApiContext& context, const CatalogTopic& topic, const Records& records) {
+  int next = 0;
+  return KnowsSchemas(context, topic,
+                      [&] { return next < records.size() ? &records[next++] : nullptr; });
+}
+
 absl::StatusOr<std::string> Encode(const Records& records, const PartitionRecords& part,
-                                   const metadata::TopicConfig& config,
-                                   const EncodeOptions& options, const ApiContext& context) {
+                                   const CatalogTopic& topic, const EncodeOptions& options,
+                                   const ApiContext& context) {
+  const metadata::TopicConfig& config = topic.config;
+  std::optional<SchemaRule> rule;
+  if (config.checks_schemas()) rule.emplace(context, topic);
   BatchBuilderOptions builder_options;
   builder_options.codec = config.codec.value_or(options.codec);
   builder_options.compression_level = config.compression_level;
@@ -98,12 +130,12 @@ absl::StatusOr<std::string> Encode(const Records& records, const PartitionRecord
           {{"record_index", absl::StrCat(part.indexes[i])}});
     }
     is_plain = is_plain && IsPlain(record, config, now);
-    headers.clear();
-    for (const v1::RecordHeader& header : record.headers()) {
-      headers.push_back({header.key(), View(header.has_value(), header.value())});
-    }
-    builder.Add(record.has_timestamp_ms() ? TimestampMs(record.timestamp_ms()) : now,
-                View(record.has_key(), record.key()), View(record.has_value(), record.value()),
+    ViewHeaders(record, &headers);
+    const auto key = View(record.has_key(), record.key());
+    const auto value = View(record.has_value(), record.value());
+    if (rule.has_value())
+      CATAMARAN_RETURN_IF_ERROR(rule->Check(part.indexes[i], key, value, headers));
+    builder.Add(record.has_timestamp_ms() ? TimestampMs(record.timestamp_ms()) : now, key, value,
                 headers);
   }
   is_plain = is_plain && builder.uncompressed_bytes() <= context.limits.decompressed_bytes_max;
@@ -151,7 +183,7 @@ void EncodeParts(const ApiContext& context, const CatalogTopic& topic, const Rec
   std::vector<std::pair<size_t, absl::Status>> refused;
   for (size_t i = 0; i < parts.size(); ++i) {
     if (!sequences.empty()) options.base_sequence = sequences[i];
-    absl::StatusOr<std::string> batch = Encode(records, parts[i], topic.config, options, context);
+    absl::StatusOr<std::string> batch = Encode(records, parts[i], topic, options, context);
     if (!batch.ok()) {
       CountAppend(*context.counters, batch.status(), 0, Duration(0));
       refused.emplace_back(i, batch.status());

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "base/batch/batch.h"
@@ -34,6 +35,12 @@ absl::StatusOr<std::vector<PartitionRecords>> Partition(
 // The bytes of keys, values and headers.
 int64_t RecordBytes(const Records& records);
 
+// False if the topic checks schemas, and a record names one that this broker doesn't know. That
+// might be new, so refresh the metadata before Encode.
+bool KnowsSchemas(const ApiContext& context, const CatalogTopic& topic,
+                  absl::FunctionRef<const v1::Record*()> next_record);
+bool KnowsSchemas(const ApiContext& context, const CatalogTopic& topic, const Records& records);
+
 struct EncodeOptions {
   Codec codec = Codec::kNone;
   ProducerId producer_id = kNoProducerId;
@@ -43,10 +50,10 @@ struct EncodeOptions {
 };
 
 // One validated batch for the topic. Errors as ValidateProducedBatch, with `record_index` counting
-// within the part.
+// within the part, and those of SchemaRule.
 absl::StatusOr<std::string> Encode(const Records& records, const PartitionRecords& part,
-                                   const metadata::TopicConfig& config,
-                                   const EncodeOptions& options, const ApiContext& context);
+                                   const CatalogTopic& topic, const EncodeOptions& options,
+                                   const ApiContext& context);
 
 // Collects the results of one message's partitions.
 class ProduceGather {

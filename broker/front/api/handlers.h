@@ -15,6 +15,7 @@
 #include "broker/front/api/peer_api.h"
 #include "broker/front/api/produce_api.h"
 #include "broker/front/api/quorum_api.h"
+#include "broker/front/api/schema_api.h"
 #include "broker/front/api/security_api.h"
 #include "broker/front/api/topic_api.h"
 #include "broker/front/api/transaction_api.h"
@@ -38,6 +39,7 @@ struct ApiHandlers {
   SecurityApi* security = nullptr;
   TransactionApi* transactions = nullptr;
   ActivityApi* activity = nullptr;
+  SchemaApi* schemas = nullptr;
   PeerApi* peers = nullptr;
 };
 

@@ -12,6 +12,7 @@
 #include "broker/front/api/leader_append.h"
 #include "broker/front/api/leader_call.h"
 #include "broker/front/api/produce_session.h"
+#include "broker/service/schemas/schema_rule.h"
 
 namespace catamaran::broker {
 
@@ -122,10 +123,14 @@ void ProduceApi::Produce(const CallContext& call, v1::ProduceRequest request,
     reply(prepared.status());
     return;
   }
+  const metadata::TopicConfig& config = prepared->topic->config;
   const bool quick =
-      prepared->topic->config.codec.value_or(prepared->options.codec) == Codec::kNone;
+      config.codec.value_or(prepared->options.codec) == Codec::kNone && !config.parses_schemas();
+  const bool knows_schemas = KnowsSchemas(*context_, *prepared->topic, request.records());
   auto encode = [context = context_, call, prepared = *std::move(prepared),
-                 request = std::move(request), reply = std::move(reply)]() mutable {
+                 request = std::move(request),
+                 reply = std::move(reply)](bool current = true) mutable {
+    if (!current) return reply(SchemasUnconfirmed());
     auto done = [reply = std::move(reply), id = prepared.topic->topic->id.uuid.ToBytes()](
                     std::vector<v1::ProduceResponse::PartitionResult> results,
                     const std::vector<absl::Status>&) mutable {
@@ -139,10 +144,12 @@ void ProduceApi::Produce(const CallContext& call, v1::ProduceRequest request,
                 std::move(done), &batches);
     AppendAtLeaders(*context, call, prepared.topic, prepared.policy, std::move(batches));
   };
-  if (quick) {
+  if (!knows_schemas) {
+    context_->RunOnPoolWhenCurrent(std::move(encode));
+  } else if (quick) {
     encode();
   } else {
-    context_->RunOnPool(std::move(encode));  // compressing takes long
+    context_->RunOnPool(std::move(encode));
   }
 }
 

@@ -104,6 +104,7 @@ class ProduceCore {
 
   Output TakeOutput();
 
+  const CatalogTopic& catalog_topic() const { return *terms_.topic; }
   const metadata::TopicState& topic() const { return *terms_.topic->topic; }
   bool takes_messages() const { return !end_.has_value(); }
   bool has_waiting() const { return !waiting_.empty(); }

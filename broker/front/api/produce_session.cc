@@ -76,14 +76,15 @@ void ProduceSessionHandler::OnStopping() {
 
 void ProduceSessionHandler::Advance() {
   while (std::optional<ProduceCore::Round> round = Step()) {
-    const bool compresses =
-        round->topic->config.codec.value_or(round->options.codec) != Codec::kNone;
-    if (!compresses && round->bytes <= kEncodeInlineBytesMax) {
+    const metadata::TopicConfig& config = round->topic->config;
+    const bool computes =
+        config.codec.value_or(round->options.codec) != Codec::kNone || config.parses_schemas();
+    if (!computes && round->bytes <= kEncodeInlineBytesMax) {
       HandOver(*std::move(round));
       continue;
     }
     // What would hold up the shard's partitions goes to the pool.
-    const bool is_slow = compresses || round->bytes > int64_t{kValidateInlineBytesMax};
+    const bool is_slow = computes || round->bytes > int64_t{kValidateInlineBytesMax};
     Task task = [self = shared_from_this(), round = *std::move(round)]() mutable {
       self->HandOver(std::move(round));
       self->Advance();
@@ -166,7 +167,10 @@ ProduceSessionHandler::Wait ProduceSessionHandler::OnOpen(
 ProduceSessionHandler::Wait ProduceSessionHandler::OnSend(ProduceCore::Send* send) {
   if (!core_->HasPartitionsFor(*send)) LookAtTopic();
   if (!core_->takes_messages()) return Wait::kNothing;
-  if (!core_->HasPartitionsFor(*send) && !is_current_) return Wait::kMetadata;
+  if (!is_current_ && (!core_->HasPartitionsFor(*send) ||
+                       !KnowsSchemas(*context_, core_->catalog_topic(), send->records()))) {
+    return Wait::kMetadata;
+  }
   const int64_t bytes = RecordBytes(send->records());
   core_->Add({.send = std::move(*send), .bytes = bytes, .credit = writer_->Account(bytes)}, Now());
   return Wait::kNothing;
@@ -177,10 +181,11 @@ void ProduceSessionHandler::OnRefreshed(bool current) {
     wait_ = Wait::kNothing;
     is_current_ = current;
     if (!current) {
-      EndAfterAll(MakeError(
-          Reason::kLeaderUnknown,
-          "This broker doesn't know the session's topic, partitions or producer id, and can't "
-          "reach a controller to check whether they are new. Retry on another broker."));
+      EndAfterAll(
+          MakeError(Reason::kLeaderUnknown,
+                    "This broker doesn't know the session's topic, partitions, producer id or "
+                    "schemas, and can't "
+                    "reach a controller to check whether they are new. Retry on another broker."));
     }
   }
   Advance();

@@ -20,8 +20,8 @@ inline constexpr Duration kCutOffPatience = std::chrono::seconds(2);
 
 // Thread-safe. Each event runs on its own thread, under the lock. Records are encoded outside it.
 //
-// A topic, partition or producer id that this broker doesn't know might be new. The session then
-// waits until the metadata is current, and only then rejects it. If no controller confirms the
+// A topic, partition, producer id or schema that this broker doesn't know might be new. The session
+// then waits until the metadata is current, and only then rejects it. If no controller confirms the
 // metadata, the stream ends with kLeaderUnknown.
 class ProduceSessionHandler final : public StreamSession<v1::ProduceSessionRequest>,
                                     public std::enable_shared_from_this<ProduceSessionHandler> {

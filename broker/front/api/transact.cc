@@ -3,6 +3,7 @@
 // a call before that: any other error might have appeared since the transaction was committed.
 #include "broker/front/api/transact.h"
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <utility>
@@ -15,6 +16,7 @@
 #include "broker/front/api/group_convert.h"
 #include "broker/front/api/leader_call.h"
 #include "broker/security/scram.h"
+#include "broker/service/schemas/schema_rule.h"
 #include "broker/service/transactions/transactions.h"
 
 namespace catamaran::broker {
@@ -78,7 +80,7 @@ class Transacting : public std::enable_shared_from_this<Transacting> {
     Run([this] {
       request_.DiscardUnknownFields();
       digest_ = Digest(ScramHash::kSha256, request_.SerializeAsString());
-      Begin(/*is_refreshed=*/false);
+      Begin(std::nullopt);
     });
   }
 
@@ -93,18 +95,21 @@ class Transacting : public std::enable_shared_from_this<Transacting> {
   };
 
   void Run(Task step) {
-    if (is_small_) return step();
+    if (is_small_ && !parses_schemas_) return step();
     context_->RunOnPool([self = shared_from_this(), step = std::move(step)]() mutable { step(); });
   }
 
-  void Begin(bool is_refreshed) {
+  // `is_current`: absent until the metadata was refreshed.
+  void Begin(std::optional<bool> is_current) {
     targets_.clear();
     whole_ = {};
     refusal_ = FindTargets();
     if (refusal_.ok() && request_.has_progress()) refusal_ = FindProgress();
-    if (absl::IsNotFound(refusal_) && !is_refreshed) {  // it might have been created a moment ago
-      return context_->metadata->Refresh([self = shared_from_this()](bool) {
-        self->Run([self] { self->Begin(/*is_refreshed=*/true); });
+    if (refusal_.ok() && is_current != true && !KnowsAllSchemas()) refusal_ = SchemasUnconfirmed();
+    // It might have been created a moment ago.
+    if ((absl::IsNotFound(refusal_) || absl::IsUnavailable(refusal_)) && !is_current.has_value()) {
+      return context_->metadata->Refresh([self = shared_from_this()](bool current) {
+        self->Run([self, current] { self->Begin(current); });
       });
     }
     if (absl::IsPermissionDenied(refusal_)) return reply_(refusal_);
@@ -129,6 +134,7 @@ class Transacting : public std::enable_shared_from_this<Transacting> {
       if (topic == nullptr) {
         CATAMARAN_ASSIGN_OR_RETURN(
             topic, FindTopic(*context_, call_.caller, Operation::kWrite, write.topic()));
+        parses_schemas_ = parses_schemas_ || topic->config.parses_schemas();
         keyless = PartitionIndex(
             static_cast<int32_t>(context_->random->Below(topic->topic->partitions.size())));
       }
@@ -151,6 +157,16 @@ class Transacting : public std::enable_shared_from_this<Transacting> {
       }
     }
     return absl::OkStatus();
+  }
+
+  bool KnowsAllSchemas() const {
+    return std::all_of(targets_.begin(), targets_.end(), [this](const auto& entry) {
+      const std::vector<int32_t>& indexes = entry.second.indexes;
+      auto next = indexes.begin();
+      return KnowsSchemas(*context_, *entry.second.topic, [&] {
+        return next == indexes.end() ? nullptr : &request_.records(*next++).record();
+      });
+    });
   }
 
   absl::Status FindProgress() {
@@ -213,7 +229,8 @@ class Transacting : public std::enable_shared_from_this<Transacting> {
           if (bytes > config.max_message_bytes && !part.indexes.empty()) break;
           part.indexes.push_back(*next);
         }
-        absl::StatusOr<std::string> batch = Encode(records, part, config, options, *context_);
+        absl::StatusOr<std::string> batch =
+            Encode(records, part, *target.topic, options, *context_);
         if (!batch.ok()) return InTopic(target.topic->topic->name, batch.status());
         target.last_batch = whole_.batches.size();
         target.last_batch_records = std::ssize(part.indexes);
@@ -250,6 +267,7 @@ class Transacting : public std::enable_shared_from_this<Transacting> {
   v1::TransactRequest request_;
   Reply<v1::TransactResponse> reply_;
   const bool is_small_;
+  bool parses_schemas_ = false;
   std::string digest_;
   absl::Status refusal_;  // why this broker can't even send the parts
   std::map<std::pair<std::string_view, PartitionIndex>, Target> targets_;  // names are request_'s

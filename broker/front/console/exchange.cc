@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/front/console/answers.h"
+#include "broker/front/console/registry_json.h"
 #include "broker/security/authenticator.h"
 
 namespace catamaran::broker {
@@ -37,6 +38,8 @@ absl::Status Exchange::CheckCanChange() const {
                    "Turn on logins (security.login) and log in, or use the command line.");
 }
 
-void Exchange::Fail(const absl::Status& error) { reply(ErrorResponse(error)); }
+void Exchange::Fail(const absl::Status& error) {
+  reply(console->options.is_registry() ? RegistryError(error) : ErrorResponse(error));
+}
 
 }  // namespace catamaran::broker

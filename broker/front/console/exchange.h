@@ -1,4 +1,5 @@
-// What the routes of listen.console share, and one request on its way through them.
+// What the routes of listen.console or listen.schemas share, and one request on its way through
+// them.
 #pragma once
 
 #include <atomic>
@@ -30,6 +31,10 @@ struct ConsoleOptions {
   std::string oidc_client_id;  // empty: no login at the provider
   std::string oidc_secret;
   std::string oidc_scopes;
+  std::string schema_registry_url;  // empty: listen.schemas is off
+
+  // The listener is listen.schemas, which has its own routes and errors, and no cookies.
+  bool is_registry() const { return listener.protocol == ListenerOptions::Protocol::kSchemas; }
 };
 
 // Thread-safe. Replies of handlers keep it alive after the server has stopped. Then the mailboxes

@@ -14,6 +14,7 @@
 #include "broker/front/api/consume_fetch.h"
 #include "broker/front/console/answers.h"
 #include "broker/front/console/record_scan.h"
+#include "broker/front/console/record_schemas.h"
 #include "broker/service/access.h"
 
 namespace catamaran::broker {
@@ -221,7 +222,8 @@ class RecordStream final : public HttpStream, public std::enable_shared_from_thi
     const MonotonicTime start = console_.Now();
     const int64_t scanned = scan_.scanned_bytes();
     const absl::Status status =
-        answer.ok() ? scan_.Scan(read, answer->batches, console_.api->limits.decompressed_bytes_max)
+        answer.ok() ? scan_.Scan(read, answer->batches, console_.api->limits.decompressed_bytes_max,
+                                 RecordDecoder(*console_.api, exchange_.caller))
                     : answer.status();
     if (!status.ok() && !scan_.SkipsDeleted(read, status)) {
       failing_cursor_ = read.cursor;

@@ -10,8 +10,10 @@
 #include "broker/front/api/api_error.h"
 #include "broker/front/console/answers.h"
 #include "broker/front/console/gateway.h"
-#include "broker/front/console/record_lines.h"
+#include "broker/front/console/record_schemas.h"
+#include "broker/front/console/url_text.h"
 #include "broker/service/access.h"
+#include "broker/service/schemas/registry.h"
 
 namespace catamaran::broker {
 namespace {
@@ -36,9 +38,17 @@ class RecordPost : public std::enable_shared_from_this<RecordPost> {
   explicit RecordPost(Exchange exchange) : exchange_(std::move(exchange)) {}
 
   void Start(const std::string& topic) {
-    if (const absl::Status ready = Prepare(topic); !ready.ok()) return exchange_.Fail(ready);
-    open_lanes_ = lanes_.size();
-    for (const auto& [partition, lane] : lanes_) SendFrom(partition, 0);
+    if (const absl::Status ready = Prepare(topic); !ready.ok() || parameters_.empty()) {
+      return Send(ready);
+    }
+    ReadSchemas(
+        *exchange_.console->api, exchange_.caller, /*is_immutable=*/false,
+        [this](const SchemaReader& reader) {
+          return EncodePostedRecords(reader, parameters_, &records_);
+        },
+        [self = shared_from_this()](const absl::Status& encoded) {
+          self->exchange_.console->calls.Post([self, encoded] { self->Send(encoded); });
+        });
   }
 
  private:
@@ -46,19 +56,27 @@ class RecordPost : public std::enable_shared_from_this<RecordPost> {
     const Console& console = *exchange_.console;
     const Caller& caller = exchange_.caller;
     CATAMARAN_RETURN_IF_ERROR(exchange_.CheckCanChange());
-    if (!exchange_.request.query.empty()) {
-      return MakeError(Reason::kInvalidArgument,
-                       "A POST of records takes no parameters. Put \"key\" and \"partition\" into "
-                       "each record.");
-    }
+    CATAMARAN_ASSIGN_OR_RETURN(parameters_, ParseUrlQuery(exchange_.request.query));
     // Without the metadata, every topic would be unknown.
     CATAMARAN_RETURN_IF_ERROR(
         console.admission->AdmitCall(caller.address, {}, Work::kWriting).status());
     CATAMARAN_ASSIGN_OR_RETURN(topic_, FindTopic(*console.api, caller, Operation::kWrite, name));
     CATAMARAN_ASSIGN_OR_RETURN(records_,
                                ParseRecordLines(std::exchange(exchange_.request.body, {})));
+    return absl::OkStatus();
+  }
+
+  void Send(absl::Status ready) {
+    if (ready.ok()) ready = FillLanes();
+    if (!ready.ok()) return exchange_.Fail(ready);
+    open_lanes_ = lanes_.size();
+    for (const auto& [partition, lane] : lanes_) SendFrom(partition, 0);
+  }
+
+  absl::Status FillLanes() {
+    const std::string& name = topic_->topic->name;
     const auto count = static_cast<int32_t>(topic_->topic->partitions.size());
-    const int32_t keyless = PartitionForKeyless(*console.api, *topic_->topic);
+    const int32_t keyless = PartitionForKeyless(*exchange_.console->api, *topic_->topic);
     for (size_t i = 0; i < records_.size(); ++i) {
       auto& [record, partition] = records_[i];
       if (!partition.has_value()) {
@@ -143,6 +161,7 @@ class RecordPost : public std::enable_shared_from_this<RecordPost> {
   }
 
   Exchange exchange_;
+  std::map<std::string, std::string> parameters_;
   CatalogTopicRef topic_;
   std::vector<PostedRecord> records_;
   std::vector<std::string> outcomes_;             // by record: a member of its JSON

@@ -71,6 +71,11 @@ absl::Status ReadPostedPart(const JsonParts& part, PostedRecord* posted, int64_t
   if (name == "headers") return ReadPostedHeaders(part.value(), &posted->record, headers);
   // So that what was read can be stored again.
   if (name == "topic" || name == "offset" || name == "leader_epoch") return absl::OkStatus();
+  for (const char* side : {"key", "value"}) {
+    if (name == Cat(side, "_schema_id") || name.starts_with(Cat(side, "_decoded"))) {
+      return absl::OkStatus();
+    }
+  }
   if (name == "key_bytes" || name == "value_bytes") {
     return BadRecord("was shortened by the parameter `cut`. Read it again without that");
   }
@@ -151,6 +156,13 @@ void AppendBytesField(std::string* out, std::string_view name,
   absl::StrAppend(out, ",\"", ToAbsl(name), "_bytes\":", bytes->size());
 }
 
+void AppendDecoded(std::string* out, const char* side, const std::optional<DecodedPart>& part,
+                   size_t cut) {
+  if (!part.has_value()) return;
+  absl::StrAppend(out, ",\"", side, "_schema_id\":", part->schema_id, ",");
+  AppendBytesField(out, Cat(side, "_decoded"), part->json, cut);
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<PostedRecord>> ParseRecordLines(std::string_view text) {
@@ -165,13 +177,15 @@ absl::StatusOr<std::vector<PostedRecord>> ParseRecordLines(std::string_view text
 }
 
 void AppendRecordLine(std::string* out, const RecordSource& source, const Record& record,
-                      size_t cut) {
+                      size_t cut, const DecodedRecord& decoded) {
   AppendJsonString(&out->append("{\"topic\":"), source.topic);
   absl::StrAppend(out, ",\"partition\":", source.partition.value(),
                   ",\"offset\":", record.offset.value(),
                   ",\"timestamp_ms\":", record.timestamp.value(), ",");
   AppendBytesField(out, "key", record.key, cut);
   AppendBytesField(&out->append(","), "value", record.value, cut);
+  AppendDecoded(out, "key", decoded.key, cut);
+  AppendDecoded(out, "value", decoded.value, cut);
   out->append(",\"headers\":[");
   for (const RecordHeader& header : record.headers) {
     AppendBytesField(&out->append(&header == record.headers.data() ? "{" : ",{"), "key", header.key,

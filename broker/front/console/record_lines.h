@@ -26,6 +26,16 @@ struct PostedRecord {
 // kRequestTooLarge.
 absl::StatusOr<std::vector<PostedRecord>> ParseRecordLines(std::string_view text);
 
+// A key or a value that names a schema, as JSON.
+struct DecodedPart {
+  int32_t schema_id = 0;
+  std::string json;
+};
+struct DecodedRecord {
+  std::optional<DecodedPart> key;
+  std::optional<DecodedPart> value;
+};
+
 struct RecordSource {
   std::string_view topic;
   PartitionIndex partition{0};
@@ -34,6 +44,6 @@ struct RecordSource {
 // Without a line break. A key or value of more than `cut` bytes is shortened, and its size is
 // added.
 void AppendRecordLine(std::string* out, const RecordSource& source, const Record& record,
-                      size_t cut);
+                      size_t cut, const DecodedRecord& decoded = {});
 
 }  // namespace catamaran::broker

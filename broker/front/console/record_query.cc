@@ -127,6 +127,7 @@ std::string ReadQueryParameter(const std::string& name, const std::string& text,
   if (name == "follow") return unless(ReadQuerySwitch(text, &query->follow), kSwitch);
   if (name == "uncommitted") return unless(ReadQuerySwitch(text, &query->uncommitted), kSwitch);
   if (name == "download") return unless(ReadQuerySwitch(text, &query->download), kSwitch);
+  if (name == "decode") return unless(ReadQuerySwitch(text, &query->decode), kSwitch);
   if (name == "limit") return unless(ReadQueryCount(text, &query->limit), kCount);
   if (name == "scan_bytes") return unless(ReadQueryCount(text, &query->scan_bytes), kCount);
   if (name == "cut") return unless(ReadQueryCount(text, &query->cut), kCount);
@@ -154,8 +155,7 @@ std::string ReadQueryParameter(const std::string& name, const std::string& text,
     return unless(filter.pattern->ProgramSize() <= kPatternProgramSizeMax, "Use a simpler pattern");
   } else {
     return "Use the parameters partition, from, until, follow, limit, filter, regex, in, key, "
-           "where, "
-           "format, uncommitted, scan_bytes, cut, newest and download";
+           "where, format, decode, uncommitted, scan_bytes, cut, newest and download";
   }
   return "";
 }

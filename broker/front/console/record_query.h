@@ -55,6 +55,7 @@ struct RecordQuery {
   bool follow = false;
   bool uncommitted = false;
   bool download = false;
+  bool decode = true;
   int64_t limit = kNoQueryLimit;
   int64_t scan_bytes = kNoQueryLimit;
   int64_t cut = kNoQueryLimit;

@@ -18,7 +18,7 @@ constexpr int64_t kScanReadBytesMax = 1 << 20;
 constexpr int64_t kScanBytesPerRecord = 4 << 10;  // a guess, for reads of few records
 // Of the records of one read, once they are decompressed.
 constexpr int64_t kScanWalkBytesMax = 4 << 20;
-// Then a search by pattern lets other reads have their turn.
+// Then a read that decodes, or searches by pattern, lets other reads have their turn.
 constexpr Duration kScanTurnTime = std::chrono::milliseconds(50);
 constexpr Duration kProgressInterval = std::chrono::milliseconds(200);
 
@@ -105,7 +105,7 @@ std::vector<RecordScan::Read> RecordScan::NextReads(size_t count_max) {
 }
 
 absl::Status RecordScan::Scan(const Read& read, const storage::ReadResult& batches,
-                              size_t decompressed_bytes_max) {
+                              size_t decompressed_bytes_max, const Decode& decode) {
   Cursor& cursor = cursors_[read.cursor];
   const int64_t matched_max = matched_ + std::min(read.matches_max, query_.limit - matched_);
   const MonotonicTime turn_ends = clock_->Now() + kScanTurnTime;
@@ -122,8 +122,10 @@ absl::Status RecordScan::Scan(const Read& read, const storage::ReadResult& batch
     cursor.epoch = kNoLeaderEpoch;
     ++scanned_records_;
     scanned_bytes_ += PayloadBytesOf(record);
-    if (query_.filter.Accepts(record)) Write(record, read.partition, epoch);
-    is_late = query_.filter.pattern != nullptr && clock_->Now() > turn_ends;
+    const DecodedRecord decoded = query_.decode && decode ? decode(record) : DecodedRecord();
+    if (Accepts(record, decoded)) Write(record, decoded, read.partition, epoch);
+    const bool is_slow = query_.filter.pattern != nullptr || decoded.key || decoded.value;
+    is_late = is_slow && clock_->Now() > turn_ends;
   };
   const RecordLimits limits = {read.offset, INT32_MAX, kScanWalkBytesMax, decompressed_bytes_max};
   CATAMARAN_ASSIGN_OR_RETURN(const WalkEnd end, WalkRecords(batches, limits, visit));
@@ -186,15 +188,27 @@ std::string_view RecordScan::end_reason() const {
 
 // ---- the answer ----
 
-void RecordScan::Write(const Record& record, PartitionIndex partition, LeaderEpoch epoch) {
+bool RecordScan::Accepts(const Record& record, const DecodedRecord& decoded) const {
+  if (!decoded.key && !decoded.value) return query_.filter.Accepts(record);
+  Record shown = record;
+  if (decoded.key) shown.key = decoded.key->json;
+  if (decoded.value) shown.value = decoded.value->json;
+  return query_.filter.Accepts(shown);
+}
+
+void RecordScan::Write(const Record& record, const DecodedRecord& decoded, PartitionIndex partition,
+                       LeaderEpoch epoch) {
   using enum RecordQuery::Format;
   ++matched_;
   if (query_.format == kValue || query_.format == kRaw) {
-    output_.append(record.value.value_or("")).append(query_.format == kValue ? "\n" : "");
+    const bool is_decoded = query_.format == kValue && decoded.value.has_value();
+    output_.append(is_decoded ? std::string_view(decoded.value->json) : record.value.value_or(""));
+    output_.append(query_.format == kValue ? "\n" : "");
     return;
   }
   if (has_events()) output_ += "data: ";
-  AppendRecordLine(&output_, {topic_, partition, epoch}, record, static_cast<size_t>(query_.cut));
+  AppendRecordLine(&output_, {topic_, partition, epoch}, record, static_cast<size_t>(query_.cut),
+                   decoded);
   output_ += has_events() ? "\n\n" : "\n";
 }
 

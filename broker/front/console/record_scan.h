@@ -3,18 +3,19 @@
 //
 // Invariants:
 // - Each record between a partition's first offset and its `next` was offered to the filter once
-// and
-//   in order, or is counted as skipped.
+//   and in order, or is counted as skipped.
 // - The id of an event is never ahead of the records before it.
 // - Only the format `events` skips records, since only it can say so.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "base/clock.h"
+#include "broker/front/console/record_lines.h"
 #include "broker/front/console/record_query.h"
 #include "storage/log/log_jobs.h"
 
@@ -41,6 +42,8 @@ class RecordScan {
     int64_t matches_max = 0;  // its share of the query's limit
   };
 
+  using Decode = std::function<DecodedRecord(const Record&)>;
+
   RecordScan(std::string topic, RecordQuery query, const Clock* clock)
       : topic_(std::move(topic)), query_(std::move(query)), clock_(clock) {}
   const RecordQuery& query() const { return query_; }
@@ -52,7 +55,7 @@ class RecordScan {
   // Takes records from the answer to a read, until a limit is reached or some time has passed.
   // kLeaderUnknown if it has none.
   absl::Status Scan(const Read& read, const storage::ReadResult& batches,
-                    size_t decompressed_bytes_max);
+                    size_t decompressed_bytes_max, const Decode& decode = nullptr);
   // Whether the scan can continue after this error of a read, because it skips deleted records.
   bool SkipsDeleted(const Read& read, const absl::Status& error);
   // While it follows: one end for each partition, as in Begin. More belong to new partitions.
@@ -78,7 +81,9 @@ class RecordScan {
   int64_t Remaining() const;
   void KeepNewest();
   void SkipTo(int64_t offset, Cursor* cursor);
-  void Write(const Record& record, PartitionIndex partition, LeaderEpoch epoch);
+  bool Accepts(const Record& record, const DecodedRecord& decoded) const;
+  void Write(const Record& record, const DecodedRecord& decoded, PartitionIndex partition,
+             LeaderEpoch epoch);
   std::string Positions() const;
   void WriteProgress(std::string_view end_reason);
 

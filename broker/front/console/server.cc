@@ -14,6 +14,7 @@
 #include "broker/front/console/get_records.h"
 #include "broker/front/console/post_records.h"
 #include "broker/front/console/provider_login.h"
+#include "broker/front/console/registry_routes.h"
 #include "broker/front/console/session.h"
 #include "broker/front/console/url_text.h"
 #include "broker/front/http/http_parser.h"
@@ -86,13 +87,21 @@ struct ConsoleServer::Load {
 
 ConsoleServer::ConsoleServer(ConsoleRef console)
     : console_(std::move(console)), load_(std::make_shared<Load>()) {
-  for (const auto& [mailbox, name] : {std::pair(&console_->logins, "console-logins"),
-                                      std::pair(&console_->provider, "console-oidc"),
-                                      std::pair(&console_->calls, "console-calls"),
-                                      std::pair(&console_->reads, "console-reads")}) {
-    threads_.emplace_back(mailbox, MakeThreadExecutor(name, *console_->api->clock));
+  const bool is_registry = console_->options.is_registry();
+  const auto add_thread = [&](Mailbox* mailbox, const char* name) {
+    threads_.emplace_back(mailbox,
+                          MakeThreadExecutor(Cat(is_registry ? "schemas-" : "console-", name),
+                                             *console_->api->clock));
     mailbox->DeliverTo(threads_.back().second.get());
+  };
+  add_thread(&console_->logins, "logins");
+  add_thread(&console_->calls, "calls");
+  if (is_registry) {
+    body_bytes_max_ = kRegistryBodyBytesMax;
+    return;
   }
+  add_thread(&console_->provider, "oidc");
+  add_thread(&console_->reads, "reads");
   for (const ListenerOptions& listener : console_->options.client_listeners) {
     const absl::StatusOr<HostPort> address = ParseHostPort(listener.advertised);
     if (address.ok()) advertised_.insert(absl::AsciiStrToLower(address->host));
@@ -100,18 +109,34 @@ ConsoleServer::ConsoleServer(ConsoleRef console)
   body_bytes_max_ = console_->admission->message_bytes_max() * 3 / 2;  // room for base64
 }
 
+size_t ConsoleServer::BodiesBytesMax() const {
+  return std::max(kLargestBodiesMax * body_bytes_max_, HttpOptions().bodies_bytes_max);
+}
+
+std::vector<HttpRoute> ConsoleServer::MakeRoutes() {
+  const bool is_registry = console_->options.is_registry();
+  const auto receive = [this, is_registry](const HttpClient& client, HttpRequest request,
+                                           HttpReply reply) {
+    Exchange exchange = {console_, client, std::move(request), std::move(reply)};
+    is_registry ? ReceiveForRegistry(std::move(exchange)) : Receive(std::move(exchange));
+  };
+  std::vector<HttpRoute> routes;
+  if (is_registry) {
+    for (const char* method : {"GET", "POST", "PUT", "DELETE"}) {
+      routes.push_back({method, "/*", receive, body_bytes_max_});
+    }
+    return routes;
+  }
+  routes.push_back({"POST", "/api/session/*", receive, kSessionBodyBytesMax});
+  routes.push_back({"POST", "/api/*", receive, body_bytes_max_});
+  routes.push_back({"GET", "/*", receive});
+  return routes;
+}
+
 absl::StatusOr<std::unique_ptr<ConsoleServer>> ConsoleServer::Start(ConsoleRef console,
                                                                     const std::string& host,
                                                                     int port) {
   std::unique_ptr<ConsoleServer> server(new ConsoleServer(std::move(console)));
-  const auto receive = [self = server.get()](const HttpClient& client, HttpRequest request,
-                                             HttpReply reply) {
-    self->Receive(client, std::move(request), std::move(reply));
-  };
-  std::vector<HttpRoute> routes;
-  routes.push_back({"POST", "/api/session/*", receive, kSessionBodyBytesMax});
-  routes.push_back({"POST", "/api/*", receive, server->body_bytes_max_});
-  routes.push_back({"GET", "/*", receive});
   const Console& shared = *server->console_;
   const HttpOptions options = {.host = host,
                                .port = port,
@@ -120,9 +145,9 @@ absl::StatusOr<std::unique_ptr<ConsoleServer>> ConsoleServer::Start(ConsoleRef c
                                .tls = shared.options.listener.tls,
                                .certificates = shared.api->guards.tls,
                                .counters = shared.api->counters,
-                               .bodies_bytes_max = kLargestBodiesMax * server->body_bytes_max_,
+                               .bodies_bytes_max = server->BodiesBytesMax(),
                                .handler_timeout = kConsoleHandlerTimeout};
-  CATAMARAN_ASSIGN_OR_RETURN(server->loop_, HttpLoop::Start(options, std::move(routes)));
+  CATAMARAN_ASSIGN_OR_RETURN(server->loop_, HttpLoop::Start(options, server->MakeRoutes()));
   return server;
 }
 
@@ -143,7 +168,9 @@ void ConsoleServer::AwaitResponses(MonotonicTime deadline) {
   idle->WaitUntil(deadline).IgnoreError();
 }
 
-void ConsoleServer::Receive(const HttpClient& client, HttpRequest request, HttpReply reply) {
+void ConsoleServer::Receive(Exchange exchange) {
+  const HttpRequest& request = exchange.request;
+  HttpReply& reply = exchange.reply;
   Counters& counters = *console_->api->counters;
   if (const absl::Status own = CheckOrigin(request, advertised_, console_->options.hosts);
       !own.ok()) {
@@ -161,23 +188,38 @@ void ConsoleServer::Receive(const HttpClient& client, HttpRequest request, HttpR
                                 "A POST needs the header 'Content-Type: application/json'."),
                       "415 Unsupported Media Type"));
   }
-  const auto bytes = static_cast<int64_t>(request.body.size() + kHttpHeadBytesMax);
-  const auto bytes_max = static_cast<int64_t>(kLargestBodiesMax * body_bytes_max_ +
-                                              kHttpConnectionsMax * kHttpHeadBytesMax);
+  if (Admit(&exchange)) Route(std::move(exchange));
+}
+
+// Its clients are programs with any Host and Content-Type. A page shows itself by its Origin.
+void ConsoleServer::ReceiveForRegistry(Exchange exchange) {
+  console_->api->counters->Add(Counter::kRegistryRequests);
+  if (!exchange.request.header("origin").empty()) {
+    return exchange.Fail(MakeError(Reason::kPermissionDenied,
+                                   "Web pages can't call the schema registry. Use the console."));
+  }
+  if (Admit(&exchange)) ServeCallerOn(console_->calls, std::move(exchange), ServeRegistry);
+}
+
+bool ConsoleServer::Admit(Exchange* exchange) {
+  const auto bytes = static_cast<int64_t>(exchange->request.body.size() + kHttpHeadBytesMax);
+  const auto bytes_max =
+      static_cast<int64_t>(BodiesBytesMax() + kHttpConnectionsMax * kHttpHeadBytesMax);
   if (MutexLock lock(&load_->mu); load_->bytes + bytes > bytes_max) {
-    return reply(ErrorResponse(MakeError(
-        Reason::kOverloaded, "Too many requests are in progress over HTTP. Retry after a pause.")));
+    exchange->Fail(MakeError(Reason::kOverloaded,
+                             "Too many requests are in progress over HTTP. Retry after a pause."));
+    return false;
   }
   load_->Change(bytes);
   StreamCredit counted(nullptr, [load = load_, bytes](const void*) { load->Change(-bytes); });
   // It counts until the socket has taken the response, or until the reply is dropped.
-  auto respond = [counted = std::move(counted),
-                  send = std::move(reply)](HttpResponse response) mutable {
+  exchange->reply = [counted = std::move(counted),
+                     send = std::move(exchange->reply)](HttpResponse response) mutable {
     response.credit = std::make_shared<std::pair<StreamCredit, StreamCredit>>(
         std::move(counted), std::move(response.credit));
     send(std::move(response));
   };
-  Route({console_, client, std::move(request), std::move(respond)});
+  return true;
 }
 
 void ConsoleServer::Route(Exchange exchange) {

@@ -1,4 +1,4 @@
-// listen.console: the web console's files, and the API as JSON (README.md).
+// listen.console: the web console's files, and the API as JSON (README.md). Or listen.schemas.
 #pragma once
 
 #include <memory>
@@ -25,7 +25,12 @@ class ConsoleServer {
   struct Load;
 
   explicit ConsoleServer(ConsoleRef console);
-  void Receive(const HttpClient& client, HttpRequest request, HttpReply reply);
+  size_t BodiesBytesMax() const;
+  std::vector<HttpRoute> MakeRoutes();
+  void Receive(Exchange exchange);
+  void ReceiveForRegistry(Exchange exchange);
+  // Counts the request until it's answered. False: it was refused.
+  bool Admit(Exchange* exchange);
   void Route(Exchange exchange);
 
   const ConsoleRef console_;

@@ -48,7 +48,7 @@ Arrival ArrivalOf(const Exchange& exchange) {
 // As the header "authorization" would have it.
 std::string LoginOf(const Exchange& exchange) {
   std::string login(exchange.request.header("authorization"));
-  if (!login.empty()) return login;
+  if (!login.empty() || exchange.console->options.is_registry()) return login;
   for (const std::string_view name : kTokenCookies) login += OwnCookie(exchange, name);
   return login.empty() ? login : "Bearer " + login;
 }
@@ -150,6 +150,7 @@ void ServeSession(Exchange exchange) {
   session["read_only"] = exchange.is_read_only();
   session["broker_id"] = console.api->self.value();
   session["version"] = caller.ok() ? console.api->version : "";
+  session["schema_registry_url"] = caller.ok() ? console.options.schema_registry_url : "";
   session["listeners"] =
       caller.ok() ? DescribeListeners(console.options.client_listeners) : nlohmann::json::array();
   HttpResponse response =

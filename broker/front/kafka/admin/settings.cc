@@ -203,8 +203,9 @@ std::vector<ListedSetting> ListTopicSettings(const Context& context,
     if (definition.name == metadata::kDurabilityName) continue;
     ListedSetting setting = WithoutValue(definition.name, definition);
     MaybeAddLevel(topic.configs, setting.name, kFromTopic, &setting);
-    const bool unlisted =
-        std::count(std::begin(kUnlistedSettings), std::end(kUnlistedSettings), definition.name) > 0;
+    const bool unlisted = std::count(std::begin(kUnlistedSettings), std::end(kUnlistedSettings),
+                                     definition.name) > 0 ||
+                          metadata::IsSchemaSetting(definition.name);
     const std::string of_broker = Cat(metadata::kTopicDefaultPrefix, definition.name);
     if (!unlisted) {
       MaybeAddLevel(image->configs().cluster.values, of_broker, kFromCluster, &setting);

@@ -1,0 +1,39 @@
+// Stored schemas, parsed. An id never changes its meaning, so no entry is ever out of date.
+#pragma once
+
+#include <map>
+#include <memory>
+
+#include "absl/status/statusor.h"
+#include "base/mutex.h"
+#include "metadata/image/schemas.h"
+
+namespace catamaran::broker {
+
+using ParsedSchema = std::shared_ptr<const schema::Schema>;
+
+// With the texts of all that it refers to. Past the limits of schema::Parse, it stops collecting.
+schema::Source SourceOf(const metadata::SchemaState& state, const metadata::StoredSchema& stored);
+
+// Thread-safe.
+class SchemaCache {
+ public:
+  // Parsing can take tens of milliseconds, so no shard calls this.
+  absl::StatusOr<ParsedSchema> Get(const metadata::SchemaState& state,
+                                   const metadata::StoredSchema& stored);
+
+ private:
+  struct Entry {
+    absl::StatusOr<ParsedSchema> parsed;
+    size_t weight = 0;
+  };
+  void Keep(int32_t id, const Entry& entry) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+
+  Mutex mu_;
+  // When `recent_` is full, it replaces `older_`.
+  std::map<int32_t, Entry> recent_ ABSL_GUARDED_BY(mu_);
+  std::map<int32_t, Entry> older_ ABSL_GUARDED_BY(mu_);
+  size_t recent_weight_ ABSL_GUARDED_BY(mu_) = 0;
+};
+
+}  // namespace catamaran::broker

@@ -1,0 +1,69 @@
+// Checks records against the registry, as a topic's schema.validation.* settings demand.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/batch/batch.h"
+#include "broker/service/schemas/schema_cache.h"
+#include "broker/service/service_context.h"
+#include "schema/wire.h"
+
+namespace catamaran::broker {
+
+// For the records of one batch, on one thread. That is no shard if the topic `parses_schemas`.
+// Its errors are kInvalidRecord.
+class SchemaRule final : public RecordRule {
+ public:
+  SchemaRule(const ServiceContext& context, const CatalogTopic& topic);
+
+  absl::Status Check(int32_t index, const std::optional<std::string_view>& key,
+                     const std::optional<std::string_view>& value,
+                     const std::vector<RecordHeader>& headers) override;
+  // False if Check might fail for lack of a schema. It never parses.
+  bool Knows(const std::optional<std::string_view>& key,
+             const std::optional<std::string_view>& value,
+             const std::vector<RecordHeader>& headers);
+
+ private:
+  struct Named {
+    int32_t id = 0;
+    std::string_view guid;
+    ParsedSchema parsed;  // if it's needed
+    std::string subject;  // one that has it
+  };
+  // The keys, or the values.
+  struct Side {
+    std::string_view name;
+    std::string_view header;
+    metadata::SchemaDemand demand;
+    std::map<int32_t, Named> named;
+    Named* last = nullptr;
+    int32_t known_id = 0;  // of Knows
+  };
+
+  absl::Status CheckSide(Side& side, int32_t index, std::string_view data,
+                         const std::vector<RecordHeader>& headers);
+  absl::Status Resolve(Side& side, int32_t index, const schema::Framed& framed);
+  absl::Status CheckSubject(Side& side, int32_t index, const schema::Payload& payload);
+  metadata::SchemaRef SchemaOf(const schema::Framed& framed) const;
+  std::string TopicSubject(const Side& side) const;
+  bool MightHaveSubject(const Side& side, int32_t id) const;
+
+  const ServiceContext& context_;
+  const metadata::ImageRef image_;
+  const std::string& topic_;
+  Side key_;
+  Side value_;
+};
+
+bool IsRefusedBySchema(const absl::Status& error);
+// Whether such an error might come from metadata that is out of date.
+bool LacksSchema(const absl::Status& error);
+// Instead of that error, if no controller confirms the metadata. Clients retry after it.
+absl::Status SchemasUnconfirmed();
+
+}  // namespace catamaran::broker

@@ -1,0 +1,55 @@
+#include "broker/service/schemas/subject_rights.h"
+
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "broker/service/rights.h"
+#include "metadata/image/schema_rules.h"
+
+namespace catamaran::broker {
+namespace {
+
+std::optional<std::string_view> TopicOfSubject(std::string_view subject) {
+  if (!subject.ends_with("-key") && !subject.ends_with("-value")) return std::nullopt;
+  return subject.substr(0, subject.rfind('-'));
+}
+
+}  // namespace
+
+absl::Status AuthorizeSubject(const Authorizer& authorizer, const Caller& caller,
+                              Operation operation, std::string_view subject) {
+  const bool reads = operation == Operation::kDescribe;
+  if (subject.empty()) {
+    return reads ? CheckAdmitted(authorizer, caller)
+                 : authorizer.Authorize(caller, Operation::kAlter, kTheCluster);
+  }
+  const std::optional<std::string_view> topic = TopicOfSubject(subject);
+  if (!topic && authorizer.May(caller, reads ? operation : Operation::kAlter, kTheCluster)) {
+    return absl::OkStatus();
+  }
+  return authorizer.Authorize(caller, operation, TopicNamed(topic.value_or(subject)));
+}
+
+bool MayReadSubject(const Authorizer& authorizer, const Caller& caller, std::string_view subject) {
+  const std::optional<std::string_view> topic = TopicOfSubject(subject);
+  return authorizer.May(caller, Operation::kDescribe, TopicNamed(topic.value_or(subject))) ||
+         (!topic && authorizer.May(caller, Operation::kDescribe, kTheCluster));
+}
+
+bool MayReadSchema(const Authorizer& authorizer, const Caller& caller,
+                   const metadata::SchemaState& state, int32_t id) {
+  std::set<int32_t> seen = {id};
+  std::vector<int32_t> queue = {id};
+  for (size_t next = 0; next < queue.size(); ++next) {
+    for (const metadata::SubjectVersion* use : UsesOf(state, queue[next])) {
+      if (MayReadSubject(authorizer, caller, use->subject)) return true;
+      for (const int32_t referrer : ReferrersOf(state, *use)) {
+        if (seen.insert(referrer).second) queue.push_back(referrer);
+      }
+    }
+  }
+  return false;
+}
+
+}  // namespace catamaran::broker

@@ -1,0 +1,237 @@
+// The commands of the schema registry. They look only at one subject and at what refers to it.
+#include <algorithm>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "base/error.h"
+#include "base/text.h"
+#include "metadata/controller/controller_decide.h"
+#include "metadata/image/schema_records.h"
+#include "metadata/image/schema_rules.h"
+#include "schema/wire.h"
+
+namespace catamaran::metadata {
+namespace {
+
+absl::Status CheckRegistryRoom(size_t count, size_t max, std::string_view what) {
+  if (count <= max) return absl::OkStatus();
+  return MakeError(Reason::kLimitExceeded,
+                   Cat("The schema registry's limit of ", max, " ", what,
+                       " is reached. Nothing was changed. Delete versions permanently."),
+                   {{"max", Cat(max)}});
+}
+
+// G3: the broker's check holds only for the state that it saw.
+absl::Status CheckBasis(const SchemaState& state, const RegisterSchemaCommand& command) {
+  const auto is_there = [&state](const SchemaReference& reference) {
+    const auto version = state.versions.Get({reference.subject, reference.version});
+    return version != nullptr && version->id == reference.id;
+  };
+  const std::vector<SchemaReference>& references = command.schema.references;
+  const bool is_imported = command.schema.id != 0;
+  if ((is_imported || command.basis == BasisOf(state, command.subject)) &&
+      std::all_of(references.begin(), references.end(), is_there)) {
+    return absl::OkStatus();
+  }
+  return MakeError(Reason::kVersionMismatch,
+                   Cat("The schema wasn't registered, since ", SubjectInWords(command.subject),
+                       " changed while it was checked. Send it again."));
+}
+
+absl::StatusOr<int32_t> ChooseVersion(const SchemaState& state,
+                                      const RegisterSchemaCommand& command) {
+  const VersionList all = VersionsOf(state, command.subject, /*with_deleted=*/true);
+  CATAMARAN_RETURN_IF_ERROR(
+      CheckRegistryRoom(all.size() + 1, kVersionsPerSubjectMax, "versions of one subject"));
+  const int64_t next = int64_t{all.empty() ? 0 : all.back()->version} + 1;
+  const int64_t version = command.version == 0 ? next : command.version;
+  const bool is_imported = command.schema.id != 0;
+  if (version < 1 || version > INT32_MAX || (!is_imported && version != next)) {
+    return SchemaError(SchemaCode::kBadVersion,
+                       Cat("The next version of ", SubjectInWords(command.subject), " can't be ",
+                           version, ". Leave the version out."));
+  }
+  if (state.versions.count({command.subject, command.version}) == 0) {
+    return static_cast<int32_t>(version);
+  }
+  return SchemaError(SchemaCode::kNotPermitted,
+                     Cat("Version ", version, " of ", SubjectInWords(command.subject),
+                         " is another schema. Delete it permanently first."));
+}
+
+// G1, G2: the schema as it's stored after the command.
+absl::StatusOr<StoredSchema> Identified(const SchemaState& state, StoredSchema wanted) {
+  SchemaRef known = state.schemas.Get(wanted.id);
+  if (wanted.id == 0) {
+    const auto same = state.by_fingerprint.lower_bound({wanted.fingerprint, 0});
+    if (same != state.by_fingerprint.end() && same->first.fingerprint == wanted.fingerprint) {
+      known = same->second;
+    }
+  }
+  if (known != nullptr) {
+    if (known->fingerprint != wanted.fingerprint) {
+      return SchemaError(
+          SchemaCode::kNotPermitted,
+          Cat("The id ", wanted.id, " belongs to another schema, and an id is never ",
+              "given twice. Import into a registry that hasn't used it."));
+    }
+    if (!known->text.empty()) return *known;
+    wanted.id = known->id;
+    wanted.guid = known->guid;
+    return wanted;
+  }
+  if (state.schemas.size() >= kSchemaEntriesMax || (wanted.id == 0 && state.id_max == INT32_MAX)) {
+    return MakeError(Reason::kLimitExceeded,
+                     Cat("The schema registry has no further id. It gives out ", kSchemaEntriesMax,
+                         " in its life, up to the number 2147483647."));
+  }
+  if (wanted.id == 0) wanted.id = state.id_max + 1;
+  // Confluent's GUID leaves out the format, and what a reference's version stands for.
+  for (uint64_t salt = 0; state.by_guid.count(std::string_view(wanted.guid)) > 0; ++salt) {
+    wanted.guid = wanted.fingerprint.substr(0, schema::kGuidBytes - sizeof(salt));
+    AppendBigEndian(&wanted.guid, salt + (static_cast<uint64_t>(wanted.id) << 32));
+  }
+  return wanted;
+}
+
+// G4. A deleted version needs what it refers to until it's removed, but only by id.
+absl::Status CheckNotReferenced(const SchemaState& state, const DeleteSchemasCommand& command,
+                                const SubjectVersion& version) {
+  for (const int32_t referrer : ReferrersOf(state, version)) {
+    for (const SubjectVersion* use : UsesOf(state, referrer)) {
+      const bool goes_too =
+          use->subject == command.subject &&
+          std::binary_search(command.versions.begin(), command.versions.end(), use->version);
+      if (goes_too || (use->deleted && !command.permanent)) continue;
+      return SchemaError(
+          SchemaCode::kReferenced,
+          Cat("Version ", use->version, " of ", SubjectInWords(use->subject), " refers to version ",
+              version.version, " of ", SubjectInWords(version.subject), ". Delete that one",
+              command.permanent ? " permanently" : "", " first."));
+    }
+  }
+  return absl::OkStatus();
+}
+
+// `removed`: by schema, how many of its versions go.
+void DropUnusedTexts(const SchemaState& state, const std::map<int32_t, size_t>& removed,
+                     std::vector<Record>* records) {
+  for (const auto& [id, count] : removed) {
+    if (UsesOf(state, id).size() > count) continue;
+    const SchemaRef was = state.schemas.Get(id);
+    WriteSchema({id, was->guid, was->fingerprint, was->normalized_fingerprint, was->format},
+                records->emplace_back().mutable_schema());
+  }
+}
+
+absl::Status CheckNoVersions(const SchemaState& state, std::string_view subject) {
+  const auto is_live = [](const auto& entry) { return !entry.first.deleted; };
+  const bool has_any = subject.empty()
+                           ? std::any_of(state.versions.begin(), state.versions.end(), is_live)
+                           : !VersionsOf(state, subject, /*with_deleted=*/false).empty();
+  if (!has_any) return absl::OkStatus();
+  return SchemaError(SchemaCode::kNotPermitted,
+                     Cat("There are schemas in ", SubjectInWords(subject),
+                         ". To import more, set the mode IMPORT with force."));
+}
+
+}  // namespace
+
+absl::StatusOr<Decision> Decide(const RegisterSchemaCommand& command, const MetadataImage& image,
+                                const ControllerLimits&, Random&) {
+  CATAMARAN_RETURN_IF_ERROR(CheckSchemasLevel(image.feature_level()));
+  CATAMARAN_RETURN_IF_ERROR(CheckSubject(command.subject));
+  CATAMARAN_RETURN_IF_ERROR(CheckStoredSchema(command.schema));
+  if (command.schema.text.empty()) return SchemaError(SchemaCode::kBadSchema, "It has no text.");
+  const SchemaState& state = image.schemas();
+  Decision decision;
+  if (const SubjectVersion* has = FindRegistered(state, command, /*with_deleted=*/false)) {
+    decision.answer = SchemaAnswer{has->version, has->id};
+    return decision;
+  }
+  CATAMARAN_RETURN_IF_ERROR(CheckSchemaMode(state, command));
+  CATAMARAN_RETURN_IF_ERROR(CheckBasis(state, command));
+  CATAMARAN_ASSIGN_OR_RETURN(const int32_t version, ChooseVersion(state, command));
+  CATAMARAN_ASSIGN_OR_RETURN(const StoredSchema stored, Identified(state, command.schema));
+  CATAMARAN_RETURN_IF_ERROR(
+      CheckRegistryRoom(state.versions.size() + 1, kSchemaEntriesMax, "versions"));
+  if (SchemaWithId(state, stored.id) == nullptr) {
+    CATAMARAN_RETURN_IF_ERROR(
+        CheckRegistryRoom(state.bytes + stored.bytes(), kSchemaBytesMax, "bytes"));
+    CATAMARAN_RETURN_IF_ERROR(CheckRegistryRoom(state.referrers.size() + stored.references.size(),
+                                                kSchemaEntriesMax, "references"));
+    WriteSchema(stored, decision.records.emplace_back().mutable_schema());
+  }
+  WriteSchemaVersion({command.subject, version, stored.id},
+                     decision.records.emplace_back().mutable_schema_version());
+  decision.answer = SchemaAnswer{version, stored.id, /*created=*/true};
+  return decision;
+}
+
+absl::StatusOr<Decision> Decide(const DeleteSchemasCommand& command, const MetadataImage& image,
+                                const ControllerLimits&, Random&) {
+  CATAMARAN_RETURN_IF_ERROR(CheckSchemasLevel(image.feature_level()));
+  CATAMARAN_RETURN_IF_ERROR(CheckSubject(command.subject));
+  const SchemaState& state = image.schemas();
+  CATAMARAN_RETURN_IF_ERROR(CheckSubjectWritable(state, command.subject));
+  Decision decision;
+  decision.answer = SchemaAnswer{};
+  std::map<int32_t, size_t> removed;
+  int32_t previous = 0;
+  for (const int32_t number : command.versions) {
+    if (number <= std::exchange(previous, number)) {
+      return SchemaError(SchemaCode::kBadVersion, "The versions to delete must rise from 1.");
+    }
+    CATAMARAN_ASSIGN_OR_RETURN(const SubjectVersion* version,
+                               FindVersion(state, command.subject, number, /*with_deleted=*/true));
+    if (command.permanent && !version->deleted) {
+      return SchemaError(SchemaCode::kVersionNotDeleted,
+                         Cat("Version ", number, " of ", SubjectInWords(command.subject),
+                             " must be deleted before it can be deleted permanently."));
+    }
+    CATAMARAN_RETURN_IF_ERROR(CheckNotReferenced(state, command, *version));
+    auto* const record = decision.records.emplace_back().mutable_schema_version();
+    WriteSchemaVersion({command.subject, number, version->id, /*deleted=*/true}, record);
+    record->set_removed(command.permanent);
+    if (command.permanent) ++removed[version->id];
+  }
+  DropUnusedTexts(state, removed, &decision.records);
+  if (!removed.empty() && !OwnSettings(state, command.subject).empty() &&
+      VersionsOf(state, command.subject, /*with_deleted=*/true).size() == command.versions.size()) {
+    WriteSchemaSettings({command.subject},
+                        decision.records.emplace_back().mutable_schema_settings());
+  }
+  return decision;
+}
+
+absl::StatusOr<Decision> Decide(const UpdateSchemaSettingsCommand& command,
+                                const MetadataImage& image, const ControllerLimits&, Random&) {
+  CATAMARAN_RETURN_IF_ERROR(CheckSchemasLevel(image.feature_level()));
+  const SchemaSettings& set = command.set;
+  CATAMARAN_RETURN_IF_ERROR(CheckSchemaSettings(set));
+  const SchemaState& state = image.schemas();
+  const SchemaSettings before = OwnSettings(state, set.subject);
+  SchemaSettings after = before;
+  if (command.reset_compatibility) after = {.subject = set.subject, .mode = before.mode};
+  if (set.compatibility != Compatibility::kUnset) after.compatibility = set.compatibility;
+  if (set.normalize.has_value()) after.normalize = set.normalize;
+  if (set.lenient.has_value()) after.lenient = set.lenient;
+  if (command.reset_mode || set.mode != SchemaMode::kUnset) {
+    after.mode = set.mode;
+  } else {
+    CATAMARAN_RETURN_IF_ERROR(CheckSubjectWritable(state, set.subject));
+  }
+  if (after.mode == SchemaMode::kImport && before.mode != after.mode && !command.force) {
+    CATAMARAN_RETURN_IF_ERROR(CheckNoVersions(state, set.subject));
+  }
+  Decision decision;
+  decision.answer = SchemaAnswer{};
+  if (after == before) return decision;
+  CATAMARAN_RETURN_IF_ERROR(CheckRegistryRoom(state.settings.size() + before.empty(),
+                                              kSchemaEntriesMax, "subjects with settings"));
+  WriteSchemaSettings(after, decision.records.emplace_back().mutable_schema_settings());
+  return decision;
+}
+
+}  // namespace catamaran::metadata
