@@ -21,11 +21,20 @@ export interface StoredRecord {
   value?: string | null;
   value_base64?: string;
   value_bytes?: number;
+  /** Of a key or value that has a schema: its content as JSON, which is cut like the bytes. */
+  key_decoded?: string;
+  key_decoded_bytes?: number;
+  key_schema_id?: number;
+  value_decoded?: string;
+  value_decoded_bytes?: number;
+  value_schema_id?: number;
   headers: Header[];
   leader_epoch: number;
 }
 
-export type NewRecord = Partial<Omit<StoredRecord, "offset" | "leader_epoch">>;
+export type NewRecord = Partial<
+  Pick<StoredRecord, "partition" | "key" | "key_base64" | "value" | "value_base64" | "headers">
+>;
 
 export interface Range {
   partition: number;
@@ -57,8 +66,13 @@ export const PARTITIONS_MAX = 1000;
 export const recordsPath = (topic: string, params: Params = {}) =>
   `api/topics/${encodeURIComponent(topic)}/records${queryString(params)}`;
 
-export function produce(topic: string, record: NewRecord): Post<{ records: { partition: number; offset: number }[] }> {
-  return { path: recordsPath(topic), body: record };
+/** The `schemas` are parameters such as `value_subject`, with which the broker encodes JSON. */
+export function produce(
+  topic: string,
+  record: NewRecord,
+  schemas: Params = {},
+): Post<{ records: { partition: number; offset: number }[] }> {
+  return { path: recordsPath(topic, schemas), body: record };
 }
 
 /** The key and value stay strings here: only the object around them is parsed. */

@@ -27,6 +27,8 @@ export interface Session {
   broker_id: number;
   version: string;
   listeners: Listener[];
+  /** Empty or absent if the broker has no `listen.schemas`. */
+  schema_registry_url?: string;
 }
 
 const PLACE_BEFORE_LOGIN = "catamaran.place";

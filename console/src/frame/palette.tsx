@@ -1,4 +1,4 @@
-// "Go to": finds a section, topic or group by a part of its name. This file also has the keyboard shortcuts.
+// "Go to": finds a section, topic, group or subject by a part of its name. This file also has the keyboard shortcuts.
 import { useEffect, useState } from "preact/hooks";
 import { ONCE, useCall } from "../api/poll";
 import { useClusterRights } from "../api/rights";
@@ -13,13 +13,18 @@ const MATCHES_MAX = 6;
 function usePlaces(text: string) {
   const page = { contains: text, size: MATCHES_MAX };
   const { data, isCurrent } = useCall("ActivityService/GetActivity", { topics: page, groups: page }, ONCE);
+  const subjects = useCall("SchemaService/ListSubjects", { contains: text, page_size: MATCHES_MAX }, ONCE);
   const place = (icon: IconName, title: string, ...path: string[]) => ({ icon, title, href: link(path) });
   const places = [
     ...(data?.topics ?? []).map(({ topic }) => place("topics", topic, "topics", topic)),
     ...(data?.groups ?? []).map(({ group }) => place("groups", group, "groups", group)),
+    ...(subjects.data?.subjects ?? []).flatMap(({ latest }) =>
+      latest ? place("schemas", latest.subject, "schemas", latest.subject) : [],
+    ),
     ...sectionsFor(useClusterRights()).map(({ name, title }) => place(name, title, name)),
   ];
-  return { places: places.filter(({ title }) => title.toLowerCase().includes(text.toLowerCase())), isCurrent };
+  const matches = places.filter(({ title }) => title.toLowerCase().includes(text.toLowerCase()));
+  return { places: matches, isCurrent: isCurrent && subjects.isCurrent };
 }
 
 function Palette() {
@@ -43,8 +48,8 @@ function Palette() {
     <Dialog title="Go to" style="palette">
       <form class="stack" onSubmit={submitting(go)}>
         <input
-          aria-label="Topic, group or page"
-          placeholder="Topic, group or page"
+          aria-label="Topic, group, subject or page"
+          placeholder="Topic, group, subject or page"
           spellcheck={false}
           value={text}
           onKeyDown={move}

@@ -7,6 +7,8 @@ import { ConnectPage } from "../pages/connect/connect";
 import { GroupPage } from "../pages/groups/group";
 import { GroupsPage } from "../pages/groups/groups";
 import { OverviewPage } from "../pages/overview/overview";
+import { SubjectPage } from "../pages/schemas/subject";
+import { SchemasPage } from "../pages/schemas/subjects";
 import { SecurityPage } from "../pages/security/security";
 import { ClusterSettingsPage } from "../pages/settings/scopes";
 import { TopicPage } from "../pages/topics/topic";
@@ -29,6 +31,11 @@ export const SECTIONS: Section[] = [
     name: "topics",
     title: "Topics",
     page: (name, view) => (name ? <TopicPage key={name} name={name} view={view} /> : <TopicsPage />),
+  },
+  {
+    name: "schemas",
+    title: "Schemas",
+    page: (name, view) => (name ? <SubjectPage key={name} name={name} view={view} /> : <SchemasPage />),
   },
   {
     name: "groups",

@@ -44,6 +44,9 @@ export function clockTime(ms: number): string {
   return [time.getHours(), time.getMinutes(), time.getSeconds()].map((part) => padded(part)).join(":");
 }
 
+/** The browser's, such as "Europe/Berlin". */
+export const TIME_ZONE = new Intl.DateTimeFormat().resolvedOptions().timeZone;
+
 /** "2026-11-21 13:00:00.000", in the browser's time zone. */
 export function timestamp(ms: number): string {
   const time = new Date(ms);

@@ -33,13 +33,32 @@ export function tokenize(text: string, isCut: boolean): Token[] | undefined {
 const opens = (token?: Token) => token?.text === "{" || token?.text === "[";
 const closes = (token?: Token) => token?.text === "}" || token?.text === "]";
 
-/** Adds line breaks and indentation to the marks. */
-export function indent(tokens: Token[]): Token[] {
+/** For each inner object or array of at most `width` characters: from its first token's index to its last one's. */
+function shortParts(tokens: Token[], width: number): Map<number, number> {
+  const parts = new Map<number, number>();
+  const open: { index: number; position: number }[] = [];
+  let position = 0;
+  tokens.forEach((token, index) => {
+    if (opens(token)) open.push({ index, position });
+    position += token.text.length + Number(token.text === "," || token.text === ":");
+    const first = closes(token) && open.pop();
+    if (first && first.index > 0 && position - first.position <= width) parts.set(first.index, index);
+  });
+  return parts;
+}
+
+/** Adds line breaks and indentation to the marks. An inner part of at most `width` characters stays on one line. */
+export function indent(tokens: Token[], width = 0): Token[] {
+  const short = shortParts(tokens, width);
+  let oneLineUntil = -1;
   let depth = 0;
   const newLine = () => `\n${"  ".repeat(Math.min(Math.max(depth, 0), INDENT_LEVELS_MAX))}`;
   return tokens.map((token, index) => {
     let { text } = token;
-    if (opens(token)) {
+    oneLineUntil = Math.max(oneLineUntil, short.get(index) ?? -1);
+    if (text === ":" || index <= oneLineUntil) {
+      if (text === ":" || text === ",") text += " ";
+    } else if (opens(token)) {
       depth++;
       if (!closes(tokens[index + 1])) text += newLine();
     } else if (closes(token)) {
@@ -47,8 +66,6 @@ export function indent(tokens: Token[]): Token[] {
       if (!opens(tokens[index - 1])) text = newLine() + text;
     } else if (text === ",") {
       text += newLine();
-    } else if (text === ":") {
-      text += " ";
     }
     return { kind: token.kind, text };
   });

@@ -1,9 +1,18 @@
-// Names of topics, groups and brokers, as every page shows them.
+// Names of topics, schemas, groups and brokers, as every page shows them.
 import type { TopicPartitions } from "catamaran/v1";
 import { link } from "../lib/route";
 
 export const TopicLink = ({ name }: { name: string }) =>
   name ? <a href={link(["topics", name])}>{name}</a> : <span class="muted">a deleted topic</span>;
+
+export const SubjectLink = ({ name, version }: { name: string; version?: number }) => (
+  <a href={link(["schemas", name], { version })}>
+    {name}
+    {version && `, version ${version}`}
+  </a>
+);
+
+export const SchemaLink = ({ id }: { id: number }) => <a href={link(["schemas"], { id })}>Schema {id}</a>;
 
 export const GroupLink = ({ name }: { name: string }) => <a href={link(["groups", name])}>{name}</a>;
 

@@ -1,8 +1,16 @@
 import type { ComponentChildren } from "preact";
 import { useRef, useState } from "preact/hooks";
+import type { Token } from "../lib/json";
 import { Button } from "./button";
 
 const COPIED_MS = 1500;
+/** With more elements than this, the browser's layout takes noticeably long. */
+const COLORED_TOKENS_MAX = 4000;
+
+export const colored = (tokens: Token[]) =>
+  tokens.length > COLORED_TOKENS_MAX
+    ? tokens.map(({ text }) => text).join("")
+    : tokens.map(({ kind, text }) => (kind === "mark" ? text : <span class={`json-${kind}`}>{text}</span>));
 
 interface CodeProps {
   /** The user chooses one by its name. Only the chosen one is computed. */

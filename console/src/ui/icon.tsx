@@ -1,6 +1,8 @@
 const PATHS = {
   overview: "M3 12h4l3-8 4 16 3-8h4",
   topics: "M4 6h16M4 12h16M4 18h10",
+  schemas:
+    "M9 4C6 4 6.5 7 6.5 9S5 12 4 12c1 0 2.5 1 2.5 3S6 20 9 20M15 4c3 0 2.5 3 2.5 5s1.5 3 2.5 3c-1 0-2.5 1-2.5 3s.5 5-2.5 5",
   groups: "M9 11a3.5 3.5 0 1 0 0-7 3.5 3.5 0 0 0 0 7M3 20a6 6 0 0 1 12 0M16 5a3 3 0 0 1 0 6M18 15q3 1 3 5",
   transactions: "M4 8h15l-4-4M20 16H5l4 4",
   brokers: "M4 4h16v6H4zM4 14h16v6H4zM8 7h.01M8 17h.01",

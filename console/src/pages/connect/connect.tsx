@@ -6,7 +6,7 @@ import { Snippet } from "../../ui/code";
 import { curl } from "../../ui/command";
 import { Badge, Card, Page } from "../../ui/layout";
 import { Notice } from "../../ui/states";
-import { grpcRecipes, kafkaRecipes } from "./recipes";
+import { grpcRecipes, kafkaRecipes, registryRecipes } from "./recipes";
 
 const BOOTSTRAP_ADDRESSES_MAX = 3;
 
@@ -44,6 +44,18 @@ function ListenerCard({ listener, brokers }: { listener: Listener; brokers: Brok
   );
 }
 
+function RegistryCard({ url }: { url: string }) {
+  const user = userOf(useSession());
+  return (
+    <Card title="Schema registry" note="for Confluent's serializers">
+      <div class="stack">
+        <code class="addresses">{url}</code>
+        <Snippet variants={registryRecipes(url, user)} />
+      </div>
+    </Card>
+  );
+}
+
 export function ConnectPage() {
   const session = useSession();
   const brokers = useCall("ClusterService/GetMetadata", {}, SELDOM).data?.brokers ?? [];
@@ -61,6 +73,7 @@ export function ConnectPage() {
           This broker has no listener for Kafka clients. To add one, set <code>listen.kafka</code> on every broker.
         </Notice>
       )}
+      {session.schema_registry_url && <RegistryCard url={session.schema_registry_url} />}
       <Card title="HTTP" actions={<a href="api/openapi.json">OpenAPI description</a>}>
         <div class="stack">
           <Snippet

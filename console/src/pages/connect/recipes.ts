@@ -1,6 +1,6 @@
 // Settings and first programs for each client. The READMEs in client/ and docs/kafka.md are their sources.
 import type { Listener } from "../../api/session";
-import { shell } from "../../lib/shell";
+import { flag, shell } from "../../lib/shell";
 
 export interface Target {
   listener: Listener;
@@ -92,5 +92,21 @@ export function kafkaRecipes({ listener, addresses, user }: Target): Recipes {
     ),
     librdkafka,
     kcat: `echo 'Hello, Catamaran' | ${shell(["kcat", "-b", addresses.join(), kcatFlags.slice(1), "-P", "-t", "hello"])}`,
+  };
+}
+
+export function registryRecipes(url: string, user: string): Recipes {
+  const login = user !== "" && `${user}:PASSWORD`;
+  const pythonLogin = login ? `, "basic.auth.user.info": ${quoted(login)}` : "";
+  return {
+    "Java properties": lines(
+      `schema.registry.url=${url}`,
+      login && `basic.auth.credentials.source=USER_INFO\nbasic.auth.user.info=${login}`,
+    ),
+    Python: lines(
+      "from confluent_kafka.schema_registry import SchemaRegistryClient\n",
+      `registry = SchemaRegistryClient({"url": ${quoted(url)}${pythonLogin}})`,
+    ),
+    curl: shell(["curl", flag("-u", user), `${url}/subjects`]),
   };
 }

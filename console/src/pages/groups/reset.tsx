@@ -1,7 +1,7 @@
 import type { AlterOffsetsResponse } from "catamaran/v1";
 import { ApiError, rpc } from "../../api/client";
 import { ONCE, usePoll } from "../../api/poll";
-import { count, localTime, plural, sum } from "../../lib/format";
+import { count, localTime, plural, sum, TIME_ZONE } from "../../lib/format";
 import { flag, type Words } from "../../lib/shell";
 import { Action } from "../../ui/action";
 import { Checkbox, Input, Select, useForm } from "../../ui/form";
@@ -91,7 +91,9 @@ export function ResetOffsets({ group }: { group: Group }) {
     >
       <div class="fields">
         <Select label="Resume at" options={TARGETS} {...bind("kind")} />
-        {kind === "datetime" && <Input label="Time" type="datetime-local" required {...bind("time")} />}
+        {kind === "datetime" && (
+          <Input label={`Time (${TIME_ZONE})`} type="datetime-local" required {...bind("time")} />
+        )}
         {kind === "offset" && <Input label="Offset" type="number" min={0} required {...bind("number")} />}
         {kind === "shift" && (
           <Input label="Shift" type="number" hint="Negative: read again." required {...bind("number")} />

@@ -1,10 +1,9 @@
 // Shows a key or value: JSON in color, other text as it is, binary data as hex. Null and empty are labels.
+import type { ComponentChildren } from "preact";
 import type { Header, StoredRecord } from "../../api/records";
 import { fromBase64, hexDump, toHex } from "../../lib/hex";
-import { indent, type Token, tokenize } from "../../lib/json";
-
-/** With more elements than this, the browser's layout takes noticeably long. */
-const COLORED_TOKENS_MAX = 4000;
+import { indent, tokenize } from "../../lib/json";
+import { colored } from "../../ui/code";
 
 export interface Payload {
   data: string | Uint8Array | null;
@@ -23,10 +22,11 @@ export const keyOf = (record: StoredRecord) => payload(record.key, record.key_ba
 
 export const valueIn = (part: StoredRecord | Header) => payload(part.value, part.value_base64, part.value_bytes);
 
-const colored = (tokens: Token[]) =>
-  tokens.length > COLORED_TOKENS_MAX
-    ? tokens.map(({ text }) => text).join("")
-    : tokens.map(({ kind, text }) => (kind === "mark" ? text : <span class={`json-${kind}`}>{text}</span>));
+/** The JSON that the broker has decoded with a schema. Undefined if the part has none. */
+export function decodedIn(record: StoredRecord, part: "key" | "value"): Payload | undefined {
+  const json = record[`${part}_decoded`];
+  return json === undefined ? undefined : payload(json, undefined, record[`${part}_decoded_bytes`]);
+}
 
 export const Absent = ({ data }: Pick<Payload, "data">) => (
   <span class="absent">{data === null ? "null" : "empty"}</span>
@@ -54,7 +54,7 @@ export function Inline({ of: { data, size, isCut } }: { of: Payload }) {
 }
 
 /** The ways to show the data at length, by their names. The first one is the best. */
-export function formatsOf({ data, isCut }: Payload) {
+export function formatsOf({ data, isCut }: Payload): Partial<Record<"JSON" | "Text" | "Hex", () => ComponentChildren>> {
   if (typeof data !== "string") return data ? { Hex: () => hexDump(data) } : {};
   const tokens = tokenize(data, isCut);
   return {

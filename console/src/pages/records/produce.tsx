@@ -1,13 +1,16 @@
-import type { Topic } from "catamaran/v1";
+import type { SubjectSummary, Topic } from "catamaran/v1";
 import { type Header, type NewRecord, produce } from "../../api/records";
 import { HEX_PATTERN, hexToBase64 } from "../../lib/hex";
+import { flag } from "../../lib/shell";
 import { Action } from "../../ui/action";
 import { Command } from "../../ui/command";
 import { type Bound, Input, Select, TextArea, useForm } from "../../ui/form";
+import { SchemaText, useSchema } from "../schemas/schema";
+import type { TopicSubjects } from "../schemas/topic_subjects";
 
-const ENCODINGS = { text: "Text or JSON", hex: "Hex", null: "Null" };
+const ENCODINGS = { text: "Text or JSON", schema: "With a schema", hex: "Hex", null: "Null" };
 /** An empty input means "no key", so the empty key is a choice of its own. */
-const KEY_ENCODINGS = { text: "Text", hex: "Hex", empty: "Empty key" };
+const KEY_ENCODINGS = { text: "Text", schema: "With a schema", hex: "Hex", empty: "Empty key" };
 const EXAMPLE = { key: "first", value: "Hello, Catamaran" };
 
 function parseHeaders(text: string): Header[] {
@@ -21,10 +24,11 @@ function parseHeaders(text: string): Header[] {
 }
 
 /** Flags say it most clearly, but only JSON can say everything. */
-function commandFor(topic: string, record: NewRecord) {
+function commandFor(topic: string, record: NewRecord, schemas: Record<string, string> = {}) {
+  const encoding = Object.entries(schemas).map(([name, text]) => flag(`--${name.replace("_", "-")}`, text));
   const { key, value, headers = [], partition } = record;
   if (record.key_base64 || value === undefined || key === "" || headers.some((header) => header.value === null)) {
-    return { words: ["produce", topic, "--json"], input: JSON.stringify(record) };
+    return { words: ["produce", topic, "--json", encoding], input: JSON.stringify(record) };
   }
   const flags = [
     typeof key === "string" && ["--key", key],
@@ -32,23 +36,67 @@ function commandFor(topic: string, record: NewRecord) {
     headers.map((header) => ["--header", `${header.key}=${header.value}`]),
     partition !== undefined && ["--partition", partition],
   ];
-  return { words: ["produce", topic, flags] };
+  return { words: ["produce", topic, encoding, flags] };
 }
 
 const HexInput = (props: { label: string } & Bound<string>) => (
   <Input pattern={HEX_PATTERN} placeholder="00 ff 1a" hint="Pairs of hex digits." {...props} />
 );
 
-export function Produce({ topic }: { topic: Topic }) {
+interface SchemaInputsProps {
+  part: "Key" | "Value";
+  subject: Bound<string>;
+  message: Bound<string>;
+  /** The topic's subject for this part. */
+  own?: SubjectSummary;
+}
+
+/** Chooses the schema with which the broker encodes a key or value. */
+function SchemaInputs({ part, subject, message, own }: SchemaInputsProps) {
+  const isOwn = subject.value === own?.latest?.subject;
+  const schema = useSchema(isOwn && { id: own.latest?.id }).data?.schema;
+  const hasMessages = !isOwn || own.format === "SCHEMA_FORMAT_PROTOBUF" || message.value !== "";
+  return (
+    <>
+      <div class="fields">
+        <Input
+          label={`${part} subject`}
+          required
+          hint="The broker encodes the JSON with its latest version."
+          {...subject}
+        />
+        {hasMessages && (
+          <Input label={`${part} message`} placeholder="The first" hint="Only for Protobuf." {...message} />
+        )}
+      </div>
+      {schema && (
+        <details>
+          <summary>{part} schema</summary>
+          <SchemaText schema={schema} />
+        </details>
+      )}
+    </>
+  );
+}
+
+export function Produce({ topic, subjects }: { topic: Topic; subjects: TopicSubjects }) {
   const [form, bind] = useForm({
     key: "",
-    keyAs: "text" as keyof typeof KEY_ENCODINGS,
+    keyAs: undefined as keyof typeof KEY_ENCODINGS | undefined,
+    keySubject: `${topic.name}-key`,
+    keyMessage: "",
     value: "",
-    valueAs: "text" as keyof typeof ENCODINGS,
+    valueAs: undefined as keyof typeof ENCODINGS | undefined,
+    valueSubject: `${topic.name}-value`,
+    valueMessage: "",
     headers: "",
     partition: "",
   });
-  const { key, keyAs, value, valueAs } = form;
+  const { key, value, keyAs = subjects.key ? "schema" : "text", valueAs = subjects.value ? "schema" : "text" } = form;
+  const schemas = {
+    ...(keyAs === "schema" && key && { key_subject: form.keySubject, key_message: form.keyMessage }),
+    ...(valueAs === "schema" && { value_subject: form.valueSubject, value_message: form.valueMessage }),
+  };
   const headers = parseHeaders(form.headers);
   // The value is sent as a string, so the broker stores exactly what was typed.
   const record: NewRecord = {
@@ -61,20 +109,26 @@ export function Produce({ topic }: { topic: Topic }) {
     <Action
       title={`Produce a record to ${topic.name}`}
       verb="Produce"
-      request={produce(topic.name, record)}
-      {...commandFor(topic.name, record)}
+      request={produce(topic.name, record, schemas)}
+      {...commandFor(topic.name, record, schemas)}
       done={({ records: [stored] }) => `Stored in ${topic.name}-${stored?.partition} at offset ${stored?.offset}.`}
     >
       <div class="fields uneven">
-        {keyAs === "text" && <Input label="Key" placeholder="No key" {...bind("key")} />}
+        {(keyAs === "text" || keyAs === "schema") && <Input label="Key" placeholder="No key" {...bind("key")} />}
         {keyAs === "hex" && <HexInput label="Key" {...bind("key")} />}
-        <Select label="Key as" options={KEY_ENCODINGS} {...bind("keyAs")} />
+        <Select label="Key as" options={KEY_ENCODINGS} {...bind("keyAs")} value={keyAs} />
       </div>
+      {keyAs === "schema" && (
+        <SchemaInputs part="Key" subject={bind("keySubject")} message={bind("keyMessage")} own={subjects.key} />
+      )}
       <div class="fields uneven">
-        {valueAs === "text" && <TextArea label="Value" rows={5} {...bind("value")} />}
+        {(valueAs === "text" || valueAs === "schema") && <TextArea label="Value" rows={5} {...bind("value")} />}
         {valueAs === "hex" && <HexInput label="Value" {...bind("value")} />}
-        <Select label="Value as" options={ENCODINGS} {...bind("valueAs")} />
+        <Select label="Value as" options={ENCODINGS} {...bind("valueAs")} value={valueAs} />
       </div>
+      {valueAs === "schema" && (
+        <SchemaInputs part="Value" subject={bind("valueSubject")} message={bind("valueMessage")} own={subjects.value} />
+      )}
       <div class="fields uneven">
         <TextArea label="Headers" rows={2} hint="One name=value per line." {...bind("headers")} />
         <Input
@@ -90,9 +144,12 @@ export function Produce({ topic }: { topic: Topic }) {
   );
 }
 
-export const ProduceExample = ({ topic }: { topic: string }) => (
-  <>
-    <p>Choose Produce above, or run this in a terminal.</p>
-    <Command {...commandFor(topic, EXAMPLE)} request={produce(topic, EXAMPLE)} />
-  </>
-);
+export const ProduceExample = ({ topic, hasSchema }: { topic: string; hasSchema: boolean }) =>
+  hasSchema ? (
+    <p>Choose Produce above. The broker encodes your JSON with the topic's schema.</p>
+  ) : (
+    <>
+      <p>Choose Produce above, or run this in a terminal.</p>
+      <Command {...commandFor(topic, EXAMPLE)} request={produce(topic, EXAMPLE)} />
+    </>
+  );

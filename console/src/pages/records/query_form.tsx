@@ -1,5 +1,5 @@
 import { useLayoutEffect, useState } from "preact/hooks";
-import { localTime } from "../../lib/format";
+import { localTime, TIME_ZONE } from "../../lib/format";
 import { linkWith, navigate } from "../../lib/route";
 import { Button } from "../../ui/button";
 import { Input, Select, submitting } from "../../ui/form";
@@ -49,7 +49,12 @@ export function QueryForm({ query, partitionCount }: { query: Query; partitionCo
         <Input label="Offset" type="number" min={0} required value={draft.from} onChange={(from) => edit({ from })} />
       )}
       {start === "time" && (
-        <Input label="Time" type="datetime-local" value={localTime(Number(draft.from.slice(1)))} onChange={editTime} />
+        <Input
+          label={`Time (${TIME_ZONE})`}
+          type="datetime-local"
+          value={localTime(Number(draft.from.slice(1)))}
+          onChange={editTime}
+        />
       )}
       <Input
         label="Partition"

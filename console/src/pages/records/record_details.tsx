@@ -1,7 +1,7 @@
 import { useMemo } from "preact/hooks";
 import { ONCE, usePoll } from "../../api/poll";
 import { readRecord, recordsPath, type StoredRecord } from "../../api/records";
-import { bytes, timestamp } from "../../lib/format";
+import { bytes, TIME_ZONE, timestamp } from "../../lib/format";
 import { toHex } from "../../lib/hex";
 import { Code } from "../../ui/code";
 import { Command } from "../../ui/command";
@@ -9,25 +9,43 @@ import { Dialog } from "../../ui/dialog";
 import { Icon } from "../../ui/icon";
 import { Facts } from "../../ui/layout";
 import { Empty, Loaded } from "../../ui/states";
-import { Absent, formatsOf, Inline, keyOf, type Payload, valueIn } from "./payload";
+import { SchemaLink } from "../links";
+import { Absent, decodedIn, formatsOf, Inline, keyOf, type Payload, valueIn } from "./payload";
 
 const SHOWN_BYTES = 64 * 1024;
 
-function Part({ title, payload }: { title: string; payload: Payload }) {
-  const { data, size, isCut } = payload;
+interface PartProps {
+  title: string;
+  stored: Payload;
+  decoded?: Payload;
+  schemaId?: number;
+}
+
+function Part({ title, stored, decoded, schemaId }: PartProps) {
+  const { data, size } = stored;
+  const isCut = stored.isCut || decoded?.isCut;
+  const formats = formatsOf(decoded ?? stored);
+  const textOf = (view: string) => {
+    const shown = decoded && view !== "Bytes" ? decoded.data : data;
+    if (typeof shown !== "string") return shown ? toHex(shown) : "";
+    return view === "Bytes" ? toHex(new TextEncoder().encode(shown)) : shown;
+  };
   return (
     <section>
-      <h3>
-        {title}{" "}
+      <h3 class="row">
+        {title}
         <span class="muted">
-          {size === 0 ? <Absent data={data} /> : bytes(size)}
+          {size === 0 && !decoded ? <Absent data={data} /> : bytes(size)}
+          {decoded?.isCut && `, as JSON ${bytes(decoded.size)}`}
           {isCut && `, of which the first ${bytes(SHOWN_BYTES)} are shown`}
+          {schemaId !== undefined && !decoded && ", not decoded"}
         </span>
+        {schemaId !== undefined && <SchemaLink id={schemaId} />}
       </h3>
-      {data && size > 0 && (
+      {(decoded || size > 0) && (
         <Code
-          views={formatsOf(payload)}
-          copy={isCut ? undefined : () => (typeof data === "string" ? data : toHex(data))}
+          views={decoded ? { JSON: formats.JSON ?? formats.Text, Bytes: formatsOf(stored).Hex } : formats}
+          copy={isCut ? undefined : textOf}
         />
       )}
     </section>
@@ -45,9 +63,14 @@ function Details({ topic, record }: { topic: string; record: StoredRecord }) {
   );
   return (
     <>
-      <Facts of={{ Time: timestamp(record.timestamp_ms), "Leader epoch": record.leader_epoch }} />
-      <Part title="Key" payload={keyOf(record)} />
-      <Part title="Value" payload={valueIn(record)} />
+      <Facts of={{ Time: `${timestamp(record.timestamp_ms)} (${TIME_ZONE})`, "Leader epoch": record.leader_epoch }} />
+      <Part title="Key" stored={keyOf(record)} decoded={decodedIn(record, "key")} schemaId={record.key_schema_id} />
+      <Part
+        title="Value"
+        stored={valueIn(record)}
+        decoded={decodedIn(record, "value")}
+        schemaId={record.value_schema_id}
+      />
       {headers.length > 0 && (
         <section>
           <h3>Headers</h3>

@@ -1,8 +1,8 @@
 import { useMemo } from "preact/hooks";
 import type { StoredRecord } from "../../api/records";
-import { bytes, timestamp } from "../../lib/format";
+import { bytes, TIME_ZONE, timestamp } from "../../lib/format";
 import { linkWith, navigate } from "../../lib/route";
-import { Inline, keyOf, valueIn } from "./payload";
+import { decodedIn, Inline, keyOf, valueIn } from "./payload";
 import { idOf } from "./reader";
 
 /** A record never changes, so its row is rendered only once, however fast others arrive. */
@@ -20,10 +20,10 @@ function Row({ record }: { record: StoredRecord }) {
         </td>
         <td class="minor muted">{timestamp(record.timestamp_ms)}</td>
         <td class="data key">
-          <Inline of={keyOf(record)} />
+          <Inline of={decodedIn(record, "key") ?? keyOf(record)} />
         </td>
         <td class="data value">
-          <Inline of={value} />
+          <Inline of={decodedIn(record, "value") ?? value} />
         </td>
         <td class="number minor muted">{bytes(value.size)}</td>
       </tr>
@@ -37,7 +37,7 @@ export const RecordTable = ({ records }: { records: StoredRecord[] }) => (
       <tr>
         <th scope="col">Partition / offset</th>
         <th scope="col" class="minor">
-          Time
+          Time ({TIME_ZONE})
         </th>
         <th scope="col">Key</th>
         <th scope="col">Value</th>

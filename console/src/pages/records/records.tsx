@@ -61,7 +61,7 @@ function Export({ topic, query, isLive, ranges }: { topic: Topic; query: Query; 
   );
 }
 
-export function Records({ topic, canProduce }: { topic: Topic; canProduce: boolean }) {
+export function Records({ topic, canProduce, hasSchema }: { topic: Topic; canProduce: boolean; hasSchema: boolean }) {
   const query = useQuery();
   const partitionCount = topic.partitions.length;
   const reader = useMemo(() => {
@@ -94,7 +94,7 @@ export function Records({ topic, canProduce }: { topic: Topic; canProduce: boole
       </Empty>
     ) : (
       <Empty icon="topics" title={isLive ? "Waiting for the first record" : "No records yet"}>
-        {canProduce && !topic.internal && <ProduceExample topic={topic.name} />}
+        {canProduce && !topic.internal && <ProduceExample topic={topic.name} hasSchema={hasSchema} />}
       </Empty>
     );
   return (

@@ -4,7 +4,7 @@ import type { Polled } from "../../api/poll";
 import { unitOf, withoutUnit, withUnit } from "../../lib/units";
 import { Action } from "../../ui/action";
 import { DialogButton } from "../../ui/dialog";
-import { Checkbox, Filter, Input, useFilter, useForm } from "../../ui/form";
+import { Checkbox, Filter, Input, Select, useFilter, useForm } from "../../ui/form";
 import { Badge, Card } from "../../ui/layout";
 import { Loaded } from "../../ui/states";
 import { Table } from "../../ui/table";
@@ -29,10 +29,31 @@ const ORIGINS: Record<ConfigOrigin, string> = {
   CONFIG_ORIGIN_GROUP: "group",
 };
 
+/** For settings that take one of a few words. */
+const CHOICES: [RegExp, Record<string, string>][] = [
+  [
+    /^schema\.validation\.(key|value)$/,
+    {
+      off: "off: no check",
+      id: "id: the schema must be in the subject",
+      full: "full: the content must also fit the schema",
+    },
+  ],
+  [
+    /^schema\.strategy\.(key|value)$/,
+    {
+      topic: "topic: the subject is TOPIC-key or TOPIC-value",
+      record: "record: the subject is the record's full name",
+      topic_record: "topic_record: the subject is TOPIC-NAME",
+    },
+  ],
+];
+
 function ChangeSetting({ scope, setting }: { scope: Scope; setting: Setting }) {
   const { name } = setting;
   const [{ text, isReset }, bind] = useForm({ text: setting.value, isReset: false });
   const value = withoutUnit(name, text);
+  const choices = CHOICES.find(([pattern]) => pattern.test(name))?.[1];
   return (
     <Action
       title={`Change ${name}`}
@@ -42,7 +63,8 @@ function ChangeSetting({ scope, setting }: { scope: Scope; setting: Setting }) {
       done={() => (isReset ? `Reset ${name}.` : `Changed ${name}.`)}
     >
       {setting.description && <p class="muted">{setting.description}</p>}
-      {!isReset && <Input label="Value" hint={unitOf(name)?.hint} {...bind("text")} />}
+      {!isReset && choices && <Select<string> label="Value" options={choices} {...bind("text")} />}
+      {!isReset && !choices && <Input label="Value" hint={unitOf(name)?.hint} {...bind("text")} />}
       {setting.origin === scope.origin && <Checkbox label="Reset to the default" {...bind("isReset")} />}
     </Action>
   );

@@ -1,4 +1,4 @@
-import type { Topic } from "catamaran/v1";
+import type { SubjectSummary, Topic } from "catamaran/v1";
 import { useCall } from "../../api/poll";
 import { type Rights, useRights } from "../../api/rights";
 import { bytes, count, rate } from "../../lib/format";
@@ -8,12 +8,14 @@ import { Figures, Page, Views } from "../../ui/layout";
 import { Empty, Loaded } from "../../ui/states";
 import { Produce } from "../records/produce";
 import { Records } from "../records/records";
+import { type TopicSubjects, useTopicSubjects } from "../schemas/topic_subjects";
+import { FORMATS } from "../schemas/words";
 import { TopicSettings } from "../settings/scopes";
 import { Partitions } from "./partitions";
 import { AddPartitions, DeleteTopic } from "./topic_actions";
 import { TopicBadges } from "./topics";
 
-const Actions = ({ topic, rights }: { topic: Topic; rights: Rights }) => (
+const Actions = ({ topic, rights, subjects }: { topic: Topic; rights: Rights; subjects: TopicSubjects }) => (
   <>
     {rights.canChange("DELETE") && (
       <DialogButton text="Delete">
@@ -27,11 +29,18 @@ const Actions = ({ topic, rights }: { topic: Topic; rights: Rights }) => (
     )}
     {rights.canChange("WRITE") && (
       <DialogButton kind="primary" icon="plus" text="Produce">
-        <Produce topic={topic} />
+        <Produce topic={topic} subjects={subjects} />
       </DialogButton>
     )}
   </>
 );
+
+const schemaLink = (subject?: SubjectSummary) =>
+  subject?.latest && (
+    <a href={link(["schemas", subject.latest.subject])}>
+      {FORMATS[subject.format]} v{subject.latest.version}
+    </a>
+  );
 
 export function TopicPage({ name, view }: { name: string; view?: string }) {
   const rights = useRights("TOPIC", name);
@@ -42,6 +51,7 @@ export function TopicPage({ name, view }: { name: string; view?: string }) {
     include_internal: true,
   });
   const topic = metadata.data?.topics[0];
+  const subjects = useTopicSubjects(name);
   const load = activity.data?.topics.find((each) => each.topic === name);
 
   const content = (topic: Topic, allowed: Rights) => (
@@ -53,13 +63,17 @@ export function TopicPage({ name, view }: { name: string; view?: string }) {
           Size: bytes(load?.size_bytes),
           Partitions: count(topic.partitions.length),
           Replicas: count(topic.partitions[0]?.replicas.length),
+          "Key schema": schemaLink(subjects.key),
+          "Value schema": schemaLink(subjects.value),
         }}
       />
       <Views
         path={["topics", name]}
         current={view}
         views={{
-          Records: allowed.canSee("READ") && <Records topic={topic} canProduce={allowed.canChange("WRITE")} />,
+          Records: allowed.canSee("READ") && (
+            <Records topic={topic} canProduce={allowed.canChange("WRITE")} hasSchema={!!subjects.value} />
+          ),
           Partitions: <Partitions topic={topic} />,
           Settings: allowed.canSee("DESCRIBE_CONFIGS") && (
             <TopicSettings name={name} canChange={allowed.canChange("ALTER_CONFIGS")} />
@@ -78,7 +92,9 @@ export function TopicPage({ name, view }: { name: string; view?: string }) {
       title={name}
       parent="Topics"
       badges={load && <TopicBadges topic={load} />}
-      actions={topic && !topic.internal && rights.data && <Actions topic={topic} rights={rights.data} />}
+      actions={
+        topic && !topic.internal && rights.data && <Actions topic={topic} rights={rights.data} subjects={subjects} />
+      }
     >
       <Loaded from={metadata}>
         {() => (topic ? <Loaded from={rights}>{(allowed) => content(topic, allowed)}</Loaded> : missing)}

@@ -1,5 +1,6 @@
 import type { TopicActivity } from "catamaran/v1";
 import { useCall } from "../../api/poll";
+import { useClusterRights, useRights } from "../../api/rights";
 import { useSession } from "../../api/session";
 import { bytes, count, rate } from "../../lib/format";
 import { setParams, useParam } from "../../lib/route";
@@ -41,14 +42,21 @@ const COLUMNS: Column<TopicActivity>[] = [
   { title: "Rate", style: "number", order: "load", cell: (topic) => rate(topic.records_per_second) },
 ];
 
+/** An ACL can allow only some names. The name in the filter, or else the first one in the list, stands for them. */
+function useCanCreate(typed: string, listed?: TopicActivity[]): boolean {
+  const canCreateAny = useClusterRights().canChange("CREATE");
+  const sample = useRights("TOPIC", canCreateAny ? "" : typed || listed?.[0]?.topic).data;
+  const hasNoSample = !typed && listed?.length === 0;
+  return !useSession().read_only && (canCreateAny || hasNoSample || !!sample?.canChange("CREATE"));
+}
+
 export function TopicsPage() {
   const page = useActivityPage();
   const include_internal = useParam("internal") === "1";
   const activity = useCall("ActivityService/GetActivity", { topics: page, include_internal });
-  // An ACL can allow creating topics by their names, so only the dialog can tell whether the user can.
-  const create = !useSession().read_only && (
+  const create = useCanCreate(page.contains, activity.data?.topics) && (
     <DialogButton kind="primary" icon="plus" text="Create topic">
-      <CreateTopic />
+      <CreateTopic suggestion={page.contains} />
     </DialogButton>
   );
   const empty = (

@@ -1,0 +1,125 @@
+import type { GetSchemaSettingsResponse, SchemaCompatibility, SchemaMode, SchemaSettings } from "catamaran/v1";
+import { rpc } from "../../api/client";
+import { ONCE, useCall } from "../../api/poll";
+import { flag } from "../../lib/shell";
+import { Action } from "../../ui/action";
+import { Command } from "../../ui/command";
+import { Dialog } from "../../ui/dialog";
+import { Checkbox, Select, useForm } from "../../ui/form";
+import { Facts } from "../../ui/layout";
+import { Loaded } from "../../ui/states";
+import { LEVELS, levelName, MODES, modeName } from "./words";
+
+const NORMALIZE = "Stores each schema with a uniform order and qualified names.";
+const LENIENT = "JSON Schema: allows a new optional property in an open object.";
+
+/** Each value as the form has it. Empty: it isn't set here. */
+const textsOf = (settings?: SchemaSettings) => ({
+  compatibility: settings && settings.compatibility in LEVELS ? settings.compatibility : "",
+  mode: settings && settings.mode in MODES ? settings.mode : "",
+  normalize: String(settings?.normalize ?? ""),
+  lenient: String(settings?.lenient ?? ""),
+});
+
+type Texts = ReturnType<typeof textsOf>;
+
+const switchName = (value: string) => (value === "true" ? "on" : "off");
+
+/** The command line removes only all settings together. So a removal sets again those that stay. */
+function changeOf(subject: string, before: Texts, after: Texts, force: boolean) {
+  const names = ["compatibility", "mode", "normalize", "lenient"] as const;
+  const resets = names.some((name) => before[name] && !after[name]) || undefined;
+  const [level, mode, normalize, lenient] = names.map(
+    (name) => ((resets || after[name] !== before[name]) && after[name]) || undefined,
+  );
+  return {
+    request: rpc("SchemaService/UpdateSchemaSettings", {
+      subject: subject || undefined,
+      set: {
+        compatibility: level as SchemaCompatibility | undefined,
+        mode: mode as SchemaMode | undefined,
+        normalize: normalize ? normalize === "true" : undefined,
+        lenient: lenient ? lenient === "true" : undefined,
+      },
+      reset_compatibility: resets,
+      reset_mode: resets,
+      force: force || undefined,
+    }),
+    words: [
+      ["schema", "settings", subject || undefined, resets && "--reset"],
+      flag("--compatibility", level?.replace("SCHEMA_COMPATIBILITY_", "")),
+      flag("--mode", mode?.replace("SCHEMA_MODE_", "")),
+      normalize && (normalize === "true" ? "--normalize" : "--no-normalize"),
+      lenient && (lenient === "true" ? "--lenient" : "--no-lenient"),
+      force && "--force",
+    ],
+  };
+}
+
+function SettingsForm({ subject, title, of }: { subject: string; title: string; of: GetSchemaSettingsResponse }) {
+  const [own, effective] = [textsOf(of.own), textsOf(of.effective)];
+  const [{ force, ...form }, bind] = useForm({ ...own, force: false });
+  const startsImport = form.mode === "SCHEMA_MODE_IMPORT" && own.mode !== form.mode;
+  const select = (
+    label: string,
+    name: keyof Texts,
+    hints: Record<string, string>,
+    nameOf: (value: string) => string,
+  ) => {
+    const inherited = `${subject ? "As the registry" : "Default"}${own[name] ? "" : ` (${nameOf(effective[name])})`}`;
+    const options = { "": inherited, ...Object.fromEntries(Object.keys(hints).map((value) => [value, nameOf(value)])) };
+    const hint = hints[form[name] || (own[name] ? "" : effective[name])];
+    return <Select<string> label={label} options={options} hint={hint} {...bind(name)} />;
+  };
+  return (
+    <Action
+      title={title}
+      verb="Save"
+      {...changeOf(subject, own, form, force && startsImport)}
+      isBlocked={JSON.stringify(form) === JSON.stringify(own)}
+      done={() => "Changed the settings."}
+    >
+      {select("Compatibility", "compatibility", LEVELS, levelName)}
+      {select("Mode", "mode", MODES, modeName)}
+      {startsImport && <Checkbox label="Also if there are versions already" {...bind("force")} />}
+      <div class="fields">
+        {select("Normalize", "normalize", { true: NORMALIZE, false: NORMALIZE }, switchName)}
+        {select("Lenient", "lenient", { true: LENIENT, false: LENIENT }, switchName)}
+      </div>
+    </Action>
+  );
+}
+
+function SettingFacts({ of: { compatibility, mode, normalize, lenient } }: { of: SchemaSettings }) {
+  const explained = (value: string, hint?: string) => (
+    <>
+      {value}
+      <small>{hint}</small>
+    </>
+  );
+  return (
+    <Facts
+      of={{
+        Compatibility: explained(levelName(compatibility), LEVELS[compatibility]),
+        Mode: explained(modeName(mode), MODES[mode]),
+        Normalize: explained(switchName(String(normalize)), NORMALIZE),
+        Lenient: explained(switchName(String(lenient)), LENIENT),
+      }}
+    />
+  );
+}
+
+/** An empty subject stands for the registry. */
+export function SchemaSettingsDialog({ subject, canChange }: { subject: string; canChange: boolean }) {
+  const settings = useCall("SchemaService/GetSchemaSettings", { subject }, ONCE);
+  const title = `Settings of ${subject || "the registry"}`;
+  if (canChange && settings.data) return <SettingsForm subject={subject} title={title} of={settings.data} />;
+  return (
+    <Dialog title={title}>
+      <div class="stack">
+        <Loaded from={settings}>{({ effective }) => effective && <SettingFacts of={effective} />}</Loaded>
+        <Command words={["schema", "settings", subject || undefined]} />
+      </div>
+    </Dialog>
+  );
+}
