@@ -45,6 +45,12 @@ class Api:
     def produce(self, topic: str, *records: Mapping[str, object]) -> None:
         self.post(f"topics/{topic}/records", records)
 
+    def register(self, subject: str, schema: object, language: str = "AVRO", **fields: object) -> int:
+        """Takes a text, or the value of a JSON text. Returns the schema's id."""
+        text = schema if isinstance(schema, str) else json.dumps(schema)
+        return int(self.call("SchemaService/RegisterSchema", subject=subject,
+                             schema={"format": f"SCHEMA_FORMAT_{language}", "text": text, **fields})["schema"]["id"])
+
     def commit(self, group: str, topic: str, *offsets: int) -> None:
         """One offset for each partition."""
         commits = [{"topic": topic, "partition": index, "offset": offset} for index, offset in enumerate(offsets)]

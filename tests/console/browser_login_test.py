@@ -97,6 +97,7 @@ class Logins(unittest.TestCase):
         for name in ("cars", "salaries"):
             cls.api.create_topic(name, [{"value": f"one of the {name}"}])
             cls.api.commit(f"{name}-readers", name, 0)
+            cls.api.register(f"{name}-value", '"string"')
 
     def setUp(self):
         self.tab = self.new_tab()
@@ -135,7 +136,7 @@ class Logins(unittest.TestCase):
         self.log_in(tab, "ada")
         tab.see_column("Busiest topics", 0, ["cars"])
         self.assertEqual(tab.evaluate("user.visible('aside nav a').map((link) => link.innerText)"),
-                         ["Overview", "Topics", "Groups", "Transactions", "Connect"])
+                         ["Overview", "Topics", "Schemas", "Groups", "Transactions", "Connect"])
         tab.click("cars")
         tab.see("one of the cars")
         for hidden in ("Produce", "Delete", "Add partitions", "Settings"):
@@ -147,7 +148,23 @@ class Logins(unittest.TestCase):
             tab.open(place)
             tab.see(text)
             tab.wait_until_loaded()
+        tab.open("schemas")
+        tab.see_column("Subjects", 0, ["cars-value"])
+        tab.click("cars-value")
+        tab.see("GUID")
+        for hidden in ("Register", "Delete"):
+            self.assertNotIn(hidden, tab.text())
+        tab.click("Settings")
+        tab.see("must read the data")
+        self.assertNotIn("Save", tab.text())
+        tab.open("schemas/salaries-value")
+        tab.see("describe on the topic salaries")
+
+        self.cluster.run("acl", "allow", "ada", "--operation", "create", "--topic", "ada-*")
         tab.open("topics")
+        tab.see_column("Topics", 0, ["cars"])
+        self.assertNotIn("Create topic", tab.text())
+        tab.fill("Filter topics", "ada-1")
         tab.click("Create topic")
         tab.fill("Name", "mine")
         tab.see("No ACL allows you to create")

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures how long each page of the console takes on a large cluster. Run it by hand, on an idle machine.
 
-  browser_scale.py [--build build/release] [--topics 10000] [--groups 1000]
+  browser_scale.py [--build build/release] [--topics 10000] [--groups 1000] [--subjects 50000]
 
 Each measurement opens a page in a new tab with an empty cache. It ends when the page has painted its data.
 """
@@ -31,7 +31,7 @@ STOPWATCH = """window.usable = new Promise((resolve) => {
 });"""
 
 
-def fill(cluster: brokers.Cluster, api: Api, topics: int, groups: int) -> None:
+def fill(cluster: brokers.Cluster, api: Api, topics: int, groups: int, subjects: int) -> None:
     def add_group(number: int) -> None:
         api.produce(f"topic-{number:05}", *({"value": {"n": n}} for n in range(10)))
         api.commit(f"group-{number:04}", f"topic-{number:05}", number % 10)
@@ -39,6 +39,10 @@ def fill(cluster: brokers.Cluster, api: Api, topics: int, groups: int) -> None:
     with concurrent.futures.ThreadPoolExecutor(16) as pool:
         list(pool.map(api.create_topic, (f"topic-{number:05}" for number in range(topics))))
         list(pool.map(add_group, range(groups)))
+        list(pool.map(lambda n: api.register(f"subject-{n:05}", {"type": "fixed", "name": f"F{n}", "size": 1}),
+                      range(subjects)))
+    for order in (1, -1):  # texts of almost 256 KiB that have no two lines in the same order
+        api.register("large", {"type": "enum", "name": "E", "symbols": [f"A{n}" for n in range(29_000)][::order]})
     api.create_topic("large", configs={"max.message.bytes": str(8 * 2**20)})
     file = cluster.directory / "large.json"
     file.write_text(json.dumps([{"number": n} for n in range(500_000)])[:LARGE_RECORD_BYTES])
@@ -58,6 +62,7 @@ def main() -> int:
     parser.add_argument("--build", type=pathlib.Path, default=pathlib.Path("build/release"))
     parser.add_argument("--topics", type=int, default=10_000)
     parser.add_argument("--groups", type=int, default=1000)
+    parser.add_argument("--subjects", type=int, default=50_000)
     options = parser.parse_args()
     brokers.use_build(options.build)
     last_topic = f"topic-{options.topics - 1:05}"
@@ -67,12 +72,14 @@ def main() -> int:
         "topics/topic-00000/settings": "retention.ms", "topics/large": '"number"',
         "topics/large?record=0-0": "are shown", "groups": "group-0000", "groups/group-0000": "topic-00000-0",
         "transactions": "No transactions", "brokers": "running", "brokers/1": "Is it back in sync?",
+        "schemas": "subject-00000", f"schemas?q={options.subjects - 1:05}": f"subject-{options.subjects - 1:05}",
+        "schemas/subject-00000": "GUID", "schemas/large": "GUID", "schemas/large/compare": "Show more lines",
         "security": "No users", "settings": "log.level", "connect": "context set",
     }
     slowest = 0.0
     with brokers.Cluster(3, console=True) as cluster, Chromium() as chromium:
         api = Api(cluster.brokers[0].console)
-        fill(cluster, api, options.topics, options.groups)
+        fill(cluster, api, options.topics, options.groups, options.subjects)
         print(f"{'page':32} {'median':>9} {'slowest':>9}")
         for place, text in pages.items():
             times = [measure(chromium, api, place, text) for _ in range(RUNS)]

@@ -18,6 +18,10 @@ MARKUP = "<img src=x onerror=alert(1)>'\"$(exit 7)"
 KEY, VALUE = 2, 3  # columns of the records
 
 
+def avro(name, *fields):
+    return {"type": "record", "name": name, "fields": list(fields)}
+
+
 @functools.cache
 def chromium():
     return unittest.enterModuleContext(Chromium())
@@ -39,7 +43,7 @@ class ConsoleTest(unittest.TestCase):
         command = " ".join([self.tab.command(), *more])
         environment = {**brokers.environment(), "PATH": f"{os.path.dirname(brokers.CATAMARAN)}:{os.environ['PATH']}"}
         done = subprocess.run(["sh", "-c", command], env=environment, stdin=subprocess.DEVNULL, capture_output=True,
-                              text=True, timeout=brokers.WAIT_SECONDS_MAX, check=False)
+                              cwd=self.cluster.directory, text=True, timeout=brokers.WAIT_SECONDS_MAX, check=False)
         self.assertEqual(done.returncode, 0, f"{command}\n{done.stderr}")
         return done.stdout
 
@@ -138,6 +142,125 @@ class Records(ConsoleTest):
         self.tab.see("of which the first 64 KiB are shown", "[\n  0,\n  1,")
 
 
+class Schemas(ConsoleTest):
+    def marked(self, tag):
+        return self.tab.evaluate(f"user.visible('{tag}').map((line) => line.innerText.trim())")
+
+    def test_a_schema_evolves_and_its_records_are_decoded(self):
+        tab = self.tab
+        number, color = {"name": "number", "type": "long"}, {"name": "color", "type": "string"}
+        self.api.create_topic("cars")
+        tab.expect_errors(r"/CheckSchema.* 400 ")
+        tab.open("schemas")
+        tab.click("Register schema")
+        tab.fill("Subject", "cars-value")
+        tab.fill("Schema", '{"type": "car"}')
+        tab.see("INVALID_SCHEMA")
+        tab.fill("Schema", json.dumps(avro("Car", number)))
+        tab.click("Register")
+        tab.see("Registered version 1 of cars-value.", '\n  "fields": [{"name": "number", "type": "long"}]\n')
+
+        tab.click("Register version")
+        tab.fill("Schema", json.dumps(avro("Car", number, color)))
+        tab.see("isn't compatible with version 1", "Car.color", "READER_FIELD_MISSING_DEFAULT_VALUE", "Next step:")
+        self.assertFalse(tab.evaluate("user.click('Register')"))
+        second = json.dumps(avro("Car", number, {**color, "default": "red"}))
+        tab.fill("Schema", second)
+        (self.cluster.directory / "schema.avsc").write_text(second)
+        self.run_shown_command()
+        tab.click("Register")
+        tab.see("This schema is already version 2 of cars-value.")
+        tab.click("Show changes")
+        tab.see("Version 2 reads the data of version 1", "Version 1 reads the data of version 2")
+        self.assertIn('{"name": "color", "type": "string", "default": "red"}', self.marked("ins"))
+        self.assertIn("color", self.run_shown_command())
+
+        tab.click("Topic")
+        tab.see("Avro v2")
+        tab.click("Produce")
+        tab.fill("Value", '{"number": 9007199254740993, "color": "teal"}')
+        self.run_shown_command()
+        tab.click("Produce")
+        decoded = '{"number":9007199254740993,"color":"teal"}'
+        tab.see_column("Records", VALUE, [decoded] * 2)
+        self.api.post("topics/cars/records?value_subject=cars-value", {"value": {"number": 7, "color": "gray"}})
+        self.search("number=7", "JSON field")
+        tab.see_column("Records", VALUE, ['{"number":7,"color":"gray"}'])
+        tab.click("0 / 2")
+        tab.see('"color": "gray"')
+        tab.click("Bytes")
+        tab.see("0e 08 67 72 61 79")
+        tab.click(f"Schema {self.api.register('cars-value', second)}")
+        tab.see("Used as", "cars-value, version 2")
+        self.assertIn("color", self.run_shown_command())
+
+    def test_follows_references_changes_settings_and_deletes(self):
+        tab = self.tab
+        self.api.register("address", 'syntax = "proto3"; message Address { string city = 1; }', "PROTOBUF")
+        person = self.api.register("person", 'syntax = "proto3"; import "a.proto"; message P { Address home = 1; }',
+                                   "PROTOBUF", references=[{"name": "a.proto", "subject": "address", "version": 1}])
+        tab.open("schemas/person")
+        tab.click("address, version 1")
+        tab.see("string city = 1;", f"Schema {person}")
+        tab.expect_errors(r"/DeleteSchemas.* 4\d\d ")
+        tab.click("Delete")
+        tab.click("Delete")
+        tab.see("SCHEMA_CONFLICT")
+        tab.press("Escape")
+
+        tab.click("Settings")
+        tab.choose("Compatibility", "full transitive")
+        tab.choose("Mode", "readonly")
+        tab.click("Save")
+        tab.see("No version can be registered or deleted. The mode")
+        self.assertNotIn("Register version", tab.text())
+        tab.click("Settings")
+        tab.choose("Mode", "As the registry")
+        tab.choose("Normalize", "on")
+        self.run_shown_command()
+        by_command = self.api.call("SchemaService/GetSchemaSettings", subject="address")
+        tab.click("Save")
+        tab.see("Register version", "full transitive")
+        self.assertEqual(self.api.call("SchemaService/GetSchemaSettings", subject="address"), by_command)
+
+        tab.open("schemas/person")
+        tab.click("Delete version")
+        tab.click("Delete")
+        tab.click("Delete permanently")
+        self.assertFalse(tab.evaluate("user.click('Delete permanently')"))
+        tab.fill("Type person to confirm", "person")
+        tab.click("Delete permanently")
+        tab.see("Deleted 1 version of person permanently.")
+        self.assertEqual(self.api.call("SchemaService/ListSubjects", prefix="person", include_deleted=True)["subjects"],
+                         [])
+
+    def test_pages_and_filters_subjects(self):
+        tab = self.tab
+        names = [f"many.Part{number:02}" for number in range(52)]
+        for name in names:
+            self.api.register(name, '"string"')
+        tab.open("schemas")
+        tab.fill("Filter subjects", "y.part")
+        tab.see_column("Subjects", 0, names[:50])
+        tab.click("Next")
+        tab.see_column("Subjects", 0, names[50:])
+        tab.click("Previous")
+        tab.see_column("Subjects", 0, names[:50])
+
+    def test_compares_large_schemas(self):
+        tab = self.tab
+        symbols = [f"A{number}" for number in range(25_000)]
+        self.api.call("SchemaService/UpdateSchemaSettings", subject="large",
+                      set={"compatibility": "SCHEMA_COMPATIBILITY_NONE"})
+        for each in (symbols, [*symbols[:100], "NEW", *symbols[100:-1]], symbols[::-1]):
+            self.api.register("large", {"type": "enum", "name": "E", "symbols": each})
+        tab.open("schemas/large/compare?new=2")
+        tab.see("24,883 unchanged lines", "Version 1 can't read all the data of version 2")
+        self.assertEqual((self.marked("del"), self.marked("ins")), (['"A24999"'], ['"NEW",']))
+        tab.choose("New", "Version 3")
+        tab.see("differ too much", "Show more lines")
+
+
 class Administration(ConsoleTest):
     def test_changes_and_deletes_a_topic(self):
         tab = self.tab
@@ -217,7 +340,7 @@ class Administration(ConsoleTest):
         tab.open("topics")
         tab.see("keys-2")
         tab.press("k", CONTROL)
-        tab.fill("Topic, group or page", "keys-")
+        tab.fill("Topic, group, subject or page", "keys-")
         tab.wait_for("both topics", lambda: tab.evaluate("user.visible('a').length") == 2)
         tab.press("ArrowDown")
         tab.press("Enter")
@@ -241,12 +364,17 @@ class Administration(ConsoleTest):
         api.call("SecurityService/CreateAcls", acls=[{"principal": f"User:{MARKUP}", "name": MARKUP,
                                                       "resource": "ACL_RESOURCE_GROUP",
                                                       "operation": "ACL_OPERATION_READ"}])
+        for name in ("a", "b"):
+            api.register(MARKUP, f'syntax = "proto3"; option java_package = "{name}<img src=x>";', "PROTOBUF")
         quoted = urllib.parse.quote(MARKUP, safe="")
         for place, times in [("topics/markup", 2), ("topics/markup?record=0-0", 6), ("groups/readers/members", 3),
                              ("transactions?finished=1", 1), (f"topics/{quoted}", 1), ("security/users", 2),
+                             ("schemas", 1), (f"schemas/{quoted}", 1), (f"schemas/{quoted}/compare", 1),
                              (f"transactions/{quoted}", 1), ("security/quotas", 2), ("security/acls", 2)]:
             tab.open(place)
             tab.wait_for(f"the markup in {place}", lambda times=times: tab.text().count(MARKUP) == times)
+            if place.startswith("schemas/"):
+                tab.see("b<img src=x>")
             self.assertIsNone(tab.evaluate("document.querySelector('img')?.outerHTML"))
 
         tab.click("Remove")
@@ -280,6 +408,8 @@ class Appearance(ConsoleTest):
     def test_every_page_is_accessible_and_fits_a_phone(self):
         tab, api = self.tab, self.api
         api.create_topic("cars", [{"key": "a", "value": {"n": 1, "ok": True, "s": "x"}}, {"value_base64": "AP8="}])
+        api.register("cars-value", avro("Car", {"name": "n", "type": "int"}))
+        api.register("cars-value", avro("Car", {"name": "n", "type": "long"}))
         api.commit("billing", "cars", 1)
         api.join("billing", "cars", "worker")
         api.call("TransactionService/Transact", writer="import", sequence=1, records=[{"topic": "cars", "record": {}}])
@@ -306,6 +436,8 @@ class Appearance(ConsoleTest):
             ("brokers", "Free", "Rebalance"), ("brokers/1", "Can I restart"), ("security/users", "ada"),
             ("security/acls", "deny", "Add ACL"), ("security/quotas", "KiB/s"),
             ("security/check-access?user=ada&name=cars", "Denied"), ("settings?q=log", "log.level"),
+            ("schemas", "cars-value", "Registry settings"), ("schemas/cars-value", "GUID", "Register version"),
+            ("schemas/cars-value/compare", "can't read"),
             ("connect", "bootstrap.servers"), ("nowhere", "no such page"),
         ]:
             tab.open(place)
