@@ -535,7 +535,9 @@ type ListSubjectsRequest struct {
 	// At most 10,000, which is also the default.
 	PageSize int32 `protobuf:"varint,3,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	// From the previous response.
-	PageToken     string `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	PageToken string `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// Only those whose names contain this, in any case.
+	Contains      string `protobuf:"bytes,5,opt,name=contains,proto3" json:"contains,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -594,6 +596,13 @@ func (x *ListSubjectsRequest) GetPageSize() int32 {
 func (x *ListSubjectsRequest) GetPageToken() string {
 	if x != nil {
 		return x.PageToken
+	}
+	return ""
+}
+
+func (x *ListSubjectsRequest) GetContains() string {
+	if x != nil {
+		return x.Contains
 	}
 	return ""
 }
@@ -2148,13 +2157,14 @@ const file_catamaran_v1_schema_service_proto_rawDesc = "" +
 	"\n" +
 	"_normalizeB\n" +
 	"\n" +
-	"\b_lenient\"\x92\x01\n" +
+	"\b_lenient\"\xae\x01\n" +
 	"\x13ListSubjectsRequest\x12\x16\n" +
 	"\x06prefix\x18\x01 \x01(\tR\x06prefix\x12'\n" +
 	"\x0finclude_deleted\x18\x02 \x01(\bR\x0eincludeDeleted\x12\x1b\n" +
 	"\tpage_size\x18\x03 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
-	"page_token\x18\x04 \x01(\tR\tpageToken\"\xe7\x01\n" +
+	"page_token\x18\x04 \x01(\tR\tpageToken\x12\x1a\n" +
+	"\bcontains\x18\x05 \x01(\tR\bcontains\"\xe7\x01\n" +
 	"\x0eSubjectSummary\x123\n" +
 	"\x06latest\x18\x01 \x01(\v2\x1b.catamaran.v1.SchemaVersionR\x06latest\x122\n" +
 	"\x06format\x18\x02 \x01(\x0e2\x1a.catamaran.v1.SchemaFormatR\x06format\x12#\n" +
