@@ -41,6 +41,13 @@ Number LoadLittleEndian(const char* at) {
   return (bits & 0x8080808080808080) == 0;
 }
 
+// IsUtf8 takes a byte at a time, and many strings have only an accent or two.
+bool IsUtf8InsideAscii(std::string_view text) {
+  while (text.size() > 8 && IsAscii({text.data(), 8})) text.remove_prefix(8);
+  while (text.size() > 8 && IsAscii({text.data() + text.size() - 8, 8})) text.remove_suffix(8);
+  return IsUtf8(text);
+}
+
 // Each byte is the character with its number.
 void AppendJsonBytes(std::string* out, std::string_view bytes) {
   std::string text;
@@ -158,7 +165,7 @@ class Decoder {
   [[gnu::always_inline]] bool String(std::string_view* text) {
     int64_t size = 0;
     if (!ReadLong(&size) || !ReadBytes(size, text)) return false;
-    if (!IsAscii(*text) && !IsUtf8(*text)) return Fail("has a string that isn't UTF-8");
+    if (!IsAscii(*text) && !IsUtf8InsideAscii(*text)) return Fail("has a string that isn't UTF-8");
     if constexpr (kWritesJson) AppendJsonString(&json_, *text);
     return true;
   }
