@@ -1,1 +1,3 @@
-add_library(catamaran_schema_protobuf INTERFACE)
+catamaran_library(NAME catamaran_schema_protobuf SOURCES checker.cc from_json.cc to_json.cc values.cc
+                  COLD built_in.cc compatibility.cc files.cc limits.cc option_text.cc printer.cc protobuf_schema.cc
+                  DEPS catamaran_schema_base protobuf::libprotobuf absl::flat_hash_map absl::time)

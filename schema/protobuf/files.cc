@@ -1,0 +1,248 @@
+#include "schema/protobuf/files.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "base/error.h"
+#include "base/text.h"
+#include "google/protobuf/compiler/parser.h"
+#include "google/protobuf/io/tokenizer.h"
+#include "google/protobuf/io/zero_copy_stream.h"
+#include "schema/protobuf/built_in.h"
+#include "schema/protobuf/limits.h"
+#include "schema/protobuf/printer.h"
+
+namespace catamaran::schema::protobuf {
+namespace {
+
+constexpr char kRootName[] = "default";  // as in Confluent's registry
+
+std::string Excerpt(std::string_view text) { return Shown(text.substr(0, 300)); }
+
+// The first error of a file.
+class FileErrors : public pb::io::ErrorCollector, public pb::DescriptorPool::ErrorCollector {
+ public:
+  explicit FileErrors(const std::string& name)
+      : subject_(name == kRootName ? "The schema" : Cat("The import \"", Excerpt(name), "\"")) {}
+
+  const absl::Status& status() const { return status_; }
+  pb::compiler::SourceLocationTable* locations() { return &locations_; }
+  // For text that the user hasn't written.
+  void HideLines() { has_lines_ = false; }
+
+  absl::Status Add(std::string_view problem, std::string_view place = "") {
+    if (!status_.ok()) return status_;
+    return status_ = MakeError(Reason::kInvalidSchema,
+                               Cat(subject_, " isn't valid Protobuf", place, ": ", problem));
+  }
+
+  void AddError(int line, int column, const std::string& message) override {
+    const std::string place = Cat(" at line ", line + 1, ", column ", column + 1);
+    Add(Excerpt(message), has_lines_ && line >= 0 ? place : "").IgnoreError();
+  }
+
+  void AddError(const std::string&, const std::string& element, const pb::Message* descriptor,
+                ErrorLocation location, const std::string& message) override {
+    if (!status_.ok()) return;
+    int line, column;
+    if (has_lines_ && locations_.Find(descriptor, location, &line, &column)) {
+      return AddError(line, column, message);
+    }
+    Add(Excerpt(message), element == kRootName ? "" : Cat(" at ", Excerpt(element))).IgnoreError();
+  }
+
+ private:
+  using pb::DescriptorPool::ErrorCollector::AddWarning;
+  using pb::io::ErrorCollector::AddWarning;
+
+  const std::string subject_;
+  pb::compiler::SourceLocationTable locations_;
+  bool has_lines_ = true;
+  absl::Status status_;
+};
+
+// Ends soon after the first error. While the parser recovers from errors, it can skip closing
+// braces, and so recurse deeper than CheckTokens has counted.
+class TextUntilError : public pb::io::ZeroCopyInputStream {
+ public:
+  TextUntilError(std::string_view text, const FileErrors& errors) : text_(text), errors_(errors) {}
+
+  bool Next(const void** data, int* size) override {
+    const std::string_view block = text_.substr(at_, 256);
+    if (block.empty() || !errors_.status().ok()) return false;
+    *data = block.data();
+    *size = static_cast<int>(block.size());
+    at_ += block.size();
+    return true;
+  }
+  void BackUp(int count) override { at_ -= count; }
+  bool Skip(int) override { return false; }  // A tokenizer never skips.
+  int64_t ByteCount() const override { return static_cast<int64_t>(at_); }
+
+ private:
+  const std::string_view text_;
+  const FileErrors& errors_;
+  size_t at_ = 0;
+};
+
+absl::Status CheckTokens(std::string_view text, FileErrors* errors) {
+  TextUntilError input(text, *errors);
+  pb::io::Tokenizer tokenizer(&input, errors);
+  size_t braces = 0, angles = 0;  // The value of an option can nest with either.
+  for (bool is_first = true; tokenizer.Next(); is_first = false) {
+    const pb::io::Tokenizer::Token& token = tokenizer.current();
+    const auto refuse = [&](const std::string& problem) {
+      errors->AddError(token.line, token.column, problem);
+    };
+    braces += (token.text == "{") - (token.text == "}" && braces > 0);
+    angles += (token.text == "<") - (token.text == ">" && angles > 0);
+    if (braces + angles > kDepthMax) refuse(Cat("It is nested more than ", kDepthMax, " times."));
+    if (token.type == pb::io::Tokenizer::TYPE_IDENTIFIER &&
+        token.text.size() > kIdentifierBytesMax) {
+      refuse(Cat("The name has more than ", kIdentifierBytesMax, " bytes."));
+    }
+    if (is_first && token.text == "edition") {
+      refuse("Editions aren't supported. Use proto2 or proto3.");
+    }
+  }
+  return errors->status();
+}
+
+absl::Status ParseProtoText(std::string_view text, FileErrors* errors,
+                            pb::FileDescriptorProto* file) {
+  if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
+  CATAMARAN_RETURN_IF_ERROR(CheckTokens(text, errors));
+  TextUntilError input(text, *errors);
+  pb::io::Tokenizer tokenizer(&input, errors);
+  pb::compiler::Parser parser;
+  parser.RecordErrorsTo(errors);
+  parser.RecordSourceLocationsTo(errors->locations());
+  if (!parser.Parse(&tokenizer, file)) return errors->Add("It can't be parsed.");
+  file->clear_source_code_info();
+  file->clear_weak_dependency();
+  return errors->status();
+}
+
+// Every statement of a .proto file has a character that base64 lacks, and a comment starts with /.
+bool IsSerialized(std::string_view text) {
+  const auto is_base64 = [](char c) {
+    return absl::ascii_isalnum(c) || c == '+' || c == '/' || c == '=' || c == '\n' || c == '\r';
+  };
+  text = FromAbsl(absl::StripAsciiWhitespace(ToAbsl(text)));
+  return !text.empty() && text[0] != '/' && std::all_of(text.begin(), text.end(), is_base64);
+}
+
+absl::Status ParseSerialized(std::string_view text, FileErrors* errors,
+                             pb::FileDescriptorProto* file) {
+  errors->HideLines();
+  std::string bytes;
+  if (!absl::Base64Unescape(ToAbsl(text), &bytes) || !file->ParseFromString(bytes)) {
+    return errors->Add("It is neither a .proto file nor a FileDescriptorProto in base64.");
+  }
+  if (file->syntax() != "" && file->syntax() != "proto2" && file->syntax() != "proto3") {
+    return errors->Add("Editions aren't supported. Use proto2 or proto3.");
+  }
+  return Limits().Admit(file, /*keeps_custom_options=*/false);
+}
+
+void AppendMessages(const pb::Descriptor& type, std::vector<const pb::Descriptor*>* messages) {
+  messages->push_back(&type);
+  for (int i = 0; i < type.nested_type_count(); ++i) AppendMessages(*type.nested_type(i), messages);
+}
+
+// Builds the root and what it imports in one pool. The custom options of imports are ignored.
+class FileLoader {
+ public:
+  FileLoader(const std::vector<Dependency>& dependencies, bool keeps_custom_options)
+      : keeps_custom_options_(keeps_custom_options) {
+    for (const Dependency& dependency : dependencies) texts_[dependency.name] = dependency.text;
+    files_.pool = std::make_unique<pb::DescriptorPool>();
+  }
+
+  absl::StatusOr<Files> LoadRoot(std::string_view text) {
+    started_.insert(kRootName);
+    CATAMARAN_RETURN_IF_ERROR(Load(kRootName, text));
+    files_.root = files_.pool->FindFileByName(kRootName);
+    if (!IsSerialized(text)) files_.root->CopyTo(&files_.root_proto);
+    return std::move(files_);
+  }
+
+  bool had_custom_options() const { return limits_.had_custom_options(); }
+
+ private:
+  absl::Status Load(const std::string& name, std::string_view text) {
+    FileErrors errors(name);
+    pb::FileDescriptorProto file;
+    std::string printed;
+    if (IsSerialized(text)) {
+      // The pool gets only what the parser has made, and so nothing that .proto can't express.
+      CATAMARAN_RETURN_IF_ERROR(ParseSerialized(text, &errors, &file));
+      text = printed = PrintFile(file, nullptr, Order::kAsDeclared);
+      if (name == kRootName) files_.root_proto = file;
+      file.Clear();
+    }
+    CATAMARAN_RETURN_IF_ERROR(ParseProtoText(text, &errors, &file));
+    file.set_name(name);
+    return Build(&file, &errors);
+  }
+
+  absl::Status Build(pb::FileDescriptorProto* file, FileErrors* errors) {
+    for (const std::string& name : file->dependency()) {
+      CATAMARAN_RETURN_IF_ERROR(Import(name, errors));
+    }
+    CATAMARAN_RETURN_IF_ERROR(
+        limits_.Admit(file, keeps_custom_options_ && file->name() == kRootName));
+    const pb::FileDescriptor* built = files_.pool->BuildFileCollectingErrors(*file, errors);
+    if (built == nullptr) return errors->Add("It can't be built.");
+    for (int i = 0; i < built->message_type_count(); ++i) {
+      AppendMessages(*built->message_type(i), &files_.messages);
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status Import(const std::string& name, FileErrors* errors) {
+    if (files_.pool->FindFileByName(name) != nullptr) return absl::OkStatus();
+    if (!started_.insert(name).second) {
+      return errors->Add(Cat("The imports of \"", Excerpt(name), "\" form a cycle. Remove one."));
+    }
+    if (const pb::FileDescriptor* well_known = WellKnownFile(name)) {
+      pb::FileDescriptorProto file;
+      well_known->CopyTo(&file);
+      return Build(&file, errors);
+    }
+    if (const auto text = texts_.find(name); text != texts_.end()) return Load(name, text->second);
+    if (const std::optional<std::string> text = CommonFileText(name)) return Load(name, *text);
+    return errors->Add(Cat("It imports \"", Excerpt(name),
+                           "\", but has no reference of that name. Register that file, and add a "
+                           "reference to it."));
+  }
+
+  const bool keeps_custom_options_;
+  std::map<std::string_view, std::string_view> texts_;
+  std::set<std::string> started_;
+  Limits limits_;
+  Files files_;
+};
+
+}  // namespace
+
+absl::StatusOr<Files> LoadFiles(std::string_view text,
+                                const std::vector<Dependency>& dependencies) {
+  // The library interprets options before it validates their types, and crashes on invalid ones. So
+  // a first pass goes without custom options.
+  FileLoader loader(dependencies, /*keeps_custom_options=*/false);
+  CATAMARAN_ASSIGN_OR_RETURN(Files files, loader.LoadRoot(text));
+  if (!loader.had_custom_options()) return files;
+  // With this file in the pool, no other can redefine the types of options.
+  if (files.pool->FindFileByName("google/protobuf/descriptor.proto") == nullptr) {
+    return FileErrors(kRootName).Add(
+        "It uses a custom option that no import defines. Import the option's file, such as "
+        "\"confluent/meta.proto\".");
+  }
+  return FileLoader(dependencies, /*keeps_custom_options=*/true).LoadRoot(text);
+}
+
+}  // namespace catamaran::schema::protobuf

@@ -1,0 +1,28 @@
+// Turns a schema and its imports into descriptors. Pure.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "google/protobuf/descriptor.pb.h"
+#include "schema/protobuf/encoding.h"
+
+namespace catamaran::schema::protobuf {
+
+struct Files {
+  std::unique_ptr<pb::DescriptorPool> pool;
+  const pb::FileDescriptor* root = nullptr;
+  std::vector<const pb::Descriptor*> messages;  // of all files
+  // The root as a descriptor with qualified names. If it came serialized, only this has its custom
+  // options.
+  pb::FileDescriptorProto root_proto;
+};
+
+// `text` and the dependencies are .proto files, or FileDescriptorProtos in base64. Errors are
+// INVALID_SCHEMA. The library logs warnings, unless the caller has a LogSilencer.
+absl::StatusOr<Files> LoadFiles(std::string_view text, const std::vector<Dependency>& dependencies);
+
+}  // namespace catamaran::schema::protobuf

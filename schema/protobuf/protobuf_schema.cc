@@ -1,0 +1,187 @@
+#include <algorithm>
+
+#include "absl/strings/escaping.h"
+#include "base/error.h"
+#include "base/text.h"
+#include "base/varint.h"
+#include "schema/formats.h"
+#include "schema/protobuf/checker.h"
+#include "schema/protobuf/compatibility.h"
+#include "schema/protobuf/files.h"
+#include "schema/protobuf/json.h"
+#include "schema/protobuf/printer.h"
+
+namespace catamaran::schema {
+namespace protobuf {
+namespace {
+
+// Printing a second time can still change the spelling of a serialized file's default values.
+constexpr int kPrintingsMax = 4;
+
+absl::Status NoSuchMessage(std::string_view problem) {
+  return MakeError(Reason::kInvalidRecord, problem, {{"field", ""}});
+}
+
+std::string IndexesOf(const pb::Descriptor& message) {
+  std::vector<int> indexes;
+  for (const auto* type = &message; type; type = type->containing_type()) {
+    indexes.insert(indexes.begin(), type->index());
+  }
+  if (indexes == std::vector{0}) indexes.clear();
+  std::string bytes;
+  AppendVarint64(&bytes, static_cast<int64_t>(indexes.size()));
+  for (int index : indexes) AppendVarint32(&bytes, index);
+  return bytes;
+}
+
+class ProtobufSchema final : public Schema {
+ public:
+  ProtobufSchema(Files files, std::string text)
+      : pool_(std::move(files.pool)),
+        file_(*files.root),
+        text_(std::move(text)),
+        checker_(files.messages) {}
+
+  Format format() const override { return Format::kProtobuf; }
+  std::string Text() const override { return text_; }
+
+  std::string NormalizedText() const override {
+    const pb::LogSilencer silencer;
+    return PrintFile(Proto(), pool_.get(), Order::kUniform);
+  }
+
+  std::string Serialized() const override {
+    const pb::LogSilencer silencer;
+    return absl::Base64Escape(Proto().SerializeAsString());
+  }
+
+  std::vector<Incompatibility> WhyCantRead(const Schema& writer,
+                                           const Comparison& comparison) const override {
+    return CompareFiles(file_, static_cast<const ProtobufSchema&>(writer).file_,
+                        comparison.is_reader_newer);
+  }
+
+  absl::Status Check(const Payload& payload) const override {
+    std::string_view bytes;
+    const pb::Descriptor* type = TypeOf(payload, &bytes);
+    if (!type) return BadIndexes();
+    Fault fault;
+    if (CheckMessage(checker_.TableOf(*type), bytes, 1, &fault)) return absl::OkStatus();
+    return fault.ToStatus(*type);
+  }
+
+  absl::StatusOr<std::string> ToJson(const Payload& payload) const override {
+    std::string_view bytes;
+    const pb::Descriptor* type = TypeOf(payload, &bytes);
+    if (!type) return BadIndexes();
+    return MessageToJson(checker_, *type, bytes);
+  }
+
+  absl::StatusOr<std::string> FromJson(std::string_view json,
+                                       std::string_view message) const override {
+    if (file_.message_type_count() == 0) {
+      return NoSuchMessage("The schema defines no message. Use a schema that defines one.");
+    }
+    const pb::Descriptor* type = message.empty() ? file_.message_type(0) : Named(message);
+    if (!type) {
+      return NoSuchMessage(Cat("The schema has no message \"", Shown(message.substr(0, 200)),
+                               "\". Name one of its messages, such as ",
+                               file_.message_type(0)->full_name(), "."));
+    }
+    CATAMARAN_ASSIGN_OR_RETURN(const std::string bytes, MessageFromJson(checker_, *type, json));
+    return IndexesOf(*type) + bytes;
+  }
+
+  std::string NameOf(const Payload& payload) const override {
+    std::string_view bytes;
+    const pb::Descriptor* type = TypeOf(payload, &bytes);
+    return type ? type->full_name() : "";
+  }
+
+ private:
+  static absl::Status BadIndexes() {
+    return NoSuchMessage(
+        "The record's message indexes are missing, or name no message of the schema. Write them "
+        "after the schema's id: a zero byte names the first message.");
+  }
+
+  pb::FileDescriptorProto Proto() const {
+    pb::FileDescriptorProto proto;
+    file_.CopyTo(&proto);
+    return proto;
+  }
+
+  // `name` is with or without the package.
+  const pb::Descriptor* Named(std::string_view name) const {
+    if (name.starts_with('.')) name.remove_prefix(1);
+    for (const std::string& full : {std::string(name), Cat(file_.package(), ".", name)}) {
+      const pb::Descriptor* type = pool_->FindMessageTypeByName(full);
+      if (type && type->file() == &file_) return type;
+    }
+    return nullptr;
+  }
+
+  // Returns the message that the indexes name, or null, and sets `bytes` to its encoding.
+  const pb::Descriptor* TypeOf(const Payload& payload, std::string_view* bytes) const {
+    ByteReader reader(payload.indexes.value_or(payload.bytes));
+    const bool is_implied = payload.indexes && payload.indexes->empty();
+    const int count = is_implied ? 0 : reader.ReadVarint32();
+    if (count < 0) return nullptr;
+    const pb::Descriptor* type = nullptr;
+    for (int i = 0; i < std::max(count, 1); ++i) {
+      const int index = count == 0 ? 0 : reader.ReadVarint32();
+      const int end = type ? type->nested_type_count() : file_.message_type_count();
+      if (!reader.ok() || index < 0 || index >= end) return nullptr;
+      type = type ? type->nested_type(index) : file_.message_type(index);
+    }
+    *bytes = payload.indexes ? payload.bytes : reader.ReadBytes(reader.remaining());
+    return type;
+  }
+
+  const std::unique_ptr<const pb::DescriptorPool> pool_;
+  const pb::FileDescriptor& file_;
+  const std::string text_;
+  const Checker checker_;
+};
+
+bool HaveSameIndexes(const pb::RepeatedPtrField<pb::DescriptorProto>& some,
+                     const pb::RepeatedPtrField<pb::DescriptorProto>& others) {
+  return std::equal(some.begin(), some.end(), others.begin(), others.end(),
+                    [](const pb::DescriptorProto& a, const pb::DescriptorProto& b) {
+                      return a.name() == b.name() &&
+                             HaveSameIndexes(a.nested_type(), b.nested_type());
+                    });
+}
+
+// The registry stores our text. So the schema is always built from that text, and behaves the same
+// in whichever form it came.
+absl::StatusOr<std::shared_ptr<const Schema>> ParseUntilStable(const Source& source) {
+  const pb::LogSilencer silencer;
+  std::string text = source.text;
+  CATAMARAN_ASSIGN_OR_RETURN(Files files, LoadFiles(text, source.dependencies));
+  for (int i = 0; i < kPrintingsMax; ++i) {
+    std::string printed = PrintFile(files.root_proto, files.pool.get(), Order::kAsDeclared);
+    if (printed == text) return std::make_shared<ProtobufSchema>(std::move(files), std::move(text));
+    if (printed.size() > kTextBytesMax) {
+      return MakeError(Reason::kInvalidSchema,
+                       Cat("The schema has more than ", kTextBytesMax,
+                           " bytes as formatted text. Move some of its types into schemas that it "
+                           "imports."));
+    }
+    text = std::move(printed);
+    CATAMARAN_ASSIGN_OR_RETURN(Files next, LoadFiles(text, source.dependencies));
+    if (!HaveSameIndexes(files.root_proto.message_type(), next.root_proto.message_type())) break;
+    files = std::move(next);
+  }
+  return MakeError(Reason::kInvalidSchema,
+                   "The schema can't be expressed as a .proto file. Generate it with protoc.");
+}
+
+}  // namespace
+}  // namespace protobuf
+
+absl::StatusOr<std::shared_ptr<const Schema>> ParseProtobuf(const Source& source) {
+  return protobuf::ParseUntilStable(source);
+}
+
+}  // namespace catamaran::schema
