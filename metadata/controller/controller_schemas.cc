@@ -22,7 +22,7 @@ absl::Status CheckRegistryRoom(size_t count, size_t max, std::string_view what) 
                    {{"max", Cat(max)}});
 }
 
-// G3: the broker's check holds only for the state that it saw.
+// V3: the broker's check holds only for the state that it saw.
 absl::Status CheckBasis(const SchemaState& state, const RegisterSchemaCommand& command) {
   const auto is_there = [&state](const SchemaReference& reference) {
     const auto version = state.versions.Get({reference.subject, reference.version});
@@ -60,7 +60,7 @@ absl::StatusOr<int32_t> ChooseVersion(const SchemaState& state,
                          " is another schema. Delete it permanently first."));
 }
 
-// G1, G2: the schema as it's stored after the command.
+// V1, V2: the schema as it's stored after the command.
 absl::StatusOr<StoredSchema> Identified(const SchemaState& state, StoredSchema wanted) {
   SchemaRef known = state.schemas.Get(wanted.id);
   if (wanted.id == 0) {
@@ -95,7 +95,7 @@ absl::StatusOr<StoredSchema> Identified(const SchemaState& state, StoredSchema w
   return wanted;
 }
 
-// G4. A deleted version needs what it refers to until it's removed, but only by id.
+// V4. A deleted version needs what it refers to until it's removed, but only by id.
 absl::Status CheckNotReferenced(const SchemaState& state, const DeleteSchemasCommand& command,
                                 const SubjectVersion& version) {
   for (const int32_t referrer : ReferrersOf(state, version)) {

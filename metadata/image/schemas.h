@@ -1,7 +1,7 @@
 // The schema registry's part of the metadata, and its commands. Texts are opaque here: the broker
 // that takes a request parses them, so neither the controller nor a replay does.
 //
-// Invariants (G1 to G4 in docs/invariants.md):
+// Invariants (V1 to V4 in docs/invariants.md):
 // - An id stands for one fingerprint forever. When no subject has a schema, only its text goes.
 // - Each version has a schema with a text, and so has each reference of a schema with a text.
 #pragma once

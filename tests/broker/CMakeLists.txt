@@ -63,3 +63,8 @@ catamaran_check(
   COMMAND python3 tests/broker/front/console/login_check.py --catamarand $<TARGET_FILE:catamarand> --catamaran
           $<TARGET_FILE:catamaran>
   TIMEOUT 300)
+catamaran_check(
+  NAME schema_registry_check
+  COMMAND python3 tests/broker/front/console/registry_check.py --catamarand $<TARGET_FILE:catamarand> --catamaran
+          $<TARGET_FILE:catamaran>
+  TIMEOUT 300)

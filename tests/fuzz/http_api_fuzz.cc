@@ -1,5 +1,6 @@
-// What listen.console parses. The first byte says what the rest is: records, the parameters of a
-// read with a value to search in, a request's headers, or the JSON of a method's request.
+// What listen.console and listen.schemas parse. The first byte says what the rest is: records, the
+// parameters of a read with a value to search in, a request's headers, or the JSON of a method's
+// request or of the registry's.
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -13,6 +14,7 @@
 #include "broker/front/console/origins.h"
 #include "broker/front/console/record_lines.h"
 #include "broker/front/console/record_query.h"
+#include "broker/front/console/registry_json.h"
 #include "broker/front/console/url_text.h"
 #include "catamaran/v1/batch_service.pb.h"
 #include "catamaran/v1/producer_service.pb.h"
@@ -65,6 +67,19 @@ void FuzzRequest(const google::protobuf::Descriptor& type, std::string_view json
   if (!wire.ok()) CheckRefusal(wire.status());
 }
 
+void FuzzRegistryBody(std::string_view body) {
+  const absl::StatusOr<v1::RegisterSchemaRequest> request = ParseSchemaBody(body);
+  CATAMARAN_CHECK(!request.ok() || IsJson(RegistryJsonOf(request->schema(), nullptr)) ||
+                      !request->schema().guid().empty(),
+                  "what was read can be written");
+  for (const absl::Status& error :
+       {request.status(), ParseConfigBody(body).status(), ParseModeBody(body).status()}) {
+    if (error.ok()) continue;
+    const HttpResponse response = RegistryError(error);
+    CATAMARAN_CHECK(response.status.starts_with('4') && IsJson(response.body), "a readable 4xx");
+  }
+}
+
 }  // namespace
 }  // namespace catamaran::broker
 
@@ -92,6 +107,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
       break;
     default:
       FuzzRequest(*types[kind - 3], text);
+      FuzzRegistryBody(text);
   }
   return 0;
 }

@@ -231,7 +231,10 @@ class Transacting : public std::enable_shared_from_this<Transacting> {
         }
         absl::StatusOr<std::string> batch =
             Encode(records, part, *target.topic, options, *context_);
-        if (!batch.ok()) return InTopic(target.topic->topic->name, batch.status());
+        if (!batch.ok()) {
+          CountAppend(*context_->counters, batch.status(), 0, Duration(0));
+          return InTopic(target.topic->topic->name, batch.status());
+        }
         target.last_batch = whole_.batches.size();
         target.last_batch_records = std::ssize(part.indexes);
         whole_.batches.push_back({{target.topic->topic->id, name.second}, *std::move(batch)});

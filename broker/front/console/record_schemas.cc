@@ -9,6 +9,8 @@
 namespace catamaran::broker {
 namespace {
 
+// An encoder takes about ten times as much memory.
+constexpr size_t kPostedJsonBytesMax = 8 << 20;
 // Defaults can make a record much longer than its JSON.
 constexpr size_t kEncodedPostBytesMax = 64 << 20;
 
@@ -38,6 +40,11 @@ absl::Status EncodePostedSide(const SchemaReader& reader, const std::string& sid
     v1::Record& record = (*records)[i].record;
     if (!(side == "key" ? record.has_key() : record.has_value())) continue;
     std::string& data = side == "key" ? *record.mutable_key() : *record.mutable_value();
+    if (data.size() > kPostedJsonBytesMax) {
+      return MakeError(
+          Reason::kRecordTooLarge,
+          Cat("Record ", i + 1, " has more than 8 MiB of JSON. No record was stored."));
+    }
     const absl::StatusOr<std::string> encoded =
         parsed->FromJson(data, message.empty() ? "" : message.mapped());
     if (!encoded.ok()) {

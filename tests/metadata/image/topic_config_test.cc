@@ -144,6 +144,10 @@ TEST(TopicConfig, WhatOlderBrokersCantReadNeedsTheFeatureLevel) {
   }
   EXPECT_TRUE(
       CheckSettingsLevel({{"max.message.bytes", "8388608"}, {"flush.messages", "2"}}, 3).ok());
+  for (const char* name : {"schema.validation.key", "confluent.value.schema.validation"}) {
+    EXPECT_FALSE(CheckSettingsLevel({{name, "x"}}, kFeatureLevelOfSchemas - 1).ok());
+    EXPECT_TRUE(CheckSettingsLevel({{name, "x"}}, kFeatureLevelOfSchemas).ok());
+  }
   const TopicConfig config = EffectiveTopicConfig(all);
   EXPECT_EQ(config.max_message_bytes, kMaxMessageBytesLimit);
   EXPECT_EQ(config.retention_bytes, -1);

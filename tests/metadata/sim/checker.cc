@@ -123,6 +123,7 @@ void Checker::CheckStep(const Step& step) {
   CheckProducerIds(step);
   CheckBrokers(step);
   CheckPartitions(step);
+  CheckSchemas(step);
 }
 
 // M2.

@@ -1,4 +1,5 @@
-// What must hold of a metadata cluster (invariants.md M1 to M8, P11), checked from outside.
+// What must hold of a metadata cluster (invariants.md M1 to M8, P11, V1 to V4), checked from
+// outside.
 //
 // The checker takes every committed entry from the log of whichever node commits it first, and
 // keeps its own sequence of images: a batch of entries counts as one step, when it ends. Every
@@ -13,6 +14,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -124,6 +126,11 @@ class Checker {
                     const std::vector<BrokerId>& known, const metadata::PartitionState& after,
                     const Step& step);
 
+  // ---- schemas.cc ----
+  void CheckSchemas(const Step& step);
+  void CheckRegistered(const metadata::RegisterSchemaCommand& command,
+                       const metadata::SchemaAnswer& answer);
+
   // ---- checker_answers.cc ----
   void CheckRefused(const Operation& operation, const absl::Status& why);
   void CheckToken(const Operation& operation, TopicId topic, const metadata::MetadataImage& there);
@@ -165,6 +172,8 @@ class Checker {
   std::map<int64_t, int64_t> blocks_;  // producer ids that were answered: first, end
   std::map<std::string, TopicId> done_requests_;
   std::set<std::string> unclean_asked_;
+  std::map<int32_t, std::string> schema_ids_;  // ever, with their contents
+  std::set<std::tuple<std::string, int32_t, int32_t>> schema_versions_;  // ever, with their ids
   bool fencing_forbidden_ = false;
 };
 

@@ -44,6 +44,9 @@ struct Namer {
   const char* operator()(const metadata::PublishStateHashCommand&) { return "publish hash"; }
   const char* operator()(const metadata::UpdateSecurityCommand&) { return "update security"; }
   const char* operator()(const metadata::MarkSlowDisksCommand&) { return "mark slow disks"; }
+  const char* operator()(const metadata::RegisterSchemaCommand&) { return "register schema"; }
+  const char* operator()(const metadata::DeleteSchemasCommand&) { return "delete schemas"; }
+  const char* operator()(const metadata::UpdateSchemaSettingsCommand&) { return "set schema rule"; }
 };
 
 std::vector<BrokerId> Sorted(std::vector<BrokerId> ids) {
@@ -87,6 +90,9 @@ void Checker::OnAnswer(const Operation& operation, const absl::StatusOr<Answer>&
     CheckAlter(std::get<AlterPartitionCommand>(operation.command), partition->partition_epoch);
   } else if (std::holds_alternative<metadata::SecurityAnswer>(*answer)) {
     CheckToken(operation, TopicId(), *image_there);
+  } else if (const auto* schema =
+                 std::get_if<metadata::RegisterSchemaCommand>(&operation.command)) {
+    CheckRegistered(*schema, std::get<metadata::SchemaAnswer>(*answer));
   }
 }
 

@@ -90,6 +90,7 @@ class Cluster {
   void AskOfBrokers(Node& node);
   void AskForMoves(Node& node);
   void AskAboutSecurity(Node& node);
+  void AskAboutSchemas(Node& node);  // schemas.cc
   void Create(Node& node);
   void Update(Node& node);
   void Report();

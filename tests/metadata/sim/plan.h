@@ -41,6 +41,7 @@ struct Plan {
   int down_nodes_max = 1;
   int topics_max = 12;
   bool security = false;  // clients also change users, ACLs and quotas
+  bool schemas = false;   // and schemas
   FaultPlan faults;
   metadata::SessionConfig sessions;
   Duration voter_dead_after{0};

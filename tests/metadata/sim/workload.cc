@@ -94,6 +94,7 @@ void Cluster::AskSomething() {
   Node* node = AnyUp();
   if (node == nullptr) return;
   if (plan_.security && random_.OneIn(5)) return AskAboutSecurity(*node);
+  if (plan_.schemas && random_.OneIn(2)) return AskAboutSchemas(*node);
   if (random_.OneIn(3)) return AskOfBrokers(*node);
   if (random_.OneIn(4)) return AskForMoves(*node);
   AskAboutTopic(*node);

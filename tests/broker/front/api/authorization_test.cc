@@ -95,6 +95,16 @@ const std::map<Method, std::string> kValidRequests = {
     {Method::kDescribeTransaction, "id: 'mover'"},
     {Method::kAbortTransaction, "id: 'mover'"},
     {Method::kGetActivity, "topics { size: 9 } groups { size: 9 } include_internal: true"},
+    {Method::kListSubjects, ""},
+    {Method::kGetSubject, "subject: 'cars-value'"},
+    {Method::kListSchemas, ""},
+    {Method::kGetSchema, "subject: 'cars-value'"},
+    {Method::kFindSchema, "subject: 'cars-value' schema { text: '\"int\"' }"},
+    {Method::kCheckSchema, "subject: 'cars-value' schema { text: '\"int\"' }"},
+    {Method::kRegisterSchema, "subject: 'cars-value' schema { text: '\"long\"' }"},
+    {Method::kDeleteSchemas, "subject: 'cars-value'"},
+    {Method::kGetSchemaSettings, "subject: 'cars-value'"},
+    {Method::kUpdateSchemaSettings, "subject: 'cars-value' set { normalize: true }"},
     {Method::kPermit, "id: 'mover' producer { id: 1 } participants { groups: 'readers' }"},
     {Method::kWritePart,
      "producer { id: 1 } number: 1 offsets { group: 'readers' offsets { topic_id: $ID } }"},
@@ -104,9 +114,9 @@ const std::map<Method, std::string> kValidRequests = {
 };
 
 // They leave out what is denied.
-const std::set<Method> kListingMethods = {Method::kListGroups,       Method::kListTopics,
-                                          Method::kGetMetadata,      Method::kWatchMetadata,
-                                          Method::kListTransactions, Method::kGetActivity};
+const std::set<Method> kListingMethods = {
+    Method::kListGroups,       Method::kListTopics,  Method::kGetMetadata,  Method::kWatchMetadata,
+    Method::kListTransactions, Method::kGetActivity, Method::kListSubjects, Method::kListSchemas};
 // They need no right.
 const std::set<Method> kOpenMethods = {Method::kGetClusterInfo, Method::kLogin};
 
@@ -131,6 +141,7 @@ class AuthorizationTest : public testing::Test {
     id_ = broker_.TopicIdOf("cars");
     ASSERT_FALSE(
         IsDenial(Ask(Method::kCommitOffsets, "group: 'readers' offsets { topic: 'cars' }")));
+    Ask(Method::kRegisterSchema, "subject: 'cars-value' schema { text: '\"int\"' }");
   }
 
   void CreateWriter() {
@@ -357,7 +368,8 @@ TEST_F(AuthorizationTest, AHiddenTopicShowsInNoGroupAndNoList) {
       return is_hidden && std::get<std::string>(right) == "cars";
     };
     for (Method method : {Method::kFetchOffsets, Method::kDescribeGroup, Method::kListReplicaSizes,
-                          Method::kDiagnoseCluster, Method::kWatchMetadata, Method::kGetActivity}) {
+                          Method::kDiagnoseCluster, Method::kWatchMetadata, Method::kGetActivity,
+                          Method::kListSubjects, Method::kListSchemas}) {
       const std::string answer =
           Ask(method, method == Method::kWatchMetadata ? after_now : kValidRequests.at(method));
       EXPECT_FALSE(IsDenial(answer)) << InfoOf(method).full_name;

@@ -39,7 +39,8 @@ TEST(EncodeTest, EveryBatchThatItReturnsIsValid) {
       }
       if (random.OneIn(4)) record.add_headers()->set_key(random.OneIn(4) ? "\xff" : "h");
     }
-    const absl::StatusOr<std::string> batch = Encode(records, part, config, options, context);
+    const absl::StatusOr<std::string> batch =
+        Encode(records, part, {.config = config}, options, context);
     outcomes.insert(batch.ok() ? "OK" : ReasonName(ReasonOf(batch.status())));
     if (!batch.ok()) continue;
     ASSERT_EQ(ValidateBatch(*batch, config, context), absl::OkStatus()) << "round " << round;
