@@ -34,6 +34,7 @@ OVERLAYS = {
                                    "podMonitor": {"enabled": True}},
 }
 CLOSED = {"tls": {"certManager": True}, "security": {"profile": "production", "adminSecret": "admin"}}
+WEB = {"schemaRegistry": {"enabled": True}, "console": {"enabled": True, "hosts": ["console.example"]}}
 VARIANTS = {
     "default": {},
     "load balancers": {**CLOSED, "podMonitor": {"enabled": True, "loginSecret": "prometheus"},
@@ -46,18 +47,25 @@ VARIANTS = {
                     "image": {"pullSecrets": ["pull"]}, "nodeSelector": {"disk": "fast"}, "podAnnotations": {"a": "b"},
                     "storage": {"className": "fast"}, "extraEnv": [{"name": "TZ", "value": "UTC"}],
                     "config": {"limits": {"partitions": 1000000}, "topic": {"retention.ms": 604800000}}},
+    "open web ports": WEB,
+    "closed web ports": {**CLOSED, **WEB, "networkPolicy": {"restrictClients": True},
+                         "external": {"type": "LoadBalancer", "domain": "log.example"}},
     "on the way to TLS": {"tls": {"secret": "one"}, "security": {"adminSecret": "admin"},
                           "config": {"tls": {"client": "optional", "http": "off"},
                                      "security": {"login": "optional", "metrics_login": False}}},
 }
 
 
-def render_chart(values, release="catamaran"):
-    done = subprocess.run(["helm", "template", release, CHART, "--namespace=logs", "--values=-"],
+def helm(command, release, values, *flags):
+    done = subprocess.run(["helm", command, release, CHART, "--namespace=logs", "--values=-", *flags],
                           input=json.dumps(values), capture_output=True, text=True, check=False)
     if done.returncode != 0:
         raise AssertionError(done.stderr)
-    return [document for document in yaml.safe_load_all(done.stdout) if document]
+    return done.stdout
+
+
+def render_chart(values, release="catamaran"):
+    return [document for document in yaml.safe_load_all(helm("template", release, values)) if document]
 
 
 @functools.cache
@@ -170,6 +178,33 @@ class HelmTest(unittest.TestCase):
                 self.assertTrue(any(fnmatch.fnmatch(host, each) and host.count(".") == each.count(".")
                                     for each in patterns), host)
 
+    def test_clients_reach_the_registry_and_the_console(self):
+        for name, tls in (("open web ports", None), ("closed web ports", "required")):
+            documents = variant(name)
+            config = tomllib.loads(toml_of(documents))
+            service = one([each for each in documents if each["metadata"]["name"] == "catamaran"], "Service")["spec"]
+            targets = {each["port"]: each["targetPort"] for each in service["ports"]}
+            ports = {each["name"]: each["containerPort"] for each in pod_of(documents)["containers"][0]["ports"]}
+            for_clients = one(documents, "NetworkPolicy")["spec"]["ingress"][1]["ports"]
+            for key, port in (("schemas", 8081), ("console", 7404)):
+                self.assertEqual(config["listen"][key], f"0.0.0.0:{ports[targets[port]]}")
+                self.assertEqual(config.get("tls", {}).get(key), tls)
+                self.assertIn({"port": targets[port]}, for_clients)
+            self.assertLessEqual({"catamaran:7404", "catamaran.logs.svc:7404", "console.example"},
+                                 set(config["console"]["hosts"].split(", ")))
+
+    def test_each_web_port_needs_its_own_value(self):
+        for values, wanted in (({}, set()), ({"schemaRegistry": {"enabled": True}}, {"schemas"}),
+                               ({"console": {"enabled": True}}, {"console"})):
+            text = json.dumps(render_chart({**CLOSED, **values}))
+            self.assertEqual(set(re.findall("schemas|console", text)), wanted)
+
+    def test_the_notes_have_the_urls(self):
+        for name, scheme in (("open web ports", "http"), ("closed web ports", "https")):
+            notes = helm("install", "catamaran", VARIANTS[name], "--dry-run=client").partition("NOTES:")[2]
+            self.assertIn(f"Schema registry: {scheme}://catamaran.logs.svc:8081\n", notes)
+            self.assertIn(f"Console: {scheme}://catamaran.logs.svc:7404\n", notes)
+
     def test_two_releases_share_no_name(self):
         text = yaml.safe_dump_all(render_chart(VARIANTS["load balancers"], release="other"))
         self.assertEqual(set(re.findall(r"\bcatamaran-[\w-]+", text)), {"catamaran-log", "catamaran-detail"})
@@ -193,6 +228,8 @@ class HelmTest(unittest.TestCase):
                 ({"external": {"type": "NodePort"}}, "open the cluster to everybody"),
                 ({"external": {**open_ports, "firstNodePorts": {"kafka": 31091}}}, "firstNodePorts"),
                 ({"external": open_ports, "replicas": 11}, "10 brokers at most"),
+                ({**WEB, "external": {**open_ports, "ports": {"kafka": 8081}}}, "8081, which listen.schemas uses"),
+                ({"console": {"hosts": ["https://console.example"]}}, "hosts"),
                 ({**CLOSED, "external": {"type": "NodePort"}}, "needs external.host"),
                 ({**CLOSED, "external": {"type": "LoadBalancer"}}, "needs external.domain"),
                 ({**CLOSED, "podMonitor": {"enabled": True}}, "Set podMonitor.loginSecret")):

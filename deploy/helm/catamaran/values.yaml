@@ -47,6 +47,15 @@ security:
   # Prometheus must log in, and permissions are enforced.
   adminSecret: ""
 
+# Confluent's REST API, on port 8081 of the Service for clients. It has the TLS and the logins from above.
+schemaRegistry:
+  enabled: false
+
+# The web console and the HTTP API, on port 7404 of the Service for clients. They have the TLS and the logins from above.
+console:
+  enabled: false
+  hosts: []  # further names by which browsers reach it, such as that of your Ingress
+
 # Access from outside of Kubernetes: a Service for each broker, and the listeners outside_grpc and outside_kafka.
 external:
   type: ""  # NodePort or LoadBalancer. Empty: off

@@ -12,12 +12,24 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{ .Values.tls.certManager | ternary (print .Release.Name "-broker-tls") (or .Values.tls.brokerSecret .Values.tls.secret) }}
 {{- end }}
 
+{{/* The optional ports that are on, as YAML, by their keys in the sections listen and tls. */}}
+{{- define "catamaran.webPorts" -}}
+{{- if .Values.schemaRegistry.enabled }}
+schemas: {service: 8081, container: 8081}
+{{- end }}
+{{- if .Values.console.enabled }}
+# In the container, 7404 is the default of external.ports.grpc.
+console: {service: 7404, container: 7405}
+{{- end }}
+{{- end }}
+
 {{/* The sections of broker.toml, as YAML. */}}
 {{- define "catamaran.config" -}}
 {{ mergeOverwrite (include "catamaran.derivedConfig" . | fromYaml) (deepCopy .Values.config) | toYaml }}
 {{- end }}
 
 {{- define "catamaran.derivedConfig" -}}
+{{- $web := include "catamaran.webPorts" . | fromYaml -}}
 data:
   directory: /var/lib/catamaran/data
 listen:
@@ -26,11 +38,26 @@ listen:
   peer: 0.0.0.0:7402
   replication: 0.0.0.0:7403
   kafka: 0.0.0.0:9092
+  {{- range $name, $port := $web }}
+  {{ $name }}: 0.0.0.0:{{ $port.container }}
+  {{- end }}
+{{- with $web.console }}
+{{- $hosts := $.Values.console.hosts }}
+{{- $namespace := print "." $.Release.Namespace }}
+{{- range list "" $namespace (print $namespace ".svc") (print $namespace ".svc.cluster.local") }}
+{{- $hosts = append $hosts (print $.Release.Name . ":" $web.console.service) }}
+{{- end }}
+console:
+  hosts: {{ join ", " $hosts | quote }}
+{{- end }}
 {{- if include "catamaran.tlsSecret" . }}
 tls:
   client: required
   kafka: required
   http: required
+  {{- range keys $web }}
+  {{ . }}: required
+  {{- end }}
   brokers: required
   certificate: /run/catamaran/tls/tls.crt
   key: /run/catamaran/tls/tls.key

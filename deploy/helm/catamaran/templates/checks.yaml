@@ -29,6 +29,13 @@
   {{- fail "NodePort serves 10 brokers at most. Use LoadBalancer." }}
 {{- end }}
 {{- end }}
+{{- range $name, $port := include "catamaran.webPorts" . | fromYaml }}
+{{- range $.Values.external.protocols }}
+{{- if and $.Values.external.type (eq (int (get $.Values.external.ports .)) (int $port.container)) }}
+  {{- fail (printf "external.ports.%s is %v, which listen.%s uses. Choose another port." . $port.container $name) }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- $login := dig "security" "metrics_login" false (include "catamaran.config" . | fromYaml) }}
 {{- if and .Values.podMonitor.enabled $login (not .Values.podMonitor.loginSecret) }}
   {{- fail "The metrics need a login. Set podMonitor.loginSecret." }}

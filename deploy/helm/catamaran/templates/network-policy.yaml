@@ -1,4 +1,5 @@
 {{- if .Values.networkPolicy.enabled }}
+{{- $web := include "catamaran.webPorts" . | fromYaml | keys | sortAlpha }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -17,14 +18,14 @@ spec:
         - podSelector:
             matchLabels: {catamaran-client: "true"}
           namespaceSelector: {}
-      ports: [{port: client}, {port: kafka}]
+      ports: [{port: client}, {port: kafka}{{ range $web }}, {port: {{ . }}}{{ end }}]
     - from:
         - podSelector:
             matchLabels: {app.kubernetes.io/name: prometheus}
           namespaceSelector: {}
       ports: [{port: http}]
     {{- else }}
-    - ports: [{port: client}, {port: kafka}, {port: http}]
+    - ports: [{port: client}, {port: kafka}, {port: http}{{ range $web }}, {port: {{ . }}}{{ end }}]
     {{- end }}
     {{- if .Values.external.type }}
     - ports:

@@ -9,6 +9,9 @@ spec:
   ports:
     - {name: client, port: 7400, targetPort: client}
     - {name: kafka, port: 9092, targetPort: kafka}
+    {{- range $name, $port := include "catamaran.webPorts" . | fromYaml }}
+    - {name: {{ $name }}, port: {{ $port.service }}, targetPort: {{ $name }}}
+    {{- end }}
 ---
 # Gives each broker a DNS name, also before it is ready, because brokers must find each other to become ready.
 apiVersion: v1

@@ -126,6 +126,9 @@ spec:
             - {name: peer, containerPort: 7402}
             - {name: replication, containerPort: 7403}
             - {name: kafka, containerPort: 9092}
+            {{- range $name, $port := include "catamaran.webPorts" . | fromYaml }}
+            - {name: {{ $name }}, containerPort: {{ $port.container }}}
+            {{- end }}
             {{- range $outside }}
             - {name: outside-{{ . }}, containerPort: {{ get $external.ports . }}}
             {{- end }}
