@@ -293,6 +293,7 @@ class Admin {
                                    const std::vector<std::string>& remove = {});
 
  private:
+  friend class SchemaRegistry;
   friend class Writer;
   class Impl;
   explicit Admin(std::unique_ptr<Impl> impl);
