@@ -32,6 +32,8 @@ set(CPACK_DEBIAN_COMPRESSION_TYPE xz)
 
 set(CPACK_DEBIAN_CLI_PACKAGE_NAME catamaran)
 set(CPACK_DEBIAN_CLI_PACKAGE_SECTION utils)
+# Only `schema import` loads libcurl.
+set(CPACK_DEBIAN_CLI_PACKAGE_RECOMMENDS "ca-certificates, libcurl4")
 set(CPACK_COMPONENT_CLI_DESCRIPTION "command line of Catamaran, a distributed log
 It manages clusters, and writes and reads records. With the package
 catamaran-broker it also runs clusters for development.")

@@ -3,7 +3,7 @@ catamaran_library(
   NAME catamaran_cli_text
   SOURCES record/deliveries.cc record/input_notes.cc record/json_splitter.cc record/latency.cc
           record/offset_expression.cc record/printed_positions.cc record/record_json.cc record/record_printer.cc
-          record/record_filter.cc record/record_reader.cc record/record_template.cc
+          record/record_decoder.cc record/record_filter.cc record/record_reader.cc record/record_template.cc
           report/json_reader.cc standard_output.cc text.cc time_text.cc
   COLD report/broker_report.cc report/config_report.cc report/doctor_report.cc report/document.cc report/group_report.cc
        report/health_report.cc report/partition_report.cc report/quorum_report.cc report/report.cc
@@ -12,13 +12,16 @@ catamaran_library(
        contexts.cc dev/dev_cluster.cc dev/dev_secrets.cc
        dev/dev_directory.cc dev/port_claims.cc dev/process.cc doctor/doctor_checks.cc doctor/local_ports.cc
        doctor/machine.cc doctor/machine_checks.cc doctor/prober.cc
-  DEPS catamaran_base re2 OpenSSL::Crypto)
+       registry/import_plan.cc registry/schema_text.cc registry/source_connection.cc registry/source_reader.cc
+       report/schema_report.cc
+  DEPS catamaran_base catamaran_schema re2 OpenSSL::Crypto)
 # toml++ takes long to compile.
 set_source_files_properties(contexts.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 catamaran_library(
   NAME catamaran_cli_commands
   SOURCES command/bench/consume.cc command/bench/produce.cc command/bench/report.cc command/consume.cc
-          command/group_consume.cc command/last_records.cc command/produce.cc command/sending.cc
+          command/group_consume.cc command/last_records.cc command/produce.cc command/record_encoder.cc
+          command/sending.cc
   COLD command/arguments.cc command/command_tree.cc command/flags.cc command/help.cc command/broker/check_restart.cc
        command/broker/confirm_clock.cc command/broker/decommission.cc command/broker/describe.cc
        command/broker/drain.cc command/broker/list.cc command/broker/undrain.cc command/cluster/doctor.cc
@@ -38,6 +41,9 @@ catamaran_library(
        command/quota/change.cc command/quota/list.cc command/token.cc command/user/alter.cc command/user/create.cc
        command/user/delete.cc command/user/list.cc command/whoami.cc
        command/transaction/abort.cc command/transaction/describe.cc command/transaction/list.cc
+       command/schema/check.cc command/schema/compare.cc command/schema/delete.cc command/schema/describe.cc
+       command/schema/get.cc command/schema/import.cc command/schema/list.cc command/schema/register.cc
+       command/schema/schema_command.cc command/schema/settings.cc registry/importer.cc
   DEPS catamaran_cli_text catamaran_client)
 # The list names the commands' classes without their definitions, so it must not see the definition of New.
 set_source_files_properties(command/commands.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -20,7 +20,7 @@ enum class ExitCode : int {
   kUnavailable = 6,  // no broker, no leader, overloaded, disk full
   kDeadline = 7,     // not answered in time; the outcome might be unknown
   kPartial = 8,      // some of several operations failed
-  kUnhealthy = 10,   // a health check or a check of access says no
+  kUnhealthy = 10,   // a check of health, of access or of a schema says no
   kInterrupted = 130,
 };
 

@@ -28,6 +28,19 @@ const std::vector<CommandEntry> kCommands = {
     {"transaction list", New<class TransactionList>},
     {"transaction describe", New<class TransactionDescribe>},
     {"transaction abort", New<class TransactionAbort>},
+    {"schema", nullptr, "Register, check, compare and delete schemas, and import another registry",
+     "  catamaran schema register cars-value car.avsc\n"
+     "  catamaran schema check cars-value car-2.avsc\n"
+     "  catamaran schema list"},
+    {"schema list", New<class SchemaList>},
+    {"schema describe", New<class SchemaDescribe>},
+    {"schema get", New<class SchemaGet>},
+    {"schema register", New<class SchemaRegister>},
+    {"schema check", New<class SchemaCheck>},
+    {"schema compare", New<class SchemaCompare>},
+    {"schema delete", New<class SchemaDelete>},
+    {"schema settings", New<class SchemaSettings>},
+    {"schema import", New<class SchemaImport>},
     {"cluster", nullptr, "Show the cluster and check its health",
      "  catamaran cluster info\n"
      "  catamaran cluster doctor\n"

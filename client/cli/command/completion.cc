@@ -61,19 +61,31 @@ end
 complete -c catamaran -f -a '(__catamaran_complete)'
 )sh";
 
-// null if no broker answers fast enough.
-std::unique_ptr<client::Admin> OpenQuickly(GlobalOptions global) {
+// An Admin or a SchemaRegistry. Null if no broker answers fast enough.
+template <class Client>
+std::unique_ptr<Client> OpenQuickly(GlobalOptions global) {
   global.connect_timeout = kCompletionConnectMax;
   if (!ApplyContext(&global, /*asks=*/false).ok() || !CheckReachable(global).ok()) return nullptr;
   client::ClientOptions options = MakeClientOptions(global);
   options.request_timeout = kCompletionAnswerMax;
-  auto admin = client::Admin::Create(options);
-  return admin.ok() ? *std::move(admin) : nullptr;
+  auto opened = Client::Create(options);
+  return opened.ok() ? *std::move(opened) : nullptr;
+}
+
+std::vector<std::string> LiveSubjects(const GlobalOptions& global) {
+  std::vector<std::string> names;
+  const auto registry = OpenQuickly<client::SchemaRegistry>(global);
+  if (registry == nullptr) return names;
+  const auto subjects = registry->ListSubjects();
+  if (!subjects.ok()) return names;
+  for (const client::SubjectSummary& each : *subjects) names.push_back(each.latest.subject);
+  return names;
 }
 
 std::vector<std::string> LiveNames(const Candidates& candidates) {
+  if (candidates.names == Names::kSubjects) return LiveSubjects(candidates.global);
   std::vector<std::string> names;
-  std::unique_ptr<client::Admin> admin = OpenQuickly(candidates.global);
+  const auto admin = OpenQuickly<client::Admin>(candidates.global);
   if (admin == nullptr) return names;
   if (candidates.names == Names::kTopics) {
     auto topics = admin->ListTopics();

@@ -5,6 +5,7 @@
 #include "client/cli/record/record_filter.h"
 #include "client/cli/record/record_printer.h"
 #include "client/consumer.h"
+#include "schema/json_text.h"
 
 namespace catamaran::cli {
 namespace {
@@ -13,6 +14,8 @@ namespace {
 constexpr Duration kTroubleNoteAfter = std::chrono::seconds(2);
 // Output is written in pieces of about this size, so that a signal doesn't have to wait for more.
 constexpr size_t kWriteBytes = 64u << 10;
+// Records wait while their schema is looked up.
+constexpr Duration kSchemaPatience = std::chrono::seconds(5);
 
 }  // namespace
 
@@ -25,7 +28,8 @@ class Consume : public Command {
 
   void Define(Flags& flags) override {
     flags.Help(
-        "Print records, then wait for new ones until Ctrl-C. --offset A:B and --num stop earlier",
+        "Print records, then wait for new ones until Ctrl-C. --offset A:B and --num stop earlier. "
+        "Keys and values that name a schema are printed as JSON",
         "  catamaran consume cars                            # all records, then new ones\n"
         "  catamaran consume cars --offset start:end         # all records\n"
         "  catamaran consume cars --offset -10:end -o wide   # the last ten of each partition\n"
@@ -51,6 +55,7 @@ class Consume : public Command {
                  "number of records: use 1 or more");
     DefineTemplate(flags, &options_.format,
                    "Format of a printed record, such as '%p %o %k{hex} %v\\n'. Default: '%v\\n'");
+    flags.Switch("--raw", &raw_, "Don't decode keys and values that name a schema");
     flags.Partitions(&options_.partitions);
     flags.Plain(
         "-k,--key", "TEXT", &filter_.key,
@@ -94,7 +99,8 @@ class Consume : public Command {
   }
 
   Outcome Run() override {
-    if (!options_.group.empty()) return ConsumeInGroup(global_, options_, console_);
+    CATAMARAN_RETURN_IF_ERROR(OpenDecoder());
+    if (!options_.group.empty()) return ConsumeInGroup(global_, options_, &*decoder_, console_);
     CATAMARAN_RETURN_IF_ERROR(Open());
     SetInterruptMode(InterruptMode::kFinish);
     if (!bounded() && !options_.num.has_value()) {
@@ -120,6 +126,18 @@ class Consume : public Command {
                          "way, pass --all-partitions."));
     }
     return Interrupted() ? ExitCode::kInterrupted : ExitCode::kOk;
+  }
+
+  // It connects only when a record names a schema.
+  absl::Status OpenDecoder() {
+    client::ClientOptions options = MakeClientOptions(global_);
+    options.request_timeout = std::min(options.request_timeout, kSchemaPatience);
+    CATAMARAN_ASSIGN_OR_RETURN(registry_, client::SchemaRegistry::Create(options));
+    RecordDecoder::Fetch fetch;
+    if (!raw_) fetch = [this](const auto& query) { return registry_->GetSchema(query); };
+    const auto note = [this](std::string_view text) { console_->Note(text); };
+    decoder_.emplace(fetch, note, &SystemClock());
+    return absl::OkStatus();
   }
 
   absl::Status Open() {
@@ -201,9 +219,15 @@ class Consume : public Command {
                        "reads the records from there on."));
   }
 
+  // Producers choose the partition by the encoded bytes, which differ between versions.
+  bool MightKeyBeEncoded() const {
+    return !raw_ && IsJson(*filter_.key) &&
+           registry_->DescribeSubject(options_.topic + "-key", /*include_deleted=*/true).ok();
+  }
+
   void NarrowToKey(int32_t partition_count) {
     narrowed_ = filter_.key.has_value() && !all_partitions_ && options_.partitions.empty() &&
-                partition_count > 1;
+                partition_count > 1 && !MightKeyBeEncoded();
     if (!narrowed_) return;
     options_.partitions = {PartitionForKey(*filter_.key, partition_count).value()};
     console_->Note(Cat("Reading only partition ", options_.partitions[0],
@@ -300,8 +324,10 @@ class Consume : public Command {
     std::string out;
     for (const client::ConsumedRecord& record : records) {
       if (options_.num.has_value() && shown_ >= *options_.num) break;
-      if (!IsWanted(record) || !filter_.Accepts(record)) continue;
-      PrintRecord(&out, options_.format, console_->format(), record);
+      if (!IsWanted(record)) continue;
+      const RecordView view = decoder_->Decode(record);
+      if (!filter_.Accepts(view)) continue;
+      PrintRecord(&out, options_.format, console_->format(), view);
       ++shown_;
       if (out.size() < kWriteBytes) continue;
       console_->WriteOut(out);
@@ -389,6 +415,9 @@ class Consume : public Command {
 
   ConsumeOptions options_;
   RecordFilter filter_;
+  bool raw_ = false;
+  std::unique_ptr<client::SchemaRegistry> registry_;
+  std::optional<RecordDecoder> decoder_;
   bool all_partitions_ = false;
   bool narrowed_ = false;  // to the partition of the key
   std::unique_ptr<client::Consumer> consumer_;

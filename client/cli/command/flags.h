@@ -22,7 +22,7 @@ class Option;
 namespace catamaran::cli {
 
 // What a shell offers for a value.
-enum class Names : uint8_t { kNone, kTopics, kGroups, kTransactions, kBrokers, kFiles };
+enum class Names : uint8_t { kNone, kTopics, kGroups, kTransactions, kSubjects, kBrokers, kFiles };
 struct Offer {
   Names names = Names::kNone;
   std::vector<std::string> words;

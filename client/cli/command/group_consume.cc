@@ -71,8 +71,9 @@ class TroubleNotes {
 // returned.
 class GroupConsumeRun {
  public:
-  GroupConsumeRun(const GlobalOptions& global, const ConsumeOptions& command, Console* console)
-      : global_(global), command_(command), console_(console), notes_(console) {}
+  GroupConsumeRun(const GlobalOptions& global, const ConsumeOptions& command,
+                  RecordDecoder* decoder, Console* console)
+      : global_(global), command_(command), decoder_(decoder), console_(console), notes_(console) {}
 
   absl::StatusOr<ExitCode> Run();
 
@@ -100,6 +101,7 @@ class GroupConsumeRun {
 
   const GlobalOptions& global_;
   const ConsumeOptions& command_;
+  RecordDecoder* const decoder_;
   Console* const console_;
   TroubleNotes notes_;
   PrintedPositions positions_;
@@ -153,7 +155,7 @@ void GroupConsumeRun::Print(const client::PolledRecords& records) {
   size_t first = 0;  // index of the first record in `out`
   all_printed_ = false;
   for (size_t i = 0; i < records.size(); ++i) {
-    PrintRecord(&out, command_.format, console_->format(), records[i]);
+    PrintRecord(&out, command_.format, console_->format(), decoder_->Decode(records[i]));
     if (out.size() < kPieceBytes && i + 1 < records.size()) continue;
     console_->WriteOut(out);
     if (!console_->FlushOut()) return;
@@ -301,8 +303,8 @@ absl::StatusOr<ExitCode> GroupConsumeRun::Run() {
 }  // namespace
 
 absl::StatusOr<ExitCode> ConsumeInGroup(const GlobalOptions& global, const ConsumeOptions& command,
-                                        Console* console) {
-  return GroupConsumeRun(global, command, console).Run();
+                                        RecordDecoder* decoder, Console* console) {
+  return GroupConsumeRun(global, command, decoder, console).Run();
 }
 
 }  // namespace catamaran::cli

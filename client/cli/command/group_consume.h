@@ -2,6 +2,7 @@
 #pragma once
 
 #include "client/cli/command/command.h"
+#include "client/cli/record/record_decoder.h"
 #include "client/cli/record/record_template.h"
 
 namespace catamaran::cli {
@@ -20,6 +21,6 @@ struct ConsumeOptions {
 
 // Prints records as a member of a group, and commits the offsets of the printed records.
 Outcome ConsumeInGroup(const GlobalOptions& global, const ConsumeOptions& command,
-                       Console* console);
+                       RecordDecoder* decoder, Console* console);
 
 }  // namespace catamaran::cli

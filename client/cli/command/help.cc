@@ -94,13 +94,13 @@ on standard error: `{"error":{"code","reason","message","hint","metadata"}}`.
 | 0 | done |
 | 1 | another failure |
 | 2 | usage: the command line, a name, a setting or a record of the input is wrong |
-| 3 | not found: topic, partition, broker, quorum member, user, context; a program or dev cluster |
+| 3 | not found: topic, partition, broker, quorum member, user, context, schema, program, cluster |
 | 4 | conflict: exists already, changed meanwhile, offset outside the log, member not ready |
 | 5 | not authenticated, not allowed, or TLS failed |
 | 6 | unavailable: no broker can be reached, no leader, overloaded, disk full |
 | 7 | not answered in time; the outcome may be unknown |
 | 8 | some of several things failed |
-| 10 | a health check or `acl check` says no |
+| 10 | a health check, `acl check` or `schema check` says no |
 | 130 | interrupted (Ctrl-C) |
 
 ## Logins and contexts
@@ -144,7 +144,7 @@ name it or its file. So a login doesn't go to another cluster by accident.
 A token can have a modifier: `{hex}`, `{base64}` or `{json}`, and for `%T` also `{iso}`. `{json}`
 writes a key or value as a JSON string or null, or as `{"base64":"..."}` if its bytes aren't UTF-8.
 The escapes `\n \t \r \0 \\ \xHH` have their usual meaning. Keys and values are bytes, and
-`consume -f '%v'` writes exactly the stored bytes.
+`consume -f '%v'` writes exactly the stored bytes, unless they name a schema (see below).
 
 When `produce` reads a template, an empty `%k` means that the record has no key. JSON can
 distinguish `null` from `""`. `%t` and `%o` are ignored, so a template can read the file that it
@@ -156,9 +156,22 @@ text after their token in the template, those that end in CR, and headers with a
 `produce --json` reads objects such as `{"partition":0,"timestamp_ms":1700000000000,"key":"k",
 "value":"v","headers":[{"key":"h","value":"x"}]}`: one per line, over several lines, or in an array.
 For bytes that aren't UTF-8, use base64 in `key_base64` and `value_base64`. `produce --json` accepts
-the output of `consume -o json`, and ignores `topic`, `offset` and `leader_epoch`. Everything else
-is rejected with its line number: unknown or duplicate fields, keys or values that are neither
-strings nor null, a negative partition or time, and headers that aren't an array.
+the output of `consume -o json`, and ignores `topic`, `offset`, `leader_epoch` and the fields of
+schemas. Everything else is rejected with its line number: unknown or duplicate fields, keys or
+values that are neither strings nor null, a negative partition or time, and headers that aren't an
+array.
+
+## Schemas
+
+`consume` decodes a key or a value that names a schema of the cluster, by its prefix or by a header.
+The default output, `-o wide`, `%k`, `%v`, `--key` and `--grep` then have its JSON. `{hex}`,
+`{base64}` and `{json}` always have the stored bytes, and so do the fields `key` and `value` of
+`-o json` and `-o yaml`. These two add `key_decoded` and `value_decoded`, each a string with the
+JSON, and `key_schema_id` and `value_schema_id`. Data that can't be decoded is printed as it is
+stored. `--raw` turns decoding off.
+
+With `--value-subject` or `--value-schema-id`, `produce` reads each value as JSON and stores it
+encoded, after the schema's id. A null value stays null. The flags for keys do the same.
 
 ## Files from elsewhere
 

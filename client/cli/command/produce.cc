@@ -3,10 +3,12 @@
 #include <cerrno>
 #include <cstring>
 
+#include "client/cli/command/record_encoder.h"
 #include "client/cli/command/sending.h"
 #include "client/cli/command/template_flag.h"
 #include "client/cli/record/deliveries.h"
 #include "client/cli/record/record_reader.h"
+#include "schema/wire.h"
 
 namespace catamaran::cli {
 namespace {
@@ -33,6 +35,7 @@ class Produce : public SendingCommand {
         "  printf 'car-1:12\\n' | catamaran produce cars --key-separator :\n"
         "  printf 'car-1\\t00ff\\n' | catamaran produce cars -f '%k\\t%v{hex}\\n'\n"
         "  echo '{\"key\":\"car-1\",\"value_base64\":\"AP8=\"}' | catamaran produce cars --json\n"
+        "  echo '{\"plate\":\"B-1\"}' | catamaran produce cars --value-subject cars-value\n"
         "  catamaran produce cars --key photo --value-file car.jpg -H type=image/jpeg\n"
         "  catamaran produce log --keep-delimiter < /var/log/dpkg.log   # consume log -f %v "
         "prints\n"
@@ -64,6 +67,8 @@ class Produce : public SendingCommand {
                                         "deletes its key from a compacted topic");
     flags.Plain("-k,--key", "TEXT", &key_, "Key of every record");
     flags.Plain("-H,--header", "NAME=VALUE", &header_words_, "A header of every record");
+    value_encoder_.Define(flags);
+    key_encoder_.Define(flags);
     DefinePartition(flags, "Store all records in this partition. Default: chosen by key");
     flags.Switch("--receipts", &receipts_,
                  "Print the input number, partition and offset of each record when it is stored");
@@ -94,6 +99,9 @@ class Produce : public SendingCommand {
     }
     if (json_) reader_.mode = RecordReaderOptions::Mode::kJson;
     reader_.time_rule = time_rule_();
+    reader_.skips_blank_lines = value_encoder_.is_on();
+    CATAMARAN_RETURN_IF_ERROR(key_encoder_.Validate());
+    CATAMARAN_RETURN_IF_ERROR(value_encoder_.Validate());
     if (!receipts_ || options_.acks != client::Acks::kNone) return absl::OkStatus();
     return WrongUsage(
         "--receipts can't be combined with --acks none: receipts need acknowledgments.");
@@ -105,6 +113,8 @@ class Produce : public SendingCommand {
     }
     deliveries_ = std::make_shared<Deliveries>(receipts_);
     CATAMARAN_RETURN_IF_ERROR(OpenProducer());
+    CATAMARAN_RETURN_IF_ERROR(key_encoder_.Open(global_));
+    CATAMARAN_RETURN_IF_ERROR(value_encoder_.Open(global_));
     SetInterruptMode(InterruptMode::kFinish);
     bool single = value_.has_value() || tombstone_;
     if (!single && isatty(STDIN_FILENO) == 1) {
@@ -130,6 +140,8 @@ class Produce : public SendingCommand {
     out.timestamp = record.timestamp;
     int64_t number = accepted_ + 1;
     const int64_t line = record.line;
+    CATAMARAN_RETURN_IF_ERROR(key_encoder_.Encode(&out.key, headers, number, line));
+    CATAMARAN_RETURN_IF_ERROR(value_encoder_.Encode(&out.value, headers, number, line));
     absl::Status status = producer_->Send(
         out,
         [deliveries = deliveries_, number, line](const absl::StatusOr<client::Delivery>& delivery) {
@@ -349,6 +361,8 @@ class Produce : public SendingCommand {
   std::optional<std::string> value_file_;
   bool tombstone_ = false;
   bool receipts_ = false;
+  RecordEncoder key_encoder_{"key", schema::kKeyHeader};
+  RecordEncoder value_encoder_{"value", schema::kValueHeader};
 
   // Shared with the callbacks, which the producer might call until it is destroyed.
   std::shared_ptr<Deliveries> deliveries_;

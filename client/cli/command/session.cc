@@ -146,6 +146,11 @@ absl::StatusOr<std::unique_ptr<client::Admin>> OpenAdmin(const GlobalOptions& gl
   return client::Admin::Create(MakeClientOptions(global));
 }
 
+absl::StatusOr<std::unique_ptr<client::SchemaRegistry>> OpenRegistry(const GlobalOptions& global) {
+  CATAMARAN_RETURN_IF_ERROR(CheckReachable(global));
+  return client::SchemaRegistry::Create(MakeClientOptions(global));
+}
+
 absl::StatusOr<std::unique_ptr<client::Admin>> OpenImpatientAdmin(GlobalOptions global,
                                                                   Duration patience) {
   global.timeout = std::min(global.timeout, patience);

@@ -13,6 +13,7 @@
 #include "client/cli/console.h"
 #include "client/cli/contexts.h"
 #include "client/cli/record/offset_expression.h"
+#include "client/schema_registry.h"
 
 namespace catamaran::cli {
 
@@ -51,6 +52,9 @@ absl::Status CheckReachable(const GlobalOptions& global);
 
 // CheckReachable, then an Admin.
 absl::StatusOr<std::unique_ptr<client::Admin>> OpenAdmin(const GlobalOptions& global);
+
+// CheckReachable, then a SchemaRegistry.
+absl::StatusOr<std::unique_ptr<client::SchemaRegistry>> OpenRegistry(const GlobalOptions& global);
 
 // A second Admin, for values that an answer can do without. Each call gives up after `patience`.
 absl::StatusOr<std::unique_ptr<client::Admin>> OpenImpatientAdmin(GlobalOptions global,

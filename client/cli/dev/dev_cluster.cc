@@ -57,6 +57,7 @@ bool ReadBroker(const Value& value, DevBroker* broker) {
          ReadNumber(value, "peer_port", kPortMax, &broker->peer_port) &&
          read_if_there("kafka_port", &broker->kafka_port) &&
          read_if_there("console_port", &broker->console_port) &&
+         read_if_there("schemas_port", &broker->schemas_port) &&
          ReadProcess(value, "process", &broker->process);
 }
 
@@ -97,6 +98,7 @@ std::string WriteDevCluster(const DevCluster& cluster) {
                                {"peer_port", broker.peer_port},
                                {"kafka_port", broker.kafka_port},
                                {"console_port", broker.console_port},
+                               {"schemas_port", broker.schemas_port},
                                {"process", ProcessValue(broker.process)}}));
   }
   return WriteJsonPretty(Members({{"format", cluster.secure ? kFormatSecure : kFormat},
@@ -191,6 +193,10 @@ std::string ConsoleAddress(const DevBroker& broker) {
   return broker.console_port == 0 ? "" : Address(broker.console_port);
 }
 
+std::string SchemasAddress(const DevBroker& broker) {
+  return broker.schemas_port == 0 ? "" : Address(broker.schemas_port);
+}
+
 std::string BootstrapOf(const DevCluster& cluster) {
   std::vector<std::string> addresses;
   for (const DevBroker& broker : cluster.brokers) addresses.push_back(ClientAddress(broker));
@@ -214,6 +220,7 @@ std::vector<std::string> BrokerFlags(const DevCluster& cluster, const std::strin
       Cat("--listen.peer=", PeerAddress(broker)),
       Cat("--listen.kafka=", KafkaAddress(broker)),
       Cat("--listen.console=", ConsoleAddress(broker)),
+      Cat("--listen.schemas=", SchemasAddress(broker)),
       "--advertised.kafka=",
       "--advertised.client=",
       "--advertised.peer=",
@@ -262,6 +269,7 @@ Report DevReport(const std::string& directory, const DevCluster& cluster,
                Field("peer_address", PeerAddress(broker)),
                Column("KAFKA", "kafka_address", KafkaAddress(broker)),
                Field("console_address", ConsoleAddress(broker)),
+               Field("schemas_address", SchemasAddress(broker)),
                Column("PID", "pid", broker.process.pid > 0 ? broker.process.pid : Value()).Right(),
                Column("LOG", "log", DevLogPath(directory, broker.id))};
   });
@@ -288,6 +296,9 @@ Report DevReport(const std::string& directory, const DevCluster& cluster,
         status.broker.console_port != 0) {
       const std::string login = Cat(" (log in as ", kDevAdmin, ", with the password in ",
                                     Printable(DevSecretsFolder(directory)), "/admin.password)");
+      if (status.broker.schemas_port != 0) {
+        usage.insert(0, Cat("Schema registry: http://", SchemasAddress(status.broker), "\n"));
+      }
       usage.insert(0, Cat("Console: http://", ConsoleAddress(status.broker),
                           cluster.secure ? login : "", "\n"));
     }

@@ -42,6 +42,7 @@ struct DevBroker {
   int kafka_port = 0;    // 0: none, since an older version started the broker
   ProcessId process;     // pid 0: it wasn't started, or has ended
   int console_port = 0;  // 0: as for kafka_port
+  int schemas_port = 0;  // likewise
 
   bool operator==(const DevBroker&) const = default;
 };
@@ -83,6 +84,7 @@ std::string HttpAddress(const DevBroker& broker);
 std::string PeerAddress(const DevBroker& broker);
 std::string KafkaAddress(const DevBroker& broker);    // empty: none
 std::string ConsoleAddress(const DevBroker& broker);  // likewise
+std::string SchemasAddress(const DevBroker& broker);  // likewise
 // "127.0.0.1:7400,127.0.0.1:7410": the value for CATAMARAN_BROKERS.
 std::string BootstrapOf(const DevCluster& cluster);
 

@@ -27,8 +27,10 @@ constexpr int kOtherBases = 20;
 constexpr int kOtherBaseStep = 100;
 static_assert(kOtherBaseStep > kDevPortStep * kDevBrokersMax);
 static_assert(kDevBasePortDefault + kOtherBases * kOtherBaseStep <= kDevBasePortMax);
-// Kafka's usual port, and how many ports from a usual one are tried before any free ones.
+// The usual ports of Kafka and of a schema registry, and how many ports from a usual one are tried
+// before any free ones.
 constexpr int kKafkaPortFirst = 9092;
+constexpr int kSchemasPortFirst = 8081;
 constexpr int kPortsTried = 100;
 
 struct PortUse {
@@ -94,9 +96,9 @@ absl::Status ChoosePorts(const std::vector<DevBroker*>& brokers, std::optional<i
   return TakeAnyPorts(brokers);
 }
 
-// Chooses the ports for Kafka's clients and for the console. A broker keeps such a port if it's
-// free. A port in use never fails the start, since Kafka itself might run on this machine. `any`:
-// leaves the usual ports to others.
+// Chooses the ports for Kafka's clients, the console and the schema registry. A broker keeps such a
+// port if it's free. A port in use never fails the start, since Kafka itself might run on this
+// machine. `any`: leaves the usual ports to others.
 absl::Status ChooseFurtherPorts(bool any, DevCluster* cluster, PortClaims* claims) {
   std::set<int> taken = {0};
   std::vector<std::pair<int*, int>> ports;  // each with the first one to try
@@ -106,6 +108,7 @@ absl::Status ChooseFurtherPorts(bool any, DevCluster* cluster, PortClaims* claim
     const int console_port = broker.client_port + kDevConsoleAfterClient;
     ports.emplace_back(&broker.kafka_port, kKafkaPortFirst);
     ports.emplace_back(&broker.console_port, std::min(console_port, 65'535 - kPortsTried));
+    ports.emplace_back(&broker.schemas_port, kSchemasPortFirst);
   }
   const auto take = [&](int port) { return taken.insert(port).second && claims->Claim(port); };
   for (const auto& [port, first] : ports) {
@@ -121,7 +124,7 @@ absl::Status ChooseFurtherPorts(bool any, DevCluster* cluster, PortClaims* claim
     }
     if (*port == 0) {
       return MakeFailure(absl::StatusCode::kFailedPrecondition, "PORT_TAKEN",
-                         "No free port for Kafka clients or the console was found.");
+                         "No free port for Kafka clients, the console or schemas was found.");
     }
   }
   return absl::OkStatus();

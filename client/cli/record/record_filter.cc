@@ -17,8 +17,8 @@ absl::StatusOr<std::shared_ptr<const RE2>> CompilePattern(std::string_view patte
                        "\" isn't a valid regular expression: ", compiled->error(), "."));
 }
 
-bool RecordFilter::Accepts(const client::ConsumedRecord& record) const {
-  if (key.has_value() && record.key != *key) return false;
+bool RecordFilter::Accepts(const RecordView& record) const {
+  if (key.has_value() && record.shown_key() != *key) return false;
   const auto any_header = [&record](const auto& test) {
     return std::any_of(record.headers.begin(), record.headers.end(), test);
   };
@@ -34,7 +34,7 @@ bool RecordFilter::Accepts(const client::ConsumedRecord& record) const {
   const auto matches = [this](std::optional<std::string_view> bytes) {
     return bytes.has_value() && RE2::PartialMatch({bytes->data(), bytes->size()}, *pattern);
   };
-  return matches(record.value) || matches(record.key) ||
+  return matches(record.shown_value()) || matches(record.shown_key()) ||
          any_header([&](const RecordHeader& header) { return matches(header.value); });
 }
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "client/consumer.h"
+#include "client/cli/record/record_template.h"
 
 namespace re2 {
 class RE2;
@@ -25,7 +25,7 @@ struct RecordFilter {
   std::shared_ptr<const re2::RE2> pattern;  // occurs in the key, the value or the value of a header
 
   bool empty() const { return !key.has_value() && headers.empty() && pattern == nullptr; }
-  bool Accepts(const client::ConsumedRecord& record) const;
+  bool Accepts(const RecordView& record) const;
 };
 
 }  // namespace catamaran::cli

@@ -8,8 +8,9 @@ namespace {
 
 const std::vector<std::string>& FieldNames() {
   static const auto* names = new std::vector<std::string>{
-      "topic",      "partition",    "offset", "timestamp_ms", "key",
-      "key_base64", "value_base64", "value",  "headers",      "leader_epoch"};
+      "topic",         "partition",    "offset",          "timestamp_ms", "key",
+      "key_base64",    "value_base64", "value",           "headers",      "leader_epoch",
+      "key_schema_id", "key_decoded",  "value_schema_id", "value_decoded"};
   return *names;
 }
 

@@ -5,13 +5,11 @@
 namespace catamaran::cli {
 
 void PrintRecord(std::string* out, const std::optional<RecordTemplate>& format, OutputFormat output,
-                 const client::ConsumedRecord& record) {
-  RecordView view{record.topic,     record.partition, record.offset, record.leader_epoch,
-                  record.timestamp, record.key,       record.value,  record.headers};
+                 const RecordView& view) {
   if (format.has_value()) return AppendRecord(out, *format, view);
   switch (output) {
     case OutputFormat::kTable:
-      out->append(view.value.value_or("")).push_back('\n');
+      out->append(view.shown_value().value_or("")).push_back('\n');
       return;
     case OutputFormat::kWide:
       return AppendRecordWide(out, view);

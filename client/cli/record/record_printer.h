@@ -12,7 +12,7 @@ namespace catamaran::cli {
 
 // Uses `format` if it is set, otherwise `output`. For people, that is the value and a line break.
 void PrintRecord(std::string* out, const std::optional<RecordTemplate>& format, OutputFormat output,
-                 const client::ConsumedRecord& record);
+                 const RecordView& view);
 
 // The line above the records of -o wide. Empty for other formats.
 std::string_view RecordHeadings(const std::optional<RecordTemplate>& format, OutputFormat output);

@@ -435,7 +435,8 @@ absl::StatusOr<bool> RecordReader::Next(InputRecord* record) {
     const bool is_rest = is_blank && terminators_inside_ > 0 && terminator.empty();
     ++records_read_;
     std::string why;
-    if (!is_rest && ReadFrame(frame, terminator, record, &why)) {
+    if (!is_rest && !(is_blank && options_.skips_blank_lines) &&
+        ReadFrame(frame, terminator, record, &why)) {
       if (is_blank && is_text()) notes_.blank_records.Add(frame_line_);
       break;
     }

@@ -37,6 +37,7 @@ struct RecordReaderOptions {
   std::optional<std::string> key_separator;  // kDelimited; not empty
   RecordTemplate format;                     // kTemplate
   TimeRule time_rule = TimeRule::kPlausible;
+  bool skips_blank_lines = false;  // also where they could be records
 };
 
 // OK, or InvalidArgument: a template that can't be read back because two fields touch, or that has
@@ -114,10 +115,11 @@ class RecordReader {
 
 // A JSON object as a record: "key", "value" (a string or null) or "key_base64", "value_base64";
 // "headers" (an array of {"key","value"}, where again "_base64" may stand behind a name);
-// "partition" (0 and up); "timestamp_ms" (-1: none). "topic", "offset" and "leader_epoch" are
-// ignored, so that the output of `consume` can be produced again. With the last two of them, the
-// time is from a stored record and isn't checked for plausibility. Returns false and sets `why` if
-// the object is invalid. It never guesses, since a wrong guess would be stored permanently.
+// "partition" (0 and up); "timestamp_ms" (-1: none). "topic", "offset", "leader_epoch" and the
+// fields of schemas are ignored, so that the output of `consume` can be produced again. With
+// "offset" and "leader_epoch", the time is from a stored record and isn't checked for plausibility.
+// Returns false and sets `why` if the object is invalid. It never guesses, since a wrong guess
+// would be stored permanently.
 bool ReadJsonRecord(std::string_view json, TimeRule time_rule, InputRecord* record,
                     std::string* why);
 

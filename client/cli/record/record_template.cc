@@ -128,6 +128,12 @@ void AppendJsonBytes(std::string* out, std::string_view name,
   }
 }
 
+void AppendJsonDecoded(std::string* out, std::string_view name, const DecodedData* decoded) {
+  if (decoded == nullptr) return;
+  out->append(Cat(",\"", name, "_schema_id\":", decoded->schema_id, ",\"", name, "_decoded\":"));
+  AppendJsonString(out, decoded->json);
+}
+
 void AppendJsonHeaders(std::string* out, std::span<const RecordHeader> headers) {
   out->push_back('[');
   for (size_t i = 0; i < headers.size(); ++i) {
@@ -163,6 +169,7 @@ void AppendPiece(std::string* out, const Piece& piece, const RecordView& record)
     out->append(piece.literal);
     return;
   }
+  const bool is_plain = piece.encoding == FieldEncoding::kPlain;
   switch (*piece.field) {
     case RecordField::kTopic:
       return AppendBytes(out, record.topic, piece.encoding);
@@ -171,9 +178,9 @@ void AppendPiece(std::string* out, const Piece& piece, const RecordView& record)
     case RecordField::kOffset:
       return AppendNumber(out, record.offset.value(), piece.encoding);
     case RecordField::kKey:
-      return AppendNullable(out, record.key, piece.encoding);
+      return AppendNullable(out, is_plain ? record.shown_key() : record.key, piece.encoding);
     case RecordField::kValue:
-      return AppendNullable(out, record.value, piece.encoding);
+      return AppendNullable(out, is_plain ? record.shown_value() : record.value, piece.encoding);
     case RecordField::kHeaders:
       return AppendHeaders(out, record.headers, piece.encoding);
     case RecordField::kTime:
@@ -229,6 +236,8 @@ void AppendRecordJson(std::string* out, const RecordView& record) {
   out->append(",\"headers\":");
   AppendJsonHeaders(out, record.headers);
   out->append(",\"leader_epoch\":").append(std::to_string(record.leader_epoch.value()));
+  AppendJsonDecoded(out, "key", record.decoded_key);
+  AppendJsonDecoded(out, "value", record.decoded_value);
   out->append("}\n");
 }
 
@@ -247,9 +256,10 @@ void AppendRecordName(std::string* out, const RecordView& record) {
 }
 
 void AppendRecordWide(std::string* out, const RecordView& record) {
-  std::string key = record.key.has_value() ? PrintableCut(*record.key, kWideKeyColumns) : "-";
+  std::string key =
+      record.key.has_value() ? PrintableCut(*record.shown_key(), kWideKeyColumns) : "-";
   std::string value =
-      record.value.has_value() ? PrintableCut(*record.value, kWideValueColumns) : "(null)";
+      record.value.has_value() ? PrintableCut(*record.shown_value(), kWideValueColumns) : "(null)";
   out->append(Padded(std::to_string(record.partition.value()), 4)).append("  ");
   out->append(Padded(std::to_string(record.offset.value()), 10)).append("  ");
   out->append(FormatTimestamp(record.timestamp)).append("  ");

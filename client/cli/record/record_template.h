@@ -8,7 +8,8 @@
 //   \n \t \r \0 \\ \xHH           one byte
 // clang-format on
 //
-// In JSON, bytes that aren't UTF-8 are written as {"base64":"..."}, so nothing is lost.
+// In JSON, bytes that aren't UTF-8 are written as {"base64":"..."}, so nothing is lost. Only a
+// plain %k or %v has the JSON of data with a schema.
 #pragma once
 
 #include <cstdint>
@@ -59,6 +60,12 @@ class RecordTemplate {
   std::vector<Piece> pieces_;
 };
 
+// A key or a value that names a schema.
+struct DecodedData {
+  int32_t schema_id = 0;
+  std::string json;
+};
+
 // A record to print. The views are valid during the call.
 struct RecordView {
   std::string_view topic;
@@ -69,12 +76,22 @@ struct RecordView {
   std::optional<std::string_view> key;
   std::optional<std::string_view> value;
   std::span<const RecordHeader> headers;
+  const DecodedData* decoded_key = nullptr;
+  const DecodedData* decoded_value = nullptr;
+
+  // What people see and search.
+  std::optional<std::string_view> shown_key() const {
+    return decoded_key == nullptr ? key : decoded_key->json;
+  }
+  std::optional<std::string_view> shown_value() const {
+    return decoded_value == nullptr ? value : decoded_value->json;
+  }
 };
 
 void AppendRecord(std::string* out, const RecordTemplate& format, const RecordView& record);
 
 // One JSON object and a line break. Keys and values that aren't UTF-8 are written as "key_base64"
-// and "value_base64", so that nothing is lost.
+// and "value_base64", so that nothing is lost. Decoded ones get further fields.
 void AppendRecordJson(std::string* out, const RecordView& record);
 // One YAML document, led by "---".
 void AppendRecordYaml(std::string* out, const RecordView& record);

@@ -5,9 +5,9 @@ namespace catamaran::cli {
 class DevStart : public DevCommand {
   void Define(Flags& flags) override {
     flags.Help(
-        "Start a cluster of several brokers, print the address of its web console, and run it "
-        "until Ctrl-C. The brokers read their "
-        "settings from catamarand's environment variables and from the file in CATAMARAN_CONFIG",
+        "Start a cluster of several brokers, print the addresses of its web console and its schema "
+        "registry, and run it until Ctrl-C. The brokers read their settings from catamarand's "
+        "environment variables and from the file in CATAMARAN_CONFIG",
         "  catamaran dev start\n"
         "  catamaran dev start -n 1 --detach            # keeps running in the background\n"
         "  catamaran dev start --data ./dev --base-port 9000\n"

@@ -1,0 +1,63 @@
+#include "client/cli/command/record_encoder.h"
+
+#include "client/cli/record/input_notes.h"
+#include "client/cli/registry/schema_text.h"
+#include "schema/wire.h"
+
+namespace catamaran::cli {
+
+void RecordEncoder::Define(Flags& flags) {
+  const Flag id = flags.Number(Cat("--", side_, "-schema-id"), &id_, 1, INT32_MAX,
+                               Cat("Each ", side_, " is JSON: encode it with this schema"));
+  flags
+      .Plain(Cat("--", side_, "-subject"), "SUBJECT", &query_.subject,
+             Cat("Each ", side_, " is JSON: encode it with the latest schema of this subject"))
+      .Completes(Names::kSubjects)
+      .Excludes({id});
+  flags.Plain(Cat("--", side_, "-message"), "NAME", &message_,
+              Cat("The message of the ", side_, "'s Protobuf schema. Default: its first"));
+}
+
+absl::Status RecordEncoder::Validate() const {
+  if (message_.empty() || is_on()) return absl::OkStatus();
+  return WrongUsage(
+      Cat("--", side_, "-message needs --", side_, "-subject or --", side_, "-schema-id."));
+}
+
+absl::Status RecordEncoder::Open(const GlobalOptions& global) {
+  if (!is_on()) return absl::OkStatus();
+  query_.id = id_.value_or(0);
+  CATAMARAN_ASSIGN_OR_RETURN(const auto registry, OpenRegistry(global));
+  CATAMARAN_ASSIGN_OR_RETURN(const client::SchemaDescription found, registry->GetSchema(query_));
+  if (!message_.empty() && found.schema.format != client::SchemaFormat::kProtobuf) {
+    return WrongUsage(Cat("--", side_, "-message is only for Protobuf, and schema ",
+                          found.schema.id, " has the format ", WordOf(found.schema.format), "."));
+  }
+  id_ = found.schema.id;
+  CATAMARAN_ASSIGN_OR_RETURN(schema_, ParseDescribed(found));
+  return absl::OkStatus();
+}
+
+absl::Status RecordEncoder::Encode(std::optional<std::string_view>* data,
+                                   std::span<const RecordHeader> headers, int64_t number,
+                                   int64_t line) {
+  if (schema_ == nullptr || !data->has_value()) return absl::OkStatus();
+  absl::StatusOr<std::string> encoded = schema_->FromJson(**data, message_);
+  if (schema::LastHeader(headers, header_).has_value()) {
+    encoded = MakeError(Reason::kInvalidRecord, Cat("Readers would use the schema that its header ",
+                                                    header_, " names. Remove that header."));
+  }
+  if (encoded.ok()) {
+    *data = encoded_ = schema::Frame(*id_, *encoded);
+    return absl::OkStatus();
+  }
+  Failure failure = DescribeFailure(encoded.status());
+  failure.metadata.emplace_back("record_number", Cat(number));
+  if (line > 0) failure.metadata.emplace_back("line_number", Cat(line));
+  return MakeError(Reason::kInvalidRecord,
+                   Cat(NameInput(number, line), " has a ", side_,
+                       " that can't be encoded with schema ", *id_, ". ", failure.message),
+                   std::move(failure.metadata));
+}
+
+}  // namespace catamaran::cli

@@ -1,0 +1,63 @@
+#include "client/cli/command/schema/schema_command.h"
+
+namespace catamaran::cli {
+
+Flag SchemaCommand::DefineSubject(Flags& flags) {
+  // An empty word, as from an unset variable, would mean the whole registry.
+  const auto parse = [](const std::string& word) {
+    return !word.empty() && IsUtf8(word) ? std::optional(word) : std::nullopt;
+  };
+  return flags.Parsed("SUBJECT", "", &subject_, parse, "", "subject: use a name such as cars-value")
+      .Completes(Names::kSubjects);
+}
+
+Flag SchemaCommand::DefineVersion(Flags& flags, const std::string& name, int32_t* target,
+                                  const std::string& about) {
+  return flags.Parsed(name, "N", target, ParseSchemaVersion, about,
+                      "version: use a whole number from 1, or latest");
+}
+
+absl::Status SchemaCommand::Prepare() {
+  CATAMARAN_ASSIGN_OR_RETURN(registry_, OpenRegistry(global_));
+  return absl::OkStatus();
+}
+
+void SchemaFileCommand::DefineFile(Flags& flags) {
+  DefineSubject(flags);
+  flags.Argument("FILE", &file_).Path();
+  DefineWord<client::SchemaFormat>(
+      flags, "--format", "FORMAT", &format_,
+      "The schema's language, if FILE doesn't end in .avsc, .proto or .json");
+  flags.Plain("--reference", "NAME=SUBJECT[:VERSION]", &reference_words_,
+              "Another schema that the text uses. NAME is Avro's full name, Protobuf's import, or "
+              "JSON Schema's $ref. The default version is the latest");
+}
+
+absl::Status SchemaFileCommand::Validate() {
+  for (const std::string& word : reference_words_) {
+    const std::optional<client::SchemaReference> reference = ParseReference(word);
+    if (!reference.has_value()) {
+      return WrongUsage(Cat("\"", Printable(word),
+                            "\" isn't a valid reference: use NAME=SUBJECT or NAME=SUBJECT:VERSION. "
+                            "A subject with a colon needs its version, or :latest."));
+    }
+    references_.push_back(*reference);
+  }
+  if (!format_.has_value()) format_ = FormatOfFile(file_);
+  if (format_.has_value()) return absl::OkStatus();
+  return WrongUsage(Cat("The format of \"", Printable(file_),
+                        "\" isn't known, since the name doesn't end in .avsc, .proto or .json. "
+                        "Pass --format avro, protobuf or json."));
+}
+
+absl::StatusOr<client::Schema> SchemaFileCommand::ReadSchema() const {
+  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
+  CATAMARAN_ASSIGN_OR_RETURN(std::string text, ReadSmallFile(file_, schema::kTextBytesMax));
+  if (text.starts_with(kByteOrderMark)) text.erase(0, kByteOrderMark.size());
+  if (!IsUtf8(text)) {
+    return MakeError(Reason::kInvalidSchema, "The schema isn't UTF-8. Save it with that encoding.");
+  }
+  return client::Schema{.format = *format_, .text = std::move(text), .references = references_};
+}
+
+}  // namespace catamaran::cli

@@ -1,0 +1,74 @@
+// Decodes the keys and values that name a schema, for `consume`. One thread.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "client/cli/record/record_template.h"
+#include "client/schema_registry.h"
+#include "schema/wire.h"
+
+namespace catamaran::cli {
+
+class RecordDecoder {
+ public:
+  // When one of these is reached, the cache starts empty again.
+  static constexpr size_t kCachedSchemasMax = 10'000;
+  static constexpr size_t kCachedTextBytesMax = 32 << 20;
+  // Other binary data can seem to name a new schema in every record. So only so many look-ups can
+  // fail at once, and then one in each interval. Keys and values are counted separately.
+  static constexpr int kMissesAtOnce = 100;
+  static constexpr Duration kMissInterval = std::chrono::milliseconds(100);
+  // How long a failure is remembered.
+  static constexpr Duration kRetryAfter = std::chrono::seconds(30);
+
+  using Fetch =
+      std::function<absl::StatusOr<client::SchemaDescription>(const client::SchemaQuery&)>;
+  using Note = std::function<void(std::string_view)>;
+
+  // Without `fetch`, it decodes nothing. `note` gets the first failure of each kind.
+  RecordDecoder(Fetch fetch, Note note, Clock* clock)
+      : fetch_(std::move(fetch)), note_(std::move(note)), clock_(clock) {}
+
+  // The view is valid until the next call. What can't be decoded stays as it is.
+  RecordView Decode(const client::ConsumedRecord& record);
+
+ private:
+  struct Side {
+    const char* name;
+    std::string_view header;
+    DecodedData decoded;
+    MonotonicTime misses_paid_at;  // each miss moves it on by kMissInterval
+  };
+  struct Cached {
+    absl::StatusOr<std::shared_ptr<const schema::Schema>> schema;
+    int32_t id = 0;
+    MonotonicTime retry_at;  // of a failure
+  };
+
+  const DecodedData* DecodeSide(const client::ConsumedRecord& record, std::string_view data,
+                                Side* side);
+  // Null: the registry can't be asked now.
+  const Cached* Find(const schema::Framed& framed, Side* side);
+  Cached LookUp(const schema::Framed& framed);
+  void NoteOnce(const client::ConsumedRecord& record, const Side& side, const absl::Status& why);
+
+  Fetch fetch_;
+  const Note note_;
+  Clock* const clock_;
+  Side key_{"key", schema::kKeyHeader};
+  Side value_{"value", schema::kValueHeader};
+  std::map<std::pair<int32_t, std::string>, Cached> cache_;  // by id and GUID
+  size_t cached_text_bytes_ = 0;
+  MonotonicTime paused_until_;  // after a look-up without an answer
+  std::set<Reason> noted_;
+};
+
+}  // namespace catamaran::cli
