@@ -13,6 +13,7 @@ import socket
 import subprocess
 import sys
 import unittest
+import urllib.request
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "harness"))
 import brokers
@@ -245,6 +246,22 @@ class OneBrokerTest(DevTest):
                 socket.create_connection(("127.0.0.1", port)).close()
         finally:
             brokers.run(NO_BROKER, "dev", "stop", "--data", str(directories[1]))
+
+    def test_the_schema_registry_has_its_usual_port_if_that_is_free(self):
+        def addresses(*words):
+            started = self.start(*words)["brokers"]
+            self.assertIn(f"Schema registry: http://{started[0]['schemas_address']}\n".encode(),
+                          self.dev("status").stdout)
+            for broker in started:
+                with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(
+                        f"http://{broker['schemas_address']}/subjects") as answer:
+                    self.assertEqual(json.load(answer), [])
+            self.dev("stop")
+            return [broker["schemas_address"] for broker in started]
+
+        self.assertEqual(addresses("-n", "1"), ["127.0.0.1:8081"])
+        with socket.create_server(("127.0.0.1", 8081)):
+            self.assertEqual(addresses("-n", "2"), ["127.0.0.1:8082", "127.0.0.1:8083"])
 
     def test_refusals(self):
         with socket.socket() as taken:

@@ -1,0 +1,202 @@
+#!/usr/bin/env python3
+"""`catamaran schema`, and `produce` and `consume` with schemas, against a real broker.
+
+schemas_test.py --catamaran PATH --catamarand PATH [unittest arguments]
+"""
+
+import json
+import pathlib
+import subprocess
+import sys
+import unittest
+import uuid
+from typing import Any, ClassVar
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "harness"))
+import brokers
+
+PLATE = {"name": "plate", "type": "string"}
+SEATS = {"name": "seats", "type": "int"}
+OWNER_PROTO = 'syntax = "proto3"; message Owner { string name = 1; }'
+CAR_PROTO = """syntax = "proto3"; import "owner.proto";
+message Car { Owner owner = 1; } message Bike { int32 gears = 1; }"""
+
+
+def car(*fields: Any) -> str:
+    return json.dumps({"type": "record", "name": "Car", "fields": fields})
+
+
+def prefix(schema_id: int) -> bytes:
+    return b"\0" + schema_id.to_bytes(4, "big")
+
+
+class SchemasTest(unittest.TestCase):
+    broker: ClassVar[brokers.Broker]
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.broker = cls.enterClassContext(brokers.Broker())
+
+    def cli(self, line: str, *more: str, stdin: str = "", code: int = 0) -> subprocess.CompletedProcess[bytes]:
+        done = brokers.run(self.broker.client, *line.split(), *more, stdin=stdin.encode())
+        self.assertEqual(done.returncode, code, f"{line}: {done.stdout!r} {done.stderr!r}")
+        return done
+
+    def out(self, line: str, *more: str, stdin: str = "", code: int = 0) -> str:
+        return self.cli(line, *more, stdin=stdin, code=code).stdout.decode()
+
+    def ask(self, line: str, stdin: str = "", code: int = 0) -> Any:
+        return json.loads(self.out(line + " -o json", stdin=stdin, code=code))
+
+    def refusal(self, line: str, code: int, stdin: str = "") -> Any:
+        return brokers.error_of(self.cli(line + " -o json", stdin=stdin, code=code))
+
+    def register(self, subject: str, text: str, flags: str = "--format avro") -> int:
+        return int(self.out(f"schema register {subject} - {flags} -o name", stdin=text))
+
+    def test_a_schema_evolves(self) -> None:
+        file = self.broker.directory / "car.avsc"
+        file.write_text("\ufeff" + car(PLATE))
+        first = self.ask(f"schema register evolves {file}")
+        self.assertEqual((first["version"], first["created"]), (1, True))
+        self.assertEqual(self.ask(f"schema register evolves {file}"), {**first, "created": False})
+        self.assertIn("only one version", self.refusal("schema compare evolves", 3)["message"])
+
+        file.write_text(car(PLATE, SEATS))
+        self.assertRegex(self.out(f"schema check evolves {file}", code=10),
+                         r"isn't compatible with evolves \(BACKWARD\)[\s\S]*data of version 1:\n\n"
+                         r"  Field: +Car.seats\n  Rule: +READER_FIELD_MISSING_DEFAULT_VALUE\n  Problem: .+\n  Advice: ")
+        self.assertTrue(self.ask(f"schema check evolves {file} --version 1 --compatibility forward")["compatible"])
+        self.assertIn(b"has no versions", self.cli(f"schema check evolvs {file}").stderr)
+        self.assertEqual(self.refusal(f"schema register evolves {file}", 4)["reason"], "INCOMPATIBLE_SCHEMA")
+        self.cli("schema settings evolves --compatibility FORWARD")
+        second = self.ask(f"schema register evolves {file}")
+
+        compared = self.ask("schema compare evolves")
+        self.assertEqual((compared["backward_compatible"], compared["forward_compatible"]), (False, True))
+        self.assertIn('\n+      "name": "seats",\n', compared["diff"])
+        self.assertIn("Backward: version 1 reads all data of version 2.\n", self.out("schema compare evolves 2 1"))
+        self.assertEqual(self.out("schema get evolves"), json.dumps(json.loads(car(PLATE, SEATS)), indent=2) + "\n")
+        self.assertEqual(self.out("schema get evolves --version 1"), self.out(f"schema get --id {first['id']}"))
+        self.assertEqual(self.ask("schema list --prefix evolv")["subjects"], [{
+            "subject": "evolves", "format": "AVRO", "version_count": 2, "latest_version": 2, "id": second["id"],
+            "compatibility": "FORWARD", "deleted": False}])
+        complete = "__complete schema get evo"  # it offers nothing if the broker is slow
+        self.assertEqual(brokers.wait_for("candidates", lambda: self.out(complete)), "evolves\n")
+
+    def test_versions_of_two_formats_are_compared(self) -> None:
+        self.cli("schema settings mixed --compatibility none")
+        self.register("mixed", '"int"')
+        self.register("mixed", '{"type":"integer"}', "--format json")
+        self.assertEqual([each["backward"] for each in self.ask("schema compare mixed")["incompatibilities"]],
+                         [True, False])
+
+    def test_settings_are_set_and_reset(self) -> None:
+        own = self.ask("schema settings set --compatibility full-transitive --no-normalize --lenient")["own"]
+        self.assertEqual(own, {"compatibility": "FULL_TRANSITIVE", "mode": None, "normalize": False, "lenient": True})
+        self.assertRegex(self.out("schema settings set"), r"FULL_TRANSITIVE +subject\nmode +READWRITE +registry\n")
+        self.register("set", '"int"')
+        self.refusal("schema settings set --mode import", 4)
+        self.assertEqual(self.ask("schema settings set --mode import --force")["effective"]["mode"], "IMPORT")
+        self.assertEqual(set(self.ask("schema settings set --reset")["own"].values()), {None})
+        self.assertEqual(self.ask("schema settings")["effective"]["compatibility"], "BACKWARD")
+
+    def test_deleting_needs_a_confirmation_and_two_steps(self) -> None:
+        self.register("gone", '"int"')
+        only_here = self.register("gone", '["int","long","null"]')
+        self.assertIn(b"Delete versions 1, 2 of gone?", self.cli("schema delete gone", code=2).stderr)
+        self.assertEqual(self.ask("schema delete gone --dry-run")["outcome"], "would_be_deleted")
+        self.refusal("schema delete gone --permanent --dry-run", 4)
+        self.assertEqual(self.out("schema delete gone --version latest --yes"), "Deleted version 2 of gone.\n")
+        self.refusal("schema delete gone --version 2 --yes", 3)
+        self.assertEqual([each["deleted"] for each in self.ask("schema describe gone")["versions"]], [False, True])
+        self.assertEqual(self.ask("schema get gone --version 2")["id"], only_here)
+        self.assertEqual(self.ask("schema delete gone --yes")["versions"], [1])
+        self.assertEqual(self.out("schema list --prefix gone -o name"), "")
+        self.assertEqual(self.out("schema list --prefix gone --deleted -o name"), "gone\n")
+        self.assertEqual(self.ask("schema delete gone --permanent --yes")["versions"], [1, 2])
+        self.assertEqual(self.refusal(f"schema get --id {only_here}", 3)["reason"], "UNKNOWN_SCHEMA")
+
+    def test_mistakes_are_explained(self) -> None:
+        for line, words in (
+            ("schema register s -", "Pass --format"),
+            ("schema register s - --format avro --reference a", "isn't a valid reference"),
+            ("schema register s missing.avsc", "missing.avsc"),
+            ("schema get", "either a subject or --id"),
+            ("schema get s --id 1", "either a subject or --id"),
+            ("schema get s --version 0", "isn't a valid version"),
+            ("schema settings --mode off", "READWRITE"),
+            ("schema settings --lenient --no-lenient", "--no-lenient"),
+            ("produce t --value-subject s --value-schema-id 1", "--value-schema-id"),
+            ("produce t --key-message Car", "needs --key-subject"),
+        ):
+            self.assertIn(words, self.cli(line, code=2).stderr.decode())
+        self.cli("schema settings --mode readonly", "", code=2)
+        self.assertEqual(self.refusal("schema register s - --format avro", 2, stdin="{")["reason"], "INVALID_SCHEMA")
+
+    def test_records_are_encoded_decoded_searched_and_copied(self) -> None:
+        self.cli("topic create cars copy -p 4")
+        key, value = self.register("cars-key", '"string"'), self.register("cars-value", car(PLATE, SEATS))
+        cars = {f'"k{i}"': f'{{"plate":"B-{i}","seats":{i}}}' for i in range(8)}
+        self.cli(f"produce cars --key-separator = --key-schema-id {key} --value-subject cars-value",
+                 stdin="".join(f"{k}={v}\n" for k, v in cars.items()))
+        read = "consume cars --offset start:end"
+        for line in (read, "consume cars --offset -8:end", "consume cars --group g -n 8"):
+            self.assertEqual(sorted(self.out(line).split()), list(cars.values()), line)
+        for k, v in cars.items():
+            self.assertEqual(self.out(f"{read} --key {k} -f %k=%v"), f"{k}={v}")
+        self.assertIn(cars['"k3"'], self.out(read + ' --grep "seats":3 -o wide'))
+        stored = prefix(value) + b"\x06B-3\x06"
+        self.assertEqual(self.out(read + " --grep B-3 -f %v{hex}"), stored.hex())
+        self.assertEqual(self.cli(read + " --grep B-3 --raw").stdout, stored + b"\n")
+
+        [raw] = brokers.json_lines(self.out(read + " --grep B-3 --raw -o json"))
+        self.assertEqual(self.ask(read + " --grep B-3"), {
+            **raw, "key_schema_id": key, "key_decoded": '"k3"',
+            "value_schema_id": value, "value_decoded": cars['"k3"']})
+        self.cli("produce copy --json", stdin=self.out(read + " -o json"))
+        exact = " --offset start:end -f %p:%k{hex}:%v{hex}\\n"
+        self.assertCountEqual(self.out("consume copy" + exact).split(), self.out("consume cars" + exact).split())
+
+    def test_a_record_that_doesnt_fit_is_named(self) -> None:
+        self.cli("topic create unfit -p 1")
+        self.register("unfit-value", car(SEATS))
+        produce = "produce unfit --value-subject unfit-value"
+        error = self.refusal(produce, 8, stdin='{"seats":1}\n\n{"seats":"two"}\n')
+        self.assertRegex(error["message"], r"^Record 2 of the input \(line 3\) .*seats")
+        self.assertEqual(error["metadata"]["line_number"], "3")
+        self.assertIn("seats", error["metadata"]["field"])
+        error = self.refusal(produce + " -H __value_schema_id=x", 2, stdin='{"seats":1}')
+        self.assertIn("Remove that header", error["message"])
+        self.assertIn("only for Protobuf", self.refusal(produce + " --value-message Car", 2)["message"])
+        self.refusal("produce unfit --value-subject unknown", 3)
+        self.cli(produce + " --tombstone")
+        self.assertEqual(self.out("consume unfit --offset start:end"), '{"seats":1}\n\n')
+
+    def test_protobuf_with_a_reference_and_json_schema(self) -> None:
+        self.cli("topic create formats -p 1")
+        self.register("owner", OWNER_PROTO, "--format protobuf")
+        self.register("vehicles", CAR_PROTO, "--format protobuf --reference owner.proto=owner")
+        self.assertEqual(self.ask("schema get vehicles")["references"],
+                         [{"name": "owner.proto", "subject": "owner", "version": 1}])
+        self.register("objects", '{"type":"object"}', "--format json")
+        values = {'{"owner":{"name":"Ada"}}': "vehicles", '{"gears":3}': "vehicles --value-message Bike",
+                  '{"a":1}': "objects"}
+        for value, subject in values.items():
+            self.cli(f"produce formats --value-subject {subject}", stdin=value)
+        self.assertEqual(self.out("consume formats --offset start:end").split(), list(values))
+
+    def test_a_header_names_the_schema_and_other_data_stays(self) -> None:
+        self.cli("topic create framed -p 1")
+        known = self.register("framed-value", '"int"')
+        header = b"\1" + uuid.UUID(self.ask("schema get framed-value")["guid"]).bytes
+        others = [prefix(999_999) + b"a", prefix(999_998) + b"b", prefix(known) + b"too long"]
+        self.cli("produce framed -f %h{hex}:%v{hex}\\n",
+                 stdin=f"__value_schema_id={header.hex()}:2a\n" + "".join(f":{each.hex()}\n" for each in others))
+        done = self.cli("consume framed --offset start:end -f %v;")
+        self.assertEqual(done.stdout, b";".join([b"21", *others, b""]))
+        self.assertRegex(done.stderr, b"^The value at offset 1 of framed-0 .*\nThe value at offset 3 .*\n$")
+
+
+if __name__ == "__main__":
+    brokers.main()
