@@ -16,16 +16,30 @@ using Row = MessageTable::Row;
 constexpr size_t kPathBytesMax = 300;
 constexpr std::string_view kMalformed = "is cut off or isn't valid Protobuf";
 
-// Keeps the text of errors out of the loop over the fields.
+// These two keep the text of errors out of the loop over the fields.
+[[gnu::cold, gnu::noinline]] bool RejectIn(Fault* fault, const Row& row) {
+  return fault->In(MemberName(*row.field));
+}
+
 template <class... Parts>
 [[gnu::cold, gnu::noinline]] bool Reject(Fault* fault, const Row* row, Parts... problem) {
   fault->Set(Cat(problem...));
-  return row != nullptr && fault->In(MemberName(*row->field));
+  return row != nullptr && RejectIn(fault, *row);
 }
 
 const char* WireTypeName(WireType type) {
   constexpr std::array kNames = {"VARINT", "I64", "LEN", "SGROUP", "EGROUP", "I32"};
   return kNames[static_cast<size_t>(type)];
+}
+
+const Row* FindRow(const MessageTable& table, uint32_t number) {
+  const std::vector<Row>& rows = table.rows;
+  if (number < table.by_number.size()) [[likely]] {
+    return table.by_number[number];
+  }
+  const auto row = std::partition_point(rows.begin(), rows.end(),
+                                        [&](const Row& each) { return each.number < number; });
+  return row != rows.end() && row->number == number ? &*row : nullptr;
 }
 
 bool IsAscii(std::string_view text) {
@@ -68,7 +82,7 @@ class RequiredFields {
  public:
   explicit RequiredFields(const MessageTable& table)
       : table_(table), missing_(table.required_count) {
-    std::fill_n(seen_.begin(), (missing_ + 63) / 64, 0);
+    if (missing_ > 0) std::fill_n(seen_.begin(), (missing_ + 63) / 64, 0);
   }
 
   void Add(const Row& row) {
@@ -147,15 +161,6 @@ bool CheckValueDepth(size_t depth, Fault* fault) {
          Reject(fault, nullptr, "is nested more than ", kValueDepthMax, " times");
 }
 
-const Row* MessageTable::Find(uint32_t number) const {
-  if (number < by_number.size()) [[likely]] {
-    return by_number[number];
-  }
-  const auto row = std::partition_point(rows.begin(), rows.end(),
-                                        [&](const Row& each) { return each.number < number; });
-  return row != rows.end() && row->number == number ? &*row : nullptr;
-}
-
 Checker::Checker(const std::vector<const pb::Descriptor*>& types) {
   for (const pb::Descriptor* type : types) tables_[type].type = type;
   for (auto& [type, table] : tables_) Fill(&table);
@@ -183,12 +188,12 @@ void Checker::Fill(MessageTable* table) const {
 }
 
 bool CheckMessage(const MessageTable& table, std::string_view bytes, size_t depth, Fault* fault) {
-  if (!CheckValueDepth(depth, fault)) return false;
+  if (depth > kValueDepthMax) return CheckValueDepth(depth, fault);
   RequiredFields required(table);
   for (WireReader reader(bytes); !reader.empty();) {
     Tag tag;
     if (!reader.ReadTag(&tag)) return Reject(fault, nullptr, kMalformed);
-    const Row* row = table.Find(tag.number);
+    const Row* row = FindRow(table, tag.number);
     uint64_t bits;
     std::string_view value;
     if (!reader.ReadValue(tag, &bits, &value, depth)) return Reject(fault, row, kMalformed);
@@ -198,7 +203,7 @@ bool CheckMessage(const MessageTable& table, std::string_view bytes, size_t dept
     } else if (row->is_string) {
       if (!IsAscii(value) && !IsUtf8(value)) return Reject(fault, row, "isn't valid UTF-8");
     } else if (row->message != nullptr && !CheckMessage(*row->message, value, depth + 1, fault)) {
-      return fault->In(MemberName(*row->field));
+      return RejectIn(fault, *row);
     }
     required.Add(*row);
   }

@@ -50,8 +50,6 @@ struct MessageTable {
     bool is_string = false;
   };
 
-  const Row* Find(uint32_t number) const;
-
   const pb::Descriptor* type = nullptr;
   std::vector<Row> rows;              // ordered by number
   std::vector<const Row*> by_number;  // only the low numbers

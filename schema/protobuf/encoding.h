@@ -5,6 +5,7 @@
 #include <cstring>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "google/protobuf/descriptor.h"
 #include "schema/schema.h"
@@ -44,6 +45,7 @@ inline WireType WireTypeOf(const Field& field) {
 }
 
 // Each function consumes what it reads, and returns false if that is malformed or cut off.
+// They are inlined, so that a reader stays in registers.
 class WireReader {
  public:
   explicit WireReader(std::string_view bytes) : at_(bytes.data()), end_(at_ + bytes.size()) {}
@@ -51,7 +53,11 @@ class WireReader {
   bool empty() const { return at_ == end_; }
   std::string_view rest() const { return {at_, static_cast<size_t>(end_ - at_)}; }
 
-  bool ReadVarint(uint64_t* value) {
+  [[gnu::always_inline]] bool ReadVarint(uint64_t* value) {
+    if (at_ != end_ && static_cast<uint8_t>(*at_) < 0x80) [[likely]] {
+      *value = static_cast<uint8_t>(*at_++);
+      return true;
+    }
     *value = 0;
     for (int shift = 0; shift < 64 && at_ != end_; shift += 7) {
       const auto byte = static_cast<uint8_t>(*at_++);
@@ -61,14 +67,14 @@ class WireReader {
     return false;
   }
 
-  bool ReadTag(Tag* tag) {
+  [[gnu::always_inline]] bool ReadTag(Tag* tag) {
     uint64_t value;
     if (!ReadVarint(&value) || value > UINT32_MAX || value < 8 || (value & 7) > 5) return false;
     *tag = {static_cast<uint32_t>(value >> 3), static_cast<WireType>(value & 7)};
     return true;
   }
 
-  bool ReadBytes(std::string_view* bytes) {
+  [[gnu::always_inline]] bool ReadBytes(std::string_view* bytes) {
     uint64_t length;
     if (!ReadVarint(&length) || length > rest().size()) return false;
     *bytes = {at_, length};
@@ -77,12 +83,18 @@ class WireReader {
   }
 
   // Sets `bits` for a number. Otherwise sets `bytes`, for a group without its closing tag.
-  bool ReadValue(Tag tag, uint64_t* bits, std::string_view* bytes, size_t depth = 0) {
+  [[gnu::always_inline]] bool ReadValue(Tag tag, uint64_t* bits, std::string_view* bytes,
+                                        size_t depth = 0) {
     if (tag.type == WireType::kVarint) return ReadVarint(bits);
     if (tag.type == WireType::kBytes) return ReadBytes(bytes);
     if (tag.type == WireType::kFixed64) return ReadFixed<uint64_t>(bits);
     if (tag.type == WireType::kFixed32) return ReadFixed<uint32_t>(bits);
-    return tag.type == WireType::kGroup && ReadGroup(tag.number, bytes, depth + 1);
+    if (tag.type != WireType::kGroup) return false;
+    const auto [content_end, end] = FindGroupEnd(*this, tag.number, depth + 1);
+    if (end == nullptr) return false;
+    *bytes = {at_, content_end};
+    at_ = end;
+    return true;
   }
 
  private:
@@ -96,16 +108,20 @@ class WireReader {
     return true;
   }
 
-  bool ReadGroup(uint32_t number, std::string_view* bytes, size_t depth) {
-    for (const char* const start = at_; depth <= kValueDepthMax;) {
-      *bytes = {start, static_cast<size_t>(at_ - start)};
+  // Where the group's closing tag starts and ends, or nulls.
+  [[gnu::noinline]] static std::pair<const char*, const char*> FindGroupEnd(WireReader reader,
+                                                                            uint32_t number,
+                                                                            size_t depth) {
+    while (depth <= kValueDepthMax) {
+      const char* const start = reader.at_;
       Tag tag;
       uint64_t bits;
-      if (!ReadTag(&tag)) return false;
-      if (tag.type == WireType::kGroupEnd) return tag.number == number;
-      if (!ReadValue(tag, &bits, bytes, depth)) return false;
+      std::string_view bytes;
+      if (!reader.ReadTag(&tag)) break;
+      if (tag.type == WireType::kGroupEnd && tag.number == number) return {start, reader.at_};
+      if (!reader.ReadValue(tag, &bits, &bytes, depth)) break;
     }
-    return false;
+    return {};
   }
 
   const char* at_;
