@@ -106,9 +106,10 @@ class Process:
 class Cluster(brokers.Cluster):
     """Brokers of Catamaran: `with Cluster(3, {"setting": "value"}) as cluster`."""
 
-    def __init__(self, size=1, flags=None):
+    def __init__(self, size=1, flags=None, schemas=False):
         brokers.use_build(options.build)
-        super().__init__(size, *(f"--{name}={value}" for name, value in (flags or {}).items()), kafka=True)
+        super().__init__(size, *(f"--{name}={value}" for name, value in (flags or {}).items()), kafka=True,
+                         schemas=schemas)
 
     @property
     def bootstrap(self):

@@ -24,7 +24,8 @@ def driver(language, name, variant="classic"):
         return java(f"jars/{name}", "Driver", variant)
     if language == "go":
         return [FETCHED / "go/driver", name]
-    return ["env", f"NODE_PATH={FETCHED}/node/node_modules", "node", HERE / "drivers/node/driver.js", variant]
+    script = "registry.js" if name == "kafkajs-registry" else "driver.js"
+    return ["env", f"NODE_PATH={FETCHED}/node/node_modules", "node", HERE / "drivers/node" / script, variant]
 
 
 def values_of(member):

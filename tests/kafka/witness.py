@@ -25,8 +25,9 @@ class Witness:
         self._admin = admin.AdminClient(self._settings)
         self._addresses = cluster.bootstrap.split(",")
 
-    def create(self, topic, partitions=1, settings=None):
-        only(self._admin.create_topics([admin.NewTopic(topic, partitions, config=settings or {})]))
+    def create(self, topic, partitions=1, settings=None, replicas=None):
+        placement = {"replica_assignment": [replicas] * partitions} if replicas else {}
+        only(self._admin.create_topics([admin.NewTopic(topic, partitions, config=settings or {}, **placement)]))
         self.wait_until_known(topic)
 
     def wait_until_known(self, topic):

@@ -77,6 +77,8 @@ func main() {
 		newDriver, member = saramaDriver, saramaMember
 	case "kafka-go":
 		newDriver, member = kafkaGoDriver, kafkaGoMember
+	case "franz-go-sr":
+		newDriver = franzRegistryDriver
 	}
 	brokers := strings.Split(os.Args[2], ",")
 	if len(os.Args) > 3 {
