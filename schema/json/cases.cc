@@ -84,6 +84,7 @@ void Cases::Absorb(Draft& draft) {
     draft.pending.pop_back();
     if (!AddOnce(c.nodes, node)) continue;
     c.type &= node->types;
+    if (node->undecided_types == kAnyType) c.is_lenient = false;  // its names are unknown
     if (node->multiple_of && IsMultiple(*node->multiple_of, 1) == true) c.type &= ~kFraction;
     if (node->negated && prover_.AllowsAll(*node->negated)) c.type = 0;
     prover_.Spend(node->all_of.size());

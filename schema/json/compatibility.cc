@@ -54,7 +54,7 @@ class Comparer {
 
   // Adds a result to `all`. Returns whether to continue.
   bool Keep(bool result, bool& all) const {
-    all = all && result;
+    all = all && result && !prover_.IsExhausted();
     return all || IsReporting();
   }
 

@@ -9,6 +9,8 @@
 namespace catamaran::schema::json {
 namespace {
 
+constexpr size_t kCheapSteps = 4;  // an answer that took no more isn't worth its memory
+constexpr size_t kPairSteps = 8;   // for the memory of a pair of nodes
 constexpr int64_t kPatternMemoryBytesMax = 128 << 10;
 constexpr size_t kPatternSteps = 5000;  // to compile one; so this also limits their memory
 
@@ -87,7 +89,11 @@ bool Prover::IsSame(const Node& a, const Node& b) {
   if (const auto known = same_.find(Pair(&a, &b)); known != same_.end())
     return Spend(1) && known->second;
   std::vector<Pair> pairs;
-  if (!IsAlike({&a, &b}, &pairs)) return false;
+  const size_t steps_before = steps_;
+  if (!IsAlike({&a, &b}, &pairs)) {
+    if (steps_ > steps_before + kCheapSteps) same_[{&a, &b}] = false;
+    return false;
+  }
   constexpr size_t kNoParent = SIZE_MAX;
   std::vector<size_t> parents(pairs.size(), kNoParent);
   absl::flat_hash_set<Pair> seen;
@@ -99,6 +105,7 @@ bool Prover::IsSame(const Node& a, const Node& b) {
       for (size_t at = i; at != kNoParent; at = parents[at]) same_[pairs[at]] = false;
       return same_[{&a, &b}] = false;
     }
+    Spend(kPairSteps * (pairs.size() - parents.size()));
     parents.resize(pairs.size(), i);
   }
   for (const Pair& pair : seen) same_[pair] = true;
