@@ -23,6 +23,7 @@ readonly TEST_PACKAGES=(
   clang-14 clang-format-14 libclang-rt-14-dev llvm-14
   libbenchmark-dev libgmock-dev libgtest-dev
   chromium curl iproute2 kcat openssl procps prometheus python3-grpcio python3-protobuf python3-yaml shellcheck
+  python3-jsonschema
 )
 readonly PACKAGING_PACKAGES=(debootstrap iproute2 lintian openssl python3-yaml)
 # A command, and the packages that have it. These commands are often installed in other ways.

@@ -1,0 +1,38 @@
+#include "schema/json_tree.h"
+
+#include "tests/schema/json/schemas.h"
+
+namespace catamaran::schema {
+namespace {
+
+std::string TreeTextOrError(const std::string& text, size_t depth_max = 3) {
+  const absl::StatusOr<Json> tree = ParseJsonTree(Quotes(text), depth_max);
+  if (tree.ok()) return tree->dump();
+  EXPECT_EQ(ReasonOf(tree.status()), Reason::kInvalidSchema);
+  return std::string(tree.status().message());
+}
+
+TEST(JsonTree, KeepsOrderAndValues) {
+  for (const char* text : {"null", "[]", "{}", "[['a','b']]", "[null]",
+                           "{'z':[-1,18446744073709551615,0.5,true],'a':{'z':'ä'}}"}) {
+    EXPECT_EQ(TreeTextOrError(text), Quotes(text));
+  }
+}
+
+TEST(JsonTree, SaysWhatIsWrong) {
+  EXPECT_THAT(TreeTextOrError("{\n'a':}"), HasSubstr("line 2, column 5"));
+  EXPECT_THAT(TreeTextOrError("{} {}"), HasSubstr("line 1, column 4"));
+  EXPECT_THAT(TreeTextOrError(""), HasSubstr("end of input"));
+  EXPECT_THAT(TreeTextOrError("1e999"), HasSubstr("overflow"));
+  EXPECT_THAT(TreeTextOrError("{'a':1,'\\u0061':2}"), HasSubstr("\"a\" twice"));
+  EXPECT_THAT(TreeTextOrError(std::string("1\0", 2)), HasSubstr("null byte"));
+  EXPECT_LT(TreeTextOrError("'" + std::string(10'000, 'a')).size(), 400u);
+}
+
+TEST(JsonTree, LimitsTheDepth) {
+  EXPECT_EQ(TreeTextOrError("[[[1]]]"), "[[[1]]]");
+  EXPECT_THAT(TreeTextOrError("[[[{}]]]"), HasSubstr("nested more than 3 times"));
+}
+
+}  // namespace
+}  // namespace catamaran::schema
