@@ -154,7 +154,7 @@ class Logins(unittest.TestCase):
         tab.see("GUID")
         for hidden in ("Register", "Delete"):
             self.assertNotIn(hidden, tab.text())
-        tab.click("Settings")
+        tab.click("Subject settings")
         tab.see("must read the data")
         self.assertNotIn("Save", tab.text())
         tab.open("schemas/salaries-value")

@@ -32,7 +32,7 @@ class ConsoleTest(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.cluster = cls.enterClassContext(brokers.Cluster(3, console=True, kafka=True))
+        cls.cluster = cls.enterClassContext(brokers.Cluster(3, console=True, kafka=True, schemas=True))
         cls.api = Api(cls.cluster.brokers[0].console)
 
     def setUp(self):
@@ -208,13 +208,13 @@ class Schemas(ConsoleTest):
         tab.see("SCHEMA_CONFLICT")
         tab.press("Escape")
 
-        tab.click("Settings")
+        tab.click("Subject settings")
         tab.choose("Compatibility", "full transitive")
         tab.choose("Mode", "readonly")
         tab.click("Save")
         tab.see("No version can be registered or deleted. The mode")
         self.assertNotIn("Register version", tab.text())
-        tab.click("Settings")
+        tab.click("Subject settings")
         tab.choose("Mode", "As the registry")
         tab.choose("Normalize", "on")
         self.run_shown_command()
@@ -246,6 +246,10 @@ class Schemas(ConsoleTest):
         tab.see_column("Subjects", 0, names[50:])
         tab.click("Previous")
         tab.see_column("Subjects", 0, names[:50])
+
+    def test_shows_how_to_reach_the_registry(self):
+        self.tab.open("connect")
+        self.tab.see(f"schema.registry.url=http://{self.cluster.brokers[0].schemas}")
 
     def test_compares_large_schemas(self):
         tab = self.tab

@@ -95,7 +95,7 @@ export function SubjectPage({ name, view }: { name: string; view?: string }) {
           Topic
         </a>
       )}
-      <DialogButton text="Settings">
+      <DialogButton text="Subject settings">
         <SchemaSettingsDialog subject={name} canChange={rights.canAlter} />
       </DialogButton>
       {latest && canDelete && (
