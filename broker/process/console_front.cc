@@ -43,9 +43,9 @@ absl::StatusOr<std::string> ReadClientSecret(const std::string& path) {
                        ") can't be read, or is empty. Check its name and permissions."));
 }
 
-// Starts a server, and notes where it listens. Returns its URL for clients.
-absl::StatusOr<std::string> ListenOnWeb(ConsoleOptions options, Broker* broker,
-                                        std::shared_ptr<Admission> admission,
+// Starts a server, and notes where it listens. Returns its URL, with `own_host` for a wildcard.
+absl::StatusOr<std::string> ListenOnWeb(ConsoleOptions options, const std::string& own_host,
+                                        Broker* broker, std::shared_ptr<Admission> admission,
                                         std::unique_ptr<ConsoleServer>* server,
                                         std::string* listening) {
   const auto console = std::make_shared<Console>();
@@ -58,7 +58,7 @@ absl::StatusOr<std::string> ListenOnWeb(ConsoleOptions options, Broker* broker,
   CATAMARAN_ASSIGN_OR_RETURN(*server, ConsoleServer::Start(console, address.host, address.port));
   address.port = (*server)->port();
   *listening = JoinHostPort(address);
-  address.host = AdvertisedHost(address.host);
+  if (AdvertisedHost(address.host) != address.host) address.host = own_host;
   return (listener.tls == TlsMode::kOff ? "http://" : "https://") + JoinHostPort(address);
 }
 
@@ -67,9 +67,10 @@ absl::StatusOr<std::string> ListenOnWeb(ConsoleOptions options, Broker* broker,
 absl::Status ConsoleFront::Listen(const BrokerConfig& config, const OidcOptions& oidc,
                                   Broker* broker, const metadata::RegisterBrokerCommand& self,
                                   std::shared_ptr<Admission> admission) {
+  const std::string own_host = ParseHostPort(self.address)->host;
   std::string registry_url;
   for (const ListenerOptions& listener : ListenersOf(config, ListenerOptions::Protocol::kSchemas)) {
-    CATAMARAN_ASSIGN_OR_RETURN(registry_url, ListenOnWeb({listener}, broker, admission,
+    CATAMARAN_ASSIGN_OR_RETURN(registry_url, ListenOnWeb({listener}, own_host, broker, admission,
                                                          &schemas_server_, &schemas_address_));
     Log(LogLevel::kInfo, "schemas_listening", "Serving the schema registry's REST API.",
         {{"address", schemas_address_}, {"url", registry_url}});
@@ -88,8 +89,9 @@ absl::Status ConsoleFront::Listen(const BrokerConfig& config, const OidcOptions&
   for (const std::string_view host : Split(config.console_hosts, ',')) {
     options.hosts.insert(absl::AsciiStrToLower(ToAbsl(StripSpaces(host))));
   }
-  CATAMARAN_ASSIGN_OR_RETURN(const std::string url, ListenOnWeb(std::move(options), broker,
-                                                                admission, &server_, &address_));
+  CATAMARAN_ASSIGN_OR_RETURN(
+      const std::string url,
+      ListenOnWeb(std::move(options), own_host, broker, admission, &server_, &address_));
   Log(LogLevel::kInfo, "console_listening", "Serving the console and the HTTP API.",
       {{"address", address_}, {"url", url}});
   return absl::OkStatus();

@@ -288,7 +288,7 @@ void CountAppend(Counters& counters, const absl::StatusOr<ProduceOutcome>& outco
   counters.Observe(Histogram::kProduce, took);
   if (!outcome.ok()) {
     counters.Add(Counter::kProduceErrors);
-    if (IsRefusedBySchema(outcome.status())) counters.Add(Counter::kSchemaRefusals);
+    NoteIfRefusedBySchema(outcome.status(), counters);
     return;
   }
   if (outcome->appended.duplicate) {

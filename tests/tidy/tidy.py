@@ -52,7 +52,8 @@ ARROWS = {
     "broker/coordinator/rules": BASE,
     "broker/coordinator": [*REPLICA, *GROUPS, *METADATA, "storage", "proto", *BASE],
     "broker/service": [
-        "broker/methods", "broker/security", *REPLICA, *GROUPS, *METADATA, "schema", "storage", "raft/driver", *BASE
+        "broker/methods", "broker/runtime", "broker/security", *REPLICA, *GROUPS, *METADATA, "schema", "storage",
+        "raft/driver", *BASE
     ],
     "broker/front": ["broker/methods", "broker/metrics", "broker/security", "broker/service", *BASE],
     "broker/front/api": [

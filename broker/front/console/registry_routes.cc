@@ -16,6 +16,7 @@
 #include "broker/front/console/registry_json.h"
 #include "broker/front/console/url_text.h"
 #include "metadata/image/schema_rules.h"
+#include "schema/json_text.h"
 
 namespace catamaran::broker {
 namespace {
@@ -69,6 +70,8 @@ class RegistryCall : public std::enable_shared_from_this<RegistryCall> {
         {"GET", "schemas/ids/N/subjects", &RegistryCall::GetSchema},
         {"GET", "schemas/ids/N/versions", &RegistryCall::GetSchema},
         {"GET", "schemas/guids/G", &RegistryCall::GetSchema},
+        {"GET", "schemas/guids/G/ids", &RegistryCall::GetSchema},
+        {"GET", "subjects/S/metadata", &RegistryCall::FindByMetadata},
         {"GET", "schemas", &RegistryCall::ListSchemas},
         {"GET", "subjects", &RegistryCall::ListSubjects},
         {"POST", "subjects/S", &RegistryCall::Find},
@@ -121,7 +124,17 @@ class RegistryCall : public std::enable_shared_from_this<RegistryCall> {
       parts_.erase(parts_.begin(), parts_.begin() + 2);
     }
     if (parts_.empty()) parts_.emplace_back();
-    CATAMARAN_ASSIGN_OR_RETURN(query_, ParseUrlQuery(request.query));
+    std::string others;  // than those that can be repeated
+    for (const std::string_view pair : Split(request.query, '&')) {
+      if (pair.starts_with("key=")) {
+        keys_.push_back(UrlDecoded(pair.substr(4)));
+      } else if (pair.starts_with("value=")) {
+        values_.push_back(UrlDecoded(pair.substr(6)));
+      } else {
+        others += Cat(pair, "&");
+      }
+    }
+    CATAMARAN_ASSIGN_OR_RETURN(query_, ParseUrlQuery(others));
     const auto offset = ParseNumber<int32_t>(query_.emplace("offset", "0").first->second);
     const auto limit = ParseNumber<int32_t>(query_.emplace("limit", "-1").first->second);
     if (!offset.has_value() || !limit.has_value() || !IsUtf8(query_["subjectPrefix"])) {
@@ -203,9 +216,11 @@ class RegistryCall : public std::enable_shared_from_this<RegistryCall> {
   absl::Status GetSchema() {
     place_.set_include_deleted(WantsDeleted());
     place_.set_serialized(WantsSerialized());
-    place_.set_with_uses(last_word_.size() > 1 && last_word_ != "schema");
+    place_.set_with_uses(last_word_ == "subjects" || last_word_ == "versions" ||
+                         last_word_ == "referencedby");
     return Call<v1::GetSchemaResponse>(Method::kGetSchema, place_, [this](const auto& found) {
       if (last_word_ == "schema") return found.schema().text();
+      if (last_word_ == "ids") return Cat(R"([{"context":".","id":)", found.schema().id(), "}]");
       if (!place_.with_uses()) {
         return RegistryJsonOf(found.schema(), found.has_version() ? &found.version() : nullptr);
       }
@@ -233,6 +248,40 @@ class RegistryCall : public std::enable_shared_from_this<RegistryCall> {
       }
       return EndOrGoOn(page.next_page_token(), &RegistryCall::ListSchemas);
     });
+  }
+
+  bool HasProperties(const v1::Schema& schema) const {
+    const std::string_view all = JsonPartOf(schema.metadata_json(), "properties").value_or("");
+    return std::equal(keys_.begin(), keys_.end(), values_.begin(), values_.end(),
+                      [all](const std::string& key, const std::string& value) {
+                        return JsonStringOf(JsonPartOf(all, key).value_or("")) == value;
+                      });
+  }
+
+  // The latest version with these properties. A subject is the first of those with its prefix.
+  absl::Status FindByMetadata() {
+    v1::ListSchemasRequest request;
+    request.set_prefix(place_.subject());
+    request.set_include_deleted(WantsDeleted());
+    request.set_page_token(page_token_);
+    return Call<v1::ListSchemasResponse>(
+        Method::kListSchemas, request, [this](const auto& page) -> absl::StatusOr<std::string> {
+          page_token_ = page.next_page_token();
+          for (const v1::VersionedSchema& each : page.schemas()) {
+            if (each.version().subject() != place_.subject()) {
+              page_token_.clear();
+            } else if (HasProperties(each.schema())) {
+              place_.set_version(each.version().version());
+            }
+          }
+          if (page_token_.empty() && place_.version() == 0) {
+            return SchemaError(SchemaCode::kNoSchema,
+                               Cat("No version of ", metadata::SubjectInWords(place_.subject()),
+                                   " has these properties in its metadata."));
+          }
+          CATAMARAN_RETURN_IF_ERROR(page_token_.empty() ? GetSchema() : FindByMetadata());
+          return "";
+        });
   }
 
   absl::Status ListSubjects() {
@@ -366,6 +415,8 @@ class RegistryCall : public std::enable_shared_from_this<RegistryCall> {
   std::vector<std::string> parts_;  // of the path, decoded
   std::string_view last_word_;      // of its row
   std::map<std::string, std::string> query_;
+  std::vector<std::string> keys_;
+  std::vector<std::string> values_;
   v1::GetSchemaRequest place_;  // what the path names
   RegistryList list_;
   std::string page_token_;

@@ -1,10 +1,12 @@
 #include "broker/service/schemas/schema_rule.h"
 
 #include <algorithm>
+#include <atomic>
 #include <utility>
 
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/runtime/logging.h"
 #include "metadata/image/schema_rules.h"
 
 namespace catamaran::broker {
@@ -26,17 +28,6 @@ std::optional<schema::Framed> FramedOf(std::string_view data, std::string_view h
   return schema::Unframe(data, schema::LastHeader(headers, header_name));
 }
 
-absl::Status RefuseBySchema(int32_t index, std::string_view side, const std::string& what,
-                            ErrorMetadata metadata = {}) {
-  metadata.emplace_back("record_index", Cat(index));
-  metadata.emplace_back(kSideKey, side);
-  return MakeError(Reason::kInvalidRecord,
-                   Cat("Record ", index, " has a ", side, " ", what,
-                       " The topic checks schemas (schema.validation.", side,
-                       "), so its whole batch was rejected."),
-                   std::move(metadata));
-}
-
 }  // namespace
 
 SchemaRule::SchemaRule(const ServiceContext& context, const CatalogTopic& topic)
@@ -45,6 +36,16 @@ SchemaRule::SchemaRule(const ServiceContext& context, const CatalogTopic& topic)
       topic_(topic.topic->name),
       key_{"key", schema::kKeyHeader, topic.config.key_schema},
       value_{"value", schema::kValueHeader, topic.config.value_schema} {}
+
+absl::Status SchemaRule::Refuse(int32_t index, const Side& side, const std::string& what,
+                                ErrorMetadata metadata) const {
+  metadata.emplace_back("record_index", Cat(index));
+  metadata.emplace_back(kSideKey, side.name);
+  return MakeError(Reason::kInvalidRecord,
+                   Cat("Record ", index, " has a ", side.name, " ", what, " Topic '", topic_,
+                       "' has schema.validation.", side.name, ", so the whole batch was rejected."),
+                   std::move(metadata));
+}
 
 absl::Status SchemaRule::Check(int32_t index, const std::optional<std::string_view>& key,
                                const std::optional<std::string_view>& value,
@@ -60,10 +61,10 @@ absl::Status SchemaRule::CheckSide(Side& side, int32_t index, std::string_view d
                                    const std::vector<RecordHeader>& headers) {
   const std::optional<schema::Framed> framed = FramedOf(data, side.header, headers);
   if (!framed.has_value()) [[unlikely]] {
-    return RefuseBySchema(index, side.name,
-                          Cat("that names no schema. Write it with a serializer for the schema "
-                              "registry, or with 'catamaran produce --",
-                              side.name, "-subject'."));
+    return Refuse(index, side,
+                  Cat("that names no schema. Write it with a serializer for the schema "
+                      "registry, or with 'catamaran produce --",
+                      side.name, "-subject'."));
   }
   if (side.last == nullptr || (side.last->id != framed->id && side.last->guid != framed->guid)) {
     CATAMARAN_RETURN_IF_ERROR(Resolve(side, index, *framed));
@@ -76,9 +77,8 @@ absl::Status SchemaRule::CheckSide(Side& side, int32_t index, std::string_view d
   if (fits.ok()) return fits;
   ErrorMetadata metadata = GetErrorDetail(fits).value_or(ErrorDetail()).metadata;
   metadata.emplace_back("schema_id", Cat(side.last->id));
-  return RefuseBySchema(index, side.name,
-                        Cat("that doesn't fit schema ", side.last->id, ". ", fits.message()),
-                        std::move(metadata));
+  return Refuse(index, side, Cat("that doesn't fit schema ", side.last->id, ". ", fits.message()),
+                std::move(metadata));
 }
 
 metadata::SchemaRef SchemaRule::SchemaOf(const schema::Framed& framed) const {
@@ -92,9 +92,9 @@ absl::Status SchemaRule::Resolve(Side& side, int32_t index, const schema::Framed
   const metadata::SchemaRef stored = SchemaOf(framed);
   if (stored == nullptr) {
     const std::string name = framed.guid.empty() ? Cat(framed.id) : schema::GuidText(framed.guid);
-    return RefuseBySchema(index, side.name,
-                          Cat("with schema ", name, ", which isn't in this cluster's registry."),
-                          {{kLacksSchemaKey, name}});
+    return Refuse(index, side,
+                  Cat("with schema ", name, ", which isn't in this cluster's registry."),
+                  {{kLacksSchemaKey, name}});
   }
   Named& named = side.named[stored->id];
   named.id = stored->id;
@@ -102,8 +102,7 @@ absl::Status SchemaRule::Resolve(Side& side, int32_t index, const schema::Framed
   if (side.demand.needs_parsing() && named.parsed == nullptr) {
     absl::StatusOr<ParsedSchema> parsed = context_.schemas->Get(image_->schemas(), *stored);
     if (!parsed.ok()) {
-      return RefuseBySchema(index, side.name,
-                            Cat("whose schema can't be used. ", parsed.status().message()));
+      return Refuse(index, side, Cat("whose schema can't be used. ", parsed.status().message()));
     }
     named.parsed = *std::move(parsed);
   }
@@ -117,16 +116,16 @@ absl::Status SchemaRule::CheckSubject(Side& side, int32_t index, const schema::P
   std::string subject =
       strategy == Strategy::kTopic ? TopicSubject(side) : named.parsed->NameOf(payload);
   if (subject.empty()) {
-    return RefuseBySchema(
-        index, side.name,
+    return Refuse(
+        index, side,
         Cat("without the name of a record, which schema.strategy.", side.name, " needs."));
   }
   if (strategy == Strategy::kTopicRecord) subject = Cat(topic_, "-", subject);
   if (subject != named.subject && !SubjectHasId(image_->schemas(), subject, named.id)) {
-    return RefuseBySchema(index, side.name,
-                          Cat("with schema ", named.id, ", which is no version of ",
-                              metadata::SubjectInWords(subject), ". Register it there."),
-                          {{kLacksSchemaKey, Cat(named.id)}});
+    return Refuse(index, side,
+                  Cat("with schema ", named.id, ", which is no version of ",
+                      metadata::SubjectInWords(subject), ". Register it there."),
+                  {{kLacksSchemaKey, Cat(named.id)}});
   }
   named.subject = std::move(subject);
   return absl::OkStatus();
@@ -156,7 +155,15 @@ bool SchemaRule::Knows(const std::optional<std::string_view>& key,
   return knows(key_, key) && knows(value_, value);
 }
 
-bool IsRefusedBySchema(const absl::Status& error) { return HasErrorKey(error, kSideKey); }
+void NoteIfRefusedBySchema(const absl::Status& error, Counters& counters) {
+  if (!HasErrorKey(error, kSideKey)) return;
+  counters.Add(Counter::kSchemaRefusals);
+  static std::atomic<int64_t> logged_in{0};  // the log is the process's, too
+  const int64_t second = SystemClock().WallNow().value() / 1'000;
+  if (logged_in.exchange(second) == second) return;
+  Log(LogLevel::kWarning, "record_rejected_by_schema", FromAbsl(error.message()));
+}
+
 bool LacksSchema(const absl::Status& error) { return HasErrorKey(error, kLacksSchemaKey); }
 
 absl::Status SchemasUnconfirmed() {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/batch/batch.h"
+#include "base/error.h"
 #include "broker/service/schemas/schema_cache.h"
 #include "broker/service/service_context.h"
 #include "schema/wire.h"
@@ -49,6 +50,8 @@ class SchemaRule final : public RecordRule {
                          const std::vector<RecordHeader>& headers);
   absl::Status Resolve(Side& side, int32_t index, const schema::Framed& framed);
   absl::Status CheckSubject(Side& side, int32_t index, const schema::Payload& payload);
+  absl::Status Refuse(int32_t index, const Side& side, const std::string& what,
+                      ErrorMetadata metadata = {}) const;
   metadata::SchemaRef SchemaOf(const schema::Framed& framed) const;
   std::string TopicSubject(const Side& side) const;
   bool MightHaveSubject(const Side& side, int32_t id) const;
@@ -60,7 +63,8 @@ class SchemaRule final : public RecordRule {
   Side value_;
 };
 
-bool IsRefusedBySchema(const absl::Status& error);
+// Counts an error of SchemaRule, and logs one each second, since many clients drop its text.
+void NoteIfRefusedBySchema(const absl::Status& error, Counters& counters);
 // Whether such an error might come from metadata that is out of date.
 bool LacksSchema(const absl::Status& error);
 // Instead of that error, if no controller confirms the metadata. Clients retry after it.

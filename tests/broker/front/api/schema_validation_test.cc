@@ -16,8 +16,8 @@ namespace {
 
 class SchemaValidationTest : public testing::Test {
  protected:
-  static constexpr char kCar[] =
-      R"({"type":"record","name":"Car","namespace":"fleet","fields":[{"name":"plate","type":"string"}]})";
+  static constexpr char kCar[] = R"({"type":"record","name":"Car","namespace":"fleet",)"
+                                 R"("fields":[{"name":"plate","type":"string"}]})";
   static constexpr char kPlate[] = "\x04TX";
 
   void SetUp() override { ASSERT_TRUE(broker_.Start().ok()); }

@@ -66,6 +66,7 @@ class Routes(unittest.TestCase):
         for path, expected in {
                 f"schemas/ids/{first['id']}": schema,
                 f"schemas/guids/{first['guid']}": schema,
+                f"schemas/guids/{first['guid']}/ids": [{"context": ".", "id": first["id"]}],
                 f"schemas/ids/{first['id']}/schema": json.loads(text),
                 f"schemas/ids/{first['id']}/subjects": ["found", "found-too"],
                 f"schemas/ids/{first['id']}/versions?limit=1": [{"subject": "found", "version": 1}],
@@ -166,6 +167,8 @@ class Routes(unittest.TestCase):
         self.assertEqual(self.ask("DELETE /mode/set"), {"mode": "IMPORT"})
         self.assertEqual(self.ask("GET /subjects/set/versions/7"), {**copy, "subject": "set", "schemaType": "AVRO"})
         self.assertGreater(self.ask.register("set", '"double"'), 5000)
+        self.assertEqual(self.ask("GET /subjects/set/metadata?key=owner&value=a+b")["version"], 7)
+        self.assertEqual(self.ask("GET /subjects/set/metadata?key=owner&value=a+b&key=team&value=c"), 40403)
 
     def test_only_normalization_ignores_the_order(self):
         one, other = '{"type":"object","title":"a"}', '{"title":"a","type":"object"}'
@@ -203,6 +206,7 @@ class Routes(unittest.TestCase):
         path = "/api/topics/cars/records"
         cars = [{"value": {"plate": "TX"}}, {"value": {"plate": "NY", "color": "blue"}}, {"key": "k", "value": None}]
         self.assertEqual(self.web.ask(path, cars).refusal(), (400, "INVALID_RECORD"))
+        brokers.wait_for("the refusal in the log", lambda: "Topic 'cars' has schema.validation" in self.broker.log())
         wrong = self.web.ask(f"{path}?value_subject=cars-value", [cars[0], {"value": {"plate": 7}}])
         self.assertRegex(wrong.json()["message"], "^Record 2 .*plate")
         for query in ("key_subject=none", "value_message=M", "value_subject=cars-value&value_schema_id=1"):
