@@ -5,14 +5,6 @@
 
 namespace catamaran::cli {
 
-RecordView RecordDecoder::Decode(const client::ConsumedRecord& record) {
-  RecordView view{record.topic,     record.partition, record.offset, record.leader_epoch,
-                  record.timestamp, record.key,       record.value,  record.headers};
-  if (record.key.has_value()) view.decoded_key = DecodeSide(record, *record.key, &key_);
-  if (record.value.has_value()) view.decoded_value = DecodeSide(record, *record.value, &value_);
-  return view;
-}
-
 const DecodedData* RecordDecoder::DecodeSide(const client::ConsumedRecord& record,
                                              std::string_view data, Side* side) {
   if (fetch_ == nullptr) return nullptr;

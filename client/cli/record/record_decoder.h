@@ -38,7 +38,25 @@ class RecordDecoder {
       : fetch_(std::move(fetch)), note_(std::move(note)), clock_(clock) {}
 
   // The view is valid until the next call. What can't be decoded stays as it is.
-  RecordView Decode(const client::ConsumedRecord& record);
+  RecordView Decode(const client::ConsumedRecord& record) {
+    // Inline, so that most records without a schema cost no call.
+    const auto decode = [&](const std::optional<std::string_view>& data, Side* side) {
+      const bool might_name_one =
+          data.has_value() &&
+          (!record.headers.empty() || schema::Unframe(*data, std::nullopt).has_value());
+      return might_name_one ? DecodeSide(record, *data, side) : nullptr;
+    };
+    return {record.topic,
+            record.partition,
+            record.offset,
+            record.leader_epoch,
+            record.timestamp,
+            record.key,
+            record.value,
+            record.headers,
+            decode(record.key, &key_),
+            decode(record.value, &value_)};
+  }
 
  private:
   struct Side {
