@@ -41,8 +41,8 @@ def fill(cluster: brokers.Cluster, api: Api, topics: int, groups: int, subjects:
         list(pool.map(add_group, range(groups)))
         list(pool.map(lambda n: api.register(f"subject-{n:05}", {"type": "fixed", "name": f"F{n}", "size": 1}),
                       range(subjects)))
-    for order in (1, -1):  # texts of almost 256 KiB that have no two lines in the same order
-        api.register("large", {"type": "enum", "name": "E", "symbols": [f"A{n}" for n in range(29_000)][::order]})
+    for order in (1, -1):  # large texts that have no two symbols in the same order
+        api.register("large", {"type": "enum", "name": "E", "symbols": [f"A{n}" for n in range(26_000)][::order]})
     api.create_topic("large", configs={"max.message.bytes": str(8 * 2**20)})
     file = cluster.directory / "large.json"
     file.write_text(json.dumps([{"number": n} for n in range(500_000)])[:LARGE_RECORD_BYTES])

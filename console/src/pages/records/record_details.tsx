@@ -38,7 +38,6 @@ function Part({ title, stored, decoded, schemaId }: PartProps) {
           {size === 0 && !decoded ? <Absent data={data} /> : bytes(size)}
           {decoded?.isCut && `, as JSON ${bytes(decoded.size)}`}
           {isCut && `, of which the first ${bytes(SHOWN_BYTES)} are shown`}
-          {schemaId !== undefined && !decoded && ", not decoded"}
         </span>
         {schemaId !== undefined && <SchemaLink id={schemaId} />}
       </h3>
