@@ -50,6 +50,10 @@ inline std::optional<Framed> Unframe(std::string_view data,
   return framed;
 }
 
+inline bool HasPrefixOf(int32_t id, std::string_view data) {
+  return data.size() > sizeof(id) && data[0] == '\0' && LoadBigEndian<int32_t>(&data[1]) == id;
+}
+
 // `encoded` is from Schema::FromJson.
 inline std::string Frame(int32_t id, std::string_view encoded) {
   std::string data(1, '\0');

@@ -111,6 +111,13 @@ class RecordChecker {
         latest_(AddSaturated(options.now.value(), options.timestamp_after_max_ms)) {}
 
   absl::Status Check(std::string_view section) {
+    return options_.rule == nullptr ? CheckAll<false>(section) : CheckAll<true>(section);
+  }
+
+ private:
+  // Two loops, so that the one without a rule keeps the record in registers.
+  template <bool kHasRule>
+  absl::Status CheckAll(std::string_view section) {
     const char* at = section.data();
     const char* end = at + section.size();
     if (static_cast<size_t>(header_.record_count) > section.size() / kRecordBytesMin) {
@@ -128,7 +135,7 @@ class RecordChecker {
           return ListFrom(i, at, end, std::move(status));
         }
       }
-      if (options_.rule != nullptr) {
+      if constexpr (kHasRule) {
         if (absl::Status status = CheckRule(record, i); !status.ok()) [[unlikely]] {
           return ListFrom(i, at, end, std::move(status));
         }
@@ -143,7 +150,6 @@ class RecordChecker {
     return CheckMaxTimestamp();
   }
 
- private:
   // Adds the invalid records from the one at `at` on to `first`, its error, if that was asked for.
   absl::Status ListFrom(int32_t index, const char* at, const char* end, absl::Status first) {
     if (!options_.lists_invalid_records) return first;
@@ -200,8 +206,8 @@ class RecordChecker {
         problem);
   }
 
-  // The record is well-formed. By value, so that the caller's can stay in registers.
-  absl::Status CheckRule(ParsedRecord record, int32_t index) {
+  // The record is well-formed.
+  absl::Status CheckRule(const ParsedRecord& record, int32_t index) {
     headers_.clear();
     VisitHeaders(record, [this](std::string_view key, auto value) -> const char* {
       headers_.push_back({key, value});

@@ -50,6 +50,15 @@ absl::Status SchemaRule::Refuse(int32_t index, const Side& side, const std::stri
 absl::Status SchemaRule::Check(int32_t index, const std::optional<std::string_view>& key,
                                const std::optional<std::string_view>& value,
                                const std::vector<RecordHeader>& headers) {
+  if (key_.PassesAtOnce(key) && value_.PassesAtOnce(value) && headers.empty()) [[likely]] {
+    return absl::OkStatus();
+  }
+  return CheckBoth(index, key, value, headers);
+}
+
+absl::Status SchemaRule::CheckBoth(int32_t index, const std::optional<std::string_view>& key,
+                                   const std::optional<std::string_view>& value,
+                                   const std::vector<RecordHeader>& headers) {
   if (key_.demand.is_on() && key.has_value()) {
     CATAMARAN_RETURN_IF_ERROR(CheckSide(key_, index, *key, headers));
   }
@@ -72,6 +81,7 @@ absl::Status SchemaRule::CheckSide(Side& side, int32_t index, std::string_view d
   if (side.demand.strategy != Strategy::kTopic || side.last->subject.empty()) {
     CATAMARAN_RETURN_IF_ERROR(CheckSubject(side, index, framed->payload));
   }
+  if (!side.demand.needs_parsing()) side.passing_id = side.last->id;
   if (side.demand.validation != metadata::SchemaDemand::Validation::kFull) return absl::OkStatus();
   const absl::Status fits = side.last->parsed->Check(framed->payload);
   if (fits.ok()) return fits;

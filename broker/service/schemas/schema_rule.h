@@ -44,8 +44,19 @@ class SchemaRule final : public RecordRule {
     std::map<int32_t, Named> named;
     Named* last = nullptr;
     int32_t known_id = 0;  // of Knows
+    // Without headers, all that starts with this id is valid. 0: no such id was seen yet.
+    int32_t passing_id = 0;
+
+    bool PassesAtOnce(const std::optional<std::string_view>& data) const {
+      return !demand.is_on() || !data.has_value() ||
+             (passing_id != 0 && schema::HasPrefixOf(passing_id, *data));
+    }
   };
 
+  [[gnu::noinline]] absl::Status CheckBoth(int32_t index,
+                                           const std::optional<std::string_view>& key,
+                                           const std::optional<std::string_view>& value,
+                                           const std::vector<RecordHeader>& headers);
   absl::Status CheckSide(Side& side, int32_t index, std::string_view data,
                          const std::vector<RecordHeader>& headers);
   absl::Status Resolve(Side& side, int32_t index, const schema::Framed& framed);

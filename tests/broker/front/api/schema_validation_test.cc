@@ -40,7 +40,7 @@ class SchemaValidationTest : public testing::Test {
     return record;
   }
 
-  // Sends a record without key and value, and then `record`, in each way. Expects all to be stored,
+  // Sends `first_` and then `record`, in each way. Expects all to be stored,
   // or else all to be refused with these words.
   void Expect(const v1::Record& record, const std::string& refusal = "") {
     const int64_t before = End();
@@ -59,6 +59,7 @@ class SchemaValidationTest : public testing::Test {
   }
 
   SimBroker broker_{1};
+  v1::Record first_;
 
  private:
   int64_t End() {
@@ -69,7 +70,7 @@ class SchemaValidationTest : public testing::Test {
   absl::Status ByProduce(const v1::Record& record) {
     v1::ProduceRequest request;
     request.set_topic("cars");
-    request.add_records();
+    *request.add_records() = first_;
     *request.add_records() = record;
     const auto result = broker_.Produce(request).value().results(0);
     return result.has_error() ? FromProto(result.error()) : absl::OkStatus();
@@ -80,7 +81,7 @@ class SchemaValidationTest : public testing::Test {
     const auto session = broker_.node().produce_api().ProduceSession({}, writer);
     v1::ProduceSessionRequest open, send;
     open.mutable_open()->set_topic("cars");
-    send.mutable_send()->add_records();
+    *send.mutable_send()->add_records() = first_;
     *send.mutable_send()->add_records() = record;
     for (const v1::ProduceSessionRequest& message : {open, send}) {
       session->OnMessage(message);
@@ -95,7 +96,7 @@ class SchemaValidationTest : public testing::Test {
     v1::TransactRequest request;
     request.set_writer(Cat("writer-", ++writers_));
     request.set_sequence(1);
-    for (const v1::Record& each : {v1::Record(), record}) {
+    for (const v1::Record& each : {first_, record}) {
       request.add_records()->set_topic("cars");
       *request.mutable_records()->rbegin()->mutable_record() = each;
     }
@@ -114,7 +115,7 @@ class SchemaValidationTest : public testing::Test {
     std::vector<RecordHeader> headers;
     for (const auto& header : record.headers()) headers.push_back({header.key(), header.value()});
     BatchBuilder batch({.codec = codec});
-    batch.Add(TimestampMs(1), std::nullopt, std::nullopt);
+    batch.Add(TimestampMs(1), std::nullopt, view(first_.has_value(), first_.value()));
     batch.Add(TimestampMs(1), view(record.has_key(), record.key()),
               view(record.has_value(), record.value()), headers);
     AppendRequest request = {.dialect = Dialect::kKafka};
@@ -145,6 +146,19 @@ TEST_F(SchemaValidationTest, AnIdMustBeOfTheTopicsSubject) {
   Expect(WithValue(schema::Frame(0, kPlate)), "schema 0, which isn't");
   Expect(WithValue(schema::Frame(other, kPlate)), "no version of subject 'cars-value'");
   EXPECT_EQ(broker_.counters().Get(Counter::kSchemaRefusals), 5 * 5);
+}
+
+TEST_F(SchemaValidationTest, AValidRecordVouchesForNoOther) {
+  ASSERT_TRUE(broker_.CreateTopic("cars", 1, {{"schema.validation.value", "id"}}).ok());
+  const std::string valid = schema::Frame(Register("cars-value", kCar).id(), "");
+  v1::Record renamed = WithValue(valid);
+  renamed.add_headers()->set_key("__value_schema_id");
+  renamed.mutable_headers(0)->set_value(schema::Frame(77, ""));
+  first_ = WithValue(valid);
+  Expect(first_);
+  Expect(renamed, "schema 77");
+  Expect(WithValue(schema::Frame(77, "")), "schema 77");
+  Expect(WithValue(valid.substr(0, 4)), "names no schema");
 }
 
 TEST_F(SchemaValidationTest, FullLooksAtTheContentAndNamesTheField) {
