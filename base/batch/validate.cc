@@ -17,6 +17,9 @@ using namespace batch_internal;  // NOLINT: ParseRecord and similar functions
 // Memory that a thread keeps for the next compressed batch.
 constexpr size_t kRetainedScratchBytes = 4u << 20;
 
+// An error's text takes long to make, and a batch can have millions of records.
+constexpr size_t kListedByRuleMax = 100;
+
 constexpr char kInvalidRecordsPayload[] = "catamaran/invalid_records";
 
 absl::Status Refuse(Reason reason, std::string_view sentence, ErrorMetadata metadata = {}) {
@@ -159,7 +162,8 @@ class RecordChecker {
       // Many records lack a key together, and an error's text takes long to make.
       const bool lacks_key = options_.key_required && !record.key.has_value();
       if (lacks_key || (!IsPlain(record, index) && !CheckClosely(record, index).ok()) ||
-          (options_.rule != nullptr && !CheckRule(record, index).ok())) {
+          (options_.rule != nullptr && indexes.size() < kListedByRuleMax * sizeof(index) &&
+           !CheckRule(record, index).ok())) {
         AppendBigEndian<int32_t>(&indexes, index);
       }
       at = record.end;

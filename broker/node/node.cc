@@ -68,6 +68,7 @@ BrokerNode::BrokerNode(NodeSeams seams, std::vector<Executor*> shards, NodeOptio
                 .producer_ids = &producer_ids_,
                 .transactions = &transactions_,
                 .schemas = &schemas_,
+                .schema_work = &schema_work_,
                 .counters = seams.counters,
                 .limits = options.limits,
                 .topic_defaults = options.topic_defaults,
@@ -109,6 +110,7 @@ BrokerNode::BrokerNode(NodeSeams seams, std::vector<Executor*> shards, NodeOptio
       group_metrics_(std::make_shared<GroupMetrics>(
           &context_, &fetch_api_, groups_,
           options.group_executor != nullptr ? options.group_executor : shards.front())) {
+  context_.stopping = &context_.activity->stopping;
   context_.random = &random_;
   context_.shards = std::move(shards);
   context_.remote_calls = options.remote_calls;

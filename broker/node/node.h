@@ -26,6 +26,7 @@
 #include "broker/service/groups.h"
 #include "broker/service/producer_ids.h"
 #include "broker/service/schemas/schema_cache.h"
+#include "broker/service/schemas/schema_work.h"
 #include "broker/service/transactions/transactions.h"
 
 namespace catamaran::broker {
@@ -100,6 +101,7 @@ class BrokerNode {
   SharedRandom random_;
   TallyCache tallies_;
   SchemaCache schemas_;
+  SchemaWork schema_work_;
   RemoteBrokers others_;
   ApiContext context_;
   const std::shared_ptr<GroupCoordinators> groups_;

@@ -211,7 +211,9 @@ void BrokerProcessImpl::MakeDisk() {
   }
   ++pool.threads[static_cast<size_t>(
       IoLane::kSync)];  // no sync waits while the journal retires a file
-  pool.threads[static_cast<size_t>(IoLane::kCompute)] = static_cast<int>(ShardCount(config_));
+  // The schema registry can hold one for seconds.
+  pool.threads[static_cast<size_t>(IoLane::kCompute)] =
+      std::max(static_cast<int>(ShardCount(config_)), 2);
   pool_ = MakeIoThreadPool(pool);
   disk_watch_ = MakeDiskWatch(pool_.get(), disk_.get());
   round_meter_ = std::make_unique<RoundMeter>(disk_watch_->pool(), &SystemClock(), &counters_);

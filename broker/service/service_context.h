@@ -2,6 +2,7 @@
 // front (broker/front) nor a connection gets this far.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <vector>
 
@@ -22,6 +23,7 @@ namespace catamaran::broker {
 class OtherBrokers;
 class Quorum;
 class SchemaCache;
+class SchemaWork;
 class TallyCache;
 class Transactions;
 
@@ -39,8 +41,10 @@ struct ServiceContext {
   ProducerIds* producer_ids = nullptr;
   Transactions* transactions = nullptr;
   SchemaCache* schemas = nullptr;
+  SchemaWork* schema_work = nullptr;
   Counters* counters = nullptr;
   ApiLimits limits;
+  const std::atomic<bool>* stopping = nullptr;  // once it's true, the pool can go
 
   // For administration.
   metadata::TopicDefaults topic_defaults;
@@ -61,6 +65,7 @@ struct ServiceContext {
   // The same, after MetadataService::Refresh.
   void RunOnPoolWhenCurrent(absl::AnyInvocable<void(bool current)> work) const {
     metadata->Refresh([this, work = std::move(work)](bool current) mutable {
+      if (stopping != nullptr && *stopping) return work(false);
       RunOnPool([current, then = std::move(work)]() mutable { then(current); });
     });
   }

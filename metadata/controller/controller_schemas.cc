@@ -1,6 +1,7 @@
 // The commands of the schema registry. They look only at one subject and at what refers to it.
 #include <algorithm>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -97,18 +98,21 @@ absl::StatusOr<StoredSchema> Identified(const SchemaState& state, StoredSchema w
 
 // V4. A deleted version needs what it refers to until it's removed, but only by id.
 absl::Status CheckNotReferenced(const SchemaState& state, const DeleteSchemasCommand& command,
-                                const SubjectVersion& version) {
+                                const SubjectVersion& version, std::set<int32_t>* cleared) {
   for (const int32_t referrer : ReferrersOf(state, version)) {
+    if (!cleared->insert(referrer).second) continue;
     for (const SubjectVersion* use : UsesOf(state, referrer)) {
       const bool goes_too =
           use->subject == command.subject &&
           std::binary_search(command.versions.begin(), command.versions.end(), use->version);
       if (goes_too || (use->deleted && !command.permanent)) continue;
+      // Not by its subject, which the caller might not be allowed to see.
       return SchemaError(
           SchemaCode::kReferenced,
-          Cat("Version ", use->version, " of ", SubjectInWords(use->subject), " refers to version ",
-              version.version, " of ", SubjectInWords(version.subject), ". Delete that one",
-              command.permanent ? " permanently" : "", " first."));
+          Cat("The schema with the id ", referrer, " refers to version ", version.version, " of ",
+              SubjectInWords(version.subject), ". Delete its versions",
+              command.permanent ? " permanently" : "", " first. The console and GET /schemas/ids/",
+              referrer, "/versions list them."));
     }
   }
   return absl::OkStatus();
@@ -159,8 +163,6 @@ absl::StatusOr<Decision> Decide(const RegisterSchemaCommand& command, const Meta
   if (SchemaWithId(state, stored.id) == nullptr) {
     CATAMARAN_RETURN_IF_ERROR(
         CheckRegistryRoom(state.bytes + stored.bytes(), kSchemaBytesMax, "bytes"));
-    CATAMARAN_RETURN_IF_ERROR(CheckRegistryRoom(state.referrers.size() + stored.references.size(),
-                                                kSchemaEntriesMax, "references"));
     WriteSchema(stored, decision.records.emplace_back().mutable_schema());
   }
   WriteSchemaVersion({command.subject, version, stored.id},
@@ -178,6 +180,7 @@ absl::StatusOr<Decision> Decide(const DeleteSchemasCommand& command, const Metad
   Decision decision;
   decision.answer = SchemaAnswer{};
   std::map<int32_t, size_t> removed;
+  std::set<int32_t> cleared;
   int32_t previous = 0;
   for (const int32_t number : command.versions) {
     if (number <= std::exchange(previous, number)) {
@@ -190,7 +193,7 @@ absl::StatusOr<Decision> Decide(const DeleteSchemasCommand& command, const Metad
                          Cat("Version ", number, " of ", SubjectInWords(command.subject),
                              " must be deleted before it can be deleted permanently."));
     }
-    CATAMARAN_RETURN_IF_ERROR(CheckNotReferenced(state, command, *version));
+    CATAMARAN_RETURN_IF_ERROR(CheckNotReferenced(state, command, *version, &cleared));
     auto* const record = decision.records.emplace_back().mutable_schema_version();
     WriteSchemaVersion({command.subject, number, version->id, /*deleted=*/true}, record);
     record->set_removed(command.permanent);

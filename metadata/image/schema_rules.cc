@@ -126,6 +126,11 @@ absl::StatusOr<VersionList> FindVersions(const SchemaState& state, std::string_v
                                          bool with_deleted) {
   VersionList versions = VersionsOf(state, subject, with_deleted);
   if (!versions.empty()) return versions;
+  if (!with_deleted && !VersionsOf(state, subject, /*with_deleted=*/true).empty()) {
+    return SchemaError(SchemaCode::kNoSubject,
+                       Cat("All versions of ", SubjectInWords(subject),
+                           " are deleted. To bring one back, register its schema again."));
+  }
   return SchemaError(SchemaCode::kNoSubject,
                      Cat("There is no ", SubjectInWords(subject),
                          ". List the subjects with 'catamaran schema list'."));

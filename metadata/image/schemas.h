@@ -23,9 +23,10 @@ namespace catamaran::metadata {
 inline constexpr size_t kSubjectBytesMax = 255;
 inline constexpr size_t kReferenceNameBytesMax = 512;
 inline constexpr size_t kSchemaExtrasBytesMax = 64 << 10;  // metadata and rules together
+inline constexpr size_t kReferenceOverheadBytes = 128;     // what each counts besides its names
 inline constexpr size_t kSchemaFingerprintBytes = 32;
 inline constexpr size_t kVersionsPerSubjectMax = 10'000;
-inline constexpr size_t kSchemaEntriesMax = 500'000;  // each: ids, versions, references, settings
+inline constexpr size_t kSchemaEntriesMax = 500'000;  // each: ids, versions, settings
 inline constexpr size_t kSchemaBytesMax = 64 << 20;   // of all schemas
 inline constexpr int32_t kLatestVersion = -1;
 
@@ -49,7 +50,13 @@ struct StoredSchema {
   std::string metadata;
   std::string rule_set;
 
-  size_t bytes() const { return text.size() + metadata.size() + rule_set.size(); }
+  size_t bytes() const {
+    size_t sum = text.size() + metadata.size() + rule_set.size();
+    for (const SchemaReference& each : references) {
+      sum += kReferenceOverheadBytes + each.name.size() + each.subject.size();
+    }
+    return sum;
+  }
   bool operator==(const StoredSchema&) const = default;
 };
 using SchemaRef = std::shared_ptr<const StoredSchema>;

@@ -108,9 +108,8 @@ class Transacting : public std::enable_shared_from_this<Transacting> {
     if (refusal_.ok() && is_current != true && !KnowsAllSchemas()) refusal_ = SchemasUnconfirmed();
     // It might have been created a moment ago.
     if ((absl::IsNotFound(refusal_) || absl::IsUnavailable(refusal_)) && !is_current.has_value()) {
-      return context_->metadata->Refresh([self = shared_from_this()](bool current) {
-        self->Run([self, current] { self->Begin(current); });
-      });
+      return context_->RunOnPoolWhenCurrent(
+          [self = shared_from_this()](bool current) { self->Begin(current); });
     }
     if (absl::IsPermissionDenied(refusal_)) return reply_(refusal_);
     BeginWriteCommand command = {

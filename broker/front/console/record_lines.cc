@@ -72,7 +72,7 @@ absl::Status ReadPostedPart(const JsonParts& part, PostedRecord* posted, int64_t
   // So that what was read can be stored again.
   if (name == "topic" || name == "offset" || name == "leader_epoch") return absl::OkStatus();
   for (const char* side : {"key", "value"}) {
-    if (name == Cat(side, "_schema_id") || name.starts_with(Cat(side, "_decoded"))) {
+    if (name == Cat(side, "_schema_id") || name.starts_with(Cat(side, "_decode"))) {
       return absl::OkStatus();
     }
   }
@@ -160,7 +160,9 @@ void AppendDecoded(std::string* out, const char* side, const std::optional<Decod
                    size_t cut) {
   if (!part.has_value()) return;
   absl::StrAppend(out, ",\"", side, "_schema_id\":", part->schema_id, ",");
-  AppendBytesField(out, Cat(side, "_decoded"), part->json, cut);
+  if (part->json.ok()) return AppendBytesField(out, Cat(side, "_decoded"), *part->json, cut);
+  AppendBytesField(out, Cat(side, "_decode_error"), FromAbsl(part->json.status().message()),
+                   SIZE_MAX);
 }
 
 }  // namespace

@@ -29,12 +29,16 @@ absl::StatusOr<std::vector<PostedRecord>> ParseRecordLines(std::string_view text
 // A key or a value that names a schema, as JSON.
 struct DecodedPart {
   int32_t schema_id = 0;
-  std::string json;
+  absl::StatusOr<std::string> json;  // or why it doesn't fit its schema
 };
 struct DecodedRecord {
   std::optional<DecodedPart> key;
   std::optional<DecodedPart> value;
 };
+// Null: it wasn't decoded.
+inline const std::string* JsonIn(const std::optional<DecodedPart>& part) {
+  return part.has_value() && part->json.ok() ? &*part->json : nullptr;
+}
 
 struct RecordSource {
   std::string_view topic;

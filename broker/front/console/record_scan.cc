@@ -10,6 +10,7 @@
 #include "broker/front/console/answers.h"
 #include "broker/front/console/exchange.h"
 #include "broker/front/console/record_lines.h"
+#include "schema/json_text.h"
 
 namespace catamaran::broker {
 namespace {
@@ -191,8 +192,14 @@ std::string_view RecordScan::end_reason() const {
 bool RecordScan::Accepts(const Record& record, const DecodedRecord& decoded) const {
   if (!decoded.key && !decoded.value) return query_.filter.Accepts(record);
   Record shown = record;
-  if (decoded.key) shown.key = decoded.key->json;
-  if (decoded.value) shown.value = decoded.value->json;
+  if (const std::string* json = JsonIn(decoded.key)) {
+    // People write a string without its quotes, and an object with spaces.
+    const std::optional<std::string>& wanted = query_.filter.key;
+    const bool is_wanted =
+        wanted && (JsonStringOf(*json) == *wanted || CompactJson(*wanted) == *json);
+    shown.key = is_wanted ? *wanted : *json;
+  }
+  if (const std::string* json = JsonIn(decoded.value)) shown.value = *json;
   return query_.filter.Accepts(shown);
 }
 
@@ -201,8 +208,8 @@ void RecordScan::Write(const Record& record, const DecodedRecord& decoded, Parti
   using enum RecordQuery::Format;
   ++matched_;
   if (query_.format == kValue || query_.format == kRaw) {
-    const bool is_decoded = query_.format == kValue && decoded.value.has_value();
-    output_.append(is_decoded ? std::string_view(decoded.value->json) : record.value.value_or(""));
+    const std::string* const json = query_.format == kValue ? JsonIn(decoded.value) : nullptr;
+    output_.append(json != nullptr ? std::string_view(*json) : record.value.value_or(""));
     output_.append(query_.format == kValue ? "\n" : "");
     return;
   }

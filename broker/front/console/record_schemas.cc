@@ -9,6 +9,7 @@
 namespace catamaran::broker {
 namespace {
 
+constexpr size_t kDecodersKeptMax = 16;
 // An encoder takes about ten times as much memory.
 constexpr size_t kPostedJsonBytesMax = 8 << 20;
 // Defaults can make a record much longer than its JSON.
@@ -76,12 +77,11 @@ std::optional<DecodedPart> RecordDecoder::Decode(std::optional<std::string_view>
   const std::optional<schema::Framed> framed = data ? schema::Unframe(*data, header) : std::nullopt;
   const int32_t id = framed.has_value() ? reader_.IdOf(*framed) : 0;
   if (id == 0) return std::nullopt;
+  if (parsed_.size() == kDecodersKeptMax) parsed_.clear();
   const auto [entry, is_new] = parsed_.try_emplace(id);
   if (is_new) entry->second = reader_.ParsedIfReadable(id);
   if (entry->second == nullptr) return std::nullopt;
-  absl::StatusOr<std::string> json = entry->second->ToJson(framed->payload);
-  if (!json.ok()) return std::nullopt;
-  return DecodedPart{id, *std::move(json)};
+  return DecodedPart{id, entry->second->ToJson(framed->payload)};
 }
 
 absl::Status EncodePostedRecords(const SchemaReader& reader,

@@ -200,6 +200,10 @@ class RegistryCall : public std::enable_shared_from_this<RegistryCall> {
       return SchemaError(SchemaCode::kTooLarge,
                          "The list is too long. Ask for parts of it, with `offset` and `limit`.");
     }
+    held_ = nullptr;
+    CATAMARAN_ASSIGN_OR_RETURN(held_, exchange_.console->admission->AdmitAnswer(
+                                          exchange_.caller.address,
+                                          static_cast<int64_t>(list_.bytes()), Work::kReading, {}));
     page_token_ = token;
     CATAMARAN_RETURN_IF_ERROR((this->*list)());
     return "";
@@ -419,6 +423,7 @@ class RegistryCall : public std::enable_shared_from_this<RegistryCall> {
   std::vector<std::string> values_;
   v1::GetSchemaRequest place_;  // what the path names
   RegistryList list_;
+  StreamCredit held_;  // for the list so far
   std::string page_token_;
 };
 

@@ -82,6 +82,21 @@ std::string GuidOfSchema(const StoredSchema& stored) {
   return guid;
 }
 
+// Without a format, a schema is read as Avro.
+std::string HintAtOtherFormat(const StoredSchema& stored) {
+  using enum schema::Format;
+  for (const auto& [format, name] :
+       {std::pair(kAvro, "AVRO"), std::pair(kProtobuf, "PROTOBUF"), std::pair(kJson, "JSON")}) {
+    // Almost any object is a JSON Schema, and an empty text is a Protobuf file.
+    const bool can_be = format == kJson ? JsonPartOf(stored.text, "properties").has_value()
+                                        : stored.text.find('{') != std::string::npos;
+    if (format == stored.format || !can_be || !schema::Parse({format, stored.text}).ok()) continue;
+    return Cat("The schema seems to have the format ", name,
+               ". Say so with --format or \"schemaType\". ");
+  }
+  return "";
+}
+
 void CompareSchemas(const schema::Schema& fresh, const schema::Schema& old, bool is_lenient,
                     SchemaVerdict* verdict) {
   const bool is_full = verdict->rule >= Compatibility::kFull;
@@ -106,7 +121,10 @@ absl::StatusOr<ParsedSchema> CompleteDraft(const metadata::SchemaState& state, b
   CATAMARAN_RETURN_IF_ERROR(CompactExtras(&stored));
   CATAMARAN_RETURN_IF_ERROR(ResolveReferences(state, with_deleted || is_imported, &stored));
   const absl::StatusOr<ParsedSchema> parsed = schema::Parse(SourceOf(state, stored));
-  if (!parsed.ok()) return SchemaError(SchemaCode::kBadSchema, FromAbsl(parsed.status().message()));
+  if (!parsed.ok()) {
+    return SchemaError(SchemaCode::kBadSchema,
+                       Cat(HintAtOtherFormat(stored), parsed.status().message()));
+  }
 
   StoredSchema printed = stored;
   printed.text = (*parsed)->Text();

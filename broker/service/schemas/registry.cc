@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/service/admin/audited.h"
+#include "broker/service/schemas/schema_work.h"
 #include "broker/service/schemas/subject_rights.h"
 
 namespace catamaran::broker {
@@ -23,6 +24,14 @@ absl::Status RegistryUnconfirmed() {
   return MakeError(Reason::kLeaderUnknown,
                    "This broker can't reach a controller, so its schemas might be out of date. "
                    "Retry after a pause, or on another broker.");
+}
+
+void WorkWhenCurrent(const ServiceContext& context, absl::AnyInvocable<void(bool current)> work) {
+  context.RunOnPoolWhenCurrent([&context, work = std::move(work)](bool current) mutable {
+    if (*context.stopping) return work(current);  // the pool might be gone
+    context.schema_work->Run(context,
+                             [current, then = std::move(work)]() mutable { then(current); });
+  });
 }
 
 absl::Status AuthorizeChange(const ServiceContext& context, const Caller& caller,
@@ -43,7 +52,7 @@ class Registering : public std::enable_shared_from_this<Registering> {
         reply_(std::move(reply)) {}
 
   void Start() {
-    context_.RunOnPoolWhenCurrent([self = shared_from_this()](bool current) {
+    WorkWhenCurrent(context_, [self = shared_from_this()](bool current) {
       if (absl::Status status = self->Attempt(current); !status.ok()) self->Finish(status);
     });
   }
@@ -154,16 +163,16 @@ void ReadSchemas(const ServiceContext& context, const Caller& caller, bool is_im
   if (is_immutable) {
     return context.RunOnPool(
         [&context, caller, read = std::move(read), done = std::move(done)]() mutable {
-          const absl::Status status = read(SchemaReader(context, caller));
+          const absl::Status status = read(SchemaReader(context, caller, /*is_trial=*/true));
           if (!absl::IsNotFound(status)) return done(status);
           ReadSchemas(context, caller, false, std::move(read), std::move(done));
         });
   }
-  context.RunOnPoolWhenCurrent(
-      [&context, caller, read = std::move(read), done = std::move(done)](bool current) mutable {
-        const absl::Status status = read(SchemaReader(context, caller));
-        done(absl::IsNotFound(status) && !current ? RegistryUnconfirmed() : status);
-      });
+  WorkWhenCurrent(context, [&context, caller, read = std::move(read),
+                            done = std::move(done)](bool current) mutable {
+    const absl::Status status = read(SchemaReader(context, caller));
+    done(absl::IsNotFound(status) && !current ? RegistryUnconfirmed() : status);
+  });
 }
 
 void RegisterSchema(const ServiceContext& context, const CallContext& call, SchemaDraft draft,
@@ -185,9 +194,8 @@ void DeleteSchemas(const ServiceContext& context, const CallContext& call, std::
                                  permanent ? ", permanently" : "");
   reply = Audited(context.guards.audit, call.caller,
                   {{"delete_schemas", "subject", subject, detail}}, std::move(reply));
-  context.RunOnPoolWhenCurrent([&context, deadline = call.deadline, subject = std::move(subject),
-                                version, permanent,
-                                reply = std::move(reply)](bool current) mutable {
+  WorkWhenCurrent(context, [&context, deadline = call.deadline, subject = std::move(subject),
+                            version, permanent, reply = std::move(reply)](bool current) mutable {
     if (!current) return reply(RegistryUnconfirmed());
     const absl::StatusOr<std::vector<int32_t>> versions =
         VersionsToDelete(context.metadata->image()->schemas(), subject, version, permanent);

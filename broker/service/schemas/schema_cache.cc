@@ -1,7 +1,6 @@
 #include "broker/service/schemas/schema_cache.h"
 
 #include <algorithm>
-#include <set>
 #include <string_view>
 #include <utility>
 
@@ -14,30 +13,58 @@ namespace {
 constexpr size_t kCachedSchemasWeightMax = 4 << 20;
 constexpr size_t kCachedSchemaWeightMin = 2 << 10;
 
-struct DependencyWalk {
-  void Add(const metadata::StoredSchema& referrer) {
-    for (const metadata::SchemaReference& reference : referrer.references) {
-      if (bytes > schema::kDependencyBytesMax || names.size() > schema::kDependenciesMax) return;
-      const metadata::SchemaRef target = metadata::SchemaWithId(state, reference.id);
-      if (target == nullptr || !names.insert(reference.name).second) continue;
+// By name, so that the order in which a client lists them changes nothing.
+std::map<std::string_view, int32_t> ReferencesByName(const metadata::StoredSchema& stored) {
+  std::map<std::string_view, int32_t> ids;
+  for (const metadata::SchemaReference& each : stored.references) ids.emplace(each.name, each.id);
+  return ids;
+}
+
+using SchemasByName = std::map<std::string_view, metadata::SchemaRef>;
+
+SchemasByName NearestDependencies(const metadata::SchemaState& state,
+                                  const metadata::StoredSchema& stored) {
+  SchemasByName nearest;
+  std::vector<const metadata::StoredSchema*> queue = {&stored};
+  size_t bytes = 0;
+  for (size_t next = 0; next < queue.size(); ++next) {
+    for (const auto& [name, id] : ReferencesByName(*queue[next])) {
+      const metadata::SchemaRef target = metadata::SchemaWithId(state, id);
+      if (target == nullptr || !nearest.emplace(name, target).second) continue;
+      queue.push_back(target.get());
       bytes += target->text.size();
-      Add(*target);
-      found.push_back({reference.name, target->text});
+      if (bytes > schema::kDependencyBytesMax || nearest.size() > schema::kDependenciesMax) {
+        return nearest;
+      }
     }
   }
+  return nearest;
+}
 
-  const metadata::SchemaState& state;
-  std::set<std::string_view> names;
-  size_t bytes = 0;
-  std::vector<schema::Dependency> found;
-};
+// Moves what `referrer` needs from `left` to `ordered`, each after its own needs.
+void AddDependencies(const metadata::StoredSchema& referrer, SchemasByName* left,
+                     std::vector<schema::Dependency>* ordered) {
+  for (const auto& [name, id] : ReferencesByName(referrer)) {
+    const auto node = left->extract(name);
+    if (node.empty()) continue;
+    AddDependencies(*node.mapped(), left, ordered);
+    ordered->push_back({std::string(name), node.mapped()->text});
+  }
+}
 
 }  // namespace
 
 schema::Source SourceOf(const metadata::SchemaState& state, const metadata::StoredSchema& stored) {
-  DependencyWalk walk = {state};
-  walk.Add(stored);
-  return {stored.format, stored.text, std::move(walk.found)};
+  schema::Source source = {stored.format, stored.text};
+  SchemasByName left = NearestDependencies(state, stored);
+  AddDependencies(stored, &left, &source.dependencies);
+  return source;
+}
+
+ParsedSchema SchemaCache::Peek(int32_t id) {
+  MutexLock lock(&mu_);
+  const auto it = recent_.find(id);
+  return it == recent_.end() ? nullptr : it->second.parsed.value_or(nullptr);
 }
 
 absl::StatusOr<ParsedSchema> SchemaCache::Get(const metadata::SchemaState& state,

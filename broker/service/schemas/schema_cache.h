@@ -12,7 +12,8 @@ namespace catamaran::broker {
 
 using ParsedSchema = std::shared_ptr<const schema::Schema>;
 
-// With the texts of all that it refers to. Past the limits of schema::Parse, it stops collecting.
+// With the texts of all that it refers to. Where one name stands for several, the nearest wins.
+// Past the limits of schema::Parse, it stops collecting.
 schema::Source SourceOf(const metadata::SchemaState& state, const metadata::StoredSchema& stored);
 
 // Thread-safe.
@@ -21,6 +22,7 @@ class SchemaCache {
   // Parsing can take tens of milliseconds, so no shard calls this.
   absl::StatusOr<ParsedSchema> Get(const metadata::SchemaState& state,
                                    const metadata::StoredSchema& stored);
+  ParsedSchema Peek(int32_t id);  // null unless it was used lately
 
  private:
   struct Entry {

@@ -29,11 +29,11 @@ absl::StatusOr<metadata::SchemaRef> SchemaReader::Readable(metadata::SchemaRef s
                                                            const std::string& name) const {
   const Authorizer& authorizer = *context_.authorizer;
   CATAMARAN_RETURN_IF_ERROR(CheckAdmitted(authorizer, caller_));
-  if (stored == nullptr) {
+  if (stored != nullptr && MayReadSchema(authorizer, caller_, state(), stored->id)) return stored;
+  if (stored == nullptr || is_trial_) {
     return SchemaError(metadata::SchemaCode::kNoSchema,
                        Cat("There is no schema with the ", name, " in this registry."));
   }
-  if (MayReadSchema(authorizer, caller_, state(), stored->id)) return stored;
   // The denial is counted and audited, but mustn't tell the subject.
   if (AuthorizeRead(metadata::UsesOf(state(), stored->id).front()->subject).ok()) return stored;
   return MakeError(Reason::kPermissionDenied,

@@ -18,8 +18,12 @@ class SchemaReader {
  public:
   using Version = metadata::SubjectVersion;
 
-  SchemaReader(const ServiceContext& context, Caller caller)
-      : context_(context), caller_(std::move(caller)), image_(context.metadata->image()) {}
+  // In a trial, a schema that the caller can't read isn't found: its subject might be on the way.
+  SchemaReader(const ServiceContext& context, Caller caller, bool is_trial = false)
+      : context_(context),
+        caller_(std::move(caller)),
+        is_trial_(is_trial),
+        image_(context.metadata->image()) {}
 
   absl::StatusOr<metadata::SchemaRef> ById(int32_t id) const;
   absl::StatusOr<metadata::SchemaRef> ByGuid(std::string_view guid) const;
@@ -61,6 +65,7 @@ class SchemaReader {
 
   const ServiceContext& context_;
   const Caller caller_;
+  const bool is_trial_;
   const metadata::ImageRef image_;
 };
 

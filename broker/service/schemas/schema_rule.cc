@@ -14,6 +14,8 @@ namespace {
 
 using Strategy = metadata::SchemaDemand::Strategy;
 
+// Of one batch. It can name any number, and each can be large.
+constexpr size_t kNamedSchemasMax = 16;
 constexpr char kLacksSchemaKey[] = "unregistered";
 constexpr char kSideKey[] = "schema_of";
 
@@ -45,6 +47,14 @@ absl::Status SchemaRule::Refuse(int32_t index, const Side& side, const std::stri
                    Cat("Record ", index, " has a ", side.name, " ", what, " Topic '", topic_,
                        "' has schema.validation.", side.name, ", so the whole batch was rejected."),
                    std::move(metadata));
+}
+
+absl::Status SchemaRule::RefuseSubject(int32_t index, const Side& side, int32_t id,
+                                       const std::string& subject) const {
+  return Refuse(index, side,
+                Cat("with schema ", id, ", which is no version of ",
+                    metadata::SubjectInWords(subject), ". Register it there."),
+                {{kLacksSchemaKey, Cat(id)}});
 }
 
 absl::Status SchemaRule::Check(int32_t index, const std::optional<std::string_view>& key,
@@ -98,6 +108,14 @@ metadata::SchemaRef SchemaRule::SchemaOf(const schema::Framed& framed) const {
 
 std::string SchemaRule::TopicSubject(const Side& side) const { return Cat(topic_, "-", side.name); }
 
+// Empty: the record has no name.
+std::string SchemaRule::SubjectOf(const Side& side, const schema::Schema* parsed,
+                                  const schema::Payload& payload) const {
+  if (side.demand.strategy == Strategy::kTopic) return TopicSubject(side);
+  const std::string name = parsed->NameOf(payload);
+  return side.demand.strategy == Strategy::kRecord || name.empty() ? name : Cat(topic_, "-", name);
+}
+
 absl::Status SchemaRule::Resolve(Side& side, int32_t index, const schema::Framed& framed) {
   const metadata::SchemaRef stored = SchemaOf(framed);
   if (stored == nullptr) {
@@ -106,6 +124,13 @@ absl::Status SchemaRule::Resolve(Side& side, int32_t index, const schema::Framed
                   Cat("with schema ", name, ", which isn't in this cluster's registry."),
                   {{kLacksSchemaKey, name}});
   }
+  side.last = nullptr;
+  if (!MightHaveSubject(side, stored->id)) {  // so no foreign schema is parsed
+    const bool is_known = side.demand.strategy == Strategy::kTopic;
+    return RefuseSubject(index, side, stored->id,
+                         is_known ? TopicSubject(side) : Cat(topic_, "-NAME"));
+  }
+  if (side.named.size() == kNamedSchemasMax) side.named.clear();
   Named& named = side.named[stored->id];
   named.id = stored->id;
   named.guid = stored->guid;
@@ -122,20 +147,14 @@ absl::Status SchemaRule::Resolve(Side& side, int32_t index, const schema::Framed
 
 absl::Status SchemaRule::CheckSubject(Side& side, int32_t index, const schema::Payload& payload) {
   Named& named = *side.last;
-  const Strategy strategy = side.demand.strategy;
-  std::string subject =
-      strategy == Strategy::kTopic ? TopicSubject(side) : named.parsed->NameOf(payload);
+  std::string subject = SubjectOf(side, named.parsed.get(), payload);
   if (subject.empty()) {
     return Refuse(
         index, side,
         Cat("without the name of a record, which schema.strategy.", side.name, " needs."));
   }
-  if (strategy == Strategy::kTopicRecord) subject = Cat(topic_, "-", subject);
   if (subject != named.subject && !SubjectHasId(image_->schemas(), subject, named.id)) {
-    return Refuse(index, side,
-                  Cat("with schema ", named.id, ", which is no version of ",
-                      metadata::SubjectInWords(subject), ". Register it there."),
-                  {{kLacksSchemaKey, Cat(named.id)}});
+    return RefuseSubject(index, side, named.id, subject);
   }
   named.subject = std::move(subject);
   return absl::OkStatus();
@@ -150,6 +169,18 @@ bool SchemaRule::MightHaveSubject(const Side& side, int32_t id) const {
   return use != state.uses.end() && use->first.id == id && use->first.subject.starts_with(prefix);
 }
 
+// If the schema isn't parsed yet, it guesses: a subject that isn't a topic's is the record's.
+bool SchemaRule::HasSubject(const Side& side, int32_t id, const schema::Payload& payload) const {
+  const metadata::SchemaState& state = image_->schemas();
+  if (!MightHaveSubject(side, id)) return false;
+  if (side.demand.strategy == Strategy::kTopic) return true;
+  if (const ParsedSchema parsed = context_.schemas->Peek(id)) {
+    return SubjectHasId(state, SubjectOf(side, parsed.get(), payload), id);
+  }
+  const std::string& first = state.uses.lower_bound({id, "", 0})->first.subject;
+  return !first.ends_with("-key") && !first.ends_with("-value");
+}
+
 bool SchemaRule::Knows(const std::optional<std::string_view>& key,
                        const std::optional<std::string_view>& value,
                        const std::vector<RecordHeader>& headers) {
@@ -158,8 +189,9 @@ bool SchemaRule::Knows(const std::optional<std::string_view>& key,
     const std::optional<schema::Framed> framed = FramedOf(*data, side.header, headers);
     if (!framed.has_value() || (side.known_id != 0 && framed->id == side.known_id)) return true;
     const metadata::SchemaRef stored = SchemaOf(*framed);
-    if (stored == nullptr || !MightHaveSubject(side, stored->id)) return false;
-    side.known_id = stored->id;
+    if (stored == nullptr || !HasSubject(side, stored->id, framed->payload)) return false;
+    // The messages of one Protobuf file can have different subjects.
+    if (side.demand.strategy == Strategy::kTopic) side.known_id = stored->id;
     return true;
   };
   return knows(key_, key) && knows(value_, value);

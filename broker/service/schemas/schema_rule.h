@@ -63,9 +63,14 @@ class SchemaRule final : public RecordRule {
   absl::Status CheckSubject(Side& side, int32_t index, const schema::Payload& payload);
   absl::Status Refuse(int32_t index, const Side& side, const std::string& what,
                       ErrorMetadata metadata = {}) const;
+  absl::Status RefuseSubject(int32_t index, const Side& side, int32_t id,
+                             const std::string& subject) const;
   metadata::SchemaRef SchemaOf(const schema::Framed& framed) const;
   std::string TopicSubject(const Side& side) const;
+  std::string SubjectOf(const Side& side, const schema::Schema* parsed,
+                        const schema::Payload& payload) const;
   bool MightHaveSubject(const Side& side, int32_t id) const;
+  bool HasSubject(const Side& side, int32_t id, const schema::Payload& payload) const;
 
   const ServiceContext& context_;
   const metadata::ImageRef image_;

@@ -114,6 +114,7 @@ TEST_F(ControllerSchemasTest, WhatIsReferredToStays) {
   EXPECT_EQ(Ask(order), "VERSION_MISMATCH");
   order.schema.references[0].id = 1;
   ASSERT_EQ(Ask(order), "1:2");
+  EXPECT_EQ(state().bytes, 2 + kReferenceOverheadBytes + 10);
   EXPECT_EQ(Delete("money", {1}, false), "42206");
   ASSERT_EQ(Delete("order", {1}, false), "OK");
   EXPECT_EQ(Delete("money", {1}, false), "OK");

@@ -188,6 +188,8 @@ TEST_F(SchemaValidationTest, ConfluentsNamesCheckKeysByTheNameOfTheirRecord) {
                   .ok());
   v1::Record record = WithValue("plain");
   record.set_key(schema::Frame(Register("fleet.Car", kCar).id(), kPlate));
+  Expect(record, "no version of subject 'cars-NAME'");
+  Register("cars-other", kCar);
   Expect(record, "no version of subject 'cars-fleet.Car'");
   Register("cars-fleet.Car", kCar);
   Expect(record);

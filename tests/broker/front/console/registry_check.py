@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Confluent's REST API on listen.schemas, and records with schemas on listen.console."""
 
+import base64
 import concurrent.futures
 import contextlib
 import hashlib
@@ -220,6 +221,36 @@ class Routes(unittest.TestCase):
         first, *_, copy = self.web.ask(f"{path}?decode=false").lines()
         self.assertNotIn("value_decoded", first)
         self.assertEqual({**first, "offset": 3}, copy)
+
+    def test_a_key_is_found_as_people_write_it_and_a_broken_value_says_why(self):
+        self.web.call("TopicService/CreateTopic", name="keys")
+        text, car = self.ask.register("keys-key", '"string"'), self.ask.register("keys-value", record("Car", PLATE))
+        path = "/api/topics/keys/records"
+        broken = base64.b64encode(b"\0" + car.to_bytes(4, "big") + b"\x7e").decode()
+        for schema_id, key, asked in ((text, '"k1"', "k1"), (car, '{"plate":"TX"}', '{"plate":+"TX"}')):
+            self.web.ask(f"{path}?key_schema_id={schema_id}", {"key": key, "value_base64": broken})
+            [found] = self.web.ask(f"{path}?key={asked}").lines()
+            self.assertEqual((found["key_decoded"], found["value_schema_id"]), (key, car))
+            self.assertIn("plate", found["value_decode_error"])
+
+    def test_the_nearest_reference_of_a_name_wins_in_any_order(self):
+        def reference(name, version):
+            return {"name": name, "subject": name.lower(), "version": version}
+
+        self.ask.register("address", record("Address", PLATE))
+        self.ask.register("address", record("Address", PLATE, COLOR))
+        self.ask.register("customer", record("Customer", {"name": "home", "type": "Address"}),
+                          references=[reference("Address", 1)])
+        self.web.call("TopicService/CreateTopic", name="bills")
+        bill = self.ask.register("bills-value", record("Bill", {"name": "to", "type": "Address"}),
+                                 references=[reference("Customer", 1), reference("Address", 2)])
+        self.web.ask(f"/api/topics/bills/records?value_schema_id={bill}", {"value": {"to": {"plate": "TX"}}})
+        self.assertEqual(self.web.ask("/api/topics/bills/records?format=value").json()["to"]["color"], "red")
+
+    def test_a_schema_of_another_format_gets_a_hint(self):
+        for text, name in (("message A {}", "PROTOBUF"), ('{"type": "object", "properties": {}}', "JSON")):
+            self.assertEqual(self.ask("POST /subjects/hint/versions", schema=text), 42201)
+            self.assertIn(f"seems to have the format {name}", self.ask.message)
 
 
 class Rights(unittest.TestCase):
