@@ -88,8 +88,9 @@ class ProtobufSchema final : public Schema {
                                "\". Name one of its messages, such as ",
                                file_.message_type(0)->full_name(), "."));
     }
-    CATAMARAN_ASSIGN_OR_RETURN(const std::string bytes, MessageFromJson(checker_, *type, json));
-    return IndexesOf(*type) + bytes;
+    const absl::StatusOr<std::string> bytes = MessageFromJson(checker_, *type, json);
+    if (bytes.ok()) return IndexesOf(*type) + *bytes;
+    return message.empty() ? WithOtherMessages(bytes.status()) : bytes.status();
   }
 
   std::string NameOf(const Payload& payload) const override {
@@ -103,6 +104,26 @@ class ProtobufSchema final : public Schema {
     return NoSuchMessage(
         "The record's message indexes are missing, or name no message of the schema. Write them "
         "after the schema's id: a zero byte names the first message.");
+  }
+
+  // The record may be meant for another message than the first.
+  absl::Status WithOtherMessages(const absl::Status& status) const {
+    const std::optional<ErrorDetail> detail = GetErrorDetail(status);
+    const int count = file_.message_type_count();
+    if (!detail || count == 1) return status;
+    std::string others = file_.message_type(1)->name();
+    int listed = 2;
+    for (; listed < count && others.size() < 200; ++listed) {
+      others += Cat(", ", file_.message_type(listed)->name());
+    }
+    if (listed < count) others += Cat(" and ", count - listed, " more");
+    return MakeError(
+        Reason::kInvalidRecord,
+        Cat(status.message(), " The schema's first message, ", file_.message_type(0)->name(),
+            ", was taken. It also has ", others,
+            ". Choose one with --value-message or the parameter value_message (for a key, "
+            "--key-message or key_message)."),
+        detail->metadata);
   }
 
   pb::FileDescriptorProto Proto() const {

@@ -159,6 +159,20 @@ TEST(ProtobufJson, ErrorsNameTheField) {
   for (const auto& [json, problem] : cases) EXPECT_THAT(RoundTrip(Car(), json), HasSubstr(problem));
 }
 
+TEST(ProtobufJson, ErrorsNameTheOtherMessages) {
+  const std::string json = R"({"colors":{}})";
+  const absl::Status status = Car().FromJson(json, "").status();
+  EXPECT_THAT(std::string(status.message()),
+              HasSubstr("first message, Car, was taken. It also has Part, Known. Choose one"));
+  EXPECT_EQ(GetErrorDetail(status)->metadata, ErrorMetadata({{"field", "Car.colors"}}));
+  const auto has_no_choice = testing::Not(HasSubstr("--value-message"));
+  EXPECT_THAT(RoundTrip(Car(), json, "Car"), has_no_choice);
+  EXPECT_THAT(RoundTrip(*Parsed(Proto3("message M {}")), json), has_no_choice);
+  std::string many;
+  for (int i = 100; i < 200; ++i) many += "message M" + std::to_string(i) + " {}";
+  EXPECT_THAT(RoundTrip(*Parsed(Proto3(many)), json), HasSubstr("M134 and 65 more."));
+}
+
 TEST(ProtobufJson, WellKnownTypes) {
   for (const char* json :
        {R"({"time":"0001-01-01T00:00:00.120Z","span":"-0.000000001s","count":"0"})",
