@@ -1,5 +1,6 @@
 #include "schema/json_tree.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
@@ -12,7 +13,7 @@ namespace {
 // The library's own builder has no limit of depth, and takes quadratic time for a large object.
 class TreeBuilder {
  public:
-  explicit TreeBuilder(size_t depth_max) : depth_max_(depth_max) {}
+  TreeBuilder(std::string_view text, size_t depth_max) : text_(text), depth_max_(depth_max) {}
 
   bool null() { return Add(nullptr); }
   bool boolean(bool value) { return Add(value); }
@@ -44,7 +45,14 @@ class TreeBuilder {
 
   bool end_array() { return Add(Close().values); }
 
-  bool parse_error(size_t, const std::string&, const Json::exception& error) {
+  bool parse_error(size_t bytes_read, const std::string&, const Json::exception& error) {
+    if (text_.find_first_not_of(" \t\r\n") == std::string_view::npos) return Fail("it's empty");
+    const std::string_view before = text_.substr(0, bytes_read - 1);
+    const std::string_view rest = text_.substr(before.size());
+    if (rest.starts_with("//") || rest.starts_with("/*")) {
+      return Fail(Cat("JSON has no comments. Remove the one in line ",
+                      std::count(before.begin(), before.end(), '\n') + 1));
+    }
     const std::string_view what = error.what();  // "[json.exception.NAME] the sentence"
     return Fail(Shown(what.substr(what.find(' ') + 1, 300)));
   }
@@ -81,6 +89,7 @@ class TreeBuilder {
     return false;
   }
 
+  const std::string_view text_;
   const size_t depth_max_;
   std::vector<Level> open_{1};
   std::string problem_ = "it has a null byte";
@@ -89,7 +98,7 @@ class TreeBuilder {
 }  // namespace
 
 absl::StatusOr<Json> ParseJsonTree(std::string_view text, size_t depth_max) {
-  TreeBuilder builder(depth_max);
+  TreeBuilder builder(text, depth_max);
   // The library would take a null byte for the end.
   if (text.find('\0') == std::string_view::npos && Json::sax_parse(text, &builder)) {
     return absl::StatusOr<Json>(absl::in_place, std::move(builder.root()));

@@ -22,7 +22,11 @@ TEST(JsonTree, KeepsOrderAndValues) {
 TEST(JsonTree, SaysWhatIsWrong) {
   EXPECT_THAT(TreeTextOrError("{\n'a':}"), HasSubstr("line 2, column 5"));
   EXPECT_THAT(TreeTextOrError("{} {}"), HasSubstr("line 1, column 4"));
-  EXPECT_THAT(TreeTextOrError(""), HasSubstr("end of input"));
+  EXPECT_THAT(TreeTextOrError("["), HasSubstr("end of input"));
+  for (const char* text : {"", " \n"}) EXPECT_THAT(TreeTextOrError(text), HasSubstr("it's empty"));
+  for (const char* text : {"\n// a\n{}", "{'a':'//',\n'b':1/* c */}", "{}\n//"}) {
+    EXPECT_THAT(TreeTextOrError(text), HasSubstr("no comments. Remove the one in line 2."));
+  }
   EXPECT_THAT(TreeTextOrError("1e999"), HasSubstr("overflow"));
   EXPECT_THAT(TreeTextOrError("{'a':1,'\\u0061':2}"), HasSubstr("\"a\" twice"));
   EXPECT_THAT(TreeTextOrError(std::string("1\0", 2)), HasSubstr("null byte"));
