@@ -6,6 +6,7 @@
 
 #include "base/utf8.h"
 #include "base/varint.h"
+#include "schema/avro/decimal.h"
 #include "schema/avro/values.h"
 #include "schema/json_text.h"
 #include "schema/schema.h"
@@ -60,6 +61,16 @@ void AppendJsonBytes(std::string* out, std::string_view bytes) {
   AppendJsonString(out, text);
 }
 
+void AppendJsonDecimal(std::string* out, const Type& type, std::string_view bytes) {
+  if (const std::optional<std::string> number = DecimalText(type, bytes)) {
+    out->append(*number);
+    return;
+  }
+  out->append(Cat("{\"", kRawDecimal, "\":"));
+  AppendJsonBytes(out, bytes);
+  out->push_back('}');
+}
+
 template <class Number>
 void AppendJsonNumber(std::string* out, Number number) {
   if (std::isnan(number)) {
@@ -74,6 +85,7 @@ void AppendJsonNumber(std::string* out, Number number) {
 
 // Whether the encoder could take `json`, a value of `branch`, for another branch or for a wrapper.
 bool NeedsWrapper(const Type& type, const Type& branch, std::string_view json) {
+  if (branch.IsDecimal()) return json[0] == '{' || type.BranchesOf(Shape::kNumber) > 1;
   if (type.BranchesOf(ShapeOf(branch.kind)) > 1) return true;
   if (IsFloating(branch.kind)) return json[0] == '"' && type.BranchesOf(Shape::kString) > 0;
   if (!json.starts_with("{\"")) return false;
@@ -116,10 +128,10 @@ class Decoder {
       }
       case Kind::kBytes: {
         int64_t size = 0;
-        return ReadLong(&size) && Bytes(size);
+        return ReadLong(&size) && Bytes(type, size);
       }
       case Kind::kFixed:
-        return Bytes(static_cast<int64_t>(type.size));
+        return Bytes(type, static_cast<int64_t>(type.size));
       case Kind::kEnum:
         return Symbol(type);
       case Kind::kUnion:
@@ -170,10 +182,14 @@ class Decoder {
     return true;
   }
 
-  bool Bytes(int64_t size) {
+  bool Bytes(const Type& type, int64_t size) {
     std::string_view bytes;
     if (!ReadBytes(size, &bytes)) return false;
-    if constexpr (kWritesJson) AppendJsonBytes(&json_, bytes);
+    if (kWritesJson && type.IsDecimal()) {
+      AppendJsonDecimal(&json_, type, bytes);
+    } else if (kWritesJson) {
+      AppendJsonBytes(&json_, bytes);
+    }
     return true;
   }
 

@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "base/varint.h"
+#include "schema/avro/decimal.h"
 #include "schema/avro/values.h"
 #include "schema/json_text.h"
 #include "schema/schema.h"
@@ -96,6 +97,40 @@ bool HasShapeOf(const Type& type, const Token& token) {
          (IsFloating(type.kind) && token.shape() == Shape::kString);
 }
 
+constexpr std::pair<std::string_view, std::string_view> kTimeUnits[] = {
+    {"date", "days since 1970-01-01"},
+    {"time-millis", "milliseconds since midnight"},
+    {"time-micros", "microseconds since midnight"},
+    {"timestamp-millis", "milliseconds since 1970-01-01T00:00:00Z"},
+    {"timestamp-micros", "microseconds since 1970-01-01T00:00:00Z"},
+    {"timestamp-nanos", "nanoseconds since 1970-01-01T00:00:00Z"},
+    {"local-timestamp-millis", "milliseconds since 1970-01-01T00:00:00 in local time"},
+    {"local-timestamp-micros", "microseconds since 1970-01-01T00:00:00 in local time"},
+    {"local-timestamp-nanos", "nanoseconds since 1970-01-01T00:00:00 in local time"}};
+
+// A further sentence on what to write for a value of `type`, or nothing.
+std::string AdviceFor(const Type& type) {
+  if (!type.symbols.empty()) {
+    std::string symbols;
+    for (size_t i = 0; i < type.symbols.size() && symbols.size() <= 200; ++i) {
+      symbols += Cat(i > 0 ? ", " : "", type.symbols[i]);
+    }
+    return Cat(". Write one of [", Abridged(symbols, 200), "]");
+  }
+  if (type.kind != Kind::kInt && type.kind != Kind::kLong) return "";
+  for (const auto& [name, unit] : kTimeUnits) {
+    if (name == type.logical_type) return Cat(". Write the number of ", unit);
+  }
+  return "";
+}
+
+std::string WhyNotJson(const Type& type) {
+  const bool takes_string =
+      type.kind == Kind::kUnion ? type.Find("string").has_value() : type.kind == Kind::kString;
+  if (!takes_string && type.kind != Kind::kEnum) return "isn't valid JSON";
+  return "isn't valid JSON. Write a string with double quotes, such as \"text\"";
+}
+
 class Encoder {
  public:
   explicit Encoder(int64_t steps) : steps_left_(steps) {}
@@ -103,6 +138,7 @@ class Encoder {
   bool Value(const Type& type, const Token& token) {
     if (!Spend(1 + token.text.size() / kBytesPerStep)) return false;
     if (type.kind == Kind::kUnion) return Union(type, token);
+    if (TakesDecimal(type)) return Decimal(type, token);
     if (!HasShapeOf(type, token)) return Mismatch(type, token);
     if (token.shape() < Shape::kArray) return Scalar(type, token);
     if (depth_ == kValueDepthMax) {
@@ -172,6 +208,24 @@ class Encoder {
     if (type.kind == Kind::kFixed && bytes->size() != type.size) {
       return mistake_.Is(Cat("has ", bytes->size(), " bytes, but must have ", type.size));
     }
+    bytes_.append(*bytes);
+    return true;
+  }
+
+  // A default has a decimal's bytes, as the specification says.
+  bool TakesDecimal(const Type& type) const { return type.IsDecimal() && !is_in_default_; }
+
+  bool Decimal(const Type& type, const Token& token) {
+    if (token.shape() == Shape::kObject && token.parts == 2) {
+      const Token& key = *token.first();
+      const Token& raw = *key.next();
+      if (!Spend((key.text.size() + raw.text.size()) / kBytesPerStep)) return false;
+      if (StringOf(key) == kRawDecimal && raw.shape() == Shape::kString) return Bytes(type, raw);
+    }
+    const std::optional<std::string> bytes = DecimalBytes(
+        type, token.shape() == Shape::kString ? StringOf(token) : token.text, &mistake_);
+    if (!bytes || !Spend(bytes->size())) return false;
+    if (type.kind == Kind::kBytes) AppendLong(bytes->size());
     bytes_.append(*bytes);
     return true;
   }
@@ -246,7 +300,9 @@ class Encoder {
     for (size_t index = 0; index < type.branches.size(); ++index) {
       const Type& branch = *type.branches[index];
       if (!Spend(1)) return false;
-      if (!HasShapeOf(branch, token) || (is_string && IsFloating(branch.kind))) continue;
+      const bool is_decimal = TakesDecimal(branch) && token.shape() == Shape::kNumber;
+      if (!is_decimal && !HasShapeOf(branch, token)) continue;
+      if (is_string && IsFloating(branch.kind)) continue;
       AppendLong(index);
       if (Value(branch, token)) return true;
       if (steps_left_ < 0) return false;
@@ -255,16 +311,20 @@ class Encoder {
     }
     if (tried == 1) return false;  // that branch's own mistake says more
     std::string names;
+    std::string advice =
+        tried > 1 && !is_in_default_ ? ". Choose one with {\"branch\": value}" : "";
     for (size_t i = 0; i < type.branches.size() && names.size() <= 200; ++i) {
       names += Cat(i > 0 ? ", " : "", type.branches[i]->name);
+      if (advice.empty()) advice = AdviceFor(*type.branches[i]);
     }
-    return mistake_.Is(
-        Cat("is ", Described(token), ", which fits no branch of [", Abridged(names, 200), "]",
-            tried > 1 && !is_in_default_ ? ". Choose one with {\"branch\": value}" : ""));
+    return mistake_.Is(Cat("is ", Described(token), ", which fits no branch of [",
+                           Abridged(names, 200), "]", advice));
   }
 
   bool Mismatch(const Type& type, const Token& token) {
-    return mistake_.Is(Cat("is ", Described(token), ", which isn't a valid ", Abridged(type.name)));
+    const std::string name = type.kind == Kind::kBytes ? "string of bytes" : Abridged(type.name);
+    return mistake_.Is(
+        Cat("is ", Described(token), ", which isn't a valid ", name, AdviceFor(type)));
   }
 
   bool Spend(size_t steps) {
@@ -301,7 +361,7 @@ absl::StatusOr<std::string> EncodeValue(const Type& type, std::string_view json)
   if (json.size() > kJsonBytesMax || json.starts_with('\xef') || !IsJson(json)) {
     Mistake mistake;
     mistake.Is(json.size() > kJsonBytesMax ? Cat("has more than ", kJsonBytesMax, " bytes")
-                                           : "isn't valid JSON");
+                                           : WhyNotJson(type));
     return mistake.ToStatus(type);
   }
   Encoder encoder(kStepsFree + kStepsPerByte * static_cast<int64_t>(json.size()));

@@ -6,6 +6,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/ascii.h"
+#include "schema/avro/decimal.h"
 #include "schema/avro/values.h"
 #include "schema/json_tree.h"
 
@@ -20,6 +21,26 @@ constexpr std::string_view kTypeKeywords[] = {"aliases",   "doc",  "fields",  "i
                                               "namespace", "size", "symbols", "type",  "values"};
 constexpr std::string_view kFieldKeywords[] = {"aliases", "default", "doc",
                                                "name",    "order",   "type"};
+
+// What other languages call a type, and what Avro has for it.
+constexpr std::pair<std::string_view, std::string_view> kForeignTypes[] = {
+    {"integer int32 short", R"("int" or "long")"},
+    {"int64 bigint", R"("long")"},
+    {"number real", R"("double", "int" or "long")"},
+    {"bool", R"("boolean")"},
+    {"str text varchar", R"("string")"},
+    {"binary blob", R"("bytes")"},
+    {"object struct dict", R"(a "record" with "name" and "fields", or a "map" with "values")"},
+    {"list", R"({"type": "array", "items": ...})"},
+    {"union", R"(an array of types, such as ["null", "string"])"},
+    {"date", R"({"type": "int", "logicalType": "date"})"},
+    {"time time-millis", R"({"type": "int", "logicalType": "time-millis"})"},
+    {"datetime timestamp timestamp-millis",
+     R"({"type": "long", "logicalType": "timestamp-millis"})"},
+    {"timestamp-micros", R"({"type": "long", "logicalType": "timestamp-micros"})"},
+    {"uuid", R"({"type": "string", "logicalType": "uuid"})"},
+    {"decimal numeric",
+     R"({"type": "bytes", "logicalType": "decimal", "precision": 9, "scale": 2})"}};
 
 const Json* MemberOf(const Json& object, const char* name) {
   const auto found = object.find(name);
@@ -37,6 +58,21 @@ std::optional<Kind> KindNamed(std::string_view name) {
   const auto found = std::find(kKindNames.begin(), kKindNames.end(), name);
   if (found == kKindNames.end() || name == "union") return std::nullopt;
   return static_cast<Kind>(found - kKindNames.begin());
+}
+
+std::string AdviceForUnknown(const std::string& name) {
+  const std::string lower = absl::AsciiStrToLower(name);
+  std::string meant;
+  if (const auto kind = KindNamed(lower); kind && IsPrimitive(*kind)) meant = Quoted(lower);
+  for (const auto& [names, avro_type] : kForeignTypes) {
+    for (const std::string_view foreign : Split(names, ' ')) {
+      if (foreign == lower) meant = avro_type;
+    }
+  }
+  const std::string own = "Define it before its first use, or add a reference to its schema";
+  if (meant.empty()) return own;
+  // "Date" can also be the name of a record.
+  return name == lower ? Cat("Write ", meant) : Cat(own, ". For Avro's own type, write ", meant);
 }
 
 // Java takes the letters of all scripts. We have no table of them, and take all that isn't ASCII.
@@ -73,6 +109,22 @@ void KeepProperties(const Json& object, std::span<const std::string_view> keywor
     if (std::find(keywords.begin(), keywords.end(), name) != keywords.end()) continue;
     attributes->properties.emplace_back(name, value.dump());
   }
+}
+
+// A decimal with an invalid precision or scale is plain bytes, as the specification says.
+void KeepLogicalType(const Json& json, Type* type) {
+  if (const std::string* name = TextOf(json, "logicalType")) type->logical_type = *name;
+  const bool has_bytes = type->kind == Kind::kBytes || type->kind == Kind::kFixed;
+  if (type->logical_type != "decimal" || !has_bytes || type->size > kDecimalBytesMax) return;
+  const auto number_of = [&](const char* name) {
+    const Json* member = MemberOf(json, name);
+    return ParseNumber<size_t>(member == nullptr ? "0" : member->dump());
+  };
+  const size_t precision = std::min(number_of("precision").value_or(0), kDecimalDigitsMax);
+  const std::optional<size_t> scale = number_of("scale");
+  if (!scale || *scale > precision) return;
+  type->precision = precision;
+  type->scale = *scale;
 }
 
 void InitializeType(Kind kind, Type* type) {
@@ -123,9 +175,11 @@ class Parser {
     Type& type = NewType(*kind);
     type.is_error = *name == "error";
     KeepProperties(json, kTypeKeywords, &type);
-    if (IsPrimitive(*kind)) return &type;
-    CATAMARAN_RETURN_IF_ERROR(IsNamed(*kind) ? ParseNamed(json, space, &type)
-                                             : ParseItems(json, space, &type));
+    if (!IsPrimitive(*kind)) {
+      CATAMARAN_RETURN_IF_ERROR(IsNamed(*kind) ? ParseNamed(json, space, &type)
+                                               : ParseItems(json, space, &type));
+    }
+    KeepLogicalType(json, &type);
     if (type.height > kDepthMax) return Invalid("types are nested more than ", kDepthMax, " times");
     return &type;
   }
@@ -140,8 +194,8 @@ class Parser {
       return Invalid(Quoted(name), " needs an object of its own: {\"type\": ", Quoted(name),
                      ", ...}");
     }
-    return Invalid("the type ", Quoted(FullName(name, space)),
-                   " is unknown. Define it before its first use, or add a reference to its schema");
+    return Invalid("the type ", Quoted(FullName(name, space)), " is unknown. ",
+                   AdviceForUnknown(name));
   }
 
   absl::StatusOr<const Type*> ParseUnion(const Json& json, std::string_view space) {
@@ -152,6 +206,7 @@ class Parser {
       CATAMARAN_RETURN_IF_ERROR(AddPosition("branch", branch->name, &type));
       type.branches.push_back(branch);
       ++type.branches_by_shape[static_cast<size_t>(ShapeOf(branch->kind))];
+      if (branch->IsDecimal()) ++type.branches_by_shape[static_cast<size_t>(Shape::kNumber)];
       type.height = std::max(type.height, branch->height);
     }
     return &type;

@@ -94,6 +94,8 @@ struct Type : Attributes {
 
   size_t BranchesOf(Shape shape) const { return branches_by_shape[static_cast<size_t>(shape)]; }
 
+  bool IsDecimal() const { return precision > 0; }
+
   Kind kind = Kind::kNull;
   bool is_empty = false;     // its only value takes no bytes
   bool is_imported = false;  // a dependency defines it
@@ -102,12 +104,16 @@ struct Type : Attributes {
   size_t size = 0;           // of a fixed
   std::string name;          // the full name, or else that of the kind
 
+  std::string logical_type;
+  size_t precision = 0;  // of a decimal, up to the limit of decimal.h
+  size_t scale = 0;
+
   const Type* items = nullptr;  // of an array or a map
   std::vector<Field> fields;
   std::vector<const Field*> stored_fields;  // those that aren't empty
   std::vector<std::string> symbols;
   std::vector<const Type*> branches;
-  std::array<uint32_t, kShapes> branches_by_shape{};
+  std::array<uint32_t, kShapes> branches_by_shape{};  // a decimal is a string and a number
   absl::flat_hash_map<std::string, size_t> positions;
 };
 

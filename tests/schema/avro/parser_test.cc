@@ -71,6 +71,11 @@ TEST(AvroParser, PrintsTypesOfDependenciesAsNames) {
 TEST(AvroParser, SaysWhereAndWhy) {
   const std::pair<std::string, std::string> cases[] = {
       {"{", "can't be read as JSON"},
+      {"{'type':'integer'}", "is unknown. Write \"int\" or \"long\"."},
+      {"{'type':'object'}", "Write a \"record\""},
+      {"'date'", "\"logicalType\": \"date\""},
+      {"'String'", "add a reference to its schema. For Avro's own type, write \"string\"."},
+      {"'Car'", "add a reference to its schema."},
       {"7", "7 isn't a type"},
       {"{'type':{'type':'int'}}", "needs a \"type\" that is a string"},
       {"{'type':'map'}", "needs \"values\""},

@@ -86,6 +86,86 @@ TEST(AvroValues, FromJsonNamesTheField) {
   for (const auto& [json, message] : cases) EXPECT_EQ(ThereAndBack(*AvroCar(), json), message);
 }
 
+TEST(AvroValues, FromJsonSaysWhatToWrite) {
+  const auto symbols = [](int count) {
+    return Cat("{'type':'enum','name':'E','symbols':[",
+               ListOf(count, [](int i) { return Cat("'S", i, "'"); }), "]}");
+  };
+  const std::string cases[][3] = {
+      {symbols(2), "'s0'", "isn't a valid E. Write one of [S0, S1]."},
+      {symbols(1000), "'s0'", "S41, ...]."},
+      {"{'type':'int','logicalType':'date'}", "'2026-01-01'", "number of days since 1970-01-01."},
+      {"['null',{'type':'long','logicalType':'timestamp-micros'}]", "'2026-01-01T00:00:00Z'",
+       "[null, long]. Write the number of microseconds since"},
+      {"'string'", "hello", "with double quotes"},
+      {"['null','string']", "hello", "with double quotes"},
+      {"'bytes'", "1", "isn't a valid string of bytes."},
+  };
+  for (const auto& [type, json, why] : cases) {
+    EXPECT_THAT(ThereAndBack(*Avro(type), json), HasSubstr(why));
+  }
+}
+
+std::string DecimalOf(int precision, int scale, const std::string& type = "'bytes'") {
+  return Cat("{'type':", type, ",'logicalType':'decimal','precision':", precision,
+             ",'scale':", scale, "}");
+}
+
+TEST(AvroDecimals, AreExactNumbers) {
+  const auto bytes = Avro(DecimalOf(4, 2));
+  const auto fixed = Avro(DecimalOf(4, 2, "'fixed','name':'F','size':3"));
+  for (const char* json : {"12.5", "'12.50'", "12.500", "1.25E+1", "'01250e-2'"}) {
+    EXPECT_EQ(bytes->FromJson(Quotes(json), "").value(), "\4\x04\xe2") << json;
+  }
+  EXPECT_EQ(bytes->FromJson("-1.28", "").value(), "\2\x80");
+  EXPECT_EQ(fixed->FromJson("-1.29", "").value(), "\xff\xff\x7f");
+  EXPECT_EQ(bytes->ToJson({.bytes = "\6\xff\xff\xff"}).value(), "-0.01");
+  EXPECT_EQ(ThereAndBack(*bytes, "-0e9"), "0.00");
+  for (int cents = -9999; cents <= 9999; ++cents) {
+    const int amount = std::abs(cents);
+    const std::string json =
+        Cat(cents < 0 ? "-" : "", amount / 100, ".", amount / 10 % 10, amount % 10);
+    ASSERT_EQ(ThereAndBack(*bytes, json), json);
+    ASSERT_EQ(ThereAndBack(*fixed, json), json);
+  }
+  const std::string longest = "-" + std::string(300, '9');
+  EXPECT_EQ(ThereAndBack(*Avro(DecimalOf(1000, 0)), longest), longest);
+}
+
+TEST(AvroDecimals, RefuseWhatTheyCantHold) {
+  const auto order =
+      Avro(RecordOf("Order", FieldOf("total", Cat("['null',", DecimalOf(4, 2), "]"))));
+  const auto total = [&](const char* json) {
+    return ThereAndBack(*order, Cat("{'total':", json, "}"));
+  };
+  EXPECT_EQ(total("0.125"),
+            "Field Order.total is 0.125, but can have at most 2 digits after the point.");
+  for (const char* json : {"100", "'1e4000000000'"}) {
+    EXPECT_THAT(total(json), HasSubstr("at most 2 digits before the point"));
+  }
+  for (const char* json : {"''", "'-'", "'12,50'", "'1e'", "'NaN'", "{'bytes':{'raw':1}}"}) {
+    EXPECT_THAT(total(json), HasSubstr("Order.total isn't a decimal number")) << json;
+  }
+  EXPECT_THAT(ThereAndBack(*Avro(DecimalOf(3, 0, "'fixed','name':'F','size':1")), "128"),
+              HasSubstr("needs more than its 1 bytes"));
+}
+
+TEST(AvroDecimals, StayApartFromBytesAndOtherBranches) {
+  const std::string decimal = DecimalOf(4, 2);
+  const std::pair<std::string, std::string> cases[] = {
+      {ArrayOf(decimal), Cat("[{'raw':''},{'raw':'12.50'},{'raw':'", std::string(129, '1'), "'}]")},
+      {ArrayOf(Cat("[", decimal, ",'string']")), "[1.00,{'string':'1.00'}]"},
+      {ArrayOf(Cat("[", decimal, ",'double']")), "[{'bytes':1.00},{'double':1},{'double':'NaN'}]"},
+      {ArrayOf(Cat("[", MapOf("'string'"), ",", decimal, "]")),
+       "[{'raw':''},{'bytes':{'raw':''}}]"},
+      {DecimalOf(2, 3), "'plain'"},
+      {DecimalOf(1000, 301), "'plain'"},
+  };
+  for (const auto& [type, json] : cases) EXPECT_EQ(ThereAndBack(*Avro(type), json), Quotes(json));
+  const auto with_default = Avro(RecordOf("R", FieldOf("d", decimal, "'default':'1'")));
+  EXPECT_EQ(ThereAndBack(*with_default, "{}"), Quotes("{'d':0.49}"));
+}
+
 TEST(AvroValues, CheckNamesTheField) {
   const std::string bytes = Cat(Longs({1, 2, 0, 1}), "\xff");
   EXPECT_EQ(GetErrorDetail(AvroCar()->Check({.bytes = bytes}))->metadata,

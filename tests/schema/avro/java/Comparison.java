@@ -112,8 +112,10 @@ final class Comparison {
     expect(true, Values.matches(type, read(type, type, binary.toByteArray()), JSON.readTree(json)), json);
     expect(json, ask("decode\t" + HEX.formatHex(blocks.toByteArray())), "the JSON of blocks with sizes");
     expect(hex, ask("encode\t" + json), "the encoding of " + json);
-    // Java writes no JSON for a record that has only empty records.
-    if (text.size() > 0) expect(hex, ask("encode\t" + text.toString(StandardCharsets.UTF_8)), "Avro's " + text);
+    // Java writes no JSON for a record that has only empty records. It writes a decimal's bytes, not its number.
+    if (text.size() > 0 && !type.toString().contains("\"decimal\"")) {
+      expect(hex, ask("encode\t" + text.toString(StandardCharsets.UTF_8)), "Avro's " + text);
+    }
     count("values decoded and encoded as Java does");
     return binary.toByteArray();
   }

@@ -1,4 +1,6 @@
 import com.fasterxml.jackson.databind.JsonNode;
+import java.math.BigDecimal;
+import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -31,7 +33,9 @@ final class Values {
       case FLOAT -> (float) floating(random, Float.intBitsToFloat(random.nextInt()));
       case DOUBLE -> floating(random, Double.longBitsToDouble(random.nextLong()));
       case STRING -> STRINGS.get(random.nextInt(STRINGS.size()));
-      case BYTES -> ByteBuffer.wrap(bytes(random, random.nextInt(9)));
+      case BYTES -> ByteBuffer.wrap(isDecimal(type)
+          ? BigInteger.valueOf(random.nextInt() >> random.nextInt(32)).toByteArray()
+          : bytes(random, random.nextInt(9)));
       case FIXED -> new GenericData.Fixed(type, bytes(random, type.getFixedSize()));
       case ENUM -> new GenericData.EnumSymbol(
           type, type.getEnumSymbols().get(random.nextInt(type.getEnumSymbols().size())));
@@ -68,8 +72,8 @@ final class Values {
       case FLOAT -> json.isValueNode() && value.equals(Float.valueOf(json.asText()));
       case DOUBLE -> json.isValueNode() && value.equals(Double.valueOf(json.asText()));
       case STRING, ENUM -> value.toString().equals(json.textValue());
-      case BYTES -> StandardCharsets.ISO_8859_1.decode(((ByteBuffer) value).duplicate()).toString()
-          .equals(json.textValue());
+      case BYTES -> matchesBytes(type, StandardCharsets.ISO_8859_1.decode(((ByteBuffer) value).duplicate()).toString(),
+          json);
       case FIXED -> new String(((GenericFixed) value).bytes(), StandardCharsets.ISO_8859_1).equals(json.textValue());
       case UNION -> {
         Schema branch = type.getTypes().get(GenericData.get().resolveUnion(type, value));
@@ -85,6 +89,18 @@ final class Values {
           && type.getFields().stream()
               .allMatch(f -> matches(f.schema(), ((GenericRecord) value).get(f.pos()), json.get(f.name())));
     };
+  }
+
+  private static boolean isDecimal(Schema type) {
+    return "decimal".equals(type.getProp("logicalType"));
+  }
+
+  private static boolean matchesBytes(Schema type, String bytes, JsonNode json) {
+    if (!isDecimal(type)) return bytes.equals(json.textValue());
+    BigDecimal number =
+        new BigDecimal(new BigInteger(bytes.getBytes(StandardCharsets.ISO_8859_1)), (int) type.getObjectProp("scale"));
+    if (number.precision() > (int) type.getObjectProp("precision")) return bytes.equals(json.path("raw").textValue());
+    return json.isNumber() && number.compareTo(json.decimalValue()) == 0;
   }
 
   /** JSON has only one NaN, and Jackson takes -0 for the integer 0. */
