@@ -62,10 +62,7 @@ std::string HintOf(Reason reason) {
       return "--tls-ca sets the CA, and --tls-server-name the name. A login needs TLS. openssl "
              "s_client -connect HOST:PORT shows the broker's certificate.";
     case Reason::kUnknownSchema:
-      return "catamaran schema list shows all subjects, and catamaran schema describe SUBJECT the "
-             "versions of one.";
-    case Reason::kIncompatibleSchema:
-      return "catamaran schema check SUBJECT FILE shows all reasons, and what to change.";
+      return "catamaran schema list shows all subjects.";
     case Reason::kUnknownUser:
       return "catamaran user list shows all users.";
     case Reason::kUserExists:

@@ -8,7 +8,8 @@ Outcome Command::Execute(const GlobalOptions& global, Console* console) {
   if (UsesCluster()) CATAMARAN_RETURN_IF_ERROR(ApplyContext(&global_, /*asks=*/true));
   CATAMARAN_RETURN_IF_ERROR(Prepare());
   const Outcome outcome = Run();
-  return declined_ ? Outcome(ExitCode::kFailure) : outcome;
+  if (declined_) return ExitCode::kFailure;
+  return outcome.ok() ? outcome : Outcome(Explain(outcome.status()));
 }
 
 absl::Status Command::Connect() {

@@ -33,6 +33,8 @@ class Command {
   virtual bool UsesCluster() const { return true; }
   virtual absl::Status Prepare() { return absl::OkStatus(); }
   virtual Outcome Run() = 0;
+  // Can give the failure of Run a hint that has the command's arguments.
+  virtual absl::Status Explain(const absl::Status& failure) { return failure; }
 
   // Sets admin_.
   absl::Status Connect();

@@ -4,6 +4,7 @@
 #include "client/cli/command/template_flag.h"
 #include "client/cli/record/record_filter.h"
 #include "client/cli/record/record_printer.h"
+#include "client/cli/report/topic_report.h"
 #include "client/consumer.h"
 #include "schema/json_text.h"
 
@@ -59,7 +60,9 @@ class Consume : public Command {
     flags.Partitions(&options_.partitions);
     flags.Plain(
         "-k,--key", "TEXT", &filter_.key,
-        "Only records with this key. Reads only the partition that producers choose for it today");
+        "Only records with this key. A key with a schema is compared as JSON: spaces don't matter, "
+        "and a string needs no quotes. Reads only the partition that producers choose for the key "
+        "today, unless the key might have a schema");
     flags.Switch("--all-partitions", &all_partitions_,
                  "Search all partitions for --key. Use it if partitions were added, or if "
                  "producers choose partitions in another way");
@@ -122,8 +125,8 @@ class Consume : public Command {
     }
     if (narrowed_ && shown_ == 0) {
       console_->Warn(Cat("No record was found in partition ", options_.partitions[0],
-                         ". If partitions were added, or if producers choose partitions in another "
-                         "way, pass --all-partitions."));
+                         ". If the keys have a schema, if partitions were added, or if producers "
+                         "choose partitions in another way, pass --all-partitions."));
     }
     return Interrupted() ? ExitCode::kInterrupted : ExitCode::kOk;
   }
@@ -144,7 +147,7 @@ class Consume : public Command {
     CATAMARAN_ASSIGN_OR_RETURN(const auto admin, OpenAdmin(global_));
     CATAMARAN_ASSIGN_OR_RETURN(client::TopicDescription topic,
                                admin->DescribeTopic(options_.topic));
-    NarrowToKey(static_cast<int32_t>(topic.partitions.size()));
+    NarrowToKey(topic);
     CATAMARAN_ASSIGN_OR_RETURN(std::vector<PartitionIndex> partitions,
                                SelectPartitions(topic, options_.partitions));
     LeaveOutLeaderless(topic, partitions);
@@ -220,14 +223,18 @@ class Consume : public Command {
   }
 
   // Producers choose the partition by the encoded bytes, which differ between versions.
-  bool MightKeyBeEncoded() const {
-    return !raw_ && IsJson(*filter_.key) &&
+  bool MightKeyBeEncoded(const client::TopicDescription& topic) const {
+    if (raw_) return false;
+    // Numbers are common as plain keys, so they are no sign of a schema.
+    const std::string& key = *filter_.key;
+    return (key.find_first_of("{[\"") != key.npos && IsJson(key)) || RequiresSchema(topic, "key") ||
            registry_->DescribeSubject(options_.topic + "-key", /*include_deleted=*/true).ok();
   }
 
-  void NarrowToKey(int32_t partition_count) {
+  void NarrowToKey(const client::TopicDescription& topic) {
+    const auto partition_count = static_cast<int32_t>(topic.partitions.size());
     narrowed_ = filter_.key.has_value() && !all_partitions_ && options_.partitions.empty() &&
-                partition_count > 1 && !MightKeyBeEncoded();
+                partition_count > 1 && !MightKeyBeEncoded(topic);
     if (!narrowed_) return;
     options_.partitions = {PartitionForKey(*filter_.key, partition_count).value()};
     console_->Note(Cat("Reading only partition ", options_.partitions[0],

@@ -44,7 +44,10 @@ class Produce : public SendingCommand {
     Flag format =
         DefineTemplate(flags, &format_, "Format of a record in the input, such as '%k\\t%v\\n'");
     Flag json = flags.Switch(
-        "--json", &json_, "Read JSON objects, as consume -o json prints them, or an array of them");
+        "--json", &json_,
+        "Read JSON objects, as consume -o json prints them, or an array of them. "
+        "With a schema, \"value\" can be an object, and \"value_decoded\" is used if it is there. "
+        "The same applies to keys");
     const Flag separator = flags.Parsed(
         "--key-separator", "TEXT", &reader_.key_separator, ParseSeparator,
         "Separator between the key and the value of a line. Default: lines have no key",
@@ -100,6 +103,8 @@ class Produce : public SendingCommand {
     if (json_) reader_.mode = RecordReaderOptions::Mode::kJson;
     reader_.time_rule = time_rule_();
     reader_.skips_blank_lines = value_encoder_.is_on();
+    reader_.encodes_key = key_encoder_.is_on();
+    reader_.encodes_value = value_encoder_.is_on();
     CATAMARAN_RETURN_IF_ERROR(key_encoder_.Validate());
     CATAMARAN_RETURN_IF_ERROR(value_encoder_.Validate());
     if (!receipts_ || options_.acks != client::Acks::kNone) return absl::OkStatus();
@@ -113,8 +118,8 @@ class Produce : public SendingCommand {
     }
     deliveries_ = std::make_shared<Deliveries>(receipts_);
     CATAMARAN_RETURN_IF_ERROR(OpenProducer());
-    CATAMARAN_RETURN_IF_ERROR(key_encoder_.Open(global_));
-    CATAMARAN_RETURN_IF_ERROR(value_encoder_.Open(global_));
+    CATAMARAN_RETURN_IF_ERROR(key_encoder_.Open(global_, console_));
+    CATAMARAN_RETURN_IF_ERROR(value_encoder_.Open(global_, console_));
     SetInterruptMode(InterruptMode::kFinish);
     bool single = value_.has_value() || tombstone_;
     if (!single && isatty(STDIN_FILENO) == 1) {

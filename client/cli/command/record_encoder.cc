@@ -2,6 +2,7 @@
 
 #include "client/cli/record/input_notes.h"
 #include "client/cli/registry/schema_text.h"
+#include "schema/json_text.h"
 #include "schema/wire.h"
 
 namespace catamaran::cli {
@@ -11,7 +12,9 @@ void RecordEncoder::Define(Flags& flags) {
                                Cat("Each ", side_, " is JSON: encode it with this schema"));
   flags
       .Plain(Cat("--", side_, "-subject"), "SUBJECT", &query_.subject,
-             Cat("Each ", side_, " is JSON: encode it with the latest schema of this subject"))
+             Cat("Each ", side_,
+                 " is JSON: encode it with the latest schema of this subject. "
+                 "With a JSON Schema, it is only checked to be valid JSON"))
       .Completes(Names::kSubjects)
       .Excludes({id});
   flags.Plain(Cat("--", side_, "-message"), "NAME", &message_,
@@ -24,7 +27,7 @@ absl::Status RecordEncoder::Validate() const {
       Cat("--", side_, "-message needs --", side_, "-subject or --", side_, "-schema-id."));
 }
 
-absl::Status RecordEncoder::Open(const GlobalOptions& global) {
+absl::Status RecordEncoder::Open(const GlobalOptions& global, Console* console) {
   if (!is_on()) return absl::OkStatus();
   query_.id = id_.value_or(0);
   CATAMARAN_ASSIGN_OR_RETURN(const auto registry, OpenRegistry(global));
@@ -35,6 +38,10 @@ absl::Status RecordEncoder::Open(const GlobalOptions& global) {
   }
   id_ = found.schema.id;
   CATAMARAN_ASSIGN_OR_RETURN(schema_, ParseDescribed(found));
+  if (found.schema.format == client::SchemaFormat::kJson) {
+    console->Note(Cat("warning: Schema ", *id_, " is a JSON Schema. Each ", side_,
+                      " is only checked to be valid JSON, not to fit the schema."));
+  }
   return absl::OkStatus();
 }
 
@@ -54,10 +61,18 @@ absl::Status RecordEncoder::Encode(std::optional<std::string_view>* data,
   Failure failure = DescribeFailure(encoded.status());
   failure.metadata.emplace_back("record_number", Cat(number));
   if (line > 0) failure.metadata.emplace_back("line_number", Cat(line));
-  return MakeError(Reason::kInvalidRecord,
-                   Cat(NameInput(number, line), " has a ", side_,
-                       " that can't be encoded with schema ", *id_, ". ", failure.message),
-                   std::move(failure.metadata));
+  const absl::Status refusal =
+      MakeError(Reason::kInvalidRecord,
+                Cat(NameInput(number, line), " has a ", side_,
+                    " that can't be encoded with schema ", *id_, ". ", failure.message),
+                std::move(failure.metadata));
+  const std::string_view text = **data;
+  const bool might_continue = line > 0 && side_ == "value" &&
+                              (text.starts_with('{') || text.starts_with('[')) && !IsJson(text);
+  if (!might_continue) return refusal;
+  return WithHint(refusal,
+                  "The input must have one record per line. If the JSON has several lines, pipe it "
+                  "through jq -c, or pass a single record with --value-file.");
 }
 
 }  // namespace catamaran::cli

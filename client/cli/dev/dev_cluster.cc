@@ -289,6 +289,12 @@ Report DevReport(const std::string& directory, const DevCluster& cluster,
                              {"brokers", report.document},
                              {"environment", environment},
                              {"secure", cluster.secure}});
+  std::vector<std::string> registries;  // joined as for schema.registry.url
+  for (const DevBrokerStatus& status : brokers) {
+    if (status.broker.schemas_port == 0) continue;
+    registries.push_back(Cat("http://", SchemasAddress(status.broker)));
+  }
+  if (!registries.empty()) usage.insert(0, Cat("Schema registry: ", Join(registries, ","), "\n"));
   std::string details;
   bool some_ready = false;
   for (const DevBrokerStatus& status : brokers) {
@@ -296,9 +302,6 @@ Report DevReport(const std::string& directory, const DevCluster& cluster,
         status.broker.console_port != 0) {
       const std::string login = Cat(" (log in as ", kDevAdmin, ", with the password in ",
                                     Printable(DevSecretsFolder(directory)), "/admin.password)");
-      if (status.broker.schemas_port != 0) {
-        usage.insert(0, Cat("Schema registry: http://", SchemasAddress(status.broker), "\n"));
-      }
       usage.insert(0, Cat("Console: http://", ConsoleAddress(status.broker),
                           cluster.secure ? login : "", "\n"));
     }

@@ -32,9 +32,11 @@ absl::Status NameRecord(const absl::Status& status, int64_t record, int64_t line
   if (line > 0) metadata.emplace_back("line_number", std::to_string(line));
   std::string message(status.message());
   // The broker counts the records of a batch, which the user has never seen.
-  const std::string in_batch = Cat("Record ", NumberIn(status, "record_index"), " of the batch");
+  const std::string in_batch = Cat("Record ", NumberIn(status, "record_index"), " ");
   if (message.starts_with(in_batch)) {
-    message.replace(0, in_batch.size(), "It");
+    constexpr std::string_view kOfBatch = "of the batch ";
+    message.erase(0, in_batch.size());
+    message.replace(0, message.starts_with(kOfBatch) ? kOfBatch.size() : 0, "It ");
     message.resize(std::min(message.size(), message.find(" The whole batch was")));
   }
   return MakeError(ReasonOf(status), Cat(NameInput(record, line), " was rejected. ", message),

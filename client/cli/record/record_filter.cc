@@ -6,8 +6,18 @@
 
 #include "base/error.h"
 #include "client/cli/text.h"
+#include "schema/json_text.h"
 
 namespace catamaran::cli {
+namespace {
+
+bool HasWantedKey(const RecordView& record, const std::string& key) {
+  if (record.decoded_key == nullptr) return record.key == key;
+  const std::string json = CompactJson(record.decoded_key->json);
+  return JsonStringOf(json) == key || (json == CompactJson(key) && IsJson(key));
+}
+
+}  // namespace
 
 absl::StatusOr<std::shared_ptr<const RE2>> CompilePattern(std::string_view pattern) {
   auto compiled = std::make_shared<const RE2>(std::string(pattern), RE2::Quiet);
@@ -18,7 +28,7 @@ absl::StatusOr<std::shared_ptr<const RE2>> CompilePattern(std::string_view patte
 }
 
 bool RecordFilter::Accepts(const RecordView& record) const {
-  if (key.has_value() && record.shown_key() != *key) return false;
+  if (key.has_value() && !HasWantedKey(record, *key)) return false;
   const auto any_header = [&record](const auto& test) {
     return std::any_of(record.headers.begin(), record.headers.end(), test);
   };

@@ -2,6 +2,7 @@
 #include "client/cli/record/record_reader.h"
 #include "client/cli/report/document.h"
 #include "client/cli/text.h"
+#include "schema/json_text.h"
 
 namespace catamaran::cli {
 namespace {
@@ -63,6 +64,22 @@ bool ReadBytesMember(const Value& object, std::string_view name, InputRecord* re
   }
   *bytes = record->Keep(*string);
   return true;
+}
+
+// Takes the JSON for a schema from `json`, the text of `object`, so that numbers keep their digits.
+// False: the object has only bytes, or null.
+bool TakeJsonMember(std::string_view json, const Value& object, std::string_view side,
+                    InputRecord* record, std::optional<std::string_view>* bytes) {
+  for (const std::string& name : {Cat(side, "_decoded"), std::string(side)}) {
+    const Value* member = object.Find(name);
+    if (member == nullptr || member->is_null()) continue;
+    if (name == side && object.Find(Cat(side, "_base64")) != nullptr) return false;
+    *bytes = record->Keep(member->string() != nullptr
+                              ? *member->string()
+                              : CompactJson(JsonPartOf(json, name).value_or("")));
+    return true;
+  }
+  return false;
 }
 
 bool AddHeader(std::string_view key, std::optional<std::string_view> value, InputRecord* record,
@@ -142,7 +159,7 @@ bool ReadJsonHeaders(std::string_view json, InputRecord* record, std::string* wh
   return value.has_value() && ReadHeadersMember(*value, record, why);
 }
 
-bool ReadJsonRecord(std::string_view json, TimeRule time_rule, InputRecord* record,
+bool ReadJsonRecord(std::string_view json, const RecordReaderOptions& options, InputRecord* record,
                     std::string* why) {
   std::optional<Value> value = ReadJson(json, why);
   if (!value.has_value()) return false;
@@ -151,10 +168,15 @@ bool ReadJsonRecord(std::string_view json, TimeRule time_rule, InputRecord* reco
     *why = "it isn't a JSON object";
     return false;
   }
+  const auto read_side = [&](std::string_view side, bool encodes,
+                             std::optional<std::string_view>* bytes) {
+    return (encodes && TakeJsonMember(json, *value, side, record, bytes)) ||
+           ReadBytesMember(*value, side, record, bytes, why);
+  };
   std::optional<int64_t> partition, time;
   if (!KnowsMembers(*object, FieldNames(), "it", why) ||
-      !ReadBytesMember(*value, "key", record, &record->key, why) ||
-      !ReadBytesMember(*value, "value", record, &record->value, why) ||
+      !read_side("key", options.encodes_key, &record->key) ||
+      !read_side("value", options.encodes_value, &record->value) ||
       !ReadWholeNumber(*value, "partition", 0, INT32_MAX, &partition, why) ||
       !ReadWholeNumber(*value, "timestamp_ms", IsConsumed(*value) ? -1 : 0, INT64_MAX, &time,
                        why)) {
@@ -162,7 +184,8 @@ bool ReadJsonRecord(std::string_view json, TimeRule time_rule, InputRecord* reco
   }
   if (partition.has_value()) record->partition = PartitionIndex(static_cast<int32_t>(*partition));
   if (time.has_value()) {
-    if (time_rule == TimeRule::kPlausible && !IsPlausibleIn(*value, *time, why)) return false;
+    if (options.time_rule == TimeRule::kPlausible && !IsPlausibleIn(*value, *time, why))
+      return false;
     record->timestamp = TimestampMs(*time);
   }
   const Value* headers = value->Find("headers");

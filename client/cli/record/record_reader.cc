@@ -377,7 +377,7 @@ std::string_view RecordReader::WithoutCr(std::string_view frame, InputRecord* re
 bool RecordReader::ReadFrame(std::string_view frame, std::string_view terminator,
                              InputRecord* record, std::string* why) {
   if (options_.mode == Mode::kJson) {
-    return ReadJsonRecord(frame, options_.time_rule, record, why);
+    return ReadJsonRecord(frame, options_, record, why);
   }
   // The terminator follows the frame in the same buffer.
   if (options_.keep_delimiter) frame = {frame.data(), frame.size() + terminator.size()};

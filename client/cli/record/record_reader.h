@@ -38,6 +38,9 @@ struct RecordReaderOptions {
   RecordTemplate format;                     // kTemplate
   TimeRule time_rule = TimeRule::kPlausible;
   bool skips_blank_lines = false;  // also where they could be records
+  // kJson: the key or the value is JSON that a schema will encode.
+  bool encodes_key = false;
+  bool encodes_value = false;
 };
 
 // OK, or InvalidArgument: a template that can't be read back because two fields touch, or that has
@@ -118,9 +121,11 @@ class RecordReader {
 // "partition" (0 and up); "timestamp_ms" (-1: none). "topic", "offset", "leader_epoch" and the
 // fields of schemas are ignored, so that the output of `consume` can be produced again. With
 // "offset" and "leader_epoch", the time is from a stored record and isn't checked for plausibility.
+// A key or a value that will be encoded can be any JSON, and "key_decoded" or "value_decoded"
+// replaces it. A string always contains the JSON.
 // Returns false and sets `why` if the object is invalid. It never guesses, since a wrong guess
 // would be stored permanently.
-bool ReadJsonRecord(std::string_view json, TimeRule time_rule, InputRecord* record,
+bool ReadJsonRecord(std::string_view json, const RecordReaderOptions& options, InputRecord* record,
                     std::string* why);
 
 // The "headers" of such an object.

@@ -103,6 +103,30 @@ bool HasPolicy(const TopicDescription& topic, std::string_view policy) {
   });
 }
 
+bool RequiresSchema(const TopicDescription& topic, std::string_view side) {
+  return std::any_of(topic.configs.begin(), topic.configs.end(), [&](const auto& config) {
+    return (config.name == Cat("schema.validation.", side) && config.value != "off") ||
+           (config.name == Cat("confluent.", side, ".schema.validation") && config.value == "true");
+  });
+}
+
+std::string SubjectFor(const TopicDescription& topic, std::string_view side) {
+  std::string subject = Cat(topic.name, "-", side);
+  // They are sorted by name, so schema.strategy wins over Confluent's name for it.
+  for (const auto& config : topic.configs) {
+    if (config.name != Cat("schema.strategy.", side) &&
+        config.name != Cat("confluent.", side, ".subject.name.strategy")) {
+      continue;
+    }
+    const std::string& strategy = config.value;
+    if (strategy == "record" || strategy.ends_with(".RecordNameStrategy")) subject = "RECORD_NAME";
+    if (strategy == "topic_record" || strategy.ends_with(".TopicRecordNameStrategy")) {
+      subject = Cat(topic.name, "-RECORD_NAME");
+    }
+  }
+  return subject;
+}
+
 int64_t ReplicationFactorOf(const TopicDescription& topic) {
   return topic.partitions.empty() ? 0 : std::ssize(topic.partitions[0].replicas);
 }

@@ -36,5 +36,9 @@ Report OutcomeReport(const std::vector<TopicOutcome>& outcomes, const std::strin
 int64_t ReplicationFactorOf(const client::TopicDescription& topic);
 // Whether its cleanup.policy includes `policy`.
 bool HasPolicy(const client::TopicDescription& topic, std::string_view policy);
+// Whether the broker requires a schema. `side` is "key" or "value".
+bool RequiresSchema(const client::TopicDescription& topic, std::string_view side);
+// The subject that must have that schema. RECORD_NAME stands for the name of its record or message.
+std::string SubjectFor(const client::TopicDescription& topic, std::string_view side);
 
 }  // namespace catamaran::cli

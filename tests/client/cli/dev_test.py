@@ -250,8 +250,8 @@ class OneBrokerTest(DevTest):
     def test_the_schema_registry_has_its_usual_port_if_that_is_free(self):
         def addresses(*words):
             started = self.start(*words)["brokers"]
-            self.assertIn(f"Schema registry: http://{started[0]['schemas_address']}\n".encode(),
-                          self.dev("status").stdout)
+            urls = ",".join(f"http://{broker['schemas_address']}" for broker in started)
+            self.assertIn(f"Schema registry: {urls}\n".encode(), self.dev("status").stdout)
             for broker in started:
                 with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(
                         f"http://{broker['schemas_address']}/subjects") as answer:

@@ -117,6 +117,91 @@ class SchemasTest(unittest.TestCase):
         self.assertEqual(self.ask("schema delete gone --permanent --yes")["versions"], [1, 2])
         self.assertEqual(self.refusal(f"schema get --id {only_here}", 3)["reason"], "UNKNOWN_SCHEMA")
 
+    def test_a_dry_run_refuses_what_the_broker_refuses(self) -> None:
+        def both_refuse(line: str) -> None:
+            dry, real = (self.refusal(f"schema delete {line} {flag}", 4) for flag in ("--dry-run", "--yes"))
+            self.assertEqual((dry["reason"], dry["message"]), (real["reason"], real["message"]))
+
+        self.register("part", '{"type":"fixed","name":"Part","size":1}')
+        self.register("whole", '["Part"]', "--format avro --reference Part=part")
+        both_refuse("part")
+        self.cli("schema settings whole --mode readonly")
+        both_refuse("whole")
+        self.cli("schema settings whole --reset")
+        self.cli("schema delete whole --yes")
+        self.cli("schema delete part --dry-run")
+        self.cli("schema delete part --yes")
+        both_refuse("part --permanent")
+
+    def test_a_permanent_deletion_names_the_ids_that_it_removes(self) -> None:
+        for subject in ("keeps", "loses"):
+            self.register(subject, '"float"')
+        text = '["float","bytes"]'
+        lost = self.register("loses", text)
+        self.cli("schema delete loses --yes")
+        for flag, code in (("--dry-run", 0), ("", 2)):
+            self.assertIn(f"removes the schema id {lost}. ".encode(),
+                          self.cli(f"schema delete loses --permanent {flag}", code=code).stderr)
+        self.assertEqual(self.cli("schema delete loses --version 1 --permanent --dry-run -q").stderr, b"")
+        self.assertEqual(self.register("loses", text), lost)
+
+    def test_likely_mistakes_are_noticed(self) -> None:
+        self.assertIn(b"has no versions", self.cli("schema settings typo --lenient").stderr)
+        self.assertIn(b"remove the space",
+                      self.cli("schema register --format avro", "a ", "-", stdin='"int"', code=2).stderr)
+        file = self.broker.directory / "record.json"
+        file.write_text(' {"id": "7", "plate": "B-1"}')
+        self.assertIn(b"subject first", self.cli(f"schema register {file} swapped", code=2).stderr)
+        self.assertIn(b"no keyword", self.cli(f"schema register record {file}").stderr)
+        file.write_text(' {"title": "Car", "type": "object"}')
+        self.assertEqual(self.cli(f"schema register proper {file} -q").stderr, b"")
+        self.assertEqual(self.cli("schema settings proper -q").stderr, b"")
+
+    def test_hints_have_the_arguments(self) -> None:
+        self.register("hinted", '"int"')
+        self.assertIn("schema check hinted - --format avro shows",
+                      self.refusal("schema register hinted - --format avro", 4, stdin='"string"')["hint"])
+        self.assertIn("schema describe hinted ", self.refusal("schema get hinted --version 9", 3)["hint"])
+        self.assertIn("schema list", self.refusal("schema get hintd", 3)["hint"])
+
+    def test_a_topic_that_requires_a_schema(self) -> None:
+        validated = "-p 1 -c schema.validation.value=id"
+        self.assertIn(b"Next: catamaran schema register strict-value ",
+                      self.cli(f"topic create strict {validated}").stderr)
+        self.assertIn(b"register named-RECORD_NAME ",
+                      self.cli(f"topic create named {validated} -c schema.strategy.value=topic_record").stderr)
+        self.assertIn(b"(line 1) was rejected. It has a value that names no schema.",
+                      self.cli("produce strict", stdin="hello\n", code=2).stderr)
+
+    def test_keys_with_a_schema_are_found_in_any_partition(self) -> None:
+        self.cli("topic create by-id by-name -p 4")
+        self.register("ids", car({"name": "id", "type": "int"}))
+        self.register("by-name-key", '"string"')
+        for topic, subject, stored, typed in (("by-id", "ids", '{"id":N}', '{"id": N}'),
+                                              ("by-name", "by-name-key", '"kN"', "kN")):
+            self.cli(f"produce {topic} --key-separator = --key-subject {subject}",
+                     stdin="".join(f"{stored}=N\n".replace("N", n) for n in "012345"))
+            for n in "012345":
+                self.assertEqual(self.out(f"consume {topic} --offset start:end --key", typed.replace("N", n)), n + "\n")
+        self.assertIn(b"have a schema", self.cli("consume by-id --offset start:end --key 7").stderr)
+        self.cli("topic alter by-id -c schema.validation.key=id")
+        self.assertEqual(self.cli("consume by-id --offset start:end --key 7").stderr, b"")
+
+    def test_json_input_is_encoded_again(self) -> None:
+        self.cli("topic create old new -p 1")
+        self.register("old-key", '"long"')
+        self.register("old-value", car(SEATS))
+        new = self.register("new-value", '{"required":["seats"]}', "--format json")
+        self.cli("produce old --json --key-subject old-key --value-subject old-value",
+                 stdin='{"key": 7, "value": {\n"seats": 2}}\n{"key": "8", "value": null}')
+        done = self.cli("produce new --json --key-subject old-key --value-subject new-value",
+                        stdin=self.out("consume old --offset start:end -o json"))
+        self.assertIn(b"only checked to be valid JSON", done.stderr)
+        self.assertEqual(self.out("consume new --offset start:end -f %k=%v;"), '7={"seats":2};8=;')
+        self.assertEqual(self.cli("consume new -n 1 --raw -f %v").stdout, prefix(new) + b'{"seats":2}')
+        self.assertEqual(self.cli("produce new -q --value-subject new-value", stdin="{}").stderr, b"")
+        self.assertIn("jq -c", self.refusal("produce old --value-subject old-value", 2, '{\n"seats": 2\n}')["hint"])
+
     def test_mistakes_are_explained(self) -> None:
         for line, words in (
             ("schema register s -", "Pass --format"),

@@ -22,8 +22,7 @@ class SchemaCheck : public SchemaFileCommand {
                                registry_->CheckSchema(subject_, schema, version_, compatibility_));
     const bool is_compatible = verdict.incompatibilities.empty();
     // Otherwise a misspelled subject would pass every check.
-    if (is_compatible &&
-        ReasonOf(registry_->DescribeSubject(subject_).status()) == Reason::kUnknownSchema) {
+    if (is_compatible && HasNoVersions()) {
       console_->Warn(
           Cat("Subject ", Printable(subject_), " has no versions, so it takes any valid schema."));
     }

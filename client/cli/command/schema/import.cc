@@ -10,8 +10,9 @@ class SchemaImport : public SchemaCommand {
   void Define(Flags& flags) override {
     flags.Help(
         "Copy the schemas of a registry that has Confluent's API, with their ids, versions and "
-        "settings. Repeat it to resume, or to copy what is new. Exit code 8 if a version is left "
-        "out",
+        "settings. The settings of subjects without versions aren't copied, since that API can't "
+        "list them. Repeat the command to resume, or to copy what is new. Exit code 8 if a version "
+        "is left out",
         "  catamaran schema import http://registry:8081 --dry-run\n"
         "  catamaran schema import https://registry:8081 --source-ca ca.pem --source-user ada");
     flags.Argument("URL", &source_.url);

@@ -1,5 +1,7 @@
 #include "client/cli/command/schema/schema_command.h"
 
+#include <sys/stat.h>
+
 namespace catamaran::cli {
 
 Flag SchemaCommand::DefineSubject(Flags& flags) {
@@ -22,6 +24,20 @@ absl::Status SchemaCommand::Prepare() {
   return absl::OkStatus();
 }
 
+bool SchemaCommand::HasNoVersions(bool include_deleted) const {
+  const absl::Status described = registry_->DescribeSubject(subject_, include_deleted).status();
+  return ReasonOf(described) == Reason::kUnknownSchema;
+}
+
+absl::Status SchemaCommand::Explain(const absl::Status& failure) {
+  if (ReasonOf(failure) != Reason::kUnknownSchema || subject_.empty() ||
+      HasNoVersions(/*include_deleted=*/true)) {
+    return failure;
+  }
+  return WithHint(failure,
+                  Cat("catamaran schema describe ", ShellWord(subject_), " shows its versions."));
+}
+
 void SchemaFileCommand::DefineFile(Flags& flags) {
   DefineSubject(flags);
   flags.Argument("FILE", &file_).Path();
@@ -34,6 +50,12 @@ void SchemaFileCommand::DefineFile(Flags& flags) {
 }
 
 absl::Status SchemaFileCommand::Validate() {
+  struct stat found = {};
+  if (file_ != "-" && stat(file_.c_str(), &found) != 0 && stat(subject_.c_str(), &found) == 0 &&
+      S_ISREG(found.st_mode)) {
+    return WrongUsage(Cat("\"", Printable(subject_), "\" is a file, and \"", Printable(file_),
+                          "\" isn't. Pass the subject first, then the file."));
+  }
   for (const std::string& word : reference_words_) {
     const std::optional<client::SchemaReference> reference = ParseReference(word);
     if (!reference.has_value()) {
@@ -58,6 +80,15 @@ absl::StatusOr<client::Schema> SchemaFileCommand::ReadSchema() const {
     return MakeError(Reason::kInvalidSchema, "The schema isn't UTF-8. Save it with that encoding.");
   }
   return client::Schema{.format = *format_, .text = std::move(text), .references = references_};
+}
+
+std::string SchemaFileCommand::FileWords() const {
+  std::string words = Cat(ShellWord(subject_), " ", file_ == "-" ? file_ : ShellWord(file_));
+  if (format_ != FormatOfFile(file_)) {
+    words += Cat(" --format ", absl::AsciiStrToLower(WordOf(*format_)));
+  }
+  for (const std::string& word : reference_words_) words += Cat(" --reference ", ShellWord(word));
+  return words;
 }
 
 }  // namespace catamaran::cli

@@ -33,11 +33,15 @@ class SchemaCommand : public Command {
         .Completes(words);
   }
 
+  // False also if the registry can't be asked.
+  bool HasNoVersions(bool include_deleted = false) const;
+
   std::string subject_;
   std::unique_ptr<client::SchemaRegistry> registry_;
 
  private:
   absl::Status Prepare() override;
+  absl::Status Explain(const absl::Status& failure) override;
 };
 
 // A command with the arguments SUBJECT and FILE.
@@ -45,6 +49,8 @@ class SchemaFileCommand : public SchemaCommand {
  protected:
   void DefineFile(Flags& flags);
   absl::StatusOr<client::Schema> ReadSchema() const;
+  // The subject, the file and its flags, for another command line.
+  std::string FileWords() const;
 
  private:
   absl::Status Validate() override;

@@ -48,6 +48,10 @@ class SchemaSettings : public SchemaCommand {
     CATAMARAN_ASSIGN_OR_RETURN(const client::SchemaSettingsDescription settings,
                                changes ? registry_->AlterSettings(subject_, change_)
                                        : registry_->DescribeSettings(subject_));
+    if (!subject_.empty() && HasNoVersions()) {
+      console_->Warn(Cat("Subject ", Printable(subject_),
+                         " has no versions. Check its name with catamaran schema list."));
+    }
     return Show(SchemaSettingsReport(subject_, settings));
   }
 

@@ -35,12 +35,20 @@ class TopicCreate : public AdminCommand {
       if (const auto& topic = outcomes.back().topic) WarnOfSettings(admin_.get(), *topic, console_);
     }
     for (const std::string& doubt : DoubtsOfSettings(topic_.configs)) console_->Warn(doubt);
-    const auto& first = outcomes[0].topic;
-    const bool needs_key = first.has_value() && HasPolicy(*first, "compact");
-    const std::string next = dry_run_ ? kRepeatForReal
-                                      : Cat("echo hello | catamaran produce ", names_[0],
-                                            needs_key ? " --key greeting" : "");
+    const client::TopicDescription first =
+        outcomes[0].topic.value_or(client::TopicDescription{.name = names_[0]});
+    const std::string next = dry_run_ ? kRepeatForReal : FirstUseOf(first);
     return ShowSeveral(OutcomeReport(outcomes, next), outcomes.size(), FailuresOf(outcomes));
+  }
+
+  static std::string FirstUseOf(const client::TopicDescription& topic) {
+    const bool needs_key = HasPolicy(topic, "compact");
+    const bool for_value = RequiresSchema(topic, "value");
+    if (for_value || (needs_key && RequiresSchema(topic, "key"))) {
+      return Cat("catamaran schema register ", SubjectFor(topic, for_value ? "value" : "key"),
+                 " schema.avsc");
+    }
+    return Cat("echo hello | catamaran produce ", topic.name, needs_key ? " --key greeting" : "");
   }
 
   TopicOutcome Create(const std::string& name) {
