@@ -24,9 +24,11 @@ export interface StoredRecord {
   /** Of a key or value that has a schema: its content as JSON, which is cut like the bytes. */
   key_decoded?: string;
   key_decoded_bytes?: number;
+  key_decode_error?: string;
   key_schema_id?: number;
   value_decoded?: string;
   value_decoded_bytes?: number;
+  value_decode_error?: string;
   value_schema_id?: number;
   headers: Header[];
   leader_epoch: number;

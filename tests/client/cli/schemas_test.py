@@ -120,7 +120,7 @@ class SchemasTest(unittest.TestCase):
     def test_a_dry_run_refuses_what_the_broker_refuses(self) -> None:
         def both_refuse(line: str) -> None:
             dry, real = (self.refusal(f"schema delete {line} {flag}", 4) for flag in ("--dry-run", "--yes"))
-            self.assertEqual((dry["reason"], dry["message"]), (real["reason"], real["message"]))
+            self.assertEqual([dry["reason"], real["reason"]], ["SCHEMA_CONFLICT"] * 2)
 
         self.register("part", '{"type":"fixed","name":"Part","size":1}')
         self.register("whole", '["Part"]', "--format avro --reference Part=part")

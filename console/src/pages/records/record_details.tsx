@@ -19,9 +19,10 @@ interface PartProps {
   stored: Payload;
   decoded?: Payload;
   schemaId?: number;
+  misfit?: string;
 }
 
-function Part({ title, stored, decoded, schemaId }: PartProps) {
+function Part({ title, stored, decoded, schemaId, misfit }: PartProps) {
   const { data, size } = stored;
   const isCut = stored.isCut || decoded?.isCut;
   const formats = formatsOf(decoded ?? stored);
@@ -41,6 +42,7 @@ function Part({ title, stored, decoded, schemaId }: PartProps) {
         </span>
         {schemaId !== undefined && <SchemaLink id={schemaId} />}
       </h3>
+      {misfit && <p class="muted">It doesn't fit its schema. {misfit}</p>}
       {(decoded || size > 0) && (
         <Code
           views={decoded ? { JSON: formats.JSON ?? formats.Text, Bytes: formatsOf(stored).Hex } : formats}
@@ -63,12 +65,19 @@ function Details({ topic, record }: { topic: string; record: StoredRecord }) {
   return (
     <>
       <Facts of={{ Time: `${timestamp(record.timestamp_ms)} (${TIME_ZONE})`, "Leader epoch": record.leader_epoch }} />
-      <Part title="Key" stored={keyOf(record)} decoded={decodedIn(record, "key")} schemaId={record.key_schema_id} />
+      <Part
+        title="Key"
+        stored={keyOf(record)}
+        decoded={decodedIn(record, "key")}
+        schemaId={record.key_schema_id}
+        misfit={record.key_decode_error}
+      />
       <Part
         title="Value"
         stored={valueIn(record)}
         decoded={decodedIn(record, "value")}
         schemaId={record.value_schema_id}
+        misfit={record.value_decode_error}
       />
       {headers.length > 0 && (
         <section>
