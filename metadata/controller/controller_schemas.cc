@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "base/utf8.h"
 #include "metadata/controller/controller_decide.h"
 #include "metadata/image/schema_records.h"
 #include "metadata/image/schema_rules.h"
@@ -147,7 +148,10 @@ absl::StatusOr<Decision> Decide(const RegisterSchemaCommand& command, const Meta
   CATAMARAN_RETURN_IF_ERROR(CheckSchemasLevel(image.feature_level()));
   CATAMARAN_RETURN_IF_ERROR(CheckSubject(command.subject));
   CATAMARAN_RETURN_IF_ERROR(CheckStoredSchema(command.schema));
-  if (command.schema.text.empty()) return SchemaError(SchemaCode::kBadSchema, "It has no text.");
+  if (const StoredSchema& sent = command.schema;
+      sent.text.empty() || !IsUtf8(sent.text) || !IsUtf8(sent.metadata) || !IsUtf8(sent.rule_set)) {
+    return SchemaError(SchemaCode::kBadSchema, "A schema needs a text, in UTF-8.");
+  }
   const SchemaState& state = image.schemas();
   Decision decision;
   if (const SubjectVersion* has = FindRegistered(state, command, /*with_deleted=*/false)) {

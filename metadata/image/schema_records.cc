@@ -80,10 +80,9 @@ bool SchemaEdit::ReplaySchema(const internal::v1::SchemaRecord& record) {
   const auto after = std::make_shared<const StoredSchema>(ReadSchema(record));
   if (!record.context().empty() || after->id == 0 || !CheckStoredSchema(*after).ok()) return false;
   const SchemaRef before = state_->schemas.Get(after->id);
-  if (before != state_->by_guid.Get(std::string_view(after->guid))) return false;
   if (after->text.empty() && !UsesOf(*state_, after->id).empty()) return false;
   if (before != nullptr) {
-    if (before->fingerprint != after->fingerprint) return false;
+    if (before->fingerprint != after->fingerprint || before->guid != after->guid) return false;
     state_->bytes -= before->bytes();
     for (const SchemaReference& reference : before->references) {
       referrers_.Erase({reference.subject, reference.version, before->id});
@@ -98,7 +97,7 @@ bool SchemaEdit::ReplaySchema(const internal::v1::SchemaRecord& record) {
   schemas_.Set(after);
   by_guid_.Set(after);
   by_fingerprint_.Set(after);
-  return true;
+  return state_->by_guid.size() == state_->schemas.size();  // no other schema had the GUID
 }
 
 bool SchemaEdit::ReplayVersion(const internal::v1::SchemaVersionRecord& record) {

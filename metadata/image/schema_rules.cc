@@ -107,10 +107,9 @@ absl::Status CheckStoredSchema(const StoredSchema& stored) {
                         stored.fingerprint.size() == kSchemaFingerprintBytes &&
                         stored.normalized_fingerprint.size() == kSchemaFingerprintBytes &&
                         stored.format >= schema::Format::kAvro &&
-                        stored.format <= schema::Format::kJson && IsUtf8(stored.text) &&
-                        IsUtf8(stored.metadata) && IsUtf8(stored.rule_set);
+                        stored.format <= schema::Format::kJson;
   if (is_sound) return absl::OkStatus();
-  return SchemaError(SchemaCode::kBadSchema, "The schema's id, GUID, format or text isn't valid.");
+  return SchemaError(SchemaCode::kBadSchema, "The schema's id, GUID or format isn't valid.");
 }
 
 VersionList VersionsOf(const SchemaState& state, std::string_view subject, bool with_deleted) {
