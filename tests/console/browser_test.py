@@ -224,6 +224,7 @@ class Schemas(ConsoleTest):
         self.assertEqual(self.api.call("SchemaService/GetSchemaSettings", subject="address"), by_command)
 
         tab.open("schemas/person")
+        tab.see("message P")  # the page before has the same buttons
         tab.click("Delete version")
         tab.click("Delete")
         tab.click("Delete permanently")
