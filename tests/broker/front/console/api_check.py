@@ -168,7 +168,7 @@ class Api(unittest.TestCase):
                 (records, b'{"value": 1}\n{"value": ', 400, "Record 2 isn't valid JSON"),
                 (records, b'{"value": 1}{"value": 2, "partition": 1}', 404, "partitions 0 to 0"),
                 (records, b'{"key": 1}' * 100_001, 413, "at most 100000 records"),
-                (records + "?key=a", b'{"value": 1}', 400, "no parameters"),
+                (records + "?key=a", b'{"value": 1}', 400, "`key` has no meaning"),
                 (records + "?limit=many", None, 400, "whole number"),
                 ("/api/topics/%ff/records", None, 400, "name"),
                 ("/api/topics/none/records", None, 404, "none"),
