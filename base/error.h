@@ -86,7 +86,11 @@ enum class Outcome : uint8_t {
   X(kUnknownSchema, "UNKNOWN_SCHEMA", kNotFound, false, kRejected)                                \
   X(kInvalidSchema, "INVALID_SCHEMA", kInvalidArgument, false, kRejected)                         \
   X(kIncompatibleSchema, "INCOMPATIBLE_SCHEMA", kFailedPrecondition, false, kRejected)            \
-  X(kSchemaConflict, "SCHEMA_CONFLICT", kFailedPrecondition, false, kRejected)
+  X(kSchemaConflict, "SCHEMA_CONFLICT", kFailedPrecondition, false, kRejected)                    \
+  X(kUnknownQueue, "UNKNOWN_QUEUE", kNotFound, false, kRejected)                                  \
+  X(kQueueExists, "QUEUE_EXISTS", kAlreadyExists, false, kRejected)                               \
+  X(kWrongGroupType, "WRONG_GROUP_TYPE", kFailedPrecondition, false, kRejected)                   \
+  X(kLockLost, "LOCK_LOST", kFailedPrecondition, false, kRejected)
 
 enum class Reason : uint8_t {
 #define X(enumerator, name, code, retriable, outcome) enumerator,

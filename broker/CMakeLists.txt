@@ -17,6 +17,7 @@ catamaran_library(
           replica/core/readers.cc replica/core/rebuilder.cc replica/core/replica_core.cc replica/core/replica_parts.cc
           replica/core/replica_state.cc replica/core/scrubber.cc
   DEPS catamaran_storage)
+catamaran_library(NAME catamaran_queue_pages SOURCES queue/page_codec.cc DEPS catamaran_metadata GRPC)
 catamaran_library(
   NAME catamaran_group
   SOURCES coordinator/group/assignor.cc coordinator/group/classic_group.cc coordinator/group/classic_members.cc
@@ -25,7 +26,7 @@ catamaran_library(
           coordinator/group/members.cc coordinator/group/offsets.cc coordinator/group/records.cc
           coordinator/group/recent_producers.cc coordinator/group/targets.cc coordinator/group/transactions.cc
           coordinator/group/types.cc
-  DEPS catamaran_metadata re2
+  DEPS catamaran_queue_pages re2
   GRPC)
 catamaran_library(
   NAME catamaran_transaction
@@ -98,6 +99,19 @@ catamaran_library(
        service/schemas/schema_reader.cc service/schemas/subject_rights.cc
   DEPS catamaran_group catamaran_member_core catamaran_peer catamaran_schema catamaran_security catamaran_transaction
   GRPC)
+# The node's parts for queues. Each is a unit of its own, so that a change of one compiles little.
+function(catamaran_node_part name level)
+  add_library(${name} OBJECT ${ARGN})
+  catamaran_compile(${name} ${level} TRUE)
+  target_link_libraries(${name} PRIVATE catamaran_group catamaran_peer)
+  target_sources(catamaran_broker_node PRIVATE $<TARGET_OBJECTS:${name}>)
+endfunction()
+# leader
+
+# workers
+
+# admin
+
 catamaran_library(NAME catamaran_grpc_pollers SOURCES runtime/grpc_pollers.cc DEPS catamaran_net GRPC)
 catamaran_library(
   NAME catamaran_broker_rpc

@@ -136,13 +136,29 @@ constexpr Work WorkOf(Operation operation, Resource resource) {
   X(SchemaService, DeleteSchemas, Unary, schemas, Together, kAlter, kTopic)        \
   X(SchemaService, GetSchemaSettings, Unary, schemas, Together, kDescribe, kTopic) \
   X(SchemaService, UpdateSchemaSettings, Unary, schemas, Together, kAlter, kTopic)
-// Only for brokers, on their own port (proto/catamaran/internal/v1/transactions.proto).
-#define CATAMARAN_PEER_SERVICE(X)                                        \
-  X(PeerService, Permit, Unary, peers, Together, kAlter, kCluster)       \
-  X(PeerService, WritePart, Unary, peers, Together, kWrite, kTopic)      \
-  X(PeerService, WriteMarkers, Unary, peers, Together, kAlter, kCluster) \
-  X(PeerService, Inquire, Unary, peers, Together, kAlter, kCluster)      \
-  X(PeerService, AbortProducer, Unary, peers, Together, kAlter, kCluster)
+// A queue has the rights of the group with its name. Workers also need to read its topics.
+#define CATAMARAN_QUEUE_SERVICE(X)                                                  \
+  X(QueueService, Receive, Stream, queues, Alone, kRead, kGroup)                    \
+  X(QueueService, Pull, Unary, queues, Alone, kRead, kTopic)                        \
+  X(QueueService, Settle, Unary, queues, Alone, kRead, kGroup)                      \
+  X(QueueService, CreateQueue, Unary, queue_admin, Together, kAlterConfigs, kGroup) \
+  X(QueueService, ListQueues, Unary, queue_admin, Together, kDescribe, kGroup)      \
+  X(QueueService, DescribeQueue, Unary, queue_admin, Together, kDescribe, kGroup)   \
+  X(QueueService, DeleteQueue, Unary, queue_admin, Together, kDelete, kGroup)       \
+  X(QueueService, ResetQueue, Unary, queue_admin, Together, kRead, kGroup)          \
+  X(QueueService, RedriveQueue, Unary, queue_admin, Together, kRead, kGroup)
+// Only for brokers, on their own port (transactions.proto and queues.proto in
+// proto/catamaran/internal/v1).
+#define CATAMARAN_PEER_SERVICE(X)                                               \
+  X(PeerService, Permit, Unary, peers, Together, kAlter, kCluster)              \
+  X(PeerService, WritePart, Unary, peers, Together, kWrite, kTopic)             \
+  X(PeerService, WriteMarkers, Unary, peers, Together, kAlter, kCluster)        \
+  X(PeerService, Inquire, Unary, peers, Together, kAlter, kCluster)             \
+  X(PeerService, AbortProducer, Unary, peers, Together, kAlter, kCluster)       \
+  X(PeerService, StoreQueue, Unary, queue_peers, Together, kAlter, kCluster)    \
+  X(PeerService, AcquireRecords, Unary, queue_peers, Together, kRead, kTopic)   \
+  X(PeerService, SettleRecords, Unary, queue_peers, Together, kAlter, kCluster) \
+  X(PeerService, InspectQueues, Unary, queue_peers, Together, kAlter, kCluster)
 
 #define CATAMARAN_METHODS(X)       \
   CATAMARAN_PRODUCER_SERVICE(X)    \
@@ -159,6 +175,7 @@ constexpr Work WorkOf(Operation operation, Resource resource) {
   CATAMARAN_TRANSACTION_SERVICE(X) \
   CATAMARAN_ACTIVITY_SERVICE(X)    \
   CATAMARAN_SCHEMA_SERVICE(X)      \
+  CATAMARAN_QUEUE_SERVICE(X)       \
   CATAMARAN_PEER_SERVICE(X)
 
 enum class Method : uint8_t {

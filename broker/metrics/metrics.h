@@ -72,6 +72,19 @@ namespace catamaran::broker {
   X(kTransactionsOrphaned, "transactions_orphaned_total", "",                                      \
     "Parts of transactions that a partition or group aborted, since their coordinator didn't "     \
     "know them")                                                                                   \
+  X(kQueueDeliveries, "queue_deliveries_total", "", "Records that queues locked for a worker")     \
+  X(kQueueAccepted, "queue_accepted_total", "", "Records of queues that workers accepted")         \
+  X(kQueueReleased, "queue_released_total", "",                                                    \
+    "Attempts that failed because a worker released its record or left")                           \
+  X(kQueueExpired, "queue_locks_expired_total", "",                                                \
+    "Attempts that failed because the lock expired")                                               \
+  X(kQueueDeadLetters, "queue_dead_letters_total", "", "Dead letters that queues wrote")           \
+  X(kQueueDeadLetterErrors, "queue_dead_letter_errors_total", "",                                  \
+    "Writes of dead letters that failed, and are tried again")                                     \
+  X(kQueueDropped, "queue_dropped_total", "",                                                      \
+    "Dead records that queues without a topic for dead letters dropped")                           \
+  X(kQueueDeleted, "queue_deleted_total", "",                                                      \
+    "Records that were deleted before a queue had finished them")                                  \
   X(kSegmentsDeleted, "log_segments_deleted_total", "",                                            \
     "Segments that were deleted by retention or by delete-records")                                \
   X(kCompactionRuns, "compaction_runs_total", "", "Finished compactions of partition logs")        \
@@ -156,14 +169,15 @@ inline constexpr size_t kGaugeCount = 0
     ;
 
 // X(enumerator, metric name, help): a distribution of durations, in seconds.
-#define CATAMARAN_BROKER_HISTOGRAMS(X)                                                 \
-  X(kLogAppend, "log_append_duration_seconds", "Time of one write to a partition log") \
-  X(kLogSync, "log_fsync_duration_seconds", "Time of one sync to disk")                \
-  X(kProduce, "produce_duration_seconds",                                              \
-    "Time from the arrival of a producer's batch to its answer")                       \
-  X(kFetchDisk, "fetch_disk_duration_seconds", "Time of one read from disk")           \
-  X(kQuorumLeaderless, "quorum_leaderless_duration_seconds",                           \
-    "Length of each period without a known leader of the metadata quorum")             \
+#define CATAMARAN_BROKER_HISTOGRAMS(X)                                                       \
+  X(kLogAppend, "log_append_duration_seconds", "Time of one write to a partition log")       \
+  X(kLogSync, "log_fsync_duration_seconds", "Time of one sync to disk")                      \
+  X(kProduce, "produce_duration_seconds",                                                    \
+    "Time from the arrival of a producer's batch to its answer")                             \
+  X(kFetchDisk, "fetch_disk_duration_seconds", "Time of one read from disk")                 \
+  X(kQuorumLeaderless, "quorum_leaderless_duration_seconds",                                 \
+    "Length of each period without a known leader of the metadata quorum")                   \
+  X(kQueueStore, "queue_store_duration_seconds", "Time to store the settlements of a queue") \
   X(kGroupCommit, "group_commit_duration_seconds", "Time to commit the offsets of a consumer group")
 
 enum class Histogram : uint8_t {

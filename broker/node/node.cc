@@ -2,7 +2,11 @@
 
 #include <utility>
 
+#include "broker/front/api/queues/remote_peer.h"
 #include "broker/front/api/remote_peer.h"
+#include "broker/service/queues/admin.h"
+#include "broker/service/queues/network.h"
+#include "broker/service/queues/watch.h"
 #include "broker/service/transactions/watch.h"
 
 namespace catamaran::broker {
@@ -67,6 +71,7 @@ BrokerNode::BrokerNode(NodeSeams seams, std::vector<Executor*> shards, NodeOptio
                 .replicas = &replicas_,
                 .producer_ids = &producer_ids_,
                 .transactions = &transactions_,
+                .queues = &queues_,
                 .schemas = &schemas_,
                 .schema_work = &schema_work_,
                 .counters = seams.counters,
@@ -99,6 +104,11 @@ BrokerNode::BrokerNode(NodeSeams seams, std::vector<Executor*> shards, NodeOptio
            .clocks = clocks_,
            .limits = options.transactions})),
       transaction_watch_(std::make_shared<TransactionWatch>(&context_, transaction_network_)),
+      queue_network_(std::make_shared<QueueNetwork>(
+          &context_, shards, groups_, MakeQueueLinks(&context_), Random(~options.seed))),
+      queue_admin_(std::make_unique<QueueAdmin>(&context_, groups_.get())),
+      queue_watch_(std::make_shared<QueueWatch>(
+          &context_, options.group_executor != nullptr ? options.group_executor : shards.front())),
       produce_api_(&context_, &producer_ids_),
       fetch_api_(&context_),
       batch_api_(&context_),
@@ -106,11 +116,13 @@ BrokerNode::BrokerNode(NodeSeams seams, std::vector<Executor*> shards, NodeOptio
       group_service_(&context_, groups_.get()),
       group_api_(&context_, &fetch_api_, &group_service_),
       peer_api_(transaction_network_.get()),
+      queue_peer_api_(queue_network_.get()),
       quorum_api_(options.quorum),
       group_metrics_(std::make_shared<GroupMetrics>(
           &context_, &fetch_api_, groups_,
           options.group_executor != nullptr ? options.group_executor : shards.front())) {
   context_.stopping = &context_.activity->stopping;
+  context_.queue_admin = queue_admin_.get();
   context_.random = &random_;
   context_.shards = std::move(shards);
   context_.remote_calls = options.remote_calls;
@@ -136,7 +148,10 @@ ApiHandlers BrokerNode::handlers() {
           .transactions = &transaction_api_,
           .activity = &activity_api_,
           .schemas = &schema_api_,
-          .peers = &peer_api_};
+          .queues = &queue_api_,
+          .queue_admin = &queue_admin_api_,
+          .peers = &peer_api_,
+          .queue_peers = &queue_peer_api_};
 }
 
 void BrokerNode::Start(absl::AnyInvocable<void(absl::Status)> ready) {
@@ -145,6 +160,8 @@ void BrokerNode::Start(absl::AnyInvocable<void(absl::Status)> ready) {
   groups_->Start();
   transaction_network_->Start();
   transaction_watch_->Start();
+  queue_network_->Start();
+  queue_watch_->Start();
   group_metrics_->Start();
 }
 
@@ -153,6 +170,8 @@ void BrokerNode::Stop(absl::AnyInvocable<void(bool clean)> done) {
   context_.activity->stopping = true;
   clocks_->Stop();
   group_metrics_->Stop();
+  queue_watch_->Stop();
+  queue_network_->Stop();
   transaction_watch_->Stop();
   transaction_network_->Stop([] {});  // on the same executor as the groups, so it ends before them
   groups_->Stop([this, done = std::move(done)]() mutable { replicas_.Stop(std::move(done)); });

@@ -25,11 +25,14 @@
 #include "broker/service/admin/cluster_tally.h"
 #include "broker/service/groups.h"
 #include "broker/service/producer_ids.h"
+#include "broker/service/queues/queues.h"
 #include "broker/service/schemas/schema_cache.h"
 #include "broker/service/schemas/schema_work.h"
 #include "broker/service/transactions/transactions.h"
 
 namespace catamaran::broker {
+
+class QueueWatch;
 
 struct NodeOptions {
   BrokerId self = kNoBroker;
@@ -89,6 +92,7 @@ class BrokerNode {
   Groups& group_service() { return group_service_; }
   GroupCoordinators& groups() { return *groups_; }
   const GroupMetrics& group_metrics() const { return *group_metrics_; }
+  const QueueWatch& queue_watch() const { return *queue_watch_; }
   ReplicaManager& replicas() { return replicas_; }
   const ApiContext& context() const { return context_; }
 
@@ -108,6 +112,10 @@ class BrokerNode {
   const std::shared_ptr<TransactionNetwork> transaction_network_;
   const std::shared_ptr<TransactionWatch> transaction_watch_;
   Transactions transactions_{&context_, transaction_network_, transaction_watch_};
+  const std::shared_ptr<QueueNetwork> queue_network_;
+  Queues queues_{&context_, queue_network_};
+  const std::unique_ptr<QueueAdmin> queue_admin_;
+  const std::shared_ptr<QueueWatch> queue_watch_;
   ProduceApi produce_api_;
   FetchApi fetch_api_;
   BatchApi batch_api_;
@@ -123,7 +131,10 @@ class BrokerNode {
   SecurityApi security_api_{&context_};
   TransactionApi transaction_api_{&context_};
   SchemaApi schema_api_{&context_};
+  QueueApi queue_api_{&context_};
+  QueueAdminApi queue_admin_api_{&context_, &group_service_};
   PeerApi peer_api_;
+  QueuePeerApi queue_peer_api_;
   QuorumApi quorum_api_;
   const std::shared_ptr<GroupMetrics> group_metrics_;
   ActivityApi activity_api_{&context_, &group_service_, [this] { return group_metrics_->Watch(); }};

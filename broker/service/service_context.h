@@ -21,6 +21,8 @@
 namespace catamaran::broker {
 
 class OtherBrokers;
+class QueueAdmin;
+class Queues;
 class Quorum;
 class SchemaCache;
 class SchemaWork;
@@ -40,6 +42,8 @@ struct ServiceContext {
   ReplicaManager* replicas = nullptr;
   ProducerIds* producer_ids = nullptr;
   Transactions* transactions = nullptr;
+  Queues* queues = nullptr;
+  QueueAdmin* queue_admin = nullptr;
   SchemaCache* schemas = nullptr;
   SchemaWork* schema_work = nullptr;
   Counters* counters = nullptr;

@@ -1,12 +1,14 @@
-// Settings of consumer groups, under Kafka's names. They apply to members that use Kafka's consumer
-// protocol (KIP-848), which can't choose these values themselves. They are stored in the metadata,
-// apart from the group: they can be set before it exists, and stay when it's deleted.
+// Settings of consumer groups and queues, under Kafka's names. The former apply to members that use
+// Kafka's consumer protocol (KIP-848), which can't choose these values themselves. They are stored
+// in the metadata, apart from the group: they can be set before it exists, and stay when it's
+// deleted.
 #pragma once
 
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "base/clock.h"
@@ -32,5 +34,34 @@ struct GroupConfig {
   Duration heartbeat_interval{0};  // consumer.heartbeat.interval.ms
 };
 GroupConfig EffectiveGroupConfig(const ConfigValues& configs);
+
+inline constexpr char kQueueTopicsName[] = "share.topics";
+inline constexpr char kDeadLetterTopicName[] = "errors.deadletterqueue.topic.name";
+
+// These need kFeatureLevelOfQueues.
+inline bool IsQueueSetting(std::string_view name) {
+  return name.starts_with("share.") || name.starts_with("errors.deadletterqueue.");
+}
+
+struct QueueConfig {
+  Duration lock_duration{0};    // share.record.lock.duration.ms
+  int32_t attempts_max = 0;     // share.delivery.count.limit
+  int32_t locks_max = 0;        // share.partition.max.record.locks
+  bool read_committed = false;  // share.isolation.level
+  bool can_renew = false;       // share.renew.acknowledge.enable
+  // share.auto.offset.reset: at the first record, else at this age, else at the end.
+  bool starts_at_earliest = false;
+  std::optional<int64_t> starts_at_age_ms;
+  Duration session_timeout{0};       // share.session.timeout.ms
+  Duration heartbeat_interval{0};    // share.heartbeat.interval.ms
+  std::string dead_letter_topic;     // errors.deadletterqueue.topic.name; empty: none
+  bool copies_dead_records = false;  // errors.deadletterqueue.copy.record.enable
+  // Our own.
+  std::vector<Duration> backoff;    // share.retry.backoff.ms: after each attempt; the last repeats
+  bool orders_by_key = false;       // share.ordering
+  std::vector<std::string> topics;  // share.topics: for workers that name none
+  bool operator==(const QueueConfig&) const = default;
+};
+QueueConfig EffectiveQueueConfig(const ConfigValues& configs);
 
 }  // namespace catamaran::metadata

@@ -121,7 +121,7 @@ struct ReplicaCount {
 // The feature levels of the metadata that this version supports. Each level adds record types.
 // Records of a level above the cluster's are never written (FeatureLevelRecord).
 inline constexpr int32_t kFeatureLevelMin = 1;
-inline constexpr int32_t kFeatureLevelMax = 9;
+inline constexpr int32_t kFeatureLevelMax = 10;
 // From this level on, settings can be changed at run time.
 inline constexpr int32_t kFeatureLevelOfConfigs = 2;
 // From this level on, partitions can be reassigned, brokers can be removed, and the metadata lists
@@ -147,6 +147,8 @@ inline constexpr int32_t kFeatureLevelOfTransactions = 7;
 inline constexpr int32_t kFeatureLevelOfJournal = 8;
 // From this level on, the metadata has schemas, and topics have settings to check records by them.
 inline constexpr int32_t kFeatureLevelOfSchemas = 9;
+// From this level on, there are queues: their settings, records and calls between brokers.
+inline constexpr int32_t kFeatureLevelOfQueues = 10;
 
 struct BrokerInfo {
   BrokerId id = kNoBroker;

@@ -69,6 +69,7 @@ struct TopicConfig {
   std::optional<int> compression_level;  // compression.CODEC.level; none: the codec's default
   SchemaDemand key_schema;
   SchemaDemand value_schema;
+  bool takes_dead_letters = false;  // errors.deadletterqueue.group.enable
   // Replication.
   std::optional<int32_t> min_insync_replicas;  // min.insync.replicas; none: DefaultMinInSync()
   bool unclean_leader_election = false;        // unclean.leader.election.enable

@@ -20,7 +20,7 @@ import tempfile
 BASE = ["base", "base/batch"]
 METADATA = ["metadata/image", "metadata/controller", "metadata/service"]
 REPLICA = ["broker/metrics", "broker/clocks", "broker/peer", "broker/replica/core", "broker/replica/driver"]
-GROUPS = [f"broker/coordinator{part}" for part in ("", "/group", "/rules", "/transaction")]
+GROUPS = [*(f"broker/coordinator{part}" for part in ("", "/group", "/rules", "/transaction")), "broker/queue"]
 ARROWS = {
     "base": [],
     "base/batch": ["base"],
@@ -47,7 +47,8 @@ ARROWS = {
         "broker/runtime", "broker/config", "broker/replica/core", *METADATA, "raft/driver", "proto", *BASE
     ],
     "broker/replica/driver": [*REPLICA, *METADATA, "storage", *BASE],
-    "broker/coordinator/group": ["broker/coordinator/rules", "metadata/image", "proto", *BASE],
+    "broker/queue": ["broker/metrics", "broker/replica/core", "metadata/image", "storage", "proto", *BASE],
+    "broker/coordinator/group": ["broker/coordinator/rules", "broker/queue", "metadata/image", "proto", *BASE],
     "broker/coordinator/transaction": ["broker/coordinator/rules", "metadata/image", "proto", *BASE],
     "broker/coordinator/rules": BASE,
     "broker/coordinator": [*REPLICA, *GROUPS, *METADATA, "storage", "proto", *BASE],

@@ -15,6 +15,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "broker/coordinator/group/queue_commands.h"
 #include "broker/coordinator/group/types.h"
 
 namespace catamaran::broker {
@@ -263,9 +264,11 @@ struct ClassicLeaveCommand {
   GroupReply<std::vector<absl::Status>> reply;
 };
 
-using GroupCommand = std::variant<HeartbeatCommand, CommitCommand, FetchOffsetsCommand,
-                                  AlterOffsetsCommand, DeleteOffsetsCommand, DeleteGroupCommand,
-                                  DescribeGroupCommand, ClassicJoinCommand, ClassicSyncCommand,
-                                  ClassicHeartbeatCommand, ClassicLeaveCommand, EndInGroupCommand>;
+using GroupCommand =
+    std::variant<HeartbeatCommand, CommitCommand, FetchOffsetsCommand, AlterOffsetsCommand,
+                 DeleteOffsetsCommand, DeleteGroupCommand, DescribeGroupCommand, ClassicJoinCommand,
+                 ClassicSyncCommand, ClassicHeartbeatCommand, ClassicLeaveCommand,
+                 EndInGroupCommand, QueueHeartbeatCommand, CreateQueueCommand, DescribeQueueCommand,
+                 ResetQueueCommand, DeleteQueueCommand, StoreQueueCommand>;
 
 }  // namespace catamaran::broker

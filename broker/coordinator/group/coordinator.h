@@ -15,6 +15,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -41,6 +42,8 @@ struct GroupOptions {
   int64_t position_bytes_max = 128 << 20;
   // Limit for the memory of all classic members together.
   int64_t classic_bytes_max = 128 << 20;
+  // Limit for the memory of all queues together.
+  int64_t queue_bytes_max = 128 << 20;
 };
 
 // Heartbeats that change nothing need no record. But after this time without a record, the
@@ -81,6 +84,8 @@ inline constexpr Duration kIdleTickInterval = std::chrono::seconds(20);
 // heartbeat could arrive in it.
 inline constexpr Duration kTickGapMax = std::chrono::seconds(1);
 
+class QueueKeeper;
+
 class GroupCoordinator {
  public:
   struct Output {
@@ -91,7 +96,8 @@ class GroupCoordinator {
 
   using Command = GroupCommand;
 
-  explicit GroupCoordinator(GroupOptions options = {}) : options_(options) {}
+  explicit GroupCoordinator(GroupOptions options = {});
+  ~GroupCoordinator();
   GroupCoordinator(const GroupCoordinator&) = delete;
   GroupCoordinator& operator=(const GroupCoordinator&) = delete;
 
@@ -122,9 +128,7 @@ class GroupCoordinator {
   // Ends sessions, waiting heartbeats and groups that have timed out. Call it again after
   // tick_interval().
   void Tick(const Times& now);
-  Duration tick_interval() const {
-    return live_.empty() && waiting_.empty() ? kIdleTickInterval : kTickInterval;
-  }
+  Duration tick_interval() const;
 
   // The next output will have at least this many records.
   size_t pending_records() const { return output_.records.size(); }
@@ -135,6 +139,9 @@ class GroupCoordinator {
   void Close(const absl::Status& reason);
 
   const std::map<std::string, Group>& groups() const { return groups_; }
+  // The first `count_max` queues that follow `after` and pass the filter, by name.
+  std::vector<QueueOutline> ListQueues(const std::string& after, size_t count_max,
+                                       absl::FunctionRef<bool(const std::string&)> is_listed) const;
   // Its cost depends only on their number.
   std::vector<PendingTransaction> PendingTransactions() const;
   void CheckInvariants() const;
@@ -275,6 +282,7 @@ class GroupCoordinator {
   OfferedIds offered_ids_;
   std::map<ProducerInGroup, OpenTransaction> open_;  // Invariant: lists every Group::pending
   RecentProducers recent_;
+  std::unique_ptr<QueueKeeper> queues_;
   std::vector<WaitingFetch> waiting_;
   Output output_;
   bool needs_proof_ = false;  // an answer requires proof that this is still the coordinator

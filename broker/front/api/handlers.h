@@ -14,6 +14,8 @@
 #include "broker/front/api/partition_api.h"
 #include "broker/front/api/peer_api.h"
 #include "broker/front/api/produce_api.h"
+#include "broker/front/api/queues/peer_api.h"
+#include "broker/front/api/queues/queue_api.h"
 #include "broker/front/api/quorum_api.h"
 #include "broker/front/api/schema_api.h"
 #include "broker/front/api/security_api.h"
@@ -40,7 +42,10 @@ struct ApiHandlers {
   TransactionApi* transactions = nullptr;
   ActivityApi* activity = nullptr;
   SchemaApi* schemas = nullptr;
+  QueueApi* queues = nullptr;
+  QueueAdminApi* queue_admin = nullptr;
   PeerApi* peers = nullptr;
+  QueuePeerApi* queue_peers = nullptr;
 };
 
 }  // namespace catamaran::broker

@@ -45,6 +45,7 @@ enum class HealthKind : uint8_t {
   kCertificateExpiring,
   kPermissionsNotEnforced,
   kListenerMissing,
+  kDeadLettersStuck,
 };
 enum class HealthSeverity : uint8_t { kInfo = 1, kWarning, kCritical };
 

@@ -268,6 +268,8 @@ const (
 	HealthFindingKind_HEALTH_FINDING_KIND_PERMISSIONS_NOT_ENFORCED HealthFindingKind = 27
 	// Running brokers that lack a named listener which other brokers have.
 	HealthFindingKind_HEALTH_FINDING_KIND_LISTENER_MISSING HealthFindingKind = 28
+	// Queues can't write their dead letters.
+	HealthFindingKind_HEALTH_FINDING_KIND_DEAD_LETTERS_STUCK HealthFindingKind = 29
 )
 
 // Enum value maps for HealthFindingKind.
@@ -302,6 +304,7 @@ var (
 		26: "HEALTH_FINDING_KIND_CERTIFICATE_EXPIRING",
 		27: "HEALTH_FINDING_KIND_PERMISSIONS_NOT_ENFORCED",
 		28: "HEALTH_FINDING_KIND_LISTENER_MISSING",
+		29: "HEALTH_FINDING_KIND_DEAD_LETTERS_STUCK",
 	}
 	HealthFindingKind_value = map[string]int32{
 		"HEALTH_FINDING_KIND_UNSPECIFIED":                 0,
@@ -333,6 +336,7 @@ var (
 		"HEALTH_FINDING_KIND_CERTIFICATE_EXPIRING":        26,
 		"HEALTH_FINDING_KIND_PERMISSIONS_NOT_ENFORCED":    27,
 		"HEALTH_FINDING_KIND_LISTENER_MISSING":            28,
+		"HEALTH_FINDING_KIND_DEAD_LETTERS_STUCK":          29,
 	}
 )
 
@@ -2748,7 +2752,8 @@ const file_catamaran_v1_cluster_service_proto_rawDesc = "" +
 	"\x1bHEALTH_SEVERITY_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14HEALTH_SEVERITY_INFO\x10\x01\x12\x1b\n" +
 	"\x17HEALTH_SEVERITY_WARNING\x10\x02\x12\x1c\n" +
-	"\x18HEALTH_SEVERITY_CRITICAL\x10\x03*\xf3\t\n" +
+	"\x18HEALTH_SEVERITY_CRITICAL\x10\x03*\x9f\n" +
+	"\n" +
 	"\x11HealthFindingKind\x12#\n" +
 	"\x1fHEALTH_FINDING_KIND_UNSPECIFIED\x10\x00\x12%\n" +
 	"!HEALTH_FINDING_KIND_NO_CONTROLLER\x10\x01\x12(\n" +
@@ -2779,7 +2784,8 @@ const file_catamaran_v1_cluster_service_proto_rawDesc = "" +
 	"'HEALTH_FINDING_KIND_ADDRESS_UNREACHABLE\x10\x19\x12,\n" +
 	"(HEALTH_FINDING_KIND_CERTIFICATE_EXPIRING\x10\x1a\x120\n" +
 	",HEALTH_FINDING_KIND_PERMISSIONS_NOT_ENFORCED\x10\x1b\x12(\n" +
-	"$HEALTH_FINDING_KIND_LISTENER_MISSING\x10\x1c*\xa3\x01\n" +
+	"$HEALTH_FINDING_KIND_LISTENER_MISSING\x10\x1c\x12*\n" +
+	"&HEALTH_FINDING_KIND_DEAD_LETTERS_STUCK\x10\x1d*\xa3\x01\n" +
 	"\n" +
 	"ClockState\x12\x1b\n" +
 	"\x17CLOCK_STATE_UNSPECIFIED\x10\x00\x12\x18\n" +

@@ -1,0 +1,153 @@
+// What the leader of a queue's partitions is asked, and its answers: plain values.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/buffer.h"
+#include "broker/queue/state.h"
+
+namespace catamaran::broker {
+
+// Whom records are locked for: one of Kafka's share sessions, or one request of gRPC. It's random,
+// so an old holder can't settle a later delivery, not even at another leader.
+struct HolderTag : IdTag<false> {};
+using Holder = StrongId<HolderTag, uint64_t>;
+
+// Of all partitions of one queue on one broker. Further ones get kOverloaded.
+inline constexpr size_t kQueueWaitersMax = 10'000;
+// A settlement that isn't stored within this time gets kOutcomeUnknown.
+inline constexpr Duration kSettleTimeMax = std::chrono::seconds(10);
+// A partition that can't be inspected within this time gets the error that delays it.
+inline constexpr Duration kInspectTimeMax = std::chrono::seconds(4);
+
+struct AcquireRequest {
+  enum class Form : uint8_t {
+    kRecords,       // AcquiredPartition::records
+    kBatches,       // AcquiredPartition::batches and ranges
+    kWholeBatches,  // the same, and `records_max` can be exceeded up to the end of a batch
+  };
+  std::string queue;
+  Holder holder{0};
+  std::vector<TopicPartitionId> partitions = {};  // without duplicates
+  Form form = Form::kRecords;
+  // 0: locks nothing, and waits for AcquireAnswer::has_ready. A caller that waits at several
+  // leaders uses this, and then asks the one that has records.
+  int32_t records_max = 0;
+  int64_t bytes_max = 1 << 20;  // the first batch or record can be larger
+  Duration wait{0};             // for the first record
+  // After `wait`, it waits this much longer while a partition is being loaded or read.
+  Duration patience{0};
+};
+
+struct AcquiredRange {
+  Offset first{0};
+  Offset end{0};
+  int32_t delivery_count = 0;
+  bool operator==(const AcquiredRange&) const = default;
+};
+
+struct QueueRecord {
+  Offset offset{0};
+  LeaderEpoch leader_epoch{0};
+  TimestampMs timestamp{0};
+  std::optional<std::string> key = {};
+  std::optional<std::string> value = {};
+  std::vector<std::pair<std::string, std::optional<std::string>>> headers = {};
+  int32_t delivery_count = 0;
+};
+
+struct AcquiredPartition {
+  TopicPartitionId partition;
+  // A denial, those of FindLedPartition, kUnknownQueue, kWrongGroupType, kLimitExceeded,
+  // kCorruptLog, kStorageFailed.
+  absl::Status status = {};
+  // All are ascending. Each offset of a range has a record in the batches.
+  std::vector<AcquiredRange> ranges = {};
+  std::vector<Buffer> batches = {};
+  std::vector<QueueRecord> records = {};
+  // With Form::kRecords: at most so many records below `deleted_before` were deleted unfinished.
+  int64_t deleted = 0;
+  Offset deleted_before{0};
+};
+
+struct AcquireAnswer {
+  // Only those with records, deleted ones or an error. Any of them ends the wait.
+  std::vector<AcquiredPartition> partitions = {};
+  Duration lock_duration{0};
+  bool has_ready = false;  // only if `records_max` is 0
+  // If the wait has ended without anything: why a partition couldn't be served, such as a missing
+  // coordinator or a limit. Asking again is right.
+  absl::Status delay = {};
+};
+
+// Sent between brokers: never renumber.
+enum class Verdict : uint8_t {
+  kAccept = 1,
+  kRelease = 2,  // the attempt has failed
+  kReject = 3,
+  kRenew = 4,   // never shortens the lock, and is answered without a write
+  kReturn = 5,  // the attempt doesn't count, and there is no delay
+};
+
+// The records from `first` to before `end`.
+struct SettledRange {
+  TopicPartitionId partition;
+  Offset first{0};
+  Offset end{0};
+  Holder holder{0};
+  Verdict verdict = Verdict::kAccept;
+  // The delay of kRelease or the lock of kRenew, up to kQueueDurationMax. Absent: the queue's.
+  std::optional<Duration> duration = {};
+  std::string reason = {};  // for a dead letter: UTF-8, at most kDeathReasonBytesMax
+};
+
+// The answer has one status for each range. kLockLost: the holder doesn't have all of its records;
+// those that it has are settled. Others: those of AcquiredPartition, kLeaderUnknown (rejected),
+// kOutcomeUnknown.
+struct SettleRequest {
+  std::string queue;
+  std::vector<SettledRange> ranges = {};
+  // Accepting a finished record succeeds, as does rejecting a finished or dead one.
+  bool is_repeatable = false;
+};
+
+// Loads the partition if it isn't loaded.
+struct QueueInspection {
+  std::string queue;
+  TopicPartitionId partition;
+  // What the coordinator has; 0: no state. If the leader has another, it asks the coordinator
+  // first. That is also how it learns of a reset or a deletion.
+  int64_t state_epoch = 0;
+  // Dead records in this range wait again. That is stored before the answer.
+  Offset redrive_first{0};
+  Offset redrive_end{0};
+  bool validate_only = false;  // only counts them
+};
+
+// catamaran.v1.QueueCounts says what each number means.
+struct QueueCounts {
+  int64_t waiting = 0;
+  int64_t locked = 0;
+  int64_t delayed = 0;
+  int64_t dying = 0;
+  int64_t dead = 0;
+  int64_t deleted = 0;
+  int64_t oldest_age_ms = 0;
+  bool operator==(const QueueCounts&) const = default;
+};
+
+struct QueueReport {
+  Offset start{0};  // all records before it are finished, dying or dead
+  Offset end{0};    // of what the queue can read
+  LeaderEpoch leader_epoch{0};
+  QueueCounts counts = {};
+  int64_t redriven = 0;
+  absl::Status dead_letter_error = {};  // of the last attempt
+};
+using QueueReports = std::vector<absl::StatusOr<QueueReport>>;
+
+}  // namespace catamaran::broker

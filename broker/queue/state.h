@@ -1,0 +1,111 @@
+// The durable state of a queue's partition, and how its leader exchanges it with the queue's
+// coordinator: plain values. README.md has the reasons.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "base/clock.h"
+#include "base/ids.h"
+
+namespace catamaran::broker {
+
+template <class Answer>
+using QueueReply = absl::AnyInvocable<void(absl::StatusOr<Answer>)>;
+
+inline constexpr int64_t kQueuePageOffsets = 1'024;  // persisted
+inline constexpr size_t kDeathReasonBytesMax = 256;
+inline constexpr Duration kQueueDurationMax = std::chrono::hours(12);  // of a delay or a lock
+// Of all topics of one queue.
+inline constexpr size_t kPartitionsPerQueueMax = 10'000;
+
+// A leader delivers only for this long after it has sent a load or write that was then confirmed.
+inline constexpr Duration kQueueLease = std::chrono::seconds(2);
+// The coordinator counts a lease as this long, since clocks run at different rates.
+inline constexpr Duration kQueueLeaseAtMost = kQueueLease * 11 / 10;
+
+// Persisted: never renumber.
+enum class Fate : uint8_t {
+  kWaiting = 0,  // also while it's delayed or locked
+  kDying = 1,    // its dead letter isn't written yet
+  kDead = 2,     // kept for a redrive
+};
+
+// The records from `first` to before `end`. They are all in one page.
+struct StoredRun {
+  Offset first{0};
+  Offset end{0};
+  Fate fate = Fate::kWaiting;
+  int32_t attempts = 0;  // that have failed
+  TimestampMs due{0};    // only with a delay
+  int64_t delay_ms = 0;
+  std::string reason = {};  // only while it's dying
+  bool operator==(const StoredRun&) const = default;
+};
+
+struct QueuePage {
+  int64_t index = 0;                 // its first offset / kQueuePageOffsets
+  std::vector<StoredRun> runs = {};  // ascending, without overlaps. Empty: the page is removed
+  bool operator==(const QueuePage&) const = default;
+};
+
+// Begins a session, which ends the previous one. It's stored before it's answered, and creates the
+// state if there is none. Errors: kFencedEpoch (a later leader has loaded it), kLimitExceeded,
+// kOverloaded (the answer is full: load it with the next command).
+struct QueueLoad {
+  TopicPartitionId partition;
+  LeaderEpoch leader_epoch{0};
+  uint64_t session = 0;  // random, and never 0
+  // For a new state. It begins at `start`, but at `log_start` if the partition was added after the
+  // queue had begun to read its topic.
+  int32_t partition_count = 0;
+  Offset log_start{0};
+  Offset start{0};
+};
+
+struct LoadedQueue {
+  // Never 0. It changes at each reset, and a recreated queue has another.
+  int64_t state_epoch = 0;
+  Offset end{0};                           // records below it are finished, unless a page has them
+  LeaderEpoch end_epoch = kNoLeaderEpoch;  // of the leader that wrote `end`; none after a reset
+  int64_t deleted = 0;                     // records that were deleted before they were finished
+  std::vector<QueuePage> pages = {};       // ascending; nothing at or past `end`
+  // Another broker's lease might last this long. The leader does nothing until then.
+  Duration quiet{0};
+};
+
+// Replaces `end`, `deleted` and these pages. Error: kFencedEpoch, if another session has begun, the
+// state was reset or removed, or a write with a higher number is stored.
+struct QueueWrite {
+  TopicPartitionId partition;
+  uint64_t session = 0;
+  // Rises within the session. 0: this changes nothing, and only asks whether the session lasts.
+  int64_t number = 0;
+  Offset end{0};
+  int64_t deleted = 0;
+  std::vector<QueuePage> pages = {};  // nothing at or past `end`
+};
+
+struct StoreQueueAnswer {
+  std::vector<absl::StatusOr<LoadedQueue>> loaded;  // one for each load
+  std::vector<absl::Status> written;                // one for each write
+  // The coordinator's memory for queues is used up. Leaders then begin no new records.
+  bool is_crowded = false;
+};
+
+// A successful answer proves that the coordinator was still in office. Errors of the whole command:
+// kUnknownQueue, kWrongGroupType, and those of any coordinator.
+struct StoreQueueCommand {
+  std::string group;
+  BrokerId broker = kNoBroker;  // the leader
+  std::vector<QueueLoad> loads = {};
+  std::vector<QueueWrite> writes = {};
+  QueueReply<StoreQueueAnswer> reply = {};
+};
+
+}  // namespace catamaran::broker

@@ -1,0 +1,46 @@
+// Inspects the queues that this broker coordinates, again and again. That gives their metrics. It
+// also makes a new leader write dead letters without any worker, and tells one that missed a reset.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/mutex.h"
+#include "broker/queue/commands.h"
+#include "broker/service/service_context.h"
+
+namespace catamaran::broker {
+
+inline constexpr Duration kQueueWatchInterval = std::chrono::seconds(15);
+
+// Thread-safe.
+class QueueWatch : public std::enable_shared_from_this<QueueWatch> {
+ public:
+  struct Sample {
+    std::string queue;
+    QueueCounts counts;
+    bool is_whole = true;            // every partition has answered
+    absl::Status dead_letter_error;  // of some partition
+  };
+
+  // Both must outlive it. `executor` has its timer.
+  QueueWatch(const ServiceContext* context, Executor* executor)
+      : context_(context), executor_(executor) {}
+
+  void Start();
+  void Stop();
+  // As of the last round; by name.
+  std::vector<Sample> samples() const;
+
+ private:
+  void Inspect();
+
+  const ServiceContext* const context_;
+  Executor* const executor_;
+  mutable Mutex mu_;
+  bool stopped_ ABSL_GUARDED_BY(mu_) = false;
+  std::vector<Sample> samples_ ABSL_GUARDED_BY(mu_);
+};
+
+}  // namespace catamaran::broker
