@@ -53,6 +53,7 @@ class Driver:
         self._process = subprocess.Popen(
             shlex.split(command), stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors, text=True
         )
+        self._is_killed = False
 
     def call(self, do: str, **fields: object) -> Json:
         """The answer, which can be an error."""
@@ -82,6 +83,8 @@ class Driver:
         return answer
 
     def end(self) -> None:
+        if self._is_killed:
+            return
         assert self._process.stdin is not None
         self._process.stdin.close()
         try:
@@ -95,6 +98,7 @@ class Driver:
         self._process.send_signal(number)
 
     def kill(self) -> None:
+        self._is_killed = True
         self._process.kill()
         self._process.wait()
 

@@ -23,6 +23,7 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
 import brokers
 import exactly_once  # noqa: F401 (it adds its cases to DAYS)
 import namespaces
+import queues  # noqa: F401 (it adds its cases to DAYS)
 from closed_cluster import ClosedCluster
 from cluster import LOOPBACK, Cluster
 from day import DAYS
@@ -66,7 +67,7 @@ def play(case: Case, command: str, cluster_of: Callable[[], contextlib.AbstractC
                 passed, text = True, case.play(cluster, library) or ""
         except AssertionError as failure:
             lines = [f"{name}:{frame.lineno}" for frame in traceback.extract_tb(failure.__traceback__)
-                     if (name := pathlib.Path(frame.filename).name) in ("day.py", "exactly_once.py")]
+                     if (name := pathlib.Path(frame.filename).name) in ("day.py", "exactly_once.py", "queues.py")]
             errors.seek(0)
             told = errors.read()[-TOLD_BYTES_MAX:].decode(errors="replace")
             passed, text = False, f"{failure} {' '.join(lines)}\n{told}"
