@@ -70,7 +70,7 @@ catamaran_library(
           replica/driver/replica_sweep.cc replica/driver/shard_maintenance.cc replica/driver/shard_peers.cc
           replica/driver/shard_scrub.cc
           replica/driver/topic_catalog.cc service/access.cc service/append.cc
-          service/groups.cc service/offsets.cc
+          service/group_members.cc service/groups.cc service/offsets.cc
           service/producer_ids.cc service/read.cc service/read_partition.cc coordinator/coordinated_topic.cc
           coordinator/coordinator_finder.cc coordinator/coordinator_log.cc coordinator/group_coordinators.cc
           front/api/api_error.cc front/api/append_session.cc front/api/batch_api.cc
@@ -110,7 +110,8 @@ endfunction()
 
 # workers
 
-# admin
+catamaran_node_part(catamaran_queue_admin COLD front/api/queues/admin_api.cc service/queues/admin.cc
+                    service/queues/creation.cc service/queues/inspection.cc service/queues/watch.cc)
 
 catamaran_library(NAME catamaran_grpc_pollers SOURCES runtime/grpc_pollers.cc DEPS catamaran_net GRPC)
 catamaran_library(

@@ -16,6 +16,7 @@
 #include "broker/replica/driver/replica_shard.h"
 #include "broker/service/admin/brokers.h"
 #include "broker/service/admin/cluster_tally.h"
+#include "broker/service/queues/watch.h"
 #include "broker/service/transactions/transactions.h"
 
 namespace catamaran::broker {
@@ -330,6 +331,37 @@ static std::vector<MetricTable> GroupTables(const GroupMetrics& metrics) {
   return {std::move(members), std::move(records), std::move(seconds)};
 }
 
+static void AddQueueTables(const QueueWatch& watch, std::vector<MetricTable>* tables) {
+  using Sample = QueueWatch::Sample;
+  const std::vector<Sample> samples = watch.samples();
+  const auto add = [&](const char* name, const char* help, const auto& value_of) {
+    MetricTable& table =
+        tables->emplace_back(MetricTable{.name = name, .help = help, .series = {}});
+    for (const Sample& queue : samples) {
+      table.series.push_back({{{"queue", queue.queue}}, static_cast<double>(value_of(queue))});
+    }
+  };
+  const auto count = [](int64_t QueueCounts::*field) {
+    return [field](const Sample& queue) { return queue.counts.*field; };
+  };
+  add("queue_waiting_records", "Records of a queue that wait for a worker",
+      count(&QueueCounts::waiting));
+  add("queue_locked_records", "Records of a queue that are with a worker",
+      count(&QueueCounts::locked));
+  add("queue_delayed_records", "Records of a queue that wait for the end of their backoff",
+      count(&QueueCounts::delayed));
+  add("queue_dying_records", "Dead records of a queue whose dead letters aren't written yet",
+      count(&QueueCounts::dying));
+  add("queue_dead_records", "Records of a queue that have a dead letter and can be redriven",
+      count(&QueueCounts::dead));
+  add("queue_oldest_age_seconds",
+      "Age in seconds of the oldest record of a queue that is waiting, locked or delayed",
+      [](const Sample& queue) { return static_cast<double>(queue.counts.oldest_age_ms) / 1'000; });
+  add("queue_counts_complete",
+      "1 if the gauges of a queue cover all its partitions, 0 if a leader didn't answer",
+      [](const Sample& queue) { return queue.is_whole; });
+}
+
 std::vector<MetricTable> ProcessTables(const GaugeSources& sources) {
   MetricTable lag{
       .name = "quorum_follower_lag_entries",
@@ -359,6 +391,7 @@ std::vector<MetricTable> ProcessTables(const GaugeSources& sources) {
                   .is_counter = true,
                   .series = {{{}, CpuSeconds()}}};
   std::vector<MetricTable> tables = GroupTables(sources.node->group_metrics());
+  AddQueueTables(sources.node->queue_watch(), &tables);
   tables.push_back(std::move(lag));
   tables.push_back(std::move(commands));
   tables.push_back(std::move(cpu));

@@ -273,6 +273,7 @@ StorageTrouble BrokerProcessImpl::OwnTrouble() {
   const metadata::ImageRef image = broker_->metadata().image();
   const BrokerId self = broker_->self();
   AddLosses(broker_->node().replicas().losses()->view(), *image, self, &trouble);
+  AddStuckDeadLetters(broker_->node().queue_watch().samples(), self, &trouble);
   AddCertificateFinding(StatesOf(security_.certificates()), SystemClock().WallNow(), self,
                         &trouble);
   AddPermissionsFinding(security_.options().permissions, image->security()->acls->size(), self,

@@ -11,6 +11,7 @@
 #include "broker/coordinator/group/consumer_protocol.h"
 #include "broker/service/access.h"
 #include "broker/service/admin/audited.h"
+#include "broker/service/group_members.h"
 #include "broker/service/rights.h"
 
 namespace catamaran::broker {
@@ -19,20 +20,6 @@ namespace {
 constexpr size_t kTopicPatternBytesMax = 1'000;
 // The memory limit of a compiled pattern.
 constexpr int64_t kPatternMemoryBytes = 1 << 20;
-
-// "ipv4:10.0.0.1:5000" -> "10.0.0.1"
-std::string HostOf(const std::string& address) {
-  const size_t family = address.find(':');
-  const size_t port = address.rfind(':');
-  return family == std::string::npos || port <= family
-             ? address
-             : address.substr(family + 1, port - family - 1);
-}
-
-std::string AuditedPartition(const TopicPartitionId& id, const metadata::MetadataImage& image) {
-  const metadata::TopicRef topic = image.FindTopic(id.topic);
-  return PartitionName(topic ? topic->name : id.topic.uuid.ToString(), id.partition);
-}
 
 // The commands that are administrative changes.
 std::vector<AuditedChange> ChangesOfGroup(const AlterOffsetsCommand& command,
@@ -81,17 +68,6 @@ absl::Status Groups::Authorize(const CallContext& call, Operation operation,
   return context_->authorizer->Authorize(call.caller, operation, GroupNamed(group));
 }
 
-absl::Status Groups::AuthorizeTopics(const Caller& caller, Operation operation,
-                                     const PartitionSet& partitions) const {
-  const metadata::ImageRef image = context_->metadata->image();
-  for (size_t i = 0; i < partitions.size(); ++i) {
-    if (i > 0 && partitions[i].topic == partitions[i - 1].topic) continue;
-    CATAMARAN_RETURN_IF_ERROR(
-        AuthorizeTopic(*context_, *image, caller, operation, partitions[i].topic));
-  }
-  return absl::OkStatus();
-}
-
 void Groups::HideTopics(const Caller& caller, GroupDescription* group) const {
   const metadata::ImageRef image = context_->metadata->image();
   const auto is_hidden = [&](const TopicPartitionId& partition) {
@@ -116,12 +92,11 @@ void Groups::Submit(const CallContext& call, Operation operation, Command comman
   std::string group = command.group;
   absl::Status allowed = Authorize(call, operation, group);
   if constexpr (std::is_same_v<Command, HeartbeatCommand>) {
-    for (size_t i = 0; command.subscription && i < command.subscription->topics.size(); ++i) {
-      allowed.Update(context_->authorizer->Authorize(call.caller, Operation::kDescribe,
-                                                     TopicNamed(command.subscription->topics[i])));
+    if (command.subscription) {
+      allowed.Update(AuthorizeSubscription(*context_, call.caller, command.subscription->topics));
     }
   } else if constexpr (std::is_same_v<Command, AlterOffsetsCommand>) {
-    allowed.Update(AuthorizeTopics(call.caller, Operation::kRead, command.removals));
+    allowed.Update(AuthorizeTopics(*context_, call.caller, Operation::kRead, command.removals));
   }
   if (!allowed.ok()) return command.reply(allowed);
   if constexpr (requires { ChangesOfGroup(command, *context_->metadata->image()); }) {
@@ -154,23 +129,14 @@ std::set<BrokerId> Groups::Coordinators() const {
 }
 
 void Groups::Heartbeat(const CallContext& call, HeartbeatCommand command) {
-  command.client_host = HostOf(call.caller.address);
-  const auto caller = std::make_shared<const Caller>(call.caller);
+  command.client_host = MemberHostOf(call.caller);
   Caller member = call.caller;
   member.expires = TimestampMs(0);  // it's asked until the next heartbeat, which has a newer login
   command.may_describe = [authorizer = context_->authorizer,
                           member = std::move(member)](std::string_view topic) {
     return authorizer->May(member, Operation::kDescribe, TopicNamed(topic));
   };
-  command.reply = [this, caller, reply = std::move(command.reply)](
-                      absl::StatusOr<HeartbeatAnswer> answer) mutable {
-    if (answer.ok() && answer->assignment.has_value()) {  // it can be older than a change of ACLs
-      const absl::Status allowed =
-          AuthorizeTopics(*caller, Operation::kDescribe, *answer->assignment);
-      if (!allowed.ok()) return reply(allowed);
-    }
-    reply(std::move(answer));
-  };
+  command.reply = WithAuthorizedAssignment(*context_, call.caller, std::move(command.reply));
   Submit(call, Operation::kRead, std::move(command));
 }
 
@@ -225,7 +191,7 @@ void Groups::Delete(const CallContext& call, DeleteGroupCommand command) {
 }
 
 void Groups::Join(const CallContext& call, ClassicJoinCommand command) {
-  command.profile.client_host = HostOf(call.caller.address);
+  command.profile.client_host = MemberHostOf(call.caller);
   Submit(call, Operation::kRead, std::move(command));
 }
 
@@ -244,17 +210,14 @@ void Groups::Leave(const CallContext& call, ClassicLeaveCommand command) {
 void Groups::List(const CallContext& call, std::string after, size_t count_max,
                   absl::AnyInvocable<void(GroupListing)> reply) {
   if (!CheckAdmitted(*context_->authorizer, call.caller).ok()) return reply({.is_whole = false});
-  const bool sees_all = context_->authorizer->May(call.caller, Operation::kDescribe, kTheCluster);
   const auto groups = std::make_shared<std::vector<GroupSummary>>();
   coordinators_->Visit(
-      [this, groups, count_max, sees_all, caller = call.caller,
+      [groups, count_max, is_listed = ListedGroupsOf(*context_, call.caller),
        after = std::move(after)](const GroupCoordinator& core) {
         size_t count = 0;
         for (auto it = core.groups().upper_bound(after);
              it != core.groups().end() && count < count_max; ++it) {
-          if (!sees_all &&
-              !context_->authorizer->May(caller, Operation::kDescribe, GroupNamed(it->first)))
-            continue;
+          if (!is_listed(it->first)) continue;
           groups->push_back(SummaryOf(it->second));
           ++count;
         }

@@ -68,8 +68,6 @@ class Groups {
  private:
   template <class Command>
   void Submit(const CallContext& call, Operation operation, Command command);
-  absl::Status AuthorizeTopics(const Caller& caller, Operation operation,
-                               const PartitionSet& partitions) const;
   void HideTopics(const Caller& caller, GroupDescription* group) const;
 
   const ServiceContext* const context_;

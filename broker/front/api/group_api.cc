@@ -12,18 +12,15 @@
 #include "base/error.h"
 #include "broker/front/api/api_error.h"
 #include "broker/front/api/consume_session.h"
+#include "broker/front/api/coordinator_calls.h"
 #include "broker/front/api/group_convert.h"
 #include "broker/front/api/group_lag.h"
 #include "broker/front/api/group_session.h"
-#include "broker/front/api/remote_calls.h"
 #include "broker/service/access.h"
 #include "broker/service/rights.h"
 
 namespace catamaran::broker {
 namespace {
-
-// The time that another broker has to answer, in addition to the call's wait time.
-constexpr Duration kRemoteTime = std::chrono::seconds(15);
 
 absl::Status CheckMemberId(const std::string& id) {
   if (!id.empty() && id.size() <= kMemberIdBytesMax) return absl::OkStatus();
@@ -137,13 +134,8 @@ void GroupApi::Route(const CallContext& call, Method method, bool create, Reques
                     if (*coordinator == context_->catalog->self()) {
                       return (this->*here)(call, request, std::move(reply));
                     }
-                    if (call.forwarded || context_->remote_calls == nullptr) {
-                      return reply(CoordinatorMoves("another broker is now the coordinator"));
-                    }
-                    const MonotonicTime until =
-                        context_->clock->Now() + WaitOf(request) + kRemoteTime;
-                    CallRemote<Response>(*context_->remote_calls, *coordinator, method, call.caller,
-                                         request, std::min(call.deadline, until), std::move(reply));
+                    ForwardToCoordinator(*context_, call, *coordinator, method, request,
+                                         WaitOf(request), std::move(reply));
                   });
 }
 

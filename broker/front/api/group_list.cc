@@ -1,33 +1,22 @@
 // GroupApi: all groups, of all coordinators.
-#include <algorithm>
 #include <map>
-#include <memory>
-#include <set>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "base/error.h"
-#include "base/join.h"
 #include "broker/front/api/api_error.h"
+#include "broker/front/api/coordinator_calls.h"
 #include "broker/front/api/group_api.h"
 #include "broker/front/api/group_convert.h"
-#include "broker/front/api/remote_calls.h"
 
 namespace catamaran::broker {
 namespace {
 
 constexpr Duration kListPatience = std::chrono::seconds(5);
-// A token is a letter, to tell tokens from names, and then the name after which the page begins.
-constexpr char kGroupTokenMark = 'a';
 
 absl::Status CheckPage(const v1::ListGroupsRequest& request) {
   CATAMARAN_RETURN_IF_ERROR(
       PageSizeOf(request.page_size(), kListGroupsPageSizeMax, kListGroupsPageSizeMax).status());
-  const std::string& token = request.page_token();
-  if (token.empty() || (token[0] == kGroupTokenMark && IsPrintableName(token.substr(1)))) {
-    return absl::OkStatus();
-  }
-  return InvalidPageToken();
+  return GroupBeforePage(request.page_token()).status();
 }
 
 size_t PageSize(const v1::ListGroupsRequest& request) {
@@ -48,7 +37,7 @@ v1::ListGroupsResponse ToPage(const Summaries& groups, size_t size, bool has_mor
     *page.add_groups() = group;
   }
   if (has_more && page.groups_size() > 0) {
-    page.set_next_page_token(kGroupTokenMark + page.groups(page.groups_size() - 1).group());
+    page.set_next_page_token(PageTokenAfter(page.groups(page.groups_size() - 1).group()));
   }
   return page;
 }
@@ -72,36 +61,21 @@ struct GatheredGroups {
 void GroupApi::ListGroups(const CallContext& call, v1::ListGroupsRequest request,
                           Reply<v1::ListGroupsResponse> reply) {
   if (absl::Status status = CheckPage(request); !status.ok()) return reply(status);
-  RemoteCalls* const others = context_->remote_calls;
-  if (call.forwarded || others == nullptr) return ListHere(call, request, std::move(reply));
-  const std::set<BrokerId> leaders = groups_->Coordinators();
-  if (leaders.empty()) return reply(v1::ListGroupsResponse());
-  const auto join = Join<GatheredGroups>::Of(
-      leaders.size(), {},
-      [size = PageSize(request), reply = std::move(reply)](const GatheredGroups& all) mutable {
+  AskAllCoordinators<v1::ListGroupsResponse>(
+      *context_, *groups_, call, Method::kListGroups, request, kListPatience,
+      [&](Reply<v1::ListGroupsResponse> add) { ListHere(call, request, std::move(add)); },
+      [size = PageSize(request), reply = std::move(reply)](const auto& parts) mutable {
+        GatheredGroups all;
+        for (const auto& part : parts) all.Add(part);
         v1::ListGroupsResponse page = ToPage(all.groups, size, all.has_more);
         if (all.incomplete.has_value()) *page.mutable_incomplete() = *all.incomplete;
         reply(std::move(page));
       });
-  const MonotonicTime deadline = std::min(call.deadline, context_->clock->Now() + kListPatience);
-  const auto add = [join](const absl::StatusOr<v1::ListGroupsResponse>& part) {
-    join->Add([&](GatheredGroups& all) { all.Add(part); });
-  };
-  for (BrokerId leader : leaders) {
-    if (leader == kNoBroker) {
-      add(CoordinatorMoves("some groups have no coordinator"));
-    } else if (leader == context_->catalog->self()) {
-      ListHere(call, request, add);
-    } else {
-      CallRemote<v1::ListGroupsResponse>(*others, leader, Method::kListGroups, call.caller, request,
-                                         deadline, add);
-    }
-  }
 }
 
 void GroupApi::ListHere(const CallContext& call, const v1::ListGroupsRequest& request,
                         Reply<v1::ListGroupsResponse> reply) {
-  const std::string after = request.page_token().empty() ? "" : request.page_token().substr(1);
+  const std::string after = *GroupBeforePage(request.page_token());
   const size_t size = PageSize(request);
   // One more than fits: so there's a next page.
   groups_->List(call, after, size + 1,

@@ -19,7 +19,8 @@ void NoteTrouble(BrokerId broker, const HealthFinding& finding, StorageTrouble* 
   if (kind == HealthKind::kDataOutdated)
     trouble->outdated.insert(finding.brokers.begin(), finding.brokers.end());
   if (kind == HealthKind::kRecordsUnreadable || kind == HealthKind::kCommittedDataMissing ||
-      kind == HealthKind::kCertificateExpiring || kind == HealthKind::kPermissionsNotEnforced) {
+      kind == HealthKind::kCertificateExpiring || kind == HealthKind::kPermissionsNotEnforced ||
+      kind == HealthKind::kDeadLettersStuck) {
     trouble->losses[kind][broker] = finding;
   }
   if (finding.clocks.contains(broker)) trouble->clocks[broker] = finding.clocks.at(broker);
@@ -68,17 +69,24 @@ class TroubleGatherer {
   Reply<HealthReport> reply_;
 };
 
-// Counts stay as they are. Texts about losses come from other brokers, and can name any topic.
+// For the kinds whose texts come from other brokers, and can name any topic. Null for the others.
+const char* MessageWithoutNames(HealthKind kind) {
+  if (kind == HealthKind::kRecordsUnreadable) return "Some records are damaged, and can't be read.";
+  if (kind == HealthKind::kDeadLettersStuck) return "Some queues can't write their dead letters.";
+  if (kind != HealthKind::kCommittedDataMissing) return nullptr;
+  return "A broker has set aside committed data that the cluster lacks.";
+}
+
+// Counts stay as they are. Names of queues are no secret: the caller can list them all.
 void HideTopicsOfFindings(const ServiceContext& context, const Caller& caller,
                           HealthReport* report) {
   const metadata::ImageRef image = context.metadata->image();
   for (HealthFinding& finding : report->findings) {
     HideExamples(context, caller, &finding.partitions);
-    const bool is_damage = finding.kind == HealthKind::kRecordsUnreadable;
-    if (!is_damage && finding.kind != HealthKind::kCommittedDataMissing) continue;
+    const char* const without_names = MessageWithoutNames(finding.kind);
+    if (without_names == nullptr) continue;
     if (TopicsFor(context, *image, caller).size() == image->topics().size()) continue;
-    finding.message = is_damage ? "Some records are damaged, and can't be read."
-                                : "A broker has set aside committed data that the cluster lacks.";
+    finding.message = without_names;
     finding.action = "For the details, ask again as a user who can describe all topics.";
   }
 }

@@ -121,4 +121,25 @@ void AddLosses(const Losses::View& losses, const metadata::MetadataImage& image,
   AddMissing(losses, image, self, trouble);
 }
 
+void AddStuckDeadLetters(const std::vector<QueueWatch::Sample>& queues, BrokerId self,
+                         StorageTrouble* trouble) {
+  std::vector<std::string> names;
+  absl::Status first;
+  for (const QueueWatch::Sample& sample : queues) {
+    if (sample.dead_letter_error.ok()) continue;
+    names.push_back(Cat("'", sample.queue, "'"));
+    first.Update(sample.dead_letter_error);
+  }
+  if (names.empty()) return;
+  HealthFinding& finding = trouble->losses[HealthKind::kDeadLettersStuck][self];
+  finding.severity = HealthSeverity::kWarning;
+  finding.message = Cat("Dead letters can't be written for queue ", Enumerated(names), ". ",
+                        names.size() > 1 ? "The first error: " : "", FromAbsl(first.message()));
+  finding.action =
+      "'catamaran queue describe QUEUE' shows the error of each partition. Fix the topic for dead "
+      "letters, or name another one in the queue's setting errors.deadletterqueue.topic.name. No "
+      "record is lost, but a partition with 10,000 unwritten dead letters delivers nothing.";
+  finding.count = std::ssize(names);
+}
+
 }  // namespace catamaran::broker

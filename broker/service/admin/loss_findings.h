@@ -1,8 +1,11 @@
 // Puts a broker's losses into words for the cluster's health.
 #pragma once
 
+#include <vector>
+
 #include "broker/replica/driver/losses.h"
 #include "broker/service/admin/findings.h"
+#include "broker/service/queues/watch.h"
 #include "metadata/image/image.h"
 
 namespace catamaran::broker {
@@ -10,5 +13,8 @@ namespace catamaran::broker {
 // Adds a finding of each kind that `self` has.
 void AddLosses(const Losses::View& losses, const metadata::MetadataImage& image, BrokerId self,
                StorageTrouble* trouble);
+// Adds a finding if queues that `self` coordinates can't write their dead letters.
+void AddStuckDeadLetters(const std::vector<QueueWatch::Sample>& queues, BrokerId self,
+                         StorageTrouble* trouble);
 
 }  // namespace catamaran::broker

@@ -34,7 +34,8 @@ class QueueWatch : public std::enable_shared_from_this<QueueWatch> {
   std::vector<Sample> samples() const;
 
  private:
-  void Inspect();
+  // Continues the round that has found these samples.
+  void Inspect(std::vector<Sample> found);
 
   const ServiceContext* const context_;
   Executor* const executor_;
