@@ -121,8 +121,9 @@ enum class HealthFindingKind : uint8_t {
   kCertificateExpiring = 26,
   kPermissionsNotEnforced = 27,
   kListenerMissing = 28,
+  kDeadLettersStuck = 29,
 };
-inline constexpr HealthFindingKind kHealthFindingKindLast = HealthFindingKind::kListenerMissing;
+inline constexpr HealthFindingKind kHealthFindingKindLast = HealthFindingKind::kDeadLettersStuck;
 
 struct PartitionHealth {
   std::string topic;

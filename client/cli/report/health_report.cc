@@ -192,6 +192,8 @@ std::string_view FindingKindText(HealthFindingKind kind) {
       return "permissions_not_enforced";
     case HealthFindingKind::kListenerMissing:
       return "listener_missing";
+    case HealthFindingKind::kDeadLettersStuck:
+      return "dead_letters_stuck";
   }
   return "unknown";
 }
