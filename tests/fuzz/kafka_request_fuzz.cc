@@ -18,6 +18,7 @@
 #include "broker/front/kafka/wire/admin.h"
 #include "broker/front/kafka/wire/discovery.h"
 #include "broker/front/kafka/wire/groups.h"
+#include "broker/front/kafka/wire/shares.h"
 #include "broker/front/kafka/wire/transactions.h"
 #include "tests/broker/front/kafka/fake_logins.h"
 #include "tests/broker/front/kafka/fuzz_input.h"
@@ -50,9 +51,9 @@ bool IsAnswer(const Buffer& frame, const ParsedRequest& to, std::tuple<Requests.
 }
 
 using AllRequests = decltype(std::tuple_cat(AdminRequests(), DiscoveryRequests(), GroupsRequests(),
-                                            RecordsRequests(), TransactionsRequests()));
+                                            RecordsRequests(), SharesRequests(), TransactionsRequests()));
 using SaslRequests = std::tuple<SaslHandshakeRequest, SaslAuthenticateRequest>;
-using WaitingRequests = std::tuple<FetchRequest, JoinGroupRequest, SyncGroupRequest>;
+using WaitingRequests = std::tuple<FetchRequest, JoinGroupRequest, ShareFetchRequest, SyncGroupRequest>;
 template <class Tuple>
 constexpr Tuple* kAllOf = nullptr;
 

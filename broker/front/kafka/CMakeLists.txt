@@ -9,3 +9,9 @@ catamaran_library(
        groups/consumer.cc groups/groups.cc transactions/administration.cc
   DEPS catamaran_broker_config catamaran_broker_node catamaran_kafka_wire
   GRPC)
+# A unit of its own, since the one above takes long to compile.
+add_library(catamaran_kafka_shares OBJECT shares/acknowledgments.cc shares/exchange.cc shares/members.cc
+                                          shares/offsets.cc shares/records.cc shares/sessions.cc)
+catamaran_compile(catamaran_kafka_shares HOT TRUE)
+target_link_libraries(catamaran_kafka_shares PRIVATE catamaran_broker_node catamaran_kafka_wire)
+target_sources(catamaran_kafka PRIVATE $<TARGET_OBJECTS:catamaran_kafka_shares>)

@@ -9,6 +9,7 @@
 #include "broker/front/kafka/login.h"
 #include "broker/front/kafka/metadata.h"
 #include "broker/front/kafka/records/records.h"
+#include "broker/front/kafka/shares/shares.h"
 #include "broker/front/kafka/transactions/transactions.h"
 #include "broker/front/kafka/wire/codec.h"
 #include "broker/security/quotas.h"
@@ -20,6 +21,8 @@ namespace {
 constexpr size_t kClientIdBytesMax = 255;
 // Clients that know this version use an epoch for each transaction (KIP-890).
 constexpr int16_t kTransactionVersion = 2;
+// Share groups with dead letters (KIP-1191). Only kafka-features.sh reads it.
+constexpr int16_t kShareVersion = 2;
 
 ApiVersionsResponse Advertised(ErrorCode error) {
   ApiVersionsResponse response{.error_code = error};
@@ -35,12 +38,15 @@ ApiVersionsResponse Advertised(ErrorCode error) {
 void ServeApiVersions(const Call& call, ApiVersionsRequest, Respond<ApiVersionsResponse> respond) {
   ApiVersionsResponse response = Advertised(ErrorCode::kNone);
   const int32_t level = call.context->metadata->image()->feature_level();
-  if (level >= metadata::kFeatureLevelOfTransactions) {
-    constexpr char kName[] = "transaction.version";
-    response.supported_features = {{kName, kTransactionVersion, kTransactionVersion}};
-    response.finalized_features = {{kName, kTransactionVersion, kTransactionVersion}};
+  const auto add_feature = [&](const char* name, int16_t version) {
+    response.supported_features.push_back({name, version, version});
+    response.finalized_features.push_back({name, version, version});
     response.finalized_features_epoch = level;  // clients believe the broker with the highest one
+  };
+  if (level >= metadata::kFeatureLevelOfTransactions) {
+    add_feature("transaction.version", kTransactionVersion);
   }
+  if (level >= metadata::kFeatureLevelOfQueues) add_feature("share.version", kShareVersion);
   respond(std::move(response));
 }
 
@@ -60,6 +66,9 @@ std::vector<Handler> MakeHandlers() {
   AddGroupHandlers(&all);
   AddAdminHandlers(&all);
   AddRecordHandlers(&all);
+  AddShareMemberHandlers(&all);
+  AddShareOffsetHandlers(&all);
+  AddShareRecordHandlers(&all);
   AddTransactionHandlers(&all);
   std::sort(all.begin(), all.end(),
             [](const Handler& a, const Handler& b) { return a.api.key < b.api.key; });

@@ -8,6 +8,7 @@
 #include "broker/front/kafka/login.h"
 #include "broker/front/kafka/records/fetch_session.h"
 #include "broker/front/kafka/records/first_batches.h"
+#include "broker/front/kafka/shares/sessions.h"
 
 namespace catamaran::broker::kafka {
 
@@ -20,6 +21,7 @@ class Conversation {
   Login login;
   FetchSession fetch_session;  // belongs to the running fetch, on any thread
   FirstBatches first_batches;
+  ShareSessions share_sessions;
 
   void NoteBatchFor(size_t shard) {
     streak_ = shard == shard_ ? std::min(streak_ + 1, kStreak) : 1;

@@ -184,11 +184,13 @@ void Session::OnTooLarge(size_t bytes) {
 
 // A request that has arrived still runs: a producer with acks=0 closes right after its last one.
 void Session::OnClosed(const std::string&) {
-  stream_ = nullptr;
+  const bool was_open = std::exchange(stream_, nullptr) != nullptr;
   if (waiting_ != nullptr && !waiting_->is_produce()) waiting_ = nullptr;
   for (const auto& request : running_) {
     if (request->cancellation != nullptr) request->cancellation->Cancel();
   }
+  // Otherwise the conversation has ended before, or belongs to another shard.
+  if (was_open) conversation_->share_sessions.EndAll(*home_->parts().context->service);
   Advance();
 }
 

@@ -3,9 +3,12 @@
 #include <set>
 
 #include "absl/strings/ascii.h"
+#include "base/error.h"
 #include "base/text.h"
 #include "broker/coordinator/group/consumer_protocol.h"
 #include "broker/front/kafka/groups/parts.h"
+#include "broker/service/queues/admin.h"
+#include "broker/service/queues/queues.h"
 
 namespace catamaran::broker::kafka {
 namespace {
@@ -18,22 +21,6 @@ const char* StateOf(const GroupSummary& group) {
                                                        : "CompletingRebalance";
 }
 
-// Adds one entry for each distinct name. Returns the entries to fill in.
-template <class Entry>
-std::vector<Entry*> EntriesFor(const std::vector<std::string>& names, std::vector<Entry>* entries) {
-  std::vector<Entry*> served;
-  std::set<std::string_view> seen;
-  entries->reserve(names.size());
-  for (const std::string& name : names) {
-    if (!seen.insert(name).second) continue;
-    Entry& entry = entries->emplace_back();
-    entry.group_id = name;
-    entry.error_code = kAskAgain;
-    if (served.size() < kGroupsPerRequestMax) served.push_back(&entry);
-  }
-  return served;
-}
-
 // ---- listing ----
 
 // Ignores case. Without names, it lets everything pass.
@@ -42,7 +29,7 @@ class NameFilter {
   explicit NameFilter(const std::vector<std::string>& names) {
     for (const std::string& name : names) names_.insert(absl::AsciiStrToLower(name));
   }
-  bool Passes(const char* name) const {
+  bool Passes(const std::string& name) const {
     return names_.empty() || names_.contains(absl::AsciiStrToLower(name));
   }
 
@@ -55,17 +42,30 @@ void ServeListGroups(const Call& call, ListGroupsRequest request,
                      Respond<ListGroupsResponse> respond) {
   const auto response = Gather(std::move(respond));
   response->error_code = kAskAgain;
+  const NameFilter types(request.types_filter);
+  const auto add = [response, types,
+                    states = NameFilter(request.states_filter)](ListGroupsResponse::Group group) {
+    if (!states.Passes(group.group_state) || !types.Passes(group.group_type)) return;
+    response->groups.push_back(std::move(group));
+  };
+  const auto add_queues = [response, add](const QueueListing& listing) {
+    if (listing.is_whole) response->error_code = ErrorCode::kNone;
+    for (const InspectedQueue& queue : listing.queues) {
+      const QueueOutline& outline = queue.description.outline;
+      add({outline.name, "share", StateOfQueue(outline), "share"});
+    }
+  };
+  const ServiceContext* service = call.context->service;
+  const bool with_queues = types.Passes("share") && CheckQueuesAvailable(*service).ok();
   call.context->groups->List(
-      call, "", SIZE_MAX,
-      [response, states = NameFilter(request.states_filter),
-       types = NameFilter(request.types_filter)](const GroupListing& listing) {
+      call, "", SIZE_MAX, [=, asker = CallContext(call)](const GroupListing& listing) {
         if (!listing.is_whole) return;
-        response->error_code = ErrorCode::kNone;
         for (const GroupSummary& group : listing.groups) {
-          const char* type = group.classic_phase.has_value() ? "classic" : "consumer";
-          if (!states.Passes(StateOf(group)) || !types.Passes(type)) continue;
-          response->groups.push_back({group.name, group.protocol_type, StateOf(group), type});
+          add({group.name, group.protocol_type, StateOf(group),
+               group.classic_phase.has_value() ? "classic" : "consumer"});
         }
+        if (!with_queues) return add_queues({});
+        service->queue_admin->List(asker, "", SIZE_MAX, /*inspects=*/false, add_queues);
       });
 }
 
@@ -175,10 +175,16 @@ void ServeConsumerGroupDescribe(const Call& call, ConsumerGroupDescribeRequest r
 void ServeDeleteGroups(const Call& call, DeleteGroupsRequest request,
                        Respond<DeleteGroupsResponse> respond) {
   const auto response = Gather(std::move(respond));
+  const auto asker = std::make_shared<const CallContext>(call);
   for (DeleteGroupsResponse::Result* out : EntriesFor(request.groups_names, &response->results)) {
-    DeleteGroupCommand command{out->group_id};
-    command.reply = [response, out](const absl::StatusOr<bool>& deleted) {
+    const auto finish = [response, out](const auto& deleted) {
       out->error_code = GroupCodeOf(deleted.status());
+    };
+    DeleteGroupCommand command{out->group_id};
+    command.reply = [finish, out, asker,
+                     queues = call.context->service->queue_admin](absl::StatusOr<bool> deleted) {
+      if (ReasonOf(deleted.status()) != Reason::kWrongGroupType) return finish(deleted);
+      queues->Delete(*asker, {.group = out->group_id, .reply = finish});
     };
     call.context->groups->Delete(call, std::move(command));
   }

@@ -70,7 +70,7 @@ void ServeFindCoordinator(const Call& call, FindCoordinatorRequest request,
       call.context->groups->Locate(call, Operation::kDescribe, out->key, /*create=*/true, found);
     } else if (request.key_type != kTransactionKey) {
       out->error_code = ErrorCode::kInvalidRequest;
-      out->error_message = "Catamaran has coordinators only for consumer groups and transactions.";
+      out->error_message = "Catamaran has coordinators only for groups and transactions.";
     } else if (const absl::Status allowed =
                    transactions->Authorize(call, Operation::kDescribe, out->key);
                !allowed.ok()) {
@@ -113,6 +113,8 @@ ErrorCode GroupCodeOf(const absl::Status& status) {
     case Reason::kInvalidArgument:
       return ErrorCode::kInvalidRequest;
     case Reason::kUnknownGroup:
+    case Reason::kUnknownQueue:
+    case Reason::kWrongGroupType:
       return ErrorCode::kGroupIdNotFound;
     case Reason::kUnknownMember:
       return ErrorCode::kUnknownMemberId;

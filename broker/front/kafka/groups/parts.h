@@ -1,9 +1,11 @@
-// What the files of this folder share.
+// What the files of this folder and of ../shares have in common.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
+#include "broker/coordinator/group/queue_commands.h"
 #include "broker/front/kafka/handler.h"
 #include "broker/front/kafka/translate.h"
 #include "broker/front/kafka/wire/groups.h"
@@ -31,6 +33,26 @@ std::string AsLabel(const std::string& text);
 
 inline std::optional<std::string> NullIfEmpty(const std::string& text) {
   return text.empty() ? std::nullopt : std::optional(text);
+}
+
+inline const char* StateOfQueue(const QueueOutline& queue) {
+  return queue.member_count == 0 ? "Empty" : "Stable";
+}
+
+// Adds one entry for each distinct name. Returns the entries to fill in.
+template <class Entry>
+std::vector<Entry*> EntriesFor(const std::vector<std::string>& names, std::vector<Entry>* entries) {
+  std::vector<Entry*> served;
+  std::set<std::string_view> seen;
+  entries->reserve(names.size());
+  for (const std::string& name : names) {
+    if (!seen.insert(name).second) continue;
+    Entry& entry = entries->emplace_back();
+    entry.group_id = name;
+    entry.error_code = kAskAgain;
+    if (served.size() < kGroupsPerRequestMax) served.push_back(&entry);
+  }
+  return served;
 }
 
 // Entries with a `topic_id` and its `partitions`.

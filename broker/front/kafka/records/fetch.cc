@@ -27,14 +27,6 @@ constexpr Duration kFetchAgainAfter = std::chrono::milliseconds(100);
 using Entries = FetchSession::Entries;
 using Reads = absl::StatusOr<std::vector<PartitionRead>>;
 
-// At most what the quota allows in a second, so that the client's pauses stay short.
-int64_t FetchedBytesMax(const Call& call, int32_t asked) {
-  Quotas* const quotas = call.context->service->guards.quotas;
-  const std::optional<double> rate =
-      quotas == nullptr ? std::nullopt : quotas->LimitOf(call.caller, QuotaKind::kConsumedBytes);
-  return std::max<int64_t>(rate && *rate < asked ? static_cast<int64_t>(*rate) : asked, 1);
-}
-
 // A consumer must not be sent to a broker that its listener doesn't know.
 bool CanReachRack(const Call& call, const std::string& rack) {
   const metadata::ImageRef image = call.context->metadata->image();
@@ -50,7 +42,7 @@ ReadRequest ToRead(const Call& call, const FetchRequest& request) {
   read.partitions_max = kPartitionsMax;
   read.needs_records = true;
   read.follows_redirects = true;
-  read.bytes_max = AnswerBytesMax(*call.context->service, FetchedBytesMax(call, request.max_bytes));
+  read.bytes_max = FetchedBytesMax(call, request.max_bytes);
   read.bytes_min = std::clamp<int64_t>(request.min_bytes, 0, read.bytes_max);
   read.read_committed = request.isolation_level == 1;
   if (!request.rack_id.empty() && CanReachRack(call, request.rack_id)) read.rack = request.rack_id;

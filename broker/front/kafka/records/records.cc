@@ -1,7 +1,11 @@
 #include "broker/front/kafka/records/records.h"
 
+#include <algorithm>
+
 #include "base/error.h"
 #include "broker/front/kafka/translate.h"
+#include "broker/security/quotas.h"
+#include "broker/service/read.h"
 
 namespace catamaran::broker::kafka {
 
@@ -23,6 +27,14 @@ absl::StatusOr<TopicId> IdOfTopic(const Call& call, Operation operation, std::st
                                call.caller, operation, name);
   if (!topic.ok()) return topic.status();
   return (*topic)->id;
+}
+
+int64_t FetchedBytesMax(const Call& call, int32_t asked) {
+  Quotas* const quotas = call.context->service->guards.quotas;
+  const std::optional<double> rate =
+      quotas == nullptr ? std::nullopt : quotas->LimitOf(call.caller, QuotaKind::kConsumedBytes);
+  const int64_t allowed = rate && *rate < asked ? static_cast<int64_t>(*rate) : asked;
+  return AnswerBytesMax(*call.context->service, std::max<int64_t>(allowed, 1));
 }
 
 ErrorCode CodeForReader(const absl::Status& status) {

@@ -28,6 +28,8 @@ void ServeOffsetForLeaderEpoch(const Call& call, OffsetForLeaderEpochRequest req
                                Respond<OffsetForLeaderEpochResponse> respond);
 
 absl::StatusOr<TopicId> IdOfTopic(const Call& call, Operation operation, std::string_view name);
+// At most what the quota allows in a second, so that the client's pauses stay short.
+int64_t FetchedBytesMax(const Call& call, int32_t asked);
 // Like CodeOf, but only codes that consumers know for a partition. Java's throws at others.
 ErrorCode CodeForReader(const absl::Status& status);
 

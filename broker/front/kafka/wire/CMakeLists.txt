@@ -1,6 +1,6 @@
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 set(folder ${PROJECT_BINARY_DIR}/generated/broker/front/kafka/wire)
-foreach(name admin discovery groups records transactions)
+foreach(name admin discovery groups records shares transactions)
   add_custom_command(
     OUTPUT ${folder}/${name}.cc ${folder}/${name}.h
     COMMAND Python3::Interpreter generate.py schemas/${name}.schema ${folder}
@@ -15,6 +15,6 @@ add_dependencies(catamaran_kafka_headers catamaran_kafka_messages)
 target_include_directories(catamaran_kafka_headers INTERFACE ${PROJECT_BINARY_DIR}/generated)
 catamaran_library(
   NAME catamaran_kafka_wire
-  SOURCES codec.cc ${folder}/discovery.cc ${folder}/records.cc
+  SOURCES codec.cc ${folder}/discovery.cc ${folder}/records.cc ${folder}/shares.cc
   COLD ${folder}/admin.cc ${folder}/groups.cc ${folder}/transactions.cc
   DEPS catamaran_base catamaran_kafka_headers)

@@ -15,6 +15,7 @@
 #include "broker/front/kafka/wire/discovery.h"
 #include "broker/front/kafka/wire/groups.h"
 #include "broker/front/kafka/wire/records.h"
+#include "broker/front/kafka/wire/shares.h"
 #include "broker/front/kafka/wire/transactions.h"
 
 namespace catamaran::broker::kafka {
@@ -113,6 +114,7 @@ TEST_F(GoldenTest, EveryMessageIsWrittenAndReadAsKafkaDoes) {
   CheckAll(static_cast<DiscoveryRequests*>(nullptr));
   CheckAll(static_cast<GroupsRequests*>(nullptr));
   CheckAll(static_cast<RecordsRequests*>(nullptr));
+  CheckAll(static_cast<SharesRequests*>(nullptr));
   CheckAll(static_cast<TransactionsRequests*>(nullptr));
   EXPECT_THAT(golden_, ::testing::IsEmpty());
 }

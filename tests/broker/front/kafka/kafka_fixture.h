@@ -14,6 +14,7 @@
 #include "broker/front/kafka/wire/discovery.h"
 #include "broker/front/kafka/wire/groups.h"
 #include "broker/front/kafka/wire/records.h"
+#include "broker/front/kafka/wire/shares.h"
 #include "broker/front/kafka/wire/transactions.h"
 #include "tests/broker/front/kafka/requests.h"
 
