@@ -108,7 +108,10 @@ function(catamaran_node_part name level)
 endfunction()
 # leader
 
-# workers
+catamaran_node_part(
+  catamaran_queue_workers HOT front/api/queues/intake.cc front/api/queues/leader_turns.cc front/api/queues/queue_api.cc
+  front/api/queues/receipt.cc front/api/queues/receive_session.cc front/api/queues/routes.cc
+  front/api/queues/settlements.cc)
 
 catamaran_node_part(catamaran_queue_admin COLD front/api/queues/admin_api.cc service/queues/admin.cc
                     service/queues/creation.cc service/queues/inspection.cc service/queues/watch.cc)

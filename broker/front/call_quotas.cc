@@ -16,7 +16,8 @@ Duration CallQuotas::ChargeRequest(const Caller& caller, Method method, size_t b
 
 Duration CallQuotas::ChargeAnswer(const Caller& caller, Method method, size_t bytes) const {
   if (!any()) return Duration(0);
-  if (InfoOf(method).work() == Work::kReading || method == Method::kConsume) {
+  if (InfoOf(method).work() == Work::kReading || method == Method::kConsume ||
+      method == Method::kReceive) {
     return quotas_->Charge(caller, QuotaKind::kConsumedBytes, static_cast<double>(bytes));
   }
   // TopicApi has counted the partitions.

@@ -1,5 +1,5 @@
-// The first step of a clean stop: ProduceSession and Consume streams send their clients to other
-// brokers, while this one still serves. One for all carriers and listeners of a broker.
+// The first step of a clean stop: ProduceSession, Consume and Receive streams send their clients to
+// other brokers, while this one still serves. One for all carriers and listeners of a broker.
 #pragma once
 
 #include <cstdint>

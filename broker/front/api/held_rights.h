@@ -10,6 +10,7 @@
 #include "catamaran/v1/batch_service.pb.h"
 #include "catamaran/v1/consumer_service.pb.h"
 #include "catamaran/v1/group_service.pb.h"
+#include "catamaran/v1/queue_service.pb.h"
 
 namespace catamaran::broker {
 
@@ -36,6 +37,12 @@ std::optional<WaitingRead> WaitingReadOf(const ServiceContext& context, const Ca
                                          const v1::FetchBatchesRequest& request);
 std::optional<WaitingRead> WaitingReadOf(const ServiceContext& context, const Caller& caller,
                                          const v1::GroupHeartbeatRequest& request);
+// The call itself watches its topics, which can change while it waits.
+inline std::optional<WaitingRead> WaitingReadOf(const ServiceContext&, const Caller&,
+                                                const v1::PullRequest& request) {
+  if (request.max_wait_ms() <= 0) return std::nullopt;
+  return WaitingRead{Resource::kGroup, {request.queue()}};
+}
 
 // The name of the topic with this id, if the caller can do that to it. Audits nothing.
 std::optional<std::string> AllowedTopicName(const ServiceContext& context, const Caller& caller,

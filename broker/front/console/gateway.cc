@@ -65,9 +65,14 @@ const GatewayRow& GatewayRowOf(Method method) {
   return (*rows)[static_cast<size_t>(method)];
 }
 
+// Pull locks the records that it reads.
+bool OnlyReadsRecords(const MethodInfo& info) {
+  return info.work() == Work::kReading && info.method != Method::kPull;
+}
+
 bool ChangesNothing(const MethodInfo& info) {
   return info.operation == Operation::kDescribe || info.operation == Operation::kDescribeConfigs ||
-         info.work() == Work::kReading;
+         OnlyReadsRecords(info);
 }
 
 std::optional<WaitingRead> WaitingReadIn(const ServiceContext& context, const Caller& caller,
@@ -79,6 +84,8 @@ std::optional<WaitingRead> WaitingReadIn(const ServiceContext& context, const Ca
       return WaitingReadOf(context, caller, static_cast<const v1::FetchBatchesRequest&>(request));
     case Method::kGroupHeartbeat:
       return WaitingReadOf(context, caller, static_cast<const v1::GroupHeartbeatRequest&>(request));
+    case Method::kPull:
+      return WaitingReadOf(context, caller, static_cast<const v1::PullRequest&>(request));
     default:
       return std::nullopt;
   }
@@ -155,12 +162,14 @@ class GatewayCall : public std::enable_shared_from_this<GatewayCall> {
 };
 
 // Records can be withheld while clients don't take their answers, since reading has no effect.
-HttpResponse AnswerOfMethod(const Exchange& exchange, Work work, const protobuf::Message& message) {
+HttpResponse AnswerOfMethod(const Exchange& exchange, const MethodInfo& info,
+                            const protobuf::Message& message) {
   Admission& admission = *exchange.console->admission;
   HttpResponse response = JsonResponse(JsonOf(message));
   const int64_t bytes = std::ssize(response.body);
+  const Work work = info.work();
   absl::StatusOr<StreamCredit> credit =
-      work == Work::kReading ? admission.AdmitAnswer(exchange.caller.address, bytes, work, {})
+      OnlyReadsRecords(info) ? admission.AdmitAnswer(exchange.caller.address, bytes, work, {})
                              : admission.Account(exchange.caller.address, bytes, work);
   if (!credit.ok()) return ErrorResponse(credit.status());
   response.credit = *std::move(credit);
@@ -187,10 +196,12 @@ void ServeMethod(Exchange exchange) {
   }
   const GatewayRow& row = GatewayRowOf(info->method);
   if (row.request == nullptr) {
+    const char* const instead = info->method == Method::kReceive
+                                    ? "Over HTTP, use Pull and Settle."
+                                    : "For records, use /api/topics/NAME/records.";
     return exchange.Fail(
-        MakeError(Reason::kNotSupported, Cat(name,
-                                             " is a stream in both directions, which needs gRPC. "
-                                             "For records, use /api/topics/NAME/records.")));
+        MakeError(Reason::kNotSupported,
+                  Cat(name, " is a stream in both directions, which needs gRPC. ", instead)));
   }
   if (!ChangesNothing(*info)) {
     if (const absl::Status can = exchange.CheckCanChange(); !can.ok()) return exchange.Fail(can);
@@ -203,9 +214,9 @@ void ServeMethod(Exchange exchange) {
   if (row.call == nullptr) return ServeWatch(std::move(exchange), *request);
   const auto open = std::make_shared<Exchange>(std::move(exchange));
   CallMethod(open->console, open->caller, info->method, *request,
-             [open, work = info->work()](absl::StatusOr<AnyMessage> response) {
+             [open, info](absl::StatusOr<AnyMessage> response) {
                if (!response.ok()) return open->Fail(response.status());
-               open->reply(AnswerOfMethod(*open, work, **response));
+               open->reply(AnswerOfMethod(*open, *info, **response));
              });
 }
 

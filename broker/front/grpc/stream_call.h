@@ -26,7 +26,8 @@ class StreamReactor final : public grpc::ServerBidiReactor<grpc::ByteBuffer, grp
         context_(context),
         start_(shared_->clock->Now()) {
     // Their clients can resume on any broker, and do that if this one is silent.
-    const bool movable = method == Method::kProduceSession || method == Method::kConsume;
+    const bool movable = method == Method::kProduceSession || method == Method::kConsume ||
+                         method == Method::kReceive;
     CallContext call;
     absl::Status allowed = shared_->Identify(*context, &call);
     if (allowed.ok() && movable) allowed = shared_->hand_over->CheckOpen();

@@ -20,6 +20,7 @@ inline constexpr size_t kStreamQueuedBytesMax = 4 << 20;
 inline bool LeavesBeforeError(const ConsumeAnswer& answer) {
   return answer.message.has_committed() || answer.message.has_stopping();
 }
+inline bool LeavesBeforeError(const v1::ReceiveResponse& answer) { return answer.has_settled(); }
 inline bool LeavesBeforeError(const google::protobuf::Message&) { return false; }
 
 // The part of an answer that can have addresses of brokers.

@@ -88,6 +88,9 @@ void UnaryCall::Send(grpc::ByteBuffer bytes) {
         connection_, static_cast<int64_t>(bytes.Length()), Work::kReading, untaken_);
     if (!held.ok()) return End(held.status());
     answer_ = *std::move(held);
+  } else if (method_ == Method::kPull) {  // its records are locked
+    answer_ = shared_->admission->Account(connection_, static_cast<int64_t>(bytes.Length()),
+                                          Work::kReading);
   }
   Owe(shared_->gate->quotas().ChargeAnswer(call_.caller, method_, bytes.Length()));
   response_->Swap(&bytes);

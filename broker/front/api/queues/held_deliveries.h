@@ -1,0 +1,56 @@
+// The unsettled deliveries of a stream, and when their locks are renewed. A core.
+#pragma once
+
+#include <algorithm>
+#include <map>
+
+#include "broker/front/api/queues/receipt.h"
+#include "broker/front/api/queues/settlements.h"
+
+namespace catamaran::broker {
+
+class HeldDeliveries {
+ public:
+  // It has just been locked for `lock`, and is renewed until `timeout_at`.
+  void Add(MonotonicTime now, const Receipt& receipt, Duration lock, MonotonicTime timeout_at) {
+    timeouts_.emplace(receipt, timeout_at);
+    lock_ = lock;
+    renew_at_ = std::min(renew_at_, now + lock_ / kRenewalsPerLock);
+  }
+  void Remove(const Receipt& receipt) {
+    timeouts_.erase(receipt);
+    if (timeouts_.empty()) renew_at_ = kNever;
+  }
+
+  int32_t size() const { return static_cast<int32_t>(timeouts_.size()); }
+  MonotonicTime renew_at() const { return renew_at_; }
+
+  // Of all that haven't timed out. They name their duration, since the queue's might have become
+  // shorter than the time to the next renewal.
+  Settlements TakeRenewals(MonotonicTime now) {
+    Settlements renewals;
+    for (const auto& [receipt, timeout_at] : timeouts_) {
+      if (timeout_at <= now) continue;
+      renewals.push_back(receipt.ToRange(Verdict::kRenew));
+      renewals.back()->duration = std::min<Duration>(lock_, timeout_at - now);
+    }
+    renew_at_ = renewals.empty() ? kNever : now + lock_ / kRenewalsPerLock;
+    return renewals;
+  }
+
+  Settlements TakeAll(Verdict verdict) {
+    Settlements all;
+    for (const auto& [receipt, timeout_at] : timeouts_) all.push_back(receipt.ToRange(verdict));
+    *this = {};
+    return all;
+  }
+
+ private:
+  static constexpr int kRenewalsPerLock = 3;  // so that one can fail
+
+  std::map<Receipt, MonotonicTime> timeouts_;
+  Duration lock_{0};
+  MonotonicTime renew_at_ = kNever;
+};
+
+}  // namespace catamaran::broker

@@ -1,0 +1,236 @@
+#include "broker/front/api/queues/receive_session.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "base/error.h"
+#include "base/text.h"
+#include "broker/front/api/api_error.h"
+#include "broker/front/api/leader_call.h"
+
+namespace catamaran::broker {
+namespace {
+
+constexpr Duration kProcessingTimeoutDefault = std::chrono::minutes(5);
+constexpr Duration kReceiveWait = std::chrono::seconds(30);
+// Shorter trouble is normal, such as while a leader changes.
+constexpr Duration kLastingTrouble = std::chrono::seconds(2);
+constexpr Duration kReceiveEndTime = kSettleTimeMax + 2 * kRemoteAnswerGrace;
+// Before the worker is sent to another broker.
+constexpr Duration kReceiveHandOverTime = kHandOverTime * 9 / 10;
+
+absl::Status WorkerMustMove(Reason reason, const char* why) {
+  return MakeError(reason, Cat(why,
+                               " Open the stream again on another broker, and settle the "
+                               "remaining deliveries there."));
+}
+
+}  // namespace
+
+ReceiveSession::ReceiveSession(const ApiContext* context, Caller caller,
+                               std::shared_ptr<Writer> writer)
+    : Intake(context, std::move(caller)),
+      buffer_(*context, kReceiveBufferBytesMax),
+      writer_(std::move(writer)) {}
+
+// ---- events of the transport ----
+
+void ReceiveSession::OnMessage(v1::ReceiveRequest message) {
+  Post([this, message = std::move(message)] {
+    if (phase_ >= Phase::kEnding) return;
+    if (const absl::Status status = Apply(message); !status.ok()) End(status, kReceiveEndTime);
+    wants_message_ = true;
+  });
+}
+
+void ReceiveSession::OnReadsDone() {
+  Post([this] { End(absl::OkStatus(), kReceiveEndTime); });
+}
+
+void ReceiveSession::OnSent(size_t bytes) {
+  Post([this, bytes] { unsent_bytes_ -= static_cast<int64_t>(bytes); });
+}
+
+void ReceiveSession::OnClosed() {
+  Post([this] { End(absl::CancelledError(), Duration(0)); });
+}
+
+void ReceiveSession::Recheck(const absl::Status& login) {
+  Post([this, login] {
+    const absl::Status end = login.ok() && phase_ == Phase::kServing ? CheckRights() : login;
+    if (!end.ok()) End(end, kReceiveEndTime);
+  });
+}
+
+void ReceiveSession::OnStopping() {
+  Post([this] {
+    End(WorkerMustMove(Reason::kShuttingDown, "The broker is stopping."), kReceiveHandOverTime);
+  });
+}
+
+// ---- the worker's messages ----
+
+absl::Status ReceiveSession::Apply(const v1::ReceiveRequest& message) {
+  if (message.has_open() != (phase_ == Phase::kNew)) {
+    return InvalidField("open",
+                        "must be the first message of the stream, and must be sent only once.");
+  }
+  switch (message.kind_case()) {
+    case v1::ReceiveRequest::kOpen:
+      return Begin(message.open());
+    case v1::ReceiveRequest::kCredit:
+      return SetCredit(message.credit());
+    case v1::ReceiveRequest::kSettle:
+      return Settle(message.settle());
+    case v1::ReceiveRequest::KIND_NOT_SET:
+      break;
+  }
+  return InvalidField("kind", "isn't set. Set one of the message's kinds.");
+}
+
+absl::Status ReceiveSession::Begin(const v1::ReceiveRequest::Open& open) {
+  CATAMARAN_RETURN_IF_ERROR(Open(open.queue(), open.topics()));
+  if (open.has_credit()) CATAMARAN_RETURN_IF_ERROR(SetCredit(open.credit()));
+  const int64_t timeout_ms = open.processing_timeout_ms();
+  if (timeout_ms < 0 || timeout_ms > kQueueDurationMax / std::chrono::milliseconds(1)) {
+    return InvalidField(
+        "processing_timeout_ms",
+        Cat("is ", timeout_ms, ". Use 1 to 43,200,000 (12 hours), or 0 for 5 minutes."));
+  }
+  processing_timeout_ =
+      timeout_ms == 0 ? kProcessingTimeoutDefault : std::chrono::milliseconds(timeout_ms);
+  phase_ = Phase::kServing;
+  return absl::OkStatus();
+}
+
+absl::Status ReceiveSession::SetCredit(const v1::ReceiveRequest::Credit& credit) {
+  if (credit.records() < 0 || credit.records() > kDeliveriesMax) {
+    return InvalidField("credit", Cat("is ", credit.records(), " records. Use 0 to 10,000."));
+  }
+  credit_ = credit.records();
+  return absl::OkStatus();
+}
+
+absl::Status ReceiveSession::Settle(const v1::ReceiveRequest::Settle& settle) {
+  CATAMARAN_ASSIGN_OR_RETURN(Settlements settlements,
+                             ParseSettlements(queue(), settle.settlements()));
+  for (const absl::StatusOr<SettledRange>& range : settlements) {
+    if (range.ok() && range->verdict != Verdict::kRenew) held_.Remove(Receipt::OfFirst(*range));
+  }
+  ++open_messages_;
+  open_settlements_ += settle.settlements_size();
+  auto done = [this, keep = shared_from_this(), id = settle.settle_id(),
+               memory = writer_->Account(static_cast<int64_t>(settle.ByteSizeLong()))](
+                  std::vector<absl::Status> answer) {
+    Post([this, id, statuses = std::move(answer)] {
+      --open_messages_;
+      open_settlements_ -= static_cast<int>(statuses.size());
+      v1::ReceiveResponse response;
+      response.mutable_settled()->set_settle_id(id);
+      AddFailures(statuses, response.mutable_settled()->mutable_failures());
+      const size_t bytes = response.ByteSizeLong();
+      Send(std::move(response), bytes);
+    });
+  };
+  SettleAtLeaders(context_, caller_, queue(), std::move(settlements), Outcomes::kExact,
+                  std::move(done));
+  return absl::OkStatus();
+}
+
+// ---- after every event ----
+
+MonotonicTime ReceiveSession::Advance(MonotonicTime now) {
+  SendDeliveries();
+  if (phase_ == Phase::kServing) Serve(now);
+  if (phase_ == Phase::kServing) return std::min(alive_at_, held_.renew_at());
+  if (phase_ != Phase::kEnding) return kNever;
+  if (now < end_by_ && (open_messages_ > 0 || is_busy())) {
+    if (now >= alive_at_) SendAlive(now);
+    return std::min(alive_at_, end_by_);
+  }
+  phase_ = Phase::kEnded;
+  std::exchange(writer_, nullptr)->Finish(end_status_);
+  return kNever;
+}
+
+void ReceiveSession::Serve(MonotonicTime now) {
+  if (now >= alive_at_) is_cut_off_ = context_->is_cut_off();
+  // Short waits show whether the leaders still answer a broker that is cut off.
+  Ask(now, {.records = unsent_bytes_ < buffer_.bytes() ? std::max(credit_ - held_.size(), 0) : 0,
+            .wait = is_cut_off_ ? kAcquireProbeWait : kReceiveWait});
+  if (!failure().ok()) return End(failure(), kReceiveEndTime);
+  if (routes() == nullptr) return;
+  if (is_cut_off_ && (!routes()->leaderless.ok() || !turns().Delay().ok() ||
+                      !turns().Trouble(now - kLastingTrouble).ok())) {
+    return End(
+        WorkerMustMove(Reason::kLeaderUnknown, "This broker can't reach the rest of its cluster."),
+        kReceiveHandOverTime);
+  }
+  if (now >= alive_at_ || alive_at_ == kNever) SendAlive(now);
+  if (now >= held_.renew_at()) SettleForWorker(held_.TakeRenewals(now));
+  if (open_messages_ < kStreamRequestsMax && open_settlements_ < kSettlementsPerRequestMax &&
+      std::exchange(wants_message_, false)) {
+    writer_->ReadMore();
+  }
+}
+
+void ReceiveSession::SendAlive(MonotonicTime now) {
+  alive_at_ = now + kReceiveAliveInterval;
+  absl::Status delay = turns().Trouble(now - kLastingTrouble);
+  delay.Update(turns().Delay());
+  if (routes() != nullptr) {
+    delay.Update(routes()->leaderless);
+    delay.Update(routes()->missing);
+  }
+  v1::ReceiveResponse response;
+  response.mutable_alive()->set_interval_ms(kReceiveAliveInterval / std::chrono::milliseconds(1));
+  if (!delay.ok()) ToProto(delay, response.mutable_alive()->mutable_delay());
+  writer_->SendSignOfLife(std::move(response));
+}
+
+void ReceiveSession::OnDelivery(MonotonicTime now, const Receipt& receipt, v1::Delivery delivery,
+                                size_t bytes) {
+  held_.Add(now, receipt, lock_duration(), now + processing_timeout_);
+  if (deliveries_bytes_ + bytes > kDeliveriesBytes) SendDeliveries();
+  *deliveries_.mutable_deliveries()->add_deliveries() = std::move(delivery);
+  deliveries_bytes_ += bytes;
+}
+
+void ReceiveSession::OnDeleted(v1::DeletedRecords deleted) {
+  v1::ReceiveResponse response;
+  *response.mutable_deleted() = std::move(deleted);
+  const size_t bytes = response.ByteSizeLong();
+  Send(std::move(response), bytes);
+}
+
+void ReceiveSession::SendDeliveries() {
+  if (deliveries_bytes_ == 0) return;
+  Send(std::exchange(deliveries_, {}), std::exchange(deliveries_bytes_, 0));
+}
+
+void ReceiveSession::Send(v1::ReceiveResponse response, size_t bytes) {
+  if (phase_ == Phase::kEnded) return;
+  unsent_bytes_ += static_cast<int64_t>(bytes);
+  writer_->Send(std::move(response), bytes);
+}
+
+// ---- the end ----
+
+void ReceiveSession::End(const absl::Status& why, Duration patience) {
+  const MonotonicTime now = context_->clock->Now();
+  end_by_ = std::min(end_by_, now + patience);
+  if (phase_ >= Phase::kEnding) return;
+  phase_ = Phase::kEnding;
+  end_status_ = why;
+  Close();
+  if (why.ok()) {
+    SettleForWorker(held_.TakeAll(Verdict::kReturn));
+  } else if (IsRetriable(ReasonOf(why))) {
+    SettleForWorker(held_.TakeRenewals(now));
+  } else {
+    SettleForWorker(held_.TakeAll(Verdict::kRelease));
+  }
+}
+
+}  // namespace catamaran::broker
