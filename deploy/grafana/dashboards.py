@@ -39,6 +39,11 @@ def by_group(metric):
     return [(f"max by (group) (catamaran_{metric}{{{CLUSTER}}})", "{{group}}")]
 
 
+def by_queue(metric):
+    """Only the queue's coordinator reports it."""
+    return [(f"max by (queue) (catamaran_queue_{metric}{{{CLUSTER}}})", "{{queue}}")]
+
+
 def of_cluster(*metrics):
     """Every broker reports it for the whole cluster. The panel shows the highest value."""
     return [(f"max(catamaran_{metric}{{{CLUSTER}}})", name) for metric, name in metrics]
@@ -128,6 +133,14 @@ DASHBOARDS = {
         ("Members", "short", by_group("group_members")),
         ("Rebalances", "cps", [(rate("group_rebalances_total"), "{{instance}}")]),
         ("Time to commit offsets", "s", quantiles("group_commit_duration")),
+        ("Queues",),
+        ("Waiting records", "short", by_queue("waiting_records")),
+        ("Age of the oldest unfinished record", "s", by_queue("oldest_age_seconds")),
+        ("Dead records", "short", by_queue("dead_records")),
+        ("Locked records", "short", by_queue("locked_records")),
+        ("Outcomes of deliveries", "cps", [(f"sum({rate(f'queue_{end}_total')})", end.replace("_", " "))
+                                           for end in ("accepted", "released", "locks_expired", "dead_letters")]),
+        ("Time to store settlements", "s", quantiles("queue_store_duration")),
         ("Transactions",),
         ("Ended transactions", "cps", [(f"sum({rate(f'transactions_{end}_total')})", end.replace("_", " "))
                                        for end in ("committed", "aborted", "timed_out")]),

@@ -251,6 +251,32 @@ groups:
           summary: 'The lag of consumer group {{ $labels.group }} keeps growing'
           description: 'The oldest record that it hasn''t read yet is {{ $value | humanizeDuration }} old.'
           runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamarangroupfallsbehind
+      - alert: CatamaranQueueFallsBehind
+        expr: catamaran_queue_oldest_age_seconds > 900 and delta(catamaran_queue_oldest_age_seconds[15m]) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The oldest record of queue {{ $labels.queue }} keeps getting older'
+          description: 'It isn''t finished after {{ $value | humanizeDuration }}.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranqueuefallsbehind
+      - alert: CatamaranDeadLettersStuck
+        expr: increase(catamaran_queue_dead_letter_errors_total[5m]) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Broker {{ $labels.instance }} can''t write dead letters'
+          description: 'A partition of a queue delivers nothing once it has 10,000 unwritten dead letters.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamarandeadlettersstuck
+      - alert: CatamaranQueueRecordsDeleted
+        expr: increase(catamaran_queue_deleted_total[1h]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Records at broker {{ $labels.instance }} were deleted before a queue had finished them'
+          description: 'Up to about {{ $value | humanize }} records were affected in an hour.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranqueuerecordsdeleted
       - alert: CatamaranTransactionStaysOpen
         expr: catamaran_transaction_oldest_open_seconds > 900
         for: 1m

@@ -411,6 +411,52 @@ tests:
         exp_samples:
           - labels: 'ALERTS{alertname="CatamaranGroupFallsBehind", alertstate="firing", severity="warning", instance="a:7401", job="catamaran", group="bills"}'
             value: 1
+  - name: CatamaranQueueFallsBehind
+    interval: 1m
+    input_series:
+      - series: 'catamaran_queue_oldest_age_seconds{instance="a:7401", job="catamaran", queue="mail"}'
+        values: 0+60x60
+      - series: 'catamaran_queue_oldest_age_seconds{instance="a:7401", job="catamaran", queue="catching-up"}'
+        values: 9000-60x60
+    promql_expr_test:
+      - expr: ALERTS{alertname="CatamaranQueueFallsBehind", alertstate="firing"}
+        eval_time: 25m
+        exp_samples: []
+      - expr: ALERTS{alertname="CatamaranQueueFallsBehind", alertstate="firing"}
+        eval_time: 35m
+        exp_samples:
+          - labels: 'ALERTS{alertname="CatamaranQueueFallsBehind", alertstate="firing", severity="warning", instance="a:7401", job="catamaran", queue="mail"}'
+            value: 1
+  - name: CatamaranDeadLettersStuck
+    interval: 1m
+    input_series:
+      - series: 'catamaran_queue_dead_letter_errors_total{instance="a:7401", job="catamaran"}'
+        values: 0+6x60
+      - series: 'catamaran_queue_dead_letter_errors_total{instance="b:7401", job="catamaran"}'
+        values: 0x12 3x48
+    promql_expr_test:
+      - expr: ALERTS{alertname="CatamaranDeadLettersStuck", alertstate="firing"}
+        eval_time: 5m
+        exp_samples: []
+      - expr: ALERTS{alertname="CatamaranDeadLettersStuck", alertstate="firing"}
+        eval_time: 15m
+        exp_samples:
+          - labels: 'ALERTS{alertname="CatamaranDeadLettersStuck", alertstate="firing", severity="warning", instance="a:7401", job="catamaran"}'
+            value: 1
+  - name: CatamaranQueueRecordsDeleted
+    interval: 1m
+    input_series:
+      - series: 'catamaran_queue_deleted_total{instance="a:7401", job="catamaran"}'
+        values: 0x10 7x50
+    promql_expr_test:
+      - expr: ALERTS{alertname="CatamaranQueueRecordsDeleted", alertstate="firing"}
+        eval_time: 5m
+        exp_samples: []
+      - expr: ALERTS{alertname="CatamaranQueueRecordsDeleted", alertstate="firing"}
+        eval_time: 15m
+        exp_samples:
+          - labels: 'ALERTS{alertname="CatamaranQueueRecordsDeleted", alertstate="firing", severity="warning", instance="a:7401", job="catamaran"}'
+            value: 1
   - name: CatamaranTransactionStaysOpen
     interval: 1m
     input_series:

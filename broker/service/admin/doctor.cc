@@ -365,7 +365,8 @@ std::string_view NameOfKind(HealthKind kind) {
                                                 "address_unreachable",
                                                 "certificate_expiring",
                                                 "permissions_not_enforced",
-                                                "listener_missing"};
+                                                "listener_missing",
+                                                "dead_letters_stuck"};
   const auto number = static_cast<size_t>(kind);
   return kNames[number < std::size(kNames) ? number : 0];
 }
