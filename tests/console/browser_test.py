@@ -16,6 +16,7 @@ from browser_devtools import FOREIGN_HOST, Chromium
 
 MARKUP = "<img src=x onerror=alert(1)>'\"$(exit 7)"
 KEY, VALUE = 2, 3  # columns of the records
+WAITING, DEAD = 1, 4  # columns of the queues; a queue's partitions have two more before them
 
 
 def avro(name, *fields):
@@ -315,6 +316,51 @@ class Administration(ConsoleTest):
         tab.click("Reset offsets")
         tab.see_column("Committed offsets", 1, ["10", "10"])
 
+    def test_redrives_resets_and_deletes_a_queue(self):
+        tab = self.tab
+        self.api.create_topic("jobs", ({"key": f"job{n}"} for n in range(5)))
+        tab.open("queues")
+        tab.see("No queues to show")
+        self.api.call("QueueService/CreateQueue", queue="render", topics=["jobs"])
+        self.api.reject("render", 3)
+        tab.see_column("Queues", DEAD, ["3"])
+        tab.see_column("Queues", WAITING, ["2"])
+        tab.click("render")
+        tab.click("dlq.render")
+        tab.see_column("Records", KEY, ["job2", "job1", "job0"])
+
+        tab.open("queues/render")
+        tab.click("Redrive")
+        tab.see("3 records will wait again")
+        tab.choose("Topic", "jobs")
+        tab.fill("Partition", "0")
+        tab.fill("Offset", "1")
+        tab.see("1 record will wait again")
+        self.run_shown_command("--dry-run")
+        self.assertFalse(tab.evaluate("user.click('Redrive records')"))
+        tab.fill("Type render to confirm", "render")
+        tab.click("Redrive records")
+        tab.see_column("Partitions", 2 + DEAD, ["2"])
+
+        tab.click("Reset")
+        tab.choose("Resume at", "An offset")
+        tab.fill("Offset", "4")
+        tab.see_column("New starts", 2, ["4"])
+        self.run_shown_command("--dry-run")
+        tab.fill("Type render to confirm", "render")
+        tab.click("Reset queue")
+        tab.see_column("Partitions", 2 + WAITING, ["1"])
+
+        tab.open("queues/render/settings")
+        tab.see("share.retry.backoff.ms")
+        tab.see_no("consumer.session.timeout.ms")
+        tab.expect_errors(r"DescribeQueue.* 404 ")  # a poll can fall between the deletion and its answer
+        tab.click("Delete")
+        self.run_shown_command("--dry-run")
+        tab.fill("Type render to confirm", "render")
+        tab.click("Delete queue")
+        tab.see("No queues to show")
+
     def test_drains_a_broker_and_rebalances(self):
         tab = self.tab
         self.api.create_topic("lopsided", partitions=6, assignments=[{"replicas": [1]}] * 6)
@@ -373,7 +419,8 @@ class Administration(ConsoleTest):
             api.register(MARKUP, f'syntax = "proto3"; option java_package = "{name}<img src=x>";', "PROTOBUF")
         quoted = urllib.parse.quote(MARKUP, safe="")
         for place, times in [("topics/markup", 2), ("topics/markup?record=0-0", 6), ("groups/readers/members", 3),
-                             ("transactions?finished=1", 1), (f"topics/{quoted}", 1), ("security/users", 2),
+                             ("queues", "wash"), ("queues/wash", "dlq.wash", "Redrive", "Reset"),
+            ("transactions?finished=1", 1), (f"topics/{quoted}", 1), ("security/users", 2),
                              ("schemas", 1), (f"schemas/{quoted}", 1), (f"schemas/{quoted}/compare", 1),
                              (f"transactions/{quoted}", 1), ("security/quotas", 2), ("security/acls", 2)]:
             tab.open(place)
@@ -417,6 +464,7 @@ class Appearance(ConsoleTest):
         api.register("cars-value", avro("Car", {"name": "n", "type": "long"}))
         api.commit("billing", "cars", 1)
         api.join("billing", "cars", "worker")
+        api.call("QueueService/CreateQueue", queue="wash", topics=["cars"])
         api.call("TransactionService/Transact", writer="import", sequence=1, records=[{"topic": "cars", "record": {}}])
         for words in ("user create ada --no-password --group ops", "acl deny ada --producer-of cars",
                       "quota set --for-user ada producer_byte_rate=1MB"):
@@ -437,6 +485,7 @@ class Appearance(ConsoleTest):
             ("topics/cars?record=0-0", "Leader epoch"), ("topics/cars/partitions", "cars-0"),
             ("topics/cars/settings?q=retention", "retention.ms"), ("groups", "Lag time"),
             ("groups/billing", "Committed", "Reset offsets"), ("groups/billing/members", "Last heartbeat"),
+            ("queues", "wash"), ("queues/wash", "dlq.wash", "Redrive", "Reset"),
             ("transactions?finished=1", "import"), ("transactions/import", "Coordinator"),
             ("brokers", "Free", "Rebalance"), ("brokers/1", "Can I restart"), ("security/users", "ada"),
             ("security/acls", "deny", "Add ACL"), ("security/quotas", "KiB/s"),

@@ -7,6 +7,8 @@ import { ConnectPage } from "../pages/connect/connect";
 import { GroupPage } from "../pages/groups/group";
 import { GroupsPage } from "../pages/groups/groups";
 import { OverviewPage } from "../pages/overview/overview";
+import { QueuePage } from "../pages/queues/queue";
+import { QueuesPage } from "../pages/queues/queues";
 import { SubjectPage } from "../pages/schemas/subject";
 import { SchemasPage } from "../pages/schemas/subjects";
 import { SecurityPage } from "../pages/security/security";
@@ -41,6 +43,11 @@ export const SECTIONS: Section[] = [
     name: "groups",
     title: "Groups",
     page: (name, view) => (name ? <GroupPage key={name} name={name} view={view} /> : <GroupsPage />),
+  },
+  {
+    name: "queues",
+    title: "Queues",
+    page: (name, view) => (name ? <QueuePage key={name} name={name} view={view} /> : <QueuesPage />),
   },
   {
     name: "transactions",

@@ -1,4 +1,4 @@
-// Computes the new committed offsets of a group. Nothing changes until the user sends the plan.
+// Computes the new committed offsets of a group, or starts of a queue. Nothing changes until the user sends the plan.
 import type { PartitionOffset } from "catamaran/v1";
 import { locate, type Range } from "../../api/records";
 
@@ -16,21 +16,23 @@ export interface Target {
   amount: number;
 }
 
+export type Place = Pick<PartitionOffset, "topic" | "partition" | "offset">;
+
 export interface Move {
   /** Its offset is -1 if the group has committed none. */
-  committed: PartitionOffset;
+  committed: Place;
   to: number;
   end: number;
 }
 
 /** The new offset is within the partition's log. */
-function moveOf(committed: PartitionOffset, { from, log_start, log_end }: Range, { kind, amount }: Target): Move {
+function moveOf(committed: Place, { from, log_start, log_end }: Range, { kind, amount }: Target): Move {
   const current = Number(committed.offset) < 0 ? log_start : Number(committed.offset);
   const wanted = kind === "offset" ? amount : kind === "shift" ? current + amount : from;
   return { committed, to: Math.min(Math.max(wanted, log_start), log_end), end: log_end };
 }
 
-export async function planReset(offsets: PartitionOffset[], target: Target, signal: AbortSignal): Promise<Move[]> {
+export async function planReset(offsets: Place[], target: Target, signal: AbortSignal): Promise<Move[]> {
   const from = target.kind === "datetime" ? `@${target.amount}` : target.kind === "latest" ? "end" : "start";
   const moves = [];
   for (const topic of new Set(offsets.map((each) => each.topic))) {

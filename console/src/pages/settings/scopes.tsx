@@ -15,12 +15,23 @@ export const TopicSettings = ({ name, canChange }: { name: string; canChange: bo
   />
 );
 
-export const GroupSettings = ({ name, canChange }: { name: string; canChange: boolean }) => (
+const QUEUE_SETTING = /^(share|errors\.deadletterqueue)\./;
+
+/** A name belongs to a consumer group or to a queue, and the settings of the other kind have no effect on it. */
+export const GroupSettings = ({
+  name,
+  canChange,
+  isQueue = false,
+}: {
+  name: string;
+  canChange: boolean;
+  isQueue?: boolean;
+}) => (
   <Settings
     name={`group/${name}`}
     origin="CONFIG_ORIGIN_GROUP"
     from={useCall("ConfigService/GetGroupConfig", { group_id: name }, SELDOM)}
-    settings={({ config }) => config?.settings}
+    settings={({ config }) => config?.settings.filter((each) => QUEUE_SETTING.test(each.name) === isQueue)}
     update={(changes) => rpc("ConfigService/UpdateGroupConfig", { group_id: name, ...changes })}
     canChange={canChange}
   />

@@ -1,0 +1,170 @@
+import type { DescribeQueueResponse, QueuePartition, QueueSummary } from "catamaran/v1";
+import { call } from "../../api/client";
+import { usePoll } from "../../api/poll";
+import { useRights } from "../../api/rights";
+import { compact, count, plural } from "../../lib/format";
+import { link } from "../../lib/route";
+import { Chart } from "../../ui/chart";
+import { Card, Facts, Figures, Page, Views } from "../../ui/layout";
+import { Empty, Loaded, NotAllowed, Notice } from "../../ui/states";
+import { PagedTable } from "../../ui/table";
+import { TopicLink } from "../links";
+import { GroupSettings } from "../settings/scopes";
+import { QueueActions } from "./queue_actions";
+import { COUNT_COLUMNS, oldestAge } from "./queues";
+
+const Topics = ({ names }: { names: string[] }) => (
+  <ul class="plain">
+    {names.map((name) => (
+      <li key={name}>
+        <TopicLink name={name} />
+      </li>
+    ))}
+  </ul>
+);
+
+function Problems({ queue, partitions }: DescribeQueueResponse) {
+  const stuck = partitions.find((each) => each.dead_letter_error)?.dead_letter_error;
+  return (
+    <>
+      {queue?.error && (
+        <Notice tone="warning" title="The figures lack some partitions">
+          <p>{queue.error.message}</p>
+        </Notice>
+      )}
+      {stuck && (
+        <Notice tone="warning" title={`The queue can't write ${plural(queue?.counts?.dying, "dead letter")}`}>
+          <p>{stuck.message}</p>
+        </Notice>
+      )}
+    </>
+  );
+}
+
+function Summary({
+  queue: { name, counts, topics, dead_letter_topic, error },
+  time,
+}: {
+  queue: QueueSummary;
+  time: number;
+}) {
+  const waiting = error ? undefined : Number(counts?.waiting);
+  return (
+    <>
+      <Figures
+        of={{
+          Waiting: count(counts?.waiting),
+          Locked: count(counts?.locked),
+          Delayed: count(counts?.delayed),
+          Dead: count(counts?.dead),
+          Oldest: oldestAge(counts),
+        }}
+      />
+      <div class="columns uneven">
+        <Chart id={`queue/${name}`} title="Waiting" time={time} format={compact} lines={{ records: waiting }} />
+        <Card title="Queue">
+          <Facts
+            of={{
+              Topics: <Topics names={topics} />,
+              "Dead letters": dead_letter_topic ? <TopicLink name={dead_letter_topic} /> : "Dead records are dropped",
+              "Deleted unfinished": Number(counts?.deleted) > 0 && `Up to ${plural(counts?.deleted, "record")}`,
+            }}
+          />
+        </Card>
+      </div>
+    </>
+  );
+}
+
+/** Links to the first record that isn't finished. */
+const PartitionLink = ({ topic, partition, start_offset, error, dead_letter_error }: QueuePartition) => (
+  <>
+    <a href={link(["topics", topic, "records"], { partition, from: start_offset })}>
+      {topic}-{partition}
+    </a>
+    <small>{(error ?? dead_letter_error)?.message}</small>
+  </>
+);
+
+const Partitions = ({ partitions }: DescribeQueueResponse) => (
+  <Card>
+    <PagedTable<QueuePartition>
+      label="Partitions"
+      rows={partitions}
+      id={({ topic, partition }) => `${topic}-${partition}`}
+      empty={<p class="none">The queue reads no partitions that you can see.</p>}
+      columns={[
+        { title: "Partition", cell: PartitionLink },
+        { title: "Start", style: "number minor", cell: (each) => count(each.error ? -1 : each.start_offset) },
+        { title: "End", style: "number minor", cell: (each) => count(each.error ? -1 : each.end_offset) },
+        ...COUNT_COLUMNS,
+      ]}
+    />
+  </Card>
+);
+
+const Members = ({ members }: DescribeQueueResponse) => (
+  <Card>
+    <PagedTable
+      label="Members"
+      rows={members}
+      id={(member) => member.member_id}
+      empty={
+        <Empty icon="queues" title="The queue has no members">
+          <p>Only Kafka's clients are members. Other workers show in the number of locked records.</p>
+        </Empty>
+      }
+      columns={[
+        { title: "Member", cell: ({ member_id }) => <code>{member_id}</code> },
+        { title: "Client", style: "minor", cell: ({ client_id }) => <span class="clipped">{client_id}</span> },
+        { title: "Host", style: "minor", cell: ({ client_host }) => client_host },
+        { title: "Topics", cell: ({ topics }) => <Topics names={topics} /> },
+      ]}
+    />
+  </Card>
+);
+
+export function QueuePage({ name, view }: { name: string; view?: string }) {
+  const rights = useRights("GROUP", name);
+  const allowed = rights.data;
+  const describe = async (signal: AbortSignal) => ({
+    described: await call("QueueService/DescribeQueue", { queue: name }, signal),
+    time: Date.now(),
+  });
+  const answer = usePoll(allowed?.canSee("DESCRIBE") ? describe : false, name);
+
+  const content = (described: DescribeQueueResponse, time: number) => (
+    <>
+      <Problems {...described} />
+      {described.queue && <Summary queue={described.queue} time={time} />}
+      <Views
+        path={["queues", name]}
+        current={view}
+        views={{
+          Partitions: <Partitions {...described} />,
+          Members: <Members {...described} />,
+          Settings: allowed?.canSee("DESCRIBE_CONFIGS") && (
+            <GroupSettings name={name} canChange={allowed.canChange("ALTER_CONFIGS")} isQueue />
+          ),
+        }}
+      />
+    </>
+  );
+  return (
+    <Page
+      title={name}
+      parent="Queues"
+      actions={answer.data && allowed && <QueueActions name={name} {...answer.data.described} rights={allowed} />}
+    >
+      <Loaded from={rights}>
+        {() =>
+          allowed?.canSee("DESCRIBE") ? (
+            <Loaded from={answer}>{({ described, time }) => content(described, time)}</Loaded>
+          ) : (
+            <NotAllowed needs="describe on the group with this queue's name" />
+          )
+        }
+      </Loaded>
+    </Page>
+  );
+}
