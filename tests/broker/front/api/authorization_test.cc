@@ -39,6 +39,12 @@ const std::map<Method, std::string> kValidRequests = {
     {Method::kListGroups, ""},
     {Method::kDescribeGroup, "group: 'readers'"},
     {Method::kDeleteGroup, "group: 'readers'"},
+    {Method::kCreateQueue, "queue: 'readers' topics: 'cars'"},
+    {Method::kListQueues, ""},
+    {Method::kDescribeQueue, "queue: 'readers'"},
+    {Method::kDeleteQueue, "queue: 'readers'"},
+    {Method::kResetQueue, "queue: 'readers' starts { topic: 'cars' }"},
+    {Method::kRedriveQueue, "queue: 'readers'"},
     {Method::kCreateTopic, "name: 'cars'"},
     {Method::kGetTopic, "topic_id: $ID"},
     {Method::kListTopics, "include_internal: true"},
@@ -115,8 +121,9 @@ const std::map<Method, std::string> kValidRequests = {
 
 // They leave out what is denied.
 const std::set<Method> kListingMethods = {
-    Method::kListGroups,       Method::kListTopics,  Method::kGetMetadata,  Method::kWatchMetadata,
-    Method::kListTransactions, Method::kGetActivity, Method::kListSubjects, Method::kListSchemas};
+    Method::kListGroups,    Method::kListTopics,       Method::kGetMetadata,
+    Method::kWatchMetadata, Method::kListTransactions, Method::kGetActivity,
+    Method::kListSubjects,  Method::kListSchemas,      Method::kListQueues};
 // They need no right.
 const std::set<Method> kOpenMethods = {Method::kGetClusterInfo, Method::kLogin};
 
@@ -147,6 +154,12 @@ class AuthorizationTest : public testing::Test {
   void CreateWriter() {
     ASSERT_EQ(Ask(Method::kTransact, "writer: 'mover' sequence: 1 state: 'private'"), "");
     broker_.world.RunFor(std::chrono::seconds(1));
+  }
+
+  void ReplaceGroupByQueue() {
+    ASSERT_EQ(Ask(Method::kDeleteGroup, kValidRequests.at(Method::kDeleteGroup)), "");
+    ASSERT_THAT(Ask(Method::kCreateQueue, kValidRequests.at(Method::kCreateQueue)),
+                testing::HasSubstr("share.topics"));
   }
 
   // The bytes of all answers, or the text of the error.
@@ -295,13 +308,18 @@ TEST_F(AuthorizationTest, EachMethodNeedsTheRightOfItsRow) {
   CreateWriter();
   for (const MethodInfo& info : kMethods) {
     if (kOpenMethods.contains(info.method) || !info.is_public()) continue;
+    if (info.method == Method::kReceive) {  // the first one of queues
+      broker_.authorizer.denies = nullptr;
+      ReplaceGroupByQueue();
+    }
     const Right needed(info.operation, info.resource, NameOfResource(info.resource));
     broker_.authorizer.denies = [&](const Right& right) {
       // Also for other topics, or an id would look unknown, and for the cluster, whose describer
       // sees all groups.
       const bool same_operation = std::get<Operation>(right) == info.operation;
       return right == needed || right == Right(info.operation, info.resource, "") ||
-             (same_operation && info.method == Method::kListGroups) ||
+             (same_operation &&
+              (info.method == Method::kListGroups || info.method == Method::kListQueues)) ||
              (info.method == Method::kAbortTransaction &&
               right == Right(Operation::kAlter, Resource::kCluster, ""));
     };
@@ -446,6 +464,7 @@ class AclWalkTest : public AuthorizationTest, public testing::WithParamInterface
     AuthorizationTest::SetUp();
     CreateTopicAndGroup();
     if (kMethods[GetParam()].label.starts_with("TransactionService/")) CreateWriter();
+    if (kMethods[GetParam()].label.starts_with("QueueService/")) ReplaceGroupByQueue();
     call_.caller = {.principal = "User:ada", .address = "ipv4:127.0.0.1:1"};
   }
 
@@ -492,6 +511,7 @@ TEST_P(AclWalkTest, OnlyTheRightOfItsRowLetsAMethodThrough) {
       {Operation::kIdempotentWrite, AclOperation::kIdempotentWrite}};
   Allow(operations.at(info.operation), resource, name);
   if (info.resource == Resource::kGroup) Allow(AclOperation::kRead, AclResource::kTopic, "cars");
+  if (info.method == Method::kCreateQueue) Allow(AclOperation::kRead, resource, name);
   const std::string answer = Ask(info.method, kValidRequests.at(info.method));
   EXPECT_EQ(IsDenial(answer) || IsUnknownId(answer), !info.is_public()) << answer;
   if (kListingMethods.contains(info.method)) {
