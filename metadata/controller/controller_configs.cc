@@ -18,15 +18,23 @@ std::string NameOf(const UpdateConfigCommand& command) {
   return command.broker == kNoBroker ? "the cluster" : Cat("broker ", command.broker.value());
 }
 
+// The feature level that a command needs, and for which settings.
+std::pair<int32_t, const char*> LevelOfUpdate(const UpdateConfigCommand& command) {
+  if (!command.group) return {kFeatureLevelOfConfigs, "at run time"};
+  for (const auto& [name, value] : command.set) {
+    if (IsQueueSetting(name)) return {kFeatureLevelOfQueues, "of queues"};
+  }
+  return {kFeatureLevelOfGroupConfigs, "of groups"};
+}
+
 absl::Status CheckScope(const UpdateConfigCommand& command, const MetadataImage& image) {
-  const int32_t level = command.group ? kFeatureLevelOfGroupConfigs : kFeatureLevelOfConfigs;
+  const auto [level, which] = LevelOfUpdate(command);
   if (image.feature_level() < level) {
-    return MakeError(
-        Reason::kUnsupportedVersion,
-        Cat("Changing settings ", command.group ? "of groups" : "at run time",
-            " needs feature level ", level, ", and the cluster uses ", image.feature_level(),
-            ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."),
-        {{"feature_level", Cat(image.feature_level())}});
+    return MakeError(Reason::kUnsupportedVersion,
+                     Cat("Changing settings ", which, " needs feature level ", level,
+                         ", and the cluster uses ", image.feature_level(),
+                         ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."),
+                     {{"feature_level", Cat(image.feature_level())}});
   }
   if (command.group) return CheckConfiguredGroupId(*command.group);
   if (command.broker == kNoBroker || image.brokers().count(command.broker) > 0) {

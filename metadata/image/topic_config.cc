@@ -54,8 +54,8 @@ constexpr ConfigDefinition kDefinitions[] = {
     {"durability", kString, "sync", 0, 0, "sync|async", true,
      "When records are acknowledged. sync: after they are synced to disk. async: after they are "
      "written to the page cache."},
-    {"errors.deadletterqueue.group.enable", kBool, "false", 0, 0, "", false,
-     "Whether share groups can use the topic for records that they failed to process."},
+    {"errors.deadletterqueue.group.enable", kBool, "false", 0, 0, "", true,
+     "Whether queues can write their dead letters to the topic."},
     {"file.delete.delay.ms", kLong, "60000", 0, kMaxLong, "", false,
      "Delay before the file of a removed segment is deleted, in milliseconds."},
     {"flush.messages", kLong, kMaxLongText, 1, kMaxLong, "", true,
@@ -373,6 +373,7 @@ TopicConfig EffectiveTopicConfig(const std::map<std::string, std::string>& confi
   }
   config.key_schema = DemandOf("key", text);
   config.value_schema = DemandOf("value", text);
+  config.takes_dead_letters = text("errors.deadletterqueue.group.enable") == "true";
   config.unclean_leader_election = text("unclean.leader.election.enable") == "true";
   return config;
 }

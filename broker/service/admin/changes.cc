@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/service/admin/audited.h"
+#include "metadata/image/group_config.h"
 
 namespace catamaran::broker {
 namespace {
@@ -36,6 +37,18 @@ struct NeededRight {
     return {Operation::kAlter, kTheCluster};
   }
 };
+
+absl::Status AuthorizeChange(const Authorizer& authorizer, const Caller& caller,
+                             const AdminCommand& command) {
+  const auto [operation, resource] = std::visit(NeededRight(), command);
+  CATAMARAN_RETURN_IF_ERROR(authorizer.Authorize(caller, operation, resource));
+  const auto* update = std::get_if<metadata::UpdateConfigCommand>(&command);
+  if (update == nullptr || !update->group) return absl::OkStatus();
+  // The brokers write a queue's dead letters on behalf of the caller who chose their topic.
+  const auto topic = update->set.find(metadata::kDeadLetterTopicName);
+  if (topic == update->set.end() || topic->second.empty()) return absl::OkStatus();
+  return authorizer.Authorize(caller, Operation::kWrite, TopicNamed(topic->second));
+}
 
 // No setting of ours is a secret, but a tool can try to set one of Kafka's.
 bool LooksSecret(const std::string& name) {
@@ -123,8 +136,7 @@ absl::Status HideOtherTopic(const Authorizer& authorizer, const Caller& caller,
 
 void SubmitChange(const ServiceContext& context, const Caller& caller, AdminCommand command,
                   metadata::CommandOptions options, Reply<metadata::Answer> reply) {
-  const auto [operation, resource] = std::visit(NeededRight(), command);
-  const absl::Status allowed = context.authorizer->Authorize(caller, operation, resource);
+  const absl::Status allowed = AuthorizeChange(*context.authorizer, caller, command);
   if (!allowed.ok()) return reply(allowed);
   if (context.guards.audit != nullptr && !options.validate_only) {
     reply = Audited(context.guards.audit, caller, std::visit(ChangesOfCommand(), command),
