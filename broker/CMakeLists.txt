@@ -25,7 +25,8 @@ catamaran_library(
           coordinator/group/consumer_group.cc coordinator/group/group.cc coordinator/group/loading.cc
           coordinator/group/members.cc coordinator/group/offsets.cc coordinator/group/records.cc
           coordinator/group/recent_producers.cc coordinator/group/targets.cc coordinator/group/transactions.cc
-          coordinator/group/types.cc
+          coordinator/group/types.cc coordinator/group/queue_keeper.cc coordinator/group/queue_loading.cc
+          coordinator/group/queue_members.cc coordinator/group/queue_records.cc coordinator/group/queue_states.cc
   DEPS catamaran_queue_pages re2
   GRPC)
 catamaran_library(

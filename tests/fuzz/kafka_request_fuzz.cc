@@ -50,10 +50,12 @@ bool IsAnswer(const Buffer& frame, const ParsedRequest& to, std::tuple<Requests.
           ...);
 }
 
-using AllRequests = decltype(std::tuple_cat(AdminRequests(), DiscoveryRequests(), GroupsRequests(),
-                                            RecordsRequests(), SharesRequests(), TransactionsRequests()));
+using AllRequests =
+    decltype(std::tuple_cat(AdminRequests(), DiscoveryRequests(), GroupsRequests(),
+                            RecordsRequests(), SharesRequests(), TransactionsRequests()));
 using SaslRequests = std::tuple<SaslHandshakeRequest, SaslAuthenticateRequest>;
-using WaitingRequests = std::tuple<FetchRequest, JoinGroupRequest, ShareFetchRequest, SyncGroupRequest>;
+using WaitingRequests =
+    std::tuple<FetchRequest, JoinGroupRequest, ShareFetchRequest, SyncGroupRequest>;
 template <class Tuple>
 constexpr Tuple* kAllOf = nullptr;
 

@@ -2,12 +2,41 @@
 
 #include <algorithm>
 #include <chrono>
+#include <type_traits>
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "broker/coordinator/group/queue_keeper.h"
 
 namespace catamaran::broker {
+namespace {
+
+// What the coordinator must know of a command for a queue.
+
+bool CanCreateQueue(const auto&) { return false; }
+bool CanCreateQueue(const CreateQueueCommand&) { return true; }
+bool CanCreateQueue(const ResetQueueCommand& command) { return command.creates; }
+bool CanCreateQueue(const QueueHeartbeatCommand& command) { return command.member_epoch == 0; }
+
+bool OnlyValidates(const auto&) { return false; }
+bool OnlyValidates(const CreateQueueCommand& command) { return command.validate_only; }
+bool OnlyValidates(const ResetQueueCommand& command) { return command.validate_only; }
+
+bool NeedsEmptyQueue(const auto&) { return false; }
+bool NeedsEmptyQueue(const ResetQueueCommand&) { return true; }
+bool NeedsEmptyQueue(const DeleteQueueCommand&) { return true; }
+
+bool IsPlainHeartbeat(const auto&) { return false; }
+bool IsPlainHeartbeat(const QueueHeartbeatCommand& command) { return command.member_epoch > 0; }
+
+}  // namespace
+
+GroupCoordinator::GroupCoordinator(GroupOptions options)
+    : options_(options),
+      queues_(std::make_unique<QueueKeeper>(options.queue_bytes_max, &output_.records)) {}
+
+GroupCoordinator::~GroupCoordinator() = default;
 
 Group* GroupCoordinator::Find(const std::string& name) {
   const auto it = groups_.find(name);
@@ -16,6 +45,10 @@ Group* GroupCoordinator::Find(const std::string& name) {
 
 absl::StatusOr<Group*> GroupCoordinator::FindOrCreate(const std::string& name) {
   if (Group* group = Find(name)) return group;
+  if (queues_->Has(name)) {
+    needs_proof_ = true;
+    return NameIsOfQueue(Reason::kWrongGroupType, name);
+  }
   if (groups_.size() >= kGroupsPerCoordinatorMax) {
     const auto vacant = std::find_if(groups_.begin(), groups_.end(),
                                      [this](const auto& entry) { return IsVacant(entry.second); });
@@ -57,7 +90,26 @@ void GroupCoordinator::Handle(GroupCommand command, const Times& now) {
     }
     void operator()(ClassicLeaveCommand& of) const { core.ClassicLeave(std::move(of), now); }
   };
-  std::visit(Dispatch{*this, now}, command);
+  const auto handle = [&](auto& of) {
+    if constexpr (std::is_invocable_v<Dispatch, decltype(of)>) {
+      Dispatch{*this, now}(of);
+    } else {
+      const Group* const group = Find(of.group);
+      const bool is_free = group == nullptr || (CanCreateQueue(of) && IsVacant(*group));
+      if (group != nullptr && is_free && !OnlyValidates(of)) RemoveGroup(of.group);
+      if (NeedsEmptyQueue(of)) RemoveLateMembers(of.group, now);
+      auto answer = is_free ? queues_->Decide(of, now) : NameIsOfConsumerGroup(of.group);
+      needs_proof_ |= !answer.ok() || !IsPlainHeartbeat(of);
+      Defer(&output_.answers, std::move(of.reply), std::move(answer));
+    }
+  };
+  std::visit(handle, command);
+}
+
+std::vector<QueueOutline> GroupCoordinator::ListQueues(
+    const std::string& after, size_t count_max,
+    absl::FunctionRef<bool(const std::string&)> is_listed) const {
+  return queues_->List(after, count_max, is_listed);
 }
 
 void GroupCoordinator::Reject(GroupCommand command, const absl::Status& status) {
@@ -114,6 +166,7 @@ void GroupCoordinator::SetTopics(metadata::ImageRef image, const std::vector<Top
     if (image_->FindTopic(topic->id) == nullptr) created_.insert(topic->id);
   }
   image_ = std::move(image);
+  queues_->SetTopics(image_, removed);
   for (auto& [name, group] : groups_) {
     for (const TopicId& topic : removed) {
       group.begun_with.erase(topic);
@@ -143,6 +196,7 @@ void GroupCoordinator::Tick(const Times& now) {
   for (const std::string& name : std::set<std::string>(live_)) {
     TickGroup(*Find(name), unheard, now);
   }
+  queues_->Tick(unheard, now);
   DateIdleGroups(now);
   if (now.mono >= vacant_look_at_) {
     vacant_look_at_ = now.mono + kExpiryInterval;
@@ -151,6 +205,11 @@ void GroupCoordinator::Tick(const Times& now) {
   if (now.mono < expiry_at_ || !now.may_age) return;
   expiry_at_ = now.mono + kExpiryInterval;
   ExpireGroups(now);
+}
+
+Duration GroupCoordinator::tick_interval() const {
+  const bool is_idle = live_.empty() && waiting_.empty() && !queues_->has_members();
+  return is_idle ? kIdleTickInterval : kTickInterval;
 }
 
 void GroupCoordinator::TickGroup(Group& group, Duration unheard, const Times& now) {
@@ -182,8 +241,9 @@ void GroupCoordinator::TickGroup(Group& group, Duration unheard, const Times& no
 
 void GroupCoordinator::RemoveLateMembers(const std::string& name, const Times& now) {
   // After a longer gap, the next tick gives them more time.
-  if (!live_.contains(name) || now.mono - ticked_ > kTickGapMax) return;
-  TickGroup(*Find(name), Duration(0), now);
+  if (now.mono - ticked_ > kTickGapMax) return;
+  if (live_.contains(name)) TickGroup(*Find(name), Duration(0), now);
+  queues_->TickQueue(name, Duration(0), now);
 }
 
 bool GroupCoordinator::IsVacant(const Group& group) const {
@@ -309,6 +369,7 @@ void GroupCoordinator::CheckInvariants() const {
   }
   CATAMARAN_CHECK(bytes == position_bytes_, "what positions take");
   CATAMARAN_CHECK(classic_bytes == classic_bytes_, "the memory of classic members");
+  queues_->CheckInvariants();
 }
 
 }  // namespace catamaran::broker

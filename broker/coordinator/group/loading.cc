@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "broker/coordinator/group/coordinator.h"
+#include "broker/coordinator/group/queue_keeper.h"
 
 namespace catamaran::broker {
 namespace {
@@ -95,6 +96,7 @@ bool DropGivenUp(const absl::flat_hash_map<TopicPartitionId, MemberEpoch>& lates
 // Records of a group can be in any order, since compaction keeps the last one of each key. A
 // tombstone can remain without the record that it deletes (KAFKA-17306).
 absl::Status GroupCoordinator::Replay(std::string_view key, std::optional<std::string_view> value) {
+  if (IsQueueRecord(key)) return queues_->Replay(key, value);
   CATAMARAN_ASSIGN_OR_RETURN(std::optional<ParsedGroupRecord> record, ParseGroupRecord(key, value));
   if (!record.has_value() || record->key.type == GroupRecordType::kMark) return absl::OkStatus();
   if (record->key.type == GroupRecordType::kEndedTransaction) {
@@ -122,6 +124,7 @@ void GroupCoordinator::FinishLoading(metadata::ImageRef image, const Times& now)
   const Duration grace = std::min(options_.offsets_retention, kExpiryAfterLoadMax);
   expiry_at_ = now.mono + std::max(kExpiryInterval, grace);
   recent_.FinishLoading(now.mono);
+  queues_->FinishLoading(image_, now);
   for (const auto& [name, group] : groups_) {
     for (const auto& [partition, offset] : group.offsets) position_bytes_ += PositionBytes(offset);
   }

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "broker/coordinator/group/coordinator.h"
+#include "broker/coordinator/group/queue_keeper.h"
 #include "broker/coordinator/group/refusal.h"
 #include "broker/coordinator/group/resume.h"
 
@@ -16,6 +17,10 @@ absl::Status NotEmpty(const Group& group, const char* what_to_do) {
                    absl::StrCat("Group '", group.name, "' has ", MemberCount(group),
                                 MemberCount(group) == 1 ? " member. " : " members. ", what_to_do),
                    {{"group", group.name}, {"members", absl::StrCat(MemberCount(group))}});
+}
+
+absl::Status NoSuchGroup(const std::string& name, const QueueKeeper& queues) {
+  return queues.Has(name) ? NameIsOfQueue(Reason::kUnknownGroup, name) : UnknownGroup(name);
 }
 
 absl::Status NotHeld(const GroupMember& member, int32_t epoch) {
@@ -265,6 +270,10 @@ void GroupCoordinator::FetchOffsets(FetchOffsetsCommand command) {
 
 void GroupCoordinator::AlterOffsets(AlterOffsetsCommand command, const Times& now) {
   needs_proof_ = true;
+  if (queues_->Has(command.group)) {
+    return Answer<bool>(std::move(command.reply),
+                        NameIsOfQueue(Reason::kWrongGroupType, command.group));
+  }
   Group* group = Find(command.group);
   if (group != nullptr && MemberCount(*group) > 0 && !command.fence_members) {
     return Answer<bool>(
@@ -306,7 +315,7 @@ void GroupCoordinator::DeleteOffsets(DeleteOffsetsCommand command) {
   needs_proof_ = true;
   Group* group = Find(command.group);
   if (group == nullptr) {
-    return Answer<PartitionSet>(std::move(command.reply), UnknownGroup(command.group));
+    return Answer<PartitionSet>(std::move(command.reply), NoSuchGroup(command.group, *queues_));
   }
   const std::optional<std::set<std::string>> subscribed =
       std::visit([](const auto& kind) { return kind.Topics(); }, group->kind);
@@ -332,7 +341,7 @@ void GroupCoordinator::DeleteGroup(DeleteGroupCommand command) {
   needs_proof_ = true;
   const Group* group = Find(command.group);
   if (group == nullptr) {
-    return Answer<bool>(std::move(command.reply), UnknownGroup(command.group));
+    return Answer<bool>(std::move(command.reply), NoSuchGroup(command.group, *queues_));
   }
   if (MemberCount(*group) > 0) {
     return Answer<bool>(std::move(command.reply), NotEmpty(*group, "Stop all members first."));
@@ -356,7 +365,7 @@ void GroupCoordinator::Describe(DescribeGroupCommand command, const Times& now) 
   const Group* group = Find(command.group);
   if (group == nullptr) {
     needs_proof_ = true;
-    return Answer<GroupDescription>(std::move(command.reply), UnknownGroup(command.group));
+    return Answer<GroupDescription>(std::move(command.reply), NoSuchGroup(command.group, *queues_));
   }
   GroupDescription description;
   description.summary = SummaryOf(*group);

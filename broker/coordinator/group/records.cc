@@ -5,10 +5,9 @@
 #include <chrono>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "base/error.h"
 #include "base/varint.h"
+#include "broker/coordinator/group/record_parts.h"
 #include "catamaran/internal/v1/group_records.pb.h"
 
 namespace catamaran::broker {
@@ -17,7 +16,6 @@ namespace {
 using internal::v1::GroupAssignmentRecord;
 using HeldList = google::protobuf::RepeatedPtrField<GroupAssignmentRecord::HeldPartitions>;
 
-constexpr size_t kTopicIdBytes = 16;
 // In the order of GroupRecordValue.
 constexpr std::array kValueTypes = {
     GroupRecordType::kOffset,        GroupRecordType::kGroup,
@@ -43,25 +41,13 @@ int64_t ToMs(Duration duration) {
   return std::chrono::duration_cast<std::chrono::milliseconds>(duration).count();
 }
 
-void AppendName(std::string* out, std::string_view name) {
-  CATAMARAN_CHECK(name.size() <= UINT8_MAX, "names were checked where they came in");
-  out->push_back(static_cast<char>(name.size()));
-  out->append(name);
-}
-
-std::string ReadName(ByteReader& reader) {
-  const size_t size = static_cast<uint8_t>(reader.ReadBigEndian<int8_t>());
-  return std::string(reader.ReadBytes(size));
-}
-
 std::string EncodeKey(const GroupRecordKey& key) {
   std::string out(1, static_cast<char>(key.type));
   if (key.type == GroupRecordType::kMark) return out;
   AppendName(&out, key.group);
   if (NamesProducer(key.type)) AppendBigEndian<int64_t>(&out, key.producer.value());
   if (NamesPartition(key.type)) {
-    out += key.partition.topic.uuid.ToBytes();
-    AppendBigEndian<int32_t>(&out, key.partition.partition.value());
+    AppendPartition(&out, key.partition);
   } else if (NamesMember(key.type)) {
     AppendName(&out, key.member);
   }
@@ -314,12 +300,6 @@ std::optional<GroupRecordValue> ParseValue(GroupRecordType type, std::string_vie
   return std::nullopt;
 }
 
-absl::Status Corrupt(const char* what) {
-  return MakeError(Reason::kCorruptLog,
-                   absl::StrCat("A record of __consumer_offsets can't be read: ", what,
-                                ". The partition is damaged, or another program wrote to it."));
-}
-
 }  // namespace
 
 GroupLogRecord EncodeGroupRecord(const GroupRecordKey& key,
@@ -336,7 +316,7 @@ absl::StatusOr<std::optional<ParsedGroupRecord>> ParseGroupRecord(
     std::string_view key, std::optional<std::string_view> value) {
   ByteReader reader(key);
   const int8_t type = reader.ReadBigEndian<int8_t>();
-  if (!reader.ok() || type < 0) return Corrupt("its key has no type");
+  if (!reader.ok() || type < 0) return CorruptGroupRecord("its key has no type");
   ParsedGroupRecord parsed;
   parsed.key.type = static_cast<GroupRecordType>(type);
   if (parsed.key.type == GroupRecordType::kMark) return std::optional(std::move(parsed));
@@ -347,16 +327,15 @@ absl::StatusOr<std::optional<ParsedGroupRecord>> ParseGroupRecord(
   if (NamesProducer(parsed.key.type))
     parsed.key.producer = ProducerId(reader.ReadBigEndian<int64_t>());
   if (NamesPartition(parsed.key.type)) {
-    const std::optional<Uuid> topic = Uuid::FromBytes(reader.ReadBytes(kTopicIdBytes));
-    const int32_t partition = reader.ReadBigEndian<int32_t>();
-    if (topic.has_value()) parsed.key.partition = {TopicId{*topic}, PartitionIndex(partition)};
+    parsed.key.partition = ReadPartition(reader);
   } else if (NamesMember(parsed.key.type)) {
     parsed.key.member = ReadName(reader);
   }
-  if (!reader.ok() || reader.remaining() > 0) return Corrupt("its key has another length");
+  if (!reader.ok() || reader.remaining() > 0)
+    return CorruptGroupRecord("its key has another length");
   if (value.has_value()) {
     parsed.value = ParseValue(parsed.key.type, *value);
-    if (!parsed.value.has_value()) return Corrupt("its value isn't of the key's type");
+    if (!parsed.value.has_value()) return CorruptGroupRecord("its value isn't of the key's type");
   }
   return std::optional(std::move(parsed));
 }
