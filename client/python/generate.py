@@ -25,7 +25,7 @@ from google.protobuf import descriptor_pb2
 HERE = pathlib.Path(__file__).resolve().parent
 PROTOS = HERE.parents[1] / "proto"
 OUTPUT = HERE / "src" / "catamaran" / "_proto.py"
-SERVICES = ["producer", "consumer", "group", "topic", "cluster", "security", "transaction"]
+SERVICES = ["producer", "consumer", "group", "topic", "cluster", "security", "transaction", "queue"]
 
 Field = descriptor_pb2.FieldDescriptorProto
 SCALARS = {

@@ -46,7 +46,8 @@ test_python() {
   conform "build/tools/venv/bin/python client/python/tests/conformance_driver.py"
   # asyncio differs only in how it waits, so its quick part has just a case for each kind of wait.
   local few=()
-  [[ -z $cases ]] || few=(--case={commit_in_reconnect,unknown_outcome,order,resume,typed_errors,writer_again,copy_once})
+  [[ -z $cases ]] || few=(--case={commit_in_reconnect,unknown_outcome,order,resume,typed_errors,writer_again,copy_once}
+    --case=queue_{outcomes,handler})
   conform "build/tools/venv/bin/python client/python/tests/conformance_driver.py --aio" "${few[@]}"
 }
 

@@ -20,7 +20,7 @@ from typing import Any
 
 import catamaran
 import catamaran.aio
-from catamaran import CatamaranError, Processed, Progress, Record, Security, Write
+from catamaran import CatamaranError, Processed, Progress, Record, Reject, Security, Write
 
 Json = dict[str, Any]
 SHOWN_BYTES_MAX = 1_000
@@ -81,6 +81,32 @@ def copy(processor: Any, topic: str, ended: Future[None]) -> None:
         ended.set_exception(error)
 
 
+def delivered(delivery: Any) -> Json:
+    return {**to_json(delivery), "delivery_count": delivery.delivery_count}
+
+
+def work(worker: Any, ended: Future[list[Json]]) -> None:
+    handled: list[Json] = []
+
+    def begin(delivery: Any) -> float:
+        """Returns how long the rest takes."""
+        handled.append(delivered(delivery))
+        if delivery.value == b"fail":
+            raise ValueError("the handler failed")
+        if delivery.value == b"reject":
+            raise Reject("the handler rejected")
+        return 3 if delivery.value == b"slow" else 0
+
+    try:
+        if isinstance(worker, catamaran.aio.QueueWorker):
+            asyncio.run(worker.run(lambda delivery: asyncio.sleep(begin(delivery))))
+        else:
+            worker.run(lambda delivery: time.sleep(begin(delivery)))
+        ended.set_result(handled)
+    except Exception as error:
+        ended.set_exception(error)
+
+
 class Driver:
     def __init__(self, library: ModuleType) -> None:
         self.library = library
@@ -89,6 +115,8 @@ class Driver:
         self.consumers: dict[str, Any] = {}
         self.writers: dict[str, Any] = {}
         self.copiers: dict[str, tuple[Any, Future[None]]] = {}
+        self.workers: dict[str, tuple[Any, list[Any]]] = {}  # queue consumers, with their deliveries
+        self.handlers: dict[str, tuple[Any, Future[list[Json]]]] = {}
 
     def wait(self, result: Any) -> Any:
         """What a call of either library returns."""
@@ -204,6 +232,61 @@ class Driver:
     def abort_transaction(self, id: str) -> Json:
         self.wait(self.admin.abort_transaction(id))
         return {}
+
+    def create_queue(self, queue: str, topics: list[str], configs: dict[str, str]) -> Json:
+        self.wait(self.admin.create_queue(queue, topics, configs))
+        return {}
+
+    def list_queues(self) -> Json:
+        return {"queues": [queue.name for queue in self.wait(self.admin.list_queues())]}
+
+    def describe_queue(self, queue: str) -> Json:
+        described = self.wait(self.admin.describe_queue(queue))
+        return {"topics": described.topics, **vars(described.counts)}
+
+    def delete_queue(self, queue: str) -> Json:
+        self.wait(self.admin.delete_queue(queue))
+        return {}
+
+    def reset_queue(self, queue: str, topic: str, partition: int, offset: int) -> Json:
+        self.wait(self.admin.reset_queue(queue, {(topic, partition): offset}))
+        return {}
+
+    def redrive_queue(self, queue: str) -> Json:
+        return {"records": self.wait(self.admin.redrive_queue(queue))}
+
+    def queue_options(self, processing_timeout_ms: int = 300_000, **options: Any) -> Json:
+        return {"processing_timeout": processing_timeout_ms / 1000, "security": self.security, **options}
+
+    def open_queue(self, worker: str, **options: Any) -> Json:
+        self.workers[worker] = self.library.QueueConsumer(self.bootstrap, **self.queue_options(**options)), []
+        return {}
+
+    def take(self, worker: str, count: int, timeout_ms: int) -> Json:
+        consumer, deliveries = self.workers[worker]
+        first, deadline = len(deliveries), time.monotonic() + timeout_ms / 1000
+        while len(deliveries) < first + count and (one := self.wait(consumer.poll(deadline - time.monotonic()))):
+            deliveries.append(one)
+        return {"records": [delivered(one) for one in deliveries[first:]]}
+
+    def settle(self, worker: str, delivery: int, outcome: str, duration_ms: int | None = None, **reason: str) -> Json:
+        duration = [] if duration_ms is None else [duration_ms / 1000]
+        self.wait(getattr(self.workers[worker][1][delivery], outcome)(*duration, **reason))
+        return {}
+
+    def close_queue(self, worker: str) -> Json:
+        self.wait(self.workers.pop(worker)[0].close())
+        return {}
+
+    def start_handler(self, worker: str, **options: Any) -> Json:
+        self.handlers[worker] = self.library.QueueWorker(self.bootstrap, **self.queue_options(**options)), Future()
+        threading.Thread(target=work, args=self.handlers[worker], daemon=True).start()
+        return {}
+
+    def stop_handler(self, worker: str) -> Json:
+        running, ended = self.handlers.pop(worker)
+        running.stop()
+        return {"records": ended.result()}
 
 
 def main() -> None:

@@ -16,11 +16,13 @@ WAIT_SECONDS = 20.0  # until a test fails
 STREAMS: dict[str, Any] = {
     "ProducerService/ProduceSession": _proto.ProduceSessionRequest,
     "GroupService/Consume": _proto.ConsumeRequest,
+    "QueueService/Receive": _proto.ReceiveRequest,
 }
 CALLS: dict[str, Any] = {
     "ClusterService/GetMetadata": _proto.GetMetadataRequest,
     "ConsumerService/Fetch": _proto.FetchRequest,
     "GroupService/DescribeGroup": _proto.DescribeGroupRequest,
+    "QueueService/RedriveQueue": _proto.RedriveQueueRequest,
     "SecurityService/CreateAcls": _proto.CreateAclsRequest,
     "SecurityService/DeleteAcls": _proto.DeleteAclsRequest,
     "SecurityService/UpdateQuota": _proto.UpdateQuotaRequest,

@@ -17,6 +17,8 @@ OUTPUTS = [
     "value=b'driving'",
     "b'line 2'",
     "b'sold'",
+    "attempt 1",
+    "washed b'car-2'",
     "b'charging'",
     None,
     "RecordMetadata(",
@@ -46,6 +48,9 @@ def main(address: str) -> None:
         if expected is not None:
             run(example.replace("localhost:7400", address), expected)
     with Admin(address) as admin:
+        for queue in ("invoices", "washing"):
+            admin.delete_queue(queue)
+            admin.delete_topic(f"dlq.{queue}")
         admin.delete_topic("cars")
         admin.delete_topic("sales")
     print("The examples of the README work.")

@@ -48,9 +48,9 @@ class AioTest(unittest.IsolatedAsyncioTestCase):
         return consumer, stream
 
     def test_has_the_calls_of_the_blocking_classes(self) -> None:
-        for name in ("Admin", "Consumer", "PartitionConsumer", "Producer"):
+        for name in ("Admin", "Consumer", "PartitionConsumer", "Producer", "QueueConsumer", "QueueWorker"):
             for member, blocking in inspect.getmembers(getattr(catamaran, name), inspect.isfunction):
-                if member == "__init__" or not member.startswith("_"):
+                if member == "__init__" or not member.startswith(("_", "run")):  # the handlers differ
                     parameters = inspect.signature(getattr(getattr(aio, name), member)).parameters
                     self.assertEqual(inspect.signature(blocking).parameters, parameters, (name, member))
 

@@ -117,6 +117,7 @@ WAITS = {
     "Producer": "producer = catamaran.Producer(sys.argv[1]); producer.send('cars', b''); wait = producer.flush",
     "Writer": "wait = lambda: catamaran.Writer(sys.argv[1], 'w')",
     "Processor": "wait = lambda: catamaran.Processor(sys.argv[1], 'cars', group='g').run(print)",
+    "QueueConsumer": "wait = catamaran.QueueConsumer(sys.argv[1], 'q').poll",
     "Admin": "wait = catamaran.Admin(sys.argv[1]).list_topics",
 }
 

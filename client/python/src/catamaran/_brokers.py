@@ -199,13 +199,17 @@ class Brokers:
                 self._learned = random.sample(sorted(learned), len(learned))
                 self._failed_at = {one: at for one, at in self._failed_at.items() if one in [*self._given, *learned]}
 
-    def on_failure(self, connection: Connection, failure: grpc.RpcError) -> tuple[CatamaranError | None, str]:
+    def on_failure(
+        self, connection: Connection, failure: grpc.RpcError, method: str = ""
+    ) -> tuple[CatamaranError | None, str]:
         """Returns the error, or None if the connection failed, and a text in both cases.
 
         Later calls use the next broker, unless they already do.
         """
         error, address = from_rpc(failure), connection.address
         code = getattr(failure, "code", lambda: None)()
+        if error is None and code == grpc.StatusCode.UNIMPLEMENTED and method.startswith("QueueService/"):
+            error = make_error("NOT_SUPPORTED", f"The broker at {address} is too old for queues. Upgrade the cluster.")
         is_silent = error is None and code in (grpc.StatusCode.CANCELLED, grpc.StatusCode.DEADLINE_EXCEEDED)
         with self._lock:
             if error is not None:
@@ -318,7 +322,7 @@ class Brokers:
         try:
             return future.result()
         except grpc.RpcError as failure:
-            error, text = self.on_failure(connection, failure)
+            error, text = self.on_failure(connection, failure, method)
             if error is None and _TOO_LARGE.search(text):
                 error = make_error("REQUEST_TOO_LARGE", text)
             return Failure(error, text)

@@ -1254,6 +1254,7 @@ HEALTH_FINDING_KIND_ADDRESS_UNREACHABLE: int
 HEALTH_FINDING_KIND_CERTIFICATE_EXPIRING: int
 HEALTH_FINDING_KIND_PERMISSIONS_NOT_ENFORCED: int
 HEALTH_FINDING_KIND_LISTENER_MISSING: int
+HEALTH_FINDING_KIND_DEAD_LETTERS_STUCK: int
 CLOCK_STATE_UNSPECIFIED: int
 CLOCK_STATE_SETTLING: int
 CLOCK_STATE_CONTRADICTED: int
@@ -2124,6 +2125,430 @@ class AbortTransactionRequest(Message):
     ) -> None: ...
 
 class AbortTransactionResponse(Message): ...
+
+class Delivery(Message):
+    receipt: str
+    topic: str
+    partition: int
+    @property
+    def record(self) -> StoredRecord: ...
+    delivery_count: int
+    def __init__(
+        self,
+        *,
+        receipt: str | None = ...,
+        topic: str | None = ...,
+        partition: int | None = ...,
+        record: StoredRecord | None = ...,
+        delivery_count: int | None = ...,
+    ) -> None: ...
+
+class DeletedRecords(Message):
+    topic: str
+    partition: int
+    before_offset: int
+    records: int
+    def __init__(
+        self,
+        *,
+        topic: str | None = ...,
+        partition: int | None = ...,
+        before_offset: int | None = ...,
+        records: int | None = ...,
+    ) -> None: ...
+
+class Settlement(Message):
+    OUTCOME_UNSPECIFIED: int
+    OUTCOME_ACCEPT: int
+    OUTCOME_RELEASE: int
+    OUTCOME_REJECT: int
+    OUTCOME_EXTEND: int
+    OUTCOME_RETURN: int
+    receipt: str
+    outcome: int
+    duration_ms: int
+    reason: str
+    def __init__(
+        self,
+        *,
+        receipt: str | None = ...,
+        outcome: int | None = ...,
+        duration_ms: int | None = ...,
+        reason: str | None = ...,
+    ) -> None: ...
+
+class SettleFailure(Message):
+    index: int
+    @property
+    def error(self) -> Error: ...
+    def __init__(
+        self,
+        *,
+        index: int | None = ...,
+        error: Error | None = ...,
+    ) -> None: ...
+
+class ReceiveRequest(Message):
+    class Open(Message):
+        queue: str
+        @property
+        def topics(self) -> RepeatedScalarFieldContainer[str]: ...
+        @property
+        def credit(self) -> ReceiveRequest.Credit: ...
+        processing_timeout_ms: int
+        def __init__(
+            self,
+            *,
+            queue: str | None = ...,
+            topics: Iterable[str] | None = ...,
+            credit: ReceiveRequest.Credit | None = ...,
+            processing_timeout_ms: int | None = ...,
+        ) -> None: ...
+
+    class Credit(Message):
+        records: int
+        def __init__(
+            self,
+            *,
+            records: int | None = ...,
+        ) -> None: ...
+
+    class Settle(Message):
+        settle_id: int
+        @property
+        def settlements(self) -> RepeatedCompositeFieldContainer[Settlement]: ...
+        def __init__(
+            self,
+            *,
+            settle_id: int | None = ...,
+            settlements: Iterable[Settlement] | None = ...,
+        ) -> None: ...
+
+    @property
+    def open(self) -> ReceiveRequest.Open: ...
+    @property
+    def credit(self) -> ReceiveRequest.Credit: ...
+    @property
+    def settle(self) -> ReceiveRequest.Settle: ...
+    def __init__(
+        self,
+        *,
+        open: ReceiveRequest.Open | None = ...,
+        credit: ReceiveRequest.Credit | None = ...,
+        settle: ReceiveRequest.Settle | None = ...,
+    ) -> None: ...
+
+class ReceiveResponse(Message):
+    class Alive(Message):
+        interval_ms: int
+        @property
+        def delay(self) -> Error: ...
+        def __init__(
+            self,
+            *,
+            interval_ms: int | None = ...,
+            delay: Error | None = ...,
+        ) -> None: ...
+
+    class Deliveries(Message):
+        @property
+        def deliveries(self) -> RepeatedCompositeFieldContainer[Delivery]: ...
+        def __init__(
+            self,
+            *,
+            deliveries: Iterable[Delivery] | None = ...,
+        ) -> None: ...
+
+    class Settled(Message):
+        settle_id: int
+        @property
+        def failures(self) -> RepeatedCompositeFieldContainer[SettleFailure]: ...
+        def __init__(
+            self,
+            *,
+            settle_id: int | None = ...,
+            failures: Iterable[SettleFailure] | None = ...,
+        ) -> None: ...
+
+    @property
+    def alive(self) -> ReceiveResponse.Alive: ...
+    @property
+    def deliveries(self) -> ReceiveResponse.Deliveries: ...
+    @property
+    def settled(self) -> ReceiveResponse.Settled: ...
+    @property
+    def deleted(self) -> DeletedRecords: ...
+    def __init__(
+        self,
+        *,
+        alive: ReceiveResponse.Alive | None = ...,
+        deliveries: ReceiveResponse.Deliveries | None = ...,
+        settled: ReceiveResponse.Settled | None = ...,
+        deleted: DeletedRecords | None = ...,
+    ) -> None: ...
+
+class PullRequest(Message):
+    queue: str
+    @property
+    def topics(self) -> RepeatedScalarFieldContainer[str]: ...
+    max_records: int
+    max_wait_ms: int
+    def __init__(
+        self,
+        *,
+        queue: str | None = ...,
+        topics: Iterable[str] | None = ...,
+        max_records: int | None = ...,
+        max_wait_ms: int | None = ...,
+    ) -> None: ...
+
+class PullResponse(Message):
+    @property
+    def deliveries(self) -> RepeatedCompositeFieldContainer[Delivery]: ...
+    lock_duration_ms: int
+    @property
+    def deleted(self) -> RepeatedCompositeFieldContainer[DeletedRecords]: ...
+    def __init__(
+        self,
+        *,
+        deliveries: Iterable[Delivery] | None = ...,
+        lock_duration_ms: int | None = ...,
+        deleted: Iterable[DeletedRecords] | None = ...,
+    ) -> None: ...
+
+class SettleRequest(Message):
+    queue: str
+    @property
+    def settlements(self) -> RepeatedCompositeFieldContainer[Settlement]: ...
+    def __init__(
+        self,
+        *,
+        queue: str | None = ...,
+        settlements: Iterable[Settlement] | None = ...,
+    ) -> None: ...
+
+class SettleResponse(Message):
+    @property
+    def failures(self) -> RepeatedCompositeFieldContainer[SettleFailure]: ...
+    def __init__(
+        self,
+        *,
+        failures: Iterable[SettleFailure] | None = ...,
+    ) -> None: ...
+
+class QueueCounts(Message):
+    waiting: int
+    locked: int
+    delayed: int
+    dying: int
+    dead: int
+    deleted: int
+    oldest_age_ms: int
+    def __init__(
+        self,
+        *,
+        waiting: int | None = ...,
+        locked: int | None = ...,
+        delayed: int | None = ...,
+        dying: int | None = ...,
+        dead: int | None = ...,
+        deleted: int | None = ...,
+        oldest_age_ms: int | None = ...,
+    ) -> None: ...
+
+class QueueSummary(Message):
+    name: str
+    @property
+    def topics(self) -> RepeatedScalarFieldContainer[str]: ...
+    member_count: int
+    @property
+    def counts(self) -> QueueCounts: ...
+    @property
+    def error(self) -> Error: ...
+    dead_letter_topic: str
+    def __init__(
+        self,
+        *,
+        name: str | None = ...,
+        topics: Iterable[str] | None = ...,
+        member_count: int | None = ...,
+        counts: QueueCounts | None = ...,
+        error: Error | None = ...,
+        dead_letter_topic: str | None = ...,
+    ) -> None: ...
+
+class QueuePartition(Message):
+    topic: str
+    partition: int
+    start_offset: int
+    end_offset: int
+    @property
+    def counts(self) -> QueueCounts: ...
+    @property
+    def error(self) -> Error: ...
+    @property
+    def dead_letter_error(self) -> Error: ...
+    def __init__(
+        self,
+        *,
+        topic: str | None = ...,
+        partition: int | None = ...,
+        start_offset: int | None = ...,
+        end_offset: int | None = ...,
+        counts: QueueCounts | None = ...,
+        error: Error | None = ...,
+        dead_letter_error: Error | None = ...,
+    ) -> None: ...
+
+class QueueMember(Message):
+    member_id: str
+    client_id: str
+    client_host: str
+    @property
+    def topics(self) -> RepeatedScalarFieldContainer[str]: ...
+    def __init__(
+        self,
+        *,
+        member_id: str | None = ...,
+        client_id: str | None = ...,
+        client_host: str | None = ...,
+        topics: Iterable[str] | None = ...,
+    ) -> None: ...
+
+class CreateQueueRequest(Message):
+    queue: str
+    @property
+    def topics(self) -> RepeatedScalarFieldContainer[str]: ...
+    @property
+    def configs(self) -> MutableMapping[str, str]: ...
+    validate_only: bool
+    def __init__(
+        self,
+        *,
+        queue: str | None = ...,
+        topics: Iterable[str] | None = ...,
+        configs: Mapping[str, str] | None = ...,
+        validate_only: bool | None = ...,
+    ) -> None: ...
+
+class CreateQueueResponse(Message):
+    @property
+    def configs(self) -> MutableMapping[str, str]: ...
+    def __init__(
+        self,
+        *,
+        configs: Mapping[str, str] | None = ...,
+    ) -> None: ...
+
+class ListQueuesRequest(Message):
+    page_size: int
+    page_token: str
+    def __init__(
+        self,
+        *,
+        page_size: int | None = ...,
+        page_token: str | None = ...,
+    ) -> None: ...
+
+class ListQueuesResponse(Message):
+    @property
+    def queues(self) -> RepeatedCompositeFieldContainer[QueueSummary]: ...
+    next_page_token: str
+    def __init__(
+        self,
+        *,
+        queues: Iterable[QueueSummary] | None = ...,
+        next_page_token: str | None = ...,
+    ) -> None: ...
+
+class DescribeQueueRequest(Message):
+    queue: str
+    def __init__(
+        self,
+        *,
+        queue: str | None = ...,
+    ) -> None: ...
+
+class DescribeQueueResponse(Message):
+    @property
+    def queue(self) -> QueueSummary: ...
+    @property
+    def partitions(self) -> RepeatedCompositeFieldContainer[QueuePartition]: ...
+    @property
+    def members(self) -> RepeatedCompositeFieldContainer[QueueMember]: ...
+    def __init__(
+        self,
+        *,
+        queue: QueueSummary | None = ...,
+        partitions: Iterable[QueuePartition] | None = ...,
+        members: Iterable[QueueMember] | None = ...,
+    ) -> None: ...
+
+class DeleteQueueRequest(Message):
+    queue: str
+    validate_only: bool
+    def __init__(
+        self,
+        *,
+        queue: str | None = ...,
+        validate_only: bool | None = ...,
+    ) -> None: ...
+
+class DeleteQueueResponse(Message): ...
+
+class QueueStart(Message):
+    topic: str
+    partition: int
+    offset: int
+    def __init__(
+        self,
+        *,
+        topic: str | None = ...,
+        partition: int | None = ...,
+        offset: int | None = ...,
+    ) -> None: ...
+
+class ResetQueueRequest(Message):
+    queue: str
+    @property
+    def starts(self) -> RepeatedCompositeFieldContainer[QueueStart]: ...
+    validate_only: bool
+    def __init__(
+        self,
+        *,
+        queue: str | None = ...,
+        starts: Iterable[QueueStart] | None = ...,
+        validate_only: bool | None = ...,
+    ) -> None: ...
+
+class ResetQueueResponse(Message): ...
+
+class RedriveQueueRequest(Message):
+    queue: str
+    topic: str
+    partition: int
+    offset: int
+    validate_only: bool
+    def __init__(
+        self,
+        *,
+        queue: str | None = ...,
+        topic: str | None = ...,
+        partition: int | None = ...,
+        offset: int | None = ...,
+        validate_only: bool | None = ...,
+    ) -> None: ...
+
+class RedriveQueueResponse(Message):
+    records: int
+    @property
+    def failed(self) -> RepeatedCompositeFieldContainer[QueuePartition]: ...
+    def __init__(
+        self,
+        *,
+        records: int | None = ...,
+        failed: Iterable[QueuePartition] | None = ...,
+    ) -> None: ...
 
 class Status(Message):
     class Detail(Message):

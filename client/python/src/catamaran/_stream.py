@@ -33,10 +33,10 @@ class Silence:
     def begin(self) -> None:
         self.seconds, self._limit, self._has_opened = 0.0, SILENCE_SECONDS, False
 
-    def expect(self, interval_ms: int) -> None:
+    def expect(self, interval_ms: int, intervals: int = SILENT_INTERVALS) -> None:
         """The broker has answered, and has promised a sign of life so often. 0: an older one, which sends none."""
         self._has_opened = True
-        limit = SILENT_INTERVALS * interval_ms / 1000
+        limit = intervals * interval_ms / 1000
         self._limit = max(limit, min(limit * self.factor, SILENCE_SECONDS_MAX)) or None
 
     def tick(self, seconds: float) -> bool:
@@ -89,7 +89,7 @@ class Streams:
                 on_response(response)
                 self._is_reading = True
         except grpc.RpcError as failure:
-            error, cause = self._brokers.on_failure(connection, failure)
+            error, cause = self._brokers.on_failure(connection, failure, self._method)
         finally:
             self._call, self._is_reading = None, False
             call.cancel()

@@ -1,4 +1,4 @@
-"""Manages topics, users, ACLs and quotas, and shows consumer groups and transactions."""
+"""Manages topics, queues, users, ACLs and quotas, and shows consumer groups and transactions."""
 
 from __future__ import annotations
 
@@ -11,7 +11,8 @@ from typing import Any
 from catamaran import _proto
 from catamaran._brokers import CLIENT_ID, Bootstrap, Brokers
 from catamaran.access import Acl, Quota, User, from_acl, to_acl, to_quota, to_user
-from catamaran.errors import from_message
+from catamaran.errors import from_message, in_partition
+from catamaran.queues import Queue, QueueSummary, to_queue, to_queue_summary
 from catamaran.security import Security
 from catamaran.transactions import OpenTransaction, Transaction, TransactionSummary, to_summary, to_transaction
 
@@ -208,9 +209,59 @@ class Admin:
 
         After an unknown outcome, the request isn't sent again: it could abort the id's next transaction.
         """
-        method, request = "TransactionService/AbortTransaction", _proto.AbortTransactionRequest(id=id)
-        response = _proto.AbortTransactionResponse
-        self._brokers.call(method, request, response, self._timeout, changes=True, at_most_once=True)
+        request = _proto.AbortTransactionRequest(id=id)
+        self._change_once("TransactionService/AbortTransaction", request, _proto.AbortTransactionResponse)
+
+    def create_queue(
+        self, name: str, topics: str | Iterable[str], configs: Mapping[str, str] | None = None
+    ) -> dict[str, str]:
+        """Creates a queue of existing topics, and its topic for dead letters. Returns the settings that are set for it.
+
+        Raises QueueExistsError. No change of a queue is sent again after an unknown outcome.
+        """
+        topics = [topics] if isinstance(topics, str) else topics
+        request = _proto.CreateQueueRequest(queue=name, topics=topics, configs=configs)
+        return dict(self._change_once("QueueService/CreateQueue", request, _proto.CreateQueueResponse).configs)
+
+    def list_queues(self) -> list[QueueSummary]:
+        """Returns all queues, sorted by name."""
+        queues: list[QueueSummary] = []
+        request = _proto.ListQueuesRequest()
+        while True:
+            page = self._read("QueueService/ListQueues", request, _proto.ListQueuesResponse)
+            queues += map(to_queue_summary, page.queues)
+            if not page.next_page_token:
+                return queues
+            request.page_token = page.next_page_token
+
+    def describe_queue(self, name: str) -> Queue:
+        """Returns a queue with its partitions and their counts. Raises UnknownQueueError."""
+        request = _proto.DescribeQueueRequest(queue=name)
+        return to_queue(self._read("QueueService/DescribeQueue", request, _proto.DescribeQueueResponse))
+
+    def delete_queue(self, name: str) -> None:
+        """Deletes a queue with its state and its settings. Its topics stay. Raises UnknownQueueError."""
+        self._change_once("QueueService/DeleteQueue", _proto.DeleteQueueRequest(queue=name), _proto.DeleteQueueResponse)
+
+    def reset_queue(self, name: str, starts: Mapping[tuple[str, int], int]) -> None:
+        """Sets the first offset of partitions, such as {("jobs", 0): 42}. All later records wait, and locks end."""
+        request = _proto.ResetQueueRequest(queue=name)
+        for (topic, partition), offset in starts.items():
+            request.starts.add(topic=topic, partition=partition, offset=offset)
+        self._change_once("QueueService/ResetQueue", request, _proto.ResetQueueResponse)
+
+    def redrive_queue(
+        self, name: str, topic: str | None = None, partition: int | None = None, offset: int | None = None
+    ) -> int:
+        """Makes dead records wait again: all, or those of a topic, a partition or an offset. Returns their number.
+
+        If a partition doesn't confirm it, its error is raised. The others are redriven, and the call can be repeated.
+        """
+        request = _proto.RedriveQueueRequest(queue=name, topic=topic, partition=partition, offset=offset)
+        answer = self._change_once("QueueService/RedriveQueue", request, _proto.RedriveQueueResponse)
+        for failed in answer.failed:
+            raise in_partition(from_message(failed.error), failed.topic, failed.partition)
+        return int(answer.records)
 
     def create_user(self, name: str, password: str | None = None, groups: Iterable[str] = ()) -> User:
         """Creates a user. One that logs in with a certificate or a token needs no password. Reason: USER_EXISTS."""
@@ -293,6 +344,9 @@ class Admin:
 
     def _change(self, method: str, request: Any, response: type[Any]) -> Any:
         return self._brokers.call(method, request, response, self._timeout, changes=True)
+
+    def _change_once(self, method: str, request: Any, response: type[Any]) -> Any:
+        return self._brokers.call(method, request, response, self._timeout, changes=True, at_most_once=True)
 
 
 def _topic(topic: _proto.Topic) -> Topic:

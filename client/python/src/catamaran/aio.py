@@ -13,13 +13,18 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial, wraps
 from typing import TYPE_CHECKING, Any, TypeVar
 
+from catamaran import _proto
 from catamaran import admin as blocking
 from catamaran._brokers import CLIENT_ID, Bootstrap
 from catamaran._delivery import DeliveryFuture as Delivery
+from catamaran._ledger import Held, Outcomes
+from catamaran._stream import TICK_SECONDS
 from catamaran.consumer import BaseConsumer
 from catamaran.partition_consumer import BasePartitionConsumer
 from catamaran.processor import BaseProcessor
 from catamaran.producer import BaseProducer, Bytes, HeadersArgument, to_headers
+from catamaran.queue_consumer import BaseQueueConsumer, BaseQueueDelivery, to_settlement
+from catamaran.queue_worker import BaseQueueWorker
 from catamaran.records import Record
 from catamaran.security import Security
 from catamaran.writer import BaseWriter, Progress, Write, Written
@@ -29,7 +34,18 @@ if TYPE_CHECKING:
 
     P = ParamSpec("P")
 
-__all__ = ["Admin", "Consumer", "Delivery", "PartitionConsumer", "Processor", "Producer", "Writer"]
+__all__ = [
+    "Admin",
+    "Consumer",
+    "Delivery",
+    "PartitionConsumer",
+    "Processor",
+    "Producer",
+    "QueueConsumer",
+    "QueueDelivery",
+    "QueueWorker",
+    "Writer",
+]
 
 T = TypeVar("T")
 
@@ -247,6 +263,93 @@ class Processor(BaseProcessor):
             await asyncio.shield(asyncio.wrap_future(left))
 
 
+class QueueDelivery(BaseQueueDelivery):
+    """As `catamaran.QueueDelivery`. If a call is canceled while it waits, its settlement is still sent."""
+
+    async def accept(self, *, wait: bool = True) -> None:
+        """Finishes the record."""
+        await self._settle(to_settlement(Outcomes.OUTCOME_ACCEPT), wait)
+
+    async def release(self, delay: float | None = None, reason: str = "", *, wait: bool = True) -> None:
+        """Fails this attempt. The record comes again after `delay` seconds, by default after the queue's backoff."""
+        await self._settle(to_settlement(Outcomes.OUTCOME_RELEASE, delay, reason), wait)
+
+    async def reject(self, reason: str, *, wait: bool = True) -> None:
+        """Makes the record dead at once."""
+        await self._settle(to_settlement(Outcomes.OUTCOME_REJECT, reason=reason), wait)
+
+    async def extend(self, duration: float | None = None, *, wait: bool = True) -> None:
+        """Keeps the lock for at least `duration` seconds from now on, by default for the queue's lock duration."""
+        await self._settle(to_settlement(Outcomes.OUTCOME_EXTEND, duration), wait)
+
+    async def _settle(self, message: _proto.Settlement, wait: bool) -> None:
+        with self._settling(message, wait) as settlement:
+            if settlement is not None:
+                await self._receiver.changed.wait_async(lambda: settlement.is_done or None, self._consumer._timeout)
+
+
+class QueueConsumer(BaseQueueConsumer):
+    """As `catamaran.QueueConsumer`, for `async for`."""
+
+    def __aiter__(self) -> QueueConsumer:
+        return self
+
+    async def __anext__(self) -> QueueDelivery:
+        delivery = await self.poll()
+        if delivery is None:
+            raise StopAsyncIteration
+        return delivery
+
+    async def poll(self, timeout: float | None = None) -> QueueDelivery | None:
+        """The next delivery. None after `timeout` seconds, or after `close`. A canceled call takes none."""
+        found = await self._receiver.changed.wait_async(self._next, timeout)
+        return QueueDelivery(self, found) if isinstance(found, Held) else None
+
+    async def close(self) -> None:
+        """Releases the deliveries that were taken and not settled, returns the others, and waits for confirmations."""
+        await _in_thread(self._close)
+
+    async def __aenter__(self) -> QueueConsumer:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()
+
+
+class QueueWorker(BaseQueueWorker):
+    """As `catamaran.QueueWorker`. Each call of the handler is a task."""
+
+    async def run(self, handler: Callable[[QueueDelivery], Awaitable[object]]) -> None:
+        """Works until `stop`, and waits for the running handlers. A cancellation or an error cancels them instead."""
+        running: set[asyncio.Task[None]] = set()
+        async with QueueConsumer(**self._settings) as consumer:
+            try:
+                with self._draining(consumer):
+                    while not self._is_stopped:
+                        if len(running) == self._concurrency:
+                            await asyncio.wait(running, timeout=TICK_SECONDS, return_when=asyncio.FIRST_COMPLETED)
+                        elif delivery := await consumer.poll(TICK_SECONDS):
+                            task = asyncio.create_task(self._handle(handler, delivery))
+                            running.add(task)
+                            task.add_done_callback(running.discard)
+                await asyncio.gather(*running, return_exceptions=True)
+            finally:
+                for task in running:
+                    task.cancel()
+                await asyncio.gather(*running, return_exceptions=True)
+
+    async def _handle(self, handler: Callable[[QueueDelivery], Awaitable[object]], delivery: QueueDelivery) -> None:
+        try:
+            await handler(delivery)
+        except Exception as error:
+            self._conclude(delivery, error)
+        except asyncio.CancelledError as cancellation:  # it can come from something that the handler has awaited
+            self._conclude(delivery, cancellation)
+            raise
+        else:
+            self._conclude(delivery, None)
+
+
 def _awaitable(
     method: Callable[Concatenate[blocking.Admin, P], T],
 ) -> Callable[Concatenate[Admin, P], Coroutine[Any, Any, T]]:
@@ -284,6 +387,12 @@ class Admin:
     list_transactions = _awaitable(blocking.Admin.list_transactions)
     describe_transaction = _awaitable(blocking.Admin.describe_transaction)
     abort_transaction = _awaitable(blocking.Admin.abort_transaction)
+    create_queue = _awaitable(blocking.Admin.create_queue)
+    list_queues = _awaitable(blocking.Admin.list_queues)
+    describe_queue = _awaitable(blocking.Admin.describe_queue)
+    delete_queue = _awaitable(blocking.Admin.delete_queue)
+    reset_queue = _awaitable(blocking.Admin.reset_queue)
+    redrive_queue = _awaitable(blocking.Admin.redrive_queue)
     create_user = _awaitable(blocking.Admin.create_user)
     update_user = _awaitable(blocking.Admin.update_user)
     delete_user = _awaitable(blocking.Admin.delete_user)

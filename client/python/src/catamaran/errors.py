@@ -84,6 +84,18 @@ class UnknownTransactionError(CatamaranError):
     """No writer or transactional id has this name."""
 
 
+class UnknownQueueError(CatamaranError):
+    """No queue has this name."""
+
+
+class QueueExistsError(CatamaranError):
+    """A queue with this name already exists."""
+
+
+class LockLostError(CatamaranError):
+    """The lock of a delivery had ended before its settlement, so its record is or was delivered again."""
+
+
 class RecordTooLargeError(CatamaranError):
     """The record exceeds the topic's `max.message.bytes`, or the broker's limit for a request."""
 
@@ -109,6 +121,9 @@ _CLASSES: dict[str, type[CatamaranError]] = {
     "TOPIC_EXISTS": TopicExistsError,
     "UNKNOWN_GROUP": UnknownGroupError,
     "UNKNOWN_TRANSACTION": UnknownTransactionError,
+    "UNKNOWN_QUEUE": UnknownQueueError,
+    "QUEUE_EXISTS": QueueExistsError,
+    "LOCK_LOST": LockLostError,
     "RECORD_TOO_LARGE": RecordTooLargeError,
     "REQUEST_TOO_LARGE": RecordTooLargeError,
     **dict.fromkeys(_UNKNOWN_OUTCOMES, OutcomeUnknownError),

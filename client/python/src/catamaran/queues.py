@@ -1,0 +1,104 @@
+"""Queues, as `Admin` shows them."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, fields
+
+from catamaran import _proto
+from catamaran.errors import CatamaranError, from_message
+
+
+@dataclass(frozen=True)
+class QueueCounts:
+    """The records of a queue or of a partition.
+
+    waiting: for a consumer. locked: with a consumer. delayed: until their backoff ends.
+    dying: dead, and their dead letters aren't written yet. dead: they have a dead letter, and can be redriven.
+    deleted: before they were finished, since the last reset.
+    oldest_age_ms: of the first record that is waiting, locked or delayed. 0: there is none.
+    """
+
+    waiting: int
+    locked: int
+    delayed: int
+    dying: int
+    dead: int
+    deleted: int
+    oldest_age_ms: int
+
+
+@dataclass(frozen=True)
+class QueueSummary:
+    """`member_count` counts only Kafka's clients. `error` says why a partition is missing in `counts`."""
+
+    name: str
+    topics: list[str]
+    dead_letter_topic: str | None
+    member_count: int
+    counts: QueueCounts
+    error: CatamaranError | None
+
+
+@dataclass(frozen=True)
+class QueuePartition:
+    """All records before `start_offset` are finished or dead. With an `error`, offsets and counts aren't known."""
+
+    topic: str
+    partition: int
+    start_offset: int
+    end_offset: int
+    counts: QueueCounts
+    error: CatamaranError | None
+    dead_letter_error: CatamaranError | None
+
+
+@dataclass(frozen=True)
+class QueueMember:
+    """One of Kafka's clients."""
+
+    member_id: str
+    client_id: str
+    host: str
+    topics: list[str]
+
+
+@dataclass(frozen=True)
+class Queue(QueueSummary):
+    partitions: list[QueuePartition]
+    members: list[QueueMember]
+
+
+def to_queue_summary(queue: _proto.QueueSummary) -> QueueSummary:
+    return QueueSummary(
+        queue.name,
+        list(queue.topics),
+        queue.dead_letter_topic or None,
+        queue.member_count,
+        _counts(queue.counts),
+        _error(queue.error),
+    )
+
+
+def to_queue(answer: _proto.DescribeQueueResponse) -> Queue:
+    partitions = [
+        QueuePartition(
+            one.topic,
+            one.partition,
+            one.start_offset,
+            one.end_offset,
+            _counts(one.counts),
+            _error(one.error),
+            _error(one.dead_letter_error),
+        )
+        for one in answer.partitions
+    ]
+    members = [QueueMember(one.member_id, one.client_id, one.client_host, list(one.topics)) for one in answer.members]
+    return Queue(**vars(to_queue_summary(answer.queue)), partitions=partitions, members=members)
+
+
+def _counts(counts: _proto.QueueCounts) -> QueueCounts:
+    return QueueCounts(*(getattr(counts, field.name) for field in fields(QueueCounts)))
+
+
+def _error(error: _proto.Error) -> CatamaranError | None:
+    return from_message(error) if error.reason else None
