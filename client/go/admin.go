@@ -31,8 +31,8 @@ type AdminOptions struct {
 	Security *Security // TLS and the login. Nil: neither.
 }
 
-// Admin manages topics, transactions, users, ACLs and quotas. It retries calls until their context is done, or for 30
-// seconds if the context has no deadline. A retry never makes a change twice. All methods are safe for concurrent use.
+// Admin manages topics, queues, transactions, users, ACLs and quotas. It retries calls until their context is done, or for
+// 30 seconds if the context has no deadline. A retry never makes a change twice. All methods are safe for concurrent use.
 type Admin struct{ connections *connections }
 
 // NewAdmin returns an admin client for the cluster of these brokers ("host:port"). It finds the others.

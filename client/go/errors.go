@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"strings"
 	"time"
 
 	"google.golang.org/genproto/googleapis/rpc/errdetails"
@@ -43,6 +44,10 @@ const (
 	ReasonTransactionPending      = "TRANSACTION_PENDING"
 	ReasonUnknownTransaction      = "UNKNOWN_TRANSACTION"
 	ReasonVersionMismatch         = "VERSION_MISMATCH"
+
+	ReasonLockLost     = "LOCK_LOST"
+	ReasonQueueExists  = "QUEUE_EXISTS"
+	ReasonUnknownQueue = "UNKNOWN_QUEUE"
 
 	ReasonIncompatibleSchema = "INCOMPATIBLE_SCHEMA"
 	ReasonInvalidSchema      = "INVALID_SCHEMA"
@@ -127,7 +132,7 @@ var (
 func errorWithoutDetails(code codes.Code, message string) *Error {
 	switch {
 	case code == codes.Unimplemented:
-		return newError("NOT_SUPPORTED", message, nil)
+		return newError("NOT_SUPPORTED", strings.TrimSpace("The broker is too old for this call. Upgrade the cluster. "+message), nil)
 	case code == codes.Unauthenticated:
 		return newError(ReasonUnauthenticated, message, nil)
 	case code == codes.PermissionDenied:

@@ -41,7 +41,7 @@ import (
 var caFile, password, brokers = "", "", []string{}
 
 func main() {
-	for _, example := range []func(context.Context) error{Manage, Store, Read, Stubs, Write, Process} {
+	for _, example := range []func(context.Context) error{Manage, Store, Read, Stubs, Write, Process, Work} {
 		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 		if err := example(ctx); err != nil && !errors.Is(err, context.Canceled) {
 			panic(err)
@@ -78,7 +78,7 @@ from_git() {
 
 catamaran() { timeout 120 "$build/client/cli/catamaran" --brokers "$ADDRESS" --quiet "$@"; }
 
-# run_program NUMBER: the examples of the consumer and of the loop run until they are interrupted.
+# run_program NUMBER: the examples of the consumer, the loop and the queue run until they are interrupted.
 run_program() {
   local line printed=
   coproc exec setpriv --pdeathsig KILL ./program # `timeout` would pass on only the first interrupt
@@ -87,10 +87,10 @@ run_program() {
   while read -r -t 60 line <&3; do
     printed+="$line; "
     [[ $line != transaction* ]] || printed+="$(catamaran consume invoices --offset start --num 1); "
-    [[ $line != "car-1 is parked" && $line != transaction* ]] || kill -INT "$pid"
+    [[ $line != "car-1 is parked" && $line != transaction* && $line != attempt* ]] || kill -INT "$pid"
   done
   local expected="stored in partition 0 at offset 0; car-1 is parked; group billing; "
-  if [[ $printed != "${expected}transaction $1 ended at line 2; due; " ]]; then
+  if [[ $printed != "${expected}transaction $1 ended at line 2; due; attempt 1 for car-2; " ]]; then
     echo "The program printed: $printed" >&2
     exit 1
   fi
@@ -129,7 +129,8 @@ for way in from_checkout from_proxy_folder from_git; do
   go build -o program .
   catamaran topic create invoices
   run_program $((++runs))
-  for topic in cars invoices; do catamaran topic delete "$topic" --yes; done
+  catamaran queue delete billing-jobs --yes
+  for topic in cars invoices dlq.billing-jobs; do catamaran topic delete "$topic" --yes; done
   catamaran group delete sales --yes
   echo "$way: the README's examples have run."
 done

@@ -1,6 +1,7 @@
 package catamaran
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -31,7 +32,7 @@ func (s signal) raise() {
 	}
 }
 
-// streamLogic decides what is sent on a stream: a session or a member. Its methods never wait.
+// streamLogic decides what is sent on a stream: a session, a member or a ledger. Its methods never wait.
 type streamLogic[Request, Response any] interface {
 	// open returns the first request. A call of interrupt ends this stream with that error.
 	open(interrupt func(error)) *Request
@@ -43,8 +44,9 @@ type streamLogic[Request, Response any] interface {
 
 // liveness is what a response shows about its broker.
 type liveness struct {
-	interval time.Duration // The next response is due within this time. 0: an older broker, which promises nothing.
-	progress bool          // The response has records or the result of a request.
+	interval  time.Duration // The next response is due within this time. 0: an older broker, which promises nothing.
+	intervals int           // So many can pass without a response. 0: silentIntervalsMax.
+	progress  bool          // The response has records or the result of a request.
 }
 
 // errEnded is how a stream ends without an error of the broker.
@@ -138,7 +140,7 @@ func read[Request, Response any](
 			return failure
 		}
 		select {
-		case limits <- r.patience(silentIntervalsMax * alive.interval):
+		case limits <- r.patience(time.Duration(cmp.Or(alive.intervals, silentIntervalsMax)) * alive.interval):
 		case <-ctx.Done():
 		}
 	}

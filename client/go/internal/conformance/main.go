@@ -34,6 +34,7 @@ type command struct {
 	Count             int               `json:"count"`
 	TimeoutMs         int64             `json:"timeout_ms"`
 	transactionFields
+	queueFields
 }
 
 type security struct {
@@ -78,6 +79,14 @@ func (r *record) toSend() catamaran.Record {
 		sent.Headers = append(sent.Headers, catamaran.Header(h))
 	}
 	return sent
+}
+
+func fromStored(r *catamaran.StoredRecord) record {
+	got := record{Topic: r.Topic, Partition: &r.Partition, Offset: &r.Offset, Key: r.Key, Value: r.Value}
+	for _, h := range r.Headers {
+		got.Headers = append(got.Headers, header(h))
+	}
+	return got
 }
 
 type header catamaran.Header
@@ -134,6 +143,8 @@ type driver struct {
 	readers    map[string]*catamaran.Consumer
 	writers    map[string]*catamaran.Writer
 	copiers    map[string]func() error // Each stops its loop.
+	workers    map[string]*worker
+	handlers   map[string]func() (answer, error) // Each stops its handler.
 }
 
 type answer map[string]any
@@ -141,6 +152,7 @@ type answer map[string]any
 func main() {
 	d := driver{
 		readers: map[string]*catamaran.Consumer{}, writers: map[string]*catamaran.Writer{}, copiers: map[string]func() error{},
+		workers: map[string]*worker{}, handlers: map[string]func() (answer, error){},
 	}
 	input := bufio.NewReader(os.Stdin)
 	output := json.NewEncoder(os.Stdout)
@@ -260,11 +272,7 @@ func (d *driver) read(ctx context.Context, c *command) answer {
 		if err != nil {
 			return answer{"records": records, "error": describe(err)}
 		}
-		got := record{Topic: r.Topic, Partition: &r.Partition, Offset: &r.Offset, Key: r.Key, Value: r.Value}
-		for _, h := range r.Headers {
-			got.Headers = append(got.Headers, header(h))
-		}
-		records = append(records, got)
+		records = append(records, fromStored(r))
 	}
 	if c.Commit == nil || *c.Commit {
 		if err := reader.Commit(ctx); err != nil {

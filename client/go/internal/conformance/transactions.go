@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	catamaran "github.com/catamaran-log/catamaran/client/go"
@@ -62,7 +61,7 @@ func (d *driver) runTransactions(ctx context.Context, c *command) (answer, error
 	case "abort_transaction":
 		return answer{}, d.admin.AbortTransaction(ctx, c.ID)
 	}
-	return nil, fmt.Errorf("%q isn't a command", c.Do)
+	return d.runQueues(ctx, c)
 }
 
 func transact(ctx context.Context, writer *catamaran.Writer, c *command) (answer, error) {
@@ -97,9 +96,13 @@ func (d *driver) startCopy(ctx context.Context, c *command) (stop func() error) 
 		}
 		return output, nil
 	}
+	return inBackground(ctx, func(ctx context.Context) error { return catamaran.Process(ctx, options, copyAll) })
+}
+
+func inBackground(ctx context.Context, loop func(context.Context) error) (stop func() error) {
 	ctx, cancel := context.WithCancel(ctx)
 	ended := make(chan error, 1)
-	go func() { ended <- catamaran.Process(ctx, options, copyAll) }()
+	go func() { ended <- loop(ctx) }()
 	return func() error {
 		cancel()
 		if err := <-ended; !errors.Is(err, context.Canceled) {
