@@ -15,9 +15,15 @@ catamaran_library(
        transactions/trial.cc transactions/writer.cc
   DEPS catamaran_sim catamaran_raft_sim_store catamaran_broker_node catamaran_client catamaran_kafka
   GRPC)
+catamaran_library(
+  NAME catamaran_sim_queues
+  COLD queues/checker.cc queues/chronicle.cc queues/kafka_worker.cc queues/operator.cc queues/plan.cc queues/trial.cc
+       queues/wiretap.cc queues/worker.cc queues/writer.cc
+  DEPS catamaran_sim_scenario
+  GRPC)
 catamaran_test(NAME sim_test FOLDERS . SOURCES consume_client.cc consume_link.cc DEPS catamaran_sim_scenario GRPC)
 # With the broker's allocator: a quarter faster.
-catamaran_binary(NAME catamaran_sim_run SOURCES sim_main.cc DEPS catamaran_campaign catamaran_sim_scenario jemalloc GRPC)
+catamaran_binary(NAME catamaran_sim_run SOURCES sim_main.cc DEPS catamaran_campaign catamaran_sim_queues jemalloc GRPC)
 
 # catamaran_sim_check(NAME arguments...): a run of fixed seeds as a test.
 function(catamaran_sim_check name)

@@ -14,7 +14,6 @@
 #include "tests/sim/sim_mover.h"
 #include "tests/sim/sim_witness.h"
 #include "tests/sim/slow_disk_trial.h"
-#include "tests/sim/transactions/trial.h"
 
 namespace catamaran::sim {
 namespace {
@@ -37,8 +36,8 @@ constexpr Duration kQuickAgainLimit = seconds(25);
 constexpr uint64_t kInvariantsEvery = 256;
 // And those that hold between brokers.
 constexpr uint64_t kReplicasEvery = 64;
-// Transactions bring many more partitions, and fewer events for each.
-constexpr uint64_t kRarerWithTransactions = 8;
+// Trials bring many more partitions, and fewer events for each.
+constexpr uint64_t kRarerInTrials = 8;
 
 // The caches of storage are the process's; each seed sets their sizes and finds them empty.
 void SetCaches(const Plan& plan) {
@@ -92,7 +91,7 @@ class Scenario {
   std::vector<std::unique_ptr<SimProducer>> producers_;
   std::vector<std::unique_ptr<SimConsumer>> consumers_;
   std::unique_ptr<KafkaClients> kafka_;
-  std::unique_ptr<TransactionTrial> transactions_;  // null: the seed has none
+  std::unique_ptr<Trial> trial_;  // null: the seed has none
   std::unique_ptr<SimAdmin> admin_;
   std::unique_ptr<SimMover> mover_;      // null: nothing moves
   std::unique_ptr<SimWitness> witness_;  // of a cluster
@@ -145,11 +144,11 @@ void Scenario::MakeClients() {
   }
   kafka_ = std::make_unique<KafkaClients>(shared);
   for (const std::string& host : kafka_->hosts()) hosts.push_back(host);
-  if (plan_.has_transactions()) {
-    transactions_ = TransactionTrial::Make(
-        shared, &brokers_,
-        [this](const auto& done, Duration limit) { return RunUntil(done, limit); });
-    for (const std::string& host : transactions_->hosts()) hosts.push_back(host);
+  if (options_.make_trial != nullptr) {
+    trial_ = options_.make_trial(shared, &brokers_, [this](const auto& done, Duration limit) {
+      return RunUntil(done, limit);
+    });
+    for (const std::string& host : trial_->hosts()) hosts.push_back(host);
   }
   for (auto& broker : brokers_) {
     std::vector<std::string> others = hosts;
@@ -164,8 +163,8 @@ void Scenario::MakeClients() {
 
 void Scenario::Observe() {
   for (auto& faults : faults_) faults->AfterEvent();
-  if (transactions_ != nullptr) transactions_->Observe();
-  const uint64_t rarer = transactions_ != nullptr ? kRarerWithTransactions : 1;
+  if (trial_ != nullptr) trial_->Observe();
+  const uint64_t rarer = trial_ != nullptr ? kRarerInTrials : 1;
   if (plan_.brokers > 1 && world_.events_run() % (kReplicasEvery * rarer) == 0) {
     if (const std::string wrong = checker_.Check(brokers_); !wrong.empty()) history_.Violate(wrong);
   }
@@ -196,7 +195,7 @@ void Scenario::Liveness() {
   for (auto& producer : producers_) producer->StopSending();
   for (auto& consumer : consumers_) consumer->Hurry();
   kafka_->Settle();
-  if (transactions_ != nullptr) transactions_->Settle();
+  if (trial_ != nullptr) trial_->Settle();
   auto drained = [this] {
     for (auto& producer : producers_) {
       if (!producer->idle()) return false;
@@ -385,7 +384,7 @@ RunResult Scenario::Run() {
   }
   Safety();
   if (!Stopped()) Liveness();
-  if (!Stopped() && transactions_ != nullptr) transactions_->Finish();
+  if (!Stopped() && trial_ != nullptr) trial_->Finish();
   if (!Stopped()) ReadEverything();
   if (!Stopped()) AwaitKafkaGroup();
   if (!Stopped()) history_.CheckAllAnswered();

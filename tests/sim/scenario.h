@@ -14,6 +14,7 @@
 #include "tests/sim/sim_clients.h"
 #include "tests/sim/sim_network.h"
 #include "tests/sim/sim_plan.h"
+#include "tests/sim/trial.h"
 
 namespace catamaran::sim {
 
@@ -33,6 +34,7 @@ struct RunResult {
 };
 
 struct RunOptions {
+  Trial::Make make_trial = nullptr;
   bool verbose = false;  // prints every trace line as it comes
   size_t trace_lines_kept = 0;
 };

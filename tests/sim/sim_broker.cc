@@ -155,8 +155,8 @@ void SimBroker::MakeBroker() {
   life.remote_calls = std::make_unique<SimRemoteCalls>(life.transport.get(), &node_.clock(),
                                                        life.rpc.get(), before_call_);
   life.front = std::make_unique<SimFront>(life.transport.get(), &node_.clock(), life.rpc.get(),
-                                          BrokerAddress(id_.value()));
-  if (plan_.kafka.members > 0 || plan_.has_transactions()) {
+                                          BrokerAddress(id_.value()), tap_);
+  if (plan_.kafka.members > 0 || plan_.has_transactions() || plan_.has_queues) {
     life.kafka = std::make_unique<SimKafkaFront>(life.front.get(), life.transport.get(),
                                                  plan_.kafka, random_.Fork(),
                                                  [this](const std::string& text) { Say(text); });

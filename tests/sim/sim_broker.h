@@ -16,6 +16,7 @@
 #include "storage/data_directory.h"
 #include "tests/raft/store/sim_store.h"
 #include "tests/sim/saboteur.h"
+#include "tests/sim/server_tap.h"
 #include "tests/sim/sim_file_system.h"
 #include "tests/sim/sim_plan.h"
 
@@ -55,6 +56,8 @@ class SimBroker {
 
   // From the next start on, `hook` runs right before each call to another broker is sent.
   void BeforeCalls(std::function<void(broker::Method)> hook) { before_call_ = std::move(hook); }
+  // From the next start on. `tap` must outlive the broker's lives.
+  void Tap(ServerTap* tap) { tap_ = tap; }
 
   State state() const { return state_; }
   broker::BrokerPhase phase() const { return phase_; }  // of this life or the last one
@@ -109,6 +112,7 @@ class SimBroker {
   uint64_t starts_ = 0;
   uint64_t power_cuts_ = 0;
   std::function<void(broker::Method)> before_call_ = [](broker::Method) {};
+  ServerTap* tap_ = nullptr;
   bool has_old_copy_ = false;  // was put back in some life
   std::vector<std::string> warnings_;
   std::map<TopicPartitionId, int32_t> partition_epochs_;  // past those that were traced

@@ -3,7 +3,7 @@
 namespace catamaran::sim {
 
 absl::Status SimFront::Listen() {
-  server_ = std::make_unique<SimServer>(handlers_, clock_, executor_);
+  server_ = std::make_unique<SimServer>(handlers_, clock_, executor_, tap_);
   return server_->Listen(*transport_, endpoint_);
 }
 
@@ -11,6 +11,10 @@ void SimFront::SetServing(bool serving) {
   executor_->Post([this, serving] {
     if (server_ != nullptr) server_->SetServing(serving);
   });
+}
+
+void SimFront::AnnounceStop() {
+  if (server_ != nullptr) server_->AnnounceStop();
 }
 
 // Answers that the broker has given before are sent first: they are earlier tasks of the executor.

@@ -12,11 +12,16 @@
 
 namespace catamaran::sim {
 
-// `executor` runs the server's connections. All must outlive it.
+// `executor` runs the server's connections. All must outlive it. `tap` can be null.
 class SimFront final : public broker::Front {
  public:
-  SimFront(Transport* transport, Clock* clock, Executor* executor, std::string endpoint)
-      : transport_(transport), clock_(clock), executor_(executor), endpoint_(std::move(endpoint)) {}
+  SimFront(Transport* transport, Clock* clock, Executor* executor, std::string endpoint,
+           ServerTap* tap)
+      : transport_(transport),
+        clock_(clock),
+        executor_(executor),
+        endpoint_(std::move(endpoint)),
+        tap_(tap) {}
 
   // Before Listen().
   void SetHandlers(const broker::ApiHandlers& handlers) { handlers_ = handlers; }
@@ -24,7 +29,7 @@ class SimFront final : public broker::Front {
   absl::Status Listen() override;
   void Open() override { SetServing(true); }
   void Leave() override { SetServing(false); }
-  void AnnounceStop() override {}  // simulated clients ask for nobody's health
+  void AnnounceStop() override;
   void Shutdown(MonotonicTime deadline, Task done) override;
 
  private:
@@ -34,6 +39,7 @@ class SimFront final : public broker::Front {
   Clock* const clock_;
   Executor* const executor_;
   const std::string endpoint_;
+  ServerTap* const tap_;
   broker::ApiHandlers handlers_;
   std::unique_ptr<SimServer> server_;
 };

@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "tests/sim/harness/campaign.h"
+#include "tests/sim/queues/trial.h"
 #include "tests/sim/scenario.h"
 #include "tests/sim/transactions/trial.h"
 
@@ -102,6 +103,7 @@ struct Flags {
   int brokers = 1;
   bool moves = false;
   bool transactions = false;
+  bool queues = false;
   Sabotage sabotage = Sabotage::kNone;
 
   bool Take(std::string_view flag) {
@@ -117,14 +119,22 @@ struct Flags {
     }
     moves |= flag == "--moves";
     transactions |= flag == "--transactions";
-    return flag == "--moves" || flag == "--transactions";
+    queues |= flag == "--queues";
+    if (transactions && queues) return false;
+    return flag == "--moves" || flag == "--transactions" || flag == "--queues";
   }
 
-  Plan PlanOf(uint64_t seed) const {
+  RunResult Run(uint64_t seed, RunOptions options) const {
     Plan plan = MakePlan(seed, sabotage, brokers);
     plan.moves = moves;
-    if (transactions) PlanTransactions(&plan);
-    return plan;
+    if (transactions) {
+      PlanTransactions(&plan);
+      options.make_trial = MakeTransactionTrial;
+    } else if (queues) {
+      PlanQueues(&plan);
+      options.make_trial = MakeQueueTrial;
+    }
+    return RunScenario(plan, options);
   }
 };
 
@@ -133,6 +143,7 @@ std::string Usage() {
       "  --brokers=1..7    the size of the cluster (default 1)\n"
       "  --moves           reassign partitions\n"
       "  --transactions    run transactions of all kinds, and no other clients\n"
+      "  --queues          run a queue with workers of all kinds, and no other clients\n"
       "  --sabotage=NAME   plant one of these bugs:\n";
   for (int s = 1; s < kSabotages; ++s) {
     usage.append(22, ' ').append(SabotageName(static_cast<Sabotage>(s))).append("\n");
@@ -147,10 +158,11 @@ int Main(int argc, char** argv) {
   simulation.take_flag = [&](std::string_view flag) {
     const bool is_valid = flags.Take(flag);
     if (flags.transactions) simulation.must_be_seen = kMustBeSeenOfTransactions;
+    if (flags.queues) simulation.must_be_seen = MustBeSeenOfQueues();
     return is_valid;
   };
   simulation.run = [&flags](uint64_t seed, bool verbose) {
-    const RunResult result = RunScenario(flags.PlanOf(seed), {.verbose = verbose});
+    const RunResult result = flags.Run(seed, {.verbose = verbose});
     return campaign::SeedResult{.violation = result.violation,
                                 .trace_hash = result.trace_hash,
                                 .events = result.events,
@@ -164,8 +176,7 @@ int Main(int argc, char** argv) {
                                 .coverage = result.coverage};
   };
   simulation.explain = [&flags](uint64_t seed) {
-    const RunResult result =
-        RunScenario(flags.PlanOf(seed), {.trace_lines_kept = kTraceLinesShown});
+    const RunResult result = flags.Run(seed, {.trace_lines_kept = kTraceLinesShown});
     std::puts("last events of the run:");
     for (const std::string& line : result.last_trace) std::printf("  %s\n", line.c_str());
   };

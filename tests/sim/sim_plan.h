@@ -155,6 +155,7 @@ struct Plan {
   SlowDiskPlan slow_disk;
   KafkaPlan kafka;
   TransactionPlan transactions;
+  bool has_queues = false;  // queues/plan.h has their part
 
   bool has_transactions() const { return !transactions.topics.empty(); }
 };

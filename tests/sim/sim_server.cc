@@ -1,6 +1,7 @@
 #include "tests/sim/sim_server.h"
 
 #include <deque>
+#include <optional>
 #include <type_traits>
 #include <utility>
 
@@ -12,13 +13,32 @@ namespace catamaran::sim {
 
 using broker::CallContext;
 using broker::Reply;
-using AppendSessionRef = std::shared_ptr<broker::StreamSession<v1::AppendStreamRequest>>;
 
 namespace {
 
 absl::Status NotServing() {
   return MakeError(Reason::kLeaderUnknown, "The broker serves no calls yet, or no longer.");
 }
+
+// A session that takes serialized messages.
+template <class Request>
+class ParsingSession final : public broker::StreamSession<std::string> {
+ public:
+  explicit ParsingSession(std::shared_ptr<broker::StreamSession<Request>> session)
+      : session_(std::move(session)) {}
+
+  void OnMessage(std::string message) override {
+    session_->OnMessage(ParseOrDie<Request>(message));
+  }
+  void OnReadsDone() override { session_->OnReadsDone(); }
+  void OnSent(size_t bytes) override { session_->OnSent(bytes); }
+  void OnClosed() override { session_->OnClosed(); }
+  void Recheck(const absl::Status& login) override { session_->Recheck(login); }
+  void OnStopping() override { session_->OnStopping(); }
+
+ private:
+  const std::shared_ptr<broker::StreamSession<Request>> session_;
+};
 
 }  // namespace
 
@@ -29,6 +49,7 @@ class SimServer::Client : public std::enable_shared_from_this<SimServer::Client>
   Client(SimServer* server, uint64_t id, bool from_brokers, std::unique_ptr<Connection> connection)
       : server_(server), id_(id), from_brokers_(from_brokers), connection_(std::move(connection)) {}
   ~Client() {
+    if (stream_tap_ != nullptr) stream_tap_->OnEnd();
     if (session_ != nullptr) session_->OnClosed();
   }
 
@@ -87,7 +108,12 @@ class SimServer::Client : public std::enable_shared_from_this<SimServer::Client>
     });
   }
 
-  // ---- the append stream ----
+  // ---- the stream ----
+  Method stream_method() const { return stream_method_; }
+  const std::shared_ptr<StreamTap>& stream_tap() const { return stream_tap_; }
+  void AnnounceStop() {
+    if (stream_method_ == Method::kReceive) session_->OnStopping();
+  }
   void OnReadMore() {
     ++reads_wanted_;
     PumpStream();
@@ -99,19 +125,35 @@ class SimServer::Client : public std::enable_shared_from_this<SimServer::Client>
  private:
   void OnFrame(const Frame& frame);
   void OnStreamFrame(const Frame& frame);
+  template <class Api, class Request, class Response>
+  void OpenStream(Method method, Api* api,
+                  std::shared_ptr<broker::StreamSession<Request>> (Api::*open)(
+                      const CallContext&, std::shared_ptr<broker::StreamWriter<Response>>)) {
+    stream_method_ = method;
+    if (server_->tap_ != nullptr) stream_tap_ = server_->tap_->OnStream(method);
+    CallContext call;
+    call.caller.address = "sim";
+    session_ = std::make_unique<ParsingSession<Request>>(
+        (api->*open)(call, std::make_shared<Writer<Response>>(shared_from_this())));
+  }
   void PumpStream() {
     while (reads_wanted_ > 0 && !stream_in_.empty() && session_ != nullptr) {
       --reads_wanted_;
-      v1::AppendStreamRequest request = std::move(stream_in_.front());
+      std::optional<std::string> request = std::move(stream_in_.front());
       stream_in_.pop_front();
-      session_->OnMessage(std::move(request));
+      if (stream_tap_ != nullptr) request ? stream_tap_->OnRequest(*request) : stream_tap_->OnEnd();
+      request ? session_->OnMessage(*std::move(request)) : session_->OnReadsDone();
     }
   }
 
   template <class Response>
   Reply<Response> Answer(const Frame& frame) {
-    return [weak = weak_from_this(), executor = executor(), id = frame.id,
-            method = frame.method](absl::StatusOr<Response> response) {
+    ServerTap::OnAnswer tap;
+    if (server_->tap_ != nullptr) tap = server_->tap_->OnCall(frame.method, frame.payload);
+    return [weak = weak_from_this(), executor = executor(), id = frame.id, method = frame.method,
+            tap = std::move(tap)](absl::StatusOr<Response> response) {
+      if (tap && response.ok()) tap(std::string_view(response->SerializeAsString()));
+      if (tap && !response.ok()) tap(response.status());
       executor->Post([weak, id, method, response = std::move(response)] {
         auto self = weak.lock();
         if (self == nullptr) return;
@@ -145,62 +187,76 @@ class SimServer::Client : public std::enable_shared_from_this<SimServer::Client>
   std::unique_ptr<Connection> connection_;
   Outbox outbox_;
   std::unique_ptr<broker::MetadataWatch> watch_;
-  AppendSessionRef session_;
-  std::deque<v1::AppendStreamRequest> stream_in_;
+  Method stream_method_ = Method::kAppendStream;
+  std::shared_ptr<StreamTap> stream_tap_;
+  std::unique_ptr<broker::StreamSession<std::string>> session_;
+  std::deque<std::optional<std::string>> stream_in_;  // absent: the client has half-closed
+  bool is_refused_ = false;
   int reads_wanted_ = 1;  // the carrier asks for the first message by itself
 };
 
 // What the session writes to, from any executor.
-class SimServer::AppendWriter final : public broker::StreamWriter<v1::AppendStreamResponse> {
+template <class Response>
+class SimServer::Writer final : public broker::StreamWriter<Response> {
  public:
-  explicit AppendWriter(const std::shared_ptr<Client>& client)
-      : client_(client), executor_(client->executor()) {}
+  explicit Writer(const std::shared_ptr<Client>& client)
+      : client_(client),
+        executor_(client->executor()),
+        method_(client->stream_method()),
+        tap_(client->stream_tap()) {}
 
-  void Send(v1::AppendStreamResponse response, size_t bytes) override {
-    executor_->Post([weak = client_, response = std::move(response), bytes] {
-      auto client = weak.lock();
-      if (client == nullptr) return;
-      client->Send(FrameKind::kMessage, Method::kAppendStream, response.correlation_id(),
-                   response.SerializeAsString());
-      client->OnStreamSent(bytes);
-    });
-  }
-  void SendSignOfLife(v1::AppendStreamResponse) override {}  // this stream has none
+  void Send(Response response, size_t bytes) override { Write(response, bytes); }
+  void SendSignOfLife(Response response) override { Write(response, std::nullopt); }
   void ReadMore() override {
     executor_->Post([weak = client_] {
       if (auto client = weak.lock()) client->OnReadMore();
     });
   }
   void Finish(absl::Status status) override {
-    executor_->Post([weak = client_, status] {
-      if (auto client = weak.lock()) {
-        client->SendError(FrameKind::kStreamEnd, Method::kAppendStream, 0, status);
-      }
+    if (tap_ != nullptr) tap_->OnEnd();
+    executor_->Post([weak = client_, method = method_, status] {
+      if (auto client = weak.lock()) client->SendError(FrameKind::kStreamEnd, method, 0, status);
     });
   }
 
  private:
+  void Write(const Response& response, std::optional<size_t> bytes) {
+    std::string payload = response.SerializeAsString();
+    if (tap_ != nullptr) tap_->OnResponse(payload);
+    executor_->Post([weak = client_, method = method_, payload = std::move(payload), bytes] {
+      auto client = weak.lock();
+      if (client == nullptr) return;
+      client->Send(FrameKind::kMessage, method, 0, payload);
+      if (bytes.has_value()) client->OnStreamSent(*bytes);
+    });
+  }
+
   const std::weak_ptr<Client> client_;
   Executor* const executor_;
+  const Method method_;
+  const std::shared_ptr<StreamTap> tap_;
 };
 
 void SimServer::Client::OnStreamFrame(const Frame& frame) {
   if (session_ == nullptr) {
-    if (!server_->serving_) {
-      return SendError(FrameKind::kStreamEnd, Method::kAppendStream, 0, NotServing());
+    if (!server_->serving_ || frame.kind == FrameKind::kStreamEnd || is_refused_) {
+      // A worker's later messages can't open its stream.
+      is_refused_ = frame.method == Method::kReceive;
+      return SendError(FrameKind::kStreamEnd, frame.method, 0, NotServing());
     }
-    CallContext call;
-    call.caller.address = "sim";
-    session_ = server_->handlers_.batch->AppendStream(
-        call, std::make_shared<AppendWriter>(shared_from_this()));
+    if (frame.method == Method::kReceive) {
+      OpenStream(frame.method, server_->handlers_.queues, &broker::QueueApi::Receive);
+    } else {
+      OpenStream(frame.method, server_->handlers_.batch, &broker::BatchApi::AppendStream);
+    }
   }
-  if (frame.payload.empty()) return;  // only opens the stream
-  stream_in_.push_back(ParseOrDie<v1::AppendStreamRequest>(frame.payload));
+  if (frame.kind == FrameKind::kStreamEnd) stream_in_.emplace_back();
+  if (!frame.payload.empty()) stream_in_.emplace_back(frame.payload);  // else it only opens it
   PumpStream();
 }
 
 void SimServer::Client::OnFrame(const Frame& frame) {
-  if (frame.kind == FrameKind::kMessage) {
+  if (frame.kind == FrameKind::kMessage || frame.kind == FrameKind::kStreamEnd) {
     OnStreamFrame(frame);
     return;
   }
@@ -232,6 +288,10 @@ void SimServer::Client::OnFrame(const Frame& frame) {
 SimServer::~SimServer() {
   listeners_.clear();
   clients_.clear();
+}
+
+void SimServer::AnnounceStop() {
+  for (const auto& [id, client] : clients_) client->AnnounceStop();
 }
 
 absl::Status SimServer::Listen(Transport& transport, const std::string& endpoint) {

@@ -1,6 +1,6 @@
 // What the simulated clients and broker say to each other over base/transport.h: frames around the
 // messages of catamaran.v1, in place of gRPC. A connection carries calls, each with an id, and at
-// most one append stream.
+// most one stream, of appends or of a worker.
 #pragma once
 
 #include <cstdint>
@@ -29,8 +29,8 @@ enum class FrameKind : uint8_t {
   kRequest,    // id, timeout, the request
   kReply,      // id, the response
   kError,      // id, a v1::Error
-  kMessage,    // of the append stream, either way
-  kStreamEnd,  // a v1::Error, or nothing when it ended well
+  kMessage,    // of the stream, either way
+  kStreamEnd,  // a v1::Error, or nothing when it ended well; from a client: it half-closes
   kForwarded,  // as kRequest, by another broker: WithCaller(request)
 };
 

@@ -33,10 +33,10 @@ int64_t SumOfLeaderEpochs(const metadata::MetadataImage& image) {
   return sum;
 }
 
-class Trial final : public TransactionTrial {
+class TransactionTrial final : public Trial {
  public:
-  Trial(const ClientWorld& world, const Brokers* brokers, RunUntil run_until);
-  ~Trial() override;
+  TransactionTrial(const ClientWorld& world, const Brokers* brokers, RunUntil run_until);
+  ~TransactionTrial() override;
 
   std::vector<std::string> hosts() const override;
   void Observe() override;
@@ -64,7 +64,8 @@ class Trial final : public TransactionTrial {
   std::vector<std::unique_ptr<SimWriter>> writers_;
 };
 
-Trial::Trial(const ClientWorld& world, const Brokers* brokers, RunUntil run_until)
+TransactionTrial::TransactionTrial(const ClientWorld& world, const Brokers* brokers,
+                                   RunUntil run_until)
     : brokers_(brokers), run_until_(std::move(run_until)), stage_(world, &cuts_) {
   using enum TransactionalProducer::Protocol;
   Random& random = world.world->random();
@@ -85,25 +86,25 @@ Trial::Trial(const ClientWorld& world, const Brokers* brokers, RunUntil run_unti
   }
 }
 
-Trial::~Trial() {
+TransactionTrial::~TransactionTrial() {
   kafka_auditor_.Stop();
   for (const auto& producer : producers_) producer->Stop();
 }
 
-std::vector<std::string> Trial::hosts() const {
+std::vector<std::string> TransactionTrial::hosts() const {
   std::vector<std::string> hosts = {auditor_.name()};
   for (const auto& producer : producers_) hosts.push_back(producer->name());
   for (const auto& writer : writers_) hosts.push_back(writer->name());
   return hosts;
 }
 
-void Trial::Observe() {
+void TransactionTrial::Observe() {
   const uint64_t events = stage_.world.world->events_run();
   if (events % kPowerCutsEvery == 0) cuts_.Observe(*brokers_, stage_.ledger.Now());
   if (events % kStableOffsetsEvery == 0) stable_offsets_.Check();
 }
 
-std::string Trial::Busy() const {
+std::string TransactionTrial::Busy() const {
   if (!operator_.is_done()) return operator_.name();
   for (const auto& producer : producers_) {
     if (!producer->is_done()) return producer->name();
@@ -114,13 +115,13 @@ std::string Trial::Busy() const {
   return "";
 }
 
-void Trial::AwaitClients() {
+void TransactionTrial::AwaitClients() {
   if (run_until_([this] { return Busy().empty(); }, kTrialStepLimit)) return;
   stage_.ledger.Violate("after the last fault " + Busy() + " makes no progress");
 }
 
 // Empty: everything has ended.
-std::string Trial::Unfinished() {
+std::string TransactionTrial::Unfinished() {
   stable_offsets_.Check();
   if (std::string unstable = stable_offsets_.Unstable(); !unstable.empty()) return unstable;
   auto answer = std::make_shared<std::optional<absl::Status>>();
@@ -130,7 +131,7 @@ std::string Trial::Unfinished() {
 }
 
 // Slow links and disks still make leaders fail over, and a new coordinator starts a new timeout.
-void Trial::AwaitEnds() {
+void TransactionTrial::AwaitEnds() {
   const Duration limit = stage_.world.plan->transactions.timeout + kEndedWithin;
   const MonotonicTime began = stage_.ledger.Now();
   MonotonicTime steady_since = began;
@@ -146,7 +147,7 @@ void Trial::AwaitEnds() {
   }
 }
 
-void Trial::ReadEverything() {
+void TransactionTrial::ReadEverything() {
   for (Ledger::Partition& partition : stage_.ledger.partitions()) {
     if (!partition.is_deleted) auditor_.ReadAll(&partition, 0, stable_offsets_.EndOf(partition));
   }
@@ -156,7 +157,7 @@ void Trial::ReadEverything() {
   }
 }
 
-void Trial::CountBrokerEvents() {
+void TransactionTrial::CountBrokerEvents() {
   for (const auto& [counter, name] :
        {std::pair{broker::Counter::kTransactionsTimedOut, "transactions: timed out"},
         {broker::Counter::kTransactionsOrphaned, "transactions: orphan aborted"}}) {
@@ -167,7 +168,7 @@ void Trial::CountBrokerEvents() {
   }
 }
 
-void Trial::Finish() {
+void TransactionTrial::Finish() {
   // Nobody starts again before the brokers have ended what crashed clients have left.
   AwaitClients();
   AwaitEnds();
@@ -181,10 +182,9 @@ void Trial::Finish() {
 
 }  // namespace
 
-std::unique_ptr<TransactionTrial> TransactionTrial::Make(const ClientWorld& world,
-                                                         const Brokers* brokers,
-                                                         RunUntil run_until) {
-  return std::make_unique<Trial>(world, brokers, std::move(run_until));
+std::unique_ptr<Trial> MakeTransactionTrial(const ClientWorld& world, const Trial::Brokers* brokers,
+                                            Trial::RunUntil run_until) {
+  return std::make_unique<TransactionTrial>(world, brokers, std::move(run_until));
 }
 
 }  // namespace catamaran::sim

@@ -1,0 +1,342 @@
+#include "tests/sim/queues/checker.h"
+
+#include <algorithm>
+#include <map>
+#include <string>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+
+namespace catamaran::sim::queues {
+namespace {
+
+// In true time: a broker's clock runs up to 2% fast, and due times are whole milliseconds.
+Duration AtLeast(Duration duration) { return duration * 98 / 100 - std::chrono::milliseconds(1); }
+
+bool Ends(Verdict verdict) { return verdict == kAccept || verdict == kReject; }
+
+bool HasOneLeader(const Job& job, const Span& span) {
+  return absl::c_none_of(job.partition->unrest, [&](const Span& each) { return each.Meets(span); });
+}
+
+bool WasReset(const Job& job, const Span& span) {
+  return absl::c_any_of(job.partition->revivals, [&](const Revival& each) {
+    return each.is_reset && each.span.Meets(span);
+  });
+}
+
+bool WasRevived(const Job& job, const Span& span) {
+  return WasReset(job, span) || absl::c_any_of(job.partition->revivals, [&](const Revival& each) {
+           return each.first <= job.offset && job.offset < each.end && each.span.Meets(span);
+         });
+}
+
+// Its holder surely had the lock from the moment of locking until then.
+MonotonicTime HeldUntil(const Delivery& delivery, Duration lock) {
+  MonotonicTime promised = std::min(delivery.locked.from + AtLeast(lock), delivery.let_go);
+  MonotonicTime proven = delivery.locked.from;
+  for (const Settlement& settlement : delivery.settlements) {
+    if (settlement.verdict != kExtend) promised = std::min(promised, settlement.span.from);
+    if (settlement.is_confirmed() && !(delivery.is_repeatable && Ends(settlement.verdict))) {
+      proven = std::max(proven, settlement.span.from);
+    }
+  }
+  for (const Settlement& extension : delivery.settlements) {
+    if (extension.verdict != kExtend || !extension.is_confirmed()) continue;
+    MonotonicTime until = extension.span.from + AtLeast(extension.duration.value_or(lock));
+    for (const Settlement& other : delivery.settlements) {
+      if (other.verdict != kExtend) until = std::min(until, other.span.from);
+    }
+    proven = std::max(proven, std::min(until, delivery.let_go));
+  }
+  return std::max(promised, proven);
+}
+
+// Whether `attempts` of the record might have begun by `time`.
+bool MightHaveHad(const Job& job, int32_t attempts, MonotonicTime time) {
+  int64_t had = 0;
+  for (const Delivery& delivery : job.deliveries) {
+    const auto undoes = [](const auto& each) {
+      return each.verdict == kReturn && each.is_confirmed();
+    };
+    if (delivery.count > attempts || delivery.locked.from > time) continue;
+    if (absl::c_none_of(delivery.settlements, undoes)) had = std::max<int64_t>(had, delivery.count);
+  }
+  for (const auto& [id, sent_at] : job.partition->blind_fetches) had += sent_at <= time;
+  return had >= attempts;
+}
+
+// Whether a worker might have done that to the record within `span`.
+bool MightHaveGot(const Job& job, Verdict verdict, const Span& span) {
+  return absl::c_any_of(job.deliveries, [&](const Delivery& delivery) {
+    return absl::c_any_of(delivery.settlements, [&](const Settlement& each) {
+      return each.verdict == verdict && !each.is_refused && each.span.Meets(span);
+    });
+  });
+}
+
+bool MightBeDeleted(const Job& job, MonotonicTime time) {
+  const Partition& partition = *job.partition;
+  return absl::c_any_of(partition.deletions, [&](const auto& each) {
+    return each.first <= time && job.offset < each.second;
+  });
+}
+
+class Checker {
+ public:
+  explicit Checker(Chronicle* chronicle) : chronicle_(*chronicle), plan_(chronicle->plan) {}
+
+  void CheckDeliveries(const Job& job);
+  void CheckOrder(const Partition& partition);
+  void CheckLetter(const DeadLetter& letter);
+  void CheckEnds(const Partition& partition);
+
+ private:
+  void CheckPair(const Job& job, const Delivery& first, const Delivery& second);
+  void CheckAfter(const Job& job, const Delivery& settled, const Settlement& settlement,
+                  const Delivery& next);
+  void CheckBackoff(const Job& job, const Delivery& delivery);
+  void CheckOrder(const Job& earlier, const Job& later);
+  bool MightBeEarly(const Job& job, const Span& span) const;
+  bool MightBeSkipped(const Job& job, const Span& span) const;
+  bool MightBeDead(const Job& job, const Span& span) const;
+  bool Explains(const Job& job, int32_t count, const std::string& message) const;
+
+  Chronicle& chronicle_;
+  const QueuePlan& plan_;
+};
+
+// A new leader takes due times by its own wall clock.
+bool Checker::MightBeEarly(const Job& job, const Span& span) const {
+  const FaultPlan& faults = chronicle_.world.plan->faults;
+  const bool clocks_differ = faults.wall_jump != Duration(0) || faults.wrong_clock != Duration(0);
+  return WasRevived(job, span) || (clocks_differ && !HasOneLeader(job, span));
+}
+
+// It might be before the queue's start, or before that of a reset within `span`.
+bool Checker::MightBeSkipped(const Job& job, const Span& span) const {
+  const Partition& partition = *job.partition;
+  if (plan_.starts_at_latest && job.sent_at < partition.has_start_at &&
+      span.from == MonotonicTime()) {
+    return true;
+  }
+  return absl::c_any_of(partition.revivals, [&](const Revival& each) {
+    return each.is_reset && job.offset < each.first && each.span.Meets(span);
+  });
+}
+
+bool Checker::MightBeDead(const Job& job, const Span& span) const {
+  return MightHaveGot(job, kReject, span) || MightHaveHad(job, plan_.attempts, span.to);
+}
+
+void Checker::CheckDeliveries(const Job& job) {
+  for (const Delivery& delivery : job.deliveries) {
+    if (plan_.read_committed && delivery.locked.to < job.commit_sent_at) {
+      chronicle_.Blame(job, "Q6: a record of an open or aborted transaction is delivered");
+    }
+    if (delivery.count < 1 || delivery.count > plan_.attempts) {
+      return chronicle_.Blame(job, "Q4: a delivery count is outside of its limits");
+    }
+    if (!MightHaveHad(job, delivery.count - 1, delivery.locked.to)) {
+      chronicle_.Blame(job, "Q4: a delivery count includes an attempt that nobody has made");
+    }
+    for (const Delivery& other : job.deliveries) {
+      if (&other != &delivery) CheckPair(job, delivery, other);
+    }
+    CheckBackoff(job, delivery);
+  }
+}
+
+void Checker::CheckPair(const Job& job, const Delivery& first, const Delivery& second) {
+  for (const Settlement& settlement : first.settlements) {
+    if (settlement.is_confirmed()) CheckAfter(job, first, settlement, second);
+  }
+  const Span both{std::min(first.locked.from, second.locked.from),
+                  std::max(first.locked.to, second.locked.to)};
+  if (first.locked.to < HeldUntil(second, plan_.lock) &&
+      second.locked.to < HeldUntil(first, plan_.lock) && HasOneLeader(job, both) &&
+      !WasReset(job, both)) {
+    chronicle_.Blame(job, "Q1: a record has two holders under one leader");
+  }
+}
+
+void Checker::CheckAfter(const Job& job, const Delivery& settled, const Settlement& settlement,
+                         const Delivery& next) {
+  if (next.locked.from <= settlement.span.to && next.count <= settled.count) return;
+  const Span between{settlement.span.from, next.locked.to};
+  if (settlement.verdict == kRelease && next.count > settled.count) {
+    // A higher count can be older: failed attempts that weren't stored are lost in a failover.
+    const Duration delay = settlement.duration.value_or(plan_.Backoff(settled.count));
+    const Span all{std::min(settled.locked.from, next.locked.from), next.locked.to};
+    if ((next.locked.from > settled.locked.to || HasOneLeader(job, all)) &&
+        next.locked.to < between.from + AtLeast(delay) && !MightBeEarly(job, all)) {
+      chronicle_.Blame(job, "Q5: a released record is delivered before it's due");
+    }
+  }
+  if (next.locked.from <= settlement.span.to) return;
+  if (settlement.verdict == kAccept ? !WasReset(job, between)
+                                    : settlement.verdict == kReject && !WasRevived(job, between)) {
+    chronicle_.Blame(job, "Q2: a record is delivered after its confirmed accept or reject");
+  }
+  if (settlement.verdict == kRelease && next.count <= settled.count && !WasRevived(job, between)) {
+    chronicle_.Blame(job, "Q4: a delivery count has fallen below a confirmed release");
+  }
+}
+
+// Also after an attempt that has ended without a confirmed release.
+void Checker::CheckBackoff(const Job& job, const Delivery& delivery) {
+  if (delivery.count == 1 || !job.partition->blind_fetches.empty()) return;
+  Span since{kNever, delivery.locked.to};
+  Duration delay = plan_.Backoff(delivery.count - 1);
+  for (const Delivery& before : job.deliveries) {
+    if (before.count != delivery.count - 1) continue;
+    since.from = std::min(since.from, before.locked.from);
+    for (const Settlement& each : before.settlements) {
+      if (each.verdict == kRelease) delay = std::min(delay, each.duration.value_or(delay));
+    }
+  }
+  if (since.from != kNever && since.to < since.from + AtLeast(delay) && !MightBeEarly(job, since)) {
+    chronicle_.Blame(job, "Q5: a record is delivered before its backoff has passed");
+  }
+}
+
+void Checker::CheckOrder(const Partition& partition) {
+  std::map<std::string, std::vector<const Job*>> by_key;
+  for (const Job* job : partition.jobs) {
+    // An async topic might have lost the others.
+    const bool is_real = job->is_in_log || (job->is_stored && partition.topic->sync);
+    if (job->key.has_value() && is_real) by_key[*job->key].push_back(job);
+  }
+  for (const auto& [key, jobs] : by_key) {
+    for (const Job* earlier : jobs) {
+      for (const Job* later : jobs) {
+        if (earlier->offset < later->offset) CheckOrder(*earlier, *later);
+      }
+    }
+  }
+}
+
+void Checker::CheckOrder(const Job& earlier, const Job& later) {
+  const bool might_be_compacted = earlier.partition->topic->compacted && !earlier.is_in_log;
+  for (const Delivery& delivery : later.deliveries) {
+    const Span until{MonotonicTime(), delivery.locked.to};
+    if (might_be_compacted || MightBeDeleted(earlier, until.to)) continue;
+    const bool is_finished = MightHaveGot(earlier, kAccept, until) || MightBeDead(earlier, until) ||
+                             MightBeSkipped(earlier, until);
+    const bool comes_again = absl::c_any_of(earlier.deliveries, [&](const Delivery& again) {
+      return again.locked.from > delivery.locked.to &&
+             !WasRevived(earlier, {delivery.locked.from, again.locked.to});
+    });
+    if (is_finished && !comes_again) continue;
+    return chronicle_.Blame(
+        earlier, absl::StrCat("Q5: offset ", later.offset, " is delivered by ", delivery.way,
+                              " at ", until.to.since_start / std::chrono::milliseconds(1),
+                              " ms, before an earlier record of its key is finished"));
+  }
+}
+
+// Whether the record might have died at this count, with this message.
+bool Checker::Explains(const Job& job, int32_t count, const std::string& message) const {
+  const bool is_ours = message.starts_with("reason ");
+  if (is_ours && message != job.reason()) return false;
+  if (count == plan_.attempts && MightHaveHad(job, count, kNever)) return true;
+  return absl::c_any_of(job.deliveries, [&](const Delivery& delivery) {
+    return delivery.count == count && absl::c_any_of(delivery.settlements, [&](const auto& each) {
+             return each.verdict == kReject && !each.is_refused && each.reason.empty() != is_ours;
+           });
+  });
+}
+
+void Checker::CheckLetter(const DeadLetter& letter) {
+  std::map<std::string, std::string> headers;
+  for (const auto& header : letter.record.headers()) headers[header.key()] = header.value();
+  const auto number = [&](const char* name) {
+    int32_t value = 0;
+    return absl::SimpleAtoi(headers[absl::StrCat("__dlq.errors.", name)], &value) ? value : -1;
+  };
+  const Partition* partition =
+      chronicle_.FindPartition(headers["__dlq.errors.topic"], number("partition"));
+  const std::string wrong = "Q3: a dead letter is wrong: " + letter.record.ShortDebugString();
+  if (partition == nullptr || headers["__dlq.errors.group"] != kQueue ||
+      letter.partition != partition->index % plan_.dead_letter_topic.partitions) {
+    return chronicle_.Violate(wrong);
+  }
+  const Job* candidate = nullptr;
+  bool is_right = false;
+  for (Job* job : partition->jobs) {
+    if (job->offset != number("offset")) continue;
+    candidate = job;
+    const v1::StoredRecord& record = letter.record;
+    const bool is_copy = record.value() == job->value && record.key() == job->key.value_or("") &&
+                         record.has_key() == job->key.has_value();
+    const bool is_bare = !record.has_key() && !record.has_value();
+    // The log might have dropped the record before it was copied.
+    if (!(is_copy && plan_.copies_dead_records) &&
+        !(is_bare && (!plan_.copies_dead_records || !job->is_in_log))) {
+      continue;
+    }
+    if (!Explains(*job, number("delivery.count"), headers["__dlq.errors.message"])) continue;
+    is_right = true;
+    if (std::exchange(job->has_dead_letter, true)) chronicle_.Count("second dead letter");
+  }
+  if (is_right) return chronicle_.Count("dead letter");
+  return candidate == nullptr ? chronicle_.Violate(wrong) : chronicle_.Blame(*candidate, wrong);
+}
+
+void Checker::CheckEnds(const Partition& partition) {
+  int64_t deleted = 0;
+  for (const Job* job : partition.jobs) {
+    const bool is_deleted = job->is_stored && job->offset < partition.log_start &&
+                            partition.topic->sync && !partition.topic->compacted &&
+                            job->sent_at > partition.has_state_at;
+    if (!job->is_in_log && !is_deleted) continue;
+    // What was before a revival doesn't count.
+    Span span;
+    for (const Revival& each : partition.revivals) {
+      const bool has_it = each.first <= job->offset && job->offset < each.end;
+      if (each.is_sure && has_it) span.from = std::max(span.from, each.span.from);
+    }
+    const auto is_within = [&](const Delivery& each) { return each.locked.Meets(span); };
+    const bool was_tried =
+        absl::c_any_of(job->deliveries, is_within) || !partition.blind_fetches.empty();
+    const bool is_dead =
+        was_tried && MightBeDead(*job, span) && (job->has_dead_letter || !plan_.has_dead_letters);
+    if (MightHaveGot(*job, kAccept, span) || is_dead || MightBeSkipped(*job, span)) continue;
+    if (!is_deleted) return chronicle_.Blame(*job, "Q3: the queue has lost a record");
+    ++deleted;
+  }
+  const int64_t counted = partition.report.counts().deleted();
+  const bool was_reset = absl::c_any_of(partition.revivals, std::mem_fn(&Revival::is_reset));
+  if (deleted > 0) chronicle_.Count("deleted before it was finished");
+  if ((counted < deleted && !was_reset) || counted > partition.log_start) {
+    chronicle_.Violate(absl::StrCat("Q3: ", deleted, " unfinished records of ", partition.name(),
+                                    " were deleted below offset ", partition.log_start,
+                                    ", and the queue counts ", counted));
+  }
+}
+
+}  // namespace
+
+void CheckDeliveries(Chronicle* chronicle) {
+  Checker checker(chronicle);
+  for (const Job& job : chronicle->jobs) checker.CheckDeliveries(job);
+  if (!chronicle->plan.orders_by_key) return;
+  for (const Partition& partition : chronicle->partitions) checker.CheckOrder(partition);
+}
+
+void CheckEnds(Chronicle* chronicle, const std::vector<DeadLetter>& letters) {
+  Checker checker(chronicle);
+  for (const DeadLetter& letter : letters) checker.CheckLetter(letter);
+  for (const Partition& partition : chronicle->partitions) checker.CheckEnds(partition);
+  for (const Job& job : chronicle->jobs) {
+    const TopicPlan& topic = *job.partition->topic;
+    const bool is_kept = topic.sync && !topic.compacted && job.offset >= job.partition->log_start &&
+                         job.offset < job.partition->report.end_offset();
+    if (is_kept && !job.is_in_log && !job.deliveries.empty()) {
+      chronicle->Blame(job, "Q6: a delivered record isn't among those that a reader gets");
+    }
+  }
+}
+
+}  // namespace catamaran::sim::queues
