@@ -35,6 +35,12 @@ catamaran_library(
        coordinator/transaction/producers.cc coordinator/transaction/records.cc coordinator/transaction/writers.cc
   DEPS catamaran_metadata catamaran_batch
   GRPC)
+catamaran_library(
+  NAME catamaran_queue
+  SOURCES queue/dead_letters.cc queue/led_delivery.cc queue/led_loading.cc queue/led_partition.cc queue/led_queue.cc
+          queue/led_reading.cc queue/partition_core.cc queue/partition_log.cc queue/partition_pages.cc queue/run_table.cc
+          queue/window.cc
+  DEPS catamaran_broker_base catamaran_metadata catamaran_replica)
 # What brokers say to each other. The opening uses Asio, which needs exceptions.
 catamaran_library(NAME catamaran_peer_opening COLD peer/opening.cc DEPS catamaran_net)
 catamaran_library(
@@ -98,7 +104,8 @@ catamaran_library(
        service/transactions/transactions.cc service/transactions/watch.cc
        front/api/schema_api.cc service/schemas/drafts.cc service/schemas/registry.cc service/schemas/schema_cache.cc
        service/schemas/schema_reader.cc service/schemas/subject_rights.cc
-  DEPS catamaran_group catamaran_member_core catamaran_peer catamaran_schema catamaran_security catamaran_transaction
+  DEPS catamaran_group catamaran_member_core catamaran_peer catamaran_queue catamaran_schema catamaran_security
+       catamaran_transaction
   GRPC)
 # The node's parts for queues. Each is a unit of its own, so that a change of one compiles little.
 function(catamaran_node_part name level)
@@ -107,7 +114,8 @@ function(catamaran_node_part name level)
   target_link_libraries(${name} PRIVATE catamaran_group catamaran_peer)
   target_sources(catamaran_broker_node PRIVATE $<TARGET_OBJECTS:${name}>)
 endfunction()
-# leader
+catamaran_node_part(catamaran_queue_leader HOT front/api/queues/peer_api.cc front/api/queues/peer_messages.cc
+                    front/api/queues/remote_peer.cc service/queues/network.cc service/queues/queues.cc)
 
 catamaran_node_part(
   catamaran_queue_workers HOT front/api/queues/intake.cc front/api/queues/leader_turns.cc front/api/queues/queue_api.cc

@@ -160,7 +160,6 @@ void BrokerNode::Start(absl::AnyInvocable<void(absl::Status)> ready) {
   groups_->Start();
   transaction_network_->Start();
   transaction_watch_->Start();
-  queue_network_->Start();
   queue_watch_->Start();
   group_metrics_->Start();
 }

@@ -5,17 +5,11 @@
 #include "absl/algorithm/container.h"
 #include "base/error.h"
 #include "broker/coordinator/transaction/records.h"
+#include "broker/front/api/peer_call.h"
 #include "broker/service/transactions/peer.h"
 
 namespace catamaran::broker {
 namespace {
-
-absl::Status CheckPeerCall(const CallContext& call, bool is_well_formed) {
-  if (!call.caller.is_broker)
-    return MakeError(Reason::kPermissionDenied, "Only brokers can make this call.");
-  if (is_well_formed) return absl::OkStatus();
-  return MakeError(Reason::kInvalidArgument, "The request of another broker is malformed.");
-}
 
 // A reply that lets `fill` make the response.
 template <class Answer, class Response, class Fill>

@@ -7,17 +7,6 @@ constexpr size_t kWalkInlineBytesMax = 64u << 10;
 
 }  // namespace
 
-bool HiddenBatches::Hides(const BatchHeader& batch) {
-  for (; !ahead_.empty() && ahead_[0].first_offset <= batch.last_offset();
-       ahead_ = ahead_.subspan(1)) {
-    aborting_.insert(ahead_[0].producer.value());
-  }
-  if (!batch.is_transactional()) return batch.is_control();
-  if (!batch.is_control()) return aborting_.contains(batch.producer_id.value());
-  aborting_.erase(batch.producer_id.value());
-  return true;
-}
-
 bool NeedsPool(const std::vector<Buffer>& runs) {
   size_t bytes = 0;
   for (const Buffer& run : runs) {

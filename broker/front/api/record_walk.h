@@ -2,16 +2,15 @@
 #pragma once
 
 #include <cstdint>
-#include <span>
 #include <string_view>
 #include <utility>
 #include <vector>
 
-#include "absl/container/flat_hash_set.h"
 #include "absl/status/statusor.h"
 #include "base/batch/batch.h"
 #include "base/buffer.h"
 #include "base/error.h"
+#include "broker/replica/core/hidden_batches.h"
 #include "broker/service/limits.h"
 #include "storage/log/log_jobs.h"
 
@@ -43,21 +42,6 @@ inline int64_t PayloadBytesOf(const Record& record) {
 
 // Whether a walk might take too long for a shard: the batches are large, or compressed.
 bool NeedsPool(const std::vector<Buffer>& runs);
-
-// Finds the batches that no reader gets: markers, and those of aborted transactions. A transaction
-// lasts until its producer's next marker, since another broker's answer has no offsets of markers.
-class HiddenBatches {
- public:
-  // `aborted` is sorted by first offset, and must outlive this.
-  explicit HiddenBatches(std::span<const storage::AbortedTransaction> aborted) : ahead_(aborted) {}
-
-  // Call it for each batch of the read, in order.
-  bool Hides(const BatchHeader& batch);
-
- private:
-  std::span<const storage::AbortedTransaction> ahead_;
-  absl::flat_hash_set<int64_t> aborting_;  // producers
-};
 
 // Calls visit(const Record&, LeaderEpoch) for the records of `data`, until a limit is reached, but
 // for at least one record. Skips HiddenBatches.

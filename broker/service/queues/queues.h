@@ -41,6 +41,8 @@ class Queues {
   void Inspect(std::vector<QueueInspection> inspections,
                absl::AnyInvocable<void(QueueReports)> reply);
 
+  void CheckInvariants() const;  // only while no shard runs
+
  private:
   const ServiceContext* const context_;
   const std::shared_ptr<QueueNetwork> network_;

@@ -1,0 +1,146 @@
+// LedPartition: takes records from its windows, for workers and for dead letters.
+#include <algorithm>
+#include <utility>
+
+#include "broker/queue/led_partition.h"
+
+namespace catamaran::broker {
+namespace {
+
+// A caller that was told of ready records might not come for them. Others are told after this time.
+constexpr Duration kTellNextAfter = std::chrono::milliseconds(10);
+// Of one write.
+constexpr size_t kDeadLettersMax = 1'000;
+constexpr int64_t kDeadLetterBytesMax = 512 << 10;
+
+void AppendBatch(const Buffer& batch, std::vector<Buffer>* all) {
+  if (all->empty() || all->back().owner() != batch.owner() ||
+      all->back().data() + all->back().size() != batch.data()) {
+    return all->push_back(batch);
+  }
+  all->back() =
+      Buffer::Wrap({all->back().data(), all->back().size() + batch.size()}, batch.owner());
+}
+
+}  // namespace
+
+void LedPartition::ServeWaiters() {
+  for (int64_t told = 0; HasWaiters();) {
+    Acquiring& waiter = *waiters_.front();
+    if (told > 0 && told >= session_.core->runs().ready_count()) {
+      return WakeBy(now_.mono + kTellNextAfter);
+    }
+    Give(waiter);
+    if (!waiter.has_something()) return;
+    told += waiter.answer.has_ready;
+    waiter.Answer(*home_->executor);
+  }
+}
+
+const LogWindow* LedPartition::FindDeliverable(bool decoded, Offset* offset) {
+  QueuePartitionCore& core = *session_.core;
+  while (core.can_lock()) {
+    LearnFromWindows();
+    const std::optional<RecordRun> ready = core.runs().FindReady(*offset);
+    if (!ready.has_value()) break;
+    session_.wants_lease |= now_.mono + kQueueLease / 2 >= session_.lease_until;
+    const LogWindow* const window = WindowAt(*offset = ready->first, decoded);
+    // Not `now_`: the process might have been paused since.
+    if (window == nullptr || home_->clock->Now() >= session_.lease_until) break;
+    if (window->Has(*offset)) return window;
+    core.Verify(window->extents());  // it was locked when the window came
+  }
+  return nullptr;
+}
+
+void LedPartition::Give(Acquiring& acquiring) {
+  const bool as_records = acquiring.request.form == AcquireRequest::Form::kRecords;
+  AcquiredPartition out = {.partition = id_};
+  if (as_records) {
+    CountTally();
+    out.deleted = std::exchange(session_.unreported_deleted, 0);
+    out.deleted_before = session_.view.log_start;
+  }
+  for (Offset offset(0); !acquiring.is_full();) {
+    const LogWindow* const window = FindDeliverable(as_records, &offset);
+    if (window == nullptr) break;
+    if (acquiring.request.records_max == 0) {
+      acquiring.answer.has_ready = true;
+    } else {
+      Take(*window, offset, acquiring, &out);
+      if (!out.ranges.empty()) offset = std::max(offset, out.ranges.back().end);
+    }
+  }
+  if (!out.ranges.empty() || out.deleted > 0) acquiring.answer.partitions.push_back(std::move(out));
+}
+
+// One record or one batch. If it takes nothing, the request is full afterwards.
+void LedPartition::Take(const LogWindow& window, Offset offset, Acquiring& acquiring,
+                        AcquiredPartition* out) {
+  const LogWindow::Batch& batch = *window.BatchFrom(offset);
+  std::optional<QueueRecord> record;
+  if (acquiring.request.form == AcquireRequest::Form::kRecords) {
+    record = CopyOf(*window.RecordAt(offset));
+  }
+  const int64_t bytes = record ? BytesOf(*record) : static_cast<int64_t>(batch.bytes.size());
+  const int32_t before = acquiring.allowance.taken;
+  acquiring.bytes += bytes;
+  if (before > 0 && acquiring.bytes > acquiring.request.bytes_max) return;
+  session_.core->Acquire(acquiring.request.holder, offset,
+                         record ? offset + 1 : batch.header.next_offset(), now_.mono,
+                         &acquiring.allowance, &out->ranges);
+  if (acquiring.allowance.taken == before) return;
+  if (!record.has_value()) return AppendBatch(batch.bytes, &out->batches);
+  record->leader_epoch = batch.header.leader_epoch;
+  record->delivery_count = out->ranges.back().delivery_count;
+  out->records.push_back(*std::move(record));
+}
+
+void LedPartition::Bury() {
+  QueuePartitionCore& core = *session_.core;
+  if (session_.is_burying || !core.FindDying().has_value()) return;
+  if (now_.mono < session_.burial_pause.until()) return WakeBy(session_.burial_pause.until());
+  DeadLetters dead = {config_->dead_letter_topic, queue_->name(), topic_, id_.partition};
+  std::vector<Offset> offsets;
+  int64_t bytes = 0;
+  for (std::optional<RecordRun> run = core.FindDying();
+       run.has_value() && offsets.size() < kDeadLettersMax && bytes < kDeadLetterBytesMax;
+       run = core.FindDying(run->first + 1)) {
+    DeadLetter letter = {.record = {.offset = run->first}, .reason = run->state.reason};
+    if (config_->copies_dead_records) {
+      const LogWindow* const window = WindowAt(run->first, /*decoded=*/true);
+      const Record* const record = window == nullptr ? nullptr : window->RecordAt(run->first);
+      const bool is_gone =
+          run->first < session_.view.log_start || run->first == session_.unreadable;
+      if (window == nullptr && !is_gone) break;
+      letter.is_lost = record == nullptr;
+      if (record != nullptr) letter.record = CopyOf(*record);
+    }
+    letter.record.delivery_count = run->state.attempts;
+    bytes += BytesOf(letter.record);
+    offsets.push_back(run->first);
+    dead.letters.push_back(std::move(letter));
+  }
+  if (offsets.empty()) return;
+  session_.is_burying = true;
+  auto done = Then([this, offsets](const absl::Status& status) { OnBuried(offsets, status); });
+  // A dead letter about a dead letter in the same topic would be delivered, and die, for ever.
+  if (dead.to.empty() || dead.to == topic_) return done(absl::OkStatus());
+  home_->seams->Bury(std::move(dead), std::move(done));
+}
+
+void LedPartition::OnBuried(const std::vector<Offset>& offsets, const absl::Status& status) {
+  session_.is_burying = false;
+  session_.burial_error = status;
+  if (!status.ok()) {
+    home_->counters->Add(Counter::kQueueDeadLetterErrors);
+    return session_.burial_pause.OnFailure(now_.mono);
+  }
+  session_.burial_pause.OnSuccess();
+  home_->counters->Add(
+      config_->dead_letter_topic.empty() ? Counter::kQueueDropped : Counter::kQueueDeadLetters,
+      std::ssize(offsets));
+  for (const Offset offset : offsets) session_.core->OnBuried(offset, offset + 1);
+}
+
+}  // namespace catamaran::broker

@@ -1,0 +1,342 @@
+// LedPartition: its requests, and the step that moves them all forward.
+#include "broker/queue/led_partition.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "base/text.h"
+
+namespace catamaran::broker {
+namespace {
+
+// After a worker's request, windows are read ahead and kept for this long.
+constexpr Duration kDemandTime = std::chrono::seconds(5);
+// A request for so many records makes reads large.
+constexpr int32_t kManyRecords = 50;
+// Far above the interval of the coordinator's inspections, so only forgotten partitions go.
+constexpr Duration kUnusedTimeMax = std::chrono::minutes(2);
+
+absl::Status LockLost() {
+  return MakeError(Reason::kLockLost,
+                   "The record isn't locked for this delivery any more: it was settled, its lock "
+                   "has expired, or its partition has a new leader. If it isn't finished, it's "
+                   "delivered again.");
+}
+
+bool IsFinal(const SettledRange& range) {
+  return range.verdict == Verdict::kAccept || range.verdict == Verdict::kReject;
+}
+
+// For a settlement whose write isn't confirmed. `refusal` is for one that wasn't applied.
+void GiveUp(Settling settling, const absl::Status& refusal) {
+  const bool is_applied = !settling.outcomes.empty();
+  settling.outcomes.resize(settling.ranges.size(), refusal);
+  for (absl::Status& outcome : settling.outcomes) {
+    if (!is_applied || !outcome.ok()) continue;
+    outcome = MakeError(
+        Reason::kOutcomeUnknown,
+        Cat("The settlement might not be stored. Send it again. The cause: ", refusal.message()));
+  }
+  settling.reply(std::move(settling.outcomes));
+}
+
+}  // namespace
+
+LedPartition::LedPartition(std::shared_ptr<QueueHome> home, QueueOfPartition* queue,
+                           const metadata::TopicState& topic, PartitionIndex index)
+    : home_(std::move(home)),
+      queue_(queue),
+      id_{topic.id, index},
+      topic_(topic.name),
+      epoch_(topic.partitions[static_cast<size_t>(index.value())].leader_epoch),
+      now_(home_->Now()),
+      used_at_(now_.mono) {}
+
+bool LedPartition::FollowMetadata() {
+  if (stage_ == Stage::kClosed) return false;
+  now_ = home_->Now();
+  const metadata::ImageRef image = home_->seams->image();
+  if (std::exchange(revision_, image->revision()) == image->revision()) return true;
+  const metadata::PartitionState* const state = image->FindPartition(id_);
+  if (state == nullptr || state->leader != home_->self || state->leader_epoch != epoch_) {
+    absl::Status why = home_->seams->FindLed(id_).status();
+    why.Update(MakeError(Reason::kLeaderUnknown,
+                         "The partition's leader is changing. Retry after a short pause."));
+    Close(why);
+    return false;
+  }
+  const QueueConfigRef before = std::exchange(config_, queue_->ConfigIn(*image));
+  if (before == config_ || stage_ != Stage::kServing) return true;
+  if (before->read_committed == config_->read_committed) {
+    session_.core->Configure(config_);
+  } else {  // it has learned the wrong records
+    StartOver(MakeError(Reason::kLeaderUnknown, "The queue's isolation level has changed."));
+  }
+  return true;
+}
+
+void LedPartition::Close(const absl::Status& reason) {
+  if (std::exchange(stage_, Stage::kClosed) == Stage::kClosed) return;
+  ++life_;
+  DropWindows(/*all=*/true);
+  session_ = {};
+  if (timer_ != kNoTimer) home_->executor->Cancel(timer_);
+  FailWaiters(reason);
+  for (Settling& settling : std::exchange(settlings_, {})) GiveUp(std::move(settling), reason);
+  for (Inspecting& inspecting : std::exchange(inspectings_, {})) inspecting.reply(reason);
+  queue_->OnClosed(id_);
+}
+
+void LedPartition::FailWaiters(const absl::Status& status) {
+  for (const std::shared_ptr<Acquiring>& waiter : std::exchange(waiters_, {})) {
+    if (!waiter->is_open()) continue;
+    waiter->answer.partitions.push_back({.partition = id_, .status = status});
+    waiter->Answer(*home_->executor);
+  }
+}
+
+bool LedPartition::HasWaiters() {
+  while (!waiters_.empty() && !waiters_.front()->is_open()) waiters_.pop_front();
+  return !waiters_.empty();
+}
+
+// ---- requests ----
+
+void LedPartition::Offer(Acquiring& acquiring) {
+  const AcquireRequest& request = acquiring.request;
+  if (now_.mono >= demand_until_ && !HasWaiters()) demands_records_ = demands_many_ = false;
+  demands_records_ |= request.form == AcquireRequest::Form::kRecords;
+  demands_many_ |= request.records_max >= kManyRecords;
+  used_at_ = now_.mono;
+  demand_until_ = now_.mono + kDemandTime;
+  Advance(&acquiring);
+}
+
+void LedPartition::Await(std::shared_ptr<Acquiring> acquiring) {
+  if (waiters_.size() >= sweep_waiters_at_) {
+    std::erase_if(waiters_, [](const auto& waiter) { return !waiter->is_open(); });
+    sweep_waiters_at_ = 2 * waiters_.size() + 16;
+  }
+  waiters_.push_back(std::move(acquiring));
+  if (home_->window_bytes > home_->window_bytes_max) Advance();  // it reads only for waiters
+}
+
+void LedPartition::Settle(Settling settling) {
+  // Only a repetition can succeed before anything was locked.
+  if (stage_ != Stage::kServing &&
+      !(settling.is_repeatable && absl::c_any_of(settling.ranges, IsFinal))) {
+    GiveUp(std::move(settling), LockLost());
+  } else {
+    used_at_ = now_.mono;
+    settling.deadline = now_.mono + kSettleTimeMax;
+    settlings_.push_back(std::move(settling));
+  }
+  Advance();
+}
+
+void LedPartition::Leave(Holder holder, Verdict verdict) {
+  if (!FollowMetadata() || stage_ != Stage::kServing) return;
+  session_.core->Leave(holder, verdict, now_);
+  Advance();
+}
+
+void LedPartition::Inspect(Inspecting inspecting) {
+  used_at_ = now_.mono;
+  inspecting.deadline = now_.mono + kInspectTimeMax;
+  inspectings_.push_back(std::move(inspecting));
+  Advance();
+}
+
+// ---- the step ----
+
+void LedPartition::Advance(Acquiring* passing) {
+  if (!FollowMetadata()) return;
+  if (stage_ == Stage::kServing) session_.core->Tick(now_);
+  AnswerSettlings();
+  AnswerInspectings();
+  const bool is_wanted =
+      passing != nullptr || HasWaiters() || !settlings_.empty() || !inspectings_.empty();
+  if (stage_ == Stage::kServing) {
+    ServeWaiters();
+    if (passing != nullptr) Give(*passing);
+    Bury();
+    MaybeRead();
+    DropWindows(/*all=*/false);
+    CountTally();
+    const QueuePartitionCore& core = *session_.core;
+    const bool is_stored = core.stored_number() >= core.needed_number();
+    if (!is_stored || session_.wants_lease || session_.wants_check) queue_->OnDue(id_);
+    WakeBy(core.next_tick());
+    if (is_wanted || core.runs().count(RecordPhase::kLocked) > 0) used_at_ = now_.mono;
+  } else if (stage_ == Stage::kUnloaded && is_wanted) {
+    now_.mono >= pause_.until() ? Load() : WakeBy(pause_.until());
+  }
+  if (!is_wanted && now_.mono >= used_at_ + kUnusedTimeMax) return Close(absl::CancelledError());
+  WakeBy(std::max(used_at_, now_.mono - kUnusedTimeMax / 2) + kUnusedTimeMax);
+}
+
+void LedPartition::AnswerSettlings() {
+  QueuePartitionCore* const core = session_.core.has_value() ? &*session_.core : nullptr;
+  std::erase_if(settlings_, [&](Settling& settling) {
+    if (core != nullptr && settling.outcomes.empty()) {
+      for (const SettledRange& range : settling.ranges) {
+        const bool is_held = core->Settle(range, settling.is_repeatable, now_);
+        settling.outcomes.push_back(is_held ? absl::OkStatus() : LockLost());
+        if (range.verdict != Verdict::kRenew) settling.number = core->needed_number();
+      }
+    }
+    if (core != nullptr && core->stored_number() >= settling.number) {
+      settling.reply(std::move(settling.outcomes));
+    } else if (now_.mono >= settling.deadline) {
+      GiveUp(std::move(settling), Obstacle());
+    } else {
+      WakeBy(settling.deadline);
+      return false;
+    }
+    return true;
+  });
+}
+
+void LedPartition::AnswerInspectings() {
+  std::erase_if(inspectings_, [this](Inspecting& inspecting) {
+    if (stage_ == Stage::kServing && TryInspecting(inspecting)) return true;
+    if (now_.mono < inspecting.deadline) {
+      WakeBy(inspecting.deadline);
+      return false;
+    }
+    inspecting.reply(
+        inspecting.number == 0
+            ? Obstacle()
+            : MakeError(Reason::kOutcomeUnknown, "The redrive might not be stored. Repeat it."));
+    return true;
+  });
+}
+
+bool LedPartition::TryInspecting(Inspecting& inspecting) {
+  const QueueInspection& asked = inspecting.inspection;
+  QueuePartitionCore& core = *session_.core;
+  if (!std::exchange(inspecting.has_compared, true)) {
+    session_.wants_check |= asked.state_epoch != session_.state_epoch || session_.is_crowded;
+  }
+  if (session_.wants_check || session_.is_checking) return false;
+  // The probe comes first, since it shows which dead records the log has lost.
+  if (!inspecting.has_probed && !(knows_bounds() && session_.probed == core.start())) return false;
+  if (!inspecting.redriven.has_value()) {
+    inspecting.has_probed = true;
+    inspecting.redriven = core.Redrive(asked.redrive_first, asked.redrive_end, asked.validate_only);
+    if (asked.redrive_first < asked.redrive_end) inspecting.number = core.needed_number();
+  }
+  if (core.stored_number() < inspecting.number) return false;
+  QueueReport report = {.start = core.start(),
+                        .end = std::max(readable_end(), core.next()),
+                        .leader_epoch = epoch_,
+                        .counts = core.Count(readable_end()),
+                        .redriven = *inspecting.redriven,
+                        .dead_letter_error = session_.burial_error};
+  const TimestampMs oldest = session_.probed_timestamp.value_or(kNoTimestamp);
+  if (report.start < report.end && oldest >= TimestampMs(0)) {
+    report.counts.oldest_age_ms = std::max<int64_t>(now_.wall - oldest, 0);
+  }
+  inspecting.reply(std::move(report));
+  return true;
+}
+
+bool LedPartition::is_busy() const {
+  return stage_ != Stage::kServing || session_.is_reading || session_.wants_lease ||
+         (session_.writing.has_value() && session_.core->runs().ready_count() > 0);
+}
+
+absl::Status LedPartition::Obstacle() const {
+  const std::string name = Cat(topic_, "-", id_.partition.value());
+  if (!trouble_.ok()) {
+    return MakeError(Reason::kLeaderUnknown,
+                     Cat("The queue can't serve ", name, " at present. ", trouble_.message()));
+  }
+  if (is_busy() || !settlings_.empty() || !inspectings_.empty()) {
+    return MakeError(Reason::kLeaderUnknown,
+                     Cat("The queue waits for its coordinator, or for the disk of ", name,
+                         ". Retry after a short pause."));
+  }
+  const RunTable& runs = session_.core->runs();
+  const auto limit = [&](int64_t count, const char* what) {
+    return MakeError(Reason::kOverloaded, Cat("The queue has ", count, " records of ", name, what));
+  };
+  if (runs.count(RecordPhase::kDying) >= kDyingRecordsMax) {
+    return limit(kDyingRecordsMax,
+                 " that wait for their dead letters, and delivers no more. "
+                 "'catamaran queue describe' shows the cause.");
+  }
+  if (session_.core->next() >= readable_end() && runs.ready_count() == 0) return absl::OkStatus();
+  if (!session_.core->can_lock()) {
+    return limit(config_->locks_max, " locked, which is its share.partition.max.record.locks.");
+  }
+  if (runs.count(RecordPhase::kDelayed) >= kDelayedRecordsMax) {
+    return limit(kDelayedRecordsMax, " that wait for a retry, and begins no new ones.");
+  }
+  if (runs.count(RecordPhase::kWaiting) >= kWaitingRecordsMax && runs.ready_count() == 0) {
+    return limit(kWaitingRecordsMax,
+                 " that wait for earlier ones of their keys, and looks no "
+                 "further ahead.");
+  }
+  if (!session_.is_crowded) return absl::OkStatus();
+  return MakeError(Reason::kOverloaded,
+                   "The queue's coordinator has used up its memory for queues, so they begin no "
+                   "new records. Redrive dead records, or reset or delete queues.");
+}
+
+void LedPartition::CheckInvariants() const {
+  CATAMARAN_CHECK(session_.core.has_value() == (stage_ == Stage::kServing), "a core serves");
+  if (session_.core.has_value()) session_.core->CheckInvariants();
+}
+
+void LedPartition::CountTally() {
+  const QueueTally tally = session_.core->TakeTally();
+  session_.unreported_deleted += tally.deleted;
+  for (const auto& [counter, count] : {std::pair(Counter::kQueueDeliveries, tally.delivered),
+                                       {Counter::kQueueAccepted, tally.accepted},
+                                       {Counter::kQueueReleased, tally.released},
+                                       {Counter::kQueueExpired, tally.expired},
+                                       {Counter::kQueueDropped, tally.dropped},
+                                       {Counter::kQueueDeleted, tally.deleted}}) {
+    if (count > 0) home_->counters->Add(counter, count);
+  }
+}
+
+void LedPartition::WakeBy(MonotonicTime when) {
+  if (when >= wake_at_) return;
+  if (timer_ != kNoTimer) home_->executor->Cancel(timer_);
+  wake_at_ = when;
+  timer_ = home_->executor->PostAt(when, [weak = weak_from_this()] {
+    const std::shared_ptr<LedPartition> self = weak.lock();
+    if (self == nullptr) return;
+    self->timer_ = kNoTimer;
+    self->wake_at_ = kNever;
+    self->Advance();
+  });
+}
+
+void LedPartition::StartOver(const absl::Status& why) {
+  const Reason reason = ReasonOf(why);
+  if (reason == Reason::kUnknownQueue || reason == Reason::kWrongGroupType ||
+      reason == Reason::kLimitExceeded || reason == Reason::kCorruptLog) {
+    return Close(why);
+  }
+  ++life_;
+  if (std::exchange(stage_, Stage::kUnloaded) != Stage::kServing) pause_.OnFailure(now_.mono);
+  trouble_ = why;
+  DropWindows(/*all=*/true);
+  session_ = {};
+  std::erase_if(settlings_, [&why](Settling& settling) {
+    if (settling.outcomes.empty()) return false;
+    GiveUp(std::move(settling), why);
+    return true;
+  });
+  for (Inspecting& old : inspectings_) {
+    old = {std::move(old.inspection), std::move(old.reply), old.deadline};
+  }
+}
+
+}  // namespace catamaran::broker

@@ -1,0 +1,61 @@
+// A piece of a partition's log that a queue keeps in memory, since many small deliveries can come
+// from one batch.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "base/batch/batch.h"
+#include "broker/queue/partition_core.h"
+#include "storage/log/log_jobs.h"
+
+namespace catamaran::broker {
+
+// One owner. Only Decode takes long.
+class LogWindow {
+ public:
+  struct Batch {
+    BatchHeader header;
+    Buffer bytes;
+    // Once it's decoded.
+    std::unique_ptr<BatchRecords> opened = {};
+    std::vector<Record> records = {};
+  };
+
+  // Of a read at `from`. Leaves out markers and aborted batches.
+  LogWindow(Offset from, const storage::ReadResult& data);
+
+  // Compaction has left gaps in a batch, so extents() is wrong until it's decoded.
+  bool has_gaps() const { return has_gaps_; }
+  bool is_decoded() const { return is_decoded_; }
+  bool is_quick_to_decode() const;
+  // Ends the window early if its records need much memory. Errors: those of BatchRecords.
+  absl::Status Decode(size_t decompressed_bytes_max);
+
+  LogExtents extents() const { return {from_, to_, extents_}; }
+  bool Covers(Offset offset) const { return from_ <= offset && offset < to_; }
+  // The first batch that ends after `offset`. Null: none.
+  const Batch* BatchFrom(Offset offset) const;
+  // Null: the queue has no record there. Needs a decoded window.
+  const Record* RecordAt(Offset offset) const;
+  bool Has(Offset offset) const;
+  int64_t bytes() const { return bytes_; }
+
+ private:
+  void Extend(Offset first, Offset end, KeyHash key);
+
+  Offset from_;
+  Offset to_;
+  std::vector<Batch> batches_;
+  std::vector<Extent> extents_;
+  int64_t bytes_ = 0;
+  bool has_gaps_ = false;
+  bool is_compressed_ = false;
+  bool is_decoded_ = false;
+};
+
+QueueRecord CopyOf(const Record& record);
+// About what it takes in a message.
+int64_t BytesOf(const QueueRecord& record);
+
+}  // namespace catamaran::broker
