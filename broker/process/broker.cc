@@ -333,6 +333,8 @@ void Broker::Stop(MonotonicTime deadline, Task done) {
     stopped_ = std::move(done);
     Enter(BrokerPhase::kStopping);
     seams_.front->AnnounceStop();
+    // The hand-over can take seconds, and the logs' closes would wait for a step that runs.
+    for (const auto& shard : node_->replicas().shards()) shard->EndCompaction();
     node_->hand_over()->Begin(seams_.steps, std::min(deadline, seams_.clock->Now() + kHandOverTime),
                               [this, deadline] { HandOverLeadership(deadline); });
   });

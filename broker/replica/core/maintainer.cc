@@ -78,7 +78,8 @@ void Maintainer::MoveLogStart(Offset start) {
 }
 
 bool Maintainer::MayCompact() const {
-  return !replica_.maintaining() && replica_.knows_partition() && !replica_.log->lacks_producers();
+  return !compaction_has_ended_ && !replica_.maintaining() && replica_.knows_partition() &&
+         !replica_.log->lacks_producers();
 }
 
 // Runs one step, at 80 MiB/s at most, so that appends come first. Each replica compacts its own

@@ -18,6 +18,7 @@ class Maintainer {
   void TakeTurn(bool scrubbing);
   void OnMaintenanceDone(JobKind kind, const absl::Status& status);
   void OnTick();
+  void EndCompaction() { compaction_has_ended_ = true; }
   // Moves the log start as far as the role allows. Returns true if a round of maintenance is due
   // ahead of its time.
   bool Advance();
@@ -40,6 +41,8 @@ class Maintainer {
   bool deletion_failed_ = false;  // the next round tries again
   bool turned_away_ = false;      // a scrub job blocked the last round
   bool round_due_ = false;        // at the end of this event
+  // The broker is stopping.
+  bool compaction_has_ended_ = false;
 };
 
 }  // namespace catamaran::broker

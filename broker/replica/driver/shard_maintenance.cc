@@ -32,6 +32,13 @@ void ReplicaShard::StartMaintenance(const ReplicaRef& replica, storage::Maintena
       });
 }
 
+void ReplicaShard::EndCompaction() {
+  executor_->Post([self = shared_from_this()] {
+    self->compaction_has_ended_ = true;
+    for (const auto& [id, replica] : self->replicas_) replica->core.EndCompaction();
+  });
+}
+
 void ReplicaShard::StartWaitingCloses() {
   closes_run_ = !waiting_closes_.empty();
   if (!closes_run_) return;

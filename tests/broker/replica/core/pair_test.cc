@@ -148,6 +148,16 @@ TEST(ReplicaCompactionTest, DeletionsStayWithoutAConfirmedClock) {
   EXPECT_GE(pair.core(kFirst).log()->tombstones_complete_from(), Offset(2));
 }
 
+TEST(ReplicaCompactionTest, NoStepStartsAfterItsEnd) {
+  Pair pair;
+  pair.Write("k", "old");
+  pair.core(kFirst).EndCompaction();
+  pair.Write("k", "new");
+  ForgetDeletions(pair);
+  EXPECT_FALSE(pair.core(kFirst).log()->is_compacted());
+  EXPECT_TRUE(pair.core(kSecond).log()->is_compacted());
+}
+
 // Who was told to begin anew and never heard of it has to be told again.
 TEST(ReplicaCompactionTest, ALostAnswerDoesNotBringBackWhatWasDeleted) {
   Pair pair;
