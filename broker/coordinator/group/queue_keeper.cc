@@ -29,7 +29,7 @@ absl::Status NameIsOfQueue(Reason reason, const std::string& name) {
   return MakeError(reason,
                    Cat("'", name, "' is a queue (a share group), not a consumer group. Use the ",
                        "commands and clients for queues, or another name."),
-                   {{"group", name}});
+                   {{"group", name}, {"group_type", "queue"}});
 }
 
 absl::Status NameIsOfConsumerGroup(const std::string& name) {

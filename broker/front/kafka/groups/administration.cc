@@ -172,6 +172,12 @@ void ServeConsumerGroupDescribe(const Call& call, ConsumerGroupDescribeRequest r
 
 // ---- deleting ----
 
+bool SaysItIsAQueue(const absl::Status& status) {
+  const ErrorMetadata metadata = GetErrorDetail(status).value_or(ErrorDetail()).metadata;
+  return std::count(metadata.begin(), metadata.end(),
+                    ErrorMetadata::value_type("group_type", "queue")) > 0;
+}
+
 void ServeDeleteGroups(const Call& call, DeleteGroupsRequest request,
                        Respond<DeleteGroupsResponse> respond) {
   const auto response = Gather(std::move(respond));
@@ -183,7 +189,7 @@ void ServeDeleteGroups(const Call& call, DeleteGroupsRequest request,
     DeleteGroupCommand command{out->group_id};
     command.reply = [finish, out, asker,
                      queues = call.context->service->queue_admin](absl::StatusOr<bool> deleted) {
-      if (ReasonOf(deleted.status()) != Reason::kWrongGroupType) return finish(deleted);
+      if (!SaysItIsAQueue(deleted.status())) return finish(deleted);
       queues->Delete(*asker, {.group = out->group_id, .reply = finish});
     };
     call.context->groups->Delete(call, std::move(command));
