@@ -5,15 +5,18 @@
 #include "broker/front/api/api_error.h"
 #include "broker/service/access.h"
 #include "broker/service/queues/queues.h"
+#include "broker/service/rights.h"
 #include "metadata/image/group_config.h"
 
 namespace catamaran::broker {
 namespace {
 
+constexpr size_t kWorkerQueueBytesMax = 255;  // as for any group
+
 absl::Status QueueHasNoTopics(const std::string& queue) {
   return MakeError(
       Reason::kUnknownQueue,
-      Cat("There is no queue '", Shown(queue.substr(0, 249)),
+      Cat("There is no queue '", Shown(queue),
           "', or it has no setting share.topics. Create it with 'catamaran queue "
           "create'. If it exists, name its topics in the request, or set share.topics."),
       {{"queue", Shown(queue)}});
@@ -47,8 +50,8 @@ void AddRoutes(const metadata::TopicState& topic, QueueRoutes* routes) {
 absl::Status AdmitWorker(const ServiceContext& context, const Caller& caller,
                          const std::string& queue) {
   // Kafka's clients create queues with names that CreateQueue refuses.
-  if (queue.empty() || queue.size() > metadata::kConfiguredGroupIdBytesMax) {
-    return InvalidField("queue", "is empty or too long. Set it to the name of a queue.");
+  if (queue.empty() || queue.size() > kWorkerQueueBytesMax) {
+    return InvalidField("queue", "must have 1 to 255 bytes. Set it to the name of a queue.");
   }
   return context.queues->Authorize(caller, queue);
 }
@@ -69,6 +72,10 @@ absl::StatusOr<QueueRoutes> FindQueueRoutes(const ServiceContext& context,
     if (named.empty() && absl::IsNotFound(found.status())) {
       routes.missing.Update(found.status());
       continue;
+    }
+    if (named.empty() && absl::IsPermissionDenied(found.status()) &&
+        !context.authorizer->May(caller, Operation::kDescribe, TopicNamed(name))) {
+      return Denial(caller, Operation::kRead, kAnyTopic);  // without the name
     }
     CATAMARAN_RETURN_IF_ERROR(found.status());
     const metadata::TopicState& topic = **found;
