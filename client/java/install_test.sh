@@ -50,7 +50,8 @@ run() (
 END
   local own="s/127.0.0.1:7400/$address/; s/\"cars\"/\"$1\"/g; s/\"billing\"/\"$1\"/"
   own+="; s/\"import\"/\"$1\"/; s/\"sales\"/\"$1-sales\"/; s/\"invoices\"/\"$1-invoices\"/"
-  local programs=(Store Read Write Sales)
+  own+="; s/\"wash\"/\"$1-wash\"/"
+  local programs=(Store Read Write Sales Wash)
   for index in "${!programs[@]}"; do
     block java $((index + 1)) | sed "$own" >"src/main/java/${programs[index]}.java"
   done
@@ -64,6 +65,7 @@ END
   grep -qx 'partition [01], offset 0' output
   grep -qx parked output
   grep -qx 'transaction 1 ended at line 2' output
+  grep -qx 'washed a car in attempt 1' output
   [[ $(catamaran consume "$1-invoices" --offset start --num 1) == sold ]]
 )
 

@@ -6,7 +6,7 @@
   <artifactId>catamaran-client</artifactId>
   <version>0.3.0</version>
   <name>Catamaran client</name>
-  <description>Producer, group consumer, transactions and administration for Catamaran, a distributed log.</description>
+  <description>Producer, group consumer, queues, transactions and administration for Catamaran, a distributed log.</description>
 
   <properties>
     <maven.compiler.release>11</maven.compiler.release>
@@ -79,6 +79,7 @@
             <include>catamaran/v1/cluster_service.proto</include>
             <include>catamaran/v1/security_service.proto</include>
             <include>catamaran/v1/transaction_service.proto</include>
+            <include>catamaran/v1/queue_service.proto</include>
           </includes>
           <binaryMavenPlugins>
             <binaryMavenPlugin>

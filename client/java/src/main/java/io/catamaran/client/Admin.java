@@ -4,22 +4,35 @@ import io.catamaran.v1.AbortTransactionRequest;
 import io.catamaran.v1.Acl;
 import io.catamaran.v1.CreateAclsRequest;
 import io.catamaran.v1.CreatePartitionsRequest;
+import io.catamaran.v1.CreateQueueRequest;
 import io.catamaran.v1.CreateTopicRequest;
 import io.catamaran.v1.DeleteAclsRequest;
+import io.catamaran.v1.DeleteQueueRequest;
 import io.catamaran.v1.DeleteTopicRequest;
 import io.catamaran.v1.DeleteUserRequest;
+import io.catamaran.v1.DescribeQueueRequest;
+import io.catamaran.v1.DescribeQueueResponse;
 import io.catamaran.v1.DescribeTransactionRequest;
 import io.catamaran.v1.DescribeTransactionResponse;
 import io.catamaran.v1.GetTopicRequest;
 import io.catamaran.v1.ListAclsRequest;
+import io.catamaran.v1.ListQueuesRequest;
+import io.catamaran.v1.ListQueuesResponse;
 import io.catamaran.v1.ListQuotasRequest;
 import io.catamaran.v1.ListTopicsRequest;
 import io.catamaran.v1.ListTopicsResponse;
 import io.catamaran.v1.ListTransactionsRequest;
 import io.catamaran.v1.ListTransactionsResponse;
 import io.catamaran.v1.ListUsersRequest;
+import io.catamaran.v1.QueueServiceGrpc;
+import io.catamaran.v1.QueueServiceGrpc.QueueServiceBlockingStub;
+import io.catamaran.v1.QueueStart;
+import io.catamaran.v1.QueueSummary;
 import io.catamaran.v1.Quota;
 import io.catamaran.v1.QuotaEntity;
+import io.catamaran.v1.RedriveQueueRequest;
+import io.catamaran.v1.RedriveQueueResponse;
+import io.catamaran.v1.ResetQueueRequest;
 import io.catamaran.v1.SecurityServiceGrpc;
 import io.catamaran.v1.SecurityServiceGrpc.SecurityServiceBlockingStub;
 import io.catamaran.v1.Topic;
@@ -44,8 +57,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * Manages topics, transactions, users, ACLs and quotas. Thread-safe. Each call retries on all brokers for up to 30
- * seconds, and then throws a {@link CatamaranException}. It makes its change at most once.
+ * Manages topics, queues, transactions, users, ACLs and quotas. Thread-safe. Each call retries on all brokers for up to
+ * 30 seconds, and then throws a {@link CatamaranException}. It makes its change at most once.
  */
 public final class Admin {
   private static final long TIMEOUT_MS = 30_000;
@@ -117,6 +130,58 @@ public final class Admin {
       token = page.getNextPageToken();
     } while (!token.isEmpty());
     return names;
+  }
+
+  /** A queue of existing topics, with the default settings and the topic {@code dlq.NAME} for its dead letters. */
+  public void createQueue(String name, List<String> topics) {
+    createQueue(name, topics, Map.of());
+  }
+
+  /** With settings such as {@code share.delivery.count.limit}. QUEUE_EXISTS: the name is taken. */
+  public void createQueue(String name, List<String> topics, Map<String, String> configs) {
+    CreateQueueRequest request =
+        CreateQueueRequest.newBuilder().setQueue(name).addAllTopics(topics).putAllConfigs(configs).build();
+    callQueues(Repeat.IF_REJECTED, stub -> stub.createQueue(request));
+  }
+
+  /** All queues with their counts of records, sorted by name. */
+  public List<QueueSummary> listQueues() {
+    List<QueueSummary> all = new ArrayList<>();
+    String token = "";
+    do {
+      ListQueuesRequest request = ListQueuesRequest.newBuilder().setPageToken(token).build();
+      ListQueuesResponse page = callQueues(Repeat.ALWAYS, stub -> stub.listQueues(request));
+      all.addAll(page.getQueuesList());
+      token = page.getNextPageToken();
+    } while (!token.isEmpty());
+    return all;
+  }
+
+  /** A queue with its partitions and members. */
+  public DescribeQueueResponse describeQueue(String name) {
+    DescribeQueueRequest request = DescribeQueueRequest.newBuilder().setQueue(name).build();
+    return callQueues(Repeat.ALWAYS, stub -> stub.describeQueue(request));
+  }
+
+  /** Deletes a queue with its state and its settings. Its topics stay. */
+  public void deleteQueue(String name) {
+    callQueues(Repeat.IF_REJECTED, stub -> stub.deleteQueue(DeleteQueueRequest.newBuilder().setQueue(name).build()));
+  }
+
+  /** Sets where partitions start: earlier records are finished, and all later ones wait as if they were new. */
+  public void resetQueue(String name, List<QueueStart> starts) {
+    ResetQueueRequest request = ResetQueueRequest.newBuilder().setQueue(name).addAllStarts(starts).build();
+    callQueues(Repeat.IF_REJECTED, stub -> stub.resetQueue(request));
+  }
+
+  /** Makes all dead records wait again. The answer has their number, and the partitions that didn't confirm it. */
+  public RedriveQueueResponse redriveQueue(String name) {
+    return redriveQueue(RedriveQueueRequest.newBuilder().setQueue(name).build());
+  }
+
+  /** The same for the dead records of one topic, partition or offset. */
+  public RedriveQueueResponse redriveQueue(RedriveQueueRequest request) {
+    return callQueues(Repeat.IF_REJECTED, stub -> stub.redriveQueue(request));
   }
 
   /**
@@ -213,6 +278,10 @@ public final class Admin {
 
   private <T> T callTopics(Function<TopicServiceBlockingStub, T> request) {
     return call(TopicServiceGrpc::newBlockingStub, Repeat.ALWAYS, request);
+  }
+
+  private <T> T callQueues(Repeat repeat, Function<QueueServiceBlockingStub, T> request) {
+    return call(QueueServiceGrpc::newBlockingStub, repeat, request);
   }
 
   private <T> T callTransactions(Function<TransactionServiceBlockingStub, T> request) {

@@ -5,7 +5,7 @@ import java.time.Instant;
 import java.util.List;
 
 /** A record that was read. */
-public final class ConsumerRecord {
+public class ConsumerRecord {
   private final String topic;
   private final int partition;
   private final StoredRecord proto;

@@ -8,7 +8,6 @@ import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 
 /**
  * Reads topics as a member of a consumer group, at least once: {@link #poll} commits the offsets of the
@@ -21,7 +20,6 @@ public final class GroupConsumer implements AutoCloseable {
 
   private static final int CREDIT_RECORDS = 10_000;
   private static final long CREDIT_BYTES = 16 << 20;
-  private static final Duration WAIT_MAX = Duration.ofDays(365);
   private static final Duration COMMIT_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(15);
 
@@ -92,11 +90,11 @@ public final class GroupConsumer implements AutoCloseable {
 
   /** As {@link #poll(Duration, int)}, but returns only what the bunch accepts, and waits until {@link #wakeup}. */
   ConsumerRecords poll(Bunch bunch, int recordsMax) throws InterruptedException {
-    return poll(WAIT_MAX, recordsMax, bunch);
+    return poll(Loop.WAIT_MAX, recordsMax, bunch);
   }
 
   private ConsumerRecords poll(Duration timeout, int recordsMax, Bunch bunch) throws InterruptedException {
-    long deadline = deadlineAfter(timeout);
+    long deadline = Loop.deadlineAfter(timeout);
     synchronized (loop) {
       while (true) {
         requireOpen();
@@ -137,12 +135,12 @@ public final class GroupConsumer implements AutoCloseable {
    *     group reads these records again, and the consumer can continue. With OUTCOME_UNKNOWN if the time is over.
    */
   public void commitSync(Duration timeout) throws InterruptedException {
-    long deadline = deadlineAfter(timeout);
+    long deadline = Loop.deadlineAfter(timeout);
     synchronized (loop) {
       requireOpen();
       CompletableFuture<Void> result = member.commit();
       try {
-        if (!await(result::isDone, deadline)) {
+        if (!loop.await(result::isDone, deadline)) {
           throw new CatamaranException(CatamaranException.OUTCOME_UNKNOWN, "Group " + group
               + " didn't confirm the commit within " + timeout.toMillis() + " ms. It might have been committed.");
         }
@@ -175,7 +173,9 @@ public final class GroupConsumer implements AutoCloseable {
       if (member.failure() == null && (link.isOpen() || member.canResume())) closingStreamsLeft = brokers.count() + 1;
       leaveIfClosed();
       try {
-        if (!await(() -> closingStreamsLeft == 0, deadlineAfter(CLOSE_TIMEOUT))) warnNotLeft("No broker answered.");
+        if (!loop.await(() -> closingStreamsLeft == 0, Loop.deadlineAfter(CLOSE_TIMEOUT))) {
+          warnNotLeft("No broker answered.");
+        }
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }
@@ -190,18 +190,6 @@ public final class GroupConsumer implements AutoCloseable {
 
   private void requireOpen() {
     if (isClosed) throw new IllegalStateException("the consumer is closed");
-  }
-
-  /** Also for the longest Duration. */
-  private static long deadlineAfter(Duration timeout) {
-    return System.nanoTime() + (timeout.compareTo(WAIT_MAX) < 0 ? timeout : WAIT_MAX).toNanos();
-  }
-
-  private boolean await(BooleanSupplier condition, long deadline) throws InterruptedException {
-    for (long wait; !condition.getAsBoolean() && (wait = deadline - System.nanoTime()) > 0;) {
-      TimeUnit.NANOSECONDS.timedWait(loop, wait);
-    }
-    return condition.getAsBoolean();
   }
 
   private void warnNotLeft(String cause) {

@@ -16,7 +16,7 @@ final class Link<Q, A> implements Streams<Q> {
 
   // Silence is counted in steps of the loop, not by the clock, so a pause of this process is one step.
   private static final int STEPS_PER_INTERVAL = 4;
-  private static final int SILENT_INTERVALS_MIN = 5;
+  static final int SILENT_INTERVALS_MIN = 5;
   private static final int SILENT_INTERVALS_MAX = 30;
   // A stream that has worked for so long doesn't continue a series of failures, or of silent streams.
   private static final long STEADY_NANOS = TimeUnit.SECONDS.toNanos(1);

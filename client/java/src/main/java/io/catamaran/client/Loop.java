@@ -1,14 +1,18 @@
 package io.catamaran.client;
 
+import java.time.Duration;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /**
  * The background thread of a client. Each task runs with this object's monitor, and wakes the threads that wait on
  * it. So another thread can share state with the tasks inside {@code synchronized (loop)}.
  */
 final class Loop {
+  static final Duration WAIT_MAX = Duration.ofDays(365);
+
   private static final System.Logger LOG = System.getLogger("io.catamaran.client");
 
   private final ScheduledThreadPoolExecutor executor;
@@ -37,6 +41,19 @@ final class Loop {
       LOG.log(System.Logger.Level.ERROR, "This is a bug in the client library", e);
     }
     notifyAll();
+  }
+
+  /** A time of System.nanoTime, also for the longest Duration. */
+  static long deadlineAfter(Duration timeout) {
+    return System.nanoTime() + (timeout.compareTo(WAIT_MAX) < 0 ? timeout : WAIT_MAX).toNanos();
+  }
+
+  /** Waits until the condition holds, and returns false if the deadline comes first. */
+  synchronized boolean await(BooleanSupplier condition, long deadline) throws InterruptedException {
+    for (long wait; !condition.getAsBoolean() && (wait = deadline - System.nanoTime()) > 0;) {
+      TimeUnit.NANOSECONDS.timedWait(this, wait);
+    }
+    return condition.getAsBoolean();
   }
 
   boolean isCurrentThread() {

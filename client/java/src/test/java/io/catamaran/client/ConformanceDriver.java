@@ -31,7 +31,7 @@ import java.util.stream.Collectors;
 /** Translates the commands of tests/conformance/README.md into calls of the library. */
 public final class ConformanceDriver {
   private static final int TEXT_BYTES_MAX = 1_000;
-  private static final Gson GSON = new GsonBuilder().serializeNulls().disableHtmlEscaping().create();
+  static final Gson GSON = new GsonBuilder().serializeNulls().disableHtmlEscaping().create();
 
   private String bootstrap;
   private Security security;
@@ -41,6 +41,7 @@ public final class ConformanceDriver {
   private final Map<String, Writer> writers = new HashMap<>();
   private final Map<String, Processor> copiers = new HashMap<>();
   private final Map<String, FutureTask<Void>> copies = new HashMap<>(); // the runs of the copiers
+  private QueueDriver queues;
   private List<CompletableFuture<Delivery>> sent = new ArrayList<>();
 
   public static void main(String[] args) throws Exception {
@@ -59,6 +60,7 @@ public final class ConformanceDriver {
     driver.readers.values().forEach(GroupConsumer::close);
     driver.writers.values().forEach(Writer::close);
     driver.copiers.values().forEach(Processor::stop); // The process ends after their threads.
+    if (driver.queues != null) driver.queues.close();
     if (driver.producer != null) driver.producer.close();
   }
 
@@ -68,15 +70,13 @@ public final class ConformanceDriver {
         bootstrap = String.join(",", strings(command, "bootstrap"));
         if (command.has("security")) security = security(command.getAsJsonObject("security"));
         admin = new Admin(bootstrap, new AdminOptions().security(security));
+        queues = new QueueDriver(bootstrap, security, admin);
         producer = new Producer(bootstrap, new ProducerOptions().security(security)
             .deliveryTimeout(Duration.ofMillis(command.get("delivery_timeout_ms").getAsLong())));
         break;
       case "create_topic":
-        Map<String, String> configs = new HashMap<>();
-        command.getAsJsonObject("configs").entrySet()
-            .forEach(entry -> configs.put(entry.getKey(), entry.getValue().getAsString()));
         admin.createTopic(command.get("topic").getAsString(), command.get("partitions").getAsInt(),
-            command.get("replication_factor").getAsInt(), configs);
+            command.get("replication_factor").getAsInt(), configs(command));
         break;
       case "delete_topic":
         admin.deleteTopic(command.get("topic").getAsString());
@@ -150,7 +150,7 @@ public final class ConformanceDriver {
         admin.abortTransaction(command.get("id").getAsString());
         break;
       default:
-        throw new IllegalArgumentException("unknown command " + command);
+        queues.run(command, answer);
     }
   }
 
@@ -254,7 +254,7 @@ public final class ConformanceDriver {
     return record;
   }
 
-  private static JsonObject json(ConsumerRecord record) {
+  static JsonObject json(ConsumerRecord record) {
     JsonObject json = new JsonObject();
     json.addProperty("topic", record.topic());
     json.addProperty("partition", record.partition());
@@ -294,7 +294,13 @@ public final class ConformanceDriver {
     return error;
   }
 
-  private static List<String> strings(JsonObject command, String field) {
+  static Map<String, String> configs(JsonObject command) {
+    Map<String, String> configs = new HashMap<>();
+    command.getAsJsonObject("configs").asMap().forEach((name, value) -> configs.put(name, value.getAsString()));
+    return configs;
+  }
+
+  static List<String> strings(JsonObject command, String field) {
     return Arrays.asList(GSON.fromJson(command.get(field), String[].class));
   }
 

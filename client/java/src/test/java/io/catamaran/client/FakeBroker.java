@@ -21,6 +21,9 @@ import io.catamaran.v1.ListTransactionsResponse;
 import io.catamaran.v1.ProduceSessionRequest;
 import io.catamaran.v1.ProduceSessionResponse;
 import io.catamaran.v1.ProducerServiceGrpc;
+import io.catamaran.v1.QueueServiceGrpc;
+import io.catamaran.v1.ReceiveRequest;
+import io.catamaran.v1.ReceiveResponse;
 import io.catamaran.v1.Topic;
 import io.catamaran.v1.TransactRequest;
 import io.catamaran.v1.TransactResponse;
@@ -79,6 +82,11 @@ final class FakeBroker implements AutoCloseable {
       answers.onError(Status.UNAVAILABLE.asException());
     }
 
+    /** As a broker that doesn't have the method. */
+    void failAsUnknown() {
+      answers.onError(Status.UNIMPLEMENTED.asException());
+    }
+
     void fail(Status.Code code, String reason) {
       fail(code, reason, Map.of());
     }
@@ -110,6 +118,7 @@ final class FakeBroker implements AutoCloseable {
 
   final BlockingQueue<Call<ProduceSessionRequest, ProduceSessionResponse>> sessions = new LinkedBlockingQueue<>();
   final BlockingQueue<Call<ConsumeRequest, ConsumeResponse>> members = new LinkedBlockingQueue<>();
+  final BlockingQueue<Call<ReceiveRequest, ReceiveResponse>> workers = new LinkedBlockingQueue<>();
   final BlockingQueue<Call<TransactRequest, TransactResponse>> transactions = new LinkedBlockingQueue<>();
   final BlockingQueue<Call<AbortTransactionRequest, AbortTransactionResponse>> aborts = new LinkedBlockingQueue<>();
   final BlockingQueue<ListTransactionsResponse> transactionPages = new LinkedBlockingQueue<>();
@@ -130,6 +139,12 @@ final class FakeBroker implements AutoCloseable {
           @Override
           public StreamObserver<ConsumeRequest> consume(StreamObserver<ConsumeResponse> answers) {
             return add(members, new Call<>(answers));
+          }
+        })
+        .addService(new QueueServiceGrpc.QueueServiceImplBase() {
+          @Override
+          public StreamObserver<ReceiveRequest> receive(StreamObserver<ReceiveResponse> answers) {
+            return add(workers, new Call<>(answers));
           }
         })
         .addService(new TransactionServiceGrpc.TransactionServiceImplBase() {
