@@ -1,10 +1,14 @@
 // The driver of this library for tests/conformance, whose README.md has the protocol.
-/** @import { Bootstrap, ConnectionOptions, Data, StoredRecord, Writer } from './index.js' */
+/** @import { Bootstrap, ConnectionOptions, Data, Delivery, StoredRecord, Writer } from './index.js' */
 import { readFile } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
-import { Admin, CatamaranError, Consumer, openWriter, processRecords, Producer } from './index.js';
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  Admin, CatamaranError, Consumer, openWriter, processQueue, processRecords, Producer, QueueConsumer, RejectError,
+} from './index.js';
 
 const SHOWN_BYTES_MAX = 1_000;
+const SLOW_MS = 3_000;
 
 /** @typedef {string | null | undefined | { fill: string, bytes: number }} Given */
 /** @typedef {{ key: Given, value: Given, headers?: [string, Given][] }} GivenRecord */
@@ -19,6 +23,10 @@ const readers = {};
 const writers = {};
 /** @type {Record<string, { stop: AbortController, ended: Promise<object | void> }>} */
 const copiers = {};
+/** @type {Record<string, { consumer: QueueConsumer, taken: Delivery[] }>} */
+const workers = {};
+/** @type {Record<string, { stop: AbortController, ended: Promise<object> }>} */
+const handlers = {};
 
 /** @type {(given: Given) => Data} */
 const toData = (given) => (given && typeof given === 'object' ? Buffer.alloc(given.bytes, given.fill) : given ?? null);
@@ -42,6 +50,9 @@ const toJson = ({ topic, partition, offset, key, value, headers }) => ({
   topic, partition, offset, key: shown(key), value: shown(value),
   ...(headers.length > 0 && { headers: headers.map(([name, data]) => [name, shown(data)]) }),
 });
+
+/** @param {Delivery} delivery */
+const deliveryToJson = (delivery) => ({ ...toJson(delivery), delivery_count: delivery.deliveryCount });
 
 /** @param {unknown} error */
 function failure(error) {
@@ -147,6 +158,65 @@ const commands = {
   describe_transaction: ({ id }) => client.admin.describeTransaction(id).then(({ state, sequence }) => ({ state, sequence })),
 
   abort_transaction: ({ id }) => client.admin.abortTransaction(id),
+
+  create_queue: async ({ queue, topics, configs }) => void await client.admin.createQueue(queue, topics, { configs }),
+
+  list_queues: async () => ({ queues: (await client.admin.listQueues()).map(({ name }) => name) }),
+
+  async describe_queue({ queue }) {
+    const { topics, counts: { waiting, locked, delayed, dying, dead } } = await client.admin.describeQueue(queue);
+    return { topics, waiting, locked, delayed, dying, dead };
+  },
+
+  delete_queue: ({ queue }) => client.admin.deleteQueue(queue),
+
+  reset_queue: ({ queue, topic, partition, offset }) => client.admin.resetQueue(queue, [{ topic, partition, offset }]),
+
+  redrive_queue: async ({ queue }) => ({ records: (await client.admin.redriveQueue(queue)).records }),
+
+  async open_queue({ worker, queue, topics, max_unsettled: maxUnsettled, processing_timeout_ms: processingTimeoutMs }) {
+    const options = { ...client.options, topics, maxUnsettled, processingTimeoutMs };
+    workers[worker] = { consumer: new QueueConsumer(client.bootstrap, queue, options), taken: [] };
+  },
+
+  async take({ worker, count, timeout_ms: timeoutMs }) {
+    const { consumer, taken } = workers[worker];
+    const deadline = performance.now() + timeoutMs;
+    const before = taken.length;
+    while (taken.length < before + count) {
+      const delivery = await consumer.poll({ timeoutMs: Math.max(0, Math.ceil(deadline - performance.now())) });
+      if (!delivery) break;
+      taken.push(delivery);
+    }
+    return { records: taken.slice(before).map(deliveryToJson) };
+  },
+
+  settle({ worker, delivery: index, outcome, duration_ms: durationMs, reason }) {
+    const delivery = workers[worker].taken[index];
+    if (outcome === 'release') return delivery.release({ delayMs: durationMs, reason });
+    if (outcome === 'reject') return delivery.reject(reason);
+    return outcome === 'extend' ? delivery.extend(durationMs) : delivery.accept();
+  },
+
+  close_queue: ({ worker }) => workers[worker].consumer.close(),
+
+  async start_handler({ worker, queue, concurrency, processing_timeout_ms: processingTimeoutMs }) {
+    const stop = new AbortController();
+    /** @type {object[]} */
+    const records = [];
+    const ended = processQueue(client.bootstrap, queue, async (delivery) => {
+      records.push(deliveryToJson(delivery));
+      if (`${delivery.value}` === 'fail') throw new Error('the handler failed');
+      if (`${delivery.value}` === 'reject') throw new RejectError('the handler rejected');
+      if (`${delivery.value}` === 'slow') await sleep(SLOW_MS);
+    }, { ...client.options, concurrency, processingTimeoutMs, signal: stop.signal });
+    handlers[worker] = { stop, ended: ended.then(() => ({ records }), failure) };
+  },
+
+  stop_handler({ worker }) {
+    handlers[worker].stop.abort();
+    return handlers[worker].ended;
+  },
 };
 
 // Nothing is closed at the end: clients that nobody waits for let the process end.

@@ -180,6 +180,136 @@ export class Consumer {
   close(options?: { processed?: boolean }): Promise<void>;
 }
 
+/**
+ * A record of a queue that is locked for this consumer. The promise of a settlement resolves when the broker has stored
+ * it. It rejects with LOCK_LOST if the lock had ended, and with OUTCOME_UNKNOWN after 30 s without a confirmation. A
+ * failure also causes a warning, but never an unhandled rejection. Durations are at most 12 hours.
+ */
+export interface Delivery extends StoredRecord {
+  /** 1 at the record's first delivery. A count can repeat after a broker has failed. */
+  deliveryCount: number;
+  /** Finishes the record. */
+  accept(): Promise<void>;
+  /**
+   * Ends a failed attempt. The record comes again after `delayMs`, by default the queue's backoff. After its last
+   * attempt it's dead instead, and its dead letter has the reason.
+   */
+  release(options?: { delayMs?: number; reason?: string }): Promise<void>;
+  /** Makes the record dead at once. Its dead letter has the first 256 bytes of the reason. */
+  reject(reason?: string): Promise<void>;
+  /** Keeps the lock at least so long from now on, also beyond `processingTimeoutMs`. Default: the queue's lock duration. */
+  extend(durationMs?: number): Promise<void>;
+}
+
+export interface QueueConsumerOptions extends ConnectionOptions {
+  /** Default: those of the queue's setting share.topics. */
+  topics?: string | string[];
+  /** The broker sends no more records while so many are unsettled. At most 10,000. Default: 1, or the `concurrency`. */
+  maxUnsettled?: number;
+  /** The broker renews a record's lock for so long after it has sent the record. Default: 300,000. */
+  processingTimeoutMs?: number;
+  /** Ends the loop and `poll`. The deliveries that they have returned can be settled until the consumer is closed. */
+  signal?: AbortSignal;
+  /**
+   * Learns of failed settlements and handlers, outages, delayed partitions and deleted records, once per minute each.
+   * Default: process.emitWarning.
+   */
+  onWarning?: (text: string) => void;
+}
+
+/**
+ * Takes the records of an existing queue one by one, at least once. It connects at once. If a broker rejects the
+ * consumer, such as with UNKNOWN_QUEUE, every later call throws that error.
+ */
+export class QueueConsumer {
+  constructor(bootstrap: Bootstrap, queue: string, options?: QueueConsumerOptions);
+  /** The end of the loop closes the consumer. */
+  [Symbol.asyncIterator](): AsyncGenerator<Delivery, void, void>;
+  /** Returns the next delivery, or undefined after `timeoutMs`, the `signal` or `close`. Several calls can wait. */
+  poll(options?: { timeoutMs?: number }): Promise<Delivery | undefined>;
+  /**
+   * Releases the returned deliveries that aren't settled, and waits for all confirmations. The other deliveries go back
+   * to the queue without using an attempt. Never throws: a failure is a warning.
+   */
+  close(): Promise<void>;
+}
+
+/** A handler of `processQueue` throws it to make its record dead at once. The message is the reason. */
+export class RejectError extends Error {
+  constructor(reason: string, options?: ErrorOptions);
+}
+
+/** The `signal` ends `processQueue` when the running handlers have returned and their records are settled. */
+export interface ProcessQueueOptions extends QueueConsumerOptions {
+  /** How many calls of the handler can run at a time. Default: 1. */
+  concurrency?: number;
+}
+
+/**
+ * Awaits the handler for each record of a queue. A return accepts the record, a RejectError rejects it, and any other
+ * exception releases it. If the handler has settled the delivery itself, that counts instead. A failed settlement is
+ * only a warning. Rejects with an error that no retry can fix.
+ */
+export function processQueue(
+  bootstrap: Bootstrap, queue: string, handler: (delivery: Delivery) => unknown, options?: ProcessQueueOptions,
+): Promise<void>;
+
+export interface QueueCounts {
+  /** Among the records that the queue hasn't read yet, offsets without a record count too. */
+  waiting: number;
+  locked: number;
+  /** They wait for the end of their backoff. */
+  delayed: number;
+  /** They are dead, and their dead letters aren't written yet. */
+  dying: number;
+  /** They can be redriven. */
+  dead: number;
+  /** They were deleted before they were finished. */
+  deleted: number;
+  /** Of the first record that is waiting, locked or delayed. 0: there is none. */
+  oldestAgeMs: number;
+}
+
+export interface QueueSummary {
+  name: string;
+  topics: string[];
+  /** Null: dead records are dropped. */
+  deadLetterTopic: string | null;
+  /** Only Kafka's clients are members. */
+  memberCount: number;
+  counts: QueueCounts;
+  /** Why a partition is missing in the counts. */
+  error: CatamaranError | null;
+}
+
+export interface QueuePartition {
+  topic: string;
+  partition: number;
+  /** All records before it are finished or dead. */
+  startOffset: number;
+  endOffset: number;
+  counts: QueueCounts;
+  /** Why the offsets and counts aren't known. */
+  error: CatamaranError | null;
+  /** Why its dead letters can't be written at present. */
+  deadLetterError: CatamaranError | null;
+}
+
+export interface Queue extends QueueSummary {
+  partitions: QueuePartition[];
+  members: { id: string; clientId: string; host: string; topics: string[] }[];
+}
+
+/** The first record that a partition delivers after a reset. */
+export interface QueueStart {
+  topic: string;
+  partition: number;
+  offset: number;
+}
+
+/** Narrows the choice of dead records. Each field needs the one before it. */
+export type RedriveOptions = Partial<QueueStart>;
+
 /** A record of a transaction. */
 export interface Write extends ProducerRecord {
   topic: string;
@@ -305,7 +435,10 @@ export interface AdminOptions extends ConnectionOptions {
   timeoutMs?: number;
 }
 
-/** Manages topics and transactions. A change is made only once, however often the client must send it. */
+/**
+ * Manages topics, queues and transactions. A change is made only once, however often the client must send it. A change
+ * of a queue isn't retried after an unknown outcome.
+ */
 export class Admin {
   constructor(bootstrap: Bootstrap, options?: AdminOptions);
   /** Fails with TOPIC_EXISTS if the name is taken. */
@@ -317,6 +450,19 @@ export class Admin {
   describeTopic(name: string): Promise<Topic>;
   /** Returns all topics, sorted by name. */
   listTopics(options?: { includeInternal?: boolean }): Promise<Topic[]>;
+  /** Creates a queue of existing topics, and its topic for dead letters. Returns its settings, or fails with QUEUE_EXISTS. */
+  createQueue(
+    name: string, topics: string | string[], options?: { configs?: Record<string, string | number | boolean> },
+  ): Promise<{ configs: Record<string, string> }>;
+  /** Returns all queues, sorted by name. */
+  listQueues(): Promise<QueueSummary[]>;
+  describeQueue(name: string): Promise<Queue>;
+  /** Deletes a queue with its state and its settings. Its topics stay. */
+  deleteQueue(name: string): Promise<void>;
+  /** Sets where partitions start: earlier records are finished, and all later ones wait as if they were new. */
+  resetQueue(name: string, starts: QueueStart[]): Promise<void>;
+  /** Makes dead records wait again. Returns their number, and the partitions that didn't confirm it. */
+  redriveQueue(name: string, options?: RedriveOptions): Promise<{ records: number; failed: QueuePartition[] }>;
   /** Returns the ids that have an unfinished transaction, sorted. `producerIds`: only those with one of these. */
   listTransactions(options?: { includeFinished?: boolean; producerIds?: number[] }): Promise<TransactionSummary[]>;
   /** Fails with UNKNOWN_TRANSACTION if the id isn't in use. */

@@ -54,12 +54,14 @@ try() {
   kill -INT $!
   wait $!
   expect 4 "$open" '^the order is confirmed$'
-  expect 5 "$open" '^a car was sold$'
-  expect 6 "$closed" '^logged in, and found 0 topics$'
-  "$catamaran" --quiet --brokers "$open" topic delete cars --yes >/dev/null
+  expect 5 "$open" '^washed car-[0-9]* in attempt 1$'
+  expect 6 "$open" '^a car was sold$'
+  expect 7 "$closed" '^logged in, and found 0 topics$'
+  "$catamaran" --quiet --brokers "$open" queue delete wash --yes >/dev/null
+  for topic in cars dlq.wash; do "$catamaran" --quiet --brokers "$open" topic delete "$topic" --yes >/dev/null; done
 }
 
-if [[ $(grep -c '^```js$' "$package/README.md") -ne 6 ]]; then
+if [[ $(grep -c '^```js$' "$package/README.md") -ne 7 ]]; then
   echo "This test must run each example of README.md." >&2
   exit 1
 fi

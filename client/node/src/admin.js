@@ -1,5 +1,7 @@
-// Manages topics and transactions.
+// Manages topics, queues and transactions.
 /** @import { AdminOptions, Bootstrap, Topic, TopicOptions, Transaction, TransactionSummary } from '../index.js' */
+/** @import { Queue, QueueCounts, QueuePartition, QueueStart, QueueSummary, RedriveOptions } from '../index.js' */
+/** @import * as messages from './messages.js' */
 /** @import { Method, Topic as TopicMessage, TransactionSummary as SummaryMessage } from './messages.js' */
 import { randomUUID } from 'node:crypto';
 import { Brokers } from './brokers.js';
@@ -26,6 +28,39 @@ const toSummary = ({ id, state, producer, sequence, ...more }) => ({
   coordinator: more.coordinator_broker_id,
 });
 
+/** @param {Record<string, string | number | boolean>} configs */
+const asTexts = (configs) => Object.fromEntries(Object.entries(configs).map(([key, value]) => [key, `${value}`]));
+
+/** @param {number} offset */
+const checkOffset = (offset) => integer('offset', offset, 0, Number.MAX_SAFE_INTEGER);
+
+/** @type {(counts: messages.QueueCounts | null) => QueueCounts} */
+function toCounts(counts) {
+  const { waiting = 0, locked = 0, delayed = 0, dying = 0, dead = 0, deleted = 0 } = counts ?? {};
+  return { waiting, locked, delayed, dying, dead, deleted, oldestAgeMs: counts?.oldest_age_ms ?? 0 };
+}
+
+/** @type {(queue: messages.QueueSummary) => QueueSummary} */
+const toQueueSummary = ({ name, topics, counts, error, ...more }) => ({
+  name,
+  topics,
+  deadLetterTopic: more.dead_letter_topic || null,
+  memberCount: more.member_count,
+  counts: toCounts(counts),
+  error: error && fromMessage(error),
+});
+
+/** @type {(partition: messages.QueuePartition) => QueuePartition} */
+const toQueuePartition = ({ topic, partition, counts, error, ...more }) => ({
+  topic,
+  partition,
+  startOffset: more.start_offset,
+  endOffset: more.end_offset,
+  counts: toCounts(counts),
+  error: error && fromMessage(error),
+  deadLetterError: more.dead_letter_error && fromMessage(more.dead_letter_error),
+});
+
 export class Admin {
   #brokers;
   #timeoutMs;
@@ -47,7 +82,7 @@ export class Admin {
     const { topic } = await this.#change('TopicService/CreateTopic', name, {
       partition_count: integer('partitions', partitions, 0),
       replication_factor: integer('replicationFactor', replicationFactor, 0),
-      configs: Object.fromEntries(Object.entries(configs).map(([key, value]) => [key, `${value}`])),
+      configs: asTexts(configs),
     });
     return toTopic(topic);
   }
@@ -82,6 +117,70 @@ export class Admin {
       request.page_token = page.next_page_token;
     } while (request.page_token);
     return topics;
+  }
+
+  /**
+   * @param {string} name
+   * @param {string | string[]} topics
+   * @param {{ configs?: Record<string, string | number | boolean> }} options
+   */
+  async createQueue(name, topics, { configs = {} } = {}) {
+    const request = { topics: [topics].flat().map((topic) => text('topic', topic)), configs: asTexts(configs) };
+    return this.#changeQueue('QueueService/CreateQueue', name, request);
+  }
+
+  async listQueues() {
+    /** @type {QueueSummary[]} */
+    const queues = [];
+    const request = { page_token: '' };
+    do {
+      const page = await this.#call('QueueService/ListQueues', request);
+      queues.push(...page.queues.map(toQueueSummary));
+      request.page_token = page.next_page_token;
+    } while (request.page_token);
+    return queues;
+  }
+
+  /**
+   * @param {string} name
+   * @returns {Promise<Queue>}
+   */
+  async describeQueue(name) {
+    const { queue, partitions, members } = await this.#call('QueueService/DescribeQueue', { queue: text('queue', name) });
+    return {
+      ...toQueueSummary(queue),
+      partitions: partitions.map(toQueuePartition),
+      members: members.map(({ member_id: id, client_id: clientId, client_host: host, topics }) => (
+        { id, clientId, host, topics })),
+    };
+  }
+
+  /** @param {string} name */
+  async deleteQueue(name) {
+    await this.#changeQueue('QueueService/DeleteQueue', name, {});
+  }
+
+  /**
+   * @param {string} name
+   * @param {QueueStart[]} starts
+   */
+  async resetQueue(name, starts) {
+    const checked = starts.map(({ topic, partition, offset }) => (
+      { topic: text('topic', topic), partition: integer('partition', partition, 0), offset: checkOffset(offset) }));
+    await this.#changeQueue('QueueService/ResetQueue', name, { starts: checked });
+  }
+
+  /**
+   * @param {string} name
+   * @param {RedriveOptions} options
+   */
+  async redriveQueue(name, { topic = '', partition, offset } = {}) {
+    const { records, failed } = await this.#changeQueue('QueueService/RedriveQueue', name, {
+      topic: text('topic', topic),
+      ...(partition !== undefined && { partition: integer('partition', partition, 0) }),
+      ...(offset !== undefined && { offset: checkOffset(offset) }),
+    });
+    return { records, failed: failed.map(toQueuePartition) };
   }
 
   /** @param {{ includeFinished?: boolean, producerIds?: number[] }} options */
@@ -131,6 +230,18 @@ export class Admin {
   #change(method, name, fields) {
     const request = { ...fields, name: text('topic', name), request_id: randomUUID() };
     return this.#call(method, request, { doubt: `The change of topic ${name} might have been made.` });
+  }
+
+  /**
+   * These requests have no id, so a second one could make a second change.
+   * @template {Method} M
+   * @param {M} method
+   * @param {string} name
+   * @param {object} fields
+   */
+  #changeQueue(method, name, fields) {
+    const change = { doubt: `The change of queue ${name} might have been made.`, isRepeatable: false };
+    return this.#call(method, { ...fields, queue: text('queue', name) }, change);
   }
 
   /**

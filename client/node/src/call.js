@@ -10,6 +10,7 @@ import { decode, decodeStatus } from './wire.js';
 
 const PREFIX_BYTES = 5; // before each message: whether it's compressed, and its length
 const RESOURCE_EXHAUSTED = 8;
+const UNIMPLEMENTED = 12;
 
 /**
  * @template {Method} M
@@ -126,6 +127,10 @@ export class Call {
     // The broker's gRPC library doesn't pass on a request that is far above the limit.
     if (Number(code) === RESOURCE_EXHAUSTED && !status && message.includes('larger than max')) {
       return new CatamaranError('REQUEST_TOO_LARGE', message, { code: RESOURCE_EXHAUSTED });
+    }
+    if (Number(code) === UNIMPLEMENTED && !status && this.#method.startsWith('QueueService/')) {
+      const text = `Broker ${this.connection.address.text} doesn't have queues. Upgrade the cluster.`;
+      return new CatamaranError('NOT_SUPPORTED', text, { code: UNIMPLEMENTED });
     }
     const cause = code === undefined ? 'the connection broke.' : `gRPC status ${code}: ${message}`;
     const withoutReason = new ConnectionError(`${this.connection.address.text}: ${cause}`);

@@ -2,7 +2,7 @@
 /** @import { Bootstrap, ConsumerOptions, Gap, Processed, Progress, Stopped, StoredRecord } from '../index.js' */
 /** @import { Failure } from './errors.js' */
 /** @import { Bunch } from './member.js' */
-/** @import { ConsumeResponse, PartitionName, WireRecord } from './messages.js' */
+/** @import { ConsumeResponse, WireRecord } from './messages.js' */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Brokers } from './brokers.js';
 import { choice, integer, text } from './checks.js';
@@ -21,10 +21,10 @@ const BUSY_MS_MAX = 100; // then the event loop gets its turn, even if more reco
 const NEW_TOPIC_MS = 2_000; // a topic that was just created might not be known to every broker yet
 const NOT_LEFT = 'no broker confirmed that the member has left. The group might read some records again.';
 
-/** @type {(from: PartitionName, record: WireRecord) => StoredRecord} */
-const toStoredRecord = ({ topic, partition }, { offset, timestamp_ms: time, key, value, headers }) => ({
-  topic, partition, offset, timestamp: new Date(time), key, value,
-  headers: headers.map((header) => [header.key, header.value]),
+/** @type {(from: { topic: string, partition: number }, record: WireRecord) => StoredRecord} */
+export const toStoredRecord = ({ topic, partition }, { offset, timestamp_ms: time, key, value, headers }) => ({
+  topic, partition, offset, timestamp: new Date(time), key: key ?? null, value: value ?? null,
+  headers: headers.map((header) => [header.key, header.value ?? null]),
 });
 
 /** @typedef {{ records: StoredRecord[], progress: Omit<Progress, 'group'> }} Input of one transaction */

@@ -10,7 +10,7 @@ import { encode } from './wire.js';
 /** Silence is counted in ticks. A process that stands still gets none, so it doesn't blame the broker. */
 export const TICK_MS = 250;
 export const OUTAGE_MS = 3_000; // a shorter time without a broker isn't worth a warning
-const SILENT_INTERVALS = 5;
+export const SILENT_INTERVALS = 5;
 const PING_MS = 20_000; // for an older broker, which sends nothing while there is nothing to say
 const STABLE_MS = 1_000; // the end of a stream that has lasted so long isn't a failed attempt
 

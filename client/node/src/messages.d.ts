@@ -121,12 +121,71 @@ export interface TransactionSummary {
   coordinator_broker_id: number;
 }
 
+export interface Delivery {
+  receipt: string;
+  topic: string;
+  partition: number;
+  record: WireRecord;
+  delivery_count: number;
+}
+
+export interface Settlement {
+  receipt: string;
+  outcome: number;
+  duration_ms?: number;
+  reason?: string;
+}
+
+export interface Settled {
+  settle_id: number;
+  failures: { index: number; error: ErrorMessage }[];
+}
+
+export interface ReceiveResponse {
+  alive?: { interval_ms: number; delay: ErrorMessage | null };
+  deliveries?: { deliveries: Delivery[] };
+  settled?: Settled;
+  deleted?: { topic: string; partition: number; before_offset: number; records: number };
+}
+
+export type QueueCounts = Record<'waiting' | 'locked' | 'delayed' | 'dying' | 'dead' | 'deleted' | 'oldest_age_ms', number>;
+
+export interface QueueSummary {
+  name: string;
+  topics: string[];
+  member_count: number;
+  counts: QueueCounts | null;
+  error: ErrorMessage | null;
+  dead_letter_topic: string;
+}
+
+export interface QueuePartition {
+  topic: string;
+  partition: number;
+  start_offset: number;
+  end_offset: number;
+  counts: QueueCounts | null;
+  error: ErrorMessage | null;
+  dead_letter_error: ErrorMessage | null;
+}
+
 /** The response of each method. */
 export interface Responses {
   'ClusterService/GetMetadata': { brokers: { address: string }[]; topics: Topic[] };
   'GroupService/Consume': ConsumeResponse;
   'ProducerService/Produce': { results: PartitionResult[] };
   'ProducerService/ProduceSession': ProduceSessionResponse;
+  'QueueService/CreateQueue': { configs: Record<string, string> };
+  'QueueService/DeleteQueue': {};
+  'QueueService/DescribeQueue': {
+    queue: QueueSummary;
+    partitions: QueuePartition[];
+    members: { member_id: string; client_id: string; client_host: string; topics: string[] }[];
+  };
+  'QueueService/ListQueues': { queues: QueueSummary[]; next_page_token: string };
+  'QueueService/Receive': ReceiveResponse;
+  'QueueService/RedriveQueue': { records: number; failed: QueuePartition[] };
+  'QueueService/ResetQueue': {};
   'TopicService/CreatePartitions': { topic: Topic };
   'TopicService/CreateTopic': { topic: Topic };
   'TopicService/DeleteTopic': {};

@@ -7,7 +7,7 @@ import { CatamaranError } from './errors.js';
 const root = new protobuf.Root();
 /** @type {(origin: string, file: string) => string} */
 root.resolvePath = (_, file) => fileURLToPath(new URL(`../proto/${file}`, import.meta.url));
-const SERVICES = ['cluster', 'group', 'producer', 'transaction'];
+const SERVICES = ['cluster', 'group', 'producer', 'queue', 'transaction'];
 root.loadSync(SERVICES.map((name) => `catamaran/v1/${name}_service.proto`), { keepCase: true });
 // What a failed call has in its trailer: the messages of google.rpc, with the fields that brokers set.
 protobuf.parse(`syntax = "proto3";
@@ -58,7 +58,7 @@ export function decode(method, bytes) {
   /** @type {protobuf.Message & Record<string, any>} */
   const message = type.decode(bytes);
   // Records are converted in place: a copy of each would cost as much as decoding it.
-  const records = message.records?.records.splice(0);
+  const records = message.records?.records?.splice(0);
   /** @type {any} */
   const response = type.toObject(message, CONVERSION);
   if (message.resume) response.resume = message.resume;

@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import grpc from '@grpc/grpc-js';
 import loader from '@grpc/proto-loader';
 
-const SERVICES = ['cluster', 'group', 'producer', 'transaction'];
+const SERVICES = ['cluster', 'group', 'producer', 'queue', 'transaction'];
 /** @type {any} */
 export const services = loader.loadSync(SERVICES.map((name) => `catamaran/v1/${name}_service.proto`), {
   includeDirs: [fileURLToPath(new URL('../proto', import.meta.url))], keepCase: true, longs: String,
@@ -55,6 +55,7 @@ export class FakeBroker {
     const unary = ({ request }, answer) => arrive({ request, answer });
     server.addService(services['catamaran.v1.ProducerService'], { ProduceSession: stream, Produce: unary });
     server.addService(services['catamaran.v1.GroupService'], { Consume: stream });
+    server.addService(services['catamaran.v1.QueueService'], { Receive: stream, RedriveQueue: unary });
     server.addService(services['catamaran.v1.TopicService'], { CreateTopic: unary, ListTopics: unary });
     server.addService(services['catamaran.v1.TransactionService'], {
       Transact: unary, GetWriter: unary, ListTransactions: unary, DescribeTransaction: unary, AbortTransaction: unary,
@@ -108,7 +109,7 @@ export function stopClock(test) {
 
 /** Runs a program with the library's exports, and `address`, in a new process. Resolves when that ends by itself. */
 export function runProgram(address, source) {
-  const prelude = `import { Admin, Consumer, Producer } from '${new URL('../index.js', import.meta.url)}';
+  const prelude = `import { Admin, Consumer, Producer, QueueConsumer } from '${new URL('../index.js', import.meta.url)}';
     const address = '${address}';`;
   const options = { cwd: new URL('.', import.meta.url), timeout: 60_000 };
   return promisify(execFile)(process.execPath, ['--input-type=module', '--eval', prelude + source], options);

@@ -1,5 +1,6 @@
 // A program as a user writes it. It's only compiled: here, and by install_test.sh against the installed package.
 import { Admin, CatamaranError, consume, Consumer, openWriter, processRecords, produce, Producer } from 'catamaran';
+import { processQueue, QueueConsumer, RejectError } from 'catamaran';
 import type { ConsumeOptions, Place, StoredRecord } from 'catamaran';
 
 export async function use(signal: AbortSignal, handle: (record: StoredRecord) => Promise<void>): Promise<Place[]> {
@@ -32,6 +33,13 @@ export async function use(signal: AbortSignal, handle: (record: StoredRecord) =>
   await writer.transact([{ value: 'sold' }]);
   await processRecords('a:7400', 'copy', 'cars', (records) => records.map(({ value }) => ({ topic: 'copies', value })));
   await processRecords('a:7400', 'look', 'cars', async (records) => { await handle(records[0]); }, { signal });
+
+  await admin.createQueue('wash', 'cars', { configs: { 'share.delivery.count.limit': 3 } });
+  for await (const delivery of new QueueConsumer('a:7400', 'wash', { signal })) await delivery.release({ delayMs: 1_000 });
+  await processQueue('a:7400', 'wash', async (delivery) => {
+    if (delivery.deliveryCount > 2) throw new RejectError('too dirty');
+    await handle(delivery);
+  }, { concurrency: 8, signal });
 
   const options: ConsumeOptions = { signal, onGap: (gap) => console.log(gap.resumes_at) };
   for await (const record of consume('a:7400', 'billing', ['cars'], options)) await handle(record);
