@@ -62,7 +62,6 @@ class LedPartition : public std::enable_shared_from_this<LedPartition> {
  private:
   enum class Stage : uint8_t { kUnloaded, kLoading, kServing, kClosed };
   enum class Purpose : uint8_t { kDelivery, kProbe, kBurial };
-  class Watch;
   struct KeptWindow {
     std::unique_ptr<LogWindow> window;
     MonotonicTime used_at;
@@ -122,7 +121,7 @@ class LedPartition : public std::enable_shared_from_this<LedPartition> {
   // Lets the core learn from the windows until a record is ready.
   void LearnFromWindows();
   void DropWindows(bool all);
-  bool knows_bounds() const;
+  bool knows_bounds() const { return session_.is_watched && !session_.is_reading; }
   Offset readable_end() const;
 
   const std::shared_ptr<QueueHome> home_;
@@ -165,7 +164,8 @@ class LedPartition : public std::enable_shared_from_this<LedPartition> {
     int64_t unreported_deleted = 0;
 
     std::shared_ptr<ReadWatch> watch;
-    PartitionView view;  // of the last read
+    PartitionView view;       // of the last read
+    bool is_watched = false;  // the watch hasn't fired since that read began
     bool is_reading = false;
     std::vector<KeptWindow> windows;
     Offset probed{-1};  // the start, when its record's timestamp was read

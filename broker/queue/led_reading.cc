@@ -5,7 +5,6 @@
 #include "absl/algorithm/container.h"
 #include "base/error.h"
 #include "broker/queue/led_partition.h"
-#include "broker/replica/core/read_watch.h"
 
 namespace catamaran::broker {
 namespace {
@@ -18,19 +17,6 @@ constexpr size_t kLargeReadBytes = 1 << 20;
 constexpr size_t kQueueReadBytes = 16 << 20;
 
 }  // namespace
-
-class LedPartition::Watch final : public ReadWatch {
- public:
-  explicit Watch(std::function<void()> fired) : fired_(std::move(fired)) {}
-
- private:
-  void OnFired() override { fired_(); }
-  const std::function<void()> fired_;
-};
-
-bool LedPartition::knows_bounds() const {
-  return !session_.is_reading && session_.watch != nullptr && session_.watch->is_armed();
-}
 
 Offset LedPartition::readable_end() const {
   return config_->read_committed ? session_.view.last_stable : session_.view.high_watermark;
@@ -86,8 +72,10 @@ void LedPartition::MaybeRead() {
 }
 
 void LedPartition::Read(Offset offset, Purpose purpose) {
-  if (session_.watch == nullptr) session_.watch = std::make_shared<Watch>(Then([] {}));
-  session_.is_reading = true;
+  if (session_.watch == nullptr) {
+    session_.watch = std::make_shared<BoundsWatch>(Then([this] { session_.is_watched = false; }));
+  }
+  session_.is_reading = session_.is_watched = true;
   const size_t large =
       std::clamp(kQueueReadBytes / queue_->partition_count(), kSmallReadBytes, kLargeReadBytes);
   const size_t bytes = purpose == Purpose::kProbe ? 1 : demands_many_ ? large : kSmallReadBytes;
@@ -163,8 +151,7 @@ void LedPartition::OnWindow(Offset offset, Purpose purpose, std::unique_ptr<LogW
 }
 
 void LedPartition::OnReadFailed(Offset offset, Purpose purpose, const absl::Status& status) {
-  session_.is_reading = false;
-  session_.watch = nullptr;  // its bounds aren't known
+  session_.is_reading = session_.is_watched = false;
   trouble_ = status;
   pause_.OnFailure(now_.mono);
   const Reason reason = ReasonOf(status);

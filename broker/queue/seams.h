@@ -1,6 +1,7 @@
 // What the queues of a leader need from the rest of their broker.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -9,9 +10,20 @@
 #include "broker/metrics/metrics.h"
 #include "broker/queue/dead_letters.h"
 #include "broker/replica/core/commands.h"
+#include "broker/replica/core/read_watch.h"
 #include "metadata/image/image.h"
 
 namespace catamaran::broker {
+
+// The watch of a queue's reads.
+class BoundsWatch final : public ReadWatch {
+ public:
+  explicit BoundsWatch(std::function<void()> fired) : fired_(std::move(fired)) {}
+  void OnFired() override { fired_(); }
+
+ private:
+  const std::function<void()> fired_;
+};
 
 // Each reply comes once, on any thread.
 class QueueSeams {

@@ -1,6 +1,7 @@
 add_subdirectory(coordinator/group)
 catamaran_test(NAME transaction_test FOLDERS coordinator/transaction DEPS catamaran_transaction GRPC)
 add_subdirectory(replica/core)
+catamaran_test(NAME queue_test FOLDERS queue DEPS catamaran_group catamaran_queue catamaran_sim GRPC)
 
 catamaran_test(
   NAME broker_threads_test
