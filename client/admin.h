@@ -293,6 +293,7 @@ class Admin {
                                    const std::vector<std::string>& remove = {});
 
  private:
+  friend class QueueAdmin;
   friend class SchemaRegistry;
   friend class Writer;
   class Impl;

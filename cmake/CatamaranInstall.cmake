@@ -18,9 +18,9 @@ install(EXPORT catamaranTargets NAMESPACE catamaran:: DESTINATION ${CMAKE_INSTAL
         COMPONENT dev)
 # The public headers and what they include (tests/packages checks that this is enough).
 foreach(header client/admin.h client/client_options.h client/cluster.h client/consumer.h client/group.h
-               client/group_consumer.h client/producer.h client/quorum.h client/security.h client/security_options.h
-               client/schema_registry.h client/transaction.h client/writer.h base/clock.h base/error.h base/ids.h
-               base/batch/batch.h)
+               client/group_consumer.h client/producer.h client/queue.h client/queue_admin.h client/quorum.h
+               client/security.h client/security_options.h client/schema_registry.h client/transaction.h client/writer.h
+               base/clock.h base/error.h base/ids.h base/batch/batch.h)
   get_filename_component(folder ${header} DIRECTORY)
   install(FILES ${PROJECT_SOURCE_DIR}/${header} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/catamaran/${folder}
           COMPONENT dev)

@@ -13,7 +13,7 @@ catamaran_library(
        dev/dev_directory.cc dev/port_claims.cc dev/process.cc doctor/doctor_checks.cc doctor/local_ports.cc
        doctor/machine.cc doctor/machine_checks.cc doctor/prober.cc
        registry/import_plan.cc registry/schema_text.cc registry/source_connection.cc registry/source_reader.cc
-       report/schema_report.cc
+       record/record_program.cc report/queue_report.cc report/schema_report.cc
   DEPS catamaran_base catamaran_schema re2 OpenSSL::Crypto)
 # toml++ takes long to compile.
 set_source_files_properties(contexts.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
@@ -44,6 +44,9 @@ catamaran_library(
        command/schema/check.cc command/schema/compare.cc command/schema/delete.cc command/schema/describe.cc
        command/schema/get.cc command/schema/import.cc command/schema/list.cc command/schema/register.cc
        command/schema/schema_command.cc command/schema/settings.cc registry/importer.cc
+       command/queue/alter.cc command/queue/create.cc command/queue/delete.cc command/queue/describe.cc
+       command/queue/list.cc command/queue/queue_command.cc command/queue/receive.cc command/queue/redrive.cc
+       command/queue/reset.cc command/reset_command.cc
   DEPS catamaran_cli_text catamaran_client)
 # The list names the commands' classes without their definitions, so it must not see the definition of New.
 set_source_files_properties(command/commands.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -25,6 +25,13 @@ std::string HintOf(Reason reason) {
       return "catamaran group list shows all consumer groups.";
     case Reason::kGroupNotEmpty:
       return "Stop the members of the group first. For reset-offsets, --fence removes them.";
+    case Reason::kUnknownQueue:
+      return "catamaran queue list shows all queues.";
+    case Reason::kQueueExists:
+      return "catamaran queue alter changes a queue. With --if-not-exists, the command succeeds if "
+             "the queue exists.";
+    case Reason::kWrongGroupType:
+      return "catamaran queue is for queues, and catamaran group for consumer groups.";
     case Reason::kUnknownTransaction:
       return "catamaran transaction list --all shows all ids.";
     case Reason::kInvalidTransactionState:

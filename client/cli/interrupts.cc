@@ -9,6 +9,7 @@
 #include <atomic>
 #include <cerrno>
 
+#include "base/check.h"
 #include "client/cli/failure.h"
 
 namespace catamaran::cli {
@@ -18,6 +19,7 @@ namespace {
 std::atomic<int64_t> g_interrupted_at{0};  // nanoseconds of the system's clock; 0: no signal came
 std::atomic<bool> g_finish_first{false};
 std::atomic<int> g_wake_pipe[2] = {-1, -1};
+std::atomic<int> g_groups[KillGroupAtExit::kGroupsMax];  // 0: a free slot
 static_assert(std::atomic<int64_t>::is_always_lock_free && std::atomic<int>::is_always_lock_free);
 
 void OnSignal(int) {
@@ -27,6 +29,9 @@ void OnSignal(int) {
   int64_t first = 0;
   const bool is_first = g_interrupted_at.compare_exchange_strong(first, now);
   if (!g_finish_first.load() || (!is_first && Duration(now - first) > kSameInterrupt)) {
+    for (const std::atomic<int>& slot : g_groups) {
+      if (const int group = slot.load(); group != 0) kill(-group, SIGKILL);
+    }
     _exit(static_cast<int>(ExitCode::kInterrupted));
   }
   // If the pipe is full, its reader wakes up as well.
@@ -65,6 +70,15 @@ void SetInterruptMode(InterruptMode mode) {
 }
 
 bool Interrupted() { return g_interrupted_at.load() != 0; }
+
+KillGroupAtExit::KillGroupAtExit(int group) {
+  for (int free = 0; !g_groups[slot_].compare_exchange_strong(free, group); free = 0) {
+    ++slot_;
+    CATAMARAN_CHECK(slot_ < kGroupsMax, "too many process groups");
+  }
+}
+
+KillGroupAtExit::~KillGroupAtExit() { g_groups[slot_] = 0; }
 
 bool WaitReadable(int fd, Duration timeout) {
   pollfd waits[2] = {{fd, POLLIN, 0}, {g_wake_pipe[0].load(), POLLIN, 0}};

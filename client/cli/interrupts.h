@@ -24,6 +24,20 @@ static_assert(kStalledReaderWait < kSameInterrupt);
 void SetInterruptMode(InterruptMode mode);
 bool Interrupted();
 
+// While it exists, a signal that makes this process exit kills a process group first. Thread-safe.
+class KillGroupAtExit {
+ public:
+  static constexpr int kGroupsMax = 500;  // at once
+
+  explicit KillGroupAtExit(int group);
+  ~KillGroupAtExit();
+  KillGroupAtExit(const KillGroupAtExit&) = delete;
+  KillGroupAtExit& operator=(const KillGroupAtExit&) = delete;
+
+ private:
+  int slot_ = 0;
+};
+
 // The maximum time between two checks for signals and progress, and the pause before a command asks
 // a broker again whether a change is complete.
 inline constexpr Duration kTick = std::chrono::milliseconds(50);

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "base/utf8.h"
 
 namespace catamaran::client {
 namespace {
@@ -181,6 +182,20 @@ absl::Status ValidateGroupConsumerOptions(const GroupConsumerOptions& options) {
   }
   const absl::Status subscription = ValidateSubscription(options.subscription);
   return subscription.ok() ? ValidateConsumerOptions(options.reading) : subscription;
+}
+
+absl::Status ValidateQueueConsumerOptions(const QueueConsumerOptions& options) {
+  if (options.queue.empty() || !IsUtf8(options.queue)) return Refuse("queue", "a name in UTF-8");
+  if (options.topics.size() > 1'000 ||
+      !std::all_of(options.topics.begin(), options.topics.end(), IsUtf8)) {
+    return Refuse("topics", "at most 1,000 names in UTF-8");
+  }
+  if (!Within(options.max_unsettled, 1, 10'000)) return Refuse("max_unsettled", "1 to 10,000");
+  if (!Within<Duration>(options.processing_timeout, milliseconds(1), kQueueDurationMax)) {
+    return Refuse("processing_timeout", "1 ms to 12 h");
+  }
+  if (options.records_max.value_or(1) < 1) return Refuse("records_max", "at least 1");
+  return absl::OkStatus();
 }
 
 MetadataOptions MakeMetadataOptions(const ClientOptions& options) {

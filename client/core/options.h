@@ -9,6 +9,7 @@
 #include "client/core/producer_core.h"
 #include "client/group_consumer.h"
 #include "client/producer.h"
+#include "client/queue.h"
 
 namespace catamaran::client::core {
 
@@ -17,6 +18,7 @@ absl::Status ValidateProducerOptions(const ProducerOptions& options);
 absl::Status ValidateConsumerOptions(const ConsumerOptions& options);
 absl::Status ValidateSubscription(const GroupSubscription& subscription);
 absl::Status ValidateGroupConsumerOptions(const GroupConsumerOptions& options);
+absl::Status ValidateQueueConsumerOptions(const QueueConsumerOptions& options);
 
 MetadataOptions MakeMetadataOptions(const ClientOptions& options);
 ProducerCoreOptions MakeProducerCoreOptions(const ClientOptions& client,

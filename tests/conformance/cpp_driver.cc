@@ -11,10 +11,12 @@
 #include <vector>
 
 #include "base/error.h"
+#include "base/mutex.h"
 #include "base/thread_executor.h"
 #include "client/admin.h"
 #include "client/group_consumer.h"
 #include "client/producer.h"
+#include "client/queue.h"
 #include "client/writer.h"
 
 namespace catamaran::client {
@@ -122,6 +124,151 @@ class Copier {
   const std::unique_ptr<Executor> thread_ = MakeThreadExecutor("copier", SystemClock());
 };
 
+Json Answer(const absl::Status& status) { return status.ok() ? Json::object() : ToJson(status); }
+
+Json ToJson(const QueueDelivery& delivery) {
+  Json json = ToJson(static_cast<const ConsumedRecord&>(delivery));
+  json["delivery_count"] = delivery.delivery_count;
+  return json;
+}
+
+// A queue consumer, which commands drive, or the handler in the background.
+class Worker {
+ public:
+  explicit Worker(std::unique_ptr<QueueConsumer> consumer) : consumer_(std::move(consumer)) {}
+  ~Worker() { consumer_->Stop(); }
+
+  Json Take(const Json& command) {
+    const MonotonicTime until =
+        SystemClock().Now() + milliseconds(command.at("timeout_ms").get<int64_t>());
+    Json records = Json::array();
+    while (records.size() < command.at("count").get<size_t>()) {
+      const auto next = consumer_->Receive(until - SystemClock().Now());
+      if (!next.ok()) return ToJson(next.status());
+      if (!next->has_value()) break;
+      records.push_back(ToJson(taken_.emplace_back(**next)));
+    }
+    return {{"records", records}};
+  }
+
+  Json Settle(const Json& command) {
+    const QueueDelivery& delivery = taken_.at(command.at("delivery"));
+    const std::string outcome = command.at("outcome");
+    const std::string reason = command.value("reason", "");
+    std::optional<Duration> duration;
+    if (command.contains("duration_ms")) duration = milliseconds(command.value("duration_ms", 0));
+    if (outcome == "accept") return Answer(delivery.Accept().get());
+    if (outcome == "release") return Answer(delivery.Release(duration, reason).get());
+    if (outcome == "reject") return Answer(delivery.Reject(reason).get());
+    return Answer(delivery.Extend(duration).get());
+  }
+
+  Json Close() {
+    consumer_->Close();
+    return Json::object();
+  }
+
+  void StartHandler() {
+    thread_->Post([this] {
+      end_.set_value(consumer_->Work([this](const QueueDelivery& each) { return Handle(each); }));
+    });
+  }
+
+  Json StopHandler() {
+    consumer_->Stop();
+    const absl::Status end = end_.get_future().get();
+    MutexLock lock(&mu_);
+    return end.ok() ? Json{{"records", handled_}} : ToJson(end);
+  }
+
+ private:
+  absl::Status Handle(const QueueDelivery& delivery) {
+    MutexLock lock(&mu_);
+    handled_.push_back(ToJson(delivery));
+    if (delivery.value == "fail") return absl::InternalError("the handler failed");
+    if (delivery.value == "reject") return Rejection("the handler rejected");
+    if (delivery.value == "slow") CondVar().WaitFor(&mu_, std::chrono::seconds(3));
+    return absl::OkStatus();
+  }
+
+  const std::unique_ptr<QueueConsumer> consumer_;
+  std::vector<QueueDelivery> taken_;
+  Mutex mu_;
+  Json handled_ ABSL_GUARDED_BY(mu_) = Json::array();
+  std::promise<absl::Status> end_;
+  const std::unique_ptr<Executor> thread_ = MakeThreadExecutor("worker", SystemClock());
+};
+
+class QueueDriver {
+ public:
+  explicit QueueDriver(const ClientOptions& options)
+      : options_(options), admin_(QueueAdmin::Create(options).value()) {}
+
+  Json Do(const std::string& what, const Json& command) {
+    const std::string queue = command.value("queue", "");
+    const std::string worker = command.value("worker", "");
+    if (what == "create_queue") {
+      return Answer(
+          admin_->CreateQueue({queue, command.at("topics"), command.at("configs")}).status());
+    }
+    if (what == "list_queues") return List();
+    if (what == "describe_queue") return Describe(queue);
+    if (what == "delete_queue") return Answer(admin_->DeleteQueue(queue));
+    if (what == "reset_queue") {
+      const TopicPartition partition{command.at("topic"),
+                                     PartitionIndex(command.value("partition", 0))};
+      return Answer(admin_->ResetQueue(queue, {{partition, Offset(command.value("offset", 0))}}));
+    }
+    if (what == "redrive_queue") {
+      const auto result = admin_->RedriveQueue(queue);
+      return result.ok() ? Json{{"records", result->records}} : ToJson(result.status());
+    }
+    if (what == "open_queue" || what == "start_handler") return Open(command);
+    if (what == "take") return workers_.at(worker)->Take(command);
+    if (what == "settle") return workers_.at(worker)->Settle(command);
+    if (what == "close_queue") return workers_.at(worker)->Close();
+    if (what == "stop_handler") return workers_.at(worker)->StopHandler();
+    return ToJson(MakeError(Reason::kInvalidArgument, "There is no command " + what));
+  }
+
+ private:
+  Json List() {
+    const auto queues = admin_->ListQueues();
+    if (!queues.ok()) return ToJson(queues.status());
+    Json names = Json::array();
+    for (const QueueSummary& queue : *queues) names.push_back(queue.name);
+    return {{"queues", names}};
+  }
+
+  Json Describe(const std::string& name) {
+    const auto described = admin_->DescribeQueue(name);
+    if (!described.ok()) return ToJson(described.status());
+    const QueueCounts& counts = described->queue.counts;
+    return {
+        {"topics", described->queue.topics}, {"waiting", counts.waiting}, {"locked", counts.locked},
+        {"delayed", counts.delayed},         {"dying", counts.dying},     {"dead", counts.dead}};
+  }
+
+  Json Open(const Json& command) {
+    QueueConsumerOptions options;
+    options.queue = command.at("queue");
+    options.topics = command.value("topics", options.topics);
+    options.max_unsettled = command.value("concurrency", command.value("max_unsettled", 1));
+    if (command.contains("processing_timeout_ms")) {
+      options.processing_timeout = milliseconds(command.value("processing_timeout_ms", 0));
+    }
+    auto consumer = QueueConsumer::Create(options_, options);
+    if (!consumer.ok()) return ToJson(consumer.status());
+    auto& worker = workers_[command.at("worker")] = std::make_unique<Worker>(*std::move(consumer));
+    if (command.at("do") == "start_handler") worker->StartHandler();
+    return Json::object();
+  }
+
+  const ClientOptions options_;
+  const std::unique_ptr<QueueAdmin> admin_;
+  std::map<std::string, std::unique_ptr<Worker>> workers_;
+};
+
 class Driver {
  public:
   Json Do(const Json& command) {
@@ -156,14 +303,11 @@ class Driver {
     if (what == "abort_transaction") {
       return Answer(admin_->AbortTransaction(command.at("id").get<std::string>()));
     }
-    return ToJson(MakeError(Reason::kInvalidArgument, "There is no command " + what));
+    if (!queues_.has_value()) queues_.emplace(options_);
+    return queues_->Do(what, command);
   }
 
  private:
-  static Json Answer(const absl::Status& status) {
-    return status.ok() ? Json::object() : ToJson(status);
-  }
-
   Json Connect(const Json& command) {
     options_.bootstrap = command.at("bootstrap").get<std::vector<std::string>>();
     if (command.contains("security")) Secure(command.at("security"));
@@ -345,6 +489,7 @@ class Driver {
   std::map<std::string, std::unique_ptr<GroupConsumer>> readers_;
   std::map<std::string, std::unique_ptr<Writer>> writers_;
   std::map<std::string, std::unique_ptr<Copier>> copiers_;
+  std::optional<QueueDriver> queues_;
   std::vector<std::future<absl::StatusOr<Delivery>>> sent_;
 };
 

@@ -5,6 +5,7 @@
 #include "client/admin.h"
 #include "client/group_consumer.h"
 #include "client/producer.h"
+#include "client/queue.h"
 #include "client/writer.h"
 
 using namespace catamaran::client;  // NOLINT

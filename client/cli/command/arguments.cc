@@ -182,12 +182,28 @@ bool MayBeEmpty(const CLI::Option* option) {
                      [option](const char* name) { return option->check_lname(name); });
 }
 
+// `words` start with "--exec", "--exec=COMMAND", "--exec --" or "--".
+absl::Status PrepareExec(std::vector<std::string> words, std::vector<std::string>* prepared) {
+  if (words[0].starts_with("--exec=")) {
+    words[0].erase(0, words[0].find('=') + 1);
+  } else {
+    const bool both = words.size() > 1 && words[0] == "--exec" && words[1] == "--";
+    words.erase(words.begin(), words.begin() + (both ? 2 : 1));
+  }
+  if (words.empty() || words[0].empty()) {
+    return absl::InvalidArgumentError("The command to run is missing. Pass it after --exec.");
+  }
+  for (const std::string& word : words) prepared->push_back(Cat("--exec=", kExecWordPrefix, word));
+  return absl::OkStatus();
+}
+
 // Prepares the words for CLI11: for "--flag=" without a value, it would use the next word.
 absl::StatusOr<std::vector<std::string>> Prepare(const CLI::App& root,
                                                  const std::vector<std::string>& words) {
   std::vector<std::string> prepared;
   const CLI::App* app = &root;
   const CLI::Option* pending = nullptr;
+  bool has_argument = false;
   const auto add_value = [&](const CLI::Option* option, const std::string& value) {
     prepared.push_back(value);
     if (!value.empty() || MayBeEmpty(option)) return absl::OkStatus();
@@ -201,8 +217,14 @@ absl::StatusOr<std::vector<std::string>> Prepare(const CLI::App& root,
       CATAMARAN_RETURN_IF_ERROR(add_value(option, word));
       continue;
     }
+    const auto rest = words.begin() + static_cast<std::ptrdiff_t>(i);
+    const bool is_exec = word == "--exec" || word.starts_with("--exec=");
+    if ((is_exec || (word == "--" && has_argument)) && FindOption(app, "--exec") != nullptr) {
+      CATAMARAN_RETURN_IF_ERROR(PrepareExec({rest, words.end()}, &prepared));
+      break;
+    }
     if (word == "--") {
-      prepared.insert(prepared.end(), words.begin() + static_cast<std::ptrdiff_t>(i), words.end());
+      prepared.insert(prepared.end(), rest, words.end());
       break;
     }
     const bool is_long = word.starts_with("--");
@@ -217,6 +239,7 @@ absl::StatusOr<std::vector<std::string>> Prepare(const CLI::App& root,
     if (option != nullptr && TakesValue(option) && separate) pending = option;
     const CLI::App* next = IsFlagWord(word) ? nullptr : FindCommand(app, word);
     if (next != nullptr) app = next;
+    has_argument |= next == nullptr && !IsFlagWord(word);
     prepared.push_back(word);
   }
   return prepared;

@@ -22,6 +22,18 @@ const std::vector<CommandEntry> kCommands = {
     {"group describe", New<class GroupDescribe>},
     {"group reset-offsets", New<class GroupResetOffsets>},
     {"group delete", New<class GroupDelete>},
+    {"queue", nullptr, "Share records among workers, retry those that fail, and keep the dead ones",
+     "  catamaran queue create mails --topic orders\n"
+     "  catamaran queue receive mails --exec ./send-mail\n"
+     "  catamaran queue describe mails"},
+    {"queue create", New<class QueueCreate>},
+    {"queue list", New<class QueueList>},
+    {"queue describe", New<class QueueDescribe>},
+    {"queue alter", New<class QueueAlter>},
+    {"queue delete", New<class QueueDelete>},
+    {"queue reset", New<class QueueReset>},
+    {"queue redrive", New<class QueueRedrive>},
+    {"queue receive", New<class QueueReceive>},
     {"transaction", nullptr, "Show transactions, and abort one that holds back readers",
      "  catamaran transaction list\n"
      "  catamaran transaction describe payments-1"},

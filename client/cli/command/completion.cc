@@ -1,5 +1,6 @@
 #include "client/cli/command/arguments.h"
 #include "client/cli/command/command.h"
+#include "client/queue_admin.h"
 
 namespace catamaran::cli {
 namespace {
@@ -61,7 +62,7 @@ end
 complete -c catamaran -f -a '(__catamaran_complete)'
 )sh";
 
-// An Admin or a SchemaRegistry. Null if no broker answers fast enough.
+// An Admin, a QueueAdmin or a SchemaRegistry. Null if no broker answers fast enough.
 template <class Client>
 std::unique_ptr<Client> OpenQuickly(GlobalOptions global) {
   global.connect_timeout = kCompletionConnectMax;
@@ -82,7 +83,18 @@ std::vector<std::string> LiveSubjects(const GlobalOptions& global) {
   return names;
 }
 
+std::vector<std::string> LiveQueues(const GlobalOptions& global) {
+  std::vector<std::string> names;
+  const auto admin = OpenQuickly<client::QueueAdmin>(global);
+  if (admin == nullptr) return names;
+  const auto queues = admin->ListQueues();
+  if (!queues.ok()) return names;
+  for (const client::QueueSummary& queue : *queues) names.push_back(queue.name);
+  return names;
+}
+
 std::vector<std::string> LiveNames(const Candidates& candidates) {
+  if (candidates.names == Names::kQueues) return LiveQueues(candidates.global);
   if (candidates.names == Names::kSubjects) return LiveSubjects(candidates.global);
   std::vector<std::string> names;
   const auto admin = OpenQuickly<client::Admin>(candidates.global);

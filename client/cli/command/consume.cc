@@ -15,8 +15,6 @@ namespace {
 constexpr Duration kTroubleNoteAfter = std::chrono::seconds(2);
 // Output is written in pieces of about this size, so that a signal doesn't have to wait for more.
 constexpr size_t kWriteBytes = 64u << 10;
-// Records wait while their schema is looked up.
-constexpr Duration kSchemaPatience = std::chrono::seconds(5);
 
 }  // namespace
 
@@ -131,11 +129,8 @@ class Consume : public Command {
     return Interrupted() ? ExitCode::kInterrupted : ExitCode::kOk;
   }
 
-  // It connects only when a record names a schema.
   absl::Status OpenDecoder() {
-    client::ClientOptions options = MakeClientOptions(global_);
-    options.request_timeout = std::min(options.request_timeout, kSchemaPatience);
-    CATAMARAN_ASSIGN_OR_RETURN(registry_, client::SchemaRegistry::Create(options));
+    CATAMARAN_ASSIGN_OR_RETURN(registry_, OpenRegistryForDecoding(global_));
     RecordDecoder::Fetch fetch;
     if (!raw_) fetch = [this](const auto& query) { return registry_->GetSchema(query); };
     const auto note = [this](std::string_view text) { console_->Note(text); };

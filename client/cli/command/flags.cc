@@ -162,6 +162,14 @@ Flag Flags::Key(const ContextKey& key, Context* target, const std::string& about
   return type == "FILE" ? Flag(flag).Path() : flag;
 }
 
+Flag Flags::Exec(std::vector<std::string>* target, const std::string& about) {
+  const auto read = [target](const std::string& word) {
+    target->push_back(word.substr(kExecWordPrefix.size()));
+    return std::string();
+  };
+  return Add("--exec", "COMMAND [ARG...]", about, /*many=*/true, read).Completes(Names::kFiles);
+}
+
 void Flags::Yes(bool* target) {
   Switch("-y,--yes", target,
          "Don't ask for confirmation. Required if standard input isn't a terminal");

@@ -22,12 +22,24 @@ class Option;
 namespace catamaran::cli {
 
 // What a shell offers for a value.
-enum class Names : uint8_t { kNone, kTopics, kGroups, kTransactions, kSubjects, kBrokers, kFiles };
+enum class Names : uint8_t {
+  kNone,
+  kTopics,
+  kGroups,
+  kQueues,
+  kTransactions,
+  kSubjects,
+  kBrokers,
+  kFiles
+};
 struct Offer {
   Names names = Names::kNone;
   std::vector<std::string> words;
 };
 using Offers = std::map<const CLI::Option*, Offer>;
+
+// The parser gets each word of --exec with this before it, so that none has a meaning of its own.
+inline constexpr std::string_view kExecWordPrefix = "word:";
 
 // Replicas by partition, the preferred leader first.
 using Assignments = std::vector<std::vector<BrokerId>>;
@@ -141,6 +153,8 @@ class Flags {
                     "Repeat it for each partition. Default: the cluster chooses");
   // A flag for a key of a context, which `target` has afterwards if it was typed.
   Flag Key(const ContextKey& key, Context* target, const std::string& about);
+  // --exec, which takes all later words. So does "--" after the command's argument.
+  Flag Exec(std::vector<std::string>* target, const std::string& about);
   void Yes(bool* target);
   void DryRun(bool* target);
   // Adds --any-time. Flags that take a time read numbers by the result.

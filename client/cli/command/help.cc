@@ -94,7 +94,7 @@ on standard error: `{"error":{"code","reason","message","hint","metadata"}}`.
 | 0 | done |
 | 1 | another failure |
 | 2 | usage: the command line, a name, a setting or a record of the input is wrong |
-| 3 | not found: topic, partition, broker, quorum member, user, context, schema, program, cluster |
+| 3 | not found: topic, partition, queue, broker, quorum member, user, context, schema, program, cluster |
 | 4 | conflict: exists already, changed meanwhile, offset outside the log, member not ready |
 | 5 | not authenticated, not allowed, or TLS failed |
 | 6 | unavailable: no broker can be reached, no leader, overloaded, disk full |
@@ -111,7 +111,8 @@ of them turns TLS on. A password is never a flag: it comes from `--password-file
 can renew the token.
 
 A context stores these flags under a name, in `~/.config/catamaran/client.toml` (or under
-`XDG_CONFIG_HOME`). `--config` selects another file; for `topic create`, put it before `topic`.
+`XDG_CONFIG_HOME`). `--config` selects another file; for `topic create`, `queue create` and their
+`alter`, put it before the command.
 Paths in the file are relative to it. `catamaran context` writes the file with mode 0600, and
 doesn't keep comments.
 
@@ -208,6 +209,38 @@ out all later records, wherever they are in the log.
 A setting that is a time takes `ms`, `s`, `m`, `h` and `d`. One that is a size takes `kB`, `MB`,
 `GB` and `TB` (powers of 1,000), or `KiB`, `MiB`, `GiB` and `TiB` (powers of 1,024, as are `k`, `m`,
 `g` and `t`). The cluster stores the plain number. `VALUE`, JSON and YAML show that number.
+
+## Receiving from a queue
+
+`queue receive` prints records as `consume` does, and accepts each one after it's written. With a
+pipe, the other process must also have read the record and still be running 0.1 s later: `head`
+reads many lines and prints few. Other records return to the queue, and keep their attempts.
+With `--num`, no more records are locked than that.
+
+With `--exec`, it runs a command for each record instead. All words after `--exec`, or after `--`,
+belong to the command. No shell is involved; for one, use `--exec sh -c SCRIPT`. The command's
+standard input has the stored value, and its output goes to that of `queue receive`. It inherits the
+environment, and gets no password or token that wasn't there. These variables are added:
+
+| variable | value |
+| --- | --- |
+| `CATAMARAN_QUEUE` | the queue's name |
+| `CATAMARAN_TOPIC`, `CATAMARAN_PARTITION`, `CATAMARAN_OFFSET` | where the record is stored |
+| `CATAMARAN_DELIVERY_COUNT` | 1 at the first attempt |
+| `CATAMARAN_KEY` | the key, only if it's UTF-8 without NUL, and has at most 32 KiB |
+
+| the command | the record |
+| --- | --- |
+| exits with 0 | is accepted |
+| exits with a code of `--reject-on` | is rejected: it's dead at once |
+| exits with another code, or ends by a signal | is released: it's retried, or dead after its last attempt |
+| runs longer than `--timeout` | is released, and the command's process group is killed |
+| can't be started | returns to the queue and keeps its attempts; `queue receive` fails |
+
+The dead letter has the cause as its reason. A command that fails doesn't change the exit code of
+`queue receive`. The first Ctrl-C or SIGTERM lets running commands finish. The second kills them,
+and their records are released. If the broker restarts while a command runs, the record stays locked
+for one more lock duration at most. A longer command can then run a second time.
 
 ## A cluster on this machine
 

@@ -151,6 +151,12 @@ absl::StatusOr<std::unique_ptr<client::SchemaRegistry>> OpenRegistry(const Globa
   return client::SchemaRegistry::Create(MakeClientOptions(global));
 }
 
+absl::StatusOr<std::unique_ptr<client::SchemaRegistry>> OpenRegistryForDecoding(
+    GlobalOptions global) {
+  global.timeout = std::min<Duration>(global.timeout, std::chrono::seconds(5));
+  return client::SchemaRegistry::Create(MakeClientOptions(global));
+}
+
 absl::StatusOr<std::unique_ptr<client::Admin>> OpenImpatientAdmin(GlobalOptions global,
                                                                   Duration patience) {
   global.timeout = std::min(global.timeout, patience);

@@ -56,6 +56,10 @@ absl::StatusOr<std::unique_ptr<client::Admin>> OpenAdmin(const GlobalOptions& gl
 // CheckReachable, then a SchemaRegistry.
 absl::StatusOr<std::unique_ptr<client::SchemaRegistry>> OpenRegistry(const GlobalOptions& global);
 
+// It connects only when it's asked, and gives up soon, since records wait for their schema.
+absl::StatusOr<std::unique_ptr<client::SchemaRegistry>> OpenRegistryForDecoding(
+    GlobalOptions global);
+
 // A second Admin, for values that an answer can do without. Each call gives up after `patience`.
 absl::StatusOr<std::unique_ptr<client::Admin>> OpenImpatientAdmin(GlobalOptions global,
                                                                   Duration patience);

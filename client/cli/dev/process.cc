@@ -56,9 +56,10 @@ std::optional<int64_t> StartTicksOf(int pid) {
 struct ChildPlan {
   const char* program;
   char* const* arguments;
+  char* const* environment;
   const char* directory;
-  int log;
-  int null;
+  int log;  // -1: none
+  int input;
   int keep;
   int report;  // gets the errno if the program can't be run
   pid_t parent;
@@ -75,13 +76,15 @@ struct ChildPlan {
   sigset_t none;
   sigemptyset(&none);
   sigprocmask(SIG_SETMASK, &none, nullptr);
-  dup2(plan.null, STDIN_FILENO);
-  dup2(plan.log, STDOUT_FILENO);
-  dup2(plan.log, STDERR_FILENO);
+  dup2(plan.input, STDIN_FILENO);
+  if (plan.log >= 0) {
+    dup2(plan.log, STDOUT_FILENO);
+    dup2(plan.log, STDERR_FILENO);
+  }
   // Closes descriptors that this process has inherited: the child must not get them.
   close_range(STDERR_FILENO + 1, UINT_MAX, CLOSE_RANGE_CLOEXEC);
   if (plan.keep >= 0) fcntl(plan.keep, F_SETFD, 0);
-  if (chdir(plan.directory) == 0) execv(plan.program, plan.arguments);
+  if (chdir(plan.directory) == 0) execve(plan.program, plan.arguments, plan.environment);
   const int error = errno;
   [[maybe_unused]] ssize_t written = write(plan.report, &error, sizeof(error));
   _exit(kExecFailed);
@@ -90,6 +93,13 @@ struct ChildPlan {
 absl::Status SpawnFailed(const std::string& what, int error) {
   return MakeFailure(absl::StatusCode::kInternal, "START_FAILED",
                      Cat("\"", Printable(what), "\": ", std::strerror(error), "."));
+}
+
+std::vector<char*> PointersTo(std::vector<std::string>& words) {
+  std::vector<char*> pointers;
+  for (std::string& word : words) pointers.push_back(word.data());
+  pointers.push_back(nullptr);
+  return pointers;
 }
 
 Descriptor OpenPidfd(int pid) {
@@ -106,20 +116,27 @@ ProcessId OwnProcess() {
 absl::StatusOr<ProcessId> Spawn(const SpawnRequest& request) {
   std::vector<std::string> words = {request.program};
   words.insert(words.end(), request.arguments.begin(), request.arguments.end());
-  std::vector<char*> pointers;
-  for (std::string& word : words) pointers.push_back(word.data());
-  pointers.push_back(nullptr);
-  const Descriptor log(
-      open(request.log.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0600));
-  if (!log.is_open()) return SpawnFailed(request.log, errno);
+  std::vector<std::string> variables = request.environment.value_or(std::vector<std::string>());
+  const std::vector<char*> arguments = PointersTo(words);
+  const std::vector<char*> environment = PointersTo(variables);
+  constexpr int kLogFlags = O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC;
+  const Descriptor log(request.log.empty() ? -1 : open(request.log.c_str(), kLogFlags, 0600));
+  if (!request.log.empty() && !log.is_open()) return SpawnFailed(request.log, errno);
   const Descriptor null(open("/dev/null", O_RDWR | O_CLOEXEC));
   int report[2];
   if (!null.is_open() || pipe2(report, O_CLOEXEC) != 0) return SpawnFailed("/dev/null", errno);
   const Descriptor report_in(report[0]);
   Descriptor report_out(report[1]);
-  const ChildPlan plan{words[0].c_str(), pointers.data(), request.directory.c_str(),
-                       log.get(),        null.get(),      request.keep_fd,
-                       report_out.get(), getpid(),        request.end_with_us};
+  const ChildPlan plan{words[0].c_str(),
+                       arguments.data(),
+                       request.environment.has_value() ? environment.data() : environ,
+                       request.directory.c_str(),
+                       log.get(),
+                       request.input_fd >= 0 ? request.input_fd : null.get(),
+                       request.keep_fd,
+                       report_out.get(),
+                       getpid(),
+                       request.end_with_us};
   const pid_t pid = fork();
   if (pid < 0) return SpawnFailed("fork", errno);
   if (pid == 0) RunChild(plan);

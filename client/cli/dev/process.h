@@ -30,12 +30,14 @@ struct SpawnRequest {
   std::string program;                 // a path
   std::vector<std::string> arguments;  // without the program's name
   std::string directory;               // to run in
-  std::string log;                     // a new file for standard output and error
+  std::string log;                     // a new file for standard output and error; empty: ours
   int keep_fd = -1;                    // the one descriptor that it inherits; -1: none
   bool end_with_us = true;             // it is killed when this process ends for any reason
+  int input_fd = -1;                   // its standard input; -1: an empty one
+  std::optional<std::vector<std::string>> environment;  // "NAME=VALUE"; absent: ours
 };
 // Starts a process in its own session, so that Ctrl-C in a terminal doesn't reach it. Call it only
-// from a thread that lives as long as this process, because end_with_us depends on that thread.
+// from a thread that lives as long as the child should, because end_with_us depends on that thread.
 absl::StatusOr<ProcessId> Spawn(const SpawnRequest& request);
 
 // A process that is running, or has ended since Open. Never refers to another process.

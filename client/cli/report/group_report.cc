@@ -338,8 +338,8 @@ Report GroupDescribeReport(const std::vector<GroupDescription>& groups, Timestam
   return Within("groups", Concatenate(reports));
 }
 
-Report ResetReport(const std::string& group, const std::vector<PositionMove>& moves, bool dry_run) {
-  Report report = Tabulate(moves, [](const PositionMove& move) {
+Report MovesReport(const std::vector<PositionMove>& moves) {
+  return Tabulate(moves, [](const PositionMove& move) {
     return Row{Column("PARTITION", NameOf(move.partition)),
                Field("topic", move.partition.topic),
                Field("partition", move.partition.partition),
@@ -350,6 +350,10 @@ Report ResetReport(const std::string& group, const std::vector<PositionMove>& mo
                Column("", move.status.ok() ? " " : "failed"),
                Field("error", DescribeFailure(move.status).reason).If(!move.status.ok())};
   });
+}
+
+Report ResetReport(const std::string& group, const std::vector<PositionMove>& moves, bool dry_run) {
+  Report report = MovesReport(moves);
   report.document = Members({{"group", group}, {"dry_run", dry_run}, {"offsets", report.document}});
   report.next = dry_run ? kRepeatForReal : Cat("catamaran group describe ", Printable(group));
   return report;

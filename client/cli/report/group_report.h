@@ -60,6 +60,8 @@ struct PositionMove {
   Offset log_end{0};
   absl::Status status;  // of the commit
 };
+// A table, and an array that is the "offsets" of ReadMoves.
+Report MovesReport(const std::vector<PositionMove>& moves);
 Report ResetReport(const std::string& group, const std::vector<PositionMove>& moves, bool dry_run);
 // Reads the JSON of ResetReport, or any object with such "offsets". kInvalidArgument: the text is
 // invalid. The message says why.

@@ -11,10 +11,20 @@ bool IsTimeSetting(std::string_view name) { return name.ends_with(".ms") || name
 bool IsSizeSetting(std::string_view name) {
   return name.find("bytes") != name.npos || name.ends_with(".throttled.rate");
 }
+bool IsListOfTimes(std::string_view name, std::string_view value) {
+  return name == "share.retry.backoff.ms" && value.find(',') != value.npos;
+}
 
 }  // namespace
 
 absl::StatusOr<std::string> WithoutUnit(std::string_view name, std::string_view value) {
+  if (IsListOfTimes(name, value)) {
+    std::vector<std::string> times = Split(value, ',');
+    for (std::string& time : times) {
+      CATAMARAN_ASSIGN_OR_RETURN(time, WithoutUnit(name, time));
+    }
+    return Join(times, ",");
+  }
   const size_t digits = value.find_first_not_of("0123456789");
   if (digits == 0 || digits == value.npos || !(IsTimeSetting(name) || IsSizeSetting(name)))
     return std::string(value);
@@ -34,6 +44,11 @@ absl::StatusOr<std::string> WithoutUnit(std::string_view name, std::string_view 
 }
 
 std::string WithUnit(std::string_view name, std::string_view value) {
+  if (IsListOfTimes(name, value)) {
+    std::vector<std::string> times = Split(value, ',');
+    for (std::string& time : times) time = time == "0" ? "0s" : WithUnit(name, time);
+    return Join(times, ",");
+  }
   const int64_t number = ParseInt64(value).value_or(0);
   if (!IsTimeSetting(name) && !IsSizeSetting(name)) return "";
   const bool is_retention = name.ends_with("retention.ms") || name.ends_with("retention.bytes");

@@ -1,0 +1,52 @@
+#include "client/cli/command/queue/queue_command.h"
+
+namespace catamaran::cli {
+
+class QueueCreate : public QueueCommand<> {
+  void Define(Flags& flags) override {
+    flags.Help("Create a queue for existing topics, and its topic for dead letters",
+               "  catamaran queue create mails --topic orders\n"
+               "  catamaran queue create mails -t orders --attempts 10 --backoff 10s,1m,1h\n"
+               "  catamaran queue create sync -t cars --order-by-key --from latest");
+    flags.Argument("QUEUE", &queue_);
+    flags.Plain("-t,--topic", "TOPIC", &topics_, "A topic whose records the queue delivers")
+        .Completes(Names::kTopics)
+        .Required();
+    setting_flags_.Define(flags, /*is_new=*/true);
+    flags.Switch("--if-not-exists", &if_not_exists_,
+                 "Succeed if the queue already exists, and leave it unchanged");
+    flags.DryRun(&dry_run_);
+  }
+
+  absl::Status Validate() override { return setting_flags_.Read(&settings_); }
+
+  Outcome Run() override {
+    auto created = queues_->CreateQueue({queue_, topics_, settings_}, dry_run_);
+    if (if_not_exists_ && ReasonOf(created.status()) == Reason::kQueueExists) {
+      return Show({.document = Members({{"queue", queue_}, {"outcome", "exists"}}),
+                   .names = {queue_},
+                   .table = Cat("Queue ", queue_, " already exists and was left unchanged.\n")});
+    }
+    CATAMARAN_RETURN_IF_ERROR(created.status());
+    const Value configs = Value::Object(created->begin(), created->end());
+    const std::string& dead_letters = (*created)[kDeadLetterTopicSetting];
+    return Show(
+        {.document = Members({{"queue", queue_},
+                              {"outcome", dry_run_ ? "would_be_created" : "created"},
+                              {"configs", configs}}),
+         .names = {queue_},
+         .table = Cat(dry_run_ ? "Would create queue " : "Created queue ", queue_, " for ",
+                      Join(topics_, ", "), ". Dead records ",
+                      dead_letters.empty() ? "are dropped" : "go to topic ", dead_letters, ".\n"),
+         .next = dry_run_ ? kRepeatForReal : Cat("catamaran queue receive ", queue_)});
+  }
+
+  std::vector<std::string> topics_;
+  QueueSettingFlags setting_flags_;
+  std::map<std::string, std::string> settings_;
+  bool if_not_exists_ = false;
+};
+
+template std::unique_ptr<Command> New<QueueCreate>();
+
+}  // namespace catamaran::cli

@@ -1,0 +1,36 @@
+#include "client/cli/command/queue/queue_command.h"
+#include "client/cli/report/queue_report.h"
+
+namespace catamaran::cli {
+
+class QueueDescribe : public QueueCommand<> {
+  void Define(Flags& flags) override {
+    flags.Help(
+        "Show the waiting, locked, delayed and dead records of a queue, the age of the oldest, its "
+        "settings, and why dead letters are stuck",
+        "  catamaran queue describe mails\n"
+        "  catamaran queue describe mails -o json");
+    DefineQueue(flags);
+  }
+
+  Outcome Run() override {
+    CATAMARAN_ASSIGN_OR_RETURN(const auto description, queues_->DescribeQueue(queue_));
+    // Reading settings needs a permission of its own.
+    const auto config = admin_->DescribeGroupConfig(queue_);
+    if (!config.ok()) {
+      console_->Warn(Printable(Cat("The settings can't be read: ", config.status().message())));
+    }
+    Report report = QueueReport(description, config.value_or(client::ConfigDescription()).settings);
+    const client::QueueSummary& queue = description.queue;
+    if (queue.counts.dead > 0 && !queue.dead_letter_topic.empty()) {
+      report.next =
+          Cat("catamaran consume ", queue.dead_letter_topic,
+              " --offset start:end -o wide, or catamaran queue redrive ", ShellWord(queue_));
+    }
+    return Show(report);
+  }
+};
+
+template std::unique_ptr<Command> New<QueueDescribe>();
+
+}  // namespace catamaran::cli

@@ -1,0 +1,27 @@
+#include "client/cli/command/queue/queue_command.h"
+#include "client/cli/report/queue_report.h"
+
+namespace catamaran::cli {
+
+class QueueList : public QueueCommand<> {
+  void Define(Flags& flags) override {
+    flags.Help("List queues with their waiting, locked, delayed and dead records",
+               "  catamaran queue list\n"
+               "  catamaran queue list -o wide");
+  }
+
+  Outcome Run() override {
+    CATAMARAN_ASSIGN_OR_RETURN(const auto queues, queues_->ListQueues());
+    Show(QueueListReport(queues));
+    for (const client::QueueSummary& queue : queues) {
+      if (queue.incomplete.ok() || global_.output == OutputFormat::kName) continue;
+      console_->Warn(Printable(
+          Cat("The counts of ", queue.name, " are incomplete: ", queue.incomplete.message())));
+    }
+    return ExitCode::kOk;
+  }
+};
+
+template std::unique_ptr<Command> New<QueueList>();
+
+}  // namespace catamaran::cli

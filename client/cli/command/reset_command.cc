@@ -1,0 +1,95 @@
+#include "client/cli/command/reset_command.h"
+
+namespace catamaran::cli {
+
+void ResetCommand::DefineTargets(Flags& flags, const std::string& about_topic) {
+  const Flag topic =
+      flags.Plain("-t,--topic", "TOPIC", &topics_, about_topic).Completes(Names::kTopics);
+  const Flag partition = flags.Partitions(&partitions_);
+  std::vector<Flag> ways = {
+      flags.Switch("--to-earliest", &to_earliest_,
+                   "Read again from the first record that is stored"),
+      flags.Switch("--to-latest", &to_latest_, "Skip to the end: read only new records")};
+  const auto parse = [now = flags.now(), rule = flags.AnyTime()](std::string_view word) {
+    return ParseTimeOrAgo(word, now, rule());
+  };
+  ways.push_back(flags.Parsed("--to-datetime", "TIME", &to_time_, parse,
+                              "Resume at the first record at or after this time: -1h (an hour "
+                              "ago), 2026-11-21T13:00:00Z, or milliseconds since 1970"));
+  ways.push_back(flags.Number("--to-offset", &to_offset_, 0, INT64_MAX, "Resume at this offset",
+                              "offset: use a whole number, such as 1500"));
+  ways.push_back(
+      flags.Parsed("--shift-by", "N", &shift_, ParseInt64,
+                   "Skip this many records, or read them again if the number is negative",
+                   "number: use a whole number, such as -100"));
+  ways.push_back(flags
+                     .Plain("--from-file", "FILE", &file_,
+                            "Use the offsets in this JSON file (-: standard input)")
+                     .Path());
+  for (Flag way : ways) way.Excludes(ways);
+  ways.back().Excludes({topic, partition});
+}
+
+absl::Status ResetCommand::Validate() {
+  using Kind = OffsetPoint::Kind;
+  if (to_earliest_) point_ = {Kind::kStart, 0};
+  if (to_latest_) point_ = {Kind::kEnd, 0};
+  if (to_time_.has_value()) point_ = {Kind::kTime, to_time_->value()};
+  if (to_offset_.has_value()) point_ = {Kind::kOffset, *to_offset_};
+  if (!point_.has_value() && !shift_.has_value() && file_.empty()) {
+    return WrongUsage(
+        "The new offsets are missing. Pass --to-earliest, --to-latest, --to-datetime, "
+        "--to-offset, --shift-by or --from-file.");
+  }
+  if (partitions_.empty() || topics_.size() == 1) return absl::OkStatus();
+  return WrongUsage("--partition needs --topic: pass the topic of the partition, and only one.");
+}
+
+absl::Status ResetCommand::PlanTopics() {
+  std::vector<std::string> topics = topics_;
+  for (const auto& [partition, offset] : stored_) {
+    if (topics_.empty() && !IsIn(topics, partition.topic)) topics.push_back(partition.topic);
+  }
+  for (const std::string& name : topics) {
+    CATAMARAN_ASSIGN_OR_RETURN(const auto topic, admin_->DescribeTopic(name));
+    CATAMARAN_ASSIGN_OR_RETURN(const auto located, Locate(admin_.get(), topic, partitions_,
+                                                          point_.value_or(OffsetPoint())));
+    for (const Located& each : located) {
+      const client::TopicPartition partition{name, each.partition};
+      const std::optional<Offset> from = stored_[partition];
+      if (!shift_.has_value()) Plan(partition, each.offset, each.bounds);
+      if (shift_.has_value() && from.has_value()) Plan(partition, *from + *shift_, each.bounds);
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ResetCommand::PlanFile() {
+  constexpr size_t kFileBytesMax = 64 << 20;
+  CATAMARAN_ASSIGN_OR_RETURN(const std::string text, ReadWholeFile(file_, kFileBytesMax));
+  CATAMARAN_ASSIGN_OR_RETURN(const std::vector<PositionMove> wanted, ReadMoves(text));
+  for (const PositionMove& move : wanted) {
+    const auto bounds = LookUpBounds(admin_.get(), move.partition.topic, {move.partition.partition},
+                                     client::IsolationLevel::kReadUncommitted);
+    if (!bounds.ok()) {
+      console_->Warn(
+          Printable(Cat("The file's entry for ", move.partition.topic, "-",
+                        move.partition.partition.value(), " can't be used. Nothing was changed.")));
+      return bounds.status();
+    }
+    Plan(move.partition, move.to, bounds->front());
+  }
+  return absl::OkStatus();
+}
+
+void ResetCommand::Plan(const client::TopicPartition& partition, Offset wanted,
+                        const PartitionBounds& bounds) {
+  const Offset offset = std::clamp(wanted, bounds.start, bounds.end);
+  moves_.push_back({partition, stored_[partition], offset, bounds.end});
+  if (offset == wanted) return;
+  console_->Note(Cat(partition.topic, "-", partition.partition.value(), " has the offsets ",
+                     bounds.start.value(), " to ", bounds.end.value(), ". Using ", offset.value(),
+                     " instead of ", wanted.value(), "."));
+}
+
+}  // namespace catamaran::cli

@@ -1,0 +1,126 @@
+#include "client/cli/report/queue_report.h"
+
+#include <map>
+
+#include "client/cli/report/config_report.h"
+#include "client/cli/text.h"
+
+namespace catamaran::cli {
+namespace {
+
+std::string QueuePartitionName(const client::QueuePartition& each) {
+  return Cat(each.partition.topic, "-", each.partition.partition.value());
+}
+
+Value QueueErrorOf(const absl::Status& status) {
+  if (status.ok()) return Value();
+  const Failure failure = DescribeFailure(status);
+  return Members({{"reason", failure.reason}, {"message", failure.message}});
+}
+
+// The columns for a table. Unknown counts are null, and a question mark for people.
+Row WithCounts(Row row, const client::QueueCounts& counts, bool known) {
+  const bool has_oldest = counts.oldest_age > Duration(0);
+  for (Cell cell :
+       {Count("WAITING", "waiting", counts.waiting), Count("LOCKED", "locked", counts.locked),
+        Count("DELAYED", "delayed", counts.delayed), Count("DYING", "dying", counts.dying).Wide(),
+        Count("DEAD", "dead", counts.dead), Count("DELETED", "deleted", counts.deleted).Wide(),
+        Column("OLDEST", "oldest_age_ms", InMilliseconds(counts.oldest_age))
+            .As(has_oldest ? FormatDuration(counts.oldest_age) : "")}) {
+    if (!known) cell.value = Value();
+    row.push_back(known ? std::move(cell) : std::move(cell).As("?"));
+  }
+  return row;
+}
+
+Row QueueRow(const client::QueueSummary& queue) {
+  Row row =
+      WithCounts({Column("QUEUE", "queue", queue.name), Column("TOPICS", "topics", queue.topics)},
+                 queue.counts, /*known=*/true);
+  row.push_back(Column("DEAD-LETTERS", "dead_letter_topic", queue.dead_letter_topic).Wide());
+  row.push_back(Column("KAFKA-MEMBERS", "member_count", queue.member_count).Wide());
+  row.push_back(Field("error", QueueErrorOf(queue.incomplete)));
+  return row;
+}
+
+Row QueuePartitionRow(const client::QueuePartition& each) {
+  const bool known = each.status.ok();
+  return WithCounts(
+      {Column("PARTITION", QueuePartitionName(each)), Field("topic", each.partition.topic),
+       Field("partition", each.partition.partition),
+       Column("START", "start_offset", known ? each.start_offset : Value()).Right(),
+       Column("END", "end_offset", known ? each.end_offset : Value()).Right(),
+       Field("error", QueueErrorOf(each.status)),
+       Field("dead_letter_error", QueueErrorOf(each.dead_letter_status))},
+      each.counts, known);
+}
+
+Row QueueMemberRow(const client::QueueMember& member) {
+  return {Column("KAFKA-MEMBER", "member_id", member.member_id),
+          Column("CLIENT", "client_id", member.client_id),
+          Column("HOST", "client_host", member.client_host),
+          Column("TOPICS", "topics", member.topics)};
+}
+
+Report QueueOverview(const client::QueueSummary& queue) {
+  const client::QueueCounts& counts = queue.counts;
+  const bool drops = queue.dead_letter_topic.empty();
+  return Itemize(
+      {Column("Queue", queue.name), Column("Topics", Join(queue.topics, ", ")),
+       Count("Waiting", "", counts.waiting), Count("Locked", "", counts.locked),
+       Count("Delayed", "", counts.delayed), Count("Dead", "", counts.dead),
+       Column("Dying", Cat(FormatCount(counts.dying), " without a dead letter yet"))
+           .If(counts.dying > 0),
+       Column("Deleted", Cat(FormatCount(counts.deleted), " before they were finished"))
+           .If(counts.deleted > 0),
+       Column("Oldest", FormatDuration(counts.oldest_age)).If(counts.oldest_age > Duration(0)),
+       Column("Dead letters", drops ? "none: dead records are dropped" : queue.dead_letter_topic)});
+}
+
+// One line for each cause, with its partitions.
+std::string QueueProblems(const std::vector<client::QueuePartition>& partitions) {
+  std::map<std::pair<std::string, std::string>, std::vector<std::string>> problems;
+  for (const client::QueuePartition& each : partitions) {
+    const auto add = [&](const char* what, const absl::Status& why) {
+      if (!why.ok())
+        problems[{what, std::string(why.message())}].push_back(QueuePartitionName(each));
+    };
+    add("Missing in the counts", each.status);
+    add("Dead letters are stuck", each.dead_letter_status);
+  }
+  std::string text;
+  for (const auto& [problem, names] : problems) {
+    text += Printable(Cat(problem.first, " (", Join(names, ", "), "): ", problem.second)) + "\n";
+  }
+  return text;
+}
+
+}  // namespace
+
+Report QueueListReport(const std::vector<client::QueueSummary>& queues) {
+  Report report = Tabulate(queues, QueueRow);
+  if (queues.empty()) report.next = "catamaran queue create NAME --topic TOPIC";
+  return Within("queues", report);
+}
+
+Report QueueReport(const client::QueueDescription& description,
+                   std::vector<client::ConfigValue> settings) {
+  std::erase_if(settings, [](const auto& each) { return each.name.starts_with("consumer."); });
+  const Report config = ConfigListReport({.group = description.queue.name}, {std::move(settings)});
+  const Report partitions = Tabulate(description.partitions, QueuePartitionRow);
+  const Report members = Tabulate(description.members, QueueMemberRow);
+  const std::string problems = QueueProblems(description.partitions);
+
+  Report report = QueueOverview(description.queue);
+  report.document = DocumentOf(QueueRow(description.queue));
+  report.document.Add("partitions", partitions.document);
+  report.document.Add("members", members.document);
+  report.document.Add("settings", *config.document.Find("settings"));
+  if (!description.partitions.empty()) report.Append(partitions);
+  if (!problems.empty()) report.Append({.table = problems});
+  if (!description.members.empty()) report.Append(members);
+  if (!config.names.empty()) report.Append(config);
+  return report;
+}
+
+}  // namespace catamaran::cli

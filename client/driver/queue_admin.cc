@@ -1,0 +1,151 @@
+#include "client/queue_admin.h"
+
+#include "catamaran/v1/queue_service.grpc.pb.h"
+#include "client/driver/admin_impl.h"
+
+namespace catamaran::client {
+namespace {
+
+using QueueStub = v1::QueueService::Stub;
+
+QueueCounts QueueCountsOf(const v1::QueueCounts& counts) {
+  // A record's timestamp can be any number.
+  constexpr int64_t kAgeMsMax = kForever / std::chrono::milliseconds(1);
+  return {counts.waiting(),
+          counts.locked(),
+          counts.delayed(),
+          counts.dying(),
+          counts.dead(),
+          counts.deleted(),
+          std::chrono::milliseconds(std::clamp<int64_t>(counts.oldest_age_ms(), 0, kAgeMsMax))};
+}
+
+QueueSummary QueueSummaryOf(const v1::QueueSummary& queue) {
+  return {queue.name(),
+          {queue.topics().begin(), queue.topics().end()},
+          queue.member_count(),
+          QueueCountsOf(queue.counts()),
+          queue.has_error() ? rpc::FromProtoError(queue.error()) : absl::OkStatus(),
+          queue.dead_letter_topic()};
+}
+
+QueuePartition QueuePartitionOf(const v1::QueuePartition& each) {
+  return {{each.topic(), PartitionIndex(each.partition())},
+          Offset(each.start_offset()),
+          Offset(each.end_offset()),
+          QueueCountsOf(each.counts()),
+          each.has_error() ? rpc::FromProtoError(each.error()) : absl::OkStatus(),
+          each.has_dead_letter_error() ? rpc::FromProtoError(each.dead_letter_error())
+                                       : absl::OkStatus()};
+}
+
+}  // namespace
+
+class QueueAdmin::Calls {
+ public:
+  using Repeat = Admin::Impl::Repeat;
+  template <class Request, class Response>
+  using Method = grpc::Status (QueueStub::*)(grpc::ClientContext*, const Request&, Response*);
+
+  template <class Request, class Response>
+  static absl::StatusOr<Response> Make(Admin& admin, Method<Request, Response> method,
+                                       const Request& request, Repeat repeat = Repeat::kRead) {
+    return admin.impl_->Invoke<Response>(
+        repeat, [&](Admin::Impl::Peer& peer, grpc::ClientContext* context, Response* out) {
+          return (QueueStub(peer.channel).*method)(context, request, out);
+        });
+  }
+
+  // A repetition would fail, or undo what workers have done since the first attempt.
+  template <class Request, class Response>
+  static absl::StatusOr<Response> Change(Admin& admin, Method<Request, Response> method,
+                                         Request request, const std::string& queue,
+                                         bool validate_only) {
+    request.set_queue(queue);
+    request.set_validate_only(validate_only);
+    return Make(admin, method, request, validate_only ? Repeat::kRead : Repeat::kOnlyIfRejected);
+  }
+};
+
+absl::StatusOr<std::unique_ptr<QueueAdmin>> QueueAdmin::Create(const ClientOptions& options) {
+  CATAMARAN_ASSIGN_OR_RETURN(std::unique_ptr<Admin> admin, Admin::Create(options));
+  return std::unique_ptr<QueueAdmin>(new QueueAdmin(std::move(admin)));
+}
+
+absl::StatusOr<std::map<std::string, std::string>> QueueAdmin::CreateQueue(const NewQueue& queue,
+                                                                           bool validate_only) {
+  v1::CreateQueueRequest request;
+  for (const std::string& topic : queue.topics) request.add_topics(topic);
+  request.mutable_configs()->insert(queue.configs.begin(), queue.configs.end());
+  CATAMARAN_ASSIGN_OR_RETURN(
+      const auto response,
+      Calls::Change(*admin_, &QueueStub::CreateQueue, request, queue.name, validate_only));
+  return std::map<std::string, std::string>(response.configs().begin(), response.configs().end());
+}
+
+absl::StatusOr<std::vector<QueueSummary>> QueueAdmin::ListQueues() {
+  std::vector<QueueSummary> queues;
+  v1::ListQueuesRequest request;
+  do {
+    CATAMARAN_ASSIGN_OR_RETURN(const auto response,
+                               Calls::Make(*admin_, &QueueStub::ListQueues, request));
+    for (const v1::QueueSummary& queue : response.queues()) queues.push_back(QueueSummaryOf(queue));
+    request.set_page_token(response.next_page_token());
+  } while (!request.page_token().empty());
+  return queues;
+}
+
+absl::StatusOr<QueueDescription> QueueAdmin::DescribeQueue(const std::string& queue) {
+  v1::DescribeQueueRequest request;
+  request.set_queue(queue);
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response,
+                             Calls::Make(*admin_, &QueueStub::DescribeQueue, request));
+  QueueDescription description{QueueSummaryOf(response.queue())};
+  for (const v1::QueuePartition& partition : response.partitions()) {
+    description.partitions.push_back(QueuePartitionOf(partition));
+  }
+  for (const v1::QueueMember& member : response.members()) {
+    description.members.push_back({member.member_id(),
+                                   member.client_id(),
+                                   member.client_host(),
+                                   {member.topics().begin(), member.topics().end()}});
+  }
+  return description;
+}
+
+absl::Status QueueAdmin::DeleteQueue(const std::string& queue, bool validate_only) {
+  return Calls::Change(*admin_, &QueueStub::DeleteQueue, v1::DeleteQueueRequest(), queue,
+                       validate_only)
+      .status();
+}
+
+absl::Status QueueAdmin::ResetQueue(const std::string& queue,
+                                    const std::map<TopicPartition, Offset>& starts,
+                                    bool validate_only) {
+  v1::ResetQueueRequest request;
+  for (const auto& [partition, offset] : starts) {
+    v1::QueueStart* start = request.add_starts();
+    start->set_topic(partition.topic);
+    start->set_partition(partition.partition.value());
+    start->set_offset(offset.value());
+  }
+  return Calls::Change(*admin_, &QueueStub::ResetQueue, request, queue, validate_only).status();
+}
+
+absl::StatusOr<RedriveResult> QueueAdmin::RedriveQueue(const std::string& queue,
+                                                       const DeadRecords& which,
+                                                       bool validate_only) {
+  v1::RedriveQueueRequest request;
+  request.set_topic(which.topic);
+  if (which.partition.has_value()) request.set_partition(which.partition->value());
+  if (which.offset.has_value()) request.set_offset(which.offset->value());
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, Calls::Change(*admin_, &QueueStub::RedriveQueue,
+                                                                request, queue, validate_only));
+  RedriveResult result{response.records()};
+  for (const v1::QueuePartition& each : response.failed()) {
+    result.failed.push_back(QueuePartitionOf(each));
+  }
+  return result;
+}
+
+}  // namespace catamaran::client

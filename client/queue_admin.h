@@ -1,0 +1,113 @@
+// QueueAdmin manages queues. Each method is a blocking call to any broker. queue_service.proto in
+// proto/catamaran/v1 explains the values. A queue's settings are those of the group with its name:
+// see Admin::DescribeGroupConfig and Admin::AlterGroupConfig.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "client/admin.h"
+
+namespace catamaran::client {
+
+struct NewQueue {
+  std::string name;
+  std::vector<std::string> topics;  // 1 to 100 that exist
+  // Unless they say otherwise, the queue reads committed records from the earliest on, has a
+  // backoff, and writes whole dead letters to the topic dlq.NAME.
+  std::map<std::string, std::string> configs = {};
+};
+
+struct QueueCounts {
+  int64_t waiting = 0;  // can include offsets without a record
+  int64_t locked = 0;
+  int64_t delayed = 0;     // wait for the end of their backoff
+  int64_t dying = 0;       // are dead, and their dead letters aren't written yet
+  int64_t dead = 0;        // can be redriven
+  int64_t deleted = 0;     // before they were finished, since the last reset
+  Duration oldest_age{0};  // of the first record that is waiting, locked or delayed
+};
+
+struct QueueSummary {
+  std::string name;
+  std::vector<std::string> topics;
+  int32_t member_count = 0;  // Kafka's clients; a QueueConsumer isn't a member
+  QueueCounts counts;
+  absl::Status incomplete;        // why a partition is missing in the counts
+  std::string dead_letter_topic;  // empty: dead records are dropped
+};
+
+struct QueuePartition {
+  TopicPartition partition;
+  Offset start_offset{0};  // all records before it are finished or dead
+  Offset end_offset{0};
+  QueueCounts counts;
+  absl::Status status;              // not OK: the values above aren't known
+  absl::Status dead_letter_status;  // why dead letters can't be written at present
+};
+
+struct QueueMember {
+  std::string member_id;
+  std::string client_id;
+  std::string client_host;
+  std::vector<std::string> topics;
+};
+
+struct QueueDescription {
+  QueueSummary queue;
+  std::vector<QueuePartition> partitions;  // sorted
+  std::vector<QueueMember> members;        // sorted
+};
+
+// Chooses dead records. Each field needs the one before it.
+struct DeadRecords {
+  std::string topic = {};  // empty: all
+  std::optional<PartitionIndex> partition = std::nullopt;
+  std::optional<Offset> offset = std::nullopt;
+};
+
+struct RedriveResult {
+  int64_t records = 0;                 // that wait again
+  std::vector<QueuePartition> failed;  // didn't confirm it; the call can be repeated
+};
+
+// Thread-safe. Calls are retried like those of Admin, and have its errors. Also kUnknownQueue,
+// kWrongGroupType (the name is a consumer group's), kNotSupported from a broker without queues, and
+// kUnsupportedVersion until the cluster has feature level 10.
+class QueueAdmin {
+ public:
+  static absl::StatusOr<std::unique_ptr<QueueAdmin>> Create(const ClientOptions& options);
+
+  // Also creates the topic for dead letters. Returns the settings that are set for the queue.
+  // kQueueExists, kUnknownTopic, kInvalidConfig.
+  absl::StatusOr<std::map<std::string, std::string>> CreateQueue(const NewQueue& queue,
+                                                                 bool validate_only = false);
+  // Sorted by name.
+  absl::StatusOr<std::vector<QueueSummary>> ListQueues();
+  absl::StatusOr<QueueDescription> DescribeQueue(const std::string& queue);
+  // Deletes its state and its settings. Its topics stay, also that for dead letters.
+  // kGroupNotEmpty while Kafka's clients are members.
+  absl::Status DeleteQueue(const std::string& queue, bool validate_only = false);
+  // Records before a start are finished, and all later ones wait, as if they had never been
+  // delivered. kGroupNotEmpty, as above.
+  absl::Status ResetQueue(const std::string& queue, const std::map<TopicPartition, Offset>& starts,
+                          bool validate_only = false);
+  // Makes dead records wait again, with all their attempts. `validate_only` counts them.
+  absl::StatusOr<RedriveResult> RedriveQueue(const std::string& queue,
+                                             const DeadRecords& which = {},
+                                             bool validate_only = false);
+
+ private:
+  class Calls;
+  explicit QueueAdmin(std::unique_ptr<Admin> admin) : admin_(std::move(admin)) {}
+
+  const std::unique_ptr<Admin> admin_;  // for its connections and retries
+};
+
+}  // namespace catamaran::client
