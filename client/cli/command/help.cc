@@ -94,7 +94,7 @@ on standard error: `{"error":{"code","reason","message","hint","metadata"}}`.
 | 0 | done |
 | 1 | another failure |
 | 2 | usage: the command line, a name, a setting or a record of the input is wrong |
-| 3 | not found: topic, partition, queue, broker, quorum member, user, context, schema, program, cluster |
+| 3 | not found: topic, partition, queue, broker, member, user, context, schema, program, cluster |
 | 4 | conflict: exists already, changed meanwhile, offset outside the log, member not ready |
 | 5 | not authenticated, not allowed, or TLS failed |
 | 6 | unavailable: no broker can be reached, no leader, overloaded, disk full |
@@ -233,7 +233,7 @@ environment, and gets no password or token that wasn't there. These variables ar
 | --- | --- |
 | exits with 0 | is accepted |
 | exits with a code of `--reject-on` | is rejected: it's dead at once |
-| exits with another code, or ends by a signal | is released: it's retried, or dead after its last attempt |
+| has another code, or ends by a signal | is released: retried, or dead after its last attempt |
 | runs longer than `--timeout` | is released, and the command's process group is killed |
 | can't be started | returns to the queue and keeps its attempts; `queue receive` fails |
 

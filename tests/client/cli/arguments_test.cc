@@ -414,6 +414,31 @@ TEST_F(ArgumentsTest, HealthAndElections) {
   EXPECT_EQ(FindCandidates(Words("partition elect-leaders --topic _")).names, Names::kTopics);
 }
 
+TEST_F(ArgumentsTest, Queues) {
+  ExpectAccepted({"queue create q -t a -t b --attempts 3 --lock 1m --backoff 1s,2m --from -1h",
+                  "queue alter q --backoff none --no-order --no-dead-letters",
+                  "queue alter q -c share.retry.backoff.ms=500,2s", "queue reset q --to-latest",
+                  "queue redrive q -t a -p 0 --offset 7", "queue receive -- -q",
+                  "queue receive q --max-records 3 --timeout 2h --exec cat --no-such-flag _",
+                  "queue receive q --reject-on 3 -- cat --help"});
+  for (const auto& [line, error] : std::vector<std::pair<const char*, const char*>>{
+           {"queue create q", "--topic is required"},
+           {"queue create q -t a --backoff 1s,soon", "isn't a valid backoff"},
+           {"queue create q -t a --from 1500", "isn't a valid start"},
+           {"queue create q -t a --attempts 2 -c share.delivery.count.limit=3", "given twice"},
+           {"queue alter q", "nothing to change"},
+           {"queue alter q --dead-letters d --no-dead-letters", "excludes"},
+           {"queue reset q", "new offsets are missing"},
+           {"queue redrive q --offset 7", "needs --partition"},
+           {"queue receive q --exec", "command to run is missing"},
+           {"queue receive q --reject-on 3", "needs --exec"},
+           {"queue receive q --reject-on 0 -- cat", "use 1 to 255"},
+           {"queue receive q --raw -- cat", "excludes"}}) {
+    EXPECT_THAT(Refused(line).error, HasSubstr(error)) << line;
+  }
+  EXPECT_EQ(FindCandidates(Words("queue receive _")).names, Names::kQueues);
+}
+
 TEST_F(ArgumentsTest, Completion) {
   auto words = [](std::string_view line) { return FindCandidates(Words(line)).words; };
   EXPECT_THAT(words("to"), ElementsAre("topic", "token"));
