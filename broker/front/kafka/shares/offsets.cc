@@ -80,14 +80,15 @@ void ServeDescribeShareGroupOffsets(const Call& call, DescribeShareGroupOffsetsR
     asked.try_emplace(std::move(group.group_id), std::move(group.topics));
   }
   for (QueueOffsets::Group* out : EntriesFor(names, &response->groups)) {
-    auto describe = [response, out, caller, topics = std::move(asked[out->group_id]),
+    const auto topics = std::make_shared<const AskedOffsets>(std::move(asked[out->group_id]));
+    auto describe = [response, out, caller, topics,
                      context = call.context](absl::StatusOr<InspectedQueue> queue) {
       // As in Kafka, a group that doesn't exist has no offsets.
       if (ReasonOf(queue.status()) == Reason::kUnknownQueue) queue = InspectedQueue();
       SetShareError(QueueCodeOf(queue.status()), queue.status(), out);
       if (!queue.ok()) return;
-      if (!topics.has_value()) return ListAllStarts(queue->partitions, out);
-      ListAskedStarts(*context, *caller, topics, queue->partitions, out);
+      if (!topics->has_value()) return ListAllStarts(queue->partitions, out);
+      ListAskedStarts(*context, *caller, *topics, queue->partitions, out);
     };
     call.context->service->queue_admin->Inspect(call, out->group_id, std::move(describe));
   }
