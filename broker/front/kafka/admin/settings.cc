@@ -270,8 +270,9 @@ const ConfigDefinition* FindAnyDefinition(std::string_view name) {
   for (const metadata::DynamicSetting& setting : metadata::DynamicSettings()) {
     if (setting.definition.name == name) return &setting.definition;
   }
-  if (name.starts_with("consumer."))
-    return metadata::FindGroupConfigDefinition(name).value_or(nullptr);
+  for (const ConfigDefinition& definition : metadata::GroupConfigDefinitions()) {
+    if (definition.name == name) return &definition;
+  }
   if (name.starts_with(metadata::kTopicDefaultPrefix))
     name.remove_prefix(metadata::kTopicDefaultPrefix.size());
   return metadata::FindTopicConfigDefinition(name);

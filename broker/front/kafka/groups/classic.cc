@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "base/error.h"
 #include "base/text.h"
 #include "broker/front/kafka/groups/parts.h"
 
@@ -92,7 +93,12 @@ void ServeJoinGroup(const Call& call, JoinGroupRequest request,
   command.reply = [id = request.member_id, type = request.protocol_type,
                    send = UntilCanceled(call, std::move(respond))](
                       absl::StatusOr<ClassicJoinAnswer> answer) mutable {
-    if (!answer.ok()) return send({.error_code = GroupCodeOf(answer.status()), .member_id = id});
+    if (!answer.ok()) {
+      const bool is_queue = ReasonOf(answer.status()) == Reason::kWrongGroupType;
+      const ErrorCode code =
+          is_queue ? ErrorCode::kInconsistentGroupProtocol : GroupCodeOf(answer.status());
+      return send({.error_code = code, .member_id = id});
+    }
     send(ToJoinResponse(*std::move(answer), type));
   };
   call.context->groups->Join(call, std::move(command));
