@@ -214,11 +214,17 @@ def queue_long_job(cluster: Cluster, library: Library) -> str:
     worker.close()
     idle.close()
 
-    queue.send("slow", "slow")
-    queue.driver.do("start_handler", worker="two", queue=QUEUE, concurrency=2)
-    queue.await_counts(locked=2)
-    time.sleep(1)  # nothing shows when the handlers have begun
-    expect("the handled records", attempts(queue.driver.do("stop_handler", worker="two")["records"]), [("slow", 1)] * 2)
+    queue.send("slow", "slow", "good")
+    queue.driver.do("start_handler", worker="two", queue=QUEUE, concurrency=3)
+
+    def has_begun() -> bool:
+        """After the last record was accepted. On a busy machine, the others can have ended by then."""
+        counts = queue.driver.do("describe_queue", queue=QUEUE)
+        return bool(counts["waiting"] == 0 and counts["locked"] <= 2)
+
+    wait_for("the end of the short job", has_begun)
+    handled = sorted(attempts(queue.driver.do("stop_handler", worker="two")["records"]))
+    expect("the handled records", handled, [("good", 1), ("slow", 1), ("slow", 1)])
     queue.await_counts()
     return ""
 
@@ -237,7 +243,6 @@ def queue_timeout(cluster: Cluster, library: Library) -> str:
     queue.send("slow")
     queue.driver.do("start_handler", worker="two", queue=QUEUE, concurrency=1, processing_timeout_ms=100)
     queue.await_counts(dead=2)
-    time.sleep(3)  # the rest of the job
     queue.send("good")
     queue.await_counts(dead=2)
     handled = attempts(queue.driver.do("stop_handler", worker="two")["records"])
