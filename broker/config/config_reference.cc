@@ -7,6 +7,7 @@
 #include "broker/config/config_keys.h"
 #include "broker/config/listener_keys.h"
 #include "metadata/image/dynamic_config.h"
+#include "metadata/image/group_config.h"
 #include "metadata/image/topic_config.h"
 
 namespace catamaran::broker {
@@ -105,6 +106,20 @@ std::vector<ConfigKey> KeysWithListeners() {
   return keys;
 }
 
+std::string SettingsTable(std::span<const metadata::ConfigDefinition> definitions) {
+  std::string out =
+      "| setting | meaning | values | default | in effect |\n"
+      "| --- | --- | --- | --- | --- |\n";
+  for (const metadata::ConfigDefinition& definition : definitions) {
+    out += Cat("| `", definition.name, "` | ", EscapeCell(definition.meaning), " | ",
+               EscapeCell(TopicRange(definition)), " | ",
+               definition.default_value.empty() ? std::string("(empty)")
+                                                : Cat("`", definition.default_value, "`"),
+               " | ", definition.has_effect ? "yes" : "stored only", " |\n");
+  }
+  return out;
+}
+
 }  // namespace
 
 std::string SampleConfig() {
@@ -159,16 +174,14 @@ std::string ConfigReference() {
   }
   out +=
       "\n## Topic settings\n\n"
-      "Set them on a topic. Defaults for all topics are under `[topic]`.\n\n"
-      "| setting | meaning | values | default | in effect |\n"
-      "| --- | --- | --- | --- | --- |\n";
-  for (const metadata::ConfigDefinition& definition : metadata::TopicConfigDefinitions()) {
-    out += Cat("| `", definition.name, "` | ", EscapeCell(definition.meaning), " | ",
-               EscapeCell(TopicRange(definition)), " | ",
-               definition.default_value.empty() ? std::string("(empty)")
-                                                : Cat("`", definition.default_value, "`"),
-               " | ", definition.has_effect ? "yes" : "stored only", " |\n");
-  }
+      "Set them on a topic. Defaults for all topics are under `[topic]`.\n\n" +
+      SettingsTable(metadata::TopicConfigDefinitions());
+  out +=
+      "\n## Settings of groups and queues\n\n"
+      "Set them with `catamaran config set group/NAME SETTING=VALUE`, or with `kafka-configs.sh`. "
+      "Those that start with\n`share.` or `errors.` are for queues, and need feature level "
+      "10.\n\n" +
+      SettingsTable(metadata::GroupConfigDefinitions());
   out +=
       "\n## Settings that change at run time\n\n"
       "Set with `catamaran config set cluster NAME=VALUE`, or for one broker with `catamaran "

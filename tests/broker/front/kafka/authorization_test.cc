@@ -322,6 +322,19 @@ TEST_F(KafkaAuthorizationTest, SettingsOfBrokersAndGroupsHaveTheirOwnCodes) {
       Codes({kClusterAuthorizationFailed, kClusterAuthorizationFailed, kGroupAuthorizationFailed}));
 }
 
+TEST_F(KafkaAuthorizationTest, ChoosingATopicForDeadLettersNeedsTheRightToWriteToIt) {
+  broker().authorizer.denies = [](const Right& right) {
+    return right == Right(Operation::kWrite, Resource::kTopic, "orders");
+  };
+  const auto code = [&](const char* topic) {
+    const IncrementalAlterConfigsRequest request{
+        {{32, "workers", {{"errors.deadletterqueue.topic.name", 0, topic}}}}};
+    return Ask(request).responses.at(0).error_code;
+  };
+  EXPECT_EQ(code("orders"), kTopicAuthorizationFailed);
+  EXPECT_EQ(code("dlq.workers"), kNone);
+}
+
 // ---- with ACLs ----
 
 class KafkaAclTest : public KafkaAuthorizationTest {
