@@ -9,6 +9,7 @@ foreach(name raft raft_store)
 endforeach()
 catamaran_benchmark(NAME client_bench SOURCES client_bench.cc DEPS catamaran_client catamaran_harness GRPC)
 catamaran_benchmark(NAME metadata_bench SOURCES metadata_bench.cc DEPS catamaran_metadata jemalloc GRPC)
+catamaran_benchmark(NAME queue_keeper_bench SOURCES queue_keeper_bench.cc DEPS catamaran_group jemalloc GRPC)
 catamaran_benchmark(NAME protobuf_bench SOURCES protobuf_bench.cc DEPS catamaran_schema_protobuf)
 catamaran_benchmark(NAME cost_floor SOURCES cost/floor.cc DEPS catamaran_base)
 # The comparison with Kafka itself (kafka/compare.py) needs Java and an idle machine.

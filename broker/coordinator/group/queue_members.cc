@@ -62,7 +62,7 @@ absl::Status FencedInQueue(const QueueHeartbeatCommand& command, MemberEpoch epo
 
 QueueShare ShareOf(TopicId topic, int32_t partitions, size_t rank, size_t subscribers) {
   const auto members = static_cast<int64_t>(subscribers);
-  // Twice an even share: a partition isn't left alone when one member fails.
+  // Twice an even share, so that each partition keeps a member when one fails.
   const int64_t count = std::max(kSharedPartitionsMin, 2 * ((partitions + members - 1) / members));
   if (count >= partitions) return {topic, 0, partitions, partitions};
   const int64_t first = static_cast<int64_t>(rank) * partitions / members;

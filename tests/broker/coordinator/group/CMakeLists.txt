@@ -1,3 +1,8 @@
+catamaran_test(
+  NAME queue_keeper_test
+  SOURCES queue_keeper_test.cc queue_prefix_test.cc queue_records_test.cc
+  DEPS catamaran_group
+  GRPC)
 catamaran_binary(
   NAME group_sim
   SOURCES classic_sim.cc group_sim.cc group_sim_main.cc sim_coordinator.cc sim_member.cc sim_transactions.cc

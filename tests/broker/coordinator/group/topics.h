@@ -43,6 +43,11 @@ class TestTopics {
     Run(metadata::CreatePartitionsCommand{name, partitions, {}});
   }
   void Delete(const std::string& name) { Run(metadata::DeleteTopicCommand{name, {}}); }
+  // Settings of groups and the list of deleted topics need it.
+  void Finalize() { Run(metadata::RaiseFeatureLevelCommand{}); }
+  void Configure(const std::string& group, metadata::ConfigValues values) {
+    Run(metadata::UpdateConfigCommand{.set = std::move(values), .group = group});
+  }
 
   const metadata::ImageRef& image() const { return image_; }
 
