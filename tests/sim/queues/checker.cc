@@ -163,23 +163,23 @@ void Checker::CheckPair(const Job& job, const Delivery& first, const Delivery& s
 
 void Checker::CheckAfter(const Job& job, const Delivery& settled, const Settlement& settlement,
                          const Delivery& next) {
-  if (next.locked.from <= settlement.span.to && next.count <= settled.count) return;
-  const Span between{settlement.span.from, next.locked.to};
-  if (settlement.verdict == kRelease && next.count > settled.count) {
-    // A higher count can be older: failed attempts that weren't stored are lost in a failover.
+  const Verdict verdict = settlement.verdict;
+  // A higher count can be the older one, since a failover loses attempts that weren't stored.
+  const Span both{std::min(settled.locked.from, next.locked.from), next.locked.to};
+  if (verdict == kRelease && next.count > settled.count &&
+      (next.locked.from > settled.locked.to || HasOneLeader(job, both))) {
     const Duration delay = settlement.duration.value_or(plan_.Backoff(settled.count));
-    const Span all{std::min(settled.locked.from, next.locked.from), next.locked.to};
-    if ((next.locked.from > settled.locked.to || HasOneLeader(job, all)) &&
-        next.locked.to < between.from + AtLeast(delay) && !MightBeEarly(job, all)) {
+    if (next.locked.to < settlement.span.from + AtLeast(delay) && !MightBeEarly(job, both)) {
       chronicle_.Blame(job, "Q5: a released record is delivered before it's due");
     }
   }
   if (next.locked.from <= settlement.span.to) return;
-  if (settlement.verdict == kAccept ? !WasReset(job, between)
-                                    : settlement.verdict == kReject && !WasRevived(job, between)) {
+  // A repeated settlement can be confirmed by a leader that hasn't heard of a revival.
+  const Span between{Ends(verdict) ? settled.locked.from : settlement.span.from, next.locked.to};
+  if (verdict == kAccept ? WasReset(job, between) : WasRevived(job, between)) return;
+  if (Ends(verdict)) {
     chronicle_.Blame(job, "Q2: a record is delivered after its confirmed accept or reject");
-  }
-  if (settlement.verdict == kRelease && next.count <= settled.count && !WasRevived(job, between)) {
+  } else if (verdict == kRelease && next.count <= settled.count) {
     chronicle_.Blame(job, "Q4: a delivery count has fallen below a confirmed release");
   }
 }
