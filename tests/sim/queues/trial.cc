@@ -17,6 +17,7 @@ namespace queues {
 namespace {
 
 constexpr uint64_t kLeadersEvery = 128;  // events
+constexpr uint64_t kInvariantsEvery = 512;
 constexpr Duration kConcludedWithin = std::chrono::seconds(300);
 constexpr Duration kIsolationMax = std::chrono::seconds(12);
 constexpr Duration kHoldMax = std::chrono::seconds(8);
@@ -104,6 +105,11 @@ QueueTrial::QueueTrial(const ClientWorld& world, const Brokers* brokers, RunUnti
 
 void QueueTrial::Observe() {
   if (world_.events_run() % kLeadersEvery == 0) NoteLeaders();
+  if (world_.events_run() % kInvariantsEvery != 0) return;
+  for (const auto& broker : *brokers_) {
+    if (broker->broker_node() != nullptr)
+      broker->broker_node()->context().queues->CheckInvariants();
+  }
 }
 
 void QueueTrial::NoteLeaders() {
