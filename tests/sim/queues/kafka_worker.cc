@@ -179,6 +179,8 @@ class KafkaWorker final : public Worker, public KafkaClient {
       }
       if (response->error_code != ErrorCode::kNone) {
         sessions_.erase(broker);
+        // It ends with its connection.
+        if (response->error_code == ErrorCode::kShareSessionNotFound) return;
         return Retry(response->error_code, Request::kApi.name);
       }
       for (const auto& topic : response->responses) {
