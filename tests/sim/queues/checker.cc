@@ -163,9 +163,11 @@ void Checker::CheckPair(const Job& job, const Delivery& first, const Delivery& s
 
 void Checker::CheckAfter(const Job& job, const Delivery& settled, const Settlement& settlement,
                          const Delivery& next) {
+  if (next.locked.to < settled.locked.from) return;
   const Verdict verdict = settlement.verdict;
   // A higher count can be the older one, since a failover loses attempts that weren't stored.
-  const Span both{std::min(settled.locked.from, next.locked.from), next.locked.to};
+  const Span both{std::min(settled.locked.from, next.locked.from),
+                  std::max(settled.locked.to, next.locked.to)};
   if (verdict == kRelease && next.count > settled.count &&
       (next.locked.from > settled.locked.to || HasOneLeader(job, both))) {
     const Duration delay = settlement.duration.value_or(plan_.Backoff(settled.count));

@@ -53,6 +53,7 @@ QueuePlan::QueuePlan(const Plan& plan) {
                        .partitions = static_cast<int32_t>(random.Between(1, 2)),
                        .configs = {{"durability", "sync"},
                                    {"errors.deadletterqueue.group.enable", "true"},
+                                   {"message.timestamp.after.max.ms", absl::StrCat(INT64_MAX)},
                                    {"retention.ms", "-1"}}};
   burst_max = is_large ? 120 : random.Between(1, 10);
   keys = is_large ? 200 : random.Between(4, 30);
