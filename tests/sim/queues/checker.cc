@@ -83,6 +83,14 @@ bool MightBeDeleted(const Job& job, MonotonicTime time) {
   });
 }
 
+// Each replica compacts at its own time, so the last reader can still have found the record.
+bool MightBeCompacted(const Job& job) {
+  return job.partition->topic->compacted &&
+         absl::c_any_of(job.partition->jobs, [&](const Job* other) {
+           return other->key == job.key && (other->offset > job.offset || other->offset < 0);
+         });
+}
+
 class Checker {
  public:
   explicit Checker(Chronicle* chronicle) : chronicle_(*chronicle), plan_(chronicle->plan) {}
@@ -204,6 +212,7 @@ void Checker::CheckBackoff(const Job& job, const Delivery& delivery) {
 }
 
 void Checker::CheckOrder(const Partition& partition) {
+  if (partition.topic->compacted) return;  // the later record can have replaced the earlier one
   std::map<std::string, std::vector<const Job*>> by_key;
   for (const Job* job : partition.jobs) {
     // An async topic might have lost the others.
@@ -220,10 +229,9 @@ void Checker::CheckOrder(const Partition& partition) {
 }
 
 void Checker::CheckOrder(const Job& earlier, const Job& later) {
-  const bool might_be_compacted = earlier.partition->topic->compacted && !earlier.is_in_log;
   for (const Delivery& delivery : later.deliveries) {
     const Span until{MonotonicTime(), delivery.locked.to};
-    if (might_be_compacted || MightBeDeleted(earlier, until.to)) continue;
+    if (MightBeDeleted(earlier, until.to)) continue;
     const bool is_finished = MightHaveGot(earlier, kAccept, until) || MightBeDead(earlier, until) ||
                              MightBeSkipped(earlier, until);
     const bool comes_again = absl::c_any_of(earlier.deliveries, [&](const Delivery& again) {
@@ -275,7 +283,7 @@ void Checker::CheckLetter(const DeadLetter& letter) {
     const bool is_bare = !record.has_key() && !record.has_value();
     // The log might have dropped the record before it was copied.
     if (!(is_copy && plan_.copies_dead_records) &&
-        !(is_bare && (!plan_.copies_dead_records || !job->is_in_log))) {
+        !(is_bare && (!plan_.copies_dead_records || !job->is_in_log || MightBeCompacted(*job)))) {
       continue;
     }
     if (!Explains(*job, number("delivery.count"), headers["__dlq.errors.message"])) continue;
@@ -305,6 +313,7 @@ void Checker::CheckEnds(const Partition& partition) {
     const bool is_dead =
         was_tried && MightBeDead(*job, span) && (job->has_dead_letter || !plan_.has_dead_letters);
     if (MightHaveGot(*job, kAccept, span) || is_dead || MightBeSkipped(*job, span)) continue;
+    if (MightBeCompacted(*job)) continue;
     if (!is_deleted) return chronicle_.Blame(*job, "Q3: the queue has lost a record");
     ++deleted;
   }
