@@ -123,6 +123,12 @@ void StoreQueueSettings(const ServiceContext& context, const Caller& caller,
                         Reply<metadata::ConfigValues> reply) {
   SubmitChange(context, caller, std::move(settings), std::move(options),
                [reply = std::move(reply)](const absl::StatusOr<metadata::Answer>& answer) mutable {
+                 // Often by the client's own earlier attempt. It has named no version to correct.
+                 if (ReasonOf(answer.status()) == Reason::kVersionMismatch) {
+                   return reply(MakeError(Reason::kOverloaded,
+                                          "The queue wasn't created, since another request has "
+                                          "just changed its settings. Retry after a short pause."));
+                 }
                  if (!answer.ok()) return reply(answer.status());
                  reply(std::get<metadata::ConfigAnswer>(*answer).configs.values);
                });
