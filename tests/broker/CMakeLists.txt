@@ -22,7 +22,8 @@ catamaran_test(
   GRPC)
 catamaran_test(
   NAME kafka_front_test
-  FOLDERS front/kafka front/kafka/admin front/kafka/groups front/kafka/records front/kafka/transactions
+  FOLDERS front/kafka front/kafka/admin front/kafka/groups front/kafka/records front/kafka/shares
+          front/kafka/transactions
   SOURCES front/kafka/kafka_fixture.cc
   DEPS catamaran_kafka catamaran_raft_sim_store catamaran_sim
   GRPC)

@@ -4,9 +4,9 @@
 // Each input has a new broker, so it can be reproduced alone. The broker has the topic "t" with two
 // partitions and a record, and has issued a producer id. If the input has a request of groups, it
 // also has the classic group "g" in generation 1 with a committed offset, and the consumer group
-// "h" with the member "a". If it has a request of transactions, it has those groups and the
-// transactional id "x" in epoch 0. If it has a request of SASL, its connections need a login
-// (fake_logins.h).
+// "h" with the member "a". A queue "q" would start at the first record. If it has a request of
+// transactions, it has those groups and the transactional id "x" in epoch 0. If it has a request of
+// SASL, its connections need a login (fake_logins.h).
 #include <algorithm>
 #include <list>
 
@@ -167,6 +167,7 @@ class Trial {
     const auto committed = Ask(OffsetCommitRequest{"g", 1, member, {}, -1, {{"t", {{0, 1}}}}});
     const auto joined = Ask(
         ConsumerGroupHeartbeatRequest{"h", "a", 0, {}, {}, 10'000, std::vector<std::string>{"t"}});
+    Ask(IncrementalAlterConfigsRequest{{{32, "q", {{"share.auto.offset.reset", 0, "earliest"}}}}});
     CATAMARAN_CHECK(member.size() == kFuzzMemberId.size() && joined.member_epoch > 0 &&
                         committed.topics.at(0).partitions.at(0).error_code == ErrorCode::kNone,
                     "the groups are there");
@@ -222,6 +223,7 @@ void Try(std::string_view input) {
     const absl::StatusOr<ParsedRequest> request = ParseRequest(Buffer::Copy(frame));
     any_readable |= request.ok();
     with_groups |= request.ok() && IsOneOf(request->handler->api, kAllOf<GroupsRequests>);
+    with_groups |= request.ok() && IsOneOf(request->handler->api, kAllOf<SharesRequests>);
     with_transactions |=
         request.ok() && IsOneOf(request->handler->api, kAllOf<TransactionsRequests>);
     with_login |= request.ok() && IsOneOf(request->handler->api, kAllOf<SaslRequests>);

@@ -1,6 +1,5 @@
 """Kafka's own command-line tools do their work on three brokers."""
 
-import base64
 import json
 import re
 import time
@@ -10,38 +9,15 @@ import confluent_kafka
 import harness
 import programs
 from harness import eventually
-from witness import Witness
+from tools import ToolsTest
 
 GROUPS = "consumer.group.ConsumerGroupCommand"
 REASSIGN = "reassign.ReassignPartitionsCommand"
 
 
-class Tools(harness.ClusterTest):
-    BROKERS = 3
-
-    @classmethod
-    def setUpClass(cls):
-        harness.fetch("java")
-        super().setUpClass()
-        cls.witness = Witness(cls.cluster)
-        cls.jvm = cls.enterClassContext(
-            harness.Process(cls.cluster.directory, "tools", programs.java(programs.KAFKA_VERSION, "Tools")))
-
+class Tools(ToolsTest):
     def setUp(self):
         self.topic = self.id().rpartition(".")[2].replace("_", "-")
-
-    def tool(self, name, arguments="", command=(), refused=False):
-        words = [f"org.apache.kafka.tools.{name}", *command, "--bootstrap-server", self.cluster.bootstrap]
-        code, _, encoded = self.jvm.ask("\t".join(words + arguments.split())).partition(" ")
-        output = base64.b64decode(encoded).decode()
-        # Some tools print an error and end with 0.
-        failed = code != "0" or re.search(r"(?m)^Error|Exception", re.sub(r"(?m)^\[.*\] WARN .*$", "", output))
-        self.assertEqual(bool(failed), refused, f"{name} {arguments} ended with {code}:\n{output}")
-        return output
-
-    def wait_for_output(self, name, arguments, pattern):
-        harness.wait_for(lambda: f"{pattern!r} in:\n{self.tool(name, arguments)}",
-                         lambda: re.search(pattern, self.tool(name, arguments)))
 
     def file(self, **content):
         file = self.cluster.directory / f"{self.topic}.json"

@@ -45,9 +45,9 @@ class Witness:
     def setting(self, topic, name):
         return only(self._admin.describe_configs([admin.ConfigResource("topic", topic)]))[name].value
 
-    def set(self, topic, name, value):
+    def set(self, owner, name, value, kind="topic"):
         entry = admin.ConfigEntry(name, value, incremental_operation=admin.AlterConfigOpType.SET)
-        only(self._admin.incremental_alter_configs([admin.ConfigResource("topic", topic, incremental_configs=[entry])]))
+        only(self._admin.incremental_alter_configs([admin.ConfigResource(kind, owner, incremental_configs=[entry])]))
 
     def write(self, topic, records):
         """Each record is a dictionary with arguments of Producer.produce."""

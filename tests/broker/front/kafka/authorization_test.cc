@@ -10,76 +10,12 @@
 #include "broker/security/acl_authorizer.h"
 #include "tests/broker/front/kafka/fake_logins.h"
 #include "tests/broker/front/kafka/kafka_fixture.h"
+#include "tests/broker/front/kafka/needed_rights.h"
 #include "tests/broker/front/kafka/sim_connection.h"
 #include "tests/broker/stored_state.h"
 
 namespace catamaran::broker::kafka {
 namespace {
-
-// What Kafka asks for each API. A request is about the topic "cars", the group "readers" and the
-// transactional id "transfers".
-using metadata::AclOperation;
-using metadata::AclResource;
-using Need = std::pair<AclOperation, AclResource>;
-constexpr Need OnTopic(AclOperation operation) { return {operation, AclResource::kTopic}; }
-constexpr Need OnGroup(AclOperation operation) { return {operation, AclResource::kGroup}; }
-constexpr Need OnCluster(AclOperation operation) { return {operation, AclResource::kCluster}; }
-constexpr Need OnId(AclOperation operation) { return {operation, AclResource::kTransactionalId}; }
-const std::map<std::string_view, std::vector<Need>> kNeeds = {
-    {"ApiVersions", {}},
-    {"SaslHandshake", {}},
-    {"SaslAuthenticate", {}},
-    {"DescribeCluster", {}},
-    {"Produce", {OnTopic(AclOperation::kWrite)}},
-    {"InitProducerId", {OnCluster(AclOperation::kIdempotentWrite)}},
-    {"Fetch", {OnTopic(AclOperation::kRead)}},
-    {"Metadata", {OnTopic(AclOperation::kDescribe)}},
-    {"ListOffsets", {OnTopic(AclOperation::kDescribe)}},
-    {"OffsetForLeaderEpoch", {OnTopic(AclOperation::kDescribe)}},
-    {"DescribeTopicPartitions", {OnTopic(AclOperation::kDescribe)}},
-    {"CreateTopics", {OnTopic(AclOperation::kCreate)}},
-    {"DeleteTopics", {OnTopic(AclOperation::kDelete)}},
-    {"DeleteRecords", {OnTopic(AclOperation::kDelete)}},
-    {"CreatePartitions", {OnTopic(AclOperation::kAlter)}},
-    {"DescribeConfigs", {OnTopic(AclOperation::kDescribeConfigs)}},
-    {"AlterConfigs", {OnTopic(AclOperation::kAlterConfigs)}},
-    {"IncrementalAlterConfigs", {OnTopic(AclOperation::kAlterConfigs)}},
-    {"FindCoordinator", {OnGroup(AclOperation::kDescribe)}},
-    {"DescribeGroups", {OnGroup(AclOperation::kDescribe)}},
-    {"ListGroups", {OnGroup(AclOperation::kDescribe)}},
-    {"ConsumerGroupDescribe", {OnGroup(AclOperation::kDescribe)}},
-    {"OffsetFetch", {OnGroup(AclOperation::kDescribe)}},
-    {"JoinGroup", {OnGroup(AclOperation::kRead)}},
-    {"SyncGroup", {OnGroup(AclOperation::kRead)}},
-    {"LeaveGroup", {OnGroup(AclOperation::kRead)}},
-    {"Heartbeat", {OnGroup(AclOperation::kRead)}},
-    {"ConsumerGroupHeartbeat", {OnGroup(AclOperation::kRead), OnTopic(AclOperation::kDescribe)}},
-    {"OffsetCommit", {OnGroup(AclOperation::kRead), OnTopic(AclOperation::kRead)}},
-    {"OffsetDelete", {OnGroup(AclOperation::kDelete), OnTopic(AclOperation::kRead)}},
-    {"DeleteGroups", {OnGroup(AclOperation::kDelete)}},
-    {"AddPartitionsToTxn", {OnId(AclOperation::kWrite), OnTopic(AclOperation::kWrite)}},
-    {"AddOffsetsToTxn", {OnId(AclOperation::kWrite), OnGroup(AclOperation::kRead)}},
-    {"TxnOffsetCommit",
-     {OnId(AclOperation::kWrite), OnGroup(AclOperation::kRead), OnTopic(AclOperation::kRead)}},
-    {"EndTxn", {OnId(AclOperation::kWrite)}},
-    {"DescribeTransactions", {OnId(AclOperation::kDescribe)}},
-    {"ListTransactions", {OnId(AclOperation::kDescribe)}},
-    {"DescribeProducers", {OnTopic(AclOperation::kRead)}},
-    {"WriteTxnMarkers", {OnCluster(AclOperation::kAlter)}},
-    {"DescribeAcls", {OnCluster(AclOperation::kDescribe)}},
-    {"DescribeUserScramCredentials", {OnCluster(AclOperation::kDescribe)}},
-    {"DescribeLogDirs", {OnCluster(AclOperation::kDescribe)}},
-    {"DescribeQuorum", {OnCluster(AclOperation::kDescribe)}},
-    {"ListPartitionReassignments", {OnCluster(AclOperation::kDescribe)}},
-    {"CreateAcls", {OnCluster(AclOperation::kAlter)}},
-    {"DeleteAcls", {OnCluster(AclOperation::kAlter)}},
-    {"AlterUserScramCredentials", {OnCluster(AclOperation::kAlter)}},
-    {"ElectLeaders", {OnCluster(AclOperation::kAlter)}},
-    {"AlterPartitionReassignments", {OnCluster(AclOperation::kAlter)}},
-    {"AlterReplicaLogDirs", {OnCluster(AclOperation::kAlter)}},
-    {"DescribeClientQuotas", {OnCluster(AclOperation::kDescribeConfigs)}},
-    {"AlterClientQuotas", {OnCluster(AclOperation::kAlterConfigs)}},
-};
 
 // Has valid requests for these names.
 class KafkaAuthorizationTest : public KafkaTest {
@@ -160,6 +96,24 @@ class KafkaAuthorizationTest : public KafkaTest {
     Add(ListGroupsRequest{}, list);
     Add(DeleteGroupsRequest{{"readers"}}, CODE_OF(.results.at(0)));
 
+    const auto in_partition = [](const auto& response) {
+      return response.responses.empty() ? response.error_code
+                                        : response.responses[0].partitions.at(0).error_code;
+    };
+    Add(ShareGroupHeartbeatRequest{"readers", "m", 0, {}, std::vector<std::string>{"cars"}},
+        CODE_OF());
+    Add(ShareGroupDescribeRequest{{"readers"}}, CODE_OF(.groups.at(0)));
+    Add(
+        ShareFetchRequest{
+            .group_id = "readers", .member_id = "m", .max_records = 1, .topics = {{id_, {{0}}}}},
+        in_partition);
+    Add(ShareAcknowledgeRequest{"readers", "m", 1}, CODE_OF());
+    Add(DescribeShareGroupOffsetsRequest{{{"readers"}}}, CODE_OF(.groups.at(0)));
+    Add(AlterShareGroupOffsetsRequest{"readers", {{"cars", {{0, 1}}}}}, in_partition);
+    Add(DeleteShareGroupOffsetsRequest{"readers", {{"cars"}}}, [](const auto& response) {
+      return response.responses.empty() ? response.error_code : response.responses[0].error_code;
+    });
+
     Add(AddPartitionsToTxnRequest{"transfers", producer_, 0, {{"cars", {0}}}},
         [](const auto& response) {
           return response.results_by_topic_v3_and_below.at(0)
@@ -221,7 +175,8 @@ class KafkaAuthorizationTest : public KafkaTest {
       if (!handler.needs_right) continue;
       SCOPED_TRACE(handler.api.name);
       EXPECT_TRUE(cases_.contains(handler.api.name)) << "Add a request to AddCases.";
-      const auto kind = static_cast<size_t>(handler.resource);
+      const bool fails_at_group = !only_its_right && handler.api.name == "ShareFetch";
+      const auto kind = static_cast<size_t>(fails_at_group ? Resource::kGroup : handler.resource);
       const Right needed(handler.operation, handler.resource,
                          std::array{"cars", "readers", "", "transfers"}[kind]);
       const Right also_enough = handler.api.name == "ListGroups"
@@ -258,8 +213,10 @@ class KafkaAuthorizationTest : public KafkaTest {
                      bool hides_id = false) {
     const std::string before = StoredStateOf(broker());
     const Buffer request = EncodeRequestOf(api, 1, one.version, one.request);
-    if (hides_id && request.view().find(id_.ToBytes()) != std::string::npos)
+    if (hides_id && expected == kTopicAuthorizationFailed &&
+        request.view().find(id_.ToBytes()) != std::string::npos) {
       expected = kUnknownTopicId;
+    }
     const auto [code, answer] = Try(api, one);
     EXPECT_EQ(code.value_or(expected), expected);
     for (const std::string& name : std::vector<std::string>{

@@ -22,6 +22,7 @@ class FuzzSeeds : public std::map<std::string, std::string> {
   FuzzSeeds() {
     AddRecords();
     AddGroups();
+    AddShares();
     AddTransactions();
     AddAdministration();
     AddSecurity();
@@ -33,6 +34,10 @@ class FuzzSeeds : public std::map<std::string, std::string> {
     Chain("group-ends", {"LeaveGroup", "OffsetDelete", "DeleteGroups", "ListGroups"});
     Chain("topic-changes", {"ConsumerGroupHeartbeat", "CreatePartitions", "DeleteTopics",
                             "ConsumerGroupDescribe", "OffsetFetch"});
+    Chain("queue-works", {"ShareGroupHeartbeat", "ShareFetch.v1", "ShareAcknowledge", "Produce",
+                          "ShareFetch", "DescribeShareGroupOffsets", "DeleteTopics"});
+    Chain("queue-resets", {"AlterShareGroupOffsets", "ShareFetch.v1", "DeleteShareGroupOffsets",
+                           "ShareAcknowledge", "ShareGroupDescribe"});
     Chain("transaction-old", {"AddPartitionsToTxn", "Produce.v11", "AddOffsetsToTxn",
                               "TxnOffsetCommit.v3", "OffsetFetch.v7", "EndTxn.v4", "Fetch"});
     Chain("transaction-ends",
@@ -87,6 +92,21 @@ class FuzzSeeds : public std::map<std::string, std::string> {
     Add(DescribeGroupsRequest{{"g", "h"}});
     Add(ListGroupsRequest{{"Stable"}, {"classic"}});
     Add(DeleteGroupsRequest{{"g"}});
+  }
+
+  void AddShares() {
+    Add(ShareGroupHeartbeatRequest{"q", "a", 0, "r", std::vector<std::string>{"t"}});
+    Add(ShareGroupDescribeRequest{{"q", "g"}});
+    ShareFetchRequest fetch{"q", "a", 0, 500, 1, 9'999, 9, 9, 0, false, {{id_, {{0}, {1}}}}};
+    Add(fetch, 1);
+    Add(ShareAcknowledgeRequest{"q", "a", 1, true, {{id_, {{0, {{0, 0, {4}}}}}}}});
+    fetch.share_session_epoch = 2;
+    fetch.topics[0].partitions[0].acknowledgement_batches = {{0, 1, {2, 3}}};
+    fetch.forgotten_topics_data = {{id_, {1}}};
+    Add(fetch);
+    Add(DescribeShareGroupOffsetsRequest{{{"q"}, {"g"}}});
+    Add(AlterShareGroupOffsetsRequest{"q", {{"t", {{0, 0}}}}});
+    Add(DeleteShareGroupOffsetsRequest{"q", {{"t"}}});
   }
 
   void AddTransactions() {
