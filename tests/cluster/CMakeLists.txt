@@ -54,3 +54,9 @@ catamaran_check(NAME cluster_broker_tls_test LABELS cluster TIMEOUT 600
 catamaran_check(NAME cluster_unconfirmed_test LABELS cluster
   COMMAND python3 tests/cluster/unconfirmed_test.py --catamaran $<TARGET_FILE:catamaran>
           --catamarand $<TARGET_FILE:catamarand>)
+# Debian's Python has gRPC.
+foreach(suite Calls Kills)
+  catamaran_check(NAME cluster_queue_workers_test.${suite} LABELS cluster TIMEOUT 400
+    COMMAND /usr/bin/python3 tests/cluster/queue_workers_test.py --catamaran $<TARGET_FILE:catamaran>
+            --catamarand $<TARGET_FILE:catamarand> ${suite})
+endforeach()

@@ -2,7 +2,7 @@
 // the real handlers of a node in virtual time. Nothing may crash, every call must be answered, and
 // the replicas' invariants must hold. First byte: which method; the rest: the message. In the
 // simulation's metadata the topic "t" has a known name; the bytes "TTTTTTTTTTTTTTTT" stand for its
-// id.
+// id. The queue "q" reads it, and 60 times "R" stand for the receipt of a new delivery.
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -15,6 +15,7 @@ namespace catamaran::broker {
 namespace {
 
 constexpr char kTopicIdMark[] = "TTTTTTTTTTTTTTTT";
+const std::string kReceiptMark(60, 'R');
 
 template <class Response>
 class NullWriter final : public StreamWriter<Response> {
@@ -32,17 +33,27 @@ class Fuzzed {
     CATAMARAN_CHECK(broker_.Start().ok(), "starts");
     CATAMARAN_CHECK(broker_.CreateTopic("t", 3).ok(), "creates");
     id_ = broker_.TopicIdOf("t");
+    v1::CreateQueueRequest create;
+    create.set_queue("q");
+    create.add_topics("t");
+    Call(&QueueAdminApi::CreateQueue, *broker_.node().handlers().queue_admin,
+         create.SerializeAsString());
   }
 
   void Run(uint8_t method, std::string message) {
     for (size_t at; (at = message.find(kTopicIdMark)) != std::string::npos;) {
       message.replace(at, id_.size(), id_);
     }
+    if (const size_t at = message.find(kReceiptMark); at != std::string::npos) {
+      message.replace(at, kReceiptMark.size(), NextReceipt());
+    }
     ProduceApi& produce = broker_.node().produce_api();
     BatchApi& batch = broker_.node().batch_api();
     TransactionApi& transactions = *broker_.node().handlers().transactions;
     PeerApi& peers = *broker_.node().handlers().peers;
-    switch (method % 19) {
+    QueueApi& queues = *broker_.node().handlers().queues;
+    QueuePeerApi& queue_peers = *broker_.node().handlers().queue_peers;
+    switch (method % 26) {
       case 0:
         Call(&ProduceApi::Produce, produce, message);
         break;
@@ -103,11 +114,43 @@ class Fuzzed {
       case 18:
         Call(&PeerApi::AbortProducer, peers, message, BrokerItself());
         break;
+      case 19:
+        Stream<v1::ReceiveRequest, v1::ReceiveResponse>(
+            message, [&](auto writer) { return queues.Receive({}, writer); });
+        break;
+      case 20:
+        Call(&QueueApi::Pull, queues, message);
+        break;
+      case 21:
+        Call(&QueueApi::Settle, queues, message);
+        break;
+      case 22:
+        Call(&QueuePeerApi::StoreQueue, queue_peers, message, BrokerItself());
+        break;
+      case 23:
+        Call(&QueuePeerApi::AcquireRecords, queue_peers, message, BrokerItself());
+        break;
+      case 24:
+        Call(&QueuePeerApi::SettleRecords, queue_peers, message, BrokerItself());
+        break;
+      case 25:
+        Call(&QueuePeerApi::InspectQueues, queue_peers, message, BrokerItself());
+        break;
     }
     broker_.CheckInvariants();
   }
 
  private:
+  std::string NextReceipt() {
+    broker_.Produce("t", "job").IgnoreError();
+    v1::PullRequest request;
+    request.set_queue("q");
+    const auto pulled = broker_.Await<v1::PullResponse>(
+        [&](auto reply) { broker_.node().handlers().queues->Pull({}, request, std::move(reply)); });
+    return pulled.ok() && pulled->deliveries_size() > 0 ? pulled->deliveries(0).receipt()
+                                                        : kReceiptMark;
+  }
+
   template <class Api, class Request, class Response>
   void Call(void (Api::*handler)(const CallContext&, Request, Reply<Response>), Api& api,
             const std::string& bytes, const Caller& caller = {}) {

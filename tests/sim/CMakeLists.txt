@@ -22,6 +22,7 @@ catamaran_library(
   DEPS catamaran_sim_scenario
   GRPC)
 catamaran_test(NAME sim_test FOLDERS . SOURCES consume_client.cc consume_link.cc DEPS catamaran_sim_scenario GRPC)
+catamaran_test(NAME workers_test FOLDERS workers DEPS catamaran_sim_scenario GRPC)
 # With the broker's allocator: a quarter faster.
 catamaran_binary(NAME catamaran_sim_run SOURCES sim_main.cc DEPS catamaran_campaign catamaran_sim_queues jemalloc GRPC)
 

@@ -39,6 +39,9 @@ const std::map<Method, std::string> kValidRequests = {
     {Method::kListGroups, ""},
     {Method::kDescribeGroup, "group: 'readers'"},
     {Method::kDeleteGroup, "group: 'readers'"},
+    {Method::kReceive, "open { queue: 'readers' }"},
+    {Method::kPull, "queue: 'readers'"},
+    {Method::kSettle, "queue: 'readers' settlements { outcome: OUTCOME_ACCEPT }"},
     {Method::kCreateQueue, "queue: 'readers' topics: 'cars'"},
     {Method::kListQueues, ""},
     {Method::kDescribeQueue, "queue: 'readers'"},
@@ -117,6 +120,11 @@ const std::map<Method, std::string> kValidRequests = {
     {Method::kWriteMarkers, "producer { id: 1 } number: 1 participants { groups: 'readers' }"},
     {Method::kInquire, "questions { producer { id: 16 } participant { groups: 'readers' } }"},
     {Method::kAbortProducer, "producer { id: 1 }"},
+    {Method::kStoreQueue, "queue: 'readers' loads { place { topic_id: $ID } session: 1 }"},
+    {Method::kAcquireRecords, "queue: 'readers' holder: 1 places { topic_id: $ID } records_max: 1"},
+    {Method::kSettleRecords,
+     "queue: 'readers' ranges { place { topic_id: $ID } end: 1 holder: 1 verdict: 1 }"},
+    {Method::kInspectQueues, "inspections { queue: 'readers' place { topic_id: $ID } }"},
 };
 
 // They leave out what is denied.
@@ -415,6 +423,35 @@ TEST_F(AuthorizationTest, AStreamEndsWhenItsRightIsTakenAway) {
                       "positions { partition { topic_id: $ID } }", "add_credit_bytes: 999")));
 }
 
+TEST_F(AuthorizationTest, AWorkerThatLosesARightWhileItWaitsGetsNoRecord) {
+  CreateTopicAndGroup();
+  ReplaceGroupByQueue();
+  QueueApi* const api = broker_.node().handlers().queues;
+  Ask(Method::kResetQueue, "queue: 'readers' starts { topic: 'cars' offset: 1 }");
+  for (const Resource resource : {Resource::kGroup, Resource::kTopic}) {
+    const auto writer = std::make_shared<TestWriter<v1::ReceiveResponse>>();
+    const auto session = api->Receive(call_, writer);
+    session->OnMessage(Parsed<v1::ReceiveRequest>(kValidRequests.at(Method::kReceive)));
+    absl::Status pulled;
+    api->Pull(call_, Parsed<v1::PullRequest>("queue: 'readers' max_wait_ms: 60000"),
+              [&pulled](auto answer) { pulled = answer.status(); });
+    broker_.world.RunFor(std::chrono::milliseconds(3'500));
+    broker_.authorizer.denies = [resource](const Right& right) {
+      return right == Right(Operation::kRead, resource, NameOfResource(resource));
+    };
+    ASSERT_TRUE(broker_.Produce("cars", "later").ok());
+    broker_.world.RunFor(std::chrono::seconds(2));
+    EXPECT_TRUE(absl::IsPermissionDenied(pulled)) << pulled;
+    EXPECT_TRUE(absl::IsPermissionDenied(writer->finished.value_or(absl::OkStatus())));
+    EXPECT_TRUE(writer->queue.empty());
+    broker_.authorizer.denies = nullptr;
+    v1::PullResponse left;
+    ASSERT_TRUE(left.ParseFromString(Ask(Method::kPull, kValidRequests.at(Method::kPull))));
+    ASSERT_EQ(left.deliveries_size(), 1);
+    EXPECT_EQ(left.deliveries(0).delivery_count(), 1);
+  }
+}
+
 TEST_F(AuthorizationTest, RecordsInFlightAreAnsweredBeforeALoginEndsTheirStream) {
   CreateTopicAndGroup();
   const ApiHandlers handlers = broker_.node().handlers();
@@ -485,6 +522,7 @@ TEST_P(AclWalkTest, OnlyTheRightOfItsRowLetsAMethodThrough) {
   if (info.method == Method::kTransact) {
     Allow(AclOperation::kWrite, AclResource::kTransactionalId, "mover");
   }
+  if (info.method == Method::kPull) Allow(AclOperation::kRead, AclResource::kGroup, "readers");
   const auto resource =
       std::array{AclResource::kTopic, AclResource::kGroup, AclResource::kCluster,
                  AclResource::kTransactionalId}[static_cast<size_t>(info.resource)];
