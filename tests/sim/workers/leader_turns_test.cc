@@ -56,7 +56,6 @@ TEST_F(LeaderTurnsTest, TheOnlyLeaderLocksWhileItWaits) {
   EXPECT_EQ(Plan(5), "1:5/2000");
   Deliver(1, 2);
   EXPECT_EQ(Plan(3), "1:3/30000");
-  EXPECT_EQ(last_.asks[0].request.partitions[0], Partition(1));
   EXPECT_EQ(Plan(5), "");
   EXPECT_EQ(turns_.WakeAt(now_), now_ + seconds(31));
   EXPECT_EQ(Plan(2), "cancel 1:2/30000");

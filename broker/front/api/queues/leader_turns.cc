@@ -19,8 +19,7 @@ void LeaderTurns::SetPartitions(const PartitionsByLeader& partitions) {
     }
   }
   for (const auto& [id, led] : partitions) {
-    if (!leaders_.contains(id))
-      leaders_[id] = {.partitions = led, .turn = turn_ / partitions.size()};
+    if (!leaders_.contains(id)) leaders_[id].partitions = led;
   }
 }
 
@@ -86,10 +85,8 @@ LeaderTurns::Ask LeaderTurns::Begin(MonotonicTime now, BrokerId id, int32_t reco
   if (!leader.has_answered || !leader.failures.empty() || !leader.delay.ok()) {
     request.wait = std::min(request.wait, kAcquireProbeWait);
   }
-  const size_t count = leader.partitions.size();
-  request.partitions.reserve(count);
-  for (size_t i = 0; i < count; ++i) {
-    const TopicPartitionId& partition = leader.partitions[(leader.turn + i) % count];
+  request.partitions.reserve(leader.partitions.size());
+  for (const TopicPartitionId& partition : leader.partitions) {
     const auto failure = leader.failures.find(partition);
     if (failure == leader.failures.end() || failure->second.retry_at <= now) {
       request.partitions.push_back(partition);
@@ -97,7 +94,6 @@ LeaderTurns::Ask LeaderTurns::Begin(MonotonicTime now, BrokerId id, int32_t reco
       request.wait = std::min<Duration>(request.wait, failure->second.retry_at - now);
     }
   }
-  if (records > 0) ++leader.turn;
   leader.request = Request{++last_id_, records, now, request.wait};
   return {last_id_, id, std::move(request)};
 }

@@ -41,7 +41,7 @@ class LeaderTurns {
     std::vector<Ask> asks;
   };
 
-  // `first_turn`: any number. It chooses the leader and the partition to begin with.
+  // `first_turn`: any number. It chooses the leader to begin with.
   explicit LeaderTurns(uint32_t first_turn) : turn_(first_turn) {}
 
   void SetPartitions(const PartitionsByLeader& partitions);
@@ -75,7 +75,6 @@ class LeaderTurns {
     std::vector<TopicPartitionId> partitions;
     std::map<TopicPartitionId, Failure> failures;  // Invariant: only of `partitions`
     std::optional<Request> request;
-    size_t turn = 0;          // modulo their number: the partition that is named first
     bool has_records = true;  // probably
     bool has_answered = false;
     MonotonicTime rests_until;
