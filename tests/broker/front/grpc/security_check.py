@@ -179,7 +179,7 @@ class LoginTest(Fixture):
 
 class EndOfAccessTest(Fixture):
     def open_all(self, client):
-        """Idle streams and waiting calls of each kind, with only the rights of a producer and a consumer."""
+        """Idle streams and waiting calls of each kind, with only the rights of a producer, a consumer and a worker."""
         partition = {"topic_id": self.topic_id}
         client.call("InitProducerId")
         client.call("Produce", topic="cars", records=[RECORD])
@@ -202,6 +202,10 @@ class EndOfAccessTest(Fixture):
         calls["Fetch"] = client.start("Fetch", topic="cars", offset=2, max_wait_ms=60_000)
         calls["FetchBatches"] = client.start("FetchBatches", partitions=[{"partition": partition, "offset": 2}],
                                              min_bytes=1, max_wait_ms=60_000)
+        self.admin.call("CreateQueue", queue="jobs", topics=["cars"], configs={"share.auto.offset.reset": "latest"})
+        calls["Receive"] = client.open("Receive", open={"queue": "jobs"})
+        calls["Receive"].next()
+        calls["Pull"] = client.start("Pull", queue="jobs", max_wait_ms=60_000)
         client.call("GetMetadata")
         return calls
 
@@ -209,7 +213,7 @@ class EndOfAccessTest(Fixture):
         self.start_closed(*flags)
         self.topic_id = self.create("cars")
         return self.user("ada", (WRITE, TOPIC, "cars"), (READ, TOPIC, "cars"), (READ, GROUP, "readers"),
-                         (READ, GROUP, "members"))
+                         (READ, GROUP, "members"), (READ, GROUP, "jobs"))
 
     def test_calls_end_with_their_right_and_tell_no_name(self):
         calls = self.open_all(self.start_with_user())
