@@ -125,6 +125,13 @@ void LedPartition::Await(std::shared_ptr<Acquiring> acquiring) {
 }
 
 void LedPartition::Settle(Settling settling) {
+  // A broker returns all of a holder when it gives up a request, which might still wait here.
+  for (const SettledRange& range : settling.ranges) {
+    if (range.verdict != Verdict::kReturn || range.end != kEndOfOffsets) continue;
+    for (const std::shared_ptr<Acquiring>& waiter : waiters_) {
+      if (waiter->request.holder == range.holder) waiter->Answer(*home_->executor);
+    }
+  }
   // Only a repetition can succeed before anything was locked.
   if (stage_ != Stage::kServing &&
       !(settling.is_repeatable && absl::c_any_of(settling.ranges, IsFinal))) {
