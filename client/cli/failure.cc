@@ -30,8 +30,6 @@ std::string HintOf(Reason reason) {
     case Reason::kQueueExists:
       return "catamaran queue alter changes a queue. With --if-not-exists, the command succeeds if "
              "the queue exists.";
-    case Reason::kWrongGroupType:
-      return "catamaran queue is for queues, and catamaran group for consumer groups.";
     case Reason::kUnknownTransaction:
       return "catamaran transaction list --all shows all ids.";
     case Reason::kInvalidTransactionState:
@@ -97,6 +95,15 @@ std::string HintPast(const ErrorDetail& detail) {
   if (next.empty()) return "";
   return Cat("catamaran consume ", Find(detail.metadata, "topic"), " --partition ",
              Find(detail.metadata, "partition"), " --offset ", next, " continues after it.");
+}
+
+// For a queue that was taken for a consumer group, and the reverse. Empty for other errors.
+std::string HintToOtherType(const ErrorDetail& detail) {
+  const bool is_queue = Find(detail.metadata, "group_type") == "queue";
+  if (!is_queue && detail.reason != Reason::kWrongGroupType) return "";
+  const std::string_view name = Find(detail.metadata, "group");
+  return Cat("catamaran ", is_queue ? "queue" : "group", " describe ",
+             name.empty() ? "NAME" : ShellWord(name), " shows it.");
 }
 
 // The command line, a name, a setting or a record of the input is wrong.
@@ -188,6 +195,7 @@ Failure DescribeFailure(const absl::Status& status) {
   if (std::optional<ErrorDetail> detail = GetErrorDetail(status); detail.has_value()) {
     failure.reason = ReasonName(detail->reason);
     failure.hint = HintPast(*detail);
+    if (failure.hint.empty()) failure.hint = HintToOtherType(*detail);
     if (failure.hint.empty()) failure.hint = HintOf(detail->reason);
     failure.metadata = std::move(detail->metadata);
   } else if (status.code() == absl::StatusCode::kUnavailable) {

@@ -1,5 +1,6 @@
 #include "client/cli/record/record_program.h"
 
+#include <poll.h>
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -44,8 +45,19 @@ absl::StatusOr<Descriptor> FileInMemory(std::string_view content) {
 // Doesn't reap the child, so its pid stays that of its group. False: it was killed.
 bool EndsInTime(const ProcessId& child, Duration timeout) {
   const KillGroupAtExit kill_at_exit(child.pid);
+  const MonotonicTime deadline = SystemClock().Now() + timeout;
   const std::optional<Process> process = Process::Open(child);
-  if (!process.has_value() || process->WaitForEnd(timeout)) return true;
+  for (Duration left = timeout; left > Duration(0); left = deadline - SystemClock().Now()) {
+    siginfo_t end{};
+    const int result =
+        waitid(P_PID, static_cast<id_t>(child.pid), &end, WEXITED | WNOHANG | WNOWAIT);
+    if (result != 0 || end.si_pid != 0) return true;
+    if (process.has_value()) {
+      process->WaitForEnd(left);
+    } else {  // no descriptor was left for it
+      poll(nullptr, 0, static_cast<int>(kTick / std::chrono::milliseconds(1)));
+    }
+  }
   kill(-child.pid, SIGKILL);
   return false;
 }

@@ -112,7 +112,7 @@ class Queues(unittest.TestCase):
         self.run_cli("consume", self.name, "--group", "readers", "-n", "1")
         self.assertIn(b"catamaran group describe readers", self.run_cli("queue", "describe", "readers", code=4).stderr)
         self.assertIn(f"catamaran queue describe {self.name}".encode(),
-                      self.run_cli("group", "describe", self.name, code=4).stderr)
+                      self.run_cli("group", "describe", self.name, code=3).stderr)
 
     def test_other_dead_letters(self):
         self.create(["bad"], "--no-dead-letters", "--attempts", "1")

@@ -24,7 +24,7 @@ class GroupDescribe : public AdminCommand {
       std::vector<client::GroupDescription> groups;
       std::optional<int64_t> lag = 0;  // nullopt: unknown for a partition
       for (const std::string& name : names_) {
-        CATAMARAN_ASSIGN_OR_RETURN(groups.emplace_back(), Describe(name));
+        CATAMARAN_ASSIGN_OR_RETURN(groups.emplace_back(), admin_->DescribeGroup(name));
         const std::optional<int64_t> more = TotalLag(groups.back());
         lag = lag.has_value() && more.has_value() ? std::optional(*lag + *more) : std::nullopt;
       }
@@ -37,13 +37,6 @@ class GroupDescribe : public AdminCommand {
       return Show(GroupDescribeReport(groups, SystemClock().WallNow(), TryTransactions(groups)),
                   done ? ExitCode::kOk : ExitCode::kDeadline);
     }
-  }
-
-  absl::StatusOr<client::GroupDescription> Describe(const std::string& name) {
-    auto group = admin_->DescribeGroup(name);
-    if (ReasonOf(group.status()) != Reason::kWrongGroupType) return group;
-    return WithHint(group.status(),
-                    Cat("catamaran queue describe ", ShellWord(name), " shows it."));
   }
 
   // The report does without the ids that the user can't describe, or that aren't found in time.

@@ -33,18 +33,6 @@ std::optional<std::string> ParseQueueStart(std::string_view word) {
 
 }  // namespace
 
-absl::Status WithQueueHint(const absl::Status& failure, const std::string& queue) {
-  switch (ReasonOf(failure)) {
-    case Reason::kWrongGroupType:
-      return WithHint(failure, Cat("catamaran group describe ", ShellWord(queue), " shows it."));
-    case Reason::kGroupNotEmpty:
-      return WithHint(failure, Cat("Stop its Kafka clients first. catamaran queue describe ",
-                                   ShellWord(queue), " shows them."));
-    default:
-      return failure;
-  }
-}
-
 void QueueSettingFlags::Define(Flags& flags, bool is_new) {
   const auto about = [is_new](std::string_view text, std::string_view usual) {
     return is_new ? Cat(text, ". Default: ", usual) : std::string(text);

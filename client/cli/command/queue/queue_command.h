@@ -9,9 +9,6 @@ namespace catamaran::cli {
 inline constexpr char kQueueTopicsSetting[] = "share.topics";
 inline constexpr char kDeadLetterTopicSetting[] = "errors.deadletterqueue.topic.name";
 
-// Replaces the hints that were written for consumer groups.
-absl::Status WithQueueHint(const absl::Status& failure, const std::string& queue);
-
 // A command about the queue queue_. It's connected when it runs.
 template <class Base = Command>
 class QueueCommand : public Base {
@@ -29,7 +26,9 @@ class QueueCommand : public Base {
     return absl::OkStatus();
   }
   absl::Status Explain(const absl::Status& failure) override {
-    return WithQueueHint(failure, queue_);
+    if (ReasonOf(failure) != Reason::kGroupNotEmpty) return failure;
+    return WithHint(failure, Cat("Stop its Kafka clients first. catamaran queue describe ",
+                                 ShellWord(queue_), " shows them."));
   }
 };
 

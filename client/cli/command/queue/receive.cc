@@ -1,7 +1,7 @@
 #include <deque>
 
 #include "base/mutex.h"
-#include "client/cli/command/queue/queue_command.h"
+#include "client/cli/command/command.h"
 #include "client/cli/command/template_flag.h"
 #include "client/cli/record/record_decoder.h"
 #include "client/cli/record/record_printer.h"
@@ -106,10 +106,6 @@ class QueueReceive : public Command {
     MutexLock lock(&mu_);
     CATAMARAN_RETURN_IF_ERROR(failure_);
     return Interrupted() ? ExitCode::kInterrupted : ExitCode::kOk;
-  }
-
-  absl::Status Explain(const absl::Status& failure) override {
-    return WithQueueHint(failure, options_.queue);
   }
 
   // ---- when to stop ----
