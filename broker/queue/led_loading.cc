@@ -31,7 +31,7 @@ void LedPartition::OnStart(const absl::StatusOr<OffsetAnswer>& answer) {
   const absl::StatusOr<metadata::TopicRef> topic = home_->seams->FindLed(id_);
   if (!answer.ok() || !topic.ok()) return StartOver(answer.ok() ? topic.status() : answer.status());
   session_.view = answer->view;
-  session_.id = home_->random.Next() | 1;
+  session_.id = ++last_session_;
   session_.load = {.partition = id_,
                    .leader_epoch = epoch_,
                    .session = session_.id,

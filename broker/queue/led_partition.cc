@@ -52,6 +52,7 @@ LedPartition::LedPartition(std::shared_ptr<QueueHome> home, QueueOfPartition* qu
       id_{topic.id, index},
       topic_(topic.name),
       epoch_(topic.partitions[static_cast<size_t>(index.value())].leader_epoch),
+      last_session_(home_->random.Next() >> 1),
       now_(home_->Now()),
       used_at_(now_.mono) {}
 

@@ -129,6 +129,7 @@ class LedPartition : public std::enable_shared_from_this<LedPartition> {
   const TopicPartitionId id_;
   const std::string topic_;
   const LeaderEpoch epoch_;
+  uint64_t last_session_;          // counts, so that the coordinator can refuse a load that is late
   MetadataRevision revision_{-1};  // of the metadata that it follows
   QueueConfigRef config_;
   Times now_;

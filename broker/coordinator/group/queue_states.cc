@@ -18,6 +18,13 @@ absl::Status StateIsFenced(const std::string& queue, const TopicPartitionId& par
                     {"partition", Cat(partition.partition.value())}});
 }
 
+// A leader numbers its sessions upward from a random start. A load that it has given up can arrive
+// late, and must not end a later session with all of its locks.
+bool IsEarlierSession(uint64_t session, uint64_t current) {
+  constexpr uint64_t kSessionsApartMax = 1 << 20;
+  return session < current && current - session <= kSessionsApartMax;
+}
+
 // A record that can't be parsed would make all groups of this coordinator unavailable.
 bool HasSoundPages(const QueueWrite& write) {
   return std::all_of(write.pages.begin(), write.pages.end(), [&](const QueuePage& page) {
@@ -94,7 +101,11 @@ absl::Status QueueKeeper::ApplyWrite(Queue& queue, BrokerId broker, const QueueW
 absl::Status QueueKeeper::CheckLoad(const Queue& queue, const QueueLoad& load) const {
   const TopicId topic = load.partition.topic;
   if (const auto found = queue.states.find(load.partition); found != queue.states.end()) {
-    if (load.leader_epoch >= found->second.head.leader_epoch) return absl::OkStatus();
+    const QueueHead& head = found->second.head;
+    if (load.leader_epoch == head.leader_epoch && IsEarlierSession(load.session, head.session)) {
+      return StateIsFenced(queue.name, load.partition, "its leader has loaded it again");
+    }
+    if (load.leader_epoch >= head.leader_epoch) return absl::OkStatus();
     return StateIsFenced(queue.name, load.partition, "a later leader has loaded it");
   }
   if (!WasRemoved(topic)) return CheckRoomForStates(queue, !queue.value.topics.contains(topic), 1);
