@@ -150,6 +150,10 @@ MonotonicTime ReceiveSession::Advance(MonotonicTime now) {
     return std::min(alive_at_, end_by_);
   }
   phase_ = Phase::kEnded;
+  if (open_messages_ > 0) {  // a good end says that all settlements were answered
+    end_status_.Update(
+        WorkerMustMove(Reason::kLeaderUnknown, "Some settlements weren't confirmed in time."));
+  }
   std::exchange(writer_, nullptr)->Finish(end_status_);
   return kNever;
 }
