@@ -449,7 +449,9 @@ void ReplicaShard::OnClosed(const ReplicaRef& replica) {
   // Remove the directory here if the log was never opened or failed to delete itself. The next
   // replica with this directory waits for that.
   const bool is_left = replica->core.log() == nullptr || replica->failed;
-  if (replica->core.removed() && is_left && !stopping_) {
+  // The replica that should have replaced a damaged one has moved away while it waited.
+  const bool is_orphan = replica->given_up && next == nullptr;
+  if (((replica->core.removed() && is_left) || is_orphan) && !stopping_) {
     Sweep(directory, catalog_->service()->image());
   }
   if (next != nullptr) StartOpen(next);
