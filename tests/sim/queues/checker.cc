@@ -275,8 +275,9 @@ void Checker::CheckLetter(const DeadLetter& letter) {
   const Job* candidate = nullptr;
   bool is_right = false;
   for (Job* job : partition->jobs) {
-    if (job->offset != number("offset")) continue;
-    candidate = job;
+    // A record that nobody has seen can have died in fetches whose answers were lost.
+    if (job->offset >= 0 && job->offset != number("offset")) continue;
+    if (job->offset >= 0) candidate = job;
     const v1::StoredRecord& record = letter.record;
     const bool is_copy = record.value() == job->value && record.key() == job->key.value_or("") &&
                          record.has_key() == job->key.has_value();
