@@ -60,6 +60,9 @@ struct QueueRecord {
   int32_t delivery_count = 0;
 };
 
+// About what it takes in a message.
+int64_t BytesOf(const QueueRecord& record);
+
 struct AcquiredPartition {
   TopicPartitionId partition;
   // A denial, those of FindLedPartition, kUnknownQueue, kWrongGroupType, kLimitExceeded,
@@ -114,6 +117,9 @@ struct SettleRequest {
   // Accepting a finished record succeeds, as does rejecting a finished or dead one.
   bool is_repeatable = false;
 };
+
+// As QueueInspection::state_epoch: the leader only drops what it has loaded, and creates no state.
+inline constexpr int64_t kRemovedState = -1;
 
 // Loads the partition if it isn't loaded.
 struct QueueInspection {

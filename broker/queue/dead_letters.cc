@@ -31,10 +31,11 @@ absl::StatusOr<std::vector<std::string>> EncodeDeadLetters(const DeadLetters& de
     }
     std::optional<std::string_view> key = letter.record.key;
     std::optional<std::string_view> value = letter.record.value;
-    if (letter.is_lost || empty.SizeAfter(key, value, headers) > bytes_max) {
+    if (!letter.omitted.empty() || empty.SizeAfter(key, value, headers) > bytes_max) {
       key = value = std::nullopt;
       headers.resize(own);
-      headers.push_back({"__dlq.errors.omitted", letter.is_lost ? "deleted" : "too large"});
+      headers.push_back(
+          {"__dlq.errors.omitted", letter.omitted.empty() ? "too large" : letter.omitted});
     }
     if (builder.record_count() > 0 && builder.SizeAfter(key, value, headers) > bytes_max) {
       CATAMARAN_ASSIGN_OR_RETURN(batches.emplace_back(), builder.Build());

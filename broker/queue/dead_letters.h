@@ -11,7 +11,7 @@ namespace catamaran::broker {
 struct DeadLetter {
   QueueRecord record;  // has only its offset and delivery count if it isn't copied
   std::string reason;
-  bool is_lost = false;  // it should be copied, but the log doesn't have it any more
+  std::string_view omitted = {};  // a literal: why it has no copy although it should
 };
 
 struct DeadLetters {

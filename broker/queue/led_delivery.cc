@@ -82,7 +82,9 @@ void LedPartition::Take(const LogWindow& window, Offset offset, Acquiring& acqui
   if (acquiring.request.form == AcquireRequest::Form::kRecords) {
     record = CopyOf(*window.RecordAt(offset));
   }
-  const int64_t bytes = record ? BytesOf(*record) : static_cast<int64_t>(batch.bytes.size());
+  // The core can learn a large batch in several steps.
+  const bool has_batch = !out->ranges.empty() && out->ranges.back().end > batch.header.base_offset;
+  const int64_t bytes = record ? BytesOf(*record) : has_batch ? 0 : std::ssize(batch.bytes);
   const int32_t before = acquiring.allowance.taken;
   acquiring.bytes += bytes;
   if (before > 0 && acquiring.bytes > acquiring.request.bytes_max) return;
@@ -90,7 +92,10 @@ void LedPartition::Take(const LogWindow& window, Offset offset, Acquiring& acqui
                          record ? offset + 1 : batch.header.next_offset(), now_.mono,
                          &acquiring.allowance, &out->ranges);
   if (acquiring.allowance.taken == before) return;
-  if (!record.has_value()) return AppendBatch(batch.bytes, &out->batches);
+  if (!record.has_value()) {
+    if (!has_batch) AppendBatch(batch.bytes, &out->batches);
+    return;
+  }
   record->leader_epoch = batch.header.leader_epoch;
   record->delivery_count = out->ranges.back().delivery_count;
   out->records.push_back(*std::move(record));
@@ -113,8 +118,11 @@ void LedPartition::Bury() {
       const bool is_gone =
           run->first < session_.view.log_start || run->first == session_.unreadable;
       if (window == nullptr && !is_gone) break;
-      letter.is_lost = record == nullptr;
-      if (record != nullptr) letter.record = CopyOf(*record);
+      if (record != nullptr) {
+        letter.record = CopyOf(*record);
+      } else {
+        letter.omitted = run->first == session_.unreadable ? "unreadable" : "deleted";
+      }
     }
     letter.record.delivery_count = run->state.attempts;
     bytes += BytesOf(letter.record);
@@ -137,9 +145,11 @@ void LedPartition::OnBuried(const std::vector<Offset>& offsets, const absl::Stat
     return session_.burial_pause.OnFailure(now_.mono);
   }
   session_.burial_pause.OnSuccess();
-  home_->counters->Add(
-      config_->dead_letter_topic.empty() ? Counter::kQueueDropped : Counter::kQueueDeadLetters,
-      std::ssize(offsets));
+  const std::string& to = config_->dead_letter_topic;
+  if (to != topic_) {
+    home_->counters->Add(to.empty() ? Counter::kQueueDropped : Counter::kQueueDeadLetters,
+                         std::ssize(offsets));
+  }
   for (const Offset offset : offsets) session_.core->OnBuried(offset, offset + 1);
 }
 

@@ -106,6 +106,8 @@ void LedPartition::OnWritten(const absl::Status& status, MonotonicTime sent_at, 
   trouble_ = status;
   if (status.ok()) {
     session_.core->OnStored(number);
+    // They have their letters, and mustn't stop the queues of others.
+    if (is_crowded) session_.core->ForgetDead(session_.core->runs().count(RecordPhase::kDead) / 2);
     session_.lease_until = sent_at + kQueueLease;
     session_.is_crowded = is_crowded;
   } else if (reason == Reason::kFencedEpoch || reason == Reason::kUnknownQueue ||

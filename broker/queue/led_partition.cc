@@ -292,7 +292,7 @@ absl::Status LedPartition::Obstacle() const {
   if (!session_.is_crowded) return absl::OkStatus();
   return MakeError(Reason::kOverloaded,
                    "The queue's coordinator has used up its memory for queues, so they begin no "
-                   "new records. Redrive dead records, or reset or delete queues.");
+                   "new records. Let workers finish the delayed ones, or reset or delete queues.");
 }
 
 void LedPartition::CheckInvariants() const {
@@ -345,6 +345,7 @@ void LedPartition::StartOver(const absl::Status& why) {
   for (Inspecting& old : inspectings_) {
     old = {std::move(old.inspection), std::move(old.reply), old.deadline};
   }
+  WakeBy(now_.mono);
 }
 
 }  // namespace catamaran::broker

@@ -10,6 +10,8 @@
 namespace catamaran::broker {
 namespace {
 
+// Of all waiting requests together, each counted at each of its partitions.
+constexpr size_t kWaitingPlacesMax = 1'000'000;
 // A command takes no further partition once it has so many loads and writes, or runs.
 constexpr size_t kPartitionsPerStoreMax = 1'000;
 constexpr size_t kRunsPerStoreMax = 10'000;
@@ -50,13 +52,21 @@ void LedQueue::Acquire(std::shared_ptr<Acquiring> acquiring) {
   acquiring->allowance = {request.records_max, request.form == AcquireRequest::Form::kWholeBatches};
   acquiring->answer.lock_duration = ConfigIn(*home_->seams->image())->lock_duration;
   const size_t count = request.partitions.size();
+  if (waiting_->requests >= kQueueWaitersMax || waiting_->places + count > kWaitingPlacesMax) {
+    return std::exchange(acquiring->reply, nullptr)(MakeError(
+        Reason::kOverloaded, Cat(waiting_->requests,
+                                 " workers wait for records of this queue on one broker. That is "
+                                 "the limit for its number of partitions. Use fewer workers.")));
+  }
   const size_t first = count > 1 ? home_->random.Below(count) : 0;  // so that none starves
   std::vector<PartitionRef> asked;
   for (size_t i = 0; i < count && !acquiring->is_full(); ++i) {
     const TopicPartitionId& id = request.partitions[(first + i) % count];
     absl::StatusOr<PartitionRef> partition = FindOrStart(id);
     if (partition.ok()) (*partition)->Offer(*acquiring);
-    if (partition.ok() && !partitions_.contains(id)) partition = FindOrStart(id);
+    if (partition.ok() && !partitions_.contains(id)) {  // it has just closed
+      partition = MakeError(Reason::kLeaderUnknown, "The partition's leader is changing. Retry.");
+    }
     if (partition.ok()) {
       asked.push_back(*std::move(partition));
     } else {
@@ -64,14 +74,12 @@ void LedQueue::Acquire(std::shared_ptr<Acquiring> acquiring) {
     }
   }
   if (acquiring->has_something()) return acquiring->Answer(*home_->executor);
-  if (static_cast<size_t>(waiting_.use_count()) > kQueueWaitersMax) {
-    return std::exchange(acquiring->reply, nullptr)(
-        MakeError(Reason::kOverloaded, Cat(kQueueWaitersMax,
-                                           " workers wait for records of this queue on "
-                                           "one broker, which is the limit. Use fewer.")));
-  }
-  acquiring->reply = [counted = waiting_, reply = std::move(acquiring->reply)](
+  ++waiting_->requests;
+  waiting_->places += count;
+  acquiring->reply = [waiting = waiting_, count, reply = std::move(acquiring->reply)](
                          absl::StatusOr<AcquireAnswer> answer) mutable {
+    --waiting->requests;
+    waiting->places -= count;
     reply(std::move(answer));
   };
   acquiring->deadline = home_->clock->Now() + request.wait;

@@ -55,8 +55,12 @@ class LedQueue final : public QueueOfPartition, public std::enable_shared_from_t
   std::shared_ptr<const metadata::DynamicConfigs> configs_;  // that `config_` was made from
   QueueConfigRef config_;
   std::map<TopicPartitionId, PartitionRef> partitions_;
-  // Counts the requests that wait, since their replies share it.
-  const std::shared_ptr<const bool> waiting_ = std::make_shared<const bool>();
+  // The requests that wait, and their partitions. Their replies count them down.
+  struct Waiting {
+    size_t requests = 0;
+    size_t places = 0;
+  };
+  const std::shared_ptr<Waiting> waiting_ = std::make_shared<Waiting>();
   std::set<TopicPartitionId> due_;
   TopicPartitionId stored_last_ = {};
   bool is_storing_ = false;  // a call is in flight, or about to be

@@ -152,13 +152,16 @@ void LedPartition::OnWindow(Offset offset, Purpose purpose, std::unique_ptr<LogW
 
 void LedPartition::OnReadFailed(Offset offset, Purpose purpose, const absl::Status& status) {
   session_.is_reading = session_.is_watched = false;
-  trouble_ = status;
-  pause_.OnFailure(now_.mono);
   const Reason reason = ReasonOf(status);
   if (reason == Reason::kOffsetOutOfRange) return StartOver(status);
+  if (purpose == Purpose::kBurial) {  // deliveries go on
+    if (!IsRetriable(reason) && reason != Reason::kStorageFailed) session_.unreadable = offset;
+    return OnBuried({}, status);
+  }
+  trouble_ = status;
+  pause_.OnFailure(now_.mono);
   if (IsRetriable(reason)) return;
   if (purpose == Purpose::kDelivery) FailWaiters(status);
-  if (purpose == Purpose::kBurial && reason == Reason::kCorruptLog) session_.unreadable = offset;
   if (purpose == Purpose::kProbe) {
     for (Inspecting& inspecting : inspectings_) inspecting.has_probed = true;
   }

@@ -158,7 +158,11 @@ void QueuePartitionCore::OnBuried(Offset first, Offset end) {
     run.state.key = KeyHash::kUnknown;
     Store(std::move(run), {.phase = RecordPhase::kDead});
   });
-  for (int64_t excess; (excess = runs_.count(RecordPhase::kDead) - kDeadRecordsMax) > 0;) {
+  ForgetDead(kDeadRecordsMax);
+}
+
+void QueuePartitionCore::ForgetDead(int64_t kept) {
+  for (int64_t excess; (excess = runs_.count(RecordPhase::kDead) - kept) > 0;) {
     RecordRun oldest = *runs_.Find(RecordPhase::kDead);
     oldest.end = std::min(oldest.end, oldest.first + excess);
     Discard(oldest);

@@ -97,6 +97,8 @@ class QueuePartitionCore {
   std::optional<RecordRun> FindDying(Offset from = Offset(0)) const;
   // Their dead letters are written.
   void OnBuried(Offset first, Offset end);
+  // Keeps so many, with the highest offsets.
+  void ForgetDead(int64_t kept);
   // Returns the number of dead records in the range.
   int64_t Redrive(Offset first, Offset end, bool validate_only);
 

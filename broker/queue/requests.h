@@ -9,9 +9,6 @@
 
 namespace catamaran::broker {
 
-// As QueueInspection::state_epoch: the state was removed, so the leader only drops what it has.
-inline constexpr int64_t kRemovedState = -1;
-
 // Waits at all of its partitions, until one has something for it.
 struct Acquiring {
   AcquireRequest request;

@@ -55,7 +55,5 @@ class LogWindow {
 };
 
 QueueRecord CopyOf(const Record& record);
-// About what it takes in a message.
-int64_t BytesOf(const QueueRecord& record);
 
 }  // namespace catamaran::broker

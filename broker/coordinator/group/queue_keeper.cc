@@ -44,7 +44,7 @@ absl::StatusOr<QueueKeeper::Queue*> QueueKeeper::Find(const std::string& name) {
   return MakeError(Reason::kUnknownQueue,
                    Cat("There is no queue '", name,
                        "'. Check the name, or create the queue with 'catamaran queue create'."),
-                   {{"group", name}});
+                   {{"queue", name}});
 }
 
 absl::StatusOr<QueueKeeper::Queue*> QueueKeeper::FindEmpty(const std::string& name) {

@@ -38,16 +38,41 @@ struct NeededRight {
   }
 };
 
-absl::Status AuthorizeChange(const Authorizer& authorizer, const Caller& caller,
+// The brokers copy a queue's records into dead letters on behalf of the caller who sets that up.
+absl::Status AuthorizeDeadLetters(const ServiceContext& context, const Caller& caller,
+                                  const std::string& queue, const metadata::ConfigValues& set) {
+  const Authorizer& authorizer = *context.authorizer;
+  const auto to = set.find(metadata::kDeadLetterTopicName);
+  if (to != set.end() && !to->second.empty()) {
+    CATAMARAN_RETURN_IF_ERROR(
+        authorizer.Authorize(caller, Operation::kWrite, TopicNamed(to->second)));
+  }
+  const metadata::ConfigValues values = context.metadata->image()->configs().OfGroup(queue).values;
+  metadata::ConfigValues changed = set;
+  changed.insert(values.begin(), values.end());
+  const metadata::QueueConfig before = metadata::EffectiveQueueConfig(values);
+  const metadata::QueueConfig after = metadata::EffectiveQueueConfig(changed);
+  if (!after.copies_dead_records || after.dead_letter_topic.empty() ||
+      (before.copies_dead_records && before.dead_letter_topic == after.dead_letter_topic &&
+       before.topics == after.topics)) {
+    return absl::OkStatus();
+  }
+  absl::Status allowed = authorizer.Authorize(caller, Operation::kRead, GroupNamed(queue));
+  for (const std::string& topic : after.topics) {
+    // Without the name, which the request might not have.
+    if (authorizer.Authorize(caller, Operation::kRead, TopicNamed(topic)).ok()) continue;
+    allowed.Update(Denial(caller, Operation::kRead, {Resource::kTopic}));
+  }
+  return allowed;
+}
+
+absl::Status AuthorizeChange(const ServiceContext& context, const Caller& caller,
                              const AdminCommand& command) {
   const auto [operation, resource] = std::visit(NeededRight(), command);
-  CATAMARAN_RETURN_IF_ERROR(authorizer.Authorize(caller, operation, resource));
+  CATAMARAN_RETURN_IF_ERROR(context.authorizer->Authorize(caller, operation, resource));
   const auto* update = std::get_if<metadata::UpdateConfigCommand>(&command);
   if (update == nullptr || !update->group) return absl::OkStatus();
-  // The brokers write a queue's dead letters on behalf of the caller who chose their topic.
-  const auto topic = update->set.find(metadata::kDeadLetterTopicName);
-  if (topic == update->set.end() || topic->second.empty()) return absl::OkStatus();
-  return authorizer.Authorize(caller, Operation::kWrite, TopicNamed(topic->second));
+  return AuthorizeDeadLetters(context, caller, *update->group, update->set);
 }
 
 // No setting of ours is a secret, but a tool can try to set one of Kafka's.
@@ -136,7 +161,7 @@ absl::Status HideOtherTopic(const Authorizer& authorizer, const Caller& caller,
 
 void SubmitChange(const ServiceContext& context, const Caller& caller, AdminCommand command,
                   metadata::CommandOptions options, Reply<metadata::Answer> reply) {
-  const absl::Status allowed = AuthorizeChange(*context.authorizer, caller, command);
+  const absl::Status allowed = AuthorizeChange(context, caller, command);
   if (!allowed.ok()) return reply(allowed);
   if (context.guards.audit != nullptr && !options.validate_only) {
     reply = Audited(context.guards.audit, caller, std::visit(ChangesOfCommand(), command),

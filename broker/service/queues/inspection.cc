@@ -10,9 +10,6 @@
 namespace catamaran::broker {
 namespace {
 
-// The leader only drops what it has loaded. With 0, it would create a state.
-constexpr int64_t kEpochOfRemovedState = -1;
-
 int64_t StateEpochIn(const QueueOutline& queue, const TopicPartitionId& partition) {
   const auto it = queue.state_epochs.find(partition);
   return it == queue.state_epochs.end() ? 0 : it->second;
@@ -89,11 +86,11 @@ void TellLeaders(const ServiceContext& context, QueueOutline queue, const Partit
                  const PartitionSet& removed, Reply<QueueOutline> reply) {
   std::vector<QueueInspection> inspections;
   for (const TopicPartitionId& partition : removed) {
-    inspections.push_back({queue.name, partition, kEpochOfRemovedState});
+    inspections.push_back({queue.name, partition, kRemovedState});
   }
   for (const TopicPartitionId& partition : reset) {
     const int64_t epoch = StateEpochIn(queue, partition);
-    inspections.push_back({queue.name, partition, epoch == 0 ? kEpochOfRemovedState : epoch});
+    inspections.push_back({queue.name, partition, epoch == 0 ? kRemovedState : epoch});
   }
   if (inspections.empty()) return reply(std::move(queue));
   context.queues->Inspect(std::move(inspections),

@@ -1644,7 +1644,8 @@ type QueueStart struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The topic's name.
 	Topic string `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
-	// The partition.
+	// The partition. -1: the queue forgets the whole topic, which must not be in its share.topics.
+	// That needs the right to delete the queue.
 	Partition int32 `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
 	// The first record to deliver. One outside of the partition counts as its nearer end.
 	Offset        int64 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/check.h"
 #include "base/text.h"
 #include "broker/coordinator/group/queue_keeper.h"
 #include "broker/queue/led_queue.h"
@@ -146,6 +147,9 @@ class LedQueueTest : public ImageTest, public QueueSeams {
     ReadOutcome outcome = {View()};
     outcome.data.next_offset = command.offset;
     outcome.data.aborted = aborted_;
+    if (read_errors_.contains(command.offset)) {
+      return command.reply(read_errors_[command.offset], outcome);
+    }
     if (command.offset < start_) {
       return command.reply(MakeError(Reason::kOffsetOutOfRange, "Deleted."), outcome);
     }
@@ -163,7 +167,9 @@ class LedQueueTest : public ImageTest, public QueueSeams {
   }
   void AskCoordinator(StoreQueueCommand command) override {
     if (!has_coordinator_) return command.reply(MakeError(Reason::kLeaderUnknown, "It's away."));
-    command.reply(keeper_.Decide(command, Now()));
+    absl::StatusOr<StoreQueueAnswer> answer = keeper_.Decide(command, Now());
+    if (answer.ok()) answer->is_crowded = is_crowded_;
+    command.reply(std::move(answer));
     keeper_.CheckInvariants();
     records_.clear();
   }
@@ -181,6 +187,7 @@ class LedQueueTest : public ImageTest, public QueueSeams {
   std::vector<GroupLogRecord> records_;
   QueueKeeper keeper_{128 << 20, &records_};
   bool has_coordinator_ = true;
+  bool is_crowded_ = false;
   TopicPartitionId id_;
   std::map<Offset, Buffer> batches_;  // by their ends
   std::vector<storage::AbortedTransaction> aborted_;
@@ -188,6 +195,7 @@ class LedQueueTest : public ImageTest, public QueueSeams {
   Offset end_{0};
   std::optional<Offset> cut_at_;  // where the records of a later epoch begin
   std::shared_ptr<BoundsWatch> watch_;
+  std::map<Offset, absl::Status> read_errors_;
   int reads_ = 0;
   bool takes_letters_ = true;
   std::vector<DeadLetter> letters_;

@@ -232,6 +232,49 @@ TEST_F(LedQueueTest, AMillionDelayedRecordsMeetTheirBound) {
   EXPECT_EQ(Inspect().counts.waiting, 1'000'000 - delayed);
 }
 
+TEST_F(LedQueueTest, AnAnswerHasEachBatchOnce) {
+  Write(kWaitingRecordsMax + 5);
+  for (int first = 0; first < 9'990; first += 999) {
+    ASSERT_EQ(Get(1, 999), Cat(first, "-", first + 998));
+    ASSERT_EQ(Settle(1, first, first + 998, kAccept), "OK");
+  }
+  const AcquiredPartition got = Acquire(1, 99).partitions.at(0);
+  EXPECT_EQ(got.ranges.at(0).end, end_);
+  EXPECT_EQ(got.batches.size(), 1u);
+}
+
+TEST_F(LedQueueTest, ADyingRecordThatCantBeReadStopsNoDeliveries) {
+  Configure(kWithDeadLetters);
+  Write(1);
+  EXPECT_EQ(Get(1, 1), "0");
+  read_errors_[Offset(0)] = MakeError(Reason::kLeaderUnknown, "It's being repaired.");
+  EXPECT_EQ(Settle(1, 0, 0, kReject), "OK");
+  Write(1);
+  EXPECT_EQ(Get(1, 1), "1");
+  EXPECT_EQ(Inspect().dead_letter_error, read_errors_[Offset(0)]);
+  read_errors_[Offset(0)] = MakeError(Reason::kCorruptLog, "It's damaged.");
+  world_.RunFor(3s);
+  ASSERT_EQ(letters_.size(), 1u);
+  EXPECT_EQ(letters_[0].omitted, "unreadable");
+}
+
+TEST_F(LedQueueTest, DeadRecordsMakeRoomInAFullCoordinator) {
+  Configure(kWithDeadLetters);
+  Write(8);
+  EXPECT_EQ(Get(1, 8), "0-7");
+  EXPECT_EQ(Settle(1, 0, 6, kReject), "OK");
+  world_.RunFor(1s);
+  EXPECT_EQ(Inspect().counts.dead, 7);
+  is_crowded_ = true;
+  EXPECT_EQ(Settle(1, 7, 7, kAccept), "OK");
+  Write(1);
+  EXPECT_EQ(Get(1, 1), "");
+  EXPECT_EQ(Inspect().counts.dead, 0);
+  is_crowded_ = false;
+  EXPECT_EQ(Inspect().counts.waiting, 1);
+  EXPECT_EQ(Get(1, 1), "8");
+}
+
 // ---- what went wrong in Kafka ----
 
 TEST_F(LedQueueTest, Kafka19859LockedRecordsCanBeSettledAfterTheirDeletion) {

@@ -257,11 +257,23 @@ void ResetQueueHere(const ApiContext& context, const CallContext& call,
                     const v1::ResetQueueRequest& request, Reply<v1::ResetQueueResponse> reply) {
   ResetQueueCommand command{.group = request.queue(), .validate_only = request.validate_only()};
   const metadata::ImageRef image = context.metadata->image();
+  const std::vector<std::string> listed =
+      metadata::EffectiveQueueConfig(image->configs().OfGroup(request.queue()).values).topics;
   for (const v1::QueueStart& start : request.starts()) {
-    const absl::StatusOr<TopicPartitionId> partition =
-        FindPartition(context, *image, call.caller, start.topic(), "", start.partition());
+    const bool forgets = start.partition() == -1;
+    const absl::StatusOr<TopicPartitionId> partition = FindPartition(
+        context, *image, call.caller, start.topic(), "", forgets ? 0 : start.partition());
     if (!partition.ok()) return reply(partition.status());
-    command.starts.emplace_back(*partition, Offset(std::max<int64_t>(start.offset(), 0)));
+    if (!forgets) {
+      command.starts.emplace_back(*partition, Offset(std::max<int64_t>(start.offset(), 0)));
+    } else if (std::find(listed.begin(), listed.end(), start.topic()) == listed.end()) {
+      command.forgotten.push_back(partition->topic);
+    } else {
+      return reply(InvalidField(
+          "starts", Cat("forgets topic '", start.topic(),
+                        "', which the queue would begin again. "
+                        "Remove it from share.topics first ('catamaran queue alter --topic').")));
+    }
   }
   command.reply = WithoutOutline(std::move(reply));
   context.queue_admin->Reset(call, std::move(command));

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 
 #include "broker/front/api/queues/receipt.h"
 #include "broker/front/api/queues/settlements.h"
@@ -16,6 +17,14 @@ class HeldDeliveries {
     timeouts_.emplace(receipt, timeout_at);
     lock_ = lock;
     renew_at_ = std::min(renew_at_, now + lock_ / kRenewalsPerLock);
+  }
+  // The stream asks for nothing until it's settled, or until then.
+  void KeepAlone(const Receipt& receipt, MonotonicTime until) {
+    alone_ = receipt;
+    alone_until_ = until;
+  }
+  MonotonicTime alone_until() const {
+    return alone_.has_value() && timeouts_.contains(*alone_) ? alone_until_ : MonotonicTime();
   }
   void Remove(const Receipt& receipt) {
     timeouts_.erase(receipt);
@@ -49,6 +58,8 @@ class HeldDeliveries {
   static constexpr int kRenewalsPerLock = 3;  // so that one can fail
 
   std::map<Receipt, MonotonicTime> timeouts_;
+  std::optional<Receipt> alone_;
+  MonotonicTime alone_until_;
   Duration lock_{0};
   MonotonicTime renew_at_ = kNever;
 };

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "broker/front/api/api_error.h"
 #include "broker/front/api/held_rights.h"
+#include "broker/front/api/queues/peer_messages.h"
 #include "broker/service/queues/queues.h"
 
 namespace catamaran::broker {
@@ -17,31 +18,7 @@ constexpr int kNamedTopicsMax = 1'000;
 constexpr Duration kLeaderlessLookInterval = std::chrono::milliseconds(250);
 constexpr Duration kKeepAliveTimer = std::chrono::minutes(1);
 // Of a delivery's receipt and numbers.
-constexpr size_t kDeliveryOverheadBytes = 128;
-
-size_t DeliveryBytes(const std::string& topic, const QueueRecord& record) {
-  const auto size = [](const std::optional<std::string>& text) {
-    return text.has_value() ? text->size() : 0;
-  };
-  size_t bytes = kDeliveryOverheadBytes + topic.size() + size(record.key) + size(record.value);
-  for (const auto& [key, value] : record.headers) {
-    bytes += static_cast<size_t>(kStoredRecordOverheadBytes) + key.size() + size(value);
-  }
-  return bytes;
-}
-
-void MoveRecord(QueueRecord record, v1::StoredRecord* stored) {
-  stored->set_offset(record.offset.value());
-  stored->set_timestamp_ms(record.timestamp.value());
-  stored->set_leader_epoch(record.leader_epoch.value());
-  if (record.key.has_value()) stored->set_key(*std::move(record.key));
-  if (record.value.has_value()) stored->set_value(*std::move(record.value));
-  for (auto& [key, value] : record.headers) {
-    v1::RecordHeader* const header = stored->add_headers();
-    header->set_key(std::move(key));
-    if (value.has_value()) header->set_value(*std::move(value));
-  }
-}
+constexpr size_t kDeliveryOverheadBytes = 64;
 
 absl::Status MetadataIsUnconfirmed() {
   return MakeError(Reason::kLeaderUnknown,
@@ -210,7 +187,8 @@ void Intake::Deliver(MonotonicTime now, Holder holder, bool is_wanted, AcquiredP
   bool is_taken = is_read && is_wanted;  // no record overtakes one that is returned
   for (QueueRecord& record : part.records) {
     const Receipt receipt{part.partition, holder, record.offset};
-    const size_t bytes = DeliveryBytes(topic, record);
+    const size_t bytes =
+        kDeliveryOverheadBytes + topic.size() + static_cast<size_t>(BytesOf(record));
     is_taken = is_taken && HasRoomFor(bytes);
     if (!is_taken) {
       returned->push_back(receipt.ToRange(Verdict::kReturn));
@@ -221,7 +199,7 @@ void Intake::Deliver(MonotonicTime now, Holder holder, bool is_wanted, AcquiredP
     delivery.set_topic(topic);
     delivery.set_partition(part.partition.partition.value());
     delivery.set_delivery_count(record.delivery_count);
-    MoveRecord(std::move(record), delivery.mutable_record());
+    queue_messages::MoveRecord(std::move(record), delivery.mutable_record());
     OnDelivery(now, receipt, std::move(delivery), bytes);
   }
 }

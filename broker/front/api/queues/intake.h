@@ -1,6 +1,7 @@
 // What Receive and Pull share: gets records from the leaders of a queue's partitions.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -57,6 +58,10 @@ class Intake : public std::enable_shared_from_this<Intake> {
   // Why no more records can come.
   const absl::Status& failure() const { return failure_; }
   Duration lock_duration() const { return lock_duration_; }  // in the last answer
+  // If a record crashes its worker, the others there fail, too. So a last attempt should go alone.
+  bool IsLastRetry(const v1::Delivery& delivery) const {
+    return delivery.delivery_count() >= std::max(routes_->attempts_max, 2);
+  }
   // Whether a request or a SettleForWorker() has no answer yet.
   bool is_busy() const { return !requests_.empty() || settling_ > 0; }
 

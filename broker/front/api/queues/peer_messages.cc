@@ -30,19 +30,6 @@ void Put(const std::vector<QueuePage>& pages, PageList* list) {
   }
 }
 
-void Put(QueueRecord record, v1::StoredRecord* out) {
-  out->set_offset(record.offset.value());
-  out->set_leader_epoch(record.leader_epoch.value());
-  out->set_timestamp_ms(record.timestamp.value());
-  if (record.key.has_value()) out->set_key(*std::move(record.key));
-  if (record.value.has_value()) out->set_value(*std::move(record.value));
-  for (auto& [key, value] : record.headers) {
-    v1::RecordHeader* const header = out->add_headers();
-    header->set_key(std::move(key));
-    if (value.has_value()) header->set_value(*std::move(value));
-  }
-}
-
 int64_t Ms(Duration duration) {
   return std::chrono::ceil<std::chrono::milliseconds>(duration).count();
 }
@@ -107,6 +94,19 @@ class Reader {
 };
 
 }  // namespace
+
+void MoveRecord(QueueRecord record, v1::StoredRecord* out) {
+  out->set_offset(record.offset.value());
+  out->set_leader_epoch(record.leader_epoch.value());
+  out->set_timestamp_ms(record.timestamp.value());
+  if (record.key.has_value()) out->set_key(*std::move(record.key));
+  if (record.value.has_value()) out->set_value(*std::move(record.value));
+  for (auto& [key, value] : record.headers) {
+    v1::RecordHeader* const header = out->add_headers();
+    header->set_key(std::move(key));
+    if (value.has_value()) header->set_value(*std::move(value));
+  }
+}
 
 // ---- StoreQueue ----
 
@@ -223,7 +223,7 @@ wire::AcquireRecordsResponse Encode(AcquireAnswer answer) {
     Put(part.status, out->mutable_error());
     for (QueueRecord& record : part.records) {
       out->add_delivery_counts(record.delivery_count);
-      Put(std::move(record), out->add_records());
+      MoveRecord(std::move(record), out->add_records());
     }
     out->set_deleted(part.deleted);
     out->set_deleted_before(part.deleted_before.value());

@@ -9,6 +9,8 @@
 
 namespace catamaran::broker::queue_messages {
 
+void MoveRecord(QueueRecord record, v1::StoredRecord* out);
+
 internal::v1::StoreQueueRequest Encode(const StoreQueueCommand& command);
 internal::v1::StoreQueueResponse Encode(const StoreQueueAnswer& answer);
 internal::v1::AcquireRecordsRequest Encode(const AcquireRequest& request);

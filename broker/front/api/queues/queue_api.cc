@@ -98,9 +98,9 @@ class PullCall final : public Intake {
   }
   void OnDelivery(MonotonicTime, const Receipt& receipt, v1::Delivery delivery,
                   size_t bytes) override {
+    missing_ = IsLastRetry(delivery) ? 0 : missing_ - 1;
     *response_.add_deliveries() = std::move(delivery);
     receipts_.push_back(receipt);
-    --missing_;
     bytes_ += bytes;
   }
   void OnDeleted(v1::DeletedRecords deleted) override {

@@ -14,6 +14,8 @@ namespace {
 
 constexpr Duration kProcessingTimeoutDefault = std::chrono::minutes(5);
 constexpr Duration kReceiveWait = std::chrono::seconds(30);
+// Enough for a record to crash its worker. A slow one then holds up no others.
+constexpr Duration kLastAttemptAloneTime = std::chrono::seconds(5);
 // Shorter trouble is normal, such as while a leader changes.
 constexpr Duration kLastingTrouble = std::chrono::seconds(2);
 constexpr Duration kReceiveEndTime = kSettleTimeMax + 2 * kRemoteAnswerGrace;
@@ -143,7 +145,10 @@ absl::Status ReceiveSession::Settle(const v1::ReceiveRequest::Settle& settle) {
 MonotonicTime ReceiveSession::Advance(MonotonicTime now) {
   SendDeliveries();
   if (phase_ == Phase::kServing) Serve(now);
-  if (phase_ == Phase::kServing) return std::min(alive_at_, held_.renew_at());
+  if (phase_ == Phase::kServing) {
+    const MonotonicTime alone_until = held_.alone_until();
+    return std::min({alive_at_, held_.renew_at(), alone_until > now ? alone_until : kNever});
+  }
   if (phase_ != Phase::kEnding) return kNever;
   if (now < end_by_ && (open_messages_ > 0 || is_busy())) {
     if (now >= alive_at_) SendAlive(now);
@@ -160,8 +165,9 @@ MonotonicTime ReceiveSession::Advance(MonotonicTime now) {
 
 void ReceiveSession::Serve(MonotonicTime now) {
   if (now >= alive_at_) is_cut_off_ = context_->is_cut_off();
+  const bool has_room = unsent_bytes_ < buffer_.bytes() && now >= held_.alone_until();
   // Short waits show whether the leaders still answer a broker that is cut off.
-  Ask(now, {.records = unsent_bytes_ < buffer_.bytes() ? std::max(credit_ - held_.size(), 0) : 0,
+  Ask(now, {.records = has_room ? std::max(credit_ - held_.size(), 0) : 0,
             .wait = is_cut_off_ ? kAcquireProbeWait : kReceiveWait});
   if (!failure().ok()) return End(failure(), kReceiveEndTime);
   if (routes() == nullptr) return;
@@ -196,6 +202,7 @@ void ReceiveSession::SendAlive(MonotonicTime now) {
 void ReceiveSession::OnDelivery(MonotonicTime now, const Receipt& receipt, v1::Delivery delivery,
                                 size_t bytes) {
   held_.Add(now, receipt, lock_duration(), now + processing_timeout_);
+  if (IsLastRetry(delivery)) held_.KeepAlone(receipt, now + kLastAttemptAloneTime);
   if (deliveries_bytes_ + bytes > kDeliveriesBytes) SendDeliveries();
   *deliveries_.mutable_deliveries()->add_deliveries() = std::move(delivery);
   deliveries_bytes_ += bytes;

@@ -60,11 +60,11 @@ absl::StatusOr<QueueRoutes> FindQueueRoutes(const ServiceContext& context,
                                             const metadata::MetadataImage& image,
                                             const Caller& caller, const std::string& queue,
                                             const std::vector<std::string>& named) {
-  const std::vector<std::string> names =
-      named.empty() ? metadata::EffectiveQueueConfig(image.configs().OfGroup(queue).values).topics
-                    : named;
+  const metadata::QueueConfig config =
+      metadata::EffectiveQueueConfig(image.configs().OfGroup(queue).values);
+  const std::vector<std::string>& names = named.empty() ? config.topics : named;
   if (names.empty()) return QueueHasNoTopics(queue);
-  QueueRoutes routes;
+  QueueRoutes routes = {.attempts_max = config.attempts_max};
   size_t partitions = 0;
   for (const std::string& name : names) {
     const absl::StatusOr<metadata::TopicRef> found =

@@ -18,6 +18,7 @@ absl::Status AdmitWorker(const ServiceContext& context, const Caller& caller,
 struct QueueRoutes {
   std::map<TopicId, std::string> topics;
   PartitionsByLeader partitions;
+  int32_t attempts_max = 0;
   absl::Status missing;     // a topic in share.topics doesn't exist
   absl::Status leaderless;  // a partition has no leader
 };

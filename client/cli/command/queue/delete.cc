@@ -7,8 +7,13 @@ class QueueDelete : public QueueCommand<> {
     flags.Help(
         "Delete a queue with its state and its settings. Its topics stay, also that for dead "
         "letters",
-        "  catamaran queue delete mails --yes");
+        "  catamaran queue delete mails --yes\n"
+        "  catamaran queue delete mails --topic old-orders   # only what it knows of this topic");
     DefineQueue(flags);
+    flags
+        .Plain("-t,--topic", "TOPIC", &topic_,
+               "Keep the queue, and delete only its state of a topic that it no longer reads")
+        .Completes(Names::kTopics);
     flags.Switch("--if-exists", &if_exists_, "Succeed if the queue doesn't exist");
     flags.Yes(&yes_);
     flags.DryRun(&dry_run_);
@@ -16,20 +21,26 @@ class QueueDelete : public QueueCommand<> {
 
   Outcome Run() override {
     // Errors are reported before the question.
-    absl::Status status = queues_->DeleteQueue(queue_, /*validate_only=*/dry_run_ || asks());
+    absl::Status status = Delete(/*validate_only=*/dry_run_ || asks());
+    const std::string what =
+        Cat(topic_.empty() ? "" : Cat("the state of topic ", topic_, " in "), "queue ", queue_);
     if (status.ok() && asks()) {
-      CATAMARAN_RETURN_IF_ERROR(
-          Confirm(Cat("Delete queue ", Printable(queue_), " permanently, and stop its workers?"),
-                  "deleted"));
-      status = queues_->DeleteQueue(queue_);
+      CATAMARAN_RETURN_IF_ERROR(Confirm(Cat("Delete ", Printable(what), " permanently",
+                                            topic_.empty() ? ", and stop its workers?" : "?"),
+                                        "deleted"));
+      status = Delete(/*validate_only=*/false);
     }
     if (if_exists_ && ReasonOf(status) == Reason::kUnknownQueue) {
       return Tell("absent", Cat("Queue ", queue_, " doesn't exist."));
     }
     CATAMARAN_RETURN_IF_ERROR(status);
-    return Tell(
-        dry_run_ ? "would_be_deleted" : "deleted",
-        Cat(dry_run_ ? "Would delete queue " : "Deleted queue ", queue_, ". Its topics stay."));
+    return Tell(dry_run_ ? "would_be_deleted" : "deleted",
+                Cat(dry_run_ ? "Would delete " : "Deleted ", what, ". Its topics stay."));
+  }
+
+  absl::Status Delete(bool validate_only) {
+    if (topic_.empty()) return queues_->DeleteQueue(queue_, validate_only);
+    return queues_->ResetQueue(queue_, {{{topic_, PartitionIndex(-1)}, Offset(0)}}, validate_only);
   }
 
   ExitCode Tell(const char* outcome, const std::string& text) {
@@ -37,6 +48,7 @@ class QueueDelete : public QueueCommand<> {
         {Members({{"queue", queue_}, {"outcome", outcome}}), {queue_}, Printable(text) + "\n"});
   }
 
+  std::string topic_;
   bool if_exists_ = false;
 };
 
