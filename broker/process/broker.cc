@@ -285,6 +285,11 @@ void Broker::TellEpoch() {
 
 void Broker::OpenLogs() {
   Enter(BrokerPhase::kOpeningLogs);
+  if (options_.restart_rest > Duration(0) && !seams_.directory->was_empty()) {
+    for (const auto& shard : node_->replicas().shards()) {
+      shard->DelayCompaction(seams_.clock->Now() + options_.restart_rest);
+    }
+  }
   node_->Start([this](absl::Status status) {
     seams_.steps->Post([this, status = std::move(status)] {
       if (!status.ok()) return EndStart(status);
@@ -334,7 +339,7 @@ void Broker::Stop(MonotonicTime deadline, Task done) {
     Enter(BrokerPhase::kStopping);
     seams_.front->AnnounceStop();
     // The hand-over can take seconds, and the logs' closes would wait for a step that runs.
-    for (const auto& shard : node_->replicas().shards()) shard->EndCompaction();
+    for (const auto& shard : node_->replicas().shards()) shard->DelayCompaction(kNever);
     node_->hand_over()->Begin(seams_.steps, std::min(deadline, seams_.clock->Now() + kHandOverTime),
                               [this, deadline] { HandOverLeadership(deadline); });
   });

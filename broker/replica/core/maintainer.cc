@@ -78,8 +78,7 @@ void Maintainer::MoveLogStart(Offset start) {
 }
 
 bool Maintainer::MayCompact() const {
-  return !compaction_has_ended_ && !replica_.maintaining() && replica_.knows_partition() &&
-         !replica_.log->lacks_producers();
+  return !replica_.maintaining() && replica_.knows_partition() && !replica_.log->lacks_producers();
 }
 
 // Runs one step, at 80 MiB/s at most, so that appends come first. Each replica compacts its own

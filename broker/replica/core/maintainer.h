@@ -2,6 +2,8 @@
 // checkpoints and compaction. One maintenance job runs at a time, so they take turns.
 #pragma once
 
+#include <algorithm>
+
 #include "broker/replica/core/replica_state.h"
 
 namespace catamaran::broker {
@@ -18,7 +20,7 @@ class Maintainer {
   void TakeTurn(bool scrubbing);
   void OnMaintenanceDone(JobKind kind, const absl::Status& status);
   void OnTick();
-  void EndCompaction() { compaction_has_ended_ = true; }
+  void DelayCompaction(MonotonicTime until) { compact_again_ = std::max(compact_again_, until); }
   // Moves the log start as far as the role allows. Returns true if a round of maintenance is due
   // ahead of its time.
   bool Advance();
@@ -41,8 +43,6 @@ class Maintainer {
   bool deletion_failed_ = false;  // the next round tries again
   bool turned_away_ = false;      // a scrub job blocked the last round
   bool round_due_ = false;        // at the end of this event
-  // The broker is stopping.
-  bool compaction_has_ended_ = false;
 };
 
 }  // namespace catamaran::broker

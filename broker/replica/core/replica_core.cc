@@ -224,7 +224,9 @@ void ReplicaCore::OnProposalAnswered(const InSyncProposal& proposal, const absl:
 
 void ReplicaCore::Open() { parts_->Open(); }
 void ReplicaCore::Maintain(const Times& now) { parts_->At(now)->Maintain(); }
-void ReplicaCore::EndCompaction() { parts_->maintainer.EndCompaction(); }
+void ReplicaCore::DelayCompaction(MonotonicTime until) {
+  parts_->maintainer.DelayCompaction(until);
+}
 bool ReplicaCore::Scrub(const Times& now) { return parts_->At(now)->scrubber.Step(); }
 
 void ReplicaCore::Tick(const Times& now) {

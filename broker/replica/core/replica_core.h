@@ -98,8 +98,8 @@ class ReplicaCore {
   void Tick(const Times& now);
   // Takes the next maintenance job that is due, if none is in flight.
   void Maintain(const Times& now);
-  // No further step of compaction starts.
-  void EndCompaction();
+  // No step of compaction starts before then. It can be kNever.
+  void DelayCompaction(MonotonicTime until);
   // Verifies about kScrubStepBytes more of the sealed segments and repairs damage. Returns false
   // when all are verified; the next call starts over.
   bool Scrub(const Times& now);

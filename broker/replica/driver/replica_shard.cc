@@ -227,7 +227,7 @@ ReplicaShard::ReplicaRef ReplicaShard::Create(const CatalogTopic& topic, Partiti
   by_directory_[replica->core.identity().directory] = replica;
   by_id_.emplace(id, replica);
   maintenance_.Add(replica);
-  if (compaction_has_ended_) replica->core.EndCompaction();
+  replica->core.DelayCompaction(compaction_from_);
   replica->core.SetPartition(state, catalog_->AddressOf(state.leader), Now());
   return replica;
 }

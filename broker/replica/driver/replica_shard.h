@@ -69,8 +69,8 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   // executor when all of them are open or have failed to open.
   void Start(std::shared_ptr<const std::vector<std::string>> directories,
              absl::AnyInvocable<void()> ready);
-  // No replica starts a further step of compaction: the broker is about to stop.
-  void EndCompaction();
+  // No replica starts a step of compaction before then. It can be kNever.
+  void DelayCompaction(MonotonicTime until);
   // Rejects new requests, ends the running ones, closes all logs, then calls `done` on the
   // executor. True means that no log was closed uncleanly, now or earlier in this run
   // (ReplicaCore).
@@ -236,7 +236,7 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   bool started_ = false;
   std::shared_ptr<const std::vector<std::string>> directories_;  // until the first delta
   absl::AnyInvocable<void()> ready_;
-  bool compaction_has_ended_ = false;
+  MonotonicTime compaction_from_;
   bool stopping_ = false;
   absl::AnyInvocable<void(bool clean)> stopped_;
   bool closed_uncleanly_ = false;  // some log

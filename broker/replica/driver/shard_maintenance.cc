@@ -32,10 +32,10 @@ void ReplicaShard::StartMaintenance(const ReplicaRef& replica, storage::Maintena
       });
 }
 
-void ReplicaShard::EndCompaction() {
-  executor_->Post([self = shared_from_this()] {
-    self->compaction_has_ended_ = true;
-    for (const auto& [id, replica] : self->replicas_) replica->core.EndCompaction();
+void ReplicaShard::DelayCompaction(MonotonicTime until) {
+  executor_->Post([self = shared_from_this(), until] {
+    self->compaction_from_ = until;
+    for (const auto& [id, replica] : self->replicas_) replica->core.DelayCompaction(until);
   });
 }
 

@@ -148,10 +148,10 @@ TEST(ReplicaCompactionTest, DeletionsStayWithoutAConfirmedClock) {
   EXPECT_GE(pair.core(kFirst).log()->tombstones_complete_from(), Offset(2));
 }
 
-TEST(ReplicaCompactionTest, NoStepStartsAfterItsEnd) {
+TEST(ReplicaCompactionTest, NoStepStartsDuringADelay) {
   Pair pair;
   pair.Write("k", "old");
-  pair.core(kFirst).EndCompaction();
+  pair.core(kFirst).DelayCompaction(kNever);
   pair.Write("k", "new");
   ForgetDeletions(pair);
   EXPECT_FALSE(pair.core(kFirst).log()->is_compacted());
