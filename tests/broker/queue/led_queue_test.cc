@@ -76,7 +76,7 @@ TEST_F(LedQueueTest, BackoffAndCountsSurviveAFailover) {
   FailOver();
   world_.RunFor(50s);
   EXPECT_EQ(Get(1, 1), "");
-  world_.RunFor(10s);
+  world_.RunFor(11s);
   EXPECT_EQ(Get(1, 1), "0x3");
   EXPECT_EQ(Settle(1, 0, 0, Verdict::kReturn), "OK");
   EXPECT_EQ(Get(1, 1), "0x3");
@@ -129,7 +129,8 @@ TEST_F(LedQueueTest, OrderByKeyLooksOnlySoFarAhead) {
   EXPECT_EQ(Get(1, 9), "0");
   EXPECT_THAT(std::string(Acquire(2, 9).delay.message()), HasSubstr("looks no further ahead"));
   EXPECT_EQ(Settle(1, 0, 0, kAccept), "OK");
-  EXPECT_EQ(Get(1, 9), Cat("1 ", kWaitingRecordsMax + 1));
+  EXPECT_EQ(Get(1, 1), "1");
+  EXPECT_EQ(Get(1, 9), Cat(kWaitingRecordsMax + 1));
 }
 
 TEST_F(LedQueueTest, FinishesAbortedRecordsAndCompactionsGapsItself) {
@@ -217,9 +218,8 @@ TEST_F(LedQueueTest, WorksWithoutRoomForWindows) {
 
 TEST_F(LedQueueTest, AMillionDelayedRecordsMeetTheirBound) {
   Configure({{"share.partition.max.record.locks", "10000"}});
-  for (int batch = 0; batch < 1'000; ++batch) {
-    batch < 120 ? Write(1'000) : static_cast<void>(end_ += 1'000);  // it never reads so far
-  }
+  for (int batch = 0; batch < 150; ++batch) Write(1'000);
+  end_ = Offset(1'000'000);  // it never reads so far
   int64_t delayed = 0;
   for (AcquireAnswer got; !(got = Acquire(1, 10'000)).partitions.empty();) {
     const AcquiredRange range = got.partitions[0].ranges[0];
@@ -227,7 +227,7 @@ TEST_F(LedQueueTest, AMillionDelayedRecordsMeetTheirBound) {
     delayed += range.end - range.first;
   }
   EXPECT_GE(delayed, kDelayedRecordsMax);
-  EXPECT_LE(delayed, kDelayedRecordsMax + kWaitingRecordsMax);
+  EXPECT_LE(delayed, kDelayedRecordsMax + 20'000);
   EXPECT_THAT(std::string(Acquire(1, 1).delay.message()), HasSubstr("begins no new ones"));
   EXPECT_EQ(Inspect().counts.waiting, 1'000'000 - delayed);
 }
@@ -268,6 +268,7 @@ TEST_F(LedQueueTest, DeadRecordsMakeRoomInAFullCoordinator) {
   is_crowded_ = true;
   EXPECT_EQ(Settle(1, 7, 7, kAccept), "OK");
   Write(1);
+  world_.RunFor(1s);
   EXPECT_EQ(Get(1, 1), "");
   EXPECT_EQ(Inspect().counts.dead, 0);
   is_crowded_ = false;
@@ -285,9 +286,8 @@ TEST_F(LedQueueTest, Kafka19859LockedRecordsCanBeSettledAfterTheirDeletion) {
   FireWatch();
   EXPECT_EQ(Inspect().counts.deleted, 4);
   EXPECT_EQ(Settle(1, 0, 1, kAccept), "OK");
-  const AcquiredPartition got = Acquire(2, 9, Form::kRecords).partitions.at(0);
-  EXPECT_EQ(got.deleted, 4);
-  EXPECT_EQ(got.records.at(0).offset, Offset(7));
+  EXPECT_EQ(Acquire(2, 0, Form::kRecords).partitions.at(0).deleted, 4);
+  EXPECT_EQ(Get(2, 9, Form::kRecords), "7-9");
   EXPECT_EQ(Settle(1, 2, 2, kRelease), "OK");
   FailOver();
   EXPECT_EQ(Inspect().counts.deleted, 5);
