@@ -39,12 +39,16 @@ absl::Status NameIsOfConsumerGroup(const std::string& name) {
                    {{"group", name}});
 }
 
-absl::StatusOr<QueueKeeper::Queue*> QueueKeeper::Find(const std::string& name) {
-  if (const auto it = queues_.find(name); it != queues_.end()) return &it->second;
+absl::Status UnknownQueue(const std::string& name) {
   return MakeError(Reason::kUnknownQueue,
                    Cat("There is no queue '", name,
                        "'. Check the name, or create the queue with 'catamaran queue create'."),
                    {{"queue", name}});
+}
+
+absl::StatusOr<QueueKeeper::Queue*> QueueKeeper::Find(const std::string& name) {
+  if (const auto it = queues_.find(name); it != queues_.end()) return &it->second;
+  return UnknownQueue(name);
 }
 
 absl::StatusOr<QueueKeeper::Queue*> QueueKeeper::FindEmpty(const std::string& name) {

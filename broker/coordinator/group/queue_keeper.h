@@ -37,6 +37,7 @@ QueueShare ShareOf(TopicId topic, int32_t partitions, size_t rank, size_t subscr
 // `reason`: kWrongGroupType or kUnknownGroup.
 absl::Status NameIsOfQueue(Reason reason, const std::string& name);
 absl::Status NameIsOfConsumerGroup(const std::string& name);
+absl::Status UnknownQueue(const std::string& name);
 
 class QueueKeeper {
  public:

@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/coordinator/group/queue_keeper.h"
 #include "broker/coordinator/group_coordinators.h"
 #include "broker/service/access.h"
 #include "broker/service/admin/audited.h"
@@ -21,12 +22,6 @@
 
 namespace catamaran::broker {
 namespace {
-
-absl::Status NoSuchQueue(const std::string& name) {
-  return MakeError(Reason::kUnknownQueue,
-                   Cat("There is no queue '", name, "'. List the queues, or check the name."),
-                   {{"queue", name}});
-}
 
 absl::Status QueueIsChanging(const std::string& name) {
   return MakeError(Reason::kOverloaded,
@@ -163,7 +158,7 @@ void QueueAdmin::Submit(Command command, bool creates) {
   if (!creates) {
     // No group was ever used, so there is no coordinator.
     if (ReasonOf(coordinators_->Find(queue).status()) == Reason::kUnknownTopic) {
-      return command.reply(NoSuchQueue(queue));
+      return command.reply(UnknownQueue(queue));
     }
     return coordinators_->Submit(std::move(queue), std::move(command));
   }
