@@ -131,6 +131,18 @@ TEST_F(ReceiveTest, ReceiptsOfAStoppingBrokerAreValidOnAnotherStream) {
   EXPECT_THAT(second.settled, ElementsAre(""));
 }
 
+TEST_F(ReceiveTest, AHalfCloseEndsWithAnErrorIfASettlementHasNoAnswer) {
+  CreateQueue({2});
+  Produce(0, 1);
+  StreamWorker worker = Open(1, 1);
+  At(2).node().Pause(seconds(5));
+  worker.Settle(Each(worker.Read(), kAccept));
+  worker.session->OnReadsDone();
+  worker.session->OnStopping();
+  Run(1);
+  EXPECT_EQ(worker.End(), "LEADER_UNKNOWN");
+}
+
 TEST_F(ReceiveTest, AStreamFollowsAFailover) {
   CreateQueue({2, 3});
   StreamWorker worker = Open(1, 9);
