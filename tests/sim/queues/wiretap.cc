@@ -160,7 +160,7 @@ ServerTap::OnAnswer Wiretap::OnStore(std::string_view bytes) {
     for (int i = 0; i < request.writes_size(); ++i) check(request.writes(i), response.written(i));
     for (int i = 0; i < request.loads_size(); ++i) {
       check(request.loads(i), response.loaded(i).error());
-      if (response.loaded(i).has_error()) continue;
+      if (!response.loaded(i).error().reason().empty()) continue;
       int32_t& epoch = loaded_epochs_[IdOf(request.loads(i).place())];
       epoch = std::max(epoch, request.loads(i).leader_epoch());
       if (response.loaded(i).quiet_ms() > 0) chronicle_.Count("leader waited out a lease");
