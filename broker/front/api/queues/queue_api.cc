@@ -20,6 +20,8 @@ constexpr size_t kPullBytesMax = 3 << 20;
 constexpr Duration kPullRetryTime = std::chrono::seconds(1);
 // For changes of the metadata and of rights.
 constexpr Duration kPullLookInterval = std::chrono::seconds(1);
+// Records wait for those of other leaders for this part of their lock, which nobody renews.
+constexpr int kLockPartsPerGathering = 4;
 
 class PullCall final : public Intake {
  public:
@@ -55,7 +57,8 @@ class PullCall final : public Intake {
   MonotonicTime Advance(MonotonicTime now) override {
     if (reply_ != nullptr) Decide(now);
     if (reply_ == nullptr) return kNever;
-    return std::min(now + kPullLookInterval, now < waits_until_ ? waits_until_ : kNever);
+    return std::min({now + kPullLookInterval, now < waits_until_ ? waits_until_ : kNever,
+                     now < answers_by_ ? answers_by_ : kNever});
   }
 
   void Decide(MonotonicTime now) {
@@ -72,7 +75,7 @@ class PullCall final : public Intake {
     if (routes()->topics.empty()) return Fail(routes()->missing);
     const bool is_over = now >= waits_until_ + kAcquirePatience + kAcquireLateAfter;
     if (has_news) {
-      if (wanted == 0 || turns().Expected(now) == 0 || is_over) Answer();
+      if (wanted == 0 || turns().Expected(now) == 0 || is_over || now >= answers_by_) Answer();
     } else if (now >= waits_until_ && (!turns().is_asking() || is_over)) {
       EndWithoutRecords(now);
     }
@@ -96,8 +99,9 @@ class PullCall final : public Intake {
   bool HasRoomFor(size_t bytes) const override {
     return missing_ > 0 && (receipts_.empty() || bytes_ + bytes <= kPullBytesMax);
   }
-  void OnDelivery(MonotonicTime, const Receipt& receipt, v1::Delivery delivery,
+  void OnDelivery(MonotonicTime now, const Receipt& receipt, v1::Delivery delivery,
                   size_t bytes) override {
+    answers_by_ = std::min(answers_by_, now + lock_duration() / kLockPartsPerGathering);
     missing_ = IsLastRetry(delivery) ? 0 : missing_ - 1;
     *response_.add_deliveries() = std::move(delivery);
     receipts_.push_back(receipt);
@@ -124,6 +128,7 @@ class PullCall final : public Intake {
   Reply<v1::PullResponse> reply_;  // null once it's answered
   MonotonicTime waits_until_;
   MonotonicTime retries_until_;
+  MonotonicTime answers_by_ = kNever;
   int32_t missing_ = 0;  // records
   v1::PullResponse response_;
   std::vector<Receipt> receipts_;  // of its deliveries
