@@ -173,6 +173,7 @@ void LedPartition::Advance(Acquiring* passing) {
     Bury();
     MaybeRead();
     DropWindows(/*all=*/false);
+    MaybeReadBounds();
     CountTally();
     const QueuePartitionCore& core = *session_.core;
     const bool is_stored = core.stored_number() >= core.needed_number();

@@ -61,7 +61,7 @@ class LedPartition : public std::enable_shared_from_this<LedPartition> {
 
  private:
   enum class Stage : uint8_t { kUnloaded, kLoading, kServing, kClosed };
-  enum class Purpose : uint8_t { kDelivery, kProbe, kBurial };
+  enum class Purpose : uint8_t { kDelivery, kProbe, kBurial, kBounds };
   struct KeptWindow {
     std::unique_ptr<LogWindow> window;
     MonotonicTime used_at;
@@ -113,6 +113,7 @@ class LedPartition : public std::enable_shared_from_this<LedPartition> {
 
   // ---- led_reading.cc ----
   void MaybeRead();
+  void MaybeReadBounds();
   void Read(Offset offset, Purpose purpose);
   void OnRead(Offset offset, Purpose purpose, const absl::Status& status, ReadOutcome outcome);
   void OnWindow(Offset offset, Purpose purpose, std::unique_ptr<LogWindow> window);
@@ -168,6 +169,7 @@ class LedPartition : public std::enable_shared_from_this<LedPartition> {
     PartitionView view;       // of the last read
     bool is_watched = false;  // the watch hasn't fired since that read began
     bool is_reading = false;
+    MonotonicTime read_at;
     std::vector<KeptWindow> windows;
     Offset probed{-1};  // the start, when its record's timestamp was read
     std::optional<TimestampMs> probed_timestamp;

@@ -16,6 +16,9 @@ constexpr size_t kLargeReadBytes = 1 << 20;
 // Large reads of all partitions of a queue together.
 constexpr size_t kQueueReadBytes = 16 << 20;
 
+// Producers change the bounds all the time.
+constexpr Duration kBoundsInterval = std::chrono::milliseconds(100);
+
 }  // namespace
 
 Offset LedPartition::readable_end() const {
@@ -71,14 +74,23 @@ void LedPartition::MaybeRead() {
   }
 }
 
+// Otherwise the windows would go on delivering records that were deleted.
+void LedPartition::MaybeReadBounds() {
+  if (session_.windows.empty() || session_.is_reading || session_.is_watched) return;
+  const MonotonicTime due = std::max(session_.read_at + kBoundsInterval, pause_.until());
+  now_.mono >= due ? Read(readable_end(), Purpose::kBounds) : WakeBy(due);
+}
+
 void LedPartition::Read(Offset offset, Purpose purpose) {
+  session_.read_at = now_.mono;
   if (session_.watch == nullptr) {
     session_.watch = std::make_shared<BoundsWatch>(Then([this] { session_.is_watched = false; }));
   }
   session_.is_reading = session_.is_watched = true;
   const size_t large =
       std::clamp(kQueueReadBytes / queue_->partition_count(), kSmallReadBytes, kLargeReadBytes);
-  const size_t bytes = purpose == Purpose::kProbe ? 1 : demands_many_ ? large : kSmallReadBytes;
+  const bool is_look = purpose == Purpose::kProbe || purpose == Purpose::kBounds;
+  const size_t bytes = is_look ? 1 : demands_many_ ? large : kSmallReadBytes;
   home_->seams->Read(
       id_, {.offset = offset,
             .bytes_max = bytes,
@@ -97,6 +109,10 @@ void LedPartition::OnRead(Offset offset, Purpose purpose, const absl::Status& st
   if (!status.ok() && !is_deleted) return OnReadFailed(offset, purpose, status);
   session_.view = outcome.view;
   session_.core->DeleteBefore(outcome.view.log_start);
+  if (purpose == Purpose::kBounds) {
+    session_.is_reading = false;
+    return;
+  }
   auto window = std::make_unique<LogWindow>(offset, outcome.data);
   const bool decodes = window->has_gaps() || config_->orders_by_key ||
                        purpose == Purpose::kBurial ||

@@ -276,6 +276,15 @@ TEST_F(LedQueueTest, DeadRecordsMakeRoomInAFullCoordinator) {
   EXPECT_EQ(Get(1, 1), "8");
 }
 
+TEST_F(LedQueueTest, DeliversNoDeletedRecordsFromItsMemory) {
+  Write(5);
+  EXPECT_EQ(Get(1, 1), "0");
+  start_ = Offset(4);
+  FireWatch();
+  world_.RunFor(101ms);
+  EXPECT_EQ(Get(1, 9), "4");
+}
+
 // ---- what went wrong in Kafka ----
 
 TEST_F(LedQueueTest, Kafka19859LockedRecordsCanBeSettledAfterTheirDeletion) {
