@@ -117,6 +117,18 @@ TEST_F(ReceiveTest, AHalfCloseAnswersAndReturnsAndABreakReleases) {
   EXPECT_EQ(closing.session.use_count() + breaking.session.use_count(), 2);
 }
 
+TEST_F(ReceiveTest, AHalfCloseDoesNotEndWellWithoutItsAnswers) {
+  CreateQueue({2});
+  Produce(0, 1);
+  StreamWorker worker = Open(1, 1);
+  network_.Cut(BrokerHost(1), BrokerHost(2));
+  worker.Settle(Each(worker.Read(), kAccept));
+  worker.session->OnReadsDone();
+  worker.session->OnStopping();
+  Run(2);
+  EXPECT_EQ(worker.End(), "LEADER_UNKNOWN");
+}
+
 TEST_F(ReceiveTest, ReceiptsOfAStoppingBrokerAreValidOnAnotherStream) {
   CreateQueue({2});
   Produce(0, 2);
@@ -283,8 +295,10 @@ TEST_F(PullTest, ALeaderThatCannotBeReachedStopsNoOtherAndIsNoEmptyAnswer) {
   Produce(0, 1);
   ASSERT_EQ(Settle(1, Each(Pull(1, 9), v1::Settlement::OUTCOME_RETURN)), "");
   network_.Cut(BrokerHost(3), BrokerHost(2));
+  const MonotonicTime began = world_.Now();
   const Deliveries pulled = Pull(3, 9);
   EXPECT_EQ(Shape(pulled), "0x1");
+  EXPECT_TRUE(world_.Now() < began + seconds(1)) << "the record waits for a quarter of its lock";
   Settle(1, Each(pulled, kAccept));
   const auto answer = Call(Api(3).queues, &broker::QueueApi::Pull, PullOf(1));
   EXPECT_EQ(ReasonOf(answer.status()), Reason::kLeaderUnknown);

@@ -118,6 +118,18 @@ TEST_F(QueueKeeperTest, OldLeadersSessionsAndNumbersAreFenced) {
   EXPECT_EQ(Load(7)->end_epoch, LeaderEpoch(6));
 }
 
+TEST_F(QueueKeeperTest, ALateLoadDoesNotEndALaterSessionOfItsLeader) {
+  Create();
+  const QueueLoad late = LoadOf(Jobs(0));
+  ASSERT_TRUE(Load().ok());
+  EXPECT_EQ(ReasonOf(Load(late).status()), Reason::kFencedEpoch);
+  EXPECT_TRUE(Write(1, 200).ok());
+  session_ = uint64_t{1} << 40;
+  ASSERT_TRUE(Load().ok());
+  session_ = 0;
+  EXPECT_TRUE(Load().ok()) << "a leader that has forgotten the partition counts from a new start";
+}
+
 TEST_F(QueueKeeperTest, PagesThatCouldNotBeReadAgainAreRefused) {
   Create();
   ASSERT_TRUE(Load().ok());
