@@ -29,7 +29,7 @@ readonly STAGES=(
   "build:release build"
   "test:every test on the release build, with the quick tests of Kafka's clients"
   "clients:tests of the libraries for Python, Go, Java and Node, with the quick conformance cases"
-  "sim:seeds that each commit draws, of one broker, of clusters, of transactions, of metadata and of Raft"
+  "sim:seeds that each commit draws, of one broker, of clusters, of transactions, of queues, of metadata and of Raft"
   "quickstart:deploy/quickstart.sh, the way a newcomer starts it"
   "tsan:the tests that have threads and start no gRPC, with the thread sanitizer"
   "asan:build with clang (warnings, thread safety); tests with the address and undefined-behavior sanitizers"
@@ -176,7 +176,8 @@ stage_sim() {
   printf '%s\n' 'sim/catamaran_sim_run 600' 'sim/catamaran_sim_run 60 --brokers=3' \
     'sim/catamaran_sim_run 60 --transactions --brokers=3' 'sim/catamaran_sim_run 20 --brokers=4 --moves' \
     'sim/catamaran_sim_run 15 --transactions --brokers=4 --moves' 'metadata/sim/catamaran_metadata_sim 40' \
-    'raft/sim/catamaran_raft_sim 1000' |
+    'sim/catamaran_sim_run 60 --queues --brokers=3' 'sim/catamaran_sim_run 20 --queues --brokers=4 --moves' \
+    'sim/catamaran_sim_run 80 --queues' 'raft/sim/catamaran_raft_sim 1000' |
     xargs -P "$jobs" -L 1 bash -c 'simulate "$@"' simulate
 }
 
