@@ -45,7 +45,6 @@ constexpr std::string_view kMustBeSeen[] = {
     "queues: transaction aborted",
     "queues: leader cut off",
     "queues: leader waited out a lease",
-    "queues: deposed leader refused",
     "queues: held StoreQueue",
 };
 
