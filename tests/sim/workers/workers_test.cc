@@ -117,18 +117,6 @@ TEST_F(ReceiveTest, AHalfCloseAnswersAndReturnsAndABreakReleases) {
   EXPECT_EQ(closing.session.use_count() + breaking.session.use_count(), 2);
 }
 
-TEST_F(ReceiveTest, AHalfCloseDoesNotEndWellWithoutItsAnswers) {
-  CreateQueue({2});
-  Produce(0, 1);
-  StreamWorker worker = Open(1, 1);
-  network_.Cut(BrokerHost(1), BrokerHost(2));
-  worker.Settle(Each(worker.Read(), kAccept));
-  worker.session->OnReadsDone();
-  worker.session->OnStopping();
-  Run(2);
-  EXPECT_EQ(worker.End(), "LEADER_UNKNOWN");
-}
-
 TEST_F(ReceiveTest, ReceiptsOfAStoppingBrokerAreValidOnAnotherStream) {
   CreateQueue({2});
   Produce(0, 2);

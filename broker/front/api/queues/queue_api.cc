@@ -103,7 +103,6 @@ class PullCall final : public Intake {
                   size_t bytes) override {
     answers_by_ = std::min(answers_by_, now + lock_duration() / kLockPartsPerGathering);
     missing_ = IsLastRetry(delivery) ? 0 : missing_ - 1;
-    answers_by_ = std::min(answers_by_, now + lock_duration() / kLockPartsPerGathering);
     *response_.add_deliveries() = std::move(delivery);
     receipts_.push_back(receipt);
     bytes_ += bytes;
