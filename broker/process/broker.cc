@@ -45,6 +45,7 @@ Broker::Broker(BrokerSeams seams, BrokerOptions options, Random random)
     : seams_(std::move(seams)),
       replication_endpoint_(std::move(options.replication_endpoint)),
       session_timeout_(options.metadata.sessions.timeout),
+      restart_rest_(options.restart_rest),
       describe_(std::move(options.describe)),
       random_(random),
       metadata_{random_.Fork(), MetadataOptions(std::move(options.metadata))},
@@ -285,9 +286,9 @@ void Broker::TellEpoch() {
 
 void Broker::OpenLogs() {
   Enter(BrokerPhase::kOpeningLogs);
-  if (options_.restart_rest > Duration(0) && !seams_.directory->was_empty()) {
+  if (restart_rest_ > Duration(0) && !seams_.directory->was_empty()) {
     for (const auto& shard : node_->replicas().shards()) {
-      shard->DelayCompaction(seams_.clock->Now() + options_.restart_rest);
+      shard->DelayCompaction(seams_.clock->Now() + restart_rest_);
     }
   }
   node_->Start([this](absl::Status status) {

@@ -167,6 +167,7 @@ class Broker {
   const BrokerSeams seams_;
   const std::string replication_endpoint_;
   const Duration session_timeout_;
+  const Duration restart_rest_;
   const std::function<void(const std::string&, metadata::RegisterBrokerCommand*)> describe_;
 
   // On the steps' executor.

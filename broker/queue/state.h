@@ -60,7 +60,7 @@ struct QueuePage {
 struct QueueLoad {
   TopicPartitionId partition;
   LeaderEpoch leader_epoch{0};
-  uint64_t session = 0;  // random, and never 0
+  uint64_t session = 0;  // counts up from a random start; never 0
   // For a new state. It begins at `start`, but at `log_start` if the partition was added after the
   // queue had begun to read its topic.
   int32_t partition_count = 0;
