@@ -232,7 +232,7 @@ bool LedPartition::TryInspecting(Inspecting& inspecting) {
   }
   if (session_.wants_check || session_.is_checking) return false;
   // The probe comes first, since it shows which dead records the log has lost.
-  if (!inspecting.has_probed && !(knows_bounds() && session_.probed == core.start())) return false;
+  if (!inspecting.has_probed && !knows_oldest()) return false;
   if (!inspecting.redriven.has_value()) {
     inspecting.has_probed = true;
     inspecting.redriven = core.Redrive(asked.redrive_first, asked.redrive_end, asked.validate_only);

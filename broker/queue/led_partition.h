@@ -124,6 +124,8 @@ class LedPartition : public std::enable_shared_from_this<LedPartition> {
   void DropWindows(bool all);
   bool knows_bounds() const { return session_.is_watched && !session_.is_reading; }
   Offset readable_end() const;
+  // Whether the bounds and the oldest record's timestamp are known without a read.
+  bool knows_oldest() const;
 
   const std::shared_ptr<QueueHome> home_;
   QueueOfPartition* const queue_;

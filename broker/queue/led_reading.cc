@@ -25,6 +25,11 @@ Offset LedPartition::readable_end() const {
   return config_->read_committed ? session_.view.last_stable : session_.view.high_watermark;
 }
 
+bool LedPartition::knows_oldest() const {
+  const Offset start = session_.core->start();
+  return knows_bounds() && (session_.probed == start || start >= readable_end());
+}
+
 const LogWindow* LedPartition::WindowAt(Offset offset, bool decoded) {
   for (KeptWindow& kept : session_.windows) {
     if (!kept.window->Covers(offset) || (decoded && !kept.window->is_decoded())) continue;
@@ -52,7 +57,7 @@ void LedPartition::MaybeRead() {
     return !knows_bounds() || offset < readable_end();
   };
   if (absl::c_any_of(inspectings_, [](const Inspecting& each) { return !each.has_probed; }) &&
-      !(knows_bounds() && session_.probed == core.start())) {
+      !knows_oldest()) {
     return Read(core.start(), Purpose::kProbe);
   }
   if (!session_.is_burying && now_.mono >= session_.burial_pause.until()) {
@@ -150,10 +155,12 @@ void LedPartition::OnWindow(Offset offset, Purpose purpose, std::unique_ptr<LogW
   }
   if (purpose == Purpose::kProbe) {
     const LogWindow::Batch* const batch = window->BatchFrom(offset);
+    if (batch != nullptr) {
+      session_.probed = offset;
+      session_.probed_timestamp = batch->header.max_timestamp;
+    }
     // If it has only passed offsets without records, it reads on.
     if (batch != nullptr || core.start() <= offset) {
-      session_.probed = offset;
-      if (batch != nullptr) session_.probed_timestamp = batch->header.max_timestamp;
       for (Inspecting& inspecting : inspectings_) inspecting.has_probed = true;
     }
   }

@@ -36,6 +36,7 @@ bool IsRefusedForGood(const absl::Status& status) {
     case Reason::kLimitExceeded:
     case Reason::kNotSupported:
     case Reason::kUnsupportedVersion:
+    case Reason::kWrongGroupType:
       return true;
     default:
       return IsAccessError(status);

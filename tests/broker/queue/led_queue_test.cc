@@ -285,6 +285,19 @@ TEST_F(LedQueueTest, DeliversNoDeletedRecordsFromItsMemory) {
   EXPECT_EQ(Get(1, 9), "4");
 }
 
+TEST_F(LedQueueTest, KnowsTheAgeOfARecordThatAWorkerSawFirst) {
+  EXPECT_EQ(Inspect().counts.oldest_age_ms, 0);
+  Write(1);
+  EXPECT_EQ(Get(1, 1), "0");
+  EXPECT_EQ(Settle(1, 0, 0, kRelease, 1h), "OK");
+  world_.RunFor(20s);
+  EXPECT_EQ(Inspect().counts.oldest_age_ms / 1'000, 20);
+  const int reads = reads_;
+  world_.RunFor(20s);
+  EXPECT_EQ(Inspect().counts.oldest_age_ms / 1'000, 40);
+  EXPECT_EQ(reads_, reads);
+}
+
 // ---- what went wrong in Kafka ----
 
 TEST_F(LedQueueTest, Kafka19859LockedRecordsCanBeSettledAfterTheirDeletion) {

@@ -149,11 +149,19 @@ void SetQueueSummary(const ApiContext& context, const Caller& caller, const Insp
       context.metadata->image()->configs().OfGroup(outline.name).values);
   // The name isn't hidden like those of other topics: its absence says that records are dropped.
   out->set_dead_letter_topic(config.dead_letter_topic);
-  std::set<std::string> topics(config.topics.begin(), config.topics.end());
-  for (const InspectedPartition& partition : queue.partitions) topics.insert(partition.topic);
+  std::set<std::string> inspected;
+  for (const InspectedPartition& partition : queue.partitions) inspected.insert(partition.topic);
+  std::set<std::string> topics = inspected;
+  topics.insert(config.topics.begin(), config.topics.end());
   for (const std::string& topic : topics) {
-    if (context.authorizer->May(caller, Operation::kDescribe, TopicNamed(topic)))
-      out->add_topics(topic);
+    if (!context.authorizer->May(caller, Operation::kDescribe, TopicNamed(topic))) continue;
+    out->add_topics(topic);
+    if (out->has_error() || inspected.contains(topic)) continue;
+    ToProto(MakeError(Reason::kUnknownTopic,
+                      Cat("Its topic '", topic,
+                          "' doesn't exist. Create it, or remove it from share.topics."),
+                      {{"topic", topic}}),
+            out->mutable_error());
   }
 }
 

@@ -49,12 +49,16 @@ class HeldDeliveries {
 
   Settlements TakeAll(Verdict verdict) {
     Settlements all;
-    for (const auto& [receipt, timeout_at] : timeouts_) all.push_back(receipt.ToRange(verdict));
+    for (const auto& [receipt, timeout_at] : timeouts_) {
+      all.push_back(receipt.ToRange(verdict));
+      if (verdict == Verdict::kRelease) all.back()->reason = kWorkerLeft;
+    }
     *this = {};
     return all;
   }
 
  private:
+  static constexpr char kWorkerLeft[] = "Its worker's stream broke during the last attempt.";
   static constexpr int kRenewalsPerLock = 3;  // so that one can fail
 
   std::map<Receipt, MonotonicTime> timeouts_;

@@ -18,7 +18,8 @@ class QueueAlter : public QueueCommand<> {
                "A topic for workers that name none. These replace the present ones")
         .Completes(Names::kTopics);
     setting_flags_.Define(flags, /*is_new=*/false);
-    flags.Plain("--unset", "NAME", &change_.remove, "Reset a setting to its default");
+    flags.Plain("--unset", "NAME", &change_.remove,
+                "Reset a setting to Kafka's default, which can differ from that of 'queue create'");
     flags.DryRun(&dry_run_);
   }
 
@@ -93,6 +94,11 @@ class QueueAlter : public QueueCommand<> {
       return absl::OkStatus();
     }
     CATAMARAN_RETURN_IF_ERROR(topic.status());
+    if (topic->configs.empty()) {  // they need a further right
+      console_->Warn(
+          Cat("You can't see the settings of ", name, ". It needs ", kTakesDeadLetters, "=true."));
+      return absl::OkStatus();
+    }
     for (const client::ConfigValue& setting : topic->configs) {
       if (setting.name == kTakesDeadLetters && setting.value == "true") return absl::OkStatus();
     }

@@ -14,7 +14,13 @@ class QueueList : public QueueCommand<> {
     CATAMARAN_ASSIGN_OR_RETURN(const auto queues, queues_->ListQueues());
     Show(QueueListReport(queues));
     for (const client::QueueSummary& queue : queues) {
-      if (queue.incomplete.ok() || global_.output == OutputFormat::kName) continue;
+      if (global_.output == OutputFormat::kName) break;
+      if (queue.counts.dying > 0) {
+        console_->Warn(Printable(Cat(
+            "Queue ", queue.name, " has ", Plural(queue.counts.dying, "dead record"),
+            " without a dead letter yet. If that lasts, 'catamaran queue describe' says why.")));
+      }
+      if (queue.incomplete.ok()) continue;
       console_->Warn(Printable(
           Cat("The counts of ", queue.name, " are incomplete: ", queue.incomplete.message())));
     }
