@@ -141,6 +141,7 @@ class LedQueueTest : public ImageTest, public QueueSeams {
   PartitionView View() const { return {start_, end_, end_, end_}; }
   void FireWatch() {
     if (const auto watch = std::exchange(watch_, nullptr)) watch->OnFired();
+    world_.RunFor(std::chrono::milliseconds(1));
   }
   void Read(const TopicPartitionId&, ReadCommand command) override {
     watch_ = std::static_pointer_cast<BoundsWatch>(command.watch);
