@@ -32,9 +32,9 @@ bool IsPlainHeartbeat(const QueueHeartbeatCommand& command) { return command.mem
 
 }  // namespace
 
-GroupCoordinator::GroupCoordinator(GroupOptions options)
-    : options_(options),
-      queues_(std::make_unique<QueueKeeper>(options.queue_bytes_max, &output_.records)) {}
+GroupCoordinator::GroupCoordinator(GroupOptions options) : options_(options) {
+  queues_ = std::make_unique<QueueKeeper>(options.queue_bytes_max, &output_.records);
+}
 
 GroupCoordinator::~GroupCoordinator() = default;
 

@@ -169,7 +169,8 @@ class RealBroker {
                          .offsets = &node_->offsets_api(),
                          .topics = node_->handlers().topics,
                          .cluster = node_->handlers().cluster,
-                         .peers = node_->handlers().peers}};
+                         .peers = node_->handlers().peers,
+                         .queue_peers = node_->handlers().queue_peers}};
   }
   BrokerNode& node() { return *node_; }
   RpcServer& server() { return *server_; }
