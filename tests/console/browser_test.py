@@ -419,8 +419,7 @@ class Administration(ConsoleTest):
             api.register(MARKUP, f'syntax = "proto3"; option java_package = "{name}<img src=x>";', "PROTOBUF")
         quoted = urllib.parse.quote(MARKUP, safe="")
         for place, times in [("topics/markup", 2), ("topics/markup?record=0-0", 6), ("groups/readers/members", 3),
-                             ("queues", "wash"), ("queues/wash", "dlq.wash", "Redrive", "Reset"),
-            ("transactions?finished=1", 1), (f"topics/{quoted}", 1), ("security/users", 2),
+                             ("transactions?finished=1", 1), (f"topics/{quoted}", 1), ("security/users", 2),
                              ("schemas", 1), (f"schemas/{quoted}", 1), (f"schemas/{quoted}/compare", 1),
                              (f"transactions/{quoted}", 1), ("security/quotas", 2), ("security/acls", 2)]:
             tab.open(place)
