@@ -39,9 +39,9 @@ class ConsoleTest(unittest.TestCase):
     def setUp(self):
         self.tab = self.enterContext(Tab(chromium(), f"http://{self.api.address}"))
 
-    def run_shown_command(self, *more):
+    def run_shown_command(self, *more, shown=None):
         """Runs it in a shell, as it is shown."""
-        command = " ".join([self.tab.command(), *more])
+        command = " ".join([shown or self.tab.command(), *more])
         environment = {**brokers.environment(), "PATH": f"{os.path.dirname(brokers.CATAMARAN)}:{os.environ['PATH']}"}
         done = subprocess.run(["sh", "-c", command], env=environment, stdin=subprocess.DEVNULL, capture_output=True,
                               cwd=self.cluster.directory, text=True, timeout=brokers.WAIT_SECONDS_MAX, check=False)
@@ -512,9 +512,11 @@ class Lifetime(ConsoleTest):
         self.run_shown_command("--dry-run")
         tab.click("Create")
         tab.see("Waiting for the first record")
-        self.run_shown_command()
+        first = tab.command()  # both go away with the first record
         tab.click("curl")
-        self.run_shown_command()
+        second_command = tab.wait_for("the other command", lambda: tab.command() != first and tab.command())
+        for command in (first, second_command):
+            self.run_shown_command(shown=command)
         tab.see_column("Records", VALUE, ["Hello, Catamaran"] * 2)
 
         tab.expect_errors(r"/api/.* (503|504) ")  # while leaders are elected
