@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "storage/committed_marks.h"
 #include "storage/former_directory.h"
 #include "storage/log/log_impl.h"
 #include "storage/segment/checkpoint_file.h"
@@ -101,6 +102,7 @@ absl::Status MoveAllAside(FileSystem& fs) {
     CATAMARAN_RETURN_IF_ERROR(fs.Rename(entry.name, place));
     CATAMARAN_RETURN_IF_ERROR(fs.SyncDirectory(ParentDirectory(place)));
   }
+  CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(fs, kCommittedMarksFile));  // they were of those logs
   return fs.SyncDirectory("");
 }
 

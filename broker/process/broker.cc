@@ -85,8 +85,12 @@ metadata::MetadataServiceOptions Broker::MetadataOptions(metadata::MetadataServi
   quorum.clock = seams_.clock;
   quorum.transport = seams_.quorum_transport;
   if (!options.disk) {
-    options.disk = [disk = seams_.disk, executor = seams_.metadata] {
-      return disk->Look(executor);
+    options.disk = [this, full_since = kNever]() mutable {
+      metadata::DiskReport report = seams_.disk->Look(seams_.metadata);
+      const MonotonicTime now = seams_.clock->Now();
+      full_since = node_->replicas().storage_full() ? std::min(full_since, now) : kNever;
+      if (full_since != kNever) report.full_for = now - full_since;
+      return report;
     };
   }
   return options;

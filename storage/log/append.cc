@@ -52,7 +52,7 @@ StageResult PartitionLog::Stage(std::vector<StageRequest> requests, LeaderEpoch 
                                 TimestampMs now) {
   Impl& impl = *impl_;
   CATAMARAN_CHECK(!impl.write_in_flight, "staged while a write is in flight");
-  CATAMARAN_CHECK(!impl.closed, "staged on a closed log");
+  CATAMARAN_CHECK(!impl.closed && holes().empty(), "staged on a closed log, or behind a hole");
   StageResult result;
   result.decisions.reserve(requests.size());
   absl::Status refusal = impl.health;
@@ -109,7 +109,7 @@ absl::StatusOr<WriteJob> PartitionLog::StageCopies(const std::vector<Buffer>& ru
                                                    Offset known_before) {
   Impl& impl = *impl_;
   CATAMARAN_CHECK(!impl.write_in_flight, "staged while a write is in flight");
-  CATAMARAN_CHECK(!impl.closed, "staged on a closed log");
+  CATAMARAN_CHECK(!impl.closed && holes().empty(), "staged on a closed log, or behind a hole");
   CATAMARAN_RETURN_IF_ERROR(impl.health);
   Impl::WritePlan plan = impl.BeginWrite(now);
   plan.job->check_batches = true;
@@ -432,6 +432,7 @@ absl::Status WriteJob::State::Undo() {
       CATAMARAN_RETURN_IF_ERROR(files.log.Truncate(extents[i].position));
       CATAMARAN_RETURN_IF_ERROR(files.log.SyncData());
       CATAMARAN_RETURN_IF_ERROR(files.bind.Truncate(extents[i].bind_position));
+      CATAMARAN_RETURN_IF_ERROR(files.bind.SyncData());
     }
   }
   return absl::OkStatus();

@@ -24,8 +24,9 @@ constexpr uint64_t kLongReadIntervals = 16;
 constexpr size_t kLookupDecompressedBytesMax = 64u << 20;
 
 // Converts the error of a read whose segment was removed by retention after planning.
-absl::Status ReadError(const absl::Status& status) {
+absl::Status ReadError(const SegmentFiles& files, const absl::Status& status) {
   if (absl::IsNotFound(status)) {
+    if (!files.log.retired()) return DamagedSegment(files, 0, "one of its files is missing.");
     return MakeError(Reason::kOffsetOutOfRange,
                      "The record at this offset was deleted. Continue at the log start offset.");
   }
@@ -264,7 +265,7 @@ absl::StatusOr<std::optional<OffsetAndTimestamp>> Lookup::SearchSegment(
 absl::StatusOr<std::optional<OffsetAndTimestamp>> Lookup::Run() const {
   for (const LookupPart& part : parts) {
     auto found = SearchSegment(part);
-    if (!found.ok()) return ReadError(found.status());
+    if (!found.ok()) return ReadError(*part.files, found.status());
     if (found->has_value()) return found;
   }
   return std::nullopt;
@@ -478,12 +479,12 @@ absl::StatusOr<ReadResult> ReadJob::Run() {
     return Collect(reader, state.partition, range, state.from, state.limit, state.max_bytes);
   };
   absl::StatusOr<ReadResult> result = read();
-  if (!result.ok()) return ReadError(result.status());
+  if (!result.ok()) return ReadError(*state.files, result.status());
   result->from_disk = true;
   if (result->bytes == 0) return result;
   if (state.use_aborted_file) {
     const auto index = LoadAbortedIndex(state.files, state.segment_bytes, state.partition);
-    if (!index.ok()) return ReadError(index.status());
+    if (!index.ok()) return ReadError(*state.files, index.status());
     (*index)->Find(state.from, result->next_offset, &state.aborted);
   }
   result->aborted = SortAborted(std::move(state.aborted), result->next_offset);

@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "storage/log/retention.h"
+#include "storage/log/salvage.h"
 #include "storage/log/tail_damage.h"
 #include "storage/segment/batch_scanner.h"
 
@@ -47,17 +48,31 @@ class Rewriter {
 
 class Loader {
  public:
-  Loader(FileSystem& fs, const LogIdentity& identity, const LogConfig& config, TimestampMs now)
-      : fs_(fs), identity_(identity), config_(config), now_(now) {}
+  Loader(FileSystem& fs, const LogIdentity& identity, const LogConfig& config, TimestampMs now,
+         Offset synced_before)
+      : fs_(fs), identity_(identity), config_(config), now_(now), synced_before_(synced_before) {}
 
   absl::StatusOr<LogState> Load();
 
  private:
+  // The scan of one segment.
+  struct Scan {
+    size_t index = 0;  // in state_.segments
+    uint64_t size = 0;
+    uint64_t from_ordinal = 0;
+    std::vector<BindEntry> old;  // of its bind file, from there on
+    std::vector<BindEntry> scanned = {};
+  };
+
   absl::Status ListDirectory();
   absl::Status CheckTopicId();
   absl::Status ReadLogStart();
   absl::StatusOr<std::optional<LogCheckpoint>> ReadCheckpoint(std::string_view name);
+  absl::Status RemoveCheckpoint(std::string_view name);
+  absl::Status CompleteLogStart(const std::optional<LogCheckpoint>& checkpoint);
+  absl::StatusOr<std::optional<LogCheckpoint>> FindCheckpoint();
   absl::Status AdoptCheckpoint(LogCheckpoint checkpoint);
+  absl::Status AdoptDamage(const Segment& segment);
   absl::Status RemoveUnfinishedSegments();
   absl::Status RemoveDeletedSegments(const LogCheckpoint& checkpoint);
   absl::Status RemoveOlderGenerations();
@@ -73,6 +88,13 @@ class Loader {
   absl::Status AddTail();
   absl::Status ScanTail(size_t first);
   absl::StatusOr<bool> ScanSegment(size_t index);
+  absl::Status ScanBatches(Scan& scan);
+  bool HasRottenEpoch(const BatchHeader& header, const Scan& scan) const;
+  absl::StatusOr<std::optional<TailDamage>> FindDamage(const Scan& scan);
+  absl::Status AddHole(const TailDamage& damage, Scan& scan);
+  absl::Status AddMissingSegment(size_t index, Offset base);
+  absl::Status NoteCut();
+  absl::Status NoteLostSegments();
   absl::Status CutAt(size_t index, uint64_t position);
   absl::Status RemoveSegmentFiles(const SegmentName& segment);
   absl::Status RepairBind(Segment& segment, uint64_t from_ordinal,
@@ -83,20 +105,23 @@ class Loader {
   absl::Status Damage(std::string_view what) const;
 
   uint64_t FileSize(const SegmentName& segment, std::string_view suffix) const {
-    auto it = files_.find(SegmentFileName(segment, suffix));
-    return it == files_.end() ? 0 : it->second;
+    return listed_.SizeOf(segment, suffix);
   }
   uint64_t FileSizeOf(std::string_view name) const { return files_.at(std::string(name)); }
-  bool Has(std::string_view name) const { return files_.contains(std::string(name)); }
+  bool Has(std::string_view name) const { return listed_.Has(name); }
   std::string Path(std::string_view name) const { return Cat(identity_.directory, "/", name); }
 
   FileSystem& fs_;
   const LogIdentity& identity_;
   const LogConfig& config_;
   const TimestampMs now_;
-  std::map<std::string, uint64_t> files_;  // name -> size
-  std::vector<SegmentName> names_;         // of the existing log files, ascending
-  std::vector<std::string> unfinished_;    // from an interrupted compaction
+  Offset synced_before_;
+  LogFiles listed_;
+  std::map<std::string, uint64_t>& files_ = listed_.sizes;
+  std::vector<SegmentName>& names_ = listed_.segments;
+  bool knows_log_start_ = false;         // from its file
+  bool follows_hole_ = false;            // the next batch of the scan does
+  std::vector<std::string> unfinished_;  // from an interrupted compaction
   bool exists_ = false;
   size_t before_gap_ = 0;  // number of segments before a gap below the log start
   bool names_synced_ = false;
@@ -139,14 +164,22 @@ absl::Status Loader::RemoveUnfinishedSegments() {
 }
 
 absl::Status Loader::CheckTopicId() {
-  if (!Has(kTopicIdFile)) {
-    if (!names_.empty()) return Damage("it has segments, but no topic-id file.");
-    return absl::OkStatus();
+  if (!Has(kTopicIdFile) && names_.empty()) return absl::OkStatus();
+  const auto file = ReadWholeFile(fs_, Path(kTopicIdFile), kSmallFileBytesMax);
+  if (!absl::IsNotFound(file.status())) CATAMARAN_RETURN_IF_ERROR(file.status());
+  absl::StatusOr<TopicPartitionId> found = DecodeTopicId(file.value_or(""));
+  if (!found.ok() && config_.opens_damaged) {
+    CATAMARAN_ASSIGN_OR_RETURN(const bool is_ours, HasBoundBatch(fs_, identity_, listed_));
+    if (is_ours) {
+      CATAMARAN_RETURN_IF_ERROR(
+          WriteFileAtomically(fs_, Path(kTopicIdFile), EncodeTopicId(identity_.partition)));
+      found = identity_.partition;
+    }
   }
-  CATAMARAN_ASSIGN_OR_RETURN(const std::string file,
-                             ReadWholeFile(fs_, Path(kTopicIdFile), kSmallFileBytesMax));
-  const auto found = DecodeTopicId(file);
-  if (!found.ok()) return Damage("its topic-id file can't be read.");
+  if (!found.ok()) {
+    return Damage(file.ok() ? "its topic-id file can't be read."
+                            : "it has segments, but no topic-id file.");
+  }
   if (*found != identity_.partition) {
     return MakeError(
         Reason::kTopicIdMismatch,
@@ -162,15 +195,14 @@ absl::Status Loader::CheckTopicId() {
 }
 
 absl::Status Loader::ReadLogStart() {
-  if (!Has(kLogStartFile)) {
-    if (!names_.empty()) state_.log_start = names_.front().base;
-    return absl::OkStatus();
-  }
+  if (!Has(kLogStartFile)) return absl::OkStatus();
   CATAMARAN_ASSIGN_OR_RETURN(const std::string file,
                              ReadWholeFile(fs_, Path(kLogStartFile), kSmallFileBytesMax));
   const auto log_start = DecodeLogStart(file);
+  if (!log_start.ok() && config_.opens_damaged) return absl::OkStatus();
   if (!log_start.ok()) return Damage("its log-start file can't be read.");
   state_.log_start = *log_start;
+  knows_log_start_ = true;
   // The file might have been left by a process that died before it synced the name. Data that is
   // shown to readers or removed because of this file must not depend on a name that a power failure
   // can undo.
@@ -190,10 +222,65 @@ absl::StatusOr<std::optional<LogCheckpoint>> Loader::ReadCheckpoint(std::string_
   }
   // A damaged checkpoint only makes the scan longer. It's removed before anything depends on that.
   // If it became readable again at the next start, it would name data that this start removes.
+  CATAMARAN_RETURN_IF_ERROR(RemoveCheckpoint(name));
+  return std::nullopt;
+}
+
+absl::Status Loader::RemoveCheckpoint(std::string_view name) {
   CATAMARAN_RETURN_IF_ERROR(fs_.Remove(Path(name)));
   files_.erase(std::string(name));
-  CATAMARAN_RETURN_IF_ERROR(fs_.SyncDirectory(identity_.directory));
+  return fs_.SyncDirectory(identity_.directory);
+}
+
+// Only a deletion moves the log start, never a missing segment. If `log-start` is lost or older,
+// the checkpoint says how far deletions had come.
+absl::Status Loader::CompleteLogStart(const std::optional<LogCheckpoint>& checkpoint) {
+  Offset start = state_.log_start;
+  if (checkpoint.has_value()) {
+    const auto& rows = checkpoint->segments;
+    const auto& epochs = checkpoint->epochs.entries();
+    start = std::max(start, rows.empty() ? checkpoint->end : rows.front().base);
+    if (!knows_log_start_ && !epochs.empty()) start = std::max(start, epochs.front().start_offset);
+  }
+  if (start == state_.log_start) return absl::OkStatus();
+  state_.log_start = start;
+  knows_log_start_ = true;
+  return WriteFileAtomically(fs_, Path(kLogStartFile), EncodeLogStart(start));
+}
+
+absl::StatusOr<std::optional<LogCheckpoint>> Loader::FindCheckpoint() {
+  for (std::string_view name : {kCleanCheckpointFile, kCheckpointFile}) {
+    CATAMARAN_ASSIGN_OR_RETURN(std::optional<LogCheckpoint> found, ReadCheckpoint(name));
+    if (!found.has_value()) continue;
+    CATAMARAN_RETURN_IF_ERROR(CompleteLogStart(found));
+    const bool is_clean = name == kCleanCheckpointFile;
+    CheckpointFit fit = CheckpointFit::kFits;
+    if (config_.opens_damaged) {
+      CATAMARAN_ASSIGN_OR_RETURN(fit,
+                                 FitCheckpoint(fs_, identity_, listed_, *found, state_.log_start,
+                                               is_clean && IsUntouchedSince(*found)));
+    }
+    if (fit == CheckpointFit::kFits) {
+      state_.clean_on_disk = is_clean;
+      return found;
+    }
+    if (fit == CheckpointFit::kEndIsGone) CATAMARAN_RETURN_IF_ERROR(NoteCut());
+    const Offset committed = found->high_watermark;
+    state_.once_committed =
+        std::max(state_.once_committed, {found->epochs.At(committed - 1), committed});
+    synced_before_ = std::max(synced_before_, found->end);
+    CATAMARAN_RETURN_IF_ERROR(RemoveCheckpoint(name));
+  }
   return std::nullopt;
+}
+
+// Call it before the evidence is removed. On a full disk, the sign lasts only until the next start.
+absl::Status Loader::NoteCut() {
+  if (std::exchange(state_.is_cut, true) || !config_.opens_damaged) return absl::OkStatus();
+  const absl::Status made = fs_.Open(Path(kCutFile), OpenMode::kCreate).status();
+  if (ReasonOf(made) == Reason::kStorageFull) return absl::OkStatus();
+  CATAMARAN_RETURN_IF_ERROR(made);
+  return fs_.SyncDirectory(identity_.directory);
 }
 
 bool Loader::IsUntouchedSince(const LogCheckpoint& checkpoint) const {
@@ -265,13 +352,6 @@ absl::Status Loader::AdoptCheckpoint(LogCheckpoint checkpoint) {
     if ((!last || !there) && row.end <= state_.log_start) {
       continue;  // deleted after the checkpoint
     }
-    if (!there) return Damage(Cat("segment ", row.base.value(), " is missing."));
-    if (FileSize(row.name(), kLogSuffix) < row.bytes) {
-      return Damage(Cat("segment ", row.base.value(), " is shorter than before."));
-    }
-    if (FileSize(row.name(), kBindSuffix) < row.batches * kBindEntryBytes) {
-      return Damage(Cat("the bind file of segment ", row.base.value(), " is incomplete."));
-    }
     Segment segment;
     segment.base = row.base;
     segment.end = row.end;
@@ -290,6 +370,7 @@ absl::Status Loader::AdoptCheckpoint(LogCheckpoint checkpoint) {
     state_.segments.back().aborted = std::move(checkpoint.last_aborted);
   }
   state_.epochs = std::move(checkpoint.epochs);
+  for (const Segment& segment : state_.segments) CATAMARAN_RETURN_IF_ERROR(AdoptDamage(segment));
   state_.producers = std::move(checkpoint.producers);
   state_.transactions = std::move(checkpoint.transactions);
   state_.cleaned = std::move(checkpoint.cleaned);
@@ -299,17 +380,61 @@ absl::Status Loader::AdoptCheckpoint(LogCheckpoint checkpoint) {
   return absl::OkStatus();
 }
 
+// The checkpoint has all that these batches did to the log's state, so they are repaired in place.
+absl::Status Loader::AdoptDamage(const Segment& segment) {
+  const SegmentName& name = segment.files->name;
+  const bool is_short = FileSize(name, kLogSuffix) < segment.bytes;
+  const uint64_t bind_size = FileSize(name, kBindSuffix);
+  const bool lacks_bindings = bind_size < segment.batches * kBindEntryBytes;
+  if (!is_short && !lacks_bindings) return absl::OkStatus();
+  if (!config_.opens_damaged) {
+    const int64_t base = segment.base.value();
+    if (!is_short) return Damage(Cat("the bind file of segment ", base, " is incomplete."));
+    return Damage(
+        Cat("segment ", base,
+            Has(SegmentFileName(name, kLogSuffix)) ? " is shorter than before." : " is missing."));
+  }
+  if (segment.end > state_.log_start) {
+    state_.Suspect(std::max(segment.base, state_.log_start), segment.end);
+  }
+  if (!lacks_bindings) return absl::OkStatus();
+  files_[SegmentFileName(name, kBindSuffix)] = segment.batches * kBindEntryBytes;
+  return CompleteBindFile(identity_.partition, segment, bind_size, state_.epochs);
+}
+
+// A file in the place of missing batches. Its bytes are no batch, and don't look like lost sectors.
+absl::Status Loader::AddMissingSegment(size_t index, Offset base) {
+  const bool exists = index < state_.segments.size() && state_.segments[index].base == base;
+  if (!exists) {
+    Segment segment;
+    segment.base = segment.end = base;
+    segment.created = segment.appended = now_;
+    segment.files = std::make_shared<SegmentFiles>(fs_, identity_.directory, base);
+    state_.segments.insert(state_.segments.begin() + static_cast<ptrdiff_t>(index),
+                           std::move(segment));
+  }
+  const std::string name = SegmentFileName(state_.segments[index].files->name, kLogSuffix);
+  files_[name] = kBatchHeaderBytes;
+  return WriteFileAtomically(fs_, Path(name), std::string(kBatchHeaderBytes, '\xff'));
+}
+
 // Adds the segments that the checkpoint doesn't have.
 absl::Status Loader::AddTail() {
   for (const SegmentName& name : names_) {
     const Offset base = name.base;
     if (!state_.segments.empty() && base <= state_.segments.back().base) continue;
     if (state_.segments.empty()) {
-      if (base > state_.log_start) return Damage("its first segments are missing.");
+      const Offset first = std::min(base, state_.log_start);
       // The checkpoint is an older one, and the segments after it were deleted.
-      if (base > state_.end) ForgetProducers();
-      state_.end = base;
-      state_.recovery_end = base;
+      if (first > state_.end) ForgetProducers();
+      state_.end = first;
+      state_.recovery_end = first;
+      if (first < base) {
+        if (!config_.opens_damaged) return Damage("its first segments are missing.");
+        CATAMARAN_RETURN_IF_ERROR(
+            WriteFileAtomically(fs_, Path(kLogStartFile), EncodeLogStart(first)));
+        CATAMARAN_RETURN_IF_ERROR(AddMissingSegment(0, first));
+      }
     }
     Segment segment;
     segment.base = base;
@@ -345,7 +470,8 @@ absl::Status Loader::RepairBind(Segment& segment, uint64_t from_ordinal,
     BindEntry entry = scanned[i];
     if (i < old.size() && old[i].base_offset == entry.base_offset &&
         old[i].leader_epoch == entry.leader_epoch && old[i].binding == entry.binding) {
-      entry.synced_end = old[i].synced_end;
+      entry.synced_end =
+          std::max(old[i].synced_end, state_.holes.empty() ? Offset(0) : entry.synced_end);
     }
     AppendBindEntry(entry, &bytes);
   }
@@ -395,25 +521,34 @@ absl::Status Loader::RemoveSegmentFiles(const SegmentName& segment) {
   return absl::OkStatus();
 }
 
-// Returns true if the segment was truncated here and nothing follows.
-absl::StatusOr<bool> Loader::ScanSegment(size_t index) {
-  Segment& segment = state_.segments[index];
-  const uint64_t size = FileSize(segment.files->name, kLogSuffix);
-  const uint64_t from_ordinal = segment.batches;
-  CATAMARAN_ASSIGN_OR_RETURN(std::vector<BindEntry> old,
-                             ReadBindFrom(*segment.files, from_ordinal));
-  std::vector<BindEntry> scanned;
-  BatchScanner scanner(segment.files->log, segment.bytes, size, BatchScanner::Check::kCrc);
+// The leader epoch is outside of the batch's checksum.
+bool Loader::HasRottenEpoch(const BatchHeader& header, const Scan& scan) const {
+  if (!config_.opens_damaged || scan.scanned.size() >= scan.old.size()) return false;
+  const BindEntry& entry = scan.old[scan.scanned.size()];
+  return entry.leader_epoch != header.leader_epoch &&
+         entry.binding ==
+             BindingOf(identity_.partition, header.base_offset, entry.leader_epoch, header.crc);
+}
+
+// As far as they are valid.
+absl::Status Loader::ScanBatches(Scan& scan) {
+  Segment& segment = state_.segments[scan.index];
+  BatchScanner scanner(segment.files->log, segment.bytes, scan.size, BatchScanner::Check::kCrc);
   Rewriter rewriter(segment.files->log, segment.bytes);
   while (true) {
     CATAMARAN_ASSIGN_OR_RETURN(const auto step, scanner.Next());
     if (step != BatchScanner::Step::kBatch) break;
     const BatchHeader& header = scanner.header();
-    if (header.base_offset != state_.end || header.leader_epoch < state_.epochs.last_epoch()) {
+    if (header.base_offset != state_.end || header.leader_epoch < state_.epochs.last_epoch() ||
+        HasRottenEpoch(header, scan)) {
       break;
     }
-    scanned.push_back(MakeBindEntry(identity_.partition, header, state_.recovery_end));
-    ApplyBatch(header, now_, config_.index_interval_bytes, &segment, &state_.epochs);
+    // Reads must find the batch behind a hole, and the next scan must know that it is one.
+    const bool follows_hole = std::exchange(follows_hole_, false);
+    scan.scanned.push_back(MakeBindEntry(identity_.partition, header,
+                                         follows_hole ? state_.end : state_.recovery_end));
+    ApplyBatch(header, now_, follows_hole ? 1 : config_.index_interval_bytes, &segment,
+               &state_.epochs);
     const TransactionStep transaction =
         ReplayProducerBatch(header, now_, &state_.producers, scanner.bytes());
     state_.transactions.Apply(transaction, header, &segment);
@@ -423,48 +558,123 @@ absl::StatusOr<bool> Loader::ScanSegment(size_t index) {
     state_.recovered_bytes += static_cast<int64_t>(header.size_bytes());
     CATAMARAN_RETURN_IF_ERROR(rewriter.Add(scanner.bytes()));
   }
-  CATAMARAN_RETURN_IF_ERROR(rewriter.Flush());
-  CATAMARAN_RETURN_IF_ERROR(RemoveReplacedAfter(index));
-  const bool last = index + 1 == state_.segments.size();
-  CATAMARAN_ASSIGN_OR_RETURN(const bool zeroes,
-                             IsZeroToEnd(segment.files->log, segment.bytes, size));
-  bool cut = false;
-  const bool deleted_gap = zeroes && !last && state_.segments[index + 1].base > state_.end &&
-                           state_.segments[index + 1].base <= state_.log_start;
-  if (deleted_gap) {
-    // A crash brought back this deleted segment, but not the next one.
-    ForgetProducers();
-    state_.end = state_.segments[index + 1].base;
-    before_gap_ = index + 1;
-  } else if (zeroes && (last || state_.segments[index + 1].base == state_.end)) {
-    // The file was extended before its data was written.
-    if (size > segment.bytes) {
-      CATAMARAN_RETURN_IF_ERROR(segment.files->log.Truncate(segment.bytes));
-    }
-  } else {
-    std::vector<TailSegment> tail;
-    tail.push_back({segment.files.get(), size, old});
-    for (size_t i = index + 1; i < state_.segments.size(); ++i) {
-      SegmentFiles& files = *state_.segments[i].files;
-      CATAMARAN_ASSIGN_OR_RETURN(std::vector<BindEntry> bind, ReadBindFrom(files, 0));
-      tail.push_back({&files, FileSize(files.name, kLogSuffix), std::move(bind)});
-    }
-    CATAMARAN_ASSIGN_OR_RETURN(const bool damaged,
-                               IsTailDamaged(identity_.partition, tail, segment.bytes, state_.end));
-    if (damaged) {
-      return Damage(Cat("the batch at offset ", state_.end.value(), ", byte ", segment.bytes,
-                        " of segment ", segment.base.value(),
-                        ", is damaged, but valid batches follow it."));
-    }
-    CATAMARAN_RETURN_IF_ERROR(CutAt(index, segment.bytes));
-    cut = true;
+  return rewriter.Flush();
+}
+
+absl::StatusOr<std::optional<TailDamage>> Loader::FindDamage(const Scan& scan) {
+  const Segment& segment = state_.segments[scan.index];
+  std::vector<TailSegment> tail;
+  tail.push_back({segment.files.get(), scan.size, scan.old});
+  for (size_t i = scan.index + 1; i < state_.segments.size(); ++i) {
+    SegmentFiles& files = *state_.segments[i].files;
+    CATAMARAN_ASSIGN_OR_RETURN(std::vector<BindEntry> bind, ReadBindFrom(files, 0));
+    tail.push_back({&files, FileSize(files.name, kLogSuffix), std::move(bind)});
   }
-  CATAMARAN_RETURN_IF_ERROR(RepairBind(segment, from_ordinal, scanned, std::move(old)));
+  return FindTailDamage(identity_.partition, tail, segment.bytes, state_.end,
+                        state_.end < synced_before_);
+}
+
+// The hole keeps the bind entries that it has, so that the later ones stay in their places.
+absl::Status Loader::AddHole(const TailDamage& damage, Scan& scan) {
+  const bool ends_segment = !damage.position.has_value();
+  const bool is_known = damage.next.end > Offset(0);
+  LogHole hole{.from = state_.end, .next = damage.next, .ends_segment = ends_segment};
+  if (is_known) hole.to = ends_segment ? state_.segments[scan.index + 1].base : damage.next.end - 1;
+  if (!config_.opens_damaged || hole.to <= hole.from || state_.holes.size() >= kLogHolesMax ||
+      damage.next.epoch < state_.epochs.last_epoch()) {
+    const Segment& segment = state_.segments[scan.index];
+    return Damage(Cat("the batch at offset ", state_.end.value(), ", byte ", segment.bytes,
+                      " of segment ", segment.base.value(),
+                      ", is damaged, but valid batches follow it."));
+  }
+  if (hole.from < state_.log_start) ForgetProducers();
+  if (ends_segment && hole.from < state_.log_start) {  // only its rest has to be filled
+    before_gap_ = scan.index + 1;
+    state_.end = std::min(state_.log_start, hole.to);
+    return state_.end < hole.to ? AddMissingSegment(scan.index + 1, state_.end) : absl::OkStatus();
+  }
+  if (scan.size == state_.segments[scan.index].bytes) {
+    const bool is_empty = scan.size == 0;
+    CATAMARAN_RETURN_IF_ERROR(AddMissingSegment(scan.index + (is_empty ? 0 : 1), hole.from));
+    if (!is_empty) return absl::OkStatus();  // its scan finds the hole
+    state_.segments[scan.index].files->log.CloseWhenIdle();
+    scan.size = kBatchHeaderBytes;
+  }
+  Segment& segment = state_.segments[scan.index];
+  hole.position = segment.bytes;
+  hole.bytes = damage.position.value_or(scan.size) - segment.bytes;
+  const size_t first = scan.scanned.size();
+  size_t last = first;
+  for (size_t i = first; i < scan.old.size() && scan.old[i].base_offset < hole.to; ++i) last = i;
+  for (size_t i = first; i <= last; ++i) {
+    scan.scanned.push_back(i < scan.old.size() ? scan.old[i] : BindEntry());
+  }
+  segment.batches += last - first + 1;
+  segment.bytes += hole.bytes;
+  segment.end = state_.end = hole.to;
+  follows_hole_ = true;
+  if (hole.to > state_.log_start) state_.holes.push_back(hole);
+  return absl::OkStatus();
+}
+
+// Returns true if the segment was truncated here and nothing follows.
+absl::StatusOr<bool> Loader::ScanSegment(size_t index) {
+  const std::shared_ptr<SegmentFiles> files = state_.segments[index].files;
+  Scan scan{index, FileSize(files->name, kLogSuffix), state_.segments[index].batches};
+  CATAMARAN_ASSIGN_OR_RETURN(scan.old, ReadBindFrom(*files, scan.from_ordinal));
+  bool cut = false;
+  for (bool goes_on = true; std::exchange(goes_on, false);) {
+    CATAMARAN_RETURN_IF_ERROR(ScanBatches(scan));
+    CATAMARAN_RETURN_IF_ERROR(RemoveReplacedAfter(index));
+    const uint64_t bytes = state_.segments[index].bytes;
+    const bool last = index + 1 == state_.segments.size();
+    const Offset next = last ? state_.end : state_.segments[index + 1].base;
+    CATAMARAN_ASSIGN_OR_RETURN(const bool zeroes, IsZeroToEnd(files->log, bytes, scan.size));
+    if (zeroes && next > state_.end && next <= state_.log_start) {
+      // A crash brought back this deleted segment, but not the next one.
+      ForgetProducers();
+      state_.end = next;
+      before_gap_ = index + 1;
+    } else if (zeroes && next == state_.end) {
+      // The file was extended before its data was written, or has lost it.
+      const bool had_more = scan.size > bytes || scan.old.size() > scan.scanned.size();
+      if (last && had_more) CATAMARAN_RETURN_IF_ERROR(NoteCut());
+      if (scan.size > bytes) CATAMARAN_RETURN_IF_ERROR(files->log.Truncate(bytes));
+    } else {
+      CATAMARAN_ASSIGN_OR_RETURN(const std::optional<TailDamage> damage, FindDamage(scan));
+      cut = !damage.has_value();
+      CATAMARAN_RETURN_IF_ERROR(cut ? CutAt(index, bytes) : AddHole(*damage, scan));
+      goes_on = !cut && damage->position.has_value();
+    }
+  }
+  CATAMARAN_RETURN_IF_ERROR(
+      RepairBind(state_.segments[index], scan.from_ordinal, scan.scanned, std::move(scan.old)));
+  // No entry of a removed batch must come back, and the proof of a hole must last.
+  const bool has_bind =
+      state_.segments[index].batches > 0 || Has(SegmentFileName(files->name, kBindSuffix));
+  if (config_.opens_damaged && has_bind && (state_.is_cut || !state_.holes.empty())) {
+    CATAMARAN_RETURN_IF_ERROR(files->bind.SyncData());
+  }
   return cut;
+}
+
+// A bind file behind the log's end has outlived its segment.
+absl::Status Loader::NoteLostSegments() {
+  if (!config_.opens_damaged) return absl::OkStatus();
+  std::vector<SegmentName> lost;
+  for (const auto& [file, size] : files_) {
+    const std::optional<SegmentName> name = ParseSegmentFileName(file, kBindSuffix);
+    if (name.has_value() && name->base >= state_.end && size > 0) lost.push_back(*name);
+  }
+  if (lost.empty()) return absl::OkStatus();
+  CATAMARAN_RETURN_IF_ERROR(NoteCut());
+  for (const SegmentName& name : lost) CATAMARAN_RETURN_IF_ERROR(RemoveSegmentFiles(name));
+  return fs_.SyncDirectory(identity_.directory);
 }
 
 // Removes later segments first, so that a crash in between leaves no additional gap.
 absl::Status Loader::CutAt(size_t index, uint64_t position) {
+  CATAMARAN_RETURN_IF_ERROR(NoteCut());
   bool removed = false;
   for (size_t i = state_.segments.size(); i-- > index + 1;) {
     const SegmentName& name = state_.segments[i].files->name;
@@ -486,6 +696,11 @@ absl::Status Loader::ScanTail(size_t first) {
     // Also makes the truncation durable: removed data must not come back below later appends.
     CATAMARAN_RETURN_IF_ERROR(state_.segments[i].files->log.SyncData());
     if (cut) break;
+  }
+  if (config_.opens_damaged && !state_.segments.empty() && state_.end < state_.log_start) {
+    CATAMARAN_RETURN_IF_ERROR(NoteCut());  // what is left was deleted
+    before_gap_ = state_.segments.size();
+    ForgetProducers();
   }
   CATAMARAN_RETURN_IF_ERROR(DropBeforeGap());
   // An empty segment that a crash left is created again when it's needed.
@@ -514,16 +729,13 @@ absl::StatusOr<LogState> Loader::Load() {
   if (!state_.directory_ready) return std::move(state_);
   CATAMARAN_RETURN_IF_ERROR(ReadLogStart());
   CATAMARAN_RETURN_IF_ERROR(RemoveUnfinishedSegments());
-  CATAMARAN_ASSIGN_OR_RETURN(std::optional<LogCheckpoint> checkpoint,
-                             ReadCheckpoint(kCleanCheckpointFile));
-  state_.clean_on_disk = checkpoint.has_value();
-  const bool clean = checkpoint.has_value() && IsUntouchedSince(*checkpoint);
-  if (!checkpoint.has_value()) {
-    CATAMARAN_ASSIGN_OR_RETURN(checkpoint, ReadCheckpoint(kCheckpointFile));
-  }
+  state_.is_cut = Has(kCutFile);
+  CATAMARAN_ASSIGN_OR_RETURN(std::optional<LogCheckpoint> checkpoint, FindCheckpoint());
+  const bool clean = state_.clean_on_disk && IsUntouchedSince(*checkpoint);
   state_.end = state_.log_start;
-  state_.lacks_producers = !checkpoint.has_value() &&
-                           (names_.empty() ? state_.log_start : names_.front().base) > Offset(0);
+  const Offset first =
+      names_.empty() ? state_.log_start : std::min(names_.front().base, state_.log_start);
+  state_.lacks_producers = !checkpoint.has_value() && first > Offset(0);
   if (checkpoint.has_value()) {
     CATAMARAN_RETURN_IF_ERROR(AdoptCheckpoint(*std::move(checkpoint)));
   } else {
@@ -536,12 +748,16 @@ absl::StatusOr<LogState> Loader::Load() {
     CATAMARAN_RETURN_IF_ERROR(fs_.SyncDirectory(ParentDirectory(identity_.directory)));
     CATAMARAN_RETURN_IF_ERROR(fs_.SyncDirectory(identity_.directory));
     CATAMARAN_RETURN_IF_ERROR(ScanTail(known == 0 ? 0 : known - 1));
+    CATAMARAN_RETURN_IF_ERROR(NoteLostSegments());
   }
   // All of it was deleted, or it began within a batch that wasn't written yet.
   if (state_.segments.empty()) state_.end = std::max(state_.end, state_.log_start);
   if (state_.end < state_.log_start) return Damage("it ends before its log start offset.");
   state_.epochs.TrimFront(state_.log_start);
   state_.cleaned.TrimBack(state_.end);
+  if (!state_.holes.empty()) {
+    state_.high_watermark = std::min(state_.high_watermark, state_.holes.front().from);
+  }
   state_.high_watermark = std::clamp(state_.high_watermark, state_.log_start, state_.end);
   state_.transactions.SetHighWatermark(state_.high_watermark);
   state_.DropOldTransactions();
@@ -552,8 +768,8 @@ absl::StatusOr<LogState> Loader::Load() {
 }  // namespace
 
 absl::StatusOr<LogState> LoadLog(FileSystem& fs, const LogIdentity& identity,
-                                 const LogConfig& config, TimestampMs now) {
-  return Loader(fs, identity, config, now).Load();
+                                 const LogConfig& config, TimestampMs now, Offset synced_before) {
+  return Loader(fs, identity, config, now, synced_before).Load();
 }
 
 }  // namespace catamaran::storage

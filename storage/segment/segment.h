@@ -24,6 +24,8 @@ inline constexpr std::string_view kLogStartFile = "log-start";
 inline constexpr std::string_view kCheckpointFile = "checkpoint";
 // A checkpoint with this name means that the log was closed, and nothing was written since.
 inline constexpr std::string_view kCleanCheckpointFile = "checkpoint.clean";
+// An empty file: see PartitionLog::is_cut().
+inline constexpr std::string_view kCutFile = "cut";
 inline constexpr uint64_t kCheckpointBytesMax = uint64_t{1} << 30;
 inline constexpr std::string_view kLogSuffix = ".log";
 inline constexpr std::string_view kBindSuffix = ".bind";

@@ -134,6 +134,12 @@ void Readers::ServeRead(ReadCommand command) {
     Answer(command, status);
     return;
   }
+  if (const Leader* leader = AsLeader(role_); leader != nullptr &&
+                                              command.offset >= replica_.log->log_start() &&
+                                              command.offset < leader->inherited_log_start()) {
+    Answer(command, WhyNotReadable(command.offset, MakeError(Reason::kOffsetOutOfRange, "")));
+    return;
+  }
   if (command.watch != nullptr && !Arm(command.watch)) {
     Answer(command, replica_.Overloaded("readers", kReadWatchesMax));
     return;

@@ -22,8 +22,13 @@ void Scrubber::AddReadTask(absl::AnyInvocable<void()> read,
 bool Scrubber::Step() {
   if (!replica_.serving() || !replica_.knows_partition() || !log().health().ok()) return false;
   if (scrub_ == nullptr) {
-    const auto sealed = log().NextSealed(scrubbed_to_, replica_.high_watermark);
+    auto sealed = log().NextSealed(scrubbed_to_, replica_.high_watermark);
+    const Offset rest = std::max(scrubbed_to_, log().log_start());
+    if (!sealed.has_value() && rest < replica_.high_watermark && !std::exchange(met_end_, true)) {
+      sealed.emplace(rest, replica_.high_watermark);
+    }
     if (!sealed.has_value()) {
+      met_end_ = false;
       // A full round passed the known damage and left nothing damaged.
       const bool is_clean = !std::exchange(met_damage_, false) && scrubbed_to_ >= damaged_before_;
       if (is_clean) damaged_before_ = Offset(0);
@@ -49,13 +54,45 @@ void Scrubber::MaybeVerifyForMove() {
   if (verified_for_move_ || replica_.now.mono < verify_again_ || !log().health().ok()) return;
   if (!metadata::Holds(state.move->target, replica_.self)) return;
   if (!metadata::Holds(state.in_sync_replicas, replica_.self)) return;
-  if (replica_.maintaining() || (scrub_ != nullptr && (scrub_->urgent || scrub_->damage))) return;
+  if (replica_.maintaining() || is_busy()) return;
   verified_for_move_ = log().log_start() == log().end();
   if (verified_for_move_) return;
   verify_again_ = replica_.now.mono + kVerifyAgainAfter;
-  BeginScrub(log().log_start(), log().end(), /*urgent=*/true);
+  VerifyAll();
   scrub_->for_move = true;
   ScrubOn();
+}
+
+void Scrubber::VerifyAll() {
+  BeginScrub(log().log_start(), log().end(), /*urgent=*/true);
+  scrub_->all_since = replica_.now.mono;
+}
+
+bool Scrubber::VerifyAllSince(MonotonicTime since) {
+  if (verified_since_ >= since || log().log_start() == log().end()) return true;
+  if (!is_busy() && replica_.job != JobKind::kScrub) VerifyAll();
+  return false;
+}
+
+bool Scrubber::TakeSuspect() {
+  const std::optional<storage::DamagedRange> range = log().TakeSuspect();
+  if (!range.has_value()) return false;
+  const storage::DamagedRange before = suspect_.value_or(*range);
+  suspect_ = {std::min(before.from, range->from), std::max(before.to, range->to)};
+  suspect_again_ = MonotonicTime();
+  return true;
+}
+
+void Scrubber::SuspectAll() { suspect_ = {log().log_start(), log().end()}; }
+
+void Scrubber::MaybeVerifySuspect() {
+  suspect_ = {std::max(suspect_->from, log().log_start()), std::min(suspect_->to, log().end())};
+  if (suspect_->from >= suspect_->to) return suspect_.reset();
+  if (std::holds_alternative<Idle>(role_) || replica_.has_holes() || !log().health().ok()) return;
+  if (is_busy() || replica_.job == JobKind::kScrub) return;
+  if (replica_.now.mono < suspect_again_) return replica_.WakeBy(suspect_again_);
+  suspect_again_ = replica_.now.mono + kVerifyAgainAfter;
+  BeginScrub(suspect_->from, suspect_->to, /*urgent=*/true);
 }
 
 void Scrubber::OnMoveChanged() {
@@ -84,7 +121,8 @@ void Scrubber::ScrubOn() {
   } else if (scrub_->batches.empty()) {
     return AskForBatches();
   } else {
-    job = log().RepairFrom(*scrub_->damage, std::exchange(scrub_->batches, {}));
+    job =
+        log().RepairFrom(*scrub_->damage, std::exchange(scrub_->batches, {}), DiffersFromOthers());
   }
   if (!job.has_value()) return EndScrub();  // deleted since, or the log has failed
   replica_.StartJob(JobKind::kScrub, *std::move(job));
@@ -98,14 +136,20 @@ absl::Status Scrubber::FinishJob(storage::MaintenanceJob job) {
   if (scrub_ == nullptr) return status;  // closed meanwhile
   if (!found.has_value()) {
     if (!status.ok()) {
-      EndScrub();
+      OnRepairFailed(status);
       return status;
     }
+    scrub_->search.OnBatchesFit();
     ++replica_.Out().damages_repaired;
     unreadable_.reset();
     lost_ = {};
     scrub_->ask_again = MonotonicTime();
     scrub_->damage = std::nullopt;
+    return status;
+  }
+  if (ReasonOf(status) == Reason::kCorruptLog) {  // its file is gone once it's closed
+    GiveUpIfOthersHaveIt(status);
+    EndScrub();
     return status;
   }
   if (!status.ok()) {  // a read error: a waiting reader or the next round tries again
@@ -115,6 +159,9 @@ absl::Status Scrubber::FinishJob(storage::MaintenanceJob job) {
   if (found->next > scrub_->from) scrub_->attempts = 0;
   scrub_->from = std::max(scrub_->from, found->next);
   scrub_->digest = found->digest;
+  if (suspect_.has_value() && scrub_->begin <= suspect_->from) {
+    suspect_->from = std::max(suspect_->from, scrub_->from);
+  }
   if (found->damaged) {
     if (scrub_->attempts == 0) ++replica_.Out().damages_found;
     // No replica has deleted records, but damage among them can hide all records that follow.
@@ -131,6 +178,15 @@ absl::Status Scrubber::FinishJob(storage::MaintenanceJob job) {
   return status;
 }
 
+void Scrubber::OnRepairFailed(const absl::Status& status) {
+  const bool does_not_fit = ReasonOf(status) == Reason::kCorruptLog;
+  if (does_not_fit && replica_.config.seeks_intact_copies && log().health().ok()) {
+    return scrub_->search.OnBatchesUseless(BatchAnswer::Verdict::kCompacted);
+  }
+  if (does_not_fit) log().ReportCorruption(status);
+  EndScrub();
+}
+
 absl::Status Scrubber::DamageAt(Offset offset) const {
   return MakeError(
       Reason::kCorruptLog,
@@ -145,6 +201,7 @@ void Scrubber::FinishScrub() {
   const Scrubbing done = *scrub_;
   EndScrub();
   verified_for_move_ |= done.for_move;
+  if (done.all_since.has_value()) verified_since_ = done.all_since;
   if (done.begin <= log().log_start() && done.to >= damaged_before_) damaged_before_ = Offset(0);
   if (DiffersFromOthers() || log().log_start() > done.begin) return;
   if (done.expected.has_value() && *done.expected != done.digest) {
@@ -184,9 +241,14 @@ bool Scrubber::DiffersFromOthers() const {
   return replica_.config.log.compact || log().is_compacted();
 }
 
-// Records past the high watermark might exist on no other replica.
+// Records past the high watermark might exist on no other replica, and a compacted log's batches
+// in no other one. A leader then prefers to make way for an in-sync replica.
 bool Scrubber::CanRepair(Offset damaged) const {
-  return replica_.is_replicated() && !DiffersFromOthers() && damaged < replica_.high_watermark;
+  if (!replica_.is_replicated()) return false;
+  if (!DiffersFromOthers() && damaged < replica_.high_watermark) return true;
+  if (!replica_.config.seeks_intact_copies) return false;
+  return replica_.leading() ? replica_.partition.in_sync_replicas.size() == 1
+                            : !DiffersFromOthers();
 }
 
 absl::Status Scrubber::RepairAfterRead(Offset at, const absl::Status& status, bool anywhere) {
@@ -227,7 +289,8 @@ absl::Status Scrubber::RepairAfterRead(Offset at, const absl::Status& status, bo
   if (!mends) {
     const auto sealed = log().NextSealed(at, replica_.high_watermark);
     const bool within = sealed.has_value() && !anywhere;
-    BeginScrub(at, within ? sealed->second : replica_.high_watermark, /*urgent=*/true);
+    BeginScrub(at, within ? sealed->second : std::max(replica_.high_watermark, at + 1),
+               /*urgent=*/true);
   }
   // All followers were asked in vain. They are asked again, in case their disks recover.
   if (is_lost && !IsSomebodyAway()) return status;
@@ -253,20 +316,49 @@ bool Scrubber::IsSomebodyAway() const {
 
 // Damage counts as lost only after this follower was asked for it, too.
 void Scrubber::OnNewFollower() {
-  lost_ = {};
+  if (!lost_.is_certain) lost_ = {};
+  if (!lost_.is_certain) suspect_again_ = MonotonicTime();
   if (scrub_ != nullptr) scrub_->attempts = std::min(scrub_->attempts, 1);
 }
 
-void Scrubber::AskForBatches() {
-  if (replica_.now.mono < scrub_->ask_again) return replica_.WakeBy(scrub_->ask_again);
-  if (++scrub_->attempts > kRepairAttemptsMax) {
-    lost_ = {scrub_->damage->next, std::max(scrub_->damage->next, scrub_->begin)};
-    NoteDamage();
-    Survey(lost_.to);
+void Scrubber::OnNewEpoch() {
+  lost_.is_certain = false;
+  suspect_again_ = MonotonicTime();
+  if (scrub_ != nullptr) scrub_->search = {};
+}
+
+void Scrubber::GiveUpRepair(bool all_refused) {
+  const Offset at = scrub_->damage->next;
+  if (all_refused && scrub_->search.IsAnotherLogBetter(replica_, at)) {
+    log().ReportCorruption(DamageAt(at));
     return EndScrub();
   }
+  lost_ = {at, std::max(at, scrub_->begin), all_refused};
+  NoteDamage();
+  Survey(lost_.to);
+  EndScrub();
+}
+
+void Scrubber::AskForBatches() {
+  const bool searches = replica_.config.seeks_intact_copies;
+  const bool has_role = replica_.leading() || replica_.following();
+  if (searches && has_role && scrub_->search.Awaited(replica_).empty()) {
+    return GiveUpRepair(/*all_refused=*/true);
+  }
+  if (replica_.now.mono < scrub_->ask_again) return replica_.WakeBy(scrub_->ask_again);
+  if (++scrub_->attempts > kRepairAttemptsMax) return GiveUpRepair(/*all_refused=*/false);
   scrub_->ask_again = replica_.now.mono + kRepairAgainAfter;
   replica_.WakeBy(scrub_->ask_again);
+  if (searches) {
+    const Offset from = scrub_->damage->next;
+    const LeaderEpoch epoch = log().EpochAt(from);
+    const Offset to = std::max(from + 1, log().EndOfEpoch(epoch).start_offset);
+    using Need = BatchRequest::Need;
+    return scrub_->search.Ask(replica_,
+                              {.from = from,
+                               .mark = {epoch, to},
+                               .need = DiffersFromOthers() ? Need::kAnyForm : Need::kSameBytes});
+  }
   scrub_->request = ++replica_.last_session;
   const RepairRequest request{scrub_->request, scrub_->damage->next};
   if (replica_.following()) return replica_.SendToLeader(replica_.partition.leader, request);
@@ -275,15 +367,9 @@ void Scrubber::AskForBatches() {
   replica_.SendToFollower(able[static_cast<size_t>(scrub_->attempts) % able.size()], request);
 }
 
-void Scrubber::OnRepairRequest(BrokerId from, bool is_follower, const RepairRequest& request) {
-  if (!replica_.serving() || !log().health().ok()) return;
-  if (DiffersFromOthers()) {
-    RepairAnswer cannot{
-        request.session, storage::BindingOfRuns(replica_.identity.partition, {}), {}};
-    return is_follower ? replica_.SendToFollower(from, std::move(cannot))
-                       : replica_.SendToLeader(from, std::move(cannot));
-  }
-  absl::StatusOr<storage::ReadJob> job = log().PlanRead(request.from, kRepairBytes, log().end());
+void Scrubber::ReadForPeer(Offset from, Offset to,
+                           absl::AnyInvocable<void(absl::StatusOr<std::vector<Buffer>>)> then) {
+  absl::StatusOr<storage::ReadJob> job = log().PlanRead(from, kRepairBytes, to);
   if (!job.ok()) return;
   struct Reading {
     storage::ReadJob job;
@@ -291,22 +377,70 @@ void Scrubber::OnRepairRequest(BrokerId from, bool is_follower, const RepairRequ
   };
   auto reading = std::make_shared<Reading>(Reading{*std::move(job)});
   AddReadTask([reading] { reading->result = reading->job.Run(); },
-              [this, reading, from, is_follower, request](const Times&) {
-                if (!reading->result.ok()) {
-                  RepairAfterRead(request.from, reading->result.status()).IgnoreError();
-                  return;
-                }
-                std::vector<Buffer> runs = std::move(reading->result->batches_runs);
-                if (runs.empty()) return;
-                RepairAnswer answer{request.session,
-                                    storage::BindingOfRuns(replica_.identity.partition, runs),
-                                    runs};
-                if (is_follower) {
-                  replica_.SendToFollower(from, std::move(answer));
-                } else {
-                  replica_.SendToLeader(from, std::move(answer));
-                }
+              [this, reading, from, then = std::move(then)](const Times&) mutable {
+                if (reading->result.ok()) return then(std::move(reading->result->batches_runs));
+                RepairAfterRead(from, reading->result.status()).IgnoreError();
+                then(reading->result.status());
               });
+}
+
+// Every read verifies its batches, so a log that was given up can still help.
+void Scrubber::OnRepairRequest(BrokerId from, bool is_follower, const RepairRequest& request) {
+  if (!replica_.serving() || replica_.truncating()) return;
+  const auto answer = [this, from, is_follower,
+                       session = request.session](std::vector<Buffer> runs) {
+    const uint32_t binding = storage::BindingOfRuns(replica_.identity.partition, runs);
+    replica_.Reply(from, is_follower, RepairAnswer{session, binding, std::move(runs)});
+  };
+  if (DiffersFromOthers()) return answer({});
+  ReadForPeer(request.from, log().end(), [answer](absl::StatusOr<std::vector<Buffer>> runs) {
+    if (runs.ok() && !runs->empty()) answer(*std::move(runs));
+  });
+}
+
+// No answer means that it might be able to help later.
+void Scrubber::OnBatchRequest(BrokerId from, bool is_follower, const BatchRequest& request) {
+  using Verdict = BatchAnswer::Verdict;
+  const auto answer = [this, from, is_follower, session = request.session](
+                          Verdict verdict, std::vector<Buffer> runs = {}) {
+    const uint32_t binding = storage::BindingOfRuns(replica_.identity.partition, runs);
+    const Offset start = replica_.log == nullptr ? Offset(0) : log().log_start();
+    replica_.Reply(from, is_follower,
+                   BatchAnswer{session, verdict, start, binding, std::move(runs)});
+  };
+  if (replica_.phase == ReplicaPhase::kFailed && !is_follower &&
+      ReasonOf(replica_.refusal) == Reason::kCorruptLog) {
+    return answer(Verdict::kMissing);
+  }
+  if (!replica_.serving() || replica_.truncating() || (is_follower && !replica_.leading())) return;
+  const std::variant<Offset, Verdict> found = FindRequested(replica_, request);
+  if (const Verdict* refusal = std::get_if<Verdict>(&found)) {
+    if (*refusal != Verdict::kDamaged || !is_follower) answer(*refusal);
+    return;
+  }
+  ReadForPeer(
+      request.from, std::get<Offset>(found),
+      [this, answer, is_follower, at = request.from](absl::StatusOr<std::vector<Buffer>> runs) {
+        if (runs.ok())
+          return runs->empty() ? answer(Verdict::kCompacted)
+                               : answer(Verdict::kBatches, *std::move(runs));
+        const bool is_lost = lost_.is_certain && at >= lost_.from && at <= lost_.to;
+        if (ReasonOf(runs.status()) == Reason::kCorruptLog && (!is_follower || is_lost)) {
+          answer(Verdict::kDamaged);
+        }
+      });
+}
+
+void Scrubber::OnBatchAnswer(BrokerId from, BatchAnswer answer) {
+  if (scrub_ == nullptr || !scrub_->damage.has_value()) return;
+  if (!scrub_->search.Take(replica_, from, answer)) return;
+  scrub_->batches = std::move(answer.runs);
+  if (answer.verdict != BatchAnswer::Verdict::kDeleted) return;
+  // This log is about to delete them, too. A leader's has forgotten that it had.
+  if (Leader* leader = AsLeader(role_)) {
+    leader->DeleteBefore(std::min(answer.log_start, replica_.high_watermark));
+  }
+  if (answer.log_start <= replica_.high_watermark) EndScrub();
 }
 
 void Scrubber::OnRepairAnswer(RepairAnswer answer) {
@@ -361,6 +495,7 @@ void Scrubber::OnReadFromDisk(Offset from, Offset to) {
 
 void Scrubber::OnTruncated() {
   const Offset end = log().end();
+  scrub_ = nullptr;  // its places are those of other files
   if (unreadable_.has_value() && unreadable_->to > end) unreadable_.reset();
   damaged_before_ = std::min(damaged_before_, end);
 }

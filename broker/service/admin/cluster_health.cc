@@ -10,6 +10,7 @@
 #include "absl/strings/str_format.h"
 #include "base/duration_text.h"
 #include "base/text.h"
+#include "metadata/image/log_comparison.h"
 #include "metadata/image/partition_rules.h"
 
 namespace catamaran::broker {
@@ -47,7 +48,17 @@ struct Gathered {
   int64_t count = 0;
   std::set<BrokerId> brokers;
   std::vector<PartitionHealth> examples;
+  std::vector<std::string> shortfalls;  // of some lost ones: what their longest log lacks
 };
+
+// Whether its logs are being compared, since a broker with an eligible replica is running.
+bool IsCompared(const PartitionState& state, const metadata::MetadataImage& image) {
+  const auto& eligible = state.eligible_leader_replicas;
+  return std::any_of(eligible.begin(), eligible.end(), [&image](BrokerId id) {
+    const auto it = image.brokers().find(id);
+    return it != image.brokers().end() && !it->second.fenced;
+  });
+}
 
 // The brokers that could lead the partition if they weren't fenced.
 const metadata::BrokerList& Awaited(const PartitionState& state, HealthKind kind) {
@@ -56,7 +67,12 @@ const metadata::BrokerList& Awaited(const PartitionState& state, HealthKind kind
 }
 
 // Why it has no leader, by the rules of metadata/image/partition_rules.h.
-HealthKind LeaderlessKind(const PartitionState& state) {
+HealthKind LeaderlessKind(const PartitionState& state, const metadata::MetadataImage& image) {
+  if (IsCompared(state, image)) {
+    const metadata::LogComparison logs = metadata::CompareLogs(image.brokers(), state);
+    const bool is_lost = logs.best.empty() && logs.absent.empty() && !logs.is_pending;
+    return is_lost ? HealthKind::kPartitionLost : HealthKind::kPartitionAwaitsAll;
+  }
   if (!state.in_sync_replicas.empty() || !state.eligible_leader_replicas.empty()) {
     return HealthKind::kPartitionAwaitsOne;
   }
@@ -64,10 +80,21 @@ HealthKind LeaderlessKind(const PartitionState& state) {
                                            : HealthKind::kPartitionAwaitsAll;
 }
 
-// kUnspecified: the partition has no problem to report.
-HealthKind KindOf(const WalkedPartition& partition) {
+// Empty if it isn't known what a lost partition lacks.
+std::string ShortfallOf(const WalkedPartition& partition) {
   const PartitionState& state = partition.state;
-  if (state.leader == kNoBroker) return LeaderlessKind(state);
+  Offset end(0);
+  for (const metadata::LogEnd& log : state.log_ends) end = std::max(end, log.end);
+  end = std::max(end, state.log_start);
+  if (end >= state.committed.end) return "";
+  return Cat(partition.topic.name, "-", partition.index.value(), " lacks at least the offsets ",
+             end.value(), " to ", state.committed.end.value() - 1, ".");
+}
+
+// kUnspecified: the partition has no problem to report.
+HealthKind KindOf(const WalkedPartition& partition, const metadata::MetadataImage& image) {
+  const PartitionState& state = partition.state;
+  if (state.leader == kNoBroker) return LeaderlessKind(state, image);
   const size_t in_sync = state.in_sync_replicas.size();
   if (in_sync < static_cast<size_t>(partition.min_in_sync)) {
     return HealthKind::kPartitionBelowMinInSync;
@@ -88,6 +115,15 @@ void AddBrokers(const PartitionState& state, HealthKind kind, const metadata::Me
       return;
     case HealthKind::kPartitionAwaitsAll:
     case HealthKind::kPartitionAwaitsOne:
+      if (IsCompared(state, image)) {
+        for (BrokerId id : state.replicas) {
+          const metadata::LogEnd* log = metadata::FindLogEnd(image.brokers(), id, state);
+          const bool is_read = log != nullptr && log->end != metadata::kUnreadableLogEnd;
+          if (metadata::Counts(id, state) && (!is_read || image.brokers().at(id).fenced))
+            brokers->insert(id);
+        }
+        return;
+      }
       for (BrokerId id : Awaited(state, kind)) {
         const auto it = image.brokers().find(id);
         if (it == image.brokers().end() || it->second.fenced) brokers->insert(id);
@@ -126,6 +162,17 @@ Words WordsOf(HealthKind kind, const Gathered& gathered) {
       "Start these brokers if they are down. Their replicas catch up automatically.";
   switch (kind) {
     case HealthKind::kPartitionLost:
+      if (!gathered.shortfalls.empty()) {
+        std::string message =
+            Cat(unled, ": every replica has lost acknowledged records. The replicas are on ", names,
+                ".");
+        for (const std::string& shortfall : gathered.shortfalls) message += Cat(" ", shortfall);
+        return {
+            HealthSeverity::kCritical, message,
+            "If you have the partition's directory, stop the broker, put the directory back and "
+            "start the broker. Otherwise run 'catamaran partition elect-leaders --topic TOPIC "
+            "--unclean'. The longest log then leads, and new records get the lost offsets."};
+      }
       return {HealthSeverity::kCritical,
               Cat(unled, ": every data directory with ", one ? "its" : "their",
                   " acknowledged records was lost. The replicas are on ", names, "."),
@@ -136,10 +183,12 @@ Words WordsOf(HealthKind kind, const Gathered& gathered) {
       return {
           HealthSeverity::kCritical,
           Cat(unled,
-              ": the last in-sync replicas weren't shut down cleanly. All of them must be back "
-              "before a leader can be elected. Missing: ",
+              ": the running replicas might have lost acknowledged records in a crash or to "
+              "damage, "
+              "so the election waits for the other replicas' logs. Missing: ",
               names, "."),
-          "Start these brokers with their data directories. If one is lost permanently, run "
+          "Start these brokers with their data directories. If one is running, its log says why it "
+          "can't read its replica. If one is lost permanently, run "
           "'catamaran partition elect-leaders --topic TOPIC --unclean', which might lose records."};
     case HealthKind::kPartitionAwaitsOne:
       return {HealthSeverity::kCritical,
@@ -405,13 +454,15 @@ void Assessor::TellPartitions(HealthKind kind, const Gathered& gathered) {
 void Assessor::AssessPartitions() {
   std::map<HealthKind, Gathered> gathered;
   WalkPartitions(inputs_.image, inputs_.defaults, [&](const WalkedPartition& partition) {
-    const HealthKind kind = KindOf(partition);
+    const HealthKind kind = KindOf(partition, inputs_.image);
     if (kind == HealthKind::kUnspecified) return;
     Gathered& all = gathered[kind];
     ++all.count;
     AddBrokers(partition.state, kind, inputs_.image, &all.brokers);
     if (all.examples.size() < kHealthPartitionsMax) {
       all.examples.push_back(ExampleOf(partition));
+      std::string shortfall = kind == HealthKind::kPartitionLost ? ShortfallOf(partition) : "";
+      if (!shortfall.empty()) all.shortfalls.push_back(std::move(shortfall));
     }
   });
   for (const auto& [kind, all] : gathered) TellPartitions(kind, all);

@@ -65,6 +65,15 @@ void AddUnreadable(const Losses::View& losses, const metadata::MetadataImage& im
     const auto& range = unreadable.range;
     items.push_back(range ? OffsetsOf(name, range->from, range->to)
                           : Cat(name, " (", Shown(FromAbsl(unreadable.cause.message())), ")"));
+    if (!unreadable.awaited.empty()) {
+      std::string brokers;
+      for (BrokerId broker : unreadable.awaited)
+        brokers += Cat(brokers.empty() ? "" : ", ", broker.value());
+      items.back() += Cat(" (it takes no writes until it has asked broker ", brokers, " for them)");
+      finding.action =
+          "Start the brokers that are named: their replicas might have these records. If the disk "
+          "of one is lost, start it with an empty data directory.";
+    }
     if (range && finding.action.empty()) finding.action = WayPast(*topic, id.partition, range->to);
   }
   if (items.empty()) return;
