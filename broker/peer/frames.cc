@@ -215,7 +215,7 @@ BatchRequest ReadBatchRequest(uint64_t session, ByteReader& in) {
 }
 
 BatchAnswer ReadBatchAnswer(uint64_t session, const Buffer& frame, ByteReader& in) {
-  BatchAnswer answer{session, ReadUpTo(BatchAnswer::Verdict::kCompacted, in)};
+  BatchAnswer answer{session, ReadUpTo(BatchAnswer::Verdict::kCutOff, in)};
   answer.log_start = ReadOffset(in);
   answer.binding = in.ReadBigEndian<uint32_t>();
   answer.runs = ReadRuns(frame, in);

@@ -145,14 +145,6 @@ void Settle(const BrokerList& ids, PartitionState& state) {
   state.move = std::move(move);
 }
 
-// Older versions don't say whether they have waited. A sole replica checks its own log (StepDown).
-bool MustCompare(const Electorate& electorate, const PartitionState& state) {
-  if (state.replicas.size() == 1 && state.log_ends.empty()) return false;
-  return std::all_of(electorate.brokers.begin(), electorate.brokers.end(), [](const auto& each) {
-    return each.second.feature_level_max >= kFeatureLevelOfIntactCopies;
-  });
-}
-
 // For a partition with a running eligible replica. kNoBroker: it has to wait.
 std::pair<BrokerId, Election> ChooseByLogs(const Electorate& electorate, PartitionState& state) {
   const LogComparison logs = CompareLogs(electorate.brokers, state);
@@ -179,8 +171,8 @@ std::pair<BrokerId, Election> ChooseByLogs(const Electorate& electorate, Partiti
 std::pair<BrokerId, Election> ChooseOutOfSync(const Electorate& electorate, PartitionState& state) {
   const BrokerId eligible = FirstOf(state.eligible_leader_replicas, electorate, state);
   if (eligible != kNoBroker) {
-    if (MustCompare(electorate, state)) return ChooseByLogs(electorate, state);
-    return {eligible, Election::kChanged};
+    const bool compares = !LeadsUncompared(state) && AllCompareLogs(electorate.brokers);
+    return compares ? ChooseByLogs(electorate, state) : std::pair(eligible, Election::kChanged);
   }
   const auto& known = state.last_known_eligible;
   const auto is_back = [&electorate](BrokerId id) { return IsActive(electorate, id); };

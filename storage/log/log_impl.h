@@ -75,7 +75,8 @@ struct WriteJob::State {
   TopicPartitionId partition;
   bool create_directory = false;
   bool unmark_clean = false;
-  bool check_batches = false;  // copied from another broker: Run() checks their CRCs
+  bool check_batches = false;                // copied from another broker: Run() checks their CRCs
+  std::shared_ptr<SegmentFiles> must_exist;  // set once a second
   std::vector<Batch> batches;
   std::vector<Extent> extents;
   ProducerOverlay producers;
@@ -88,6 +89,7 @@ struct WriteJob::State {
   bool unmarked = false;  // the clean mark is gone from the disk
 
   absl::Status CheckBatches() const;
+  absl::Status CheckName() const;
   absl::Status Write();
   absl::Status WriteExtent(Extent& extent);
   absl::Status PrepareDirectory();
@@ -234,7 +236,8 @@ struct PartitionLog::Impl {
   bool write_in_flight = false;
   bool maintenance_in_flight = false;
   bool closed = false;
-  bool had_checkpoint = false;           // one was tried since segments were last removed
+  bool had_checkpoint = false;  // one was tried since segments were last removed
+  TimestampMs name_checked{0};
   bool has_stale_cut_file = false;       // see ForgetCut()
   bool checkpoint_wanted = false;        // the last one is outdated
   bool roll_pending = false;             // the next batch begins a new segment

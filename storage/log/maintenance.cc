@@ -29,7 +29,9 @@ void KeepDates(const LogState& before, LogState* after) {
     segment.created = old.created;
     segment.appended = old.appended;
     segment.came_old = old.came_old;
-    segment.max_timestamp = old.max_timestamp;
+    // The batches of a hole are new to it.
+    const TimestampMs filled = before.holes.empty() ? kNoTimestamp : segment.max_timestamp;
+    segment.max_timestamp = std::max(old.max_timestamp, filled);
     ++i;
     ++j;
   }

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "base/error.h"
+#include "storage/log/tail_damage.h"
 #include "storage/segment/batch_scanner.h"
 #include "storage/segment/binding.h"
 
@@ -21,6 +22,16 @@ absl::StatusOr<std::optional<BindEntry>> BindEntryAt(SegmentFiles& files, uint64
 }
 
 }  // namespace
+
+absl::StatusOr<bool> HasOnlyZeros(FileSystem& fs, const LogIdentity& identity,
+                                  const LogFiles& files) {
+  for (const SegmentName& name : files.segments) {
+    SegmentFiles segment(fs, identity.directory, name);
+    const auto is_zero = IsZeroToEnd(segment.log, 0, files.SizeOf(name, kLogSuffix));
+    if (!is_zero.value_or(false)) return is_zero;
+  }
+  return true;
+}
 
 absl::StatusOr<bool> HasBoundBatch(FileSystem& fs, const LogIdentity& identity,
                                    const LogFiles& files) {
@@ -41,7 +52,7 @@ absl::StatusOr<bool> HasBoundBatch(FileSystem& fs, const LogIdentity& identity,
 absl::StatusOr<CheckpointFit> FitCheckpoint(FileSystem& fs, const LogIdentity& identity,
                                             const LogFiles& files, const LogCheckpoint& checkpoint,
                                             Offset log_start, bool is_untouched) {
-  if (checkpoint.segments.empty() || checkpoint.end <= log_start) return CheckpointFit::kFits;
+  if (checkpoint.segments.empty()) return CheckpointFit::kFits;
   int32_t listed_generation = 0;
   for (const CheckpointSegment& row : checkpoint.segments) {
     listed_generation = std::max(listed_generation, row.generation);
@@ -49,6 +60,9 @@ absl::StatusOr<CheckpointFit> FitCheckpoint(FileSystem& fs, const LogIdentity& i
   const bool was_compacted_since =
       std::any_of(files.segments.begin(), files.segments.end(),
                   [&](const SegmentName& name) { return name.generation > listed_generation; });
+  if (checkpoint.end <= log_start) {
+    return was_compacted_since ? CheckpointFit::kOfOtherFiles : CheckpointFit::kFits;
+  }
   const CheckpointSegment& last = checkpoint.segments.back();
   for (const CheckpointSegment& row : checkpoint.segments) {
     if (row.end <= log_start) continue;
@@ -71,6 +85,10 @@ absl::Status CompleteBindFile(const TopicPartitionId& partition, const Segment& 
   SegmentFiles& files = *segment.files;
   const uint64_t kept = size / kBindEntryBytes;
   std::string entries;
+  if (kept > 0) {
+    CATAMARAN_ASSIGN_OR_RETURN(entries, ReadWholeFile(files.fs, files.bind.path(), size));
+    entries.resize(kept * kBindEntryBytes);
+  }
   BatchScanner scanner(files.log, 0, segment.bytes, BatchScanner::Check::kCrc);
   Offset next = segment.base;
   for (uint64_t ordinal = 0; ordinal < segment.batches; ++ordinal) {
@@ -84,13 +102,9 @@ absl::Status CompleteBindFile(const TopicPartitionId& partition, const Segment& 
     if (ordinal >= kept) AppendBindEntry(MakeBindEntry(partition, header, Offset(0)), &entries);
     next = header.next_offset();
   }
-  entries.resize((segment.batches - kept) * kBindEntryBytes);
-  if (size == 0) {
-    CATAMARAN_RETURN_IF_ERROR(files.bind.Create());
-    CATAMARAN_RETURN_IF_ERROR(files.fs.SyncDirectory(files.directory));
-  }
-  CATAMARAN_RETURN_IF_ERROR(files.bind.WriteAt(kept * kBindEntryBytes, entries));
-  return files.bind.SyncData();
+  entries.resize(segment.batches * kBindEntryBytes);
+  // A file of the full size isn't completed again.
+  return WriteFileAtomically(files.fs, files.bind.path(), entries);
 }
 
 }  // namespace catamaran::storage

@@ -24,6 +24,10 @@ struct LogFiles {
   std::vector<SegmentName> segments;      // of the log files, ascending
 };
 
+// Whether no segment has anything else.
+absl::StatusOr<bool> HasOnlyZeros(FileSystem& fs, const LogIdentity& identity,
+                                  const LogFiles& files);
+
 // Whether a segment begins with a batch that is bound to this partition. That proves what a lost
 // topic-id file said.
 absl::StatusOr<bool> HasBoundBatch(FileSystem& fs, const LogIdentity& identity,

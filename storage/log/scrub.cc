@@ -100,6 +100,7 @@ absl::Status ScrubWork::Verify() {
     const auto index = LoadSegmentIndex(*files, segment_bytes, index_interval);
     if (index.ok()) at = (*index)->FloorOffset(from, begin);
   }
+  if (files->scrubbed.offset > at.offset && files->scrubbed.offset <= from) at = files->scrubbed;
   WalkTo(from, &at);
   BatchScanner scanner(files->log, at.position, segment_bytes, BatchScanner::Check::kCrc);
   BindReader bindings(files->bind);
@@ -128,7 +129,7 @@ absl::Status ScrubWork::Verify() {
       return absl::OkStatus();
     }
     if (next >= from) result.digest = ExtendDigest(result.digest, entry->binding);
-    verified = {next, position, ordinal, kNoTimestamp};
+    files->scrubbed = verified = {next, position, ordinal, kNoTimestamp};
     result.bytes += scanner.header().size_bytes();
     position += scanner.header().size_bytes();
     next = scanner.header().next_offset();
@@ -151,11 +152,34 @@ void ScrubWork::WalkTo(Offset offset, IndexEntry* at) const {
   }
 }
 
+bool ScrubWork::BeginsWithin(const std::optional<BindEntry>& entry, uint64_t position,
+                             uint64_t end) const {
+  std::string bytes(end - position + kBatchHeaderBytes, '\0');
+  if (!entry.has_value() || !files->log.ReadAt(position, bytes.data(), bytes.size()).ok()) {
+    return false;
+  }
+  for (size_t at = 1; at < end - position; ++at) {
+    if (LoadBigEndian<int64_t>(bytes.data() + at) != entry->base_offset.value()) continue;
+    if (entry->base_offset <= result.next) return false;
+    const auto header = ParseBatchHeader(std::string_view(bytes).substr(at));
+    if (header.ok() && BindEntryMatches(*entry, partition, *header)) return true;
+  }
+  return false;
+}
+
+// It might have been rebuilt from a part of the segment.
+absl::Status ScrubWork::DropIndex() {
+  CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(files->fs, files->PathOf(kIndexSuffix)));
+  files->index.Clear();
+  return absl::OkStatus();
+}
+
 absl::Status ScrubWork::Mend() {
   uint64_t position = result.position;
   uint64_t ordinal = result.ordinal;
   Offset next = result.next;
   CATAMARAN_RETURN_IF_ERROR(CreateMissingFiles());
+  const bool was_short = files->log.Size().value_or(0) < segment_bytes;
   BindReader bindings(files->bind);
   for (const Buffer& run : batches) {
     for (std::string_view rest = run.view(); !rest.empty() && next < segment_end;) {
@@ -173,7 +197,11 @@ absl::Status ScrubWork::Mend() {
           end > segment_bytes || is_last != (end == segment_bytes) || !BatchCrcMatches(batch)) {
         return DoesNotFit(*files, next);
       }
+      if (!is_bound && !is_last && BeginsWithin(bindings.At(ordinal + 1), position, end)) {
+        return DoesNotFit(*files, next);
+      }
       CATAMARAN_RETURN_IF_ERROR(WriteWhereDifferent(files->log, position, batch));
+      if (is_last && was_short) CATAMARAN_RETURN_IF_ERROR(DropIndex());
       if (!is_bound) {
         std::string bytes;
         AppendBindEntry(MakeBindEntry(partition, *header, Offset(0)), &bytes);

@@ -123,6 +123,9 @@ struct SegmentFiles {
   PooledFile bind;
   CacheSlot index;    // of a finished segment: shared_ptr<const SparseIndex>, loaded when needed
   CacheSlot aborted;  // the same for its AbortedIndex
+  // The batch that the scrub has verified last. Only maintenance jobs use it. An index that was
+  // rebuilt from a damaged file ends early.
+  IndexEntry scrubbed;
 
   std::string PathOf(std::string_view suffix) const;
 };

@@ -56,6 +56,15 @@ class Machine {
         Run(UnfenceBrokerCommand{BrokerId(id), EpochOf(id), image_->revision()});
     ASSERT_TRUE(answer.ok()) << answer.status();
   }
+  // As a broker that has served for a while: its log of the topic's first partition is empty.
+  void ReportLog(int32_t id, const std::string& topic, bool is_cut = false) {
+    ASSERT_TRUE(Run(RaiseFeatureLevelCommand{0}).ok());
+    const ReportLogEndsCommand::Log log{
+        .partition = {image_->FindTopic(topic)->id, PartitionIndex(0)},
+        .is_cut = is_cut,
+        .has_waited = true};
+    ASSERT_TRUE(Run(ReportLogEndsCommand{BrokerId(id), EpochOf(id), {log}}).ok());
+  }
   void Fence(int32_t id, bool stopped_cleanly = false) {
     absl::StatusOr<Answer> answer =
         Run(FenceBrokerCommand{BrokerId(id), EpochOf(id), stopped_cleanly});

@@ -367,10 +367,13 @@ void Scenario::CountBrokerEvents() {
 RunResult Scenario::Finish() {
   CountBrokerEvents();
   for (const auto& broker : brokers_) {
+    bool kept_damaged_log = false;  // since no other log could prove that it's dispensable
     for (const std::string& warning : broker->warnings()) {
       if (warning.starts_with("a sync of ")) ++coverage_["sync failure latched"];
+      kept_damaged_log |= warning.find(" is set aside and copied again") != std::string::npos;
     }
-    if (broker->counters().Get(broker::Gauge::kDataAside) > 0) {
+    if (kept_damaged_log) ++coverage_["damaged log set aside"];
+    if (broker->counters().Get(broker::Gauge::kDataAside) > 0 && !kept_damaged_log) {
       history_.Violate("a broker has set data aside, though the cluster lost none unnoticed");
     }
   }

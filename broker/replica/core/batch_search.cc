@@ -62,6 +62,18 @@ bool BatchSearch::IsAnotherLogBetter(const ReplicaState& replica, Offset damaged
   return OthersMayLead(replica.partition) && (was_only_here || HasRefusal(Verdict::kCompacted));
 }
 
+// A candidate without a sign of loss proves that what it lacks was never acknowledged.
+bool BatchSearch::MightBeLastCopy(const ReplicaState& replica, Offset damaged) const {
+  const metadata::PartitionState& state = replica.partition;
+  if (HasRefusal(Verdict::kCompacted)) return false;
+  if (!replica.leading()) return damaged < replica.Committed().end;
+  return std::none_of(refusals_.begin(), refusals_.end(), [&state](const auto& each) {
+    return each.second == Verdict::kMissing &&
+           (metadata::Holds(state.in_sync_replicas, each.first) ||
+            metadata::Holds(state.eligible_leader_replicas, each.first));
+  });
+}
+
 std::variant<Offset, BatchAnswer::Verdict> FindRequested(const ReplicaState& replica,
                                                          const BatchRequest& request) {
   using Verdict = BatchAnswer::Verdict;
@@ -71,7 +83,10 @@ std::variant<Offset, BatchAnswer::Verdict> FindRequested(const ReplicaState& rep
     const bool is_current = unclean == LeaderEpoch(0) || log.last_epoch() >= unclean;
     return is_current || replica.leading() ? Verdict::kDeleted : Verdict::kMissing;
   }
-  if (request.from >= log.end()) return Verdict::kMissing;
+  if (request.from >= log.end()) {
+    const bool has_sign = log.is_cut() || replica.Committed().end > log.end();
+    return has_sign ? Verdict::kCutOff : Verdict::kMissing;
+  }
   for (const storage::LogHole& hole : log.holes()) {
     if (request.from >= hole.from && request.from < hole.to) return Verdict::kDamaged;
   }

@@ -27,6 +27,8 @@ class BatchSearch {
   // After all have refused: whether this replica should give up its log for another one, which is
   // as good without these batches.
   bool IsAnotherLogBetter(const ReplicaState& replica, Offset damaged) const;
+  // Whether a log that is given up then might have acknowledged records that all others lack.
+  bool MightBeLastCopy(const ReplicaState& replica, Offset damaged) const;
 
  private:
   uint64_t first_request_ = 0;  // for this place; 0: none

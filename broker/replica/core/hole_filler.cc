@@ -9,7 +9,9 @@
 namespace catamaran::broker {
 
 bool HoleFiller::NeedsReload() const {
-  return filling_->is_full || filling_->deleted_before > replica_.log->log_start();
+  const bool is_done = filling_->hole == replica_.log->holes().size();
+  return filling_->is_full || (is_done && filling_->has_filled) ||
+         filling_->deleted_before > replica_.log->log_start();
 }
 
 bool HoleFiller::Advance() {
@@ -47,6 +49,7 @@ bool HoleFiller::Advance() {
 void HoleFiller::OnAllRefused() {
   const storage::LogHole& hole = replica_.log->holes()[filling_->hole];
   if (filling_->search.IsAnotherLogBetter(replica_, hole.from)) {
+    replica_.might_be_last_copy = filling_->search.MightBeLastCopy(replica_, hole.from);
     replica_.log->ReportCorruption(MakeError(
         Reason::kCorruptLog,
         absl::StrCat("The log in ", replica_.name(), " lacks the batch at offset ",
@@ -54,7 +57,7 @@ void HoleFiller::OnAllRefused() {
         {{"directory", replica_.name()}}));
     *filling_ = {};
   } else {
-    *filling_ = {.hole = filling_->hole + 1};
+    *filling_ = {.hole = filling_->hole + 1, .has_filled = filling_->has_filled};
   }
 }
 
@@ -96,6 +99,7 @@ void HoleFiller::OnFilled(const absl::Status& status) {
     const auto& holes = replica_.log->holes();
     filling_->is_full = std::any_of(holes.begin(), holes.end(),
                                     [](const auto& hole) { return hole.from == hole.to; });
+    filling_->has_filled = true;
     filling_->search.OnBatchesFit();
     filling_->ask_again = MonotonicTime();
   } else if (ReasonOf(status) == Reason::kCorruptLog) {
@@ -110,7 +114,8 @@ void HoleFiller::OnReloaded(const absl::Status& status) {
 
 // What a replica has refused to another role says nothing any more.
 void HoleFiller::OnNewEpoch() {
-  if (filling_ != nullptr) *filling_ = {.is_full = filling_->is_full};
+  if (filling_ != nullptr)
+    *filling_ = {.has_filled = filling_->has_filled, .is_full = filling_->is_full};
 }
 
 std::optional<Unreadable> HoleFiller::unreadable() const {

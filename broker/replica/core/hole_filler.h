@@ -37,6 +37,7 @@ class HoleFiller {
     int unanswered = 0;           // requests in a row
     std::vector<Buffer> batches;  // received, not written yet
     Offset deleted_before{0};     // as another replica has said
+    bool has_filled = false;      // the log's state lacks these batches
     bool is_full = false;         // the hole, so that the log must be reloaded
   };
 

@@ -122,6 +122,7 @@ struct BatchAnswer {
     kDamaged,    // it can't read them either. From a leader: no replica can
     kMissing,    // its log ends before them, or has others there
     kCompacted,  // it has the records, but not these bytes
+    kCutOff,     // as kMissing, but it shows a sign of loss
   };
   uint64_t session = 0;
   Verdict verdict = Verdict::kBatches;

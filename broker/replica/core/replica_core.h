@@ -141,6 +141,7 @@ class ReplicaCore {
   // driver must delete the log, so that it is copied again.
   bool needs_rebuild() const;
   // Another broker leads, and this replica isn't in sync, eligible or last known eligible.
+  bool might_be_last_copy() const;  // then a rebuild sets the log aside
   bool is_dispensable() const;
   // A follower that copies what its leader stores.
   bool copying() const;

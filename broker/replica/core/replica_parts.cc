@@ -206,7 +206,8 @@ void ReplicaParts::Maintain() {
     }
   }
   // The log of a replicated partition is always open: the other replicas depend on it.
-  if (replica.is_replica && replica.is_replicated()) Open();
+  const bool is_compared = !replica.partition.log_ends.empty();
+  if (replica.is_replica && (replica.is_replicated() || is_compared)) Open();
   if (!replica.serving() || !maintainer.HandleClockStep()) return;
   replica.log->SetAging(replica.now.may_age);
   if (!replica.knows_partition()) return replica.log->StopCompaction();

@@ -111,6 +111,7 @@ struct ReplicaState {
   Offset high_watermark{0};           // Invariant: in [log start, log end]; only a reload lowers it
   storage::CommittedMark remembered;  // from before the log was opened
   std::optional<Offset> kept_aside_from;  // until the log is truncated
+  bool might_be_last_copy = false;        // of some records, although the log was given up
 
   MonotonicTime next_deadline = kNever;
   std::unique_ptr<ReplicaOutput> output;  // null between events, since most replicas are idle

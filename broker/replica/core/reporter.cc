@@ -71,8 +71,11 @@ std::optional<Reporter::Report> Reporter::Due(int64_t broker_epoch, bool has_wai
                 .committed = replica_.Committed()};
   if (state.leader == kNoBroker) {
     const bool is_busy = is_open || replica_.phase < ReplicaPhase::kServing;
-    const bool might_pass = !is_readable && is_busy && now < epoch_began_ + kAbsentAfter;
-    if (!metadata::Counts(replica_.self, state) || might_pass) return std::nullopt;
+    const bool might_pass =
+        !is_readable && is_busy && (!has_waited || now < epoch_began_ + kAbsentAfter);
+    if (!metadata::Counts(replica_.self, state) || might_pass || metadata::LeadsUncompared(state)) {
+      return std::nullopt;
+    }
     // The controller doesn't store this, so it must hear it again when anything else changes.
     report.has_waited =
         has_waited && metadata::Holds(state.eligible_leader_replicas, replica_.self);

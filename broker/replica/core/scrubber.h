@@ -108,6 +108,9 @@ class Scrubber {
                    absl::AnyInvocable<void(absl::StatusOr<std::vector<Buffer>>)> then);
   std::vector<BrokerId> HoldersOf(Offset offset) const;  // followers that have it
   bool IsSomebodyAway() const;
+  bool IsLostForAll(Offset at) const {
+    return lost_.is_certain && at >= lost_.from && at <= lost_.to;
+  }
 
   ReplicaState& replica_;
   Role& role_;

@@ -134,12 +134,15 @@ void ReplicaShard::StartOpen(const ReplicaRef& replica) {
   seams_.pool->Submit(
       IoLane::kRead,
       [opened, fs = seams_.fs, identity, config = replica->core.config().log, now,
-       discard_local_log = replica->discard_local_log, image = catalog_->service()->image(),
-       self = catalog_->self(), committed = replica->core.committed().end.end]() {
+       discard_local_log = replica->discard_local_log, sets_aside = replica->sets_aside,
+       image = catalog_->service()->image(), self = catalog_->self(),
+       committed = replica->core.committed().end.end]() {
         if (discard_local_log) {
           // Check that syncs still work. Otherwise, no new log could replace this one.
           absl::Status removed = fs->SyncDirectory(identity.directory);
-          if (removed.ok() || absl::IsNotFound(removed)) {
+          if (removed.ok() && sets_aside) {
+            removed = storage::MoveLogAside(*fs, identity.directory);
+          } else if (removed.ok() || absl::IsNotFound(removed)) {
             removed = storage::RemoveLogDirectory(*fs, identity.directory);
           }
           if (!removed.ok()) {
@@ -166,6 +169,7 @@ void ReplicaShard::StartOpen(const ReplicaRef& replica) {
       },
       executor_,
       [self = shared_from_this(), replica, opened, now]() {
+        if (replica->sets_aside) self->losses_->NoteAside();
         if (opened->ok()) {
           replica->discard_local_log = false;
           self->seams_.counters->Add(Counter::kLogsOpened);

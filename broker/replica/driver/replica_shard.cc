@@ -411,13 +411,16 @@ void ReplicaShard::Rebuild(const ReplicaRef& replica) {
   if (!topic.ok()) return;
   Update(replica, **topic);
   if (!replica->core.needs_rebuild()) return;  // it might be the leader by now
-  Warn(absl::StrCat("the damaged log of ", replica->core.identity().directory,
-                    " is deleted and copied again from the partition's leader"));
+  const bool is_kept = replica->core.might_be_last_copy();
+  Warn(absl::StrCat("the damaged log of ", replica->core.identity().directory, " is ",
+                    is_kept ? "set aside" : "deleted",
+                    " and copied again from the partition's leader"));
   seams_.counters->Add(Counter::kLogRebuilds);
   replica->given_up = true;
   CloseReplica(replica, /*remove=*/false, catalog_->CheckLeader(**topic, id.partition));
   const ReplicaRef fresh = Create(**topic, id.partition);
   fresh->discard_local_log = true;
+  fresh->sets_aside = is_kept;
   fresh->core.Open();
   Drain(fresh);
 }
@@ -556,7 +559,7 @@ void ReplicaShard::Stop(absl::AnyInvocable<void(bool clean)> done) {
 
 void ReplicaShard::MaybeFinishStopping() {
   if (!stopping_ || !closing_.empty() || stopped_ == nullptr) return;
-  if (!saves_marks_ && !marking_.empty()) SaveMarks();
+  if (!saves_marks_ && (marks_failed_ || !marking_.empty())) SaveMarks();
   if (!saves_marks_) std::exchange(stopped_, nullptr)(!closed_uncleanly_);
 }
 

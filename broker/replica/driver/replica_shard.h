@@ -106,6 +106,7 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
     Deadlines::iterator deadline;    // its entry there
     bool opening_at_start = false;   // counted in opening_at_start_
     bool discard_local_log = false;  // its directory is damaged and is deleted first
+    bool sets_aside = false;         // instead of deleting it
     bool given_up = false;           // a new replica replaces it and copies everything again
     bool awaits_report = false;      // it's in reporting_
     bool awaits_mark = false;        // it's in marking_
@@ -235,7 +236,8 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   MonotonicTime has_waited_at_ = kNever;  // see ReplicaCore::TakeReport()
   std::vector<ReplicaRef> marking_;       // know of newly committed records
   TimerId marks_timer_ = kNoTimer;
-  bool saves_marks_ = false;  // a job is running
+  bool saves_marks_ = false;   // a job is running
+  bool marks_failed_ = false;  // the next job writes all of them
   MonotonicTime save_marks_again_;
   ReadWindow read_window_;
   std::deque<WaitingRead> waiting_reads_;  // for space in the window

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "broker/replica/driver/replica_shard.h"
+#include "metadata/image/log_comparison.h"
 
 namespace catamaran::broker {
 namespace {
@@ -11,6 +12,7 @@ namespace {
 constexpr Duration kMarksPauseMin = std::chrono::milliseconds(20);
 constexpr Duration kMarksPauseForEach = std::chrono::microseconds(200);
 constexpr Duration kMarksPauseMax = std::chrono::seconds(10);
+constexpr Duration kMarksPauseAfterFailure = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -37,7 +39,10 @@ void ReplicaShard::SendReports() {
     replica->awaits_report = false;
     if (!can_report) continue;
     auto report = replica->core.TakeReport(command.epoch, now.mono >= has_waited_at_, now);
-    if (report.has_value()) command.logs.push_back(*std::move(report));
+    if (!report.has_value()) continue;
+    if (report->end != metadata::kUnreadableLogEnd || metadata::AllCompareLogs(image->brokers())) {
+      command.logs.push_back(*std::move(report));
+    }
   }
   sends_reports_ = !command.logs.empty();
   if (!sends_reports_) return;
@@ -93,26 +98,30 @@ void ReplicaShard::SaveMarks() {
     const bool is_news = mark.end != LogMark() || replica->marked.second == Offset(0);
     if (is_news && mark != marks_->Find(id)) changes.emplace_back(id, mark);
   }
-  if (changes.empty()) return;
+  if (!std::exchange(marks_failed_, false) && changes.empty()) return;
   saves_marks_ = true;
   save_marks_again_ =
       seams_.clock->Now() + std::clamp<Duration>(std::ssize(changes) * kMarksPauseForEach,
                                                  kMarksPauseMin, kMarksPauseMax);
+  auto saved = std::make_shared<absl::Status>();
   seams_.pool->Submit(
-      IoLane::kWrite,
-      [marks = marks_, fs = seams_.fs, changes = std::move(changes),
+      IoLane::kRead,  // it syncs now and then, and no producer should wait for that
+      [saved, marks = marks_, fs = seams_.fs, changes = std::move(changes),
        image = catalog_->service()->image(), self = catalog_->self()] {
         const auto is_needed = [&](const TopicPartitionId& id) {
           const metadata::PartitionState* state = image->FindPartition(id);
           return state != nullptr && metadata::Holds(state->replicas, self);
         };
-        marks->Save(*fs, changes, is_needed).IgnoreError();  // the next call writes them again
+        *saved = marks->Save(*fs, changes, is_needed);
       },
       executor_,
-      [self = shared_from_this()] {
+      [saved, self = shared_from_this()] {
         self->saves_marks_ = false;
         if (self->stopping_) return self->MaybeFinishStopping();
-        if (!self->marking_.empty()) self->ScheduleMarks();
+        self->marks_failed_ = !saved->ok();
+        if (!saved->ok())
+          self->save_marks_again_ = self->save_marks_again_ + kMarksPauseAfterFailure;
+        if (!saved->ok() || !self->marking_.empty()) self->ScheduleMarks();
       });
 }
 

@@ -72,7 +72,9 @@ void AddUnreadable(const Losses::View& losses, const metadata::MetadataImage& im
       items.back() += Cat(" (it takes no writes until it has asked broker ", brokers, " for them)");
       finding.action =
           "Start the brokers that are named: their replicas might have these records. If the disk "
-          "of one is lost, start it with an empty data directory.";
+          "of one is lost, start it with an empty data directory. If one is running, its log says "
+          "why it can't read its replica: repair that, or stop it and remove the directory of "
+          "the partition.";
     }
     if (range && finding.action.empty()) finding.action = WayPast(*topic, id.partition, range->to);
   }

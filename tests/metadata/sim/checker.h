@@ -119,6 +119,9 @@ class Checker {
                    const metadata::PartitionState& before, const Step& step);
   void CheckMove(const metadata::TopicState& topic, size_t index,
                  const metadata::PartitionState& before, const Step& step);
+  bool IsElectedByLogs(const metadata::TopicState& topic, size_t index,
+                       const metadata::PartitionState& before,
+                       const metadata::PartitionState& after, const Step& step);
   void CheckElection(const metadata::TopicState& topic, size_t index,
                      const metadata::PartitionState& before, const metadata::PartitionState& after,
                      const Step& step);

@@ -44,6 +44,18 @@ class Pair {
     Admit();
   }
 
+  // Both processes died, and are back without a leader. They remember what was committed.
+  void RestartBoth(const ReplicaConfig& config, const std::function<void()>& meanwhile) {
+    std::map<BrokerId, storage::CommittedMark> marks;
+    for (auto& [id, node] : nodes_) marks[id] = std::exchange(node.core, nullptr)->committed();
+    meanwhile();
+    for (auto& [id, node] : nodes_) {
+      Make(id);
+      node.core->SetConfig(config, now_);
+      node.core->Remember(marks[id]);
+    }
+  }
+
   // The other one follows; it isn't in sync unless `both` are.
   void Lead(BrokerId leader, bool both = false) {
     ++leader_epoch_;
@@ -72,6 +84,8 @@ class Pair {
       state.replicas = {kFirst, kSecond};
       state.in_sync_replicas = {leader};
       if (both) state.in_sync_replicas = {kFirst, kSecond};
+      if (!both && other_is_eligible)
+        state.eligible_leader_replicas = {leader == kFirst ? kSecond : kFirst};
       node.core->SetPartition(state, "leader:1", now_);
     }
     leader_ = leader;
@@ -187,7 +201,8 @@ class Pair {
   void Scrub(BrokerId id) {
     while (core(id).Scrub(now_)) Run(1);
   }
-  bool can_wait = false;  // of the next produces
+  bool other_is_eligible = false;  // while it isn't in sync
+  bool can_wait = false;           // of the next produces
   // Messages arrive with the next step of Run().
   bool far_apart = false;
   // Followers go while batches are read from disk for them.
@@ -307,6 +322,10 @@ class Pair {
       auto result = each.job.Run();
       core.OnReadDone(std::move(each), std::move(result), now_);
     }
+    for (auto& task : out.read_tasks) {
+      task.read();
+      core.OnReadTaskDone(std::move(task), now_);
+    }
     for (auto& copy : out.copy_reads) {
       auto result = copy.job.Run();
       if (loses_readers) core.OnPeerLost(copy.to, /*was_leader=*/false, now_);
@@ -354,6 +373,10 @@ class Pair {
       core.OnRepairRequest(from, from_follower, *damage);
     } else if (auto* mended = std::get_if<RepairAnswer>(&message.body)) {
       core.OnRepairAnswer(std::move(*mended), now_);
+    } else if (auto* wanted = std::get_if<BatchRequest>(&message.body)) {
+      core.OnBatchRequest(from, from_follower, *wanted, now_);
+    } else if (auto* found = std::get_if<BatchAnswer>(&message.body)) {
+      core.OnBatchAnswer(from, std::move(*found), now_);
     } else if (auto* copies = std::get_if<CopiedBatches>(&message.body)) {
       size_t bytes = 0;
       for (const Buffer& run : copies->runs) bytes += run.size();
