@@ -60,7 +60,9 @@ function(damage_check name)
 endfunction()
 
 damage_check(damage_cases_test Elections Holes FullDisks)
-damage_check(damage_matrix_test Killed KilledWithJournal Stopped)
+if(NOT CATAMARAN_SANITIZE)  # too slow for so many partitions
+  damage_check(damage_matrix_test Killed KilledWithJournal Stopped)
+endif()
 catamaran_check(NAME cluster_broker_tls_test LABELS cluster TIMEOUT 600
   COMMAND python3 tests/cluster/broker_tls_test.py --catamaran $<TARGET_FILE:catamaran>
           --catamarand $<TARGET_FILE:catamarand>)

@@ -237,9 +237,16 @@ class Holes(Story):
     def check_removal_under(self, replicas: str) -> None:
         self.begin(damage.Trio())
         self.create("t", replicas)
-        shutil.rmtree(self.cluster.brokers[0].data / "t-0")
-        self.write("t", "new")
-        self.await_equal("t", [*VALUES, "new"])
+        directory = self.cluster.brokers[0].data / "t-0"
+        shutil.rmtree(directory)
+        values = list(VALUES)
+
+        def is_back() -> bool:  # a write looks for its file once a second
+            values.append(f"new {len(values)}")
+            self.write("t", values[-1])
+            return directory.exists()
+        brokers.wait_for("the directory", is_back)
+        self.await_equal("t", values)
         self.cluster.wait_until_healthy()
         self.assertEqual(self.cluster.aside(), [])
 
