@@ -6,6 +6,7 @@
 #include <rocksdb/file_system.h>
 #include <rocksdb/listener.h>
 #include <rocksdb/table.h>
+#include <rocksdb/wal_filter.h>
 #include <rocksdb/write_batch.h>
 
 #include <algorithm>
@@ -103,6 +104,17 @@ class NoResumption final : public rocksdb::EventListener {
   }
 };
 
+// Makes a recovery skip the writes after a sequence number.
+struct ReplayLimit final : rocksdb::WalFilter {
+  const char* Name() const override { return "CatamaranReplayLimit"; }
+  WalProcessingOption LogRecord(const rocksdb::WriteBatch& batch, rocksdb::WriteBatch*,
+                                bool*) const override {
+    return FirstSequenceOf(batch.Data()) > last_sequence ? WalProcessingOption::kIgnoreCurrentRecord
+                                                         : WalProcessingOption::kContinueProcessing;
+  }
+  uint64_t last_sequence = 0;
+};
+
 struct Machine {
   explicit Machine(const RocksStoreOptions& options)
       : latch(std::make_shared<SyncLatch>()),
@@ -167,16 +179,21 @@ absl::Status InUseError(const std::string& path, const std::string& why) {
                    {{"path", path}});
 }
 
-bool IsFull(const rocksdb::Status& status) {
-  return status.IsNoSpace() || status.subcode() == rocksdb::Status::SubCode::kNoSpace;
-}
-
 absl::Status ToStatus(const std::string& path, const rocksdb::Status& status) {
   if (status.ok()) return absl::OkStatus();
   if (IsFull(status)) return StoreFullError(path);
   const std::string text = status.ToString();
   if (status.IsIOError() && !status.IsPathNotFound()) return StoreFailedError(path, text);
   return CorruptStoreError(text);
+}
+
+// For a call that writes. If a sync found no space, it counts as a failed sync: it's unknown what
+// was written.
+absl::Status ToWriteStatus(Machine& machine, const std::string& path,
+                           const rocksdb::Status& status) {
+  if (status.ok() || status.IsCorruption()) return ToStatus(path, status);
+  const bool full = (IsFull(status) || machine.latch->lacked_space()) && !machine.latch->failed();
+  return full ? StoreFullError(path) : StoreFailedError(path, status.ToString());
 }
 
 enum class Access : uint8_t { kRead, kWrite, kCreate };
@@ -188,7 +205,9 @@ class Database {
   Database& operator=(const Database&) = delete;
   ~Database() { Close(); }
 
-  absl::Status Open(Machine& machine, const std::string& path, Access access);
+  // Recovers no write after `last_sequence` from the write-ahead logs.
+  absl::Status Open(Machine& machine, const std::string& path, Access access,
+                    uint64_t last_sequence = UINT64_MAX);
   void Close() {
     if (db_ == nullptr) return;
     for (rocksdb::ColumnFamilyHandle*& family : families_) {
@@ -206,12 +225,17 @@ class Database {
   }
 
  private:
+  ReplayLimit limit_;
   std::unique_ptr<rocksdb::DB> db_;
   std::array<rocksdb::ColumnFamilyHandle*, kStoreFamilies> families_{};
 };
 
-absl::Status Database::Open(Machine& machine, const std::string& path, Access access) {
+absl::Status Database::Open(Machine& machine, const std::string& path, Access access,
+                            uint64_t last_sequence) {
+  machine.latch->ForgetLackOfSpace();
   rocksdb::DBOptions options = DatabaseOptions(machine);
+  limit_.last_sequence = last_sequence;
+  options.wal_filter = &limit_;
   std::vector<std::string> names;
   if (access == Access::kRead) {
     const rocksdb::Status listed = rocksdb::DB::ListColumnFamilies(options, path, &names);
@@ -238,7 +262,8 @@ absl::Status Database::Open(Machine& machine, const std::string& path, Access ac
       access == Access::kRead
           ? rocksdb::DB::OpenForReadOnly(options, path, descriptors, &handles, &db)
           : rocksdb::DB::Open(options, path, descriptors, &handles, &db);
-  CATAMARAN_RETURN_IF_ERROR(ToStatus(path, status));
+  CATAMARAN_RETURN_IF_ERROR(access == Access::kRead ? ToStatus(path, status)
+                                                    : ToWriteStatus(machine, path, status));
   db_.reset(db);
   for (size_t i = 0; i < opened.size(); ++i) {
     families_[static_cast<size_t>(opened[i])] = handles[i];
@@ -276,7 +301,6 @@ class RocksKv final : public Kv {
   Database database_;
   uint64_t last_sequence_ = 0;  // of the last write that succeeded
   bool full_ = false;           // RocksDB itself found the disk full and accepts no writes
-  uint64_t refused_steps_ = 0;  // of the write that found the disk full
 };
 
 absl::Status RocksKv::NeedSpace(uint64_t bytes) {
@@ -287,17 +311,12 @@ absl::Status RocksKv::NeedSpace(uint64_t bytes) {
 }
 
 // After a failed write, RocksDB accepts no others. Opening it again recovers the acknowledged
-// writes and removes the remains of the rejected one.
+// writes and removes the rejected one. That one can be complete, if RocksDB lacked the space for
+// its manifest afterwards.
 absl::Status RocksKv::Resume() {
   database_.Close();
-  CATAMARAN_RETURN_IF_ERROR(database_.Open(*machine_, path_, Access::kWrite));
-  const uint64_t sequence = database_.db().GetLatestSequenceNumber();
-  if (refused_steps_ > 0 && sequence == last_sequence_ + refused_steps_) {
-    return StoreFailedError(path_,
-                            "a write that met a full disk is there, after all: start the node "
-                            "again, which takes it as it is");
-  }
-  if (sequence != last_sequence_) {
+  CATAMARAN_RETURN_IF_ERROR(database_.Open(*machine_, path_, Access::kWrite, last_sequence_));
+  if (database_.db().GetLatestSequenceNumber() != last_sequence_) {
     return CorruptStoreError("after a full disk it holds other writes than it has acknowledged");
   }
   full_ = false;
@@ -327,19 +346,14 @@ absl::Status RocksKv::Write(const KvBatch& batch) {
   }
   rocksdb::WriteOptions options;
   options.sync = true;
-  const rocksdb::Status status = database_.db().Write(options, &steps);
-  if (status.ok()) {
-    last_sequence_ = database_.db().GetLatestSequenceNumber();
-    return absl::OkStatus();
+  const absl::Status status =
+      ToWriteStatus(*machine_, path_, database_.db().Write(options, &steps));
+  if (!status.ok()) {
+    full_ = ReasonOf(status) == Reason::kStorageFull;
+    return status;
   }
-  // If a sync found no space, it counts as a failed sync: it's unknown what was written.
-  if (IsFull(status) && !machine_->latch->failed()) {
-    full_ = true;
-    refused_steps_ = steps.Count();
-    return StoreFullError(path_);
-  }
-  if (status.IsCorruption()) return ToStatus(path_, status);
-  return StoreFailedError(path_, status.ToString());
+  last_sequence_ = database_.db().GetLatestSequenceNumber();
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::unique_ptr<rocksdb::Iterator>> RocksKv::Iterate(StoreFamily family) {

@@ -28,6 +28,9 @@ struct WalVerdict {
   uint64_t last_sequence = 0;  // of the last valid record; 0: there is none
 };
 
+// 0 if `record` is too short to have one.
+uint64_t FirstSequenceOf(std::string_view record);
+
 // `files`: by rising number, without those that RocksDB no longer needs.
 WalVerdict CheckWal(const std::vector<WalFile>& files);
 

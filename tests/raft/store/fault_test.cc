@@ -152,6 +152,77 @@ TEST(StoreFaultTest, AFullDiskIsRefusedAndResumed) {
   EXPECT_GT(refused, 40);
 }
 
+// The disk stays full for a while, so that flushes, compactions and attempts to resume fail, too.
+TEST(StoreFaultTest, ALastingLackOfSpaceIsNoFailure) {
+  for (uint64_t seed = 0; seed < 30; ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    const ScopedQuota quota(seed % 2 == 0);
+    RocksSimFixture fixture(seed);
+    fixture.env().PretendFree(uint64_t{1} << 40);
+    History history(fixture, seed, 1);
+    ASSERT_TRUE(history.Run(10, 1'000));
+    fixture.disk().SetCapacity(fixture.disk().used_bytes() + seed * 30'000);
+    for (int i = 0, refused = 0; i < 200 && refused < 5; ++i) {
+      const absl::Status stepped = history.Step();
+      if (stepped.ok()) continue;
+      ASSERT_EQ(ReasonOf(stepped), Reason::kStorageFull) << stepped;
+      history.Refused();
+      ++refused;
+    }
+    fixture.disk().SetCapacity(sim::kSimDiskCapacityBytesDefault);
+    for (int i = 0; i < 20; ++i) {
+      const absl::Status stepped = history.Step();
+      ASSERT_TRUE(stepped.ok()) << stepped;
+    }
+    ASSERT_TRUE(history.Open().ok());
+    history.Check();
+  }
+}
+
+// Tables pile up until RocksDB stops writes, with an error that doesn't name the cause.
+TEST(StoreFaultTest, CompactionsWithoutSpaceAreNoFailure) {
+  RocksSimFixture fixture;
+  const std::unique_ptr<LogStore> store = fixture.Open(TestIdentity(), true).value();
+  const auto write = [&] {
+    LogWrite next;
+    next.hard_state = HardState{Term(1), std::nullopt};
+    next.truncate_from = LogIndex(1);
+    next.entries = {MakeEntry(1, 1, std::string(70'000, 'x'))};
+    const absl::Status written = store->Write(next);
+    fixture.Settle();
+    return written;
+  };
+  fixture.env().SetFullForCompactions(true);
+  absl::Status full;
+  for (int i = 0; i < 100 && full.ok(); ++i) full = write();
+  ASSERT_EQ(ReasonOf(full), Reason::kStorageFull) << full;
+  fixture.env().SetFullForCompactions(false);
+  fixture.Settle();
+  EXPECT_TRUE(write().ok());
+}
+
+// A write that begins a new log is complete and synced when RocksDB notes the old log in its
+// manifest.
+TEST(StoreFaultTest, AWriteThatFindsNoSpaceInTheManifestIsUndone) {
+  for (uint64_t seed = 0; seed < 10; ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    const ScopedQuota quota(seed % 2 == 0);
+    RocksSimFixture fixture(seed);
+    History history(fixture, seed, 1);
+    ASSERT_TRUE(history.Run(5, 1'000));
+    fixture.env().SetFullFor("MANIFEST");
+    absl::Status full;
+    for (int i = 0; i < 200 && full.ok(); ++i) full = history.Step();
+    ASSERT_EQ(ReasonOf(full), Reason::kStorageFull) << full;
+    history.Refused();
+    fixture.env().SetFullFor("");
+    const absl::Status resumed = history.store().RaiseStartCounter(7);
+    ASSERT_TRUE(resumed.ok()) << resumed;
+    ASSERT_TRUE(history.Open().ok());
+    history.Check();
+  }
+}
+
 // A bit anywhere: the store says so, or nothing is wrong. Only the last write, which looks like a
 // torn one then, may be missing.
 TEST(StoreFaultTest, AFlippedBitIsFoundOrHarmless) {
