@@ -24,6 +24,7 @@
 #include "base/mutex.h"
 #include "raft/store/kv_log_store.h"
 #include "raft/store/rocks_latched_files.h"
+#include "raft/store/rocks_synced_mark.h"
 #include "raft/store/store_errors.h"
 #include "raft/store/wal_check.h"
 
@@ -273,8 +274,8 @@ absl::Status Database::Open(Machine& machine, const std::string& path, Access ac
 
 class RocksKv final : public Kv {
  public:
-  RocksKv(std::shared_ptr<Machine> machine, std::string path)
-      : machine_(std::move(machine)), path_(std::move(path)) {}
+  RocksKv(std::shared_ptr<Machine> machine, const RocksStoreOptions& options)
+      : machine_(std::move(machine)), path_(options.path), mark_(options) {}
 
   absl::Status Open(Access access) {
     CATAMARAN_RETURN_IF_ERROR(database_.Open(*machine_, path_, access));
@@ -282,6 +283,7 @@ class RocksKv final : public Kv {
     return absl::OkStatus();
   }
   rocksdb::DB& db() { return database_.db(); }
+  SyncedMark& mark() { return mark_; }
   uint64_t last_sequence() const { return last_sequence_; }
 
   absl::Status Write(const KvBatch& batch) override;
@@ -298,6 +300,7 @@ class RocksKv final : public Kv {
 
   const std::shared_ptr<Machine> machine_;
   const std::string path_;
+  SyncedMark mark_;
   Database database_;
   uint64_t last_sequence_ = 0;  // of the last write that succeeded
   bool full_ = false;           // RocksDB itself found the disk full and accepts no writes
@@ -353,7 +356,8 @@ absl::Status RocksKv::Write(const KvBatch& batch) {
     return status;
   }
   last_sequence_ = database_.db().GetLatestSequenceNumber();
-  return absl::OkStatus();
+  const IOStatus marked = mark_.Write(*machine_->latch, last_sequence_);
+  return marked.ok() ? absl::OkStatus() : StoreFailedError(path_, marked.ToString());
 }
 
 absl::StatusOr<std::unique_ptr<rocksdb::Iterator>> RocksKv::Iterate(StoreFamily family) {
@@ -425,8 +429,7 @@ absl::Status CheckIsNew(Machine& machine, const std::string& path) {
 absl::Status MakeDirectory(Machine& machine, const std::string& path) {
   CATAMARAN_RETURN_IF_ERROR(
       ToStatus(path, machine.files->CreateDirIfMissing(path, IOOptions(), nullptr)));
-  const size_t slash = path.rfind('/');
-  const std::string parent = slash == std::string::npos ? "." : path.substr(0, slash + 1);
+  const std::string parent = ParentOf(path) + ".";
   std::unique_ptr<rocksdb::FSDirectory> directory;
   CATAMARAN_RETURN_IF_ERROR(
       ToStatus(path, machine.files->NewDirectory(parent, IOOptions(), &directory, nullptr)));
@@ -448,8 +451,19 @@ absl::Status CheckNewestLog(Machine& machine, const std::string& path, uint64_t 
                                         "but holds what was stored last"));
 }
 
+// Checks that the tables have all writes before `sequence`, where the write-ahead logs begin. If
+// its manifest has lost the end, RocksDB silently forgets the newest tables.
+absl::Status CheckTablesReach(Machine& machine, const std::string& path, uint64_t sequence) {
+  Database tables;
+  CATAMARAN_RETURN_IF_ERROR(tables.Open(machine, path, Access::kRead, /*last_sequence=*/0));
+  const uint64_t last = tables.db().GetLatestSequenceNumber();
+  if (last + 1 >= sequence) return absl::OkStatus();
+  return CorruptStoreError(absl::StrCat("its tables end at sequence ", last,
+                                        " and its write-ahead log begins at ", sequence));
+}
+
 // Checks that all write-ahead logs that are still needed are valid up to an unsynced tail, and that
-// RocksDB has read all valid records.
+// RocksDB has read all valid records and all acknowledged ones.
 absl::Status CheckLogs(Machine& machine, const std::string& path, RocksKv& kv) {
   uint64_t first_needed = 0;
   if (!kv.db().GetIntProperty(rocksdb::DB::Properties::kMinLogNumberToKeep, &first_needed)) {
@@ -478,7 +492,13 @@ absl::Status CheckLogs(Machine& machine, const std::string& path, RocksKv& kv) {
                                           verdict.last_sequence, " and RocksDB read up to ",
                                           kv.last_sequence()));
   }
-  return absl::OkStatus();
+  const uint64_t synced = kv.mark().Read(*machine.files);
+  if (synced > kv.last_sequence()) {
+    return CorruptStoreError(absl::StrCat("it ends at sequence ", kv.last_sequence(),
+                                          ", but had synced ", synced, " according to ",
+                                          kv.mark().path()));
+  }
+  return CheckTablesReach(machine, path, verdict.first_sequence);
 }
 
 // Returns an empty store if there is no database and never was one.
@@ -501,7 +521,7 @@ absl::StatusOr<FoundStore> Inspect(const std::shared_ptr<Machine>& machine,
     const absl::Cleanup unlock = [&] {
       machine->files->UnlockFile(lock, IOOptions(), nullptr).PermitUncheckedError();
     };
-    RocksKv kv(machine, options.path);
+    RocksKv kv(machine, options);
     CATAMARAN_RETURN_IF_ERROR(kv.Open(Access::kRead));
     *last_sequence = kv.last_sequence();
     CATAMARAN_ASSIGN_OR_RETURN(found, InspectStore(kv, options.identity));
@@ -519,8 +539,10 @@ absl::StatusOr<std::unique_ptr<LogStore>> OpenRocksLogStore(const RocksStoreOpti
   uint64_t last_sequence = 0;
   CATAMARAN_ASSIGN_OR_RETURN(FoundStore found, Inspect(machine, options, &last_sequence));
   const bool create = found.empty;
-  if (create) CATAMARAN_RETURN_IF_ERROR(MakeDirectory(*machine, options.path));
-  auto kv = std::make_unique<RocksKv>(machine, options.path);
+  auto kv = std::make_unique<RocksKv>(machine, options);
+  CATAMARAN_RETURN_IF_ERROR(
+      ToWriteStatus(*machine, options.path, kv->mark().Open(*machine->files)));
+  CATAMARAN_RETURN_IF_ERROR(MakeDirectory(*machine, options.path));  // syncs the mark's name, too
   CATAMARAN_RETURN_IF_ERROR(kv->Open(create ? Access::kCreate : Access::kWrite));
   if (!create && kv->last_sequence() != last_sequence) {
     return InUseError(options.path, "it was changed while it was opened");

@@ -141,6 +141,7 @@ WalVerdict CheckWal(const std::vector<WalFile>& files) {
                                     record->sequence, " where ", *expected, " comes next");
         return verdict;
       }
+      if (!expected.has_value()) verdict.first_sequence = record->sequence;
       expected = record->sequence + record->count;
       verdict.last_sequence = *expected - 1;
     }
