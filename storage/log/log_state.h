@@ -44,6 +44,7 @@ struct LogState {
   ProducerMap producers;
   TransactionState transactions;  // Invariant: its open ones are those of `producers`
   CleanHistory cleaned;
+  Offset tombstones_wait_from{0};  // no tombstone below it waits for its time; not stored
   // What is known of damage: see PartitionLog.
   bool is_cut = false;
   LogMark once_committed;
