@@ -24,17 +24,20 @@ class Machine {
   absl::StatusOr<Answer> Run(const Command& command, const CommandOptions& options = {}) {
     absl::StatusOr<Decision> decision = Handle(command, options, *image_, limits, random_);
     if (!decision.ok()) return decision.status();
+    return Apply(*decision, options);
+  }
+  Answer Apply(const Decision& decision, const CommandOptions& options = {}) {
     ImageBuilder builder(image_);
-    for (const Record& record : decision->records) {
+    for (const Record& record : decision.records) {
       absl::Status replayed = builder.Replay(record);
       EXPECT_TRUE(replayed.ok()) << replayed;
     }
     absl::StatusOr<ImageBuilder::Built> built = builder.Build();
     EXPECT_TRUE(built.ok()) << built.status();
-    Answer answer = AnswerOf(*decision, *built->image);
+    Answer answer = AnswerOf(decision, *built->image);
     if (options.validate_only) return answer;
     CheckStep(*built);
-    records_ += decision->records.size();
+    records_ += decision.records.size();
     image_ = built->image;
     return answer;
   }

@@ -456,7 +456,7 @@ TEST_F(MovesTest, TheClustersOwnTopicsShrinkWithIt) {
   Verify("__own", 1, At("__own").partition_epoch);
   EXPECT_EQ(At("__own").replicas, Brokers({1, 2}));
   ASSERT_TRUE(machine_.Run(AdvanceMovesCommand{}).ok());
-  EXPECT_FALSE(machine_.image()->FindTopic("__own")->configs.contains("min.insync.replicas"))
+  EXPECT_EQ(machine_.image()->FindTopic("__own")->configs.at("min.insync.replicas"), "1")
       << "one may restart";
 }
 
