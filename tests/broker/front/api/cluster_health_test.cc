@@ -274,7 +274,7 @@ TEST_F(ClusterHealthTest, CutLogsAwaitTheAbsentOneAndThenNameWhatIsLost) {
   const auto report = [this](int32_t id, int64_t end) {
     ComeBack(id);
     const metadata::ReportLogEndsCommand::Log log{
-        .partition = {image_->topics().at("cars")->id, PartitionIndex(0)},
+        .partition = {image_->FindTopic("cars")->id, PartitionIndex(0)},
         .last_epoch = LeaderEpoch(0),
         .end = Offset(end),
         .is_cut = true,

@@ -120,6 +120,13 @@ TEST_F(IntactCopyTest, AFollowerRepairsThePlaceWhereItMustTruncate) {
   EXPECT_EQ(pair_.ValuesOf(kFirst), pair_.ValuesOf(kSecond));
 }
 
+TEST_F(IntactCopyTest, AWriteThatFindsItsFileGoneCanBeRetried) {
+  pair_.Run(20);
+  ASSERT_TRUE(pair_.disk(kFirst).Remove(path_).ok());
+  EXPECT_EQ(ReasonOf(Produce()), Reason::kOutcomeUnknown);
+  EXPECT_TRUE(pair_.proposal.value().members.empty()) << "it doesn't resign";
+}
+
 TEST_F(IntactCopyTest, TheScrubCoversTheActiveSegment) {
   Rot(kSecond, 5);
   pair_.Scrub(kSecond);

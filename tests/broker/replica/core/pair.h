@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "broker/replica/core/replica_core.h"
 #include "gtest/gtest.h"
+#include "tests/broker/replica/core/deliver.h"
 #include "tests/sim/sim_file_system.h"
 
 namespace catamaran::broker {
@@ -354,41 +355,16 @@ class Pair {
     }
   }
   void Deliver(BrokerId from, BrokerId to, bool from_follower, PeerMessage message) {
-    ReplicaCore& core = *nodes_[to].core;
-    if (auto* follow = std::get_if<FollowRequest>(&message.body)) {
-      core.OnFollow(from, 1, *follow, budget_, now_);
-    } else if (auto* position = std::get_if<FollowerPosition>(&message.body)) {
-      core.OnPosition(from, *position, now_);
-    } else if (auto* answer = std::get_if<FollowAnswer>(&message.body)) {
-      if (answers_lost > 0) {
-        --answers_lost;
-      } else {
-        core.OnFollowAnswer(from, *answer, now_);
-      }
-    } else if (auto* ask = std::get_if<ProducersRequest>(&message.body)) {
-      core.OnProducersRequest(from, *ask);
-    } else if (auto* producers = std::get_if<ProducersAnswer>(&message.body)) {
-      core.OnProducers(from, *producers, now_);
-    } else if (auto* damage = std::get_if<RepairRequest>(&message.body)) {
-      core.OnRepairRequest(from, from_follower, *damage);
-    } else if (auto* mended = std::get_if<RepairAnswer>(&message.body)) {
-      core.OnRepairAnswer(std::move(*mended), now_);
-    } else if (auto* wanted = std::get_if<BatchRequest>(&message.body)) {
-      core.OnBatchRequest(from, from_follower, *wanted, now_);
-    } else if (auto* found = std::get_if<BatchAnswer>(&message.body)) {
-      core.OnBatchAnswer(from, std::move(*found), now_);
-    } else if (auto* copies = std::get_if<CopiedBatches>(&message.body)) {
+    if (std::holds_alternative<FollowAnswer>(message.body) && answers_lost > 0) {
+      --answers_lost;
+      return;
+    }
+    if (const auto* copies = std::get_if<CopiedBatches>(&message.body)) {
       size_t bytes = 0;
       for (const Buffer& run : copies->runs) bytes += run.size();
       on_copies(bytes);
-      core.OnCopies(from, std::move(*copies), now_);
-    } else if (auto* end = std::get_if<SessionEnd>(&message.body)) {
-      core.OnSessionEnd(from, from_follower, end->session, now_);
-    } else if (auto* request = std::get_if<RebuildRequest>(&message.body)) {
-      core.OnRebuildRequest(from, 1, *request, now_);
-    } else if (auto* granted = std::get_if<RebuildAnswer>(&message.body)) {
-      core.OnRebuildAnswer(from, *granted);
     }
+    DeliverTo(*nodes_[to].core, from, from_follower, std::move(message), budget_, now_);
   }
 
   std::map<BrokerId, Node> nodes_;
