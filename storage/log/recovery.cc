@@ -62,8 +62,8 @@ absl::Status Loader::CheckTopicId() {
       state_.is_cut = true;
       return RemoveLogDirectory(fs_, identity_.directory);
     }
-    CATAMARAN_ASSIGN_OR_RETURN(const bool is_ours, HasBoundBatch(fs_, identity_, listed_));
-    if (is_ours) {
+    CATAMARAN_ASSIGN_OR_RETURN(const bool is_bound, HasBoundBatch(fs_, identity_, listed_));
+    if (is_bound || synced_before_ > Offset(0)) {  // the broker remembers records of this log
       CATAMARAN_RETURN_IF_ERROR(
           WriteFileAtomically(fs_, Path(kTopicIdFile), EncodeTopicId(identity_.partition)));
       found = identity_.partition;

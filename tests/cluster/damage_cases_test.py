@@ -234,6 +234,21 @@ class Holes(Story):
         self.await_equal("t", [*VALUES, "fourth", "new"])
         cluster.wait_until_healthy()
 
+    def test_health_names_a_stopped_replica_before_it_advises_a_deletion(self) -> None:
+        self.begin(cluster := damage.Trio())
+        one, two, three = cluster.brokers
+        self.create("t")
+        for broker in (three, two, one):
+            broker.stop()
+        for broker in (one, two):
+            self.spoil(broker, "t", "second")
+        cluster.resume(one, two)
+        brokers.wait_for("a finding", lambda: self.fetch("t", 1) and finding(cluster, "records_unreadable"))
+        found = self.await_finding("records_unreadable", "t-0, offset 1", "not asked yet: broker 3")
+        self.assertNotIn("delete-records", found["action"])
+        cluster.resume(three)
+        self.assertEqual(self.values("t"), VALUES)
+
     def check_removal_under(self, replicas: str) -> None:
         self.begin(damage.Trio())
         self.create("t", replicas)

@@ -122,7 +122,8 @@ Words WordsOf(HealthKind kind, const Gathered& gathered) {
   const std::string unled = Cat(what, one ? " has" : " have", " no leader");
   const std::string names = NamesOf(gathered.brokers);
   constexpr const char* kBringBack =
-      "Start these brokers if they are down. Their replicas catch up automatically.";
+      "Start these brokers if they are down, or make room if their disks are full. Their replicas "
+      "catch up automatically.";
   switch (kind) {
     case HealthKind::kPartitionLost:
       if (!gathered.shortfalls.empty()) {
@@ -136,12 +137,13 @@ Words WordsOf(HealthKind kind, const Gathered& gathered) {
             "start the broker. Otherwise run 'catamaran partition elect-leaders --topic TOPIC "
             "--unclean'. The longest log then leads, and new records get the lost offsets."};
       }
-      return {HealthSeverity::kCritical,
-              Cat(unled, ": every data directory with ", one ? "its" : "their",
-                  " acknowledged records was lost. The replicas are on ", names, "."),
-              "Delete the topic, or run 'catamaran partition elect-leaders --topic TOPIC "
-              "--unclean'. It elects any running replica: records that this replica lacks, "
-              "possibly all, are lost permanently."};
+      return {
+          HealthSeverity::kCritical,
+          Cat(unled, ": every data directory with ", one ? "its" : "their",
+              " acknowledged records was lost. The replicas are on ", names, "."),
+          "Run 'catamaran partition elect-leaders --topic TOPIC --unclean'. It elects any running "
+          "replica, with the records that this one has. The others, possibly all, are lost "
+          "permanently. Or delete the topic."};
     case HealthKind::kPartitionAwaitsAll:
       return {
           HealthSeverity::kCritical,

@@ -56,6 +56,11 @@ bool HasLostDirectory(BrokerId id, const MetadataImage& before, const MetadataIm
 
 }  // namespace
 
+bool Checker::IsLeaving(BrokerId id, const MetadataImage& image) {
+  const auto it = image.brokers().find(id);
+  return it != image.brokers().end() && (it->second.draining || it->second.decommissioning);
+}
+
 void Checker::CheckPartitions(const Step& step) {
   for (const auto& [name, topic] : step.after->topics()) {
     const TopicRef old = step.before->FindTopic(topic->id);
@@ -228,7 +233,10 @@ void Checker::CheckElection(const TopicState& topic, size_t index, const Partiti
   if (after.leader == before.leader) return;
   if (after.leader == kNoBroker) return Saw("partition without a leader");
   if (Holds(before.in_sync_replicas, after.leader)) return Saw("election clean");
-  if (IsElectedByLogs(topic, index, before, after, step)) return Saw("election eligible");
+  if (IsLeaving(before.leader, *step.after) && Holds(after.in_sync_replicas, before.leader) &&
+      Holds(before.in_sync_replicas, before.leader) && !IsLeaving(after.leader, *step.after)) {
+    return Saw("election of who has just caught up");
+  }
   // In this very step others came into sync, and the old leader went: its partition has moved, or
   // has another target by now, in which it isn't.
   if (before.move && !Holds(after.replicas, before.leader) &&
@@ -241,6 +249,7 @@ void Checker::CheckElection(const TopicState& topic, size_t index, const Partiti
       return Saw("election without who isn't wanted");
     }
   }
+  if (IsElectedByLogs(topic, index, before, after, step)) return Saw("election eligible");
   if (!Holds(metadata::SettledReplicas(before), after.leader) &&
       !Holds(before.last_known_eligible, after.leader)) {
     Fail(Cat("broker ", after.leader.value(), " leads ", topic.name,

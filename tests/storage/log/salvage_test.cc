@@ -262,6 +262,19 @@ TEST(SalvageTest, ALogWithoutSegmentsNeedsNoTopicId) {
   }
 }
 
+TEST(SalvageTest, ALogThatNothingNamesOpensOnlyIfItsRecordsAreRemembered) {
+  TwoLogs logs(Stop::kClean);
+  const std::vector<FileInfo> files = *logs.disk.List("topic-3");
+  for (const FileInfo& file : files) {
+    if (!file.name.ends_with(kLogSuffix)) logs.Shorten("topic-3/" + file.name, 0);
+  }
+  EXPECT_EQ(ReasonOf(logs.bad.Open()), Reason::kCorruptLog);
+  const auto log = PartitionLog::Open(logs.disk, logs.good.log().identity(), logs.config,
+                                      logs.bad.now, Offset(90));
+  ASSERT_EQ(log.status(), absl::OkStatus());
+  EXPECT_EQ((*log)->end(), Offset(90));
+}
+
 TEST(SalvageTest, ALogWithZerosInAllFilesStartsOver) {
   TwoLogs logs(Stop::kClean);
   const std::vector<FileInfo> files = *logs.disk.List("topic-3");

@@ -124,7 +124,8 @@ TEST_F(IntactCopyTest, AWriteThatFindsItsFileGoneCanBeRetried) {
   pair_.Run(20);
   ASSERT_TRUE(pair_.disk(kFirst).Remove(path_).ok());
   EXPECT_EQ(ReasonOf(Produce()), Reason::kOutcomeUnknown);
-  EXPECT_TRUE(pair_.proposal.value().members.empty()) << "it doesn't resign";
+  pair_.Run(5);
+  EXPECT_EQ(pair_.proposal.value().members.at(0).broker, kSecond) << "it stays the leader";
 }
 
 TEST_F(IntactCopyTest, TheScrubCoversTheActiveSegment) {

@@ -184,6 +184,9 @@ TEST(ReplicaCompactionTest, ADeletionThatIsForgottenBelowAHoleCounts) {
   Pair pair;
   pair.Connect(false);
   pair.StopCompacting(kSecond);
+  ReplicaConfig keeps_tombstones = Compacted();
+  keeps_tombstones.log.delete_retention_ms = 3'600'000;
+  pair.core(kFirst).SetConfig(keeps_tombstones, pair.now());
   pair.Produce("k", "old", nullptr);
   const auto produce = [&pair](int count, const std::string& key) {
     for (int i = 0; i < count; ++i) {
