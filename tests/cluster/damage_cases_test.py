@@ -249,6 +249,23 @@ class Holes(Story):
         cluster.resume(three)
         self.assertEqual(self.values("t"), VALUES)
 
+    def test_the_metadata_shows_that_zeros_are_no_incomplete_end(self) -> None:
+        self.begin(cluster := damage.Trio())
+        one, two, _ = cluster.brokers
+        long = "long" * 500
+        self.create("t", "1,2", "min.insync.replicas=2", values=["first", long])
+        two.stop()  # so that the leader reports what is committed
+        two.start()
+        self.write("t", "third")
+        cluster.kill()
+        (log,) = damage.segments(one.data / "t-0")
+        log.write_bytes(log.read_bytes().replace(long.encode(), bytes(len(long))))
+        for file in (log.with_suffix(".bind"), one.data / MARKS):
+            file.unlink()
+        self.spoil(two, "t", "third")
+        cluster.resume(*cluster.brokers)
+        self.assertEqual(self.values("t"), ["first", long, "third"])
+
     def check_removal_under(self, replicas: str) -> None:
         self.begin(damage.Trio())
         self.create("t", replicas)

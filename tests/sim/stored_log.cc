@@ -19,18 +19,19 @@ StoredLog StoredLog::Read(FileSystem& disk, const std::string& directory) {
   return log;
 }
 
-std::set<StoredBatch> StoredLog::IntactBatches(const TopicPartitionId& partition) const {
+std::set<StoredBatch> StoredLog::IntactBatches(const TopicPartitionId& partition,
+                                               bool also_unbound) const {
   constexpr size_t kMagicAt = 16;
   std::set<StoredBatch> intact;
   for (const auto& [name, bytes] : files) {
     const auto segment = storage::ParseSegmentFileName(name, storage::kLogSuffix);
     if (!segment.has_value()) continue;
     const auto bind = files.find(storage::SegmentFileName(*segment, storage::kBindSuffix));
-    if (bind == files.end()) continue;
+    const std::string_view bound = bind == files.end() ? std::string_view() : bind->second;
     std::map<uint32_t, storage::BindEntry> entries;
-    for (size_t at = 0; at + storage::kBindEntryBytes <= bind->second.size();
+    for (size_t at = 0; at + storage::kBindEntryBytes <= bound.size();
          at += storage::kBindEntryBytes) {
-      const storage::BindEntry entry = storage::ReadBindEntry(bind->second.data() + at);
+      const storage::BindEntry entry = storage::ReadBindEntry(bound.data() + at);
       entries[entry.binding] = entry;
     }
     for (std::string_view rest = bytes; rest.size() >= kBatchHeaderBytes;) {
@@ -38,12 +39,12 @@ std::set<StoredBatch> StoredLog::IntactBatches(const TopicPartitionId& partition
       if (rest[kMagicAt] == kBatchMagic) {
         const auto header = ParseBatchHeader(rest);
         if (header.ok() && header->size_bytes() <= rest.size()) {
-          const auto entry =
-              entries.find(storage::MakeBindEntry(partition, *header, Offset(0)).binding);
-          if (entry != entries.end() &&
-              storage::BindEntryMatches(entry->second, partition, *header) &&
-              BatchCrcMatches(rest.substr(0, header->size_bytes()))) {
-            intact.insert({header->base_offset, header->next_offset(), entry->first});
+          const uint32_t binding = storage::MakeBindEntry(partition, *header, Offset(0)).binding;
+          const auto entry = entries.find(binding);
+          const bool is_bound = entry != entries.end() &&
+                                storage::BindEntryMatches(entry->second, partition, *header);
+          if ((is_bound || also_unbound) && BatchCrcMatches(rest.substr(0, header->size_bytes()))) {
+            intact.insert({header->base_offset, header->next_offset(), binding});
             step = header->size_bytes();
           }
         }

@@ -22,7 +22,8 @@ struct StoredLog {
   static StoredLog Read(FileSystem& disk, const std::string& directory);
 
   // The batches that match their checksum and have their bind entry, also behind damage.
-  std::set<StoredBatch> IntactBatches(const TopicPartitionId& partition) const;
+  std::set<StoredBatch> IntactBatches(const TopicPartitionId& partition,
+                                      bool also_unbound = false) const;
   Offset start() const;  // as `log-start` says
 
   std::map<std::string, std::string> files;  // by name

@@ -234,6 +234,11 @@ void Vandal::MaybeHarm(const Victim& victim, bool may_leave_no_sign) {
   for (const StoredBatch& batch : had) {
     if (batch.next > before.start() && !has.contains(batch)) lost.insert(batch);
   }
+  // A power failure can take the bind entry of an acknowledged batch, since recovery rebuilds it.
+  const std::set<StoredBatch> left = blow->after.IntactBatches(victim.id, /*also_unbound=*/true);
+  for (const StoredBatch& batch : before.IntactBatches(victim.id, /*also_unbound=*/true)) {
+    if (batch.next > before.start() && !left.contains(batch)) lost.insert(batch);
+  }
   storage::CommittedMarks marks;
   marks.Load(broker.disk());
   const storage::CommittedMark mark = marks.Find(victim.id);

@@ -23,6 +23,16 @@ void SetLevel(Counters* counters, Gauge gauge, Level& counted, Level now) {
   counted = now;
 }
 
+// A gap in the log below this offset is damage, and no incomplete end. A candidate has synced all
+// that is committed, even if its broker doesn't remember that.
+Offset SyncedBefore(const ReplicaCore& core, BrokerId self, const metadata::MetadataImage& image) {
+  const metadata::PartitionState* state = image.FindPartition(core.identity().partition);
+  const bool is_candidate =
+      state != nullptr && (metadata::Holds(state->in_sync_replicas, self) ||
+                           metadata::Holds(state->eligible_leader_replicas, self));
+  return std::max(core.committed().end.end, is_candidate ? state->committed.end : Offset(0));
+}
+
 }  // namespace
 
 void ReplicaShard::Drain(const ReplicaRef& replica) {
@@ -131,12 +141,13 @@ void ReplicaShard::StartOpen(const ReplicaRef& replica) {
   using Opened = absl::StatusOr<std::unique_ptr<storage::PartitionLog>>;
   auto opened = std::make_shared<Opened>(absl::CancelledError());
   Times now = Now();
+  const Offset committed =
+      SyncedBefore(replica->core, catalog_->self(), *catalog_->service()->image());
   seams_.pool->Submit(
       IoLane::kRead,
       [opened, fs = seams_.fs, identity, config = replica->core.config().log, now,
        discard_local_log = replica->discard_local_log, sets_aside = replica->sets_aside,
-       image = catalog_->service()->image(), self = catalog_->self(),
-       committed = replica->core.committed().end.end]() {
+       image = catalog_->service()->image(), self = catalog_->self(), committed]() {
         if (discard_local_log) {
           // Check that syncs still work. Otherwise, no new log could replace this one.
           absl::Status removed = fs->SyncDirectory(identity.directory);
