@@ -117,6 +117,29 @@ absl::StatusOr<Range> Locate(SegmentReader& reader, const IndexEntry& begin, uin
   return DamagedSegment(reader.files(), position, "the batch in the index isn't there.");
 }
 
+// Finds the batch with the offset `from` by its binding, within `reach` bytes after `begin`. A
+// damaged header before it might never be repaired: all replicas can have deleted that batch.
+std::optional<IndexEntry> SearchBound(SegmentReader& reader, const TopicPartitionId& partition,
+                                      const IndexEntry& begin, uint64_t reach, Offset from) {
+  std::string entries((reach / kBatchHeaderBytes + 1) * kBindEntryBytes, '\0');
+  const auto got =
+      reader.files().bind.ReadAt(begin.ordinal * kBindEntryBytes, entries.data(), entries.size());
+  if (!got.ok() || !reader.Load(begin.position, reach + kBatchHeaderBytes).ok())
+    return std::nullopt;
+  for (size_t i = *got / kBindEntryBytes; i-- > 1;) {
+    const BindEntry entry = ReadBindEntry(entries.data() + i * kBindEntryBytes);
+    if (entry.base_offset > from || entry.base_offset <= begin.offset) continue;
+    for (uint64_t at = begin.position; reader.From(at).size() >= kBatchHeaderBytes; ++at) {
+      if (LoadBigEndian<int64_t>(reader.From(at).data()) != entry.base_offset.value()) continue;
+      const auto header = ParseBatchHeader(reader.From(at));
+      if (!header.ok() || !BindEntryMatches(entry, partition, *header)) continue;
+      return IndexEntry{entry.base_offset, at, begin.ordinal + i};
+    }
+    break;
+  }
+  return std::nullopt;
+}
+
 // Returns how many of the batches, from the first one on, are bound to their place. Error if none
 // is.
 absl::StatusOr<size_t> CountBound(SegmentReader& reader, const TopicPartitionId& partition,
@@ -479,6 +502,16 @@ absl::StatusOr<ReadResult> ReadJob::Run() {
     return Collect(reader, state.partition, range, state.from, state.limit, state.max_bytes);
   };
   absl::StatusOr<ReadResult> result = read();
+  if (ReasonOf(result.status()) == Reason::kCorruptLog && state.begin.offset < state.from) {
+    SegmentReader reader(*state.files, state.segment_bytes);
+    const uint64_t reach =
+        std::min<uint64_t>(static_cast<uint64_t>(state.index_interval), kReadBytesMax);
+    if (const auto found = SearchBound(reader, state.partition, state.begin, reach, state.from)) {
+      state.begin = *found;
+      state.use_segment_index = false;
+      result = read();
+    }
+  }
   if (!result.ok()) return ReadError(*state.files, result.status());
   result->from_disk = true;
   if (result->bytes == 0) return result;

@@ -229,6 +229,16 @@ TEST(SalvageTest, ATruncationCutsWhereItShouldOrNowhere) {
   }
 }
 
+TEST(SalvageTest, ADamagedHeaderAmongDeletedRecordsHidesNoOthers) {
+  for (uint64_t at = 0; at < kBatchHeaderBytes; ++at) {
+    SCOPED_TRACE(at);
+    TwoLogs logs(Stop::kClean, /*start=*/Offset(18));
+    logs.disk.FlipBit(logs.PathOf(15), at, 5);
+    ASSERT_TRUE(logs.bad.Open().ok());
+    ASSERT_TRUE(logs.bad.ReadBatches(Offset(18)) == logs.good.ReadBatches(Offset(18)));
+  }
+}
+
 TEST(SalvageTest, ASegmentThatVanishesIsDamageAndNoDeletion) {
   TwoLogs logs(Stop::kClean);
   ASSERT_TRUE(logs.bad.Open().ok());
