@@ -266,6 +266,18 @@ class Holes(Story):
         cluster.resume(*cluster.brokers)
         self.assertEqual(self.values("t"), ["first", long, "third"])
 
+    def test_a_nameless_directory_of_a_recreated_topic_makes_way(self) -> None:
+        self.begin(cluster := damage.Trio())
+        three = cluster.brokers[2]
+        self.create("t")
+        three.stop()
+        (three.data / "t-0/topic-id").write_bytes(b"")
+        cluster.run("topic", "delete", "t", "--yes")
+        self.create("t", "1,2")
+        three.start()
+        brokers.wait_for("the new name", (three.data / "stray.0").exists)
+        self.assertFalse((three.data / "t-0").exists())
+
     def check_removal_under(self, replicas: str) -> None:
         self.begin(damage.Trio())
         self.create("t", replicas)
