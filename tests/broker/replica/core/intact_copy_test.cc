@@ -67,6 +67,20 @@ TEST_F(IntactCopyTest, AHoleThatAnAbsentReplicaMightFillStopsWritesAndLaterReads
   EXPECT_EQ(pair_.core(kFirst).unreadable(), std::nullopt);
 }
 
+TEST_F(IntactCopyTest, ALeaderWithAHoleTellsNoReaderOfALoss) {
+  pair_.Connect(false);
+  pair_.RestartBoth(config_, [this] { Rot(kFirst, 3); });
+  pair_.Lead(kFirst);
+  absl::Status answer;
+  ReadCommand command;
+  command.offset = Offset(3);
+  command.last_read_epoch = LeaderEpoch(0);  // not in this log
+  command.reply = [&answer](const absl::Status& status, const ReadOutcome&) { answer = status; };
+  pair_.core(kFirst).Read(std::move(command), pair_.now());
+  pair_.Run(1);
+  EXPECT_EQ(ReasonOf(answer), Reason::kOverloaded) << answer;
+}
+
 TEST_F(IntactCopyTest, AHoleThatNoReplicaCanFillIsNamedAndWritesGoOn) {
   pair_.RestartBoth(config_, [this] {
     for (BrokerId id : {kFirst, kSecond}) Rot(id, 3);
