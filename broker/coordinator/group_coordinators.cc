@@ -21,9 +21,7 @@ CoordinatorOptions<GroupCoordinator> ToCoordinatorOptions(GroupCoordinatorsOptio
   result.topic.name = kOffsetsTopic;
   result.topic.partition_count = kOffsetsPartitions;
   result.topic.configs = {{"cleanup.policy", "compact"},
-                          {"durability", "sync"},
-                          {"segment.bytes", absl::StrCat(kSegmentBytes)},
-                          {"unclean.leader.election.enable", "false"}};
+                          {"segment.bytes", absl::StrCat(kSegmentBytes)}};
   result.topic.subject = kGroupSubject;
   result.topic.content = "consumer groups";
   result.make_core = [groups = options.groups] {

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 
 #include "base/clock.h"
 
@@ -19,8 +18,7 @@ enum class DiskPace : uint8_t {
 
 struct DiskReport {
   DiskPace pace = DiskPace::kUnknown;
-  Duration slow_for{0};                   // of kSlow
-  std::optional<Duration> full_for = {};  // set while writes are rejected for lack of space
+  Duration slow_for{0};  // of kSlow
   bool operator==(const DiskReport&) const = default;
 };
 

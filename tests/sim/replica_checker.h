@@ -11,7 +11,6 @@
 #include "broker/replica/core/replica_core.h"
 #include "metadata/image/image.h"
 #include "tests/sim/sim_broker.h"
-#include "tests/sim/vandal.h"
 
 namespace catamaran::sim {
 
@@ -20,7 +19,7 @@ class ReplicaChecker {
   using Brokers = std::vector<std::unique_ptr<SimBroker>>;
 
   // What doesn't hold now; empty: all does. Between two events.
-  std::string Check(const Brokers& brokers, const Vandal& vandal);
+  std::string Check(const Brokers& brokers);
   // A broker that lags behind in metadata, or a partition that isn't whole: not led, or not all
   // replicas in sync. Empty: there is none.
   static std::string Incomplete(const Brokers& brokers);
@@ -34,7 +33,6 @@ class ReplicaChecker {
   struct Member {
     BrokerId broker = kNoBroker;
     const broker::ReplicaCore* core = nullptr;
-    bool was_harmed = false;
   };
   struct Partition {
     std::string name;

@@ -172,11 +172,10 @@ Offset InSync::SyncedByEnough(Offset own, int32_t min_in_sync) const {
 }
 
 Offset InSync::LogStartOfAll(Offset own) const {
-  Offset all = own;
   if (!committed_.eligible_leader_replicas.empty() || !committed_.last_known_eligible.empty()) {
-    if (committed_.log_start == Offset(0)) return Offset(-1);
-    all = std::min(all, committed_.log_start);
+    return Offset(-1);
   }
+  Offset all = own;
   for (const FollowerState& follower : followers_) {
     if (IsMaximal(follower.broker)) all = std::min(all, follower.log_start);
   }

@@ -125,7 +125,7 @@ TEST_F(ScrubTest, BatchesThatDoNotFitAreRefused) {
   ASSERT_TRUE(job.has_value());
   job->Run();
   EXPECT_EQ(ReasonOf(bad_.log().FinishMaintenance(*std::move(job))), Reason::kCorruptLog);
-  EXPECT_TRUE(bad_.log().health().ok()) << "another replica's batches might fit";
+  EXPECT_FALSE(bad_.log().health().ok()) << "the replica is to be copied anew";
 }
 
 TEST_F(ScrubTest, WhatIsDeletedMeanwhileNeedsNoMending) {
