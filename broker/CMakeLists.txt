@@ -11,12 +11,13 @@ catamaran_library(
   DEPS catamaran_net)
 catamaran_library(
   NAME catamaran_replica
-  SOURCES replica/core/agreement.cc replica/core/follower.cc replica/core/in_sync.cc replica/core/leader.cc
+  SOURCES replica/core/agreement.cc replica/core/batch_search.cc replica/core/hole_filler.cc replica/core/reporter.cc
+          replica/core/follower.cc replica/core/in_sync.cc replica/core/leader.cc
           replica/core/leader_sessions.cc replica/core/maintainer.cc replica/core/not_leading.cc
           replica/core/pending_acks.cc replica/core/producer_successors.cc replica/core/produces.cc
           replica/core/readers.cc replica/core/rebuilder.cc replica/core/replica_core.cc replica/core/replica_parts.cc
-          replica/core/replica_state.cc replica/core/scrubber.cc
-  DEPS catamaran_storage)
+          replica/core/replica_state.cc replica/core/scrubber.cc replica/core/scrubber_peers.cc
+  DEPS catamaran_storage catamaran_metadata)
 catamaran_library(NAME catamaran_queue_pages SOURCES queue/page_codec.cc DEPS catamaran_metadata GRPC)
 catamaran_library(
   NAME catamaran_group
@@ -75,7 +76,7 @@ catamaran_library(
   NAME catamaran_broker_node
   SOURCES replica/driver/losses.cc replica/driver/replica_effects.cc replica/driver/replica_manager.cc replica/driver/replica_shard.cc
           replica/driver/replica_sweep.cc replica/driver/shard_maintenance.cc replica/driver/shard_peers.cc
-          replica/driver/shard_scrub.cc
+          replica/driver/shard_reports.cc replica/driver/shard_scrub.cc
           replica/driver/topic_catalog.cc service/access.cc service/append.cc
           service/group_members.cc service/groups.cc service/offsets.cc
           service/producer_ids.cc service/read.cc service/read_partition.cc coordinator/coordinated_topic.cc
@@ -95,7 +96,7 @@ catamaran_library(
        front/api/hand_over.cc front/api/metadata_watch.cc front/api/resume_token.cc front/api/security_api.cc
        front/api/topic_api.cc service/admin/brokers.cc service/admin/changes.cc service/admin/cluster_health.cc
        service/admin/cluster_tally.cc service/admin/doctor.cc service/admin/health.cc service/admin/image_watch.cc
-       service/admin/loss_findings.cc service/admin/partitions.cc service/admin/quorum.cc
+       service/admin/loss_findings.cc service/admin/partition_findings.cc service/admin/partitions.cc service/admin/quorum.cc
        service/admin/restart_check.cc service/admin/security.cc service/admin/settings.cc node/group_metrics.cc node/node.cc
        observe/quorum_state.cc process/broker.cc process/quorum_watch.cc process/registration.cc
        front/api/activity_api.cc front/api/cluster_activity.cc

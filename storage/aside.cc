@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "storage/committed_marks.h"
 #include "storage/former_directory.h"
 #include "storage/log/log_impl.h"
 #include "storage/segment/checkpoint_file.h"
@@ -90,17 +91,23 @@ absl::StatusOr<std::string> MakePlaceAside(FileSystem& fs, const std::string& na
   return NoPlaceAside();
 }
 
+absl::Status MoveLogAside(FileSystem& fs, const std::string& name) {
+  CATAMARAN_ASSIGN_OR_RETURN(const std::string place, MakePlaceAside(fs, name));
+  CATAMARAN_RETURN_IF_ERROR(RemoveLogDirectory(fs, place));
+  CATAMARAN_RETURN_IF_ERROR(fs.Rename(name, place));
+  CATAMARAN_RETURN_IF_ERROR(fs.SyncDirectory(ParentDirectory(place)));
+  return fs.SyncDirectory("");
+}
+
 absl::Status MoveAllAside(FileSystem& fs) {
   CATAMARAN_ASSIGN_OR_RETURN(const std::vector<FileInfo> entries, fs.List(""));
   for (const FileInfo& entry : entries) {
     if (!entry.is_directory) continue;
     CATAMARAN_ASSIGN_OR_RETURN(const bool is_log, Exists(fs, Cat(entry.name, "/", kTopicIdFile)));
     if (!is_log && entry.name != kMetadataDirectory) continue;
-    CATAMARAN_ASSIGN_OR_RETURN(const std::string place, MakePlaceAside(fs, entry.name));
-    CATAMARAN_RETURN_IF_ERROR(RemoveLogDirectory(fs, place));
-    CATAMARAN_RETURN_IF_ERROR(fs.Rename(entry.name, place));
-    CATAMARAN_RETURN_IF_ERROR(fs.SyncDirectory(ParentDirectory(place)));
+    CATAMARAN_RETURN_IF_ERROR(MoveLogAside(fs, entry.name));
   }
+  CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(fs, kCommittedMarksFile));  // they were of those logs
   return fs.SyncDirectory("");
 }
 

@@ -41,6 +41,8 @@ absl::StatusOr<Aside> ListAside(FileSystem& fs);
 // an interrupted copy, which has no topic-id file.
 absl::StatusOr<std::string> MakePlaceAside(FileSystem& fs, const std::string& name);
 
+absl::Status MoveLogAside(FileSystem& fs, const std::string& name);
+
 // Moves the quorum's store and all logs. Repeat it after a failure.
 absl::Status MoveAllAside(FileSystem& fs);
 

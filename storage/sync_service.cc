@@ -78,6 +78,7 @@ class Rounds : public std::enable_shared_from_this<Rounds> {
     }
     if (status.ok()) status = SyncRound(round);
     if (status.ok()) MaybeRetire(round.front().reply_to);
+    if (status.ok() && !missing_.empty()) RefuseMissing(round);
     bool more = false;
     {
       MutexLock lock(&mu_);
@@ -130,9 +131,26 @@ class Rounds : public std::enable_shared_from_this<Rounds> {
         FileHandlePool().EvictAll();
         synced = file->SyncData();
       }
+      if (absl::IsNotFound(synced)) {
+        missing_.emplace_back(file, synced);
+        continue;
+      }
       CATAMARAN_RETURN_IF_ERROR(synced);
     }
     return absl::OkStatus();
+  }
+
+  // A file that has vanished says nothing about the disk, so only its log fails.
+  void RefuseMissing(std::vector<Request>& round) {
+    for (const auto& [file, why] : std::exchange(missing_, {})) {
+      for (Request& request : round) {
+        const auto is_it = [missing = file](const auto& each) { return each.get() == missing; };
+        if (std::none_of(request.files.begin(), request.files.end(), is_it)) continue;
+        request.done = [done = std::move(request.done), status = why](const absl::Status&) mutable {
+          done(status);
+        };
+      }
+    }
   }
 
   // One task per executor, since each wakes up a thread.
@@ -156,7 +174,8 @@ class Rounds : public std::enable_shared_from_this<Rounds> {
   IoPool& pool_;
   Journal* const journal_;  // can be null
   IoPool& background_;
-  bool has_journaled_ = false;  // ever; only the running round uses it
+  bool has_journaled_ = false;                           // ever; only the running round uses it
+  std::vector<std::pair<File*, absl::Status>> missing_;  // in the running round
   std::atomic<bool> retiring_{false};
   Mutex mu_;
   bool in_flight_ ABSL_GUARDED_BY(mu_) = false;

@@ -21,7 +21,9 @@ CoordinatorOptions<GroupCoordinator> ToCoordinatorOptions(GroupCoordinatorsOptio
   result.topic.name = kOffsetsTopic;
   result.topic.partition_count = kOffsetsPartitions;
   result.topic.configs = {{"cleanup.policy", "compact"},
-                          {"segment.bytes", absl::StrCat(kSegmentBytes)}};
+                          {"durability", "sync"},
+                          {"segment.bytes", absl::StrCat(kSegmentBytes)},
+                          {"unclean.leader.election.enable", "false"}};
   result.topic.subject = kGroupSubject;
   result.topic.content = "consumer groups";
   result.make_core = [groups = options.groups] {

@@ -25,6 +25,8 @@ enum class Kind : uint8_t {
   kLogDigest = 14,
   kRebuildRequest = 15,
   kRebuildAnswer = 16,
+  kBatchRequest = 17,
+  kBatchAnswer = 18,
 };
 
 constexpr size_t kEpochBytes = 12;
@@ -109,6 +111,16 @@ void WriteBody(const TopicPartitionId& at, const RepairAnswer& body, Writer& out
   out.Begin(Kind::kRepairAnswer, at, body.session);
   WriteRuns(body.binding, body.runs, out);
 }
+void WriteBody(const TopicPartitionId& at, const BatchRequest& body, Writer& out) {
+  out.Begin(Kind::kBatchRequest, at, body.session);
+  out.At(body.from).Number<int32_t>(body.mark.epoch.value()).At(body.mark.end);
+  out.Byte(static_cast<uint8_t>(body.need));
+}
+void WriteBody(const TopicPartitionId& at, const BatchAnswer& body, Writer& out) {
+  out.Begin(Kind::kBatchAnswer, at, body.session);
+  out.Byte(static_cast<uint8_t>(body.verdict)).At(body.log_start);
+  WriteRuns(body.binding, body.runs, out);
+}
 void WriteBody(const TopicPartitionId& at, const LogDigest& body, Writer& out) {
   out.Begin(Kind::kLogDigest, at, body.session);
   out.At(body.from).At(body.to).Number<uint32_t>(body.digest);
@@ -186,6 +198,30 @@ ProducersAnswer ReadProducers(uint64_t session, const Buffer& frame, ByteReader&
   return answer;
 }
 
+template <class Enum>
+Enum ReadUpTo(Enum last, ByteReader& in) {
+  const auto value = static_cast<Enum>(in.ReadBigEndian<uint8_t>());
+  if (value > last) in.Fail();
+  return value;
+}
+
+BatchRequest ReadBatchRequest(uint64_t session, ByteReader& in) {
+  BatchRequest request{session, ReadOffset(in)};
+  request.mark.epoch = LeaderEpoch(in.ReadBigEndian<int32_t>());
+  request.mark.end = ReadOffset(in);
+  request.need = ReadUpTo(BatchRequest::Need::kCommitted, in);
+  if (request.from < Offset(0) || request.mark.end <= request.from) in.Fail();
+  return request;
+}
+
+BatchAnswer ReadBatchAnswer(uint64_t session, const Buffer& frame, ByteReader& in) {
+  BatchAnswer answer{session, ReadUpTo(BatchAnswer::Verdict::kCutOff, in)};
+  answer.log_start = ReadOffset(in);
+  answer.binding = in.ReadBigEndian<uint32_t>();
+  answer.runs = ReadRuns(frame, in);
+  return answer;
+}
+
 PeerMessage ReadPeerMessage(Kind kind, const Buffer& frame, ByteReader& in) {
   PeerMessage message;
   message.partition.topic = TopicId{ReadUuid(in)};
@@ -226,6 +262,12 @@ PeerMessage ReadPeerMessage(Kind kind, const Buffer& frame, ByteReader& in) {
       message.body = RepairAnswer{session, binding, ReadRuns(frame, in)};
       return message;
     }
+    case Kind::kBatchRequest:
+      message.body = ReadBatchRequest(session, in);
+      return message;
+    case Kind::kBatchAnswer:
+      message.body = ReadBatchAnswer(session, frame, in);
+      return message;
     case Kind::kLogDigest: {
       const Offset from = ReadOffset(in);
       const Offset to = ReadOffset(in);

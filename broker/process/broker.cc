@@ -45,7 +45,6 @@ Broker::Broker(BrokerSeams seams, BrokerOptions options, Random random)
     : seams_(std::move(seams)),
       replication_endpoint_(std::move(options.replication_endpoint)),
       session_timeout_(options.metadata.sessions.timeout),
-      restart_rest_(options.restart_rest),
       describe_(std::move(options.describe)),
       random_(random),
       metadata_{random_.Fork(), MetadataOptions(std::move(options.metadata))},
@@ -85,8 +84,12 @@ metadata::MetadataServiceOptions Broker::MetadataOptions(metadata::MetadataServi
   quorum.clock = seams_.clock;
   quorum.transport = seams_.quorum_transport;
   if (!options.disk) {
-    options.disk = [disk = seams_.disk, executor = seams_.metadata] {
-      return disk->Look(executor);
+    options.disk = [this, full_since = kNever]() mutable {
+      metadata::DiskReport report = seams_.disk->Look(seams_.metadata);
+      const MonotonicTime now = seams_.clock->Now();
+      full_since = node_->replicas().storage_full() ? std::min(full_since, now) : kNever;
+      if (full_since != kNever) report.full_for = now - full_since;
+      return report;
     };
   }
   return options;
@@ -286,11 +289,6 @@ void Broker::TellEpoch() {
 
 void Broker::OpenLogs() {
   Enter(BrokerPhase::kOpeningLogs);
-  if (restart_rest_ > Duration(0) && !seams_.directory->was_empty()) {
-    for (const auto& shard : node_->replicas().shards()) {
-      shard->DelayCompaction(seams_.clock->Now() + restart_rest_);
-    }
-  }
   node_->Start([this](absl::Status status) {
     seams_.steps->Post([this, status = std::move(status)] {
       if (!status.ok()) return EndStart(status);

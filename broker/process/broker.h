@@ -90,8 +90,6 @@ struct BrokerOptions {
   NodeOptions node;
   metadata::MetadataServiceOptions metadata;
   std::string replication_endpoint;  // to listen on
-  // After a restart, nothing is compacted for this long: the disk is needed to catch up.
-  Duration restart_rest{0};
   // Completes the registration with addresses, rack and so on, on `steps`, after the front listens.
   // `replication`: the endpoint with the port that the system chose.
   std::function<void(const std::string& replication, metadata::RegisterBrokerCommand*)> describe;
@@ -167,7 +165,6 @@ class Broker {
   const BrokerSeams seams_;
   const std::string replication_endpoint_;
   const Duration session_timeout_;
-  const Duration restart_rest_;
   const std::function<void(const std::string&, metadata::RegisterBrokerCommand*)> describe_;
 
   // On the steps' executor.

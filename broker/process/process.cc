@@ -353,7 +353,6 @@ absl::Status BrokerProcessImpl::MakeBroker() {
   options.node.authorizer = security_.authorizer();
   options.node.guards = security_.guards();
   options.node.version = VersionText();
-  options.restart_rest = std::chrono::seconds(15);
   options.node.own_trouble = [this] { return OwnTrouble(); };
   options.node.own_config = LiveValuesOf(config_);
   CATAMARAN_ASSIGN_OR_RETURN(options.replication_endpoint, ReplicationListenEndpoint(config_));

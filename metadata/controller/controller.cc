@@ -105,11 +105,15 @@ absl::Status CheckPartitionCount(int64_t wanted, int64_t added, const MetadataIm
 
 // Brokers that are down for a moment count: a topic that is created during a rolling restart needs
 // as many replicas as others.
+int64_t CountBrokersToPlaceOn(const MetadataImage& image, const std::vector<BrokerId>& gone) {
+  return std::count_if(image.brokers().begin(), image.brokers().end(), [&gone](const auto& entry) {
+    return MayBeBack(entry.first, entry.second, gone);
+  });
+}
+
 absl::StatusOr<int32_t> ChooseReplicationFactor(int32_t wanted, const MetadataImage& image,
                                                 const std::vector<BrokerId>& gone) {
-  const int64_t brokers = std::count_if(
-      image.brokers().begin(), image.brokers().end(),
-      [&gone](const auto& entry) { return MayBeBack(entry.first, entry.second, gone); });
+  const int64_t brokers = CountBrokersToPlaceOn(image, gone);
   if (wanted < 0) {
     return MakeError(
         Reason::kInvalidArgument,
@@ -201,7 +205,12 @@ absl::StatusOr<Decision> Decide(const CreateTopicCommand& command, const Metadat
   CATAMARAN_RETURN_IF_ERROR(
       CheckPartitionCount(count, command.internal ? 0 : count, image, limits));
   int32_t factor = command.replication_factor;
-  if (factor == 0) factor = limits.default_replication_factor;
+  if (factor == 0 && command.internal) {
+    const int64_t brokers = CountBrokersToPlaceOn(image, limits.removed_from_quorum);
+    factor = InternalFactor(static_cast<size_t>(brokers), limits);
+  } else if (factor == 0) {
+    factor = limits.default_replication_factor;
+  }
   if (command.assignments.empty()) {
     CATAMARAN_ASSIGN_OR_RETURN(factor,
                                ChooseReplicationFactor(factor, image, limits.removed_from_quorum));
@@ -230,6 +239,7 @@ absl::StatusOr<Decision> Decide(const CreateTopicCommand& command, const Metadat
     configs.try_emplace(kMinInSync, kMinInSyncOfThree);
   }
   SetFirstDurability(limits.topic_defaults, &configs);
+  if (command.internal) PinInternalSettings(static_cast<size_t>(factor), image, &configs);
   for (const auto& [name, value] : configs) {
     auto* config = decision.records.emplace_back().mutable_topic_config();
     config->set_topic_id(decision.topic.uuid.ToBytes());
@@ -334,24 +344,7 @@ absl::StatusOr<Decision> Decide(const UpdateTopicConfigCommand& command, const M
 
   Decision decision;
   decision.topic = topic->id;
-  auto add = [&](const std::string& name) {
-    auto* config = decision.records.emplace_back().mutable_topic_config();
-    config->set_topic_id(topic->id.uuid.ToBytes());
-    config->set_name(name);
-    return config;
-  };
-  for (const auto& [name, value] : after) {
-    auto it = topic->configs.find(name);
-    if (it == topic->configs.end() || it->second != value) add(name)->set_value(value);
-  }
-  for (const auto& [name, value] : topic->configs) {
-    if (after.count(name) == 0) add(name);
-  }
-  // With a lower minimum, eligible replicas might no longer be needed.
-  TopicState changed = *topic;
-  changed.configs = std::move(after);
-  ChangePartitions(changed, image, limits, AfterConfigChange(image, limits.topic_defaults),
-                   &decision.records);
+  ChangeTopicConfigs(*topic, std::move(after), image, limits, &decision.records);
   return decision;
 }
 

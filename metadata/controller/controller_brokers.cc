@@ -1,4 +1,5 @@
 // Commands of brokers' lives: registering, unfencing, draining, fencing.
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <string>
@@ -277,17 +278,20 @@ absl::StatusOr<Decision> Decide(const MarkSlowDisksCommand& command, const Metad
   decision.answer = BrokerAnswer{};
   Brokers after = image.brokers();
   for (auto& [id, broker] : after) {
-    const auto& slow = command.slow;
-    const bool is_slow = std::find(slow.begin(), slow.end(), id) != slow.end();
-    if (broker.slow_disk == is_slow) continue;
-    broker.slow_disk = is_slow;
-    ChangeBroker(broker, &decision.records)->set_slow_disk(is_slow);
+    const bool is_slow = std::count(command.slow.begin(), command.slow.end(), id) > 0;
+    const bool is_full = std::count(command.full.begin(), command.full.end(), id) > 0 &&
+                         image.feature_level() >= kFeatureLevelOfIntactCopies;
+    if (std::exchange(broker.slow_disk, is_slow) != is_slow) {
+      ChangeBroker(broker, &decision.records)->set_slow_disk(is_slow);
+    }
+    if (std::exchange(broker.full_disk, is_full) != is_full) {
+      ChangeBroker(broker, &decision.records)->set_full_disk(is_full);
+    }
   }
   ChangeAllPartitions(
       std::nullopt, image, limits,
       [&](const TopicState& topic, int32_t min_in_sync, PartitionState& state) {
-        if (!IsSynced(topic)) return Election::kUnchanged;
-        return SpareSlowDisks({after, min_in_sync}, state);
+        return SpareDisks(topic, {after, min_in_sync}, state);
       },
       &decision.records);
   return decision;

@@ -120,6 +120,28 @@ std::optional<TopicState> MaybeGiveMinInSync(const TopicState& topic, const Meta
 
 }  // namespace
 
+void ChangeTopicConfigs(const TopicState& topic, ConfigValues after, const MetadataImage& image,
+                        const ControllerLimits& limits, std::vector<Record>* records) {
+  auto add = [&](const std::string& name) {
+    auto* config = records->emplace_back().mutable_topic_config();
+    config->set_topic_id(topic.id.uuid.ToBytes());
+    config->set_name(name);
+    return config;
+  };
+  for (const auto& [name, value] : after) {
+    auto it = topic.configs.find(name);
+    if (it == topic.configs.end() || it->second != value) add(name)->set_value(value);
+  }
+  for (const auto& [name, value] : topic.configs) {
+    if (after.count(name) == 0) add(name);
+  }
+  // With a lower minimum, eligible replicas might no longer be needed.
+  TopicState changed = topic;
+  changed.configs = std::move(after);
+  ChangePartitions(changed, image, limits, AfterConfigChange(image, limits.topic_defaults),
+                   records);
+}
+
 absl::StatusOr<Decision> Decide(const UpdateConfigCommand& command, const MetadataImage& image,
                                 const ControllerLimits& limits, Random&) {
   CATAMARAN_RETURN_IF_ERROR(CheckScope(command, image));

@@ -80,6 +80,9 @@ void ChangePartitions(const TopicState& topic, const MetadataImage& image,
 void ChangeAllPartitions(std::optional<BrokerId> of, const MetadataImage& image,
                          const ControllerLimits& limits, const PartitionChange& change,
                          std::vector<Record>* records);
+// Gives `topic` exactly the settings `after`, and applies them to its partitions.
+void ChangeTopicConfigs(const TopicState& topic, ConfigValues after, const MetadataImage& image,
+                        const ControllerLimits& limits, std::vector<Record>* records);
 // Elects another leader for each partition that `broker` leads, where one can lead. `after`: all
 // brokers as they are after the change.
 void MoveLeadershipAway(BrokerId broker, const std::map<BrokerId, BrokerInfo>& after,
@@ -99,8 +102,12 @@ inline constexpr size_t kMinInSyncFromReplicas = 3;
 bool NeedsMinInSync(const std::map<std::string, std::string>& configs, size_t factor,
                     const MetadataImage& image, const ControllerLimits& limits);
 
-// Whether a topic of the cluster itself has fewer replicas than brokers allow, or too few for its
-// minimum: AdvanceMovesCommand fixes that.
+// The number of replicas of an internal topic, where `brokers` can have one.
+int32_t InternalFactor(size_t brokers, const ControllerLimits& limits);
+// Gives an internal topic with so many replicas the settings that no default must decide.
+void PinInternalSettings(size_t replicas, const MetadataImage& image, ConfigValues* configs);
+// Whether an internal topic has fewer replicas than the brokers allow, or lacks those settings:
+// AdvanceMovesCommand fixes that.
 bool InternalTopicsNeedCare(const MetadataImage& image, const ControllerLimits& limits);
 
 // Whether unclean leader elections are allowed for `topic`.

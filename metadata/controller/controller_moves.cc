@@ -12,6 +12,7 @@
 #include "metadata/controller/partition_moves.h"
 #include "metadata/controller/placement.h"
 #include "metadata/controller/rebalance.h"
+#include "metadata/image/kafka_settings.h"
 
 namespace catamaran::metadata {
 namespace {
@@ -149,18 +150,11 @@ void SendTo(const BrokerList& target, const TopicState& topic, size_t partition,
 
 // ---- the cluster's own topics -------------------------------------------------------------------
 
-// The number of replicas for each of their partitions: as for a new topic.
-size_t InternalFactor(const MetadataImage& image, const ControllerLimits& limits) {
-  const int32_t most = limits.default_replication_factor != 0 ? limits.default_replication_factor
-                                                              : kDefaultReplicationFactorMax;
-  return std::min(static_cast<size_t>(most), UsableBrokers(image).size());
-}
-
 // Adds replicas to internal topics. These topics are created when they're first needed, perhaps on
 // the first of many brokers.
 void GrowInternalTopics(const MetadataImage& image, const ControllerLimits& limits, int32_t& room,
                         std::vector<Record>* records) {
-  const size_t factor = InternalFactor(image, limits);
+  const auto factor = static_cast<size_t>(InternalFactor(UsableBrokers(image).size(), limits));
   ReplicaBook book(image);
   for (const auto& [name, topic] : image.topics()) {
     if (!topic->internal) continue;
@@ -177,25 +171,22 @@ void GrowInternalTopics(const MetadataImage& image, const ControllerLimits& limi
   }
 }
 
-// Whether an internal topic still has the minimum for three replicas although it has fewer. With
-// two replicas, it would acknowledge nothing while one of them restarts, and no other command can
-// change its settings. False until the last partition has shrunk: the moves of the others can only
-// end when two replicas have all records.
-bool HasNeedlessMinimum(const TopicState& topic) {
-  const auto it = topic.configs.find(kMinInSync);
-  if (!topic.internal || it == topic.configs.end() || it->second != kMinInSyncOfThree) return false;
-  return std::none_of(topic.partitions.begin(), topic.partitions.end(), [](const auto& state) {
-    return SettledReplicas(state).size() >= kMinInSyncFromReplicas || state.move;
-  });
-}
-
-void ResetMinInSync(const MetadataImage& image, std::vector<Record>* records) {
-  for (const auto& [name, topic] : image.topics()) {
-    if (!HasNeedlessMinimum(*topic)) continue;
-    auto* config = records->emplace_back().mutable_topic_config();
-    config->set_topic_id(topic->id.uuid.ToBytes());
-    config->set_name(kMinInSync);
+// The minimum falls only when the last partition has shrunk: the moves of the others must not end
+// before two replicas have all records.
+ConfigValues SettingsOfInternal(const TopicState& topic, const MetadataImage& image) {
+  size_t most = 0;
+  bool moves = false;
+  for (const PartitionState& state : topic.partitions) {
+    most = std::max(most, SettledReplicas(state).size());
+    if (state.move) moves = true;
   }
+  ConfigValues pinned = topic.configs;
+  PinInternalSettings(most, image, &pinned);
+  const auto minimum = topic.configs.find(kMinInSync);
+  if (moves && most < kMinInSyncFromReplicas && minimum != topic.configs.end()) {
+    pinned[kMinInSync] = minimum->second;
+  }
+  return pinned;
 }
 
 // ---- brokers that are being decommissioned ------------------------------------------------------
@@ -420,7 +411,12 @@ absl::StatusOr<Decision> Decide(const AdvanceMovesCommand& command, const Metada
                                 const ControllerLimits& limits, Random&) {
   Decision decision;
   decision.answer = MovesAnswer{};
-  ResetMinInSync(image, &decision.records);
+  for (const auto& [name, topic] : image.topics()) {
+    if (!topic->internal) continue;
+    const ConfigValues pinned = SettingsOfInternal(*topic, image);
+    if (pinned != topic->configs)
+      ChangeTopicConfigs(*topic, pinned, image, limits, &decision.records);
+  }
   if (!decision.records.empty()) return decision;  // the next steps depend on these
   int32_t room = RoomFor(image, limits);
   bool begun = false;
@@ -447,12 +443,35 @@ absl::StatusOr<Decision> Decide(const AdvanceMovesCommand& command, const Metada
   return decision;
 }
 
+int32_t InternalFactor(size_t brokers, const ControllerLimits& limits) {
+  return std::min(static_cast<int32_t>(brokers),
+                  std::max(kDefaultReplicationFactorMax, limits.default_replication_factor));
+}
+
+// They are stored as settings of the topic, so that brokers of older versions obey them, too.
+void PinInternalSettings(size_t replicas, const MetadataImage& image, ConfigValues* configs) {
+  // A coordinator's load must see each tombstone, and takes long if the log isn't compacted.
+  ConfigValues pinned = {{kDurabilityName, "sync"},
+                         {"delete.retention.ms", "86400000"},
+                         {"min.cleanable.dirty.ratio", "0.5"},
+                         {"min.compaction.lag.ms", "0"},
+                         {"unclean.leader.election.enable", "false"}};
+  if (image.feature_level() >= kFeatureLevelOfSchemas) pinned = WithoutSchemaChecks(pinned);
+  // Of two replicas, one must be able to restart. An older controller would leave that 1 in place
+  // when the topic grows.
+  configs->erase(kMinInSync);
+  if (replicas >= kMinInSyncFromReplicas || image.feature_level() >= kFeatureLevelOfIntactCopies) {
+    pinned[kMinInSync] = Cat((replicas + 1) / 2);
+  }
+  for (const auto& [name, value] : pinned) (*configs)[name] = value;
+}
+
 bool InternalTopicsNeedCare(const MetadataImage& image, const ControllerLimits& limits) {
   if (!CheckMovesLevel(image).ok()) return false;
-  const size_t factor = InternalFactor(image, limits);
+  const auto factor = static_cast<size_t>(InternalFactor(UsableBrokers(image).size(), limits));
   for (const auto& [name, topic] : image.topics()) {
     if (!topic->internal) continue;
-    if (HasNeedlessMinimum(*topic)) return true;
+    if (SettingsOfInternal(*topic, image) != topic->configs) return true;
     for (const PartitionState& partition : topic->partitions) {
       if (!partition.move && partition.leader != kNoBroker && partition.replicas.size() < factor) {
         return true;

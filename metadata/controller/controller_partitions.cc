@@ -120,6 +120,32 @@ void MaybeSetMinInSync(const TopicState& topic, size_t index, const PartitionSta
   config->set_value(kMinInSyncOfThree);
 }
 
+Election TakeReport(const ReportLogEndsCommand& command, const ReportLogEndsCommand::Log& log,
+                    int32_t level, Electorate electorate, PartitionState& state) {
+  const bool is_late = log.leader_epoch.value_or(state.leader_epoch) != state.leader_epoch;
+  const bool leads = state.leader == command.broker;
+  const bool is_compared = state.leader == kNoBroker && Counts(command.broker, state);
+  if (log.verified_at || is_late || (!leads && !is_compared)) return Election::kUnchanged;
+  LogEnd end{command.broker, command.epoch, log.last_epoch, log.end};
+  const bool has_details = level >= kFeatureLevelOfIntactCopies;
+  if (has_details) {
+    end.start = log.start;
+    end.earlier = log.earlier;
+    end.is_cut = log.is_cut;
+    end.is_damaged = log.is_damaged;
+    ReportBounds(log.committed, log.start, state);
+  }
+  if (leads && !(has_details && log.steps_down)) return Election::kUnchanged;
+  leads ? StepDown(end, state) : ReportLogEnd(end, state);
+  // Without details, the comparison takes a log that was cut for a sound one.
+  if (log.has_waited && (has_details || !log.is_cut || electorate.unclean)) {
+    electorate.has_waited = command.broker;
+  }
+  // The setting alone doesn't end the wait for the last-known replicas' reports.
+  electorate.unclean &= !state.eligible_leader_replicas.empty();
+  return Elect(electorate, state);
+}
+
 }  // namespace
 
 bool AllowsUnclean(const TopicState& topic, const TopicDefaults& defaults) {
@@ -194,7 +220,8 @@ absl::StatusOr<Decision> Decide(const ElectLeadersCommand& command, const Metada
                                 const ControllerLimits& limits, Random&) {
   ElectionAnswer answer;
   const PartitionChange elect = [&](const TopicState&, int32_t min_in_sync, PartitionState& state) {
-    const Electorate electorate{image.brokers(), min_in_sync, command.unclean};
+    const Electorate electorate{image.brokers(), min_in_sync, command.unclean, kNoBroker,
+                                /*is_forced=*/command.unclean};
     Election outcome = Election::kUnchanged;
     if (command.unclean) {
       outcome = Elect(electorate, state);
@@ -260,11 +287,16 @@ absl::StatusOr<Decision> Decide(const AlterPartitionCommand& command, const Meta
       [&](const TopicState&, int32_t min_in_sync, PartitionState& next) {
         if (!resigns) {
           SetInSync(std::move(in_sync), command.lost, min_in_sync, next);
-          return Election::kUnchanged;
+          return Elect({image.brokers(), min_in_sync}, next);  // a draining leader can give way now
         }
         DemoteReplica(command.broker, DemotionCause::kDirectoryLost, min_in_sync, next);
         const Election election = Elect({image.brokers(), min_in_sync, false}, next);
-        nobody_else = next.leader == kNoBroker;
+        const BrokerList& eligible = next.eligible_leader_replicas;
+        nobody_else = next.leader == kNoBroker &&
+                      std::all_of(eligible.begin(), eligible.end(), [&image](BrokerId id) {
+                        const auto it = image.brokers().find(id);
+                        return it == image.brokers().end() || it->second.fenced;
+                      });
         return election;
       },
       &decision.records);
@@ -323,9 +355,9 @@ absl::StatusOr<Decision> Decide(const ReportLogEndsCommand& command, const Metad
     ChangePartition(
         *topic, static_cast<size_t>(log.partition.partition.value()), image, limits,
         [&](const TopicState&, int32_t min_in_sync, PartitionState& state) {
-          if (state.leader != kNoBroker || log.verified_at) return Election::kUnchanged;
-          ReportLogEnd({command.broker, command.epoch, log.last_epoch, log.end}, state);
-          return Elect({image.brokers(), min_in_sync, false}, state);
+          const Electorate electorate{image.brokers(), min_in_sync,
+                                      AllowsUnclean(*topic, limits.topic_defaults)};
+          return TakeReport(command, log, image.feature_level(), electorate, state);
         },
         &decision.records, is_verified);
   }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "base/clock.h"
 
@@ -18,7 +19,8 @@ enum class DiskPace : uint8_t {
 
 struct DiskReport {
   DiskPace pace = DiskPace::kUnknown;
-  Duration slow_for{0};  // of kSlow
+  Duration slow_for{0};                   // of kSlow
+  std::optional<Duration> full_for = {};  // set while writes are rejected for lack of space
   bool operator==(const DiskReport&) const = default;
 };
 

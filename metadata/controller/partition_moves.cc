@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "metadata/image/log_comparison.h"
 
 namespace catamaran::metadata {
 namespace {
@@ -147,14 +148,23 @@ LastCopies LastCopiesOn(BrokerId broker, const MetadataImage& image,
     for (size_t i = 0; i < topic->partitions.size(); ++i) {
       const PartitionState& state = topic->partitions[i];
       if (state.leader != kNoBroker && state.leader != broker) continue;
-      bool here = false;
+      // An eligible replica that has reported a sign of loss makes no other one dispensable.
+      const auto shows_loss = [&](BrokerId id) {
+        const LogEnd* log = FindLogEnd(image.brokers(), id, state);
+        return log != nullptr && Holds(state.eligible_leader_replicas, id) &&
+               (log->is_cut || log->end == kUnreadableLogEnd || LacksCommitted(*log, state));
+      };
+      const auto vouches = [&](BrokerId id) { return is_other(id) && !shows_loss(id); };
+      const BrokerList& eligible = state.eligible_leader_replicas;
+      bool here =
+          Counts(broker, state) && std::any_of(eligible.begin(), eligible.end(), shows_loss);
       bool elsewhere = false;
       // A last-known replica might have lost records that the in-sync replicas are known to have.
       for (const BrokerList* holders :
            {&state.in_sync_replicas, &state.eligible_leader_replicas, &state.last_known_eligible}) {
         if (here && holders == &state.last_known_eligible) break;
         here = here || Holds(*holders, broker);
-        elsewhere = elsewhere || std::any_of(holders->begin(), holders->end(), is_other);
+        elsewhere = elsewhere || std::any_of(holders->begin(), holders->end(), vouches);
       }
       if (!here || elsewhere) continue;
       if (++found.partitions == 1) found.example = Cat(name, "-", i);

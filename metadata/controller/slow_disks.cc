@@ -12,6 +12,17 @@ DiskReport ReportOf(BrokerId broker, const std::map<BrokerId, DiskReport>& repor
   return it == reports.end() ? DiskReport() : it->second;
 }
 
+// The in-sync replicas whose broker has this mark.
+BrokerList Marked(bool BrokerInfo::*mark, const Electorate& electorate,
+                  const PartitionState& state) {
+  BrokerList marked;
+  for (BrokerId id : state.in_sync_replicas) {
+    const auto it = electorate.brokers.find(id);
+    if (it != electorate.brokers.end() && it->second.*mark) marked.push_back(id);
+  }
+  return marked;
+}
+
 }  // namespace
 
 std::set<BrokerId> FindSlowDisks(const std::map<BrokerId, DiskReport>& reports,
@@ -42,21 +53,50 @@ std::set<BrokerId> FindSlowDisks(const std::map<BrokerId, DiskReport>& reports,
   return found;
 }
 
+std::set<BrokerId> FindFullDisks(const std::map<BrokerId, DiskReport>& reports,
+                                 const std::map<BrokerId, BrokerInfo>& brokers, Duration grace) {
+  const bool adds = std::any_of(reports.begin(), reports.end(), [grace](const auto& each) {
+    return each.second.full_for >= grace;
+  });
+  std::set<BrokerId> found;
+  for (const auto& [id, broker] : brokers) {
+    const DiskReport report = ReportOf(id, reports);
+    const bool is_full = report.full_for.has_value();
+    const bool has_news = !broker.fenced && (is_full || report.pace != DiskPace::kUnknown);
+    if (has_news ? is_full && (adds || broker.full_disk) : broker.full_disk) found.insert(id);
+  }
+  return found;
+}
+
 Election SpareSlowDisks(const Electorate& electorate, PartitionState& state) {
-  const auto is_slow = [&electorate](BrokerId id) {
-    const auto it = electorate.brokers.find(id);
-    return it != electorate.brokers.end() && it->second.slow_disk;
-  };
-  const BrokerList before = state.in_sync_replicas;
-  const auto slow = static_cast<size_t>(std::count_if(before.begin(), before.end(), is_slow));
-  const size_t quick = before.size() - slow;
-  if (slow == 0 || quick == 0 || state.leader == kNoBroker) return Election::kUnchanged;
-  if (quick >= static_cast<size_t>(electorate.min_in_sync)) {
-    for (BrokerId id : before) {
-      if (is_slow(id)) DemoteReplica(id, DemotionCause::kFenced, electorate.min_in_sync, state);
+  const BrokerList slow = Marked(&BrokerInfo::slow_disk, electorate, state);
+  const BrokerList full = Marked(&BrokerInfo::full_disk, electorate, state);
+  const auto quick =
+      std::count_if(state.in_sync_replicas.begin(), state.in_sync_replicas.end(),
+                    [&](BrokerId id) { return !Holds(slow, id) && !Holds(full, id); });
+  if (slow.empty() || quick == 0 || state.leader == kNoBroker) return Election::kUnchanged;
+  if (quick >= electorate.min_in_sync) {
+    for (BrokerId id : slow) {
+      DemoteReplica(id, DemotionCause::kFenced, electorate.min_in_sync, state);
     }
   }
   return ElectQuicker(electorate, state) ? Election::kChanged : Election::kUnchanged;
+}
+
+Election SpareFullDisks(const Electorate& electorate, PartitionState& state) {
+  const BrokerList full = Marked(&BrokerInfo::full_disk, electorate, state);
+  const size_t others = state.in_sync_replicas.size() - full.size();
+  if (full.empty() || others < static_cast<size_t>(electorate.min_in_sync)) {
+    return Election::kUnchanged;
+  }
+  for (BrokerId id : full) DemoteReplica(id, DemotionCause::kFenced, electorate.min_in_sync, state);
+  return Elect(electorate, state);
+}
+
+Election SpareDisks(const TopicState& topic, const Electorate& electorate, PartitionState& state) {
+  const Election for_room = SpareFullDisks(electorate, state);
+  const Election for_pace = IsSynced(topic) ? SpareSlowDisks(electorate, state) : for_room;
+  return std::max(for_room, for_pace);
 }
 
 bool IsSynced(const TopicState& topic) {
@@ -66,16 +106,16 @@ bool IsSynced(const TopicState& topic) {
 
 bool AnyWaitsForSlowDisk(const MetadataImage& image, const TopicDefaults& defaults) {
   const auto& brokers = image.brokers();
-  if (std::none_of(brokers.begin(), brokers.end(),
-                   [](const auto& each) { return each.second.slow_disk; })) {
+  if (std::none_of(brokers.begin(), brokers.end(), [](const auto& each) {
+        return each.second.slow_disk || each.second.full_disk;
+      })) {
     return false;
   }
   for (const auto& [name, topic] : image.topics()) {
-    if (!IsSynced(*topic)) continue;
     for (const PartitionState& partition : topic->partitions) {
       PartitionState spared = partition;
       const int32_t min_in_sync = MinInSync(*topic, defaults, SettledReplicas(partition).size());
-      SpareSlowDisks({brokers, min_in_sync}, spared);
+      SpareDisks(*topic, {brokers, min_in_sync}, spared);
       if (!(spared == partition)) return true;
     }
   }

@@ -136,10 +136,9 @@ struct AlterPartitionCommand {
   BrokerList lost;  // other replicas whose logs are damaged and aren't used for elections
 };
 
-// The log ends of a broker's partitions without a leader. If only replicas are left that might lack
-// records (PartitionState::last_known_eligible), the longest log becomes the leader when all of
-// them have reported. An operator's unclean election also uses these reports. kFencedEpoch for
-// another registration; kUnsupportedVersion.
+// The logs of a broker's partitions without a leader, which are compared before one leads
+// (log_comparison.h). A leader reports its bounds while too few replicas are in sync, and its log
+// if it must not lead with it. kFencedEpoch for another registration; kUnsupportedVersion.
 struct ReportLogEndsCommand {
   struct Log {
     TopicPartitionId partition;
@@ -148,6 +147,15 @@ struct ReportLogEndsCommand {
     // Set: the partition has a leader, and this log was verified for the move that the partition
     // had at this partition epoch (AwaitsVerification).
     std::optional<int32_t> verified_at = {};
+    // A report of another leader epoch is ignored. Older versions send neither it nor the rest.
+    std::optional<LeaderEpoch> leader_epoch = {};
+    Offset start{0};  // this and the next three as in LogEnd
+    std::vector<LogMark> earlier = {};
+    bool is_cut = false;
+    bool is_damaged = false;
+    LogMark committed = {};   // as far as the replica knows, whether its log has that or not
+    bool has_waited = false;  // absent brokers have had the time to start
+    bool steps_down = false;  // the replica was elected, but lacks committed records
   };
   BrokerId broker = kNoBroker;
   int64_t epoch = 0;  // of its registration
@@ -197,10 +205,11 @@ struct RemoveBrokerCommand {
   int64_t epoch = 0;
 };
 
-// The controller sends this to itself. Sets the brokers that have slow disks (slow_disks.h). If
-// possible, partitions stop waiting for them. kUnsupportedVersion.
+// The controller sends this to itself. Sets the brokers that have slow or full disks
+// (slow_disks.h). If possible, partitions stop waiting for them. kUnsupportedVersion.
 struct MarkSlowDisksCommand {
   std::vector<BrokerId> slow;
+  std::vector<BrokerId> full = {};  // ignored below kFeatureLevelOfIntactCopies
 };
 
 // Allows metadata records of a newer feature level, which older versions can't read. The level

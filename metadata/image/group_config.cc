@@ -91,7 +91,7 @@ int32_t GroupNumber(const ConfigValues& configs, const char* name) {
   return number.has_value() ? *number : GroupNumber({}, name);
 }
 
-GroupConfig SessionConfig(const ConfigValues& configs, const char* session, const char* heartbeat) {
+GroupConfig SessionTimes(const ConfigValues& configs, const char* session, const char* heartbeat) {
   const Duration timeout = std::chrono::milliseconds(GroupNumber(configs, session));
   const Duration interval = std::chrono::milliseconds(GroupNumber(configs, heartbeat));
   return {timeout, std::min(interval, timeout / 3)};
@@ -223,12 +223,12 @@ absl::Status ValidateGroupConfigs(const ConfigValues& configs) {
 }
 
 GroupConfig EffectiveGroupConfig(const ConfigValues& configs) {
-  return SessionConfig(configs, kSessionTimeoutName, kHeartbeatIntervalName);
+  return SessionTimes(configs, kSessionTimeoutName, kHeartbeatIntervalName);
 }
 
 QueueConfig EffectiveQueueConfig(const ConfigValues& configs) {
   const auto text = [&configs](const char* name) { return GroupText(configs, name); };
-  const GroupConfig session = SessionConfig(configs, kQueueSessionName, kQueueHeartbeatName);
+  const GroupConfig session = SessionTimes(configs, kQueueSessionName, kQueueHeartbeatName);
   QueueConfig config;
   config.lock_duration =
       std::chrono::milliseconds(GroupNumber(configs, "share.record.lock.duration.ms"));

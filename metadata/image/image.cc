@@ -14,6 +14,11 @@ void HashBrokers(const BrokerList& brokers, StableHash& hash) {
   for (BrokerId broker : brokers) hash.AddSigned(broker.value());
 }
 
+void HashMark(const LogMark& mark, StableHash& hash) {
+  hash.AddSigned(mark.epoch.value());
+  hash.AddSigned(mark.end.value());
+}
+
 void HashTopic(const TopicState& topic, StableHash& hash) {
   hash.AddString(topic.name);
   hash.AddString(topic.id.uuid.ToBytes());
@@ -35,7 +40,13 @@ void HashTopic(const TopicState& topic, StableHash& hash) {
       hash.AddSigned(log.broker_epoch);
       hash.AddSigned(log.last_epoch.value());
       hash.AddSigned(log.end.value());
+      for (const LogMark& mark : log.earlier) HashMark(mark, hash);
+      if (log.start > Offset(0)) hash.AddSigned(log.start.value());
+      if (log.is_cut) hash.AddString("cut");
+      if (log.is_damaged) hash.AddString("damaged");
     }
+    if (partition.committed != LogMark()) HashMark(partition.committed, hash);
+    if (partition.log_start > Offset(0)) hash.AddSigned(partition.log_start.value());
     if (partition.unclean_epoch.value() > 0) hash.AddSigned(partition.unclean_epoch.value());
     if (!partition.move) continue;
     HashBrokers(partition.move->origin, hash);
@@ -67,6 +78,7 @@ void HashBroker(const BrokerInfo& broker, StableHash& hash) {
   hash.Add(broker.stopped_cleanly);
   if (broker.decommissioning) hash.Add(true);  // as above
   if (broker.slow_disk) hash.AddString("slow");
+  if (broker.full_disk) hash.AddString("full");
 }
 
 void HashConfigs(const ScopedConfigs& configs, StableHash& hash) {

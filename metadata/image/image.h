@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/log_mark.h"
 #include "metadata/image/broker_list.h"
 #include "metadata/image/chunked_list.h"
 #include "metadata/image/config_values.h"
@@ -55,9 +56,19 @@ struct LogEnd {
   // Of the registration that reported the log end. After a later one, the log might be shorter.
   int64_t broker_epoch = 0;
   LeaderEpoch last_epoch{-1};  // of its last batch
-  Offset end{0};
+  Offset end{0};               // kUnreadableLogEnd: the log can't be read
+  // The others from feature level 11 on.
+  Offset start{0};
+  // Where its latest epochs before the last one end, the oldest first. The first mark has no epoch,
+  // and says where the oldest of them begins.
+  std::vector<LogMark> earlier = {};
+  bool is_cut = false;      // it shows a sign that it has lost its end
+  bool is_damaged = false;  // it lacks batches before its end
   bool operator==(const LogEnd&) const = default;
 };
+
+inline constexpr Offset kUnreadableLogEnd{-1};
+inline constexpr size_t kEarlierMarksMax = 8;
 
 // One partition of a topic. Invariants: leader is in in_sync_replicas or kNoBroker; the three sets
 // of in-sync, eligible and last-known replicas are disjoint subsets of replicas (M3 in
@@ -79,6 +90,10 @@ struct PartitionState {
   // The log ends that replicas have reported while the partition has no leader, so that the longest
   // can be elected. Empty while there is a leader.
   std::vector<LogEnd> log_ends;
+  // Lower bounds of the high watermark and the log start offset. Replicas report them when fewer
+  // than min.insync.replicas are in sync. Only an unclean election lowers them.
+  LogMark committed;
+  Offset log_start{0};
   // Set while the replicas are reassigned, or wait for that.
   PartitionMoveRef move;
   bool operator==(const PartitionState&) const = default;
@@ -121,7 +136,7 @@ struct ReplicaCount {
 // The feature levels of the metadata that this version supports. Each level adds record types.
 // Records of a level above the cluster's are never written (FeatureLevelRecord).
 inline constexpr int32_t kFeatureLevelMin = 1;
-inline constexpr int32_t kFeatureLevelMax = 10;
+inline constexpr int32_t kFeatureLevelMax = 11;
 // From this level on, settings can be changed at run time.
 inline constexpr int32_t kFeatureLevelOfConfigs = 2;
 // From this level on, partitions can be reassigned, brokers can be removed, and the metadata lists
@@ -149,6 +164,9 @@ inline constexpr int32_t kFeatureLevelOfJournal = 8;
 inline constexpr int32_t kFeatureLevelOfSchemas = 9;
 // From this level on, there are queues: their settings, records and calls between brokers.
 inline constexpr int32_t kFeatureLevelOfQueues = 10;
+// From this level on, brokers and the metadata remember what was committed, reports of logs have
+// signs of loss, logs open with holes, and brokers can be marked as having a full disk.
+inline constexpr int32_t kFeatureLevelOfIntactCopies = 11;
 
 struct BrokerInfo {
   BrokerId id = kNoBroker;
@@ -168,6 +186,7 @@ struct BrokerInfo {
   // Its syncs are slow, and those of other brokers aren't (slow_disks.h). It is then leader and in
   // sync only where it is needed. A new registration also clears this.
   bool slow_disk = false;
+  bool full_disk = false;  // it rejects writes for lack of space; otherwise as `slow_disk`
   bool operator==(const BrokerInfo&) const = default;
 };
 

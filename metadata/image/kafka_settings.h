@@ -19,6 +19,15 @@ inline constexpr int32_t kFeatureLevelOfKafkaSettings = 4;
 // From this level on, a value can have more than 16 KiB.
 inline constexpr int32_t kFeatureLevelOfLongValues = 5;
 
+// Settings of a topic that checks no schemas, whatever the defaults are.
+inline ConfigValues WithoutSchemaChecks(ConfigValues configs) {
+  configs.insert({{"confluent.key.schema.validation", "false"},
+                  {"confluent.value.schema.validation", "false"},
+                  {"schema.validation.key", "off"},
+                  {"schema.validation.value", "off"}});
+  return configs;
+}
+
 // kUnsupportedVersion if a broker at `feature_level` might not read one of these valid topic
 // settings. It would use the default, and so might delete records that the others keep.
 absl::Status CheckSettingsLevel(const ConfigValues& configs, int32_t feature_level);

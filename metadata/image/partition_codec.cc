@@ -29,6 +29,15 @@ bool IsPartOf(const BrokerList& brokers, const BrokerList& all) {
 
 }  // namespace
 
+void WriteLogMark(const LogMark& mark, internal::v1::LogMarkRecord* record) {
+  record->set_epoch(mark.epoch.value());
+  record->set_end_offset(mark.end.value());
+}
+
+LogMark ReadLogMark(const internal::v1::LogMarkRecord& record) {
+  return {LeaderEpoch(record.epoch()), Offset(record.end_offset())};
+}
+
 void WritePartition(TopicId topic, size_t index, const PartitionState& state,
                     internal::v1::PartitionRecord* record) {
   record->set_topic_id(topic.uuid.ToBytes());
@@ -47,7 +56,10 @@ void WritePartition(TopicId topic, size_t index, const PartitionState& state,
     out->set_broker_epoch(log.broker_epoch);
     out->set_last_epoch(log.last_epoch.value());
     out->set_end_offset(log.end.value());
+    WriteLogDetails(log, out);
   }
+  if (state.committed != LogMark()) WriteLogMark(state.committed, record->mutable_committed());
+  record->set_log_start_offset(state.log_start.value());
   if (!state.move) return;
   WriteBrokers(state.move->origin, record->mutable_move_origin());
   WriteBrokers(state.move->target, record->mutable_move_target());
@@ -66,7 +78,10 @@ PartitionState ReadPartition(const internal::v1::PartitionRecord& record) {
   for (const auto& log : record.log_ends()) {
     state.log_ends.push_back({BrokerId(log.broker_id()), log.broker_epoch(),
                               LeaderEpoch(log.last_epoch()), Offset(log.end_offset())});
+    ReadLogDetails(log.details(), &state.log_ends.back());
   }
+  if (record.has_committed()) state.committed = ReadLogMark(record.committed());
+  state.log_start = Offset(record.log_start_offset());
   if (record.move_target_size() > 0) {
     state.move =
         PartitionMove{ReadBrokers(record.move_origin()), ReadBrokers(record.move_target())};

@@ -4,7 +4,10 @@
 #include <charconv>
 #include <functional>
 #include <string>
+#include <tuple>
 #include <utility>
+
+#include "metadata/image/log_comparison.h"
 
 namespace catamaran::metadata {
 namespace {
@@ -36,15 +39,19 @@ bool IsStaying(const Electorate& electorate, BrokerId id) {
          !it->second.decommissioning;
 }
 
+bool HasRoom(const Electorate& electorate, BrokerId id) {
+  return IsStaying(electorate, id) && !electorate.brokers.at(id).full_disk;
+}
+
 bool IsQuick(const Electorate& electorate, BrokerId id) {
-  return IsStaying(electorate, id) && !electorate.brokers.at(id).slow_disk;
+  return HasRoom(electorate, id) && !electorate.brokers.at(id).slow_disk;
 }
 
 // The first of `state`'s replicas that is in `among` and can serve. Prefers brokers that are
-// neither draining nor being decommissioned, and above all brokers without a slow disk.
+// neither draining nor being decommissioned, and above all brokers without a full or slow disk.
 BrokerId FirstOf(const BrokerList& among, const Electorate& electorate,
                  const PartitionState& state) {
-  for (const auto& may : {&IsQuick, &IsStaying, &IsActive}) {
+  for (const auto& may : {&IsQuick, &HasRoom, &IsStaying, &IsActive}) {
     for (BrokerId id : state.replicas) {
       if (Holds(among, id) && may(electorate, id)) return id;
     }
@@ -52,14 +59,8 @@ BrokerId FirstOf(const BrokerList& among, const Electorate& electorate,
   return kNoBroker;
 }
 
-// The log end that `id` has reported since its last start.
-auto FindLogEnd(const Electorate& electorate, BrokerId id, const PartitionState& state) {
-  return std::find_if(state.log_ends.begin(), state.log_ends.end(), [&](const LogEnd& log) {
-    return log.broker == id && log.broker_epoch == electorate.brokers.at(id).epoch;
-  });
-}
 bool HasTold(const Electorate& electorate, BrokerId id, const PartitionState& state) {
-  return FindLogEnd(electorate, id, state) != state.log_ends.end();
+  return FindLogEnd(electorate.brokers, id, state) != nullptr;
 }
 
 // Among the running replicas that count, those that have reported the longest logs: first by last
@@ -73,14 +74,14 @@ BrokerList LongestTold(const Electorate& electorate, const PartitionState& state
   std::optional<LeaderEpoch> known_epoch;
   for (BrokerId id : state.last_known_eligible) {
     if (!IsActive(electorate, id) || !HasTold(electorate, id, state)) continue;
-    const auto told = FindLogEnd(electorate, id, state);
+    const LogEnd* told = FindLogEnd(electorate.brokers, id, state);
     known_end = std::max(known_end, told->end);
     known_epoch = std::max(known_epoch.value_or(told->last_epoch), told->last_epoch);
   }
   for (BrokerId id : state.replicas) {
     if (!Counts(id, state) || !IsActive(electorate, id)) continue;
-    const auto told = FindLogEnd(electorate, id, state);
-    if (told == state.log_ends.end()) continue;
+    const LogEnd* told = FindLogEnd(electorate.brokers, id, state);
+    if (told == nullptr) continue;
     const bool goes_on = told->end >= known_end &&
                          (told->last_epoch == known_epoch || known_epoch == kNoLeaderEpoch);
     if (known_epoch && !goes_on && !Holds(state.last_known_eligible, id)) continue;
@@ -102,8 +103,10 @@ BrokerList LongestOf(const Electorate& electorate, const PartitionState& state) 
   const bool alone = std::all_of(longest.begin(), longest.end(),
                                  [&known](BrokerId id) { return Holds(known, id); });
   if (known.size() < 2 && alone) return known;
-  const bool all_told = std::all_of(known.begin(), known.end(),
-                                    [&](BrokerId id) { return HasTold(electorate, id, state); });
+  const bool all_told = std::all_of(known.begin(), known.end(), [&](BrokerId id) {
+    const LogEnd* told = FindLogEnd(electorate.brokers, id, state);
+    return told != nullptr && told->end != kUnreadableLogEnd;
+  });
   return all_told ? longest : BrokerList();
 }
 
@@ -127,7 +130,7 @@ BrokerList BestOf(const Electorate& electorate, const PartitionState& state) {
   if (!known.empty() && !known_told) return known;
   const BrokerList longest = LongestTold(electorate, state);
   const bool has_records =
-      !longest.empty() && FindLogEnd(electorate, longest.front(), state)->end > Offset(0);
+      !longest.empty() && FindLogEnd(electorate.brokers, longest.front(), state)->end > Offset(0);
   return has_records || silent.empty() ? longest : silent;
 }
 
@@ -140,6 +143,49 @@ void Settle(const BrokerList& ids, PartitionState& state) {
     if (!Holds(move.origin, id)) move.origin.push_back(id);
   }
   state.move = std::move(move);
+}
+
+// For a partition with a running eligible replica. kNoBroker: it has to wait.
+std::pair<BrokerId, Election> ChooseByLogs(const Electorate& electorate, PartitionState& state) {
+  const LogComparison logs = CompareLogs(electorate.brokers, state);
+  if (logs.is_pending && !electorate.is_forced) return {kNoBroker, Election::kChanged};
+  const bool is_vouched_for =
+      Holds(logs.sound, electorate.has_waited) || (electorate.is_forced && !logs.sound.empty());
+  if (!logs.best.empty() && ((logs.absent.empty() && !logs.is_pending) || is_vouched_for)) {
+    for (const LogEnd& log : state.log_ends) {
+      const bool is_current = FindLogEnd(electorate.brokers, log.broker, state) == &log;
+      if (is_current && LacksCommitted(log, state))
+        Drop(log.broker, state.eligible_leader_replicas);
+    }
+    return {FirstOf(logs.best, electorate, state), Election::kChanged};
+  }
+  const bool has_waited = electorate.is_forced || electorate.has_waited != kNoBroker;
+  if (!electorate.unclean || !has_waited || !logs.sound.empty()) {
+    return {kNoBroker, Election::kChanged};
+  }
+  const BrokerList best = logs.best.empty() ? BestOf(electorate, state) : logs.best;
+  return {FirstOf(best, electorate, state), Election::kMayHaveLost};
+}
+
+// For a partition without a running in-sync replica.
+std::pair<BrokerId, Election> ChooseOutOfSync(const Electorate& electorate, PartitionState& state) {
+  const BrokerId eligible = FirstOf(state.eligible_leader_replicas, electorate, state);
+  if (eligible != kNoBroker) {
+    const bool compares = !LeadsUncompared(state) && AllCompareLogs(electorate.brokers);
+    return compares ? ChooseByLogs(electorate, state) : std::pair(eligible, Election::kChanged);
+  }
+  const auto& known = state.last_known_eligible;
+  const auto is_back = [&electorate](BrokerId id) { return IsActive(electorate, id); };
+  if (state.eligible_leader_replicas.empty() && !known.empty() &&
+      std::all_of(known.begin(), known.end(), is_back)) {
+    const BrokerId longest = FirstOf(LongestOf(electorate, state), electorate, state);
+    // The only replica lacks no records that another one has.
+    if (longest != kNoBroker) {
+      return {longest, state.replicas.size() > 1 ? Election::kMayHaveLost : Election::kChanged};
+    }
+  }
+  if (!electorate.unclean) return {kNoBroker, Election::kChanged};
+  return {FirstOf(BestOf(electorate, state), electorate, state), Election::kMayHaveLost};
 }
 
 // Makes `leader` the leader. If it wasn't in sync, it becomes the only in-sync replica.
@@ -225,23 +271,12 @@ Election Elect(const Electorate& electorate, PartitionState& state) {
   if (leader != kNoBroker && may_stay && !IsStaying(electorate, leader)) {
     return Election::kUnchanged;  // all replicas that could lead are on draining brokers
   }
-  if (leader == kNoBroker) leader = FirstOf(state.eligible_leader_replicas, electorate, state);
-  const auto& known = state.last_known_eligible;
-  const auto is_back = [&electorate](BrokerId id) { return IsActive(electorate, id); };
-  if (leader == kNoBroker && state.eligible_leader_replicas.empty() && !known.empty() &&
-      std::all_of(known.begin(), known.end(), is_back)) {
-    leader = FirstOf(LongestOf(electorate, state), electorate, state);
-    // The only replica lacks no records that another one has.
-    if (leader != kNoBroker && state.replicas.size() > 1) outcome = Election::kMayHaveLost;
-    if (leader != kNoBroker) state.last_known_eligible.clear();
-  }
-  if (leader == kNoBroker && electorate.unclean) {
-    leader = FirstOf(BestOf(electorate, state), electorate, state);
-    outcome = Election::kMayHaveLost;
-    if (leader != kNoBroker) {
-      state.eligible_leader_replicas.clear();
-      state.last_known_eligible.clear();
-    }
+  if (leader == kNoBroker) std::tie(leader, outcome) = ChooseOutOfSync(electorate, state);
+  if (leader != kNoBroker && outcome == Election::kMayHaveLost) {
+    state.eligible_leader_replicas.clear();
+    state.last_known_eligible.clear();
+    state.committed = {};
+    state.log_start = Offset(0);
   }
   if (leader == state.leader) return Election::kUnchanged;
   Enthrone(leader, electorate.min_in_sync, state);
@@ -254,6 +289,21 @@ void ReportLogEnd(const LogEnd& log, PartitionState& state) {
   state.log_ends.push_back(log);
   std::sort(state.log_ends.begin(), state.log_ends.end(),
             [](const LogEnd& a, const LogEnd& b) { return a.broker < b.broker; });
+}
+
+void ReportBounds(const LogMark& committed, Offset log_start, PartitionState& state) {
+  const bool is_current = committed.epoch >= state.unclean_epoch;
+  if (!is_current || committed.epoch > state.leader_epoch) return;
+  state.committed = std::max(state.committed, committed);
+  state.log_start = std::max(state.log_start, std::min(log_start, committed.end));
+}
+
+void StepDown(const LogEnd& log, PartitionState& state) {
+  Drop(log.broker, state.in_sync_replicas);
+  if (!state.in_sync_replicas.empty()) return;
+  state.eligible_leader_replicas.push_back(log.broker);
+  Enthrone(kNoBroker, /*min_in_sync=*/1, state);
+  ReportLogEnd(log, state);
 }
 
 bool ElectPreferred(const Electorate& electorate, PartitionState& state) {

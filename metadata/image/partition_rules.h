@@ -39,6 +39,9 @@ struct Electorate {
   const std::map<BrokerId, BrokerInfo>& brokers;  // their states after the change
   int32_t min_in_sync = 1;                        // MinInSync()
   bool unclean = false;                           // elect any running replica if necessary
+  // The replica that has just reported that absent brokers have had the time to start.
+  BrokerId has_waited = kNoBroker;
+  bool is_forced = false;  // an operator asks for the unclean election: it waits for no report
 };
 
 // The result of an election.
@@ -56,7 +59,8 @@ inline const BrokerList& SettledReplicas(const PartitionState& state) {
 
 // Whether an election can consider the log of `broker`, if there is no better replica.
 inline bool Counts(BrokerId broker, const PartitionState& state) {
-  return Holds(SettledReplicas(state), broker) || Holds(state.last_known_eligible, broker);
+  return Holds(SettledReplicas(state), broker) || Holds(state.eligible_leader_replicas, broker) ||
+         Holds(state.last_known_eligible, broker);
 }
 
 // Whether the partition's move removes replicas and adds none. Nothing is copied then, which would
@@ -83,22 +87,31 @@ size_t FewestReplicas(const TopicState& topic);
 void DemoteReplica(BrokerId broker, DemotionCause why, int32_t min_in_sync, PartitionState& state);
 
 // Keeps the leader while it can lead. Otherwise, elects the first replica in the replica list that
-// is in sync, or else is eligible. If there is none, but all last-known ones are back and have
-// reported their log ends, it elects the longest log. With `unclean`, it then elects any running
-// replica, if possible the longest. Otherwise, the partition has no leader. A draining broker is
-// elected only if no other broker can lead, and one with a slow disk only if all others drain.
-// Raises the leader epoch if the leader changes.
+// is in sync. Without one, the eligible replicas' logs are compared (log_comparison.h). If there
+// are none, but all last-known ones are back and have reported their log ends, it elects the
+// longest log. With `unclean`, it then elects any running replica, if possible the longest.
+// Otherwise, the partition has no leader. A draining broker is elected only if no other broker can
+// lead, and one with a slow disk only if all others drain. Raises the leader epoch if the leader
+// changes.
 Election Elect(const Electorate& electorate, PartitionState& state);
 
 // Reports the log end of a replica while the partition has no leader. Call Elect() next.
 void ReportLogEnd(const LogEnd& log, PartitionState& state);
 
-// Makes the first replica the leader if it's in sync, serves and has no slow disk. Returns true if
-// that changed the leader.
+// Raises the partition's bounds to those that a replica knows, unless they are from before an
+// unclean election.
+void ReportBounds(const LogMark& committed, Offset log_start, PartitionState& state);
+
+// The leader's log lacks committed records: another in-sync replica leads, or all logs are
+// compared. Call Elect() next.
+void StepDown(const LogEnd& log, PartitionState& state);
+
+// Makes the first replica the leader if it's in sync, serves and has no slow or full disk. Returns
+// true if that changed the leader.
 bool ElectPreferred(const Electorate& electorate, PartitionState& state);
 
 // If the leader's disk is slow, or the leader isn't in sync, elects the first in-sync replica with
-// a quick disk. Returns true if there was one.
+// a quick disk that has room. Returns true if there was one.
 bool ElectQuicker(const Electorate& electorate, PartitionState& state);
 
 // Sets the in-sync set that the leader reports, which includes the leader. While fewer than

@@ -370,6 +370,7 @@ absl::Status ImageBuilder::State::Replay(const internal::v1::BrokerRecord& recor
   broker.stopped_cleanly = record.stopped_cleanly();
   broker.decommissioning = record.decommissioning();
   broker.slow_disk = record.slow_disk();
+  broker.full_disk = record.full_disk();
   all[id] = std::move(broker);
   updated_brokers.push_back(id);
   return absl::OkStatus();
@@ -399,6 +400,7 @@ absl::Status ImageBuilder::State::Replay(const internal::v1::BrokerChangeRecord&
   if (record.has_stopped_cleanly()) it->second.stopped_cleanly = record.stopped_cleanly();
   if (record.has_decommissioning()) it->second.decommissioning = record.decommissioning();
   if (record.has_slow_disk()) it->second.slow_disk = record.slow_disk();
+  if (record.has_full_disk()) it->second.full_disk = record.full_disk();
   updated_brokers.push_back(it->first);
   return absl::OkStatus();
 }

@@ -144,6 +144,7 @@ void WriteImage(const MetadataImage& image, Sink& sink) {
     record->set_stopped_cleanly(broker.stopped_cleanly);
     record->set_decommissioning(broker.decommissioning);
     record->set_slow_disk(broker.slow_disk);
+    record->set_full_disk(broker.full_disk);
   }
   WriteConfigs(image.configs(), sink);
   WriteSecurity(*image.security(), sink);

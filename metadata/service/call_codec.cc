@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/text.h"
+#include "metadata/image/partition_codec.h"
 #include "metadata/image/replay.h"
 #include "metadata/service/schema_calls.h"
 #include "metadata/service/security_calls.h"
@@ -175,6 +176,11 @@ void Write(const ReportLogEndsCommand& command, MetadataCall* call) {
     end->set_last_epoch(log.last_epoch.value());
     end->set_end_offset(log.end.value());
     if (log.verified_at) end->set_verified_at(*log.verified_at);
+    if (log.leader_epoch) end->set_leader_epoch(log.leader_epoch->value());
+    WriteLogDetails(log, end);
+    if (log.committed != LogMark()) WriteLogMark(log.committed, end->mutable_committed());
+    end->set_has_waited(log.has_waited);
+    end->set_steps_down(log.steps_down);
   }
 }
 void Write(const ReassignPartitionsCommand& command, MetadataCall* call) {
@@ -331,7 +337,14 @@ absl::StatusOr<Command> Read(const internal::v1::ReportLogEndsCall& in) {
     command.logs.push_back({{TopicId{*topic}, PartitionIndex(log.partition())},
                             LeaderEpoch(log.last_epoch()),
                             Offset(log.end_offset())});
-    if (log.has_verified_at()) command.logs.back().verified_at = log.verified_at();
+    ReportLogEndsCommand::Log& read = command.logs.back();
+    if (log.has_verified_at()) read.verified_at = log.verified_at();
+    if (log.has_leader_epoch()) read.leader_epoch = LeaderEpoch(log.leader_epoch());
+    ReadLogDetails(log.details(), &read);
+    if (read.earlier.size() > kEarlierMarksMax) return Malformed("a log's epochs");
+    if (log.has_committed()) read.committed = ReadLogMark(log.committed());
+    read.has_waited = log.has_waited();
+    read.steps_down = log.steps_down();
   }
   return command;
 }
@@ -504,6 +517,9 @@ Buffer EncodeHeartbeat(const BrokerHeartbeat& heartbeat) {
   out->set_revision(heartbeat.revision.value());
   out->set_disk_pace(static_cast<internal::v1::DiskPace>(heartbeat.disk.pace));
   out->set_disk_slow_ms(heartbeat.disk.slow_for / std::chrono::milliseconds(1));
+  if (const auto full_for = heartbeat.disk.full_for) {
+    out->set_disk_full_ms(*full_for / std::chrono::milliseconds(1));
+  }
   return Buffer::FromString(message.SerializeAsString());
 }
 
@@ -514,6 +530,7 @@ BrokerHeartbeat DecodeHeartbeat(const internal::v1::BrokerHeartbeat& in) {
     heartbeat.disk.pace = static_cast<DiskPace>(in.disk_pace());
   }
   heartbeat.disk.slow_for = std::chrono::milliseconds(in.disk_slow_ms());
+  if (in.has_disk_full_ms()) heartbeat.disk.full_for = std::chrono::milliseconds(in.disk_full_ms());
   return heartbeat;
 }
 

@@ -1,4 +1,4 @@
-// How the controller handles slow disks (slow_disks.h).
+// How the controller handles slow and full disks (slow_disks.h).
 #include <algorithm>
 #include <set>
 #include <utility>
@@ -25,10 +25,15 @@ void MetadataService::Impl::LookAtDisks() {
   LeaveLeadTo(reports);
   if (marking_disks_ || now.feature_level() < kFeatureLevelOfSlowDisks) return;
   const std::set<BrokerId> slow = FindSlowDisks(reports, now.brokers(), kSlowDiskGrace);
-  bool differs = std::any_of(now.brokers().begin(), now.brokers().end(), [&slow](const auto& each) {
-    return each.second.slow_disk != slow.contains(each.first);
+  std::set<BrokerId> full;
+  if (now.feature_level() >= kFeatureLevelOfIntactCopies) {
+    full = FindFullDisks(reports, now.brokers(), kSlowDiskGrace);
+  }
+  bool differs = std::any_of(now.brokers().begin(), now.brokers().end(), [&](const auto& each) {
+    return each.second.slow_disk != slow.contains(each.first) ||
+           each.second.full_disk != full.contains(each.first);
   });
-  if (!differs && !slow.empty() && Now() >= spared_at_ + kSpareInterval) {
+  if (!differs && !(slow.empty() && full.empty()) && Now() >= spared_at_ + kSpareInterval) {
     spared_at_ = Now();
     const ControllerLimits limits = WithClusterLimits(now.configs(), options_.limits);
     differs = AnyWaitsForSlowDisk(now, limits.topic_defaults);
@@ -36,7 +41,7 @@ void MetadataService::Impl::LookAtDisks() {
   if (!differs) return;
   marking_disks_ = true;
   PendingCommand pending;
-  pending.command = MarkSlowDisksCommand{{slow.begin(), slow.end()}};
+  pending.command = MarkSlowDisksCommand{{slow.begin(), slow.end()}, {full.begin(), full.end()}};
   pending.of_member = true;  // the next leader does this on its own, too
   pending.reply = [weak = weak_from_this()](const absl::StatusOr<Answer>&) {
     if (auto self = weak.lock()) self->marking_disks_ = false;

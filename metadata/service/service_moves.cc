@@ -130,7 +130,7 @@ bool MetadataService::Impl::IsMember(const raft::ReplicaId& replica) const {
 }
 
 bool MetadataService::Impl::WillBeMember(const raft::ReplicaId& replica) const {
-  const raft::Membership& now = node_->core()->membership();
+  const raft::Membership& now = node_->core()->ProposedMembership();
   const std::vector<raft::ReplicaId> members =
       raft::AllIds(now.is_joint() ? raft::LeaveJoint(now) : now);
   return std::find(members.begin(), members.end(), replica) != members.end();
@@ -157,8 +157,7 @@ absl::Status MetadataService::Impl::CheckMayStay(const DecommissionBrokerCommand
 bool MetadataService::Impl::MayChangeQuorum() const {
   const raft::Raft& core = *node_->core();
   // A pending decision might cancel the decommissioning.
-  return proposed_.empty() && !core.transferring() && !core.membership().is_joint() &&
-         core.membership_index() <= core.commit();
+  return proposed_.empty() && !core.transferring() && !core.changing();
 }
 
 // Takes one step. The next one follows when its effect is visible. A learner replaces a voter, so

@@ -44,6 +44,7 @@ void Raft::BecomeFollower(Term term, std::optional<ReplicaId> leader) {
   }
   if (auto* was_leader = std::get_if<Leader>(&role_)) {
     RefuseReads(was_leader);
+    if (was_leader->change) RejectProposal(was_leader->change->id, RejectReason::kNotLeader);
     for (PendingProposal& proposal : proposals_) {
       if (!proposal.give_up) proposal.give_up = now_ + config_.election_timeout_min;
     }

@@ -81,7 +81,7 @@ enum class RejectReason : uint8_t {
   kNoCommitInTerm,    // the leader hasn't committed an entry in its term yet; retry soon
   kInvalidChange,     // names an unknown member, leaves no voter, or exceeds a limit
   kNotCaughtUp,       // a learner to be promoted lags (R15)
-  kUnreachable,       // no quorum of the new voters answers
+  kUnreachable,       // no quorum of the new voters answers and stores entries
   kLeadershipLost,    // known only later: another entry was committed at its index
 };
 struct ProposalResult {

@@ -85,7 +85,7 @@ std::optional<MembershipChange> QuorumKeeper::Advise(MonotonicTime now, const Re
 std::optional<MembershipChange> QuorumKeeper::Advise(MonotonicTime now, const Raft& raft) {
   const std::optional<MonotonicTime> since = raft.leader_since();
   if (!since) return std::nullopt;
-  const bool busy = raft.transferring() || raft.membership_index() > raft.commit();
+  const bool busy = raft.transferring() || raft.changing();
   return Advise(now, raft.config().self, raft.membership(), busy, *since, raft.MemberStatuses());
 }
 

@@ -98,7 +98,7 @@ class Raft {
   // Returns exactly one ProposalResult with this id in an Output, unless the process ends before.
   void Propose(MonotonicTime now, RequestId id, Buffer payload);
   // kCommitted means that the change is final. The core leaves the joint configuration
-  // automatically.
+  // automatically. A change of the voters first waits until they have stored a no-op.
   void ProposeMembership(MonotonicTime now, RequestId id, const MembershipChange& change);
   // Call it when `id` asks to join. A leader then informs it if its removal is committed.
   void TellIfRemoved(const ReplicaId& id);
@@ -145,6 +145,10 @@ class Raft {
   // The latest configuration that is known to be committed, also after a restart (R13 in
   // docs/invariants.md).
   const Membership& CommittedMembership() const;
+  // The membership, or the one of a leader's change that isn't in the log yet.
+  const Membership& ProposedMembership() const;
+  // Whether a change of the members is waiting, uncommitted or joint.
+  bool changing() const;
   LogIndex membership_index() const { return memberships_.latest_index(); }
   bool removed() const { return removed_; }  // reported by a leader; a newer membership resets it
   const Config& config() const { return config_; }
@@ -229,6 +233,7 @@ class Raft {
   RejectReason CheckChange(const Leader& leader) const;
   bool Answers(const Leader& leader, const ReplicaId& id) const;
   RejectReason CheckNewVoters(const Leader& leader, const Membership& to) const;
+  void MaybeEndWaitingChange();
   void AppendMembership(Leader* leader, const Membership& membership);
   void AdoptPeers(Leader* leader);
   void OnMembershipCommitted();

@@ -8,6 +8,21 @@
 #include "raft/core/raft.h"
 
 namespace catamaran::raft {
+namespace {
+
+// A voter that needs more election timeouts to store an entry counts as unable to store it.
+constexpr int kStoreTimeoutsMax = 3;
+
+}  // namespace
+
+const Membership& Raft::ProposedMembership() const {
+  const auto* leader = std::get_if<Leader>(&role_);
+  return leader != nullptr && leader->change ? leader->change->to : membership();
+}
+
+bool Raft::changing() const {
+  return ProposedMembership().is_joint() || membership_index() > commit_;
+}
 
 // R13, R18 (README.md): one change at a time, and none before an entry of the leader's own term is
 // committed. (This is the erratum of the single-server change: otherwise two leaders could each
@@ -15,18 +30,18 @@ namespace catamaran::raft {
 RejectReason Raft::CheckChange(const Leader& leader) const {
   if (leader.transfer) return RejectReason::kTransferring;
   if (commit_ < leader.term_start) return RejectReason::kNoCommitInTerm;
-  if (membership().is_joint()) return RejectReason::kChangeInProgress;
-  if (membership_index() > commit_) return RejectReason::kChangeInProgress;
-  return RejectReason::kNone;
+  return changing() ? RejectReason::kChangeInProgress : RejectReason::kNone;
 }
 
 // Whether a member is reachable, as far as its leader can know. Every member answers each
 // heartbeat, however high the latency is. So a member that has missed several might have failed
-// permanently. The same applies after its stream was closed, until it's heard from again.
+// permanently. The same applies after its stream was closed, until it's heard from again. A
+// member whose disk is full or hangs answers only heartbeats.
 bool Raft::Answers(const Leader& leader, const ReplicaId& id) const {
   if (id == config_.self) return true;
   const auto it = leader.peers.find(id);
   if (it == leader.peers.end() || !it->second.heard_at) return false;
+  if (it->second.BehindFor(now_) >= kStoreTimeoutsMax * config_.election_timeout_min) return false;
   const MonotonicTime heard_at = *it->second.heard_at;
   const bool closed = it->second.closed_at && heard_at <= *it->second.closed_at;
   return !closed && now_ - heard_at < config_.election_timeout_min / 2;
@@ -62,8 +77,33 @@ void Raft::ProposeMembership(MonotonicTime now, RequestId id, const MembershipCh
   if (const RejectReason reason = CheckNewVoters(*leader, *to); reason != RejectReason::kNone) {
     return RejectProposal(id, reason);
   }
+  if (to->is_joint()) {
+    AppendToLog(Entry{log_.last() + 1, term(), EntryKind::kNoOp, Buffer()});
+    leader->change = WaitingChange{id, *std::move(to), log_.last(),
+                                   now_ + kStoreTimeoutsMax * config_.election_timeout_min};
+    return;
+  }
   AppendMembership(leader, *to);
   proposals_.push_back({id, log_.end(), std::nullopt});
+}
+
+// R15: a joint configuration is in force once it's appended, and nothing is committed without the
+// new voters from then on. Earlier answers don't prove that these voters still have their disks,
+// and answers to heartbeats don't prove that the disks accept writes. Storing the probe proves
+// both.
+void Raft::MaybeEndWaitingChange() {
+  auto* leader = std::get_if<Leader>(&role_);
+  if (leader == nullptr || !leader->change) return;
+  const LogIndex stored =
+      QuorumIndex(leader->change->to, [&](const ReplicaId& id) { return MatchOf(*leader, id); });
+  const bool proved = stored >= leader->change->probe;
+  if (!proved && now_ < leader->change->deadline) return;
+  const WaitingChange change = *std::exchange(leader->change, std::nullopt);
+  RejectReason reason = proved ? CheckChange(*leader) : RejectReason::kUnreachable;
+  if (reason == RejectReason::kNone) reason = CheckNewVoters(*leader, change.to);
+  if (reason != RejectReason::kNone) return RejectProposal(change.id, reason);
+  AppendMembership(leader, change.to);
+  proposals_.push_back({change.id, log_.end(), std::nullopt});
 }
 
 void Raft::TellIfRemoved(const ReplicaId& id) {

@@ -57,6 +57,7 @@ void Raft::MaybeCommit() {
       QuorumIndex(membership(), [&](const ReplicaId& id) { return MatchOf(*leader, id); });
   // §5.4.2: an entry of an earlier term is committed only together with a later one of this term.
   if (reached > commit_ && reached >= leader->term_start) CommitTo(reached);
+  MaybeEndWaitingChange();
 }
 
 StepResult Raft::Handle(const ReplicaId& from, Term, const AppendReply& reply) {
@@ -137,6 +138,7 @@ void Raft::TickLeader() {
       return;
     }
   }
+  MaybeEndWaitingChange();
   if (now_ < leader->heartbeat_due) return;
   if (leader->transfer) {
     leader->transfer->told = false;  // TimeoutNow might have been lost

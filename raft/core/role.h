@@ -52,6 +52,15 @@ struct WaitingRead {
   uint64_t round = 0;  // the heartbeat round that must be answered; 0: not begun
 };
 
+// A change of the voters that isn't in the log yet. It waits for proof that the new voters can
+// store entries (R15 in docs/invariants.md).
+struct WaitingChange {
+  RequestId id = 0;
+  Membership to;
+  LogIndex probe;          // of a no-op that was appended when the change was proposed
+  MonotonicTime deadline;  // then the change is rejected
+};
+
 struct Transfer {
   ReplicaId target;
   MonotonicTime deadline;  // then the transfer is cancelled, and proposals are accepted again
@@ -66,6 +75,7 @@ struct Leader {
   MonotonicTime quorum_check_due;  // doesn't move with rounds
   uint64_t round = 0;              // the last heartbeat round that was begun
   std::vector<WaitingRead> reads;
+  std::optional<WaitingChange> change;
   std::optional<Transfer> transfer;
   std::optional<ReplicaId> transferred_to;  // tried last
   size_t uncommitted_bytes = 0;             // of entries appended in this term

@@ -331,7 +331,9 @@ absl::Status RaftNode::Impl::StatusOf(const ProposalResult& result) const {
     case RejectReason::kUnreachable:
       return MakeError(
           Reason::kNotEnoughReplicas,
-          "The change was rejected, because a majority of the new voters doesn't answer.");
+          "The change was rejected, because a majority of the new voters doesn't answer or can't "
+          "store metadata. Check that these brokers run and that their disks aren't full or "
+          "hanging.");
   }
   return absl::InternalError("a RejectReason outside the table");
 }

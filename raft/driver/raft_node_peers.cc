@@ -261,9 +261,7 @@ void RaftNode::Impl::MaintainQuorum(MonotonicTime now) {
     SchedulePump();
     return;
   }
-  const bool busy = core_->transferring() || core_->membership().is_joint() ||
-                    core_->membership_index() > core_->commit();
-  if (busy) return;
+  if (core_->transferring() || core_->changing()) return;
   std::optional<MembershipChange> change;
   if (options_.automatic_quorum) change = ReplaceWiped();
   if (!change && options_.automatic_quorum) change = keeper_.Advise(now, *core_);

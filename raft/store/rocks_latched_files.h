@@ -1,9 +1,12 @@
-// A file system for RocksDB that allows no sync after the first failed one, and records the newest
-// write-ahead log.
+// A file system for RocksDB that allows no sync after the first failed one, notices a lack of
+// space, and records the newest write-ahead log.
 #pragma once
 
 #include <rocksdb/file_system.h>
 
+#include <atomic>
+#include <cerrno>
+#include <cstring>
 #include <functional>
 #include <memory>
 #include <string>
@@ -14,9 +17,15 @@
 
 namespace catamaran::raft {
 
+// RocksDB has no code for an exceeded disk quota, only the system's text.
+inline bool IsFull(const rocksdb::Status& status) {
+  return status.subcode() == rocksdb::Status::SubCode::kNoSpace ||
+         (status.IsIOError() && status.ToString().ends_with(std::strerror(EDQUOT)));
+}
+
 // Rejects all syncs after the first failed one: a second sync would succeed without having written
-// the data that the first one lost (S4 in docs/invariants.md). `failed()` also shows whether a full
-// disk was detected by a sync or by a write.
+// the data that the first one lost (S4 in docs/invariants.md). Also remembers a write that found no
+// space, since RocksDB reports the consequences as other errors.
 class SyncLatch {
  public:
   rocksdb::IOStatus Run(const std::function<rocksdb::IOStatus()>& sync) {
@@ -36,8 +45,15 @@ class SyncLatch {
     MutexLock lock(&mu_);
     return failed_;
   }
+  rocksdb::IOStatus Observe(rocksdb::IOStatus written) {
+    if (IsFull(written)) lacked_space_ = true;
+    return written;
+  }
+  bool lacked_space() const { return lacked_space_; }
+  void ForgetLackOfSpace() { lacked_space_ = false; }
 
  private:
+  std::atomic<bool> lacked_space_{false};
   Mutex mu_;
   bool failed_ ABSL_GUARDED_BY(mu_) = false;
   std::string first_ ABSL_GUARDED_BY(mu_);
@@ -47,6 +63,11 @@ class LatchedFile final : public rocksdb::FSWritableFileOwnerWrapper {
  public:
   LatchedFile(std::unique_ptr<rocksdb::FSWritableFile> file, std::shared_ptr<SyncLatch> latch)
       : FSWritableFileOwnerWrapper(std::move(file)), latch_(std::move(latch)) {}
+  using FSWritableFileOwnerWrapper::Append;
+  rocksdb::IOStatus Append(const rocksdb::Slice& bytes, const rocksdb::IOOptions& options,
+                           rocksdb::IODebugContext* dbg) override {
+    return latch_->Observe(FSWritableFileOwnerWrapper::Append(bytes, options, dbg));
+  }
   rocksdb::IOStatus Sync(const rocksdb::IOOptions& options, rocksdb::IODebugContext* dbg) override {
     return latch_->Run([&] { return FSWritableFileOwnerWrapper::Sync(options, dbg); });
   }
@@ -131,7 +152,7 @@ class LatchedFiles final : public rocksdb::FileSystemWrapper {
                                     std::unique_ptr<rocksdb::FSWritableFile>* file,
                                     rocksdb::IODebugContext* dbg) override {
     rocksdb::IOStatus status = target()->NewWritableFile(name, options, file, dbg);
-    if (!status.ok()) return status;
+    if (!status.ok()) return latch_->Observe(status);
     newest_log_.OnCreated(name);
     *file = std::make_unique<LatchedFile>(std::move(*file), latch_);
     return status;
@@ -159,7 +180,7 @@ class LatchedFiles final : public rocksdb::FileSystemWrapper {
       if (status.ok()) status = directory->Fsync(options, dbg);
       if (!status.ok()) return status;
     }
-    return target()->RenameFile(from, to, options, dbg);
+    return latch_->Observe(target()->RenameFile(from, to, options, dbg));
   }
 
  private:

@@ -6,6 +6,7 @@
 #include <rocksdb/file_system.h>
 #include <rocksdb/listener.h>
 #include <rocksdb/table.h>
+#include <rocksdb/wal_filter.h>
 #include <rocksdb/write_batch.h>
 
 #include <algorithm>
@@ -23,6 +24,7 @@
 #include "base/mutex.h"
 #include "raft/store/kv_log_store.h"
 #include "raft/store/rocks_latched_files.h"
+#include "raft/store/rocks_synced_mark.h"
 #include "raft/store/store_errors.h"
 #include "raft/store/wal_check.h"
 
@@ -103,6 +105,17 @@ class NoResumption final : public rocksdb::EventListener {
   }
 };
 
+// Makes a recovery skip the writes after a sequence number.
+struct ReplayLimit final : rocksdb::WalFilter {
+  const char* Name() const override { return "CatamaranReplayLimit"; }
+  WalProcessingOption LogRecord(const rocksdb::WriteBatch& batch, rocksdb::WriteBatch*,
+                                bool*) const override {
+    return FirstSequenceOf(batch.Data()) > last_sequence ? WalProcessingOption::kIgnoreCurrentRecord
+                                                         : WalProcessingOption::kContinueProcessing;
+  }
+  uint64_t last_sequence = 0;
+};
+
 struct Machine {
   explicit Machine(const RocksStoreOptions& options)
       : latch(std::make_shared<SyncLatch>()),
@@ -167,16 +180,21 @@ absl::Status InUseError(const std::string& path, const std::string& why) {
                    {{"path", path}});
 }
 
-bool IsFull(const rocksdb::Status& status) {
-  return status.IsNoSpace() || status.subcode() == rocksdb::Status::SubCode::kNoSpace;
-}
-
 absl::Status ToStatus(const std::string& path, const rocksdb::Status& status) {
   if (status.ok()) return absl::OkStatus();
   if (IsFull(status)) return StoreFullError(path);
   const std::string text = status.ToString();
   if (status.IsIOError() && !status.IsPathNotFound()) return StoreFailedError(path, text);
   return CorruptStoreError(text);
+}
+
+// For a call that writes. If a sync found no space, it counts as a failed sync: it's unknown what
+// was written.
+absl::Status ToWriteStatus(Machine& machine, const std::string& path,
+                           const rocksdb::Status& status) {
+  if (status.ok() || status.IsCorruption()) return ToStatus(path, status);
+  const bool full = (IsFull(status) || machine.latch->lacked_space()) && !machine.latch->failed();
+  return full ? StoreFullError(path) : StoreFailedError(path, status.ToString());
 }
 
 enum class Access : uint8_t { kRead, kWrite, kCreate };
@@ -188,7 +206,9 @@ class Database {
   Database& operator=(const Database&) = delete;
   ~Database() { Close(); }
 
-  absl::Status Open(Machine& machine, const std::string& path, Access access);
+  // Recovers no write after `last_sequence` from the write-ahead logs.
+  absl::Status Open(Machine& machine, const std::string& path, Access access,
+                    uint64_t last_sequence = UINT64_MAX);
   void Close() {
     if (db_ == nullptr) return;
     for (rocksdb::ColumnFamilyHandle*& family : families_) {
@@ -206,12 +226,17 @@ class Database {
   }
 
  private:
+  ReplayLimit limit_;
   std::unique_ptr<rocksdb::DB> db_;
   std::array<rocksdb::ColumnFamilyHandle*, kStoreFamilies> families_{};
 };
 
-absl::Status Database::Open(Machine& machine, const std::string& path, Access access) {
+absl::Status Database::Open(Machine& machine, const std::string& path, Access access,
+                            uint64_t last_sequence) {
+  machine.latch->ForgetLackOfSpace();
   rocksdb::DBOptions options = DatabaseOptions(machine);
+  limit_.last_sequence = last_sequence;
+  options.wal_filter = &limit_;
   std::vector<std::string> names;
   if (access == Access::kRead) {
     const rocksdb::Status listed = rocksdb::DB::ListColumnFamilies(options, path, &names);
@@ -238,7 +263,8 @@ absl::Status Database::Open(Machine& machine, const std::string& path, Access ac
       access == Access::kRead
           ? rocksdb::DB::OpenForReadOnly(options, path, descriptors, &handles, &db)
           : rocksdb::DB::Open(options, path, descriptors, &handles, &db);
-  CATAMARAN_RETURN_IF_ERROR(ToStatus(path, status));
+  CATAMARAN_RETURN_IF_ERROR(access == Access::kRead ? ToStatus(path, status)
+                                                    : ToWriteStatus(machine, path, status));
   db_.reset(db);
   for (size_t i = 0; i < opened.size(); ++i) {
     families_[static_cast<size_t>(opened[i])] = handles[i];
@@ -248,8 +274,8 @@ absl::Status Database::Open(Machine& machine, const std::string& path, Access ac
 
 class RocksKv final : public Kv {
  public:
-  RocksKv(std::shared_ptr<Machine> machine, std::string path)
-      : machine_(std::move(machine)), path_(std::move(path)) {}
+  RocksKv(std::shared_ptr<Machine> machine, const RocksStoreOptions& options)
+      : machine_(std::move(machine)), path_(options.path), mark_(options) {}
 
   absl::Status Open(Access access) {
     CATAMARAN_RETURN_IF_ERROR(database_.Open(*machine_, path_, access));
@@ -257,6 +283,7 @@ class RocksKv final : public Kv {
     return absl::OkStatus();
   }
   rocksdb::DB& db() { return database_.db(); }
+  SyncedMark& mark() { return mark_; }
   uint64_t last_sequence() const { return last_sequence_; }
 
   absl::Status Write(const KvBatch& batch) override;
@@ -273,10 +300,10 @@ class RocksKv final : public Kv {
 
   const std::shared_ptr<Machine> machine_;
   const std::string path_;
+  SyncedMark mark_;
   Database database_;
   uint64_t last_sequence_ = 0;  // of the last write that succeeded
   bool full_ = false;           // RocksDB itself found the disk full and accepts no writes
-  uint64_t refused_steps_ = 0;  // of the write that found the disk full
 };
 
 absl::Status RocksKv::NeedSpace(uint64_t bytes) {
@@ -287,17 +314,12 @@ absl::Status RocksKv::NeedSpace(uint64_t bytes) {
 }
 
 // After a failed write, RocksDB accepts no others. Opening it again recovers the acknowledged
-// writes and removes the remains of the rejected one.
+// writes and removes the rejected one. That one can be complete, if RocksDB lacked the space for
+// its manifest afterwards.
 absl::Status RocksKv::Resume() {
   database_.Close();
-  CATAMARAN_RETURN_IF_ERROR(database_.Open(*machine_, path_, Access::kWrite));
-  const uint64_t sequence = database_.db().GetLatestSequenceNumber();
-  if (refused_steps_ > 0 && sequence == last_sequence_ + refused_steps_) {
-    return StoreFailedError(path_,
-                            "a write that met a full disk is there, after all: start the node "
-                            "again, which takes it as it is");
-  }
-  if (sequence != last_sequence_) {
+  CATAMARAN_RETURN_IF_ERROR(database_.Open(*machine_, path_, Access::kWrite, last_sequence_));
+  if (database_.db().GetLatestSequenceNumber() != last_sequence_) {
     return CorruptStoreError("after a full disk it holds other writes than it has acknowledged");
   }
   full_ = false;
@@ -327,19 +349,15 @@ absl::Status RocksKv::Write(const KvBatch& batch) {
   }
   rocksdb::WriteOptions options;
   options.sync = true;
-  const rocksdb::Status status = database_.db().Write(options, &steps);
-  if (status.ok()) {
-    last_sequence_ = database_.db().GetLatestSequenceNumber();
-    return absl::OkStatus();
+  const absl::Status status =
+      ToWriteStatus(*machine_, path_, database_.db().Write(options, &steps));
+  if (!status.ok()) {
+    full_ = ReasonOf(status) == Reason::kStorageFull;
+    return status;
   }
-  // If a sync found no space, it counts as a failed sync: it's unknown what was written.
-  if (IsFull(status) && !machine_->latch->failed()) {
-    full_ = true;
-    refused_steps_ = steps.Count();
-    return StoreFullError(path_);
-  }
-  if (status.IsCorruption()) return ToStatus(path_, status);
-  return StoreFailedError(path_, status.ToString());
+  last_sequence_ = database_.db().GetLatestSequenceNumber();
+  const IOStatus marked = mark_.Write(*machine_->latch, last_sequence_);
+  return marked.ok() ? absl::OkStatus() : StoreFailedError(path_, marked.ToString());
 }
 
 absl::StatusOr<std::unique_ptr<rocksdb::Iterator>> RocksKv::Iterate(StoreFamily family) {
@@ -411,8 +429,7 @@ absl::Status CheckIsNew(Machine& machine, const std::string& path) {
 absl::Status MakeDirectory(Machine& machine, const std::string& path) {
   CATAMARAN_RETURN_IF_ERROR(
       ToStatus(path, machine.files->CreateDirIfMissing(path, IOOptions(), nullptr)));
-  const size_t slash = path.rfind('/');
-  const std::string parent = slash == std::string::npos ? "." : path.substr(0, slash + 1);
+  const std::string parent = ParentOf(path) + ".";
   std::unique_ptr<rocksdb::FSDirectory> directory;
   CATAMARAN_RETURN_IF_ERROR(
       ToStatus(path, machine.files->NewDirectory(parent, IOOptions(), &directory, nullptr)));
@@ -434,8 +451,19 @@ absl::Status CheckNewestLog(Machine& machine, const std::string& path, uint64_t 
                                         "but holds what was stored last"));
 }
 
+// Checks that the tables have all writes before `sequence`, where the write-ahead logs begin. If
+// its manifest has lost the end, RocksDB silently forgets the newest tables.
+absl::Status CheckTablesReach(Machine& machine, const std::string& path, uint64_t sequence) {
+  Database tables;
+  CATAMARAN_RETURN_IF_ERROR(tables.Open(machine, path, Access::kRead, /*last_sequence=*/0));
+  const uint64_t last = tables.db().GetLatestSequenceNumber();
+  if (last + 1 >= sequence) return absl::OkStatus();
+  return CorruptStoreError(absl::StrCat("its tables end at sequence ", last,
+                                        " and its write-ahead log begins at ", sequence));
+}
+
 // Checks that all write-ahead logs that are still needed are valid up to an unsynced tail, and that
-// RocksDB has read all valid records.
+// RocksDB has read all valid records and all acknowledged ones.
 absl::Status CheckLogs(Machine& machine, const std::string& path, RocksKv& kv) {
   uint64_t first_needed = 0;
   if (!kv.db().GetIntProperty(rocksdb::DB::Properties::kMinLogNumberToKeep, &first_needed)) {
@@ -464,7 +492,13 @@ absl::Status CheckLogs(Machine& machine, const std::string& path, RocksKv& kv) {
                                           verdict.last_sequence, " and RocksDB read up to ",
                                           kv.last_sequence()));
   }
-  return absl::OkStatus();
+  const uint64_t synced = kv.mark().Read(*machine.files);
+  if (synced > kv.last_sequence()) {
+    return CorruptStoreError(absl::StrCat("it ends at sequence ", kv.last_sequence(),
+                                          ", but had synced ", synced, " according to ",
+                                          kv.mark().path()));
+  }
+  return CheckTablesReach(machine, path, verdict.first_sequence);
 }
 
 // Returns an empty store if there is no database and never was one.
@@ -487,7 +521,7 @@ absl::StatusOr<FoundStore> Inspect(const std::shared_ptr<Machine>& machine,
     const absl::Cleanup unlock = [&] {
       machine->files->UnlockFile(lock, IOOptions(), nullptr).PermitUncheckedError();
     };
-    RocksKv kv(machine, options.path);
+    RocksKv kv(machine, options);
     CATAMARAN_RETURN_IF_ERROR(kv.Open(Access::kRead));
     *last_sequence = kv.last_sequence();
     CATAMARAN_ASSIGN_OR_RETURN(found, InspectStore(kv, options.identity));
@@ -505,8 +539,10 @@ absl::StatusOr<std::unique_ptr<LogStore>> OpenRocksLogStore(const RocksStoreOpti
   uint64_t last_sequence = 0;
   CATAMARAN_ASSIGN_OR_RETURN(FoundStore found, Inspect(machine, options, &last_sequence));
   const bool create = found.empty;
-  if (create) CATAMARAN_RETURN_IF_ERROR(MakeDirectory(*machine, options.path));
-  auto kv = std::make_unique<RocksKv>(machine, options.path);
+  auto kv = std::make_unique<RocksKv>(machine, options);
+  CATAMARAN_RETURN_IF_ERROR(
+      ToWriteStatus(*machine, options.path, kv->mark().Open(*machine->files)));
+  CATAMARAN_RETURN_IF_ERROR(MakeDirectory(*machine, options.path));  // syncs the mark's name, too
   CATAMARAN_RETURN_IF_ERROR(kv->Open(create ? Access::kCreate : Access::kWrite));
   if (!create && kv->last_sequence() != last_sequence) {
     return InUseError(options.path, "it was changed while it was opened");

@@ -1,4 +1,4 @@
-// The store on RocksDB. rocks_log_store.cc is the only file that includes RocksDB.
+// The store on RocksDB. Only rocks_log_store.cc and its two headers include RocksDB.
 //
 // If opening fails, nothing was written: the database is first opened read-only, its identity
 // compared, its write-ahead log checked (wal_check.h) and every key and entry verified. Only then
@@ -25,7 +25,7 @@ namespace catamaran::raft {
 inline constexpr uint64_t kStoreFreeBytesMin = uint64_t{8} << 20;
 
 struct RocksStoreOptions {
-  std::string path;  // the store's own directory; its parent must exist
+  std::string path;  // the store's own directory; its parent must exist, and gets .NAME.synced
   // If nil here, any cluster in the store is accepted. If nil in the store, it matches any cluster.
   StoreIdentity identity;
   // Whether to create a missing store. Set it only if there never was one: a node that takes an

@@ -123,6 +123,10 @@ std::optional<size_t> LaterRecord(std::string_view file, size_t bad, uint64_t ex
 
 }  // namespace
 
+uint64_t FirstSequenceOf(std::string_view record) {
+  return record.size() < kRecordHeaderBytes ? 0 : LoadLittleEndian<uint64_t>(record.data());
+}
+
 WalVerdict CheckWal(const std::vector<WalFile>& files) {
   WalVerdict verdict;
   std::optional<uint64_t> expected;
@@ -137,6 +141,7 @@ WalVerdict CheckWal(const std::vector<WalFile>& files) {
                                     record->sequence, " where ", *expected, " comes next");
         return verdict;
       }
+      if (!expected.has_value()) verdict.first_sequence = record->sequence;
       expected = record->sequence + record->count;
       verdict.last_sequence = *expected - 1;
     }

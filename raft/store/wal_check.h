@@ -23,10 +23,14 @@ struct WalFile {
 
 struct WalVerdict {
   bool corrupt = false;
-  std::string what;            // if corrupt: file, position and reason
-  bool torn = false;           // an unsynced tail was found in one of the files
-  uint64_t last_sequence = 0;  // of the last valid record; 0: there is none
+  std::string what;             // if corrupt: file, position and reason
+  bool torn = false;            // an unsynced tail was found in one of the files
+  uint64_t first_sequence = 0;  // of the first valid record; 0: there is none
+  uint64_t last_sequence = 0;   // of the last valid record; 0: there is none
 };
+
+// 0 if `record` is too short to have one.
+uint64_t FirstSequenceOf(std::string_view record);
 
 // `files`: by rising number, without those that RocksDB no longer needs.
 WalVerdict CheckWal(const std::vector<WalFile>& files);

@@ -157,7 +157,7 @@ void Compaction::EndReading(Offset covered) {
   covered_ = covered;
   walk_.reset();
   next_ = group_;
-  phase_ = covered_ > plan_.dirty_from ? Phase::kWriting : Phase::kDone;
+  phase_ = covered_ > plan_.dirty_from || plan_.only_tombstones ? Phase::kWriting : Phase::kDone;
 }
 
 // Searches the headers from the first transaction on, up to the high watermark. A transaction that
@@ -290,7 +290,10 @@ bool Compaction::KeepsRecord(const FilteredRecord& record) {
   // Written before the topic was compacted: no later record can replace it.
   if (!record.key.has_value()) return true;
   if (map_->Find(HashKey(secret_, *record.key)) > record.offset) return false;
-  if (record.has_value || record.offset >= plan_.tombstones_before || unreadable_) return true;
+  if (record.has_value) return true;
+  const bool waits = record.offset >= plan_.tombstones_before;
+  if (waits) first_waiting_ = std::min(first_waiting_, record.offset);
+  if (waits || unreadable_) return true;
   missing_before_ = std::max(missing_before_, record.offset + 1);
   return false;
 }

@@ -43,9 +43,10 @@ struct CompactionPlan {
   std::vector<Segment> later;
   Offset high_watermark{0};
   Offset log_start{0};
-  Offset dirty_from{0};         // everything below it was compacted before
-  Offset tombstones_before{0};  // tombstones below it can be removed. Invariant: <= dirty_from
-  Offset markers_before{0};     // the same for transaction markers
+  Offset dirty_from{0};          // everything below it was compacted before
+  Offset tombstones_before{0};   // tombstones below it can be removed. Invariant: <= dirty_from
+  Offset markers_before{0};      // the same for transaction markers
+  bool only_tombstones = false;  // due tombstones have started the run: it needs no new records
   // Base offsets of the batches by which retries are recognized: their headers stay. Also those of
   // the producers' last markers, which stay whole.
   std::vector<Offset> remembered;
@@ -95,6 +96,8 @@ class Compaction {
   std::shared_ptr<SegmentFiles> unfinished() const;
 
   uint64_t bytes_read() const { return bytes_read_; }
+  // After the last swap: a later run finds no tombstone to remove below this offset.
+  Offset tombstones_wait_from() const { return std::min(first_waiting_, covered_); }
 
  private:
   // reading --a marker is needed--> finding markers --> reading --> writing --> done
@@ -159,6 +162,7 @@ class Compaction {
   absl::flat_hash_set<ProducerId> in_transaction_;
   // A batch couldn't be read. It might have older values, so all later tombstones are kept.
   bool unreadable_ = false;
+  Offset first_waiting_{INT64_MAX};  // the first tombstone that was kept because it isn't due
   Offset missing_before_{0};
   std::optional<SegmentSwap> swap_;
 };

@@ -126,9 +126,9 @@ class JournalReplay {
     failure_ = MakeError(
         Reason::kCorruptLog,
         Cat("The file ", name, " in the data directory is damaged at byte ", position,
-            ". If other brokers have this broker's partitions, start it with an empty data "
-            "directory. Otherwise, remove the file and start again. If the machine has lost power, "
-            "some of the last acknowledged records can then be missing."),
+            ". Its other records were replayed. Remove the file and start again, while the other "
+            "brokers are running. If the machine has lost power, this broker can lack some of the "
+            "last acknowledged records, which it then copies from other replicas."),
         {{"file", name}});
   }
 

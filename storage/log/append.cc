@@ -52,7 +52,7 @@ StageResult PartitionLog::Stage(std::vector<StageRequest> requests, LeaderEpoch 
                                 TimestampMs now) {
   Impl& impl = *impl_;
   CATAMARAN_CHECK(!impl.write_in_flight, "staged while a write is in flight");
-  CATAMARAN_CHECK(!impl.closed, "staged on a closed log");
+  CATAMARAN_CHECK(!impl.closed && holes().empty(), "staged on a closed log, or behind a hole");
   StageResult result;
   result.decisions.reserve(requests.size());
   absl::Status refusal = impl.health;
@@ -109,7 +109,7 @@ absl::StatusOr<WriteJob> PartitionLog::StageCopies(const std::vector<Buffer>& ru
                                                    Offset known_before) {
   Impl& impl = *impl_;
   CATAMARAN_CHECK(!impl.write_in_flight, "staged while a write is in flight");
-  CATAMARAN_CHECK(!impl.closed, "staged on a closed log");
+  CATAMARAN_CHECK(!impl.closed && holes().empty(), "staged on a closed log, or behind a hole");
   CATAMARAN_RETURN_IF_ERROR(impl.health);
   Impl::WritePlan plan = impl.BeginWrite(now);
   plan.job->check_batches = true;
@@ -147,6 +147,7 @@ absl::StatusOr<WriteJob> PartitionLog::StageCopies(const std::vector<Buffer>& ru
 // ---- planning the write ----
 
 PartitionLog::Impl::WritePlan PartitionLog::Impl::BeginWrite(TimestampMs now) {
+  constexpr int64_t kNameCheckMs = 1'000;
   WritePlan plan;
   plan.job = std::make_unique<WriteJob::State>();
   plan.job->fs = &fs;
@@ -164,6 +165,10 @@ PartitionLog::Impl::WritePlan PartitionLog::Impl::BeginWrite(TimestampMs now) {
     plan.aborted = last.aborted_count;
     plan.created = last.created;
     plan.takes_more = !roll_pending && !last.finished;
+    if (config.opens_damaged && (now < name_checked || now - name_checked >= kNameCheckMs)) {
+      name_checked = now;
+      plan.job->must_exist = last.files;
+    }
   }
   return plan;
 }
@@ -305,6 +310,7 @@ const absl::Status& WriteJob::status() const { return state_->status; }
 void WriteJob::Run() {
   State& state = *state_;
   state.status = state.CheckBatches();
+  if (state.status.ok()) state.status = state.CheckName();
   if (!state.status.ok()) return;
   const absl::Status written = state.Write();
   if (written.ok()) return;
@@ -355,6 +361,15 @@ absl::Status WriteJob::State::CheckBatches() const {
         {{"offset", Cat(batch.header.base_offset.value())}});
   }
   return absl::OkStatus();
+}
+
+// An open file still takes writes when it has lost its name.
+absl::Status WriteJob::State::CheckName() const {
+  if (must_exist == nullptr || !absl::IsNotFound(fs->Stat(must_exist->log.path()).status()) ||
+      must_exist->log.retired()) {
+    return absl::OkStatus();
+  }
+  return DamagedSegment(*must_exist, 0, "its file was removed.");
 }
 
 absl::Status MakeLogDirectory(FileSystem& fs, const std::string& directory,
@@ -432,6 +447,7 @@ absl::Status WriteJob::State::Undo() {
       CATAMARAN_RETURN_IF_ERROR(files.log.Truncate(extents[i].position));
       CATAMARAN_RETURN_IF_ERROR(files.log.SyncData());
       CATAMARAN_RETURN_IF_ERROR(files.bind.Truncate(extents[i].bind_position));
+      CATAMARAN_RETURN_IF_ERROR(files.bind.SyncData());
     }
   }
   return absl::OkStatus();

@@ -84,29 +84,39 @@ void PartitionLog::Impl::BeginCompaction(TimestampMs now, const CompactionBounds
   const DirtyPart dirty = FindDirtyPart(state, config, now, stable);
   const bool late =
       may_age && dirty.dirty_bytes > 0 && now - dirty.since > config.max_compaction_lag_ms;
-  if (!late && dirty.ratio() <= config.min_cleanable_dirty_ratio) return;
+  const int64_t retention = config.delete_retention_ms;
+  const Offset told = may_age ? bounds.copied : Offset(0);
+  const Offset tombstones_before = std::min(state.cleaned.CleanFor(retention, now), told);
+  const bool only_tombstones = !late && dirty.ratio() <= config.min_cleanable_dirty_ratio;
+  size_t count = dirty.segments;
+  if (only_tombstones) {
+    // The new records stay: their tombstones would start the next such run, whatever the ratio.
+    while (count > 0 && state.segments[count - 1].base >= dirty.from) --count;
+    const Offset due =
+        std::min(tombstones_before, count > 0 ? state.segments[count - 1].end : Offset(0));
+    if (due <= std::max(state.tombstones_wait_from, state.log_start)) return;
+  }
 
   CompactionPlan plan;
   plan.dirty_from = dirty.from;
+  plan.only_tombstones = only_tombstones;
   for (size_t i = 0; i < state.segments.size() && state.segments[i].base < stable; ++i) {
     if (state.segments[i].end <= state.log_start) continue;
-    auto& segments = i < dirty.segments ? plan.segments : plan.later;
+    auto& segments = i < count ? plan.segments : plan.later;
     segments.push_back(WithoutIndex(state.segments[i]));
   }
-  auto map = OffsetMap::Make(static_cast<size_t>(plan.segments.back().end - dirty.from));
+  const Offset end = plan.segments.back().end;
+  auto map = OffsetMap::Make(static_cast<size_t>(std::max(end, dirty.from) - dirty.from));
   if (map == nullptr) return;
   plan.fs = &fs;
   plan.directory = identity.directory;
   plan.partition = identity.partition;
   plan.high_watermark = bounds.high_watermark;
   plan.log_start = state.log_start;
-  const int64_t retention = config.delete_retention_ms;
-  const Offset told = may_age ? bounds.copied : Offset(0);
-  plan.tombstones_before = std::min(state.cleaned.CleanFor(retention, now), told);
+  plan.tombstones_before = tombstones_before;
   // Other replicas might remember a producer that this log has forgotten, or never knew.
   plan.markers_before =
       std::min(state.cleaned.CleanFor(std::max(retention, config.producer_expiry_ms), now), told);
-  const Offset end = plan.segments.back().end;
   for (const auto& [id, producer] : state.producers) {
     const RememberedBatch* const last = producer.last_batch();
     if (last != nullptr && last->base_offset >= end) plan.went_on.insert(id);
@@ -236,6 +246,7 @@ void PartitionLog::Impl::FinishCompaction(const MaintenanceJob::State& job) {
     const SegmentSwap& swap = *compaction->swap();
     if (!swap.old.empty()) DropFromTail(swap.made.end);
     TakeSwap(swap, job.now);
+    if (swap.clean_end.has_value()) state.tombstones_wait_from = compaction->tombstones_wait_from();
     state.DropOldTransactions();
     compaction->SwapDone();
   }

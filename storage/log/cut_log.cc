@@ -129,12 +129,15 @@ absl::Status MaintenanceJob::State::RunTruncate() {
     reloaded = LogState();
     return absl::OkStatus();
   }
-  for (size_t i = to_sync.size(); i-- > 0;) {
-    if (to_sync[i]->name.base >= end) continue;
-    // Starts nothing if there is no file descriptor left.
-    CATAMARAN_RETURN_IF_ERROR(to_sync[i]->log.EnsureOpen());
-    CATAMARAN_RETURN_IF_ERROR(to_sync[i]->bind.EnsureOpen());
-    break;
+  // The place is found before anything changes. A damaged batch there isn't where the log ends.
+  IndexEntry cut{log_start};
+  if (scrub != nullptr) {
+    CATAMARAN_RETURN_IF_ERROR(scrub->Run());
+    const ScrubResult& found = scrub->result;
+    if (found.damaged)
+      return DamagedSegment(*scrub->files, found.position, "no valid batch begins there.");
+    cut =
+        found.next > end ? scrub->verified : IndexEntry{found.next, found.position, found.ordinal};
   }
   CATAMARAN_ASSIGN_OR_RETURN(bool has_checkpoint, KeepFittingCheckpoints());
   in_pieces = true;
@@ -144,17 +147,7 @@ absl::Status MaintenanceJob::State::RunTruncate() {
       CATAMARAN_RETURN_IF_ERROR(RemoveInOrder(files));
       continue;
     }
-    CATAMARAN_ASSIGN_OR_RETURN(const uint64_t size, files.log.Size());
-    BatchScanner scanner(files.log, 0, size, BatchScanner::Check::kHeader);
-    uint64_t batches = 0;
-    Offset kept_end = files.name.base;
-    while (true) {
-      CATAMARAN_ASSIGN_OR_RETURN(const auto step, scanner.Next());
-      if (step != BatchScanner::Step::kBatch || scanner.header().next_offset() > end) break;
-      kept_end = scanner.header().next_offset();
-      ++batches;
-    }
-    if (kept_end <= log_start) {
+    if (cut.offset <= log_start) {
       // Nothing readable is left: the log starts over at its log start offset.
       if (has_checkpoint) CATAMARAN_RETURN_IF_ERROR(RemoveCheckpoints());
       has_checkpoint = false;
@@ -165,15 +158,16 @@ absl::Status MaintenanceJob::State::RunTruncate() {
     for (std::string_view suffix : {kIndexSuffix, kTimeIndexSuffix, kAbortedSuffix}) {
       CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(*fs, files.PathOf(suffix)));
     }
-    CATAMARAN_RETURN_IF_ERROR(files.log.Truncate(scanner.position()));
+    CATAMARAN_RETURN_IF_ERROR(files.log.Truncate(cut.position));
     CATAMARAN_RETURN_IF_ERROR(files.log.SyncData());
-    CATAMARAN_RETURN_IF_ERROR(files.bind.Truncate(batches * kBindEntryBytes));
+    CATAMARAN_RETURN_IF_ERROR(files.bind.Truncate(cut.ordinal * kBindEntryBytes));
     CATAMARAN_RETURN_IF_ERROR(files.bind.SyncData());
     break;
   }
   CATAMARAN_RETURN_IF_ERROR(fs->SyncDirectory(identity.directory));
-  CATAMARAN_ASSIGN_OR_RETURN(reloaded, LoadLog(*fs, identity, config, now));
-  return absl::OkStatus();
+  CATAMARAN_ASSIGN_OR_RETURN(reloaded, LoadLog(*fs, identity, config, now, cut.offset));
+  if (reloaded->end >= cut.offset) return absl::OkStatus();
+  return DamagedSegment(*scrub->files, cut.position, "records before it are missing.");
 }
 
 // The identity is removed last, so that the remains after a crash can still be identified.

@@ -34,6 +34,12 @@ EpochStart EpochHistory::EndOf(LeaderEpoch epoch, Offset log_start, Offset log_e
   return {std::prev(next)->epoch, end};
 }
 
+LeaderEpoch EpochHistory::At(Offset offset) const {
+  auto next = std::upper_bound(entries_.begin(), entries_.end(), offset,
+                               [](Offset o, const EpochStart& s) { return o < s.start_offset; });
+  return next == entries_.begin() ? kNoLeaderEpoch : std::prev(next)->epoch;
+}
+
 void EpochHistory::EncodeTo(std::string* out) const {
   AppendBigEndian<uint32_t>(out, static_cast<uint32_t>(entries_.size()));
   for (const EpochStart& entry : entries_) {

@@ -30,6 +30,8 @@ class EpochHistory {
   EpochStart EndOf(LeaderEpoch epoch, Offset log_start, Offset log_end) const;
   const std::vector<EpochStart>& entries() const { return entries_; }
 
+  LeaderEpoch At(Offset offset) const;  // kNoLeaderEpoch: it's before all
+
   void EncodeTo(std::string* out) const;
   // kCorruptLog when malformed or not rising.
   static absl::StatusOr<EpochHistory> DecodeFrom(ByteReader* reader);

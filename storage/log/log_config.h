@@ -25,6 +25,8 @@ struct LogConfig {
   int64_t producer_expiry_ms = 86'400'000;    // the state of idle producers expires after this
   TimestampType timestamp_type = TimestampType::kCreateTime;
   bool uses_journal = false;  // keeps small appends for SyncTarget::entries
+  // A damaged log opens with what it has, and remembers that its end was cut.
+  bool opens_damaged = false;
 };
 
 struct LogIdentity {

@@ -75,7 +75,8 @@ struct WriteJob::State {
   TopicPartitionId partition;
   bool create_directory = false;
   bool unmark_clean = false;
-  bool check_batches = false;  // copied from another broker: Run() checks their CRCs
+  bool check_batches = false;                // copied from another broker: Run() checks their CRCs
+  std::shared_ptr<SegmentFiles> must_exist;  // set once a second
   std::vector<Batch> batches;
   std::vector<Extent> extents;
   ProducerOverlay producers;
@@ -88,6 +89,7 @@ struct WriteJob::State {
   bool unmarked = false;  // the clean mark is gone from the disk
 
   absl::Status CheckBatches() const;
+  absl::Status CheckName() const;
   absl::Status Write();
   absl::Status WriteExtent(Extent& extent);
   absl::Status PrepareDirectory();
@@ -132,7 +134,10 @@ struct MaintenanceJob::State {
     kScrub,
     kCompact,
     kSwap,
-    kKeepAside
+    kKeepAside,
+    kFillHole,
+    kReload,
+    kForgetCut
   };
   Kind kind = Kind::kCheckpoint;
   FileSystem* fs = nullptr;
@@ -165,10 +170,14 @@ struct MaintenanceJob::State {
   std::vector<DeletedSegment> deleted;
   bool directory_ready = true;
 
-  // kTruncate, kReset.
+  // kTruncate, kReset, kReload.
   std::optional<LogState> reloaded;
-
-  std::unique_ptr<ScrubWork> scrub;  // of kScrub
+  // kScrub. For kTruncate, the last records that stay; null if none does.
+  std::unique_ptr<ScrubWork> scrub;
+  // kFillHole: the hole as it is, and then as it has become.
+  size_t hole_index = 0;
+  LogHole hole;
+  std::vector<Buffer> batches;
   // kCompact, kSwap.
   std::shared_ptr<Compaction> compaction;
   CompactionProgress progress;
@@ -185,6 +194,8 @@ struct MaintenanceJob::State {
   absl::Status RemoveCheckpoints();
   absl::Status RunDelete();
   absl::Status RunKeepAside();
+  absl::Status RunFillHole();
+  absl::Status RunReload();
   absl::Status RunCompact();
   absl::Status RunSwap();
   absl::Status PrepareSwap(const SegmentSwap& swap);
@@ -225,7 +236,9 @@ struct PartitionLog::Impl {
   bool write_in_flight = false;
   bool maintenance_in_flight = false;
   bool closed = false;
-  bool had_checkpoint = false;           // one was tried since segments were last removed
+  bool had_checkpoint = false;  // one was tried since segments were last removed
+  TimestampMs name_checked{0};
+  bool has_stale_cut_file = false;       // see ForgetCut()
   bool checkpoint_wanted = false;        // the last one is outdated
   bool roll_pending = false;             // the next batch begins a new segment
   bool may_age = true;                   // see SetAging()
@@ -290,6 +303,8 @@ struct PartitionLog::Impl {
   void AddToTail(std::vector<WriteJob::State::Batch>& batches);
   void DropFromTail(Offset before);
   std::unique_ptr<MaintenanceJob::State> NewMaintenance(MaintenanceJob::State::Kind kind);
+  // Verifies [from, to) as far as it's in one segment.
+  std::unique_ptr<ScrubWork> PlanScrub(Offset from, Offset to, size_t bytes_max) const;
   void FillCheckpoint(MaintenanceJob::State* job, bool seals_last = false);
   // Also removes the first `segments`.
   void MoveLogStart(Offset start, size_t segments, MaintenanceJob::State* job);

@@ -13,6 +13,7 @@
 #include "base/buffer.h"
 #include "base/file_system.h"
 #include "base/ids.h"
+#include "base/log_mark.h"
 #include "storage/journal/journal_entry.h"
 #include "storage/segment/deleted_segment.h"
 
@@ -108,6 +109,19 @@ struct DamagedRange {
   Offset to{0};  // a read from here succeeds, or begins in the next segment
   bool operator==(const DamagedRange&) const = default;
 };
+
+// Batches that recovery couldn't read, although valid ones follow. No checkpoint has their
+// producers, markers and epochs.
+struct LogHole {
+  Offset from{0};
+  Offset to{0};
+  LogMark next;  // within the first valid batch after it
+  // Its bytes in the segment.
+  uint64_t position = 0;
+  uint64_t bytes = 0;
+  bool ends_segment = false;  // then its batches might need more bytes
+};
+inline constexpr size_t kLogHolesMax = 1'000;
 
 // The compaction work of one job.
 struct CompactionProgress {

@@ -1,6 +1,8 @@
 // The state of a partition log in memory, and the checkpoint that stores it on disk.
 #pragma once
 
+#include <algorithm>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,6 +26,11 @@ struct LogState {
     transactions.DropBefore(log_start, cleaned.clean_end(), &producers);
   }
 
+  void Suspect(Offset from, Offset to) {
+    const DamagedRange before = suspect.value_or(DamagedRange{from, to});
+    suspect = {std::min(before.from, from), std::max(before.to, to)};
+  }
+
   bool directory_ready = false;  // the directory and its topic-id file exist, names synced
   bool clean_on_disk = false;    // "checkpoint.clean" exists; remove it before a write
   bool lacks_producers = false;  // see PartitionLog::lacks_producers()
@@ -37,6 +44,12 @@ struct LogState {
   ProducerMap producers;
   TransactionState transactions;  // Invariant: its open ones are those of `producers`
   CleanHistory cleaned;
+  Offset tombstones_wait_from{0};  // no tombstone below it waits for its time; not stored
+  // What is known of damage: see PartitionLog.
+  bool is_cut = false;
+  LogMark once_committed;
+  std::vector<LogHole> holes;  // ascending
+  std::optional<DamagedRange> suspect;
   int64_t recovered_bytes = 0;
   int64_t truncated_bytes = 0;
 };

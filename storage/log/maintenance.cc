@@ -29,7 +29,9 @@ void KeepDates(const LogState& before, LogState* after) {
     segment.created = old.created;
     segment.appended = old.appended;
     segment.came_old = old.came_old;
-    segment.max_timestamp = old.max_timestamp;
+    // The batches of a hole are new to it.
+    const TimestampMs filled = before.holes.empty() ? kNoTimestamp : segment.max_timestamp;
+    segment.max_timestamp = std::max(old.max_timestamp, filled);
     ++i;
     ++j;
   }
@@ -160,6 +162,13 @@ std::optional<MaintenanceJob> PartitionLog::TakeMaintenance(TimestampMs now, Off
   LogState& state = impl.state;
   SetHighWatermark(high_watermark);
   if (impl.maintenance_in_flight || impl.closed || !impl.health.ok()) return std::nullopt;
+  if (!state.holes.empty()) return std::nullopt;
+  if (std::exchange(impl.has_stale_cut_file, false)) {
+    MaintenanceJob job;
+    job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kForgetCut);
+    job.state_->changed_nothing = true;
+    return job;
+  }
   impl.DateStamps(now);
   if (impl.may_age && now - impl.producers_checked >= kProducerExpiryCheckMs) {
     impl.producers_checked = now;
@@ -261,6 +270,9 @@ absl::StatusOr<MaintenanceJob> PartitionLog::TruncateTo(Offset end, TimestampMs 
   job.state_->now = now;
   job.state_->end = std::min(end, impl.state.end);
   job.state_->log_start = impl.state.log_start;
+  if (const Offset kept = job.state_->end; kept > impl.state.log_start) {
+    job.state_->scrub = impl.PlanScrub(kept - 1, kept, SIZE_MAX);
+  }
   // Blocks appends until the truncated log is loaded again.
   impl.write_in_flight = true;
   for (const Segment& segment : impl.state.segments) {
@@ -292,9 +304,11 @@ MaintenanceJob PartitionLog::Close(bool may_learn_producers) {
   job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kClose);
   // If the log's state is unknown, recovery handles it. A log without new writes is already closed
   // cleanly.
-  if (impl.health.ok() && impl.state.directory_ready && !impl.state.clean_on_disk) {
+  const bool is_closed = impl.state.clean_on_disk && impl.state.recovered_bytes == 0;
+  if (impl.health.ok() && impl.state.directory_ready && !is_closed) {
     impl.FillCheckpoint(job.state_.get());
-    job.state_->leaves_checkpoint = !may_learn_producers || !impl.state.lacks_producers;
+    job.state_->leaves_checkpoint =
+        (!may_learn_producers || !impl.state.lacks_producers) && impl.state.holes.empty();
   }
   return job;
 }
@@ -319,7 +333,8 @@ absl::Status PartitionLog::FinishMaintenance(MaintenanceJob job) {
   MaintenanceJob::State& done = *job.state_;
   impl.maintenance_in_flight = false;
   const bool reloads = done.kind == MaintenanceJob::State::Kind::kTruncate ||
-                       done.kind == MaintenanceJob::State::Kind::kReset;
+                       done.kind == MaintenanceJob::State::Kind::kReset ||
+                       done.kind == MaintenanceJob::State::Kind::kReload;
   if (reloads) {
     impl.write_in_flight = false;
     impl.unsynced = {.is_whole = false};
@@ -328,6 +343,9 @@ absl::Status PartitionLog::FinishMaintenance(MaintenanceJob job) {
   if (!done.status.ok()) {
     impl.FinishCompaction(done);
     impl.checkpoint_wanted |= !done.checkpoint.empty();
+    if (reloads && done.scrub != nullptr && done.scrub->result.damaged) {
+      state.Suspect(std::max(done.scrub->result.next, state.log_start), done.end);
+    }
     const bool harmless = ReasonOf(done.status) == Reason::kStorageFull || done.changed_nothing;
     if (!harmless) impl.Latch(done.status);
     return done.status;
@@ -360,8 +378,10 @@ absl::Status PartitionLog::FinishMaintenance(MaintenanceJob job) {
       break;
     }
     case MaintenanceJob::State::Kind::kTruncate:
+    case MaintenanceJob::State::Kind::kReload:
       // Without a checkpoint, loading might have read truncated batches' producers again.
       for (const auto& [id, entry] : state.producers) {
+        if (!state.holes.empty()) break;  // this state has missed batches
         LearnProducer(id, EntryBelow(entry, done.reloaded->end), &done.reloaded->producers);
       }
       KeepDates(state, &*done.reloaded);
@@ -373,10 +393,15 @@ absl::Status PartitionLog::FinishMaintenance(MaintenanceJob job) {
       impl.roll_pending = false;
       impl.unchecked_bytes = 0;
       impl.compaction = nullptr;
+      impl.has_stale_cut_file = false;
       break;
     case MaintenanceJob::State::Kind::kCompact:
       impl.FinishCompaction(done);
       break;
+    case MaintenanceJob::State::Kind::kFillHole:
+      state.holes[done.hole_index] = done.hole;
+      break;
+    case MaintenanceJob::State::Kind::kForgetCut:
     case MaintenanceJob::State::Kind::kDelete:
     case MaintenanceJob::State::Kind::kScrub:
     case MaintenanceJob::State::Kind::kKeepAside:
@@ -422,6 +447,12 @@ void MaintenanceJob::Run() {
         return state.RunSwap();
       case State::Kind::kKeepAside:
         return state.RunKeepAside();
+      case State::Kind::kFillHole:
+        return state.RunFillHole();
+      case State::Kind::kReload:
+        return state.RunReload();
+      case State::Kind::kForgetCut:
+        return RemoveIfThere(*state.fs, PathIn(state.identity, kCutFile));
     }
     return absl::OkStatus();
   };
@@ -437,13 +468,17 @@ void MaintenanceJob::Run() {
   }
   // Too many open files: that's temporary, and all of these jobs are repeated as long as nothing
   // was removed. Removing deleted segments can be repeated at any point.
-  const bool repeatable = state.kind == State::Kind::kCheckpoint ||
-                          state.kind == State::Kind::kMoveLogStart ||
-                          state.kind == State::Kind::kScrub ||
-                          state.kind == State::Kind::kTruncate || state.kind == State::Kind::kReset;
+  const bool repeatable =
+      state.kind == State::Kind::kCheckpoint || state.kind == State::Kind::kMoveLogStart ||
+      state.kind == State::Kind::kScrub || state.kind == State::Kind::kFillHole ||
+      state.kind == State::Kind::kReload || state.kind == State::Kind::kTruncate ||
+      state.kind == State::Kind::kReset;
   const bool is_whole =
       !state.in_pieces && (!state.removing || state.kind == State::Kind::kMoveLogStart);
   state.changed_nothing |= repeatable && is_whole && ReasonOf(status) == Reason::kLimitExceeded;
+  // The replica decides what becomes of a log whose damage these jobs have only come across.
+  const bool looks_first = state.scrub != nullptr || state.kind == State::Kind::kFillHole;
+  state.changed_nothing |= looks_first && is_whole && ReasonOf(status) == Reason::kCorruptLog;
   if (!status.ok()) {
     // Damage that a truncation or compaction found is reported unchanged.
     state.status = ReasonOf(status) == Reason::kCorruptLog || state.changed_nothing

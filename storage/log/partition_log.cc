@@ -18,6 +18,11 @@ absl::Status StorageError(const absl::Status& status, std::string_view doing) {
                      Cat("The disk is full: ", doing,
                          " was rejected and changed nothing. Free disk space and retry."));
   }
+  if (absl::IsNotFound(status)) {
+    return MakeError(Reason::kCorruptLog,
+                     Cat("A file of the log was missing while ", doing, ": ", status.message(),
+                         " The replica has to be copied again from another replica."));
+  }
   return MakeError(
       Reason::kStorageFailed,
       Cat("The disk failed while ", doing, ": ", status.message(),
@@ -36,9 +41,9 @@ PartitionLog::~PartitionLog() = default;
 
 absl::StatusOr<std::unique_ptr<PartitionLog>> PartitionLog::Open(FileSystem& fs,
                                                                  LogIdentity identity,
-                                                                 LogConfig config,
-                                                                 TimestampMs now) {
-  CATAMARAN_ASSIGN_OR_RETURN(LogState state, LoadLog(fs, identity, config, now));
+                                                                 LogConfig config, TimestampMs now,
+                                                                 Offset synced_before) {
+  CATAMARAN_ASSIGN_OR_RETURN(LogState state, LoadLog(fs, identity, config, now, synced_before));
   auto impl = std::make_unique<Impl>(fs, std::move(identity), config, std::move(state));
   impl->producers_checked = now;
   // The scanned data was written before this start, whose clock might be wrong. If this clock is
@@ -98,6 +103,12 @@ LogStats PartitionLog::stats() const {
 
 EpochStart PartitionLog::EndOfEpoch(LeaderEpoch epoch) const {
   return impl_->state.epochs.EndOf(epoch, impl_->state.log_start, impl_->state.end);
+}
+
+LeaderEpoch PartitionLog::EpochAt(Offset offset) const { return impl_->state.epochs.At(offset); }
+
+bool PartitionLog::Has(const LogMark& mark) const {
+  return mark.end <= end() && (mark.end <= log_start() || EpochAt(mark.end - 1) == mark.epoch);
 }
 
 bool PartitionLog::KnowsProducer(ProducerId id) const {
@@ -179,6 +190,7 @@ SyncTarget PartitionLog::TakeSync() {
 }
 
 void PartitionLog::FinishSync(const SyncTarget& target, const absl::Status& status) {
+  if (absl::IsNotFound(status)) return impl_->Latch(StorageError(status, "syncing"));
   if (!status.ok()) {
     impl_->Latch(MakeError(
         Reason::kStorageFailed,

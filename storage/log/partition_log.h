@@ -157,10 +157,12 @@ class PartitionLog {
   // created: the first WriteJob does that, and an empty partition exists only in the metadata.
   // After a clean stop, no log data is read. After a crash, only the log after the recovery point
   // is read. Errors: kCorruptLog (damage before the recovery point, or valid batches after an
-  // invalid one: nothing is truncated), kTopicIdMismatch (the directory belongs to another
-  // incarnation), kStorageFailed. `fs` must outlive the log and all its jobs.
+  // invalid one: nothing is truncated; rare with LogConfig::opens_damaged), kTopicIdMismatch (the
+  // directory belongs to another incarnation), kStorageFailed. `fs` must outlive the log and all
+  // its jobs. The records below `synced_before` are known to have been durable.
   static absl::StatusOr<std::unique_ptr<PartitionLog>> Open(FileSystem& fs, LogIdentity identity,
-                                                            LogConfig config, TimestampMs now);
+                                                            LogConfig config, TimestampMs now,
+                                                            Offset synced_before = Offset(0));
   ~PartitionLog();
 
   const LogIdentity& identity() const;
@@ -231,6 +233,9 @@ class PartitionLog {
   // The largest epoch <= `epoch`, and its end offset (Kafka's OffsetForLeaderEpoch).
   EpochStart EndOfEpoch(LeaderEpoch epoch) const;
   const std::vector<EpochStart>& epochs() const;
+  LeaderEpoch EpochAt(Offset offset) const;  // kNoLeaderEpoch: the record was deleted
+  // Whether the log has the records before `mark`, or has deleted them.
+  bool Has(const LogMark& mark) const;
 
   // ---- maintenance ----
   bool maintenance_in_flight() const;
@@ -283,7 +288,8 @@ class PartitionLog {
   absl::StatusOr<MaintenanceJob> DeleteRecordsBefore(Offset offset, Offset high_watermark);
   // Truncates the log to `end`. Also removes a batch that contains `end`. No write can be in
   // flight, and no read of the removed part. The log is loaded again, and all scanned records count
-  // as appended `now`.
+  // as appended `now`. If damage hides the place, the job changes nothing and fails with
+  // kCorruptLog: repair TakeSuspect() first.
   absl::StatusOr<MaintenanceJob> TruncateTo(Offset end, TimestampMs now);
   // Copies the records from `from` on into a log of their own (storage/aside.h). Nothing else can
   // be in flight. A failure changes nothing in this log.
@@ -309,8 +315,11 @@ class PartitionLog {
   std::optional<MaintenanceJob> TakeScrub(Offset from, Offset to, size_t bytes_max,
                                           uint32_t digest);
   // Repairs the damage at `place` with another replica's batches, the first of which begins there.
-  // The logs must be identical byte for byte, so this isn't for compacted ones. nullopt as above.
-  std::optional<MaintenanceJob> RepairFrom(const ScrubResult& place, std::vector<Buffer> batches);
+  // The logs must be identical byte for byte, so compacted ones need `must_be_bound`: it takes only
+  // batches that match their bind entries. nullopt as above. The job fails with kCorruptLog if the
+  // first doesn't fit.
+  std::optional<MaintenanceJob> RepairFrom(const ScrubResult& place, std::vector<Buffer> batches,
+                                           bool must_be_bound = false);
   // ScrubResult::digest of the batches that begin in [from, to), from the bind entries alone. The
   // job is blocking.
   absl::AnyInvocable<absl::StatusOr<uint32_t>()> PlanDigest(Offset from, Offset to) const;
@@ -319,6 +328,27 @@ class PartitionLog {
   // Clears that error, as a restart would, for example if no other replica has a complete log. An
   // I/O error stays latched. False: there was nothing to clear.
   bool ServeDamaged();
+
+  // ---- damage that loading has found ----
+  // Whether the log shows a sign that it has lost its end, now or at an earlier start. A power
+  // failure leaves the same signs, so only other replicas can tell whether that matters.
+  bool is_cut() const;
+  // The log is known to have all committed records. Maintenance removes the sign from the disk.
+  void ForgetCut();
+  // What was committed according to a checkpoint whose records are gone.
+  LogMark once_committed() const;
+  // Offsets among which some are damaged. A scrub finds and repairs them.
+  std::optional<DamagedRange> TakeSuspect();
+  // While there are any, the log takes no appends and does no maintenance.
+  const std::vector<LogHole>& holes() const;
+  // Writes another replica's batches to the beginning of a hole, which shrinks. Once it's empty,
+  // the log must be reloaded. kCorruptLog, here or from the job: they don't fit. Nothing can be in
+  // flight.
+  absl::StatusOr<MaintenanceJob> FillHole(size_t hole, std::vector<Buffer> batches);
+  // Loads the log again, without the records below `start`. No job or read can be in flight.
+  MaintenanceJob Reload(Offset start, TimestampMs now);
+  // No replica has the holes' batches: they become ordinary damage.
+  void AcceptHoles();
 
   // Whether the log has state of this producer, which expires after producer_expiry_ms. A write
   // counts when it's finished.

@@ -24,8 +24,9 @@ constexpr uint64_t kLongReadIntervals = 16;
 constexpr size_t kLookupDecompressedBytesMax = 64u << 20;
 
 // Converts the error of a read whose segment was removed by retention after planning.
-absl::Status ReadError(const absl::Status& status) {
+absl::Status ReadError(const SegmentFiles& files, const absl::Status& status) {
   if (absl::IsNotFound(status)) {
+    if (!files.log.retired()) return DamagedSegment(files, 0, "one of its files is missing.");
     return MakeError(Reason::kOffsetOutOfRange,
                      "The record at this offset was deleted. Continue at the log start offset.");
   }
@@ -114,6 +115,29 @@ absl::StatusOr<Range> Locate(SegmentReader& reader, const IndexEntry& begin, uin
     ++ordinal;
   }
   return DamagedSegment(reader.files(), position, "the batch in the index isn't there.");
+}
+
+// Finds the batch with the offset `from` by its binding, within `reach` bytes after `begin`. A
+// damaged header before it might never be repaired: all replicas can have deleted that batch.
+std::optional<IndexEntry> SearchBound(SegmentReader& reader, const TopicPartitionId& partition,
+                                      const IndexEntry& begin, uint64_t reach, Offset from) {
+  std::string entries((reach / kBatchHeaderBytes + 1) * kBindEntryBytes, '\0');
+  const auto got =
+      reader.files().bind.ReadAt(begin.ordinal * kBindEntryBytes, entries.data(), entries.size());
+  if (!got.ok() || !reader.Load(begin.position, reach + kBatchHeaderBytes).ok())
+    return std::nullopt;
+  for (size_t i = *got / kBindEntryBytes; i-- > 1;) {
+    const BindEntry entry = ReadBindEntry(entries.data() + i * kBindEntryBytes);
+    if (entry.base_offset > from || entry.base_offset <= begin.offset) continue;
+    for (uint64_t at = begin.position; reader.From(at).size() >= kBatchHeaderBytes; ++at) {
+      if (LoadBigEndian<int64_t>(reader.From(at).data()) != entry.base_offset.value()) continue;
+      const auto header = ParseBatchHeader(reader.From(at));
+      if (!header.ok() || !BindEntryMatches(entry, partition, *header)) continue;
+      return IndexEntry{entry.base_offset, at, begin.ordinal + i};
+    }
+    break;
+  }
+  return std::nullopt;
 }
 
 // Returns how many of the batches, from the first one on, are bound to their place. Error if none
@@ -264,7 +288,7 @@ absl::StatusOr<std::optional<OffsetAndTimestamp>> Lookup::SearchSegment(
 absl::StatusOr<std::optional<OffsetAndTimestamp>> Lookup::Run() const {
   for (const LookupPart& part : parts) {
     auto found = SearchSegment(part);
-    if (!found.ok()) return ReadError(found.status());
+    if (!found.ok()) return ReadError(*part.files, found.status());
     if (found->has_value()) return found;
   }
   return std::nullopt;
@@ -478,12 +502,22 @@ absl::StatusOr<ReadResult> ReadJob::Run() {
     return Collect(reader, state.partition, range, state.from, state.limit, state.max_bytes);
   };
   absl::StatusOr<ReadResult> result = read();
-  if (!result.ok()) return ReadError(result.status());
+  if (ReasonOf(result.status()) == Reason::kCorruptLog && state.begin.offset < state.from) {
+    SegmentReader reader(*state.files, state.segment_bytes);
+    const uint64_t reach =
+        std::min<uint64_t>(static_cast<uint64_t>(state.index_interval), kReadBytesMax);
+    if (const auto found = SearchBound(reader, state.partition, state.begin, reach, state.from)) {
+      state.begin = *found;
+      state.use_segment_index = false;
+      result = read();
+    }
+  }
+  if (!result.ok()) return ReadError(*state.files, result.status());
   result->from_disk = true;
   if (result->bytes == 0) return result;
   if (state.use_aborted_file) {
     const auto index = LoadAbortedIndex(state.files, state.segment_bytes, state.partition);
-    if (!index.ok()) return ReadError(index.status());
+    if (!index.ok()) return ReadError(*state.files, index.status());
     (*index)->Find(state.from, result->next_offset, &state.aborted);
   }
   result->aborted = SortAborted(std::move(state.aborted), result->next_offset);

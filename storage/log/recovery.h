@@ -10,6 +10,7 @@ namespace catamaran::storage {
 // Blocking. Truncates a torn tail, but nothing if it finds damage (see PartitionLog::Open for the
 // errors). A crash while it runs does no harm.
 absl::StatusOr<LogState> LoadLog(FileSystem& fs, const LogIdentity& identity,
-                                 const LogConfig& config, TimestampMs now);
+                                 const LogConfig& config, TimestampMs now,
+                                 Offset synced_before = Offset(0));
 
 }  // namespace catamaran::storage

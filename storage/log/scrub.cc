@@ -69,7 +69,29 @@ absl::Status WriteWhereDifferent(File& file, uint64_t position, std::string_view
 
 }  // namespace
 
-absl::Status ScrubWork::Run() { return mends() ? Mend() : Verify(); }
+absl::Status ScrubWork::Run() {
+  if (mends()) return Mend();
+  CATAMARAN_RETURN_IF_ERROR(Verify());
+  return result.damaged ? absl::OkStatus() : CheckNames();
+}
+
+absl::Status ScrubWork::CheckNames() const {
+  for (const PooledFile* file : {&files->log, &files->bind}) {
+    if (absl::IsNotFound(files->fs.Stat(file->path()).status()) && !file->retired()) {
+      return DamagedSegment(*files, 0, "one of its files was removed.");
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ScrubWork::CreateMissingFiles() {
+  for (PooledFile* file : {&files->log, &files->bind}) {
+    if (!absl::IsNotFound(file->EnsureOpen()) || file->retired()) continue;
+    CATAMARAN_RETURN_IF_ERROR(file->Create());
+    CATAMARAN_RETURN_IF_ERROR(files->fs.SyncDirectory(files->directory));
+  }
+  return absl::OkStatus();
+}
 
 // Data that can't be read counts as damaged: a disk often repairs a sector when it's rewritten.
 absl::Status ScrubWork::Verify() {
@@ -78,18 +100,20 @@ absl::Status ScrubWork::Verify() {
     const auto index = LoadSegmentIndex(*files, segment_bytes, index_interval);
     if (index.ok()) at = (*index)->FloorOffset(from, begin);
   }
+  if (files->scrubbed.offset > at.offset && files->scrubbed.offset <= from) at = files->scrubbed;
   WalkTo(from, &at);
   BatchScanner scanner(files->log, at.position, segment_bytes, BatchScanner::Check::kCrc);
   BindReader bindings(files->bind);
   Offset next = at.offset;
   uint64_t ordinal = at.ordinal;
+  uint64_t position = at.position;
   while (true) {
     result.next = next;
     result.ordinal = ordinal;
+    result.position = position;
     if (next >= to || result.bytes >= bytes_max) return absl::OkStatus();
     const auto step = scanner.Next();
-    result.position = scanner.position();
-    if (absl::IsNotFound(step.status())) {  // removed by retention
+    if (absl::IsNotFound(step.status()) && files->log.retired()) {  // removed by retention
       result.next = to;
       return absl::OkStatus();
     }
@@ -105,7 +129,9 @@ absl::Status ScrubWork::Verify() {
       return absl::OkStatus();
     }
     if (next >= from) result.digest = ExtendDigest(result.digest, entry->binding);
+    files->scrubbed = verified = {next, position, ordinal, kNoTimestamp};
     result.bytes += scanner.header().size_bytes();
+    position += scanner.header().size_bytes();
     next = scanner.header().next_offset();
     ++ordinal;
   }
@@ -126,10 +152,34 @@ void ScrubWork::WalkTo(Offset offset, IndexEntry* at) const {
   }
 }
 
+bool ScrubWork::BeginsWithin(const std::optional<BindEntry>& entry, uint64_t position,
+                             uint64_t end) const {
+  std::string bytes(end - position + kBatchHeaderBytes, '\0');
+  if (!entry.has_value() || !files->log.ReadAt(position, bytes.data(), bytes.size()).ok()) {
+    return false;
+  }
+  for (size_t at = 1; at < end - position; ++at) {
+    if (LoadBigEndian<int64_t>(bytes.data() + at) != entry->base_offset.value()) continue;
+    if (entry->base_offset <= result.next) return false;
+    const auto header = ParseBatchHeader(std::string_view(bytes).substr(at));
+    if (header.ok() && BindEntryMatches(*entry, partition, *header)) return true;
+  }
+  return false;
+}
+
+// It might have been rebuilt from a part of the segment.
+absl::Status ScrubWork::DropIndex() {
+  CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(files->fs, files->PathOf(kIndexSuffix)));
+  files->index.Clear();
+  return absl::OkStatus();
+}
+
 absl::Status ScrubWork::Mend() {
   uint64_t position = result.position;
   uint64_t ordinal = result.ordinal;
   Offset next = result.next;
+  CATAMARAN_RETURN_IF_ERROR(CreateMissingFiles());
+  const bool was_short = files->log.Size().value_or(0) < segment_bytes;
   BindReader bindings(files->bind);
   for (const Buffer& run : batches) {
     for (std::string_view rest = run.view(); !rest.empty() && next < segment_end;) {
@@ -138,13 +188,21 @@ absl::Status ScrubWork::Mend() {
       const std::string_view batch = rest.substr(0, header->size_bytes());
       const uint64_t end = position + batch.size();
       const bool is_last = header->next_offset() == segment_end;
+      const std::optional<BindEntry> known = bindings.At(ordinal);
+      const bool is_bound = known.has_value() && BindEntryMatches(*known, partition, *header);
+      if (must_be_bound && !is_bound) {
+        return next > result.next ? files->log.SyncData() : DoesNotFit(*files, next);
+      }
       if (header->base_offset != next || header->next_offset() > segment_end ||
           end > segment_bytes || is_last != (end == segment_bytes) || !BatchCrcMatches(batch)) {
         return DoesNotFit(*files, next);
       }
+      if (!is_bound && !is_last && BeginsWithin(bindings.At(ordinal + 1), position, end)) {
+        return DoesNotFit(*files, next);
+      }
       CATAMARAN_RETURN_IF_ERROR(WriteWhereDifferent(files->log, position, batch));
-      const std::optional<BindEntry> known = bindings.At(ordinal);
-      if (!known.has_value() || !BindEntryMatches(*known, partition, *header)) {
+      if (is_last && was_short) CATAMARAN_RETURN_IF_ERROR(DropIndex());
+      if (!is_bound) {
         std::string bytes;
         AppendBindEntry(MakeBindEntry(partition, *header, Offset(0)), &bytes);
         CATAMARAN_RETURN_IF_ERROR(files->bind.WriteAt(ordinal * kBindEntryBytes, bytes));
@@ -189,6 +247,25 @@ std::optional<std::pair<Offset, Offset>> PartitionLog::NextSealed(Offset from, O
   return std::nullopt;
 }
 
+std::unique_ptr<ScrubWork> PartitionLog::Impl::PlanScrub(Offset from, Offset to,
+                                                         size_t bytes_max) const {
+  const Segment& segment = state.segments[SegmentOf(from)];
+  auto work = std::make_unique<ScrubWork>();
+  work->partition = identity.partition;
+  work->files = segment.files;
+  work->segment_bytes = segment.bytes;
+  work->segment_end = segment.end;
+  work->use_segment_index = segment.finished;
+  work->begin =
+      segment.finished ? segment.Begin() : segment.index.FloorOffset(from, segment.Begin());
+  work->index_interval = config.index_interval_bytes;
+  work->from = from;
+  work->to = std::min(to, segment.end);
+  work->bytes_max = bytes_max;
+  work->result.segment = segment.files;
+  return work;
+}
+
 std::optional<MaintenanceJob> PartitionLog::TakeScrub(Offset from, Offset to, size_t bytes_max,
                                                       uint32_t digest) {
   Impl& impl = *impl_;
@@ -197,21 +274,8 @@ std::optional<MaintenanceJob> PartitionLog::TakeScrub(Offset from, Offset to, si
   from = std::max(from, state.log_start);
   to = std::min(to, state.end);
   if (from >= to) return std::nullopt;
-  const Segment& segment = state.segments[impl.SegmentOf(from)];
-  auto work = std::make_unique<ScrubWork>();
-  work->partition = impl.identity.partition;
-  work->files = segment.files;
-  work->segment_bytes = segment.bytes;
-  work->segment_end = segment.end;
-  work->use_segment_index = segment.finished;
-  work->begin =
-      segment.finished ? segment.Begin() : segment.index.FloorOffset(from, segment.Begin());
-  work->index_interval = impl.config.index_interval_bytes;
-  work->from = from;
-  work->to = std::min(to, segment.end);
-  work->bytes_max = bytes_max;
+  std::unique_ptr<ScrubWork> work = impl.PlanScrub(from, to, bytes_max);
   work->result.digest = digest;
-  work->result.segment = segment.files;
   MaintenanceJob job;
   job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kScrub);
   job.state_->scrub = std::move(work);
@@ -219,7 +283,8 @@ std::optional<MaintenanceJob> PartitionLog::TakeScrub(Offset from, Offset to, si
 }
 
 std::optional<MaintenanceJob> PartitionLog::RepairFrom(const ScrubResult& place,
-                                                       std::vector<Buffer> batches) {
+                                                       std::vector<Buffer> batches,
+                                                       bool must_be_bound) {
   Impl& impl = *impl_;
   const LogState& state = impl.state;
   if (impl.maintenance_in_flight || impl.closed || !impl.health.ok()) return std::nullopt;
@@ -235,6 +300,7 @@ std::optional<MaintenanceJob> PartitionLog::RepairFrom(const ScrubResult& place,
   work->segment_end = segment.end;
   work->result = place;
   work->batches = std::move(batches);
+  work->must_be_bound = must_be_bound;
   MaintenanceJob job;
   job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kScrub);
   job.state_->scrub = std::move(work);
@@ -243,7 +309,7 @@ std::optional<MaintenanceJob> PartitionLog::RepairFrom(const ScrubResult& place,
 
 const ScrubResult* MaintenanceJob::scrubbed() const {
   const ScrubWork* work = state_->scrub.get();
-  return work == nullptr || work->mends() ? nullptr : &work->result;
+  return state_->kind != State::Kind::kScrub || work->mends() ? nullptr : &work->result;
 }
 
 absl::AnyInvocable<absl::StatusOr<uint32_t>()> PartitionLog::PlanDigest(Offset from,

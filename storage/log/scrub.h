@@ -12,6 +12,7 @@
 #include "base/buffer.h"
 #include "base/ids.h"
 #include "storage/log/partition_log.h"
+#include "storage/segment/binding.h"
 #include "storage/segment/segment.h"
 
 namespace catamaran::storage {
@@ -29,9 +30,11 @@ struct ScrubWork {
   Offset from{0};
   Offset to{0};
   size_t bytes_max = 0;
-  ScrubResult result;  // for a repair: the damaged place
+  ScrubResult result;   // for a repair: the damaged place
+  IndexEntry verified;  // the last batch that was intact
   // For a repair: whole batches, the first of which replaces the damaged one.
   std::vector<Buffer> batches;
+  bool must_be_bound = false;
 
   bool mends() const { return !batches.empty(); }
   absl::Status Run();
@@ -43,6 +46,12 @@ struct ScrubWork {
   // Writes `batches`. kCorruptLog: they don't fit, since the two logs differ in more than damaged
   // bytes.
   absl::Status Mend();
+  // Whether the entry's batch would be overwritten by one in [position, end).
+  bool BeginsWithin(const std::optional<BindEntry>& entry, uint64_t position, uint64_t end) const;
+  absl::Status DropIndex();
+  absl::Status CreateMissingFiles();
+  // kCorruptLog if a file that has just been read has no name: it's gone once it's closed.
+  absl::Status CheckNames() const;
 };
 
 // A segment's bindings.

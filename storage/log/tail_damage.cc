@@ -38,6 +38,8 @@ struct Found {
   uint64_t position = 0;
   uint64_t next = 0;
   const BindEntry* entry = nullptr;  // if the batch is bound to its place
+  LogMark mark = {};                 // after its first record
+  bool is_followed = false;          // by the next offset, or by the end of the file
 };
 
 // Searches one segment for valid batches after a damaged place.
@@ -89,6 +91,12 @@ class Searcher {
         it != bind_.end() && BindEntryMatches(it->second, partition_, header)) {
       found.entry = &it->second;
     }
+    found.mark = {header.leader_epoch, header.base_offset + 1};
+    const Offset next = header.next_offset();
+    CATAMARAN_ASSIGN_OR_RETURN(const std::string_view after,
+                               scanner_.Peek(found.next, sizeof(int64_t)));
+    found.is_followed = after.empty() || (after.size() == sizeof(int64_t) &&
+                                          LoadBigEndian<int64_t>(after.data()) == next.value());
     return found;
   }
 
@@ -180,13 +188,15 @@ class BadBatch {
   uint32_t sum_ = 0;
 };
 
-absl::StatusOr<bool> IsTailDamaged(const TopicPartitionId& partition,
-                                   const std::vector<TailSegment>& tail, uint64_t position,
-                                   Offset expected) {
+absl::StatusOr<std::optional<TailDamage>> FindTailDamage(const TopicPartitionId& partition,
+                                                         const std::vector<TailSegment>& tail,
+                                                         uint64_t position, Offset expected,
+                                                         bool was_synced) {
   CATAMARAN_ASSIGN_OR_RETURN(BadBatch bad,
                              BadBatch::Read(*tail[0].files, position, tail[0].log_size, expected));
   std::optional<uint64_t> first_here;
   bool found_any = false;
+  TailDamage damage;
   for (size_t i = 0; i < tail.size(); ++i) {
     Searcher searcher(partition, tail[i], expected);
     uint64_t from = i == 0 ? position + 1 : 0;
@@ -202,22 +212,28 @@ absl::StatusOr<bool> IsTailDamaged(const TopicPartitionId& partition,
           continue;
         }
       }
-      if (found->entry != nullptr && found->entry->synced_end > expected) return true;
+      if (damage.next.end == Offset(0) && (found->entry != nullptr || found->is_followed)) {
+        damage = {found->mark, i == 0 ? std::optional(found->position) : std::nullopt};
+      }
+      was_synced |= found->entry != nullptr && found->entry->synced_end > expected;
+      if (was_synced && damage.next.end > Offset(0)) return damage;
       if (i == 0 && !first_here.has_value()) first_here = found->position;
       found_any = true;
       from = found->next;
     }
   }
-  if (!found_any) return false;
+  if (!found_any) return std::nullopt;
+  if (was_synced) return damage;
   // The segment is too short, so it has lost its end.
-  if (position + kBatchHeaderBytes > tail[0].log_size) return false;
+  if (position + kBatchHeaderBytes > tail[0].log_size) return std::nullopt;
   CATAMARAN_ASSIGN_OR_RETURN(const bool lost, HasLostUnit(tail[0].files->log, position,
                                                           first_here.value_or(tail[0].log_size),
                                                           tail[0].log_size, expected));
-  if (lost) return false;
+  if (lost) return std::nullopt;
   // The same applies if nothing follows in this segment, and the end that its last batch declares
   // is missing.
-  return first_here.has_value() || bad.extent_end() <= tail[0].log_size;
+  if (!first_here.has_value() && bad.extent_end() > tail[0].log_size) return std::nullopt;
+  return damage;
 }
 
 }  // namespace catamaran::storage

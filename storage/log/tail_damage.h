@@ -9,9 +9,11 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "base/log_mark.h"
 #include "storage/segment/binding.h"
 #include "storage/segment/segment.h"
 
@@ -24,11 +26,19 @@ struct TailSegment {
   std::vector<BindEntry> bind;  // after the recovery point, including garbage
 };
 
+struct TailDamage {
+  // The first valid batch after the damage that is bound to its place, or ends where another one or
+  // its file does. `next.end` is 0 if there is none.
+  LogMark next;
+  std::optional<uint64_t> position;  // none: it's in a later segment
+};
+
 // `position` in `tail[0]` is the invalid place, where the batch at offset `expected` should begin.
-// True: damage.
-absl::StatusOr<bool> IsTailDamaged(const TopicPartitionId& partition,
-                                   const std::vector<TailSegment>& tail, uint64_t position,
-                                   Offset expected);
+// nullopt: it's the incomplete end. `was_synced`: the place is known to have been durable.
+absl::StatusOr<std::optional<TailDamage>> FindTailDamage(const TopicPartitionId& partition,
+                                                         const std::vector<TailSegment>& tail,
+                                                         uint64_t position, Offset expected,
+                                                         bool was_synced);
 
 // Whether [position, end of file) is all zeros.
 absl::StatusOr<bool> IsZeroToEnd(File& file, uint64_t position, uint64_t size);

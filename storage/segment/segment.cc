@@ -210,11 +210,12 @@ absl::StatusOr<std::shared_ptr<const SparseIndex>> LoadSegmentIndex(SegmentFiles
 }
 
 absl::Status DamagedSegment(const SegmentFiles& files, uint64_t position, std::string_view what) {
-  return MakeError(Reason::kCorruptLog,
-                   Cat("The log in ", files.directory, " is damaged at byte ", position,
-                       " of segment ", files.name.base.value(), ": ", what,
-                       " Copy the replica again from another broker, or restore the directory."),
-                   {{"directory", files.directory}});
+  return MakeError(
+      Reason::kCorruptLog,
+      Cat("The log in ", files.directory, " is damaged at byte ", position, " of segment ",
+          files.name.base.value(), ": ", what,
+          " 'catamaran cluster health' says what to do, unless another replica repairs it."),
+      {{"directory", files.directory}});
 }
 
 absl::Status WriteSegmentIndex(const SegmentFiles& files, const SparseIndex& index) {

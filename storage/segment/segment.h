@@ -24,6 +24,8 @@ inline constexpr std::string_view kLogStartFile = "log-start";
 inline constexpr std::string_view kCheckpointFile = "checkpoint";
 // A checkpoint with this name means that the log was closed, and nothing was written since.
 inline constexpr std::string_view kCleanCheckpointFile = "checkpoint.clean";
+// An empty file: see PartitionLog::is_cut().
+inline constexpr std::string_view kCutFile = "cut";
 inline constexpr uint64_t kCheckpointBytesMax = uint64_t{1} << 30;
 inline constexpr std::string_view kLogSuffix = ".log";
 inline constexpr std::string_view kBindSuffix = ".bind";
@@ -121,6 +123,9 @@ struct SegmentFiles {
   PooledFile bind;
   CacheSlot index;    // of a finished segment: shared_ptr<const SparseIndex>, loaded when needed
   CacheSlot aborted;  // the same for its AbortedIndex
+  // The batch that the scrub has verified last. Only maintenance jobs use it. An index that was
+  // rebuilt from a damaged file ends early.
+  IndexEntry scrubbed;
 
   std::string PathOf(std::string_view suffix) const;
 };

@@ -6,8 +6,9 @@ endforeach()
 
 catamaran_binary(
   NAME cluster_faults
-  SOURCES any_broker.cc broker_failover.cc cluster_faults.cc disks.cc fault_storm.cc group_kills.cc kept_records.cc
-          quorum_kills.cc replica_kills.cc slow_disk.cc stuck_follower.cc subcommand.cc transfers.cc
+  SOURCES any_broker.cc broker_failover.cc cluster_faults.cc disks.cc fault_storm.cc file_damage.cc group_kills.cc
+          group_members.cc kept_records.cc quorum_kills.cc replica_kills.cc slow_disk.cc stuck_follower.cc subcommand.cc
+          transfers.cc
   DEPS catamaran_client catamaran_harness GTest::gmock  # GoogleTest is in the level's precompiled header
   LEVEL TEST
   GRPC)
@@ -48,6 +49,20 @@ foreach(suite DiskFull Settings Losses)
     COMMAND python3 tests/cluster/warnings_test.py --catamaran $<TARGET_FILE:catamaran>
             --catamarand $<TARGET_FILE:catamarand> ${suite})
 endforeach()
+# damage_check(name suite ...): these tests import confluent_kafka, which a fixture of tests/kafka installs.
+function(damage_check name)
+  foreach(suite ${ARGN})
+    catamaran_check(NAME cluster_${name}.${suite} LABELS cluster TIMEOUT 600
+      COMMAND ${PROJECT_SOURCE_DIR}/build/kafka/venv/bin/python tests/cluster/${name}.py
+              --catamaran $<TARGET_FILE:catamaran> --catamarand $<TARGET_FILE:catamarand> ${suite})
+    set_tests_properties(cluster_${name}.${suite} PROPERTIES FIXTURES_REQUIRED kafka_python_clients)
+  endforeach()
+endfunction()
+
+damage_check(damage_cases_test Elections Holes FullDisks)
+if(NOT CATAMARAN_SANITIZE)  # too slow for so many partitions
+  damage_check(damage_matrix_test Killed KilledWithJournal Stopped)
+endif()
 catamaran_check(NAME cluster_broker_tls_test LABELS cluster TIMEOUT 600
   COMMAND python3 tests/cluster/broker_tls_test.py --catamaran $<TARGET_FILE:catamaran>
           --catamarand $<TARGET_FILE:catamarand>)

@@ -1,7 +1,7 @@
 // Four real brokers on disks and cables of their own, in a storm of faults, while producers write
 // with acks=all and a reader follows: nothing acknowledged may be missing at the end, stand twice
 // or out of order, and nothing that was read may change. Transactions move money between accounts
-// meanwhile (transfers.h).
+// meanwhile (transfers.h), and a consumer group reads and commits (group_members.h).
 //
 //   cluster_faults fault_storm CATAMARAND [flags ...] [broker flags ...]
 //
@@ -35,6 +35,8 @@
 #include "base/random.h"
 #include "client/admin.h"
 #include "tests/cluster/disks.h"
+#include "tests/cluster/file_damage.h"
+#include "tests/cluster/group_members.h"
 #include "tests/cluster/kept_records.h"
 #include "tests/cluster/subcommand.h"
 #include "tests/cluster/transfers.h"
@@ -50,6 +52,8 @@ constexpr int kNodes = 4;
 constexpr int kWriters = 2;
 // Each producer writes to each partition at least this often.
 constexpr int kVisitSecondsMax = 10;
+// So that there are finished segments, indexes and checkpoints to damage.
+constexpr int kSegmentBytes = 256 << 10;
 
 using Writers = std::vector<std::unique_ptr<Writer>>;
 
@@ -91,7 +95,8 @@ class Storm {
         plan_(plan),
         random_(static_cast<uint64_t>(plan.seed)) {}
 
-  void Run(MonotonicTime end, const Writers& writers, const Transfers& transfers);
+  void Run(MonotonicTime end, const Writers& writers, const Transfers& transfers,
+           GroupMembers& members);
   void Print(Duration took) const;
 
  private:
@@ -103,6 +108,8 @@ class Storm {
 
   void Kill();
   void KillAll();
+  void Damage();
+  void KillAllAndDamage();
   void Stop();
   void PullCable();
   void CutOneWay();
@@ -140,6 +147,8 @@ class Storm {
 const Storm::Fault Storm::kFaults[] = {
     {"a broker is killed (kill -9)", &Storm::Kill},
     {"all brokers are killed", &Storm::KillAll},
+    {"a broker is killed, and files of its partitions are damaged", &Storm::Damage},
+    {"all brokers are killed, and files of all partitions are damaged", &Storm::KillAllAndDamage},
     {"a broker stands still (SIGSTOP), up to 10 s", &Storm::Stop},
     {"a broker's cable is pulled, up to 10 s", &Storm::PullCable},
     {"a broker's messages to another are lost, up to 10 s", &Storm::CutOneWay},
@@ -180,6 +189,19 @@ void Storm::Kill() {
 
 void Storm::KillAll() {
   for (int node = 1; node <= kNodes; ++node) group_->Kill(node);
+  group_->StartAll();
+}
+
+void Storm::Damage() {
+  const int node = Victim();
+  group_->Kill(node);
+  DamagePartitions(*group_, node, random_);
+  group_->Start(node);
+}
+
+void Storm::KillAllAndDamage() {
+  for (int node = 1; node <= kNodes; ++node) group_->Kill(node);
+  for (int node = 1; node <= kNodes; ++node) DamagePartitions(*group_, node, random_);
   group_->StartAll();
 }
 
@@ -284,7 +306,8 @@ bool Storm::AwaitWrites(Writer& writer) const {
   });
 }
 
-void Storm::Run(MonotonicTime end, const Writers& writers, const Transfers& transfers) {
+void Storm::Run(MonotonicTime end, const Writers& writers, const Transfers& transfers,
+                GroupMembers& members) {
   while (SystemClock().Now() < end && problems == 0) {
     if (!AwaitWrites(*writers.front())) return Problem("some partition acknowledges nothing");
     const Fault& fault = NextFault();
@@ -302,6 +325,8 @@ void Storm::Run(MonotonicTime end, const Writers& writers, const Transfers& tran
         fault.name, Milliseconds(silence), Milliseconds(in_sync),
         Milliseconds(SystemClock().Now() - began));
     std::fflush(stdout);
+    if (!members.AwaitNext(*admin_))
+      Problem(absl::StrCat(fault.name, ": the group doesn't commit"));
   }
 }
 
@@ -352,8 +377,11 @@ void Main(Arguments arguments) {
   if (!admin.ok()) return Problem(admin.status().ToString());
   for (const char* topic : {kTopic, kAccounts}) {
     const int32_t partitions = std::string_view(topic) == kTopic ? plan.partitions : kPartitions;
-    const auto created = (*admin)->CreateTopic(
-        {.name = topic, .partition_count = partitions, .replication_factor = kReplicas});
+    const auto created =
+        (*admin)->CreateTopic({.name = topic,
+                               .partition_count = partitions,
+                               .replication_factor = kReplicas,
+                               .configs = {{"segment.bytes", absl::StrCat(kSegmentBytes)}}});
     if (!created.ok()) return Problem(created.status().ToString());
   }
   Writers writers;
@@ -363,16 +391,19 @@ void Main(Arguments arguments) {
   }
   LiveReader reader(group.addresses(), kTopic, plan.partitions);
   Transfers transfers(group.addresses());
+  GroupMembers members(group.addresses(), plan.partitions);
   // The internal topics get their replicas while all brokers run.
   if (!transfers.AwaitNext()) Problem("transfers don't begin");
+  if (!members.AwaitNext(**admin)) Problem("the group doesn't begin");
   Storm storm(&group, disks->get(), admin->get(), plan);
   const MonotonicTime start = SystemClock().Now();
-  storm.Run(start + std::chrono::minutes(plan.minutes), writers, transfers);
+  storm.Run(start + std::chrono::minutes(plan.minutes), writers, transfers, members);
   const Duration took = SystemClock().Now() - start;
   for (auto& writer : writers) writer->Finish();
   const Records stored = ReadAll(group.addresses(), kTopic, plan.partitions);
   Check(writers, stored);
   CheckReader(reader.Finish(), stored);
+  members.Finish(stored);
   transfers.Finish();
   storm.Print(took);
   std::printf("%d partitions, seed %d\n", plan.partitions, plan.seed);

@@ -58,7 +58,7 @@ class DiskFull(unittest.TestCase):
         def stays_full():
             return not self.writes() and shutil.disk_usage(self.broker.data).free < (64 << 20) + len(MEGABYTE)
         brokers.wait_for("a full disk", lambda: stays_full() and finding(self.cluster, "storage_full"))
-        self.assertIn("catamaran_storage_full 1", self.broker.get("/metrics")[1])
+        self.assertIn("\ncatamaran_storage_full 1", self.broker.get("/metrics")[1])
         self.assertIn('size_bytes{topic="logs"', self.broker.get("/metrics/detail")[1])
 
     def recovers(self):

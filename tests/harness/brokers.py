@@ -256,7 +256,9 @@ class Broker(BrokerProcess):
     def start(self, *flags: str, **popen: Any) -> None:
         """Like spawn, and returns when the broker is ready."""
         self.spawn(*flags, **popen)
+        self.wait_until_ready()
 
+    def wait_until_ready(self) -> None:
         def is_ready() -> bool:
             self.check()
             return self._ports.exists()

@@ -24,17 +24,20 @@ class Machine {
   absl::StatusOr<Answer> Run(const Command& command, const CommandOptions& options = {}) {
     absl::StatusOr<Decision> decision = Handle(command, options, *image_, limits, random_);
     if (!decision.ok()) return decision.status();
+    return Apply(*decision, options);
+  }
+  Answer Apply(const Decision& decision, const CommandOptions& options = {}) {
     ImageBuilder builder(image_);
-    for (const Record& record : decision->records) {
+    for (const Record& record : decision.records) {
       absl::Status replayed = builder.Replay(record);
       EXPECT_TRUE(replayed.ok()) << replayed;
     }
     absl::StatusOr<ImageBuilder::Built> built = builder.Build();
     EXPECT_TRUE(built.ok()) << built.status();
-    Answer answer = AnswerOf(*decision, *built->image);
+    Answer answer = AnswerOf(decision, *built->image);
     if (options.validate_only) return answer;
     CheckStep(*built);
-    records_ += decision->records.size();
+    records_ += decision.records.size();
     image_ = built->image;
     return answer;
   }
@@ -55,6 +58,15 @@ class Machine {
     absl::StatusOr<Answer> answer =
         Run(UnfenceBrokerCommand{BrokerId(id), EpochOf(id), image_->revision()});
     ASSERT_TRUE(answer.ok()) << answer.status();
+  }
+  // As a broker that has served for a while: its log of the topic's first partition is empty.
+  void ReportLog(int32_t id, const std::string& topic, bool is_cut = false) {
+    ASSERT_TRUE(Run(RaiseFeatureLevelCommand{0}).ok());
+    const ReportLogEndsCommand::Log log{
+        .partition = {image_->FindTopic(topic)->id, PartitionIndex(0)},
+        .is_cut = is_cut,
+        .has_waited = true};
+    ASSERT_TRUE(Run(ReportLogEndsCommand{BrokerId(id), EpochOf(id), {log}}).ok());
   }
   void Fence(int32_t id, bool stopped_cleanly = false) {
     absl::StatusOr<Answer> answer =

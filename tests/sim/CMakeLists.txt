@@ -8,6 +8,7 @@ catamaran_library(
   SOURCES fault_driver.cc history.cc history_ages.cc history_places.cc replica_checker.cc saboteur.cc scenario.cc
           sim_admin.cc sim_broker.cc sim_carrier.cc sim_clients.cc sim_front.cc sim_mover.cc sim_plan.cc
           sim_remote_calls.cc sim_server.cc sim_witness.cc slow_disk_trial.cc
+          stored_log.cc vandal.cc
   COLD kafka/classic_member.cc kafka/client.cc kafka/clients.cc kafka/commit_history.cc kafka/consumer_member.cc
        kafka/front.cc kafka/member.cc kafka/producer.cc kafka/reader.cc
        transactions/ledger.cc transactions/operator.cc transactions/plan.cc transactions/power_cuts.cc
@@ -38,12 +39,12 @@ if(CATAMARAN_SANITIZE)  # ten times slower
   catamaran_sim_check(sim_queues --queues --brokers=3 --start=1 --seeds=3 --seed-seconds=300)
 else()
   catamaran_sim_check(sim_twins --start=1 --seeds=5 --twin)
-  catamaran_sim_check(sim_cluster_seeds --brokers=3 --start=11 --seeds=25)  # README.md explains seed 10
+  catamaran_sim_check(sim_cluster_seeds --brokers=3 --start=1 --seeds=25)
   catamaran_sim_check(sim_cluster_of_five --brokers=5 --start=1 --seeds=5)
   catamaran_sim_check(sim_cluster_moves --brokers=4 --moves --start=1 --seeds=25)
-  catamaran_sim_check(sim_cluster_twins --brokers=3 --start=101 --seeds=3 --twin)
+  catamaran_sim_check(sim_cluster_twins --brokers=3 --start=1 --seeds=3 --twin)
   # So many seeds see every fault and every way out of it.
-  catamaran_sim_check(sim_coverage --start=301 --seeds=120 --coverage)
+  catamaran_sim_check(sim_coverage --start=1 --seeds=120 --coverage)
   catamaran_sim_check(sim_transactions --transactions --brokers=3 --start=1 --seeds=20 --coverage)
   catamaran_sim_check(sim_transactions_twins --transactions --start=1 --seeds=4 --twin)
   catamaran_sim_check(sim_queues --queues --brokers=3 --start=1 --seeds=30 --coverage)

@@ -8,6 +8,7 @@
 #include "absl/base/config.h"
 #include "base/error.h"
 #include "base/text.h"
+#include "storage/segment/cache_pool.h"
 #include "tests/sim/consume_client.h"
 #include "tests/sim/sim_network.h"
 
@@ -30,21 +31,30 @@ constexpr int kConsumeSeeds = 12;
 // A producer that never stops, consumers, and an observer that asks the coordinator.
 class ConsumeWorld {
  public:
-  explicit ConsumeWorld(uint64_t seed)
+  // With `hangs`, broker 1 leads no partition of the topic, and each read takes it a minute.
+  explicit ConsumeWorld(uint64_t seed, bool hangs = false)
       : world(seed), plan_(MakePlan(seed, Sabotage::kNone, kConsumeBrokers)) {
     plan_.kafka.members = 0;
     plan_.session_timeout = seconds(3);
-    plan_.broker_node.io = {};  // a slow disk couldn't keep up with the producer
     for (int id = 1; id <= kConsumeBrokers; ++id) {
+      SimIoOptions& io = plan_.broker_node.io;
+      io = {};  // a slow disk couldn't keep up with the producer
+      constexpr auto kReads = static_cast<size_t>(IoLane::kRead);
+      if (hangs && id == 1) {
+        io.delay_min[kReads] = io.delay_max[kReads] = seconds(30);
+        io.spike_probability = 0;
+      }
       brokers_.push_back(std::make_unique<SimBroker>(&world, &network_, plan_, id));
     }
-    Heal();
+    Heal(seconds(hangs ? 600 : 60));
     metadata::CreateTopicCommand create;
     create.name = kConsumedTopic;
     create.partition_count = kConsumedPartitions;
     create.replication_factor = kConsumeBrokers;
+    if (hangs)
+      create.assignments.assign(kConsumedPartitions, {BrokerId(2), BrokerId(3), BrokerId(1)});
     At(1).metadata()->Submit(create, {}, [](const auto& answer) { ASSERT_TRUE(answer.ok()); });
-    world.RunFor(seconds(2));
+    world.RunFor(seconds(hangs ? 150 : 2));  // opening a log is a read
     Every(milliseconds(20), [this] { Produce(); });
     Every(milliseconds(100), [this] { Observe(); });
   }
@@ -72,14 +82,14 @@ class ConsumeWorld {
       network_.Cut(BrokerHost(other), BrokerHost(id));
     }
   }
-  void Heal() {
+  void Heal(Duration within = seconds(60)) {
     network_.HealAll();
     for (auto& broker : brokers_) {
       if (broker->state() == SimBroker::State::kDown) broker->Start([](const absl::Status&) {});
     }
     const auto is_up = [](const auto& broker) { return broker->state() == SimBroker::State::kUp; };
     EXPECT_TRUE(world.RunUntil([&] { return std::all_of(brokers_.begin(), brokers_.end(), is_up); },
-                               seconds(60)));
+                               within));
   }
 
   // After the last fault: the consumers that run are the members, and read and commit everything.
@@ -179,6 +189,16 @@ class ConsumeWorld {
   int64_t lag_ = -1;
   std::set<std::string> members_ever_;
 };
+
+TEST(ConsumeHangTest, TheLeaderAnswersWhileAFollowersReadHangs) {
+  ConsumeWorld cluster(11, /*hangs=*/true);
+  cluster.Settle();
+  storage::TailPool().EvictAll();
+  cluster.Join({});
+  cluster.world.RunFor(seconds(15));
+  ASSERT_EQ(cluster.ledger.partitions[0].processed, 0) << "the read doesn't hang";
+  cluster.ExpectGoodEnd(seconds(35));
+}
 
 // ---- one fault: the consumer is on broker 1, and each broker fails in turn ----
 

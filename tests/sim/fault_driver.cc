@@ -187,8 +187,22 @@ void FaultDriver::StartLater() {
   const bool stays_away = plan_.brokers > 1 && !ended_ && random_.OneIn(5);
   if (stays_away) ++(*coverage_)["long absence"];
   Later(stays_away ? seconds(2) : milliseconds(20), seconds(stays_away ? 12 : 1), "start", [this] {
-    if (std::exchange(start_pending_, false)) StartNow();
+    if (std::exchange(start_pending_, false) && !is_held_) StartNow();
   });
+}
+
+void FaultDriver::TakeDown(std::optional<SimBroker::Death> death) {
+  is_held_ = true;
+  if (!death.has_value() && broker_->state() == SimBroker::State::kUp)
+    return RestartCleanly(nullptr);
+  if (death.has_value() || broker_->state() != SimBroker::State::kStopping) {
+    Kill(death.value_or(SimBroker::Death::kProcessOnly));
+  }
+}
+
+void FaultDriver::Release() {
+  is_held_ = false;
+  if (broker_->state() == SimBroker::State::kDown) StartLater();
 }
 
 void FaultDriver::StartNow() {
@@ -450,7 +464,7 @@ void FaultDriver::End() {
   broker_->metadata_disk().SetFull(false);
   SetClock(Duration(0));
   network_->HealAll();
-  if (std::exchange(start_pending_, false)) StartNow();
+  if (std::exchange(start_pending_, false) && !is_held_) StartNow();
   // A stop that is under way ends by itself; an error that was met ends with this life.
   if (had_errors_) Kill(SimBroker::Death::kProcessOnly);
 }

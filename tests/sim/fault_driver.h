@@ -32,6 +32,11 @@ class FaultDriver {
   void AfterEvent();
   // After End(): stops the broker cleanly and starts it again; `then` when it serves.
   void RestartCleanly(std::function<void()> then);
+  // Ends the broker, by a clean stop if `death` is none. It stays down until Release().
+  void TakeDown(std::optional<SimBroker::Death> death);
+  void Release();
+  // Whether the disk has all that it shows, and does what it's told.
+  bool is_disk_reliable() const { return !disk_trouble_ && !had_errors_ && !sync_failed_; }
   bool settled() const { return ended_ && broker_->state() == SimBroker::State::kUp; }
 
  private:
@@ -72,6 +77,7 @@ class FaultDriver {
   bool sync_failed_ = false;   // a sync may have, since the machine came up
   bool disk_trouble_ = false;  // it fails or is full now
   bool start_pending_ = false;
+  bool is_held_ = false;       // see TakeDown()
   bool mends_itself_ = false;  // the disk's trouble passes without a restart
   int name_errors_ = 0;
   std::optional<SimBroker::DiskCopy> old_copy_;

@@ -29,7 +29,7 @@ metadata::ImageRef ReplicaChecker::Newest(const Brokers& brokers) {
   return newest;
 }
 
-std::string ReplicaChecker::Check(const Brokers& brokers) {
+std::string ReplicaChecker::Check(const Brokers& brokers, const Vandal& vandal) {
   const metadata::ImageRef image = Newest(brokers);
   if (image == nullptr) return "";
   std::map<TopicPartitionId, Partition> partitions;
@@ -42,7 +42,8 @@ std::string ReplicaChecker::Check(const Brokers& brokers) {
     for (const auto& shard : broker->broker_node()->replicas().shards()) {
       shard->ForEachReplica([&](const ReplicaCore& core) {
         if (core.phase() != ReplicaPhase::kServing) return;
-        partitions[core.identity().partition].members.push_back({broker->id(), &core});
+        const TopicPartitionId& id = core.identity().partition;
+        partitions[id].members.push_back({broker->id(), &core, vandal.HasHarmed(broker->id(), id)});
       });
     }
   }
@@ -87,12 +88,13 @@ std::string ReplicaChecker::CheckPartition(TopicPartitionId id, const Partition&
   return "";
 }
 
-// P5: who may be the next leader has all that this one calls held by all.
+// P5: who may be the next leader has all that this one calls held by all. An eligible replica whose
+// files were damaged is compared before it leads.
 std::string ReplicaChecker::CheckHolds(const Partition& partition, const Member& leader) {
   const Offset high_watermark = leader.core->view().high_watermark;
   for (const Member& member : partition.members) {
     if (!Holds(partition.state->in_sync_replicas, member.broker) &&
-        !Holds(partition.state->eligible_leader_replicas, member.broker)) {
+        (member.was_harmed || !Holds(partition.state->eligible_leader_replicas, member.broker))) {
       continue;
     }
     const storage::PartitionLog& log = *member.core->log();

@@ -11,6 +11,7 @@
 #include "broker/replica/core/replica_core.h"
 #include "metadata/image/image.h"
 #include "tests/sim/sim_broker.h"
+#include "tests/sim/vandal.h"
 
 namespace catamaran::sim {
 
@@ -19,7 +20,7 @@ class ReplicaChecker {
   using Brokers = std::vector<std::unique_ptr<SimBroker>>;
 
   // What doesn't hold now; empty: all does. Between two events.
-  std::string Check(const Brokers& brokers);
+  std::string Check(const Brokers& brokers, const Vandal& vandal);
   // A broker that lags behind in metadata, or a partition that isn't whole: not led, or not all
   // replicas in sync. Empty: there is none.
   static std::string Incomplete(const Brokers& brokers);
@@ -33,6 +34,7 @@ class ReplicaChecker {
   struct Member {
     BrokerId broker = kNoBroker;
     const broker::ReplicaCore* core = nullptr;
+    bool was_harmed = false;
   };
   struct Partition {
     std::string name;

@@ -14,6 +14,7 @@
 #include "tests/sim/sim_mover.h"
 #include "tests/sim/sim_witness.h"
 #include "tests/sim/slow_disk_trial.h"
+#include "tests/sim/vandal.h"
 
 namespace catamaran::sim {
 namespace {
@@ -70,6 +71,7 @@ class Scenario {
   bool Stopped() const { return !history_.violation().empty(); }
   bool RunUntil(const std::function<bool()>& done, Duration limit);
   void Safety();
+  void EndFaults();
   void Liveness();
   void ReadEverything();
   void AwaitKafkaGroup();
@@ -97,6 +99,7 @@ class Scenario {
   std::unique_ptr<SimWitness> witness_;  // of a cluster
   std::unique_ptr<SimVerifier> verifier_;
   std::vector<std::unique_ptr<FaultDriver>> faults_;  // one per broker
+  Vandal vandal_{&world_, &brokers_, &faults_, &coverage_, plan_};
 };
 
 Scenario::Scenario(const Plan& plan, const RunOptions& options)
@@ -166,7 +169,8 @@ void Scenario::Observe() {
   if (trial_ != nullptr) trial_->Observe();
   const uint64_t rarer = trial_ != nullptr ? kRarerInTrials : 1;
   if (plan_.brokers > 1 && world_.events_run() % (kReplicasEvery * rarer) == 0) {
-    if (const std::string wrong = checker_.Check(brokers_); !wrong.empty()) history_.Violate(wrong);
+    if (const std::string wrong = checker_.Check(brokers_, vandal_); !wrong.empty())
+      history_.Violate(wrong);
   }
   if (world_.events_run() % (kInvariantsEvery * rarer) != 0) return;
   for (auto& broker : brokers_) {
@@ -184,11 +188,25 @@ void Scenario::Safety() {
   for (auto& faults : faults_) faults->Begin();
   if (mover_ != nullptr) mover_->Begin();
   if (witness_ != nullptr) witness_->Begin();
+  vandal_.Begin();
   RunUntil([] { return false; }, plan_.safety);
 }
 
-void Scenario::Liveness() {
+void Scenario::EndFaults() {
+  vandal_.End();
   for (auto& faults : faults_) faults->End();
+  if (plan_.faults.damage == Duration(0)) return;
+  const auto all_serve = [this] {
+    const auto settled = [](const auto& faults) { return faults->settled(); };
+    return vandal_.is_idle() && std::all_of(faults_.begin(), faults_.end(), settled);
+  };
+  RunUntil(all_serve, kRestartLimit);
+  vandal_.LastBlackout();
+  RunUntil(all_serve, kRestartLimit);
+}
+
+void Scenario::Liveness() {
+  EndFaults();
   admin_->StopChurn();
   if (mover_ != nullptr) mover_->End();
   if (witness_ != nullptr) witness_->End();
@@ -267,10 +285,14 @@ void Scenario::AwaitKafkaGroup() {
 }
 
 void Scenario::AwaitIntactLogs() {
-  std::string damaged = ReplicaChecker::Damaged(brokers_);
+  const auto find = [this] {
+    const std::string incomplete = vandal_.FindIncomplete();
+    return incomplete.empty() ? ReplicaChecker::Damaged(brokers_) : incomplete;
+  };
+  std::string damaged = find();
   for (int round = 0; round < kScrubRoundsMax && !damaged.empty(); ++round) {
     RunUntil([] { return false; }, kMendedWithin);
-    damaged = ReplicaChecker::Damaged(brokers_);
+    damaged = find();
   }
   if (!damaged.empty()) history_.Violate("the scrub leaves " + damaged + " damaged");
 }
@@ -345,10 +367,13 @@ void Scenario::CountBrokerEvents() {
 RunResult Scenario::Finish() {
   CountBrokerEvents();
   for (const auto& broker : brokers_) {
+    bool kept_damaged_log = false;  // since no other log could prove that it's dispensable
     for (const std::string& warning : broker->warnings()) {
       if (warning.starts_with("a sync of ")) ++coverage_["sync failure latched"];
+      kept_damaged_log |= warning.find(" is set aside and copied again") != std::string::npos;
     }
-    if (broker->counters().Get(broker::Gauge::kDataAside) > 0) {
+    if (kept_damaged_log) ++coverage_["damaged log set aside"];
+    if (broker->counters().Get(broker::Gauge::kDataAside) > 0 && !kept_damaged_log) {
       history_.Violate("a broker has set data aside, though the cluster lost none unnoticed");
     }
   }

@@ -305,14 +305,6 @@ void SimConsumer::OnPollError(const absl::Status& status) {
     case Reason::kTopicIdMismatch:
       executor_->PostAt(Now() + kReassignPause, [this, partition] { Assign(partition); });
       return;
-    case Reason::kCorruptLog:
-      // The only replica that serves has rotted, and the others that hold it come back
-      // (seed 1000000407).
-      if ((*world_.coverage)["fault bit rot"] > 0) {
-        executor_->PostAt(Now() + kReassignPause, [this, partition] { Assign(partition); });
-        return;
-      }
-      [[fallthrough]];
     default:
       world_.history->Violate(
           absl::StrCat(name_, ": Poll failed: ", std::string(status.message())));

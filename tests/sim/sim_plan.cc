@@ -241,6 +241,14 @@ void MakeSlowDisks(Random random, Plan* plan) {
       std::max<Duration>({plan->session_timeout, seconds(3), 3 * plan->slow_disk.by});
 }
 
+// The same. These faults know of each other's intact copies, and the older two don't.
+void MakeDamage(Random random, Plan* plan) {
+  if (plan->brokers == 1 || plan->sabotage != Sabotage::kNone || random.OneIn(3)) return;
+  plan->faults.bit_rot = plan->faults.old_copy = Duration(0);
+  plan->faults.damage = Between(random, milliseconds(300), seconds(3));
+  plan->faults.blackout = MaybeMean(random, 0.6, seconds(4), seconds(15));
+}
+
 // The same. No sabotage is about Kafka's protocol, so those seeds stay as they are.
 void MakeKafka(Random random, Plan* plan) {
   if (plan->sabotage != Sabotage::kNone || random.OneIn(2)) return;
@@ -309,6 +317,7 @@ Plan MakePlan(uint64_t seed, Sabotage sabotage, int brokers) {
   MakeWrongClock(Random(seed ^ 0xc10c), &plan);
   MakeOldCopies(Random(seed ^ 0xc0b1), &plan);
   MakeSlowDisks(Random(seed ^ 0x510d), &plan);
+  MakeDamage(Random(seed ^ 0xda3a6e), &plan);
   MakeKafka(Random(seed ^ 0x4af4a), &plan);
   return plan;
 }

@@ -95,6 +95,8 @@ struct FaultPlan {
   double crash_in_recovery = 0;  // chance per start
   Duration bit_rot{0};           // on one broker of several
   Duration old_copy{0};          // put back on one broker of several
+  Duration damage{0};            // to the files of any replica (vandal.h)
+  Duration blackout{0};          // all brokers stop, and some files are damaged
   Duration slow_disk{0};         // syncs take longer for a while, and don't fail
 };
 

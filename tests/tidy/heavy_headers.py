@@ -27,7 +27,7 @@ HEAVY = {
     r".*\.grpc\.pb\.h": ["client/rpc", "client/driver"],
     r"grpcpp/.*": ["broker/front/grpc", "client/rpc", "client/driver"],
     r"asio/.*": ["base/net/socket.h"],
-    r"rocksdb/.*": ["raft/store/rocks_latched_files.h"],
+    r"rocksdb/.*": ["raft/store/rocks_latched_files.h", "raft/store/rocks_synced_mark.h"],
     r"CLI/.*": ["client/cli/command/command_tree.h"],
     r"toml\+\+/.*": ["base/toml.h"],
     r"nlohmann/.*": ["schema/json_tree.h"],

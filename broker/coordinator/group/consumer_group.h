@@ -33,7 +33,8 @@ struct GroupMember {
   std::string id;
   std::string client_host;
   std::string client_id;
-  bool is_kafka = false;  // README.md, "Members of Kafka's consumer protocol"
+  bool is_kafka = false;    // README.md, "Members of Kafka's consumer protocol"
+  bool is_present = false;  // one of those with an instance id, which hasn't left for now
   Subscription subscription;
   // The member that this one replaced, and the ones replaced by that member. They can't join again.
   std::vector<std::string> replaced_ids;
@@ -49,7 +50,6 @@ struct GroupMember {
   std::vector<TopicId> hidden;  // what that has kept out of `target`, although its pattern matches
   PartitionSet owned;           // from its last heartbeat
   bool said_owned = false;      // since the coordinator was loaded; otherwise `owned` is a guess
-  bool is_present = false;      // was heard since then, and hasn't left for now
   MonotonicTime heard;
   MonotonicTime session_end = kNever;
   // When the rebalance timeout ends. Starts when the member is known to have received all

@@ -304,7 +304,7 @@ void GroupCoordinator::WriteChanges(Group& group) {
     if (std::exchange(member.write_member, false)) {
       write(GroupRecordType::kMember, id,
             MemberValue{member.subscription, member.client_host, member.replaced_ids,
-                        member.is_kafka, member.client_id});
+                        member.is_kafka, member.client_id, member.is_present});
     }
     if (std::exchange(member.write_assignment, false)) {
       write(GroupRecordType::kAssignment, id,

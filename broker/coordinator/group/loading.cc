@@ -63,6 +63,7 @@ struct ReplayValue {
     member.client_host = std::move(value.client_host);
     member.replaced_ids = std::move(value.replaced_ids);
     member.is_kafka = value.is_kafka;
+    member.is_present = value.is_present;
     member.client_id = std::move(value.client_id);
   }
   void operator()(ClassicGroupValue& value) const { classic[key.group].Replay(std::move(value)); }
@@ -167,6 +168,8 @@ void GroupCoordinator::FinishGroup(Group& group, ClassicGroup classic, const Tim
     if (!member.subscription.instance_id.empty()) {
       consumers.instances[member.subscription.instance_id] = id;
     }
+    // A coordinator of an older version doesn't store that a member has left for now.
+    member.is_present &= image_->feature_level() >= metadata::kFeatureLevelOfIntactCopies;
     member.target = member.owned = PartitionsOf(member.assigned);
     // Each member gets a full session timeout, plus the time for which it might have been in
     // contact with a replaced coordinator.

@@ -85,12 +85,13 @@ metadata::GroupConfig GroupCoordinator::ConfigOf(const Group& group) const {
 void GroupCoordinator::Hear(Group& group, GroupMember& member, const Times& now) {
   if (member.is_kafka) {
     const Duration timeout = ConfigOf(group).session_timeout;
-    if (std::exchange(member.subscription.session_timeout, timeout) != timeout) {
+    const bool returns =
+        !member.subscription.instance_id.empty() && !std::exchange(member.is_present, true);
+    if (std::exchange(member.subscription.session_timeout, timeout) != timeout || returns) {
       member.write_member = true;
       MarkChanged(group);
     }
   }
-  member.is_present = true;
   member.heard = now.mono;
   member.session_end = now.mono + member.subscription.session_timeout;
 }
@@ -314,7 +315,7 @@ void GroupCoordinator::Leave(HeartbeatCommand command, const Times& now) {
       member.owned.clear();
       RefuseWaiting(member, UnknownMember(member.id));
       Hear(*group, member, now);
-      member.is_present = false;
+      member.write_member |= std::exchange(member.is_present, false);
       MarkChanged(*group);
     } else {
       RemoveMember(*group, command.member_id, UnknownMember(command.member_id), now);

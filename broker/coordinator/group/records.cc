@@ -134,6 +134,7 @@ std::string Encode(const MemberValue& value) {
   for (const std::string& id : value.replaced_ids) record.add_replaced_ids(id);
   record.set_is_kafka(value.is_kafka);
   record.set_client_id(value.client_id);
+  record.set_is_present(value.is_present);
   return record.SerializeAsString();
 }
 
@@ -239,6 +240,7 @@ std::optional<GroupRecordValue> ParseMember(std::string_view bytes) {
   value.replaced_ids = {record.replaced_ids().begin(), record.replaced_ids().end()};
   value.is_kafka = record.is_kafka();
   value.client_id = record.client_id();
+  value.is_present = record.is_present();
   return value;
 }
 

@@ -47,6 +47,7 @@ struct MemberValue {
   std::vector<std::string> replaced_ids;
   bool is_kafka = false;
   std::string client_id;
+  bool is_present = false;
   bool operator==(const MemberValue&) const = default;
 };
 struct AssignmentValue {

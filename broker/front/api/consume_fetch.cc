@@ -17,9 +17,6 @@
 namespace catamaran::broker {
 namespace {
 
-// The time that the leader has to read and answer, in addition to the wait for records.
-constexpr Duration kLeaderAnswerTime = std::chrono::seconds(10);
-
 // One step runs at a time, each on any thread.
 class ConsumeFetchCall : public std::enable_shared_from_this<ConsumeFetchCall> {
  public:
@@ -37,7 +34,8 @@ class ConsumeFetchCall : public std::enable_shared_from_this<ConsumeFetchCall> {
     leader_ = *leader;
     if (leader_ == context_->self) return ReadAsLeader();
     // Replicas compact on their own, and only the leader reports removed tombstones.
-    const bool follows = fetch_.bytes_max > 0 && !topic_->config.compact && IsInSync();
+    const bool follows =
+        fetch_.bytes_max > 0 && !fetch_.only_leader && !topic_->config.compact && IsInSync();
     follows ? ReadAsFollower() : AskLeader();
   }
 
@@ -104,7 +102,7 @@ class ConsumeFetchCall : public std::enable_shared_from_this<ConsumeFetchCall> {
     asked->set_last_read_epoch(fetch_.last_read_epoch.value());
     OnCancel(CallRemote<v1::FetchBatchesResponse>(
         *context_->remote_calls, leader_, Method::kFetchBatches, call_.caller, request,
-        context_->clock->Now() + fetch_.wait_max + kLeaderAnswerTime,
+        context_->clock->Now() + fetch_.wait_max + kFetchAnswerTime,
         [self = shared_from_this()](auto response) { self->OnAnswer(std::move(response)); }));
   }
 

@@ -11,6 +11,9 @@
 
 namespace catamaran::broker {
 
+// The time that a replica has to read and answer, in addition to the wait for records.
+inline constexpr Duration kFetchAnswerTime = std::chrono::seconds(10);
+
 struct ConsumeFetch {
   std::string topic;
   TopicId topic_id;
@@ -22,7 +25,8 @@ struct ConsumeFetch {
   // 0: only the partition's bounds are wanted.
   int64_t bytes_max = 0;
   Duration wait_max{0};
-  bool as_batches = false;  // the answer has `batches` instead of `records`
+  bool as_batches = false;   // the answer has `batches` instead of `records`
+  bool only_leader = false;  // no follower answers
 };
 
 struct ConsumeFetched {
@@ -36,7 +40,8 @@ struct ConsumeFetched {
 
 // An in-sync follower on this broker answers only if it has records at the offset. Every other
 // answer is the leader's: errors, the bounds, the wait for new records, and all answers for a
-// compacted topic. Doesn't retry. The reply comes on any thread; `context` must outlive the call.
+// compacted topic. Doesn't retry, and waits for this broker's disk without a limit. The reply comes
+// on any thread; `context` must outlive the call.
 void FetchForConsume(const ApiContext* context, const CallContext& call, ConsumeFetch fetch,
                      Reply<ConsumeFetched> reply);
 

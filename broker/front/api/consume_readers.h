@@ -43,6 +43,8 @@ class ConsumeReaders {
   MonotonicTime wake_at() const;
   // From now on, revoked partitions are released without waiting for acknowledgments.
   void ExpectNoAcknowledgments();
+  // Gives up the fetches that hang, so that they are repeated. Looks at every partition.
+  void EndOverdueFetches();
   void CancelFetches();  // for good: don't call Pump() afterwards
 
   // These four ignore a partition that the member has just lost, since the client can't know that.
@@ -79,6 +81,8 @@ class ConsumeReaders {
     bool finishing = false;  // revoked: released once all sent records are acknowledged
     int32_t unacknowledged = 0;
     std::shared_ptr<CallCancellation> fetch;  // under way; else null
+    MonotonicTime fetch_until;                // when it's given up
+    std::weak_ptr<CallCancellation> hanging;  // a fetch that was given up, until it ends
     MonotonicTime answer_due = kNever;        // of the first fetch since the last answer
     std::optional<ConsumeFetched> fetched;    // not sent yet: waits for credits
     int64_t expected_bytes = 0;  // the next fetch has this room reserved, since records are there

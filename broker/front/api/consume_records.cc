@@ -106,7 +106,8 @@ void ConsumeReaders::Fetch(const Name& name, Reader& reader) {
   ConsumeFetch fetch{.topic = name.topic,
                      .topic_id = reader.topic_id,
                      .partition = name.partition,
-                     .read_committed = options_.read_committed};
+                     .read_committed = options_.read_committed,
+                     .only_leader = !reader.hanging.expired()};
   if (!reader.needs_start) {
     fetch.offset = Offset(reader.next);
     fetch.last_read_epoch = reader.epoch;
@@ -119,6 +120,7 @@ void ConsumeReaders::Fetch(const Name& name, Reader& reader) {
   reader.asked_epoch = KnownEpoch(name);
   reader.answer_due = std::min(reader.answer_due, context_->clock->Now() + fetch.wait_max);
   reader.fetch = std::make_shared<CallCancellation>();
+  reader.fetch_until = context_->clock->Now() + fetch.wait_max + kFetchAnswerTime;
   FetchForConsume(
       context_, {.caller = options_.caller, .cancellation = reader.fetch}, std::move(fetch),
       [this, post = post_, name, call = reader.fetch](absl::StatusOr<ConsumeFetched> fetched) {
@@ -127,6 +129,16 @@ void ConsumeReaders::Fetch(const Name& name, Reader& reader) {
           if (asker != nullptr && asker->fetch == call) OnFetched(name, *asker, std::move(fetched));
         });
       });
+}
+
+void ConsumeReaders::EndOverdueFetches() {
+  const MonotonicTime now = context_->clock->Now();
+  for (auto& [name, reader] : readers_) {
+    if (reader.fetch == nullptr || now < reader.fetch_until) continue;
+    if (reader.hanging.expired()) reader.hanging = reader.fetch;
+    reader.fetch->Cancel();
+    OnFetched(name, reader, absl::DeadlineExceededError("The read hangs."));
+  }
 }
 
 void ConsumeReaders::OnFetched(const Name& name, Reader& reader,

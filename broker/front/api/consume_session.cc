@@ -269,6 +269,7 @@ void ConsumeSession::Watch(MonotonicTime now) {
   if (now >= end_by_) return Finish(end_status_.ok() ? BrokerStops() : end_status_);
   if (now - ticked_at_ < kAliveInterval) return;
   const bool was_paused = now - std::exchange(ticked_at_, now) >= kConsumeSilenceMax;
+  if (phase_ == Phase::kServing) readers_->EndOverdueFetches();
   const bool is_cut_off = phase_ == Phase::kServing && context_->is_cut_off() &&
                           std::min(member_->unanswered_since(), readers_->unanswered_since()) <=
                               now - kConsumeUnansweredMax;

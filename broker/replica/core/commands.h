@@ -35,6 +35,8 @@ struct ReplicaConfig {
   std::optional<Duration> flush_after;
   // The cluster's feature level has logs that are kept aside, and moves that wait to be verified.
   bool keeps_aside = false;
+  // It has BatchRequest, committed marks, and leaders that report (kFeatureLevelOfIntactCopies).
+  bool seeks_intact_copies = false;
   int32_t min_insync_replicas = 1;  // at most the number of replicas
   // A follower that hasn't caught up for this long leaves the in-sync set.
   Duration replica_lag_max = std::chrono::seconds(10);

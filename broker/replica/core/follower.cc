@@ -52,6 +52,7 @@ void Follower::OnPartitionChanged() {
 // No write, truncation or retention can run between the request and the truncation that follows.
 void Follower::MaybeAsk() {
   if (!log_.health().ok() || replica_.writing() || replica_.maintaining()) return;
+  if (replica_.has_holes()) return;
   if (replica_.now.mono < session_.again) {
     replica_.WakeBy(session_.again);
     return;
@@ -133,7 +134,9 @@ void Follower::MaybeTruncate() {
 // allowed to lose any. A replica has then lost its data unnoticed, and this log has the last copy.
 bool Follower::MustKeepAside() const {
   const Offset from = std::max(session_.agreement.next, log_.log_start());
-  if (!replica_.config.keeps_aside || session_.agreement.reset) return false;
+  // A log that starts over at a later offset, or for missed tombstones, is only behind.
+  const bool is_behind = session_.agreement.next >= log_.log_start() || replica_.config.log.compact;
+  if (!replica_.config.keeps_aside || (session_.agreement.reset && is_behind)) return false;
   if (from >= replica_.high_watermark) return false;
   if (replica_.kept_aside_from.has_value() && *replica_.kept_aside_from <= from) return false;
   const LeaderEpoch before(replica_.partition.unclean_epoch.value() - 1);
@@ -142,8 +145,8 @@ bool Follower::MustKeepAside() const {
 
 void Follower::OnTruncated(const absl::Status& status) {
   if (!status.ok()) return FollowAgain(kFollowAgainAfterDamage);
-  if (session_.begins_anew) return FollowAgain(Duration(0));
-  // A truncation also removes a damaged batch and all after it, which the leader wouldn't send.
+  if (session_.begins_anew || replica_.has_holes()) return FollowAgain(Duration(0));
+  // A truncation also removes a batch that contains its end, which the leader wouldn't send.
   // This repeats only while the log shrinks: no agreement but a reset is past the log's end.
   const Agreement& agreement = session_.agreement;
   if (!agreement.reset && log_.end() < agreement.next) return FollowAgain(kFollowAgainAfter);

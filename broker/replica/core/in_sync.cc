@@ -172,10 +172,11 @@ Offset InSync::SyncedByEnough(Offset own, int32_t min_in_sync) const {
 }
 
 Offset InSync::LogStartOfAll(Offset own) const {
-  if (!committed_.eligible_leader_replicas.empty() || !committed_.last_known_eligible.empty()) {
-    return Offset(-1);
-  }
   Offset all = own;
+  if (!committed_.eligible_leader_replicas.empty() || !committed_.last_known_eligible.empty()) {
+    if (committed_.log_start == Offset(0)) return Offset(-1);
+    all = std::min(all, committed_.log_start);
+  }
   for (const FollowerState& follower : followers_) {
     if (IsMaximal(follower.broker)) all = std::min(all, follower.log_start);
   }

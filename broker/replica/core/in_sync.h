@@ -110,8 +110,8 @@ class InSync {
   Offset SyncedByAll(Offset own) const;
   // SyncedByAll() for acknowledging producers: 0 while MayCommit() is false.
   Offset SyncedByEnough(Offset own, int32_t min_in_sync) const;
-  // No possible next leader has records below this offset. -1 while replicas outside the in-sync
-  // set can be elected, since they don't learn of deletions.
+  // No possible next leader serves records below this offset. Replicas outside the in-sync set
+  // learn of deletions only from the metadata: -1 while one can be elected, and that has none.
   Offset LogStartOfAll(Offset own) const;
   // Whether no follower in the maximal set has records below `start`. Ignores eligible replicas:
   // they might be gone permanently, and the remaining log must be readable from its start.

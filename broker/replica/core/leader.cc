@@ -32,10 +32,10 @@ Leader::Leader(ReplicaState& replica, Scrubber& scrubber, Offset deleting_to)
       log_(*replica.log),
       scrubber_(scrubber),
       first_offset_(log_.end()),
-      inherited_log_start_(deleting_to),
+      inherited_log_start_(std::max(deleting_to, replica.KnownLogStart())),
       in_sync_(replica.self),
       produces_(replica, in_sync_),
-      wanted_log_start_(std::max(log_.log_start(), deleting_to)) {
+      wanted_log_start_(inherited_log_start_) {
   log_.TrustProducers();
   in_sync_.Commit(replica_.partition, log_.end(), replica_.now.mono);
   in_sync_.PromiseSynced(log_.synced_end());  // earlier leaders might have promised it
@@ -53,9 +53,14 @@ void Leader::Advance() {
   CopyMore();
 }
 
+void Leader::Produce(ProduceCommand&& command) {
+  if (!replica_.has_holes()) return produces_.Add(std::move(command));
+  replica_.Refuse(command, replica_.RetryLater("has to be read from another replica first"));
+}
+
 void Leader::RaiseHighWatermark() {
   const Offset own = replica_.config.sync ? log_.synced_end() : log_.end();
-  if (own <= replica_.high_watermark) return;
+  if (own <= replica_.high_watermark || replica_.has_holes()) return;
   if (!in_sync_.MayCommit(replica_.config.min_insync_replicas)) return;
   const Offset all = replica_.config.sync ? in_sync_.SyncedByAll(own) : in_sync_.WrittenByAll(own);
   replica_.high_watermark = std::max(replica_.high_watermark, all);

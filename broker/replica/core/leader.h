@@ -25,7 +25,7 @@ class Leader {
   Leader& operator=(const Leader&) = delete;
 
   // ---- requests ----
-  void Produce(ProduceCommand&& command) { produces_.Add(std::move(command)); }
+  void Produce(ProduceCommand&& command);
   void DeleteRecords(DeleteRecordsCommand command);
 
   // ---- followers ----
@@ -74,7 +74,8 @@ class Leader {
   Offset SentToAll() const;    // the high watermark at most
 
   const InSync& in_sync() const { return in_sync_; }
-  // Records that it started to delete as a follower count as deleted.
+  Offset wanted_log_start() const { return wanted_log_start_; }
+  // Records count as deleted if it, or an earlier leader, has started to delete them.
   Offset inherited_log_start() const { return inherited_log_start_; }
   // False while the previous leader's high watermark might have been higher.
   bool knows_end() const { return replica_.high_watermark >= first_offset_; }
@@ -120,6 +121,7 @@ class Leader {
   // Followers that copied their whole log in this epoch, each with the offset from which compaction
   // has removed no tombstone since that follower started over.
   std::map<BrokerId, Offset> began_anew_;
+  std::map<BrokerId, MonotonicTime> rebuilds_;  // since when these followers have asked for one
 
   // The target log start offset. In-sync followers move to it before this replica does, so that no
   // later leader serves deleted records (P15 in docs/invariants.md). Invariant: only rises once

@@ -84,7 +84,7 @@ bool Leader::OnFollow(BrokerId from, int64_t broker_epoch, const FollowRequest& 
   // A request from another epoch isn't told where the logs diverge: only the leader of that epoch
   // can answer it (KIP-320, P7 in docs/invariants.md).
   const bool same_epoch = request.leader_epoch == replica_.epoch();
-  const bool leads = same_epoch && log_.health().ok();
+  const bool leads = same_epoch && log_.health().ok() && !replica_.has_holes();
   const FollowerState* follower = in_sync().Find(from);
   const bool knows = follower != nullptr && request.partition_epoch >= follower->added_at;
   if (!leads || !knows || !in_sync_.MayFollow(from, broker_epoch, request.session)) return false;
@@ -98,6 +98,7 @@ bool Leader::OnFollow(BrokerId from, int64_t broker_epoch, const FollowRequest& 
     return false;
   }
   in_sync_.BeginSession(from, broker_epoch, request.session, end, replica_.now.mono);
+  rebuilds_.erase(from);
   scrubber_.OnNewFollower();
   const Agreement agreement = AgreeWith(from, request.log);
   Copying copying;
@@ -152,11 +153,11 @@ void Leader::OnRebuildRequest(BrokerId from, int64_t broker_epoch, const Rebuild
   }
   EndCopying(from);
   in_sync_.BeginRemoval(from, broker_epoch, request.session, log_.end(), replica_.now.mono);
-  if (in_sync_.IsRemoved(from)) {
-    replica_.SendToFollower(from, RebuildAnswer{request.session});
-  } else {
-    ReconsiderInSync();
-  }
+  // The same goes for damage that this leader hasn't found yet.
+  const MonotonicTime asked = rebuilds_.try_emplace(from, replica_.now.mono).first->second;
+  const bool is_verified = scrubber_.VerifyAllSince(asked);
+  if (!in_sync_.IsRemoved(from)) return ReconsiderInSync();
+  if (is_verified) replica_.SendToFollower(from, RebuildAnswer{request.session});
 }
 
 // Ends the sessions of nonempty followers that miss removed tombstones. AgreeWith() then decides.

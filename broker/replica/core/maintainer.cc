@@ -62,7 +62,7 @@ bool Maintainer::Advance() {
 }
 
 void Maintainer::MaybeMoveLogStart() {
-  if (replica_.maintaining() || deletion_failed_) return;
+  if (replica_.maintaining() || deletion_failed_ || replica_.has_holes()) return;
   Offset start(0);
   if (const Leader* leader = AsLeader(role_)) start = leader->LogStartDue();
   if (const Follower* follower = AsFollower(role_)) start = follower->LogStartDue();

@@ -1,7 +1,10 @@
 #include "broker/replica/core/not_leading.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "metadata/image/log_comparison.h"
 
 namespace catamaran::broker {
 
@@ -16,6 +19,18 @@ absl::Status NotLeadingError(BrokerId self, const std::string& name,
                       {"leader", absl::StrCat(state.leader.value())},
                       {"leader_address", leader_address},
                       {"leader_epoch", absl::StrCat(state.leader_epoch.value())}});
+  }
+  const auto is_short = [&state](const metadata::LogEnd& log) {
+    return metadata::LacksCommitted(log, state);
+  };
+  if (state.log_ends.size() == state.replicas.size() && !state.log_ends.empty() &&
+      std::all_of(state.log_ends.begin(), state.log_ends.end(), is_short)) {
+    return MakeError(
+        Reason::kLeaderUnknown,
+        absl::StrCat(name,
+                     " has no leader: all its replicas have lost acknowledged records. "
+                     "The request was rejected. 'catamaran cluster health' says what to do."),
+        {{"partition", name}});
   }
   const bool lost = !state.replicas.empty() && state.in_sync_replicas.empty() &&
                     state.eligible_leader_replicas.empty() && state.last_known_eligible.empty();

@@ -15,6 +15,11 @@
 //   <-  RepairAnswer                               batches, if it has them; none: it never will,
 //                                                  since it has compacted its log
 //
+// From feature level 11 on, it asks any replica, which says why if it can't help:
+//
+//   BatchRequest  ->
+//   <-  BatchAnswer
+//
 // A log that can't be repaired is copied again, once the partition doesn't depend on it:
 //
 //   follower  RebuildRequest  ->                   leader
@@ -31,6 +36,7 @@
 
 #include "base/buffer.h"
 #include "base/ids.h"
+#include "base/log_mark.h"
 #include "broker/replica/core/agreement.h"
 
 namespace catamaran::broker {
@@ -96,6 +102,35 @@ struct RepairAnswer {
   std::vector<Buffer> runs;
 };
 
+// As RepairRequest, but the recipient's log might have diverged from the sender's.
+struct BatchRequest {
+  enum class Need : uint8_t {
+    kSameBytes,  // the sender's log isn't compacted
+    kAnyForm,    // it checks the batches against its bind entries, or fills a hole
+    kCommitted,  // the same for a leader's hole: its log has whatever is committed there
+  };
+  uint64_t session = 0;
+  Offset from{0};
+  LogMark mark = {};  // of the sender's log, past `from`. No batch after it is needed
+  Need need = Need::kSameBytes;
+  bool operator==(const BatchRequest&) const = default;
+};
+struct BatchAnswer {
+  enum class Verdict : uint8_t {
+    kBatches,
+    kDeleted,    // the records below `log_start` are deleted
+    kDamaged,    // it can't read them either. From a leader: no replica can
+    kMissing,    // its log ends before them, or has others there
+    kCompacted,  // it has the records, but not these bytes
+    kCutOff,     // as kMissing, but it shows a sign of loss
+  };
+  uint64_t session = 0;
+  Verdict verdict = Verdict::kBatches;
+  Offset log_start{0};
+  uint32_t binding = 0;  // as in CopiedBatches
+  std::vector<Buffer> runs = {};
+};
+
 // The follower's log is damaged and must be deleted. Its reports in this epoch no longer count, and
 // it must leave the in-sync set. The leader doesn't answer while the partition depends on that log,
 // and the follower repeats the request until then.
@@ -129,7 +164,7 @@ struct PeerMessage {
   TopicPartitionId partition;
   std::variant<FollowRequest, FollowAnswer, ProducersRequest, ProducersAnswer, FollowerPosition,
                CopiedBatches, SessionEnd, RepairRequest, RepairAnswer, LogDigest, RebuildRequest,
-               RebuildAnswer>
+               RebuildAnswer, BatchRequest, BatchAnswer>
       body;
 };
 

@@ -245,6 +245,13 @@ void Produces::OnWriteDone(const absl::Status& status) {
     // A retry of a batch that stands since long holds, whatever became of this write.
     if (status.ok() || (waiter.appended.duplicate && waiter.appended.last_offset < log_.end())) {
       Settle(std::move(waiter));
+    } else if (ReasonOf(status) == Reason::kCorruptLog && OthersMayLead(replica_.partition)) {
+      replica_.Refuse(waiter,
+                      MakeError(Reason::kOutcomeUnknown,
+                                absl::StrCat("The leader of partition ", replica_.name(),
+                                             " has lost a file, and the partition is failing over. "
+                                             "The records might have been stored."),
+                                {{"partition", replica_.name()}}));
     } else {
       replica_.Refuse(waiter, status);
     }

@@ -104,6 +104,8 @@ absl::Status Readers::CheckLastRead(Offset offset, LeaderEpoch epoch) const {
   const std::optional<storage::EpochStart> parting = FindParting(*replica_.log, offset, epoch);
   if (!parting.has_value()) return absl::OkStatus();
   if (!replica_.leading()) return replica_.NotLeading();
+  // An epoch can begin within a hole.
+  if (replica_.has_holes()) return replica_.RetryLater("has to be read from another replica first");
   const std::string at = absl::StrCat(parting->start_offset.value());
   return MakeError(
       Reason::kOffsetOutOfRange,
@@ -132,6 +134,12 @@ void Readers::ServeRead(ReadCommand command) {
   }
   if (absl::Status status = CheckLastRead(command.offset, command.last_read_epoch); !status.ok()) {
     Answer(command, status);
+    return;
+  }
+  if (const Leader* leader = AsLeader(role_); leader != nullptr &&
+                                              command.offset >= replica_.log->log_start() &&
+                                              command.offset < leader->inherited_log_start()) {
+    Answer(command, WhyNotReadable(command.offset, MakeError(Reason::kOffsetOutOfRange, "")));
     return;
   }
   if (command.watch != nullptr && !Arm(command.watch)) {
@@ -302,6 +310,9 @@ void Readers::ServeOffset(OffsetCommand command) {
   if (!(command.wants_end ? view().end_known : IsStartKnown())) {
     replica_.Refuse(command, replica_.AboutToLead());
     return;
+  }
+  if (command.end_of != kNoLeaderEpoch && replica_.has_holes()) {  // as in CheckLastRead()
+    return replica_.Refuse(command, replica_.AboutToLead());
   }
   if (!command.at_or_after.has_value()) {
     OffsetAnswer answer{view(), std::nullopt, replica_.log->EndOfEpoch(command.end_of)};

@@ -8,7 +8,6 @@
 
 #include "base/check.h"
 #include "broker/replica/core/replica_parts.h"
-#include "metadata/image/partition_rules.h"
 
 namespace catamaran::broker {
 
@@ -132,6 +131,18 @@ void ReplicaCore::OnRepairAnswer(RepairAnswer answer, const Times& now) {
   parts_->At(now)->scrubber.OnRepairAnswer(std::move(answer));
 }
 
+void ReplicaCore::OnBatchRequest(BrokerId from, bool is_follower, const BatchRequest& request,
+                                 const Times& now) {
+  parts_->At(now)->scrubber.OnBatchRequest(from, is_follower, request);
+}
+
+void ReplicaCore::OnBatchAnswer(BrokerId from, BatchAnswer answer, const Times& now) {
+  const auto event = parts_->At(now);
+  if (!event->replica.serving()) return;
+  event->filler.OnAnswer(from, answer);
+  event->scrubber.OnBatchAnswer(from, std::move(answer));
+}
+
 void ReplicaCore::OnSessionEnd(BrokerId from, bool is_follower, uint64_t session,
                                const Times& now) {
   const auto event = parts_->At(now);
@@ -222,6 +233,9 @@ void ReplicaCore::OnProposalAnswered(const InSyncProposal& proposal, const absl:
 
 // ---- time, settings, lifecycle ----
 
+void ReplicaCore::Remember(const storage::CommittedMark& mark) {
+  parts_->replica.remembered = mark;
+}
 void ReplicaCore::Open() { parts_->Open(); }
 void ReplicaCore::Maintain(const Times& now) { parts_->At(now)->Maintain(); }
 void ReplicaCore::DelayCompaction(MonotonicTime until) {
@@ -261,8 +275,8 @@ ReplicaOutput ReplicaCore::TakeOutput() {
 bool ReplicaCore::has_output() const { return parts_->replica.output != nullptr; }
 bool ReplicaCore::leading() const { return parts_->replica.leading(); }
 const InSync& ReplicaCore::in_sync() const { return InSyncOf(parts_->role); }
-std::optional<Unreadable> ReplicaCore::unreadable() const { return parts_->scrubber.unreadable(); }
 bool ReplicaCore::needs_rebuild() const { return parts_->rebuilder.needs_rebuild(); }
+bool ReplicaCore::might_be_last_copy() const { return parts_->replica.might_be_last_copy; }
 bool ReplicaCore::is_dispensable() const { return parts_->rebuilder.is_dispensable(); }
 bool ReplicaCore::copying() const { return parts_->follower() && parts_->follower()->copying(); }
 MonotonicTime ReplicaCore::next_deadline() const { return parts_->replica.next_deadline; }
@@ -280,22 +294,28 @@ uint64_t ReplicaCore::follow_session() const {
   return parts_->follower() != nullptr ? parts_->follower()->session() : 0;
 }
 
-std::optional<metadata::LogEnd> ReplicaCore::LogEndToTell(int64_t broker_epoch) const {
-  const ReplicaState& replica = parts_->replica;
-  if (!replica.serving() || replica.truncating() || replica.writing() || !log()->health().ok() ||
-      replica.partition.leader != kNoBroker || !metadata::Counts(replica.self, replica.partition)) {
-    return std::nullopt;
-  }
-  const metadata::LogEnd end{replica.self, broker_epoch, log()->last_epoch(), log()->end()};
-  const auto& told = replica.partition.log_ends;
-  if (std::find(told.begin(), told.end(), end) != told.end()) return std::nullopt;
-  return end;
+std::optional<Unreadable> ReplicaCore::unreadable() const {
+  std::optional<Unreadable> hole = parts_->filler.unreadable();
+  return hole.has_value() ? hole : parts_->scrubber.unreadable();
 }
 
-std::optional<int32_t> ReplicaCore::VerifiedAt() const {
-  const bool verified =
-      parts_->scrubber.verified_for_move() && parts_->replica.serving() && log()->health().ok();
-  return verified ? std::optional(parts_->replica.partition.partition_epoch) : std::nullopt;
+std::optional<metadata::ReportLogEndsCommand::Log> ReplicaCore::TakeReport(int64_t broker_epoch,
+                                                                           bool has_waited,
+                                                                           const Times& now) {
+  return parts_->reporter.Take(broker_epoch, has_waited, now.mono);
+}
+
+bool ReplicaCore::might_have_report() const { return parts_->reporter.MightHaveReport(); }
+void ReplicaCore::RepeatReport() { parts_->reporter.Repeat(); }
+
+storage::CommittedMark ReplicaCore::committed() const {
+  const ReplicaState& replica = parts_->replica;
+  return {replica.Committed(), log() != nullptr ? replica.KnownLogStart() : Offset(0)};
+}
+
+std::pair<Offset, Offset> ReplicaCore::committed_offsets() const {
+  if (log() == nullptr) return {Offset(0), Offset(0)};
+  return {log()->log_start(), std::min(parts_->replica.high_watermark, log()->synced_end())};
 }
 
 bool ReplicaCore::is_idle() const {

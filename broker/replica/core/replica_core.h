@@ -23,7 +23,8 @@
 #include "broker/replica/core/replica_output.h"
 #include "broker/replica/core/replica_phase.h"
 #include "broker/replica/core/scrubbing.h"
-#include "metadata/image/image.h"
+#include "metadata/image/commands.h"
+#include "storage/committed_marks.h"
 #include "storage/log/partition_log.h"
 
 namespace catamaran::broker {
@@ -67,6 +68,9 @@ class ReplicaCore {
   // In either role. `is_follower`: the sender follows this replica.
   void OnRepairRequest(BrokerId from, bool is_follower, const RepairRequest& request);
   void OnRepairAnswer(RepairAnswer answer, const Times& now);
+  void OnBatchRequest(BrokerId from, bool is_follower, const BatchRequest& request,
+                      const Times& now);
+  void OnBatchAnswer(BrokerId from, BatchAnswer answer, const Times& now);
   // In either role: the peer has ended the session. The follower numbers the sessions, so two
   // brokers that have followed each other might have used the same number.
   void OnSessionEnd(BrokerId from, bool is_follower, uint64_t session, const Times& now);
@@ -93,6 +97,8 @@ class ReplicaCore {
                           const Times& now);
 
   // ---- time, settings, lifecycle ----
+  // What this broker knew to be committed before this core was made. Call it before Open().
+  void Remember(const storage::CommittedMark& mark);
   void Open();  // if not open yet
   // Ends waits whose deadline has passed.
   void Tick(const Times& now);
@@ -119,18 +125,23 @@ class ReplicaCore {
 
   bool leading() const;
   const InSync& in_sync() const;  // a follower's is empty
-  // This replica's log end, if the partition has no leader, this replica might have the longest
-  // log, and the metadata doesn't show that log end yet.
-  std::optional<metadata::LogEnd> LogEndToTell(int64_t broker_epoch) const;
-  // The partition's epoch, if its move waits for a replica that stays to be verified, and this one
-  // is.
-  std::optional<int32_t> VerifiedAt() const;
+  // What the controller must hear about this log, if anything. A report that the metadata doesn't
+  // show after a pause is returned again. `has_waited`: this broker has served for kAbsentAfter.
+  std::optional<metadata::ReportLogEndsCommand::Log> TakeReport(int64_t broker_epoch,
+                                                                bool has_waited, const Times& now);
+  bool might_have_report() const;
+  void RepeatReport();  // without a pause, since brokers have changed
+  // What this broker knows to be committed and durable, whether the log has it or not.
+  storage::CommittedMark committed() const;
+  // The log's offsets of such records. Cheap; committed() changes only with them.
+  std::pair<Offset, Offset> committed_offsets() const;
   // What clients can't read, since no other replica serves it either. Only a leader has any.
   std::optional<Unreadable> unreadable() const;
   // The log is damaged, and the leader confirmed that the partition doesn't depend on it. The
   // driver must delete the log, so that it is copied again.
   bool needs_rebuild() const;
   // Another broker leads, and this replica isn't in sync, eligible or last known eligible.
+  bool might_be_last_copy() const;  // then a rebuild sets the log aside
   bool is_dispensable() const;
   // A follower that copies what its leader stores.
   bool copying() const;

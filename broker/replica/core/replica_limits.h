@@ -48,6 +48,10 @@ inline constexpr Duration kFollowAgainAfterDamage = std::chrono::seconds(1);
 inline constexpr Duration kKeepAsideAgainAfter = std::chrono::seconds(10);
 inline constexpr Duration kCopyAgainAfter = std::chrono::milliseconds(2);
 inline constexpr Duration kProposeAgainAfter = std::chrono::milliseconds(200);
+inline constexpr Duration kReportAgainAfter = std::chrono::seconds(1);
+// A broker that has served for this long no longer expects the others to be starting, too. A log
+// that is busy for this long can't be compared.
+inline constexpr Duration kAbsentAfter = std::chrono::seconds(3);
 // In a row, by errors of the disk: then a log is given up, where others have it.
 inline constexpr int kFailedOpeningsMax = 5;
 

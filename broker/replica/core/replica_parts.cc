@@ -15,6 +15,7 @@ namespace catamaran::broker {
 void ReplicaParts::Advance() {
   const bool open = replica.serving() || replica.phase == ReplicaPhase::kClosing;
   if (!open || replica.truncating() || replica.job == JobKind::kClose) return;
+  if (replica.serving() && replica.has_holes() && !FillHoles()) return;
   if (std::holds_alternative<Idle>(role) && replica.serving()) BeginRole();
   if (Leader* leads = AsLeader(role)) leads->Advance();
   if (Follower* follows = AsFollower(role)) follows->Advance();
@@ -29,6 +30,22 @@ void ReplicaParts::Advance() {
   scrubber.Advance();
 }
 
+// Returns false while no role can begin.
+bool ReplicaParts::FillHoles() {
+  if (!filler.Advance()) return true;
+  if (!std::holds_alternative<Idle>(role)) EndRole(replica.RetryLater("is being repaired"));
+  if (!filler.Finish() || replica.truncating()) return false;
+  OnLoaded();
+  return true;
+}
+
+// The log's state is new.
+void ReplicaParts::OnLoaded() {
+  replica.remembered.end = std::max(replica.remembered.end, replica.log->once_committed());
+  replica.RestoreHighWatermark();
+  scrubber.TakeSuspect();
+}
+
 bool ReplicaParts::WantsSync() const {
   if (const Leader* leads = AsLeader(role)) return leads->wants_sync();
   if (const Follower* follows = AsFollower(role)) return follows->wants_sync();
@@ -38,7 +55,12 @@ bool ReplicaParts::WantsSync() const {
 // ---- roles ----
 
 void ReplicaParts::BeginRole() {
-  if (replica.leading()) {
+  replica.RestoreHighWatermark();
+  if (replica.partition.leader == kNoBroker) {
+    // This log was given up for the leader's. Now it might be the best one.
+    if (replica.log->ServeDamaged()) scrubber.SuspectAll();
+  } else if (replica.leading()) {
+    if (replica.log->health().ok() && reporter.LacksCommitted()) return;  // it steps down
     replica.kept_aside_from.reset();  // the copy will lack what this leader commits
     role.emplace<Leader>(replica, scrubber, maintainer.deleting_to());
   } else if (replica.following()) {
@@ -65,7 +87,12 @@ void ReplicaParts::SetPartition(const metadata::PartitionState& state, std::stri
                 ? MakeError(Reason::kLeaderUnknown, "The partition's leader changed. Retry.")
                 : NotLeadingError(replica.self, replica.name(), state, leader_address));
   }
-  if (new_epoch) rebuilder.OnNewEpoch();
+  if (new_epoch) {
+    rebuilder.OnNewEpoch();
+    filler.OnNewEpoch();
+    reporter.OnNewEpoch();
+    scrubber.OnNewEpoch();
+  }
   if (state.move != replica.partition.move) scrubber.OnMoveChanged();
   replica.partition = state;
   replica.is_replica = is_replica;
@@ -114,14 +141,20 @@ void ReplicaParts::OnMaintenanceDone(storage::MaintenanceJob job) {
     might_lose_tail = !status.ok() || !log.health().ok();
     return replica.Become(ReplicaPhase::kClosed);
   }
-  // Compaction found damage and left it unchanged.
-  if (kind != JobKind::kScrub && ReasonOf(status) == Reason::kCorruptLog && log.health().ok()) {
+  if (kind == JobKind::kFill) return filler.OnFilled(status);
+  // Compaction or a truncation found damage and left it unchanged.
+  if (kind != JobKind::kScrub && ReasonOf(status) == Reason::kCorruptLog && log.health().ok() &&
+      !scrubber.TakeSuspect()) {
     scrubber.GiveUpIfOthersHaveIt(status);
   }
   replica.high_watermark = std::clamp(replica.high_watermark, log.log_start(), log.end());
   if (kind == JobKind::kTruncation) {
     syncer.OnTruncated();
     scrubber.OnTruncated();
+    filler.OnReloaded(status);
+    // The partition has gone on without what was set aside.
+    if (status.ok() && replica.kept_aside_from.has_value()) replica.remembered = {};
+    if (status.ok()) OnLoaded();
   } else if (kind == JobKind::kKeepAside) {
     replica.Out().kept_aside = status.ok();
     if (!status.ok()) replica.kept_aside_from.reset();
@@ -173,11 +206,18 @@ void ReplicaParts::Maintain() {
     }
   }
   // The log of a replicated partition is always open: the other replicas depend on it.
-  if (replica.is_replica && replica.is_replicated()) Open();
+  const bool is_compared = !replica.partition.log_ends.empty();
+  if (replica.is_replica && (replica.is_replicated() || is_compared)) Open();
   if (!replica.serving() || !maintainer.HandleClockStep()) return;
   replica.log->SetAging(replica.now.may_age);
   if (!replica.knows_partition()) return replica.log->StopCompaction();
   if (Leader* leads = leader()) leads->ReconsiderInSync();
+  if (replica.has_holes()) return;
+  // An election has compared this log, or a leader has.
+  const bool is_in_sync = metadata::Holds(replica.partition.in_sync_replicas, replica.self);
+  if (leader() != nullptr || (follower() != nullptr && follower()->copying() && is_in_sync)) {
+    replica.log->ForgetCut();
+  }
   const bool scrubbing = replica.job == JobKind::kScrub;
   scrubber.MaybeVerifyForMove();
   maintainer.TakeTurn(scrubbing);
@@ -218,6 +258,8 @@ Idle::Requests ReplicaParts::OnOpened(absl::StatusOr<std::unique_ptr<storage::Pa
   replica.log->SetConfig(replica.config.log);  // it may have changed meanwhile
   replica.log->SetAging(replica.now.may_age);
   replica.high_watermark = replica.log->known_high_watermark();
+  if (replica.has_holes()) ++replica.Out().damages_found;
+  OnLoaded();
   return std::get<Idle>(role).TakeWaiting();
 }
 

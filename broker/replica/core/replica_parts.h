@@ -10,10 +10,12 @@
 #include <string>
 #include <utility>
 
+#include "broker/replica/core/hole_filler.h"
 #include "broker/replica/core/maintainer.h"
 #include "broker/replica/core/readers.h"
 #include "broker/replica/core/rebuilder.h"
 #include "broker/replica/core/replica_state.h"
+#include "broker/replica/core/reporter.h"
 #include "broker/replica/core/role.h"
 #include "broker/replica/core/scrubber.h"
 #include "broker/replica/core/syncer.h"
@@ -82,12 +84,16 @@ struct ReplicaParts {
   Scrubber scrubber{replica, role};
   Readers readers{replica, role, scrubber};
   Rebuilder rebuilder{replica};
+  HoleFiller filler{replica};
+  Reporter reporter{replica, role, scrubber};
   int64_t produced_records = 0;  // that this replica has appended as the leader
   bool removes = false;          // the close deletes the directory
   bool might_lose_tail = false;  // from the opening on, until a clean close
 
  private:
   void Advance();
+  bool FillHoles();
+  void OnLoaded();
   bool WantsSync() const;
   void BeginRole();
   void EndRole(const absl::Status& reason);

@@ -50,6 +50,30 @@ void ReplicaState::Become(ReplicaPhase next) {
   if (phase == ReplicaPhase::kClosed) Out().closed = true;
 }
 
+LogMark ReplicaState::Committed() const {
+  LogMark mark = remembered.end;
+  if (log != nullptr) {
+    const Offset end = std::min(high_watermark, log->synced_end());
+    const bool is_all_deleted = end == log->end() && end == log->log_start();
+    mark = std::max(mark, {is_all_deleted ? log->last_epoch() : log->EpochAt(end - 1), end});
+  }
+  return mark.epoch >= partition.unclean_epoch ? mark : LogMark();
+}
+
+Offset ReplicaState::KnownLogStart() const {
+  const bool holds = remembered.end.epoch >= partition.unclean_epoch && log->Has(remembered.end);
+  const Offset known = std::max(partition.log_start, holds ? remembered.log_start : Offset(0));
+  return std::max(log->log_start(), std::min(known, high_watermark));
+}
+
+void ReplicaState::RestoreHighWatermark() {
+  for (const LogMark& mark : {Committed(), partition.committed}) {
+    if (log->Has(mark)) high_watermark = std::max(high_watermark, mark.end);
+  }
+  if (has_holes()) high_watermark = std::min(high_watermark, log->holes().front().from);
+  high_watermark = std::clamp(high_watermark, log->log_start(), log->end());
+}
+
 // ---- effects ----
 
 ReplicaOutput& ReplicaState::Out() {
@@ -63,6 +87,10 @@ void ReplicaState::SendToLeader(BrokerId leader, decltype(PeerMessage::body) bod
 
 void ReplicaState::SendToFollower(BrokerId follower, decltype(PeerMessage::body) body) {
   Out().messages.push_back({follower, false, {identity.partition, std::move(body)}});
+}
+
+void ReplicaState::Reply(BrokerId to, bool is_follower, decltype(PeerMessage::body) body) {
+  is_follower ? SendToFollower(to, std::move(body)) : SendToLeader(to, std::move(body));
 }
 
 void ReplicaState::StartWrite(WriteKind kind, storage::WriteJob work) {

@@ -15,6 +15,7 @@
 #include "broker/replica/core/replica_output.h"
 #include "broker/replica/core/replica_phase.h"
 #include "metadata/image/image.h"
+#include "storage/committed_marks.h"
 #include "storage/log/partition_log.h"
 
 namespace catamaran::broker {
@@ -32,8 +33,9 @@ enum class JobKind : uint8_t {
   kRoutine,   // checkpoints, compaction, removal of files
   kDeletion,  // moves the log start
   kScrub,
+  kFill,        // of a hole
   kKeepAside,   // copies what is truncated next
-  kTruncation,  // nothing else touches the log meanwhile
+  kTruncation,  // or a reload: nothing else touches the log meanwhile
   kClose,
 };
 
@@ -52,6 +54,14 @@ struct ReplicaState {
   bool truncating() const { return job == JobKind::kTruncation; }
   // Only with a log. It never falls, unless the high watermark does.
   Offset last_stable() const { return log->LastStable(high_watermark).offset; }
+  bool has_holes() const { return log != nullptr && !log->holes().empty(); }
+  // The latest place that this broker knows to be committed and durable, whether its log has it or
+  // not. It knows of none from before an unclean election.
+  LogMark Committed() const;
+  // The log start offset, also if the log has lost a deletion. At most the high watermark.
+  Offset KnownLogStart() const;
+  // Raises the high watermark to what is known of it, but not into a hole.
+  void RestoreHighWatermark();
   void Become(ReplicaPhase next);  // CHECKs the transition
 
   // ---- effects ----
@@ -67,6 +77,7 @@ struct ReplicaState {
   // the recipient's and this replica's current role.
   void SendToLeader(BrokerId leader, decltype(PeerMessage::body) body);
   void SendToFollower(BrokerId follower, decltype(PeerMessage::body) body);
+  void Reply(BrokerId to, bool is_follower, decltype(PeerMessage::body) body);
   void StartWrite(WriteKind kind, storage::WriteJob work);
   void StartJob(JobKind kind, storage::MaintenanceJob work);
   void EndRead();  // one of `reads_in_flight`
@@ -97,8 +108,10 @@ struct ReplicaState {
   absl::Status refusal;        // Invariant: not OK in kFailed, kClosing, kClosed
 
   std::unique_ptr<storage::PartitionLog> log;  // Invariant: set in kServing and kClosing
-  Offset high_watermark{0};  // Invariant: in [log start, log end]; only a truncation lowers it
+  Offset high_watermark{0};           // Invariant: in [log start, log end]; only a reload lowers it
+  storage::CommittedMark remembered;  // from before the log was opened
   std::optional<Offset> kept_aside_from;  // until the log is truncated
+  bool might_be_last_copy = false;        // of some records, although the log was given up
 
   MonotonicTime next_deadline = kNever;
   std::unique_ptr<ReplicaOutput> output;  // null between events, since most replicas are idle

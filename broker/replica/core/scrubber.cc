@@ -7,7 +7,6 @@
 #include "base/error.h"
 #include "broker/replica/core/role.h"
 #include "metadata/image/partition_rules.h"
-#include "storage/segment/binding.h"
 
 namespace catamaran::broker {
 
@@ -22,8 +21,13 @@ void Scrubber::AddReadTask(absl::AnyInvocable<void()> read,
 bool Scrubber::Step() {
   if (!replica_.serving() || !replica_.knows_partition() || !log().health().ok()) return false;
   if (scrub_ == nullptr) {
-    const auto sealed = log().NextSealed(scrubbed_to_, replica_.high_watermark);
+    auto sealed = log().NextSealed(scrubbed_to_, replica_.high_watermark);
+    const Offset rest = std::max(scrubbed_to_, log().log_start());
+    if (!sealed.has_value() && rest < replica_.high_watermark && !std::exchange(met_end_, true)) {
+      sealed.emplace(rest, replica_.high_watermark);
+    }
     if (!sealed.has_value()) {
+      met_end_ = false;
       // A full round passed the known damage and left nothing damaged.
       const bool is_clean = !std::exchange(met_damage_, false) && scrubbed_to_ >= damaged_before_;
       if (is_clean) damaged_before_ = Offset(0);
@@ -49,13 +53,45 @@ void Scrubber::MaybeVerifyForMove() {
   if (verified_for_move_ || replica_.now.mono < verify_again_ || !log().health().ok()) return;
   if (!metadata::Holds(state.move->target, replica_.self)) return;
   if (!metadata::Holds(state.in_sync_replicas, replica_.self)) return;
-  if (replica_.maintaining() || (scrub_ != nullptr && (scrub_->urgent || scrub_->damage))) return;
+  if (replica_.maintaining() || is_busy()) return;
   verified_for_move_ = log().log_start() == log().end();
   if (verified_for_move_) return;
   verify_again_ = replica_.now.mono + kVerifyAgainAfter;
-  BeginScrub(log().log_start(), log().end(), /*urgent=*/true);
+  VerifyAll();
   scrub_->for_move = true;
   ScrubOn();
+}
+
+void Scrubber::VerifyAll() {
+  BeginScrub(log().log_start(), log().end(), /*urgent=*/true);
+  scrub_->all_since = replica_.now.mono;
+}
+
+bool Scrubber::VerifyAllSince(MonotonicTime since) {
+  if (verified_since_ >= since || log().log_start() == log().end()) return true;
+  if (!is_busy() && replica_.job != JobKind::kScrub) VerifyAll();
+  return false;
+}
+
+bool Scrubber::TakeSuspect() {
+  const std::optional<storage::DamagedRange> range = log().TakeSuspect();
+  if (!range.has_value()) return false;
+  const storage::DamagedRange before = suspect_.value_or(*range);
+  suspect_ = {std::min(before.from, range->from), std::max(before.to, range->to)};
+  suspect_again_ = MonotonicTime();
+  return true;
+}
+
+void Scrubber::SuspectAll() { suspect_ = {log().log_start(), log().end()}; }
+
+void Scrubber::MaybeVerifySuspect() {
+  suspect_ = {std::max(suspect_->from, log().log_start()), std::min(suspect_->to, log().end())};
+  if (suspect_->from >= suspect_->to) return suspect_.reset();
+  if (std::holds_alternative<Idle>(role_) || replica_.has_holes() || !log().health().ok()) return;
+  if (is_busy() || replica_.job == JobKind::kScrub) return;
+  if (replica_.now.mono < suspect_again_) return replica_.WakeBy(suspect_again_);
+  suspect_again_ = replica_.now.mono + kVerifyAgainAfter;
+  BeginScrub(suspect_->from, suspect_->to, /*urgent=*/true);
 }
 
 void Scrubber::OnMoveChanged() {
@@ -84,7 +120,8 @@ void Scrubber::ScrubOn() {
   } else if (scrub_->batches.empty()) {
     return AskForBatches();
   } else {
-    job = log().RepairFrom(*scrub_->damage, std::exchange(scrub_->batches, {}));
+    job =
+        log().RepairFrom(*scrub_->damage, std::exchange(scrub_->batches, {}), DiffersFromOthers());
   }
   if (!job.has_value()) return EndScrub();  // deleted since, or the log has failed
   replica_.StartJob(JobKind::kScrub, *std::move(job));
@@ -98,14 +135,20 @@ absl::Status Scrubber::FinishJob(storage::MaintenanceJob job) {
   if (scrub_ == nullptr) return status;  // closed meanwhile
   if (!found.has_value()) {
     if (!status.ok()) {
-      EndScrub();
+      OnRepairFailed(status);
       return status;
     }
+    scrub_->search.OnBatchesFit();
     ++replica_.Out().damages_repaired;
     unreadable_.reset();
     lost_ = {};
     scrub_->ask_again = MonotonicTime();
     scrub_->damage = std::nullopt;
+    return status;
+  }
+  if (ReasonOf(status) == Reason::kCorruptLog) {  // its file is gone once it's closed
+    GiveUpIfOthersHaveIt(status);
+    EndScrub();
     return status;
   }
   if (!status.ok()) {  // a read error: a waiting reader or the next round tries again
@@ -115,6 +158,9 @@ absl::Status Scrubber::FinishJob(storage::MaintenanceJob job) {
   if (found->next > scrub_->from) scrub_->attempts = 0;
   scrub_->from = std::max(scrub_->from, found->next);
   scrub_->digest = found->digest;
+  if (suspect_.has_value() && scrub_->begin <= suspect_->from) {
+    suspect_->from = std::max(suspect_->from, scrub_->from);
+  }
   if (found->damaged) {
     if (scrub_->attempts == 0) ++replica_.Out().damages_found;
     // No replica has deleted records, but damage among them can hide all records that follow.
@@ -131,6 +177,15 @@ absl::Status Scrubber::FinishJob(storage::MaintenanceJob job) {
   return status;
 }
 
+void Scrubber::OnRepairFailed(const absl::Status& status) {
+  const bool does_not_fit = ReasonOf(status) == Reason::kCorruptLog;
+  if (does_not_fit && replica_.config.seeks_intact_copies && log().health().ok()) {
+    return scrub_->search.OnBatchesUseless(BatchAnswer::Verdict::kCompacted);
+  }
+  if (does_not_fit) log().ReportCorruption(status);
+  EndScrub();
+}
+
 absl::Status Scrubber::DamageAt(Offset offset) const {
   return MakeError(
       Reason::kCorruptLog,
@@ -145,6 +200,7 @@ void Scrubber::FinishScrub() {
   const Scrubbing done = *scrub_;
   EndScrub();
   verified_for_move_ |= done.for_move;
+  if (done.all_since.has_value()) verified_since_ = done.all_since;
   if (done.begin <= log().log_start() && done.to >= damaged_before_) damaged_before_ = Offset(0);
   if (DiffersFromOthers() || log().log_start() > done.begin) return;
   if (done.expected.has_value() && *done.expected != done.digest) {
@@ -184,9 +240,14 @@ bool Scrubber::DiffersFromOthers() const {
   return replica_.config.log.compact || log().is_compacted();
 }
 
-// Records past the high watermark might exist on no other replica.
+// Records past the high watermark might exist on no other replica, and a compacted log's batches
+// in no other one. A leader then prefers to make way for an in-sync replica.
 bool Scrubber::CanRepair(Offset damaged) const {
-  return replica_.is_replicated() && !DiffersFromOthers() && damaged < replica_.high_watermark;
+  if (!replica_.is_replicated()) return false;
+  if (!DiffersFromOthers() && damaged < replica_.high_watermark) return true;
+  if (!replica_.config.seeks_intact_copies) return false;
+  return replica_.leading() ? replica_.partition.in_sync_replicas.size() == 1
+                            : !DiffersFromOthers();
 }
 
 absl::Status Scrubber::RepairAfterRead(Offset at, const absl::Status& status, bool anywhere) {
@@ -227,7 +288,8 @@ absl::Status Scrubber::RepairAfterRead(Offset at, const absl::Status& status, bo
   if (!mends) {
     const auto sealed = log().NextSealed(at, replica_.high_watermark);
     const bool within = sealed.has_value() && !anywhere;
-    BeginScrub(at, within ? sealed->second : replica_.high_watermark, /*urgent=*/true);
+    BeginScrub(at, within ? sealed->second : std::max(replica_.high_watermark, at + 1),
+               /*urgent=*/true);
   }
   // All followers were asked in vain. They are asked again, in case their disks recover.
   if (is_lost && !IsSomebodyAway()) return status;
@@ -253,73 +315,15 @@ bool Scrubber::IsSomebodyAway() const {
 
 // Damage counts as lost only after this follower was asked for it, too.
 void Scrubber::OnNewFollower() {
-  lost_ = {};
+  if (!lost_.is_certain) lost_ = {};
+  if (!lost_.is_certain) suspect_again_ = MonotonicTime();
   if (scrub_ != nullptr) scrub_->attempts = std::min(scrub_->attempts, 1);
 }
 
-void Scrubber::AskForBatches() {
-  if (replica_.now.mono < scrub_->ask_again) return replica_.WakeBy(scrub_->ask_again);
-  if (++scrub_->attempts > kRepairAttemptsMax) {
-    lost_ = {scrub_->damage->next, std::max(scrub_->damage->next, scrub_->begin)};
-    NoteDamage();
-    Survey(lost_.to);
-    return EndScrub();
-  }
-  scrub_->ask_again = replica_.now.mono + kRepairAgainAfter;
-  replica_.WakeBy(scrub_->ask_again);
-  scrub_->request = ++replica_.last_session;
-  const RepairRequest request{scrub_->request, scrub_->damage->next};
-  if (replica_.following()) return replica_.SendToLeader(replica_.partition.leader, request);
-  const std::vector<BrokerId> able = HoldersOf(request.from);
-  if (able.empty()) return;
-  replica_.SendToFollower(able[static_cast<size_t>(scrub_->attempts) % able.size()], request);
-}
-
-void Scrubber::OnRepairRequest(BrokerId from, bool is_follower, const RepairRequest& request) {
-  if (!replica_.serving() || !log().health().ok()) return;
-  if (DiffersFromOthers()) {
-    RepairAnswer cannot{
-        request.session, storage::BindingOfRuns(replica_.identity.partition, {}), {}};
-    return is_follower ? replica_.SendToFollower(from, std::move(cannot))
-                       : replica_.SendToLeader(from, std::move(cannot));
-  }
-  absl::StatusOr<storage::ReadJob> job = log().PlanRead(request.from, kRepairBytes, log().end());
-  if (!job.ok()) return;
-  struct Reading {
-    storage::ReadJob job;
-    absl::StatusOr<storage::ReadResult> result = absl::CancelledError();
-  };
-  auto reading = std::make_shared<Reading>(Reading{*std::move(job)});
-  AddReadTask([reading] { reading->result = reading->job.Run(); },
-              [this, reading, from, is_follower, request](const Times&) {
-                if (!reading->result.ok()) {
-                  RepairAfterRead(request.from, reading->result.status()).IgnoreError();
-                  return;
-                }
-                std::vector<Buffer> runs = std::move(reading->result->batches_runs);
-                if (runs.empty()) return;
-                RepairAnswer answer{request.session,
-                                    storage::BindingOfRuns(replica_.identity.partition, runs),
-                                    runs};
-                if (is_follower) {
-                  replica_.SendToFollower(from, std::move(answer));
-                } else {
-                  replica_.SendToLeader(from, std::move(answer));
-                }
-              });
-}
-
-void Scrubber::OnRepairAnswer(RepairAnswer answer) {
-  if (scrub_ == nullptr || !scrub_->damage.has_value() || answer.session != scrub_->request ||
-      storage::BindingOfRuns(replica_.identity.partition, answer.runs) != answer.binding) {
-    return;
-  }
-  scrub_->request = 0;
-  if (answer.runs.empty()) {  // the peer has compacted its log and will never have these batches
-    GiveUpIfOthersHaveIt(DamageAt(scrub_->damage->next));
-    return EndScrub();
-  }
-  scrub_->batches = std::move(answer.runs);
+void Scrubber::OnNewEpoch() {
+  lost_.is_certain = false;
+  suspect_again_ = MonotonicTime();
+  if (scrub_ != nullptr) scrub_->search = {};
 }
 
 // ---- damage that stays ----
@@ -361,6 +365,7 @@ void Scrubber::OnReadFromDisk(Offset from, Offset to) {
 
 void Scrubber::OnTruncated() {
   const Offset end = log().end();
+  scrub_ = nullptr;  // its places are those of other files
   if (unreadable_.has_value() && unreadable_->to > end) unreadable_.reset();
   damaged_before_ = std::min(damaged_before_, end);
 }

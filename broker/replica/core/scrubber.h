@@ -9,6 +9,7 @@
 #include <optional>
 #include <vector>
 
+#include "broker/replica/core/batch_search.h"
 #include "broker/replica/core/replica_state.h"
 #include "broker/replica/core/scrubbing.h"
 
@@ -22,6 +23,11 @@ class Scrubber {
   bool Step();  // see ReplicaCore::Scrub()
   void MaybeVerifyForMove();
   void OnMoveChanged();
+  // Whether the whole log was found intact since then. Otherwise it's being verified now.
+  bool VerifyAllSince(MonotonicTime since);
+  // Verifies what the log has found suspect, until it's repaired. False: there is nothing new.
+  bool TakeSuspect();
+  void SuspectAll();
   // Compares this log with the leader's digest of a range, and verifies the range if they differ.
   void Compare(const LogDigest& digest);
   // Verifies the damaged part again if the known unreadable records were deleted.
@@ -29,6 +35,7 @@ class Scrubber {
   absl::Status FinishJob(storage::MaintenanceJob job);
   // Continues work that doesn't wait for Step(): a repair, or an urgent range.
   void Advance() {
+    if (suspect_.has_value()) MaybeVerifySuspect();
     if (scrub_ != nullptr && (scrub_->urgent || scrub_->damage.has_value())) ScrubOn();
   }
   void Stop() { scrub_ = nullptr; }
@@ -39,7 +46,10 @@ class Scrubber {
   absl::Status RepairAfterRead(Offset at, const absl::Status& status, bool anywhere = false);
   void OnRepairRequest(BrokerId from, bool is_follower, const RepairRequest& request);
   void OnRepairAnswer(RepairAnswer answer);
+  void OnBatchRequest(BrokerId from, bool is_follower, const BatchRequest& request);
+  void OnBatchAnswer(BrokerId from, BatchAnswer answer);
   void OnNewFollower();
+  void OnNewEpoch();
 
   // ---- damage that stays ----
   void GiveUpIfOthersHaveIt(const absl::Status& damage);
@@ -47,7 +57,8 @@ class Scrubber {
   void OnReadFromDisk(Offset from, Offset to);
   void OnTruncated();
 
-  bool knows_damage() const { return log().log_start() < damaged_before_; }
+  bool knows_damage() const { return log().log_start() < damaged_before_ || replica_.has_holes(); }
+  bool suspects_damage() const { return knows_damage() || suspect_.has_value(); }
   bool verified_for_move() const { return verified_for_move_; }
   std::optional<Unreadable> unreadable() const;  // see ReplicaCore::unreadable()
 
@@ -61,8 +72,10 @@ class Scrubber {
     std::optional<uint32_t> expected;            // what the leader has in [begin, to)
     bool urgent = false;                         // a reader waits: continue without pauses
     bool for_move = false;                       // see metadata::AwaitsVerification
+    std::optional<MonotonicTime> all_since;      // set: it's the whole log
     std::optional<storage::ScrubResult> damage;  // at `from`, or before it on the way there
     uint64_t request = 0;                        // the outstanding RepairRequest; 0: none
+    BatchSearch search;                          // in its place from feature level 11 on
     MonotonicTime ask_again;
     int attempts = 0;             // since the last successful repair
     std::vector<Buffer> batches;  // received, not written yet
@@ -71,11 +84,15 @@ class Scrubber {
   struct LostPlace {
     Offset from{-1};
     Offset to{-1};
+    bool is_certain = false;  // all replicas have said so
   };
 
   storage::PartitionLog& log() const { return *replica_.log; }
   void AddReadTask(absl::AnyInvocable<void()> read, absl::AnyInvocable<void(const Times&)> then);
   void BeginScrub(Offset from, Offset to, bool urgent);
+  bool is_busy() const { return scrub_ != nullptr && (scrub_->urgent || scrub_->damage); }
+  void VerifyAll();
+  void MaybeVerifySuspect();
   void ScrubOn();
   void FinishScrub();
   void EndScrub();
@@ -84,8 +101,16 @@ class Scrubber {
   absl::Status DamageAt(Offset offset) const;
   void Survey(Offset at);
   void AskForBatches();
+  void GiveUpRepair(bool all_refused);
+  void OnRepairFailed(const absl::Status& status);
+  // Reads batches for another replica. `then` gets none if the read has failed.
+  void ReadForPeer(Offset from, Offset to,
+                   absl::AnyInvocable<void(absl::StatusOr<std::vector<Buffer>>)> then);
   std::vector<BrokerId> HoldersOf(Offset offset) const;  // followers that have it
   bool IsSomebodyAway() const;
+  bool IsLostForAll(Offset at) const {
+    return lost_.is_certain && at >= lost_.from && at <= lost_.to;
+  }
 
   ReplicaState& replica_;
   Role& role_;
@@ -95,9 +120,13 @@ class Scrubber {
   Offset damaged_before_{0};          // unrepaired damage is somewhere below it; 0: none known
   std::optional<storage::DamagedRange> unreadable_;  // the first that is known
   bool met_damage_ = false;                          // in this round
+  bool met_end_ = false;  // this round has come to the records that aren't in a sealed segment
   bool surveying_ = false;
   bool verified_for_move_ = false;  // since the partition's present move began
   MonotonicTime verify_again_;
+  std::optional<MonotonicTime> verified_since_;  // when the last pass over the whole log began
+  std::optional<storage::DamagedRange> suspect_;
+  MonotonicTime suspect_again_;
 };
 
 }  // namespace catamaran::broker

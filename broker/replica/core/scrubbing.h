@@ -7,6 +7,7 @@
 
 #include "absl/status/status.h"
 #include "base/clock.h"
+#include "metadata/image/broker_list.h"
 #include "storage/log/partition_log.h"
 
 namespace catamaran::broker {
@@ -27,6 +28,8 @@ inline constexpr Duration kVerifyAgainAfter = std::chrono::seconds(30);
 struct Unreadable {
   std::optional<storage::DamagedRange> range;  // none: the log can't be opened, or has failed
   absl::Status cause;                          // without a range
+  // The replicas that might have the range. The partition takes no writes until they have answered.
+  metadata::BrokerList awaited = {};
   bool operator==(const Unreadable&) const = default;
 };
 

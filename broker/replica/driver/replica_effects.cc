@@ -23,6 +23,16 @@ void SetLevel(Counters* counters, Gauge gauge, Level& counted, Level now) {
   counted = now;
 }
 
+// A gap in the log below this offset is damage, and no incomplete end. A candidate has synced all
+// that is committed, even if its broker doesn't remember that.
+Offset SyncedBefore(const ReplicaCore& core, BrokerId self, const metadata::MetadataImage& image) {
+  const metadata::PartitionState* state = image.FindPartition(core.identity().partition);
+  const bool is_candidate =
+      state != nullptr && (metadata::Holds(state->in_sync_replicas, self) ||
+                           metadata::Holds(state->eligible_leader_replicas, self));
+  return std::max(core.committed().end.end, is_candidate ? state->committed.end : Offset(0));
+}
+
 }  // namespace
 
 void ReplicaShard::Drain(const ReplicaRef& replica) {
@@ -60,8 +70,13 @@ void ReplicaShard::Drain(const ReplicaRef& replica) {
     if (out.memory_reads > 0) seams_.counters->Add(Counter::kFetchFromMemory, out.memory_reads);
     for (auto& answer : out.answers) answer();
     if (out.open) StartOpen(replica);
-    if (out.closed) OnClosed(replica);
+    if (out.closed) {
+      MaybeMark(replica);  // before a stop can end
+      OnClosed(replica);
+    }
   }
+  MaybeMark(replica);
+  if (replica->core.might_have_report()) MaybeReport(replica);
   if (replica->opening_at_start) CountOpenedAtStart(replica);
   CountLevels(*replica);
   Arm(replica);
@@ -126,15 +141,19 @@ void ReplicaShard::StartOpen(const ReplicaRef& replica) {
   using Opened = absl::StatusOr<std::unique_ptr<storage::PartitionLog>>;
   auto opened = std::make_shared<Opened>(absl::CancelledError());
   Times now = Now();
+  const Offset committed =
+      SyncedBefore(replica->core, catalog_->self(), *catalog_->service()->image());
   seams_.pool->Submit(
       IoLane::kRead,
       [opened, fs = seams_.fs, identity, config = replica->core.config().log, now,
-       discard_local_log = replica->discard_local_log, image = catalog_->service()->image(),
-       self = catalog_->self()]() {
+       discard_local_log = replica->discard_local_log, sets_aside = replica->sets_aside,
+       image = catalog_->service()->image(), self = catalog_->self(), committed]() {
         if (discard_local_log) {
           // Check that syncs still work. Otherwise, no new log could replace this one.
           absl::Status removed = fs->SyncDirectory(identity.directory);
-          if (removed.ok() || absl::IsNotFound(removed)) {
+          if (removed.ok() && sets_aside) {
+            removed = storage::MoveLogAside(*fs, identity.directory);
+          } else if (removed.ok() || absl::IsNotFound(removed)) {
             removed = storage::RemoveLogDirectory(*fs, identity.directory);
           }
           if (!removed.ok()) {
@@ -142,7 +161,7 @@ void ReplicaShard::StartOpen(const ReplicaRef& replica) {
             return;
           }
         }
-        *opened = storage::PartitionLog::Open(*fs, identity, config, now.wall);
+        *opened = storage::PartitionLog::Open(*fs, identity, config, now.wall, committed);
         if (!opened->ok() && ReasonOf(opened->status()) == Reason::kTopicIdMismatch) {
           // The directory is from a deleted topic with the same name. Remove it if the metadata
           // confirms that. Otherwise, move it aside, so that no data is deleted by mistake. If the
@@ -153,7 +172,7 @@ void ReplicaShard::StartOpen(const ReplicaRef& replica) {
           const absl::Status gone = goes ? storage::RemoveLogDirectory(*fs, identity.directory)
                                          : MoveAside(*fs, identity.directory);
           if (gone.ok()) {
-            *opened = storage::PartitionLog::Open(*fs, identity, config, now.wall);
+            *opened = storage::PartitionLog::Open(*fs, identity, config, now.wall, committed);
           } else {
             *opened = gone;
           }
@@ -161,6 +180,7 @@ void ReplicaShard::StartOpen(const ReplicaRef& replica) {
       },
       executor_,
       [self = shared_from_this(), replica, opened, now]() {
+        if (replica->sets_aside) self->losses_->NoteAside();
         if (opened->ok()) {
           replica->discard_local_log = false;
           self->seams_.counters->Add(Counter::kLogsOpened);
@@ -179,7 +199,6 @@ void ReplicaShard::StartOpen(const ReplicaRef& replica) {
                                   ": ", std::string(opened->status().message())));
         }
         replica->core.OnOpened(std::move(*opened), self->Now(), now);
-        self->MaybeTellLogEnd(replica);
         self->Drain(replica);
       });
 }
@@ -349,40 +368,6 @@ void ReplicaShard::StartCopyRead(const ReplicaRef& replica, ReplicaCore::Output:
         replica->core.OnCopyRead(std::move(running->read), std::move(running->result), self->Now());
         self->Drain(replica);
       });
-}
-
-// ---- the controller ----
-
-// Reports log ends to the controller. When all replicas that might have the longest log have
-// reported, the controller elects the longest. Also reports logs that were verified for a move.
-// Rejected or lost reports are repeated with the next maintenance.
-void ReplicaShard::MaybeTellLogEnd(const ReplicaRef& replica) {
-  if (telling_log_ends_ && log_ends_.empty()) return;  // a command is in flight
-  const metadata::ImageRef image = catalog_->service()->image();
-  const auto self = image->brokers().find(catalog_->self());
-  if (self == image->brokers().end() || log_ends_.size() >= metadata::kLogEndsPerReport ||
-      image->feature_level() < metadata::kFeatureLevelOfLogEnds) {
-    return;
-  }
-  const auto log = replica->core.LogEndToTell(self->second.epoch);
-  const std::optional<int32_t> verified_at = replica->core.VerifiedAt();
-  if (!log.has_value() && !verified_at.has_value()) return;
-  const TopicPartitionId& partition = replica->core.identity().partition;
-  std::erase_if(log_ends_, [&](const auto& told) { return told.partition == partition; });
-  log_ends_.push_back({partition, replica->core.log()->last_epoch(), replica->core.log()->end(),
-                       log.has_value() ? std::nullopt : verified_at});
-  if (std::exchange(telling_log_ends_, true)) return;
-  executor_->Post([shard = shared_from_this(), epoch = self->second.epoch] {
-    if (shard->stopping_) return;
-    metadata::ReportLogEndsCommand command;
-    command.broker = shard->catalog_->self();
-    command.epoch = epoch;
-    command.logs = std::exchange(shard->log_ends_, {});
-    shard->seams_.metadata->Submit(
-        std::move(command), {}, [shard](const absl::StatusOr<metadata::Answer>&) {
-          shard->executor_->Post([shard] { shard->telling_log_ends_ = false; });
-        });
-  });
 }
 
 }  // namespace catamaran::broker

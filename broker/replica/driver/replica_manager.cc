@@ -61,7 +61,8 @@ ReplicaManager::ReplicaManager(std::vector<Executor*> shards, NodeSeams seams,
     : seams_(std::move(seams)),
       options_(options),
       space_(std::make_shared<SpaceBudget>(options.free_bytes_min)),
-      losses_(std::make_shared<Losses>()) {
+      losses_(std::make_shared<Losses>()),
+      marks_(std::make_shared<storage::CommittedMarks>()) {
   CATAMARAN_CHECK(!shards.empty(), "a node needs a shard");
   const auto count = static_cast<uint32_t>(shards.size());
   ScrubPace scrub = options.scrub;
@@ -69,7 +70,7 @@ ReplicaManager::ReplicaManager(std::vector<Executor*> shards, NodeSeams seams,
   const auto throttle = std::make_shared<CopyThrottle>();
   for (uint32_t i = 0; i < count; ++i) {
     shards_.push_back(std::make_shared<ReplicaShard>(
-        shards[i], seams_, catalog, ShardSlot{i, count}, space_, losses_, throttle,
+        shards[i], seams_, catalog, ShardSlot{i, count}, space_, losses_, marks_, throttle,
         options.read_bytes_max / static_cast<int64_t>(count), options.replica_lag_max, scrub));
   }
 }
@@ -111,8 +112,12 @@ void ReplicaManager::Start(absl::AnyInvocable<void(absl::Status)> ready) {
     }
   };
   seams_.pool->Submit(
-      IoLane::kRead, [listed, fs = seams_.fs]() { *listed = fs->List(""); }, shards_[0]->executor(),
-      std::move(on_listed));
+      IoLane::kRead,
+      [listed, fs = seams_.fs, marks = marks_]() {
+        marks->Load(*fs);
+        *listed = fs->List("");
+      },
+      shards_[0]->executor(), std::move(on_listed));
 }
 
 void ReplicaManager::Stop(absl::AnyInvocable<void(bool clean)> done) {

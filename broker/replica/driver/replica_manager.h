@@ -14,6 +14,10 @@
 #include "broker/replica/driver/space_forecast.h"
 #include "broker/replica/driver/topic_catalog.h"
 
+namespace catamaran::storage {
+class CommittedMarks;
+}
+
 namespace catamaran::broker {
 
 class Losses;
@@ -104,6 +108,7 @@ class ReplicaManager {
   const ReplicaManagerOptions options_;
   const std::shared_ptr<SpaceBudget> space_;
   const std::shared_ptr<Losses> losses_;
+  const std::shared_ptr<storage::CommittedMarks> marks_;
   const std::shared_ptr<SpaceForecast> forecast_ = std::make_shared<SpaceForecast>();
   std::vector<std::shared_ptr<ReplicaShard>> shards_;
   std::shared_ptr<SpaceWatch> space_watch_;

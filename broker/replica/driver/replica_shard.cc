@@ -35,6 +35,7 @@ absl::Status StorageFull() {
 ReplicaShard::ReplicaShard(Executor* executor, NodeSeams seams,
                            std::shared_ptr<TopicCatalog> catalog, ShardSlot slot,
                            std::shared_ptr<SpaceBudget> space, std::shared_ptr<Losses> losses,
+                           std::shared_ptr<storage::CommittedMarks> marks,
                            std::shared_ptr<CopyThrottle> throttle, int64_t read_bytes_max,
                            Duration replica_lag_max, ScrubPace scrub)
     : executor_(executor),
@@ -43,6 +44,7 @@ ReplicaShard::ReplicaShard(Executor* executor, NodeSeams seams,
       slot_(slot),
       space_(std::move(space)),
       losses_(std::move(losses)),
+      marks_(std::move(marks)),
       throttle_(std::move(throttle)),
       replica_lag_max_(replica_lag_max),
       scrub_(scrub),
@@ -62,16 +64,18 @@ void ReplicaShard::Warn(const std::string& text) const {
 
 // A marker that ends a transaction always passes: retention can't free space beyond an open one.
 // Clients can cause any number of other markers, and of the decisions that markers wait for.
-bool ReplicaShard::TakeSpace(TopicPartitionId partition, const ProduceCommand& command) {
-  const auto bytes = static_cast<int64_t>(command.batch.size());
-  if (space_->Take(bytes)) return true;
-  const std::optional<Marker> marker = ParseMarker(command.batch);
-  if (!marker.has_value()) {
-    const absl::StatusOr<CatalogTopicRef> topic = catalog_->FindById(partition.topic);
-    return topic.ok() && (*topic)->topic->name == metadata::kTransactionsTopic &&
-           space_->TakeWithReserve(bytes);
+// Readers can work off a backlog only while their offsets and queues are stored, but must leave
+// room for transactions. Followers decide in the same way.
+bool ReplicaShard::TakeReserve(TopicPartitionId partition, std::string_view batch) {
+  const auto size = static_cast<int64_t>(batch.size());
+  const absl::StatusOr<CatalogTopicRef> topic = catalog_->FindById(partition.topic);
+  if (topic.ok() && (*topic)->topic->internal) {
+    const bool of_transactions = (*topic)->topic->name == metadata::kTransactionsTopic;
+    return space_->TakeWithReserve(size, of_transactions ? 2 : 4);
   }
-  if (space_->TakeWithReserve(bytes)) return true;
+  const std::optional<Marker> marker = ParseMarker(batch);
+  if (!marker.has_value()) return false;
+  if (space_->TakeWithReserve(size, 2)) return true;
   const auto it = replicas_.find(partition);
   const storage::PartitionLog* log = it != replicas_.end() ? it->second->core.log() : nullptr;
   return log != nullptr && log->HasOpenTransaction(marker->producer.id);
@@ -90,8 +94,9 @@ void ReplicaShard::Produce(std::vector<std::pair<TopicPartitionId, ProduceComman
 }
 
 void ReplicaShard::ProduceHere(TopicPartitionId partition, ProduceCommand command) {
-  const absl::StatusOr<ReplicaRef> replica =
-      TakeSpace(partition, command) ? FindOrCreate(partition) : StorageFull();
+  const bool fits = space_->Take(static_cast<int64_t>(command.batch.size())) ||
+                    TakeReserve(partition, command.batch);
+  const absl::StatusOr<ReplicaRef> replica = fits ? FindOrCreate(partition) : StorageFull();
   if (!replica.ok()) {
     if (command.reply != nullptr) command.reply(replica.status());
     return;
@@ -228,6 +233,7 @@ ReplicaShard::ReplicaRef ReplicaShard::Create(const CatalogTopic& topic, Partiti
   by_id_.emplace(id, replica);
   maintenance_.Add(replica);
   replica->core.DelayCompaction(compaction_from_);
+  replica->core.Remember(marks_->Find(id));
   replica->core.SetPartition(state, catalog_->AddressOf(state.leader), Now());
   return replica;
 }
@@ -239,6 +245,8 @@ ReplicaConfig ReplicaShard::ConfigOf(const CatalogTopic& topic,
   config.throttle = throttle_;
   const metadata::ImageRef image = seams_.metadata->image();
   config.keeps_aside = image->feature_level() >= metadata::kFeatureLevelOfAside;
+  config.seeks_intact_copies = image->feature_level() >= metadata::kFeatureLevelOfIntactCopies;
+  config.log.opens_damaged = config.seeks_intact_copies;
   config.log.uses_journal =
       config.sync && image->feature_level() >= metadata::kFeatureLevelOfJournal;
   config.followers_serve_readers =
@@ -268,7 +276,6 @@ void ReplicaShard::Update(const ReplicaRef& replica, const CatalogTopic& topic) 
   if (!is_milder) replica->core.SetConfig(config, Now());
   replica->core.SetPartition(state, catalog_->AddressOf(state.leader), Now());
   if (is_milder) replica->core.SetConfig(config, Now());
-  MaybeTellLogEnd(replica);
   Drain(replica);
 }
 
@@ -328,6 +335,7 @@ void ReplicaShard::ApplyDelta(const metadata::ImageRef& image,
       Arm(replica);
     }
   }
+  if (!delta.brokers_updated.empty()) OnBrokersChanged(*image);
   if (!started_) {
     started_ = true;
     SweepDirectories(image);
@@ -349,7 +357,7 @@ void ReplicaShard::ReapplyTopics() {
 
 // Creates this broker's replicas of the topic. If a partition has several replicas, they are
 // created immediately, since they depend on each other. A single replica is created by its first
-// request, unless its directory exists: recovery and retention must not wait for a request.
+// request, unless it has had records: recovery, retention and health must not wait for a request.
 void ReplicaShard::ApplyTopic(const CatalogTopic& topic) {
   const metadata::TopicState& now = *topic.topic;
   metadata::TopicRef& applied = applied_[now.id];
@@ -382,7 +390,9 @@ void ReplicaShard::MaybeOpen(const CatalogTopic& topic, PartitionIndex index) {
   const std::string directory = PartitionName(topic.topic->name, index);
   const bool there = directories_ != nullptr &&
                      std::binary_search(directories_->begin(), directories_->end(), directory);
-  if (!there && state.replicas.size() < 2) return;
+  const bool was_there =
+      !state.log_ends.empty() || marks_->Find({topic.topic->id, index}).end != LogMark();
+  if (!there && !was_there && state.replicas.size() < 2) return;
   CloseFormer(topic, {topic.topic->id, index});
   const ReplicaRef replica = Create(topic, index);
   if (there) {
@@ -401,13 +411,16 @@ void ReplicaShard::Rebuild(const ReplicaRef& replica) {
   if (!topic.ok()) return;
   Update(replica, **topic);
   if (!replica->core.needs_rebuild()) return;  // it might be the leader by now
-  Warn(absl::StrCat("the damaged log of ", replica->core.identity().directory,
-                    " is deleted and copied again from the partition's leader"));
+  const bool is_kept = replica->core.might_be_last_copy();
+  Warn(absl::StrCat("the damaged log of ", replica->core.identity().directory, " is ",
+                    is_kept ? "set aside" : "deleted",
+                    " and copied again from the partition's leader"));
   seams_.counters->Add(Counter::kLogRebuilds);
   replica->given_up = true;
   CloseReplica(replica, /*remove=*/false, catalog_->CheckLeader(**topic, id.partition));
   const ReplicaRef fresh = Create(**topic, id.partition);
   fresh->discard_local_log = true;
+  fresh->sets_aside = is_kept;
   fresh->core.Open();
   Drain(fresh);
 }
@@ -521,7 +534,6 @@ void ReplicaShard::Maintain(const ReplicaRef& replica, const Times& now) {
   if (replica->core.needs_rebuild()) return Rebuild(replica);
   const bool was_idle = replica->core.is_idle();
   replica->core.Maintain(now);
-  MaybeTellLogEnd(replica);
   Drain(replica);
   CountSizes(*replica);
   if (was_idle) losses_->Compare(*replica->core.log());
@@ -546,8 +558,9 @@ void ReplicaShard::Stop(absl::AnyInvocable<void(bool clean)> done) {
 }
 
 void ReplicaShard::MaybeFinishStopping() {
-  if (stopping_ && closing_.empty() && stopped_ != nullptr)
-    std::exchange(stopped_, nullptr)(!closed_uncleanly_);
+  if (!stopping_ || !closing_.empty() || stopped_ == nullptr) return;
+  if (!saves_marks_ && (marks_failed_ || !marking_.empty())) SaveMarks();
+  if (!saves_marks_) std::exchange(stopped_, nullptr)(!closed_uncleanly_);
 }
 
 void ReplicaShard::ForEachReplica(const std::function<void(const ReplicaCore&)>& visit) const {

@@ -28,6 +28,7 @@
 #include "broker/replica/driver/topic_catalog.h"
 #include "metadata/image/commands.h"
 #include "metadata/image/image.h"
+#include "storage/committed_marks.h"
 
 namespace catamaran::broker {
 
@@ -51,6 +52,7 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
  public:
   ReplicaShard(Executor* executor, NodeSeams seams, std::shared_ptr<TopicCatalog> catalog,
                ShardSlot slot, std::shared_ptr<SpaceBudget> space, std::shared_ptr<Losses> losses,
+               std::shared_ptr<storage::CommittedMarks> marks,
                std::shared_ptr<CopyThrottle> throttle, int64_t read_bytes_max,
                Duration replica_lag_max, ScrubPace scrub);
 
@@ -104,7 +106,11 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
     Deadlines::iterator deadline;    // its entry there
     bool opening_at_start = false;   // counted in opening_at_start_
     bool discard_local_log = false;  // its directory is damaged and is deleted first
+    bool sets_aside = false;         // instead of deleting it
     bool given_up = false;           // a new replica replaces it and copies everything again
+    bool awaits_report = false;      // it's in reporting_
+    bool awaits_mark = false;        // it's in marking_
+    std::pair<Offset, Offset> marked{0, 0};  // core.committed_offsets() when it was last there
     // The replica's current part of the gauges.
     int64_t parked_reads = 0;
     bool open = false;
@@ -117,7 +123,8 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   };
 
   Times Now() const;
-  bool TakeSpace(TopicPartitionId partition, const ProduceCommand& command);
+  // For a batch that finds no other space.
+  bool TakeReserve(TopicPartitionId partition, std::string_view batch);
   void ProduceHere(TopicPartitionId partition, ProduceCommand command);
   absl::StatusOr<ReplicaRef> FindOrCreate(TopicPartitionId partition);
   void ReadHere(TopicPartitionId partition, ReadCommand command);
@@ -166,7 +173,13 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   // Any thread.
   void AnswerProposal(const ReplicaRef& replica, const InSyncProposal& proposal,
                       const absl::Status& status);
-  void MaybeTellLogEnd(const ReplicaRef& replica);
+  void MaybeReport(const ReplicaRef& replica);
+  void SendReports();
+  void OnBrokersChanged(const metadata::MetadataImage& image);
+  void RepeatReports();
+  void MaybeMark(const ReplicaRef& replica);
+  void ScheduleMarks();
+  void SaveMarks();
   void OnClosed(const ReplicaRef& replica);
   void EndClosing(const std::string& directory);
   void Warn(const std::string& text) const;
@@ -187,6 +200,7 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   const ShardSlot slot_;
   const std::shared_ptr<SpaceBudget> space_;
   const std::shared_ptr<Losses> losses_;
+  const std::shared_ptr<storage::CommittedMarks> marks_;
   const std::shared_ptr<CopyThrottle> throttle_;
   const Duration replica_lag_max_;
   const ScrubPace scrub_;
@@ -217,9 +231,14 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   uint64_t cores_made_ = 0;
   std::deque<std::pair<ReplicaRef, InSyncProposal>> waiting_proposals_;
   size_t proposals_in_flight_ = 0;
-  // Log ends of partitions without a leader, which are reported together.
-  std::vector<metadata::ReportLogEndsCommand::Log> log_ends_;
-  bool telling_log_ends_ = false;  // a task or command for them is running
+  std::deque<ReplicaRef> reporting_;      // might have a report for the controller
+  bool sends_reports_ = false;            // a task or command for them is running
+  MonotonicTime has_waited_at_ = kNever;  // see ReplicaCore::TakeReport()
+  std::vector<ReplicaRef> marking_;       // know of newly committed records
+  TimerId marks_timer_ = kNoTimer;
+  bool saves_marks_ = false;   // a job is running
+  bool marks_failed_ = false;  // the next job writes all of them
+  MonotonicTime save_marks_again_;
   ReadWindow read_window_;
   std::deque<WaitingRead> waiting_reads_;  // for space in the window
   Deadlines deadlines_;

@@ -36,6 +36,14 @@ bool IsBare(FileSystem& fs, const std::string& directory) {
                      [](const FileInfo& file) { return file.name.ends_with(".tmp"); });
 }
 
+bool IsOnOtherBrokers(const std::string& directory, const metadata::MetadataImage& image,
+                      BrokerId self) {
+  const auto [name, partition] = NamedAfter(directory);
+  const metadata::TopicRef topic = name == directory ? nullptr : image.FindTopic(std::string(name));
+  const auto* state = topic == nullptr ? nullptr : image.FindPartition({topic->id, partition});
+  return state != nullptr && !metadata::Holds(state->replicas, self);
+}
+
 }  // namespace
 
 bool IsNoLongerAssigned(const TopicPartitionId& partition, const metadata::MetadataImage& image,
@@ -71,17 +79,26 @@ void ReplicaShard::SweepDirectories(const metadata::ImageRef& image) {
 void ReplicaShard::Sweep(const std::string& directory, const metadata::ImageRef& image) {
   if (!closing_.try_emplace(directory, Closing{nullptr, nullptr}).second) return;
   auto removed = std::make_shared<std::optional<absl::Status>>();
+  auto is_stray = std::make_shared<bool>(false);
   seams_.pool->Submit(
       IoLane::kBackground,
-      [removed, directory, image, fs = seams_.fs, self = catalog_->self()] {
+      [removed, is_stray, directory, image, fs = seams_.fs, self = catalog_->self()] {
         const auto held = storage::ReadLogDirectoryIdentity(*fs, directory);
-        if (!held.ok()) return;
-        const bool goes =
-            held->has_value() ? IsNoLongerAssigned(**held, *image, self) : IsBare(*fs, directory);
-        if (goes) *removed = storage::RemoveLogDirectory(*fs, directory);
+        if (!held.ok() && ReasonOf(held.status()) != Reason::kCorruptLog) return;
+        const bool is_known = held.ok() && held->has_value();
+        if (is_known ? IsNoLongerAssigned(**held, *image, self) : IsBare(*fs, directory)) {
+          *removed = storage::RemoveLogDirectory(*fs, directory);
+        } else if (!is_known && IsOnOtherBrokers(directory, *image, self)) {
+          *is_stray = MoveAside(*fs, directory).ok();  // otherwise at the next start
+        }
       },
       executor_,
-      [self = shared_from_this(), removed, directory] {
+      [self = shared_from_this(), removed, is_stray, directory] {
+        if (*is_stray) {
+          self->Warn(absl::StrCat(directory,
+                                  " was renamed to stray.<n>: its topic-id file is lost, "
+                                  "and the partition of that name is on other brokers"));
+        }
         if (removed->has_value()) {
           self->Warn(absl::StrCat(directory,
                                   (*removed)->ok()

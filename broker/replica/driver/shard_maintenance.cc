@@ -76,7 +76,6 @@ void ReplicaShard::OnMaintenanceDone(const ReplicaRef& replica, storage::Mainten
   }
   if (compacted.run_ended) counters.Add(Counter::kCompactionRuns);
   replica->core.OnMaintenanceDone(std::move(job), Now());
-  if (replica->core.VerifiedAt().has_value()) MaybeTellLogEnd(replica);
   Drain(replica);
 }
 

@@ -34,19 +34,22 @@ std::vector<InSyncProposal::Member> WhoMayBeInSync(const InSyncProposal& proposa
   return members;
 }
 
-// Adds a follower with a slow disk to the in-sync set only if there are too few others. Otherwise,
-// the controller would remove it again.
+// Adds a follower with a full or slow disk to the in-sync set only if there are too few others.
+// Otherwise, the controller would remove it again.
 void LeaveOutSlowDisks(const ReplicaConfig& config, const metadata::MetadataImage& image,
                        std::vector<InSyncProposal::Member>* members) {
-  const auto is_slow = [&image](const InSyncProposal::Member& member) {
-    const auto it = image.brokers().find(member.broker);
-    return it != image.brokers().end() && it->second.slow_disk;
-  };
-  const auto slow = std::count_if(members->begin(), members->end(), is_slow);
-  const auto quick = static_cast<int32_t>(members->size()) - static_cast<int32_t>(slow);
-  if (!config.sync || quick < config.min_insync_replicas) return;
-  std::erase_if(*members,
-                [&](const auto& member) { return member.broker_epoch != 0 && is_slow(member); });
+  for (const bool also_slow : {false, config.sync}) {
+    const auto hinders = [&](const InSyncProposal::Member& member) {
+      const auto it = image.brokers().find(member.broker);
+      return it != image.brokers().end() &&
+             (it->second.full_disk || (also_slow && it->second.slow_disk));
+    };
+    const auto others =
+        std::ssize(*members) - std::count_if(members->begin(), members->end(), hinders);
+    if (others < config.min_insync_replicas) return;
+    std::erase_if(*members,
+                  [&](const auto& member) { return member.broker_epoch != 0 && hinders(member); });
+  }
 }
 
 bool Changes(const std::vector<InSyncProposal::Member>& members, const InSync& in_sync) {
@@ -76,6 +79,18 @@ struct ReplicaShard::PeerMessageHandler {
 
   ReplicaCore& core() const { return replica->core; }
 
+  bool FitReserve(const CopiedBatches& copies) const {
+    for (const Buffer& run : copies.runs) {
+      for (std::string_view rest = run.view(); !rest.empty();) {
+        const auto header = ParseBatchHeader(rest);
+        const std::string_view batch = rest.substr(0, header.ok() ? header->size_bytes() : 0);
+        if (batch.empty() || !shard.TakeReserve(core().identity().partition, batch)) return false;
+        rest.remove_prefix(batch.size());
+      }
+    }
+    return true;
+  }
+
   void operator()(const FollowRequest& request) const {
     if (!core().leading()) shard.Refresh(replica);
     core().OnFollow(from.broker, from.epoch, request, from.budget, now);
@@ -93,9 +108,8 @@ struct ReplicaShard::PeerMessageHandler {
     core().OnPosition(from.broker, position, now);
   }
   void operator()(CopiedBatches& copies) const {
-    // The reserved space is for the metadata, whose changes can free space, and not for copied
-    // records.
-    const bool fits = copies.runs.empty() || shard.space_->Take(SizeOf(copies));
+    const bool fits =
+        copies.runs.empty() || shard.space_->Take(SizeOf(copies)) || FitReserve(copies);
     if (!fits) copies.runs.clear();
     const uint64_t session = copies.session;
     core().OnCopies(from.broker, std::move(copies), now);
@@ -108,6 +122,12 @@ struct ReplicaShard::PeerMessageHandler {
     core().OnRepairRequest(from.broker, from.is_follower, request);
   }
   void operator()(RepairAnswer& answer) const { core().OnRepairAnswer(std::move(answer), now); }
+  void operator()(const BatchRequest& request) const {
+    core().OnBatchRequest(from.broker, from.is_follower, request, now);
+  }
+  void operator()(BatchAnswer& answer) const {
+    core().OnBatchAnswer(from.broker, std::move(answer), now);
+  }
   void operator()(const LogDigest& digest) const { core().OnLogDigest(from.broker, digest); }
   void operator()(const RebuildRequest& request) const {
     core().OnRebuildRequest(from.broker, from.epoch, request, now);
@@ -129,7 +149,9 @@ void ReplicaShard::Deliver(const PeerOrigin& from, PeerMessage message) {
         std::visit([](const auto& body) { return body.session; }, message.body);
     const bool of_session = !std::holds_alternative<SessionEnd>(message.body) &&
                             !std::holds_alternative<RepairRequest>(message.body) &&
-                            !std::holds_alternative<RepairAnswer>(message.body);
+                            !std::holds_alternative<RepairAnswer>(message.body) &&
+                            !std::holds_alternative<BatchRequest>(message.body) &&
+                            !std::holds_alternative<BatchAnswer>(message.body);
     if (seams_.peers == nullptr || !of_session) return;
     seams_.peers->Send(
         slot_.index, from.lane.index,
@@ -187,9 +209,9 @@ void ReplicaShard::StartWaitingProposals() {
       changes = Changes(members, replica->core.in_sync());
     }
     if (members.size() != proposal.members.size() && !changes) {
-      AnswerProposal(
-          replica, proposal,
-          MakeError(Reason::kNotEnoughReplicas, "A follower that caught up is fenced or slow."));
+      AnswerProposal(replica, proposal,
+                     MakeError(Reason::kNotEnoughReplicas,
+                               "A follower that caught up is fenced, slow or full."));
       continue;
     }
     const auto epoch_of = [&image](BrokerId broker) {

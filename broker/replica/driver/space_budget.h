@@ -32,10 +32,10 @@ class SpaceBudget {
     return true;
   }
 
-  // The same for a marker, which can use half of the reserve.
-  bool TakeWithReserve(int64_t bytes) {
-    const auto half = static_cast<int64_t>(reserve_.load(std::memory_order_relaxed) / 2);
-    if (half > 0 && left_.load(std::memory_order_relaxed) + half < bytes) return false;
+  // The same for what can use the reserve until one of its `parts` is gone.
+  bool TakeWithReserve(int64_t bytes, uint64_t parts = 2) {
+    const auto part = static_cast<int64_t>(reserve_.load(std::memory_order_relaxed) / parts);
+    if (part > 0 && left_.load(std::memory_order_relaxed) + part < bytes) return false;
     left_.fetch_sub(bytes, std::memory_order_relaxed);
     return true;
   }

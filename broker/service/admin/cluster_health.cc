@@ -10,164 +10,16 @@
 #include "absl/strings/str_format.h"
 #include "base/duration_text.h"
 #include "base/text.h"
+#include "broker/service/admin/partition_findings.h"
 #include "metadata/image/partition_rules.h"
 
 namespace catamaran::broker {
 namespace {
 
 using metadata::BrokerInfo;
-using metadata::PartitionState;
 
 // Three is the smallest number of voters that tolerates a failure.
 constexpr int32_t kVotersMin = 3;
-
-std::string Plural(int64_t count, std::string_view singular) {
-  return Cat(count, " ", singular, count == 1 ? "" : "s");
-}
-
-// "broker 2", "brokers 2, 3 and 5 more".
-std::string NamesOf(const std::set<BrokerId>& brokers) {
-  std::string names = brokers.size() == 1 ? "broker " : "brokers ";
-  size_t named = 0;
-  for (BrokerId id : brokers) {
-    if (named == kHealthBrokersMax) return Cat(names, " and ", brokers.size() - named, " more");
-    if (named++ > 0) names += ", ";
-    names += Cat(id.value());
-  }
-  return names;
-}
-
-std::string Capital(std::string text) {
-  if (!text.empty() && text[0] >= 'a' && text[0] <= 'z') text[0] = static_cast<char>(text[0] - 32);
-  return text;
-}
-
-// The partitions found for one kind of finding.
-struct Gathered {
-  int64_t count = 0;
-  std::set<BrokerId> brokers;
-  std::vector<PartitionHealth> examples;
-};
-
-// The brokers that could lead the partition if they weren't fenced.
-const metadata::BrokerList& Awaited(const PartitionState& state, HealthKind kind) {
-  if (kind == HealthKind::kPartitionAwaitsAll) return state.last_known_eligible;
-  return state.in_sync_replicas.empty() ? state.eligible_leader_replicas : state.in_sync_replicas;
-}
-
-// Why it has no leader, by the rules of metadata/image/partition_rules.h.
-HealthKind LeaderlessKind(const PartitionState& state) {
-  if (!state.in_sync_replicas.empty() || !state.eligible_leader_replicas.empty()) {
-    return HealthKind::kPartitionAwaitsOne;
-  }
-  return state.last_known_eligible.empty() ? HealthKind::kPartitionLost
-                                           : HealthKind::kPartitionAwaitsAll;
-}
-
-// kUnspecified: the partition has no problem to report.
-HealthKind KindOf(const WalkedPartition& partition) {
-  const PartitionState& state = partition.state;
-  if (state.leader == kNoBroker) return LeaderlessKind(state);
-  const size_t in_sync = state.in_sync_replicas.size();
-  if (in_sync < static_cast<size_t>(partition.min_in_sync)) {
-    return HealthKind::kPartitionBelowMinInSync;
-  }
-  if (in_sync < metadata::SettledReplicas(state).size()) {
-    return HealthKind::kPartitionUnderReplicated;
-  }
-  return state.leader == state.replicas.front() ? HealthKind::kUnspecified
-                                                : HealthKind::kPartitionNotPreferred;
-}
-
-// The brokers that a finding about this partition names.
-void AddBrokers(const PartitionState& state, HealthKind kind, const metadata::MetadataImage& image,
-                std::set<BrokerId>* brokers) {
-  switch (kind) {
-    case HealthKind::kPartitionLost:
-      brokers->insert(state.replicas.begin(), state.replicas.end());
-      return;
-    case HealthKind::kPartitionAwaitsAll:
-    case HealthKind::kPartitionAwaitsOne:
-      for (BrokerId id : Awaited(state, kind)) {
-        const auto it = image.brokers().find(id);
-        if (it == image.brokers().end() || it->second.fenced) brokers->insert(id);
-      }
-      return;
-    case HealthKind::kPartitionNotPreferred:
-      brokers->insert(state.replicas.front());
-      return;
-    default:  // the replicas that aren't in sync
-      for (BrokerId id : metadata::SettledReplicas(state)) {
-        const auto& in_sync = state.in_sync_replicas;
-        if (std::find(in_sync.begin(), in_sync.end(), id) == in_sync.end()) brokers->insert(id);
-      }
-  }
-}
-
-void NameBrokers(const std::set<BrokerId>& brokers, HealthFinding* finding) {
-  for (BrokerId id : brokers) {
-    if (finding->brokers.size() == kHealthBrokersMax) break;
-    finding->brokers.push_back(id);
-  }
-}
-
-// The severity and texts of a finding about partitions of one kind.
-struct Words {
-  HealthSeverity severity = HealthSeverity::kCritical;
-  std::string message;
-  std::string action;
-};
-Words WordsOf(HealthKind kind, const Gathered& gathered) {
-  const bool one = gathered.count == 1;
-  const std::string what = Plural(gathered.count, "partition");
-  const std::string unled = Cat(what, one ? " has" : " have", " no leader");
-  const std::string names = NamesOf(gathered.brokers);
-  constexpr const char* kBringBack =
-      "Start these brokers if they are down. Their replicas catch up automatically.";
-  switch (kind) {
-    case HealthKind::kPartitionLost:
-      return {HealthSeverity::kCritical,
-              Cat(unled, ": every data directory with ", one ? "its" : "their",
-                  " acknowledged records was lost. The replicas are on ", names, "."),
-              "Delete the topic, or run 'catamaran partition elect-leaders --topic TOPIC "
-              "--unclean'. It elects any running replica: records that this replica lacks, "
-              "possibly all, are lost permanently."};
-    case HealthKind::kPartitionAwaitsAll:
-      return {
-          HealthSeverity::kCritical,
-          Cat(unled,
-              ": the last in-sync replicas weren't shut down cleanly. All of them must be back "
-              "before a leader can be elected. Missing: ",
-              names, "."),
-          "Start these brokers with their data directories. If one is lost permanently, run "
-          "'catamaran partition elect-leaders --topic TOPIC --unclean', which might lose records."};
-    case HealthKind::kPartitionAwaitsOne:
-      return {HealthSeverity::kCritical,
-              Cat(unled, " and can't be read or written. ",
-                  one ? "It needs one broker that has all its"
-                      : "Each needs one broker that has all its",
-                  " acknowledged records. Missing: ", names, "."),
-              "Start these brokers with their data directories: one for each partition is enough. "
-              "If all are lost permanently, run 'catamaran partition elect-leaders --topic TOPIC "
-              "--unclean', which might lose records. If a partition has no replica left, first "
-              "start one of these brokers with an empty directory and --data.accept_loss=true."};
-    case HealthKind::kPartitionBelowMinInSync:
-      return {
-          HealthSeverity::kCritical,
-          Cat(what, one ? " has" : " have", " fewer in-sync replicas than min.insync.replicas and ",
-              one ? "rejects" : "reject", " writes with acks=all. Not in sync: ", names, "."),
-          kBringBack};
-    case HealthKind::kPartitionUnderReplicated:
-      return {HealthSeverity::kWarning,
-              Cat(what, one ? " has" : " have", " a replica that isn't in sync, on ", names, "."),
-              kBringBack};
-    default:
-      return {HealthSeverity::kInfo,
-              Cat(what, one ? " is" : " are", " not led by the preferred leader (", names, ")."),
-              "The preferred leader takes over automatically when it is running and in sync. "
-              "'catamaran partition elect-leaders' does this now."};
-  }
-}
 
 bool IsLoopback(std::string_view address) {
   return address.starts_with("127.") || address.starts_with("[::1]");
@@ -218,7 +70,7 @@ class Assessor {
     AssessController();
     AssessQuorum();
     AssessBrokers();
-    AssessPartitions();
+    AddPartitionFindings(inputs_, &findings_);
     AssessUpgrade();
     AssessClocks();
     AssessDisks();
@@ -233,7 +85,6 @@ class Assessor {
   void AssessController();
   void AssessQuorum();
   void AssessBrokers();
-  void AssessPartitions();
   void AssessUpgrade();
   void AssessClocks();
   void AssessAddresses();
@@ -242,7 +93,6 @@ class Assessor {
   void AssessKafkaListeners();
   void AssessNamedListeners();
   void TellBrokers(HealthKind kind, const std::set<BrokerId>& brokers);
-  void TellPartitions(HealthKind kind, const Gathered& gathered);
   HealthFinding* Add(HealthKind kind, HealthSeverity severity, std::string message,
                      std::string action);
   HealthReport Finish();
@@ -391,30 +241,6 @@ void Assessor::AssessBrokers() {
   TellBrokers(HealthKind::kStorageFailed, inputs_.storage.failed);
   TellBrokers(HealthKind::kFilesExhausted, inputs_.storage.out_of_files);
   TellBrokers(HealthKind::kDataOutdated, inputs_.storage.outdated);
-}
-
-void Assessor::TellPartitions(HealthKind kind, const Gathered& gathered) {
-  Words words = WordsOf(kind, gathered);
-  HealthFinding* finding =
-      Add(kind, words.severity, std::move(words.message), std::move(words.action));
-  finding->count = gathered.count;
-  NameBrokers(gathered.brokers, finding);
-  finding->partitions = gathered.examples;
-}
-
-void Assessor::AssessPartitions() {
-  std::map<HealthKind, Gathered> gathered;
-  WalkPartitions(inputs_.image, inputs_.defaults, [&](const WalkedPartition& partition) {
-    const HealthKind kind = KindOf(partition);
-    if (kind == HealthKind::kUnspecified) return;
-    Gathered& all = gathered[kind];
-    ++all.count;
-    AddBrokers(partition.state, kind, inputs_.image, &all.brokers);
-    if (all.examples.size() < kHealthPartitionsMax) {
-      all.examples.push_back(ExampleOf(partition));
-    }
-  });
-  for (const auto& [kind, all] : gathered) TellPartitions(kind, all);
 }
 
 void Assessor::AssessUpgrade() {
@@ -577,12 +403,6 @@ HealthReport Assessor::Finish() {
 }
 
 }  // namespace
-
-PartitionHealth ExampleOf(const WalkedPartition& partition) {
-  const PartitionState& state = partition.state;
-  return {partition.topic.name, partition.index,        state.leader,
-          state.replicas,       state.in_sync_replicas, partition.min_in_sync};
-}
 
 HealthReport AssessHealth(const HealthInputs& inputs) { return Assessor(inputs).Run(); }
 

@@ -196,8 +196,8 @@ Results JudgePartitions(const DoctorInputs& inputs) {
   if (!troubles.leaderless.empty()) {
     results.push_back(
         Failed("no leader", CountedNames(troubles.leaderless),
-               "These partitions can't be read or written. Start the brokers of "
-               "their replicas: catamaran partition describe --leaderless lists them."));
+               "These partitions can't be read or written. catamaran cluster health says what "
+               "they wait for, and catamaran partition describe --leaderless lists them."));
   }
   if (!troubles.led_by_fenced.empty()) {
     results.push_back(

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "broker/coordinator/transaction_coordinators.h"
 #include "broker/replica/driver/topic_catalog.h"
+#include "broker/service/admin/partition_findings.h"
 
 namespace catamaran::broker {
 namespace {
@@ -54,6 +55,17 @@ std::string WayPast(const metadata::TopicState& topic, PartitionIndex partition,
       "' deletes them and all earlier ones. Check whether the disk is failing.");
 }
 
+std::set<BrokerId> FencedReplicas(const TopicPartitionId& id,
+                                  const metadata::MetadataImage& image) {
+  std::set<BrokerId> fenced;
+  const metadata::PartitionState* state = image.FindPartition(id);
+  for (BrokerId replica : state != nullptr ? state->replicas : metadata::BrokerList()) {
+    const auto broker = image.brokers().find(replica);
+    if (broker != image.brokers().end() && broker->second.fenced) fenced.insert(replica);
+  }
+  return fenced;
+}
+
 void AddUnreadable(const Losses::View& losses, const metadata::MetadataImage& image, BrokerId self,
                    StorageTrouble* trouble) {
   HealthFinding finding;
@@ -65,6 +77,20 @@ void AddUnreadable(const Losses::View& losses, const metadata::MetadataImage& im
     const auto& range = unreadable.range;
     items.push_back(range ? OffsetsOf(name, range->from, range->to)
                           : Cat(name, " (", Shown(FromAbsl(unreadable.cause.message())), ")"));
+    std::set<BrokerId> awaited(unreadable.awaited.begin(), unreadable.awaited.end());
+    if (!awaited.empty()) {
+      items.back() +=
+          Cat(" (it takes no writes until it has asked ", NamesOf(awaited), " for them)");
+    } else if (awaited = FencedReplicas(id, image); range && !awaited.empty()) {
+      items.back() += Cat(" (not running, and not asked yet: ", NamesOf(awaited), ")");
+    }
+    if (range && !awaited.empty()) {
+      finding.action =
+          "Start the brokers that are named: their replicas might have these records. If the disk "
+          "of one is lost, start it with an empty data directory. If one is running, its log says "
+          "why it can't read its replica: repair that, or stop it and remove the directory of "
+          "the partition.";
+    }
     if (range && finding.action.empty()) finding.action = WayPast(*topic, id.partition, range->to);
   }
   if (items.empty()) return;

@@ -27,11 +27,6 @@ bool Leads(const RaftNodeStatus& status) {
   return status.state == NodeState::kRunning && status.role == RoleName::kLeader;
 }
 
-// A change is under way: the voters are joint, or the last step isn't committed yet.
-bool Changes(const raft::Raft& core) {
-  return core.membership().is_joint() || core.membership_index() > core.commit();
-}
-
 absl::Status Invalid(const std::string& sentence, ErrorMetadata metadata) {
   return MakeError(Reason::kInvalidArgument, sentence, std::move(metadata));
 }
@@ -153,7 +148,7 @@ absl::Status Quorum::CheckIdle() const {
                      "The quorum's leader is just changing. The request was rejected. Retry after "
                      "a short pause.");
   }
-  if (Changes(core)) {
+  if (core.changing()) {
     return MakeError(Reason::kVersionMismatch,
                      "Another change of the quorum's members is in progress. The request was "
                      "rejected. Check the members, then retry.");
@@ -261,7 +256,7 @@ void Quorum::AwaitSettled(MonotonicTime until, Done done) {
   if (node_ == nullptr) return done(NodeIsGone(Reason::kOutcomeUnknown));
   const RaftNodeStatus status = node_->status();
   const MonotonicTime now = clock_->Now();
-  if (!Leads(status) || !Changes(*node_->core()) || now >= until) {
+  if (!Leads(status) || !node_->core()->changing() || now >= until) {
     return done(QuorumOutcome{true, View(status)});
   }
   executor_->PostAt(now + kQuorumLookInterval, [this, until, done = std::move(done)]() mutable {

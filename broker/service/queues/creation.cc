@@ -9,6 +9,7 @@
 #include "broker/service/access.h"
 #include "broker/service/admin/changes.h"
 #include "metadata/image/group_config.h"
+#include "metadata/image/kafka_settings.h"
 
 namespace catamaran::broker {
 namespace {
@@ -86,14 +87,14 @@ absl::Status CheckDeadLetterTopic(const ServiceContext& context, const Caller& c
 metadata::CreateTopicCommand NewDeadLetterTopic(const std::string& name, int64_t source_bytes_max) {
   const int64_t bytes_max =
       std::min(source_bytes_max + kDeadLetterRoomBytes, metadata::kMaxMessageBytesLimit);
-  // The cluster's defaults must not drop dead letters.
+  // The cluster's defaults must not drop or refuse dead letters.
   return {.name = name,
           .partition_count = 1,
-          .configs = {{kTakesDeadLettersName, "true"},
-                      {"cleanup.policy", "delete"},
-                      {"retention.ms", "-1"},
-                      {"retention.bytes", "-1"},
-                      {"max.message.bytes", Cat(bytes_max)}}};
+          .configs = metadata::WithoutSchemaChecks({{kTakesDeadLettersName, "true"},
+                                                    {"cleanup.policy", "delete"},
+                                                    {"retention.ms", "-1"},
+                                                    {"retention.bytes", "-1"},
+                                                    {"max.message.bytes", Cat(bytes_max)}})};
 }
 
 absl::StatusOr<QueuePlan> PlanQueue(const ServiceContext& context, const Caller& caller,

@@ -11,9 +11,8 @@ Topics have three partitions, three replicas and min.insync.replicas=2.
   accept   Kafka's share consumers for Java read a full topic in a new group, and accept each record. They set only
            share.acknowledgement.mode. A record counts when the broker has confirmed its acceptance. The group sets
            share.auto.offset.reset=earliest, and heartbeats of 0.5 s so that a run starts soon.
-           The state of a queue has three replicas. With `fsync`, they sync it before a confirmation: Catamaran's
-           default, and flush.messages=1 on Kafka's __share_group_state. With `page-cache` they don't: Kafka's default,
-           and topic.durability=async in Catamaran before __consumer_offsets exists.
+           The state of a queue has three replicas. Catamaran always syncs it before a confirmation. Kafka does with
+           `fsync`, which is flush.messages=1 on __share_group_state, and doesn't with `page-cache`, its default.
   idle     the processor time of Catamaran's brokers with idle queues, minus that without queues. The queues have the
            default settings, so each has a topic for dead letters. They all read one topic.
 
@@ -52,8 +51,7 @@ HEARTBEAT_MS = 500
 GROUP = {"group.share.auto.offset.reset": "earliest", "group.share.heartbeat.interval.ms": HEARTBEAT_MS}
 FLUSH_MESSAGES = {"fsync": 1, "page-cache": 2**63 - 1}
 # Catamaran's durability, and Kafka's.
-COMPARISONS = {("fsync", "fsync"): "both fsync", ("page-cache", "page-cache"): "both page cache",
-               ("fsync", "page-cache"): "defaults: only Catamaran fsync"}
+COMPARISONS = {("fsync", "fsync"): "both fsync", ("fsync", "page-cache"): "defaults: only Catamaran fsync"}
 # Apache Kafka's brokers are three more JVMs that must get warm.
 KAFKA_WARM_UP_FACTOR = 4
 # Steps of IdleQueues.java, and the state after each.
@@ -111,10 +109,8 @@ class Benchmark:
             with self.share_client() as client, self.apache_kafka() as kafka:
                 theirs = self.accept_on(kafka, client, options.durability, KAFKA_WARM_UP_FACTOR * options.warm_up)
         if "catamaran" in options.systems:
-            with self.share_client() as client:
-                for durability in options.durability:  # An internal topic keeps the durability that it first had.
-                    with self.catamaran(synced=durability == "fsync") as cluster:
-                        ours |= self.accept_on(cluster, client, [durability], 0 if ours else options.warm_up)
+            with self.share_client() as client, self.catamaran() as cluster:
+                ours = self.accept_on(cluster, client, ["fsync"], options.warm_up)
         return comparison(ours, theirs)
 
     def accept_on(self, system: systems.System, client: harness.Process, durabilities: list[str],
@@ -152,7 +148,7 @@ class Benchmark:
         target = compare.ROOT / "client/java/target"
         classes = f"{target / 'classes'}:{(target / 'test.classpath').read_text()}"
         rows = []
-        with self.catamaran(synced=True) as system:
+        with self.catamaran() as system:
             system.create_topic("jobs", synced=True)
             brokers.run(system.addresses, "produce", "jobs", stdin=b"job\n").check_returncode()
             without = percent_of_a_core(system.brokers)
@@ -171,13 +167,11 @@ class Benchmark:
         return harness.Process(self.directory, "client", [systems.KAFKA, "run", HERE / "ShareLoad.java"])
 
     @contextlib.contextmanager
-    def catamaran(self, synced: bool) -> Iterator[systems.Catamaran]:
+    def catamaran(self) -> Iterator[systems.Catamaran]:
         broker, program = f"{self.options.build}/broker/catamarand", f"{self.options.build}/client/cli/catamaran"
         system = systems.Catamaran(SHAPE, self.directory / "catamaran", broker, program, kafka=True)
         with systems.running(system):
             self.versions.add(f"{system.name} {system.version}")
-            if not synced:
-                system.run("config", "set", "cluster", "topic.durability=async")
             yield system
 
     @contextlib.contextmanager
@@ -202,7 +196,7 @@ def parse_arguments() -> argparse.Namespace:
     settings: list[tuple[str, Callable[[str], object], str, str]] = [
         ("only", some_of(tuple(PARTS)), ",".join(PARTS), "parts"),
         ("systems", some_of(("kafka", "catamaran")), "kafka,catamaran", "what runs in `accept`"),
-        ("durability", some_of(tuple(FLUSH_MESSAGES)), ",".join(FLUSH_MESSAGES), "durability classes"),
+        ("durability", some_of(tuple(FLUSH_MESSAGES)), ",".join(FLUSH_MESSAGES), "durability classes of Kafka"),
         ("sizes", lambda text: sorted(set(map(number(10, 100_000), text.split(",")))), "100,1024", "bytes of a record"),
         ("modes", some_of(("implicit", "explicit")), "implicit,explicit", "modes of acknowledgment"),
         ("consumers", number(1, 9), "3", "consumers, each on its own thread"),

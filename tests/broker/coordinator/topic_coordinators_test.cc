@@ -164,6 +164,22 @@ TEST(TopicCoordinatorsTest, FailedAppendLoadsTheCoreAgain) {
   EXPECT_EQ(fixture.Claim("b").value(), true) << "the core forgot the claim that wasn't stored";
 }
 
+TEST(TopicCoordinatorsTest, InternalTopicsCanUseAQuarterOfTheReserve) {
+  NamesFixture fixture(3);
+  ASSERT_TRUE(fixture.Locate().ok());
+  const auto reserve = [&broker = fixture.broker](double share_of_free) {
+    const auto free = static_cast<double>(broker.disk.GetFreeSpace()->free_bytes);
+    broker.node().replicas().SetFreeBytesMin(static_cast<uint64_t>(free * share_of_free));
+    broker.world.RunFor(seconds(2));
+  };
+  reserve(1.2);
+  EXPECT_TRUE(fixture.Claim("a").ok());
+  reserve(1.5);
+  fixture.Send("b");
+  ASSERT_TRUE(fixture.AwaitAnswers());
+  EXPECT_EQ(ReasonOf(fixture.answers.at("b").status()), Reason::kStorageFull);
+}
+
 TEST(TopicCoordinatorsTest, FullQueueRejectsWithoutLosingOthers) {
   NamesFixture fixture(4);
   ASSERT_TRUE(fixture.Locate().ok());

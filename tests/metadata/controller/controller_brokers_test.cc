@@ -176,7 +176,7 @@ TEST_F(ControllerBrokersTest, AnAssignmentIsTakenAsGivenAndCheckedFirst) {
   EXPECT_EQ(ReasonIn(machine_.Run(more)), Reason::kInvalidArgument) << "another factor";
 }
 
-TEST_F(ControllerBrokersTest, ASecondDrainHandsOverWhatOthersCanLeadByNow) {
+TEST_F(ControllerBrokersTest, ADrainingLeaderGivesWayOnceAnotherReplicaIsInSync) {
   Create("a", 1, 2);
   const int32_t leader = First("a").leader.value();
   const int32_t other = First("a").replicas[1].value();
@@ -185,7 +185,6 @@ TEST_F(ControllerBrokersTest, ASecondDrainHandsOverWhatOthersCanLeadByNow) {
   ASSERT_TRUE(machine_.Run(drain).ok());
   EXPECT_EQ(First("a").leader.value(), leader) << "nobody else is in sync";
   ASSERT_TRUE(machine_.Run(Report("a", {leader, other})).ok());
-  ASSERT_TRUE(machine_.Run(drain).ok());
   EXPECT_EQ(First("a").leader.value(), other);
 }
 
@@ -238,6 +237,7 @@ TEST_F(ControllerBrokersTest, ACleanStopKeepsTheStandingOfReplicasAndACrashDoesN
   machine_.Fence(pair[1].value(), /*stopped_cleanly=*/true);
   ASSERT_EQ(First("b").eligible_leader_replicas, std::vector<BrokerId>{pair[1]});
   Restart(pair[1].value());
+  machine_.ReportLog(pair[1].value(), "b");
   EXPECT_EQ(First("b").leader, pair[1]);
 }
 
@@ -363,6 +363,7 @@ TEST_F(ControllerBrokersTest, ALeaderDoesNotResignForOneThatIsGone) {
   EXPECT_EQ(InSync("a"), (std::set<int32_t>{leader}));
   machine_.Unfence(eligible.value());
   ASSERT_TRUE(machine_.Run(Report("a", {})).ok());
+  for (int32_t id : {leader, eligible.value()}) machine_.ReportLog(id, "a");
   EXPECT_EQ(First("a").leader, eligible);
 }
 

@@ -240,6 +240,7 @@ TEST_F(MovesTest, WhoIsBeingAddedIsNoChoiceForAnUncleanElection) {
   machine_.Fence(1);
   EXPECT_EQ(At("a").leader, kNoBroker);
   machine_.Unfence(1);
+  machine_.ReportLog(1, "a");
   EXPECT_EQ(At("a").leader, BrokerId(1));
 }
 
@@ -299,6 +300,15 @@ TEST_F(MovesTest, KnowsWhoseDirectoryHasTheOnlyCopy) {
   EXPECT_EQ(ReasonOf(removable(1, 1)), Reason::kBrokerNotEmpty);
   EXPECT_TRUE(removable(1, 77).ok()) << "another directory";
   EXPECT_TRUE(removable(3, 3).ok()) << "it holds nothing";
+}
+
+TEST_F(MovesTest, TheDirectoryThatCutLogsWaitForHasTheOnlyCopy) {
+  Create("a", {{BrokerId(1), BrokerId(2)}});
+  for (int32_t id : {1, 2}) machine_.Fence(id);
+  machine_.Unfence(2);
+  EXPECT_EQ(LastCopiesOn(BrokerId(1), *machine_.image(), {}).partitions, 0);
+  machine_.ReportLog(2, "a", /*is_cut=*/true);
+  EXPECT_EQ(LastCopiesOn(BrokerId(1), *machine_.image(), {}).partitions, 1);
 }
 
 // Each of two that are down has what was acknowledged: one may be given up, not both.
@@ -446,7 +456,7 @@ TEST_F(MovesTest, TheClustersOwnTopicsShrinkWithIt) {
   Verify("__own", 1, At("__own").partition_epoch);
   EXPECT_EQ(At("__own").replicas, Brokers({1, 2}));
   ASSERT_TRUE(machine_.Run(AdvanceMovesCommand{}).ok());
-  EXPECT_FALSE(machine_.image()->FindTopic("__own")->configs.contains("min.insync.replicas"))
+  EXPECT_EQ(machine_.image()->FindTopic("__own")->configs.at("min.insync.replicas"), "1")
       << "one may restart";
 }
 

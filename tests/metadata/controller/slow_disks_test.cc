@@ -66,6 +66,36 @@ class SlowDisksTest : public ::testing::Test {
   std::map<BrokerId, DiskReport> reports_;
 };
 
+class FullDisksTest : public SlowDisksTest {
+ protected:
+  void MarkFull(const std::map<int32_t, Duration>& full) {
+    for (auto& [id, report] : reports_) report.full_for.reset();
+    for (const auto& [id, time] : full) reports_[BrokerId(id)].full_for = time;
+    const auto found = FindFullDisks(reports_, machine_.image()->brokers(), kSlowDiskGrace);
+    ASSERT_TRUE(machine_.Run(MarkSlowDisksCommand{{}, {found.begin(), found.end()}}).ok());
+  }
+};
+
+TEST_F(FullDisksTest, AFullLeaderGivesWayAlsoOnAnAsyncTopic) {
+  Brokers(3);
+  Topic({1, 2, 3}, "2", "async");
+  MarkFull({{1, milliseconds(900)}});
+  EXPECT_EQ(Leader(), 1);
+  MarkFull({{1, kSlowDiskGrace}});
+  EXPECT_EQ(Leader(), 2) << "the full disk keeps its partition";
+  EXPECT_THAT(InSync(), ElementsAre(2, 3));
+  MarkFull({});
+  EXPECT_FALSE(machine_.image()->brokers().at(BrokerId(1)).full_disk);
+}
+
+TEST_F(FullDisksTest, NothingMovesWithoutEnoughOthers) {
+  Brokers(3);
+  Topic({1, 2, 3}, "2");
+  MarkFull({{1, kSlowDiskGrace}, {2, milliseconds(10)}});
+  EXPECT_EQ(Leader(), 1);
+  EXPECT_THAT(InSync(), ElementsAre(1, 2, 3));
+}
+
 TEST_F(SlowDisksTest, OneSlowDiskIsFoundAfterTheOthersHadTimeToShowTheirs) {
   Brokers(3);
   Report(2, DiskPace::kSlow, milliseconds(900));

@@ -29,7 +29,9 @@ class RulesTest : public ::testing::Test {
     state_.in_sync_replicas = state_.replicas;
     state_.leader = BrokerId(1);
   }
-  Election Elect() { return metadata::Elect({brokers_, min_in_sync_, unclean_}, state_); }
+  Election Elect(BrokerId has_waited = kNoBroker) {
+    return metadata::Elect({brokers_, min_in_sync_, unclean_, has_waited}, state_);
+  }
   Election Fence(int32_t id) {
     brokers_[BrokerId(id)].fenced = true;
     DemoteReplica(BrokerId(id), DemotionCause::kFenced, min_in_sync_, state_);
@@ -79,7 +81,9 @@ TEST_F(RulesTest, AnEligibleReplicaLeadsWhenNobodyIsInSync) {
   EXPECT_TRUE(state_.in_sync_replicas.empty());
   EXPECT_EQ(state_.eligible_leader_replicas, Ids({2, 3}));
   EXPECT_EQ(Unfence(1), Election::kUnchanged) << "it left while enough were in sync";
-  EXPECT_EQ(Unfence(3), Election::kChanged);
+  Unfence(3);
+  for (int32_t id : {1, 3}) Tell(id, 0, 20);
+  EXPECT_EQ(Elect(/*has_waited=*/BrokerId(3)), Election::kChanged);
   EXPECT_EQ(state_.leader, BrokerId(3));
   EXPECT_EQ(state_.in_sync_replicas, Ids({3}));
   EXPECT_EQ(state_.eligible_leader_replicas, Ids({2}));
@@ -322,11 +326,13 @@ TEST_F(RulesTest, NothingAcknowledgedIsLostWithoutAWordOverRandomHistories) {
           break;
         case 2:
           outcome = Unfence(id);
-          for (BrokerId known : BrokerList(state_.last_known_eligible)) {
+          for (BrokerId known : BrokerList(state_.replicas)) {
             if (state_.leader != kNoBroker || brokers_[known].fenced) continue;
+            // Each record's number is higher than all before it, as if it had an epoch of its own.
             const auto& held = shadow.held[static_cast<size_t>(known.value())];
-            outcome = Tell(known.value(), 0, static_cast<int64_t>(held.size()));
+            outcome = Tell(known.value(), held.empty() ? -1 : *held.rbegin(), std::ssize(held));
           }
+          if (state_.leader == kNoBroker) outcome = Elect(/*has_waited=*/BrokerId(id));
           break;
         case 3:
           shadow.synced[at] = shadow.held[at];

@@ -16,7 +16,7 @@ catamaran_metadata_sim_check(metadata_sim_lost_voter --seed=184694332)
 # A refusal that arrived after the next leader had got the call.
 catamaran_metadata_sim_check(metadata_sim_late_refusal --seed=184694373)
 if(NOT CATAMARAN_SANITIZE)
-  catamaran_metadata_sim_check(metadata_sim_twins --start=101 --seeds=5 --twin)
+  catamaran_metadata_sim_check(metadata_sim_twins --start=1 --seeds=5 --twin)
   # So many seeds see every fault, command and election.
-  catamaran_metadata_sim_check(metadata_sim_coverage --start=20 --seeds=80 --coverage)
+  catamaran_metadata_sim_check(metadata_sim_coverage --start=1 --seeds=100 --coverage)
 endif()

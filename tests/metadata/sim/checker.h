@@ -119,6 +119,10 @@ class Checker {
                    const metadata::PartitionState& before, const Step& step);
   void CheckMove(const metadata::TopicState& topic, size_t index,
                  const metadata::PartitionState& before, const Step& step);
+  static bool IsLeaving(BrokerId id, const metadata::MetadataImage& image);
+  bool IsElectedByLogs(const metadata::TopicState& topic, size_t index,
+                       const metadata::PartitionState& before,
+                       const metadata::PartitionState& after, const Step& step);
   void CheckElection(const metadata::TopicState& topic, size_t index,
                      const metadata::PartitionState& before, const metadata::PartitionState& after,
                      const Step& step);

@@ -187,7 +187,9 @@ void Checker::CheckAlter(const AlterPartitionCommand& command, int32_t partition
   std::vector<BrokerId> reported = MembersOf(command);
   std::erase_if(reported, [&](BrokerId id) { return !Holds(state->replicas, id); });
   const bool leads = state->leader == command.broker && state->leader_epoch == command.leader_epoch;
-  if ((!leads && Holds(state->replicas, command.broker)) ||
+  const bool has_given_way =
+      IsLeaving(command.broker, *at->second) && state->leader_epoch > command.leader_epoch;
+  if ((!leads && !has_given_way && Holds(state->replicas, command.broker)) ||
       Sorted(state->in_sync_replicas) != reported) {
     return Fail(
         Cat("an accepted report of broker ", command.broker.value(), " isn't what was committed"));

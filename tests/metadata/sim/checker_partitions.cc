@@ -56,6 +56,11 @@ bool HasLostDirectory(BrokerId id, const MetadataImage& before, const MetadataIm
 
 }  // namespace
 
+bool Checker::IsLeaving(BrokerId id, const MetadataImage& image) {
+  const auto it = image.brokers().find(id);
+  return it != image.brokers().end() && (it->second.draining || it->second.decommissioning);
+}
+
 void Checker::CheckPartitions(const Step& step) {
   for (const auto& [name, topic] : step.after->topics()) {
     const TopicRef old = step.before->FindTopic(topic->id);
@@ -140,7 +145,7 @@ void Checker::CheckChange(const TopicState& topic, size_t index, const Partition
 metadata::LogEnd Checker::LogEndOf(const metadata::BrokerInfo& broker, PartitionIndex partition) {
   const int64_t mixed = broker.epoch * 31 + partition.value() * 7 + broker.id.value();
   return {broker.id, broker.epoch, LeaderEpoch(static_cast<int32_t>(mixed % 3)),
-          Offset(mixed % 11)};
+          Offset(1 + mixed % 11)};
 }
 
 // P11: of several replicas that may have lost something the longest leads.
@@ -202,13 +207,36 @@ void Checker::CheckMove(const TopicState& topic, size_t index, const PartitionSt
   }
 }
 
+// P11: no running eligible replica has a longer log than the leader. Any other leader must continue
+// the longest of theirs.
+bool Checker::IsElectedByLogs(const TopicState& topic, size_t index, const PartitionState& before,
+                              const PartitionState& after, const Step& step) {
+  std::vector<BrokerId> running;
+  for (BrokerId id : before.eligible_leader_replicas) {
+    if (!IsFenced(id, *step.after)) running.push_back(id);
+  }
+  const bool is_eligible = Holds(before.eligible_leader_replicas, after.leader);
+  const bool is_forced = unclean_asked_.contains(topic.name) || unclean_asked_.contains("");
+  if (running.empty() || is_forced) return is_eligible;
+  CheckLongest(topic, index, running, after, step);
+  const auto log_of = [&](BrokerId id) {
+    return LogEndOf(step.after->brokers().at(id), PartitionIndex(static_cast<int32_t>(index)));
+  };
+  return is_eligible || std::any_of(running.begin(), running.end(), [&](BrokerId id) {
+           return log_of(id).last_epoch == log_of(after.leader).last_epoch;
+         });
+}
+
 // P12, KIP-966: who may lead.
 void Checker::CheckElection(const TopicState& topic, size_t index, const PartitionState& before,
                             const PartitionState& after, const Step& step) {
   if (after.leader == before.leader) return;
   if (after.leader == kNoBroker) return Saw("partition without a leader");
   if (Holds(before.in_sync_replicas, after.leader)) return Saw("election clean");
-  if (Holds(before.eligible_leader_replicas, after.leader)) return Saw("election eligible");
+  if (IsLeaving(before.leader, *step.after) && Holds(after.in_sync_replicas, before.leader) &&
+      Holds(before.in_sync_replicas, before.leader) && !IsLeaving(after.leader, *step.after)) {
+    return Saw("election of who has just caught up");
+  }
   // In this very step others came into sync, and the old leader went: its partition has moved, or
   // has another target by now, in which it isn't.
   if (before.move && !Holds(after.replicas, before.leader) &&
@@ -221,6 +249,7 @@ void Checker::CheckElection(const TopicState& topic, size_t index, const Partiti
       return Saw("election without who isn't wanted");
     }
   }
+  if (IsElectedByLogs(topic, index, before, after, step)) return Saw("election eligible");
   if (!Holds(metadata::SettledReplicas(before), after.leader) &&
       !Holds(before.last_known_eligible, after.leader)) {
     Fail(Cat("broker ", after.leader.value(), " leads ", topic.name,

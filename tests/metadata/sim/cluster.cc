@@ -252,7 +252,7 @@ void Cluster::Inspect() {
   After(kInspectInterval, kInspectInterval, "inspect", [this] { Inspect(); });
 }
 
-// As brokers do of partitions that nobody leads, since all may have lost something.
+// As brokers do of partitions without a leader.
 void Cluster::TellLogEnds(Node& node) {
   const ImageRef image = node.service()->image();
   const auto self = image->brokers().find(node.broker());
@@ -266,6 +266,7 @@ void Cluster::TellLogEnds(Node& node) {
       const metadata::LogEnd end = Checker::LogEndOf(self->second, partition);
       if (command.logs.size() == metadata::kLogEndsPerReport) break;
       command.logs.push_back({{topic->id, partition}, end.last_epoch, end.end});
+      command.logs.back().has_waited = true;
     }
   }
   if (command.logs.empty() || self->second.epoch != command.epoch) return;

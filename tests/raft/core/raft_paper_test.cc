@@ -319,6 +319,10 @@ TEST(RaftPaper, S6_AConfigurationIsInForceFromTheAppend) {
   Three group;
   group.Elect(1);
   group.Change(1, {RemoveMember{IdOf(3)}});
+  group.Persist(1);  // the no-op before the change
+  group.Deliver(1, 2);
+  group.Persist(2);
+  group.Deliver(2, 1);
   EXPECT_TRUE(group.At(1).membership().is_joint());
   EXPECT_GT(group.At(1).membership_index(), group.At(1).commit());
   group.Deliver(1, 2);

@@ -79,6 +79,39 @@ TEST(DriverSim, WhoseDiskHangsLeadsNoLonger) {
   group.CheckOutcomes();
 }
 
+// A voter whose disk is full or hangs answers heartbeats, and in an idle group it lacks nothing.
+TEST(DriverSim, NoChangeReliesOnAVoterThatStoresNothing) {
+  for (const bool hangs : {false, true}) {
+    SCOPED_TRACE(hangs ? "hangs" : "full");
+    DriverGroup group(24);
+    group.AddFounders(3);
+    group.StartAll();
+    ASSERT_TRUE(group.AwaitProgress());
+    ASSERT_TRUE(group.Await([&] { return group.Converged(); }));
+    SimReplica& leader = *group.Leader();
+    SimReplica& sick = group.at(leader.node.value() % 3);
+    SimReplica& healthy = group.at((leader.node.value() + 1) % 3);
+    const auto demote = [&] {
+      auto result = std::make_shared<absl::Status>(absl::UnknownError("no answer"));
+      leader.raft->ChangeMembership(
+          {DemoteVoter{healthy.id}},
+          [result](const absl::StatusOr<LogPosition>& done) { *result = done.status(); });
+      group.world.RunFor(seconds(4));
+      return *result;
+    };
+    const auto harm = [&](bool on) { hangs ? sick.pool->Hang(on) : sick.disk->SetFull(on); };
+    harm(true);
+    ASSERT_EQ(ReasonOf(demote()), Reason::kNotEnoughReplicas) << group.Describe();
+    const LogIndex last = leader.raft->status().last;
+    EXPECT_EQ(ReasonOf(demote()), Reason::kNotEnoughReplicas);
+    EXPECT_EQ(leader.raft->status().last, last) << "a repetition is rejected at once";
+    ASSERT_TRUE(group.AwaitProgress());
+    harm(false);
+    ASSERT_TRUE(group.Await([&] { return group.Converged(); }));
+    EXPECT_TRUE(demote().ok());
+  }
+}
+
 TEST(DriverSim, CarriesMessagesOfMembersOnly) {
   DriverGroup group(22);
   group.AddFounders(2);

@@ -113,6 +113,9 @@ void Group::Wipe(Replica& replica) {
   for (const Membership* membership : checker_->AllMemberships()) {
     if (!Survives(*membership, replica.id())) return;
   }
+  for (const auto& other : replicas_) {
+    if (other->up() && !Survives(other->core().ProposedMembership(), replica.id())) return;
+  }
   Saw("fault disk lost");
   replica.Crash(now_);
   checker_->BeforeWipe(replica);

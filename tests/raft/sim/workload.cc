@@ -96,13 +96,8 @@ MembershipChange Group::RandomChange(Replica& leader) {
   return change;
 }
 
-// An operator who knows which disks are lost doesn't rely on them; the core can only know who was
-// heard a moment ago.
 void Group::Change(Replica& leader, const MembershipChange& change) {
-  const Membership& from = leader.core().membership();
-  if (change.empty() || from.is_joint()) return;
-  const absl::StatusOr<Membership> to = ApplyChange(from, change);
-  if (to.ok() && !Survives(*to, std::nullopt)) return;
+  if (change.empty() || leader.core().membership().is_joint()) return;
   leader.Change(now_, change);
 }
 

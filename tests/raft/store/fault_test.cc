@@ -4,6 +4,8 @@
 #include <cstdio>
 #include <set>
 
+#include "absl/strings/str_cat.h"
+#include "base/crc32c.h"
 #include "base/error.h"
 #include "gtest/gtest.h"
 #include "tests/raft/store/store_history.h"
@@ -152,21 +154,126 @@ TEST(StoreFaultTest, AFullDiskIsRefusedAndResumed) {
   EXPECT_GT(refused, 40);
 }
 
-// A bit anywhere: the store says so, or nothing is wrong. Only the last write, which looks like a
-// torn one then, may be missing.
+// The disk stays full for a while, so that flushes, compactions and attempts to resume fail, too.
+TEST(StoreFaultTest, ALastingLackOfSpaceIsNoFailure) {
+  for (uint64_t seed = 0; seed < 30; ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    const ScopedQuota quota(seed % 2 == 0);
+    RocksSimFixture fixture(seed);
+    fixture.env().PretendFree(uint64_t{1} << 40);
+    History history(fixture, seed, 1);
+    ASSERT_TRUE(history.Run(10, 1'000));
+    fixture.disk().SetCapacity(fixture.disk().used_bytes() + seed * 30'000);
+    for (int i = 0, refused = 0; i < 200 && refused < 5; ++i) {
+      const absl::Status stepped = history.Step();
+      if (stepped.ok()) continue;
+      ASSERT_EQ(ReasonOf(stepped), Reason::kStorageFull) << stepped;
+      history.Refused();
+      ++refused;
+    }
+    fixture.disk().SetCapacity(sim::kSimDiskCapacityBytesDefault);
+    for (int i = 0; i < 20; ++i) {
+      const absl::Status stepped = history.Step();
+      ASSERT_TRUE(stepped.ok()) << stepped;
+    }
+    ASSERT_TRUE(history.Open().ok());
+    history.Check();
+  }
+}
+
+// Tables pile up until RocksDB stops writes, with an error that doesn't name the cause.
+TEST(StoreFaultTest, CompactionsWithoutSpaceAreNoFailure) {
+  RocksSimFixture fixture;
+  const std::unique_ptr<LogStore> store = fixture.Open(TestIdentity(), true).value();
+  const auto write = [&] {
+    LogWrite next;
+    next.hard_state = HardState{Term(1), std::nullopt};
+    next.truncate_from = LogIndex(1);
+    next.entries = {MakeEntry(1, 1, std::string(70'000, 'x'))};
+    const absl::Status written = store->Write(next);
+    fixture.Settle();
+    return written;
+  };
+  fixture.env().SetFullForCompactions(true);
+  absl::Status full;
+  for (int i = 0; i < 100 && full.ok(); ++i) full = write();
+  ASSERT_EQ(ReasonOf(full), Reason::kStorageFull) << full;
+  fixture.env().SetFullForCompactions(false);
+  fixture.Settle();
+  EXPECT_TRUE(write().ok());
+}
+
+// A write that begins a new log is complete and synced when RocksDB notes the old log in its
+// manifest.
+TEST(StoreFaultTest, AWriteThatFindsNoSpaceInTheManifestIsUndone) {
+  for (uint64_t seed = 0; seed < 10; ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    const ScopedQuota quota(seed % 2 == 0);
+    RocksSimFixture fixture(seed);
+    History history(fixture, seed, 1);
+    ASSERT_TRUE(history.Run(5, 1'000));
+    fixture.env().SetFullFor("MANIFEST");
+    absl::Status full;
+    for (int i = 0; i < 200 && full.ok(); ++i) full = history.Step();
+    ASSERT_EQ(ReasonOf(full), Reason::kStorageFull) << full;
+    history.Refused();
+    fixture.env().SetFullFor("");
+    const absl::Status resumed = history.store().RaiseStartCounter(7);
+    ASSERT_TRUE(resumed.ok()) << resumed;
+    ASSERT_TRUE(history.Open().ok());
+    history.Check();
+  }
+}
+
+// Each file in turn loses its end, from many positions on: by truncation, or to zeros.
+TEST(StoreFaultTest, ALostEndOfAFileIsFoundOrHarmless) {
+  for (uint64_t seed = 1; seed <= 12; ++seed) {
+    RocksSimFixture fixture(seed);
+    History history(fixture, seed, seed % 2 == 0 ? 2 : 50);
+    ASSERT_TRUE(history.Run(static_cast<int>(6 + seed * 2), seed % 3 == 0 ? 1'000 : 8));
+    history.Close();
+    fixture.Settle();
+    RocksStoreOptions options;
+    options.path = "raft";
+    options.identity = TestIdentity();
+    options.env = &fixture.env();
+    const OpenedStore intact = InspectRocksLogStore(options).value();
+    for (const std::vector<FileInfo> files = *fixture.disk().List("raft");
+         const FileInfo& info : files) {
+      const std::string path = "raft/" + info.name;
+      const std::string bytes = ReadWholeFile(fixture.disk(), path, info.size).value();
+      const std::shared_ptr<File> file = fixture.disk().Open(path, OpenMode::kCreate).value();
+      const uint64_t parts = info.name.starts_with("MANIFEST") ? 40 : 4;
+      for (uint64_t part = 0; part <= parts && info.size > 0; ++part) {
+        const uint64_t kept = (info.size - 1) * part / parts;
+        SCOPED_TRACE(
+            absl::StrCat("seed ", seed, ": ", kept, " of ", info.size, " bytes of ", path));
+        ASSERT_TRUE(file->Truncate(kept).ok());
+        ASSERT_TRUE(file->Truncate((seed + part) % 2 == 0 ? info.size : kept).ok());
+        if (const absl::StatusOr<OpenedStore> found = InspectRocksLogStore(options); found.ok()) {
+          EXPECT_TRUE(
+              found->hard_state == intact.hard_state && found->log.last() == intact.log.last() &&
+              found->snapshot == intact.snapshot && found->start_counter == intact.start_counter &&
+              found->peer_start_counters == intact.peer_start_counters)
+              << "acknowledged writes are missing";
+        } else {
+          EXPECT_EQ(ReasonOf(found.status()), Reason::kCorruptLog) << found.status();
+        }
+        ASSERT_TRUE(file->WriteAt(0, bytes).ok());
+      }
+    }
+  }
+}
+
+// A bit anywhere, also in the last write: the store says so, or nothing is wrong.
 TEST(StoreFaultTest, AFlippedBitIsFoundOrHarmless) {
   int found = 0;
   int harmless = 0;
-  int last_write_lost = 0;
   for (uint64_t seed = 1; seed <= 120; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     RocksSimFixture fixture(seed);
     History history(fixture, seed % 7, 3);
-    ASSERT_TRUE(history.Run(40, 30));
-    const StoreImage before = history.acknowledged();
-    absl::Status stepped = history.Step();
-    for (int i = 0; i < 30 && history.acknowledged() == before; ++i) stepped = history.Step();
-    ASSERT_TRUE(stepped.ok());
+    ASSERT_TRUE(history.Run(41, 30));
     const StoreImage after = history.acknowledged();
     history.Close();
     fixture.Settle();
@@ -200,15 +307,54 @@ TEST(StoreFaultTest, AFlippedBitIsFoundOrHarmless) {
       ++found;
       continue;
     }
-    const bool is_log = file.name.ends_with(".log");
-    EXPECT_TRUE(*image == after || (is_log && *image == before))
-        << file.name << ": " << *image << "\nwas " << after;
-    ++(*image == after ? harmless : last_write_lost);
+    EXPECT_EQ(*image, after) << file.name;
+    ++harmless;
   }
-  std::printf("%d found, %d harmless, %d took the last write for torn\n", found, harmless,
-              last_write_lost);
+  std::printf("%d found, %d harmless\n", found, harmless);
   EXPECT_GT(found, 20);
-  EXPECT_GT(last_write_lost, 0);
+}
+
+TEST(StoreFaultTest, AnOlderCopyOfTheStoreIsFound) {
+  RocksFixture fixture;
+  const std::string copy = fixture.path() + ".copy";
+  ASSERT_TRUE(fixture.Open(TestIdentity(), true).ok());
+  std::filesystem::copy(fixture.path(), copy);
+  ASSERT_TRUE(fixture.Open(TestIdentity(), false).ok());
+  std::filesystem::remove_all(fixture.path());
+  std::filesystem::rename(copy, fixture.path());
+  EXPECT_EQ(ReasonOf(fixture.Open(TestIdentity(), false).status()), Reason::kCorruptLog);
+}
+
+// Else the damage of the mark alone would cost a voter.
+TEST(StoreFaultTest, AMarkThatIsDamagedOrOfAnotherDirectoryIsIgnored) {
+  RocksSimFixture fixture;
+  ASSERT_TRUE(fixture.Open(TestIdentity(), true).ok());
+  const std::string mark = ReadWholeFile(fixture.disk(), ".raft.synced", 100).value();
+  ASSERT_TRUE(fixture.disk().FlipBit(".raft.synced", mark.find(':') + 5, 0));
+  EXPECT_TRUE(fixture.Open(TestIdentity(), false).ok());
+  const std::string word = absl::StrCat(Uuid().ToString(), ":", std::string(19, '1'), "0");
+  ASSERT_TRUE(
+      WriteFileAtomically(fixture.disk(), ".raft.synced",
+                          absl::StrCat(word, " ", absl::Hex(Crc32c(word), absl::kZeroPad8), "\n"))
+          .ok());
+  EXPECT_TRUE(fixture.Open(TestIdentity(), false).ok());
+}
+
+// The mark is durable before a write is acknowledged.
+TEST(StoreFaultTest, DamageToTheLastWriteIsFoundAfterAPowerFailure) {
+  for (uint64_t seed = 1; seed <= 10; ++seed) {
+    RocksSimFixture fixture(seed);
+    History history(fixture, seed, 1'000);
+    ASSERT_TRUE(history.Run(5, 1'000));
+    fixture.disk().Crash();
+    history.Close();
+    fixture.disk().Restart(SimCrash::kPowerLoss);
+    const std::vector<FileInfo> files = fixture.disk().List("raft").value();
+    const auto log = std::find_if(files.rbegin(), files.rend(),
+                                  [](const FileInfo& file) { return file.name.ends_with(".log"); });
+    ASSERT_TRUE(fixture.disk().FlipBit("raft/" + log->name, log->size - 1, 0));
+    EXPECT_EQ(ReasonOf(history.Open()), Reason::kCorruptLog) << "a damaged write was cut";
+  }
 }
 
 // Each file in turn is gone.

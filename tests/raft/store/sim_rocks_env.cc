@@ -3,6 +3,8 @@
 #include <rocksdb/file_system.h>
 
 #include <algorithm>
+#include <cerrno>
+#include <cstring>
 #include <utility>
 
 #include "base/error.h"
@@ -17,6 +19,9 @@ using rocksdb::IOOptions;
 using rocksdb::IOStatus;
 using rocksdb::Slice;
 
+// RocksDB repeats a compaction for as long as it finds no space.
+constexpr int kDrainJobsMax = 20;
+
 // "./a//b/" -> "a/b"; "." -> "".
 std::string Plain(const std::string& path) {
   std::string plain;
@@ -30,12 +35,15 @@ std::string Plain(const std::string& path) {
   return plain;
 }
 
+thread_local bool at_quota = false;  // ScopedQuota
+
 IOStatus ToIo(const absl::Status& status) {
   if (status.ok()) return IOStatus::OK();
   const std::string text(status.message().data(), status.message().size());
   if (absl::IsNotFound(status)) return IOStatus::PathNotFound(text);
-  if (ReasonOf(status) == Reason::kStorageFull) return IOStatus::NoSpace(text);
-  return IOStatus::IOError(text);
+  if (ReasonOf(status) != Reason::kStorageFull) return IOStatus::IOError(text);
+  return at_quota ? IOStatus::IOError("While writing", std::strerror(EDQUOT))
+                  : IOStatus::NoSpace(text);
 }
 
 class SequentialFile final : public rocksdb::FSSequentialFile {
@@ -76,10 +84,14 @@ class RandomAccessFile final : public rocksdb::FSRandomAccessFile {
 
 class WritableFile final : public rocksdb::FSWritableFile {
  public:
-  WritableFile(std::shared_ptr<File> file, uint64_t size, uint64_t* failed_syncs)
-      : file_(std::move(file)), size_(size), failed_syncs_(failed_syncs) {}
+  WritableFile(std::shared_ptr<File> file, std::string path, uint64_t size, SimRocksFaults* faults)
+      : file_(std::move(file)), path_(std::move(path)), size_(size), faults_(faults) {}
   using FSWritableFile::Append;
   IOStatus Append(const Slice& bytes, const IOOptions&, IODebugContext*) override {
+    if ((faults_->compacting && faults_->full_for_compactions && path_.ends_with(".sst")) ||
+        (!faults_->full_for.empty() && path_.find(faults_->full_for) != std::string::npos)) {
+      return ToIo(MakeError(Reason::kStorageFull, path_));
+    }
     const absl::Status written =
         file_->WriteAt(size_, std::string_view(bytes.data(), bytes.size()));
     if (written.ok()) size_ += bytes.size();
@@ -94,7 +106,7 @@ class WritableFile final : public rocksdb::FSWritableFile {
   IOStatus Flush(const IOOptions&, IODebugContext*) override { return IOStatus::OK(); }
   IOStatus Sync(const IOOptions&, IODebugContext*) override {
     const absl::Status synced = file_->SyncData();
-    *failed_syncs_ += synced.ok() ? 0 : 1;
+    faults_->failed_syncs += synced.ok() ? 0 : 1;
     return ToIo(synced);
   }
   bool IsSyncThreadSafe() const override { return true; }
@@ -102,8 +114,27 @@ class WritableFile final : public rocksdb::FSWritableFile {
 
  private:
   const std::shared_ptr<File> file_;
+  const std::string path_;
   uint64_t size_;
-  uint64_t* const failed_syncs_;
+  SimRocksFaults* const faults_;
+};
+
+class RandomRWFile final : public rocksdb::FSRandomRWFile {
+ public:
+  explicit RandomRWFile(std::shared_ptr<File> file) : file_(std::move(file)) {}
+  IOStatus Write(uint64_t position, const Slice& bytes, const IOOptions&,
+                 IODebugContext*) override {
+    return ToIo(file_->WriteAt(position, std::string_view(bytes.data(), bytes.size())));
+  }
+  IOStatus Read(uint64_t, size_t, const IOOptions&, Slice*, char*, IODebugContext*) const override {
+    return IOStatus::NotSupported();
+  }
+  IOStatus Flush(const IOOptions&, IODebugContext*) override { return IOStatus::OK(); }
+  IOStatus Sync(const IOOptions&, IODebugContext*) override { return ToIo(file_->SyncData()); }
+  IOStatus Close(const IOOptions&, IODebugContext*) override { return IOStatus::OK(); }
+
+ private:
+  const std::shared_ptr<File> file_;
 };
 
 class Directory final : public rocksdb::FSDirectory {
@@ -129,8 +160,8 @@ class HeldLock final : public rocksdb::FileLock {
 
 class RocksFiles final : public rocksdb::FileSystem {
  public:
-  RocksFiles(catamaran::FileSystem* files, const uint64_t* pretended_free, uint64_t* failed_syncs)
-      : files_(files), pretended_free_(pretended_free), failed_syncs_(failed_syncs) {}
+  RocksFiles(catamaran::FileSystem* files, SimRocksFaults* faults)
+      : files_(files), faults_(faults) {}
   const char* Name() const override { return "RocksFiles"; }
 
   IOStatus NewSequentialFile(const std::string& name, const FileOptions&,
@@ -156,6 +187,13 @@ class RocksFiles final : public rocksdb::FileSystem {
                               std::unique_ptr<rocksdb::FSWritableFile>* result,
                               IODebugContext*) override {
     return OpenForWriting(name, /*keep=*/true, result);
+  }
+  IOStatus NewRandomRWFile(const std::string& name, const FileOptions&,
+                           std::unique_ptr<rocksdb::FSRandomRWFile>* result,
+                           IODebugContext*) override {
+    auto file = files_->Open(Plain(name), OpenMode::kCreate);
+    if (file.ok()) *result = std::make_unique<RandomRWFile>(*std::move(file));
+    return ToIo(file.status());
   }
   IOStatus NewDirectory(const std::string& name, const IOOptions&,
                         std::unique_ptr<rocksdb::FSDirectory>* result, IODebugContext*) override {
@@ -229,7 +267,8 @@ class RocksFiles final : public rocksdb::FileSystem {
   IOStatus GetFreeSpace(const std::string&, const IOOptions&, uint64_t* bytes,
                         IODebugContext*) override {
     auto space = files_->GetFreeSpace();
-    if (space.ok()) *bytes = *pretended_free_ > 0 ? *pretended_free_ : space->free_bytes;
+    if (space.ok())
+      *bytes = faults_->pretended_free > 0 ? faults_->pretended_free : space->free_bytes;
     return ToIo(space.status());
   }
   IOStatus IsDirectory(const std::string& path, const IOOptions&, bool* is_directory,
@@ -251,13 +290,12 @@ class RocksFiles final : public rocksdb::FileSystem {
       if (!cut.ok()) return ToIo(cut);
       *size = 0;
     }
-    *result = std::make_unique<WritableFile>(*std::move(file), *size, failed_syncs_);
+    *result = std::make_unique<WritableFile>(*std::move(file), name, *size, faults_);
     return IOStatus::OK();
   }
 
   catamaran::FileSystem* const files_;
-  const uint64_t* const pretended_free_;
-  uint64_t* const failed_syncs_;
+  SimRocksFaults* const faults_;
 };
 
 // RocksDB waits a second after each failure in the background.
@@ -270,8 +308,11 @@ class ImpatientClock final : public rocksdb::SystemClockWrapper {
 
 }  // namespace
 
+ScopedQuota::ScopedQuota(bool on) { at_quota = on; }
+ScopedQuota::~ScopedQuota() { at_quota = false; }
+
 SimRocksEnv::SimRocksEnv(catamaran::FileSystem* files) : EnvWrapper(rocksdb::Env::Default()) {
-  file_system_ = std::make_shared<RocksFiles>(files, &pretended_free_, &failed_syncs_);
+  file_system_ = std::make_shared<RocksFiles>(files, &faults_);
   system_clock_ = std::make_shared<ImpatientClock>();
 }
 
@@ -307,7 +348,7 @@ unsigned int SimRocksEnv::GetThreadPoolQueueLen(Priority priority) const {
 }
 
 void SimRocksEnv::Drain() {
-  while (true) {
+  for (int i = 0; i < kDrainJobsMax; ++i) {
     Job job{};
     {
       MutexLock lock(&mu_);
@@ -315,7 +356,9 @@ void SimRocksEnv::Drain() {
       job = jobs_.front();
       jobs_.pop_front();
     }
+    faults_.compacting = job.priority == Priority::LOW;
     job.function(job.argument);
+    faults_.compacting = false;
     ++jobs_run_;
   }
 }

@@ -11,11 +11,28 @@
 
 #include <deque>
 #include <memory>
+#include <string>
+#include <utility>
 
 #include "base/file_system.h"
 #include "base/mutex.h"
 
 namespace catamaran::raft {
+
+// If `on`, a full disk is reported on this thread as RocksDB's own files report EDQUOT.
+struct ScopedQuota {
+  explicit ScopedQuota(bool on);
+  ~ScopedQuota();
+};
+
+// Shared by a SimRocksEnv and its files.
+struct SimRocksFaults {
+  uint64_t pretended_free = 0;
+  uint64_t failed_syncs = 0;
+  std::string full_for;
+  bool full_for_compactions = false;
+  bool compacting = false;
+};
 
 class SimRocksEnv final : public rocksdb::EnvWrapper {
  public:
@@ -28,13 +45,17 @@ class SimRocksEnv final : public rocksdb::EnvWrapper {
   int UnSchedule(void* tag, Priority priority) override;
   unsigned int GetThreadPoolQueueLen(Priority priority) const override;
 
-  // Runs queued jobs, and those that they queue, until there is none.
+  // Runs queued jobs, and those that they queue, until there is none or a limit is reached.
   void Drain();
   uint64_t jobs_run() const { return jobs_run_; }
   // What is told as free space, whatever the disk has. 0: what the disk has.
-  void PretendFree(uint64_t bytes) { pretended_free_ = bytes; }
+  void PretendFree(uint64_t bytes) { faults_.pretended_free = bytes; }
+  // Appends to files whose paths contain `part` find no space. Empty: none does.
+  void SetFullFor(std::string part) { faults_.full_for = std::move(part); }
+  // The same for the appends of compactions, which need more space than flushes.
+  void SetFullForCompactions(bool full) { faults_.full_for_compactions = full; }
   // Syncs of files that the disk refused.
-  uint64_t failed_syncs() const { return failed_syncs_; }
+  uint64_t failed_syncs() const { return faults_.failed_syncs; }
 
  private:
   struct Job {
@@ -47,8 +68,7 @@ class SimRocksEnv final : public rocksdb::EnvWrapper {
   mutable Mutex mu_;
   std::deque<Job> jobs_ ABSL_GUARDED_BY(mu_);
   uint64_t jobs_run_ = 0;
-  uint64_t pretended_free_ = 0;
-  uint64_t failed_syncs_ = 0;
+  SimRocksFaults faults_;
 };
 
 }  // namespace catamaran::raft

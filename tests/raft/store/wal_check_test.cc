@@ -174,6 +174,7 @@ TEST_F(RocksWalTest, DamageIsToldFromATornTail) {
     RocksSimFixture fixture(1);
     Write(fixture, 40'000);
     ASSERT_TRUE(fixture.disk().FlipBit(LogName(fixture), at, 3));
+    ASSERT_TRUE(fixture.disk().Remove(".raft.synced").ok());  // only the log can tell
     const uint64_t operations = fixture.disk().operation_count();
     auto opened = fixture.Open(TestIdentity(), false);
     if (at < before_last_) {

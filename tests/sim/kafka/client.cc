@@ -71,11 +71,7 @@ void KafkaClient::Run() {
 void KafkaClient::Retry(kafka::ErrorCode error, std::string_view api) {
   const std::string what =
       absl::StrCat("error ", static_cast<int>(error), " in ", std::string(api));
-  // As for the native consumers: the only replica that serves has rotted, until the others return.
-  const bool is_rot = error == kafka::ErrorCode::kCorruptMessage && api == "Fetch" &&
-                      (*world_.coverage)["fault bit rot"] > 0;
-  if (!JavaRetries(error) && !is_rot)
-    return Violate("got " + what + ", which Java's client doesn't retry");
+  if (!JavaRetries(error)) return Violate("got " + what + ", which Java's client doesn't retry");
   Count(what);
   Say("gets " + what);
   metadata_stale_ = true;

@@ -91,6 +91,14 @@ bool MightBeCompacted(const Job& job) {
          });
 }
 
+// Whether a record that nobody has seen can have had this offset. Only an async topic gives an
+// offset twice, and the last reader has seen all records that the log hasn't dropped.
+bool MightHideRecord(const Partition& partition, int64_t offset) {
+  if (!partition.topic->sync) return true;
+  return (partition.topic->compacted || offset < partition.log_start) &&
+         absl::c_none_of(partition.jobs, [&](const Job* job) { return job->offset == offset; });
+}
+
 class Checker {
  public:
   explicit Checker(Chronicle* chronicle) : chronicle_(*chronicle), plan_(chronicle->plan) {}
@@ -113,6 +121,7 @@ class Checker {
 
   Chronicle& chronicle_;
   const QueuePlan& plan_;
+  std::map<const Job*, int64_t> guessed_;  // the offsets that letters have given to unseen records
 };
 
 // A new leader takes due times by its own wall clock.
@@ -268,30 +277,39 @@ void Checker::CheckLetter(const DeadLetter& letter) {
   const Partition* partition =
       chronicle_.FindPartition(headers["__dlq.errors.topic"], number("partition"));
   const std::string wrong = "Q3: a dead letter is wrong: " + letter.record.ShortDebugString();
-  if (partition == nullptr || headers["__dlq.errors.group"] != kQueue ||
+  if (partition == nullptr || number("offset") < 0 || headers["__dlq.errors.group"] != kQueue ||
       letter.partition != partition->index % plan_.dead_letter_topic.partitions) {
     return chronicle_.Violate(wrong);
   }
+  const int64_t offset = number("offset");
+  const v1::StoredRecord& record = letter.record;
+  const auto fits = [&](const Job& job) {
+    const bool is_copy = record.value() == job.value && record.key() == job.key.value_or("") &&
+                         record.has_key() == job.key.has_value();
+    const bool is_bare = !record.has_key() && !record.has_value();
+    // The log might have dropped the record before it was copied.
+    const bool might_be_bare =
+        !plan_.copies_dead_records || !job.is_in_log || MightBeCompacted(job);
+    return ((is_copy && plan_.copies_dead_records) || (is_bare && might_be_bare)) &&
+           Explains(job, number("delivery.count"), headers["__dlq.errors.message"]);
+  };
   const Job* candidate = nullptr;
   bool is_right = false;
   for (Job* job : partition->jobs) {
-    // A record that nobody has seen can have died in fetches whose answers were lost.
-    if (job->offset >= 0 && job->offset != number("offset")) continue;
-    if (job->offset >= 0) candidate = job;
-    const v1::StoredRecord& record = letter.record;
-    const bool is_copy = record.value() == job->value && record.key() == job->key.value_or("") &&
-                         record.has_key() == job->key.has_value();
-    const bool is_bare = !record.has_key() && !record.has_value();
-    // The log might have dropped the record before it was copied.
-    if (!(is_copy && plan_.copies_dead_records) &&
-        !(is_bare && (!plan_.copies_dead_records || !job->is_in_log || MightBeCompacted(*job)))) {
-      continue;
-    }
-    if (!Explains(*job, number("delivery.count"), headers["__dlq.errors.message"])) continue;
+    if (job->offset != offset) continue;
+    candidate = job;
+    if (!fits(*job)) continue;
     is_right = true;
     if (std::exchange(job->has_dead_letter, true)) chronicle_.Count("second dead letter");
   }
   if (is_right) return chronicle_.Count("dead letter");
+  // A record that nobody has seen can have died in fetches whose answers were lost, at one offset.
+  for (const Job* job : partition->jobs) {
+    if (job->offset >= 0 || !MightHideRecord(*partition, offset) || !fits(*job)) continue;
+    if (record.has_value() || guessed_.try_emplace(job, offset).first->second == offset) {
+      return chronicle_.Count("dead letter of an unseen record");
+    }
+  }
   return candidate == nullptr ? chronicle_.Violate(wrong) : chronicle_.Blame(*candidate, wrong);
 }
 

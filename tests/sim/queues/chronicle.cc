@@ -63,8 +63,7 @@ void Chronicle::OnError(std::string_view call, const absl::Status& status) {
   Count(absl::StrCat(std::string(ReasonName(reason)), " in ", std::string(call)));
   // A broker that lags doesn't know a new topic.
   constexpr Reason kOfFaults[] = {Reason::kOutcomeUnknown, Reason::kStorageFailed,
-                                  Reason::kCorruptLog, Reason::kUnknownTopic,
-                                  Reason::kUnknownPartition};
+                                  Reason::kUnknownTopic, Reason::kUnknownPartition};
   if (IsRetriable(reason) || absl::c_linear_search(kOfFaults, reason)) return;
   Violate(absl::StrCat(std::string(call), " has failed without a cause: ",
                        std::string(ReasonName(reason)), ": ", std::string(status.message())));

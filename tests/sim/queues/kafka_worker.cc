@@ -225,8 +225,6 @@ class KafkaWorker final : public Worker, public KafkaClient {
                 const kafka::ShareFetchResponse::Partition& answer, const Sent& sent,
                 MonotonicTime asked_at) {
     OnAcknowledged(id, answer.acknowledge_error_code, sent);
-    // Java's consumer hands that to its application, and continues.
-    if (answer.error_code == ErrorCode::kCorruptMessage) return Count("share fetch met damage");
     if (answer.error_code != ErrorCode::kNone) return Retry(answer.error_code, "ShareFetch");
     const std::map<int64_t, v1::StoredRecord> records = RecordsOf(JoinParts(answer.records.parts));
     for (const auto& range : answer.acquired_records) {

@@ -90,7 +90,7 @@ void Operator::CreateQueue() {
 
 // Without a retry, so that each record is stored at most once.
 void Operator::Produce() {
-  if (chronicle_.is_calm) return;
+  if (chronicle_.is_calm && Now() >= produces_until_) return;
   After(chronicle_.has_queue ? 700 : 3'000, [this] { Produce(); });
   Partition* const partition = chronicle_.AnyPartition(random_);
   v1::ProduceRequest request;
@@ -119,6 +119,13 @@ void Operator::Produce() {
         }
         partition->known_end = std::max(partition->known_end, offset);
       });
+}
+
+void Operator::ProduceFor(Duration time) {
+  executor_->Post([this, time] {
+    produces_until_ = Now() + time;
+    Produce();
+  });
 }
 
 void Operator::Act() {

@@ -21,6 +21,8 @@ class Operator final : public SimClient {
   // What it still waits for. Empty: it has concluded.
   const std::string& awaited() const { return awaited_; }
   const std::vector<DeadLetter>& letters() const { return letters_; }
+  // Writes records again, after the faults have ended.
+  void ProduceFor(Duration time);
 
  private:
   using Then = std::function<void()>;
@@ -50,6 +52,7 @@ class Operator final : public SimClient {
   Chronicle& chronicle_;
   const QueuePlan& plan_;
   bool is_growing_ = false;
+  MonotonicTime produces_until_;
   std::string awaited_ = "the queue isn't created";
   std::vector<DeadLetter> letters_;
 };

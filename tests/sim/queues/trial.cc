@@ -11,6 +11,7 @@
 #include "tests/sim/queues/wiretap.h"
 #include "tests/sim/queues/worker.h"
 #include "tests/sim/queues/writer.h"
+#include "tests/sim/replica_checker.h"
 
 namespace catamaran::sim {
 namespace queues {
@@ -20,6 +21,8 @@ constexpr uint64_t kLeadersEvery = 128;  // events
 constexpr uint64_t kInvariantsEvery = 512;
 constexpr Duration kConcludedWithin = std::chrono::seconds(300);
 constexpr Duration kIsolationMax = std::chrono::seconds(12);
+// After a broker's session has ended, for an election and a load.
+constexpr Duration kSuccessionTime = std::chrono::seconds(5);
 constexpr Duration kHoldMax = std::chrono::seconds(8);
 
 constexpr std::string_view kMustBeSeen[] = {
@@ -45,6 +48,7 @@ constexpr std::string_view kMustBeSeen[] = {
     "queues: transaction aborted",
     "queues: leader cut off",
     "queues: leader waited out a lease",
+    "queues: deposed leader refused",
     "queues: held StoreQueue",
 };
 
@@ -64,6 +68,7 @@ class QueueTrial final : public Trial {
   void NoteLeaders();
   void IsolateLater();
   void SetIsolated(const SimBroker& isolated, bool is_cut);
+  void DeposeLeader();
   void MaybeHold(Method method);
   Duration UpTo(Duration most) { return Duration(random_.Between(0, most.count())); }
 
@@ -79,6 +84,8 @@ class QueueTrial final : public Trial {
   std::vector<std::string> hosts_;
   std::map<TopicPartitionId, Leaders> leaders_;
   MonotonicTime leaders_noted_at_;
+  bool awaits_leader_ = false;  // the next one that asks the coordinator is cut off
+  const SimBroker* deposed_ = nullptr;
 };
 
 QueueTrial::QueueTrial(const ClientWorld& world, const Brokers* brokers, RunUntil run_until)
@@ -96,7 +103,12 @@ QueueTrial::QueueTrial(const ClientWorld& world, const Brokers* brokers, RunUnti
   if (plan.has_transactions) writer_ = std::make_unique<Writer>(&chronicle_);
   for (const auto& broker : *brokers) {
     broker->Tap(&wiretap_);
-    broker->BeforeCalls([this](Method method) { MaybeHold(method); });
+    broker->BeforeCalls([this, caller = broker.get()](Method method) {
+      MaybeHold(method);
+      if (method != Method::kStoreQueue || !std::exchange(awaits_leader_, false)) return;
+      deposed_ = caller;
+      SetIsolated(*caller, true);
+    });
   }
   for (const auto& [name, value] : plan.Configs()) world_.Trace("! " + name + "=" + value);
   if (plan.isolation_mean != Duration(0)) IsolateLater();
@@ -162,6 +174,24 @@ void QueueTrial::SetIsolated(const SimBroker& isolated, bool is_cut) {
   }
 }
 
+// Cuts a leader off just as it asks the coordinator, so that its request arrives after the load of
+// its successor. Other faults would mostly lose that request, so they have ended.
+void QueueTrial::DeposeLeader() {
+  const Duration time = chronicle_.world.plan->session_timeout + kSuccessionTime;
+  operator_.ProduceFor(time);  // idle leaders ask nothing
+  awaits_leader_ = true;
+  run_until_([this] { return deposed_ != nullptr; }, time);
+  awaits_leader_ = false;
+  if (deposed_ == nullptr) return;  // the coordinator's broker leads all partitions
+  world_.Trace("! " + deposed_->host() + " is cut off with a request for the coordinator");
+  run_until_([] { return false; }, time);
+  SetIsolated(*deposed_, false);
+  if (!run_until_([this] { return ReplicaChecker::Incomplete(*brokers_).empty(); },
+                  kConcludedWithin)) {
+    chronicle_.Violate("after a leader was deposed " + ReplicaChecker::Incomplete(*brokers_));
+  }
+}
+
 void QueueTrial::MaybeHold(Method method) {
   if (method != Method::kStoreQueue && method != Method::kAcquireRecords &&
       method != Method::kSettleRecords && method != Method::kInspectQueues) {
@@ -184,6 +214,7 @@ void QueueTrial::Settle() {
 }
 
 void QueueTrial::Finish() {
+  if (brokers_->size() > 2 && chronicle_.has_queue) DeposeLeader();
   operator_.Conclude();
   const bool has_concluded =
       run_until_([this] { return operator_.awaited().empty(); }, kConcludedWithin);

@@ -144,6 +144,55 @@ TEST_F(CompactionTest, TombstonesStayWhileSomebodyCopies) {
   EXPECT_EQ(OffsetsOf("k"), std::vector<int64_t>{tombstone.value()});
 }
 
+TEST_F(CompactionTest, DueTombstonesStartOneRun) {
+  const auto is_due = [this](Offset copied) {
+    const Offset end = h_.log().end();
+    auto job = h_.log().TakeCompaction(h_.now, {end, end, copied});
+    if (!job.has_value()) return false;
+    while (true) {
+      job->Run();
+      EXPECT_TRUE(h_.log().FinishMaintenance(*std::move(job)).ok());
+      if (!h_.log().compacting()) return true;
+      job = h_.log().TakeCompaction(h_.now, {end, end, copied});
+    }
+  };
+  const Offset all(INT64_MAX);
+  const Offset first = Append({{"first", std::nullopt}});
+  Compact();
+  h_.now = h_.now + 1'000;
+  Append({{"second", std::nullopt}});
+  Compact();
+  h_.now = h_.now + 1'000;
+  Append({{"kept", "1"}});
+  Compact();
+  LogConfig config = Compacted();
+  config.min_cleanable_dirty_ratio = 1;
+  h_.log().SetConfig(config);
+  Append({{"kept", "2"}});
+  Seal();
+
+  h_.now = h_.now + (kDay - 2'001);
+  EXPECT_FALSE(is_due(all));
+  h_.now = h_.now + 1;
+  EXPECT_FALSE(is_due(first)) << "a follower lacks it";
+  EXPECT_TRUE(is_due(all));
+  EXPECT_TRUE(OffsetsOf("first").empty());
+  EXPECT_EQ(OffsetsOf("second").size(), 1u);
+  EXPECT_EQ(OffsetsOf("kept").size(), 2u) << "new records wait for the ratio";
+  EXPECT_FALSE(is_due(all));
+  h_.now = h_.now + 1'000;
+  EXPECT_TRUE(is_due(all));
+  EXPECT_TRUE(OffsetsOf("second").empty());
+
+  ASSERT_TRUE(h_.Close().ok());
+  ASSERT_TRUE(h_.Open().ok());
+  h_.log().SetConfig(config);
+  EXPECT_TRUE(is_due(all)) << "after a start, one run looks for tombstones";
+  h_.now = h_.now + kDay;
+  EXPECT_FALSE(is_due(all)) << "no tombstone is left";
+  model_.Check(h_);
+}
+
 TEST_F(CompactionTest, TransactionsCountByTheirEnd) {
   const ProducerId committer(1), aborter(2), slow(3);
   const auto in = [](ProducerId id, int32_t sequence) {

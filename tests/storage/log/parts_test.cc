@@ -353,6 +353,29 @@ TEST(SyncServiceTest, EveryStrategyMakesDurableAndLatchesFailures) {
   }
 }
 
+TEST(SyncServiceTest, AFileThatHasVanishedFailsOnlyItsOwnRequest) {
+  sim::SimFileSystem disk(1);
+  Answers answers;
+  auto shard = MakeThreadExecutor("shard", SystemClock());
+  auto pool = MakeIoThreadPool({});
+  auto service = MakeSyncService(SyncStrategy::kFdatasync, disk, *pool);
+  std::vector<std::shared_ptr<PooledFile>> files;
+  for (const char* name : {"gone", "there"}) {
+    files.push_back(std::make_shared<PooledFile>(disk, name));
+    ASSERT_TRUE(files.back()->Create().ok());
+    ASSERT_TRUE(files.back()->WriteAt(0, "data").ok());
+  }
+  DropCaches();
+  ASSERT_TRUE(disk.Remove("gone").ok());
+  for (size_t i = 0; i < files.size(); ++i) {
+    service->Sync({files[i]}, shard.get(), [&](const absl::Status& done) { answers.Add(done); });
+    answers.WaitFor(i + 1);
+  }
+  MutexLock lock(&answers.mu);
+  EXPECT_FALSE(answers.statuses[0].ok());
+  EXPECT_TRUE(answers.statuses[1].ok()) << answers.statuses[1];
+}
+
 TEST(SyncServiceTest, WhatASyncOfAllWouldNotMakeDurableIsSyncedByItself) {
   for (SyncStrategy strategy : {SyncStrategy::kSyncfs, SyncStrategy::kAdaptive}) {
     sim::SimFileSystem disk(1);

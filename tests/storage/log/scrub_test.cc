@@ -125,7 +125,7 @@ TEST_F(ScrubTest, BatchesThatDoNotFitAreRefused) {
   ASSERT_TRUE(job.has_value());
   job->Run();
   EXPECT_EQ(ReasonOf(bad_.log().FinishMaintenance(*std::move(job))), Reason::kCorruptLog);
-  EXPECT_FALSE(bad_.log().health().ok()) << "the replica is to be copied anew";
+  EXPECT_TRUE(bad_.log().health().ok()) << "another replica's batches might fit";
 }
 
 TEST_F(ScrubTest, WhatIsDeletedMeanwhileNeedsNoMending) {

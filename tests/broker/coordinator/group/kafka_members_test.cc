@@ -92,6 +92,25 @@ class KafkaMembersTest : public testing::Test {
   std::unique_ptr<GroupCoordinator> core_;
 };
 
+TEST_F(KafkaMembersTest, AnInstanceIdStaysWithItsMemberAcrossALoad) {
+  const auto send = [this](const std::string& id, int32_t epoch) {
+    return Ask(HeartbeatCommand{.member_id = id,
+                                .member_epoch = epoch,
+                                .subscription = Subscription{.topics = {"t"}, .instance_id = "i"},
+                                .protocol = GroupProtocol::kKafkaConsumer})
+        ->status();
+  };
+  ASSERT_TRUE(send("a", kJoinEpoch).ok());
+  Load();
+  EXPECT_TRUE(send("b", kJoinEpoch).ok()) << "an older coordinator might have seen it leave";
+  topics_.Finalize();
+  Load();
+  EXPECT_EQ(RefusalOf(send("c", kJoinEpoch)), Refusal::kInstanceInUse);
+  ASSERT_TRUE(send("b", kLeaveForNowEpoch).ok());
+  Load();
+  EXPECT_TRUE(send("c", kJoinEpoch).ok());
+}
+
 TEST_F(KafkaMembersTest, TheMajorityElectsACommonProtocol) {
   const auto leader = Join("a", {{"x", ""}, {"y", "of a"}});
   Join("b", {{"z", ""}, {"y", ""}, {"x", ""}});

@@ -267,6 +267,31 @@ TEST_F(ClusterHealthTest, APartitionIsLost) {
   EXPECT_EQ(Assess().findings_size(), 0);
 }
 
+TEST_F(ClusterHealthTest, CutLogsAwaitTheAbsentOneAndThenNameWhatIsLost) {
+  Brokers(3);
+  Topic("cars", 1, {1, 2, 3}, "3");
+  for (int32_t id : {1, 2, 3}) Fence(id);
+  const auto report = [this](int32_t id, int64_t end) {
+    ComeBack(id);
+    const metadata::ReportLogEndsCommand::Log log{
+        .partition = {image_->FindTopic("cars")->id, PartitionIndex(0)},
+        .last_epoch = LeaderEpoch(0),
+        .end = Offset(end),
+        .is_cut = true,
+        .committed = {LeaderEpoch(0), Offset(id == 3 ? 20 : end)},
+        .has_waited = true};
+    Run(metadata::ReportLogEndsCommand{BrokerId(id), EpochOf(id), {log}});
+  };
+  report(1, 15);
+  report(2, 17);
+  const auto waits = Find(Assess(), v1::HEALTH_FINDING_KIND_PARTITION_AWAITS_ALL);
+  EXPECT_THAT(waits.broker_ids(), ElementsAre(3));
+  EXPECT_THAT(waits.action(), HasSubstr("--unclean"));
+  report(3, 12);
+  EXPECT_THAT(Find(Assess(), v1::HEALTH_FINDING_KIND_PARTITION_LOST).message(),
+              HasSubstr("cars-0 lacks at least the offsets 17 to 19."));
+}
+
 TEST_F(ClusterHealthTest, BelowMinInSync) {
   Brokers(3);
   Topic("cars", 1, {1, 2, 3}, "2");

@@ -143,8 +143,11 @@ TEST_F(QueueAdminTest, ANewQueueHasSafeSettingsAndATopicThatKeepsItsDeadLetters)
   const metadata::TopicRef topic = broker_.metadata().image()->FindTopic("dlq.mail");
   ASSERT_NE(topic, nullptr);
   EXPECT_EQ(topic->partitions.size(), 1u);
-  const metadata::TopicConfig config = metadata::EffectiveTopicConfig(topic->configs);
+  const metadata::TopicConfig config = metadata::EffectiveTopicConfig(
+      topic->configs,
+      {{"schema.validation.value", "full"}, {"confluent.key.schema.validation", "true"}});
   EXPECT_TRUE(config.takes_dead_letters);
+  EXPECT_FALSE(config.checks_schemas());
   EXPECT_EQ(config.retention_ms, -1);
   EXPECT_GT(config.max_message_bytes, 3'001'000);
   EXPECT_THAT(Mail().queue().topics(), ElementsAre("jobs", "large"));

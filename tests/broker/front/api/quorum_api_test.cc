@@ -445,9 +445,10 @@ TEST_F(QuorumApiTest, AChangeWhoseLeaderIsLostIsUnknown) {
   StartAndElect();
   SimReplica& leader = Leader();
   std::optional<absl::StatusOr<v1::DemoteMemberResponse>> answer;
-  group_.Isolate(leader, true);
   ApiOf(leader).DemoteMember(CallContext{}, Named<v1::DemoteMemberRequest>(IdOf(Follower())),
                              [&](auto result) { answer = std::move(result); });
+  ASSERT_TRUE(group_.Await([&] { return leader.raft->status().joint; }));
+  group_.Isolate(leader, true);
   ASSERT_TRUE(group_.Await([&] { return answer.has_value(); }));
   ASSERT_FALSE(answer->ok());
   EXPECT_EQ(ReasonOf(answer->status()), Reason::kOutcomeUnknown) << answer->status();

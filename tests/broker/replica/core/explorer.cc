@@ -72,6 +72,7 @@ class Mover {
       const auto brokers = BrokersOf(world);
       metadata::Elect({brokers, bounds_.min_in_sync, false}, state);
     });
+    if (!world.truth.eligible_leader_replicas.empty()) ElectAnew();
   }
   void ElectAnew() {
     Decide([&](PartitionState& state) {
@@ -80,11 +81,18 @@ class Mover {
       for (int id = 0; id < kReplicas; ++id) {
         const std::vector<Entry>& log = At(id).log;
         if (!At(id).up) continue;
-        metadata::ReportLogEnd({BrokerId(id), brokers.at(BrokerId(id)).epoch,
-                                LeaderEpoch(log.empty() ? -1 : log.back().epoch), End(log)},
-                               state);
+        metadata::LogEnd end{BrokerId(id), brokers.at(BrokerId(id)).epoch};
+        for (const Entry& entry : log) {
+          if (LeaderEpoch(entry.epoch) != end.last_epoch)
+            end.earlier.push_back({end.last_epoch, end.end});
+          end.last_epoch = LeaderEpoch(entry.epoch);
+          end.end = end.end + 1;
+        }
+        metadata::ReportLogEnd(end, state);
       }
-      metadata::Elect({brokers, bounds_.min_in_sync, false}, state);
+      for (int waited = 0; waited < kReplicas && state.leader == kNoBroker; ++waited) {
+        metadata::Elect({brokers, bounds_.min_in_sync, false, BrokerId(waited)}, state);
+      }
     });
   }
 

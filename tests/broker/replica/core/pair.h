@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "broker/replica/core/replica_core.h"
 #include "gtest/gtest.h"
+#include "tests/broker/replica/core/deliver.h"
 #include "tests/sim/sim_file_system.h"
 
 namespace catamaran::broker {
@@ -44,6 +45,18 @@ class Pair {
     Admit();
   }
 
+  // Both processes died, and are back without a leader. They remember what was committed.
+  void RestartBoth(const ReplicaConfig& config, const std::function<void()>& meanwhile) {
+    std::map<BrokerId, storage::CommittedMark> marks;
+    for (auto& [id, node] : nodes_) marks[id] = std::exchange(node.core, nullptr)->committed();
+    meanwhile();
+    for (auto& [id, node] : nodes_) {
+      Make(id);
+      node.core->SetConfig(config, now_);
+      node.core->Remember(marks[id]);
+    }
+  }
+
   // The other one follows; it isn't in sync unless `both` are.
   void Lead(BrokerId leader, bool both = false) {
     ++leader_epoch_;
@@ -72,6 +85,8 @@ class Pair {
       state.replicas = {kFirst, kSecond};
       state.in_sync_replicas = {leader};
       if (both) state.in_sync_replicas = {kFirst, kSecond};
+      if (!both && other_is_eligible)
+        state.eligible_leader_replicas = {leader == kFirst ? kSecond : kFirst};
       node.core->SetPartition(state, "leader:1", now_);
     }
     leader_ = leader;
@@ -187,7 +202,8 @@ class Pair {
   void Scrub(BrokerId id) {
     while (core(id).Scrub(now_)) Run(1);
   }
-  bool can_wait = false;  // of the next produces
+  bool other_is_eligible = false;  // while it isn't in sync
+  bool can_wait = false;           // of the next produces
   // Messages arrive with the next step of Run().
   bool far_apart = false;
   // Followers go while batches are read from disk for them.
@@ -307,6 +323,10 @@ class Pair {
       auto result = each.job.Run();
       core.OnReadDone(std::move(each), std::move(result), now_);
     }
+    for (auto& task : out.read_tasks) {
+      task.read();
+      core.OnReadTaskDone(std::move(task), now_);
+    }
     for (auto& copy : out.copy_reads) {
       auto result = copy.job.Run();
       if (loses_readers) core.OnPeerLost(copy.to, /*was_leader=*/false, now_);
@@ -335,37 +355,16 @@ class Pair {
     }
   }
   void Deliver(BrokerId from, BrokerId to, bool from_follower, PeerMessage message) {
-    ReplicaCore& core = *nodes_[to].core;
-    if (auto* follow = std::get_if<FollowRequest>(&message.body)) {
-      core.OnFollow(from, 1, *follow, budget_, now_);
-    } else if (auto* position = std::get_if<FollowerPosition>(&message.body)) {
-      core.OnPosition(from, *position, now_);
-    } else if (auto* answer = std::get_if<FollowAnswer>(&message.body)) {
-      if (answers_lost > 0) {
-        --answers_lost;
-      } else {
-        core.OnFollowAnswer(from, *answer, now_);
-      }
-    } else if (auto* ask = std::get_if<ProducersRequest>(&message.body)) {
-      core.OnProducersRequest(from, *ask);
-    } else if (auto* producers = std::get_if<ProducersAnswer>(&message.body)) {
-      core.OnProducers(from, *producers, now_);
-    } else if (auto* damage = std::get_if<RepairRequest>(&message.body)) {
-      core.OnRepairRequest(from, from_follower, *damage);
-    } else if (auto* mended = std::get_if<RepairAnswer>(&message.body)) {
-      core.OnRepairAnswer(std::move(*mended), now_);
-    } else if (auto* copies = std::get_if<CopiedBatches>(&message.body)) {
+    if (std::holds_alternative<FollowAnswer>(message.body) && answers_lost > 0) {
+      --answers_lost;
+      return;
+    }
+    if (const auto* copies = std::get_if<CopiedBatches>(&message.body)) {
       size_t bytes = 0;
       for (const Buffer& run : copies->runs) bytes += run.size();
       on_copies(bytes);
-      core.OnCopies(from, std::move(*copies), now_);
-    } else if (auto* end = std::get_if<SessionEnd>(&message.body)) {
-      core.OnSessionEnd(from, from_follower, end->session, now_);
-    } else if (auto* request = std::get_if<RebuildRequest>(&message.body)) {
-      core.OnRebuildRequest(from, 1, *request, now_);
-    } else if (auto* granted = std::get_if<RebuildAnswer>(&message.body)) {
-      core.OnRebuildAnswer(from, *granted);
     }
+    DeliverTo(*nodes_[to].core, from, from_follower, std::move(message), budget_, now_);
   }
 
   std::map<BrokerId, Node> nodes_;

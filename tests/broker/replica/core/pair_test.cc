@@ -184,6 +184,9 @@ TEST(ReplicaCompactionTest, ADeletionThatIsForgottenBelowAHoleCounts) {
   Pair pair;
   pair.Connect(false);
   pair.StopCompacting(kSecond);
+  ReplicaConfig keeps_tombstones = Compacted();
+  keeps_tombstones.log.delete_retention_ms = 3'600'000;
+  pair.core(kFirst).SetConfig(keeps_tombstones, pair.now());
   pair.Produce("k", "old", nullptr);
   const auto produce = [&pair](int count, const std::string& key) {
     for (int i = 0; i < count; ++i) {
@@ -354,7 +357,7 @@ TEST(ReplicaDamageTest, ALeaderThatNobodyReplacesTriesItsDiskAgain) {
 }
 
 // Seed 702258: nothing was written afterwards, so the follower never noticed what it lacked.
-TEST(ReplicaDamageTest, AFollowerCopiesWhatItsTruncationTookBelowTheAgreement) {
+TEST(ReplicaDamageTest, AFollowerEndsEqualIfItsTruncationMeetsDamage) {
   constexpr uint64_t kMagicPosition = 16;
   Pair pair;
   pair.Configure(ReplicaConfig());
@@ -368,7 +371,9 @@ TEST(ReplicaDamageTest, AFollowerCopiesWhatItsTruncationTookBelowTheAgreement) {
   pair.LeadUncleanly(kSecond);
   ASSERT_TRUE(
       pair.disk(kFirst).FlipBit("t-0/00000000000000000000.log", second_batch + kMagicPosition, 3));
+  pair.failures_expected = 1;
   pair.Connect(true);
+  pair.Run(30);
   EXPECT_TRUE(pair.core(kFirst).copying());
   EXPECT_EQ(pair.core(kFirst).log()->end(), Offset(3));
   EXPECT_EQ(pair.ValuesOf(kFirst), pair.ValuesOf(kSecond));

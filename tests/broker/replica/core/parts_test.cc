@@ -375,11 +375,15 @@ TEST(ReplicationFramesTest, EveryMessageComesBack) {
   const RebuildRequest rebuild{8, LeaderEpoch(4)};
   AppendMessage(PeerMessage{Partition(), rebuild}, &frame);
   AppendMessage(PeerMessage{Partition(), RebuildAnswer{8}}, &frame);
+  const BatchRequest wish{9, Offset(4), {LeaderEpoch(2), Offset(7)}, BatchRequest::Need::kAnyForm};
+  AppendMessage(PeerMessage{Partition(), wish}, &frame);
+  const BatchAnswer refusal{9, BatchAnswer::Verdict::kDeleted, Offset(5), 78};
+  AppendMessage(PeerMessage{Partition(), refusal}, &frame);
 
   const Buffer bytes = JoinParts(frame.Take());
   const auto read = ParseFrame(bytes);
   ASSERT_TRUE(read.ok()) << read.status();
-  ASSERT_EQ(read->size(), 12u);
+  ASSERT_EQ(read->size(), 14u);
   const auto& body = [&](size_t i) -> const auto& {
     return std::get<PeerMessage>((*read)[i]).body;
   };
@@ -400,6 +404,9 @@ TEST(ReplicationFramesTest, EveryMessageComesBack) {
   EXPECT_EQ(std::get<LogDigest>(body(9)), digest);
   EXPECT_EQ(std::get<RebuildRequest>(body(10)), rebuild);
   EXPECT_EQ(std::get<RebuildAnswer>(body(11)).session, 8u);
+  EXPECT_EQ(std::get<BatchRequest>(body(12)), wish);
+  EXPECT_EQ(std::get<BatchAnswer>(body(13)).verdict, refusal.verdict);
+  EXPECT_EQ(std::get<BatchAnswer>(body(13)).log_start, refusal.log_start);
   for (size_t size = 1; size < bytes.size(); ++size) {
     const auto cut = ParseFrame(bytes.Sub(0, size));
     EXPECT_TRUE(!cut.ok() || cut->size() < 15u) << size;

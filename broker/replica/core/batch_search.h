@@ -1,0 +1,45 @@
+// Asks the other replicas for the batches at one damaged place. A leader asks all of them, in sync
+// or not. A follower is connected only to its leader, which searches in its turn.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <variant>
+
+#include "broker/replica/core/replica_state.h"
+
+namespace catamaran::broker {
+
+class BatchSearch {
+ public:
+  using Verdict = BatchAnswer::Verdict;
+
+  // Asks those that haven't refused, or only the one that has helped last.
+  void Ask(ReplicaState& replica, BatchRequest request);
+  // False: it doesn't answer this search, or was damaged on its way.
+  bool Take(const ReplicaState& replica, BrokerId from, const BatchAnswer& answer);
+  // For the batches that Take() has just accepted.
+  void OnBatchesFit();
+  void OnBatchesUseless(Verdict why);
+
+  metadata::BrokerList Awaited(const ReplicaState& replica) const;
+  bool HasRefusal(Verdict verdict) const;
+  // After all have refused: whether this replica should give up its log for another one, which is
+  // as good without these batches.
+  bool IsAnotherLogBetter(const ReplicaState& replica, Offset damaged) const;
+  // Whether a log that is given up then might have acknowledged records that all others lack.
+  bool MightBeLastCopy(const ReplicaState& replica, Offset damaged) const;
+
+ private:
+  uint64_t first_request_ = 0;  // for this place; 0: none
+  uint64_t last_request_ = 0;
+  BrokerId helper_ = kNoBroker;
+  bool has_asked_helper_ = false;
+  std::map<BrokerId, Verdict> refusals_;
+};
+
+// The other side: up to where this log has the batches of the sender's, or why it has none.
+std::variant<Offset, BatchAnswer::Verdict> FindRequested(const ReplicaState& replica,
+                                                         const BatchRequest& request);
+
+}  // namespace catamaran::broker

@@ -1,0 +1,51 @@
+// Fills the holes with which a log has opened (storage::LogHole) from other replicas, one after the
+// other. A hole might have a marker or a producer's last batch. So until none is left, the replica
+// neither follows nor takes writes, and serves only what is before the first.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "broker/replica/core/batch_search.h"
+#include "broker/replica/core/replica_state.h"
+#include "broker/replica/core/scrubbing.h"
+
+namespace catamaran::broker {
+
+class HoleFiller {
+ public:
+  explicit HoleFiller(ReplicaState& replica) : replica_(replica) {}
+
+  // Only while the log has holes. Returns true if the log's state has to be taken as new: its role
+  // must end, and Finish() follows.
+  bool Advance();
+  // Reloads the log, or accepts the holes that no replica can fill. False: it has to wait.
+  bool Finish();
+  void OnAnswer(BrokerId from, BatchAnswer answer);
+  void OnFilled(const absl::Status& status);
+  void OnReloaded(const absl::Status& status);
+  void OnNewEpoch();
+
+  std::optional<Unreadable> unreadable() const;  // of a leader that waits for a replica
+
+ private:
+  struct Filling {
+    size_t hole = 0;  // no replica has those before it
+    BatchSearch search;
+    MonotonicTime ask_again;
+    int unanswered = 0;           // requests in a row
+    std::vector<Buffer> batches;  // received, not written yet
+    Offset deleted_before{0};     // as another replica has said
+    bool has_filled = false;      // the log's state lacks these batches
+    bool is_full = false;         // the hole, so that the log must be reloaded
+  };
+
+  bool NeedsReload() const;
+  void OnAllRefused();
+
+  ReplicaState& replica_;
+  std::unique_ptr<Filling> filling_;  // null without holes
+};
+
+}  // namespace catamaran::broker

@@ -1,0 +1,104 @@
+#include "broker/replica/core/reporter.h"
+
+#include <algorithm>
+
+#include "broker/replica/core/replica_limits.h"
+#include "broker/replica/core/role.h"
+#include "broker/replica/core/scrubber.h"
+#include "metadata/image/log_comparison.h"
+#include "metadata/image/partition_rules.h"
+
+namespace catamaran::broker {
+
+metadata::LogEnd Reporter::Describe() const {
+  const storage::PartitionLog& log = *replica_.log;
+  metadata::LogEnd end{replica_.self, 0, log.last_epoch(), log.end(), log.log_start()};
+  const std::vector<storage::EpochStart>& epochs = log.epochs();
+  const size_t first = epochs.size() - std::min(epochs.size(), metadata::kEarlierMarksMax);
+  for (size_t i = first; i < epochs.size(); ++i) {
+    end.earlier.push_back(
+        {i == first ? kNoLeaderEpoch : epochs[i - 1].epoch, epochs[i].start_offset});
+  }
+  end.is_cut = log.is_cut();
+  end.is_damaged = scrubber_.suspects_damage();
+  return end;
+}
+
+bool Reporter::LacksCommitted() const {
+  if (!replica_.config.seeks_intact_copies) return false;
+  metadata::PartitionState state = replica_.partition;
+  metadata::ReportBounds(replica_.Committed(), Offset(0), state);
+  return metadata::LacksCommitted(Describe(), state);
+}
+
+bool Reporter::MightHaveReport() const {
+  const metadata::PartitionState& state = replica_.partition;
+  if (state.leader == kNoBroker || scrubber_.verified_for_move()) return true;
+  if (!replica_.leading() || !replica_.config.seeks_intact_copies) return false;
+  return AsLeader(role_) == nullptr || !state.eligible_leader_replicas.empty();
+}
+
+std::optional<Reporter::Report> Reporter::Take(int64_t broker_epoch, bool has_waited,
+                                               MonotonicTime now) {
+  const int32_t partition_epoch = replica_.partition.partition_epoch;
+  if (!MightHaveReport() || (reported_in_ == partition_epoch && now < again_)) return std::nullopt;
+  std::optional<Report> report = Due(broker_epoch, has_waited, now);
+  if (report.has_value()) {
+    reported_in_ = partition_epoch;
+    again_ = now + kReportAgainAfter;
+  }
+  return report;
+}
+
+std::optional<Reporter::Report> Reporter::Due(int64_t broker_epoch, bool has_waited,
+                                              MonotonicTime now) const {
+  const metadata::PartitionState& state = replica_.partition;
+  if (replica_.phase >= ReplicaPhase::kClosing) return std::nullopt;
+  const bool is_open = replica_.serving() && replica_.log->health().ok();
+  // The epoch of a batch is outside of its checksum.
+  const bool is_readable = is_open && !replica_.writing() && !replica_.truncating() &&
+                           replica_.log->last_epoch() <= state.leader_epoch;
+  metadata::LogEnd end =
+      is_readable ? Describe() : metadata::LogEnd{.end = metadata::kUnreadableLogEnd};
+  Report report{.partition = replica_.identity.partition,
+                .last_epoch = end.last_epoch,
+                .end = end.end,
+                .leader_epoch = state.leader_epoch,
+                .start = end.start,
+                .earlier = std::move(end.earlier),
+                .is_cut = end.is_cut,
+                .is_damaged = end.is_damaged,
+                .committed = replica_.Committed()};
+  if (state.leader == kNoBroker) {
+    const bool is_busy = is_open || replica_.phase < ReplicaPhase::kServing;
+    const bool might_pass =
+        !is_readable && is_busy && (!has_waited || now < epoch_began_ + kAbsentAfter);
+    if (!metadata::Counts(replica_.self, state) || might_pass || metadata::LeadsUncompared(state)) {
+      return std::nullopt;
+    }
+    // The controller doesn't store this, so it must hear it again when anything else changes.
+    report.has_waited =
+        has_waited && metadata::Holds(state.eligible_leader_replicas, replica_.self);
+    const bool is_told =
+        std::any_of(state.log_ends.begin(), state.log_ends.end(), [&](const auto& told) {
+          return told.broker == replica_.self && told.broker_epoch == broker_epoch &&
+                 told.last_epoch == report.last_epoch && told.end == report.end;
+        });
+    if (is_told && !report.has_waited) return std::nullopt;
+    return report;
+  }
+  if (!is_open) return std::nullopt;
+  if (scrubber_.verified_for_move()) {
+    report.verified_at = state.partition_epoch;
+    return report;
+  }
+  const Leader* leader = AsLeader(role_);
+  report.steps_down = leader == nullptr && is_readable && LacksCommitted();
+  if (leader != nullptr) report.start = std::min(leader->wanted_log_start(), report.committed.end);
+  const bool has_news =
+      leader != nullptr && (report.committed > state.committed || report.start > state.log_start);
+  if (!report.steps_down && !has_news) return std::nullopt;
+  return report;
+}
+
+}  // namespace catamaran::broker

@@ -1,0 +1,142 @@
+// Scrubber: asks other replicas for batches, and answers them.
+#include <algorithm>
+#include <utility>
+
+#include "base/error.h"
+#include "broker/replica/core/role.h"
+#include "broker/replica/core/scrubber.h"
+#include "storage/segment/binding.h"
+
+namespace catamaran::broker {
+
+void Scrubber::GiveUpRepair(bool all_refused) {
+  const Offset at = scrub_->damage->next;
+  if (all_refused && scrub_->search.IsAnotherLogBetter(replica_, at)) {
+    replica_.might_be_last_copy = scrub_->search.MightBeLastCopy(replica_, at);
+    log().ReportCorruption(DamageAt(at));
+    return EndScrub();
+  }
+  lost_ = {at, std::max(at, scrub_->begin), all_refused};
+  NoteDamage();
+  Survey(lost_.to);
+  EndScrub();
+}
+
+void Scrubber::AskForBatches() {
+  const bool searches = replica_.config.seeks_intact_copies;
+  const bool has_role = replica_.leading() || replica_.following();
+  if (searches && has_role && scrub_->search.Awaited(replica_).empty()) {
+    return GiveUpRepair(/*all_refused=*/true);
+  }
+  if (replica_.now.mono < scrub_->ask_again) return replica_.WakeBy(scrub_->ask_again);
+  if (++scrub_->attempts > kRepairAttemptsMax) return GiveUpRepair(/*all_refused=*/false);
+  scrub_->ask_again = replica_.now.mono + kRepairAgainAfter;
+  replica_.WakeBy(scrub_->ask_again);
+  if (searches) {
+    const Offset from = scrub_->damage->next;
+    const LeaderEpoch epoch = log().EpochAt(from);
+    const Offset to = std::max(from + 1, log().EndOfEpoch(epoch).start_offset);
+    using Need = BatchRequest::Need;
+    return scrub_->search.Ask(replica_,
+                              {.from = from,
+                               .mark = {epoch, to},
+                               .need = DiffersFromOthers() ? Need::kAnyForm : Need::kSameBytes});
+  }
+  scrub_->request = ++replica_.last_session;
+  const RepairRequest request{scrub_->request, scrub_->damage->next};
+  if (replica_.following()) return replica_.SendToLeader(replica_.partition.leader, request);
+  const std::vector<BrokerId> able = HoldersOf(request.from);
+  if (able.empty()) return;
+  replica_.SendToFollower(able[static_cast<size_t>(scrub_->attempts) % able.size()], request);
+}
+
+void Scrubber::ReadForPeer(Offset from, Offset to,
+                           absl::AnyInvocable<void(absl::StatusOr<std::vector<Buffer>>)> then) {
+  absl::StatusOr<storage::ReadJob> job = log().PlanRead(from, kRepairBytes, to);
+  if (!job.ok()) return;
+  struct Reading {
+    storage::ReadJob job;
+    absl::StatusOr<storage::ReadResult> result = absl::CancelledError();
+  };
+  auto reading = std::make_shared<Reading>(Reading{*std::move(job)});
+  AddReadTask([reading] { reading->result = reading->job.Run(); },
+              [this, reading, from, then = std::move(then)](const Times&) mutable {
+                if (reading->result.ok()) return then(std::move(reading->result->batches_runs));
+                // Otherwise, replicas with the same damage would ask each other forever.
+                if (!IsLostForAll(from))
+                  RepairAfterRead(from, reading->result.status()).IgnoreError();
+                then(reading->result.status());
+              });
+}
+
+// Every read verifies its batches, so a log that was given up can still help.
+void Scrubber::OnRepairRequest(BrokerId from, bool is_follower, const RepairRequest& request) {
+  if (!replica_.serving() || replica_.truncating()) return;
+  const auto answer = [this, from, is_follower,
+                       session = request.session](std::vector<Buffer> runs) {
+    const uint32_t binding = storage::BindingOfRuns(replica_.identity.partition, runs);
+    replica_.Reply(from, is_follower, RepairAnswer{session, binding, std::move(runs)});
+  };
+  if (DiffersFromOthers()) return answer({});
+  ReadForPeer(request.from, log().end(), [answer](absl::StatusOr<std::vector<Buffer>> runs) {
+    if (runs.ok() && !runs->empty()) answer(*std::move(runs));
+  });
+}
+
+// No answer means that it might be able to help later.
+void Scrubber::OnBatchRequest(BrokerId from, bool is_follower, const BatchRequest& request) {
+  using Verdict = BatchAnswer::Verdict;
+  const auto answer = [this, from, is_follower, session = request.session](
+                          Verdict verdict, std::vector<Buffer> runs = {}) {
+    const uint32_t binding = storage::BindingOfRuns(replica_.identity.partition, runs);
+    const Offset start = replica_.log == nullptr ? Offset(0) : log().log_start();
+    replica_.Reply(from, is_follower,
+                   BatchAnswer{session, verdict, start, binding, std::move(runs)});
+  };
+  if (replica_.phase == ReplicaPhase::kFailed && !is_follower &&
+      ReasonOf(replica_.refusal) == Reason::kCorruptLog) {
+    return answer(Verdict::kCutOff);
+  }
+  if (!replica_.serving() || replica_.truncating() || (is_follower && !replica_.leading())) return;
+  const std::variant<Offset, Verdict> found = FindRequested(replica_, request);
+  if (const Verdict* refusal = std::get_if<Verdict>(&found)) {
+    if (*refusal != Verdict::kDamaged || !is_follower) answer(*refusal);
+    return;
+  }
+  ReadForPeer(
+      request.from, std::get<Offset>(found),
+      [this, answer, is_follower, at = request.from](absl::StatusOr<std::vector<Buffer>> runs) {
+        if (runs.ok() && runs->empty()) return answer(Verdict::kCompacted);
+        if (runs.ok()) return answer(Verdict::kBatches, *std::move(runs));
+        if (ReasonOf(runs.status()) == Reason::kCorruptLog && (!is_follower || IsLostForAll(at))) {
+          answer(Verdict::kDamaged);
+        }
+      });
+}
+
+void Scrubber::OnBatchAnswer(BrokerId from, BatchAnswer answer) {
+  if (scrub_ == nullptr || !scrub_->damage.has_value()) return;
+  if (!scrub_->search.Take(replica_, from, answer)) return;
+  scrub_->batches = std::move(answer.runs);
+  if (answer.verdict != BatchAnswer::Verdict::kDeleted) return;
+  // This log is about to delete them, too. A leader's has forgotten that it had.
+  if (Leader* leader = AsLeader(role_)) {
+    leader->DeleteBefore(std::min(answer.log_start, replica_.high_watermark));
+  }
+  if (answer.log_start <= replica_.high_watermark) EndScrub();
+}
+
+void Scrubber::OnRepairAnswer(RepairAnswer answer) {
+  if (scrub_ == nullptr || !scrub_->damage.has_value() || answer.session != scrub_->request ||
+      storage::BindingOfRuns(replica_.identity.partition, answer.runs) != answer.binding) {
+    return;
+  }
+  scrub_->request = 0;
+  if (answer.runs.empty()) {  // the peer has compacted its log and will never have these batches
+    GiveUpIfOthersHaveIt(DamageAt(scrub_->damage->next));
+    return EndScrub();
+  }
+  scrub_->batches = std::move(answer.runs);
+}
+
+}  // namespace catamaran::broker

@@ -1,0 +1,140 @@
+// PartitionLog: what loading has found damaged, and the filling of holes from another replica.
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/error.h"
+#include "storage/log/log_impl.h"
+#include "storage/log/recovery.h"
+
+namespace catamaran::storage {
+namespace {
+
+absl::Status DoesNotFitHole(const LogIdentity& identity, const LogHole& hole) {
+  return MakeError(
+      Reason::kCorruptLog,
+      Cat("The log in ", identity.directory, " lacks the offsets from ", hole.from.value(), " to ",
+          hole.to.value() - 1, ", and another replica's batches don't fit there."),
+      {{"directory", identity.directory}});
+}
+
+struct Filling {
+  std::string bytes;
+  Offset base{0};  // below the hole only if the log starts within a batch
+  Offset next{0};
+};
+
+// The batches that belong into the hole. A compacted one might lack values that this log relies on.
+Filling TakeFitting(const std::vector<Buffer>& runs, const LogHole& hole, bool starts_log) {
+  Filling filling{{}, hole.from, hole.from};
+  for (const Buffer& run : runs) {
+    for (std::string_view rest = run.view(); !rest.empty();) {
+      const auto header = ParseBatchHeader(rest);
+      if (!header.ok() || header->size_bytes() > rest.size()) return filling;
+      const std::string_view batch = rest.substr(0, header->size_bytes());
+      const bool is_first = starts_log && filling.bytes.empty() && header->base_offset < hole.from;
+      if ((header->base_offset != filling.next && !is_first) ||
+          header->next_offset() <= filling.next || header->next_offset() > hole.to ||
+          header->record_count != header->last_offset_delta + 1 ||
+          header->leader_epoch > hole.next.epoch || !BatchCrcMatches(batch)) {
+        return filling;
+      }
+      if (is_first) filling.base = header->base_offset;
+      filling.bytes.append(batch);
+      filling.next = header->next_offset();
+      rest.remove_prefix(batch.size());
+    }
+  }
+  return filling;
+}
+
+}  // namespace
+
+bool PartitionLog::is_cut() const { return impl_->state.is_cut; }
+void PartitionLog::ForgetCut() {
+  impl_->has_stale_cut_file |= std::exchange(impl_->state.is_cut, false);
+}
+LogMark PartitionLog::once_committed() const { return impl_->state.once_committed; }
+std::optional<DamagedRange> PartitionLog::TakeSuspect() {
+  return std::exchange(impl_->state.suspect, std::nullopt);
+}
+const std::vector<LogHole>& PartitionLog::holes() const { return impl_->state.holes; }
+
+void PartitionLog::AcceptHoles() {
+  LogState& state = impl_->state;
+  for (const LogHole& hole : std::exchange(state.holes, {})) {
+    state.Suspect(std::max(hole.from, state.log_start), hole.to);
+    impl_->checkpoint_wanted = true;
+  }
+}
+
+absl::StatusOr<MaintenanceJob> PartitionLog::FillHole(size_t hole, std::vector<Buffer> batches) {
+  Impl& impl = *impl_;
+  const LogState& state = impl.state;
+  CATAMARAN_CHECK(!impl.write_in_flight && !impl.maintenance_in_flight, "filled while it's busy");
+  CATAMARAN_RETURN_IF_ERROR(impl.health);
+  const LogHole& place = state.holes.at(hole);
+  // The batches could bring back values whose tombstones compaction has removed here.
+  if (place.from < state.cleaned.tombstones_complete_from()) {
+    return DoesNotFitHole(impl.identity, place);
+  }
+  MaintenanceJob job;
+  job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kFillHole);
+  job.state_->hole_index = hole;
+  job.state_->hole = place;
+  job.state_->batches = std::move(batches);
+  job.state_->log_start = state.log_start;
+  job.state_->to_sync = {state.segments[impl.SegmentOf(place.from)].files};
+  return job;
+}
+
+absl::Status MaintenanceJob::State::RunFillHole() {
+  const bool starts_log = hole.from == log_start && hole.position == 0 && hole.ends_segment;
+  const Filling filling = TakeFitting(batches, hole, starts_log);
+  const uint64_t size = filling.bytes.size();
+  const bool is_last = filling.next == hole.to;
+  const bool fits = hole.ends_segment || (is_last ? size == hole.bytes : size < hole.bytes);
+  if (size == 0 || !fits) return DoesNotFitHole(identity, hole);
+  std::shared_ptr<SegmentFiles> files = to_sync.front();
+  const bool is_renamed = filling.base < hole.from;
+  if (is_renamed) {  // a segment is named after its first batch
+    in_pieces = true;
+    CATAMARAN_RETURN_IF_ERROR(RemoveInOrder(*files));
+    files = std::make_shared<SegmentFiles>(*fs, identity.directory, filling.base);
+    CATAMARAN_RETURN_IF_ERROR(files->log.Create());
+    CATAMARAN_RETURN_IF_ERROR(fs->SyncDirectory(identity.directory));
+  }
+  CATAMARAN_RETURN_IF_ERROR(files->log.WriteAt(hole.position, filling.bytes));
+  if (is_last && hole.ends_segment) {
+    CATAMARAN_RETURN_IF_ERROR(files->log.Truncate(hole.position + size));
+  }
+  CATAMARAN_RETURN_IF_ERROR(files->log.SyncData());
+  hole.from = is_renamed ? hole.to : filling.next;  // the reload finds what is still missing
+  hole.position += size;
+  hole.bytes -= std::min(hole.bytes, size);
+  return absl::OkStatus();
+}
+
+MaintenanceJob PartitionLog::Reload(Offset start, TimestampMs now) {
+  Impl& impl = *impl_;
+  CATAMARAN_CHECK(!impl.write_in_flight && !impl.maintenance_in_flight, "reloaded while it's busy");
+  MaintenanceJob job;
+  job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kReload);
+  job.state_->now = now;
+  job.state_->end = impl.state.end;
+  job.state_->log_start = std::min(start, impl.state.end);
+  job.state_->move_log_start = job.state_->log_start > impl.state.log_start;
+  impl.write_in_flight = true;
+  return job;
+}
+
+absl::Status MaintenanceJob::State::RunReload() {
+  if (move_log_start) {
+    CATAMARAN_RETURN_IF_ERROR(
+        WriteFileAtomically(*fs, PathIn(identity, kLogStartFile), EncodeLogStart(log_start)));
+  }
+  CATAMARAN_ASSIGN_OR_RETURN(reloaded, LoadLog(*fs, identity, config, now, end));
+  return absl::OkStatus();
+}
+
+}  // namespace catamaran::storage

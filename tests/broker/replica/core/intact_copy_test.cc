@@ -1,0 +1,208 @@
+// Two replicas: a batch that one of them has intact stays readable.
+#include "gtest/gtest.h"
+#include "storage/segment/segment.h"
+#include "tests/broker/replica/core/pair.h"
+#include "tests/storage/log_harness.h"
+
+namespace catamaran::broker {
+namespace {
+
+class IntactCopyTest : public ::testing::Test {
+ protected:
+  // Both have committed the offsets 0 to 9, each in a batch of its own.
+  IntactCopyTest() {
+    config_.keeps_aside = config_.seeks_intact_copies = config_.log.opens_damaged = true;
+    pair_.Configure(config_);
+    pair_.Admit();
+    for (int i = 0; i < 10; ++i) pair_.Write("key" + std::to_string(i), "value");
+    pair_.Run(3);
+    batch_bytes_ = pair_.disk(kFirst).Stat(path_)->size / 10;
+  }
+  void Rot(BrokerId id, uint64_t offset) {
+    ASSERT_TRUE(pair_.disk(id).FlipBit(path_, (offset + 1) * batch_bytes_ - 3, 0));
+    storage::DropCaches();
+  }
+  absl::Status Produce() {
+    absl::Status status = absl::UnknownError("not answered");
+    pair_.Produce("new", "value", [&status](auto outcome) { status = outcome.status(); });
+    pair_.Run(1);
+    return status;
+  }
+  absl::Status Read(int64_t offset) {
+    pair_.Read(kFirst, Offset(offset));
+    return pair_.read;
+  }
+  auto ReportOf(BrokerId id) { return pair_.core(id).TakeReport(1, false, pair_.now()); }
+
+  Pair pair_;
+  ReplicaConfig config_;
+  const std::string path_ = "t-0/" + storage::SegmentFileName(Offset(0), storage::kLogSuffix);
+  uint64_t batch_bytes_ = 0;
+};
+
+TEST_F(IntactCopyTest, TwoLogsFillEachOthersHoles) {
+  pair_.RestartBoth(config_, [this] {
+    Rot(kFirst, 3);
+    Rot(kSecond, 6);
+  });
+  pair_.Lead(kFirst);
+  EXPECT_EQ(pair_.ValuesOf(kFirst).size(), 10u);
+  EXPECT_EQ(pair_.ValuesOf(kSecond).size(), 10u);
+  EXPECT_TRUE(pair_.core(kSecond).copying());
+  EXPECT_EQ(Produce(), absl::OkStatus());
+}
+
+TEST_F(IntactCopyTest, AHoleThatAnAbsentReplicaMightFillStopsWritesAndLaterReads) {
+  pair_.Connect(false);
+  pair_.RestartBoth(config_, [this] { Rot(kFirst, 3); });
+  pair_.Lead(kFirst);
+  pair_.Run(300);
+  EXPECT_EQ(ReasonOf(Produce()), Reason::kOverloaded) << "it takes writes behind a hole";
+  EXPECT_EQ(pair_.core(kFirst).view().high_watermark, Offset(3));
+  EXPECT_EQ(Read(2), absl::OkStatus());
+  EXPECT_EQ(pair_.core(kFirst).unreadable().value().awaited, metadata::BrokerList{kSecond});
+  pair_.Connect(true);
+  pair_.Run(10);
+  EXPECT_EQ(pair_.ValuesOf(kFirst).size(), 10u);
+  EXPECT_EQ(pair_.core(kFirst).unreadable(), std::nullopt);
+}
+
+TEST_F(IntactCopyTest, ALeaderWithAHoleTellsNoReaderOfALoss) {
+  pair_.Connect(false);
+  pair_.RestartBoth(config_, [this] { Rot(kFirst, 3); });
+  pair_.Lead(kFirst);
+  absl::Status answer;
+  ReadCommand command;
+  command.offset = Offset(3);
+  command.last_read_epoch = LeaderEpoch(0);  // not in this log
+  command.reply = [&answer](const absl::Status& status, const ReadOutcome&) { answer = status; };
+  pair_.core(kFirst).Read(std::move(command), pair_.now());
+  pair_.Run(1);
+  EXPECT_EQ(ReasonOf(answer), Reason::kOverloaded) << answer;
+}
+
+TEST_F(IntactCopyTest, AHoleThatNoReplicaCanFillIsNamedAndWritesGoOn) {
+  pair_.RestartBoth(config_, [this] {
+    for (BrokerId id : {kFirst, kSecond}) Rot(id, 3);
+  });
+  pair_.Lead(kFirst);
+  pair_.Run(30);
+  pair_.Admit();
+  EXPECT_EQ(Produce(), absl::OkStatus());
+  EXPECT_EQ(ReasonOf(Read(3)), Reason::kCorruptLog);
+  EXPECT_EQ(Read(4), absl::OkStatus());
+  EXPECT_EQ(pair_.core(kFirst).unreadable().value().range,
+            (storage::DamagedRange{Offset(3), Offset(4)}));
+}
+
+TEST_F(IntactCopyTest, ALeaderWhoseLogIsShorterThanItRemembersStepsDown) {
+  pair_.RestartBoth(config_, [this] {
+    ASSERT_TRUE(storage::RemoveLogDirectory(pair_.disk(kFirst), "t-0").ok());
+  });
+  pair_.Lead(kFirst);
+  EXPECT_EQ(pair_.core(kSecond).log()->end(), Offset(10)) << "the intact replica was truncated";
+  EXPECT_EQ(ReasonOf(Produce()), Reason::kLeaderUnknown);
+  const auto report = ReportOf(kFirst).value();
+  EXPECT_TRUE(report.steps_down);
+  EXPECT_EQ(report.committed.end, Offset(10));
+}
+
+TEST_F(IntactCopyTest, ARestartedLeaderWithTooFewInSyncServesAndReportsItsBounds) {
+  pair_.DeleteBefore(Offset(4));
+  pair_.Connect(false);
+  pair_.other_is_eligible = true;
+  pair_.RestartBoth(config_,
+                    [this] { ASSERT_TRUE(pair_.disk(kFirst).Remove("t-0/log-start").ok()); });
+  pair_.Lead(kFirst);
+  EXPECT_EQ(pair_.core(kFirst).view().high_watermark, Offset(10)) << "it hides its latest records";
+  EXPECT_EQ(ReasonOf(Read(2)), Reason::kOffsetOutOfRange) << "deleted records are back";
+  const auto report = ReportOf(kFirst).value();
+  EXPECT_EQ(report.committed.end, Offset(10));
+  EXPECT_EQ(report.start, Offset(4));
+}
+
+TEST_F(IntactCopyTest, AFollowerRepairsThePlaceWhereItMustTruncate) {
+  pair_.Connect(false);
+  pair_.Produce("unacknowledged", "value", [](auto) {});
+  pair_.Run(1);
+  Rot(kFirst, 9);
+  pair_.failures_expected = 1;
+  pair_.Lead(kSecond, /*both=*/true);
+  pair_.Connect(true);
+  for (int i = 0; i < 30; ++i, pair_.Run(1)) ASSERT_GE(pair_.core(kFirst).log()->end(), Offset(10));
+  EXPECT_TRUE(pair_.core(kFirst).copying());
+  EXPECT_EQ(pair_.ValuesOf(kFirst), pair_.ValuesOf(kSecond));
+}
+
+TEST_F(IntactCopyTest, AWriteThatFindsItsFileGoneCanBeRetried) {
+  pair_.Run(20);
+  ASSERT_TRUE(pair_.disk(kFirst).Remove(path_).ok());
+  EXPECT_EQ(ReasonOf(Produce()), Reason::kOutcomeUnknown);
+  pair_.Run(5);
+  EXPECT_EQ(pair_.proposal.value().members.at(0).broker, kSecond) << "it stays the leader";
+}
+
+TEST_F(IntactCopyTest, TheScrubCoversTheActiveSegment) {
+  Rot(kSecond, 5);
+  pair_.Scrub(kSecond);
+  EXPECT_EQ(pair_.ValuesOf(kSecond).size(), 10u);
+}
+
+// Each has the batch that the other lacks. The follower must give up its log, which is compacted.
+TEST_F(IntactCopyTest, ALeaderVerifiesAndRepairsItsLogBeforeAFollowerDeletesItsOwn) {
+  config_.log.compact = true;
+  pair_.Configure(config_);
+  pair_.Lead(kFirst);
+  Rot(kFirst, 3);
+  Rot(kSecond, 6);
+  pair_.Scrub(kSecond);
+  for (int i = 0; i < 30 && !pair_.core(kSecond).needs_rebuild(); ++i) pair_.Run(1);
+  ASSERT_TRUE(pair_.core(kSecond).needs_rebuild());
+  EXPECT_EQ(pair_.ValuesOf(kFirst).size(), 10u) << "the last intact copy may be deleted";
+}
+
+TEST_F(IntactCopyTest, ALeaderMakesWayIfOnlyItHadTheBatchesOfAHole) {
+  pair_.Connect(false);
+  for (const char* key : {"keyA", "keyB"}) {
+    pair_.Produce(key, "value", [](auto) {});
+    pair_.Run(1);
+  }
+  pair_.other_is_eligible = true;
+  pair_.RestartBoth(config_, [this] { Rot(kFirst, 10); });
+  pair_.Lead(kFirst);
+  pair_.Connect(true);
+  pair_.Run(10);
+  EXPECT_TRUE(pair_.proposal.value().members.empty()) << "no follower can ever copy this log";
+  EXPECT_FALSE(pair_.core(kFirst).might_be_last_copy()) << "the other log shows no sign of loss";
+}
+
+TEST_F(IntactCopyTest, ALogWithBatchesThatACutOneLacksIsKept) {
+  pair_.Connect(false);
+  for (const char* key : {"keyA", "keyB"}) {
+    pair_.Produce(key, "value", [](auto) {});
+    pair_.Run(1);
+  }
+  pair_.other_is_eligible = true;
+  pair_.RestartBoth(config_, [this] {
+    Rot(kFirst, 10);
+    Rot(kSecond, 9);
+  });
+  pair_.Lead(kFirst);
+  pair_.Connect(true);
+  pair_.Run(10);
+  EXPECT_TRUE(pair_.core(kFirst).might_be_last_copy());
+}
+
+TEST_F(IntactCopyTest, AHoleThatIsFilledInPartHasThoseBatches) {
+  pair_.RestartBoth(config_, [this] {
+    for (uint64_t offset : {3u, 4u}) Rot(kFirst, offset);
+    Rot(kSecond, 4);
+  });
+  pair_.Lead(kFirst);
+  pair_.Run(30);
+  EXPECT_EQ(Read(3), absl::OkStatus());
+  EXPECT_EQ(ReasonOf(Read(4)), Reason::kCorruptLog);
+}
+
+}  // namespace
+}  // namespace catamaran::broker

@@ -1,0 +1,71 @@
+#include "tests/sim/stored_log.h"
+
+#include <algorithm>
+#include <string_view>
+
+#include "base/batch/batch.h"
+#include "storage/log/log_state.h"
+#include "storage/segment/binding.h"
+#include "storage/segment/segment.h"
+
+namespace catamaran::sim {
+
+StoredLog StoredLog::Read(FileSystem& disk, const std::string& directory) {
+  StoredLog log;
+  for (const FileInfo& file : disk.List(directory).value_or(std::vector<FileInfo>())) {
+    log.files[file.name] =
+        ReadWholeFile(disk, directory + "/" + file.name, UINT64_MAX).value_or("");
+  }
+  return log;
+}
+
+std::set<StoredBatch> StoredLog::IntactBatches(const TopicPartitionId& partition,
+                                               bool also_unbound) const {
+  constexpr size_t kMagicAt = 16;
+  std::set<StoredBatch> intact;
+  for (const auto& [name, bytes] : files) {
+    const auto segment = storage::ParseSegmentFileName(name, storage::kLogSuffix);
+    if (!segment.has_value()) continue;
+    const auto bind = files.find(storage::SegmentFileName(*segment, storage::kBindSuffix));
+    const std::string_view bound = bind == files.end() ? std::string_view() : bind->second;
+    std::map<uint32_t, storage::BindEntry> entries;
+    for (size_t at = 0; at + storage::kBindEntryBytes <= bound.size();
+         at += storage::kBindEntryBytes) {
+      const storage::BindEntry entry = storage::ReadBindEntry(bound.data() + at);
+      entries[entry.binding] = entry;
+    }
+    for (std::string_view rest = bytes; rest.size() >= kBatchHeaderBytes;) {
+      size_t step = 1;
+      if (rest[kMagicAt] == kBatchMagic) {
+        const auto header = ParseBatchHeader(rest);
+        if (header.ok() && header->size_bytes() <= rest.size()) {
+          const uint32_t binding = storage::MakeBindEntry(partition, *header, Offset(0)).binding;
+          const auto entry = entries.find(binding);
+          const bool is_bound = entry != entries.end() &&
+                                storage::BindEntryMatches(entry->second, partition, *header);
+          if ((is_bound || also_unbound) && BatchCrcMatches(rest.substr(0, header->size_bytes()))) {
+            intact.insert({header->base_offset, header->next_offset(), binding});
+            step = header->size_bytes();
+          }
+        }
+      }
+      rest.remove_prefix(step);
+    }
+  }
+  return intact;
+}
+
+Offset StoredLog::start() const {
+  const auto file = files.find(std::string(storage::kLogStartFile));
+  return file == files.end() ? Offset(0)
+                             : storage::DecodeLogStart(file->second).value_or(Offset(0));
+}
+
+Offset FirstLacking(const std::set<StoredBatch>& batches, Offset from) {
+  for (const StoredBatch& batch : batches) {
+    if (batch.base <= from) from = std::max(from, batch.next);
+  }
+  return from;
+}
+
+}  // namespace catamaran::sim

@@ -1,0 +1,86 @@
+// Damages the files of replicas of `sync` topics: any file or the whole directory, on any broker,
+// running or not. It knows which batches have an intact copy, and always leaves one. So nothing may
+// be lost, no reader may get a final error, and all replicas must end whole.
+//
+// A loss that leaves no sign is only survived if the intact replica takes part in the election
+// (docs/durability.md). So those are left to LastBlackout(), when no other fault delays a broker.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "tests/sim/fault_driver.h"
+#include "tests/sim/stored_log.h"
+
+namespace catamaran::sim {
+
+class Vandal {
+ public:
+  using Brokers = std::vector<std::unique_ptr<SimBroker>>;
+  using Drivers = std::vector<std::unique_ptr<FaultDriver>>;
+
+  // All must outlive it.
+  Vandal(World* world, const Brokers* brokers, const Drivers* drivers, Coverage* coverage,
+         const Plan& plan);
+
+  void Begin();
+  void End() { ended_ = true; }
+  void LastBlackout();
+  bool is_idle() const { return !in_blackout_; }
+
+  bool HasHarmed(BrokerId broker, const TopicPartitionId& partition) const {
+    return harmed_.contains({broker, partition});
+  }
+  // A running replica whose files lack a batch. Empty: there is none.
+  std::string FindIncomplete() const;
+
+ private:
+  enum class Harm : uint8_t { kWrongBit, kZeros, kShortened, kMissing, kOlder };
+  using ReplicaKey = std::pair<BrokerId, TopicPartitionId>;
+  struct Victim {
+    SimBroker* broker = nullptr;
+    TopicPartitionId id;
+    std::string directory;
+    const metadata::PartitionState* state = nullptr;
+    bool is_compacted = false;
+    bool has_spare_writer = false;  // no write is acknowledged by one replica alone
+  };
+  struct Blow {
+    Harm harm = Harm::kWrongBit;
+    std::string file;  // empty: the whole directory
+    StoredLog after;
+  };
+
+  void Repeat(Duration mean, std::function<void()> what);
+  void Blackout(bool may_leave_no_sign);
+  void ContinueBlackout(bool may_leave_no_sign);
+  std::vector<Victim> FindVictims(const metadata::MetadataImage& image) const;
+  void HarmSome(size_t attempts, bool may_leave_no_sign);
+  void MaybeHarm(const Victim& victim, bool may_leave_no_sign);
+  std::optional<Blow> ChooseBlow(const Victim& victim, const StoredLog& before);
+  bool Settle(SimBroker& broker) const;
+  bool IsKeptElsewhere(const Victim& victim, std::set<StoredBatch> lost) const;
+  bool MayUnlink(const Victim& victim);
+  void Strike(const Victim& victim, const StoredLog& before, const Blow& blow);
+
+  World* const world_;
+  const Brokers& brokers_;
+  const Drivers& drivers_;
+  Coverage* const coverage_;
+  const Plan& plan_;
+  Random random_;
+  bool ended_ = false;
+  bool in_blackout_ = false;
+  std::set<ReplicaKey> harmed_;
+  std::map<ReplicaKey, StoredLog> older_;
+  // A broker, and its life, that might write to files without a name.
+  std::map<TopicPartitionId, std::pair<SimBroker*, uint64_t>> unlinked_;
+};
+
+}  // namespace catamaran::sim

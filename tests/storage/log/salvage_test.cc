@@ -1,0 +1,341 @@
+// A damaged log opens with what it has, says what it lacks, and becomes whole with another's help.
+#include <functional>
+#include <map>
+
+#include "gtest/gtest.h"
+#include "storage/segment/binding.h"
+#include "storage/segment/segment.h"
+#include "tests/sim/sim_file_system.h"
+#include "tests/storage/log_harness.h"
+
+namespace catamaran::storage {
+namespace {
+
+enum class Stop : uint8_t { kClean, kKilled, kKilledWithoutCheckpoint };
+
+// Two equal logs of 30 batches with 3 records each, in 5 segments and 3 epochs.
+struct TwoLogs {
+  explicit TwoLogs(Stop stop, Offset start = Offset(0), bool opens_damaged = true)
+      : config{.segment_bytes = 4 << 10,
+               .index_interval_bytes = 1'000,
+               .opens_damaged = opens_damaged} {
+    for (LogHarness* each : {&good, &bad}) {
+      EXPECT_TRUE(each->Open().ok());
+      for (int i = 0; i < 30; ++i) {
+        const BatchSpec batch{
+            3, 200, TimestampMs(1'000), ProducerId(i % 4), ProducerEpoch(0), Sequence(i / 4 * 3)};
+        EXPECT_TRUE(each->Append(batch, LeaderEpoch(2 + i / 11)).ok());
+        EXPECT_TRUE(each->Sync().ok());
+        if (i == 14 && stop != Stop::kKilledWithoutCheckpoint) {
+          EXPECT_TRUE(each->Maintain().ok());
+        }
+        if (i == 15 && start > Offset(0)) {
+          EXPECT_TRUE(each->DeleteRecords(start).ok());
+        }
+      }
+    }
+    bad.log().SetHighWatermark(Offset(90));
+    if (stop == Stop::kClean) {
+      EXPECT_TRUE(bad.Close().ok());
+    }
+    bad.Drop();
+    DropCaches();
+  }
+
+  static std::string PathOf(int64_t base, std::string_view suffix = kLogSuffix) {
+    return "topic-3/" + SegmentFileName(Offset(base), suffix);
+  }
+  void Shorten(const std::string& path, uint64_t size) {
+    EXPECT_TRUE((*disk.Open(path, OpenMode::kReadWrite))->Truncate(size).ok());
+  }
+  absl::Status Run(MaintenanceJob job) {
+    job.Run();
+    return bad.log().FinishMaintenance(std::move(job));
+  }
+  absl::Status FillHoles() {
+    while (!bad.log().holes().empty()) {
+      const LogHole hole = bad.log().holes().front();
+      const Offset start = good.log().log_start();
+      if (hole.from == hole.to || hole.from < start) {
+        if (hole.from < hole.to && bad.log().log_start() == start)
+          return absl::DataLossError("stuck");
+        CATAMARAN_RETURN_IF_ERROR(Run(bad.log().Reload(start, bad.now)));
+        continue;
+      }
+      CATAMARAN_ASSIGN_OR_RETURN(MaintenanceJob job,
+                                 bad.log().FillHole(0, good.Read(hole.from, 1'500)->batches_runs));
+      CATAMARAN_RETURN_IF_ERROR(Run(std::move(job)));
+    }
+    return absl::OkStatus();
+  }
+  absl::Status Scrub() {
+    for (Offset from = good.log().log_start(); from < bad.log().end();) {
+      MaintenanceJob job = *bad.log().TakeScrub(from, bad.log().end(), SIZE_MAX, 0);
+      job.Run();
+      const ScrubResult found = *job.scrubbed();
+      CATAMARAN_RETURN_IF_ERROR(bad.log().FinishMaintenance(std::move(job)));
+      from = found.next;
+      if (!found.damaged) continue;
+      CATAMARAN_RETURN_IF_ERROR(Run(*bad.log().RepairFrom(found, good.Read(from)->batches_runs)));
+    }
+    return absl::OkStatus();
+  }
+  void ExpectToHeal() {
+    ASSERT_EQ(bad.Open(), absl::OkStatus());
+    const Offset start = good.log().log_start();
+    ASSERT_LE(bad.log().log_start(), start) << "a loss has moved the log start";
+    if (bad.log().end() < good.log().end()) {
+      EXPECT_TRUE(bad.log().is_cut()) << "a shorter log shows no sign";
+    }
+    ASSERT_EQ(FillHoles(), absl::OkStatus());
+    ASSERT_EQ(Scrub(), absl::OkStatus());
+    if (bad.log().end() < good.log().end()) {
+      ASSERT_EQ(bad.AppendCopies(*good.ReadBatches(bad.log().end())), absl::OkStatus());
+    }
+    DropCaches();
+    EXPECT_TRUE(bad.ReadBatches(start) == good.ReadBatches(start));
+    EXPECT_TRUE(bad.log().EncodeProducerState() == good.log().EncodeProducerState());
+    EXPECT_EQ(bad.log().epochs().back(), good.log().epochs().back());
+  }
+
+  const LogConfig config;
+  sim::SimFileSystem good_disk{1};
+  sim::SimFileSystem disk{2};
+  LogHarness good{good_disk, config};
+  LogHarness bad{disk, config};
+};
+
+TEST(SalvageTest, EachHarmOfEachFileHeals) {
+  using Harm = std::function<void(TwoLogs&, const std::string&, uint64_t)>;
+  const std::map<std::string, Harm> harms = {
+      {"first bit", [](TwoLogs& logs, auto& path, auto) { logs.disk.FlipBit(path, 0, 0); }},
+      {"epoch", [](TwoLogs& logs, auto& path, auto) { logs.disk.FlipBit(path, 14, 2); }},
+      {"middle bit",
+       [](TwoLogs& logs, auto& path, auto size) { logs.disk.FlipBit(path, size / 2, 3); }},
+      {"last bit",
+       [](TwoLogs& logs, auto& path, auto size) { logs.disk.FlipBit(path, size - 1, 7); }},
+      {"zeros", [](TwoLogs& logs, auto& path,
+                   auto size) { logs.disk.Damage(path, 0, std::string(size, '\0')); }},
+      {"halved", [](TwoLogs& logs, auto& path, auto size) { logs.Shorten(path, size / 2); }},
+      {"emptied", [](TwoLogs& logs, auto& path, auto) { logs.Shorten(path, 0); }},
+      {"missing", [](TwoLogs& logs, auto& path, auto) { logs.disk.Remove(path).IgnoreError(); }},
+  };
+  for (Stop stop : {Stop::kClean, Stop::kKilled, Stop::kKilledWithoutCheckpoint}) {
+    const std::vector<FileInfo> files = *TwoLogs(stop).disk.List("topic-3");
+    for (const FileInfo& file : files) {
+      for (const auto& [name, harm] : harms) {
+        SCOPED_TRACE(file.name + ": " + name + ", stop " + std::to_string(static_cast<int>(stop)));
+        TwoLogs logs(stop);
+        harm(logs, "topic-3/" + file.name, file.size);
+        logs.ExpectToHeal();
+      }
+    }
+  }
+}
+
+TEST(SalvageTest, AMissingFirstSegmentDoesNotMoveTheLogStart) {
+  for (bool opens_damaged : {false, true}) {
+    TwoLogs logs(Stop::kKilledWithoutCheckpoint, Offset(0), opens_damaged);
+    for (auto suffix : {kLogSuffix, kBindSuffix})
+      logs.disk.Remove(logs.PathOf(0, suffix)).IgnoreError();
+    if (opens_damaged) {
+      logs.ExpectToHeal();
+    } else {
+      EXPECT_EQ(ReasonOf(logs.bad.Open()), Reason::kCorruptLog);
+    }
+  }
+}
+
+TEST(SalvageTest, ALogThatStartsWithinAMissingBatchGetsAllOfIt) {
+  TwoLogs logs(Stop::kKilledWithoutCheckpoint, Offset(4));
+  ASSERT_TRUE(logs.disk.Remove(logs.PathOf(0)).ok());
+  ASSERT_TRUE(logs.bad.Open().ok());
+  ASSERT_EQ(logs.FillHoles(), absl::OkStatus());
+  EXPECT_TRUE(logs.bad.ReadBatches(Offset(4)) == logs.good.ReadBatches(Offset(4)));
+}
+
+TEST(SalvageTest, TheCheckpointStandsInForALostLogStart) {
+  TwoLogs logs(Stop::kClean, Offset(20));
+  ASSERT_TRUE(logs.disk.Remove("topic-3/log-start").ok());
+  ASSERT_TRUE(logs.bad.Open().ok());
+  EXPECT_EQ(logs.bad.log().log_start(), Offset(20));
+  EXPECT_TRUE(logs.bad.log().holes().empty());
+}
+
+TEST(SalvageTest, TheSignOfACutOutlastsRestartsUntilItIsForgotten) {
+  TwoLogs logs(Stop::kClean);
+  logs.Shorten(logs.PathOf(75), 100);
+  ASSERT_TRUE(logs.bad.Open().ok());
+  EXPECT_EQ(logs.bad.log().once_committed(), (LogMark{LeaderEpoch(4), Offset(90)}));
+  ASSERT_TRUE(logs.bad.Close().ok());
+  logs.disk.Restart();
+  ASSERT_TRUE(logs.bad.Open().ok());
+  EXPECT_TRUE(logs.bad.log().is_cut()) << "the second start shows no sign";
+  logs.bad.log().ForgetCut();
+  ASSERT_TRUE(logs.bad.Maintain().ok());
+  ASSERT_TRUE(logs.bad.Open().ok());
+  EXPECT_FALSE(logs.bad.log().is_cut());
+}
+
+TEST(SalvageTest, NoCheckpointHidesAHoleUntilItIsAccepted) {
+  TwoLogs logs(Stop::kKilled);
+  logs.disk.FlipBit(logs.PathOf(60), 1'000, 0);
+  for (int start = 0; start < 2; ++start) {
+    ASSERT_TRUE(logs.bad.Open().ok());
+    ASSERT_EQ(logs.bad.log().holes().size(), 1u) << "a checkpoint has hidden the hole";
+    ASSERT_TRUE(logs.bad.Maintain().ok());
+    ASSERT_TRUE(logs.bad.Close().ok());
+  }
+  ASSERT_TRUE(logs.bad.Open().ok());
+  logs.bad.log().AcceptHoles();
+  EXPECT_EQ(logs.bad.log().TakeSuspect(), (DamagedRange{Offset(63), Offset(66)}));
+  ASSERT_TRUE(logs.bad.Append(BatchSpec(), LeaderEpoch(4)).ok());
+  ASSERT_TRUE(logs.bad.Close().ok());
+  ASSERT_TRUE(logs.bad.Open().ok());
+  EXPECT_TRUE(logs.bad.log().holes().empty());
+  EXPECT_EQ(ReasonOf(logs.bad.Read(Offset(63)).status()), Reason::kCorruptLog);
+  EXPECT_EQ(logs.bad.ReadBatches(Offset(66))->size(), 9u);
+}
+
+TEST(SalvageTest, APowerFailureAtAnyPointOfTheHealingLosesNoOtherBatch) {
+  for (uint64_t operations = 1;; ++operations) {
+    SCOPED_TRACE(operations);
+    TwoLogs logs(Stop::kKilledWithoutCheckpoint);
+    ASSERT_TRUE(logs.disk.Remove(logs.PathOf(0)).ok() && logs.disk.SyncAll().ok());
+    logs.disk.Damage(logs.PathOf(45), 1'024, std::string(512, '\0'));
+    logs.disk.SetCrashAfter(operations);
+    if (logs.bad.Open().ok() && logs.FillHoles().ok() && !logs.disk.crashed()) break;
+    logs.bad.Drop();
+    logs.disk.Restart();
+    ASSERT_TRUE(logs.bad.Open().ok());
+    ASSERT_EQ(logs.bad.log().end(), Offset(90));
+    logs.ExpectToHeal();
+  }
+}
+
+TEST(SalvageTest, ATruncationCutsWhereItShouldOrNowhere) {
+  for (uint64_t at = 0; at < 2'000; at += 11) {
+    SCOPED_TRACE(at);
+    TwoLogs logs(Stop::kClean);
+    ASSERT_TRUE(logs.bad.Open().ok());
+    logs.disk.FlipBit(logs.PathOf(75), at, 0);
+    if (!logs.bad.Truncate(Offset(84)).ok()) {
+      ASSERT_EQ(logs.bad.log().end(), Offset(90));
+      ASSERT_TRUE(logs.bad.log().health().ok() && logs.bad.log().TakeSuspect().has_value());
+      ASSERT_EQ(logs.Scrub(), absl::OkStatus());
+      ASSERT_EQ(logs.bad.Truncate(Offset(84)), absl::OkStatus());
+    }
+    ASSERT_EQ(logs.bad.log().end(), Offset(84)) << "the truncation cut at the damage";
+  }
+}
+
+TEST(SalvageTest, ADamagedHeaderAmongDeletedRecordsHidesNoOthers) {
+  for (uint64_t at = 0; at < kBatchHeaderBytes; ++at) {
+    SCOPED_TRACE(at);
+    TwoLogs logs(Stop::kClean, /*start=*/Offset(18));
+    logs.disk.FlipBit(logs.PathOf(15), at, 5);
+    ASSERT_TRUE(logs.bad.Open().ok());
+    ASSERT_TRUE(logs.bad.ReadBatches(Offset(18)) == logs.good.ReadBatches(Offset(18)));
+  }
+}
+
+TEST(SalvageTest, ASegmentThatVanishesIsDamageAndNoDeletion) {
+  TwoLogs logs(Stop::kClean);
+  ASSERT_TRUE(logs.bad.Open().ok());
+  ASSERT_TRUE(logs.disk.Remove(logs.PathOf(15)).ok());
+  EXPECT_EQ(ReasonOf(logs.bad.Read(Offset(15)).status()), Reason::kCorruptLog);
+  ASSERT_EQ(logs.Scrub(), absl::OkStatus());
+  EXPECT_TRUE(logs.bad.ReadBatches(Offset(0)) == logs.good.ReadBatches(Offset(0)));
+}
+
+// An older copy of a segment can be from before the log was copied again, with other boundaries.
+TEST(SalvageTest, ASegmentEndsWhereTheNextOneBegins) {
+  TwoLogs logs(Stop::kKilledWithoutCheckpoint);
+  const std::string more = *ReadWholeFile(logs.disk, logs.PathOf(30), 1 << 20);
+  const auto file = *logs.disk.Open(logs.PathOf(15), OpenMode::kReadWrite);
+  ASSERT_TRUE(file->WriteAt(*file->Size(), more.substr(0, 1'000)).ok());
+  logs.ExpectToHeal();
+}
+
+TEST(SalvageTest, ALogWithoutSegmentsNeedsNoTopicId) {
+  for (const bool is_missing : {false, true}) {
+    TwoLogs logs(Stop::kClean);
+    ASSERT_TRUE(logs.bad.Open().ok() && logs.bad.DeleteRecords(Offset(90)).ok());
+    ASSERT_TRUE(logs.bad.Maintain().ok() && logs.bad.Close().ok());
+    logs.disk.FlipBit("topic-3/topic-id", 20, 0);
+    ASSERT_TRUE(!is_missing || logs.disk.Remove("topic-3/topic-id").ok());
+    ASSERT_EQ(logs.bad.Open(), absl::OkStatus());
+    EXPECT_TRUE(logs.bad.log().is_cut());
+    ASSERT_TRUE(logs.bad.Append(BatchSpec()).ok() && logs.bad.Close().ok());
+    ASSERT_EQ(logs.bad.Open(), absl::OkStatus());
+    EXPECT_TRUE(logs.bad.Read(Offset(0)).ok()) << "the old log start has come back";
+  }
+}
+
+TEST(SalvageTest, ALogThatNothingNamesOpensOnlyIfItsRecordsAreRemembered) {
+  TwoLogs logs(Stop::kClean);
+  const std::vector<FileInfo> files = *logs.disk.List("topic-3");
+  for (const FileInfo& file : files) {
+    if (!file.name.ends_with(kLogSuffix)) logs.Shorten("topic-3/" + file.name, 0);
+  }
+  EXPECT_EQ(ReasonOf(logs.bad.Open()), Reason::kCorruptLog);
+  const auto log = PartitionLog::Open(logs.disk, logs.good.log().identity(), logs.config,
+                                      logs.bad.now, Offset(90));
+  ASSERT_EQ(log.status(), absl::OkStatus());
+  EXPECT_EQ((*log)->end(), Offset(90));
+}
+
+TEST(SalvageTest, ALogWithZerosInAllFilesStartsOver) {
+  TwoLogs logs(Stop::kClean);
+  const std::vector<FileInfo> files = *logs.disk.List("topic-3");
+  for (const FileInfo& file : files) {
+    logs.disk.Damage("topic-3/" + file.name, 0, std::string(file.size, '\0'));
+  }
+  logs.ExpectToHeal();
+}
+
+TEST(SalvageTest, AnAcceptedHoleKeepsItsEpochAndIsNoDeletion) {
+  TwoLogs logs(Stop::kKilledWithoutCheckpoint);
+  logs.disk.Damage(logs.PathOf(0), 0, std::string(100, '\0'));
+  ASSERT_TRUE(logs.disk.Remove(logs.PathOf(0, kBindSuffix)).ok());
+  logs.disk.FlipBit(logs.PathOf(30), 1'000, 0);  // the first batch of epoch 3
+  ASSERT_TRUE(logs.bad.Open().ok());
+  logs.bad.log().AcceptHoles();
+  ASSERT_TRUE(logs.bad.Close().ok() && logs.bad.Open().ok());
+  EXPECT_EQ(logs.bad.log().EpochAt(Offset(33)), LeaderEpoch(3));
+  EXPECT_EQ(logs.bad.log().log_start(), Offset(0));
+}
+
+TEST(SalvageTest, ARepairOverwritesNoIntactBatch) {
+  TwoLogs logs(Stop::kClean);
+  sim::SimFileSystem disk(3);
+  LogHarness other(disk, logs.config);
+  ASSERT_TRUE(other.Open().ok() && other.Append(BatchSpec{3, 300}, LeaderEpoch(2)).ok());
+  logs.disk.FlipBit(logs.PathOf(0), 100, 0);
+  ASSERT_TRUE(logs.bad.Open().ok());
+  MaintenanceJob scrub = *logs.bad.log().TakeScrub(Offset(0), Offset(3), SIZE_MAX, 0);
+  scrub.Run();
+  const ScrubResult first = *scrub.scrubbed();
+  ASSERT_TRUE(logs.bad.log().FinishMaintenance(std::move(scrub)).ok() && first.damaged);
+  EXPECT_FALSE(
+      logs.Run(*logs.bad.log().RepairFrom(first, other.Read(Offset(0))->batches_runs)).ok());
+  EXPECT_TRUE(logs.bad.Read(Offset(3)).ok());
+}
+
+TEST(SalvageTest, AFilledSegmentIsFoundByTime) {
+  TwoLogs logs(Stop::kKilledWithoutCheckpoint);
+  ASSERT_TRUE(logs.disk.Remove(logs.PathOf(0)).ok());
+  logs.ExpectToHeal();
+  const auto found = logs.bad.log().PlanTimestampLookup(TimestampMs(1'000), Offset(90))();
+  EXPECT_EQ(found.value().value().offset, Offset(0));
+}
+
+TEST(SalvageTest, NothingIsWrittenIntoAFileThatWasRemoved) {
+  TwoLogs logs(Stop::kClean);
+  ASSERT_TRUE(logs.bad.Open().ok() && logs.bad.Read(Offset(75)).ok());
+  ASSERT_TRUE(logs.disk.Remove(logs.PathOf(75)).ok());
+  EXPECT_EQ(ReasonOf(logs.bad.Append(BatchSpec(), LeaderEpoch(4)).status()), Reason::kCorruptLog);
+}
+
+}  // namespace
+}  // namespace catamaran::storage
