@@ -115,13 +115,17 @@ absl::Status MaintenanceJob::State::RunFillHole() {
   return absl::OkStatus();
 }
 
-MaintenanceJob PartitionLog::Reload(Offset start, TimestampMs now) {
+MaintenanceJob PartitionLog::Reload(Offset start, TimestampMs now, std::optional<Offset> end) {
   Impl& impl = *impl_;
   CATAMARAN_CHECK(!impl.write_in_flight && !impl.maintenance_in_flight, "reloaded while it's busy");
   MaintenanceJob job;
   job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kReload);
   job.state_->now = now;
-  job.state_->end = impl.state.end;
+  const auto gap = std::find_if(holes().begin(), holes().end(), [](const LogHole& hole) {
+    return hole.might_be_end && hole.from < hole.to;
+  });
+  job.state_->end = end.value_or(gap == holes().end() ? impl.state.end : gap->from);
+  job.state_->config.keeps_behind_gaps &= !end.has_value();
   job.state_->log_start = std::min(start, impl.state.end);
   job.state_->move_log_start = job.state_->log_start > impl.state.log_start;
   impl.write_in_flight = true;

@@ -61,6 +61,7 @@ class Loader {
   bool HasReachedNext(size_t index) const;
   bool HasRottenEpoch(const BatchHeader& header, const Scan& scan) const;
   absl::StatusOr<std::optional<TailDamage>> FindDamage(const Scan& scan);
+  std::optional<LogHole> HoleOf(const TailDamage& damage, const Scan& scan) const;
   absl::Status AddHole(const TailDamage& damage, Scan& scan);
   absl::Status AddMissingSegment(size_t index, Offset base);
   absl::Status NoteCut();
@@ -91,6 +92,7 @@ class Loader {
   std::vector<SegmentName>& names_ = listed_.segments;
   bool knows_log_start_ = false;         // from its file
   bool follows_hole_ = false;            // the next batch of the scan does
+  bool might_have_ended_ = false;        // at a hole that the scan has passed
   std::vector<std::string> unfinished_;  // from an interrupted compaction
   bool exists_ = false;
   size_t before_gap_ = 0;  // number of segments before a gap below the log start

@@ -27,6 +27,9 @@ struct LogConfig {
   bool uses_journal = false;  // keeps small appends for SyncTarget::entries
   // A damaged log opens with what it has, and remembers that its end was cut.
   bool opens_damaged = false;
+  // With that: what might be a gap in an incomplete end becomes a hole, for other replicas to
+  // judge.
+  bool keeps_behind_gaps = false;
 };
 
 struct LogIdentity {

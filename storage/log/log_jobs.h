@@ -93,6 +93,21 @@ class ReadJob {
 
 // The result of verifying stored batches.
 struct ScrubResult {
+  // Damage before `next` hides where its batch begins. That follows from the sizes of all batches
+  // up to the next intact one.
+  struct Hidden {
+    Offset from{0};  // the batches in [from, to) aren't measured yet
+    Offset to{0};
+    // From the earlier damage to the intact batch, without the measured ones.
+    int64_t bytes = 0;
+    int64_t batches = 0;
+  };
+
+  Offset wanted() const { return hidden.has_value() ? hidden->from : next; }
+  // Takes another replica's batches from wanted() on. The last one ends `hidden`. False: they don't
+  // fit, and nothing has changed.
+  bool Measure(const std::vector<Buffer>& runs);
+
   Offset next{0};        // all requested batches before it are intact
   bool damaged = false;  // no intact batch with a matching binding begins at `next`
   uint64_t bytes = 0;    // read
@@ -101,6 +116,8 @@ struct ScrubResult {
   uint64_t position = 0;
   uint64_t ordinal = 0;
   std::shared_ptr<const void> segment;
+  Offset following{0};           // where the batch after the damaged one begins, or a later one
+  std::optional<Hidden> hidden;  // then `position` and `ordinal` are those of the earlier damage
 };
 
 // Offsets from which a read fails.
@@ -120,6 +137,7 @@ struct LogHole {
   uint64_t position = 0;
   uint64_t bytes = 0;
   bool ends_segment = false;  // then its batches might need more bytes
+  bool might_be_end = false;  // a power failure can leave this, or an earlier one, in unsynced data
 };
 inline constexpr size_t kLogHolesMax = 1'000;
 

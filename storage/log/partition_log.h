@@ -311,9 +311,9 @@ class PartitionLog {
   std::optional<std::pair<Offset, Offset>> NextSealed(Offset from, Offset limit) const;
   // Verifies batches, beginning with the one that contains `from`, within its segment and below
   // `to`, until `bytes_max` are read. nullopt: there is nothing to verify (anymore), or the log is
-  // busy.
-  std::optional<MaintenanceJob> TakeScrub(Offset from, Offset to, size_t bytes_max,
-                                          uint32_t digest);
+  // busy. Unless it `skips`, damage on the way to `from` is the result.
+  std::optional<MaintenanceJob> TakeScrub(Offset from, Offset to, size_t bytes_max, uint32_t digest,
+                                          bool skips = false);
   // Repairs the damage at `place` with another replica's batches, the first of which begins there.
   // The logs must be identical byte for byte, so compacted ones need `must_be_bound`: it takes only
   // batches that match their bind entries. nullopt as above. The job fails with kCorruptLog if the
@@ -345,8 +345,9 @@ class PartitionLog {
   // the log must be reloaded. kCorruptLog, here or from the job: they don't fit. Nothing can be in
   // flight.
   absl::StatusOr<MaintenanceJob> FillHole(size_t hole, std::vector<Buffer> batches);
-  // Loads the log again, without the records below `start`. No job or read can be in flight.
-  MaintenanceJob Reload(Offset start, TimestampMs now);
+  // Loads the log again, without the records below `start`, and those from the hole at `end` on,
+  // which must be one that might be the end. No job or read can be in flight.
+  MaintenanceJob Reload(Offset start, TimestampMs now, std::optional<Offset> end = std::nullopt);
   // No replica has the holes' batches: they become ordinary damage.
   void AcceptHoles();
 

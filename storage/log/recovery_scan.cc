@@ -52,7 +52,8 @@ absl::Status Loader::RemoveReplacedAfter(size_t index) {
   return absl::OkStatus();
 }
 
-// A file in the place of missing batches. Its bytes are no batch, and don't look like lost sectors.
+// A file in the place of missing batches. Its bytes are no batch. They look like lost sectors only
+// if the log might end there.
 absl::Status Loader::AddMissingSegment(size_t index, Offset base) {
   const bool exists = index < state_.segments.size() && state_.segments[index].base == base;
   if (!exists) {
@@ -65,7 +66,8 @@ absl::Status Loader::AddMissingSegment(size_t index, Offset base) {
   }
   const std::string name = SegmentFileName(state_.segments[index].files->name, kLogSuffix);
   files_[name] = kBatchHeaderBytes;
-  return WriteFileAtomically(fs_, Path(name), std::string(kBatchHeaderBytes, '\xff'));
+  const char filler = might_have_ended_ ? '\0' : '\xff';
+  return WriteFileAtomically(fs_, Path(name), std::string(kBatchHeaderBytes, filler));
 }
 
 // Adds the segments that the checkpoint doesn't have.
@@ -186,8 +188,8 @@ absl::Status Loader::ScanBatches(Scan& scan) {
     }
     // Reads must find the batch behind a hole, and the next scan must know that it is one.
     const bool follows_hole = std::exchange(follows_hole_, false);
-    scan.scanned.push_back(MakeBindEntry(identity_.partition, header,
-                                         follows_hole ? state_.end : state_.recovery_end));
+    const Offset synced = follows_hole && !might_have_ended_ ? state_.end : state_.recovery_end;
+    scan.scanned.push_back(MakeBindEntry(identity_.partition, header, synced));
     ApplyBatch(header, now_, follows_hole ? 1 : config_.index_interval_bytes, &segment,
                &state_.epochs);
     const TransactionStep transaction =
@@ -215,22 +217,38 @@ absl::StatusOr<std::optional<TailDamage>> Loader::FindDamage(const Scan& scan) {
                         state_.end < synced_before_);
 }
 
+// nullopt: the log can't go on behind this damage.
+std::optional<LogHole> Loader::HoleOf(const TailDamage& damage, const Scan& scan) const {
+  if (!config_.opens_damaged || (damage.might_be_end && !config_.keeps_behind_gaps) ||
+      damage.next.end == Offset(0) || damage.next.epoch < state_.epochs.last_epoch() ||
+      state_.holes.size() >= kLogHolesMax) {
+    return std::nullopt;
+  }
+  const bool ends_segment = !damage.position.has_value();
+  const Offset to = ends_segment ? state_.segments[scan.index + 1].base : damage.next.end - 1;
+  if (to <= state_.end) return std::nullopt;
+  return LogHole{.from = state_.end,
+                 .to = to,
+                 .next = damage.next,
+                 .ends_segment = ends_segment,
+                 .might_be_end = damage.might_be_end || might_have_ended_};
+}
+
 // The hole keeps the bind entries that it has, so that the later ones stay in their places.
 absl::Status Loader::AddHole(const TailDamage& damage, Scan& scan) {
-  const bool ends_segment = !damage.position.has_value();
-  const bool is_known = damage.next.end > Offset(0);
-  LogHole hole{.from = state_.end, .next = damage.next, .ends_segment = ends_segment};
-  if (is_known) hole.to = ends_segment ? state_.segments[scan.index + 1].base : damage.next.end - 1;
-  if (!config_.opens_damaged || hole.to <= hole.from || state_.holes.size() >= kLogHolesMax ||
-      damage.next.epoch < state_.epochs.last_epoch()) {
+  const std::optional<LogHole> found = HoleOf(damage, scan);
+  if (!found.has_value()) {
     const Segment& segment = state_.segments[scan.index];
     return Damage(Cat("the batch at offset ", state_.end.value(), ", byte ", segment.bytes,
                       " of segment ", segment.base.value(),
                       ", is damaged, but valid batches follow it."));
   }
+  LogHole hole = *found;
+  might_have_ended_ = hole.might_be_end;
+  if (might_have_ended_) CATAMARAN_RETURN_IF_ERROR(NoteCut());
   CATAMARAN_RETURN_IF_ERROR(PinLogStart());
   if (hole.from < state_.log_start) ForgetProducers();
-  if (ends_segment && hole.from < state_.log_start) {  // only its rest has to be filled
+  if (hole.ends_segment && hole.from < state_.log_start) {  // only its rest has to be filled
     before_gap_ = scan.index + 1;
     state_.end = std::min(state_.log_start, hole.to);
     return state_.end < hole.to ? AddMissingSegment(scan.index + 1, state_.end) : absl::OkStatus();
@@ -290,7 +308,8 @@ absl::StatusOr<bool> Loader::ScanSegment(size_t index) {
       if (scan.size > bytes) CATAMARAN_RETURN_IF_ERROR(files->log.Truncate(bytes));
     } else {
       CATAMARAN_ASSIGN_OR_RETURN(const std::optional<TailDamage> damage, FindDamage(scan));
-      cut = !damage.has_value();
+      cut = !damage.has_value() ||
+            ((damage->might_be_end || might_have_ended_) && !HoleOf(*damage, scan).has_value());
       CATAMARAN_RETURN_IF_ERROR(cut ? CutAt(index, bytes) : AddHole(*damage, scan));
       goes_on = !cut && damage->position.has_value();
     }

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "base/varint.h"
 #include "storage/log/log_impl.h"
+#include "storage/log/tail_damage.h"
 #include "storage/segment/batch_scanner.h"
 #include "storage/segment/binding.h"
 
@@ -101,7 +102,48 @@ absl::Status ScrubWork::Verify() {
     if (index.ok()) at = (*index)->FloorOffset(from, begin);
   }
   if (files->scrubbed.offset > at.offset && files->scrubbed.offset <= from) at = files->scrubbed;
-  WalkTo(from, &at);
+  while (true) {
+    WalkTo(from, &at);
+    CATAMARAN_RETURN_IF_ERROR(VerifyFrom(at));
+    if (!result.damaged || !skips || result.next >= from) break;
+    CATAMARAN_ASSIGN_OR_RETURN(at, FindIntact());
+    if (at.offset > from) {
+      result.next = from;
+      result.hidden = {from, at.offset, static_cast<int64_t>(at.position - result.position),
+                       static_cast<int64_t>(at.ordinal - result.ordinal)};
+      break;
+    }
+    result.damaged = false;
+  }
+  if (result.damaged) result.following = FindFollowing();
+  return absl::OkStatus();
+}
+
+absl::StatusOr<IndexEntry> ScrubWork::FindIntact() const {
+  TailSegment rest{files.get(), segment_bytes, {}};
+  BindReader bindings(files->bind);
+  for (uint64_t ordinal = result.ordinal; ordinal < segment_batches; ++ordinal) {
+    rest.bind.push_back(bindings.At(ordinal).value_or(BindEntry()));
+  }
+  CATAMARAN_ASSIGN_OR_RETURN(std::optional<IndexEntry> found,
+                             FindBoundBatch(partition, rest, result.position + 1, result.next));
+  if (!found.has_value()) return IndexEntry{segment_end, segment_bytes, segment_batches};
+  found->ordinal += result.ordinal;
+  return *found;
+}
+
+Offset ScrubWork::FindFollowing() const {
+  BindReader bindings(files->bind);
+  const Offset end = result.hidden.has_value() ? result.hidden->to : segment_end;
+  for (uint64_t ordinal = result.ordinal + 1; ordinal < segment_batches; ++ordinal) {
+    const std::optional<BindEntry> entry = bindings.At(ordinal);
+    if (!entry.has_value()) break;
+    if (entry->base_offset > result.next) return std::min(entry->base_offset, end);
+  }
+  return end;
+}
+
+absl::Status ScrubWork::VerifyFrom(const IndexEntry& at) {
   BatchScanner scanner(files->log, at.position, segment_bytes, BatchScanner::Check::kCrc);
   BindReader bindings(files->bind);
   Offset next = at.offset;
@@ -217,6 +259,34 @@ absl::Status ScrubWork::Mend() {
   return files->bind.SyncData();
 }
 
+bool ScrubResult::Measure(const std::vector<Buffer>& runs) {
+  Hidden left = *hidden;
+  Offset first = next;
+  for (const Buffer& run : runs) {
+    for (std::string_view rest = run.view(); !rest.empty() && left.from < left.to;) {
+      const auto header = ParseBatchHeader(rest);
+      if (!header.ok() || header->size_bytes() > rest.size() ||
+          header->next_offset() <= left.from ||
+          (left.from == next ? header->base_offset > next : header->base_offset != left.from)) {
+        return false;
+      }
+      first = std::min(first, header->base_offset);
+      left.from = header->next_offset();
+      left.bytes -= static_cast<int64_t>(header->size_bytes());
+      --left.batches;
+      rest.remove_prefix(header->size_bytes());
+    }
+  }
+  if (left.from > left.to || left.bytes < 0 || left.batches < 0) return false;
+  next = first;
+  hidden = left;
+  if (left.from < left.to) return true;
+  position += static_cast<uint64_t>(left.bytes);
+  ordinal += static_cast<uint64_t>(left.batches);
+  hidden.reset();
+  return true;
+}
+
 absl::StatusOr<uint32_t> DigestOf(const std::vector<BoundSegment>& segments, Offset from,
                                   Offset to) {
   uint32_t digest = 0;
@@ -254,6 +324,7 @@ std::unique_ptr<ScrubWork> PartitionLog::Impl::PlanScrub(Offset from, Offset to,
   work->partition = identity.partition;
   work->files = segment.files;
   work->segment_bytes = segment.bytes;
+  work->segment_batches = segment.batches;
   work->segment_end = segment.end;
   work->use_segment_index = segment.finished;
   work->begin =
@@ -267,7 +338,7 @@ std::unique_ptr<ScrubWork> PartitionLog::Impl::PlanScrub(Offset from, Offset to,
 }
 
 std::optional<MaintenanceJob> PartitionLog::TakeScrub(Offset from, Offset to, size_t bytes_max,
-                                                      uint32_t digest) {
+                                                      uint32_t digest, bool skips) {
   Impl& impl = *impl_;
   const LogState& state = impl.state;
   if (impl.maintenance_in_flight || impl.closed || !impl.health.ok()) return std::nullopt;
@@ -276,6 +347,7 @@ std::optional<MaintenanceJob> PartitionLog::TakeScrub(Offset from, Offset to, si
   if (from >= to) return std::nullopt;
   std::unique_ptr<ScrubWork> work = impl.PlanScrub(from, to, bytes_max);
   work->result.digest = digest;
+  work->skips = skips;
   MaintenanceJob job;
   job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kScrub);
   job.state_->scrub = std::move(work);
@@ -288,11 +360,10 @@ std::optional<MaintenanceJob> PartitionLog::RepairFrom(const ScrubResult& place,
   Impl& impl = *impl_;
   const LogState& state = impl.state;
   if (impl.maintenance_in_flight || impl.closed || !impl.health.ok()) return std::nullopt;
-  if (place.next < state.log_start || place.next >= state.end || batches.empty()) {
-    return std::nullopt;  // deleted meanwhile
-  }
-  const Segment& segment = state.segments[impl.SegmentOf(place.next)];
-  if (segment.files != place.segment) return std::nullopt;  // replaced by another one meanwhile
+  const Offset first = std::max(place.next, state.log_start);
+  if (first >= state.end || batches.empty()) return std::nullopt;
+  const Segment& segment = state.segments[impl.SegmentOf(first)];
+  if (segment.files != place.segment) return std::nullopt;  // deleted or replaced meanwhile
   auto work = std::make_unique<ScrubWork>();
   work->partition = impl.identity.partition;
   work->files = segment.files;

@@ -22,6 +22,7 @@ struct ScrubWork {
   TopicPartitionId partition;
   std::shared_ptr<SegmentFiles> files;
   uint64_t segment_bytes = 0;
+  uint64_t segment_batches = 0;
   Offset segment_end{0};
   // To verify: the batches in [from, to), until `bytes_max` are read.
   bool use_segment_index = false;  // of a finished segment: `begin` isn't known yet
@@ -30,6 +31,7 @@ struct ScrubWork {
   Offset from{0};
   Offset to{0};
   size_t bytes_max = 0;
+  bool skips = false;   // damage before `from`
   ScrubResult result;   // for a repair: the damaged place
   IndexEntry verified;  // the last batch that was intact
   // For a repair: whole batches, the first of which replaces the damaged one.
@@ -41,6 +43,10 @@ struct ScrubWork {
 
  private:
   absl::Status Verify();
+  absl::Status VerifyFrom(const IndexEntry& at);
+  // The first batch after the damage of `result` that is bound to its place, or the segment's end.
+  absl::StatusOr<IndexEntry> FindIntact() const;
+  Offset FindFollowing() const;
   // Moves `at` forward to the batch that contains `offset`, or to a damaged one before it.
   void WalkTo(Offset offset, IndexEntry* at) const;
   // Writes `batches`. kCorruptLog: they don't fit, since the two logs differ in more than damaged

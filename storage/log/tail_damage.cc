@@ -130,6 +130,21 @@ absl::StatusOr<bool> HasLostUnit(File& file, uint64_t position, uint64_t end, ui
 
 }  // namespace
 
+absl::StatusOr<std::optional<IndexEntry>> FindBoundBatch(const TopicPartitionId& partition,
+                                                         const TailSegment& segment,
+                                                         uint64_t position, Offset offset) {
+  Searcher searcher(partition, segment, offset);
+  while (true) {
+    CATAMARAN_ASSIGN_OR_RETURN(const std::optional<Found> found, searcher.Next(position));
+    if (!found.has_value()) return std::nullopt;
+    position = found->position + 1;
+    if (found->entry == nullptr) continue;
+    const auto entry = std::find(segment.bind.begin(), segment.bind.end(), *found->entry);
+    return IndexEntry{entry->base_offset, found->position,
+                      static_cast<uint64_t>(entry - segment.bind.begin())};
+  }
+}
+
 absl::StatusOr<bool> IsZeroToEnd(File& file, uint64_t position, uint64_t size) {
   BatchScanner reader(file, 0, size, BatchScanner::Check::kHeader);
   while (position < size) {
@@ -224,15 +239,13 @@ absl::StatusOr<std::optional<TailDamage>> FindTailDamage(const TopicPartitionId&
   }
   if (!found_any) return std::nullopt;
   if (was_synced) return damage;
-  // The segment is too short, so it has lost its end.
-  if (position + kBatchHeaderBytes > tail[0].log_size) return std::nullopt;
-  CATAMARAN_ASSIGN_OR_RETURN(const bool lost, HasLostUnit(tail[0].files->log, position,
-                                                          first_here.value_or(tail[0].log_size),
-                                                          tail[0].log_size, expected));
-  if (lost) return std::nullopt;
-  // The same applies if nothing follows in this segment, and the end that its last batch declares
-  // is missing.
-  if (!first_here.has_value() && bad.extent_end() > tail[0].log_size) return std::nullopt;
+  const uint64_t size = tail[0].log_size;
+  CATAMARAN_ASSIGN_OR_RETURN(
+      const bool lost,
+      HasLostUnit(tail[0].files->log, position, first_here.value_or(size), size, expected));
+  const bool has_lost_its_end =
+      position + kBatchHeaderBytes > size || (!first_here.has_value() && bad.extent_end() > size);
+  damage.might_be_end = lost || has_lost_its_end;
   return damage;
 }
 

@@ -5,7 +5,7 @@
 // gap. A later batch that is bound to its place proves damage in two cases: if its bind entry says
 // that the invalid place was already synced when it was written, or if nothing at the invalid place
 // looks like lost sectors. Lost sectors read as zeros, since a log file only grows. In all other
-// cases, the place is a gap in unsynced data.
+// cases, the place can be a gap in unsynced data.
 #pragma once
 
 #include <cstdint>
@@ -31,14 +31,21 @@ struct TailDamage {
   // its file does. `next.end` is 0 if there is none.
   LogMark next;
   std::optional<uint64_t> position;  // none: it's in a later segment
+  bool might_be_end = false;
 };
 
 // `position` in `tail[0]` is the invalid place, where the batch at offset `expected` should begin.
-// nullopt: it's the incomplete end. `was_synced`: the place is known to have been durable.
+// nullopt: no valid batch follows. `was_synced`: the place is known to have been durable.
 absl::StatusOr<std::optional<TailDamage>> FindTailDamage(const TopicPartitionId& partition,
                                                          const std::vector<TailSegment>& tail,
                                                          uint64_t position, Offset expected,
                                                          bool was_synced);
+
+// The first valid batch from `position` on that begins above `offset` and is bound to its place.
+// Its ordinal counts from the first of `segment.bind`.
+absl::StatusOr<std::optional<IndexEntry>> FindBoundBatch(const TopicPartitionId& partition,
+                                                         const TailSegment& segment,
+                                                         uint64_t position, Offset offset);
 
 // Whether [position, end of file) is all zeros.
 absl::StatusOr<bool> IsZeroToEnd(File& file, uint64_t position, uint64_t size);

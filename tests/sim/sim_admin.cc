@@ -303,6 +303,14 @@ void SimVerifier::OnFetched(const std::shared_ptr<Scan>& scan, const v1::Partiti
       scan->again++ < kScansAgainMax) {
     return Retry([this, scan] { Fetch(scan); });
   }
+  // A reader that is slower than delete.retention.ms can get a value and miss its tombstone.
+  const size_t count = scan->records.size();
+  if (FindTopic(scan->topic)->compacted && std::exchange(scan->records_before, count) != count) {
+    records_ -= count;
+    scan->records.clear();
+    scan->next = scan->log_start;
+    return Fetch(scan);
+  }
   world_.history->CheckFinal(scan->partition, scan->log_start, data.high_watermark(),
                              scan->records);
   ends_[{scan->topic, scan->partition.partition}] = data.high_watermark();

@@ -64,6 +64,7 @@ class SimVerifier final : public SimClient {
     int64_t next = 0;
     int again = 0;  // times that it waited for records which others have seen already
     std::vector<History::FinalRecord> records;
+    size_t records_before = SIZE_MAX;  // that the scan before this one has found
   };
   void AskMetadata();
   void OnMetadataAnswer(const v1::GetMetadataResponse& answer);

@@ -8,8 +8,8 @@
 namespace catamaran::broker {
 
 void BatchSearch::Ask(ReplicaState& replica, BatchRequest request) {
-  request.session = last_request_ = ++replica.last_session;
-  if (first_request_ == 0) first_request_ = last_request_;
+  if (request_ == 0) request_ = ++replica.last_session;
+  request.session = request_;
   const bool asks_all = helper_ == kNoBroker || std::exchange(has_asked_helper_, true);
   for (BrokerId id : Awaited(replica)) {
     if (asks_all || id == helper_) replica.Reply(id, /*is_follower=*/replica.leading(), request);
@@ -17,7 +17,7 @@ void BatchSearch::Ask(ReplicaState& replica, BatchRequest request) {
 }
 
 bool BatchSearch::Take(const ReplicaState& replica, BrokerId from, const BatchAnswer& answer) {
-  if (first_request_ == 0 || answer.session < first_request_ || answer.session > last_request_ ||
+  if (request_ == 0 || answer.session != request_ ||
       storage::BindingOfRuns(replica.identity.partition, answer.runs) != answer.binding ||
       (answer.verdict == Verdict::kBatches) == answer.runs.empty()) {
     return false;
@@ -27,7 +27,7 @@ bool BatchSearch::Take(const ReplicaState& replica, BrokerId from, const BatchAn
     return true;
   }
   helper_ = from;
-  first_request_ = 0;
+  request_ = 0;
   return true;
 }
 
@@ -57,17 +57,29 @@ bool BatchSearch::HasRefusal(Verdict verdict) const {
 // Batches that no other log has ever had weren't acknowledged, and would keep all from copying.
 bool BatchSearch::IsAnotherLogBetter(const ReplicaState& replica, Offset damaged) const {
   if (!replica.leading()) return !HasRefusal(Verdict::kDamaged);
-  const Offset committed = std::max(replica.Committed().end, replica.partition.committed.end);
-  const bool was_only_here = damaged >= committed && !HasRefusal(Verdict::kDamaged);
+  const bool was_only_here = !replica.IsKnownCommitted(damaged) && !HasRefusal(Verdict::kDamaged);
   return OthersMayLead(replica.partition) && (was_only_here || HasRefusal(Verdict::kCompacted));
 }
 
-// A candidate without a sign of loss proves that what it lacks was never acknowledged.
+bool BatchSearch::EndsLog(const ReplicaState& replica, const storage::LogHole& hole,
+                          bool has_waited) const {
+  if (!hole.might_be_end || HasRefusal(Verdict::kDamaged) || HasRefusal(Verdict::kCompacted)) {
+    return false;
+  }
+  if (replica.leading() && replica.IsKnownCommitted(hole.from)) return false;
+  return Awaited(replica).empty() ||
+         (has_waited && (replica.leads_uncleanly() || HasProofOfAbsence(replica)));
+}
+
 bool BatchSearch::MightBeLastCopy(const ReplicaState& replica, Offset damaged) const {
-  const metadata::PartitionState& state = replica.partition;
   if (HasRefusal(Verdict::kCompacted)) return false;
-  if (!replica.leading()) return damaged < replica.Committed().end;
-  return std::none_of(refusals_.begin(), refusals_.end(), [&state](const auto& each) {
+  return replica.leading() ? !HasProofOfAbsence(replica) : damaged < replica.Committed().end;
+}
+
+// A candidate without a sign of loss proves that what it lacks was never acknowledged.
+bool BatchSearch::HasProofOfAbsence(const ReplicaState& replica) const {
+  const metadata::PartitionState& state = replica.partition;
+  return std::any_of(refusals_.begin(), refusals_.end(), [&state](const auto& each) {
     return each.second == Verdict::kMissing &&
            (metadata::Holds(state.in_sync_replicas, each.first) ||
             metadata::Holds(state.eligible_leader_replicas, each.first));
@@ -83,12 +95,12 @@ std::variant<Offset, BatchAnswer::Verdict> FindRequested(const ReplicaState& rep
     const bool is_current = unclean == LeaderEpoch(0) || log.last_epoch() >= unclean;
     return is_current || replica.leading() ? Verdict::kDeleted : Verdict::kMissing;
   }
-  if (request.from >= log.end()) {
-    const bool has_sign = log.is_cut() || replica.Committed().end > log.end();
-    return has_sign ? Verdict::kCutOff : Verdict::kMissing;
-  }
+  const bool has_sign = log.is_cut() || replica.Committed().end > log.end();
+  const Verdict lacks = has_sign ? Verdict::kCutOff : Verdict::kMissing;
+  if (request.from >= log.end()) return lacks;
   for (const storage::LogHole& hole : log.holes()) {
-    if (request.from >= hole.from && request.from < hole.to) return Verdict::kDamaged;
+    if (request.from < hole.from || request.from >= hole.to) continue;
+    return hole.might_be_end ? Verdict::kCutOff : Verdict::kDamaged;
   }
   if (request.need == BatchRequest::Need::kSameBytes && log.is_compacted()) {
     return Verdict::kCompacted;
@@ -103,7 +115,7 @@ std::variant<Offset, BatchAnswer::Verdict> FindRequested(const ReplicaState& rep
       replica.Committed() != LogMark()) {
     return std::min(request.mark.end, committed);
   }
-  return Verdict::kMissing;
+  return lacks;
 }
 
 }  // namespace catamaran::broker

@@ -24,6 +24,9 @@ class BatchSearch {
 
   metadata::BrokerList Awaited(const ReplicaState& replica) const;
   bool HasRefusal(Verdict verdict) const;
+  // Whether the log ends at this hole, since nothing from there on was acknowledged. `has_waited`:
+  // those that haven't answered count as absent.
+  bool EndsLog(const ReplicaState& replica, const storage::LogHole& hole, bool has_waited) const;
   // After all have refused: whether this replica should give up its log for another one, which is
   // as good without these batches.
   bool IsAnotherLogBetter(const ReplicaState& replica, Offset damaged) const;
@@ -31,8 +34,9 @@ class BatchSearch {
   bool MightBeLastCopy(const ReplicaState& replica, Offset damaged) const;
 
  private:
-  uint64_t first_request_ = 0;  // for this place; 0: none
-  uint64_t last_request_ = 0;
+  bool HasProofOfAbsence(const ReplicaState& replica) const;
+
+  uint64_t request_ = 0;  // the number of all requests for this place; 0: none was sent
   BrokerId helper_ = kNoBroker;
   bool has_asked_helper_ = false;
   std::map<BrokerId, Verdict> refusals_;

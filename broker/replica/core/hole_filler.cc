@@ -7,10 +7,17 @@
 #include "base/error.h"
 
 namespace catamaran::broker {
+namespace {
+
+// The first request can come before the other replica has connected, or knows the leader.
+constexpr Duration kFirstAskAgainAfter = std::chrono::milliseconds(100);
+constexpr int kAsksUntilAbsent = 5;
+
+}  // namespace
 
 bool HoleFiller::NeedsReload() const {
   const bool is_done = filling_->hole == replica_.log->holes().size();
-  return filling_->is_full || (is_done && filling_->has_filled) ||
+  return filling_->is_full || filling_->end.has_value() || (is_done && filling_->has_filled) ||
          filling_->deleted_before > replica_.log->log_start();
 }
 
@@ -29,21 +36,29 @@ bool HoleFiller::Advance() {
     }
     OnFilled(job.status());
   }
+  const storage::LogHole& hole = log.holes()[filling.hole];
+  if (filling.search.EndsLog(replica_, hole, filling.unanswered >= kAsksUntilAbsent)) {
+    filling.end = hole.from;
+    filling.ask_again = MonotonicTime();
+    return true;
+  }
   if (filling.search.Awaited(replica_).empty()) {
     OnAllRefused();
     return Advance();
   }
-  if (replica_.now.mono >= filling.ask_again) {
-    const storage::LogHole& hole = log.holes()[filling.hole];
-    using Need = BatchRequest::Need;
-    filling.search.Ask(replica_, {.from = hole.from,
-                                  .mark = hole.next,
-                                  .need = replica_.leading() ? Need::kCommitted : Need::kAnyForm});
-    filling.ask_again = replica_.now.mono + kRepairAgainAfter;
-    ++filling.unanswered;
-  }
+  if (replica_.now.mono >= filling.ask_again) Ask(hole);
   replica_.WakeBy(filling.ask_again);
   return false;
+}
+
+void HoleFiller::Ask(const storage::LogHole& hole) {
+  using Need = BatchRequest::Need;
+  filling_->search.Ask(replica_, {.from = hole.from,
+                                  .mark = hole.next,
+                                  .need = replica_.leading() ? Need::kCommitted : Need::kAnyForm});
+  const int asked = filling_->unanswered = std::min(filling_->unanswered + 1, kAsksUntilAbsent);
+  filling_->ask_again =
+      replica_.now.mono + std::min(kRepairAgainAfter, kFirstAskAgainAfter * (1 << (asked - 1)));
 }
 
 void HoleFiller::OnAllRefused() {
@@ -70,8 +85,10 @@ bool HoleFiller::Finish() {
     replica_.WakeBy(filling_->ask_again);
     return false;
   } else {
-    replica_.StartJob(JobKind::kTruncation,
-                      replica_.log->Reload(filling_->deleted_before, replica_.now.wall));
+    replica_.is_shorter_than_elected |=
+        filling_->end.has_value() && replica_.leading() && !replica_.leads_uncleanly();
+    replica_.StartJob(JobKind::kTruncation, replica_.log->Reload(filling_->deleted_before,
+                                                                 replica_.now.wall, filling_->end));
   }
   return true;
 }
@@ -95,8 +112,8 @@ void HoleFiller::OnAnswer(BrokerId from, BatchAnswer answer) {
 void HoleFiller::OnFilled(const absl::Status& status) {
   if (filling_ == nullptr) return;
   if (status.ok()) {
-    ++replica_.Out().damages_repaired;
     const auto& holes = replica_.log->holes();
+    if (!holes.front().might_be_end) ++replica_.Out().damages_repaired;
     filling_->is_full = std::any_of(holes.begin(), holes.end(),
                                     [](const auto& hole) { return hole.from == hole.to; });
     filling_->has_filled = true;
@@ -114,13 +131,15 @@ void HoleFiller::OnReloaded(const absl::Status& status) {
 
 // What a replica has refused to another role says nothing any more.
 void HoleFiller::OnNewEpoch() {
+  replica_.is_shorter_than_elected = false;
   if (filling_ != nullptr)
     *filling_ = {.has_filled = filling_->has_filled, .is_full = filling_->is_full};
 }
 
 std::optional<Unreadable> HoleFiller::unreadable() const {
-  if (filling_ == nullptr || filling_->unanswered < 2 || !replica_.leading()) return std::nullopt;
-  if (!replica_.serving() || filling_->hole >= replica_.log->holes().size()) return std::nullopt;
+  if (filling_ == nullptr || filling_->unanswered < kAsksUntilAbsent) return std::nullopt;
+  if (!replica_.leading() || !replica_.serving() || filling_->hole >= replica_.log->holes().size())
+    return std::nullopt;
   const storage::LogHole& hole = replica_.log->holes()[filling_->hole];
   return Unreadable{storage::DamagedRange{hole.from, hole.to}, absl::OkStatus(),
                     filling_->search.Awaited(replica_)};

@@ -1,6 +1,7 @@
 // Fills the holes with which a log has opened (storage::LogHole) from other replicas, one after the
 // other. A hole might have a marker or a producer's last batch. So until none is left, the replica
-// neither follows nor takes writes, and serves only what is before the first.
+// neither follows nor takes writes, and serves only what is before the first. A gap that a power
+// failure might have left ends the log if the other replicas can't fill it.
 #pragma once
 
 #include <memory>
@@ -37,11 +38,13 @@ class HoleFiller {
     int unanswered = 0;           // requests in a row
     std::vector<Buffer> batches;  // received, not written yet
     Offset deleted_before{0};     // as another replica has said
+    std::optional<Offset> end;    // where the log has to be cut
     bool has_filled = false;      // the log's state lacks these batches
     bool is_full = false;         // the hole, so that the log must be reloaded
   };
 
   bool NeedsReload() const;
+  void Ask(const storage::LogHole& hole);
   void OnAllRefused();
 
   ReplicaState& replica_;

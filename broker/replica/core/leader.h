@@ -96,6 +96,8 @@ class Leader {
   void DismissFollower(const Copying& copying);  // EndCopying(), and tells the follower
   void DismissFollowersIf(absl::FunctionRef<bool(const Copying&)> ends);
   Agreement AgreeWith(BrokerId follower, const LogOutline& log);
+  bool KnowsDamage(BrokerId follower);
+  bool IsVerifiedFor(BrokerId follower);
   bool HasForgotten(BrokerId follower, const LogOutline& log) const;
   void OnDeletionsForgotten(Offset before);
   void CopyMore();
@@ -121,7 +123,7 @@ class Leader {
   // Followers that copied their whole log in this epoch, each with the offset from which compaction
   // has removed no tombstone since that follower started over.
   std::map<BrokerId, Offset> began_anew_;
-  std::map<BrokerId, MonotonicTime> rebuilds_;  // since when these followers have asked for one
+  std::map<BrokerId, MonotonicTime> rebuilds_;  // since when these followers would delete their log
 
   // The target log start offset. In-sync followers move to it before this replica does, so that no
   // later leader serves deleted records (P15 in docs/invariants.md). Invariant: only rises once

@@ -97,10 +97,16 @@ bool Leader::OnFollow(BrokerId from, int64_t broker_epoch, const FollowRequest& 
     ReconsiderInSync();
     return false;
   }
+  const Agreement agreement = AgreeWith(from, request.log);
+  const bool deletes_copies = agreement.reset && !request.log.empty() &&
+                              request.log.end > log_.log_start() && log_.is_compacted();
+  if (deletes_copies && replica_.config.seeks_intact_copies &&
+      (KnowsDamage(from) || !IsVerifiedFor(from))) {
+    return false;
+  }
   in_sync_.BeginSession(from, broker_epoch, request.session, end, replica_.now.mono);
   rebuilds_.erase(from);
   scrubber_.OnNewFollower();
-  const Agreement agreement = AgreeWith(from, request.log);
   Copying copying;
   copying.to = from;
   copying.session = request.session;
@@ -143,19 +149,26 @@ bool Leader::OnPosition(BrokerId from, const FollowerPosition& position) {
   return true;
 }
 
+// Records that are damaged on this leader might be intact in the log that a follower would delete.
+bool Leader::KnowsDamage(BrokerId follower) {
+  if (!scrubber_.knows_damage() && !replica_.has_holes()) return false;
+  in_sync_.SetStuck(follower, Offset(0));
+  scrubber_.VerifyIfDamageIsDeleted();
+  return true;
+}
+
+// The same goes for damage that this leader hasn't found yet.
+bool Leader::IsVerifiedFor(BrokerId follower) {
+  return scrubber_.VerifyAllSince(rebuilds_.try_emplace(follower, replica_.now.mono).first->second);
+}
+
 void Leader::OnRebuildRequest(BrokerId from, int64_t broker_epoch, const RebuildRequest& request) {
   const bool leads = request.leader_epoch == replica_.epoch() && log_.health().ok();
   if (!leads || !in_sync_.MayFollow(from, broker_epoch, request.session)) return;
-  // Records that are damaged on this leader might be intact in the follower's log.
-  if (scrubber_.knows_damage()) {
-    in_sync_.SetStuck(from, Offset(0));
-    return scrubber_.VerifyIfDamageIsDeleted();
-  }
+  if (KnowsDamage(from)) return;
   EndCopying(from);
   in_sync_.BeginRemoval(from, broker_epoch, request.session, log_.end(), replica_.now.mono);
-  // The same goes for damage that this leader hasn't found yet.
-  const MonotonicTime asked = rebuilds_.try_emplace(from, replica_.now.mono).first->second;
-  const bool is_verified = scrubber_.VerifyAllSince(asked);
+  const bool is_verified = IsVerifiedFor(from);
   if (!in_sync_.IsRemoved(from)) return ReconsiderInSync();
   if (is_verified) replica_.SendToFollower(from, RebuildAnswer{request.session});
 }

@@ -60,7 +60,7 @@ void ReplicaParts::BeginRole() {
     // This log was given up for the leader's. Now it might be the best one.
     if (replica.log->ServeDamaged()) scrubber.SuspectAll();
   } else if (replica.leading()) {
-    if (replica.log->health().ok() && reporter.LacksCommitted()) return;  // it steps down
+    if (replica.log->health().ok() && reporter.MustStepDown()) return;
     replica.kept_aside_from.reset();  // the copy will lack what this leader commits
     role.emplace<Leader>(replica, scrubber, maintainer.deleting_to());
   } else if (replica.following()) {
@@ -258,7 +258,9 @@ Idle::Requests ReplicaParts::OnOpened(absl::StatusOr<std::unique_ptr<storage::Pa
   replica.log->SetConfig(replica.config.log);  // it may have changed meanwhile
   replica.log->SetAging(replica.now.may_age);
   replica.high_watermark = replica.log->known_high_watermark();
-  if (replica.has_holes()) ++replica.Out().damages_found;
+  if (replica.has_holes() && !replica.log->holes().front().might_be_end) {
+    ++replica.Out().damages_found;
+  }
   OnLoaded();
   return std::get<Idle>(role).TakeWaiting();
 }

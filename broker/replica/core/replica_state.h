@@ -45,6 +45,9 @@ struct ReplicaState {
   // According to the metadata. The role begins only when the log is ready for it.
   bool leading() const { return partition.leader == self; }
   bool following() const { return partition.leader != kNoBroker && !leading() && is_replica; }
+  bool leads_uncleanly() const {
+    return leading() && epoch() > LeaderEpoch(0) && epoch() == partition.unclean_epoch;
+  }
   bool is_replicated() const { return partition.replicas.size() > 1; }
   bool knows_partition() const { return partition.leader != kNoBroker || is_replica; }
 
@@ -58,6 +61,9 @@ struct ReplicaState {
   // The latest place that this broker knows to be committed and durable, whether its log has it or
   // not. It knows of none from before an unclean election.
   LogMark Committed() const;
+  bool IsKnownCommitted(Offset offset) const {
+    return offset < std::max(Committed().end, partition.committed.end);
+  }
   // The log start offset, also if the log has lost a deletion. At most the high watermark.
   Offset KnownLogStart() const;
   // Raises the high watermark to what is known of it, but not into a hole.
@@ -112,6 +118,7 @@ struct ReplicaState {
   storage::CommittedMark remembered;  // from before the log was opened
   std::optional<Offset> kept_aside_from;  // until the log is truncated
   bool might_be_last_copy = false;        // of some records, although the log was given up
+  bool is_shorter_than_elected = false;   // so another log might be the longest. For this epoch
 
   MonotonicTime next_deadline = kNever;
   std::unique_ptr<ReplicaOutput> output;  // null between events, since most replicas are idle

@@ -10,22 +10,44 @@
 
 namespace catamaran::broker {
 
+// Only a candidate bids with batches behind a gap that might be the log's end: other replicas count
+// only if they have no hole. Such a batch can be a record's value, with any epoch.
+Offset Reporter::CertainEnd() const {
+  const storage::PartitionLog& log = *replica_.log;
+  const metadata::PartitionState& state = replica_.partition;
+  const bool is_candidate =
+      replica_.leading() || metadata::Holds(state.eligible_leader_replicas, replica_.self);
+  if (is_candidate && log.last_epoch() <= state.leader_epoch) return log.end();
+  for (const storage::LogHole& hole : log.holes()) {
+    if (hole.might_be_end && !replica_.IsKnownCommitted(hole.from)) {
+      return std::max(hole.from, log.log_start());
+    }
+  }
+  return log.end();
+}
+
 metadata::LogEnd Reporter::Describe() const {
   const storage::PartitionLog& log = *replica_.log;
-  metadata::LogEnd end{replica_.self, 0, log.last_epoch(), log.end(), log.log_start()};
-  const std::vector<storage::EpochStart>& epochs = log.epochs();
+  metadata::LogEnd end{replica_.self, 0, log.last_epoch(), CertainEnd(), log.log_start()};
+  std::vector<storage::EpochStart> epochs = log.epochs();
+  if (end.end < log.end()) {
+    end.last_epoch = log.EpochAt(end.end - 1);
+    std::erase_if(epochs, [&end](const auto& each) { return each.start_offset >= end.end; });
+  }
   const size_t first = epochs.size() - std::min(epochs.size(), metadata::kEarlierMarksMax);
   for (size_t i = first; i < epochs.size(); ++i) {
     end.earlier.push_back(
         {i == first ? kNoLeaderEpoch : epochs[i - 1].epoch, epochs[i].start_offset});
   }
   end.is_cut = log.is_cut();
-  end.is_damaged = scrubber_.suspects_damage();
+  end.is_damaged =
+      scrubber_.suspects_damage() || (replica_.has_holes() && log.holes().front().from < end.end);
   return end;
 }
 
-bool Reporter::LacksCommitted() const {
+bool Reporter::MustStepDown() const {
   if (!replica_.config.seeks_intact_copies) return false;
+  if (replica_.is_shorter_than_elected) return true;
   metadata::PartitionState state = replica_.partition;
   metadata::ReportBounds(replica_.Committed(), Offset(0), state);
   return metadata::LacksCommitted(Describe(), state);
@@ -55,11 +77,11 @@ std::optional<Reporter::Report> Reporter::Due(int64_t broker_epoch, bool has_wai
   const metadata::PartitionState& state = replica_.partition;
   if (replica_.phase >= ReplicaPhase::kClosing) return std::nullopt;
   const bool is_open = replica_.serving() && replica_.log->health().ok();
+  metadata::LogEnd end{.end = metadata::kUnreadableLogEnd};
+  if (is_open && !replica_.writing() && !replica_.truncating()) end = Describe();
   // The epoch of a batch is outside of its checksum.
-  const bool is_readable = is_open && !replica_.writing() && !replica_.truncating() &&
-                           replica_.log->last_epoch() <= state.leader_epoch;
-  metadata::LogEnd end =
-      is_readable ? Describe() : metadata::LogEnd{.end = metadata::kUnreadableLogEnd};
+  if (end.last_epoch > state.leader_epoch) end = {.end = metadata::kUnreadableLogEnd};
+  const bool is_readable = end.end != metadata::kUnreadableLogEnd;
   Report report{.partition = replica_.identity.partition,
                 .last_epoch = end.last_epoch,
                 .end = end.end,
@@ -93,7 +115,7 @@ std::optional<Reporter::Report> Reporter::Due(int64_t broker_epoch, bool has_wai
     return report;
   }
   const Leader* leader = AsLeader(role_);
-  report.steps_down = leader == nullptr && is_readable && LacksCommitted();
+  report.steps_down = leader == nullptr && is_readable && MustStepDown();
   if (leader != nullptr) report.start = std::min(leader->wanted_log_start(), report.committed.end);
   const bool has_news =
       leader != nullptr && (report.committed > state.committed || report.start > state.log_start);

@@ -19,8 +19,9 @@ class Reporter {
   Reporter(const ReplicaState& replica, const Role& role, const Scrubber& scrubber)
       : replica_(replica), role_(role), scrubber_(scrubber) {}
 
-  // Whether the log is known to lack committed records, by the controller's own rule.
-  bool LacksCommitted() const;
+  // Whether the logs must be compared again: this one was cut after its election, or is known to
+  // lack committed records, by the controller's own rule.
+  bool MustStepDown() const;
   void OnNewEpoch() { epoch_began_ = replica_.now.mono; }
   // Makes a report due again that an election might depend on.
   void Repeat() { again_ = MonotonicTime(); }
@@ -29,6 +30,7 @@ class Reporter {
   std::optional<Report> Take(int64_t broker_epoch, bool has_waited, MonotonicTime now);
 
  private:
+  Offset CertainEnd() const;
   metadata::LogEnd Describe() const;
   std::optional<Report> Due(int64_t broker_epoch, bool has_waited, MonotonicTime now) const;
 

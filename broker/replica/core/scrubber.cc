@@ -116,7 +116,7 @@ void Scrubber::ScrubOn() {
   if (replica_.maintaining()) return;
   std::optional<storage::MaintenanceJob> job;
   if (!scrub_->damage.has_value()) {
-    job = log().TakeScrub(scrub_->from, scrub_->to, kScrubStepBytes, scrub_->digest);
+    job = log().TakeScrub(scrub_->from, scrub_->to, kScrubStepBytes, scrub_->digest, scrub_->skips);
   } else if (scrub_->batches.empty()) {
     return AskForBatches();
   } else {
@@ -141,7 +141,7 @@ absl::Status Scrubber::FinishJob(storage::MaintenanceJob job) {
     scrub_->search.OnBatchesFit();
     ++replica_.Out().damages_repaired;
     unreadable_.reset();
-    lost_ = {};
+    if (scrub_->lost_places == 0) lost_ = {};
     scrub_->ask_again = MonotonicTime();
     scrub_->damage = std::nullopt;
     return status;
@@ -158,19 +158,25 @@ absl::Status Scrubber::FinishJob(storage::MaintenanceJob job) {
   if (found->next > scrub_->from) scrub_->attempts = 0;
   scrub_->from = std::max(scrub_->from, found->next);
   scrub_->digest = found->digest;
-  if (suspect_.has_value() && scrub_->begin <= suspect_->from) {
+  if (suspect_.has_value() && scrub_->begin <= suspect_->from && scrub_->lost_places == 0) {
     suspect_->from = std::max(suspect_->from, scrub_->from);
   }
   if (found->damaged) {
     if (scrub_->attempts == 0) ++replica_.Out().damages_found;
     // No replica has deleted records, but damage among them can hide all records that follow.
-    if (CanRepair(found->next) && found->next >= log().log_start()) {
+    const bool is_deleted = found->next < log().log_start();
+    const bool is_alone = replica_.leading() && replica_.partition.in_sync_replicas.size() == 1;
+    if (CanRepair(found->next) && !is_deleted) {
       scrub_->damage = *found;
+    } else if (CanRepair(found->next) && is_alone && replica_.config.seeks_intact_copies) {
+      scrub_->skips = true;
     } else {
       GiveUpIfOthersHaveIt(DamageAt(found->next));
       Survey(std::max(found->next, log().log_start()));
       EndScrub();
     }
+  } else if (scrub_->lost_places > 0 && (scrub_->urgent || scrub_->from >= scrub_->to)) {
+    EndWithLoss();
   } else if (scrub_->from >= scrub_->to) {
     FinishScrub();
   }
@@ -280,9 +286,10 @@ absl::Status Scrubber::RepairAfterRead(Offset at, const absl::Status& status, bo
   const bool is_lost = at >= lost_.from && at <= lost_.to && replica_.leading();
   if (is_lost) Survey(at);
   if (is_lost && HoldersOf(at).empty()) {
-    return IsSomebodyAway()
-               ? replica_.RetryLater("has to be read from a replica whose broker is down")
-               : status;
+    if (!MightBeServedLater()) return status;
+    return replica_.RetryLater(IsSomebodyAway()
+                                   ? "has to be read from a replica whose broker is down"
+                                   : "has to be read from another replica");
   }
   const bool mends = scrub_ != nullptr && (scrub_->urgent || replica_.job == JobKind::kScrub);
   if (!mends) {
@@ -292,7 +299,7 @@ absl::Status Scrubber::RepairAfterRead(Offset at, const absl::Status& status, bo
                /*urgent=*/true);
   }
   // All followers were asked in vain. They are asked again, in case their disks recover.
-  if (is_lost && !IsSomebodyAway()) return status;
+  if (is_lost && !MightBeServedLater()) return status;
   return replica_.RetryLater("is being repaired from another replica");
 }
 
@@ -311,6 +318,11 @@ bool Scrubber::IsSomebodyAway() const {
   return replica_.leading() &&
          std::any_of(others.begin(), others.end(),
                      [](const FollowerState& other) { return other.session == 0; });
+}
+
+// A follower whose compacted batches don't fit into this log can still catch up, and take over.
+bool Scrubber::MightBeServedLater() const {
+  return IsSomebodyAway() || (DiffersFromOthers() && !InSyncOf(role_).AreAllStuck());
 }
 
 // Damage counts as lost only after this follower was asked for it, too.

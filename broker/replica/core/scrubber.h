@@ -57,7 +57,7 @@ class Scrubber {
   void OnReadFromDisk(Offset from, Offset to);
   void OnTruncated();
 
-  bool knows_damage() const { return log().log_start() < damaged_before_ || replica_.has_holes(); }
+  bool knows_damage() const { return log().log_start() < damaged_before_; }  // holes aside
   bool suspects_damage() const { return knows_damage() || suspect_.has_value(); }
   bool verified_for_move() const { return verified_for_move_; }
   std::optional<Unreadable> unreadable() const;  // see ReplicaCore::unreadable()
@@ -66,7 +66,7 @@ class Scrubber {
   // A range that is being verified, and the state of its repair.
   struct Scrubbing {
     Offset begin{0};
-    Offset from{0};  // everything in [begin, from) is intact. Invariant: begin <= from
+    Offset from{0};  // everything in [begin, from) is intact or lost. Invariant: begin <= from
     Offset to{0};
     uint32_t digest = 0;                         // of [begin, from)
     std::optional<uint32_t> expected;            // what the leader has in [begin, to)
@@ -79,6 +79,8 @@ class Scrubber {
     MonotonicTime ask_again;
     int attempts = 0;             // since the last successful repair
     std::vector<Buffer> batches;  // received, not written yet
+    bool skips = false;           // damage before `from`, which no replica can repair
+    int lost_places = 0;          // that it has skipped
   };
   // Damage that no other replica could repair: from the start of the batch to where it was found.
   struct LostPlace {
@@ -102,12 +104,14 @@ class Scrubber {
   void Survey(Offset at);
   void AskForBatches();
   void GiveUpRepair(bool all_refused);
+  void EndWithLoss();
   void OnRepairFailed(const absl::Status& status);
   // Reads batches for another replica. `then` gets none if the read has failed.
   void ReadForPeer(Offset from, Offset to,
                    absl::AnyInvocable<void(absl::StatusOr<std::vector<Buffer>>)> then);
   std::vector<BrokerId> HoldersOf(Offset offset) const;  // followers that have it
   bool IsSomebodyAway() const;
+  bool MightBeServedLater() const;
   bool IsLostForAll(Offset at) const {
     return lost_.is_certain && at >= lost_.from && at <= lost_.to;
   }

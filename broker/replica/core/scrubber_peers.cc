@@ -10,15 +10,32 @@
 namespace catamaran::broker {
 
 void Scrubber::GiveUpRepair(bool all_refused) {
-  const Offset at = scrub_->damage->next;
-  if (all_refused && scrub_->search.IsAnotherLogBetter(replica_, at)) {
-    replica_.might_be_last_copy = scrub_->search.MightBeLastCopy(replica_, at);
+  const storage::ScrubResult damage = *std::exchange(scrub_->damage, std::nullopt);
+  const BatchSearch search = std::exchange(scrub_->search, {});
+  const Offset at = damage.wanted();
+  if (all_refused && scrub_->lost_places == 0 && search.IsAnotherLogBetter(replica_, at)) {
+    replica_.might_be_last_copy = search.MightBeLastCopy(replica_, at);
     log().ReportCorruption(DamageAt(at));
     return EndScrub();
   }
-  lost_ = {at, std::max(at, scrub_->begin), all_refused};
+  // Another replica has lost this batch, too, but might have the next ones.
+  const bool goes_on = all_refused && search.HasRefusal(BatchAnswer::Verdict::kDamaged) &&
+                       !DiffersFromOthers() && scrub_->lost_places < kLostPlacesMax;
+  const Offset next = at > damage.next ? at : damage.following;
+  const bool is_adjacent = scrub_->lost_places++ > 0 && damage.next == lost_.to + 1;
+  lost_ = {is_adjacent ? lost_.from : damage.next, goes_on ? next - 1 : std::max(at, scrub_->begin),
+           all_refused};
   NoteDamage();
-  Survey(lost_.to);
+  scrub_->from = std::max(scrub_->from, next);
+  if (!goes_on || scrub_->from >= scrub_->to) return EndWithLoss();
+  scrub_->skips = true;
+  scrub_->ask_again = MonotonicTime();
+  scrub_->attempts = 0;
+  ScrubOn();
+}
+
+void Scrubber::EndWithLoss() {
+  Survey(std::max(lost_.from, log().log_start()));
   EndScrub();
 }
 
@@ -33,7 +50,7 @@ void Scrubber::AskForBatches() {
   scrub_->ask_again = replica_.now.mono + kRepairAgainAfter;
   replica_.WakeBy(scrub_->ask_again);
   if (searches) {
-    const Offset from = scrub_->damage->next;
+    const Offset from = std::max(scrub_->damage->wanted(), log().log_start());
     const LeaderEpoch epoch = log().EpochAt(from);
     const Offset to = std::max(from + 1, log().EndOfEpoch(epoch).start_offset);
     using Need = BatchRequest::Need;
@@ -100,7 +117,9 @@ void Scrubber::OnBatchRequest(BrokerId from, bool is_follower, const BatchReques
   if (!replica_.serving() || replica_.truncating() || (is_follower && !replica_.leading())) return;
   const std::variant<Offset, Verdict> found = FindRequested(replica_, request);
   if (const Verdict* refusal = std::get_if<Verdict>(&found)) {
-    if (*refusal != Verdict::kDamaged || !is_follower) answer(*refusal);
+    // A follower gives up batches for a refusal. This log's end and epochs might yet change.
+    const bool is_settled = AsLeader(role_) != nullptr && !replica_.has_holes();
+    if (!is_follower || is_settled || *refusal == Verdict::kDeleted) answer(*refusal);
     return;
   }
   ReadForPeer(
@@ -117,6 +136,14 @@ void Scrubber::OnBatchRequest(BrokerId from, bool is_follower, const BatchReques
 void Scrubber::OnBatchAnswer(BrokerId from, BatchAnswer answer) {
   if (scrub_ == nullptr || !scrub_->damage.has_value()) return;
   if (!scrub_->search.Take(replica_, from, answer)) return;
+  if (answer.verdict == BatchAnswer::Verdict::kBatches && scrub_->damage->hidden.has_value()) {
+    scrub_->damage->Measure(answer.runs)
+        ? scrub_->search.OnBatchesFit()
+        : scrub_->search.OnBatchesUseless(BatchAnswer::Verdict::kCompacted);
+    scrub_->ask_again = MonotonicTime();
+    scrub_->attempts = 0;
+    return;
+  }
   scrub_->batches = std::move(answer.runs);
   if (answer.verdict != BatchAnswer::Verdict::kDeleted) return;
   // This log is about to delete them, too. A leader's has forgotten that it had.

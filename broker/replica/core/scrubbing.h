@@ -20,6 +20,9 @@ inline constexpr size_t kRepairBytes = 256 << 10;
 // next round of the scrub, or until a read hits it.
 inline constexpr Duration kRepairAgainAfter = std::chrono::seconds(1);
 inline constexpr int kRepairAttemptsMax = 10;
+// A repair goes on behind so many batches that are damaged on other replicas, too. A read of a
+// later one starts a repair of its own.
+inline constexpr int kLostPlacesMax = 16;
 
 // After a replica couldn't be verified for a move.
 inline constexpr Duration kVerifyAgainAfter = std::chrono::seconds(30);

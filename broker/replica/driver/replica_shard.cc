@@ -247,6 +247,7 @@ ReplicaConfig ReplicaShard::ConfigOf(const CatalogTopic& topic,
   config.keeps_aside = image->feature_level() >= metadata::kFeatureLevelOfAside;
   config.seeks_intact_copies = image->feature_level() >= metadata::kFeatureLevelOfIntactCopies;
   config.log.opens_damaged = config.seeks_intact_copies;
+  config.log.keeps_behind_gaps = !topic.topic->was_async && state.replicas.size() > 1;
   config.log.uses_journal =
       config.sync && image->feature_level() >= metadata::kFeatureLevelOfJournal;
   config.followers_serve_readers =

@@ -1,5 +1,6 @@
 #include "broker/front/kafka/shares/exchange.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/error.h"
@@ -7,9 +8,6 @@
 
 namespace catamaran::broker::kafka {
 namespace {
-
-// Acquired records wait for the confirmation of the settlements for this part of their lock.
-constexpr int kLockPartsPerWait = 4;
 
 // Lives on the connection's shard. The replies that it waits for own it.
 class RunningExchange final : public std::enable_shared_from_this<RunningExchange> {
@@ -26,11 +24,8 @@ class RunningExchange final : public std::enable_shared_from_this<RunningExchang
       result_.partitions[id].settled = named.refusal;
     }
     std::vector<SettledRange> ranges = acknowledgments.TakeRanges();
-    settles_ = !ranges.empty();
-    acquires_ = acquire.has_value();
-    if (!settles_ && !acquires_) return MaybeFinish();
-    if (settles_) Settle(std::move(ranges));
-    if (acquire.has_value()) Acquire(*std::move(acquire));
+    acquire_ = std::move(acquire);
+    ranges.empty() ? Acquire() : Settle(std::move(ranges));
   }
 
  private:
@@ -49,17 +44,20 @@ class RunningExchange final : public std::enable_shared_from_this<RunningExchang
     for (const SettledRange& range : ranges) {
       outcomes.push_back(&result_.partitions[range.partition].settled);
     }
-    auto on_settled = [self = shared_from_this(), outcomes = std::move(outcomes)](Settled all) {
+    auto on_settled = [self = shared_from_this(), outcomes = std::move(outcomes),
+                       began = service_.clock->Now()](Settled all) {
       for (size_t i = 0; i < outcomes.size(); ++i) {
         outcomes[i]->Update(all.ok() ? (*all)[i] : all.status());
       }
-      self->settles_ = false;
-      self->MaybeFinish();
+      self->Acquire(self->service_.clock->Now() - began);
     };
     SendSettlement(std::move(ranges), OnShard<Settled>(call_, std::move(on_settled)));
   }
 
-  void Acquire(AcquireRequest request) {
+  void Acquire(Duration waited = Duration(0)) {
+    if (!acquire_.has_value()) return Finish();
+    AcquireRequest& request = *acquire_;
+    request.wait = std::max(request.wait - waited, Duration(0));
     auto on_acquired = [self = shared_from_this(), asked = request.partitions](Acquired answer) {
       if (answer.ok()) {
         self->Take(*std::move(answer));
@@ -67,8 +65,7 @@ class RunningExchange final : public std::enable_shared_from_this<RunningExchang
         for (const auto& id : asked) self->result_.partitions[id].acquired = answer.status();
         self->pauses_ = true;
       }
-      self->acquires_ = false;
-      self->MaybeFinish();
+      self->Finish();
     };
     service_.queues->Acquire(call_, service_.self, std::move(request),
                              OnShard<Acquired>(call_, std::move(on_acquired)));
@@ -93,12 +90,6 @@ class RunningExchange final : public std::enable_shared_from_this<RunningExchang
     } else if (!call_.turn->Reserve(bytes_)) {
       ReturnRecords();
       pauses_ = true;
-    } else if (settles_) {
-      timer_ =
-          call_.executor->PostAt(service_.clock->Now() + answer.lock_duration / kLockPartsPerWait,
-                                 [weak = weak_from_this()] {
-                                   if (const auto self = weak.lock()) self->ReturnRecords();
-                                 });
     }
   }
 
@@ -115,9 +106,7 @@ class RunningExchange final : public std::enable_shared_from_this<RunningExchang
     if (!returned.empty()) SendSettlement(std::move(returned), [](Settled) {});
   }
 
-  void MaybeFinish() {
-    if (settles_ || acquires_) return;
-    if (timer_ != kNoTimer) call_.executor->Cancel(timer_);
+  void Finish() {
     if (bytes_ > 0) Charge(call_, metadata::QuotaKind::kConsumedBytes, bytes_);
     auto finish = [then = std::move(then_), result = std::exchange(result_, {})]() mutable {
       then(std::move(result));
@@ -132,12 +121,10 @@ class RunningExchange final : public std::enable_shared_from_this<RunningExchang
   const Holder holder_;
   Respond<Exchanged> then_;
 
+  std::optional<AcquireRequest> acquire_;
   Exchanged result_;
-  size_t bytes_ = 0;       // of the batches that the client gets
-  bool settles_ = false;   // a reply is missing
-  bool acquires_ = false;  // likewise
-  bool pauses_ = false;    // before an answer without records
-  TimerId timer_ = kNoTimer;
+  size_t bytes_ = 0;     // of the batches that the client gets
+  bool pauses_ = false;  // before an answer without records
 };
 
 }  // namespace

@@ -1,4 +1,5 @@
-// What one ShareFetch or ShareAcknowledge settles and acquires. Both run at the same time.
+// What one ShareFetch or ShareAcknowledge settles, and then acquires. Records that were locked
+// while the settlements are stored could use up an attempt before any client has seen them.
 #pragma once
 
 #include <map>

@@ -1,4 +1,5 @@
 // Two replicas: a batch that one of them has intact stays readable.
+#include "broker/replica/core/batch_search.h"
 #include "gtest/gtest.h"
 #include "storage/segment/segment.h"
 #include "tests/broker/replica/core/pair.h"
@@ -12,6 +13,7 @@ class IntactCopyTest : public ::testing::Test {
   // Both have committed the offsets 0 to 9, each in a batch of its own.
   IntactCopyTest() {
     config_.keeps_aside = config_.seeks_intact_copies = config_.log.opens_damaged = true;
+    config_.log.keeps_behind_gaps = true;
     pair_.Configure(config_);
     pair_.Admit();
     for (int i = 0; i < 10; ++i) pair_.Write("key" + std::to_string(i), "value");
@@ -21,6 +23,29 @@ class IntactCopyTest : public ::testing::Test {
   void Rot(BrokerId id, uint64_t offset) {
     ASSERT_TRUE(pair_.disk(id).FlipBit(path_, (offset + 1) * batch_bytes_ - 3, 0));
     storage::DropCaches();
+  }
+  void Zero(BrokerId id, uint64_t from, uint64_t to) {
+    const std::string zeros((to - from) * batch_bytes_, '\0');
+    ASSERT_TRUE(pair_.disk(id).Damage(path_, from * batch_bytes_, zeros));
+    storage::DropCaches();
+  }
+  void Shorten(BrokerId id, uint64_t end) {
+    const auto file = pair_.disk(id).Open(path_, OpenMode::kReadWrite);
+    ASSERT_TRUE((*file)->Truncate(end * batch_bytes_).ok());
+  }
+  // The first has a gap at the offsets 6 and 7, and nothing shows that it had synced them.
+  void RestartWithAGap(const std::function<void()>& meanwhile) {
+    pair_.remembers = false;
+    pair_.other_is_eligible = true;
+    pair_.RestartBoth(config_, [&] {
+      Zero(kFirst, 6, 8);
+      for (BrokerId id : {kFirst, kSecond}) {
+        pair_.disk(id).Remove("t-0/checkpoint").IgnoreError();
+        const std::string bind = storage::SegmentFileName(Offset(0), storage::kBindSuffix);
+        ASSERT_TRUE(pair_.disk(id).Remove("t-0/" + bind).ok());
+      }
+      meanwhile();
+    });
   }
   absl::Status Produce() {
     absl::Status status = absl::UnknownError("not answered");
@@ -202,6 +227,151 @@ TEST_F(IntactCopyTest, AHoleThatIsFilledInPartHasThoseBatches) {
   pair_.Run(30);
   EXPECT_EQ(Read(3), absl::OkStatus());
   EXPECT_EQ(ReasonOf(Read(4)), Reason::kCorruptLog);
+}
+
+TEST_F(IntactCopyTest, BatchesBehindAGapThatAnotherReplicaFillsAreKept) {
+  RestartWithAGap([this] { Shorten(kSecond, 8); });
+  pair_.Lead(kFirst);
+  pair_.Run(10);
+  EXPECT_EQ(pair_.ValuesOf(kFirst).size(), 10u) << "the last copies were cut off";
+  EXPECT_EQ(pair_.ValuesOf(kSecond).size(), 10u);
+}
+
+TEST_F(IntactCopyTest, AFollowerHelpsWithTheBatchesBehindItsGap) {
+  RestartWithAGap([this] { Rot(kSecond, 8); });
+  pair_.Lead(kSecond);
+  pair_.Run(10);
+  EXPECT_EQ(pair_.ValuesOf(kFirst).size(), 10u);
+  EXPECT_EQ(pair_.ValuesOf(kSecond).size(), 10u);
+}
+
+TEST_F(IntactCopyTest, AGapThatTheLeaderLacksEndsAFollowersLog) {
+  RestartWithAGap([this] { Shorten(kSecond, 6); });
+  pair_.Lead(kSecond);
+  EXPECT_TRUE(pair_.core(kFirst).copying()) << "it copies its whole log again";
+  EXPECT_EQ(pair_.core(kFirst).log()->end(), Offset(6));
+}
+
+TEST_F(IntactCopyTest, ALeaderThatEndsItsLogAtAGapStepsDown) {
+  RestartWithAGap([this] { Shorten(kSecond, 7); });
+  pair_.Lead(kFirst);
+  EXPECT_EQ(pair_.core(kFirst).unreadable(), std::nullopt);
+  const auto report = ReportOf(kFirst).value();
+  EXPECT_TRUE(report.steps_down) << "another log might be longer now";
+  EXPECT_EQ(report.end, Offset(7));
+  pair_.Lead(kFirst);
+  pair_.Admit();
+  EXPECT_EQ(Produce(), absl::OkStatus());
+}
+
+TEST_F(IntactCopyTest, AGapWaitsForAnAbsentReplicaUnlessTheElectionWasUnclean) {
+  pair_.Connect(false);
+  RestartWithAGap([] {});
+  pair_.Lead(kFirst);
+  pair_.Run(100);
+  EXPECT_EQ(pair_.core(kFirst).unreadable().value().awaited, metadata::BrokerList{kSecond});
+  pair_.other_is_eligible = false;
+  pair_.LeadUncleanly(kFirst);
+  pair_.Run(20);
+  EXPECT_EQ(pair_.core(kFirst).log()->end(), Offset(6));
+  EXPECT_EQ(Produce(), absl::OkStatus());
+}
+
+TEST_F(IntactCopyTest, OnlyACandidateReportsTheBatchesBehindItsGap) {
+  RestartWithAGap([] {});
+  pair_.Lead(kNoBroker);  // the first is eligible
+  EXPECT_EQ(ReportOf(kFirst).value().end, Offset(10));
+  pair_.other_is_eligible = false;
+  pair_.Lead(kNoBroker);
+  const auto report = ReportOf(kFirst).value();
+  EXPECT_EQ(report.end, Offset(6));
+  EXPECT_TRUE(report.is_cut && !report.is_damaged);
+}
+
+TEST_F(IntactCopyTest, ARepairGoesOnBehindABatchThatNoReplicaHas) {
+  Zero(kFirst, 2, 8);
+  for (uint64_t offset : {3u, 4u}) Rot(kSecond, offset);
+  pair_.Scrub(kFirst);
+  for (int offset : {2, 5, 6, 7}) EXPECT_EQ(Read(offset), absl::OkStatus()) << offset;
+  for (int offset : {3, 4}) EXPECT_EQ(ReasonOf(Read(offset)), Reason::kCorruptLog) << offset;
+  EXPECT_EQ(pair_.core(kFirst).unreadable().value().range,
+            (storage::DamagedRange{Offset(3), Offset(5)}));
+}
+
+TEST_F(IntactCopyTest, TheLastInSyncReplicaRepairsWhatDamageAmongDeletedRecordsHides) {
+  pair_.DeleteBefore(Offset(4));
+  pair_.Lead(kFirst);
+  Zero(kFirst, 2, 7);
+  Read(4).IgnoreError();
+  pair_.Run(5);
+  EXPECT_EQ(pair_.ValuesOf(kFirst).size(), 6u);
+}
+
+// The second has lost nothing, but hasn't seen that the first compacted the log.
+class CompactedCopyTest : public ::testing::Test {
+ protected:
+  CompactedCopyTest() {
+    config_.keeps_aside = config_.seeks_intact_copies = config_.log.opens_damaged = true;
+    config_.log.delete_retention_ms = 3'600'000;
+    pair_.Configure(config_);
+    pair_.StopCompacting(kSecond);
+    for (const char* key : {"kept", "a", "a", "a", "a", "a"}) pair_.Write(key, "value");
+    pair_.Connect(false);
+  }
+  // Of the gap that compaction has left in the first segment, if `at` is 100.
+  void Rot(uint64_t at) {
+    const auto files = *pair_.disk(kFirst).List("t-0");
+    const auto first = std::find_if(files.begin(), files.end(), [](const FileInfo& file) {
+      return file.name.ends_with(storage::kLogSuffix);
+    });
+    ASSERT_TRUE(pair_.disk(kFirst).FlipBit("t-0/" + first->name, at, 0));
+    storage::DropCaches();
+  }
+
+  Pair pair_;
+  ReplicaConfig config_ = Compacted();
+};
+
+TEST_F(CompactedCopyTest, ReadersWaitForAFollowerWhoseBatchesDoNotFit) {
+  pair_.Run(20);
+  Rot(100);
+  pair_.failures_expected = 100;
+  pair_.Connect(true);
+  for (int i = 0; i < 5; ++i, pair_.Run(2)) {
+    pair_.Read(kFirst, Offset(1));
+    EXPECT_EQ(ReasonOf(pair_.read), Reason::kOverloaded) << pair_.read;
+  }
+}
+
+TEST_F(CompactedCopyTest, AFollowerStartsOverOnlyWhenTheLeaderIsWhole) {
+  config_.log.delete_retention_ms = 0;
+  pair_.Configure(config_);
+  pair_.StopCompacting(kSecond);
+  pair_.Write("a", std::nullopt);
+  for (int i = 0; i < 8; ++i) pair_.Write("b", "value");
+  pair_.Run(20);
+  ASSERT_GT(pair_.core(kFirst).log()->tombstones_complete_from(), Offset(6));
+  Rot(40);
+  pair_.Connect(true);
+  pair_.Run(30);
+  EXPECT_TRUE(pair_.ValuesOf(kSecond).contains("kept")) << "the last intact copy was deleted";
+  EXPECT_EQ(pair_.ValuesOf(kFirst), pair_.ValuesOf(kSecond));
+}
+
+// The scrub asks for offset 2 while the hole at 6 waits for an answer.
+TEST(BatchSearchTest, TakesNoAnswerOfAnotherSearch) {
+  ReplicaState replica{.self = kFirst};
+  replica.partition.leader = kFirst;
+  replica.partition.replicas = {kFirst, kSecond};
+  BatchSearch hole;
+  BatchSearch scrub;
+  hole.Ask(replica, {.from = Offset(6)});
+  scrub.Ask(replica, {.from = Offset(2)});
+  hole.Ask(replica, {.from = Offset(6)});
+  const auto request = std::get<BatchRequest>(replica.Out().messages.at(1).message.body);
+  const BatchAnswer answer{request.session, BatchAnswer::Verdict::kDamaged};
+  EXPECT_FALSE(hole.Take(replica, kSecond, answer));
+  EXPECT_TRUE(scrub.Take(replica, kSecond, answer));
 }
 
 }  // namespace

@@ -53,7 +53,7 @@ class Pair {
     for (auto& [id, node] : nodes_) {
       Make(id);
       node.core->SetConfig(config, now_);
-      node.core->Remember(marks[id]);
+      if (remembers) node.core->Remember(marks[id]);
     }
   }
 
@@ -203,6 +203,7 @@ class Pair {
     while (core(id).Scrub(now_)) Run(1);
   }
   bool other_is_eligible = false;  // while it isn't in sync
+  bool remembers = true;           // in RestartBoth()
   bool can_wait = false;           // of the next produces
   // Messages arrive with the next step of Run().
   bool far_apart = false;

@@ -208,11 +208,11 @@ TEST_F(KafkaShareRecordsTest, RecordsThatFindNoMemoryAreReturnedWithoutAnAttempt
 TEST_F(KafkaShareRecordsTest, RecordsDoNotWaitOutTheirLocksForASlowAcknowledgment) {
   Set("share.record.lock.duration.ms", "1000");
   Ask(Limited(5));
-  broker().node_host.SlowSyncs(std::chrono::milliseconds(600));
+  broker().node_host.SlowSyncs(std::chrono::milliseconds(1'200));
   const ShareFetchResponse response = Ask(Fetching("a", {{0, 4, {kAccept}}}));
   EXPECT_EQ(PartitionOf(response).acknowledge_error_code, kNone);
-  EXPECT_EQ(RangesOf(response), "");
-  EXPECT_EQ(Fetch("b"), "5-9#1 ");
+  EXPECT_EQ(RangesOf(response), "5-9#1 ");
+  EXPECT_EQ(Fetch("b"), "") << "their locks have expired";
 }
 
 TEST_F(KafkaShareRecordsTest, RecordsCountTowardsTheQuota) {
