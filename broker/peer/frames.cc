@@ -114,11 +114,12 @@ void WriteBody(const TopicPartitionId& at, const RepairAnswer& body, Writer& out
 void WriteBody(const TopicPartitionId& at, const BatchRequest& body, Writer& out) {
   out.Begin(Kind::kBatchRequest, at, body.session);
   out.At(body.from).Number<int32_t>(body.mark.epoch.value()).At(body.mark.end);
-  out.Byte(static_cast<uint8_t>(body.need));
+  out.Byte(static_cast<uint8_t>(body.need)).Number<int32_t>(body.epoch_before.value());
 }
 void WriteBody(const TopicPartitionId& at, const BatchAnswer& body, Writer& out) {
   out.Begin(Kind::kBatchAnswer, at, body.session);
   out.Byte(static_cast<uint8_t>(body.verdict)).At(body.log_start);
+  out.Number<int32_t>(body.mark.epoch.value()).At(body.mark.end);
   WriteRuns(body.binding, body.runs, out);
 }
 void WriteBody(const TopicPartitionId& at, const LogDigest& body, Writer& out) {
@@ -210,6 +211,7 @@ BatchRequest ReadBatchRequest(uint64_t session, ByteReader& in) {
   request.mark.epoch = LeaderEpoch(in.ReadBigEndian<int32_t>());
   request.mark.end = ReadOffset(in);
   request.need = ReadUpTo(BatchRequest::Need::kCommitted, in);
+  request.epoch_before = LeaderEpoch(in.ReadBigEndian<int32_t>());
   if (request.from < Offset(0) || request.mark.end <= request.from) in.Fail();
   return request;
 }
@@ -217,6 +219,8 @@ BatchRequest ReadBatchRequest(uint64_t session, ByteReader& in) {
 BatchAnswer ReadBatchAnswer(uint64_t session, const Buffer& frame, ByteReader& in) {
   BatchAnswer answer{session, ReadUpTo(BatchAnswer::Verdict::kCutOff, in)};
   answer.log_start = ReadOffset(in);
+  answer.mark.epoch = LeaderEpoch(in.ReadBigEndian<int32_t>());
+  answer.mark.end = ReadOffset(in);
   answer.binding = in.ReadBigEndian<uint32_t>();
   answer.runs = ReadRuns(frame, in);
   return answer;

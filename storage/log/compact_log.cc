@@ -265,7 +265,8 @@ absl::Status MaintenanceJob::State::RunCompact() {
   // There was no file descriptor left, or the data is damaged. The replica decides what to do about
   // damage.
   const Reason reason = ReasonOf(stepped);
-  changed_nothing = reason == Reason::kLimitExceeded || reason == Reason::kCorruptLog;
+  changed_nothing = reason == Reason::kLimitExceeded || reason == Reason::kCorruptLog ||
+                    absl::IsNotFound(stepped);
   return stepped;
 }
 
@@ -274,7 +275,7 @@ absl::Status MaintenanceJob::State::RunSwap() {
   const SegmentSwap& swap = *compaction->swap();
   const absl::Status prepared = PrepareSwap(swap);
   if (!prepared.ok()) {
-    changed_nothing = ReasonOf(prepared) == Reason::kLimitExceeded;
+    changed_nothing = ReasonOf(prepared) == Reason::kLimitExceeded || absl::IsNotFound(prepared);
     for (const auto& files : swap.old) {
       files->log.Unpin();
       files->bind.Unpin();

@@ -125,7 +125,7 @@ MaintenanceJob PartitionLog::Reload(Offset start, TimestampMs now, std::optional
     return hole.might_be_end && hole.from < hole.to;
   });
   job.state_->end = end.value_or(gap == holes().end() ? impl.state.end : gap->from);
-  job.state_->config.keeps_behind_gaps &= !end.has_value();
+  job.state_->ends_at_hole = end.has_value();
   job.state_->log_start = std::min(start, impl.state.end);
   job.state_->move_log_start = job.state_->log_start > impl.state.log_start;
   impl.write_in_flight = true;
@@ -137,7 +137,7 @@ absl::Status MaintenanceJob::State::RunReload() {
     CATAMARAN_RETURN_IF_ERROR(
         WriteFileAtomically(*fs, PathIn(identity, kLogStartFile), EncodeLogStart(log_start)));
   }
-  CATAMARAN_ASSIGN_OR_RETURN(reloaded, LoadLog(*fs, identity, config, now, end));
+  CATAMARAN_ASSIGN_OR_RETURN(reloaded, LoadLog(*fs, identity, config, now, end, ends_at_hole));
   return absl::OkStatus();
 }
 

@@ -17,8 +17,13 @@ namespace catamaran::storage {
 class Loader {
  public:
   Loader(FileSystem& fs, const LogIdentity& identity, const LogConfig& config, TimestampMs now,
-         Offset synced_before)
-      : fs_(fs), identity_(identity), config_(config), now_(now), synced_before_(synced_before) {}
+         Offset synced_before, bool ends_there)
+      : fs_(fs),
+        identity_(identity),
+        config_(config),
+        now_(now),
+        synced_before_(synced_before),
+        ends_there_(ends_there) {}
 
   absl::StatusOr<LogState> Load();
 
@@ -59,7 +64,7 @@ class Loader {
   absl::StatusOr<bool> ScanSegment(size_t index);
   absl::Status ScanBatches(Scan& scan);
   bool HasReachedNext(size_t index) const;
-  bool HasRottenEpoch(const BatchHeader& header, const Scan& scan) const;
+  bool HasWrongEpoch(const BatchHeader& header, const Scan& scan) const;
   absl::StatusOr<std::optional<TailDamage>> FindDamage(const Scan& scan);
   std::optional<LogHole> HoleOf(const TailDamage& damage, const Scan& scan) const;
   absl::Status AddHole(const TailDamage& damage, Scan& scan);
@@ -87,6 +92,7 @@ class Loader {
   const LogConfig& config_;
   const TimestampMs now_;
   Offset synced_before_;
+  const bool ends_there_;
   LogFiles listed_;
   std::map<std::string, uint64_t>& files_ = listed_.sizes;
   std::vector<SegmentName>& names_ = listed_.segments;

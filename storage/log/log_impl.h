@@ -175,6 +175,7 @@ struct MaintenanceJob::State {
   // kScrub. For kTruncate, the last records that stay; null if none does.
   std::unique_ptr<ScrubWork> scrub;
   // kFillHole: the hole as it is, and then as it has become.
+  bool ends_at_hole = false;
   size_t hole_index = 0;
   LogHole hole;
   std::vector<Buffer> batches;

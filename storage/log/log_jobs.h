@@ -118,6 +118,7 @@ struct ScrubResult {
   std::shared_ptr<const void> segment;
   Offset following{0};           // where the batch after the damaged one begins, or a later one
   std::optional<Hidden> hidden;  // then `position` and `ordinal` are those of the earlier damage
+  bool follows_damage = false;   // it was hidden
 };
 
 // Offsets from which a read fails.

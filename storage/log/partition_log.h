@@ -315,11 +315,11 @@ class PartitionLog {
   std::optional<MaintenanceJob> TakeScrub(Offset from, Offset to, size_t bytes_max, uint32_t digest,
                                           bool skips = false);
   // Repairs the damage at `place` with another replica's batches, the first of which begins there.
-  // The logs must be identical byte for byte, so compacted ones need `must_be_bound`: it takes only
-  // batches that match their bind entries. nullopt as above. The job fails with kCorruptLog if the
-  // first doesn't fit.
+  // The logs must be identical byte for byte, so compacted ones need `must_be_proven`: it takes
+  // only batches that match their bind entry or their stored bytes, or that neither log has
+  // changed. nullopt as above. The job fails with kCorruptLog if the first doesn't fit.
   std::optional<MaintenanceJob> RepairFrom(const ScrubResult& place, std::vector<Buffer> batches,
-                                           bool must_be_bound = false);
+                                           bool must_be_proven = false);
   // ScrubResult::digest of the batches that begin in [from, to), from the bind entries alone. The
   // job is blocking.
   absl::AnyInvocable<absl::StatusOr<uint32_t>()> PlanDigest(Offset from, Offset to) const;

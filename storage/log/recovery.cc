@@ -346,8 +346,9 @@ absl::StatusOr<LogState> Loader::Load() {
 }
 
 absl::StatusOr<LogState> LoadLog(FileSystem& fs, const LogIdentity& identity,
-                                 const LogConfig& config, TimestampMs now, Offset synced_before) {
-  return Loader(fs, identity, config, now, synced_before).Load();
+                                 const LogConfig& config, TimestampMs now, Offset synced_before,
+                                 bool ends_there) {
+  return Loader(fs, identity, config, now, synced_before, ends_there).Load();
 }
 
 }  // namespace catamaran::storage

@@ -8,9 +8,10 @@
 namespace catamaran::storage {
 
 // Blocking. Truncates a torn tail, but nothing if it finds damage (see PartitionLog::Open for the
-// errors). A crash while it runs does no harm.
+// errors). A crash while it runs does no harm. `ends_there`: the first invalid batch from
+// `synced_before` on ends the log.
 absl::StatusOr<LogState> LoadLog(FileSystem& fs, const LogIdentity& identity,
                                  const LogConfig& config, TimestampMs now,
-                                 Offset synced_before = Offset(0));
+                                 Offset synced_before = Offset(0), bool ends_there = false);
 
 }  // namespace catamaran::storage

@@ -158,13 +158,17 @@ absl::Status Loader::WriteBind(Segment& segment, uint64_t from_ordinal, std::str
   return segment.files->bind.Truncate(segment.batches * kBindEntryBytes);
 }
 
-// The leader epoch is outside of the batch's checksum.
-bool Loader::HasRottenEpoch(const BatchHeader& header, const Scan& scan) const {
+// The leader epoch is outside of the batch's checksum. And an older copy of the file can have a
+// batch that one of a later epoch has replaced.
+bool Loader::HasWrongEpoch(const BatchHeader& header, const Scan& scan) const {
   if (!config_.opens_damaged || scan.scanned.size() >= scan.old.size()) return false;
   const BindEntry& entry = scan.old[scan.scanned.size()];
-  return entry.leader_epoch != header.leader_epoch &&
-         entry.binding ==
-             BindingOf(identity_.partition, header.base_offset, entry.leader_epoch, header.crc);
+  const auto is_bound_with = [&](LeaderEpoch epoch) {
+    return entry.binding == BindingOf(identity_.partition, header.base_offset, epoch, header.crc);
+  };
+  if (entry.leader_epoch == header.leader_epoch || is_bound_with(header.leader_epoch)) return false;
+  return is_bound_with(entry.leader_epoch) ||
+         (entry.base_offset == header.base_offset && entry.leader_epoch > header.leader_epoch);
 }
 
 // Whatever follows in this file is no part of the log. Only compaction merges segments.
@@ -183,7 +187,7 @@ absl::Status Loader::ScanBatches(Scan& scan) {
     if (step != BatchScanner::Step::kBatch) break;
     const BatchHeader& header = scanner.header();
     if (header.base_offset != state_.end || header.leader_epoch < state_.epochs.last_epoch() ||
-        HasRottenEpoch(header, scan)) {
+        HasWrongEpoch(header, scan)) {
       break;
     }
     // Reads must find the batch behind a hole, and the next scan must know that it is one.
@@ -308,7 +312,7 @@ absl::StatusOr<bool> Loader::ScanSegment(size_t index) {
       if (scan.size > bytes) CATAMARAN_RETURN_IF_ERROR(files->log.Truncate(bytes));
     } else {
       CATAMARAN_ASSIGN_OR_RETURN(const std::optional<TailDamage> damage, FindDamage(scan));
-      cut = !damage.has_value() ||
+      cut = !damage.has_value() || (ends_there_ && state_.end >= synced_before_) ||
             ((damage->might_be_end || might_have_ended_) && !HoleOf(*damage, scan).has_value());
       CATAMARAN_RETURN_IF_ERROR(cut ? CutAt(index, bytes) : AddHole(*damage, scan));
       goes_on = !cut && damage->position.has_value();

@@ -9,47 +9,17 @@
 #include "base/text.h"
 #include "base/varint.h"
 #include "storage/log/log_impl.h"
-#include "storage/log/tail_damage.h"
 #include "storage/segment/batch_scanner.h"
-#include "storage/segment/binding.h"
+#include "storage/segment/bind_reader.h"
 
 namespace catamaran::storage {
 namespace {
-
-constexpr uint64_t kBindEntriesPerRead = 2'048;
 
 uint32_t ExtendDigest(uint32_t digest, uint32_t binding) {
   char bytes[4];
   StoreBigEndian<uint32_t>(bytes, binding);
   return ExtendCrc32c(digest, std::string_view(bytes, sizeof(bytes)));
 }
-
-// Reads entries of a bind file, one block at a time.
-class BindReader {
- public:
-  explicit BindReader(PooledFile& file) : file_(file) {}
-
-  // nullopt if the file has no such entry, or can't be read there.
-  std::optional<BindEntry> At(uint64_t ordinal) {
-    if (ordinal < first_ || (ordinal + 1 - first_) * kBindEntryBytes > bytes_.size()) {
-      first_ = ordinal;
-      bytes_.resize(kBindEntriesPerRead * kBindEntryBytes);
-      const auto got = file_.ReadAt(ordinal * kBindEntryBytes, bytes_.data(), bytes_.size());
-      status_ = got.status();
-      bytes_.resize(got.ok() ? *got : 0);
-      if (bytes_.size() < kBindEntryBytes) return std::nullopt;
-    }
-    return ReadBindEntry(bytes_.data() + (ordinal - first_) * kBindEntryBytes);
-  }
-
-  const absl::Status& status() const { return status_; }  // of the last read
-
- private:
-  PooledFile& file_;
-  absl::Status status_;
-  uint64_t first_ = 0;
-  std::string bytes_;
-};
 
 absl::Status DoesNotFit(const SegmentFiles& files, Offset offset) {
   return MakeError(Reason::kCorruptLog,
@@ -59,13 +29,10 @@ absl::Status DoesNotFit(const SegmentFiles& files, Offset offset) {
                    {{"directory", files.directory}});
 }
 
-// Writes only bytes that differ: the others might be read meanwhile, and don't need a new place on
-// the disk.
-absl::Status WriteWhereDifferent(File& file, uint64_t position, std::string_view bytes) {
+bool IsThere(File& file, uint64_t position, std::string_view bytes) {
   std::string there(bytes.size(), '\0');
   const auto got = file.ReadAt(position, there.data(), there.size());
-  if (got.ok() && *got == bytes.size() && there == bytes) return absl::OkStatus();
-  return file.WriteAt(position, bytes);
+  return got.ok() && *got == bytes.size() && there == bytes;
 }
 
 }  // namespace
@@ -120,16 +87,11 @@ absl::Status ScrubWork::Verify() {
 }
 
 absl::StatusOr<IndexEntry> ScrubWork::FindIntact() const {
-  TailSegment rest{files.get(), segment_bytes, {}};
-  BindReader bindings(files->bind);
-  for (uint64_t ordinal = result.ordinal; ordinal < segment_batches; ++ordinal) {
-    rest.bind.push_back(bindings.At(ordinal).value_or(BindEntry()));
-  }
-  CATAMARAN_ASSIGN_OR_RETURN(std::optional<IndexEntry> found,
-                             FindBoundBatch(partition, rest, result.position + 1, result.next));
-  if (!found.has_value()) return IndexEntry{segment_end, segment_bytes, segment_batches};
-  found->ordinal += result.ordinal;
-  return *found;
+  const auto found =
+      FindBatchAfter(*files, {result.next, result.position, result.ordinal}, segment_bytes);
+  if (ReasonOf(found.status()) == Reason::kLimitExceeded) return found.status();
+  const bool is_within = found.ok() && found->has_value() && (*found)->offset < segment_end;
+  return is_within ? **found : IndexEntry{segment_end, segment_bytes, segment_batches};
 }
 
 Offset ScrubWork::FindFollowing() const {
@@ -232,8 +194,11 @@ absl::Status ScrubWork::Mend() {
       const bool is_last = header->next_offset() == segment_end;
       const std::optional<BindEntry> known = bindings.At(ordinal);
       const bool is_bound = known.has_value() && BindEntryMatches(*known, partition, *header);
-      if (must_be_bound && !is_bound) {
-        return next > result.next ? files->log.SyncData() : DoesNotFit(*files, next);
+      const bool is_there = IsThere(files->log, position, batch);
+      const bool are_originals =
+          has_originals && header->record_count == header->last_offset_delta + 1;
+      if (must_be_proven && !is_bound && !is_there && !are_originals) {
+        return next > result.next ? Sync() : DoesNotFit(*files, next);
       }
       if (header->base_offset != next || header->next_offset() > segment_end ||
           end > segment_bytes || is_last != (end == segment_bytes) || !BatchCrcMatches(batch)) {
@@ -242,7 +207,8 @@ absl::Status ScrubWork::Mend() {
       if (!is_bound && !is_last && BeginsWithin(bindings.At(ordinal + 1), position, end)) {
         return DoesNotFit(*files, next);
       }
-      CATAMARAN_RETURN_IF_ERROR(WriteWhereDifferent(files->log, position, batch));
+      // An intact batch might be read meanwhile, and needs no new place on the disk.
+      if (!is_there) CATAMARAN_RETURN_IF_ERROR(files->log.WriteAt(position, batch));
       if (is_last && was_short) CATAMARAN_RETURN_IF_ERROR(DropIndex());
       if (!is_bound) {
         std::string bytes;
@@ -255,8 +221,13 @@ absl::Status ScrubWork::Mend() {
       rest.remove_prefix(batch.size());
     }
   }
+  return Sync();
+}
+
+absl::Status ScrubWork::Sync() {
   CATAMARAN_RETURN_IF_ERROR(files->log.SyncData());
-  return files->bind.SyncData();
+  CATAMARAN_RETURN_IF_ERROR(files->bind.SyncData());
+  return result.follows_damage ? DropIndex() : absl::OkStatus();
 }
 
 bool ScrubResult::Measure(const std::vector<Buffer>& runs) {
@@ -284,6 +255,7 @@ bool ScrubResult::Measure(const std::vector<Buffer>& runs) {
   position += static_cast<uint64_t>(left.bytes);
   ordinal += static_cast<uint64_t>(left.batches);
   hidden.reset();
+  follows_damage = true;
   return true;
 }
 
@@ -356,7 +328,7 @@ std::optional<MaintenanceJob> PartitionLog::TakeScrub(Offset from, Offset to, si
 
 std::optional<MaintenanceJob> PartitionLog::RepairFrom(const ScrubResult& place,
                                                        std::vector<Buffer> batches,
-                                                       bool must_be_bound) {
+                                                       bool must_be_proven) {
   Impl& impl = *impl_;
   const LogState& state = impl.state;
   if (impl.maintenance_in_flight || impl.closed || !impl.health.ok()) return std::nullopt;
@@ -371,7 +343,9 @@ std::optional<MaintenanceJob> PartitionLog::RepairFrom(const ScrubResult& place,
   work->segment_end = segment.end;
   work->result = place;
   work->batches = std::move(batches);
-  work->must_be_bound = must_be_bound;
+  work->must_be_proven = must_be_proven;
+  work->has_originals =
+      segment.files->name.generation == 0 && place.next >= tombstones_complete_from();
   MaintenanceJob job;
   job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kScrub);
   job.state_->scrub = std::move(work);

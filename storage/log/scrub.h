@@ -36,7 +36,8 @@ struct ScrubWork {
   IndexEntry verified;  // the last batch that was intact
   // For a repair: whole batches, the first of which replaces the damaged one.
   std::vector<Buffer> batches;
-  bool must_be_bound = false;
+  bool must_be_proven = false;  // see PartitionLog::RepairFrom()
+  bool has_originals = false;   // no compaction has changed the batches from the damaged one on
 
   bool mends() const { return !batches.empty(); }
   absl::Status Run();
@@ -54,6 +55,7 @@ struct ScrubWork {
   absl::Status Mend();
   // Whether the entry's batch would be overwritten by one in [position, end).
   bool BeginsWithin(const std::optional<BindEntry>& entry, uint64_t position, uint64_t end) const;
+  absl::Status Sync();
   absl::Status DropIndex();
   absl::Status CreateMissingFiles();
   // kCorruptLog if a file that has just been read has no name: it's gone once it's closed.

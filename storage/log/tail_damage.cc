@@ -130,21 +130,6 @@ absl::StatusOr<bool> HasLostUnit(File& file, uint64_t position, uint64_t end, ui
 
 }  // namespace
 
-absl::StatusOr<std::optional<IndexEntry>> FindBoundBatch(const TopicPartitionId& partition,
-                                                         const TailSegment& segment,
-                                                         uint64_t position, Offset offset) {
-  Searcher searcher(partition, segment, offset);
-  while (true) {
-    CATAMARAN_ASSIGN_OR_RETURN(const std::optional<Found> found, searcher.Next(position));
-    if (!found.has_value()) return std::nullopt;
-    position = found->position + 1;
-    if (found->entry == nullptr) continue;
-    const auto entry = std::find(segment.bind.begin(), segment.bind.end(), *found->entry);
-    return IndexEntry{entry->base_offset, found->position,
-                      static_cast<uint64_t>(entry - segment.bind.begin())};
-  }
-}
-
 absl::StatusOr<bool> IsZeroToEnd(File& file, uint64_t position, uint64_t size) {
   BatchScanner reader(file, 0, size, BatchScanner::Check::kHeader);
   while (position < size) {

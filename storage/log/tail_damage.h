@@ -41,12 +41,6 @@ absl::StatusOr<std::optional<TailDamage>> FindTailDamage(const TopicPartitionId&
                                                          uint64_t position, Offset expected,
                                                          bool was_synced);
 
-// The first valid batch from `position` on that begins above `offset` and is bound to its place.
-// Its ordinal counts from the first of `segment.bind`.
-absl::StatusOr<std::optional<IndexEntry>> FindBoundBatch(const TopicPartitionId& partition,
-                                                         const TailSegment& segment,
-                                                         uint64_t position, Offset offset);
-
 // Whether [position, end of file) is all zeros.
 absl::StatusOr<bool> IsZeroToEnd(File& file, uint64_t position, uint64_t size);
 

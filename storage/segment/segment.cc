@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "storage/segment/batch_scanner.h"
+#include "storage/segment/bind_reader.h"
 #include "storage/segment/checkpoint_file.h"
 
 namespace catamaran::storage {
@@ -26,20 +27,33 @@ absl::StatusOr<SparseIndex> ReadIndexFiles(const SegmentFiles& files, uint64_t s
   return SparseIndex::Decode(offsets_body, times_body, files.name.base, segment_bytes);
 }
 
-// Reads the whole segment, but uses only its headers.
+// Reads the whole segment, but uses only its headers, unless one is damaged.
 absl::StatusOr<SparseIndex> RebuildIndex(SegmentFiles& files, uint64_t segment_bytes,
                                          int64_t interval) {
   SparseIndex index;
   BatchScanner scanner(files.log, 0, segment_bytes, BatchScanner::Check::kHeader);
   TimestampMs max_timestamp = kNoTimestamp;
+  Offset next = files.name.base;
   for (uint64_t ordinal = 0;; ++ordinal) {
     CATAMARAN_ASSIGN_OR_RETURN(const auto step, scanner.Next());
-    if (step != BatchScanner::Step::kBatch) break;
+    if (step == BatchScanner::Step::kEnd) return index;
     const BatchHeader& header = scanner.header();
-    index.MaybeAdd({header.base_offset, scanner.position(), ordinal, max_timestamp}, interval);
-    max_timestamp = std::max(max_timestamp, header.max_timestamp);
+    if (step == BatchScanner::Step::kBatch && header.base_offset == next) {
+      index.MaybeAdd({next, scanner.position(), ordinal, max_timestamp}, interval);
+      max_timestamp = std::max(max_timestamp, header.max_timestamp);
+      next = std::max(header.next_offset(), next + 1);
+      continue;
+    }
+    CATAMARAN_ASSIGN_OR_RETURN(
+        const std::optional<IndexEntry> found,
+        FindBatchAfter(files, {next, scanner.position(), ordinal}, segment_bytes));
+    if (!found.has_value()) return index;
+    max_timestamp = TimestampMs(INT64_MAX);  // a repair can bring back any time
+    index.MaybeAdd({found->offset, found->position, found->ordinal, max_timestamp}, 1);
+    scanner.Seek(found->position);
+    next = found->offset;
+    ordinal = found->ordinal - 1;
   }
-  return index;
 }
 
 std::optional<int64_t> ParseDigits(std::string_view digits) {

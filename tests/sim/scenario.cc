@@ -195,6 +195,8 @@ void Scenario::Safety() {
 void Scenario::EndFaults() {
   vandal_.End();
   for (auto& faults : faults_) faults->End();
+  // Such a delay is a fault like a cut link: it fences a broker.
+  if (plan_.links.spike >= plan_.session_timeout) network_.EndSpikes();
   if (plan_.faults.damage == Duration(0)) return;
   const auto all_serve = [this] {
     const auto settled = [](const auto& faults) { return faults->settled(); };

@@ -58,8 +58,7 @@ void SimAdmin::Insist(Method method, Request request, std::function<void(const R
         }
         // Deleting records is the one that may be refused for good.
         const Reason reason = ReasonOf(response.status());
-        if (method == Method::kDeleteRecords &&
-            (reason == Reason::kOffsetOutOfRange || reason == Reason::kCorruptLog)) {
+        if (method == Method::kDeleteRecords && reason == Reason::kOffsetOutOfRange) {
           ++(*world_.coverage)["delete-records refused"];
           busy_ = false;
           return ChurnLater();

@@ -29,6 +29,7 @@ class SimNetwork::Hub : public MessageHub {
       HealLink(link);
     }
   }
+  void EndSpikes() { has_spikes_ = false; }
   void Clog(const std::string& from, const std::string& to, Duration duration) {
     Link& link = LinkOf(from, to);
     link.clogged_until = std::max(link.clogged_until, world_.Now() + duration);
@@ -129,7 +130,7 @@ class SimNetwork::Hub : public MessageHub {
     Random& random = world_.random();
     Duration delay =
         Duration(random.Between(link.options.delay_min.count(), link.options.delay_max.count()));
-    if (random.Chance(link.options.spike_probability)) delay = delay + link.options.spike;
+    if (has_spikes_ && random.Chance(link.options.spike_probability)) delay += link.options.spike;
     MonotonicTime& last = connection.last_arrival[route.outbound ? 0 : 1];
     // Strictly later than the one before: the world shuffles what is due at the same time.
     MonotonicTime arrival =
@@ -175,6 +176,7 @@ class SimNetwork::Hub : public MessageHub {
 
   World& world_;
   const SimLinkOptions defaults_;
+  bool has_spikes_ = true;
   std::map<std::pair<std::string, std::string>, Link> links_;  // by host
   std::map<uint64_t, Live> connections_;
   std::set<std::string> down_;
@@ -208,6 +210,7 @@ std::unique_ptr<Transport> SimNetwork::MakeTransport(const std::string& host) {
   return std::make_unique<HostTransport>(*hub_, host);
 }
 
+void SimNetwork::EndSpikes() { hub_->EndSpikes(); }
 void SimNetwork::SetLink(const std::string& from, const std::string& to,
                          const SimLinkOptions& options) {
   hub_->SetLink(from, to, options);

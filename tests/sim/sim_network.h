@@ -49,6 +49,7 @@ class SimNetwork {
   void Cut(const std::string& from, const std::string& to);
   void Heal(const std::string& from, const std::string& to);
   void HealAll();  // also ends clogs
+  void EndSpikes();
   // Everything sent from now on arrives only after `duration`.
   void Clog(const std::string& from, const std::string& to, Duration duration);
   // The next message that anybody sends, and all that follow it on its connection, arrive only

@@ -44,7 +44,8 @@ std::set<StoredBatch> StoredLog::IntactBatches(const TopicPartitionId& partition
           const bool is_bound = entry != entries.end() &&
                                 storage::BindEntryMatches(entry->second, partition, *header);
           if ((is_bound || also_unbound) && BatchCrcMatches(rest.substr(0, header->size_bytes()))) {
-            intact.insert({header->base_offset, header->next_offset(), binding});
+            intact.insert({header->base_offset, header->next_offset(), binding,
+                           header->record_count <= header->last_offset_delta});
             step = header->size_bytes();
           }
         }

@@ -15,6 +15,7 @@ struct StoredBatch {
   Offset base{0};
   Offset next{0};
   uint32_t binding = 0;  // of its epoch and its checksum, too
+  bool lacks_records = false;
   auto operator<=>(const StoredBatch&) const = default;
 };
 

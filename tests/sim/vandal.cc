@@ -178,7 +178,8 @@ std::optional<Vandal::Blow> Vandal::ChooseBlow(const Victim& victim, const Store
 }
 
 // A replica that is about to be given up or to move away keeps nothing. Compaction changes batches,
-// so there a replica that can be elected must be whole.
+// so there a replica that can be elected must be whole, as far as any has been compacted. A shorter
+// one has no copy of a compacted batch: nothing says which of its values were deleted since.
 bool Vandal::IsKeptElsewhere(const Victim& victim, std::set<StoredBatch> lost) const {
   const metadata::PartitionState& state = *victim.state;
   bool has_keeper = false;
@@ -197,7 +198,8 @@ bool Vandal::IsKeptElsewhere(const Victim& victim, std::set<StoredBatch> lost) c
       const bool can_lead = metadata::Holds(state.in_sync_replicas, id) ||
                             metadata::Holds(state.eligible_leader_replicas, id);
       if (can_lead &&
-          FirstLacking(intact, log.start()) >= std::max(EndOfBatches(lost), EndOfBatches(intact)))
+          FirstLacking(intact, log.start()) >=
+              std::max({EndOfBatches(lost), EndOfBatches(intact), compacted_to_.at(victim.id)}))
         return true;
       continue;
     }
@@ -205,6 +207,19 @@ bool Vandal::IsKeptElsewhere(const Victim& victim, std::set<StoredBatch> lost) c
     std::erase_if(lost, [&](const StoredBatch& batch) { return intact.contains(batch); });
   }
   return has_keeper && lost.empty();
+}
+
+void Vandal::NoteCompaction(const Victim& victim) {
+  Offset& end = compacted_to_[victim.id];
+  if (!victim.is_compacted) return;
+  for (BrokerId id : victim.state->replicas) {
+    SimBroker& broker = *brokers_[static_cast<size_t>(id.value() - 1)];
+    if (!Settle(broker)) continue;
+    const StoredLog log = StoredLog::Read(broker.disk(), victim.directory);
+    for (const StoredBatch& batch : log.IntactBatches(victim.id)) {
+      if (batch.lacks_records) end = std::max(end, batch.next);
+    }
+  }
 }
 
 // A running broker goes on writing to a file that has lost its name. Another must have a copy.
@@ -246,6 +261,7 @@ void Vandal::MaybeHarm(const Victim& victim, bool may_leave_no_sign) {
                               mark.end.end > EndOfBatches(has);
   const bool remembers_start = std::max(blow->after.start(), mark.log_start) >= before.start();
   if (!may_leave_no_sign && !(is_cut_visibly && remembers_start)) return;
+  NoteCompaction(victim);
   if (!IsKeptElsewhere(victim, std::move(lost))) return;
   if ((blow->file.empty() || blow->harm == Harm::kMissing) && !MayUnlink(victim)) return;
   Strike(victim, before, *blow);

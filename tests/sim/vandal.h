@@ -66,6 +66,7 @@ class Vandal {
   std::optional<Blow> ChooseBlow(const Victim& victim, const StoredLog& before);
   bool Settle(SimBroker& broker) const;
   bool IsKeptElsewhere(const Victim& victim, std::set<StoredBatch> lost) const;
+  void NoteCompaction(const Victim& victim);
   bool MayUnlink(const Victim& victim);
   void Strike(const Victim& victim, const StoredLog& before, const Blow& blow);
 
@@ -79,6 +80,7 @@ class Vandal {
   bool in_blackout_ = false;
   std::set<ReplicaKey> harmed_;
   std::map<ReplicaKey, StoredLog> older_;
+  std::map<TopicPartitionId, Offset> compacted_to_;  // the furthest that any replica has been
   // A broker, and its life, that might write to files without a name.
   std::map<TopicPartitionId, std::pair<SimBroker*, uint64_t>> unlinked_;
 };

@@ -3,13 +3,43 @@
 #include <algorithm>
 #include <utility>
 
+#include "metadata/image/partition_rules.h"
 #include "storage/segment/binding.h"
 
 namespace catamaran::broker {
+namespace {
+
+// Up to where this log has the batches of one with this mark. Logs that share an epoch share all
+// batches before it.
+Offset EndOfShared(const storage::PartitionLog& log, const LogMark& mark) {
+  if (log.Has(mark)) return mark.end;
+  const storage::EpochStart own = log.EndOfEpoch(mark.epoch);
+  return own.epoch == mark.epoch ? std::min(mark.end, own.start_offset) : Offset(0);
+}
+
+// Up to where this log must have the same batches as the sender's.
+Offset EndOfSame(const ReplicaState& replica, const BatchRequest& request) {
+  const Offset shared = EndOfShared(*replica.log, request.mark);
+  if (request.need != BatchRequest::Need::kCommitted) return shared;
+  const LogMark committed = replica.Committed();
+  if (committed == LogMark()) return shared;
+  const Offset end = std::max(replica.high_watermark, EndOfShared(*replica.log, committed));
+  return std::max(shared, std::min(request.mark.end, end));
+}
+
+const storage::LogHole* HoleAt(const storage::PartitionLog& log, Offset offset) {
+  for (const storage::LogHole& hole : log.holes()) {
+    if (offset >= hole.from && offset < hole.to) return &hole;
+  }
+  return nullptr;
+}
+
+}  // namespace
 
 void BatchSearch::Ask(ReplicaState& replica, BatchRequest request) {
   if (request_ == 0) request_ = ++replica.last_session;
   request.session = request_;
+  if (closer_.end > request.from) request.mark = closer_;
   const bool asks_all = helper_ == kNoBroker || std::exchange(has_asked_helper_, true);
   for (BrokerId id : Awaited(replica)) {
     if (asks_all || id == helper_) replica.Reply(id, /*is_follower=*/replica.leading(), request);
@@ -23,6 +53,11 @@ bool BatchSearch::Take(const ReplicaState& replica, BrokerId from, const BatchAn
     return false;
   }
   if (answer.verdict != Verdict::kBatches) {
+    if (closer_ == LogMark() && answer.mark != LogMark()) {  // the others are asked again
+      closer_ = answer.mark;
+      request_ = 0;
+      refusals_.clear();
+    }
     refusals_[from] = answer.verdict;
     return true;
   }
@@ -33,6 +68,7 @@ bool BatchSearch::Take(const ReplicaState& replica, BrokerId from, const BatchAn
 
 void BatchSearch::OnBatchesFit() {
   refusals_.clear();
+  closer_ = {};
   has_asked_helper_ = false;
 }
 
@@ -63,12 +99,15 @@ bool BatchSearch::IsAnotherLogBetter(const ReplicaState& replica, Offset damaged
 
 bool BatchSearch::EndsLog(const ReplicaState& replica, const storage::LogHole& hole,
                           bool has_waited) const {
-  if (!hole.might_be_end || HasRefusal(Verdict::kDamaged) || HasRefusal(Verdict::kCompacted)) {
-    return false;
-  }
-  if (replica.leading() && replica.IsKnownCommitted(hole.from)) return false;
-  return Awaited(replica).empty() ||
-         (has_waited && (replica.leads_uncleanly() || HasProofOfAbsence(replica)));
+  if (!hole.might_be_end || HasRefusal(Verdict::kDamaged)) return false;
+  if (HasRefusal(Verdict::kCompacted)) return !replica.leading() && replica.config.log.compact;
+  const metadata::BrokerList awaited = Awaited(replica);
+  if (!replica.leading()) return awaited.empty();
+  if (replica.IsKnownCommitted(hole.from)) return false;
+  const auto counts = [&replica](BrokerId id) { return metadata::Counts(id, replica.partition); };
+  return awaited.empty() ||
+         (has_waited && (replica.leads_uncleanly() || HasProofOfAbsence(replica) ||
+                         std::none_of(awaited.begin(), awaited.end(), counts)));
 }
 
 bool BatchSearch::MightBeLastCopy(const ReplicaState& replica, Offset damaged) const {
@@ -98,24 +137,30 @@ std::variant<Offset, BatchAnswer::Verdict> FindRequested(const ReplicaState& rep
   const bool has_sign = log.is_cut() || replica.Committed().end > log.end();
   const Verdict lacks = has_sign ? Verdict::kCutOff : Verdict::kMissing;
   if (request.from >= log.end()) return lacks;
-  for (const storage::LogHole& hole : log.holes()) {
-    if (request.from < hole.from || request.from >= hole.to) continue;
-    return hole.might_be_end ? Verdict::kCutOff : Verdict::kDamaged;
+  if (const storage::LogHole* hole = HoleAt(log, request.from)) {
+    return hole->might_be_end ? Verdict::kCutOff : Verdict::kDamaged;
   }
   if (request.need == BatchRequest::Need::kSameBytes && log.is_compacted()) {
     return Verdict::kCompacted;
   }
-  if (log.Has(request.mark)) return request.mark.end;
+  const Offset end = EndOfSame(replica, request);
+  if (end <= request.from) return lacks;
+  const bool is_after_hole = replica.has_holes() && log.holes().front().from < request.from;
+  const LeaderEpoch before = is_after_hole ? kNoLeaderEpoch : log.EpochAt(request.from - 1);
+  const bool are_known = before != kNoLeaderEpoch && request.epoch_before != kNoLeaderEpoch;
+  if (are_known && before != request.epoch_before) return Verdict::kCompacted;
+  return end;
+}
+
+LogMark CloserMark(const ReplicaState& replica, const BatchRequest& request) {
+  const storage::PartitionLog& log = *replica.log;
   const LeaderEpoch epoch = log.EpochAt(request.from);
-  if (epoch == request.mark.epoch) {
-    return std::min(request.mark.end, log.EndOfEpoch(epoch).start_offset);
+  if (epoch == kNoLeaderEpoch || epoch >= request.mark.epoch) return {};
+  Offset end = std::min(log.EndOfEpoch(epoch).start_offset, EndOfSame(replica, request));
+  for (const storage::LogHole& hole : log.holes()) {  // an epoch can end anywhere within one
+    if (hole.to > request.from && hole.next.epoch != epoch) end = std::min(end, hole.from);
   }
-  const Offset committed = replica.high_watermark;
-  if (request.need == BatchRequest::Need::kCommitted && request.from < committed &&
-      replica.Committed() != LogMark()) {
-    return std::min(request.mark.end, committed);
-  }
-  return lacks;
+  return end > request.from ? LogMark{epoch, end} : LogMark();
 }
 
 }  // namespace catamaran::broker

@@ -24,8 +24,8 @@ class BatchSearch {
 
   metadata::BrokerList Awaited(const ReplicaState& replica) const;
   bool HasRefusal(Verdict verdict) const;
-  // Whether the log ends at this hole, since nothing from there on was acknowledged. `has_waited`:
-  // those that haven't answered count as absent.
+  // Whether the log ends at this hole: nothing from there on was acknowledged, or the leader has
+  // it. `has_waited`: those that haven't answered count as absent.
   bool EndsLog(const ReplicaState& replica, const storage::LogHole& hole, bool has_waited) const;
   // After all have refused: whether this replica should give up its log for another one, which is
   // as good without these batches.
@@ -40,10 +40,14 @@ class BatchSearch {
   BrokerId helper_ = kNoBroker;
   bool has_asked_helper_ = false;
   std::map<BrokerId, Verdict> refusals_;
+  LogMark closer_;  // from a refusal. It replaces the mark of the requests
 };
 
 // The other side: up to where this log has the batches of the sender's, or why it has none.
 std::variant<Offset, BatchAnswer::Verdict> FindRequested(const ReplicaState& replica,
                                                          const BatchRequest& request);
+// The epoch of the wanted batch, if this log knows it, and the request has a later one. With that,
+// a shorter log can tell that it has the right batch.
+LogMark CloserMark(const ReplicaState& replica, const BatchRequest& request);
 
 }  // namespace catamaran::broker

@@ -12,6 +12,8 @@ namespace {
 // The first request can come before the other replica has connected, or knows the leader.
 constexpr Duration kFirstAskAgainAfter = std::chrono::milliseconds(100);
 constexpr int kAsksUntilAbsent = 5;
+// An operator can end the wait for an absent replica only while the partition has no leader.
+constexpr int kAsksUntilSteppingDown = 10;
 
 }  // namespace
 
@@ -53,10 +55,20 @@ bool HoleFiller::Advance() {
 
 void HoleFiller::Ask(const storage::LogHole& hole) {
   using Need = BatchRequest::Need;
-  filling_->search.Ask(replica_, {.from = hole.from,
-                                  .mark = hole.next,
-                                  .need = replica_.leading() ? Need::kCommitted : Need::kAnyForm});
-  const int asked = filling_->unanswered = std::min(filling_->unanswered + 1, kAsksUntilAbsent);
+  BatchRequest request{.from = hole.from, .mark = hole.next};
+  request.need = replica_.leading() ? Need::kCommitted : Need::kAnyForm;
+  // Until a reload, the log doesn't know the epochs within any hole.
+  if (filling_->hole == 0 && !filling_->has_filled) {
+    request.epoch_before = replica_.log->EpochAt(hole.from - 1);
+  }
+  filling_->search.Ask(replica_, request);
+  const int asked = filling_->unanswered =
+      std::min(filling_->unanswered + 1, kAsksUntilSteppingDown);
+  if (asked == kAsksUntilSteppingDown && replica_.leading() && hole.might_be_end &&
+      !replica_.IsKnownCommitted(hole.from) &&
+      !filling_->search.HasRefusal(BatchAnswer::Verdict::kDamaged)) {
+    replica_.must_be_compared = true;
+  }
   filling_->ask_again =
       replica_.now.mono + std::min(kRepairAgainAfter, kFirstAskAgainAfter * (1 << (asked - 1)));
 }
@@ -85,7 +97,7 @@ bool HoleFiller::Finish() {
     replica_.WakeBy(filling_->ask_again);
     return false;
   } else {
-    replica_.is_shorter_than_elected |=
+    replica_.must_be_compared |=
         filling_->end.has_value() && replica_.leading() && !replica_.leads_uncleanly();
     replica_.StartJob(JobKind::kTruncation, replica_.log->Reload(filling_->deleted_before,
                                                                  replica_.now.wall, filling_->end));
@@ -129,11 +141,12 @@ void HoleFiller::OnReloaded(const absl::Status& status) {
   if (filling_ != nullptr) filling_->ask_again = replica_.now.mono + kRepairAgainAfter;
 }
 
-// What a replica has refused to another role says nothing any more.
+// What a replica has refused to another role says nothing any more. The next role begins with a
+// state that includes the batches so far.
 void HoleFiller::OnNewEpoch() {
-  replica_.is_shorter_than_elected = false;
+  replica_.must_be_compared = false;
   if (filling_ != nullptr)
-    *filling_ = {.has_filled = filling_->has_filled, .is_full = filling_->is_full};
+    *filling_ = {.has_filled = filling_->has_filled, .is_full = filling_->has_filled};
 }
 
 std::optional<Unreadable> HoleFiller::unreadable() const {

@@ -153,7 +153,7 @@ bool Leader::OnPosition(BrokerId from, const FollowerPosition& position) {
 bool Leader::KnowsDamage(BrokerId follower) {
   if (!scrubber_.knows_damage() && !replica_.has_holes()) return false;
   in_sync_.SetStuck(follower, Offset(0));
-  scrubber_.VerifyIfDamageIsDeleted();
+  scrubber_.VerifyIfDamageIsGone();
   return true;
 }
 

@@ -113,6 +113,9 @@ struct BatchRequest {
   Offset from{0};
   LogMark mark = {};  // of the sender's log, past `from`. No batch after it is needed
   Need need = Need::kSameBytes;
+  // Of the record before a hole. An older file can end with batches that the log has replaced
+  // since.
+  LeaderEpoch epoch_before = kNoLeaderEpoch;
   bool operator==(const BatchRequest&) const = default;
 };
 struct BatchAnswer {
@@ -121,7 +124,7 @@ struct BatchAnswer {
     kDeleted,    // the records below `log_start` are deleted
     kDamaged,    // it can't read them either. From a leader: no replica can
     kMissing,    // its log ends before them, or has others there
-    kCompacted,  // it has the records, but not these bytes
+    kCompacted,  // it has the records, but its batches don't fit into the sender's log
     kCutOff,     // as kMissing, but it shows a sign of loss
   };
   uint64_t session = 0;
@@ -129,6 +132,7 @@ struct BatchAnswer {
   Offset log_start{0};
   uint32_t binding = 0;  // as in CopiedBatches
   std::vector<Buffer> runs = {};
+  LogMark mark = {};  // with a refusal: one to ask others with, of the wanted batch's own epoch
 };
 
 // The follower's log is damaged and must be deleted. Its reports in this epoch no longer count, and

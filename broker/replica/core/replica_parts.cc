@@ -32,8 +32,12 @@ void ReplicaParts::Advance() {
 
 // Returns false while no role can begin.
 bool ReplicaParts::FillHoles() {
-  if (!filler.Advance()) return true;
-  if (!std::holds_alternative<Idle>(role)) EndRole(replica.RetryLater("is being repaired"));
+  const bool reloads = filler.Advance();
+  const bool steps_down = replica.must_be_compared && replica.log->health().ok();
+  if ((reloads || steps_down) && !std::holds_alternative<Idle>(role)) {
+    EndRole(replica.RetryLater("is being repaired"));
+  }
+  if (!reloads) return true;
   if (!filler.Finish() || replica.truncating()) return false;
   OnLoaded();
   return true;

@@ -19,7 +19,7 @@ class Reporter {
   Reporter(const ReplicaState& replica, const Role& role, const Scrubber& scrubber)
       : replica_(replica), role_(role), scrubber_(scrubber) {}
 
-  // Whether the logs must be compared again: this one was cut after its election, or is known to
+  // Whether the logs must be compared again: this one isn't what it was elected for, or is known to
   // lack committed records, by the controller's own rule.
   bool MustStepDown() const;
   void OnNewEpoch() { epoch_began_ = replica_.now.mono; }
@@ -30,7 +30,6 @@ class Reporter {
   std::optional<Report> Take(int64_t broker_epoch, bool has_waited, MonotonicTime now);
 
  private:
-  Offset CertainEnd() const;
   metadata::LogEnd Describe() const;
   std::optional<Report> Due(int64_t broker_epoch, bool has_waited, MonotonicTime now) const;
 

@@ -100,9 +100,12 @@ void Scrubber::OnMoveChanged() {
   if (scrub_ != nullptr) scrub_->for_move = false;
 }
 
-void Scrubber::VerifyIfDamageIsDeleted() {
+void Scrubber::VerifyIfDamageIsGone() {
   const Offset start = log().log_start();
-  if (!unreadable_.has_value() || unreadable_->to > start || scrub_ != nullptr) return;
+  if (scrub_ != nullptr || !knows_damage()) return;
+  if (unreadable_.has_value() ? unreadable_->to > start : replica_.now.mono < damaged_again_)
+    return;
+  damaged_again_ = replica_.now.mono + kVerifyAgainAfter;
   unreadable_.reset();
   BeginScrub(start, damaged_before_, /*urgent=*/true);
 }
@@ -141,7 +144,7 @@ absl::Status Scrubber::FinishJob(storage::MaintenanceJob job) {
     scrub_->search.OnBatchesFit();
     ++replica_.Out().damages_repaired;
     unreadable_.reset();
-    if (scrub_->lost_places == 0) lost_ = {};
+    if (scrub_->lost_places == 0) lost_.clear();
     scrub_->ask_again = MonotonicTime();
     scrub_->damage = std::nullopt;
     return status;
@@ -283,7 +286,7 @@ absl::Status Scrubber::RepairAfterRead(Offset at, const absl::Status& status, bo
     return passing ? replica_.RetryLater("has to be read from another replica") : status;
   }
   // Repair has failed here: report the error, unless an absent replica might have the records.
-  const bool is_lost = at >= lost_.from && at <= lost_.to && replica_.leading();
+  const bool is_lost = IsLost(at) && replica_.leading();
   if (is_lost) Survey(at);
   if (is_lost && HoldersOf(at).empty()) {
     if (!MightBeServedLater()) return status;
@@ -301,6 +304,12 @@ absl::Status Scrubber::RepairAfterRead(Offset at, const absl::Status& status, bo
   // All followers were asked in vain. They are asked again, in case their disks recover.
   if (is_lost && !MightBeServedLater()) return status;
   return replica_.RetryLater("is being repaired from another replica");
+}
+
+bool Scrubber::IsLost(Offset at, bool for_certain) const {
+  return std::any_of(lost_.begin(), lost_.end(), [&](const LostPlace& place) {
+    return at >= place.from && at <= place.to && (place.is_certain || !for_certain);
+  });
 }
 
 std::vector<BrokerId> Scrubber::HoldersOf(Offset offset) const {
@@ -327,13 +336,13 @@ bool Scrubber::MightBeServedLater() const {
 
 // Damage counts as lost only after this follower was asked for it, too.
 void Scrubber::OnNewFollower() {
-  if (!lost_.is_certain) lost_ = {};
-  if (!lost_.is_certain) suspect_again_ = MonotonicTime();
+  std::erase_if(lost_, [](const LostPlace& place) { return !place.is_certain; });
+  if (lost_.empty()) suspect_again_ = MonotonicTime();
   if (scrub_ != nullptr) scrub_->attempts = std::min(scrub_->attempts, 1);
 }
 
 void Scrubber::OnNewEpoch() {
-  lost_.is_certain = false;
+  for (LostPlace& place : lost_) place.is_certain = false;
   suspect_again_ = MonotonicTime();
   if (scrub_ != nullptr) scrub_->search = {};
 }

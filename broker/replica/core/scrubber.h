@@ -30,8 +30,8 @@ class Scrubber {
   void SuspectAll();
   // Compares this log with the leader's digest of a range, and verifies the range if they differ.
   void Compare(const LogDigest& digest);
-  // Verifies the damaged part again if the known unreadable records were deleted.
-  void VerifyIfDamageIsDeleted();
+  // Verifies the damaged part again if the known unreadable records were deleted or repaired.
+  void VerifyIfDamageIsGone();
   absl::Status FinishJob(storage::MaintenanceJob job);
   // Continues work that doesn't wait for Step(): a repair, or an urgent range.
   void Advance() {
@@ -81,6 +81,7 @@ class Scrubber {
     std::vector<Buffer> batches;  // received, not written yet
     bool skips = false;           // damage before `from`, which no replica can repair
     int lost_places = 0;          // that it has skipped
+    Offset first_lost{0};
   };
   // Damage that no other replica could repair: from the start of the batch to where it was found.
   struct LostPlace {
@@ -112,15 +113,13 @@ class Scrubber {
   std::vector<BrokerId> HoldersOf(Offset offset) const;  // followers that have it
   bool IsSomebodyAway() const;
   bool MightBeServedLater() const;
-  bool IsLostForAll(Offset at) const {
-    return lost_.is_certain && at >= lost_.from && at <= lost_.to;
-  }
+  bool IsLost(Offset at, bool for_certain = false) const;
 
   ReplicaState& replica_;
   Role& role_;
   std::unique_ptr<Scrubbing> scrub_;  // null: nothing is being verified
   Offset scrubbed_to_{0};             // in this round
-  LostPlace lost_;                    // the latest damage that couldn't be repaired
+  std::vector<LostPlace> lost_;       // the latest that couldn't be repaired
   Offset damaged_before_{0};          // unrepaired damage is somewhere below it; 0: none known
   std::optional<storage::DamagedRange> unreadable_;  // the first that is known
   bool met_damage_ = false;                          // in this round
@@ -131,6 +130,7 @@ class Scrubber {
   std::optional<MonotonicTime> verified_since_;  // when the last pass over the whole log began
   std::optional<storage::DamagedRange> suspect_;
   MonotonicTime suspect_again_;
+  MonotonicTime damaged_again_;
 };
 
 }  // namespace catamaran::broker

@@ -22,9 +22,11 @@ void Scrubber::GiveUpRepair(bool all_refused) {
   const bool goes_on = all_refused && search.HasRefusal(BatchAnswer::Verdict::kDamaged) &&
                        !DiffersFromOthers() && scrub_->lost_places < kLostPlacesMax;
   const Offset next = at > damage.next ? at : damage.following;
-  const bool is_adjacent = scrub_->lost_places++ > 0 && damage.next == lost_.to + 1;
-  lost_ = {is_adjacent ? lost_.from : damage.next, goes_on ? next - 1 : std::max(at, scrub_->begin),
-           all_refused};
+  const LostPlace place{damage.next, goes_on ? next - 1 : std::max(at, scrub_->begin), all_refused};
+  std::erase_if(lost_, [&place](const LostPlace& old) { return old.from == place.from; });
+  if (std::ssize(lost_) > 2 * kLostPlacesMax) lost_.erase(lost_.begin());
+  lost_.push_back(place);
+  if (scrub_->lost_places++ == 0) scrub_->first_lost = damage.next;
   NoteDamage();
   scrub_->from = std::max(scrub_->from, next);
   if (!goes_on || scrub_->from >= scrub_->to) return EndWithLoss();
@@ -35,7 +37,7 @@ void Scrubber::GiveUpRepair(bool all_refused) {
 }
 
 void Scrubber::EndWithLoss() {
-  Survey(std::max(lost_.from, log().log_start()));
+  Survey(std::max(scrub_->first_lost, log().log_start()));
   EndScrub();
 }
 
@@ -80,7 +82,7 @@ void Scrubber::ReadForPeer(Offset from, Offset to,
               [this, reading, from, then = std::move(then)](const Times&) mutable {
                 if (reading->result.ok()) return then(std::move(reading->result->batches_runs));
                 // Otherwise, replicas with the same damage would ask each other forever.
-                if (!IsLostForAll(from))
+                if (!IsLost(from, /*for_certain=*/true))
                   RepairAfterRead(from, reading->result.status()).IgnoreError();
                 then(reading->result.status());
               });
@@ -103,12 +105,13 @@ void Scrubber::OnRepairRequest(BrokerId from, bool is_follower, const RepairRequ
 // No answer means that it might be able to help later.
 void Scrubber::OnBatchRequest(BrokerId from, bool is_follower, const BatchRequest& request) {
   using Verdict = BatchAnswer::Verdict;
-  const auto answer = [this, from, is_follower, session = request.session](
-                          Verdict verdict, std::vector<Buffer> runs = {}) {
+  const auto answer = [this, from, is_follower, request](Verdict verdict,
+                                                         std::vector<Buffer> runs = {}) {
     const uint32_t binding = storage::BindingOfRuns(replica_.identity.partition, runs);
-    const Offset start = replica_.log == nullptr ? Offset(0) : log().log_start();
-    replica_.Reply(from, is_follower,
-                   BatchAnswer{session, verdict, start, binding, std::move(runs)});
+    BatchAnswer body{request.session, verdict, Offset(0), binding, std::move(runs)};
+    if (replica_.log != nullptr) body.log_start = log().log_start();
+    if (replica_.log != nullptr && body.runs.empty()) body.mark = CloserMark(replica_, request);
+    replica_.Reply(from, is_follower, std::move(body));
   };
   if (replica_.phase == ReplicaPhase::kFailed && !is_follower &&
       ReasonOf(replica_.refusal) == Reason::kCorruptLog) {
@@ -127,9 +130,8 @@ void Scrubber::OnBatchRequest(BrokerId from, bool is_follower, const BatchReques
       [this, answer, is_follower, at = request.from](absl::StatusOr<std::vector<Buffer>> runs) {
         if (runs.ok() && runs->empty()) return answer(Verdict::kCompacted);
         if (runs.ok()) return answer(Verdict::kBatches, *std::move(runs));
-        if (ReasonOf(runs.status()) == Reason::kCorruptLog && (!is_follower || IsLostForAll(at))) {
-          answer(Verdict::kDamaged);
-        }
+        const bool is_final = !is_follower || IsLost(at, /*for_certain=*/true);
+        if (ReasonOf(runs.status()) == Reason::kCorruptLog && is_final) answer(Verdict::kDamaged);
       });
 }
 
@@ -150,7 +152,10 @@ void Scrubber::OnBatchAnswer(BrokerId from, BatchAnswer answer) {
   if (Leader* leader = AsLeader(role_)) {
     leader->DeleteBefore(std::min(answer.log_start, replica_.high_watermark));
   }
-  if (answer.log_start <= replica_.high_watermark) EndScrub();
+  // A follower that can't begin to copy because of this damage isn't told of the deletion.
+  const Follower* follower = AsFollower(role_);
+  const bool deletes = follower == nullptr || follower->copying();
+  if (deletes && answer.log_start <= replica_.high_watermark) EndScrub();
 }
 
 void Scrubber::OnRepairAnswer(RepairAnswer answer) {

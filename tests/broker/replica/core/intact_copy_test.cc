@@ -186,6 +186,17 @@ TEST_F(IntactCopyTest, ALeaderVerifiesAndRepairsItsLogBeforeAFollowerDeletesItsO
   EXPECT_EQ(pair_.ValuesOf(kFirst).size(), 10u) << "the last intact copy may be deleted";
 }
 
+TEST_F(IntactCopyTest, TheLastInSyncReplicaOfACompactedTopicRepairsBatchesWithoutTheirBindings) {
+  config_.log.compact = true;
+  pair_.Configure(config_);
+  pair_.Lead(kFirst);
+  const std::string bind = "t-0/" + storage::SegmentFileName(Offset(0), storage::kBindSuffix);
+  ASSERT_TRUE(pair_.disk(kFirst).Damage(bind, 0, std::string(200, '\0')));
+  Rot(kFirst, 3);
+  pair_.Scrub(kFirst);
+  EXPECT_EQ(pair_.ValuesOf(kFirst).size(), 10u);
+}
+
 TEST_F(IntactCopyTest, ALeaderMakesWayIfOnlyItHadTheBatchesOfAHole) {
   pair_.Connect(false);
   for (const char* key : {"keyA", "keyB"}) {
@@ -268,8 +279,12 @@ TEST_F(IntactCopyTest, AGapWaitsForAnAbsentReplicaUnlessTheElectionWasUnclean) {
   pair_.Connect(false);
   RestartWithAGap([] {});
   pair_.Lead(kFirst);
-  pair_.Run(100);
+  pair_.Run(20);
   EXPECT_EQ(pair_.core(kFirst).unreadable().value().awaited, metadata::BrokerList{kSecond});
+  pair_.Run(60);
+  const auto report = ReportOf(kFirst).value();
+  EXPECT_TRUE(report.steps_down) << "no command can end the wait";
+  EXPECT_EQ(report.end, Offset(10));
   pair_.other_is_eligible = false;
   pair_.LeadUncleanly(kFirst);
   pair_.Run(20);
@@ -277,15 +292,74 @@ TEST_F(IntactCopyTest, AGapWaitsForAnAbsentReplicaUnlessTheElectionWasUnclean) {
   EXPECT_EQ(Produce(), absl::OkStatus());
 }
 
-TEST_F(IntactCopyTest, OnlyACandidateReportsTheBatchesBehindItsGap) {
+TEST_F(IntactCopyTest, AFollowerEndsItsLogAtAGapThatTheLeaderHasCompacted) {
   RestartWithAGap([] {});
-  pair_.Lead(kNoBroker);  // the first is eligible
-  EXPECT_EQ(ReportOf(kFirst).value().end, Offset(10));
+  config_ = {.log = Compacted().log, .keeps_aside = true, .seeks_intact_copies = true};
+  config_.log.opens_damaged = config_.log.keeps_behind_gaps = true;
+  pair_.Configure(config_);
   pair_.other_is_eligible = false;
-  pair_.Lead(kNoBroker);
-  const auto report = ReportOf(kFirst).value();
-  EXPECT_EQ(report.end, Offset(6));
-  EXPECT_TRUE(report.is_cut && !report.is_damaged);
+  pair_.Connect(false);
+  pair_.Lead(kSecond);
+  for (const char* key : {"key6", "a", "b", "c", "d", "e"}) pair_.Write(key, "new");
+  pair_.Run(20);
+  pair_.failures_expected = 1;
+  pair_.Connect(true);
+  EXPECT_EQ(pair_.core(kFirst).log()->health(), absl::OkStatus())
+      << "an alert after a power failure";
+  EXPECT_EQ(pair_.ValuesOf(kFirst), pair_.ValuesOf(kSecond));
+}
+
+TEST_F(IntactCopyTest, AGapAcrossTwoEpochsIsFilledByAShorterLog) {
+  pair_.Lead(kFirst, /*both=*/true);
+  for (const char* key : {"keyA", "keyB", "keyC"}) pair_.Write(key, "value");
+  RestartWithAGap([this] {
+    Zero(kFirst, 8, 11);
+    Shorten(kSecond, 11);
+  });
+  pair_.Lead(kFirst);
+  EXPECT_EQ(pair_.ValuesOf(kFirst).size(), 13u);
+}
+
+TEST_F(IntactCopyTest, EachOfTwoLostBatchesGivesAFinalError) {
+  for (BrokerId id : {kFirst, kSecond}) {
+    for (uint64_t offset : {3u, 7u}) Rot(id, offset);
+  }
+  Read(3).IgnoreError();
+  pair_.Run(5);
+  for (int offset : {3, 7}) EXPECT_EQ(ReasonOf(Read(offset)), Reason::kCorruptLog) << offset;
+  EXPECT_EQ(pair_.core(kFirst).unreadable().value().range,
+            (storage::DamagedRange{Offset(3), Offset(4)}));
+}
+
+TEST_F(IntactCopyTest, AFollowerStartsOverIfDeletedDamageKeepsItFromTruncating) {
+  pair_.Connect(false);
+  pair_.Produce("unacknowledged", "value", [](auto) {});
+  pair_.Run(1);
+  Zero(kFirst, 2, 10);
+  pair_.Lead(kSecond);
+  pair_.DeleteBefore(Offset(4));
+  pair_.failures_expected = 100;
+  pair_.Connect(true);
+  pair_.Run(30);
+  EXPECT_TRUE(pair_.core(kFirst).needs_rebuild());
+}
+
+TEST_F(IntactCopyTest, DamageThatWasRepairedLaterDelaysNoRebuild) {
+  pair_.Lead(kFirst);
+  pair_.Connect(false);
+  Rot(kFirst, 3);
+  Read(3).IgnoreError();
+  pair_.Run(150);
+  pair_.Connect(true);
+  Read(3).IgnoreError();
+  pair_.Run(5);
+  ASSERT_EQ(Read(3), absl::OkStatus());
+  config_.log.compact = true;
+  pair_.Configure(config_);
+  Rot(kSecond, 6);
+  pair_.Scrub(kSecond);
+  pair_.Run(30);
+  EXPECT_TRUE(pair_.core(kSecond).needs_rebuild());
 }
 
 TEST_F(IntactCopyTest, ARepairGoesOnBehindABatchThatNoReplicaHas) {
@@ -299,13 +373,56 @@ TEST_F(IntactCopyTest, ARepairGoesOnBehindABatchThatNoReplicaHas) {
 }
 
 TEST_F(IntactCopyTest, TheLastInSyncReplicaRepairsWhatDamageAmongDeletedRecordsHides) {
+  config_.log.segment_bytes = static_cast<int64_t>(batch_bytes_) * 10;
+  config_.log.index_interval_bytes = 1;
+  pair_.Configure(config_);
+  pair_.Write("keyA", "value");
   pair_.DeleteBefore(Offset(4));
-  pair_.Lead(kFirst);
-  Zero(kFirst, 2, 7);
-  Read(4).IgnoreError();
-  pair_.Run(5);
-  EXPECT_EQ(pair_.ValuesOf(kFirst).size(), 6u);
+  const std::function<void()> harms[] = {
+      [this] { Zero(kFirst, 0, 7); }, [this] { Shorten(kFirst, 1); },
+      [this] { ASSERT_TRUE(pair_.disk(kFirst).Remove(path_).ok()); }};
+  for (const auto& harm : harms) {
+    pair_.RestartBoth(config_, [&] {
+      pair_.disk(kFirst).Remove("t-0/00000000000000000000.index").IgnoreError();
+      harm();
+    });
+    pair_.Lead(kFirst);
+    Read(4).IgnoreError();
+    pair_.Run(5);
+    ASSERT_EQ(pair_.ValuesOf(kFirst).size(), 7u);
+  }
 }
+
+class OlderFileTest : public IntactCopyTest, public ::testing::WithParamInterface<bool> {};
+
+TEST_P(OlderFileTest, ItsReplacedLastBatchDoesNotComeBack) {
+  config_.log.segment_bytes = static_cast<int64_t>(batch_bytes_) * 12;
+  pair_.Configure(config_);
+  pair_.Connect(false);
+  pair_.Produce("lost", "value", [](auto) {});
+  pair_.Run(1);
+  std::map<std::string, std::string> older = {{path_, ""}};
+  if (GetParam()) older["t-0/" + storage::SegmentFileName(Offset(0), storage::kBindSuffix)];
+  for (auto& [path, bytes] : older) bytes = *ReadWholeFile(pair_.disk(kFirst), path, 1 << 20);
+  pair_.Lead(kSecond, /*both=*/true);
+  pair_.Connect(true);
+  for (const char* key : {"keyA", "keyB", "keyC"}) pair_.Write(key, "value");
+  pair_.RestartBoth(config_, [&] {
+    pair_.disk(kFirst).Remove("t-0/checkpoint").IgnoreError();
+    for (const auto& [path, bytes] : older) {
+      ASSERT_TRUE(WriteFileAtomically(pair_.disk(kFirst), path, bytes).ok());
+    }
+  });
+  pair_.Lead(kSecond);
+  pair_.Run(20);
+  // Its bind file shows where the hole begins. Otherwise the log has to be copied again.
+  EXPECT_EQ(pair_.core(kFirst).needs_rebuild(), GetParam());
+  if (!GetParam()) {
+    EXPECT_EQ(pair_.ValuesOf(kFirst), pair_.ValuesOf(kSecond));
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(WithItsBindFile, OlderFileTest, ::testing::Bool());
 
 // The second has lost nothing, but hasn't seen that the first compacted the log.
 class CompactedCopyTest : public ::testing::Test {
@@ -343,6 +460,21 @@ TEST_F(CompactedCopyTest, ReadersWaitForAFollowerWhoseBatchesDoNotFit) {
   }
 }
 
+TEST_F(CompactedCopyTest, ALogWhoseCompactionMissesAFileCanStillLead) {
+  pair_.Run(20);
+  const auto files = *pair_.disk(kFirst).List("t-0");
+  for (const FileInfo& file : files) {
+    if (!file.name.ends_with(".1.log") && !file.name.ends_with(".2.log")) continue;
+    ASSERT_TRUE(pair_.disk(kFirst).Remove("t-0/" + file.name).ok());
+  }
+  storage::DropCaches();
+  pair_.failures_expected = 100;
+  for (int i = 0; i < 8; ++i) pair_.Write("b", "value");
+  pair_.Run(20);
+  ASSERT_LT(pair_.failures_expected, 100);
+  EXPECT_EQ(pair_.core(kFirst).log()->health(), absl::OkStatus());
+}
+
 TEST_F(CompactedCopyTest, AFollowerStartsOverOnlyWhenTheLeaderIsWhole) {
   config_.log.delete_retention_ms = 0;
   pair_.Configure(config_);
@@ -356,6 +488,26 @@ TEST_F(CompactedCopyTest, AFollowerStartsOverOnlyWhenTheLeaderIsWhole) {
   pair_.Run(30);
   EXPECT_TRUE(pair_.ValuesOf(kSecond).contains("kept")) << "the last intact copy was deleted";
   EXPECT_EQ(pair_.ValuesOf(kFirst), pair_.ValuesOf(kSecond));
+}
+
+TEST(BatchSearchTest, AsksAgainWithTheEpochThatADamagedReplicaKnows) {
+  ReplicaState replica{.self = kFirst};
+  replica.partition.leader = kFirst;
+  replica.partition.replicas = {kFirst, kSecond, BrokerId(3)};
+  const BatchRequest request{.from = Offset(6), .mark = {LeaderEpoch(2), Offset(20)}};
+  const auto last = [&] {
+    return std::get<BatchRequest>(replica.Out().messages.back().message.body);
+  };
+  BatchSearch search;
+  search.Ask(replica, request);
+  ASSERT_TRUE(search.Take(replica, BrokerId(3), {last().session, BatchAnswer::Verdict::kCutOff}));
+  const LogMark closer{LeaderEpoch(0), Offset(9)};
+  ASSERT_TRUE(search.Take(
+      replica, kSecond,
+      {.session = last().session, .verdict = BatchAnswer::Verdict::kDamaged, .mark = closer}));
+  ASSERT_EQ(search.Awaited(replica), metadata::BrokerList{BrokerId(3)});
+  search.Ask(replica, request);
+  EXPECT_EQ(last().mark, closer);
 }
 
 // The scrub asks for offset 2 while the hole at 6 waits for an answer.

@@ -375,9 +375,11 @@ TEST(ReplicationFramesTest, EveryMessageComesBack) {
   const RebuildRequest rebuild{8, LeaderEpoch(4)};
   AppendMessage(PeerMessage{Partition(), rebuild}, &frame);
   AppendMessage(PeerMessage{Partition(), RebuildAnswer{8}}, &frame);
-  const BatchRequest wish{9, Offset(4), {LeaderEpoch(2), Offset(7)}, BatchRequest::Need::kAnyForm};
+  const BatchRequest wish{
+      9, Offset(4), {LeaderEpoch(2), Offset(7)}, BatchRequest::Need::kAnyForm, LeaderEpoch(1)};
   AppendMessage(PeerMessage{Partition(), wish}, &frame);
-  const BatchAnswer refusal{9, BatchAnswer::Verdict::kDeleted, Offset(5), 78};
+  const BatchAnswer refusal{9,  BatchAnswer::Verdict::kDeleted, Offset(5), 78,
+                            {}, {LeaderEpoch(1), Offset(6)}};
   AppendMessage(PeerMessage{Partition(), refusal}, &frame);
 
   const Buffer bytes = JoinParts(frame.Take());
@@ -407,6 +409,7 @@ TEST(ReplicationFramesTest, EveryMessageComesBack) {
   EXPECT_EQ(std::get<BatchRequest>(body(12)), wish);
   EXPECT_EQ(std::get<BatchAnswer>(body(13)).verdict, refusal.verdict);
   EXPECT_EQ(std::get<BatchAnswer>(body(13)).log_start, refusal.log_start);
+  EXPECT_EQ(std::get<BatchAnswer>(body(13)).mark, refusal.mark);
   for (size_t size = 1; size < bytes.size(); ++size) {
     const auto cut = ParseFrame(bytes.Sub(0, size));
     EXPECT_TRUE(!cut.ok() || cut->size() < 15u) << size;
