@@ -88,6 +88,8 @@ void LedPartition::Take(const LogWindow& window, Offset offset, Acquiring& acqui
   const int32_t before = acquiring.allowance.taken;
   acquiring.bytes += bytes;
   if (before > 0 && acquiring.bytes > acquiring.request.bytes_max) return;
+  // Compaction can have removed records that were locked when the window came.
+  if (!record && !has_batch && window.has_gaps()) session_.core->Verify(window.ExtentsOf(batch));
   session_.core->Acquire(acquiring.request.holder, offset,
                          record ? offset + 1 : batch.header.next_offset(), now_.mono,
                          &acquiring.allowance, &out->ranges);

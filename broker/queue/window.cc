@@ -98,6 +98,16 @@ const Record* LogWindow::RecordAt(Offset offset) const {
   return it != batch->records.end() && it->offset == offset ? &*it : nullptr;
 }
 
+LogExtents LogWindow::ExtentsOf(const Batch& batch) const {
+  const Offset from = std::max(from_, batch.header.base_offset);
+  const Offset to = std::min(to_, batch.header.next_offset());
+  const auto first = std::partition_point(extents_.begin(), extents_.end(),
+                                          [from](const Extent& e) { return e.end <= from; });
+  const auto end =
+      std::partition_point(first, extents_.end(), [to](const Extent& e) { return e.first < to; });
+  return {from, to, {first, end}};
+}
+
 bool LogWindow::Has(Offset offset) const {
   const auto it = std::partition_point(extents_.begin(), extents_.end(),
                                        [offset](const Extent& e) { return e.end <= offset; });

@@ -33,6 +33,7 @@ class LogWindow {
   absl::Status Decode(size_t decompressed_bytes_max);
 
   LogExtents extents() const { return {from_, to_, extents_}; }
+  LogExtents ExtentsOf(const Batch& batch) const;
   bool Covers(Offset offset) const { return from_ <= offset && offset < to_; }
   // The first batch that ends after `offset`. Null: none.
   const Batch* BatchFrom(Offset offset) const;

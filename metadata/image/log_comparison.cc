@@ -30,7 +30,7 @@ std::optional<bool> Reaches(const LogEnd& log, const LogMark& mark) {
 // A replica that isn't a candidate can have records of a later epoch that the partition has given
 // up, in the place of committed ones. So it counts only if it has all of the best candidate's.
 bool Continues(const LogEnd& log, const LogEnd& candidate, const PartitionState& state) {
-  return log.end > candidate.end && log.last_epoch >= state.unclean_epoch &&
+  return log.end > candidate.end && log.last_epoch >= state.unclean_epoch && !log.is_damaged &&
          Reaches(log, EndOf(candidate)).value_or(false);
 }
 
@@ -88,11 +88,8 @@ LogComparison CompareLogs(const std::map<BrokerId, BrokerInfo>& brokers,
   }
   candidates = Longest(std::move(candidates));
   if (!candidates.empty()) {
-    // With a sound candidate, more records aren't worth a hole that nobody might be able to fill.
-    std::erase_if(others, [&](const LogEnd* log) {
-      return !Continues(*log, *candidates.front(), state) ||
-             (log->is_damaged && !result.sound.empty());
-    });
+    std::erase_if(others,
+                  [&](const LogEnd* log) { return !Continues(*log, *candidates.front(), state); });
   }
   for (const LogEnd* log : others.empty() ? candidates : Longest(std::move(others))) {
     result.best.push_back(log->broker);

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "storage/log/log_impl.h"
 #include "storage/log/recovery.h"
+#include "storage/segment/binding.h"
 
 namespace catamaran::storage {
 namespace {
@@ -109,6 +110,13 @@ absl::Status MaintenanceJob::State::RunFillHole() {
     CATAMARAN_RETURN_IF_ERROR(files->log.Truncate(hole.position + size));
   }
   CATAMARAN_RETURN_IF_ERROR(files->log.SyncData());
+  // The entry might be the wrong part, and would make the same hole again.
+  if (const auto ordinal = std::exchange(hole.ordinal, std::nullopt); ordinal && !is_renamed) {
+    std::string entry;
+    AppendBindEntry(MakeBindEntry(identity.partition, *ParseBatchHeader(filling.bytes), Offset(0)),
+                    &entry);
+    CATAMARAN_RETURN_IF_ERROR(files->bind.WriteAt(*ordinal * kBindEntryBytes, entry));
+  }
   hole.from = is_renamed ? hole.to : filling.next;  // the reload finds what is still missing
   hole.position += size;
   hole.bytes -= std::min(hole.bytes, size);

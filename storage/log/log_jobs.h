@@ -137,7 +137,8 @@ struct LogHole {
   // Its bytes in the segment.
   uint64_t position = 0;
   uint64_t bytes = 0;
-  bool ends_segment = false;  // then its batches might need more bytes
+  bool ends_segment = false;             // then its batches might need more bytes
+  std::optional<uint64_t> ordinal = {};  // of its first batch, until that is filled
   bool might_be_end = false;  // a power failure can leave this, or an earlier one, in unsynced data
 };
 inline constexpr size_t kLogHolesMax = 1'000;

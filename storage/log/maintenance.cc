@@ -481,7 +481,8 @@ void MaintenanceJob::Run() {
   state.changed_nothing |= looks_first && is_whole && ReasonOf(status) == Reason::kCorruptLog;
   if (!status.ok()) {
     // Damage that a truncation or compaction found is reported unchanged.
-    const bool is_harmless = state.changed_nothing && !absl::IsNotFound(status);
+    const bool misses_file = state.compaction != nullptr && absl::IsNotFound(status);
+    const bool is_harmless = state.changed_nothing && !misses_file;
     state.status = ReasonOf(status) == Reason::kCorruptLog || is_harmless
                        ? status
                        : StorageError(status, "maintaining the log");

@@ -167,8 +167,10 @@ bool Loader::HasWrongEpoch(const BatchHeader& header, const Scan& scan) const {
     return entry.binding == BindingOf(identity_.partition, header.base_offset, epoch, header.crc);
   };
   if (entry.leader_epoch == header.leader_epoch || is_bound_with(header.leader_epoch)) return false;
+  const bool is_plausible = entry.base_offset == header.base_offset &&
+                            entry.synced_end >= Offset(0) && entry.synced_end <= entry.base_offset;
   return is_bound_with(entry.leader_epoch) ||
-         (entry.base_offset == header.base_offset && entry.leader_epoch > header.leader_epoch);
+         (is_plausible && entry.leader_epoch > header.leader_epoch);
 }
 
 // Whatever follows in this file is no part of the log. Only compaction merges segments.
@@ -266,6 +268,7 @@ absl::Status Loader::AddHole(const TailDamage& damage, Scan& scan) {
   }
   Segment& segment = state_.segments[scan.index];
   hole.position = segment.bytes;
+  hole.ordinal = segment.batches;
   hole.bytes = damage.position.value_or(scan.size) - segment.bytes;
   const size_t first = scan.scanned.size();
   size_t last = first;

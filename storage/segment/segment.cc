@@ -34,19 +34,20 @@ absl::StatusOr<SparseIndex> RebuildIndex(SegmentFiles& files, uint64_t segment_b
   BatchScanner scanner(files.log, 0, segment_bytes, BatchScanner::Check::kHeader);
   TimestampMs max_timestamp = kNoTimestamp;
   Offset next = files.name.base;
+  IndexEntry last{next};  // its header might be the wrong one
   for (uint64_t ordinal = 0;; ++ordinal) {
     CATAMARAN_ASSIGN_OR_RETURN(const auto step, scanner.Next());
     if (step == BatchScanner::Step::kEnd) return index;
     const BatchHeader& header = scanner.header();
     if (step == BatchScanner::Step::kBatch && header.base_offset == next) {
-      index.MaybeAdd({next, scanner.position(), ordinal, max_timestamp}, interval);
+      last = {next, scanner.position(), ordinal, max_timestamp};
+      index.MaybeAdd(last, interval);
       max_timestamp = std::max(max_timestamp, header.max_timestamp);
       next = std::max(header.next_offset(), next + 1);
       continue;
     }
-    CATAMARAN_ASSIGN_OR_RETURN(
-        const std::optional<IndexEntry> found,
-        FindBatchAfter(files, {next, scanner.position(), ordinal}, segment_bytes));
+    CATAMARAN_ASSIGN_OR_RETURN(const std::optional<IndexEntry> found,
+                               FindBatchAfter(files, last, segment_bytes));
     if (!found.has_value()) return index;
     max_timestamp = TimestampMs(INT64_MAX);  // a repair can bring back any time
     index.MaybeAdd({found->offset, found->position, found->ordinal, max_timestamp}, 1);

@@ -39,12 +39,13 @@ bool HoleFiller::Advance() {
     OnFilled(job.status());
   }
   const storage::LogHole& hole = log.holes()[filling.hole];
-  if (filling.search.EndsLog(replica_, hole, filling.unanswered >= kAsksUntilAbsent)) {
+  const bool has_waited = filling.unanswered >= kAsksUntilAbsent;
+  if (filling.search.EndsLog(replica_, hole, has_waited)) {
     filling.end = hole.from;
     filling.ask_again = MonotonicTime();
     return true;
   }
-  if (filling.search.Awaited(replica_).empty()) {
+  if (filling.search.Awaited(replica_).empty() || (has_waited && replica_.leads_uncleanly())) {
     OnAllRefused();
     return Advance();
   }

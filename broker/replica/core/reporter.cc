@@ -10,17 +10,40 @@
 
 namespace catamaran::broker {
 
+// Only a candidate bids with batches behind a gap that might be the log's end: other replicas count
+// only if they have no hole. Such a batch can be a record's value, with any epoch.
+Offset Reporter::CertainEnd() const {
+  const storage::PartitionLog& log = *replica_.log;
+  const metadata::PartitionState& state = replica_.partition;
+  const bool is_candidate =
+      replica_.leading() || metadata::Holds(state.eligible_leader_replicas, replica_.self);
+  if (is_candidate && log.last_epoch() <= state.leader_epoch) return log.end();
+  for (const storage::LogHole& hole : log.holes()) {
+    if (hole.might_be_end && !replica_.IsKnownCommitted(hole.from)) {
+      return std::max(hole.from, log.log_start());
+    }
+  }
+  // A log with a wrong epoch can't lead. If it lacks committed records, nobody has to wait for it.
+  const Offset valid = log.EndOfEpoch(state.leader_epoch).start_offset;
+  return valid < state.committed.end && !replica_.leading() ? valid : log.end();
+}
+
 metadata::LogEnd Reporter::Describe() const {
   const storage::PartitionLog& log = *replica_.log;
-  metadata::LogEnd end{replica_.self, 0, log.last_epoch(), log.end(), log.log_start()};
-  const std::vector<storage::EpochStart>& epochs = log.epochs();
+  metadata::LogEnd end{replica_.self, 0, log.last_epoch(), CertainEnd(), log.log_start()};
+  std::vector<storage::EpochStart> epochs = log.epochs();
+  if (end.end < log.end()) {
+    end.last_epoch = log.EpochAt(end.end - 1);
+    std::erase_if(epochs, [&end](const auto& each) { return each.start_offset >= end.end; });
+  }
   const size_t first = epochs.size() - std::min(epochs.size(), metadata::kEarlierMarksMax);
   for (size_t i = first; i < epochs.size(); ++i) {
     end.earlier.push_back(
         {i == first ? kNoLeaderEpoch : epochs[i - 1].epoch, epochs[i].start_offset});
   }
   end.is_cut = log.is_cut();
-  end.is_damaged = scrubber_.suspects_damage() || replica_.has_holes();
+  end.is_damaged =
+      scrubber_.suspects_damage() || (replica_.has_holes() && log.holes().front().from < end.end);
   return end;
 }
 

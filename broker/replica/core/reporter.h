@@ -30,6 +30,7 @@ class Reporter {
   std::optional<Report> Take(int64_t broker_epoch, bool has_waited, MonotonicTime now);
 
  private:
+  Offset CertainEnd() const;
   metadata::LogEnd Describe() const;
   std::optional<Report> Due(int64_t broker_epoch, bool has_waited, MonotonicTime now) const;
 

@@ -1,5 +1,6 @@
 #include <chrono>
 
+#include "base/batch/filter.h"
 #include "tests/broker/queue/fixture.h"
 
 namespace catamaran::broker {
@@ -146,6 +147,19 @@ TEST_F(LedQueueTest, FinishesAbortedRecordsAndCompactionsGapsItself) {
   EXPECT_EQ(Get(1, 9), "0 1000000000003");
   EXPECT_EQ(Settle(1, 0, 0, kAccept), "OK");
   EXPECT_EQ(Inspect().counts.waiting, 0);
+}
+
+TEST_F(LedQueueTest, ARecordThatCompactionRemovedWhileItWasLockedIsNotAcquiredAgain) {
+  Write({"a", "b", "c", "d"});
+  EXPECT_EQ(Get(1, 3), "0-2");
+  BatchFilter filter(1 << 20);
+  const auto keeps = [](const FilteredRecord& record) { return record.offset != Offset(1); };
+  ASSERT_TRUE(filter.Run(batches_[end_].view(), keeps).ok());
+  batches_[end_] = Buffer::Copy(filter.batch());
+  world_.RunFor(20s);
+  EXPECT_EQ(Get(2, 1), "3");
+  EXPECT_EQ(Settle(1, 0, 2, kRelease), "OK");
+  EXPECT_EQ(Get(2, 9, Form::kWholeBatches), "0x2 2x2");
 }
 
 TEST_F(LedQueueTest, ADeadRecordGetsItsLetterAndCanBeRedriven) {

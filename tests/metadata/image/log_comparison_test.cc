@@ -116,18 +116,6 @@ TEST_F(LogComparisonTest, AnotherReplicaLeadsOnlyIfItHasAllOfTheBestCandidate) {
   }
 }
 
-TEST_F(LogComparisonTest, AnotherReplicaWithDamageLeadsOnlyIfNoCandidateIsSound) {
-  state_.eligible_leader_replicas = {BrokerId(1), BrokerId(2)};
-  const PartitionState before = state_;
-  for (const bool is_cut : {false, true}) {
-    state_ = before;
-    Report(1, {Mark(0, 20)}).is_cut = is_cut;
-    Report(2, {Mark(0, 10)}).is_cut = true;
-    Report(3, {Mark(0, 30)}).is_damaged = true;
-    EXPECT_EQ(Leader(), is_cut ? 3 : 1);
-  }
-}
-
 TEST_F(LogComparisonTest, TheSettingForUncleanElectionsComparesFirst) {
   unclean_ = true;
   Absent(3);

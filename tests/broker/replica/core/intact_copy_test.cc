@@ -362,6 +362,43 @@ TEST_F(IntactCopyTest, DamageThatWasRepairedLaterDelaysNoRebuild) {
   EXPECT_TRUE(pair_.core(kSecond).needs_rebuild());
 }
 
+TEST_F(IntactCopyTest, OnlyACandidateReportsTheBatchesBehindItsGap) {
+  RestartWithAGap([] {});
+  pair_.Lead(kNoBroker);  // the first is eligible
+  EXPECT_EQ(ReportOf(kFirst).value().end, Offset(10));
+  pair_.other_is_eligible = false;
+  pair_.Lead(kNoBroker);
+  const auto report = ReportOf(kFirst).value();
+  EXPECT_EQ(report.end, Offset(6));
+  EXPECT_TRUE(report.is_cut && !report.is_damaged);
+}
+
+TEST_F(IntactCopyTest, NobodyWaitsForALogThatHasAWrongEpochAmongCommittedRecords) {
+  RestartWithAGap(
+      [this] { ASSERT_TRUE(pair_.disk(kSecond).FlipBit(path_, 9 * batch_bytes_ + 13, 0)); });
+  pair_.committed = {LeaderEpoch(1), Offset(10)};
+  pair_.Lead(kNoBroker);
+  EXPECT_EQ(ReportOf(kSecond).value().end, Offset(9));
+}
+
+TEST_F(IntactCopyTest, AnUncleanLeaderGoesOnWithoutTheBatchesThatAnAbsentReplicaMightHave) {
+  pair_.Connect(false);
+  pair_.RestartBoth(config_, [this] { Rot(kFirst, 3); });
+  pair_.LeadUncleanly(kFirst);
+  pair_.Run(20);
+  EXPECT_EQ(Produce(), absl::OkStatus());
+}
+
+TEST_F(IntactCopyTest, AFilledHoleReplacesABindEntryOfALaterEpoch) {
+  pair_.RestartBoth(config_, [this] {
+    pair_.disk(kFirst).Remove("t-0/checkpoint").IgnoreError();
+    const std::string bind = "t-0/" + storage::SegmentFileName(Offset(0), storage::kBindSuffix);
+    ASSERT_TRUE(pair_.disk(kFirst).Damage(bind, 3 * 24 + 11, "\x7fgone"));
+  });
+  pair_.Lead(kFirst);
+  EXPECT_EQ(pair_.ValuesOf(kFirst).size(), 10u);
+}
+
 TEST_F(IntactCopyTest, ARepairGoesOnBehindABatchThatNoReplicaHas) {
   Zero(kFirst, 2, 8);
   for (uint64_t offset : {3u, 4u}) Rot(kSecond, offset);

@@ -82,6 +82,7 @@ class Pair {
       state.leader_epoch = LeaderEpoch(leader_epoch_);
       state.unclean_epoch = LeaderEpoch(unclean_epoch_);
       state.partition_epoch = epoch_;
+      state.committed = committed;
       state.replicas = {kFirst, kSecond};
       state.in_sync_replicas = {leader};
       if (both) state.in_sync_replicas = {kFirst, kSecond};
@@ -203,6 +204,7 @@ class Pair {
     while (core(id).Scrub(now_)) Run(1);
   }
   bool other_is_eligible = false;  // while it isn't in sync
+  LogMark committed;               // as the metadata has it
   bool remembers = true;           // in RestartBoth()
   bool can_wait = false;           // of the next produces
   // Messages arrive with the next step of Run().
