@@ -166,6 +166,12 @@ absl::Status MaintenanceJob::State::RunTruncate() {
   }
   CATAMARAN_RETURN_IF_ERROR(fs->SyncDirectory(identity.directory));
   CATAMARAN_ASSIGN_OR_RETURN(reloaded, LoadLog(*fs, identity, config, now, cut.offset));
+  if (reloaded->end > std::max(cut.offset, log_start)) {  // it has truncated files without a name
+    return MakeError(
+        Reason::kCorruptLog,
+        Cat("The files in ", identity.directory, " were replaced while they were open."),
+        {{"directory", identity.directory}});
+  }
   if (reloaded->end >= cut.offset) return absl::OkStatus();
   return DamagedSegment(*scrub->files, cut.position, "records before it are missing.");
 }

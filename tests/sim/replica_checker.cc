@@ -120,6 +120,13 @@ std::string ReplicaChecker::CheckSameEpochs(const Partition& partition) {
     }
     return within;
   };
+  const auto text_of = [](const Member& member) {
+    std::string text;
+    for (const auto& [epoch, start] : member.core->log()->epochs()) {
+      absl::StrAppend(&text, " ", epoch.value(), " from ", start.value());
+    }
+    return text;
+  };
   for (size_t i = 1; i < partition.members.size(); ++i) {
     const Member& a = partition.members[0];
     const Member& b = partition.members[i];
@@ -127,8 +134,8 @@ std::string ReplicaChecker::CheckSameEpochs(const Partition& partition) {
     const Offset to = std::min(a.core->view().high_watermark, b.core->view().high_watermark);
     if (from >= to || epochs_of(a, from, to) == epochs_of(b, from, to)) continue;
     return absl::StrCat(partition.name, ": brokers ", a.broker.value(), " and ", b.broker.value(),
-                        " have batches of other epochs between ", from.value(), " and ",
-                        to.value());
+                        " have batches of other epochs between ", from.value(), " and ", to.value(),
+                        ":", text_of(a), ", and", text_of(b));
   }
   return "";
 }

@@ -239,6 +239,15 @@ TEST(SalvageTest, ADamagedHeaderAmongDeletedRecordsHidesNoOthers) {
   }
 }
 
+TEST(SalvageTest, ATruncationFailsIfTheFileWasReplacedByACopy) {
+  TwoLogs logs(Stop::kKilled);
+  ASSERT_TRUE(logs.bad.Open().ok());
+  MaintenanceJob job = *logs.bad.log().TruncateTo(Offset(81), logs.bad.now);
+  const std::string path = logs.PathOf(75);
+  ASSERT_TRUE(WriteFileAtomically(logs.disk, path, *ReadWholeFile(logs.disk, path, 1 << 20)).ok());
+  EXPECT_EQ(ReasonOf(logs.Run(std::move(job))), Reason::kCorruptLog) << "the cut batches are back";
+}
+
 TEST(SalvageTest, ASegmentThatVanishesIsDamageAndNoDeletion) {
   TwoLogs logs(Stop::kClean);
   ASSERT_TRUE(logs.bad.Open().ok());

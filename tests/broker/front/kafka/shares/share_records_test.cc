@@ -212,7 +212,7 @@ TEST_F(KafkaShareRecordsTest, RecordsDoNotWaitOutTheirLocksForASlowAcknowledgmen
   const ShareFetchResponse response = Ask(Fetching("a", {{0, 4, {kAccept}}}));
   EXPECT_EQ(PartitionOf(response).acknowledge_error_code, kNone);
   EXPECT_EQ(RangesOf(response), "5-9#1 ");
-  EXPECT_EQ(Fetch("b"), "") << "their locks have expired";
+  EXPECT_EQ(Acknowledge({{5, 9, {kAccept}}}), kNone) << "their locks have expired";
 }
 
 TEST_F(KafkaShareRecordsTest, RecordsCountTowardsTheQuota) {
