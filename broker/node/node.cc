@@ -25,7 +25,8 @@ std::shared_ptr<ClockWatch> MakeClockWatch(const NodeSeams& seams, Executor* exe
   if (options.remote_calls != nullptr) {
     watch.others = [metadata = seams.metadata, self = options.self] {
       std::vector<BrokerId> others;
-      for (const auto& [id, broker] : metadata->image()->brokers()) {
+      const metadata::ImageRef image = metadata->image();
+      for (const auto& [id, broker] : image->brokers()) {
         if (id != self) others.push_back(id);
       }
       return others;

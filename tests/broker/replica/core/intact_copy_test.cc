@@ -57,7 +57,11 @@ class IntactCopyTest : public ::testing::Test {
     pair_.Read(kFirst, Offset(offset));
     return pair_.read;
   }
-  auto ReportOf(BrokerId id) { return pair_.core(id).TakeReport(1, false, pair_.now()); }
+  auto ReportOf(BrokerId id) {
+    return pair_.core(id)
+        .TakeReport(1, false, pair_.now())
+        .value_or(metadata::ReportLogEndsCommand::Log());
+  }
 
   Pair pair_;
   ReplicaConfig config_;
@@ -85,7 +89,8 @@ TEST_F(IntactCopyTest, AHoleThatAnAbsentReplicaMightFillStopsWritesAndLaterReads
   EXPECT_EQ(ReasonOf(Produce()), Reason::kOverloaded) << "it takes writes behind a hole";
   EXPECT_EQ(pair_.core(kFirst).view().high_watermark, Offset(3));
   EXPECT_EQ(Read(2), absl::OkStatus());
-  EXPECT_EQ(pair_.core(kFirst).unreadable().value().awaited, metadata::BrokerList{kSecond});
+  EXPECT_EQ(pair_.core(kFirst).unreadable().value_or(Unreadable()).awaited,
+            metadata::BrokerList{kSecond});
   pair_.Connect(true);
   pair_.Run(10);
   EXPECT_EQ(pair_.ValuesOf(kFirst).size(), 10u);
@@ -127,7 +132,7 @@ TEST_F(IntactCopyTest, ALeaderWhoseLogIsShorterThanItRemembersStepsDown) {
   pair_.Lead(kFirst);
   EXPECT_EQ(pair_.core(kSecond).log()->end(), Offset(10)) << "the intact replica was truncated";
   EXPECT_EQ(ReasonOf(Produce()), Reason::kLeaderUnknown);
-  const auto report = ReportOf(kFirst).value();
+  const auto report = ReportOf(kFirst);
   EXPECT_TRUE(report.steps_down);
   EXPECT_EQ(report.committed.end, Offset(10));
 }
@@ -141,7 +146,7 @@ TEST_F(IntactCopyTest, ARestartedLeaderWithTooFewInSyncServesAndReportsItsBounds
   pair_.Lead(kFirst);
   EXPECT_EQ(pair_.core(kFirst).view().high_watermark, Offset(10)) << "it hides its latest records";
   EXPECT_EQ(ReasonOf(Read(2)), Reason::kOffsetOutOfRange) << "deleted records are back";
-  const auto report = ReportOf(kFirst).value();
+  const auto report = ReportOf(kFirst);
   EXPECT_EQ(report.committed.end, Offset(10));
   EXPECT_EQ(report.start, Offset(4));
 }
@@ -267,7 +272,7 @@ TEST_F(IntactCopyTest, ALeaderThatEndsItsLogAtAGapStepsDown) {
   RestartWithAGap([this] { Shorten(kSecond, 7); });
   pair_.Lead(kFirst);
   EXPECT_EQ(pair_.core(kFirst).unreadable(), std::nullopt);
-  const auto report = ReportOf(kFirst).value();
+  const auto report = ReportOf(kFirst);
   EXPECT_TRUE(report.steps_down) << "another log might be longer now";
   EXPECT_EQ(report.end, Offset(7));
   pair_.Lead(kFirst);
@@ -280,9 +285,10 @@ TEST_F(IntactCopyTest, AGapWaitsForAnAbsentReplicaUnlessTheElectionWasUnclean) {
   RestartWithAGap([] {});
   pair_.Lead(kFirst);
   pair_.Run(20);
-  EXPECT_EQ(pair_.core(kFirst).unreadable().value().awaited, metadata::BrokerList{kSecond});
+  EXPECT_EQ(pair_.core(kFirst).unreadable().value_or(Unreadable()).awaited,
+            metadata::BrokerList{kSecond});
   pair_.Run(60);
-  const auto report = ReportOf(kFirst).value();
+  const auto report = ReportOf(kFirst);
   EXPECT_TRUE(report.steps_down) << "no command can end the wait";
   EXPECT_EQ(report.end, Offset(10));
   pair_.other_is_eligible = false;
@@ -365,10 +371,10 @@ TEST_F(IntactCopyTest, DamageThatWasRepairedLaterDelaysNoRebuild) {
 TEST_F(IntactCopyTest, OnlyACandidateReportsTheBatchesBehindItsGap) {
   RestartWithAGap([] {});
   pair_.Lead(kNoBroker);  // the first is eligible
-  EXPECT_EQ(ReportOf(kFirst).value().end, Offset(10));
+  EXPECT_EQ(ReportOf(kFirst).end, Offset(10));
   pair_.other_is_eligible = false;
   pair_.Lead(kNoBroker);
-  const auto report = ReportOf(kFirst).value();
+  const auto report = ReportOf(kFirst);
   EXPECT_EQ(report.end, Offset(6));
   EXPECT_TRUE(report.is_cut && !report.is_damaged);
 }
@@ -378,7 +384,7 @@ TEST_F(IntactCopyTest, NobodyWaitsForALogThatHasAWrongEpochAmongCommittedRecords
       [this] { ASSERT_TRUE(pair_.disk(kSecond).FlipBit(path_, 9 * batch_bytes_ + 13, 0)); });
   pair_.committed = {LeaderEpoch(1), Offset(10)};
   pair_.Lead(kNoBroker);
-  EXPECT_EQ(ReportOf(kSecond).value().end, Offset(9));
+  EXPECT_EQ(ReportOf(kSecond).end, Offset(9));
 }
 
 TEST_F(IntactCopyTest, AnUncleanLeaderGoesOnWithoutTheBatchesThatAnAbsentReplicaMightHave) {
