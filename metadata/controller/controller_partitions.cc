@@ -133,6 +133,7 @@ Election TakeReport(const ReportLogEndsCommand& command, const ReportLogEndsComm
     end.earlier = log.earlier;
     end.is_cut = log.is_cut;
     end.is_damaged = log.is_damaged;
+    end.has_made_way = log.has_made_way;
     ReportBounds(log.committed, log.start, state);
   }
   if (leads && !(has_details && log.steps_down)) return Election::kUnchanged;

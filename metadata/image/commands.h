@@ -149,10 +149,11 @@ struct ReportLogEndsCommand {
     std::optional<int32_t> verified_at = {};
     // A report of another leader epoch is ignored. Older versions send neither it nor the rest.
     std::optional<LeaderEpoch> leader_epoch = {};
-    Offset start{0};  // this and the next three as in LogEnd
+    Offset start{0};  // this and the next four as in LogEnd
     std::vector<LogMark> earlier = {};
     bool is_cut = false;
     bool is_damaged = false;
+    bool has_made_way = false;
     LogMark committed = {};   // as far as the replica knows, whether its log has that or not
     bool has_waited = false;  // absent brokers have had the time to start
     bool steps_down = false;  // the replica was elected, but lacks committed records

@@ -44,6 +44,7 @@ void HashTopic(const TopicState& topic, StableHash& hash) {
       if (log.start > Offset(0)) hash.AddSigned(log.start.value());
       if (log.is_cut) hash.AddString("cut");
       if (log.is_damaged) hash.AddString("damaged");
+      if (log.has_made_way) hash.AddString("made way");
     }
     if (partition.committed != LogMark()) HashMark(partition.committed, hash);
     if (partition.log_start > Offset(0)) hash.AddSigned(partition.log_start.value());

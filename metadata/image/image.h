@@ -62,8 +62,9 @@ struct LogEnd {
   // Where its latest epochs before the last one end, the oldest first. The first mark has no epoch,
   // and says where the oldest of them begins.
   std::vector<LogMark> earlier = {};
-  bool is_cut = false;      // it shows a sign that it has lost its end
-  bool is_damaged = false;  // it lacks batches before its end
+  bool is_cut = false;        // it shows a sign that it has lost its end
+  bool is_damaged = false;    // it lacks batches before its end
+  bool has_made_way = false;  // it has led, couldn't get those batches, and has resigned
   bool operator==(const LogEnd&) const = default;
 };
 

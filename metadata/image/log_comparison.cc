@@ -30,7 +30,7 @@ std::optional<bool> Reaches(const LogEnd& log, const LogMark& mark) {
 // A replica that isn't a candidate can have records of a later epoch that the partition has given
 // up, in the place of committed ones. So it counts only if it has all of the best candidate's.
 bool Continues(const LogEnd& log, const LogEnd& candidate, const PartitionState& state) {
-  return log.end > candidate.end && log.last_epoch >= state.unclean_epoch && !log.is_damaged &&
+  return log.end > candidate.end && log.last_epoch >= state.unclean_epoch &&
          Reaches(log, EndOf(candidate)).value_or(false);
 }
 
@@ -67,7 +67,7 @@ bool LacksCommitted(const LogEnd& log, const PartitionState& state) {
 }
 
 LogComparison CompareLogs(const std::map<BrokerId, BrokerInfo>& brokers,
-                          const PartitionState& state) {
+                          const PartitionState& state, bool candidates_stay) {
   LogComparison result;
   std::vector<const LogEnd*> candidates;
   std::vector<const LogEnd*> others;
@@ -88,8 +88,13 @@ LogComparison CompareLogs(const std::map<BrokerId, BrokerInfo>& brokers,
   }
   candidates = Longest(std::move(candidates));
   if (!candidates.empty()) {
-    std::erase_if(others,
-                  [&](const LogEnd* log) { return !Continues(*log, *candidates.front(), state); });
+    // A damaged log might be longer only by a tail that was never acknowledged, and can't be
+    // copied.
+    const bool tries_damaged = result.sound.empty() || candidates_stay;
+    std::erase_if(others, [&](const LogEnd* log) {
+      return !Continues(*log, *candidates.front(), state) || log->has_made_way ||
+             (log->is_damaged && !tries_damaged);
+    });
   }
   for (const LogEnd* log : others.empty() ? candidates : Longest(std::move(others))) {
     result.best.push_back(log->broker);

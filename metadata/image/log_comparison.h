@@ -22,8 +22,10 @@ struct LogComparison {
   bool is_pending = false;  // a running replica hasn't reported yet
 };
 
+// `candidates_stay`: they remain eligible if another replica is elected, which can then make way
+// for them. That takes a min.insync.replicas above 1.
 LogComparison CompareLogs(const std::map<BrokerId, BrokerInfo>& brokers,
-                          const PartitionState& state);
+                          const PartitionState& state, bool candidates_stay = true);
 
 // Older versions neither say whether they have waited, nor understand an unreadable log.
 bool AllCompareLogs(const std::map<BrokerId, BrokerInfo>& brokers);

@@ -147,7 +147,7 @@ void Settle(const BrokerList& ids, PartitionState& state) {
 
 // For a partition with a running eligible replica. kNoBroker: it has to wait.
 std::pair<BrokerId, Election> ChooseByLogs(const Electorate& electorate, PartitionState& state) {
-  const LogComparison logs = CompareLogs(electorate.brokers, state);
+  const LogComparison logs = CompareLogs(electorate.brokers, state, electorate.min_in_sync > 1);
   if (logs.is_pending && !electorate.is_forced) return {kNoBroker, Election::kChanged};
   const bool is_vouched_for =
       Holds(logs.sound, electorate.has_waited) || (electorate.is_forced && !logs.sound.empty());

@@ -345,8 +345,8 @@ class PartitionLog {
   // the log must be reloaded. kCorruptLog, here or from the job: they don't fit. Nothing can be in
   // flight.
   absl::StatusOr<MaintenanceJob> FillHole(size_t hole, std::vector<Buffer> batches);
-  // Loads the log again, without the records below `start`, and those from the hole at `end` on,
-  // which must be one that might be the end. No job or read can be in flight.
+  // Loads the log again, without the records below `start`, and those from the hole at `end` on.
+  // No job or read can be in flight.
   MaintenanceJob Reload(Offset start, TimestampMs now, std::optional<Offset> end = std::nullopt);
   // No replica has the holes' batches: they become ordinary damage.
   void AcceptHoles();

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
+#include "base/error.h"
 #include "metadata/image/partition_rules.h"
 #include "storage/segment/binding.h"
 
@@ -97,6 +99,11 @@ bool BatchSearch::IsAnotherLogBetter(const ReplicaState& replica, Offset damaged
   return OthersMayLead(replica.partition) && (was_only_here || HasRefusal(Verdict::kCompacted));
 }
 
+bool BatchSearch::MayMakeWayEarly(const ReplicaState& replica, Offset damaged) const {
+  return replica.leading() && IsAnotherLogBetter(replica, damaged) &&
+         (HasProofOfAbsence(replica) || HasRefusal(Verdict::kCompacted));
+}
+
 bool BatchSearch::EndsLog(const ReplicaState& replica, const storage::LogHole& hole,
                           bool has_waited) const {
   if (!hole.might_be_end || HasRefusal(Verdict::kDamaged)) return false;
@@ -111,8 +118,23 @@ bool BatchSearch::EndsLog(const ReplicaState& replica, const storage::LogHole& h
 }
 
 bool BatchSearch::MightBeLastCopy(const ReplicaState& replica, Offset damaged) const {
-  if (HasRefusal(Verdict::kCompacted)) return false;
+  if (HasRefusal(Verdict::kCompacted)) {  // the other log has those records, but maybe not the last
+    const LeaderEpoch earlier(replica.epoch().value() - 1);  // it knows what its own has committed
+    return replica.leading() &&
+           !replica.IsKnownCommitted(replica.log->EndOfEpoch(earlier).start_offset - 1);
+  }
   return replica.leading() ? !HasProofOfAbsence(replica) : damaged < replica.Committed().end;
+}
+
+// What a leader has learned from all replicas holds when it gives up again as a follower.
+void BatchSearch::GiveUpLog(ReplicaState& replica, Offset damaged) const {
+  replica.might_be_last_copy |= MightBeLastCopy(replica, damaged);
+  replica.has_made_way |= replica.leading();
+  replica.log->ReportCorruption(MakeError(
+      Reason::kCorruptLog,
+      absl::StrCat("The log in ", replica.name(), " is damaged at offset ", damaged.value(),
+                   ". The replica has to be copied again from another replica."),
+      {{"directory", replica.name()}}));
 }
 
 // A candidate without a sign of loss proves that what it lacks was never acknowledged.

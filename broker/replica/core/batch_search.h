@@ -30,8 +30,12 @@ class BatchSearch {
   // After all have refused: whether this replica should give up its log for another one, which is
   // as good without these batches.
   bool IsAnotherLogBetter(const ReplicaState& replica, Offset damaged) const;
+  // Whether a leader can decide that without the replicas that haven't answered.
+  bool MayMakeWayEarly(const ReplicaState& replica, Offset damaged) const;
   // Whether a log that is given up then might have acknowledged records that all others lack.
   bool MightBeLastCopy(const ReplicaState& replica, Offset damaged) const;
+  // Marks the log as corrupt: a leader resigns, and the log is copied again.
+  void GiveUpLog(ReplicaState& replica, Offset damaged) const;
 
  private:
   bool HasProofOfAbsence(const ReplicaState& replica) const;

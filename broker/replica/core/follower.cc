@@ -134,11 +134,12 @@ void Follower::MaybeTruncate() {
 // allowed to lose any. A replica has then lost its data unnoticed, and this log has the last copy.
 bool Follower::MustKeepAside() const {
   const Offset from = std::max(session_.agreement.next, log_.log_start());
+  if (!replica_.config.keeps_aside) return false;
+  if (replica_.kept_aside_from.has_value() && *replica_.kept_aside_from <= from) return false;
+  if (replica_.might_be_last_copy && from < log_.end()) return true;
   // A log that starts over at a later offset, or for missed tombstones, is only behind.
   const bool is_behind = session_.agreement.next >= log_.log_start() || replica_.config.log.compact;
-  if (!replica_.config.keeps_aside || (session_.agreement.reset && is_behind)) return false;
-  if (from >= replica_.high_watermark) return false;
-  if (replica_.kept_aside_from.has_value() && *replica_.kept_aside_from <= from) return false;
+  if ((session_.agreement.reset && is_behind) || from >= replica_.high_watermark) return false;
   const LeaderEpoch before(replica_.partition.unclean_epoch.value() - 1);
   return log_.EndOfEpoch(before).start_offset < replica_.high_watermark;
 }

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "base/error.h"
 
 namespace catamaran::broker {
@@ -41,11 +40,14 @@ bool HoleFiller::Advance() {
   const storage::LogHole& hole = log.holes()[filling.hole];
   const bool has_waited = filling.unanswered >= kAsksUntilAbsent;
   if (filling.search.EndsLog(replica_, hole, has_waited)) {
-    filling.end = hole.from;
-    filling.ask_again = MonotonicTime();
-    return true;
+    const bool may_end =
+        filling.has_consent || !filling.search.HasRefusal(BatchAnswer::Verdict::kCompacted);
+    may_end ? EndLogAt(hole.from) : AskForConsent();
+    return may_end;
   }
-  if (filling.search.Awaited(replica_).empty() || (has_waited && replica_.leads_uncleanly())) {
+  const bool may_go_on =
+      replica_.leads_uncleanly() || filling.search.MayMakeWayEarly(replica_, hole.from);
+  if (filling.search.Awaited(replica_).empty() || (has_waited && may_go_on)) {
     OnAllRefused();
     return Advance();
   }
@@ -74,19 +76,47 @@ void HoleFiller::Ask(const storage::LogHole& hole) {
       replica_.now.mono + std::min(kRepairAgainAfter, kFirstAskAgainAfter * (1 << (asked - 1)));
 }
 
-void HoleFiller::OnAllRefused() {
-  const storage::LogHole& hole = replica_.log->holes()[filling_->hole];
-  if (filling_->search.IsAnotherLogBetter(replica_, hole.from)) {
-    replica_.might_be_last_copy = filling_->search.MightBeLastCopy(replica_, hole.from);
-    replica_.log->ReportCorruption(MakeError(
-        Reason::kCorruptLog,
-        absl::StrCat("The log in ", replica_.name(), " lacks the batch at offset ",
-                     hole.from.value(), ". It has to be copied again from another replica."),
-        {{"directory", replica_.name()}}));
-    *filling_ = {};
-  } else {
-    *filling_ = {.hole = filling_->hole + 1, .has_filled = filling_->has_filled};
+// The batches behind the gap might be the last intact copies. The leader answers when it has
+// verified its own log, and has taken from this one what it needs.
+void HoleFiller::AskForConsent() {
+  if (filling_->first_asked == 0 || replica_.now.mono >= filling_->ask_again) {
+    const uint64_t request = ++replica_.last_session;
+    if (filling_->first_asked == 0) filling_->first_asked = request;
+    replica_.SendToLeader(replica_.partition.leader, RebuildRequest{request, replica_.epoch()});
+    filling_->ask_again = replica_.now.mono + kRepairAgainAfter;
   }
+  replica_.WakeBy(filling_->ask_again);
+}
+
+void HoleFiller::OnRebuildAnswer(BrokerId from, const RebuildAnswer& answer) {
+  if (filling_ == nullptr || filling_->first_asked == 0) return;
+  filling_->has_consent |=
+      from == replica_.partition.leader && answer.session >= filling_->first_asked;
+}
+
+void HoleFiller::EndLogAt(Offset end) {
+  filling_->end = end;
+  filling_->ask_again = MonotonicTime();
+}
+
+// A leader keeps the batches before the hole: the other logs might have lost those, too.
+void HoleFiller::OnAllRefused() {
+  const BatchSearch& search = filling_->search;
+  const Offset from = replica_.log->holes()[filling_->hole].from;
+  if (!search.IsAnotherLogBetter(replica_, from)) {
+    *filling_ = {.hole = filling_->hole + 1, .has_filled = filling_->has_filled};
+    return;
+  }
+  if (replica_.leading() && !search.HasRefusal(BatchAnswer::Verdict::kCompacted)) {
+    if (!search.MightBeLastCopy(replica_, from)) return EndLogAt(from);
+    if (!std::exchange(filling_->has_kept_aside, true)) {
+      replica_.kept_aside_from = from;
+      return replica_.StartJob(JobKind::kKeepAside, replica_.log->KeepAside(from));
+    }
+    if (replica_.kept_aside_from.has_value()) return EndLogAt(from);
+  }
+  search.GiveUpLog(replica_, from);
+  *filling_ = {};
 }
 
 bool HoleFiller::Finish() {

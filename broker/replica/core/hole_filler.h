@@ -1,7 +1,8 @@
 // Fills the holes with which a log has opened (storage::LogHole) from other replicas, one after the
 // other. A hole might have a marker or a producer's last batch. So until none is left, the replica
 // neither follows nor takes writes, and serves only what is before the first. A gap that a power
-// failure might have left ends the log if the other replicas can't fill it.
+// failure might have left ends the log if the other replicas can't fill it. So does a leader's hole
+// whose batches no other log has ever had.
 #pragma once
 
 #include <memory>
@@ -24,6 +25,7 @@ class HoleFiller {
   // Reloads the log, or accepts the holes that no replica can fill. False: it has to wait.
   bool Finish();
   void OnAnswer(BrokerId from, BatchAnswer answer);
+  void OnRebuildAnswer(BrokerId from, const RebuildAnswer& answer);
   void OnFilled(const absl::Status& status);
   void OnReloaded(const absl::Status& status);
   void OnNewEpoch();
@@ -39,12 +41,17 @@ class HoleFiller {
     std::vector<Buffer> batches;  // received, not written yet
     Offset deleted_before{0};     // as another replica has said
     std::optional<Offset> end;    // where the log has to be cut
+    uint64_t first_asked = 0;     // the first RebuildRequest for this hole; 0: none
+    bool has_consent = false;     // the leader has answered one
+    bool has_kept_aside = false;  // or has tried to
     bool has_filled = false;      // the log's state lacks these batches
     bool is_full = false;         // the hole, so that the log must be reloaded
   };
 
   bool NeedsReload() const;
   void Ask(const storage::LogHole& hole);
+  void AskForConsent();
+  void EndLogAt(Offset end);
   void OnAllRefused();
 
   ReplicaState& replica_;

@@ -102,9 +102,12 @@ bool InSync::AreAllStuck() const {
 }
 
 void InSync::BeginRemoval(BrokerId broker, int64_t broker_epoch, uint64_t session, Offset end,
-                          MonotonicTime now) {
+                          MonotonicTime now, bool stays_eligible) {
   BeginSession(broker, broker_epoch, session, end, now);
-  if (FollowerState* follower = Find(broker)) follower->leaves = true;
+  if (FollowerState* follower = Find(broker)) {
+    follower->leaves = true;
+    follower->stays_eligible = stays_eligible;
+  }
 }
 
 bool InSync::IsRemoved(BrokerId broker) const {
@@ -219,7 +222,7 @@ std::optional<InSyncProposal> InSync::Propose(Offset log_start, Offset high_wate
                   : HasCaughtUp(follower, log_start, high_watermark, sync);
   };
   const auto is_lost = [this](const FollowerState& follower) {
-    return follower.leaves && CountsSomehow(follower.broker);
+    return follower.leaves && !follower.stays_eligible && CountsSomehow(follower.broker);
   };
   bool changes = !unresolved_.empty();
   for (const FollowerState& follower : followers_) {

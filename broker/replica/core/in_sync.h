@@ -40,6 +40,7 @@ struct FollowerState {
   Offset joins_at{0};
   // Its log is damaged and will be deleted: it must be removed from the in-sync set.
   bool leaves = false;
+  bool stays_eligible = false;  // meanwhile, since the leader's log might be the worse one
   // Damage in its own log or in the leader's keeps it from getting past this offset, so it can't
   // take over. Outlasts its sessions.
   std::optional<Offset> stuck_at;
@@ -96,7 +97,7 @@ class InSync {
   // The follower's log is damaged and will be recreated, so its reported offsets no longer count.
   // MayFollow() must be true.
   void BeginRemoval(BrokerId broker, int64_t broker_epoch, uint64_t session, Offset end,
-                    MonotonicTime now);
+                    MonotonicTime now, bool stays_eligible = false);
   // Whether the leaving follower is neither in sync nor eligible, and no proposal can change that.
   bool IsRemoved(BrokerId broker) const;
   // Returns false if the session has ended. `end` is the leader's log end. `sync`: only synced

@@ -167,8 +167,9 @@ void Leader::OnRebuildRequest(BrokerId from, int64_t broker_epoch, const Rebuild
   if (!leads || !in_sync_.MayFollow(from, broker_epoch, request.session)) return;
   if (KnowsDamage(from)) return;
   EndCopying(from);
-  in_sync_.BeginRemoval(from, broker_epoch, request.session, log_.end(), replica_.now.mono);
   const bool is_verified = IsVerifiedFor(from);
+  in_sync_.BeginRemoval(from, broker_epoch, request.session, log_.end(), replica_.now.mono,
+                        /*stays_eligible=*/!is_verified && replica_.config.seeks_intact_copies);
   if (!in_sync_.IsRemoved(from)) return ReconsiderInSync();
   if (is_verified) replica_.SendToFollower(from, RebuildAnswer{request.session});
 }

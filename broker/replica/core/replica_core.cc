@@ -118,6 +118,7 @@ void ReplicaCore::OnLogDigest(BrokerId from, const LogDigest& digest) {
 }
 
 void ReplicaCore::OnRebuildAnswer(BrokerId from, const RebuildAnswer& answer) {
+  parts_->filler.OnRebuildAnswer(from, answer);  // it has a timer
   parts_->rebuilder.OnRebuildAnswer(from, answer);
 }
 

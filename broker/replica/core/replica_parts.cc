@@ -157,7 +157,9 @@ void ReplicaParts::OnMaintenanceDone(storage::MaintenanceJob job) {
     scrubber.OnTruncated();
     filler.OnReloaded(status);
     // The partition has gone on without what was set aside.
-    if (status.ok() && replica.kept_aside_from.has_value()) replica.remembered = {};
+    const Offset remembered = replica.remembered.end.end;
+    if (status.ok() && replica.kept_aside_from.value_or(remembered) < remembered)
+      replica.remembered = {};
     if (status.ok()) OnLoaded();
   } else if (kind == JobKind::kKeepAside) {
     replica.Out().kept_aside = status.ok();
@@ -221,6 +223,9 @@ void ReplicaParts::Maintain() {
   const bool is_in_sync = metadata::Holds(replica.partition.in_sync_replicas, replica.self);
   if (leader() != nullptr || (follower() != nullptr && follower()->copying() && is_in_sync)) {
     replica.log->ForgetCut();
+    if (replica.log->health().ok() && !scrubber.suspects_damage()) {
+      replica.has_made_way = replica.might_be_last_copy = false;
+    }
   }
   const bool scrubbing = replica.job == JobKind::kScrub;
   scrubber.MaybeVerifyForMove();

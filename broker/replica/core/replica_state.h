@@ -118,6 +118,7 @@ struct ReplicaState {
   storage::CommittedMark remembered;  // from before the log was opened
   std::optional<Offset> kept_aside_from;  // until the log is truncated
   bool might_be_last_copy = false;        // of some records, although the log was given up
+  bool has_made_way = false;              // see metadata::LogEnd
   bool must_be_compared = false;  // this leader was elected for batches that it can't keep or fill
 
   MonotonicTime next_deadline = kNever;

@@ -9,15 +9,26 @@
 #include "metadata/image/partition_rules.h"
 
 namespace catamaran::broker {
+namespace {
 
-// Only a candidate bids with batches behind a gap that might be the log's end: other replicas count
-// only if they have no hole. Such a batch can be a record's value, with any epoch.
+// An epoch that seems to end within a hole can end anywhere in it.
+Offset CertainEpochEnd(const storage::PartitionLog& log, Offset end) {
+  for (const storage::LogHole& hole : log.holes()) {
+    if (end > hole.from && end <= hole.to) return hole.from;
+  }
+  return end;
+}
+
+}  // namespace
+
+// A batch behind a gap that might be the log's end can be a record's value, with any epoch. So a
+// replica that isn't a candidate bids with such batches only if the candidates can take over again.
 Offset Reporter::CertainEnd() const {
   const storage::PartitionLog& log = *replica_.log;
   const metadata::PartitionState& state = replica_.partition;
-  const bool is_candidate =
-      replica_.leading() || metadata::Holds(state.eligible_leader_replicas, replica_.self);
-  if (is_candidate && log.last_epoch() <= state.leader_epoch) return log.end();
+  const bool bids = replica_.leading() || replica_.config.min_insync_replicas > 1 ||
+                    metadata::Holds(state.eligible_leader_replicas, replica_.self);
+  if (bids && log.last_epoch() <= state.leader_epoch) return log.end();
   for (const storage::LogHole& hole : log.holes()) {
     if (hole.might_be_end && !replica_.IsKnownCommitted(hole.from)) {
       return std::max(hole.from, log.log_start());
@@ -38,8 +49,8 @@ metadata::LogEnd Reporter::Describe() const {
   }
   const size_t first = epochs.size() - std::min(epochs.size(), metadata::kEarlierMarksMax);
   for (size_t i = first; i < epochs.size(); ++i) {
-    end.earlier.push_back(
-        {i == first ? kNoLeaderEpoch : epochs[i - 1].epoch, epochs[i].start_offset});
+    end.earlier.push_back({i == first ? kNoLeaderEpoch : epochs[i - 1].epoch,
+                           CertainEpochEnd(log, epochs[i].start_offset)});
   }
   end.is_cut = log.is_cut();
   end.is_damaged =
@@ -92,6 +103,7 @@ std::optional<Reporter::Report> Reporter::Due(int64_t broker_epoch, bool has_wai
                 .earlier = std::move(end.earlier),
                 .is_cut = end.is_cut,
                 .is_damaged = end.is_damaged,
+                .has_made_way = end.is_damaged && replica_.has_made_way,
                 .committed = replica_.Committed()};
   if (state.leader == kNoBroker) {
     const bool is_busy = is_open || replica_.phase < ReplicaPhase::kServing;

@@ -13,9 +13,10 @@ void Scrubber::GiveUpRepair(bool all_refused) {
   const storage::ScrubResult damage = *std::exchange(scrub_->damage, std::nullopt);
   const BatchSearch search = std::exchange(scrub_->search, {});
   const Offset at = damage.wanted();
-  if (all_refused && scrub_->lost_places == 0 && search.IsAnotherLogBetter(replica_, at)) {
-    replica_.might_be_last_copy = search.MightBeLastCopy(replica_, at);
-    log().ReportCorruption(DamageAt(at));
+  const bool gives_up =
+      all_refused ? search.IsAnotherLogBetter(replica_, at) : search.MayMakeWayEarly(replica_, at);
+  if (gives_up && scrub_->lost_places == 0) {
+    search.GiveUpLog(replica_, at);
     return EndScrub();
   }
   // Another replica has lost this batch, too, but might have the next ones.

@@ -116,6 +116,27 @@ TEST_F(LogComparisonTest, AnotherReplicaLeadsOnlyIfItHasAllOfTheBestCandidate) {
   }
 }
 
+TEST_F(LogComparisonTest, AnotherReplicaLeadsDespiteItsDamageUntilItHasMadeWay) {
+  state_.eligible_leader_replicas = {BrokerId(1), BrokerId(2)};
+  Report(1, {Mark(0, 20)});
+  Report(2, {});
+  LogEnd& damaged = Report(3, {Mark(0, 30)});
+  damaged.is_damaged = true;
+  EXPECT_EQ(CompareLogs(brokers_, state_).best, BrokerList{BrokerId(3)});
+  damaged.has_made_way = true;
+  EXPECT_EQ(Leader(), 1) << "the elections never end";
+}
+
+TEST_F(LogComparisonTest, ADamagedLogDisplacesACandidateForGoodOnlyIfThatShowsASign) {
+  state_.eligible_leader_replicas = {BrokerId(1)};
+  Report(2, {});
+  Report(3, {Mark(0, 30)}).is_damaged = true;
+  LogEnd& candidate = Report(1, {Mark(0, 20)});
+  EXPECT_EQ(CompareLogs(brokers_, state_, /*candidates_stay=*/false).best, BrokerList{BrokerId(1)});
+  candidate.is_cut = true;
+  EXPECT_EQ(CompareLogs(brokers_, state_, /*candidates_stay=*/false).best, BrokerList{BrokerId(3)});
+}
+
 TEST_F(LogComparisonTest, TheSettingForUncleanElectionsComparesFirst) {
   unclean_ = true;
   Absent(3);

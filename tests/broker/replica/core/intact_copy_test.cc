@@ -1,5 +1,4 @@
 // Two replicas: a batch that one of them has intact stays readable.
-#include "broker/replica/core/batch_search.h"
 #include "gtest/gtest.h"
 #include "storage/segment/segment.h"
 #include "tests/broker/replica/core/pair.h"
@@ -47,6 +46,31 @@ class IntactCopyTest : public ::testing::Test {
       meanwhile();
     });
   }
+  // The offsets 10 and 11. The second stays eligible, and out of reach.
+  void AppendOnlyToTheFirst() {
+    pair_.Connect(false);
+    for (const char* key : {"keyA", "keyB"}) {
+      pair_.Produce(key, "value", [](auto) {});
+      pair_.Run(1);
+    }
+    pair_.other_is_eligible = true;
+  }
+  // The segment with this text, also one that was set aside, and the place in it.
+  std::optional<std::pair<std::string, size_t>> Find(BrokerId id, std::string_view text,
+                                                     const std::string& folder = "") {
+    const auto files = pair_.disk(id).List(folder);
+    for (const FileInfo& file : *files) {
+      const std::string path = folder.empty() ? file.name : folder + "/" + file.name;
+      if (file.is_directory) {
+        if (auto found = Find(id, text, path)) return found;
+      } else if (path.ends_with(storage::kLogSuffix)) {
+        const size_t at = ReadWholeFile(pair_.disk(id), path, 1 << 20)->find(text);
+        if (at != std::string::npos) return std::pair(path, at);
+      }
+    }
+    return std::nullopt;
+  }
+  bool Has(BrokerId id, std::string_view text) { return Find(id, text).has_value(); }
   absl::Status Produce() {
     absl::Status status = absl::UnknownError("not answered");
     pair_.Produce("new", "value", [&status](auto outcome) { status = outcome.status(); });
@@ -191,6 +215,21 @@ TEST_F(IntactCopyTest, ALeaderVerifiesAndRepairsItsLogBeforeAFollowerDeletesItsO
   EXPECT_EQ(pair_.ValuesOf(kFirst).size(), 10u) << "the last intact copy may be deleted";
 }
 
+TEST_F(IntactCopyTest, ADamagedFollowerStaysEligibleUntilTheLeaderIsVerified) {
+  config_.log.compact = true;
+  pair_.Configure(config_);
+  pair_.Run(10);
+  pair_.holds_job = kFirst;
+  Rot(kSecond, 6);
+  pair_.Scrub(kSecond);
+  pair_.Run(10);
+  EXPECT_EQ(pair_.proposal.value().members.size(), 1u) << "writes wait for the damaged log";
+  EXPECT_TRUE(pair_.proposal.value().lost.empty()) << "the leader can't make way any more";
+  pair_.FinishHeldJob();
+  pair_.Run(30);
+  EXPECT_EQ(pair_.proposal.value().lost, metadata::BrokerList{kSecond});
+}
+
 TEST_F(IntactCopyTest, TheLastInSyncReplicaOfACompactedTopicRepairsBatchesWithoutTheirBindings) {
   config_.log.compact = true;
   pair_.Configure(config_);
@@ -202,36 +241,56 @@ TEST_F(IntactCopyTest, TheLastInSyncReplicaOfACompactedTopicRepairsBatchesWithou
   EXPECT_EQ(pair_.ValuesOf(kFirst).size(), 10u);
 }
 
-TEST_F(IntactCopyTest, ALeaderMakesWayIfOnlyItHadTheBatchesOfAHole) {
-  pair_.Connect(false);
-  for (const char* key : {"keyA", "keyB"}) {
-    pair_.Produce(key, "value", [](auto) {});
-    pair_.Run(1);
-  }
-  pair_.other_is_eligible = true;
+TEST_F(IntactCopyTest, ALeaderEndsItsLogAtAHoleWhoseBatchesOnlyItHad) {
+  AppendOnlyToTheFirst();
   pair_.RestartBoth(config_, [this] { Rot(kFirst, 10); });
   pair_.Lead(kFirst);
   pair_.Connect(true);
-  pair_.Run(10);
-  EXPECT_TRUE(pair_.proposal.value().members.empty()) << "no follower can ever copy this log";
-  EXPECT_FALSE(pair_.core(kFirst).might_be_last_copy()) << "the other log shows no sign of loss";
+  const auto report = ReportOf(kFirst);
+  EXPECT_TRUE(report.steps_down);
+  EXPECT_EQ(report.end, Offset(10)) << "no follower can ever copy this log";
+  EXPECT_FALSE(Has(kFirst, "keyB")) << "the other log shows no sign of loss";
 }
 
-TEST_F(IntactCopyTest, ALogWithBatchesThatACutOneLacksIsKept) {
-  pair_.Connect(false);
-  for (const char* key : {"keyA", "keyB"}) {
-    pair_.Produce(key, "value", [](auto) {});
-    pair_.Run(1);
-  }
-  pair_.other_is_eligible = true;
+TEST_F(IntactCopyTest, BatchesThatACutLogLacksStayReadableOrAreKeptAside) {
+  AppendOnlyToTheFirst();
   pair_.RestartBoth(config_, [this] {
     Rot(kFirst, 10);
     Rot(kSecond, 9);
   });
   pair_.Lead(kFirst);
   pair_.Connect(true);
-  pair_.Run(10);
-  EXPECT_TRUE(pair_.core(kFirst).might_be_last_copy());
+  pair_.other_is_eligible = false;
+  pair_.Lead(kFirst);
+  EXPECT_EQ(pair_.ValuesOf(kSecond).size(), 10u);
+  EXPECT_TRUE(Has(kFirst, "keyB")) << "it might have been acknowledged";
+}
+
+TEST_F(IntactCopyTest, ALeaderThatHasMadeWaySaysSoAndItsLogIsKeptAside) {
+  AppendOnlyToTheFirst();
+  pair_.remembers = false;
+  pair_.RestartBoth(config_, [this] { Rot(kSecond, 9); });
+  pair_.Lead(kFirst);
+  Rot(kFirst, 10);
+  pair_.Connect(true);
+  pair_.Run(20);
+  ASSERT_TRUE(pair_.proposal.value().members.empty());
+  pair_.Lead(kNoBroker);
+  EXPECT_TRUE(ReportOf(kFirst).has_made_way) << "it's elected again and again";
+  pair_.failures_expected = 100;
+  pair_.Lead(kSecond);
+  pair_.Run(30);
+  EXPECT_TRUE(Has(kFirst, "keyB")) << "it might have been acknowledged";
+}
+
+TEST_F(IntactCopyTest, ALeaderWaitsForNoAbsentReplicaIfASoundCandidateLacksItsHole) {
+  AppendOnlyToTheFirst();
+  pair_.RestartBoth(config_, [this] { Rot(kFirst, 10); });
+  pair_.absent = {BrokerId(3)};
+  pair_.Lead(kFirst);
+  pair_.Connect(true);
+  pair_.Run(30);
+  EXPECT_EQ(pair_.core(kFirst).log()->end(), Offset(10));
 }
 
 TEST_F(IntactCopyTest, AHoleThatIsFilledInPartHasThoseBatches) {
@@ -298,7 +357,7 @@ TEST_F(IntactCopyTest, AGapWaitsForAnAbsentReplicaUnlessTheElectionWasUnclean) {
   EXPECT_EQ(Produce(), absl::OkStatus());
 }
 
-TEST_F(IntactCopyTest, AFollowerEndsItsLogAtAGapThatTheLeaderHasCompacted) {
+TEST_F(IntactCopyTest, AFollowerEndsItsLogAtACompactedGapOnceTheLeaderIsWhole) {
   RestartWithAGap([] {});
   config_ = {.log = Compacted().log, .keeps_aside = true, .seeks_intact_copies = true};
   config_.log.opens_damaged = config_.log.keeps_behind_gaps = true;
@@ -308,8 +367,13 @@ TEST_F(IntactCopyTest, AFollowerEndsItsLogAtAGapThatTheLeaderHasCompacted) {
   pair_.Lead(kSecond);
   for (const char* key : {"key6", "a", "b", "c", "d", "e"}) pair_.Write(key, "new");
   pair_.Run(20);
-  pair_.failures_expected = 1;
+  const auto [path, at] = Find(kSecond, "key9").value();
+  ASSERT_TRUE(pair_.disk(kSecond).FlipBit(path, at, 0));
+  storage::DropCaches();
+  pair_.failures_expected = 100;
   pair_.Connect(true);
+  pair_.Run(60);
+  EXPECT_TRUE(Has(kSecond, "key9")) << "the last intact copy was cut off";
   EXPECT_EQ(pair_.core(kFirst).log()->health(), absl::OkStatus())
       << "an alert after a power failure";
   EXPECT_EQ(pair_.ValuesOf(kFirst), pair_.ValuesOf(kSecond));
@@ -368,7 +432,7 @@ TEST_F(IntactCopyTest, DamageThatWasRepairedLaterDelaysNoRebuild) {
   EXPECT_TRUE(pair_.core(kSecond).needs_rebuild());
 }
 
-TEST_F(IntactCopyTest, OnlyACandidateReportsTheBatchesBehindItsGap) {
+TEST_F(IntactCopyTest, AnotherReplicaReportsTheBatchesBehindItsGapOnlyIfCandidatesStay) {
   RestartWithAGap([] {});
   pair_.Lead(kNoBroker);  // the first is eligible
   EXPECT_EQ(ReportOf(kFirst).end, Offset(10));
@@ -377,6 +441,18 @@ TEST_F(IntactCopyTest, OnlyACandidateReportsTheBatchesBehindItsGap) {
   const auto report = ReportOf(kFirst);
   EXPECT_EQ(report.end, Offset(6));
   EXPECT_TRUE(report.is_cut && !report.is_damaged);
+  config_.min_insync_replicas = 2;
+  pair_.Configure(config_);
+  pair_.Lead(kNoBroker);
+  EXPECT_EQ(ReportOf(kFirst).end, Offset(10));
+}
+
+TEST_F(IntactCopyTest, AReportClaimsNoEpochWithinAHole) {
+  pair_.Lead(kFirst, /*both=*/true);
+  for (const char* key : {"keyA", "keyB", "keyC"}) pair_.Write(key, "value");
+  RestartWithAGap([this] { Zero(kFirst, 8, 11); });
+  pair_.Lead(kNoBroker);
+  EXPECT_EQ(ReportOf(kFirst).earlier.back(), (LogMark{LeaderEpoch(1), Offset(6)}));
 }
 
 TEST_F(IntactCopyTest, NobodyWaitsForALogThatHasAWrongEpochAmongCommittedRecords) {
@@ -466,108 +542,6 @@ TEST_P(OlderFileTest, ItsReplacedLastBatchDoesNotComeBack) {
 }
 
 INSTANTIATE_TEST_SUITE_P(WithItsBindFile, OlderFileTest, ::testing::Bool());
-
-// The second has lost nothing, but hasn't seen that the first compacted the log.
-class CompactedCopyTest : public ::testing::Test {
- protected:
-  CompactedCopyTest() {
-    config_.keeps_aside = config_.seeks_intact_copies = config_.log.opens_damaged = true;
-    config_.log.delete_retention_ms = 3'600'000;
-    pair_.Configure(config_);
-    pair_.StopCompacting(kSecond);
-    for (const char* key : {"kept", "a", "a", "a", "a", "a"}) pair_.Write(key, "value");
-    pair_.Connect(false);
-  }
-  // Of the gap that compaction has left in the first segment, if `at` is 100.
-  void Rot(uint64_t at) {
-    const auto files = *pair_.disk(kFirst).List("t-0");
-    const auto first = std::find_if(files.begin(), files.end(), [](const FileInfo& file) {
-      return file.name.ends_with(storage::kLogSuffix);
-    });
-    ASSERT_TRUE(pair_.disk(kFirst).FlipBit("t-0/" + first->name, at, 0));
-    storage::DropCaches();
-  }
-
-  Pair pair_;
-  ReplicaConfig config_ = Compacted();
-};
-
-TEST_F(CompactedCopyTest, ReadersWaitForAFollowerWhoseBatchesDoNotFit) {
-  pair_.Run(20);
-  Rot(100);
-  pair_.failures_expected = 100;
-  pair_.Connect(true);
-  for (int i = 0; i < 5; ++i, pair_.Run(2)) {
-    pair_.Read(kFirst, Offset(1));
-    EXPECT_EQ(ReasonOf(pair_.read), Reason::kOverloaded) << pair_.read;
-  }
-}
-
-TEST_F(CompactedCopyTest, ALogWhoseCompactionMissesAFileCanStillLead) {
-  pair_.Run(20);
-  const auto files = *pair_.disk(kFirst).List("t-0");
-  for (const FileInfo& file : files) {
-    if (!file.name.ends_with(".1.log") && !file.name.ends_with(".2.log")) continue;
-    ASSERT_TRUE(pair_.disk(kFirst).Remove("t-0/" + file.name).ok());
-  }
-  storage::DropCaches();
-  pair_.failures_expected = 100;
-  for (int i = 0; i < 8; ++i) pair_.Write("b", "value");
-  pair_.Run(20);
-  ASSERT_LT(pair_.failures_expected, 100);
-  EXPECT_EQ(pair_.core(kFirst).log()->health(), absl::OkStatus());
-}
-
-TEST_F(CompactedCopyTest, AFollowerStartsOverOnlyWhenTheLeaderIsWhole) {
-  config_.log.delete_retention_ms = 0;
-  pair_.Configure(config_);
-  pair_.StopCompacting(kSecond);
-  pair_.Write("a", std::nullopt);
-  for (int i = 0; i < 8; ++i) pair_.Write("b", "value");
-  pair_.Run(20);
-  ASSERT_GT(pair_.core(kFirst).log()->tombstones_complete_from(), Offset(6));
-  Rot(40);
-  pair_.Connect(true);
-  pair_.Run(30);
-  EXPECT_TRUE(pair_.ValuesOf(kSecond).contains("kept")) << "the last intact copy was deleted";
-  EXPECT_EQ(pair_.ValuesOf(kFirst), pair_.ValuesOf(kSecond));
-}
-
-TEST(BatchSearchTest, AsksAgainWithTheEpochThatADamagedReplicaKnows) {
-  ReplicaState replica{.self = kFirst};
-  replica.partition.leader = kFirst;
-  replica.partition.replicas = {kFirst, kSecond, BrokerId(3)};
-  const BatchRequest request{.from = Offset(6), .mark = {LeaderEpoch(2), Offset(20)}};
-  const auto last = [&] {
-    return std::get<BatchRequest>(replica.Out().messages.back().message.body);
-  };
-  BatchSearch search;
-  search.Ask(replica, request);
-  ASSERT_TRUE(search.Take(replica, BrokerId(3), {last().session, BatchAnswer::Verdict::kCutOff}));
-  const LogMark closer{LeaderEpoch(0), Offset(9)};
-  ASSERT_TRUE(search.Take(
-      replica, kSecond,
-      {.session = last().session, .verdict = BatchAnswer::Verdict::kDamaged, .mark = closer}));
-  ASSERT_EQ(search.Awaited(replica), metadata::BrokerList{BrokerId(3)});
-  search.Ask(replica, request);
-  EXPECT_EQ(last().mark, closer);
-}
-
-// The scrub asks for offset 2 while the hole at 6 waits for an answer.
-TEST(BatchSearchTest, TakesNoAnswerOfAnotherSearch) {
-  ReplicaState replica{.self = kFirst};
-  replica.partition.leader = kFirst;
-  replica.partition.replicas = {kFirst, kSecond};
-  BatchSearch hole;
-  BatchSearch scrub;
-  hole.Ask(replica, {.from = Offset(6)});
-  scrub.Ask(replica, {.from = Offset(2)});
-  hole.Ask(replica, {.from = Offset(6)});
-  const auto request = std::get<BatchRequest>(replica.Out().messages.at(1).message.body);
-  const BatchAnswer answer{request.session, BatchAnswer::Verdict::kDamaged};
-  EXPECT_FALSE(hole.Take(replica, kSecond, answer));
-  EXPECT_TRUE(scrub.Take(replica, kSecond, answer));
-}
 
 }  // namespace
 }  // namespace catamaran::broker

@@ -84,6 +84,7 @@ class Pair {
       state.partition_epoch = epoch_;
       state.committed = committed;
       state.replicas = {kFirst, kSecond};
+      for (BrokerId other : absent) state.replicas.push_back(other);
       state.in_sync_replicas = {leader};
       if (both) state.in_sync_replicas = {kFirst, kSecond};
       if (!both && other_is_eligible)
@@ -204,6 +205,7 @@ class Pair {
     while (core(id).Scrub(now_)) Run(1);
   }
   bool other_is_eligible = false;  // while it isn't in sync
+  std::vector<BrokerId> absent;    // further replicas, which never answer
   LogMark committed;               // as the metadata has it
   bool remembers = true;           // in RestartBoth()
   bool can_wait = false;           // of the next produces
@@ -337,7 +339,7 @@ class Pair {
       core.OnCopyRead(std::move(copy), std::move(result), now_);
     }
     for (auto& message : out.messages) {
-      if (!connected_) continue;
+      if (!connected_ || !nodes_.contains(message.to)) continue;
       on_their_way_.push_back({id, message.to, message.to_leader, std::move(message.message)});
     }
     if (!far_apart) DeliverAll();

@@ -1,0 +1,77 @@
+// Two replicas of a compacted topic, whose batches differ.
+#include "gtest/gtest.h"
+#include "storage/segment/segment.h"
+#include "tests/broker/replica/core/pair.h"
+#include "tests/storage/log_harness.h"
+
+namespace catamaran::broker {
+namespace {
+
+// The second has lost nothing, but hasn't seen that the first compacted the log.
+class CompactedCopyTest : public ::testing::Test {
+ protected:
+  CompactedCopyTest() {
+    config_.keeps_aside = config_.seeks_intact_copies = config_.log.opens_damaged = true;
+    config_.log.delete_retention_ms = 3'600'000;
+    pair_.Configure(config_);
+    pair_.StopCompacting(kSecond);
+    for (const char* key : {"kept", "a", "a", "a", "a", "a"}) pair_.Write(key, "value");
+    pair_.Connect(false);
+  }
+  // Of the gap that compaction has left in the first segment, if `at` is 100.
+  void Rot(uint64_t at) {
+    const auto files = *pair_.disk(kFirst).List("t-0");
+    const auto first = std::find_if(files.begin(), files.end(), [](const FileInfo& file) {
+      return file.name.ends_with(storage::kLogSuffix);
+    });
+    ASSERT_TRUE(pair_.disk(kFirst).FlipBit("t-0/" + first->name, at, 0));
+    storage::DropCaches();
+  }
+
+  Pair pair_;
+  ReplicaConfig config_ = Compacted();
+};
+
+TEST_F(CompactedCopyTest, ReadersWaitForAFollowerWhoseBatchesDoNotFit) {
+  pair_.Run(20);
+  Rot(100);
+  pair_.failures_expected = 100;
+  pair_.Connect(true);
+  for (int i = 0; i < 5; ++i, pair_.Run(2)) {
+    pair_.Read(kFirst, Offset(1));
+    EXPECT_EQ(ReasonOf(pair_.read), Reason::kOverloaded) << pair_.read;
+  }
+}
+
+TEST_F(CompactedCopyTest, ALogWhoseCompactionMissesAFileCanStillLead) {
+  pair_.Run(20);
+  const auto files = *pair_.disk(kFirst).List("t-0");
+  for (const FileInfo& file : files) {
+    if (!file.name.ends_with(".1.log") && !file.name.ends_with(".2.log")) continue;
+    ASSERT_TRUE(pair_.disk(kFirst).Remove("t-0/" + file.name).ok());
+  }
+  storage::DropCaches();
+  pair_.failures_expected = 100;
+  for (int i = 0; i < 8; ++i) pair_.Write("b", "value");
+  pair_.Run(20);
+  ASSERT_LT(pair_.failures_expected, 100);
+  EXPECT_EQ(pair_.core(kFirst).log()->health(), absl::OkStatus());
+}
+
+TEST_F(CompactedCopyTest, AFollowerStartsOverOnlyWhenTheLeaderIsWhole) {
+  config_.log.delete_retention_ms = 0;
+  pair_.Configure(config_);
+  pair_.StopCompacting(kSecond);
+  pair_.Write("a", std::nullopt);
+  for (int i = 0; i < 8; ++i) pair_.Write("b", "value");
+  pair_.Run(20);
+  ASSERT_GT(pair_.core(kFirst).log()->tombstones_complete_from(), Offset(6));
+  Rot(40);
+  pair_.Connect(true);
+  pair_.Run(30);
+  EXPECT_TRUE(pair_.ValuesOf(kSecond).contains("kept")) << "the last intact copy was deleted";
+  EXPECT_EQ(pair_.ValuesOf(kFirst), pair_.ValuesOf(kSecond));
+}
+
+}  // namespace
+}  // namespace catamaran::broker
