@@ -149,6 +149,14 @@ TEST_F(KafkaTransactionsTest, ABatchBehindARejectedFirstOneIsNotStored) {
   EXPECT_EQ(OffsetAt(-1), 0);
 }
 
+TEST_F(KafkaTransactionsTest, ALeaderThatMightBeReplacedReportsNoGap) {
+  Add();
+  EXPECT_EQ(Write(kOldProduce, "a", 0), kNone);
+  EXPECT_EQ(Write(kOldProduce, "c", 2), kOutOfOrderSequenceNumber);
+  broker().metadata().Stop([] {});
+  EXPECT_EQ(Write(kOldProduce, "c", 2), kNotLeaderOrFollower) << "the producer aborts for nothing";
+}
+
 // ---- the new protocol ----
 
 TEST_F(KafkaTransactionsTest, ProduceOfTheNewProtocolAddsItsPartitionAndKeepsTheOrder) {
