@@ -6,7 +6,8 @@ catamaran_test(NAME queue_test FOLDERS queue DEPS catamaran_group catamaran_queu
 catamaran_test(
   NAME broker_threads_test
   FOLDERS front/http peer
-  SOURCES observe/metrics_test.cc process/threads_test.cc security/certificates_test.cc
+  SOURCES observe/metrics_test.cc process/threads_test.cc process/transaction_threads_test.cc
+          security/certificates_test.cc
   DEPS catamaran_broker_process catamaran_raft_sim_store catamaran_sim cpp-httplib
   LABELS threads
   GRPC)
