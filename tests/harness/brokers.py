@@ -242,9 +242,9 @@ class Broker(BrokerProcess):
 
     def command(self) -> list[Word]:
         listeners = [f"--listen.{name}={getattr(self, name)}"
-                     for name in ("client", "http", "peer", "replication", "kafka")]
+                     for name in ("client", "http", "peer", "replication")]
         listeners += [f"--listen.{name}={getattr(self, name)}"  # released versions lack these keys
-                      for name in ("console", "schemas") if getattr(self, name)]
+                      for name in ("kafka", "console", "schemas") if getattr(self, name)]
         return [CATAMARAND, f"--node.id={self.node}", f"--data.directory={self.data}", f"--ports-file={self._ports}",
                 *listeners, *self.flags]
 

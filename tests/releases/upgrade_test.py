@@ -1,0 +1,118 @@
+#!/usr/bin/env python3
+"""A cluster of the latest release is upgraded under load, with one step back (README.md).
+
+  RELEASE=FOLDER upgrade_test.py --catamaran PATH --catamarand PATH
+
+FOLDER has the release's programs, whose command line is also the client. Needs confluent_kafka.
+"""
+
+import collections
+import concurrent.futures
+import os
+import pathlib
+import subprocess
+import sys
+import threading
+import unittest
+
+from confluent_kafka import KafkaException, Producer
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
+import brokers
+
+PARTITIONS = 3
+PROGRESS = 20  # transactions between two steps
+
+
+class Load:
+    """Each round is a transaction by Kafka's protocol and a record by gRPC. A group and a queue read the records."""
+
+    def __init__(self, cluster):
+        self.cluster = cluster
+        self.rounds = 0
+        self.ends = threading.Event()
+        self.producer = self.start("producer", "produce", "plain", "--timeout", "2m")
+        self.readers = [self.start("group", "consume", "plain", "--group", "readers"),
+                        self.start("queue", "queue", "receive", "workers")]
+        self.thread = cluster.enter_context(concurrent.futures.ThreadPoolExecutor()).submit(self.write)
+        cluster.callback(self.ends.set)
+
+    def start(self, name, *words):
+        with open(self.cluster.directory / name, "w") as output:
+            process = subprocess.Popen(brokers.tied([brokers.CATAMARAN, "--quiet", *words]), stdin=subprocess.PIPE,
+                                       stdout=output, text=True, env=brokers.environment(self.cluster.addresses))
+        self.cluster.enter_context(process)
+        self.cluster.callback(process.kill)
+        return process
+
+    def write(self):
+        kafka = Producer({"bootstrap.servers": ",".join(broker.kafka for broker in self.cluster.brokers),
+                          "transactional.id": "load", "linger.ms": 20, "log_level": 0})
+        kafka.init_transactions(brokers.WAIT_SECONDS_MAX)
+        while not self.ends.is_set():
+            kafka.begin_transaction()
+            for partition in range(PARTITIONS):
+                kafka.produce("ledger", str(self.rounds), partition=partition)
+            try:
+                kafka.commit_transaction(brokers.WAIT_SECONDS_MAX)
+            except KafkaException as error:
+                if not error.args[0].txn_requires_abort():
+                    raise
+                kafka.abort_transaction(brokers.WAIT_SECONDS_MAX)
+                continue
+            print(self.rounds, file=self.producer.stdin, flush=True)
+            self.rounds += 1
+
+    def goes_on(self):
+        wanted = self.rounds + PROGRESS
+        brokers.wait_for("more transactions", lambda: self.rounds >= wanted or self.thread.done())
+        if self.thread.done():
+            self.thread.result()
+
+    def finish(self):
+        """Returns the producer's exit code."""
+        self.ends.set()
+        self.thread.result()
+        self.producer.stdin.close()
+        return self.producer.wait(brokers.WAIT_SECONDS_MAX)
+
+
+class Upgrade(unittest.TestCase):
+
+    def test_loses_and_repeats_nothing(self):
+        new, old = ((brokers.CATAMARAND, brokers.CATAMARAN),
+                    (f"{os.environ['RELEASE']}/catamarand", f"{os.environ['RELEASE']}/catamaran"))
+        brokers.use(*old)
+        cluster = self.enterContext(brokers.Cluster(3, kafka=True))
+        cluster.run("topic", "create", "plain", "ledger", "--partitions", PARTITIONS, "--replication-factor", 3)
+        cluster.run("queue", "create", "workers", "--topic", "plain", "--attempts", 25, "--backoff", "none")
+        load = Load(cluster)
+
+        def restart(node, programs):
+            load.goes_on()
+            broker = cluster.brokers[node - 1]
+            self.assertEqual(broker.stop(), 0)
+            brokers.use(*programs)
+            broker.start()
+            brokers.use(*new)
+            cluster.wait_until_healthy()
+
+        for node, programs in ((2, new), (3, new), (2, old), (1, new), (3, old), (2, new), (3, new)):
+            restart(node, programs)
+        cluster.run("cluster", "finalize-upgrade", "--yes")
+        restart(1, new)
+        load.goes_on()
+        self.assertEqual(load.finish(), 0, "a record has failed")
+
+        written = [str(each) for each in range(load.rounds)]
+        for topic, copies in (("plain", 1), ("ledger", PARTITIONS)):
+            wanted = collections.Counter(written * copies)
+            brokers.wait_for(f"all of {topic}", lambda: len(cluster.records(topic)) >= wanted.total())  # noqa: B023
+            self.assertEqual(collections.Counter(each["value"] for each in cluster.records(topic)), wanted)
+        for reader in ("group", "queue"):
+            output = cluster.directory / reader
+            brokers.wait_for(f"the {reader}", lambda: set(output.read_text().split()) == set(written))  # noqa: B023
+
+
+if __name__ == "__main__":
+    brokers.main()
