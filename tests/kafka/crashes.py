@@ -1,8 +1,11 @@
 """Kills an application or a broker while the application has an open transaction."""
 
 import signal
+import time
 from collections.abc import Callable
 from typing import Any
+
+LOOK_SECONDS = 1
 
 
 def freeze_in_transaction(cluster: Any, application: Any, prefix: str, feed: Callable[[], None]) -> Any:
@@ -14,8 +17,11 @@ def freeze_in_transaction(cluster: Any, application: Any, prefix: str, feed: Cal
 
     def attempt() -> Any:
         feed()
-        if not find_open():
-            return None
+        # The transaction opens a moment after the application has got its input.
+        deadline = time.monotonic() + LOOK_SECONDS
+        while not find_open():
+            if time.monotonic() > deadline:
+                return None
         application.popen.send_signal(signal.SIGSTOP)
         if not (transaction := find_open()):
             application.popen.send_signal(signal.SIGCONT)
