@@ -94,10 +94,10 @@ def available_memory() -> int:
 
 
 def stored_bytes(directory: pathlib.Path) -> int:
-    """Disk space of all files. Files that are deleted meanwhile don't count."""
+    """Disk space of all files but Catamaran's journals, which stay. Files that are deleted meanwhile don't count."""
     total = 0
     for folder, _, names in os.walk(directory):
-        for name in names:
+        for name in (each for each in names if not each.startswith("journal.")):
             with contextlib.suppress(FileNotFoundError):
                 total += os.lstat(os.path.join(folder, name)).st_blocks * 512
     return total
