@@ -394,6 +394,11 @@ absl::Status PartitionLog::FinishMaintenance(MaintenanceJob job) {
       impl.unchecked_bytes = 0;
       impl.compaction = nullptr;
       impl.has_stale_cut_file = false;
+      if (done.kind == MaintenanceJob::State::Kind::kReload &&
+          ReasonOf(impl.health) == Reason::kCorruptLog) {  // the new state is that of the files
+        impl.health = absl::OkStatus();
+        impl.only_damaged = false;
+      }
       break;
     case MaintenanceJob::State::Kind::kCompact:
       impl.FinishCompaction(done);

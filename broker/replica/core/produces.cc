@@ -245,7 +245,9 @@ void Produces::OnWriteDone(const absl::Status& status) {
     // A retry of a batch that stands since long holds, whatever became of this write.
     if (status.ok() || (waiter.appended.duplicate && waiter.appended.last_offset < log_.end())) {
       Settle(std::move(waiter));
-    } else if (ReasonOf(status) == Reason::kCorruptLog && OthersMayLead(replica_.partition)) {
+    } else if (ReasonOf(status) == Reason::kCorruptLog &&
+               (OthersMayLead(replica_.partition) ||
+                (replica_.is_replicated() && replica_.config.seeks_intact_copies))) {
       replica_.Refuse(waiter,
                       MakeError(Reason::kOutcomeUnknown,
                                 absl::StrCat("The leader of partition ", replica_.name(),

@@ -17,6 +17,7 @@ void ReplicaParts::Advance() {
   if (!open || replica.truncating() || replica.job == JobKind::kClose) return;
   if (replica.serving() && replica.has_holes() && !FillHoles()) return;
   if (std::holds_alternative<Idle>(role) && replica.serving()) BeginRole();
+  if (replica.serving() && !replica.log->health().ok() && ReloadIfFilesAreLost()) return;
   if (Leader* leads = AsLeader(role)) leads->Advance();
   if (Follower* follows = AsFollower(role)) follows->Advance();
   if (replica.truncating()) return;
@@ -40,6 +41,30 @@ bool ReplicaParts::FillHoles() {
   if (!reloads) return true;
   if (!filler.Finish() || replica.truncating()) return false;
   OnLoaded();
+  return true;
+}
+
+// Such a log can neither lead nor be compared. If no other replica takes over, it's loaded again,
+// as after a restart. Returns true while nothing else can go on.
+bool ReplicaParts::ReloadIfFilesAreLost() {
+  storage::PartitionLog& log = *replica.log;
+  const bool is_needed =
+      replica.leading() ? !OthersMayLead(replica.partition) : replica.partition.leader == kNoBroker;
+  if (!is_needed || !replica.is_replicated() || !replica.config.seeks_intact_copies ||
+      ReasonOf(log.health()) != Reason::kCorruptLog || replica.now.mono < reload_again_) {
+    return false;
+  }
+  if (log.ServeDamaged()) {  // it was only given up
+    scrubber.NoteDamage();
+    return false;
+  }
+  if (!std::holds_alternative<Idle>(role)) EndRole(replica.RetryLater("is being repaired"));
+  if (replica.writing() || replica.maintaining()) return true;
+  if (replica.reads_in_flight > 0 || replica.syncs_in_flight > 0) return true;
+  reload_again_ = replica.now.mono + kRepairAgainAfter;
+  replica.remembered = {replica.Committed(), replica.KnownLogStart()};
+  replica.must_be_compared = replica.leading();  // followers can have batches that it has lost
+  replica.StartJob(JobKind::kTruncation, log.Reload(Offset(0), replica.now.wall));
   return true;
 }
 

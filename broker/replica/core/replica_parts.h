@@ -93,6 +93,7 @@ struct ReplicaParts {
  private:
   void Advance();
   bool FillHoles();
+  bool ReloadIfFilesAreLost();
   void OnLoaded();
   bool WantsSync() const;
   void BeginRole();
@@ -101,6 +102,8 @@ struct ReplicaParts {
   void FailOpening(const absl::Status& status);
   void RefuseWaiting(const absl::Status& status);
   void MaybeFinishClosing();
+
+  MonotonicTime reload_again_;
 };
 
 }  // namespace catamaran::broker

@@ -196,6 +196,18 @@ TEST_F(IntactCopyTest, AWriteThatFindsItsFileGoneCanBeRetried) {
   EXPECT_EQ(pair_.proposal.value().members.at(0).broker, kSecond) << "it stays the leader";
 }
 
+TEST_F(IntactCopyTest, TheLastInSyncReplicaStepsDownWhenItsDirectoryIsGone) {
+  pair_.Lead(kFirst);
+  pair_.Run(20);
+  ASSERT_TRUE(storage::RemoveLogDirectory(pair_.disk(kFirst), "t-0").ok());
+  EXPECT_EQ(ReasonOf(Produce()), Reason::kOutcomeUnknown);
+  const auto report = ReportOf(kFirst);
+  EXPECT_TRUE(report.steps_down) << "the partition waits for a restart";
+  EXPECT_EQ(report.end, Offset(0));
+  EXPECT_EQ(report.committed.end, Offset(10));
+  EXPECT_EQ(pair_.ValuesOf(kSecond).size(), 10u);
+}
+
 TEST_F(IntactCopyTest, TheScrubCoversTheActiveSegment) {
   Rot(kSecond, 5);
   pair_.Scrub(kSecond);
