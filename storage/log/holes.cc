@@ -146,7 +146,11 @@ absl::Status MaintenanceJob::State::RunReload() {
         WriteFileAtomically(*fs, PathIn(identity, kLogStartFile), EncodeLogStart(log_start)));
   }
   CATAMARAN_ASSIGN_OR_RETURN(reloaded, LoadLog(*fs, identity, config, now, end, ends_at_hole));
-  return absl::OkStatus();
+  if (reloaded->segments.empty()) return absl::OkStatus();
+  // An older file has taken no truncation, which is what voids the journal's later entries (J3).
+  const Segment& last = reloaded->segments.back();
+  const absl::Status truncated = last.files->log.Truncate(last.bytes);
+  return absl::IsNotFound(truncated) ? absl::OkStatus() : truncated;
 }
 
 }  // namespace catamaran::storage

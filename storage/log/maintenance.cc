@@ -386,6 +386,7 @@ absl::Status PartitionLog::FinishMaintenance(MaintenanceJob job) {
       }
       KeepDates(state, &*done.reloaded);
       impl.checkpoint_wanted = !done.reloaded->segments.empty();
+      done.reloaded->is_cut |= !impl.health.ok() && done.reloaded->end < state.synced_end;
       [[fallthrough]];
     case MaintenanceJob::State::Kind::kReset:
       state = *std::move(done.reloaded);

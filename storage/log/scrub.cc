@@ -141,18 +141,19 @@ absl::Status ScrubWork::VerifyFrom(const IndexEntry& at) {
   }
 }
 
-// Earlier data might have been deleted. Then it can't be repaired, and doesn't have to be.
+// Earlier data might have been deleted. Then it can't be repaired, and doesn't have to be. A
+// batch's length is outside of its checksum, so a batch is passed only if the next one begins at
+// its end.
 void ScrubWork::WalkTo(Offset offset, IndexEntry* at) const {
   BatchScanner scanner(files->log, at->position, segment_bytes, BatchScanner::Check::kHeader);
-  while (at->offset < offset) {
+  for (IndexEntry next = *at; next.offset <= offset; ++next.ordinal) {
     const auto step = scanner.Next();
-    const bool passes = step.ok() && *step == BatchScanner::Step::kBatch &&
-                        scanner.header().base_offset == at->offset &&
-                        scanner.header().next_offset() <= offset;
-    if (!passes) return;
-    at->offset = scanner.header().next_offset();
-    at->position = scanner.position() + scanner.header().size_bytes();
-    ++at->ordinal;
+    const bool begins = step.ok() && *step == BatchScanner::Step::kBatch &&
+                        scanner.header().base_offset == next.offset;
+    if (!begins) return;
+    *at = next;
+    next.offset = scanner.header().next_offset();
+    next.position = scanner.position() + scanner.header().size_bytes();
   }
 }
 
@@ -182,13 +183,17 @@ absl::Status ScrubWork::Mend() {
   uint64_t position = result.position;
   uint64_t ordinal = result.ordinal;
   Offset next = result.next;
+  const auto refuse = [&] {
+    if (next > result.next) CATAMARAN_RETURN_IF_ERROR(Sync());
+    return DoesNotFit(*files, next);
+  };
   CATAMARAN_RETURN_IF_ERROR(CreateMissingFiles());
   const bool was_short = files->log.Size().value_or(0) < segment_bytes;
   BindReader bindings(files->bind);
   for (const Buffer& run : batches) {
     for (std::string_view rest = run.view(); !rest.empty() && next < segment_end;) {
       const auto header = ParseBatchHeader(rest);
-      if (!header.ok() || header->size_bytes() > rest.size()) return DoesNotFit(*files, next);
+      if (!header.ok() || header->size_bytes() > rest.size()) return refuse();
       const std::string_view batch = rest.substr(0, header->size_bytes());
       const uint64_t end = position + batch.size();
       const bool is_last = header->next_offset() == segment_end;
@@ -202,10 +207,10 @@ absl::Status ScrubWork::Mend() {
       }
       if (header->base_offset != next || header->next_offset() > segment_end ||
           end > segment_bytes || is_last != (end == segment_bytes) || !BatchCrcMatches(batch)) {
-        return DoesNotFit(*files, next);
+        return refuse();
       }
       if (!is_bound && !is_last && BeginsWithin(bindings.At(ordinal + 1), position, end)) {
-        return DoesNotFit(*files, next);
+        return refuse();
       }
       // An intact batch might be read meanwhile, and needs no new place on the disk.
       if (!is_there) CATAMARAN_RETURN_IF_ERROR(files->log.WriteAt(position, batch));

@@ -101,7 +101,7 @@ bool BatchSearch::IsAnotherLogBetter(const ReplicaState& replica, Offset damaged
 
 bool BatchSearch::MayMakeWayEarly(const ReplicaState& replica, Offset damaged) const {
   return replica.leading() && IsAnotherLogBetter(replica, damaged) &&
-         (HasProofOfAbsence(replica) || HasRefusal(Verdict::kCompacted));
+         (HasProofOfAbsence(replica) || HasCandidateRefused(replica, Verdict::kCompacted));
 }
 
 bool BatchSearch::EndsLog(const ReplicaState& replica, const storage::LogHole& hole,
@@ -139,11 +139,14 @@ void BatchSearch::GiveUpLog(ReplicaState& replica, Offset damaged) const {
 
 // A candidate without a sign of loss proves that what it lacks was never acknowledged.
 bool BatchSearch::HasProofOfAbsence(const ReplicaState& replica) const {
+  return HasCandidateRefused(replica, Verdict::kMissing);
+}
+
+bool BatchSearch::HasCandidateRefused(const ReplicaState& replica, Verdict verdict) const {
   const metadata::PartitionState& state = replica.partition;
-  return std::any_of(refusals_.begin(), refusals_.end(), [&state](const auto& each) {
-    return each.second == Verdict::kMissing &&
-           (metadata::Holds(state.in_sync_replicas, each.first) ||
-            metadata::Holds(state.eligible_leader_replicas, each.first));
+  return std::any_of(refusals_.begin(), refusals_.end(), [&](const auto& each) {
+    return each.second == verdict && (metadata::Holds(state.in_sync_replicas, each.first) ||
+                                      metadata::Holds(state.eligible_leader_replicas, each.first));
   });
 }
 

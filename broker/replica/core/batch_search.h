@@ -39,6 +39,7 @@ class BatchSearch {
 
  private:
   bool HasProofOfAbsence(const ReplicaState& replica) const;
+  bool HasCandidateRefused(const ReplicaState& replica, Verdict verdict) const;
 
   uint64_t request_ = 0;  // the number of all requests for this place; 0: none was sent
   BrokerId helper_ = kNoBroker;

@@ -63,6 +63,7 @@ bool ReplicaParts::ReloadIfFilesAreLost() {
   if (replica.reads_in_flight > 0 || replica.syncs_in_flight > 0) return true;
   reload_again_ = replica.now.mono + kRepairAgainAfter;
   replica.remembered = {replica.Committed(), replica.KnownLogStart()};
+  replica.high_watermark = log.log_start();      // the files can have other batches now
   replica.must_be_compared = replica.leading();  // followers can have batches that it has lost
   replica.StartJob(JobKind::kTruncation, log.Reload(Offset(0), replica.now.wall));
   return true;

@@ -387,6 +387,7 @@ void Scrubber::OnReadFromDisk(Offset from, Offset to) {
 void Scrubber::OnTruncated() {
   const Offset end = log().end();
   scrub_ = nullptr;  // its places are those of other files
+  verified_for_move_ = false;
   if (unreadable_.has_value() && unreadable_->to > end) unreadable_.reset();
   damaged_before_ = std::min(damaged_before_, end);
 }

@@ -208,6 +208,17 @@ TEST_F(IntactCopyTest, TheLastInSyncReplicaStepsDownWhenItsDirectoryIsGone) {
   EXPECT_EQ(pair_.ValuesOf(kSecond).size(), 10u);
 }
 
+TEST_F(IntactCopyTest, AWrongLengthShiftsNoRepair) {
+  pair_.RestartBoth(config_, [] {});
+  pair_.Lead(kFirst, /*both=*/true);
+  ASSERT_TRUE(pair_.disk(kFirst).FlipBit(path_, 3 * batch_bytes_ + 11, 1));
+  Rot(kFirst, 4);
+  Rot(kSecond, 7);
+  Read(4).IgnoreError();
+  pair_.Run(10);
+  EXPECT_EQ(pair_.ValuesOf(kFirst).size(), 10u) << "the last intact copy was overwritten";
+}
+
 TEST_F(IntactCopyTest, TheScrubCoversTheActiveSegment) {
   Rot(kSecond, 5);
   pair_.Scrub(kSecond);
