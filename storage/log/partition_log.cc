@@ -20,8 +20,8 @@ absl::Status StorageError(const absl::Status& status, std::string_view doing) {
   }
   if (absl::IsNotFound(status)) {
     return MakeError(Reason::kCorruptLog,
-                     Cat("A file of the log was missing while ", doing, ": ", status.message(),
-                         " The replica has to be copied again from another replica."));
+                     Cat("A file of the log was missing while ", doing, " (", status.message(),
+                         "). The replica has to be copied again from another replica."));
   }
   return MakeError(
       Reason::kStorageFailed,

@@ -338,7 +338,11 @@ bool Scrubber::MightBeServedLater() const {
 void Scrubber::OnNewFollower() {
   std::erase_if(lost_, [](const LostPlace& place) { return !place.is_certain; });
   if (lost_.empty()) suspect_again_ = MonotonicTime();
-  if (scrub_ != nullptr) scrub_->attempts = std::min(scrub_->attempts, 1);
+  // A search asks replicas without a session, too. One that the damage stops follows again and
+  // again.
+  if (scrub_ != nullptr && !replica_.config.seeks_intact_copies) {
+    scrub_->attempts = std::min(scrub_->attempts, 1);
+  }
 }
 
 void Scrubber::OnNewEpoch() {

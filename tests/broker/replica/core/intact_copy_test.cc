@@ -219,6 +219,20 @@ TEST_F(IntactCopyTest, AWrongLengthShiftsNoRepair) {
   EXPECT_EQ(pair_.ValuesOf(kFirst).size(), 10u) << "the last intact copy was overwritten";
 }
 
+TEST_F(IntactCopyTest, DamageIsNamedWhileAnEmptyFollowerKeepsAsking) {
+  pair_.absent = {BrokerId(3)};
+  pair_.RestartBoth(config_, [this] {
+    ASSERT_TRUE(storage::RemoveLogDirectory(pair_.disk(kSecond), "t-0").ok());
+  });
+  pair_.Connect(false);
+  pair_.Lead(kFirst);
+  Rot(kFirst, 3);
+  pair_.Connect(true);
+  pair_.Run(200);
+  EXPECT_EQ(pair_.core(kFirst).unreadable().value_or(Unreadable()).range,
+            (storage::DamagedRange{Offset(3), Offset(4)}));
+}
+
 TEST_F(IntactCopyTest, TheScrubCoversTheActiveSegment) {
   Rot(kSecond, 5);
   pair_.Scrub(kSecond);
@@ -283,6 +297,7 @@ TEST_F(IntactCopyTest, BatchesThatACutLogLacksStayReadableOrAreKeptAside) {
   });
   pair_.Lead(kFirst);
   pair_.Connect(true);
+  EXPECT_EQ(ReportOf(kFirst).end, Offset(10));
   pair_.other_is_eligible = false;
   pair_.Lead(kFirst);
   EXPECT_EQ(pair_.ValuesOf(kSecond).size(), 10u);
