@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
 # Installs the missing Debian 12 packages that Catamaran needs. If none is missing, it ends quickly.
 #
-#   deploy/install-deps.sh [build|test|packages|kafka]
+#   deploy/install-deps.sh [build|test|packages|kafka|kubernetes]
 # build (default): packages to compile the broker, the client library and the command line, and to pack them.
 # test: also what tests/run.sh needs: Go, Java, Maven, Node, and the tools of tests/tools/fetch.sh.
 # packages: also what the tests of the packages need.
 # kafka: also what the tests with Kafka's own programs need.
+# kubernetes: also what the tests on a real Kubernetes node need.
 # CATAMARAN_SKIP_DEPS=1 skips Debian's packages, for systems whose packages have other names.
 set -euo pipefail
 
@@ -26,10 +27,13 @@ readonly TEST_PACKAGES=(
   python3-jsonschema
 )
 readonly PACKAGING_PACKAGES=(debootstrap iproute2 lintian openssl python3-yaml)
+readonly KUBERNETES_PACKAGES=(
+  conntrack containerd containernetworking-plugins git iproute2 iptables openssl python3-confluent-kafka python3-venv runc
+)
 # A command, and the packages that have it. These commands are often installed in other ways.
 readonly LANGUAGES=(go:golang-go javac:default-jdk-headless mvn:maven node:nodejs npm:npm)
 # Debian's packages start their services. The tests start them themselves, so no service is left running.
-readonly SERVICES=(prometheus)
+readonly SERVICES=(containerd prometheus)
 readonly SERVICE_POLICY=/usr/sbin/policy-rc.d
 
 say() { printf 'install-deps: %s\n' "$*" >&2; }
@@ -96,12 +100,13 @@ main() {
     test) wanted+=("${languages[@]}" "${TEST_PACKAGES[@]}") ;;
     packages) wanted+=("${languages[@]}" "${PACKAGING_PACKAGES[@]}") ;;
     kafka) wanted+=("${languages[@]}" kcat) ;;
+    kubernetes) wanted+=("${KUBERNETES_PACKAGES[@]}") ;;
     -h | --help)
       sed -n '2,/^set /{/^#/s/^# \{0,1\}//p}' "${BASH_SOURCE[0]}"
       return 0
       ;;
     *)
-      say "unknown set '$1'; the sets are: build, test, packages, kafka"
+      say "unknown set '$1'; the sets are: build, test, packages, kafka, kubernetes"
       return 2
       ;;
   esac
