@@ -4,6 +4,13 @@ replicas: 3
 # The first voters of the metadata quorum. All further brokers join through them. Never change it after the installation.
 founders: 3
 
+# Kubernetes makes a rollout wait while another broker isn't ready. This installs a ValidatingAdmissionPolicy, on
+# Kubernetes 1.30 and newer. Set it to false if you have rights only in your namespace.
+rolloutGuard: true
+updateStrategy:
+  # OnDelete: an upgrade restarts no broker, and a pod gets the change when you delete it. Use it to fix a broken pod.
+  type: RollingUpdate
+
 image:
   repository: ghcr.io/catamaran-log/catamaran
   tag: ""  # empty: the chart's appVersion

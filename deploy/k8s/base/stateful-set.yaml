@@ -6,6 +6,7 @@ spec:
   serviceName: catamaran-peers
   replicas: 3
   # Start all brokers at once, because none becomes ready before a majority is running.
+  # A rollout then ignores other brokers that are down, unless components/rollout-guard makes it wait.
   podManagementPolicy: Parallel
   # A broker must stay ready for this long before the next one is restarted.
   minReadySeconds: 10
@@ -101,9 +102,9 @@ spec:
             httpGet:
               path: /startupz
               port: http
-            periodSeconds: 10
+            periodSeconds: 1
             # One day. A restart would only start the recovery of large logs over.
-            failureThreshold: 8640
+            failureThreshold: 86400
           livenessProbe:
             httpGet:
               path: /livez
@@ -115,7 +116,8 @@ spec:
             httpGet:
               path: /readyz
               port: http
-            periodSeconds: 5
+            # A rollout learns from this probe that a broker has stopped or is back.
+            periodSeconds: 1
             timeoutSeconds: 5
             failureThreshold: 3
           # No limit of processor time, because a throttled broker misses its heartbeats.

@@ -1,6 +1,22 @@
-{{- define "catamaran.labels" -}}
+{{/* `helm upgrade --reuse-values` lacks the defaults of values that are newer than the release. Hence (.Values.a).b. */}}
+
+{{/* A StatefulSet's selector is immutable. */}}
+{{- define "catamaran.selector" -}}
 app.kubernetes.io/name: catamaran
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{- define "catamaran.labels" -}}
+{{ merge (include "catamaran.selector" . | fromYaml) (.Values.commonLabels | default dict) | toYaml }}
+{{- end }}
+
+{{/* These two are empty for "no". */}}
+{{- define "catamaran.hasRolloutGuard" -}}
+{{ if and (ne (toString .Values.rolloutGuard) "false") (semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version) }}yes{{ end }}
+{{- end }}
+
+{{- define "catamaran.isOnDelete" -}}
+{{ if eq (toString (.Values.updateStrategy).type) "OnDelete" }}yes{{ end }}
 {{- end }}
 
 {{/* The secret with the certificate that clients see. Empty: TLS is off. */}}

@@ -8,4 +8,4 @@ spec:
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: IfHealthyBudget
   selector:
-    matchLabels: {{- include "catamaran.labels" . | nindent 6 }}
+    matchLabels: {{- include "catamaran.selector" . | nindent 6 }}

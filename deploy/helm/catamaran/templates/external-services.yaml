@@ -22,7 +22,7 @@ spec:
   {{- if and (eq $external.type "LoadBalancer") $external.sourceRanges }}
   loadBalancerSourceRanges: {{ toJson $external.sourceRanges }}
   {{- end }}
-  selector: {{- include "catamaran.labels" $ | nindent 4 }}
+  selector: {{- include "catamaran.selector" $ | nindent 4 }}
     statefulset.kubernetes.io/pod-name: {{ $pod }}
   ports:
     {{- range $external.protocols }}

@@ -7,12 +7,12 @@ metadata:
   labels: {{- include "catamaran.labels" . | nindent 4 }}
 spec:
   podSelector:
-    matchLabels: {{- include "catamaran.labels" . | nindent 6 }}
+    matchLabels: {{- include "catamaran.selector" . | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
     - from:
         - podSelector:
-            matchLabels: {{- include "catamaran.labels" . | nindent 14 }}
+            matchLabels: {{- include "catamaran.selector" . | nindent 14 }}
     {{- if .Values.networkPolicy.restrictClients }}
     - from:
         - podSelector:

@@ -25,7 +25,7 @@ metadata:
 spec:
   jobLabel: app.kubernetes.io/name
   selector:
-    matchLabels: {{- include "catamaran.labels" . | nindent 6 }}
+    matchLabels: {{- include "catamaran.selector" . | nindent 6 }}
   podMetricsEndpoints:
     - port: http
       path: /metrics

@@ -5,7 +5,7 @@ metadata:
   name: {{ .Release.Name }}
   labels: {{- include "catamaran.labels" . | nindent 4 }}
 spec:
-  selector: {{- include "catamaran.labels" . | nindent 4 }}
+  selector: {{- include "catamaran.selector" . | nindent 4 }}
   ports:
     - {name: client, port: 7400, targetPort: client}
     - {name: kafka, port: 9092, targetPort: kafka}
@@ -22,7 +22,7 @@ metadata:
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
-  selector: {{- include "catamaran.labels" . | nindent 4 }}
+  selector: {{- include "catamaran.selector" . | nindent 4 }}
   ports:
     - {name: client, port: 7400, targetPort: client}
     - {name: http, port: 7401, targetPort: http}

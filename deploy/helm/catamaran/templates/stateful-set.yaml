@@ -15,12 +15,15 @@ spec:
   serviceName: {{ .Release.Name }}-peers
   replicas: {{ .Values.replicas }}
   podManagementPolicy: Parallel
+  {{- if include "catamaran.isOnDelete" . }}
+  updateStrategy: {type: OnDelete, rollingUpdate: null}
+  {{- end }}
   minReadySeconds: 10
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
     whenScaled: Retain
   selector:
-    matchLabels: {{- include "catamaran.labels" . | nindent 6 }}
+    matchLabels: {{- include "catamaran.selector" . | nindent 6 }}
   template:
     metadata:
       labels: {{- include "catamaran.labels" . | nindent 8 }}
@@ -60,12 +63,12 @@ spec:
           minDomains: 3
           whenUnsatisfiable: DoNotSchedule
           labelSelector:
-            matchLabels: {{- include "catamaran.labels" . | nindent 14 }}
+            matchLabels: {{- include "catamaran.selector" . | nindent 14 }}
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
-            matchLabels: {{- include "catamaran.labels" . | nindent 14 }}
+            matchLabels: {{- include "catamaran.selector" . | nindent 14 }}
       containers:
         - name: broker
           image: {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
@@ -135,8 +138,8 @@ spec:
           {{- $scheme := eq (include "catamaran.httpScheme" .) "HTTPS" | ternary ", scheme: HTTPS" "" }}
           startupProbe:
             httpGet: {path: /startupz, port: http{{ $scheme }}}
-            periodSeconds: 10
-            failureThreshold: 8640
+            periodSeconds: 1
+            failureThreshold: 86400
           livenessProbe:
             httpGet: {path: /livez, port: http{{ $scheme }}}
             periodSeconds: 10
@@ -144,7 +147,7 @@ spec:
             failureThreshold: 6
           readinessProbe:
             httpGet: {path: /readyz, port: http{{ $scheme }}}
-            periodSeconds: 5
+            periodSeconds: 1
             timeoutSeconds: 5
             failureThreshold: 3
           resources: {{- toYaml .Values.resources | nindent 12 }}

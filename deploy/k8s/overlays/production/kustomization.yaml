@@ -6,6 +6,8 @@ resources:
   - ../../base
 
 components:
+  # A rollout waits while another broker isn't ready. Needs Kubernetes 1.30, and rights to create admission policies.
+  - ../../components/rollout-guard
   # Protects the ports between brokers, if the cluster's network enforces policies.
   - ../../components/network-policy
   # Then clients need the label catamaran-client: "true", and Prometheus app.kubernetes.io/name: prometheus.

@@ -1,0 +1,34 @@
+{{- /*
+Refuses an upgrade that would stop a second broker. The rollout guard can't replace this check: it might be off, and
+the upgrade that installs it changes the StatefulSet first.
+
+Kubernetes replaces pods from the highest ordinal down, and waits for each. So a pod that isn't ready endangers only
+the ready pods above it.
+*/}}
+{{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- if and $set (gt (int .Values.replicas) 0) }}
+{{- $start := dig "spec" "ordinals" "start" 0 $set | int }}
+{{- $down := "" }}
+{{- $removed := list }}
+{{- range $index := until (int $set.spec.replicas) }}
+  {{- $name := printf "%s-%d" $.Release.Name (add $start $index) }}
+  {{- $pod := lookup "v1" "Pod" $.Release.Namespace $name }}
+  {{- $ready := false }}
+  {{- range dig "status" "conditions" list $pod }}
+    {{- if and (eq .type "Ready") (eq .status "True") (not $pod.metadata.deletionTimestamp) }}
+      {{- $ready = true }}
+    {{- end }}
+  {{- end }}
+  {{- $stays := lt $index (int $.Values.replicas) }}
+  {{- if and $stays (not $ready) }}
+    {{- $down = $name }}
+  {{- else if and $ready $down (not (and $stays (include "catamaran.isOnDelete" $))) }}
+    {{- fail (printf "The upgrade was refused: %s isn't ready, and stopping %s would take a second broker away. Retry when %s is ready. If this upgrade fixes it, add --set updateStrategy.type=OnDelete, delete that pod, and upgrade with updateStrategy.type=RollingUpdate when it is ready." $down $name $down) }}
+  {{- else if and $ready (not $stays) }}
+    {{- $removed = append $removed $name }}
+  {{- end }}
+{{- end }}
+{{- if gt (len $removed) 1 }}
+  {{- fail (printf "The upgrade was refused: it would stop %s, which are still in the cluster. Run `catamaran broker decommission` for each first." (join " and " $removed)) }}
+{{- end }}
+{{- end }}
