@@ -28,7 +28,8 @@ readonly TEST_PACKAGES=(
 )
 readonly PACKAGING_PACKAGES=(debootstrap iproute2 lintian openssl python3-yaml)
 readonly KUBERNETES_PACKAGES=(
-  conntrack containerd containernetworking-plugins git iproute2 iptables openssl python3-confluent-kafka python3-venv runc
+  conntrack containerd containernetworking-plugins git iproute2 iptables openssl runc
+  python3-confluent-kafka python3-venv
 )
 # A command, and the packages that have it. These commands are often installed in other ways.
 readonly LANGUAGES=(go:golang-go javac:default-jdk-headless mvn:maven node:nodejs npm:npm)

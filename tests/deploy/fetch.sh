@@ -9,6 +9,7 @@ source ../tools/step.sh
 mkdir -p ../../build/kubernetes
 out=$(cd ../../build/kubernetes && pwd)
 readonly out
+export XDG_CACHE_HOME=$out/cache
 readonly PROGRAMS=(
   coredns==1.8.4 etcd==3.4.16 kubernetes-helm==4.2.0
   kubernetes-client==1.34.3 kubernetes-node==1.34.3 kubernetes-server==1.34.3

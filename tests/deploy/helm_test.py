@@ -27,15 +27,27 @@ PRODUCTION_SIZES = {"resources": {"requests": {"cpu": "2", "memory": "4Gi"}, "li
                     "storage": {"size": "200Gi"}}
 # The values that give what an overlay of deploy/k8s gives.
 OVERLAYS = {
-    "development": {"replicas": 1, "founders": 1, "networkPolicy": {"enabled": False},
+    "development": {"replicas": 1, "founders": 1, "networkPolicy": {"enabled": False}, "rolloutGuard": False,
                     "resources": {"requests": {"cpu": "100m", "memory": "256Mi"}, "limits": {"memory": "1Gi"}}},
     "production": PRODUCTION_SIZES,
     "production with components": {**PRODUCTION_SIZES, "networkPolicy": {"restrictClients": True},
                                    "podMonitor": {"enabled": True}},
 }
+KEPT = {"helm.sh/resource-policy": "keep"}
+OF_RELEASE = (KEPT, {"matchLabels": {"kubernetes.io/metadata.name": "logs"}})
 CLOSED = {"tls": {"certManager": True}, "security": {"profile": "production", "adminSecret": "admin"}}
 WEB = {"schemaRegistry": {"enabled": True}, "console": {"enabled": True, "hosts": ["console.example"]}}
+USUAL = {
+    **CLOSED, **WEB, "commonLabels": {"team": "logs"}, "podLabels": {"tier": "data"}, "image": {"pullPolicy": "Always"},
+    "affinity": {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {
+        "nodeSelectorTerms": [{"matchExpressions": [{"key": "disk", "operator": "Exists"}]}]}}},
+    "serviceAccount": {"annotations": {"role": "logs"}},
+    "ingress": {"enabled": True, "className": "proxy", "annotations": {"a": "b"}, "hosts": [{"host": "logs.example"}],
+                "tls": [{"secretName": "logs", "hosts": ["logs.example"]}]},
+}
 VARIANTS = {
+    "usual values": USUAL,
+    "small and by hand": {"smallCluster": True, "updateStrategy": {"type": "OnDelete"}},
     "default": {},
     "load balancers": {**CLOSED, "podMonitor": {"enabled": True, "loginSecret": "prometheus"},
                        "external": {"type": "LoadBalancer", "domain": "log.example", "sourceRanges": ["10.0.0.0/8"]}},
@@ -47,6 +59,12 @@ VARIANTS = {
                     "image": {"pullSecrets": ["pull"]}, "nodeSelector": {"disk": "fast"}, "podAnnotations": {"a": "b"},
                     "storage": {"className": "fast"}, "extraEnv": [{"name": "TZ", "value": "UTC"}],
                     "config": {"limits": {"partitions": 1000000}, "topic": {"retention.ms": 604800000}}},
+    # False is what YAML makes of `off`.
+    "bare off": {"config": {"security": {"permissions": False, "metrics_login": False}, "tls": {"http": False},
+                            "topic": {"schema.validation.key": False, "min.cleanable.dirty.ratio": 0.25,
+                                      "cleanup.policy": "compact,delete"},
+                            "listeners.more": {"protocol": "kafka", "listen": "0.0.0.0:9095", "tls": False,
+                                               "login": ""}}},
     "open web ports": WEB,
     "closed web ports": {**CLOSED, **WEB, "networkPolicy": {"restrictClients": True},
                          "external": {"type": "LoadBalancer", "domain": "log.example"}},
@@ -64,8 +82,8 @@ def helm(command, release, values, *flags):
     return done.stdout
 
 
-def render_chart(values, release="catamaran"):
-    return [document for document in yaml.safe_load_all(helm("template", release, values)) if document]
+def render_chart(values, *flags, release="catamaran"):
+    return [document for document in yaml.safe_load_all(helm("template", release, values, *flags)) if document]
 
 
 @functools.cache
@@ -86,13 +104,14 @@ def environment_in(documents, ordinal):
 
 
 def comparable(value):
-    """Without what Helm and Kustomize do in their own ways: the release's label, and restarts for a changed file."""
+    """Without what Helm and Kustomize do in their own ways: the scope of a release, and restarts for a changed file."""
     if isinstance(value, list):
         return [comparable(each) for each in value]
     if isinstance(value, dict):
         return {key: tomllib.loads(each) if key == "broker.toml" else comparable(each) for key, each in value.items()
-                if key != "app.kubernetes.io/instance" and (key != "annotations" or set(each) != {"checksum/config"})}
-    return re.sub(r"^catamaran-[a-z0-9]{10}$", "catamaran", value) if isinstance(value, str) else value
+                if key != "app.kubernetes.io/instance" and each not in OF_RELEASE
+                and (key != "annotations" or set(each) != {"checksum/config"})}
+    return re.sub(r"(?<=^catamaran)-[a-z0-9]{10}$|(?<=-guard)\.logs$", "", value) if isinstance(value, str) else value
 
 
 def by_name(documents):
@@ -172,7 +191,8 @@ class HelmTest(unittest.TestCase):
         for name in ("load balancers", "node ports"):
             patterns = one(variant(name), "Certificate", "catamaran-tls")["spec"]["dnsNames"]
             environment = environment_in(variant(name), 2)
-            for address in ("catamaran.logs.svc:7400", environment["CATAMARAN_ADVERTISED_CLIENT"],
+            for address in ("catamaran", "catamaran.logs", "catamaran.logs.svc", "catamaran.logs.svc.cluster.local",
+                            environment["CATAMARAN_ADVERTISED_CLIENT"],
                             environment["CATAMARAN_LISTENERS_OUTSIDE_KAFKA_ADVERTISED"]):
                 host = address.partition(":")[0]
                 self.assertTrue(any(fnmatch.fnmatch(host, each) and host.count(".") == each.count(".")
@@ -216,10 +236,56 @@ class HelmTest(unittest.TestCase):
         self.assertEqual(template({}), template({"replicas": 5}))
         self.assertNotEqual(template({}), template({"config": {"log": {"level": "debug"}}}))
 
+    def test_the_guard_needs_its_kubernetes_and_outlives_the_release(self):
+        for values, version, count in (({}, "1.30.0-a", 2), ({}, "1.29.9", 0), ({"rolloutGuard": False}, "1.34.0", 0)):
+            guard = [each for each in render_chart(values, f"--kube-version={version}") if "Admission" in each["kind"]]
+            self.assertEqual([each["metadata"]["annotations"] for each in guard], [KEPT] * count)
+
+    def test_a_small_cluster_needs_one_value(self):
+        pod = pod_of(variant("small and by hand"))
+        self.assertEqual({each["whenUnsatisfiable"] for each in pod["topologySpreadConstraints"]}, {"ScheduleAnyway"})
+        self.assertEqual(pod["containers"][0]["resources"]["requests"], {"cpu": "100m", "memory": "256Mi"})
+        pod = pod_of(render_chart({"smallCluster": True, **PRODUCTION_SIZES}))
+        self.assertEqual(pod["containers"][0]["resources"], PRODUCTION_SIZES["resources"])
+        self.assertIn("--set smallCluster=true", helm("install", "catamaran", {}, "--dry-run=client"))
+
+    def test_the_usual_values_arrive(self):
+        documents = render_chart({**USUAL, "prometheusRule": {"enabled": True, "labels": {"release": "watch"}}})
+        template = one(documents, "StatefulSet")["spec"]["template"]
+        self.assertEqual({each["metadata"]["labels"].get("team") for each in (*documents, template)}, {"logs"})
+        self.assertEqual(template["metadata"]["labels"]["tier"], "data")
+        self.assertEqual(template["spec"]["affinity"], USUAL["affinity"])
+        self.assertEqual(template["spec"]["containers"][0]["imagePullPolicy"], "Always")
+        self.assertEqual(one(documents, "ServiceAccount")["metadata"]["annotations"], {"role": "logs"})
+        rules = one(documents, "PrometheusRule")
+        self.assertEqual(rules["metadata"]["labels"]["release"], "watch")
+        self.assertEqual(rules["spec"], yaml.safe_load((ROOT / "deploy/prometheus/catamaran.rules.yml").read_text()))
+        ingress = one(documents, "Ingress")["spec"]
+        self.assertEqual((ingress["ingressClassName"], ingress["tls"]), ("proxy", USUAL["ingress"]["tls"]))
+        self.assertEqual(ingress["rules"], [{"host": "logs.example", "http": {"paths": [{
+            "path": "/", "pathType": "Prefix",
+            "backend": {"service": {"name": "catamaran", "port": {"name": "console"}}}}]}}])
+        self.assertIn("logs.example", tomllib.loads(toml_of(documents))["console"]["hosts"].split(", "))
+
+    def test_labels_reach_no_selector_and_no_claim(self):
+        documents = render_chart({**USUAL, "podMonitor": {"enabled": True, "loginSecret": "a"},
+                                  "external": {"type": "LoadBalancer", "domain": "log.example"}})
+        del one(documents, "StatefulSet")["spec"]["template"]["metadata"]
+        self.assertNotRegex(json.dumps([each.get("spec") for each in documents]), '"team"|"tier"')
+
     def test_mistakes_are_refused(self):
         open_ports = {"type": "NodePort", "withoutLogin": True}
         for values, words in (
                 ({"replica": 5}, "replica"),
+                ({"resources": {"limit": {}}}, "limit"),
+                ({"affinity": {"nodeAfinity": {}}}, "nodeAfinity"),
+                ({"podLabels": {"app.kubernetes.io/name": "a"}}, "app.kubernetes.io/name"),
+                ({"config": {"log": {"levl": "debug"}}}, "config.log.levl isn't a valid setting"),
+                ({"config": {"topics": {"retention.ms": 1}}}, "config.topics.retention.ms isn't a valid setting"),
+                ({"config": {"listeners.a": {"port": 1}}}, "config.listeners.a.port isn't a valid setting"),
+                ({"config": {"tls": {"client": True}}}, "true isn't a valid value of config.tls.client"),
+                ({"ingress": USUAL["ingress"]}, "Set console.enabled"),
+                ({**WEB, "ingress": USUAL["ingress"]}, "open the records to everybody"),
                 ({"replicas": 1}, "set both to 1"),
                 ({"tls": {"certManager": True, "secret": "a"}}, "Set either"),
                 ({"tls": {"issuerRef": {"name": "a"}}}, "needs tls.certManager"),

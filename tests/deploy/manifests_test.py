@@ -18,6 +18,7 @@ import tempfile
 import tomllib
 import unittest
 
+import chart_files
 import yaml
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -90,6 +91,24 @@ class ManifestsTest(unittest.TestCase):
         kinds = {document["kind"] for document in self.overlays["production with components"]}
         self.assertLessEqual({"NetworkPolicy", "PodMonitor"}, kinds)
 
+    def test_production_guards_its_rollouts(self):
+        documents = self.overlays["production"]
+        binding = one(documents, "ValidatingAdmissionPolicyBinding")["spec"]
+        stateful_set = one(documents, "StatefulSet")
+        self.assertEqual(binding["policyName"], one(documents, "ValidatingAdmissionPolicy")["metadata"]["name"])
+        self.assertEqual(binding["paramRef"]["name"], stateful_set["metadata"]["name"])
+        self.assertEqual(binding["matchResources"]["objectSelector"], stateful_set["spec"]["selector"])
+
+    def test_the_files_of_the_chart_are_current(self):
+        for file, text in chart_files.contents().items():
+            self.assertEqual(file.read_text(), text, "run tests/deploy/chart_files.py")
+        sample = subprocess.run([CATAMARAND, "--sample-config"], capture_output=True, text=True, check=True).stdout
+        sections = tomllib.loads(re.sub(r"^#(?=\S+ = )", "", sample, flags=re.MULTILINE))
+        named = {f"{section}.{key}" for section, keys in sections.items() for key in keys}
+        # The sample has no named listener, and lacks the topic settings that have no effect.
+        self.assertEqual(named, {name for name in chart_files.settings()
+                                 if name in named or not name.startswith(("listeners.", "topic."))})
+
     def test_only_brokers_reach_the_ports_between_brokers(self):
         for name in ("production", "production with components"):
             rules = one(self.overlays[name], "NetworkPolicy")["spec"]["ingress"]
@@ -140,6 +159,12 @@ class ManifestsTest(unittest.TestCase):
             self.assertIn("memory", container["resources"]["limits"])
             self.assertIn("cpu", container["resources"]["requests"])
             self.assertRegex(container["image"], r":\d+\.\d+\.\d+$", "a version, not what is latest today")
+
+    @in_each_overlay
+    def test_tainted_nodes_do_not_count_as_empty(self, documents):
+        spread = one(documents, "StatefulSet")["spec"]["template"]["spec"]["topologySpreadConstraints"]
+        self.assertEqual([each.get("nodeTaintsPolicy") for each in spread
+                          if each["whenUnsatisfiable"] == "DoNotSchedule"], ["Honor"])
 
     @in_each_overlay
     def test_probes_ask_the_broker_alone(self, documents):

@@ -4,16 +4,23 @@ replicas: 3
 # The first voters of the metadata quorum. All further brokers join through them. Never change it after the installation.
 founders: 3
 
+# For fewer than three nodes, as in kind, minikube or Docker Desktop. Brokers can share a node, and then fail together.
+# They request only 100m and 256Mi, unless you change resources.requests.
+smallCluster: false
+
 # Kubernetes makes a rollout wait while another broker isn't ready. This installs a ValidatingAdmissionPolicy, on
 # Kubernetes 1.30 and newer. Set it to false if you have rights only in your namespace.
 rolloutGuard: true
 updateStrategy:
   # OnDelete: an upgrade restarts no broker, and a pod gets the change when you delete it. Use it to fix a broken pod.
   type: RollingUpdate
+  rollingUpdate:
+    partition: 0  # pods with lower ordinals keep their version
 
 image:
   repository: ghcr.io/catamaran-log/catamaran
   tag: ""  # empty: the chart's appVersion
+  pullPolicy: ""  # empty: Kubernetes' default
   pullSecrets: []  # names
 
 # docs/operations/sizing.md explains the sizes. No limit of processor time: a throttled broker misses its heartbeats.
@@ -27,10 +34,15 @@ storage:
   size: 20Gi
   className: ""  # empty: the cluster's default
 
+commonLabels: {}  # of all objects and pods, but not of the volume claims
+podLabels: {}
 podAnnotations: {}
+affinity: {}
 nodeSelector: {}
 tolerations: []
 priorityClassName: ""
+serviceAccount:
+  annotations: {}
 
 # TLS on all ports. Set either certManager or secret. Brokers take renewed certificates without a restart.
 tls:
@@ -61,7 +73,17 @@ schemaRegistry:
 # The web console and the HTTP API, on port 7404 of the Service for clients. They have the TLS and the logins from above.
 console:
   enabled: false
-  hosts: []  # further names by which browsers reach it, such as that of your Ingress
+  hosts: []  # further names by which browsers reach it, such as that of your own proxy
+
+# An Ingress to the console. With TLS, its controller must connect by HTTPS, which most take from an annotation.
+ingress:
+  enabled: false
+  className: ""
+  annotations: {}
+  hosts: []  # such as {host: console.example}, with optional paths: [{path: /, pathType: Prefix}]
+  tls: []  # such as {secretName: console-tls, hosts: [console.example]}
+  # Without security.adminSecret, whoever reaches the Ingress can read all records. Set this to accept that.
+  withoutLogin: false
 
 # Access from outside of Kubernetes: a Service for each broker, and the listeners outside_grpc and outside_kafka.
 external:
@@ -98,7 +120,14 @@ podMonitor:
   # With TLS: verify the brokers by ca.crt of their secret. false: by the authorities of Prometheus's system.
   caFromSecret: true
 
+# The alerts and recording rules of deploy/prometheus. Needs the Prometheus operator. They cover all releases that a
+# Prometheus scrapes, so enable them in one.
+prometheusRule:
+  enabled: false
+  labels: {}
+
 # Sections of broker.toml (docs/configuration.md). They take precedence over what the chart derives from the above.
+# The chart refuses a setting that its version of the broker doesn't have. For a newer image, use extraEnv.
 config:
   log:
     format: json

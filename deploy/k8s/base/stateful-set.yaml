@@ -8,6 +8,10 @@ spec:
   # Start all brokers at once, because none becomes ready before a majority is running.
   # A rollout then ignores other brokers that are down, unless components/rollout-guard makes it wait.
   podManagementPolicy: Parallel
+  updateStrategy:
+    type: RollingUpdate
+    rollingUpdate:
+      partition: 0
   # A broker must stay ready for this long before the next one is restarted.
   minReadySeconds: 10
   # The volume of a broker is kept when the broker is removed. docs/operations explains when you can delete a claim.
@@ -40,6 +44,8 @@ spec:
           maxSkew: 1
           minDomains: 3
           whenUnsatisfiable: DoNotSchedule
+          # A node that brokers can't use, such as one of the control plane, doesn't count as an empty one.
+          nodeTaintsPolicy: Honor
           labelSelector:
             matchLabels:
               app.kubernetes.io/name: catamaran

@@ -19,6 +19,12 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{ if eq (toString (.Values.updateStrategy).type) "OnDelete" }}yes{{ end }}
 {{- end }}
 
+{{/* The names of the Service for clients, as a YAML list. */}}
+{{- define "catamaran.serviceNames" -}}
+{{- $name := print .Release.Name "." .Release.Namespace }}
+{{- list .Release.Name $name (print $name ".svc") (print $name ".svc.cluster.local") | toYaml }}
+{{- end }}
+
 {{/* The secret with the certificate that clients see. Empty: TLS is off. */}}
 {{- define "catamaran.tlsSecret" -}}
 {{ .Values.tls.certManager | ternary (print .Release.Name "-tls") .Values.tls.secret }}
@@ -41,7 +47,29 @@ console: {service: 7404, container: 7405}
 
 {{/* The sections of broker.toml, as YAML. */}}
 {{- define "catamaran.config" -}}
-{{ mergeOverwrite (include "catamaran.derivedConfig" . | fromYaml) (deepCopy .Values.config) | toYaml }}
+{{ mergeOverwrite (include "catamaran.derivedConfig" . | fromYaml) (include "catamaran.givenConfig" . | fromYaml) | toYaml }}
+{{- end }}
+
+{{/* The value `config`, as YAML. Fails on a setting that the broker doesn't have. */}}
+{{- define "catamaran.givenConfig" -}}
+{{- $settings := .Files.Get "files/settings.yaml" | fromYaml }}
+{{- $config := deepCopy (.Values.config | default dict) }}
+{{- range $section, $keys := $config }}
+{{- range $key, $value := $keys }}
+  {{- $name := regexReplaceAll `^listeners\.[a-z0-9_]{1,32}\.` (print $section "." $key) "listeners.NAME." }}
+  {{- if not (hasKey $settings $name) }}
+    {{- fail (printf "config.%s.%s isn't a valid setting of the broker. docs/configuration.md lists the settings." $section $key) }}
+  {{- end }}
+  {{- $choices := get $settings $name }}
+  {{- if and (has "off" $choices) (eq (toJson $value) "false") }}
+    {{- /* YAML reads a bare `off` as false. */}}
+    {{- $_ := set $keys $key "off" }}
+  {{- else if and $choices (not (has (toString $value) $choices)) }}
+    {{- fail (printf "%s isn't a valid value of config.%s.%s: use one of %s." (toJson $value) $section $key (toJson $choices)) }}
+  {{- end }}
+{{- end }}
+{{- end }}
+{{- toYaml $config }}
 {{- end }}
 
 {{- define "catamaran.derivedConfig" -}}
@@ -59,9 +87,13 @@ listen:
   {{- end }}
 {{- with $web.console }}
 {{- $hosts := $.Values.console.hosts }}
-{{- $namespace := print "." $.Release.Namespace }}
-{{- range list "" $namespace (print $namespace ".svc") (print $namespace ".svc.cluster.local") }}
-{{- $hosts = append $hosts (print $.Release.Name . ":" $web.console.service) }}
+{{- range include "catamaran.serviceNames" $ | fromYamlArray }}
+{{- $hosts = append $hosts (print . ":" $web.console.service) }}
+{{- end }}
+{{- if ($.Values.ingress).enabled }}
+{{- range $.Values.ingress.hosts }}
+{{- $hosts = append $hosts .host }}
+{{- end }}
 {{- end }}
 console:
   hosts: {{ join ", " $hosts | quote }}

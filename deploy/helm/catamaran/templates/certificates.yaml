@@ -51,7 +51,9 @@ metadata:
 spec:
   secretName: {{ include "catamaran.tlsSecret" . }}
   dnsNames:
-    - {{ .Release.Name }}.{{ .Release.Namespace }}.svc
+    {{- range include "catamaran.serviceNames" . | fromYamlArray }}
+    - {{ quote . }}
+    {{- end }}
     - "*.{{ .Release.Name }}-peers.{{ .Release.Namespace }}.svc"
     {{- if eq .Values.external.type "LoadBalancer" }}
     - "*.{{ .Values.external.domain }}"

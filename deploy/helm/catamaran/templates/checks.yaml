@@ -19,6 +19,14 @@
 {{- if and .external.type (not .security.adminSecret) (not .external.withoutLogin) }}
   {{- fail "external.type would open the cluster to everybody. Set security.adminSecret, or external.withoutLogin." }}
 {{- end }}
+{{- if (.ingress).enabled }}
+{{- if not (and .console.enabled .ingress.hosts) }}
+  {{- fail "The Ingress leads to the console. Set console.enabled and ingress.hosts." }}
+{{- end }}
+{{- if not (or .security.adminSecret .ingress.withoutLogin) }}
+  {{- fail "ingress.enabled would open the records to everybody. Set security.adminSecret, or ingress.withoutLogin." }}
+{{- end }}
+{{- end }}
 {{- if and (eq .external.type "LoadBalancer") (not .external.domain) }}
   {{- fail "LoadBalancer needs external.domain: each broker advertises POD.DOMAIN." }}
 {{- end }}

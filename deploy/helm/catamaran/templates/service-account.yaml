@@ -4,4 +4,7 @@ kind: ServiceAccount
 metadata:
   name: {{ .Release.Name }}
   labels: {{- include "catamaran.labels" . | nindent 4 }}
+  {{- with (.Values.serviceAccount).annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 automountServiceAccountToken: false

@@ -17,6 +17,11 @@ spec:
   podManagementPolicy: Parallel
   {{- if include "catamaran.isOnDelete" . }}
   updateStrategy: {type: OnDelete, rollingUpdate: null}
+  {{- else }}
+  # OnDelete must remove rollingUpdate, and a server-side apply removes only what it has set.
+  updateStrategy:
+    type: RollingUpdate
+    rollingUpdate: {partition: {{ ((.Values.updateStrategy).rollingUpdate).partition | int }}}
   {{- end }}
   minReadySeconds: 10
   persistentVolumeClaimRetentionPolicy:
@@ -26,7 +31,7 @@ spec:
     matchLabels: {{- include "catamaran.selector" . | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "catamaran.labels" . | nindent 8 }}
+      labels: {{ merge dict (.Values.podLabels | default dict) (include "catamaran.labels" . | fromYaml) | toJson }}
       annotations:
         # A changed configuration restarts the brokers one after the other.
         checksum/config: {{ include "catamaran.toml" . | sha256sum | quote }}
@@ -38,7 +43,7 @@ spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
-      {{- range $key, $value := pick .Values "nodeSelector" "tolerations" "priorityClassName" }}
+      {{- range $key, $value := pick .Values "affinity" "nodeSelector" "tolerations" "priorityClassName" }}
       {{- if $value }}
       {{ $key }}: {{ toJson $value }}
       {{- end }}
@@ -60,8 +65,13 @@ spec:
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
+          {{- if .Values.smallCluster }}
+          whenUnsatisfiable: ScheduleAnyway
+          {{- else }}
           minDomains: 3
           whenUnsatisfiable: DoNotSchedule
+          {{- end }}
+          nodeTaintsPolicy: Honor
           labelSelector:
             matchLabels: {{- include "catamaran.selector" . | nindent 14 }}
         - topologyKey: topology.kubernetes.io/zone
@@ -72,6 +82,9 @@ spec:
       containers:
         - name: broker
           image: {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+          {{- with .Values.image.pullPolicy }}
+          imagePullPolicy: {{ . }}
+          {{- end }}
           args: ["--config=/etc/catamaran/broker.toml"]
           env:
             - name: POD_NAME
@@ -150,7 +163,11 @@ spec:
             periodSeconds: 1
             timeoutSeconds: 5
             failureThreshold: 3
-          resources: {{- toYaml .Values.resources | nindent 12 }}
+          {{- $resources := deepCopy (.Values.resources | default dict) }}
+          {{- if and .Values.smallCluster (deepEqual $resources.requests (dict "cpu" "500m" "memory" "1Gi")) }}
+          {{- $_ := set $resources "requests" (dict "cpu" "100m" "memory" "256Mi") }}
+          {{- end }}
+          resources: {{- toYaml $resources | nindent 12 }}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

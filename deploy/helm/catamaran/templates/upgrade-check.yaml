@@ -8,6 +8,13 @@ the ready pods above it.
 {{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
 {{- if and $set (gt (int .Values.replicas) 0) }}
 {{- $start := dig "spec" "ordinals" "start" 0 $set | int }}
+{{- $flags := "--set updateStrategy.type=OnDelete" }}
+{{- range $set.metadata.managedFields }}
+  {{- /* Helm 4 has installed version 0.3.0 of the chart, which didn't set the field that OnDelete must remove. */}}
+  {{- if and (eq .manager "helm") (eq .operation "Apply") (not (dig "fieldsV1" "f:spec" "f:updateStrategy" "" .)) }}
+    {{- $flags = print $flags " --server-side=false" }}
+  {{- end }}
+{{- end }}
 {{- $down := "" }}
 {{- $removed := list }}
 {{- range $index := until (int $set.spec.replicas) }}
@@ -23,7 +30,7 @@ the ready pods above it.
   {{- if and $stays (not $ready) }}
     {{- $down = $name }}
   {{- else if and $ready $down (not (and $stays (include "catamaran.isOnDelete" $))) }}
-    {{- fail (printf "The upgrade was refused: %s isn't ready, and stopping %s would take a second broker away. Retry when %s is ready. If this upgrade fixes it, add --set updateStrategy.type=OnDelete, delete that pod, and upgrade with updateStrategy.type=RollingUpdate when it is ready." $down $name $down) }}
+    {{- fail (printf "The upgrade was refused: %s isn't ready, and stopping %s would take a second broker away. Retry when %s is ready. If this upgrade fixes it, add `%s`, delete that pod, and upgrade with updateStrategy.type=RollingUpdate when it is ready." $down $name $down $flags) }}
   {{- else if and $ready (not $stays) }}
     {{- $removed = append $removed $name }}
   {{- end }}

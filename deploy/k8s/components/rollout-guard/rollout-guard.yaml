@@ -5,6 +5,8 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: catamaran-rollout-guard
+  labels:
+    app.kubernetes.io/name: catamaran
 spec:
   paramKind: {apiVersion: apps/v1, kind: StatefulSet}
   matchConstraints:
@@ -45,6 +47,8 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: catamaran-rollout-guard
+  labels:
+    app.kubernetes.io/name: catamaran
 spec:
   policyName: catamaran-rollout-guard
   validationActions: [Deny]

@@ -1,0 +1,333 @@
+# Written by tests/deploy/chart_files.py from deploy/prometheus/catamaran.rules.yml.
+# Alerts and recording rules for a cluster that Prometheus scrapes as the job "catamaran" (prometheus.yml).
+# Severity: critical needs action immediately, also at night. warning can wait for the next working day.
+groups:
+  - name: catamaran.recording
+    rules:
+      - record: instance:catamaran_produce_duration_seconds:p99_5m
+        expr: >-
+          histogram_quantile(0.99, sum by (job, instance, le) (rate(catamaran_produce_duration_seconds_bucket[5m])))
+      - record: instance:catamaran_log_fsync_duration_seconds:p99_5m
+        expr: >-
+          histogram_quantile(0.99, sum by (job, instance, le) (rate(catamaran_log_fsync_duration_seconds_bucket[5m])))
+      - record: instance:catamaran_rpc_errors:ratio_5m
+        expr: >-
+          sum by (job, instance) (rate(catamaran_rpc_requests_total{code=~"UNKNOWN|DEADLINE_EXCEEDED|RESOURCE_EXHAUSTED|INTERNAL|UNAVAILABLE|DATA_LOSS"}[5m]))
+          / sum by (job, instance) (rate(catamaran_rpc_requests_total[5m]))
+
+  - name: catamaran.alerts
+    rules:
+      - alert: CatamaranDown
+        expr: absent(up{job="catamaran"} == 1)
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'No broker answers'
+          description: 'Prometheus can''t reach any broker of the job catamaran.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamarandown
+      - alert: CatamaranBrokerDown
+        expr: up{job="catamaran"} == 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Broker {{ $labels.instance }} doesn''t answer'
+          description: 'Prometheus can''t scrape its HTTP port. If the broker is down, other brokers lead its partitions where they can.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranbrokerdown
+      - alert: CatamaranBrokerFenced
+        expr: max by (job, namespace) (catamaran_brokers{state="fenced"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $value }} brokers are fenced'
+          description: 'They are down, unreachable, hanging or still starting, and lead no partitions.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranbrokerfenced
+      - alert: CatamaranBrokerRestarts
+        expr: changes(catamaran_node_incarnation_start_timestamp_seconds[30m]) > 3
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Broker {{ $labels.instance }} restarts repeatedly'
+          description: 'It was started {{ $value }} times in the last 30 minutes.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranbrokerrestarts
+      - alert: CatamaranNoController
+        expr: sum by (job, namespace) (catamaran_controller_is_active) != 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'The cluster has {{ $value }} active controllers instead of 1'
+          description: 'Without a controller, topics and settings can''t be changed, and partitions of a failed broker get no new leader.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamarannocontroller
+      - alert: CatamaranQuorumUnstable
+        expr: max by (job, namespace) (increase(catamaran_quorum_leader_changes_total[15m])) >= 4
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The leader of the metadata quorum changes repeatedly'
+          description: 'It changed {{ $value | humanize }} times in the last 15 minutes.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranquorumunstable
+      - alert: CatamaranQuorumMemberLags
+        expr: catamaran_quorum_follower_lag_entries > 10000
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Broker {{ $labels.peer }} lags far behind in the metadata log'
+          description: 'It lags by {{ $value }} entries, so its information about leaders and topics is out of date.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranquorummemberlags
+      - alert: CatamaranMetadataStopped
+        expr: catamaran_metadata_healthy == 0
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Broker {{ $labels.instance }} no longer receives metadata updates'
+          description: 'It stopped taking part in the metadata quorum, because its disk failed or its metadata log is damaged.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranmetadatastopped
+      - alert: CatamaranMetadataDiffers
+        expr: catamaran_metadata_state_differs > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: 'The metadata of broker {{ $labels.instance }} differs from the controller''s'
+          description: 'One of the two copies is damaged.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranmetadatadiffers
+      - alert: CatamaranMetadataChangesFail
+        expr: sum by (job, namespace) (rate(catamaran_metadata_commands_total{outcome="failed"}[5m])) > 5
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Changes of topics and settings fail'
+          description: '{{ $value | humanize }} changes per second fail, because the metadata quorum has no leader, no majority or no disk space.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranmetadatachangesfail
+      - alert: CatamaranPartitionLeaderless
+        expr: max by (job, namespace) (catamaran_partition_leaderless) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $value }} partitions have no leader'
+          description: 'These partitions can''t be read or written.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranpartitionleaderless
+      - alert: CatamaranPartitionBelowMinInSync
+        expr: max by (job, namespace) (catamaran_partition_under_min_isr) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $value }} partitions reject writes with acks=all'
+          description: 'They have fewer in-sync replicas than min.insync.replicas. Reads still work.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranpartitionbelowmininsync
+      - alert: CatamaranPartitionUnderReplicated
+        expr: max by (job, namespace) (catamaran_partition_under_replicated) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $value }} partitions have a replica that isn''t in sync'
+          description: 'One more failure might make these partitions unavailable.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranpartitionunderreplicated
+      - alert: CatamaranLogFailed
+        expr: catamaran_logs_failed > 0 or increase(catamaran_log_sync_errors_total[10m]) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Broker {{ $labels.instance }} can''t write to its disk'
+          description: '{{ $value }} partition logs or syncs failed. These partitions accept no writes on this broker until it is restarted.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranlogfailed
+      - alert: CatamaranRecordsUnreadable
+        expr: catamaran_partitions_unreadable > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Broker {{ $labels.instance }} has damaged records that no other replica has'
+          description: 'Consumers of {{ $value }} partitions stop at these records.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranrecordsunreadable
+      - alert: CatamaranCommittedDataMissing
+        expr: catamaran_committed_data_aside > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Broker {{ $labels.instance }} has committed data that the cluster lacks'
+          description: 'The broker has set the data aside. Read it out, then confirm the loss.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamarancommitteddatamissing
+      - alert: CatamaranDiskSlow
+        expr: catamaran_disk_sync_seconds and catamaran_disk_slow == 1
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The disk of broker {{ $labels.instance }} is slow: a sync takes {{ $value | humanizeDuration }}'
+          description: 'Partitions continue without this disk if they have min.insync.replicas other in-sync replicas. Otherwise their writes wait for it.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamarandiskslow
+      - alert: CatamaranClockContradicted
+        expr: catamaran_clock_ahead_seconds and catamaran_clock_contradicted == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The clock of broker {{ $labels.instance }} seems wrong, so the broker deletes no records by age'
+          description: 'It is {{ $value | humanizeDuration }} ahead of the other brokers'' clocks (negative: behind). {{ with printf "catamaran_storage_full_in_seconds{instance=%q} < Inf" $labels.instance | query }}At the current rate, the disk will be full in {{ . | first | value | humanizeDuration }}.{{ end }}'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranclockcontradicted
+      - alert: CatamaranStorageFull
+        expr: catamaran_storage_full > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Broker {{ $labels.instance }} rejects writes: its disk is full'
+          description: 'Free disk space is down to storage.free_bytes_reserve. Reads, deletion and metadata changes still work.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranstoragefull
+      - alert: CatamaranStorageLow
+        expr: catamaran_storage_free_bytes / catamaran_storage_total_bytes < 0.15
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The disk of broker {{ $labels.instance }} is nearly full'
+          description: 'Only {{ $value | humanizePercentage }} of it is free.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranstoragelow
+      - alert: CatamaranStorageFillsSoon
+        expr: predict_linear(catamaran_storage_free_bytes[1h], 4 * 3600) < 0 and catamaran_storage_free_bytes / catamaran_storage_total_bytes < 0.5
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The disk of broker {{ $labels.instance }} will be full in four hours'
+          description: 'This is a forecast from the growth in the last hour.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranstoragefillssoon
+      - alert: CatamaranSyncSlow
+        expr: instance:catamaran_log_fsync_duration_seconds:p99_5m > 0.5
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The disk of broker {{ $labels.instance }} is slow'
+          description: '1 % of its syncs take more than {{ $value | humanizeDuration }}. Writes to topics with durability=sync wait for them.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaransyncslow
+      - alert: CatamaranProduceSlow
+        expr: instance:catamaran_produce_duration_seconds:p99_5m > 0.25
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Broker {{ $labels.instance }} acknowledges writes slowly'
+          description: '1 % of the batches wait for more than {{ $value | humanizeDuration }}.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranproduceslow
+      - alert: CatamaranRequestsFail
+        expr: instance:catamaran_rpc_errors:ratio_5m > 0.01
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Requests to broker {{ $labels.instance }} fail'
+          description: '{{ $value | humanizePercentage }} of the requests fail for reasons that the clients didn''t cause.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranrequestsfail
+      - alert: CatamaranOverloaded
+        expr: rate(catamaran_rpc_refused_overload_total[5m]) > 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Broker {{ $labels.instance }} rejects requests because of its limits'
+          description: 'It rejects {{ $value | humanize }} requests per second.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranoverloaded
+      - alert: CatamaranFilesRunOut
+        expr: catamaran_open_files / catamaran_open_files_max > 0.8
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Broker {{ $labels.instance }} is reaching its limit of open files'
+          description: '{{ $value | humanizePercentage }} of the limit is in use.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranfilesrunout
+      - alert: CatamaranGroupFallsBehind
+        expr: catamaran_group_lag_seconds > 300 and delta(catamaran_group_lag_seconds[15m]) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The lag of consumer group {{ $labels.group }} keeps growing'
+          description: 'The oldest record that it hasn''t read yet is {{ $value | humanizeDuration }} old.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamarangroupfallsbehind
+      - alert: CatamaranQueueFallsBehind
+        expr: catamaran_queue_oldest_age_seconds > 900 and delta(catamaran_queue_oldest_age_seconds[15m]) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The oldest record of queue {{ $labels.queue }} keeps getting older'
+          description: 'It isn''t finished after {{ $value | humanizeDuration }}.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranqueuefallsbehind
+      - alert: CatamaranDeadLettersStuck
+        expr: increase(catamaran_queue_dead_letter_errors_total[5m]) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Broker {{ $labels.instance }} can''t write dead letters'
+          description: 'A partition of a queue delivers nothing once it has 10,000 unwritten dead letters.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamarandeadlettersstuck
+      - alert: CatamaranQueueRecordsDeleted
+        expr: increase(catamaran_queue_deleted_total[1h]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Records at broker {{ $labels.instance }} were deleted before a queue had finished them'
+          description: 'Up to about {{ $value | humanize }} records were affected in an hour.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranqueuerecordsdeleted
+      - alert: CatamaranTransactionStaysOpen
+        expr: catamaran_transaction_oldest_open_seconds > 900
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'A transaction holds back readers at broker {{ $labels.instance }}'
+          description: 'It has been open for {{ $value | humanizeDuration }}.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamarantransactionstaysopen
+      - alert: CatamaranCertificateExpiring
+        expr: >-
+          catamaran_tls_certificate_expiry_timestamp_seconds - time() > 0
+          and catamaran_tls_certificate_warning_timestamp_seconds < time()
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The certificate of broker {{ $labels.instance }} for {{ $labels.use }} expires soon'
+          description: 'It expires in {{ $value | humanizeDuration }}.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamarancertificateexpiring
+      - alert: CatamaranCertificateExpired
+        expr: last_over_time(catamaran_tls_certificate_expiry_timestamp_seconds[1h]) < time()
+        labels:
+          severity: critical
+        annotations:
+          summary: 'The certificate of broker {{ $labels.instance }} for {{ $labels.use }} has expired'
+          description: 'New connections fail.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamarancertificateexpired
+      - alert: CatamaranCertificateRefused
+        expr: increase(catamaran_tls_certificates_refused_total[1h]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Broker {{ $labels.instance }} refused a new certificate'
+          description: 'It continues with the old one, and wouldn''t start with these files.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamarancertificaterefused
+      - alert: CatamaranLoginsFail
+        expr: rate(catamaran_login_failures_total[5m]) > 0.1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Logins at broker {{ $labels.instance }} fail'
+          description: '{{ $value | humanize }} logins fail per second.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranloginsfail
+      - alert: CatamaranAuditIncomplete
+        expr: increase(catamaran_audit_dropped_total[30m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The audit log of broker {{ $labels.instance }} misses events'
+          description: 'About {{ $value | humanize }} events were dropped in 30 minutes.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranauditincomplete
