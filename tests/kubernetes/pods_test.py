@@ -163,6 +163,8 @@ class PodsTest(unittest.TestCase):
             self.assert_rollout_waits(serving, load)
             self.kubectl("delete", "pod", PODS[0])
             self.await_replaced(serving)
+            # These pods have the old chart's probes, which ask only every 10 s.
+            del self.watch.start_seconds[len(PODS):]
 
     def test_upgrade_from_old_chart_while_down(self) -> None:
         self.install(FUSE, OLD_CHART)
