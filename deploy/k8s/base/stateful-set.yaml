@@ -6,7 +6,12 @@ spec:
   serviceName: catamaran-peers
   replicas: 3
   # Start all brokers at once, because none becomes ready before a majority is running.
+  # A rollout then ignores other brokers that are down, unless components/rollout-guard makes it wait.
   podManagementPolicy: Parallel
+  updateStrategy:
+    type: RollingUpdate
+    rollingUpdate:
+      partition: 0
   # A broker must stay ready for this long before the next one is restarted.
   minReadySeconds: 10
   # The volume of a broker is kept when the broker is removed. docs/operations explains when you can delete a claim.
@@ -39,6 +44,8 @@ spec:
           maxSkew: 1
           minDomains: 3
           whenUnsatisfiable: DoNotSchedule
+          # A node that brokers can't use, such as one of the control plane, doesn't count as an empty one.
+          nodeTaintsPolicy: Honor
           labelSelector:
             matchLabels:
               app.kubernetes.io/name: catamaran
@@ -101,9 +108,9 @@ spec:
             httpGet:
               path: /startupz
               port: http
-            periodSeconds: 10
+            periodSeconds: 1
             # One day. A restart would only start the recovery of large logs over.
-            failureThreshold: 8640
+            failureThreshold: 86400
           livenessProbe:
             httpGet:
               path: /livez
@@ -115,7 +122,8 @@ spec:
             httpGet:
               path: /readyz
               port: http
-            periodSeconds: 5
+            # A rollout learns from this probe that a broker has stopped or is back.
+            periodSeconds: 1
             timeoutSeconds: 5
             failureThreshold: 3
           # No limit of processor time, because a throttled broker misses its heartbeats.
