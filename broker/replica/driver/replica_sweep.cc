@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/replica/driver/replica_shard.h"
+#include "storage/segment/segment.h"
 
 namespace catamaran::broker {
 namespace {
@@ -36,12 +37,18 @@ bool IsBare(FileSystem& fs, const std::string& directory) {
                      [](const FileInfo& file) { return file.name.ends_with(".tmp"); });
 }
 
-bool IsOnOtherBrokers(const std::string& directory, const metadata::MetadataImage& image,
-                      BrokerId self) {
+// Whether the directory has a partition's name, and this broker has no partition of that name.
+bool IsNotAssigned(FileSystem& fs, const std::string& directory,
+                   const metadata::MetadataImage& image, BrokerId self) {
   const auto [name, partition] = NamedAfter(directory);
-  const metadata::TopicRef topic = name == directory ? nullptr : image.FindTopic(std::string(name));
+  if (name == directory) return false;
+  const metadata::TopicRef topic = image.FindTopic(std::string(name));
   const auto* state = topic == nullptr ? nullptr : image.FindPartition({topic->id, partition});
-  return state != nullptr && !metadata::Holds(state->replicas, self);
+  if (state != nullptr) return !metadata::Holds(state->replicas, self);
+  const auto files = fs.List(directory);
+  return files.ok() && std::any_of(files->begin(), files->end(), [](const FileInfo& file) {
+           return storage::ParseSegmentFileName(file.name, storage::kLogSuffix).has_value();
+         });
 }
 
 }  // namespace
@@ -88,7 +95,7 @@ void ReplicaShard::Sweep(const std::string& directory, const metadata::ImageRef&
         const bool is_known = held.ok() && held->has_value();
         if (is_known ? IsNoLongerAssigned(**held, *image, self) : IsBare(*fs, directory)) {
           *removed = storage::RemoveLogDirectory(*fs, directory);
-        } else if (!is_known && IsOnOtherBrokers(directory, *image, self)) {
+        } else if (!is_known && IsNotAssigned(*fs, directory, *image, self)) {
           *is_stray = MoveAside(*fs, directory).ok();  // otherwise at the next start
         }
       },
@@ -97,7 +104,7 @@ void ReplicaShard::Sweep(const std::string& directory, const metadata::ImageRef&
         if (*is_stray) {
           self->Warn(absl::StrCat(directory,
                                   " was renamed to stray.<n>: its topic-id file is lost, "
-                                  "and the partition of that name is on other brokers"));
+                                  "and this broker has no partition of that name"));
         }
         if (removed->has_value()) {
           self->Warn(absl::StrCat(directory,

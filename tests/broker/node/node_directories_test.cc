@@ -55,6 +55,15 @@ TEST(NodeDirectoriesTest, ADirectoryWithoutALogGoes) {
   EXPECT_TRUE(broker.disk.Stat("others").ok()) << "it isn't a partition's";
 }
 
+TEST(NodeDirectoriesTest, ALogWithoutItsIdAndItsTopicIsPutAside) {
+  SimBroker broker(10);
+  ASSERT_TRUE(broker.disk.MakeDirectory("gone-0").ok());
+  ASSERT_TRUE(WriteFileAtomically(broker.disk, "gone-0/00000000000000000000.log", "batch").ok());
+  ASSERT_TRUE(broker.Start().ok());
+  broker.world.RunFor(std::chrono::seconds(1));
+  EXPECT_TRUE(broker.disk.Stat("stray.0/00000000000000000000.log").ok());
+}
+
 TEST(NodeDirectoriesTest, AStrayDirectoryIsPutAsideAndNotMixed) {
   SimBroker broker(10);
   ASSERT_NO_FATAL_FAILURE(MakeStray(&broker));
