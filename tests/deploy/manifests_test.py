@@ -207,9 +207,10 @@ class ManifestsTest(unittest.TestCase):
         self.assertRegex(printed.stdout, r'client = "catamaran-1\.catamaran-peers\.default\.svc:7400"')
 
 
-def environment_of(container, pod, namespace, ordinal):
+def environment_of(container, pod, namespace, ordinal, address="192.0.2.2"):
     """A container's variables, as the kubelet makes them."""
     fields = {"metadata.name": pod, "metadata.namespace": namespace, "status.hostIP": "192.0.2.1",
+              "status.podIP": address,
               "metadata.labels['apps.kubernetes.io/pod-index']": str(ordinal)}
     environment = {}
     for variable in container["env"]:

@@ -108,7 +108,7 @@ class Pod(Host):
         self.cluster.dns.names[f"{self.name}.{DOMAIN}{CLUSTER_DOMAIN}"] = self.address
         environment = {"PATH": os.environ["PATH"], **{name: value for name, value in os.environ.items()
                                                       if name.endswith("SAN_OPTIONS")},
-                       **environment_of(self.cluster.container, self.name, "default", self.ordinal),
+                       **environment_of(self.cluster.container, self.name, "default", self.ordinal, self.address),
                        "CATAMARAN_DATA_DIRECTORY": str(self.volume / "data"), **self.cluster.settings}
         self.broker.launch(self.command(self.cluster.catamarand, f"--config={BASE / 'broker.toml'}"), env=environment)
 

@@ -12,8 +12,9 @@ spec:
     type: RollingUpdate
     rollingUpdate:
       partition: 0
-  # A broker must stay ready for this long before the next one is restarted.
-  minReadySeconds: 10
+  # A broker must stay ready for this long before the next one is restarted, and hands it partitions. By then, the DNS
+  # caches of clients, usually of 30 s, have its new address.
+  minReadySeconds: 35
   # The volume of a broker is kept when the broker is removed. docs/operations explains when you can delete a claim.
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
@@ -64,6 +65,10 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+            - name: POD_IP
+              valueFrom:
+                fieldRef:
+                  fieldPath: status.podIP
             - name: POD_NAMESPACE
               valueFrom:
                 fieldRef:
@@ -81,10 +86,11 @@ spec:
             # Kafka's clients get the same host, with the port of listen.kafka.
             - name: CATAMARAN_ADVERTISED_CLIENT
               value: $(POD_NAME).catamaran-peers.$(POD_NAMESPACE).svc:7400
+            # Not names, for which a DNS cache keeps a replaced pod's old address. The brackets are for IPv6.
             - name: CATAMARAN_ADVERTISED_PEER
-              value: $(POD_NAME).catamaran-peers.$(POD_NAMESPACE).svc:7402
+              value: "[$(POD_IP)]:7402"
             - name: CATAMARAN_ADVERTISED_REPLICATION
-              value: $(POD_NAME).catamaran-peers.$(POD_NAMESPACE).svc:7403
+              value: "[$(POD_IP)]:7403"
             # The first voters. Only brokers that aren't in a cluster yet read this list. All further brokers join through them.
             - name: CATAMARAN_CLUSTER_FOUNDERS
               value: >-

@@ -23,7 +23,7 @@ spec:
     type: RollingUpdate
     rollingUpdate: {partition: {{ ((.Values.updateStrategy).rollingUpdate).partition | int }}}
   {{- end }}
-  minReadySeconds: 10
+  minReadySeconds: 35
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
     whenScaled: Retain
@@ -91,6 +91,8 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+            - name: POD_IP
+              valueFrom: {fieldRef: {fieldPath: status.podIP}}
             - name: CATAMARAN_NODE_ID
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}
             - name: CATAMARAN_NODE_RACK
@@ -98,9 +100,9 @@ spec:
             - name: CATAMARAN_ADVERTISED_CLIENT
               value: $(POD_NAME).{{ $peers }}:7400
             - name: CATAMARAN_ADVERTISED_PEER
-              value: $(POD_NAME).{{ $peers }}:7402
+              value: "[$(POD_IP)]:7402"
             - name: CATAMARAN_ADVERTISED_REPLICATION
-              value: $(POD_NAME).{{ $peers }}:7403
+              value: "[$(POD_IP)]:7403"
             {{- $founders := list }}
             {{- range until (int .Values.founders) }}
             {{- $founders = append $founders (printf "%d@%s-%d.%s:7402" . $.Release.Name . $peers) }}
