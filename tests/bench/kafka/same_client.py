@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures Apache Kafka and Catamaran with the same client, Kafka's producer for Java, over Kafka's protocol.
 
-  tests/bench/kafka/same_client.py                                       everything: about 17 minutes
+  tests/bench/kafka/same_client.py                                       everything: about 20 minutes
   tests/bench/kafka/same_client.py --durability page-cache --only latency
   tests/bench/kafka/same_client.py --seconds 2 --warm-up 0 --rounds 1    a trial: cold JVMs make the figures useless
 
@@ -44,6 +44,7 @@ import harness  # noqa: E402
 
 BROKERS = 3
 RECORD_OVERHEAD_BYTES = 12
+LATER_WARM_UP_SECONDS = 20  # the JVMs of the first row go on running
 DURABILITY = {
     "kafka": {"page-cache": {}, "fsync": {"topic.flush.messages": 1}},
     "catamaran": {"page-cache": {"topic.durability": "async"}, "fsync": {"topic.durability": "sync"}},
@@ -135,8 +136,9 @@ def measure(options, system, rows, directory):
                      "brokers": ",".join(map(str, brokers)),
                      **(login_words(directory / "secrets") if system.endswith("-closed") else {})}
             warm = 0
-            while (left := round(options.warm_up - warm)) > 0:
-                warm += run_once(client, directory, {**words, "seconds": left})["seconds"]
+            wanted = options.warm_up if row == rows[0] else min(options.warm_up, LATER_WARM_UP_SECONDS)
+            while (left := round(wanted - warm)) > 0:
+                warm += run_once(client, directory, {**words, "seconds": min(left, 90)})["seconds"]
             for _ in range(options.rounds):
                 result = run_once(client, directory, words)
                 results[row].append(result)
@@ -176,7 +178,8 @@ def parse_arguments():
         ("durability", some_of(tuple(compare.CLASSES)), "page-cache,fsync", "durability classes"),
         ("sizes", lambda text: list(map(number(1, 100000), text.split(","))), "100,1024", "bytes of a record"),
         ("seconds", number(1, 90), 10, "length of a run"),
-        ("warm-up", number(0, 90), 20, "seconds of the same load before the runs of each row"),
+        ("warm-up", number(0, 600), 90,
+         f"seconds of load before a system's first row; before the others at most {LATER_WARM_UP_SECONDS}"),
         ("rounds", number(1, 99), 3, "runs of each row"),
         ("gigabytes", number(1, 10000), 8, "a run ends early when its replicas together have this size"),
         ("rate", number(1, 10**6), 5000, "records per second of `latency`"),
