@@ -69,18 +69,30 @@ function(catamaran_check)
   catamaran_time_limit(ARG_TIMEOUT 120)
   add_test(NAME ${ARG_NAME} COMMAND ${ARG_COMMAND} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   set_tests_properties(${ARG_NAME} PROPERTIES TIMEOUT ${ARG_TIMEOUT} LABELS "${ARG_LABELS}"
+                       COST ${ARG_TIMEOUT}  # the long ones start first
                        ENVIRONMENT_MODIFICATION "${CATAMARAN_TEST_ENVIRONMENT}")
+endfunction()
+
+# catamaran_sanitize_too(test ...): the stage asan runs these, although it leaves out their labels.
+function(catamaran_sanitize_too)
+  if(CATAMARAN_SANITIZE)
+    set_tests_properties(${ARGN} PROPERTIES LABELS "")
+  endif()
 endfunction()
 
 # catamaran_fuzzer(NAME name SOURCES a_fuzz.cc [DEPS ...] [GRPC]): libFuzzer under CATAMARAN_FUZZ, else a
 # plain program and a ctest test that runs the seed corpus tests/fuzz/corpus/<name>/ through the same entry.
-# The target catamaran_fuzzers builds them all; fuzzers.txt in the build tree lists "name path" of each.
+# The target catamaran_fuzzers builds them all; fuzzers.txt in the build tree lists "name path runs" of each. The
+# variable NAME_runs has the number of inputs that the stage fuzz tries, if it isn't 20,000.
 function(catamaran_fuzzer name_keyword name)
   catamaran_binary(NAME ${name} LEVEL COLD ${ARGN})
   add_dependencies(catamaran_fuzzers ${name})
   if(CATAMARAN_FUZZ)
     target_link_options(${name} PRIVATE -fsanitize=fuzzer)
-    file(APPEND ${PROJECT_BINARY_DIR}/fuzzers.txt "${name} ${CMAKE_CURRENT_BINARY_DIR}/${name}\n")
+    if(NOT ${name}_runs)
+      set(${name}_runs 20000)
+    endif()
+    file(APPEND ${PROJECT_BINARY_DIR}/fuzzers.txt "${name} ${CMAKE_CURRENT_BINARY_DIR}/${name} ${${name}_runs}\n")
   else()
     target_link_libraries(${name} PRIVATE catamaran_corpus_main)
     catamaran_check(NAME ${name} COMMAND ${name} tests/fuzz/corpus/${name} LABELS fuzz)

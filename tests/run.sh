@@ -16,7 +16,8 @@
 #
 # CATAMARAN_SEED       draws other seeds: a number
 # CATAMARAN_SIM_SCALE  runs so many times the usual number of seeds: 1
-# CATAMARAN_FUZZ_RUNS  inputs that each fuzzer tries: 20000
+# CATAMARAN_FUZZ_RUNS  inputs that each fuzzer tries, in place of its own number
+# CATAMARAN_ASAN=all   the stage asan also runs all tests with clusters and with Kafka's clients, as with --all
 # CATAMARAN_KAFKA      the parts of the stage kafka, as tests/kafka/run.sh takes them: all
 # CATAMARAN_JOBS       parallel jobs: as many as there are processors
 set -euo pipefail
@@ -38,12 +39,16 @@ readonly STAGES=(
   "conformance:all conformance cases with all client libraries"
   "packages:Debian and client packages, installed and used with real brokers; deploy/{k8s,helm} on a real API server"
   "kafka:Kafka's clients in four languages, its tools, Connect, Streams, Flink and MirrorMaker, with real brokers"
+  "upgrade:builds the latest release from git, and upgrades a cluster from it under load"
+  "kubernetes:the image, the chart and the manifests in the pods of a real node, under load"
   "mutations:plants each bug of tests/mutations in a copy of the tree, where a test must find it"
 )
 readonly USUAL_STAGES=(deps lint build test clients)
 readonly QUICK_STAGES=(deps build test)
 # ctest labels of tests that say nothing more in a sanitized tree.
-readonly RELEASE_ONLY_LABELS='^(lint|docs|bench|deploy)$'
+readonly RELEASE_ONLY_LABELS='lint|docs|bench|deploy|build'
+# Those of tests that mostly wait. A sanitized tree gives a few of them no label.
+readonly WAITING_LABELS='cluster|kafka'
 
 # The first seed of a commit: the start of its tree's hash, so that a change of the message alone changes nothing. 1
 # outside of a checkout.
@@ -55,7 +60,8 @@ seed_of_tree() {
 
 seed=${CATAMARAN_SEED:-$(seed_of_tree)}
 sim_scale=${CATAMARAN_SIM_SCALE:-1}
-fuzz_runs=${CATAMARAN_FUZZ_RUNS:-20000}
+fuzz_runs=${CATAMARAN_FUZZ_RUNS:-}
+asan_tests=${CATAMARAN_ASAN:-}
 jobs=${CATAMARAN_JOBS:-$(nproc)}
 readonly seed sim_scale fuzz_runs jobs
 # A time box for campaigns by hand. Here every test runs the seeds that it names.
@@ -72,7 +78,8 @@ build() {
   configure "$preset"
   cmake --build --preset "$preset" --parallel "$jobs" ${1:+--target "$@"}
 }
-run_ctest() { ctest --parallel "$jobs" --no-tests=error --no-label-summary "$@"; }
+# Half of the tests' time is waiting.
+run_ctest() { ctest --parallel $((2 * jobs)) --no-tests=error --no-label-summary "$@"; }
 is_chosen() { [[ " ${chosen[*]} " == *" $1 "* ]]; }
 
 stage_deps() {
@@ -99,13 +106,14 @@ with_fixed_addresses() {
 # Each report goes into a file, and fails the stage: a test can overlook one, in a broker that it kills or in a command
 # that it expects to fail.
 run_sanitized() {
-  local reports=$PWD/build/$1/reports status=0 report
+  local reports=$PWD/build/$1/reports status=0 report labels=$RELEASE_ONLY_LABELS
+  [[ $asan_tests == all ]] || labels+="|$WAITING_LABELS"
   build "$1"
   [[ $compile_only == no ]] || return 0
   rm -rf "$reports"
   mkdir -m 1777 "$reports"
   export {A,UB,T}SAN_OPTIONS=log_path="$reports/report"
-  with_fixed_addresses ctest --preset "$1" --label-exclude "$RELEASE_ONLY_LABELS" --parallel "$jobs" \
+  with_fixed_addresses ctest --preset "$1" --label-exclude "^($labels)$" --parallel $((2 * jobs)) \
     --no-tests=error --no-label-summary || status=$?
   for report in "$reports"/*; do
     [[ -e $report ]] || continue
@@ -120,9 +128,9 @@ stage_asan() { run_sanitized asan; }
 
 stage_tsan() { run_sanitized tsan; }
 
-# run_fuzzer NAME BINARY: one fuzzer, the same way each time; its log is shown only when it fails.
+# run_fuzzer NAME BINARY RUNS: one fuzzer, the same way each time; its log is shown only when it fails.
 run_fuzzer() {
-  local name=$1 binary=$2
+  local name=$1 binary=$2 runs=${fuzz_runs:-$3} started=$SECONDS
   local work=build/asan/fuzz/$name
   local seeds=tests/fuzz/corpus/$name
   if [[ ! -d $seeds || -z $(ls -A "$seeds") ]]; then
@@ -132,9 +140,10 @@ run_fuzzer() {
   # What a former run has found would lead this one elsewhere.
   rm -rf "$work/corpus"
   mkdir -p "$work/corpus" "$work/artifacts"
-  if "$binary" -seed="$seed" -runs="$fuzz_runs" -timeout=10 -rss_limit_mb=2048 -print_final_stats=1 \
+  if "$binary" -seed="$seed" -runs="$runs" -timeout=10 -rss_limit_mb=2048 -print_final_stats=1 \
     -artifact_prefix="$work/artifacts/" "$work/corpus" "$seeds" >"$work/log" 2>&1 </dev/null; then
-    say "fuzz: $name: $(sed -n 's/^stat::number_of_executed_units: *//p' "$work/log") inputs"
+    runs=$(sed -n 's/^stat::number_of_executed_units: *//p' "$work/log")
+    say "fuzz: $name: $runs inputs in $((SECONDS - started)) s"
   else
     say "fuzz: $name FAILED; the input is in $work/artifacts/ and its log ends with:"
     tail -n 40 "$work/log"
@@ -153,7 +162,7 @@ stage_fuzz() {
   export seed fuzz_runs
   export ASAN_OPTIONS=detect_odr_violation=0 UBSAN_OPTIONS=print_stacktrace=1
   # shellcheck disable=SC2016
-  with_fixed_addresses xargs -P "$jobs" -L 1 bash -c 'run_fuzzer "$1" "$2"' run_fuzzer <build/asan/fuzzers.txt
+  with_fixed_addresses xargs -P "$jobs" -L 1 bash -c 'run_fuzzer "$@"' run_fuzzer <build/asan/fuzzers.txt
 }
 
 # simulate PROGRAM SEEDS [ARGUMENT...]: so many seeds from the commit's first one on. Prints at its end, since others
@@ -173,11 +182,12 @@ stage_sim() {
   export seed sim_scale
   # The longest first.
   # shellcheck disable=SC2016
-  printf '%s\n' 'sim/catamaran_sim_run 600' 'sim/catamaran_sim_run 60 --brokers=3' \
+  printf '%s\n' 'sim/catamaran_sim_run 600 --coverage' 'sim/catamaran_sim_run 60 --brokers=3' \
     'sim/catamaran_sim_run 60 --transactions --brokers=3' 'sim/catamaran_sim_run 20 --brokers=4 --moves' \
     'sim/catamaran_sim_run 15 --transactions --brokers=4 --moves' 'metadata/sim/catamaran_metadata_sim 40' \
     'sim/catamaran_sim_run 60 --queues --brokers=3' 'sim/catamaran_sim_run 20 --queues --brokers=4 --moves' \
-    'sim/catamaran_sim_run 80 --queues' 'raft/sim/catamaran_raft_sim 1000' |
+    'raft/sim/catamaran_raft_sim 1000 --coverage' 'sim/catamaran_sim_run 80 --queues' \
+    'sim/catamaran_sim_run 5 --brokers=5' |
     xargs -P "$jobs" -L 1 bash -c 'simulate "$@"' simulate
 }
 
@@ -206,6 +216,20 @@ stage_conformance() {
 }
 
 stage_benchmarks() { build release catamaran_benchmarks; }
+
+stage_upgrade() {
+  local release
+  release=$(tests/releases/build.sh)
+  build release catamarand catamaran
+  RELEASE=$release build/kafka/venv/bin/python tests/releases/upgrade_test.py \
+    --catamarand build/release/broker/catamarand --catamaran build/release/client/cli/catamaran
+}
+
+stage_kubernetes() {
+  bash deploy/install-deps.sh kubernetes
+  build release catamarand catamaran
+  tests/kubernetes/run.sh build/release
+}
 
 stage_mutations() { tests/mutations/run.py; }
 
@@ -245,7 +269,10 @@ while [[ $# -gt 0 ]]; do
       printf '%s\n' "${STAGES[@]}" | sed 's/:/\t/'
       exit 0
       ;;
-    --all) chosen+=("${STAGES[@]%%:*}") ;;
+    --all)
+      chosen+=("${STAGES[@]%%:*}")
+      asan_tests=all
+      ;;
     --compile-only) compile_only=yes ;;
     --quick) chosen+=("${QUICK_STAGES[@]}") ;;
     --only)

@@ -75,3 +75,4 @@ foreach(suite Calls Kills)
     COMMAND /usr/bin/python3 tests/cluster/queue_workers_test.py --catamaran $<TARGET_FILE:catamaran>
             --catamarand $<TARGET_FILE:catamarand> ${suite})
 endforeach()
+catamaran_sanitize_too(replica_kills_check cluster_damage_cases_test.Holes)

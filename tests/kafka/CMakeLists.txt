@@ -22,6 +22,14 @@ kafka_check(kafka_stored stored_test.py Compression Confluent)
 kafka_check(kafka_broker_kill kill_test.py Confluent)
 kafka_check(kafka_transactions transactions_test.py Confluent)
 kafka_check(kafka_queues queues_test.py Confluent.test_accepts_releases_and_rejects)
+if(NOT CATAMARAN_SANITIZE)
+  # Java 4 uses the second protocol of transactions.
+  kafka_check(kafka_java_transactions transactions_test.py Java.test_commits_and_aborts
+              Java.test_a_second_instance_ends_the_first)
+  kafka_check(kafka_java_queues queues_test.py Java.test_accepts_releases_and_rejects Java.test_renews_a_lock
+              Java.test_reads_only_committed_records)
+endif()
 kafka_check(kafka_security security_test.py Kcat Confluent Optional)
 kafka_check(kafka_schemas schemas_test.py Avro Protobuf JsonSchema Administration)
 kafka_check(kafka_schemas_kill schemas_kill_test.py)
+catamaran_sanitize_too(kafka_python_clients kafka_transactions kafka_queues)

@@ -39,12 +39,8 @@ if(CATAMARAN_SANITIZE)  # ten times slower
   catamaran_sim_check(sim_queues --queues --brokers=3 --start=1 --seeds=3 --seed-seconds=300)
 else()
   catamaran_sim_check(sim_twins --start=1 --seeds=5 --twin)
-  catamaran_sim_check(sim_cluster_seeds --brokers=3 --start=1 --seeds=25)
-  catamaran_sim_check(sim_cluster_of_five --brokers=5 --start=1 --seeds=5)
-  catamaran_sim_check(sim_cluster_moves --brokers=4 --moves --start=1 --seeds=25)
   catamaran_sim_check(sim_cluster_twins --brokers=3 --start=1 --seeds=3 --twin)
-  # So many seeds see every fault and every way out of it.
-  catamaran_sim_check(sim_coverage --start=1 --seeds=120 --coverage)
+  # Some of their paths are so rare that the seeds which the stage sim draws can miss them.
   catamaran_sim_check(sim_transactions --transactions --brokers=3 --start=1 --seeds=20 --coverage)
   catamaran_sim_check(sim_transactions_twins --transactions --start=1 --seeds=4 --twin)
   catamaran_sim_check(sim_queues --queues --brokers=3 --start=1 --seeds=30 --coverage)

@@ -12,7 +12,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 HANG = "tail -f /dev/null"
 
 
-def run_ci(stages=None, seconds_gone=0, test_seconds=1):
+def run_ci(stages=None, seconds_gone=0, test_seconds=1, build_seconds=1200):
     """`stages`: a shell command for each list of arguments; all others pass. Returns exit code and output."""
     cases = "".join(f"'{arguments}') {command} ;;\n" for arguments, command in (stages or {}).items())
     with tempfile.TemporaryDirectory() as folder:
@@ -20,6 +20,7 @@ def run_ci(stages=None, seconds_gone=0, test_seconds=1):
         shutil.copytree(ROOT / ".ci", root / ".ci")
         (root / "tests").mkdir()
         (root / "tests/run.sh").write_text(
+            f'echo "== build: passed in {build_seconds} s"\n'
             f'echo "== test: passed in {test_seconds} s"\necho "ran $*."\ncase "$*" in\n{cases}esac\n')
         result = subprocess.run(["bash", root / ".ci/run"], capture_output=True, text=True, check=False,
                                 env={**os.environ, "CATAMARAN_CI_SECONDS_GONE": str(seconds_gone)})
@@ -62,10 +63,15 @@ class CiTest(unittest.TestCase):
         self.assertIn("SKIPPED, run it by hand: the test fault_storm_check", output)
 
     def test_tests_start_only_if_they_fit(self):
-        code, output = run_ci(seconds_gone=60 * 60, test_seconds=15 * 60)
+        code, output = run_ci(seconds_gone=65 * 60, test_seconds=15 * 60)
         self.assertEqual(code, 0, output)
         self.assertIn("SKIPPED, run it by hand: asan (no time to run it)", output)
         self.assertIn("ran --only fuzz.", output)
+
+    def test_with_a_warm_cache_a_skipped_sanitizer_fails_the_run(self):
+        code, output = run_ci(seconds_gone=65 * 60, test_seconds=15 * 60, build_seconds=60)
+        self.assertEqual(code, 1, output)
+        self.assertIn("asan: no time to run it, although the compiler cache was warm", output)
 
 
 if __name__ == "__main__":

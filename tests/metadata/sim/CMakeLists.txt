@@ -17,6 +17,6 @@ catamaran_metadata_sim_check(metadata_sim_lost_voter --seed=184694332)
 catamaran_metadata_sim_check(metadata_sim_late_refusal --seed=184694373)
 if(NOT CATAMARAN_SANITIZE)
   catamaran_metadata_sim_check(metadata_sim_twins --start=1 --seeds=5 --twin)
-  # So many seeds see every fault, command and election.
+  # These seeds see every fault, command and election. Those that the stage sim draws can miss the rarest.
   catamaran_metadata_sim_check(metadata_sim_coverage --start=1 --seeds=100 --coverage)
 endif()

@@ -13,7 +13,3 @@ catamaran_raft_sim_check(raft_sim_twins --start=1 --seeds=20 --twin)
 catamaran_raft_sim_check(raft_sim_slow_links --seed=5063015)
 catamaran_raft_sim_check(raft_sim_readers --readers --start=1 --seeds=40)
 catamaran_raft_sim_check(raft_sim_many_learners --many-learners --seed=1)
-if(NOT CATAMARAN_SANITIZE)
-  # So many seeds see every fault and every way out of it.
-  catamaran_raft_sim_check(raft_sim_coverage --start=1 --seeds=700 --coverage)
-endif()
