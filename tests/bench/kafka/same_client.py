@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures Apache Kafka and Catamaran with the same client, Kafka's producer for Java, over Kafka's protocol.
 
-  tests/bench/kafka/same_client.py                                       everything: about 20 minutes
+  tests/bench/kafka/same_client.py                                       everything; --sizes 1024 takes 10 minutes
   tests/bench/kafka/same_client.py --durability page-cache --only latency
   tests/bench/kafka/same_client.py --seconds 2 --warm-up 0 --rounds 1    a trial: cold JVMs make the figures useless
 
