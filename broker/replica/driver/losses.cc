@@ -3,6 +3,15 @@
 #include <utility>
 
 namespace catamaran::broker {
+namespace {
+
+// A damaged log is set aside before anybody knows whether the partition has all of its records. If
+// it has, Compare() leaves no offset to keep.
+bool IsNeedless(const Losses::Kept& kept) {
+  return kept.log.damage.ok() && kept.log.start == kept.log.end;
+}
+
+}  // namespace
 
 Losses::View Losses::view() const {
   MutexLock lock(&mu_);
@@ -16,6 +25,12 @@ void Losses::SetUnreadable(TopicPartitionId partition, const std::optional<Unrea
 }
 
 void Losses::LookAtAside(FileSystem& fs) {
+  for (const auto& [partition, kept] : has_aside_ ? view().aside : View().aside) {
+    if (!IsNeedless(kept)) continue;
+    storage::RemoveLogDirectory(fs, kept.log.directory)
+        .IgnoreError();  // its rest is compared again
+    NoteAside();
+  }
   const bool is_gone = has_aside_ && absl::IsNotFound(fs.Stat(storage::kAsideDirectory).status());
   if (!is_stale_.exchange(false) && !is_gone) return;
   absl::StatusOr<storage::Aside> aside = storage::ListAside(fs);
@@ -32,7 +47,11 @@ void Losses::Compare(const storage::PartitionLog& log) {
   MutexLock lock(&mu_);
   for (auto [it, end] = view_.aside.equal_range(log.identity().partition); it != end; ++it) {
     Kept& kept = it->second;
-    if (!kept.missing_from.has_value()) kept.missing_from = storage::FirstMissing(kept.log, log);
+    if (kept.missing_from.has_value()) continue;
+    kept.missing_from = storage::FirstMissing(kept.log, log);
+    // Logs that share a record share all before it, unless their metadata had other epochs.
+    const bool has_last = kept.missing_from == kept.log.end && log.log_start() < kept.log.end;
+    if (has_last && !view_.has_metadata_aside && log.holes().empty()) kept.log.start = kept.log.end;
   }
 }
 
