@@ -48,20 +48,22 @@ bool ReplicaParts::FillHoles() {
 // as after a restart. Returns true while nothing else can go on.
 bool ReplicaParts::ReloadIfFilesAreLost() {
   storage::PartitionLog& log = *replica.log;
-  const bool is_needed =
-      replica.leading() ? !OthersMayLead(replica.partition) : replica.partition.leader == kNoBroker;
+  const bool is_needed = replica.leading() ? has_to_stay_ || !OthersMayLead(replica.partition)
+                                           : replica.partition.leader == kNoBroker;
   if (!is_needed || !replica.is_replicated() || !replica.config.seeks_intact_copies ||
       ReasonOf(log.health()) != Reason::kCorruptLog || replica.now.mono < reload_again_) {
     return false;
   }
   if (log.ServeDamaged()) {  // it was only given up
     scrubber.NoteDamage();
+    has_to_stay_ = false;
     return false;
   }
   if (!std::holds_alternative<Idle>(role)) EndRole(replica.RetryLater("is being repaired"));
   if (replica.writing() || replica.maintaining()) return true;
   if (replica.reads_in_flight > 0 || replica.syncs_in_flight > 0) return true;
   reload_again_ = replica.now.mono + kRepairAgainAfter;
+  has_to_stay_ = false;
   replica.remembered = {replica.Committed(), replica.KnownLogStart()};
   replica.high_watermark = log.log_start();      // the files can have other batches now
   replica.must_be_compared = replica.leading();  // followers can have batches that it has lost
@@ -85,6 +87,7 @@ bool ReplicaParts::WantsSync() const {
 // ---- roles ----
 
 void ReplicaParts::BeginRole() {
+  has_to_stay_ = has_to_stay_ && replica.leading();
   replica.RestoreHighWatermark();
   if (replica.partition.leader == kNoBroker) {
     // This log was given up for the leader's. Now it might be the best one.
@@ -206,6 +209,8 @@ void ReplicaParts::OnProposalAnswered(const InSyncProposal& proposal, const absl
   const Reason reason = ReasonOf(status);
   const bool refused = reason == Reason::kNotEnoughReplicas || reason == Reason::kInvalidArgument;
   if (refused) rebuilder.OnProposalRefused();
+  has_to_stay_ =
+      refused && proposal.members.empty() && replica.serving() && !replica.log->health().ok();
   const auto tell = [&](auto* proposer) {
     if (proposer == nullptr) return;
     refused ? proposer->OnProposalRefused(proposal) : proposer->OnProposalUnknown();

@@ -104,6 +104,7 @@ struct ReplicaParts {
   void MaybeFinishClosing();
 
   MonotonicTime reload_again_;
+  bool has_to_stay_ = false;  // its resignation was refused: the other candidates are down
 };
 
 }  // namespace catamaran::broker

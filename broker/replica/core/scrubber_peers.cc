@@ -8,6 +8,19 @@
 #include "storage/segment/binding.h"
 
 namespace catamaran::broker {
+namespace {
+
+// A follower loses its session each time that the leader reads ahead into the damage.
+bool IsAnyCopyingBefore(const InSync& in_sync, Offset end) {
+  const auto copies = [end](const FollowerState& each) {
+    const Offset reachable = std::min(end, each.stuck_at.value_or(end));
+    return (each.session != 0 || each.stuck_at.has_value()) &&
+           std::max(each.written_end, Offset(0)) < reachable;
+  };
+  return std::any_of(in_sync.followers().begin(), in_sync.followers().end(), copies);
+}
+
+}  // namespace
 
 void Scrubber::GiveUpRepair(bool all_refused) {
   const storage::ScrubResult damage = *std::exchange(scrub_->damage, std::nullopt);
@@ -16,7 +29,10 @@ void Scrubber::GiveUpRepair(bool all_refused) {
   const bool gives_up =
       all_refused ? search.IsAnotherLogBetter(replica_, at) : search.MayMakeWayEarly(replica_, at);
   if (gives_up && scrub_->lost_places == 0) {
-    search.GiveUpLog(replica_, at);
+    // The next leader might lack the intact batches before the damage. A later scrub decides again.
+    const bool waits = replica_.leading() && search.MightBeLastCopy(replica_, at) &&
+                       IsAnyCopyingBefore(InSyncOf(role_), damage.next);
+    if (!waits) search.GiveUpLog(replica_, at);
     return EndScrub();
   }
   // Another replica has lost this batch, too, but might have the next ones.

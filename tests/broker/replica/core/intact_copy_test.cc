@@ -1,97 +1,8 @@
 // Two replicas: a batch that one of them has intact stays readable.
-#include "gtest/gtest.h"
-#include "storage/segment/segment.h"
-#include "tests/broker/replica/core/pair.h"
-#include "tests/storage/log_harness.h"
+#include "tests/broker/replica/core/intact_copy.h"
 
 namespace catamaran::broker {
 namespace {
-
-class IntactCopyTest : public ::testing::Test {
- protected:
-  // Both have committed the offsets 0 to 9, each in a batch of its own.
-  IntactCopyTest() {
-    config_.keeps_aside = config_.seeks_intact_copies = config_.log.opens_damaged = true;
-    config_.log.keeps_behind_gaps = true;
-    pair_.Configure(config_);
-    pair_.Admit();
-    for (int i = 0; i < 10; ++i) pair_.Write("key" + std::to_string(i), "value");
-    pair_.Run(3);
-    batch_bytes_ = pair_.disk(kFirst).Stat(path_)->size / 10;
-  }
-  void Rot(BrokerId id, uint64_t offset) {
-    ASSERT_TRUE(pair_.disk(id).FlipBit(path_, (offset + 1) * batch_bytes_ - 3, 0));
-    storage::DropCaches();
-  }
-  void Zero(BrokerId id, uint64_t from, uint64_t to) {
-    const std::string zeros((to - from) * batch_bytes_, '\0');
-    ASSERT_TRUE(pair_.disk(id).Damage(path_, from * batch_bytes_, zeros));
-    storage::DropCaches();
-  }
-  void Shorten(BrokerId id, uint64_t end) {
-    const auto file = pair_.disk(id).Open(path_, OpenMode::kReadWrite);
-    ASSERT_TRUE((*file)->Truncate(end * batch_bytes_).ok());
-  }
-  // The first has a gap at the offsets 6 and 7, and nothing shows that it had synced them.
-  void RestartWithAGap(const std::function<void()>& meanwhile) {
-    pair_.remembers = false;
-    pair_.other_is_eligible = true;
-    pair_.RestartBoth(config_, [&] {
-      Zero(kFirst, 6, 8);
-      for (BrokerId id : {kFirst, kSecond}) {
-        pair_.disk(id).Remove("t-0/checkpoint").IgnoreError();
-        const std::string bind = storage::SegmentFileName(Offset(0), storage::kBindSuffix);
-        ASSERT_TRUE(pair_.disk(id).Remove("t-0/" + bind).ok());
-      }
-      meanwhile();
-    });
-  }
-  // The offsets 10 and 11. The second stays eligible, and out of reach.
-  void AppendOnlyToTheFirst() {
-    pair_.Connect(false);
-    for (const char* key : {"keyA", "keyB"}) {
-      pair_.Produce(key, "value", [](auto) {});
-      pair_.Run(1);
-    }
-    pair_.other_is_eligible = true;
-  }
-  // The segment with this text, also one that was set aside, and the place in it.
-  std::optional<std::pair<std::string, size_t>> Find(BrokerId id, std::string_view text,
-                                                     const std::string& folder = "") {
-    const auto files = pair_.disk(id).List(folder);
-    for (const FileInfo& file : *files) {
-      const std::string path = folder.empty() ? file.name : folder + "/" + file.name;
-      if (file.is_directory) {
-        if (auto found = Find(id, text, path)) return found;
-      } else if (path.ends_with(storage::kLogSuffix)) {
-        const size_t at = ReadWholeFile(pair_.disk(id), path, 1 << 20)->find(text);
-        if (at != std::string::npos) return std::pair(path, at);
-      }
-    }
-    return std::nullopt;
-  }
-  bool Has(BrokerId id, std::string_view text) { return Find(id, text).has_value(); }
-  absl::Status Produce() {
-    absl::Status status = absl::UnknownError("not answered");
-    pair_.Produce("new", "value", [&status](auto outcome) { status = outcome.status(); });
-    pair_.Run(1);
-    return status;
-  }
-  absl::Status Read(int64_t offset) {
-    pair_.Read(kFirst, Offset(offset));
-    return pair_.read;
-  }
-  auto ReportOf(BrokerId id) {
-    return pair_.core(id)
-        .TakeReport(1, false, pair_.now())
-        .value_or(metadata::ReportLogEndsCommand::Log());
-  }
-
-  Pair pair_;
-  ReplicaConfig config_;
-  const std::string path_ = "t-0/" + storage::SegmentFileName(Offset(0), storage::kLogSuffix);
-  uint64_t batch_bytes_ = 0;
-};
 
 TEST_F(IntactCopyTest, TwoLogsFillEachOthersHoles) {
   pair_.RestartBoth(config_, [this] {
@@ -208,6 +119,16 @@ TEST_F(IntactCopyTest, TheLastInSyncReplicaStepsDownWhenItsDirectoryIsGone) {
   EXPECT_EQ(pair_.ValuesOf(kSecond).size(), 10u);
 }
 
+TEST_F(IntactCopyTest, SoDoesALeaderWhoseOnlySuccessorIsDown) {
+  AppendOnlyToTheFirst();
+  pair_.Lead(kFirst);
+  pair_.Run(20);
+  ASSERT_TRUE(storage::RemoveLogDirectory(pair_.disk(kFirst), "t-0").ok());
+  Produce().IgnoreError();
+  pair_.Run(20);
+  EXPECT_TRUE(ReportOf(kFirst).steps_down) << "the partition waits for a restart";
+}
+
 TEST_F(IntactCopyTest, AWrongLengthShiftsNoRepair) {
   pair_.RestartBoth(config_, [] {});
   pair_.Lead(kFirst, /*both=*/true);
@@ -310,6 +231,7 @@ TEST_F(IntactCopyTest, ALeaderThatHasMadeWaySaysSoAndItsLogIsKeptAside) {
   pair_.RestartBoth(config_, [this] { Rot(kSecond, 9); });
   pair_.Lead(kFirst);
   Rot(kFirst, 10);
+  pair_.refusal = absl::OkStatus();
   pair_.Connect(true);
   pair_.Run(20);
   ASSERT_TRUE(pair_.proposal.value().members.empty());
@@ -319,6 +241,30 @@ TEST_F(IntactCopyTest, ALeaderThatHasMadeWaySaysSoAndItsLogIsKeptAside) {
   pair_.Lead(kSecond);
   pair_.Run(30);
   EXPECT_TRUE(Has(kFirst, "keyB")) << "it might have been acknowledged";
+}
+
+TEST_F(IntactCopyTest, ALeaderMakesWayOnlyWhenTheBatchesBeforeItsDamageAreCopied) {
+  pair_.Connect(false);
+  pair_.other_is_eligible = true;
+  for (int i = 0; i < 60; ++i) {
+    pair_.Produce("key", std::string(100'000, 'x'), [](auto) {});
+    pair_.Run(1);
+  }
+  pair_.Produce("last", "value", [](auto) {});
+  pair_.Run(1);
+  pair_.remembers = false;
+  pair_.RestartBoth(config_, [this] { Rot(kSecond, 9); });
+  pair_.Lead(kFirst);
+  const auto [path, at] = Find(kFirst, "last").value();
+  ASSERT_TRUE(pair_.disk(kFirst).FlipBit(path, at, 0));
+  storage::DropCaches();
+  pair_.Scrub(kFirst);
+  pair_.far_apart = true;
+  pair_.refusal = absl::OkStatus();
+  pair_.Connect(true);
+  pair_.Run(300);
+  EXPECT_FALSE(pair_.core(kFirst).log()->health().ok()) << "it has never made way";
+  EXPECT_EQ(pair_.core(kSecond).log()->end(), Offset(70));
 }
 
 TEST_F(IntactCopyTest, ALeaderWaitsForNoAbsentReplicaIfASoundCandidateLacksItsHole) {
