@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/text.h"
+#include "google/protobuf/descriptor.pb.h"
 #include "schema/protobuf/checker.h"
 
 namespace catamaran::schema::protobuf {
