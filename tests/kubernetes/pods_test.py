@@ -210,15 +210,18 @@ class PodsTest(unittest.TestCase):
     def test_scale(self) -> None:
         self.install(SMALL)
         with self.under_load() as load:
+            self.upgrade({"replicas": 4})
+            self.await_ready([*PODS, "catamaran-3"])
             self.upgrade({"replicas": 5})
             serving = self.await_ready([*PODS, "catamaran-3", "catamaran-4"])
             self.space.catamaran("partition", "rebalance", "--yes", "--wait")
-            with self.assertRaisesRegex(CommandFailed, "catamaran-3 and catamaran-4, which are still in the cluster"):
-                self.upgrade({"replicas": 3})
-            self.upgrade({"replicas": 4})
+            with self.assertRaisesRegex(CommandFailed, "still in the cluster: catamaran-4"):
+                self.upgrade({"replicas": 4})
+            self.space.helm("rollback", "catamaran")
             self.assert_rollout_waits(serving, load, "Scaling in waits")
             for ordinal in (4, 3):
                 self.space.catamaran("broker", "decommission", ordinal, "--yes", "--wait")
+                self.await_ready(sorted(serving)[:ordinal])
                 self.upgrade({"replicas": ordinal})
                 self.kubectl("wait", "--for=delete", f"pod/catamaran-{ordinal}", "--timeout=120s")
                 self.watch.forget(f"catamaran-{ordinal}")

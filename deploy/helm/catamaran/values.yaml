@@ -5,11 +5,11 @@ replicas: 3
 founders: 3
 
 # For fewer than three nodes, as in kind, minikube or Docker Desktop. Brokers can share a node, and then fail together.
-# They request only 100m and 256Mi, unless you change resources.requests.
+# In resources.requests, 500m then counts as 100m, and 1Gi as 256Mi. Other sizes stay.
 smallCluster: false
 
 # Kubernetes makes a rollout wait while another broker isn't ready. This installs a ValidatingAdmissionPolicy, on
-# Kubernetes 1.30 and newer. Set it to false if you have rights only in your namespace.
+# Kubernetes 1.30 and newer. Set it to false if you have rights only in your namespace. That removes no installed guard.
 rolloutGuard: true
 updateStrategy:
   # OnDelete: an upgrade restarts no broker, and a pod gets the change when you delete it. Use it to fix a broken pod.

@@ -65,7 +65,7 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
-            - name: POD_IP
+            - name: BROKER_POD_IP
               valueFrom:
                 fieldRef:
                   fieldPath: status.podIP
@@ -88,9 +88,9 @@ spec:
               value: $(POD_NAME).catamaran-peers.$(POD_NAMESPACE).svc:7400
             # Not names, for which a DNS cache keeps a replaced pod's old address. The brackets are for IPv6.
             - name: CATAMARAN_ADVERTISED_PEER
-              value: "[$(POD_IP)]:7402"
+              value: "[$(BROKER_POD_IP)]:7402"
             - name: CATAMARAN_ADVERTISED_REPLICATION
-              value: "[$(POD_IP)]:7403"
+              value: "[$(BROKER_POD_IP)]:7403"
             # The first voters. Only brokers that aren't in a cluster yet read this list. All further brokers join through them.
             - name: CATAMARAN_CLUSTER_FOUNDERS
               value: >-

@@ -60,7 +60,7 @@ console: {service: 7404, container: 7405}
   {{- if not (hasKey $settings $name) }}
     {{- fail (printf "config.%s.%s isn't a valid setting of the broker. docs/configuration.md lists the settings." $section $key) }}
   {{- end }}
-  {{- $choices := get $settings $name }}
+  {{- $choices := get $settings $name | default list }}
   {{- if and (has "off" $choices) (eq (toJson $value) "false") }}
     {{- /* YAML reads a bare `off` as false. */}}
     {{- $_ := set $keys $key "off" }}

@@ -91,7 +91,7 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
-            - name: POD_IP
+            - name: BROKER_POD_IP
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
             - name: CATAMARAN_NODE_ID
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}
@@ -100,9 +100,9 @@ spec:
             - name: CATAMARAN_ADVERTISED_CLIENT
               value: $(POD_NAME).{{ $peers }}:7400
             - name: CATAMARAN_ADVERTISED_PEER
-              value: "[$(POD_IP)]:7402"
+              value: "[$(BROKER_POD_IP)]:7402"
             - name: CATAMARAN_ADVERTISED_REPLICATION
-              value: "[$(POD_IP)]:7403"
+              value: "[$(BROKER_POD_IP)]:7403"
             {{- $founders := list }}
             {{- range until (int .Values.founders) }}
             {{- $founders = append $founders (printf "%d@%s-%d.%s:7402" . $.Release.Name . $peers) }}
@@ -166,8 +166,10 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 3
           {{- $resources := deepCopy (.Values.resources | default dict) }}
-          {{- if and .Values.smallCluster (deepEqual $resources.requests (dict "cpu" "500m" "memory" "1Gi")) }}
-          {{- $_ := set $resources "requests" (dict "cpu" "100m" "memory" "256Mi") }}
+          {{- range $name, $sizes := dict "cpu" (list "500m" "100m") "memory" (list "1Gi" "256Mi") }}
+          {{- if and $.Values.smallCluster (eq (get ($resources.requests | default dict) $name | toString) (first $sizes)) }}
+          {{- $_ := set $resources.requests $name (last $sizes) }}
+          {{- end }}
           {{- end }}
           resources: {{- toYaml $resources | nindent 12 }}
           securityContext:

@@ -35,7 +35,7 @@ the ready pods above it.
     {{- $removed = append $removed $name }}
   {{- end }}
 {{- end }}
-{{- if gt (len $removed) 1 }}
-  {{- fail (printf "The upgrade was refused: it would stop %s, which are still in the cluster. Run `catamaran broker decommission` for each first." (join " and " $removed)) }}
+{{- if $removed }}
+  {{- fail (printf "The upgrade was refused: it would stop brokers that are still in the cluster: %s. Run `catamaran broker decommission` for each, and retry when its pod is no longer ready." (join " and " $removed)) }}
 {{- end }}
 {{- end }}

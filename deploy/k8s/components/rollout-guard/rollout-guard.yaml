@@ -14,7 +14,9 @@ spec:
       - {apiGroups: [""], apiVersions: [v1], operations: [DELETE], resources: [pods]}
   matchConditions:
     - name: by-the-controller
-      expression: request.userInfo.username == 'system:serviceaccount:kube-system:statefulset-controller'
+      expression: >-
+        request.userInfo.username in
+        ['system:serviceaccount:kube-system:statefulset-controller', 'system:kube-controller-manager']
     - name: of-this-set
       expression: oldObject.metadata.ownerReferences.exists(owner, owner.uid == params.metadata.uid)
     - name: running
