@@ -147,7 +147,7 @@ main() {
         tail -n 5 "$log" >&2
     fi
     if with_services_down "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive \
-      apt-get -o Acquire::Retries=3 -o DPkg::Lock::Timeout=300 install -y --no-install-recommends \
+      apt-get -o Acquire::Retries=3 -o DPkg::Lock::Timeout=300 install -y --no-install-recommends --no-remove \
       "${missing[@]}" >"$log" 2>&1 </dev/null; then
       say "installed"
       return 0

@@ -17,7 +17,8 @@
 # CATAMARAN_SEED       draws other seeds: a number
 # CATAMARAN_SIM_SCALE  runs so many times the usual number of seeds: 1
 # CATAMARAN_FUZZ_RUNS  inputs that each fuzzer tries, in place of its own number
-# CATAMARAN_ASAN=all   the stage asan also runs all tests with clusters and with Kafka's clients, as with --all
+# CATAMARAN_ASAN=all   the stage asan also runs the tests that wait or are slow there, as with --all
+# CATAMARAN_MEANWHILE  a preset whose tree is compiled while the tests of the stage test wait: none
 # CATAMARAN_KAFKA      the parts of the stage kafka, as tests/kafka/run.sh takes them: all
 # CATAMARAN_JOBS       parallel jobs: as many as there are processors
 set -euo pipefail
@@ -49,6 +50,13 @@ readonly QUICK_STAGES=(deps build test)
 readonly RELEASE_ONLY_LABELS='lint|docs|bench|deploy|build'
 # Those of tests that mostly wait. A sanitized tree gives a few of them no label.
 readonly WAITING_LABELS='cluster|kafka'
+# Tests that a sanitizer makes slow, and whose code others of their suite run, too.
+readonly SLOW_TESTS=(
+  '*/CrashTest.PowerLoss*' '*/CrashTest.SecondCrash*' 'CompactionCrashTest.Process*' 'CompactionCrashTest.ACheckpoint*'
+  'StoreCrashTest.*FirstWrites' 'StoreCrashTest.*Compactions' 'StoreFaultTest.AFailedSyncOfAFile*'
+  'StoreFaultTest.*NoFailure' 'StoreFaultTest.AFlippedBit*' 'DriverSim.WhatASlowDisk*' 'Quorum.ALargeBatch*'
+  'JsonSchemaLimits.Rings*' 'JsonSchemaLimits.Exponential*' 'JsonSchemaLimits.Wide*'
+)
 
 # The first seed of a commit: the start of its tree's hash, so that a change of the message alone changes nothing. 1
 # outside of a checkout.
@@ -107,7 +115,11 @@ with_fixed_addresses() {
 # that it expects to fail.
 run_sanitized() {
   local reports=$PWD/build/$1/reports status=0 report labels=$RELEASE_ONLY_LABELS
-  [[ $asan_tests == all ]] || labels+="|$WAITING_LABELS"
+  if [[ $asan_tests != all ]]; then
+    labels+="|$WAITING_LABELS"
+    CATAMARAN_TESTS_LEFT_OUT=$(IFS=: && echo "${SLOW_TESTS[*]}")
+    export CATAMARAN_TESTS_LEFT_OUT
+  fi
   build "$1"
   [[ $compile_only == no ]] || return 0
   rm -rf "$reports"
@@ -193,8 +205,16 @@ stage_sim() {
 
 stage_quickstart() { timeout 3600 bash deploy/quickstart.sh </dev/null; }
 
+# Ends with the stage. Its errors come again when that tree's own stage compiles the rest.
+compile_meanwhile() {
+  configure "$1" || return 0
+  nice -n 19 ninja -C "build/$1" -j "$jobs" &>/dev/null &
+  trap 'kill $! 2>/dev/null || true; wait' EXIT
+}
+
 stage_test() {
   build release
+  [[ -z ${CATAMARAN_MEANWHILE:-} ]] || compile_meanwhile "$CATAMARAN_MEANWHILE"
   if is_chosen lint; then
     run_ctest --preset release --label-exclude '^lint$'
   else
@@ -226,7 +246,6 @@ stage_upgrade() {
 }
 
 stage_kubernetes() {
-  bash deploy/install-deps.sh kubernetes
   build release catamarand catamaran
   tests/kubernetes/run.sh build/release
 }
