@@ -102,9 +102,11 @@ void Leader::OnMaintenanceDone(JobKind kind, const absl::Status& status, Offset 
     const bool ends =
         !log_.health().ok() || (kind == JobKind::kDeletion && !replica_.is_replicated() &&
                                 ReasonOf(status) != Reason::kLimitExceeded);
-    if (ends) {
+    if (ends && replica_.is_replicated()) {
+      GiveUpDeletions();
+    } else if (ends) {
       for (auto& command : std::exchange(deletions_, {})) replica_.Refuse(command, status);
-      if (!replica_.is_replicated()) wanted_log_start_ = log_.log_start();
+      wanted_log_start_ = log_.log_start();
     }
   }
   DeleteBefore(log_.log_start());
@@ -221,7 +223,8 @@ void Leader::GiveUpDeletions() {
         MakeError(
             Reason::kOutcomeUnknown,
             absl::StrCat("The leader of partition ", replica_.name(),
-                         " changed before all replicas had deleted the records before offset ",
+                         " changed or failed before all replicas had deleted the records before "
+                         "offset ",
                          command.before->value(),
                          ". The records might have been deleted. Repeat the request."),
             {{"partition", replica_.name()},

@@ -107,6 +107,14 @@ TEST_F(IntactCopyTest, AWriteThatFindsItsFileGoneCanBeRetried) {
   EXPECT_EQ(pair_.proposal.value().members.at(0).broker, kSecond) << "it stays the leader";
 }
 
+TEST_F(IntactCopyTest, ADeletionThatFindsItsDirectoryGoneCanBeRetried) {
+  pair_.Run(20);
+  ASSERT_TRUE(storage::RemoveLogDirectory(pair_.disk(kFirst), "t-0").ok());
+  pair_.failures_expected = 100;
+  pair_.DeleteBefore(Offset(5));
+  EXPECT_EQ(ReasonOf(pair_.deletion), Reason::kOutcomeUnknown) << pair_.deletion;
+}
+
 TEST_F(IntactCopyTest, TheLastInSyncReplicaStepsDownWhenItsDirectoryIsGone) {
   pair_.Lead(kFirst);
   pair_.Run(20);
