@@ -148,6 +148,7 @@ absl::StatusOr<WriteJob> PartitionLog::StageCopies(const std::vector<Buffer>& ru
 
 PartitionLog::Impl::WritePlan PartitionLog::Impl::BeginWrite(TimestampMs now) {
   constexpr int64_t kNameCheckMs = 1'000;
+  constexpr int64_t kConfirmedOffsetsPerEpoch = 10'000;
   WritePlan plan;
   plan.job = std::make_unique<WriteJob::State>();
   plan.job->fs = &fs;
@@ -168,6 +169,11 @@ PartitionLog::Impl::WritePlan PartitionLog::Impl::BeginWrite(TimestampMs now) {
     if (config.opens_damaged && (now < name_checked || now - name_checked >= kNameCheckMs)) {
       name_checked = now;
       plan.job->must_exist = last.files;
+    }
+    const LeaderEpoch epoch = state.epochs.last_epoch();
+    if (config.opens_damaged && epoch > LeaderEpoch(0) && last.batches > 0 &&
+        state.end - state.epochs.entries().back().start_offset <= kConfirmedOffsetsPerEpoch) {
+      plan.job->predecessor = {last.files, (last.batches - 1) * kBindEntryBytes, epoch};
     }
   }
   return plan;
@@ -259,6 +265,12 @@ absl::Status PartitionLog::FinishWrite(WriteJob job, bool expects_readers) {
   LogState& state = impl.state;
   state.directory_ready = true;
   state.clean_on_disk = false;
+  if (auto& before = done.predecessor; !before.bind.empty() && impl.config.uses_journal &&
+                                       impl.unsynced.is_whole && impl.unsynced.entries.empty()) {
+    impl.unsynced.entries.push_back({{before.files, &before.files->bind.path()},
+                                     before.bind_position,
+                                     Buffer::FromString(std::move(before.bind))});
+  }
   for (const WriteJob::State::Batch& batch : done.batches) {
     const WriteJob::State::Extent& extent = done.extents[batch.extent];
     if (state.segments.empty() || state.segments.back().files != extent.files) {
@@ -372,6 +384,24 @@ absl::Status WriteJob::State::CheckName() const {
   return DamagedSegment(*must_exist, 0, "its file was removed.");
 }
 
+// An older copy of the files can end just here, with batches that this epoch has replaced. New
+// batches would continue them without a gap, written now or by the journal's replay. So the bind
+// entry before them gets its true epoch, which makes the older batch count as damaged.
+absl::Status WriteJob::State::ConfirmPredecessor() {
+  if (predecessor.files == nullptr) return absl::OkStatus();
+  PooledFile& file = predecessor.files->bind;
+  char bytes[kBindEntryBytes];
+  const auto got = file.ReadAt(predecessor.bind_position, bytes, sizeof(bytes));
+  if (got.value_or(0) != sizeof(bytes)) return absl::OkStatus();  // reads report that damage
+  BindEntry entry = ReadBindEntry(bytes);
+  const bool is_older = entry.leader_epoch < predecessor.epoch;
+  if (is_older) entry = {entry.base_offset, predecessor.epoch, 0, entry.synced_end};
+  AppendBindEntry(entry, &predecessor.bind);
+  if (!is_older) return absl::OkStatus();
+  CATAMARAN_RETURN_IF_ERROR(file.WriteAt(predecessor.bind_position, predecessor.bind));
+  return file.SyncData();
+}
+
 absl::Status MakeLogDirectory(FileSystem& fs, const std::string& directory,
                               const TopicPartitionId& partition) {
   CATAMARAN_RETURN_IF_ERROR(fs.MakeDirectory(directory));
@@ -412,6 +442,7 @@ absl::Status WriteJob::State::WriteExtent(Extent& extent) {
 
 absl::Status WriteJob::State::Write() {
   CATAMARAN_RETURN_IF_ERROR(PrepareDirectory());
+  CATAMARAN_RETURN_IF_ERROR(ConfirmPredecessor());
   for (Extent& extent : extents) {
     // Starts nothing that a lack of descriptors could make impossible to undo. A remaining bind
     // file alone isn't a segment. A remaining log file would be one, with a name that the next

@@ -69,6 +69,13 @@ struct WriteJob::State {
     size_t extent = 0;
     TransactionStep step;
   };
+  // The log's last batch before this write.
+  struct Predecessor {
+    std::shared_ptr<SegmentFiles> files;  // null: it isn't confirmed
+    uint64_t bind_position = 0;
+    LeaderEpoch epoch{0};
+    std::string bind;  // its entry, once that is confirmed
+  };
 
   FileSystem* fs = nullptr;
   std::string directory;
@@ -77,6 +84,7 @@ struct WriteJob::State {
   bool unmark_clean = false;
   bool check_batches = false;                // copied from another broker: Run() checks their CRCs
   std::shared_ptr<SegmentFiles> must_exist;  // set once a second
+  Predecessor predecessor;
   std::vector<Batch> batches;
   std::vector<Extent> extents;
   ProducerOverlay producers;
@@ -90,6 +98,7 @@ struct WriteJob::State {
 
   absl::Status CheckBatches() const;
   absl::Status CheckName() const;
+  absl::Status ConfirmPredecessor();
   absl::Status Write();
   absl::Status WriteExtent(Extent& extent);
   absl::Status PrepareDirectory();

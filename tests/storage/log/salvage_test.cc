@@ -3,6 +3,8 @@
 #include <map>
 
 #include "gtest/gtest.h"
+#include "storage/journal/journal.h"
+#include "storage/journal/journal_file.h"
 #include "storage/segment/binding.h"
 #include "storage/segment/segment.h"
 #include "tests/sim/sim_file_system.h"
@@ -246,6 +248,40 @@ TEST(SalvageTest, ATruncationFailsIfTheFileWasReplacedByACopy) {
   const std::string path = logs.PathOf(75);
   ASSERT_TRUE(WriteFileAtomically(logs.disk, path, *ReadWholeFile(logs.disk, path, 1 << 20)).ok());
   EXPECT_EQ(ReasonOf(logs.Run(std::move(job))), Reason::kCorruptLog) << "the cut batches are back";
+}
+
+TEST(SalvageTest, NoAppendContinuesAReplacedBatchOfAnOlderCopy) {
+  for (const bool by_replay : {false, true}) {
+    SCOPED_TRACE(by_replay);
+    sim::SimFileSystem disk(1);
+    Journal journal(disk, Random(1), {.file_bytes = 1 << 20});
+    LogConfig config;
+    config.opens_damaged = true;
+    config.uses_journal = by_replay;
+    LogHarness h(journal, config);
+    ASSERT_TRUE(h.Open().ok() && h.Append({.records = 1}, LeaderEpoch(1)).ok());
+    std::map<std::string, std::string> older;
+    for (std::string_view suffix : {kLogSuffix, kBindSuffix}) {
+      const std::string path = "topic-3/" + SegmentFileName(Offset(0), suffix);
+      older[path] = *ReadWholeFile(disk, path, 1 << 20);
+    }
+    const auto restore = [&] {
+      for (const auto& [path, bytes] : older) {
+        const std::shared_ptr<File> file = *disk.Open(path, OpenMode::kReadWrite);
+        ASSERT_TRUE(file->WriteAt(0, bytes).ok() && file->Truncate(bytes.size()).ok());
+      }
+    };
+    ASSERT_TRUE(h.Truncate(Offset(0)).ok() && h.Append({.records = 1}, LeaderEpoch(2)).ok());
+    ASSERT_TRUE(h.log().TakeSync().files.front()->SyncData().ok());
+    if (!by_replay) restore();
+    ASSERT_TRUE(h.Append({.records = 1}, LeaderEpoch(2)).ok() && h.Sync(&journal).ok());
+    if (by_replay) restore();
+    h.Drop();
+    ASSERT_TRUE(ReplayJournal(disk, UINT64_MAX).ok());
+    LogHarness after(disk, config);
+    ASSERT_TRUE(after.Open().ok());
+    EXPECT_EQ(after.log().holes().size(), 1u) << "the replaced batch is back";
+  }
 }
 
 TEST(SalvageTest, ASegmentThatVanishesIsDamageAndNoDeletion) {
