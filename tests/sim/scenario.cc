@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "broker/coordinator/group_coordinators.h"
+#include "broker/disks/sync_pace.h"
 #include "broker/replica/driver/replica_shard.h"
 #include "storage/segment/cache_pool.h"
 #include "tests/sim/fault_driver.h"
@@ -24,6 +25,7 @@ using std::chrono::seconds;
 // Virtual time after the last fault within which everything must have come to its end.
 constexpr Duration kDrainLimit = seconds(300);
 constexpr Duration kInSyncLimit = seconds(120);
+constexpr int kSlowRoundsMax = 10;  // of kInSyncLimit each
 constexpr Duration kReadLimit = seconds(300);
 // Rotten bits are found and mended within so many rounds of the scrub.
 constexpr Duration kMendedWithin = seconds(5);
@@ -76,6 +78,7 @@ class Scenario {
   void ReadEverything();
   void AwaitKafkaGroup();
   void AwaitIntactLogs();
+  void AwaitInSync();
   void TrySlowDisk();
   void RestartOnce();
   void CountBrokerEvents();
@@ -239,10 +242,22 @@ void Scenario::Liveness() {
     }
     history_.Violate("after the last fault these didn't come to an end:" + who);
   }
-  const auto complete = [this] { return ReplicaChecker::Incomplete(brokers_).empty(); };
-  if (plan_.brokers > 1 && !RunUntil(complete, kInSyncLimit)) {
-    history_.Violate("after the last fault " + ReplicaChecker::Incomplete(brokers_));
+  if (plan_.brokers > 1) AwaitInSync();
+}
+
+// Long spikes outlast the faults. While they make a disk slow, its broker stays out of sync (D4).
+void Scenario::AwaitInSync() {
+  bool was_slow = true;
+  const auto complete = [this, &was_slow] {
+    for (const auto& [id, broker] : brokers_.front()->newest_image()->brokers()) {
+      was_slow |= broker.slow_disk && plan_.broker_node.io.spike > broker::SyncPaceLimits().slow;
+    }
+    return ReplicaChecker::Incomplete(brokers_).empty();
+  };
+  for (int round = 0; round < kSlowRoundsMax && std::exchange(was_slow, false); ++round) {
+    if (RunUntil(complete, kInSyncLimit)) return;
   }
+  history_.Violate("after the last fault " + ReplicaChecker::Incomplete(brokers_));
 }
 
 void Scenario::ReadEverything() {
