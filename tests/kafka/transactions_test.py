@@ -139,6 +139,12 @@ class OldJava(Cases, harness.ClusterTest):
 class FranzGo(Cases, harness.ClusterTest):
     DRIVER = ("go", "franz-go")
 
+    def fail_over(self, is_transaction: bool) -> None:
+        """After a refused connection, franz-go repeats a request only if another broker is the coordinator by then."""
+        super().fail_over(is_transaction)
+        harness.wait_for("the failover", lambda: any(
+            each["state"] != "running" for each in self.cluster.ask("broker", "list")["brokers"]))
+
 
 class Sarama(Cases, harness.ClusterTest):
     DRIVER = ("go", "sarama")
