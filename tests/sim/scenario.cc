@@ -387,7 +387,8 @@ RunResult Scenario::Finish() {
     bool kept_damaged_log = false;  // since no other log could prove that it's dispensable
     for (const std::string& warning : broker->warnings()) {
       if (warning.starts_with("a sync of ")) ++coverage_["sync failure latched"];
-      kept_damaged_log |= warning.find(" is set aside and copied again") != std::string::npos;
+      kept_damaged_log |= warning.find(" is set aside and copied again") != std::string::npos ||
+                          warning.find(" ends at a damaged batch") != std::string::npos;
     }
     if (kept_damaged_log) ++coverage_["damaged log set aside"];
     if (broker->counters().Get(broker::Gauge::kDataAside) > 0 && !kept_damaged_log) {

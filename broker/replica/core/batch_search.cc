@@ -99,6 +99,14 @@ bool BatchSearch::IsAnotherLogBetter(const ReplicaState& replica, Offset damaged
   return OthersMayLead(replica.partition) && (was_only_here || HasRefusal(Verdict::kCompacted));
 }
 
+bool BatchSearch::IsDeadEnd(const ReplicaState& replica, Offset damaged) const {
+  const bool all_lack_it = std::all_of(refusals_.begin(), refusals_.end(), [](const auto& each) {
+    return each.second == Verdict::kMissing || each.second == Verdict::kCutOff;
+  });
+  return replica.leading() && replica.is_replicated() && !OthersMayLead(replica.partition) &&
+         Awaited(replica).empty() && all_lack_it && !replica.IsKnownCommitted(damaged);
+}
+
 bool BatchSearch::MayMakeWayEarly(const ReplicaState& replica, Offset damaged) const {
   return replica.leading() && IsAnotherLogBetter(replica, damaged) &&
          (HasProofOfAbsence(replica) || HasCandidateRefused(replica, Verdict::kCompacted));

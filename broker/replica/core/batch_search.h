@@ -30,7 +30,10 @@ class BatchSearch {
   // After all have refused: whether this replica should give up its log for another one, which is
   // as good without these batches.
   bool IsAnotherLogBetter(const ReplicaState& replica, Offset damaged) const;
-  // Whether a leader can decide that without the replicas that haven't answered.
+  // The same for a leader without a successor: whether it should cut its log there. No follower
+  // could ever copy it, so no write would be acknowledged.
+  bool IsDeadEnd(const ReplicaState& replica, Offset damaged) const;
+  // Whether a leader can give up its log without the replicas that haven't answered.
   bool MayMakeWayEarly(const ReplicaState& replica, Offset damaged) const;
   // Whether a log that is given up then might have acknowledged records that all others lack.
   bool MightBeLastCopy(const ReplicaState& replica, Offset damaged) const;

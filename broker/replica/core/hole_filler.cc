@@ -103,7 +103,7 @@ void HoleFiller::EndLogAt(Offset end) {
 void HoleFiller::OnAllRefused() {
   const BatchSearch& search = filling_->search;
   const Offset from = replica_.log->holes()[filling_->hole].from;
-  if (!search.IsAnotherLogBetter(replica_, from)) {
+  if (!search.IsAnotherLogBetter(replica_, from) && !search.IsDeadEnd(replica_, from)) {
     *filling_ = {.hole = filling_->hole + 1, .has_filled = filling_->has_filled};
     return;
   }

@@ -16,6 +16,7 @@ void ReplicaParts::Advance() {
   const bool open = replica.serving() || replica.phase == ReplicaPhase::kClosing;
   if (!open || replica.truncating() || replica.job == JobKind::kClose) return;
   if (replica.serving() && replica.has_holes() && !FillHoles()) return;
+  if (replica.serving() && replica.ends_at.has_value() && EndLogAtDamage()) return;
   if (std::holds_alternative<Idle>(role) && replica.serving()) BeginRole();
   if (replica.serving() && !replica.log->health().ok() && ReloadIfFilesAreLost()) return;
   if (Leader* leads = AsLeader(role)) leads->Advance();
@@ -42,6 +43,28 @@ bool ReplicaParts::FillHoles() {
   if (!filler.Finish() || replica.truncating()) return false;
   OnLoaded();
   return true;
+}
+
+// The later batches are set aside, and the partition goes on in a new epoch. Returns true while
+// nothing else can go on. After a failure, the next scrub decides again.
+bool ReplicaParts::EndLogAtDamage() {
+  storage::PartitionLog& log = *replica.log;
+  const Offset end = *replica.ends_at;
+  if (!std::holds_alternative<Idle>(role)) EndRole(replica.RetryLater("is being repaired"));
+  if (replica.writing() || replica.maintaining()) return true;
+  if (replica.reads_in_flight > 0 || replica.syncs_in_flight > 0) return true;
+  replica.must_be_compared = true;
+  if (log.health().ok() && !std::exchange(has_kept_aside_, true)) {
+    replica.kept_aside_from = end;
+    replica.StartJob(JobKind::kKeepAside, log.KeepAside(end));
+    return true;
+  }
+  replica.ends_at.reset();
+  has_kept_aside_ = false;
+  if (replica.kept_aside_from != end || replica.IsKnownCommitted(end)) return false;
+  absl::StatusOr<storage::MaintenanceJob> job = log.TruncateTo(end, replica.now.wall);
+  if (job.ok()) replica.StartJob(JobKind::kTruncation, *std::move(job));
+  return job.ok();
 }
 
 // Such a log can neither lead nor be compared. If no other replica takes over, it's loaded again,

@@ -93,6 +93,7 @@ struct ReplicaParts {
  private:
   void Advance();
   bool FillHoles();
+  bool EndLogAtDamage();
   bool ReloadIfFilesAreLost();
   void OnLoaded();
   bool WantsSync() const;
@@ -104,7 +105,8 @@ struct ReplicaParts {
   void MaybeFinishClosing();
 
   MonotonicTime reload_again_;
-  bool has_to_stay_ = false;  // its resignation was refused: the other candidates are down
+  bool has_kept_aside_ = false;  // for `replica.ends_at`, or has tried to
+  bool has_to_stay_ = false;     // its resignation was refused: the other candidates are down
 };
 
 }  // namespace catamaran::broker

@@ -22,6 +22,11 @@ constexpr bool kTransitions[6][6] = {
 // How soon a reader retries after it hit damage.
 constexpr int64_t kRepairRetryMs = 100;
 
+// Otherwise the batches before the hole might be from an older copy, and replaced since.
+bool IsWithinOneEpoch(const storage::PartitionLog& log, const storage::LogHole& hole) {
+  return log.EpochAt(hole.from - 1) == hole.next.epoch;
+}
+
 }  // namespace
 
 std::string_view ReplicaPhaseName(ReplicaPhase phase) {
@@ -68,7 +73,10 @@ Offset ReplicaState::KnownLogStart() const {
 
 void ReplicaState::RestoreHighWatermark() {
   for (const LogMark& mark : {Committed(), partition.committed}) {
-    if (log->Has(mark)) high_watermark = std::max(high_watermark, mark.end);
+    const bool is_behind_hole = has_holes() && mark.end > log->holes().front().from;
+    if (!log->Has(mark) || (is_behind_hole && !IsWithinOneEpoch(*log, log->holes().front())))
+      continue;
+    high_watermark = std::max(high_watermark, mark.end);
   }
   if (has_holes()) high_watermark = std::min(high_watermark, log->holes().front().from);
   high_watermark = std::clamp(high_watermark, log->log_start(), log->end());

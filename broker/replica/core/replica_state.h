@@ -117,6 +117,7 @@ struct ReplicaState {
   Offset high_watermark{0};           // Invariant: in [log start, log end]; only a reload lowers it
   storage::CommittedMark remembered;  // from before the log was opened
   std::optional<Offset> kept_aside_from;  // until the log is truncated
+  std::optional<Offset> ends_at;          // this leader has to cut its log there, at damage
   bool might_be_last_copy = false;        // of some records, although the log was given up
   bool has_made_way = false;              // see metadata::LogEnd
   bool must_be_compared = false;  // this leader was elected for batches that it can't keep or fill

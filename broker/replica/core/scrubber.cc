@@ -348,6 +348,7 @@ void Scrubber::OnNewFollower() {
 }
 
 void Scrubber::OnNewEpoch() {
+  replica_.ends_at.reset();
   for (LostPlace& place : lost_) place.is_certain = false;
   suspect_again_ = MonotonicTime();
   if (scrub_ != nullptr) scrub_->search = {};

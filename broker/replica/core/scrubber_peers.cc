@@ -26,6 +26,11 @@ void Scrubber::GiveUpRepair(bool all_refused) {
   const storage::ScrubResult damage = *std::exchange(scrub_->damage, std::nullopt);
   const BatchSearch search = std::exchange(scrub_->search, {});
   const Offset at = damage.wanted();
+  if (search.IsDeadEnd(replica_, damage.next) && scrub_->lost_places == 0) {
+    replica_.ends_at = damage.next;
+    replica_.WakeBy(replica_.now.mono);
+    return EndScrub();
+  }
   const bool gives_up =
       all_refused ? search.IsAnotherLogBetter(replica_, at) : search.MayMakeWayEarly(replica_, at);
   if (gives_up && scrub_->lost_places == 0) {

@@ -63,9 +63,14 @@ void ReplicaShard::Drain(const ReplicaRef& replica) {
     }
     if (out.kept_aside) {
       losses_->NoteAside();
-      Warn(absl::StrCat("the leader of ", replica->core.identity().directory,
-                        " lacks committed records. This broker has set its copy of them aside. "
-                        "'catamaran cluster health' says what to do."));
+      const std::string& name = replica->core.identity().directory;
+      Warn(replica->core.leading()
+               ? absl::StrCat("the log of ", name,
+                              " ends at a damaged batch that no other replica has. Its rest is set "
+                              "aside. 'catamaran cluster health' says what to do.")
+               : absl::StrCat("the leader of ", name,
+                              " lacks committed records. This broker has set its copy of them "
+                              "aside. 'catamaran cluster health' says what to do."));
     }
     if (out.memory_reads > 0) seams_.counters->Add(Counter::kFetchFromMemory, out.memory_reads);
     for (auto& answer : out.answers) answer();

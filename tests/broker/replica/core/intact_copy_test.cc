@@ -231,6 +231,46 @@ TEST_F(IntactCopyTest, ALeaderEndsItsLogAtAHoleWhoseBatchesOnlyItHad) {
   EXPECT_FALSE(Has(kFirst, "keyB")) << "the other log shows no sign of loss";
 }
 
+TEST_F(IntactCopyTest, ALeaderWithoutASuccessorEndsItsLogAtDamageThatOnlyItHas) {
+  AppendOnlyToTheFirst();
+  pair_.RestartBoth(config_, [this] { Rot(kFirst, 10); });
+  pair_.other_is_eligible = false;
+  pair_.Connect(true);
+  pair_.Lead(kFirst);
+  EXPECT_EQ(ReportOf(kFirst).end, Offset(10)) << "no follower can ever copy this log";
+  EXPECT_TRUE(Has(kFirst, "keyB")) << "it might have been acknowledged";
+}
+
+TEST_F(IntactCopyTest, SoDoesOneThatFindsSuchDamageLater) {
+  config_.min_insync_replicas = 2;
+  pair_.Configure(config_);
+  AppendOnlyToTheFirst();
+  pair_.other_is_eligible = false;
+  pair_.Lead(kFirst);
+  Rot(kFirst, 10);
+  pair_.Connect(true);
+  pair_.Run(30);
+  const auto report = ReportOf(kFirst);
+  EXPECT_TRUE(report.steps_down);
+  EXPECT_EQ(report.end, Offset(10)) << "no follower can ever copy this log";
+  EXPECT_TRUE(Has(kFirst, "keyB")) << "it might have been acknowledged";
+}
+
+TEST_F(IntactCopyTest, NothingBeforeAHoleBetweenTwoEpochsCountsAsCommitted) {
+  pair_.Lead(kFirst, /*both=*/true);
+  for (const char* key : {"keyA", "keyB"}) pair_.Write(key, "value");
+  pair_.Connect(false);
+  pair_.RestartBoth(config_, [this] {
+    pair_.disk(kFirst).Remove("t-0/checkpoint").IgnoreError();
+    Rot(kFirst, 10);
+  });
+  pair_.Lead(kFirst);
+  ASSERT_EQ(pair_.core(kFirst).log()->holes().size(), 1u);
+  EXPECT_EQ(pair_.core(kFirst).view().high_watermark, Offset(0)) << "they might be an older copy's";
+  pair_.Connect(true);
+  EXPECT_EQ(pair_.core(kFirst).view().high_watermark, Offset(12));
+}
+
 TEST_F(IntactCopyTest, BatchesThatACutLogLacksStayReadableOrAreKeptAside) {
   AppendOnlyToTheFirst();
   pair_.RestartBoth(config_, [this] {
