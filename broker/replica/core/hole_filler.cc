@@ -48,7 +48,7 @@ bool HoleFiller::Advance() {
   const bool may_go_on =
       replica_.leads_uncleanly() || filling.search.MayMakeWayEarly(replica_, hole.from);
   if (filling.search.Awaited(replica_).empty() || (has_waited && may_go_on)) {
-    OnAllRefused();
+    if (!BeginsGuessing()) OnAllRefused();
     return Advance();
   }
   if (replica_.now.mono >= filling.ask_again) Ask(hole);
@@ -59,6 +59,7 @@ bool HoleFiller::Advance() {
 void HoleFiller::Ask(const storage::LogHole& hole) {
   using Need = BatchRequest::Need;
   BatchRequest request{.from = hole.from, .mark = hole.next};
+  if (filling_->refused.has_value()) request.mark = {replica_.log->EpochAt(hole.from), hole.to};
   request.need = replica_.leading() ? Need::kCommitted : Need::kAnyForm;
   // Until a reload, the log doesn't know the epochs within any hole.
   if (filling_->hole == 0 && !filling_->has_filled) {
@@ -97,6 +98,51 @@ void HoleFiller::OnRebuildAnswer(BrokerId from, const RebuildAnswer& answer) {
 void HoleFiller::EndLogAt(Offset end) {
   filling_->end = end;
   filling_->ask_again = MonotonicTime();
+}
+
+// A log that ends within the hole's epoch can't tell that it has the right batches. So a leader
+// asks once more, for those of that epoch, and its bind entries decide.
+bool HoleFiller::BeginsGuessing() {
+  Filling& filling = *filling_;
+  if (filling.refused.has_value()) {
+    filling.search = *std::exchange(filling.refused, std::nullopt);
+    return false;
+  }
+  const storage::LogHole& hole = replica_.log->holes()[filling.hole];
+  const LeaderEpoch epoch = replica_.log->EpochAt(hole.from);
+  if (!replica_.leading() || !replica_.IsKnownCommitted(hole.from) || epoch == kNoLeaderEpoch ||
+      epoch >= hole.next.epoch || !filling.search.Awaited(replica_).empty()) {
+    return false;
+  }
+  filling.refused = std::exchange(filling.search, {});
+  filling.ask_again = MonotonicTime();
+  filling.unanswered = 0;
+  return true;
+}
+
+void HoleFiller::TakeIfBound(BatchAnswer answer) {
+  const Offset from = replica_.log->holes()[filling_->hole].from;
+  Offset to = from;
+  for (std::string_view rest = answer.runs.back().view(); !rest.empty();) {
+    const BatchHeader header = *ParseBatchHeader(rest);  // its binding was checked
+    to = header.next_offset();
+    rest.remove_prefix(header.size_bytes());
+  }
+  auto digest = std::make_shared<absl::StatusOr<uint32_t>>(absl::CancelledError());
+  ++replica_.reads_in_flight;
+  replica_.Out().read_tasks.push_back(
+      {[digest, plan = replica_.log->PlanDigest(from, to)]() mutable { *digest = plan(); },
+       [this, digest, from, answer = std::move(answer)](const Times&) mutable {
+         if (filling_ == nullptr || !filling_->refused.has_value() ||
+             replica_.log->holes()[filling_->hole].from != from) {
+           return;
+         }
+         if (digest->ok() && **digest == answer.binding) {
+           filling_->batches = std::move(answer.runs);
+         } else {
+           filling_->search.OnBatchesUseless(BatchAnswer::Verdict::kMissing);
+         }
+       }});
 }
 
 // A leader keeps the batches before the hole: the other logs might have lost those, too.
@@ -139,8 +185,9 @@ bool HoleFiller::Finish() {
 void HoleFiller::OnAnswer(BrokerId from, BatchAnswer answer) {
   if (filling_ == nullptr || !filling_->search.Take(replica_, from, answer)) return;
   if (answer.verdict == BatchAnswer::Verdict::kBatches) {
-    filling_->batches = std::move(answer.runs);
     filling_->unanswered = 0;
+    if (filling_->refused.has_value()) return TakeIfBound(std::move(answer));
+    filling_->batches = std::move(answer.runs);
   } else if (answer.verdict == BatchAnswer::Verdict::kDeleted &&
              std::min(answer.log_start, replica_.log->end()) > replica_.log->log_start()) {
     filling_->deleted_before = answer.log_start;
@@ -160,6 +207,7 @@ void HoleFiller::OnFilled(const absl::Status& status) {
     filling_->is_full = std::any_of(holes.begin(), holes.end(),
                                     [](const auto& hole) { return hole.from == hole.to; });
     filling_->has_filled = true;
+    filling_->refused.reset();
     filling_->search.OnBatchesFit();
     filling_->ask_again = MonotonicTime();
   } else if (ReasonOf(status) == Reason::kCorruptLog) {

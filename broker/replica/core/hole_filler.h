@@ -36,6 +36,7 @@ class HoleFiller {
   struct Filling {
     size_t hole = 0;  // no replica has those before it
     BatchSearch search;
+    std::optional<BatchSearch> refused;  // the first search, while a second one guesses the epoch
     MonotonicTime ask_again;
     int unanswered = 0;           // requests in a row
     std::vector<Buffer> batches;  // received, not written yet
@@ -52,6 +53,8 @@ class HoleFiller {
   void Ask(const storage::LogHole& hole);
   void AskForConsent();
   void EndLogAt(Offset end);
+  bool BeginsGuessing();
+  void TakeIfBound(BatchAnswer answer);
   void OnAllRefused();
 
   ReplicaState& replica_;
