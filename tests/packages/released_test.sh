@@ -18,7 +18,7 @@ if ! git cat-file -e "$commit^{commit}" 2>/dev/null; then
 fi
 tree=$(mktemp -d)
 trap 'rm -rf "$tree"' EXIT
-git archive "$commit" client proto tests/conformance | tar -x -C "$tree"
+git archive "$commit" client proto tests/conformance tests/harness | tar -x -C "$tree"
 names=$("$tree/tests/conformance/run.py" --list)
 mapfile -t cases < <(awk '{ print "--case=" $1 }' <<<"$names")
 
