@@ -103,7 +103,10 @@ std::vector<BrokerId> BrokerSessions::Unheard() const {
 
 std::map<BrokerId, DiskReport> BrokerSessions::DiskReports() const {
   std::map<BrokerId, DiskReport> reports;
-  for (const auto& [id, session] : sessions_) reports[id] = session.disk;
+  for (const auto& [id, session] : sessions_) {
+    const bool is_silent = session.deadline - config_.timeout + config_.confirm() < last_tick_;
+    if (session.revision.has_value() && !is_silent) reports[id] = session.disk;
+  }
   return reports;
 }
 

@@ -24,6 +24,10 @@ void MetadataService::Impl::LookAtDisks() {
   const std::map<BrokerId, DiskReport> reports = sessions_.DiskReports();
   LeaveLeadTo(reports);
   if (marking_disks_ || now.feature_level() < kFeatureLevelOfSlowDisks) return;
+  // A slow broker must not leave the in-sync sets to one that might be dead.
+  for (const auto& [id, broker] : now.brokers()) {
+    if (!broker.fenced && !reports.contains(id)) return;
+  }
   const std::set<BrokerId> slow = FindSlowDisks(reports, now.brokers(), kSlowDiskGrace);
   std::set<BrokerId> full;
   if (now.feature_level() >= kFeatureLevelOfIntactCopies) {

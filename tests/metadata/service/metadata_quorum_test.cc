@@ -34,6 +34,8 @@ struct Node {
   std::unique_ptr<IoPool> pool;
   std::unique_ptr<MetadataService> service;  // null while it's down
   bool caught_up = false;
+  bool serving = true;  // otherwise it sends no heartbeats
+  DiskReport disk{DiskPace::kQuick};
   TopicsAndBrokers view;  // of a subscriber that keeps its own
   MetadataRevision view_at{0};
 };
@@ -77,6 +79,8 @@ class Quorum : public ::testing::Test {
     options.quorum.automatic_quorum = false;
     options.limits.partitions_max = 100'000;
     options.state_hash_records = state_hash_records_;
+    options.serving = [&node] { return node.serving; };
+    options.disk = [&node] { return node.disk; };
     node.service = std::make_unique<MetadataService>(world_->random().Fork(), std::move(options));
     node.caught_up = false;
     node.service->Start([&node](const absl::Status& status) { node.caught_up = status.ok(); });
@@ -294,6 +298,26 @@ TEST_F(Quorum, CommandsOutliveTheirLeader) {
   Kill(*Leader());
   ASSERT_TRUE(Await([&] { return answers == 20; }));
   EXPECT_EQ(asked.service->image()->topics().size(), 20u);
+}
+
+TEST_F(Quorum, NoSlowDiskIsMarkedWhileABrokerMightBeDead) {
+  Make(3);
+  StartAll();
+  for (auto& node : nodes_) ASSERT_TRUE(Register(*node).ok());
+  Node& leader = *Leader();
+  Node& slow = Follower();
+  Node& silent = **std::find_if(nodes_.begin(), nodes_.end(), [&](const auto& node) {
+    return node.get() != &leader && node.get() != &slow;
+  });
+  world_->RunFor(std::chrono::seconds(1));
+  silent.serving = false;
+  world_->RunFor(std::chrono::seconds(1));
+  slow.disk = {DiskPace::kSlow, std::chrono::seconds(5)};
+  const auto broker = [&leader](Node& node) {
+    return leader.service->image()->brokers().at(node.member.id.node);
+  };
+  ASSERT_TRUE(Await([&] { return broker(slow).slow_disk; }));
+  EXPECT_TRUE(broker(silent).fenced);
 }
 
 TEST_F(Quorum, WhoRunsKeepsItsNodeId) {
