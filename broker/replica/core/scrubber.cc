@@ -249,16 +249,14 @@ bool Scrubber::DiffersFromOthers() const {
   return replica_.config.log.compact || log().is_compacted();
 }
 
-// Records past the high watermark might exist on no other replica. A leader then prefers to make
-// way for an in-sync replica. A compacted log's batches might fit into no other one, so a follower
-// is copied again. A leader tries first: once it has made way, it can't replace a damaged
-// successor.
+// Records past the high watermark might exist on no other replica, and a compacted log's batches
+// in no other one. A leader then prefers to make way for an in-sync replica.
 bool Scrubber::CanRepair(Offset damaged) const {
   if (!replica_.is_replicated()) return false;
   if (!DiffersFromOthers() && damaged < replica_.high_watermark) return true;
   if (!replica_.config.seeks_intact_copies) return false;
-  if (!replica_.leading()) return !DiffersFromOthers();
-  return damaged < replica_.high_watermark || replica_.partition.in_sync_replicas.size() == 1;
+  return replica_.leading() ? replica_.partition.in_sync_replicas.size() == 1
+                            : !DiffersFromOthers();
 }
 
 absl::Status Scrubber::RepairAfterRead(Offset at, const absl::Status& status, bool anywhere) {

@@ -207,19 +207,6 @@ TEST_F(IntactCopyTest, TheLastInSyncReplicaOfACompactedTopicRepairsBatchesWithou
   EXPECT_EQ(pair_.ValuesOf(kFirst).size(), 10u);
 }
 
-TEST_F(IntactCopyTest, ACompactedLeaderTriesARepairBeforeItMakesWay) {
-  config_.log.compact = true;
-  pair_.Configure(config_);
-  pair_.refusal = absl::OkStatus();
-  pair_.RestartBoth(config_, [] {});
-  pair_.Lead(kFirst, /*both=*/true);
-  Rot(kFirst, 4);
-  pair_.Scrub(kFirst);
-  pair_.Run(20);
-  ASSERT_EQ(pair_.core(kFirst).log()->health(), absl::OkStatus()) << "it has made way";
-  EXPECT_EQ(pair_.ValuesOf(kFirst).size(), 10u);
-}
-
 TEST_F(IntactCopyTest, ALeaderEndsItsLogAtAHoleWhoseBatchesOnlyItHad) {
   AppendOnlyToTheFirst();
   pair_.RestartBoth(config_, [this] { Rot(kFirst, 10); });
