@@ -11,6 +11,12 @@ namespace {
 
 constexpr size_t kSmallFileBytesMax = 4096;
 
+bool DiffersInOneByte(std::string_view a, std::string_view b) {
+  if (a.size() != b.size()) return false;
+  const auto [in_a, in_b] = std::mismatch(a.begin(), a.end(), b.begin());
+  return in_a != a.end() && std::equal(in_a + 1, a.end(), in_b + 1);
+}
+
 }  // namespace
 
 absl::Status Loader::Damage(std::string_view what) const {
@@ -63,7 +69,9 @@ absl::Status Loader::CheckTopicId() {
       return RemoveLogDirectory(fs_, identity_.directory);
     }
     CATAMARAN_ASSIGN_OR_RETURN(const bool is_bound, HasBoundBatch(fs_, identity_, listed_));
-    if (is_bound || synced_before_ > Offset(0)) {  // the broker remembers records of this log
+    const bool is_remembered = synced_before_ > Offset(0);
+    if (is_bound || is_remembered ||
+        DiffersInOneByte(file.value_or(""), EncodeTopicId(identity_.partition))) {
       CATAMARAN_RETURN_IF_ERROR(
           WriteFileAtomically(fs_, Path(kTopicIdFile), EncodeTopicId(identity_.partition)));
       found = identity_.partition;

@@ -284,6 +284,20 @@ TEST(SalvageTest, NoAppendContinuesAReplacedBatchOfAnOlderCopy) {
   }
 }
 
+TEST(SalvageTest, AnIdentityWithAWrongBitNeedsNoBatchAsProof) {
+  sim::SimFileSystem disk(1);
+  LogConfig config;
+  config.opens_damaged = true;
+  LogHarness h(disk, config);
+  ASSERT_TRUE(h.Open().ok() && h.Append({.records = 1}).ok());
+  h.Drop();
+  ASSERT_TRUE(disk.FlipBit("topic-3/topic-id", 20, 0));
+  const auto file = disk.Open("topic-3/00000000000000000000.log", OpenMode::kReadWrite);
+  ASSERT_TRUE((*file)->Truncate(30).ok());
+  ASSERT_EQ(h.Open(), absl::OkStatus());
+  EXPECT_TRUE(h.log().is_cut());
+}
+
 TEST(SalvageTest, ASegmentThatVanishesIsDamageAndNoDeletion) {
   TwoLogs logs(Stop::kClean);
   ASSERT_TRUE(logs.bad.Open().ok());
