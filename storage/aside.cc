@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "storage/aside_log.h"
 #include "storage/committed_marks.h"
 #include "storage/former_directory.h"
 #include "storage/log/log_impl.h"
@@ -30,9 +31,8 @@ absl::StatusOr<bool> Exists(FileSystem& fs, const std::string& path) {
 
 // Leaves a checkpoint, so that the next look reads no records.
 absl::Status Outline(FileSystem& fs, AsideLog* kept) {
-  CATAMARAN_ASSIGN_OR_RETURN(
-      const std::unique_ptr<PartitionLog> log,
-      PartitionLog::Open(fs, {kept->directory, kept->partition}, LogConfig(), TimestampMs(0)));
+  CATAMARAN_ASSIGN_OR_RETURN(const std::unique_ptr<PartitionLog> log,
+                             OpenAsideLog(fs, {kept->directory, kept->partition}));
   kept->start = log->log_start();
   kept->end = log->end();
   kept->epochs = log->epochs();

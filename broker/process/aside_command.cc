@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "broker/front/api/record_walk.h"
 #include "storage/aside.h"
+#include "storage/aside_log.h"
 
 namespace catamaran::broker {
 namespace {
@@ -21,7 +22,7 @@ meanwhile. Run these commands as its user.
 
   list     Prints the directory and the offsets of each log that was set aside.
   read     Prints the records of one of these logs as JSON lines, for 'catamaran produce --json'.
-           Leaves out transactions that the log shows as aborted.
+           Leaves out transactions that the log shows as aborted. Names damaged offsets.
   confirm  Confirms the loss, so that the cluster is healthy again. Deletes nothing: remove the
            directory that it names when you no longer need it.
 )";
@@ -88,6 +89,21 @@ absl::Status PrintBatches(std::string_view run, PartitionIndex partition, Offset
   return absl::OkStatus();
 }
 
+absl::Status PrintRange(storage::PartitionLog& log, Offset from, Offset to, std::FILE* out) {
+  while (from < to) {
+    CATAMARAN_ASSIGN_OR_RETURN(storage::ReadJob job,
+                               log.PlanRead(from, kAsideReadBytes, to, /*lists_aborted=*/true));
+    CATAMARAN_ASSIGN_OR_RETURN(const storage::ReadResult read, job.Run());
+    HiddenBatches hidden(read.aborted);
+    for (const Buffer& run : read.batches_runs) {
+      CATAMARAN_RETURN_IF_ERROR(
+          PrintBatches(run.view(), log.identity().partition.partition, from, &hidden, out));
+    }
+    from = read.next_offset;
+  }
+  return absl::OkStatus();
+}
+
 absl::Status ReadAside(const std::string& given, Offset from, std::FILE* out) {
   constexpr char kWhat[] = "the directory of a log that was set aside";
   std::error_code error;
@@ -100,20 +116,19 @@ absl::Status ReadAside(const std::string& given, Offset from, std::FILE* out) {
   CATAMARAN_ASSIGN_OR_RETURN(const auto id,
                              storage::ReadLogDirectoryIdentity(*fs, path.filename()));
   if (!id.has_value()) return NotThere(given, kWhat);
-  CATAMARAN_ASSIGN_OR_RETURN(
-      const auto log, storage::PartitionLog::Open(*fs, {path.filename(), *id}, {}, TimestampMs(0)));
-  for (Offset next = std::max(from, log->log_start()); next < log->end();) {
-    CATAMARAN_ASSIGN_OR_RETURN(
-        storage::ReadJob job,
-        log->PlanRead(next, kAsideReadBytes, log->end(), /*lists_aborted=*/true));
-    CATAMARAN_ASSIGN_OR_RETURN(const storage::ReadResult read, job.Run());
-    HiddenBatches hidden(read.aborted);
-    for (const Buffer& run : read.batches_runs) {
-      CATAMARAN_RETURN_IF_ERROR(PrintBatches(run.view(), id->partition, next, &hidden, out));
-    }
-    next = read.next_offset;
+  CATAMARAN_ASSIGN_OR_RETURN(const auto log, storage::OpenAsideLog(*fs, {path.filename(), *id}));
+  from = std::max(from, log->log_start());
+  std::string damaged;
+  for (const storage::LogHole& hole : log->holes()) {
+    if (hole.to <= from) continue;
+    CATAMARAN_RETURN_IF_ERROR(PrintRange(*log, from, hole.from, out));
+    damaged += Cat(damaged.empty() ? "" : ", ", hole.from.value(), " to ", hole.to.value() - 1);
+    from = hole.to;
   }
-  return absl::OkStatus();
+  CATAMARAN_RETURN_IF_ERROR(PrintRange(*log, from, log->end(), out));
+  if (damaged.empty()) return absl::OkStatus();
+  return MakeError(Reason::kCorruptLog,
+                   Cat("The offsets ", damaged, " are damaged. All other records were printed."));
 }
 
 absl::Status PrintAside(const std::string& data, std::FILE* out) {

@@ -201,8 +201,11 @@ class Losses(unittest.TestCase):
                 self.damage_everywhere(cluster, "t-0")
                 brokers.wait_for("the error", lambda cluster=cluster: "doesn't match its checksum" in said(
                     cluster, "--timeout", "1s", "consume", "t", "--offset", "start:end"))
+                cluster.run("produce", "t", "--key", "c", "--value", "writes go on")
+                found = brokers.wait_for("the finding", lambda cluster=cluster: finding(cluster, "records_unreadable"))
+                self.assertEqual("Save the directories" in found["action"], policy == "compact", found)
                 self.follow_the_advice(cluster, "t")
-                self.assertEqual([record["key"] for record in cluster.records("t")], ["b"])
+                self.assertEqual([record["key"] for record in cluster.records("t")], ["b", "c"])
 
     def test_groups_get_past_damage_of_their_offsets(self):
         cluster = self.three()

@@ -29,6 +29,17 @@ Offset EndOfSame(const ReplicaState& replica, const BatchRequest& request) {
   return std::max(shared, std::min(request.mark.end, end));
 }
 
+// The batches before a hole between two epochs might be an older copy's, and replaced since. What
+// the log has behind that hole says nothing about them.
+bool MightBeReplaced(const ReplicaState& replica, const BatchRequest& request) {
+  const storage::PartitionLog& log = *replica.log;
+  return std::ranges::any_of(log.holes(), [&](const storage::LogHole& hole) {
+    const LeaderEpoch before = log.EpochAt(hole.from - 1);
+    return request.from < hole.from && before != hole.next.epoch &&
+           (request.mark.epoch > before || EndOfShared(log, request.mark) <= request.from);
+  });
+}
+
 const storage::LogHole* HoleAt(const storage::PartitionLog& log, Offset offset) {
   for (const storage::LogHole& hole : log.holes()) {
     if (offset >= hole.from && offset < hole.to) return &hole;
@@ -55,12 +66,13 @@ bool BatchSearch::Take(const ReplicaState& replica, BrokerId from, const BatchAn
     return false;
   }
   if (answer.verdict != Verdict::kBatches) {
-    if (closer_ == LogMark() && answer.mark != LogMark()) {  // the others are asked again
-      closer_ = answer.mark;
+    refusals_[from] = answer.verdict;
+    if (answer.mark != LogMark()) offered_ = answer.mark;
+    if (closer_ == LogMark() && offered_ != LogMark() && Awaited(replica).empty()) {
+      closer_ = offered_;  // all are asked again
       request_ = 0;
       refusals_.clear();
     }
-    refusals_[from] = answer.verdict;
     return true;
   }
   helper_ = from;
@@ -70,7 +82,7 @@ bool BatchSearch::Take(const ReplicaState& replica, BrokerId from, const BatchAn
 
 void BatchSearch::OnBatchesFit() {
   refusals_.clear();
-  closer_ = {};
+  closer_ = offered_ = {};
   has_asked_helper_ = false;
 }
 
@@ -176,8 +188,12 @@ std::variant<Offset, BatchAnswer::Verdict> FindRequested(const ReplicaState& rep
   if (request.need == BatchRequest::Need::kSameBytes && log.is_compacted()) {
     return Verdict::kCompacted;
   }
-  const Offset end = EndOfSame(replica, request);
+  Offset end = EndOfSame(replica, request);
   if (end <= request.from) return lacks;
+  if (MightBeReplaced(replica, request)) {
+    if (request.from >= replica.high_watermark) return Verdict::kDamaged;
+    end = std::min(end, replica.high_watermark);
+  }
   const bool is_after_hole = replica.has_holes() && log.holes().front().from < request.from;
   const LeaderEpoch before = is_after_hole ? kNoLeaderEpoch : log.EpochAt(request.from - 1);
   const bool are_known = before != kNoLeaderEpoch && request.epoch_before != kNoLeaderEpoch;

@@ -48,7 +48,8 @@ class BatchSearch {
   BrokerId helper_ = kNoBroker;
   bool has_asked_helper_ = false;
   std::map<BrokerId, Verdict> refusals_;
-  LogMark closer_;  // from a refusal. It replaces the mark of the requests
+  LogMark offered_;  // by a refusal. It can be an older copy's, so it's the last resort
+  LogMark closer_;   // the same, once all have refused. It replaces the mark of the requests
 };
 
 // The other side: up to where this log has the batches of the sender's, or why it has none.

@@ -12,6 +12,8 @@ namespace catamaran::broker {
 
 // Each step can lead to the phase of a later one.
 void Follower::Advance() {
+  // A failed log can't delete records either, and the leader must not wait for that.
+  if (copying() && !log_.health().ok()) AbandonSession();
   if (session_.phase == Phase::kCutting) MaybeTruncate();
   if (session_.phase == Phase::kLearning) MaybeKeepProducers();
   if (!session_.copies.empty() && !replica_.writing()) StageCopies();
@@ -32,8 +34,6 @@ void Follower::OnMaintenanceDone(JobKind kind, const absl::Status& status) {
   if (kind == JobKind::kTruncation) OnTruncated(status);
   if (kind == JobKind::kKeepAside && !status.ok()) FollowAgain(kKeepAsideAgainAfter);
   if (session_.phase == Phase::kLearning && !status.ok()) FollowAgain(kFollowAgainAfterDamage);
-  // A failed log can't delete records either, and the leader must not wait for that.
-  if (copying() && !log_.health().ok()) AbandonSession();
 }
 
 // A follower serves only records below the high watermark that the leader sent, and only while it
@@ -112,10 +112,7 @@ void Follower::MaybeTruncate() {
   const Agreement& agreement = session_.agreement;
   const bool whole = !agreement.reset && agreement.next >= log_.end();
   if (whole) return OnTruncated(absl::OkStatus());
-  if (MustKeepAside() && log_.health().ok()) {
-    replica_.kept_aside_from = agreement.next;
-    return replica_.StartJob(JobKind::kKeepAside, log_.KeepAside(agreement.next));
-  }
+  if (MustKeepAside() && log_.health().ok()) return replica_.KeepAside(agreement.next);
   // The truncated records might have replaced older values that compaction removed. Then the
   // remaining log is incomplete, so the whole log is copied again.
   session_.begins_anew =
@@ -176,6 +173,13 @@ void Follower::OnProducers(const ProducersAnswer& answer) {
     return;
   }
   session_.learned = true;
+}
+
+// The leader has lost its checkpoint.
+void Follower::OnProducersRequest(const ProducersRequest& request) {
+  if (!copying() || request.session != session_.number) return;
+  storage::ProducerPage page = log_.ProducersPast(request.after, log_.end());
+  Send(ProducersAnswer{request.session, page.next, Buffer::FromString(std::move(page.producers))});
 }
 
 void Follower::MaybeKeepProducers() {

@@ -23,6 +23,7 @@ class Follower {
   // ---- from its leader ----
   void OnFollowAnswer(const FollowAnswer& answer);
   void OnProducers(const ProducersAnswer& answer);
+  void OnProducersRequest(const ProducersRequest& request);
   // False: it has no such session. The caller tells the sender so.
   bool OnCopies(CopiedBatches&& copies);
   void OnLogDigest(const LogDigest& digest);

@@ -29,6 +29,10 @@ bool HoleFiller::Advance() {
   if (!log.health().ok() || (!replica_.leading() && !replica_.following())) return false;
   if (NeedsReload() || filling.hole == log.holes().size()) return true;
   if (replica_.maintaining()) return false;
+  if (replica_.now.mono < replica_.keep_aside_again && !OthersMayLead(replica_.partition)) {
+    replica_.WakeBy(replica_.keep_aside_again);  // it can't make way instead
+    return false;
+  }
   if (!filling.batches.empty()) {
     auto job = log.FillHole(filling.hole, std::exchange(filling.batches, {}));
     if (job.ok()) {
@@ -154,12 +158,10 @@ void HoleFiller::OnAllRefused() {
     return;
   }
   if (replica_.leading() && !search.HasRefusal(BatchAnswer::Verdict::kCompacted)) {
-    if (!search.MightBeLastCopy(replica_, from)) return EndLogAt(from);
-    if (!std::exchange(filling_->has_kept_aside, true)) {
-      replica_.kept_aside_from = from;
-      return replica_.StartJob(JobKind::kKeepAside, replica_.log->KeepAside(from));
+    if (!search.MightBeLastCopy(replica_, from) || replica_.kept_aside_from == from) {
+      return EndLogAt(from);
     }
-    if (replica_.kept_aside_from.has_value()) return EndLogAt(from);
+    if (replica_.now.mono >= replica_.keep_aside_again) return replica_.KeepAside(from);
   }
   search.GiveUpLog(replica_, from);
   *filling_ = {};

@@ -44,7 +44,6 @@ class HoleFiller {
     std::optional<Offset> end;    // where the log has to be cut
     uint64_t first_asked = 0;     // the first RebuildRequest for this hole; 0: none
     bool has_consent = false;     // the leader has answered one
-    bool has_kept_aside = false;  // or has tried to
     bool has_filled = false;      // the log's state lacks these batches
     bool is_full = false;         // the hole, so that the log must be reloaded
   };

@@ -35,8 +35,8 @@ Leader::Leader(ReplicaState& replica, Scrubber& scrubber, Offset deleting_to)
       inherited_log_start_(std::max(deleting_to, replica.KnownLogStart())),
       in_sync_(replica.self),
       produces_(replica, in_sync_),
+      producer_search_(replica),
       wanted_log_start_(inherited_log_start_) {
-  log_.TrustProducers();
   in_sync_.Commit(replica_.partition, log_.end(), replica_.now.mono);
   in_sync_.PromiseSynced(log_.synced_end());  // earlier leaders might have promised it
 }
@@ -46,6 +46,7 @@ Leader::Leader(ReplicaState& replica, Scrubber& scrubber, Offset deleting_to)
 void Leader::Advance() {
   produces_.ReleaseSynced();  // first, so that a retry isn't answered before its original
   RaiseHighWatermark();
+  if (log_.lacks_producers()) producer_search_.Advance(produces_.has_queued());
   produces_.Advance();
   if (!replica_.serving()) return;
   if (!deletions_.empty()) AnswerDeletions();

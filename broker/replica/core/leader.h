@@ -10,6 +10,7 @@
 #include "absl/functional/function_ref.h"
 #include "broker/replica/core/copying.h"
 #include "broker/replica/core/in_sync.h"
+#include "broker/replica/core/producer_search.h"
 #include "broker/replica/core/produces.h"
 #include "broker/replica/core/replica_state.h"
 
@@ -33,6 +34,7 @@ class Leader {
   bool OnFollow(BrokerId from, int64_t broker_epoch, const FollowRequest& request,
                 std::shared_ptr<ReadBudget> budget);
   bool OnProducersRequest(BrokerId from, const ProducersRequest& request);
+  bool OnProducers(BrokerId from, const ProducersAnswer& answer);
   bool OnPosition(BrokerId from, const FollowerPosition& position);
   void OnRebuildRequest(BrokerId from, int64_t broker_epoch, const RebuildRequest& request);
   void OnSessionEnd(BrokerId from, uint64_t session);
@@ -79,6 +81,8 @@ class Leader {
   Offset inherited_log_start() const { return inherited_log_start_; }
   // False while the previous leader's high watermark might have been higher.
   bool knows_end() const { return replica_.high_watermark >= first_offset_; }
+  bool IsDamaged(BrokerId follower) const;  // it has lately asked in vain to copy its log again
+  bool AreSuccessorsDamaged() const;
   bool is_idle() const;
   void CheckInvariants() const;
 
@@ -119,11 +123,13 @@ class Leader {
   InSync in_sync_;
   bool reconsider_ = true;
   Produces produces_;
+  ProducerSearch producer_search_;
   std::vector<Copying> followers_;  // one per follower at most
   // Followers that copied their whole log in this epoch, each with the offset from which compaction
   // has removed no tombstone since that follower started over.
   std::map<BrokerId, Offset> began_anew_;
   std::map<BrokerId, MonotonicTime> rebuilds_;  // since when these followers would delete their log
+  std::map<BrokerId, MonotonicTime> damaged_;   // when they last asked for that
 
   // The target log start offset. In-sync followers move to it before this replica does, so that no
   // later leader serves deleted records (P15 in docs/invariants.md). Invariant: only rises once

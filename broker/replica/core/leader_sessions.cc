@@ -123,6 +123,11 @@ bool Leader::OnFollow(BrokerId from, int64_t broker_epoch, const FollowRequest& 
 bool Leader::OnProducersRequest(BrokerId from, const ProducersRequest& request) {
   const Copying* copying = FindCopying(from, request.session);
   if (copying == nullptr || copying->started) return false;
+  if (log_.lacks_producers()) {
+    producer_search_.OnFollowerLacksIt(from);
+    EndCopying(from);
+    return false;
+  }
   in_sync_.SetMinJoinOffset(from, log_.end());
   storage::ProducerPage page = log_.ProducersPast(request.after, copying->next);
   replica_.SendToFollower(from, ProducersAnswer{request.session, page.next,
@@ -130,12 +135,19 @@ bool Leader::OnProducersRequest(BrokerId from, const ProducersRequest& request) 
   return true;
 }
 
+bool Leader::OnProducers(BrokerId from, const ProducersAnswer& answer) {
+  if (FindCopying(from, answer.session) == nullptr) return false;
+  if (producer_search_.OnAnswer(from, answer)) return true;
+  EndCopying(from);
+  return false;
+}
+
 bool Leader::OnPosition(BrokerId from, const FollowerPosition& position) {
   Copying* copying = FindCopying(from, position.session);
   if (copying == nullptr) return false;
   // The first position confirms that the follower has truncated its log as told.
   if (!copying->started && copying->begins_anew) began_anew_[from] = Offset(0);
-  copying->started = true;
+  if (!std::exchange(copying->started, true)) producer_search_.Ask(from, position.session);
   while (!copying->sent.empty() && copying->sent.front().end <= position.written_end) {
     const Copying::Sent& first = copying->sent.front();
     copying->round_trip = std::min(copying->round_trip, replica_.now.mono - first.at);
@@ -165,13 +177,32 @@ bool Leader::IsVerifiedFor(BrokerId follower) {
 void Leader::OnRebuildRequest(BrokerId from, int64_t broker_epoch, const RebuildRequest& request) {
   const bool leads = request.leader_epoch == replica_.epoch() && log_.health().ok();
   if (!leads || !in_sync_.MayFollow(from, broker_epoch, request.session)) return;
-  if (KnowsDamage(from)) return;
+  damaged_[from] = replica_.now.mono;
+  if (KnowsDamage(from)) {
+    const bool stays = scrubber_.IsLastResort() && scrubber_.unreadable().has_value();
+    if (stays) replica_.SendToFollower(from, SessionEnd{request.session});
+    return;
+  }
   EndCopying(from);
   const bool is_verified = IsVerifiedFor(from);
   in_sync_.BeginRemoval(from, broker_epoch, request.session, log_.end(), replica_.now.mono,
                         /*stays_eligible=*/!is_verified && replica_.config.seeks_intact_copies);
   if (!in_sync_.IsRemoved(from)) return ReconsiderInSync();
-  if (is_verified) replica_.SendToFollower(from, RebuildAnswer{request.session});
+  if (!is_verified) return;
+  damaged_.erase(from);
+  replica_.SendToFollower(from, RebuildAnswer{request.session});
+}
+
+// A follower that goes on with its damage asks again after kVerifyAgainAfter.
+bool Leader::IsDamaged(BrokerId follower) const {
+  const auto asked = damaged_.find(follower);
+  return asked != damaged_.end() && replica_.now.mono < asked->second + 3 * kVerifyAgainAfter;
+}
+
+bool Leader::AreSuccessorsDamaged() const {
+  const auto is_damaged = [this](BrokerId id) { return id == replica_.self || IsDamaged(id); };
+  return std::ranges::all_of(replica_.partition.in_sync_replicas, is_damaged) &&
+         std::ranges::all_of(replica_.partition.eligible_leader_replicas, is_damaged);
 }
 
 // Ends the sessions of nonempty followers that miss removed tombstones. AgreeWith() then decides.

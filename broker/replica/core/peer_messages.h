@@ -58,8 +58,8 @@ struct FollowAnswer {
   bool operator==(const FollowAnswer&) const = default;
 };
 
-// A follower whose log lacks producer state (storage::PartitionLog::lacks_producers) asks for the
-// producers past `after`.
+// A log that lacks producer state (storage::PartitionLog::lacks_producers) asks for the producers
+// past `after`. From feature level 11 on, a leader does so, too, after a follower's first position.
 struct ProducersRequest {
   uint64_t session = 0;
   ProducerId after = kNoProducerId;
@@ -136,8 +136,8 @@ struct BatchAnswer {
 };
 
 // The follower's log is damaged and must be deleted. Its reports in this epoch no longer count, and
-// it must leave the in-sync set. The leader doesn't answer while the partition depends on that log,
-// and the follower repeats the request until then.
+// it must leave the in-sync set. The request is repeated while the partition depends on that log.
+// SessionEnd: no replica is whole, so the follower must go on with the log that it has.
 struct RebuildRequest {
   uint64_t session = 0;
   LeaderEpoch leader_epoch{0};

@@ -153,7 +153,7 @@ void Produces::Advance() {
   }
   if (!log_.health().ok()) FailWhatTheLogCannotTake();
   // A stage without a job (only duplicates and refusals) leaves room for the next at once.
-  while (!replica_.writing() && !queue_.commands.empty() && !Gathers()) Stage();
+  while (!replica_.writing() && !queue_.commands.empty() && !Waits()) Stage();
 }
 
 // ---- write ----
@@ -358,7 +358,7 @@ void Produces::Expire(PendingAck& waiter) {
 void Produces::CheckInvariants() const {
   queue_.CheckInvariants(replica_);
   CATAMARAN_CHECK(replica_.writing() || writing_.empty(), replica_.name());
-  CATAMARAN_CHECK(replica_.writing() || queue_.commands.empty() || Gathers(), replica_.name());
+  CATAMARAN_CHECK(replica_.writing() || queue_.commands.empty() || Waits(), replica_.name());
   const auto by_offset = [](const PendingAck& a, const PendingAck& b) {
     return a.appended.last_offset < b.appended.last_offset;
   };

@@ -45,6 +45,7 @@ class Produces {
   void FailAwaiting(const absl::Status& status);
   void FailStaged(const absl::Status& status);  // writing or awaiting
 
+  bool has_queued() const { return !queue_.commands.empty(); }
   bool wants_own_sync() const { return wants_followers_synced() || !awaiting_sync_.empty(); }
   bool wants_followers_synced() const {
     return replica_.config.sync || !awaiting_sync_by_all_.empty();
@@ -62,6 +63,7 @@ class Produces {
                                absl::flat_hash_set<ProducerId>* staged) const;
   // Whether the queued batches wait until the log's earlier ones are committed.
   bool Gathers() const;
+  bool Waits() const { return log_.lacks_producers() || Gathers(); }
   void Stage();
   void Settle(PendingAck waiter);
   void Release(PendingAcks& awaiting, Offset bound);
@@ -72,7 +74,7 @@ class Produces {
   ReplicaState& replica_;
   storage::PartitionLog& log_;
   InSync& in_sync_;
-  ProduceQueue queue_;                // Invariant: empty, unless a write is in flight or it gathers
+  ProduceQueue queue_;                // Invariant: empty, unless a write is in flight or it waits
   std::vector<PendingAck> writing_;   // Invariant: empty, unless a write is in flight
   PendingAcks awaiting_sync_;         // the leader's own
   PendingAcks awaiting_sync_by_all_;  // of the maximal in-sync set, on an async topic

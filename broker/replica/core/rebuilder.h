@@ -22,6 +22,10 @@ class Rebuilder {
   void OnNewEpoch() { consent_ = {}; }
   void MaybeAskForRebuild();  // while another replica leads
   void OnRebuildAnswer(BrokerId from, const RebuildAnswer& answer);
+  bool Awaits(uint64_t request) const {
+    return !consent_.granted && request == consent_.last_asked;
+  }
+  void OnLogKept() { consent_ = {}; }
 
   bool MayOpenAgain() const;
   bool needs_rebuild() const;   // see ReplicaCore

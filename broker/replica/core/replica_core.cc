@@ -67,6 +67,7 @@ void ReplicaCore::OnFollow(BrokerId from, int64_t broker_epoch, const FollowRequ
 }
 
 void ReplicaCore::OnProducersRequest(BrokerId from, const ProducersRequest& request) {
+  if (Follower* follower = parts_->follower_of(from)) return follower->OnProducersRequest(request);
   Leader* leader = parts_->leader();
   if (leader == nullptr || !leader->OnProducersRequest(from, request)) {
     parts_->replica.SendToFollower(from, SessionEnd{request.session});
@@ -97,6 +98,9 @@ void ReplicaCore::OnFollowAnswer(BrokerId from, const FollowAnswer& answer, cons
 void ReplicaCore::OnProducers(BrokerId from, const ProducersAnswer& answer, const Times& now) {
   const auto event = parts_->At(now);
   if (Follower* follower = event->follower_of(from)) follower->OnProducers(answer);
+  if (Leader* leader = event->leader(); leader != nullptr && !leader->OnProducers(from, answer)) {
+    event->replica.SendToFollower(from, SessionEnd{answer.session});
+  }
 }
 
 void ReplicaCore::OnCopies(BrokerId from, CopiedBatches copies, const Times& now) {
@@ -151,6 +155,9 @@ void ReplicaCore::OnSessionEnd(BrokerId from, bool is_follower, uint64_t session
     if (Leader* leader = event->leader()) leader->OnSessionEnd(from, session);
   } else if (Follower* follower = event->follower_of(from)) {
     follower->OnSessionEnd(session);
+    if (event->rebuilder.Awaits(session) && event->scrubber.GoOnDamaged()) {
+      event->rebuilder.OnLogKept();
+    }
   }
 }
 

@@ -50,18 +50,20 @@ bool ReplicaParts::FillHoles() {
 bool ReplicaParts::EndLogAtDamage() {
   storage::PartitionLog& log = *replica.log;
   const Offset end = *replica.ends_at;
+  if (replica.now.mono < replica.keep_aside_again || replica.IsKnownCommitted(end)) {
+    replica.ends_at.reset();
+    return false;
+  }
   if (!std::holds_alternative<Idle>(role)) EndRole(replica.RetryLater("is being repaired"));
   if (replica.writing() || replica.maintaining()) return true;
   if (replica.reads_in_flight > 0 || replica.syncs_in_flight > 0) return true;
-  replica.must_be_compared = true;
-  if (log.health().ok() && !std::exchange(has_kept_aside_, true)) {
-    replica.kept_aside_from = end;
-    replica.StartJob(JobKind::kKeepAside, log.KeepAside(end));
+  if (log.health().ok() && replica.kept_aside_from != end) {
+    replica.KeepAside(end);
     return true;
   }
   replica.ends_at.reset();
-  has_kept_aside_ = false;
-  if (replica.kept_aside_from != end || replica.IsKnownCommitted(end)) return false;
+  if (!log.health().ok()) return false;
+  replica.must_be_compared = true;  // not earlier: a new epoch would cancel the cut
   absl::StatusOr<storage::MaintenanceJob> job = log.TruncateTo(end, replica.now.wall);
   if (job.ok()) replica.StartJob(JobKind::kTruncation, *std::move(job));
   return job.ok();
@@ -215,7 +217,10 @@ void ReplicaParts::OnMaintenanceDone(storage::MaintenanceJob job) {
     if (status.ok()) OnLoaded();
   } else if (kind == JobKind::kKeepAside) {
     replica.Out().kept_aside = status.ok();
-    if (!status.ok()) replica.kept_aside_from.reset();
+    if (!status.ok()) {
+      replica.kept_aside_from.reset();
+      replica.keep_aside_again = replica.now.mono + kKeepAsideAgainAfter;
+    }
   }
   maintainer.OnMaintenanceDone(kind, status);
   if (Leader* leads = leader()) leads->OnMaintenanceDone(kind, status, forgotten);

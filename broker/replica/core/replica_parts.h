@@ -105,8 +105,7 @@ struct ReplicaParts {
   void MaybeFinishClosing();
 
   MonotonicTime reload_again_;
-  bool has_kept_aside_ = false;  // for `replica.ends_at`, or has tried to
-  bool has_to_stay_ = false;     // its resignation was refused: the other candidates are down
+  bool has_to_stay_ = false;  // its resignation was refused: the other candidates are down
 };
 
 }  // namespace catamaran::broker

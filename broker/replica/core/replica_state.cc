@@ -113,6 +113,11 @@ void ReplicaState::StartJob(JobKind kind, storage::MaintenanceJob work) {
   Out().maintenance = std::move(work);
 }
 
+void ReplicaState::KeepAside(Offset from) {
+  kept_aside_from = from;
+  StartJob(JobKind::kKeepAside, log->KeepAside(from));
+}
+
 void ReplicaState::EndRead() {
   CATAMARAN_CHECK(reads_in_flight > 0 && job != JobKind::kClose, name());
   --reads_in_flight;

@@ -62,7 +62,7 @@ struct ReplicaState {
   // not. It knows of none from before an unclean election.
   LogMark Committed() const;
   bool IsKnownCommitted(Offset offset) const {
-    return offset < std::max(Committed().end, partition.committed.end);
+    return offset < std::max({high_watermark, Committed().end, partition.committed.end});
   }
   // The log start offset, also if the log has lost a deletion. At most the high watermark.
   Offset KnownLogStart() const;
@@ -86,7 +86,8 @@ struct ReplicaState {
   void Reply(BrokerId to, bool is_follower, decltype(PeerMessage::body) body);
   void StartWrite(WriteKind kind, storage::WriteJob work);
   void StartJob(JobKind kind, storage::MaintenanceJob work);
-  void EndRead();  // one of `reads_in_flight`
+  void KeepAside(Offset from);  // starts that job
+  void EndRead();               // one of `reads_in_flight`
   void WakeBy(MonotonicTime deadline) { next_deadline = std::min(next_deadline, deadline); }
 
   // ---- errors ----
@@ -117,6 +118,7 @@ struct ReplicaState {
   Offset high_watermark{0};           // Invariant: in [log start, log end]; only a reload lowers it
   storage::CommittedMark remembered;  // from before the log was opened
   std::optional<Offset> kept_aside_from;  // until the log is truncated
+  MonotonicTime keep_aside_again = {};    // after a failure
   std::optional<Offset> ends_at;          // this leader has to cut its log there, at damage
   bool might_be_last_copy = false;        // of some records, although the log was given up
   bool has_made_way = false;              // see metadata::LogEnd

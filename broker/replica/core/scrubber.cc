@@ -168,10 +168,9 @@ absl::Status Scrubber::FinishJob(storage::MaintenanceJob job) {
     if (scrub_->attempts == 0) ++replica_.Out().damages_found;
     // No replica has deleted records, but damage among them can hide all records that follow.
     const bool is_deleted = found->next < log().log_start();
-    const bool is_alone = replica_.leading() && replica_.partition.in_sync_replicas.size() == 1;
     if (CanRepair(found->next) && !is_deleted) {
       scrub_->damage = *found;
-    } else if (CanRepair(found->next) && is_alone && replica_.config.seeks_intact_copies) {
+    } else if (CanRepair(found->next) && LeadsAlone() && replica_.config.seeks_intact_copies) {
       scrub_->skips = true;
     } else {
       GiveUpIfOthersHaveIt(DamageAt(found->next));
@@ -249,14 +248,23 @@ bool Scrubber::DiffersFromOthers() const {
   return replica_.config.log.compact || log().is_compacted();
 }
 
-// Records past the high watermark might exist on no other replica, and a compacted log's batches
-// in no other one. A leader then prefers to make way for an in-sync replica.
+bool Scrubber::IsLastResort() const {
+  const Leader* leader = AsLeader(role_);
+  return leader != nullptr && replica_.config.seeks_intact_copies && DiffersFromOthers() &&
+         leader->AreSuccessorsDamaged();
+}
+
+bool Scrubber::LeadsAlone() const {
+  return replica_.leading() && (replica_.partition.in_sync_replicas.size() == 1 || IsLastResort());
+}
+
+// Records past the high watermark might exist on no other replica. A leader then prefers to make
+// way for an in-sync replica.
 bool Scrubber::CanRepair(Offset damaged) const {
   if (!replica_.is_replicated()) return false;
-  if (!DiffersFromOthers() && damaged < replica_.high_watermark) return true;
-  if (!replica_.config.seeks_intact_copies) return false;
-  return replica_.leading() ? replica_.partition.in_sync_replicas.size() == 1
-                            : !DiffersFromOthers();
+  const bool is_committed = damaged < replica_.high_watermark;
+  if (!replica_.config.seeks_intact_copies) return is_committed && !DiffersFromOthers();
+  return is_committed || (replica_.leading() ? LeadsAlone() : !DiffersFromOthers());
 }
 
 absl::Status Scrubber::RepairAfterRead(Offset at, const absl::Status& status, bool anywhere) {
@@ -289,7 +297,7 @@ absl::Status Scrubber::RepairAfterRead(Offset at, const absl::Status& status, bo
   const bool is_lost = IsLost(at) && replica_.leading();
   if (is_lost) Survey(at);
   if (is_lost && HoldersOf(at).empty()) {
-    if (!MightBeServedLater()) return status;
+    if (!MightBeServedLater(at)) return status;
     return replica_.RetryLater(IsSomebodyAway()
                                    ? "has to be read from a replica whose broker is down"
                                    : "has to be read from another replica");
@@ -302,7 +310,7 @@ absl::Status Scrubber::RepairAfterRead(Offset at, const absl::Status& status, bo
                /*urgent=*/true);
   }
   // All followers were asked in vain. They are asked again, in case their disks recover.
-  if (is_lost && !MightBeServedLater()) return status;
+  if (is_lost && !MightBeServedLater(at)) return status;
   return replica_.RetryLater("is being repaired from another replica");
 }
 
@@ -330,8 +338,15 @@ bool Scrubber::IsSomebodyAway() const {
 }
 
 // A follower whose compacted batches don't fit into this log can still catch up, and take over.
-bool Scrubber::MightBeServedLater() const {
-  return IsSomebodyAway() || (DiffersFromOthers() && !InSyncOf(role_).AreAllStuck());
+bool Scrubber::MightBeServedLater(Offset at) const {
+  if (IsSomebodyAway() && !IsLost(at, /*for_certain=*/true)) return true;
+  const bool might_be_elsewhere = std::ranges::any_of(lost_, [at](const LostPlace& place) {
+    return at >= place.from && at <= place.to && place.might_be_elsewhere;
+  });
+  const std::vector<FollowerState>& others = InSyncOf(role_).followers();
+  return might_be_elsewhere && std::ranges::any_of(others, [this](const FollowerState& other) {
+           return !other.stuck_at.has_value() && !AsLeader(role_)->IsDamaged(other.broker);
+         });
 }
 
 // Damage counts as lost only after this follower was asked for it, too.
@@ -348,7 +363,7 @@ void Scrubber::OnNewFollower() {
 void Scrubber::OnNewEpoch() {
   replica_.ends_at.reset();
   for (LostPlace& place : lost_) place.is_certain = false;
-  suspect_again_ = MonotonicTime();
+  suspect_again_ = keeps_log_until_ = MonotonicTime();
   if (scrub_ != nullptr) scrub_->search = {};
 }
 
@@ -357,10 +372,20 @@ void Scrubber::OnNewEpoch() {
 // Marks the log as corrupt: a leader resigns, and the log is copied again. The only in-sync replica
 // instead continues to serve what it has.
 void Scrubber::GiveUpIfOthersHaveIt(const absl::Status& damage) {
-  const bool others = replica_.leading() ? replica_.partition.in_sync_replicas.size() > 1
-                                         : replica_.is_replicated();
-  if (others) return log().ReportCorruption(damage);
+  const bool keeps = LeadsAlone() || replica_.now.mono < keeps_log_until_;
+  if (replica_.is_replicated() && !keeps) return log().ReportCorruption(damage);
   NoteDamage();
+}
+
+// It looks again later, when the leader might be whole.
+bool Scrubber::GoOnDamaged() {
+  if (!replica_.config.seeks_intact_copies || !DiffersFromOthers() || !log().ServeDamaged()) {
+    return false;
+  }
+  NoteDamage();
+  SuspectAll();
+  suspect_again_ = keeps_log_until_ = replica_.now.mono + kVerifyAgainAfter;
+  return true;
 }
 
 // Records that the log has damage, at an unknown offset, that no replica could repair.

@@ -1,7 +1,7 @@
 // Verifies a replica's stored log and repairs it from other replicas, in any role. Logs are
 // identical byte for byte, so damage is overwritten with another replica's batches. Clients are at
-// most told to retry after a moment. Compacted logs differ, so a damaged one is marked as corrupt,
-// and then copied again (rebuilder.h).
+// most told to retry after a moment. Compacted logs differ: if no batch fits, the log is marked as
+// corrupt, and then copied again (rebuilder.h).
 #pragma once
 
 #include <cstdint>
@@ -54,6 +54,10 @@ class Scrubber {
   // ---- damage that stays ----
   void GiveUpIfOthersHaveIt(const absl::Status& damage);
   void NoteDamage();
+  // Whether this compacted log leads with its damage, since no successor is whole either.
+  bool IsLastResort() const;
+  // Such a leader can't replace this follower's log, and needs it for writes. False: it's unusable.
+  bool GoOnDamaged();
   void OnReadFromDisk(Offset from, Offset to);
   void OnTruncated();
 
@@ -87,7 +91,8 @@ class Scrubber {
   struct LostPlace {
     Offset from{-1};
     Offset to{-1};
-    bool is_certain = false;  // all replicas have said so
+    bool is_certain = false;          // all replicas have said so
+    bool might_be_elsewhere = false;  // in batches that don't fit here
   };
 
   storage::PartitionLog& log() const { return *replica_.log; }
@@ -100,6 +105,7 @@ class Scrubber {
   void FinishScrub();
   void EndScrub();
   bool DiffersFromOthers() const;
+  bool LeadsAlone() const;
   bool CanRepair(Offset damaged) const;
   absl::Status DamageAt(Offset offset) const;
   void Survey(Offset at);
@@ -112,7 +118,7 @@ class Scrubber {
                    absl::AnyInvocable<void(absl::StatusOr<std::vector<Buffer>>)> then);
   std::vector<BrokerId> HoldersOf(Offset offset) const;  // followers that have it
   bool IsSomebodyAway() const;
-  bool MightBeServedLater() const;
+  bool MightBeServedLater(Offset at) const;
   bool IsLost(Offset at, bool for_certain = false) const;
 
   ReplicaState& replica_;
@@ -131,6 +137,7 @@ class Scrubber {
   std::optional<storage::DamagedRange> suspect_;
   MonotonicTime suspect_again_;
   MonotonicTime damaged_again_;
+  MonotonicTime keeps_log_until_;  // see GoOnDamaged()
 };
 
 }  // namespace catamaran::broker

@@ -11,10 +11,11 @@ namespace catamaran::broker {
 namespace {
 
 // A follower loses its session each time that the leader reads ahead into the damage.
-bool IsAnyCopyingBefore(const InSync& in_sync, Offset end) {
-  const auto copies = [end](const FollowerState& each) {
+bool IsAnyCopyingBefore(const InSync& in_sync, Offset end, MonotonicTime now) {
+  const auto copies = [end, now](const FollowerState& each) {
     const Offset reachable = std::min(end, each.stuck_at.value_or(end));
-    return (each.session != 0 || each.stuck_at.has_value()) &&
+    const bool comes_back = each.stuck_at.has_value() && now < each.marked + kVerifyAgainAfter;
+    return !each.leaves && (each.session != 0 || comes_back) &&
            std::max(each.written_end, Offset(0)) < reachable;
   };
   return std::any_of(in_sync.followers().begin(), in_sync.followers().end(), copies);
@@ -33,10 +34,12 @@ void Scrubber::GiveUpRepair(bool all_refused) {
   }
   const bool gives_up =
       all_refused ? search.IsAnotherLogBetter(replica_, at) : search.MayMakeWayEarly(replica_, at);
-  if (gives_up && scrub_->lost_places == 0) {
+  const bool stays =
+      (IsLastResort() && at < replica_.high_watermark) || replica_.now.mono < keeps_log_until_;
+  if (gives_up && !stays && scrub_->lost_places == 0) {
     // The next leader might lack the intact batches before the damage. A later scrub decides again.
     const bool waits = replica_.leading() && search.MightBeLastCopy(replica_, at) &&
-                       IsAnyCopyingBefore(InSyncOf(role_), damage.next);
+                       IsAnyCopyingBefore(InSyncOf(role_), damage.next, replica_.now.mono);
     if (!waits) search.GiveUpLog(replica_, at);
     return EndScrub();
   }
@@ -44,7 +47,9 @@ void Scrubber::GiveUpRepair(bool all_refused) {
   const bool goes_on = all_refused && search.HasRefusal(BatchAnswer::Verdict::kDamaged) &&
                        !DiffersFromOthers() && scrub_->lost_places < kLostPlacesMax;
   const Offset next = at > damage.next ? at : damage.following;
-  const LostPlace place{damage.next, goes_on ? next - 1 : std::max(at, scrub_->begin), all_refused};
+  const LostPlace place{
+      damage.next, goes_on ? next - 1 : std::max(at, scrub_->begin), all_refused,
+      DiffersFromOthers() && (!all_refused || search.HasRefusal(BatchAnswer::Verdict::kCompacted))};
   std::erase_if(lost_, [&place](const LostPlace& old) { return old.from == place.from; });
   if (std::ssize(lost_) > 2 * kLostPlacesMax) lost_.erase(lost_.begin());
   lost_.push_back(place);

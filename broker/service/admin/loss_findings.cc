@@ -55,6 +55,16 @@ std::string WayPast(const metadata::TopicState& topic, PartitionIndex partition,
       "' deletes them and all earlier ones. Check whether the disk is failing.");
 }
 
+std::string_view MightBeElsewhere(const metadata::MetadataImage& image,
+                                  const metadata::TopicState& topic, const TopicPartitionId& id) {
+  const metadata::PartitionState* state = image.FindPartition(id);
+  const metadata::TopicDefaults defaults = metadata::WithClusterDefaults(image.configs(), {});
+  const bool is_compacted = metadata::EffectiveTopicConfig(topic.configs, defaults).compact;
+  if (!is_compacted || state == nullptr || state->replicas.size() == 1) return "";
+  return "The topic is compacted, so another damaged replica might still have these records. Save "
+         "the directories of the partition on all brokers before you delete any. ";
+}
+
 std::set<BrokerId> FencedReplicas(const TopicPartitionId& id,
                                   const metadata::MetadataImage& image) {
   std::set<BrokerId> fenced;
@@ -91,7 +101,10 @@ void AddUnreadable(const Losses::View& losses, const metadata::MetadataImage& im
           "why it can't read its replica: repair that, or stop it and remove the directory of "
           "the partition.";
     }
-    if (range && finding.action.empty()) finding.action = WayPast(*topic, id.partition, range->to);
+    if (range && finding.action.empty()) {
+      finding.action =
+          Cat(MightBeElsewhere(image, *topic, id), WayPast(*topic, id.partition, range->to));
+    }
   }
   if (items.empty()) return;
   if (finding.action.empty()) {

@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "broker/process/aside_command.h"
+#include "storage/aside.h"
 #include "tests/broker/sim_broker.h"
 #include "tests/storage/log_harness.h"
 #include "tests/storage/transaction_harness.h"
@@ -75,6 +76,30 @@ TEST_F(ShardTransactionsTest, OnlyAMarkerThatEndsOneCanUseAllOfTheReserve) {
   reserve(3);
   EXPECT_EQ(ReasonOf(Write(0, storage::AbortOf(bob_, 2))), Reason::kStorageFull);
   EXPECT_TRUE(Write(0, storage::AbortOf(ann_, 1)).ok());
+}
+
+TEST(AsideCommandTest, ListsAndPrintsTheRecordsBehindAGap) {
+  std::string data = testing::TempDir() + "aside-XXXXXX";
+  ASSERT_NE(mkdtemp(data.data()), nullptr);
+  const auto fs = OpenPosixFileSystem(data);
+  ASSERT_TRUE(WriteFileAtomically(**fs, "meta.properties", "").ok());
+  storage::LogHarness log(**fs);
+  ASSERT_TRUE(log.Open().ok());
+  for (int i = 0; i < 3; ++i) ASSERT_TRUE(log.Append(storage::BatchSpec()).ok());
+  log.Drop();
+  const auto file = (*fs)->Open("topic-3/00000000000000000000.log", OpenMode::kReadWrite);
+  ASSERT_TRUE((*file)->WriteAt(0, std::string(storage::MakeBatch({}).size(), '\0')).ok());
+  ASSERT_TRUE(storage::MoveLogAside(**fs, "topic-3").ok());
+  char text[1'000] = {};
+  std::FILE* const out = fmemopen(text, sizeof(text), "w");
+  EXPECT_TRUE(RunAsideCommand({"list", data}, out).ok());
+  EXPECT_EQ(RunAsideCommand({"read", data + "/aside/0/topic-3"}, out).message(),
+            "The offsets 0 to 0 are damaged. All other records were printed.");
+  std::fclose(out);
+  for (const char* part : {"offsets 0 to 2", R"("offset":1,)", R"("offset":2,)"}) {
+    EXPECT_NE(std::string_view(text).find(part), std::string_view::npos) << text;
+  }
+  std::filesystem::remove_all(data);
 }
 
 TEST(AsideCommandTest, PrintsNeitherMarkersNorAbortedRecords) {

@@ -16,12 +16,14 @@ TEST(BatchSearchTest, AsksAgainWithTheEpochThatADamagedReplicaKnows) {
   };
   BatchSearch search;
   search.Ask(replica, request);
-  ASSERT_TRUE(search.Take(replica, BrokerId(3), {last().session, BatchAnswer::Verdict::kCutOff}));
   const LogMark closer{LeaderEpoch(0), Offset(9)};
   ASSERT_TRUE(search.Take(
       replica, kSecond,
       {.session = last().session, .verdict = BatchAnswer::Verdict::kDamaged, .mark = closer}));
-  ASSERT_EQ(search.Awaited(replica), metadata::BrokerList{BrokerId(3)});
+  search.Ask(replica, request);
+  EXPECT_EQ(last().mark, request.mark) << "that epoch can be an older copy's";
+  ASSERT_TRUE(search.Take(replica, BrokerId(3), {last().session, BatchAnswer::Verdict::kCutOff}));
+  ASSERT_EQ(search.Awaited(replica).size(), 2u);
   search.Ask(replica, request);
   EXPECT_EQ(last().mark, closer);
 }

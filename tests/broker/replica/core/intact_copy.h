@@ -33,6 +33,11 @@ class IntactCopyTest : public ::testing::Test {
     const auto file = pair_.disk(id).Open(path_, OpenMode::kReadWrite);
     ASSERT_TRUE((*file)->Truncate(end * batch_bytes_).ok());
   }
+  // As if no batch of the other replica had fitted into it.
+  void GiveUp(BrokerId id) {
+    const_cast<storage::PartitionLog*>(pair_.core(id).log())
+        ->ReportCorruption(MakeError(Reason::kCorruptLog, "damaged"));
+  }
   // The first has a gap at the offsets 6 and 7, and nothing shows that it had synced them.
   void RestartWithAGap(const std::function<void()>& meanwhile) {
     pair_.remembers = false;

@@ -175,7 +175,7 @@ TEST_F(IntactCopyTest, ALeaderVerifiesAndRepairsItsLogBeforeAFollowerDeletesItsO
   pair_.Lead(kFirst);
   Rot(kFirst, 3);
   Rot(kSecond, 6);
-  pair_.Scrub(kSecond);
+  GiveUp(kSecond);
   for (int i = 0; i < 30 && !pair_.core(kSecond).needs_rebuild(); ++i) pair_.Run(1);
   ASSERT_TRUE(pair_.core(kSecond).needs_rebuild());
   EXPECT_EQ(pair_.ValuesOf(kFirst).size(), 10u) << "the last intact copy may be deleted";
@@ -187,7 +187,7 @@ TEST_F(IntactCopyTest, ADamagedFollowerStaysEligibleUntilTheLeaderIsVerified) {
   pair_.Run(10);
   pair_.holds_job = kFirst;
   Rot(kSecond, 6);
-  pair_.Scrub(kSecond);
+  GiveUp(kSecond);
   pair_.Run(10);
   EXPECT_EQ(pair_.proposal.value().members.size(), 1u) << "writes wait for the damaged log";
   EXPECT_TRUE(pair_.proposal.value().lost.empty()) << "the leader can't make way any more";
@@ -475,7 +475,7 @@ TEST_F(IntactCopyTest, DamageThatWasRepairedLaterDelaysNoRebuild) {
   config_.log.compact = true;
   pair_.Configure(config_);
   Rot(kSecond, 6);
-  pair_.Scrub(kSecond);
+  GiveUp(kSecond);
   pair_.Run(30);
   EXPECT_TRUE(pair_.core(kSecond).needs_rebuild());
 }
@@ -559,37 +559,6 @@ TEST_F(IntactCopyTest, TheLastInSyncReplicaRepairsWhatDamageAmongDeletedRecordsH
     ASSERT_EQ(pair_.ValuesOf(kFirst).size(), 7u);
   }
 }
-
-class OlderFileTest : public IntactCopyTest, public ::testing::WithParamInterface<bool> {};
-
-TEST_P(OlderFileTest, ItsReplacedLastBatchDoesNotComeBack) {
-  config_.log.segment_bytes = static_cast<int64_t>(batch_bytes_) * 12;
-  pair_.Configure(config_);
-  pair_.Connect(false);
-  pair_.Produce("lost", "value", [](auto) {});
-  pair_.Run(1);
-  std::map<std::string, std::string> older = {{path_, ""}};
-  if (GetParam()) older["t-0/" + storage::SegmentFileName(Offset(0), storage::kBindSuffix)];
-  for (auto& [path, bytes] : older) bytes = *ReadWholeFile(pair_.disk(kFirst), path, 1 << 20);
-  pair_.Lead(kSecond, /*both=*/true);
-  pair_.Connect(true);
-  for (const char* key : {"keyA", "keyB", "keyC"}) pair_.Write(key, "value");
-  pair_.RestartBoth(config_, [&] {
-    pair_.disk(kFirst).Remove("t-0/checkpoint").IgnoreError();
-    for (const auto& [path, bytes] : older) {
-      ASSERT_TRUE(WriteFileAtomically(pair_.disk(kFirst), path, bytes).ok());
-    }
-  });
-  pair_.Lead(kSecond);
-  pair_.Run(20);
-  // Its bind file shows where the hole begins. Otherwise the log has to be copied again.
-  EXPECT_EQ(pair_.core(kFirst).needs_rebuild(), GetParam());
-  if (!GetParam()) {
-    EXPECT_EQ(pair_.ValuesOf(kFirst), pair_.ValuesOf(kSecond));
-  }
-}
-
-INSTANTIATE_TEST_SUITE_P(WithItsBindFile, OlderFileTest, ::testing::Bool());
 
 }  // namespace
 }  // namespace catamaran::broker

@@ -218,9 +218,10 @@ class Pair {
   int answers_lost = 0;       // so many of the next ones to followers that ask how to begin
   // The end of this replica's next maintenance job waits for FinishHeldJob().
   BrokerId holds_job = kNoBroker;
-  void FinishHeldJob() {
+  void FinishHeldJob(bool holds_next = false) {
     ASSERT_TRUE(held_job_.has_value());
-    core(std::exchange(holds_job, kNoBroker)).OnMaintenanceDone(*std::move(held_job_), now_);
+    const BrokerId id = std::exchange(holds_job, holds_next ? holds_job : kNoBroker);
+    core(id).OnMaintenanceDone(*std::exchange(held_job_, std::nullopt), now_);
     Run(1);
   }
   void MakeAsync(bool async) {

@@ -1,0 +1,19 @@
+// Opens a log that was set aside (aside.h).
+#pragma once
+
+#include <memory>
+#include <utility>
+
+#include "storage/log/partition_log.h"
+
+namespace catamaran::storage {
+
+// Damage becomes a hole, since the batches behind it might be the last copies. Blocking.
+inline absl::StatusOr<std::unique_ptr<PartitionLog>> OpenAsideLog(FileSystem& fs,
+                                                                  LogIdentity identity) {
+  LogConfig config;
+  config.opens_damaged = config.keeps_behind_gaps = true;
+  return PartitionLog::Open(fs, std::move(identity), config, TimestampMs(0));
+}
+
+}  // namespace catamaran::storage

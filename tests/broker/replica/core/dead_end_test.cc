@@ -1,0 +1,90 @@
+// A leader with a damaged batch that no other replica has ever had, so that none can copy past it.
+#include "tests/broker/replica/core/intact_copy.h"
+
+namespace catamaran::broker {
+namespace {
+
+class DeadEndTest : public IntactCopyTest {
+ protected:
+  // The first leads without a successor, and only it has the offsets 10 and 11.
+  void LeadAlone(int32_t min_in_sync) {
+    config_.min_insync_replicas = min_in_sync;
+    pair_.Configure(config_);
+    AppendOnlyToTheFirst();
+    pair_.other_is_eligible = false;
+    pair_.Lead(kFirst);
+  }
+  void BlockAside() {
+    ASSERT_TRUE(WriteFileAtomically(pair_.disk(kFirst), "aside", "no directory").ok());
+    pair_.failures_expected = 1;
+  }
+  void ExpectACutAfterAPause() {
+    pair_.Run(50);
+    EXPECT_EQ(pair_.core(kFirst).log()->end(), Offset(12));
+    ASSERT_TRUE(pair_.disk(kFirst).Remove("aside").ok());
+    pair_.Run(100);
+    EXPECT_EQ(pair_.core(kFirst).log()->end(), Offset(10));
+    EXPECT_TRUE(Has(kFirst, "keyB"));
+  }
+};
+
+TEST_F(DeadEndTest, ItStepsDownOnlyWhenTheRestIsSetAside) {
+  LeadAlone(2);
+  Rot(kFirst, 10);
+  pair_.holds_job = kFirst;
+  pair_.Connect(true);
+  while (!pair_.disk(kFirst).Stat("aside").ok() && !HasFailure()) {
+    pair_.FinishHeldJob(/*holds_next=*/true);
+  }
+  EXPECT_FALSE(ReportOf(kFirst).steps_down) << "the new epoch would cancel the cut";
+  pair_.FinishHeldJob();
+  const auto report = ReportOf(kFirst);
+  EXPECT_TRUE(report.steps_down);
+  EXPECT_EQ(report.end, Offset(10));
+}
+
+TEST_F(DeadEndTest, ACopyThatFailsIsRepeatedAfterAPause) {
+  LeadAlone(2);
+  Rot(kFirst, 10);
+  BlockAside();
+  pair_.Connect(true);
+  ExpectACutAfterAPause();
+}
+
+TEST_F(DeadEndTest, SoIsOneAtAHole) {
+  AppendOnlyToTheFirst();
+  pair_.RestartBoth(config_, [this] { Rot(kFirst, 10); });
+  pair_.other_is_eligible = false;
+  BlockAside();
+  pair_.Connect(true);
+  pair_.Lead(kFirst);
+  ExpectACutAfterAPause();
+}
+
+TEST_F(DeadEndTest, RecordsThatConsumersCouldReadAreNeverCut) {
+  pair_.Connect(false);
+  pair_.Wipe(kSecond);
+  pair_.core(kSecond).SetConfig(config_, pair_.now());
+  pair_.LeadUncleanly(kFirst);
+  Rot(kFirst, 3);
+  pair_.Connect(true);
+  pair_.Run(30);
+  EXPECT_EQ(Read(9), absl::OkStatus());
+  EXPECT_EQ(ReasonOf(Read(3)), Reason::kCorruptLog);
+}
+
+TEST_F(DeadEndTest, ALeaderDoesNotWaitForAFollowerThatWaitsForItsVerification) {
+  AppendOnlyToTheFirst();
+  pair_.remembers = false;
+  pair_.RestartBoth(config_, [this] { Rot(kSecond, 9); });
+  pair_.Lead(kFirst);
+  Rot(kFirst, 10);
+  GiveUp(kSecond);
+  pair_.refusal = absl::OkStatus();
+  pair_.Connect(true);
+  pair_.Run(30);
+  EXPECT_FALSE(pair_.core(kFirst).log()->health().ok()) << "it has never made way";
+}
+
+}  // namespace
+}  // namespace catamaran::broker
