@@ -45,7 +45,8 @@ std::set<StoredBatch> StoredLog::IntactBatches(const TopicPartitionId& partition
                                 storage::BindEntryMatches(entry->second, partition, *header);
           if ((is_bound || also_unbound) && BatchCrcMatches(rest.substr(0, header->size_bytes()))) {
             intact.insert({header->base_offset, header->next_offset(), binding,
-                           header->record_count <= header->last_offset_delta});
+                           header->record_count <= header->last_offset_delta,
+                           header->leader_epoch});
             step = header->size_bytes();
           }
         }

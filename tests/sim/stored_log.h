@@ -16,6 +16,7 @@ struct StoredBatch {
   Offset next{0};
   uint32_t binding = 0;  // of its epoch and its checksum, too
   bool lacks_records = false;
+  LeaderEpoch epoch{0};
   auto operator<=>(const StoredBatch&) const = default;
 };
 

@@ -30,6 +30,15 @@ Offset EndOfBatches(const std::set<StoredBatch>& batches) {
   return batches.empty() ? Offset(0) : batches.rbegin()->next;
 }
 
+// An older copy can be long enough, but with a tail that a later leader has replaced.
+bool HasReplacedTail(const std::set<StoredBatch>& batches, const std::set<StoredBatch>& wanted) {
+  if (wanted.empty()) return false;
+  const StoredBatch& last = *wanted.rbegin();
+  return std::ranges::any_of(batches, [&last](const StoredBatch& batch) {
+    return batch.next >= last.next && batch.epoch < last.epoch;
+  });
+}
+
 }  // namespace
 
 Vandal::Vandal(World* world, const Brokers* brokers, const Drivers* drivers, Coverage* coverage,
@@ -197,7 +206,7 @@ bool Vandal::IsKeptElsewhere(const Victim& victim, std::set<StoredBatch> lost) c
     if (victim.is_compacted) {
       const bool can_lead = metadata::Holds(state.in_sync_replicas, id) ||
                             metadata::Holds(state.eligible_leader_replicas, id);
-      if (can_lead &&
+      if (can_lead && !HasReplacedTail(intact, lost) &&
           FirstLacking(intact, log.start()) >=
               std::max({EndOfBatches(lost), EndOfBatches(intact), compacted_to_.at(victim.id)}))
         return true;
