@@ -89,19 +89,17 @@ absl::Status PrintBatches(std::string_view run, PartitionIndex partition, Offset
   return absl::OkStatus();
 }
 
-absl::Status PrintRange(storage::PartitionLog& log, Offset from, Offset to, std::FILE* out) {
-  while (from < to) {
-    CATAMARAN_ASSIGN_OR_RETURN(storage::ReadJob job,
-                               log.PlanRead(from, kAsideReadBytes, to, /*lists_aborted=*/true));
-    CATAMARAN_ASSIGN_OR_RETURN(const storage::ReadResult read, job.Run());
-    HiddenBatches hidden(read.aborted);
-    for (const Buffer& run : read.batches_runs) {
-      CATAMARAN_RETURN_IF_ERROR(
-          PrintBatches(run.view(), log.identity().partition.partition, from, &hidden, out));
-    }
-    from = read.next_offset;
+// Returns where to go on.
+absl::StatusOr<Offset> PrintFrom(storage::PartitionLog& log, Offset from, std::FILE* out) {
+  CATAMARAN_ASSIGN_OR_RETURN(
+      storage::ReadJob job, log.PlanRead(from, kAsideReadBytes, log.end(), /*lists_aborted=*/true));
+  CATAMARAN_ASSIGN_OR_RETURN(const storage::ReadResult read, job.Run());
+  HiddenBatches hidden(read.aborted);
+  for (const Buffer& run : read.batches_runs) {
+    CATAMARAN_RETURN_IF_ERROR(
+        PrintBatches(run.view(), log.identity().partition.partition, from, &hidden, out));
   }
-  return absl::OkStatus();
+  return read.next_offset;
 }
 
 absl::Status ReadAside(const std::string& given, Offset from, std::FILE* out) {
@@ -117,15 +115,17 @@ absl::Status ReadAside(const std::string& given, Offset from, std::FILE* out) {
                              storage::ReadLogDirectoryIdentity(*fs, path.filename()));
   if (!id.has_value()) return NotThere(given, kWhat);
   CATAMARAN_ASSIGN_OR_RETURN(const auto log, storage::OpenAsideLog(*fs, {path.filename(), *id}));
-  from = std::max(from, log->log_start());
   std::string damaged;
-  for (const storage::LogHole& hole : log->holes()) {
-    if (hole.to <= from) continue;
-    CATAMARAN_RETURN_IF_ERROR(PrintRange(*log, from, hole.from, out));
-    damaged += Cat(damaged.empty() ? "" : ", ", hole.from.value(), " to ", hole.to.value() - 1);
-    from = hole.to;
+  for (from = std::max(from, log->log_start()); from < log->end();) {
+    const absl::StatusOr<Offset> next = PrintFrom(*log, from, out);
+    const auto range = next.ok() ? std::nullopt : log->PlanDamageSurvey(from)();
+    if (range.has_value()) {
+      damaged += Cat(damaged.empty() ? "" : ", ", from.value(), " to ", range->to.value() - 1);
+    } else {
+      CATAMARAN_RETURN_IF_ERROR(next.status());
+    }
+    from = range.has_value() ? range->to : *next;
   }
-  CATAMARAN_RETURN_IF_ERROR(PrintRange(*log, from, log->end(), out));
   if (damaged.empty()) return absl::OkStatus();
   return MakeError(Reason::kCorruptLog,
                    Cat("The offsets ", damaged, " are damaged. All other records were printed."));

@@ -1,6 +1,7 @@
 #include "broker/replica/core/batch_search.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -54,7 +55,10 @@ void BatchSearch::Ask(ReplicaState& replica, BatchRequest request) {
   request.session = request_;
   if (closer_.end > request.from) request.mark = closer_;
   const bool asks_all = helper_ == kNoBroker || std::exchange(has_asked_helper_, true);
-  for (BrokerId id : Awaited(replica)) {
+  metadata::BrokerList asked = Awaited(replica);
+  // It can vouch for its batches once it has filled its own holes.
+  if (refusals_.contains(offered_by_) && closer_ == LogMark()) asked.push_back(offered_by_);
+  for (BrokerId id : asked) {
     if (asks_all || id == helper_) replica.Reply(id, /*is_follower=*/replica.leading(), request);
   }
 }
@@ -67,7 +71,7 @@ bool BatchSearch::Take(const ReplicaState& replica, BrokerId from, const BatchAn
   }
   if (answer.verdict != Verdict::kBatches) {
     refusals_[from] = answer.verdict;
-    if (answer.mark != LogMark()) offered_ = answer.mark;
+    if (answer.mark != LogMark()) std::tie(offered_, offered_by_) = std::pair(answer.mark, from);
     if (closer_ == LogMark() && offered_ != LogMark() && Awaited(replica).empty()) {
       closer_ = offered_;  // all are asked again
       request_ = 0;
@@ -83,6 +87,7 @@ bool BatchSearch::Take(const ReplicaState& replica, BrokerId from, const BatchAn
 void BatchSearch::OnBatchesFit() {
   refusals_.clear();
   closer_ = offered_ = {};
+  offered_by_ = kNoBroker;
   has_asked_helper_ = false;
 }
 

@@ -49,7 +49,8 @@ class BatchSearch {
   bool has_asked_helper_ = false;
   std::map<BrokerId, Verdict> refusals_;
   LogMark offered_;  // by a refusal. It can be an older copy's, so it's the last resort
-  LogMark closer_;   // the same, once all have refused. It replaces the mark of the requests
+  BrokerId offered_by_ = kNoBroker;
+  LogMark closer_;  // the same, once all have refused. It replaces the mark of the requests
 };
 
 // The other side: up to where this log has the batches of the sender's, or why it has none.

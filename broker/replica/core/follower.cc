@@ -177,7 +177,7 @@ void Follower::OnProducers(const ProducersAnswer& answer) {
 
 // The leader has lost its checkpoint.
 void Follower::OnProducersRequest(const ProducersRequest& request) {
-  if (!copying() || request.session != session_.number) return;
+  if (session_.phase < Phase::kLearning || request.session != session_.number) return;
   storage::ProducerPage page = log_.ProducersPast(request.after, log_.end());
   Send(ProducersAnswer{request.session, page.next, Buffer::FromString(std::move(page.producers))});
 }

@@ -185,7 +185,11 @@ bool HoleFiller::Finish() {
 }
 
 void HoleFiller::OnAnswer(BrokerId from, BatchAnswer answer) {
-  if (filling_ == nullptr || !filling_->search.Take(replica_, from, answer)) return;
+  const storage::PartitionLog& log = *replica_.log;
+  if (filling_ == nullptr || filling_->hole >= log.holes().size()) return;
+  // The hole's bind entries might show that this epoch was replaced there.
+  if (answer.mark.epoch < log.EpochAt(log.holes()[filling_->hole].from)) answer.mark = {};
+  if (!filling_->search.Take(replica_, from, answer)) return;
   if (answer.verdict == BatchAnswer::Verdict::kBatches) {
     filling_->unanswered = 0;
     if (filling_->refused.has_value()) return TakeIfBound(std::move(answer));

@@ -46,7 +46,9 @@ Leader::Leader(ReplicaState& replica, Scrubber& scrubber, Offset deleting_to)
 void Leader::Advance() {
   produces_.ReleaseSynced();  // first, so that a retry isn't answered before its original
   RaiseHighWatermark();
-  if (log_.lacks_producers()) producer_search_.Advance(produces_.has_queued());
+  if (log_.lacks_producers() && producer_search_.Advance(produces_.has_queued())) {
+    DismissFollowersIf([](const Copying& copying) { return !copying.started; });  // they ask again
+  }
   produces_.Advance();
   if (!replica_.serving()) return;
   if (!deletions_.empty()) AnswerDeletions();

@@ -38,6 +38,7 @@ class Leader {
   bool OnPosition(BrokerId from, const FollowerPosition& position);
   void OnRebuildRequest(BrokerId from, int64_t broker_epoch, const RebuildRequest& request);
   void OnSessionEnd(BrokerId from, uint64_t session);
+  void NoteDamaged(BrokerId follower) { damaged_[follower] = replica_.now.mono; }
   void OnFollowerLost(BrokerId follower) { EndCopying(follower); }
 
   // ---- completed effects, which an earlier role might have started ----
@@ -81,7 +82,8 @@ class Leader {
   Offset inherited_log_start() const { return inherited_log_start_; }
   // False while the previous leader's high watermark might have been higher.
   bool knows_end() const { return replica_.high_watermark >= first_offset_; }
-  bool IsDamaged(BrokerId follower) const;  // it has lately asked in vain to copy its log again
+  // It has lately asked in vain to copy its log again, or couldn't read a batch.
+  bool IsDamaged(BrokerId follower) const;
   bool AreSuccessorsDamaged() const;
   bool is_idle() const;
   void CheckInvariants() const;
@@ -129,7 +131,7 @@ class Leader {
   // has removed no tombstone since that follower started over.
   std::map<BrokerId, Offset> began_anew_;
   std::map<BrokerId, MonotonicTime> rebuilds_;  // since when these followers would delete their log
-  std::map<BrokerId, MonotonicTime> damaged_;   // when they last asked for that
+  std::map<BrokerId, MonotonicTime> damaged_;   // when they last showed damage
 
   // The target log start offset. In-sync followers move to it before this replica does, so that no
   // later leader serves deleted records (P15 in docs/invariants.md). Invariant: only rises once

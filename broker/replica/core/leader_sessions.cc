@@ -124,9 +124,8 @@ bool Leader::OnProducersRequest(BrokerId from, const ProducersRequest& request) 
   const Copying* copying = FindCopying(from, request.session);
   if (copying == nullptr || copying->started) return false;
   if (log_.lacks_producers()) {
-    producer_search_.OnFollowerLacksIt(from);
-    EndCopying(from);
-    return false;
+    producer_search_.Ask(from, request.session, /*knows_all=*/false);
+    return true;
   }
   in_sync_.SetMinJoinOffset(from, log_.end());
   storage::ProducerPage page = log_.ProducersPast(request.after, copying->next);
@@ -147,7 +146,9 @@ bool Leader::OnPosition(BrokerId from, const FollowerPosition& position) {
   if (copying == nullptr) return false;
   // The first position confirms that the follower has truncated its log as told.
   if (!copying->started && copying->begins_anew) began_anew_[from] = Offset(0);
-  if (!std::exchange(copying->started, true)) producer_search_.Ask(from, position.session);
+  if (!std::exchange(copying->started, true) && log_.lacks_producers()) {
+    producer_search_.Ask(from, position.session, /*knows_all=*/true);
+  }
   while (!copying->sent.empty() && copying->sent.front().end <= position.written_end) {
     const Copying::Sent& first = copying->sent.front();
     copying->round_trip = std::min(copying->round_trip, replica_.now.mono - first.at);
@@ -177,7 +178,7 @@ bool Leader::IsVerifiedFor(BrokerId follower) {
 void Leader::OnRebuildRequest(BrokerId from, int64_t broker_epoch, const RebuildRequest& request) {
   const bool leads = request.leader_epoch == replica_.epoch() && log_.health().ok();
   if (!leads || !in_sync_.MayFollow(from, broker_epoch, request.session)) return;
-  damaged_[from] = replica_.now.mono;
+  NoteDamaged(from);
   if (KnowsDamage(from)) {
     const bool stays = scrubber_.IsLastResort() && scrubber_.unreadable().has_value();
     if (stays) replica_.SendToFollower(from, SessionEnd{request.session});

@@ -59,7 +59,7 @@ struct FollowAnswer {
 };
 
 // A log that lacks producer state (storage::PartitionLog::lacks_producers) asks for the producers
-// past `after`. From feature level 11 on, a leader does so, too, after a follower's first position.
+// past `after`. From feature level 11 on, a leader does so, too, once a follower has truncated.
 struct ProducersRequest {
   uint64_t session = 0;
   ProducerId after = kNoProducerId;

@@ -15,39 +15,42 @@ constexpr Duration kSearchMax = std::chrono::minutes(10);
 ProducerSearch::ProducerSearch(ReplicaState& replica)
     : replica_(replica), ends_(replica.now.mono + kSearchMax) {}
 
-void ProducerSearch::Ask(BrokerId follower, uint64_t session) {
-  if (!replica_.log->lacks_producers()) return;
-  asked_after_[follower] = kNoProducerId;
+void ProducerSearch::Ask(BrokerId follower, uint64_t session, bool knows_all) {
+  asked_[follower] = {knows_all};
   replica_.SendToFollower(follower, ProducersRequest{session, kNoProducerId});
 }
 
 bool ProducerSearch::OnAnswer(BrokerId from, const ProducersAnswer& answer) {
-  storage::PartitionLog& log = *replica_.log;
-  const auto asked = asked_after_.find(from);
-  if (!log.lacks_producers() || asked == asked_after_.end()) return true;
+  const auto it = asked_.find(from);
+  if (!replica_.log->lacks_producers() || it == asked_.end()) return true;
+  Asked& asked = it->second;
   const bool is_last = answer.next == kNoProducerId;
-  if (!is_last && answer.next <= asked->second) return false;
-  if (!log.LearnProducers(answer.producers.view()).ok()) return false;
-  if (is_last) {
-    log.TrustProducers();
-  } else {
-    asked->second = answer.next;
-    ends_ = std::max(ends_, replica_.now.mono + kAbsentAfter);
-    replica_.SendToFollower(from, ProducersRequest{answer.session, answer.next});
-  }
+  if (!is_last && answer.next <= asked.after) return false;
+  if (!replica_.log->LearnProducers(answer.producers.view()).ok()) return false;
+  asked.has_told_all = is_last;
+  if (is_last) return true;
+  asked.after = answer.next;
+  ends_ = std::max(ends_, replica_.now.mono + kAbsentAfter);
+  replica_.SendToFollower(from, ProducersRequest{answer.session, answer.next});
   return true;
 }
 
-void ProducerSearch::Advance(bool produces_wait) {
-  if (produces_wait || !lacking_.empty()) ends_ = std::min(ends_, replica_.now.mono + kAbsentAfter);
-  const metadata::BrokerList& all = replica_.partition.replicas;
-  const bool might_come = std::any_of(all.begin(), all.end(), [this](BrokerId id) {
-    return id != replica_.self && !lacking_.contains(id);
-  });
-  if (might_come && replica_.config.seeks_intact_copies && replica_.now.mono < ends_) {
-    return replica_.WakeBy(ends_);
+bool ProducerSearch::Advance(bool produces_wait) {
+  if (produces_wait || !asked_.empty()) ends_ = std::min(ends_, replica_.now.mono + kAbsentAfter);
+  bool might_come = false;
+  bool is_whole = false;
+  for (BrokerId id : replica_.partition.replicas) {
+    const auto it = asked_.find(id);
+    const bool has_told = it != asked_.end() && it->second.has_told_all;
+    might_come |= id != replica_.self && !has_told;
+    is_whole |= has_told && it->second.knows_all;
+  }
+  if (might_come && !is_whole && replica_.config.seeks_intact_copies && replica_.now.mono < ends_) {
+    replica_.WakeBy(ends_);
+    return false;
   }
   replica_.log->TrustProducers();
+  return true;
 }
 
 }  // namespace catamaran::broker

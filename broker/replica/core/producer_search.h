@@ -3,7 +3,6 @@
 #pragma once
 
 #include <map>
-#include <set>
 
 #include "broker/replica/core/replica_state.h"
 
@@ -13,19 +12,24 @@ class ProducerSearch {
  public:
   explicit ProducerSearch(ReplicaState& replica);
 
-  // A follower has reported its first position, so it has the state, and no other batches.
-  void Ask(BrokerId follower, uint64_t session);
+  // The follower has truncated its log, so it knows of no other batches. It might lack some state
+  // itself, for example because it has truncated below its checkpoint.
+  void Ask(BrokerId follower, uint64_t session, bool knows_all);
   // False: the answer is malformed.
   bool OnAnswer(BrokerId from, const ProducersAnswer& answer);
-  void OnFollowerLacksIt(BrokerId follower) { lacking_.insert(follower); }
-  // Ends the search if nobody is left to wait for. Once a produce or a follower waits, absent
-  // replicas have kAbsentAfter to return.
-  void Advance(bool produces_wait);
+  // Returns true if the search has ended now. Once a produce or a follower waits, the other
+  // replicas have kAbsentAfter to answer.
+  bool Advance(bool produces_wait);
 
  private:
+  struct Asked {
+    bool knows_all = false;
+    ProducerId after = kNoProducerId;
+    bool has_told_all = false;
+  };
+
   ReplicaState& replica_;
-  std::map<BrokerId, ProducerId> asked_after_;
-  std::set<BrokerId> lacking_;
+  std::map<BrokerId, Asked> asked_;
   MonotonicTime ends_;
 };
 

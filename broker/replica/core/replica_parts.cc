@@ -124,6 +124,7 @@ void ReplicaParts::BeginRole() {
   } else if (replica.following()) {
     role.emplace<Follower>(replica, readers, scrubber);
   }
+  if (!std::holds_alternative<Idle>(role)) scrubber.OnRoleBegun();
 }
 
 // The role's jobs continue. Their completions go to the parts, and to the role of that time.
@@ -203,7 +204,8 @@ void ReplicaParts::OnMaintenanceDone(storage::MaintenanceJob job) {
   // Compaction or a truncation found damage and left it unchanged.
   if (kind != JobKind::kScrub && ReasonOf(status) == Reason::kCorruptLog && log.health().ok() &&
       !scrubber.TakeSuspect()) {
-    scrubber.GiveUpIfOthersHaveIt(status);
+    kind == JobKind::kRoutine ? scrubber.OnCompactionFailed(status)
+                              : scrubber.GiveUpIfOthersHaveIt(status);
   }
   replica.high_watermark = std::clamp(replica.high_watermark, log.log_start(), log.end());
   if (kind == JobKind::kTruncation) {

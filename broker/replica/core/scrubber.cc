@@ -9,6 +9,12 @@
 #include "metadata/image/partition_rules.h"
 
 namespace catamaran::broker {
+namespace {
+
+// More than a round of maintenance, in which a follower asks for a rebuild.
+constexpr Duration kFollowersTellWithin = std::chrono::seconds(5);
+
+}  // namespace
 
 void Scrubber::AddReadTask(absl::AnyInvocable<void()> read,
                            absl::AnyInvocable<void(const Times&)> then) {
@@ -144,6 +150,7 @@ absl::Status Scrubber::FinishJob(storage::MaintenanceJob job) {
     scrub_->search.OnBatchesFit();
     ++replica_.Out().damages_repaired;
     unreadable_.reset();
+    has_looked_ = false;
     if (scrub_->lost_places == 0) lost_.clear();
     scrub_->ask_again = MonotonicTime();
     scrub_->damage = std::nullopt;
@@ -343,10 +350,12 @@ bool Scrubber::MightBeServedLater(Offset at) const {
   const bool might_be_elsewhere = std::ranges::any_of(lost_, [at](const LostPlace& place) {
     return at >= place.from && at <= place.to && place.might_be_elsewhere;
   });
-  const std::vector<FollowerState>& others = InSyncOf(role_).followers();
-  return might_be_elsewhere && std::ranges::any_of(others, [this](const FollowerState& other) {
-           return !other.stuck_at.has_value() && !AsLeader(role_)->IsDamaged(other.broker);
-         });
+  const Leader* leader = AsLeader(role_);
+  const auto can_take_over = [leader](const FollowerState& other) {
+    return !other.stuck_at.has_value() && !leader->IsDamaged(other.broker);
+  };
+  return might_be_elsewhere && leader != nullptr &&
+         std::ranges::any_of(leader->in_sync().followers(), can_take_over);
 }
 
 // Damage counts as lost only after this follower was asked for it, too.
@@ -365,6 +374,26 @@ void Scrubber::OnNewEpoch() {
   for (LostPlace& place : lost_) place.is_certain = false;
   suspect_again_ = keeps_log_until_ = MonotonicTime();
   if (scrub_ != nullptr) scrub_->search = {};
+}
+
+// A new leader doesn't know yet that its successors are damaged, too. They look again and tell it.
+// Otherwise each return to the preferred leader would pass the lead around.
+void Scrubber::OnRoleBegun() {
+  if (!replica_.config.seeks_intact_copies || !DiffersFromOthers() || !knows_damage()) return;
+  if (replica_.leading()) keeps_log_until_ = replica_.now.mono + kFollowersTellWithin;
+  if (suspect_.has_value()) return;
+  suspect_ = {unreadable_.has_value() ? unreadable_->from : log().log_start(), log().end()};
+}
+
+// If a scrub finds nothing to repair, the damage is among deleted records.
+void Scrubber::OnCompactionFailed(const absl::Status& damage) {
+  if (!replica_.config.seeks_intact_copies || !replica_.is_replicated()) {
+    return GiveUpIfOthersHaveIt(damage);
+  }
+  if (suspect_.has_value()) return;
+  if (std::exchange(has_looked_, !has_looked_)) return GiveUpIfOthersHaveIt(damage);
+  SuspectAll();
+  suspect_again_ = MonotonicTime();
 }
 
 // ---- damage that stays ----

@@ -50,6 +50,8 @@ class Scrubber {
   void OnBatchAnswer(BrokerId from, BatchAnswer answer);
   void OnNewFollower();
   void OnNewEpoch();
+  void OnRoleBegun();
+  void OnCompactionFailed(const absl::Status& damage);
 
   // ---- damage that stays ----
   void GiveUpIfOthersHaveIt(const absl::Status& damage);
@@ -131,13 +133,14 @@ class Scrubber {
   bool met_damage_ = false;                          // in this round
   bool met_end_ = false;  // this round has come to the records that aren't in a sealed segment
   bool surveying_ = false;
+  bool has_looked_ = false;         // for the damage that a compaction has found
   bool verified_for_move_ = false;  // since the partition's present move began
   MonotonicTime verify_again_;
   std::optional<MonotonicTime> verified_since_;  // when the last pass over the whole log began
   std::optional<storage::DamagedRange> suspect_;
   MonotonicTime suspect_again_;
   MonotonicTime damaged_again_;
-  MonotonicTime keeps_log_until_;  // see GoOnDamaged()
+  MonotonicTime keeps_log_until_;  // see GoOnDamaged() and OnRoleBegun()
 };
 
 }  // namespace catamaran::broker

@@ -164,7 +164,12 @@ void Scrubber::OnBatchRequest(BrokerId from, bool is_follower, const BatchReques
 
 void Scrubber::OnBatchAnswer(BrokerId from, BatchAnswer answer) {
   if (scrub_ == nullptr || !scrub_->damage.has_value()) return;
+  answer.mark = {};  // this log knows the batch's epoch, so another one is an older copy's
   if (!scrub_->search.Take(replica_, from, answer)) return;
+  if (Leader* leader = AsLeader(role_);
+      leader && answer.verdict == BatchAnswer::Verdict::kDamaged) {
+    leader->NoteDamaged(from);
+  }
   if (answer.verdict == BatchAnswer::Verdict::kBatches && scrub_->damage->hidden.has_value()) {
     scrub_->damage->Measure(answer.runs)
         ? scrub_->search.OnBatchesFit()

@@ -78,7 +78,7 @@ TEST_F(ShardTransactionsTest, OnlyAMarkerThatEndsOneCanUseAllOfTheReserve) {
   EXPECT_TRUE(Write(0, storage::AbortOf(ann_, 1)).ok());
 }
 
-TEST(AsideCommandTest, ListsAndPrintsTheRecordsBehindAGap) {
+void ExpectTheRecordsBehindAGap(bool has_checkpoint) {
   std::string data = testing::TempDir() + "aside-XXXXXX";
   ASSERT_NE(mkdtemp(data.data()), nullptr);
   const auto fs = OpenPosixFileSystem(data);
@@ -86,20 +86,26 @@ TEST(AsideCommandTest, ListsAndPrintsTheRecordsBehindAGap) {
   storage::LogHarness log(**fs);
   ASSERT_TRUE(log.Open().ok());
   for (int i = 0; i < 3; ++i) ASSERT_TRUE(log.Append(storage::BatchSpec()).ok());
+  ASSERT_TRUE(!has_checkpoint || log.Close().ok());
   log.Drop();
   const auto file = (*fs)->Open("topic-3/00000000000000000000.log", OpenMode::kReadWrite);
-  ASSERT_TRUE((*file)->WriteAt(0, std::string(storage::MakeBatch({}).size(), '\0')).ok());
+  const size_t bytes = storage::MakeBatch({}).size();
+  ASSERT_TRUE((*file)->WriteAt(bytes, std::string(bytes, '\0')).ok());
   ASSERT_TRUE(storage::MoveLogAside(**fs, "topic-3").ok());
   char text[1'000] = {};
   std::FILE* const out = fmemopen(text, sizeof(text), "w");
   EXPECT_TRUE(RunAsideCommand({"list", data}, out).ok());
   EXPECT_EQ(RunAsideCommand({"read", data + "/aside/0/topic-3"}, out).message(),
-            "The offsets 0 to 0 are damaged. All other records were printed.");
+            "The offsets 1 to 1 are damaged. All other records were printed.");
   std::fclose(out);
-  for (const char* part : {"offsets 0 to 2", R"("offset":1,)", R"("offset":2,)"}) {
+  for (const char* part : {"offsets 0 to 2", R"("offset":0,)", R"("offset":2,)"}) {
     EXPECT_NE(std::string_view(text).find(part), std::string_view::npos) << text;
   }
   std::filesystem::remove_all(data);
+}
+
+TEST(AsideCommandTest, ListsAndPrintsTheRecordsBehindAGap) {
+  for (bool has_checkpoint : {false, true}) ExpectTheRecordsBehindAGap(has_checkpoint);
 }
 
 TEST(AsideCommandTest, PrintsNeitherMarkersNorAbortedRecords) {

@@ -20,7 +20,7 @@ class CompactedDamageTest : public IntactCopyTest {
     pair_.core(kFirst).SetConfig(config, pair_.now());
     pair_.Write("a", "replaced");
     for (const char* key : {"key2", "key3", "a", "b", "c", "d", "e"}) pair_.Write(key, "new");
-    pair_.Run(20);
+    pair_.Run(100, seconds(1));
     ASSERT_FALSE(Has(kFirst, "replaced"));
     pair_.Configure(config_);
     pair_.failures_expected = 1'000;
@@ -44,6 +44,13 @@ TEST_F(CompactedDamageTest, EachRepairsTheOtherWithoutAnElection) {
     ASSERT_TRUE(IsKept(id)) << id.value();
     EXPECT_EQ(pair_.ValuesOf(id).size(), 10u);
   }
+}
+
+TEST_F(CompactedDamageTest, DamageThatACompactionFindsIsRepairedInPlace) {
+  Rot(kFirst, 4);
+  pair_.failures_expected = 1;
+  CompactTheFirst();
+  EXPECT_TRUE(IsKept(kFirst));
 }
 
 TEST_F(CompactedDamageTest, ABatchThatNoReplicaHasStopsNeitherWritesNorItsDeletion) {
@@ -73,6 +80,11 @@ TEST_F(CompactedDamageTest, WritesGoOnIfNeitherLogIsWhole) {
     ASSERT_TRUE(IsKept(kFirst)) << "it makes way for a log that is no better";
     EXPECT_EQ(Produce(), absl::OkStatus());
     EXPECT_EQ(ReasonOf(Read(0)), Reason::kCorruptLog);
+  }
+  for (BrokerId leader : {kSecond, kFirst}) {  // as a rebalance does
+    pair_.Lead(leader, /*both=*/true);
+    pair_.Run(100);
+    ASSERT_TRUE(IsKept(leader)) << leader.value();
   }
   pair_.DeleteBefore(Offset(10));
   EXPECT_EQ(pair_.deletion, absl::OkStatus());

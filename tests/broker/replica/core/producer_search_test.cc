@@ -46,6 +46,18 @@ TEST_F(ProducerSearchTest, ARetryWaitsForTheStateOfAFollower) {
   EXPECT_EQ(stored_at_, Offset(10));
 }
 
+TEST_F(ProducerSearchTest, AFollowerThatHasTruncatedBelowItsCheckpointStillTellsWhatItKnows) {
+  pair_.Lead(kSecond, /*both=*/true);
+  pair_.Connect(false);
+  for (const char* key : {"keyB", "keyC"}) pair_.Produce(key, "value", [](auto) {});
+  pair_.Run(10);
+  LoseCheckpoints({kFirst});
+  pair_.Lead(kFirst);
+  pair_.Connect(true);
+  Send();
+  EXPECT_EQ(stored_at_, Offset(10));
+}
+
 TEST_F(ProducerSearchTest, AnAbsentReplicaDelaysWritesOnlyForAMoment) {
   LoseCheckpoints({kFirst});
   pair_.Connect(false);
