@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "broker/replica/driver/replica_shard.h"
@@ -34,7 +35,7 @@ Offset EndOfBatches(const std::set<StoredBatch>& batches) {
 bool HasReplacedTail(const std::set<StoredBatch>& batches, const std::set<StoredBatch>& wanted) {
   if (wanted.empty()) return false;
   const StoredBatch& last = *wanted.rbegin();
-  return std::ranges::any_of(batches, [&last](const StoredBatch& batch) {
+  return absl::c_any_of(batches, [&last](const StoredBatch& batch) {
     return batch.next >= last.next && batch.epoch < last.epoch;
   });
 }

@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "metadata/image/partition_rules.h"
@@ -34,7 +35,7 @@ Offset EndOfSame(const ReplicaState& replica, const BatchRequest& request) {
 // the log has behind that hole says nothing about them.
 bool MightBeReplaced(const ReplicaState& replica, const BatchRequest& request) {
   const storage::PartitionLog& log = *replica.log;
-  return std::ranges::any_of(log.holes(), [&](const storage::LogHole& hole) {
+  return absl::c_any_of(log.holes(), [&](const storage::LogHole& hole) {
     const LeaderEpoch before = log.EpochAt(hole.from - 1);
     return request.from < hole.from && before != hole.next.epoch &&
            (request.mark.epoch > before || EndOfShared(log, request.mark) <= request.from);

@@ -27,6 +27,11 @@ bool HoleFiller::Advance() {
   if (filling_ == nullptr) filling_ = std::make_unique<Filling>();
   Filling& filling = *filling_;
   if (!log.health().ok() || (!replica_.leading() && !replica_.following())) return false;
+  // A log that has lost a deletion takes the deleted segments for missing ones.
+  if (const Offset start = std::min(replica_.DeletedBefore(), log.end());
+      start > log.holes().front().from) {
+    filling.deleted_before = std::max(filling.deleted_before, start);
+  }
   if (NeedsReload() || filling.hole == log.holes().size()) return true;
   if (replica_.maintaining()) return false;
   if (replica_.now.mono < replica_.keep_aside_again && !OthersMayLead(replica_.partition)) {

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "base/error.h"
 #include "base/periodic.h"
 #include "broker/replica/core/leader.h"
@@ -202,8 +203,8 @@ bool Leader::IsDamaged(BrokerId follower) const {
 
 bool Leader::AreSuccessorsDamaged() const {
   const auto is_damaged = [this](BrokerId id) { return id == replica_.self || IsDamaged(id); };
-  return std::ranges::all_of(replica_.partition.in_sync_replicas, is_damaged) &&
-         std::ranges::all_of(replica_.partition.eligible_leader_replicas, is_damaged);
+  return absl::c_all_of(replica_.partition.in_sync_replicas, is_damaged) &&
+         absl::c_all_of(replica_.partition.eligible_leader_replicas, is_damaged);
 }
 
 // Ends the sessions of nonempty followers that miss removed tombstones. AgreeWith() then decides.

@@ -1,5 +1,8 @@
 #include "broker/replica/core/replica_state.h"
 
+#include <algorithm>
+
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
@@ -65,10 +68,19 @@ LogMark ReplicaState::Committed() const {
   return mark.epoch >= partition.unclean_epoch ? mark : LogMark();
 }
 
+Offset ReplicaState::DeletedBefore() const {
+  const LogMark& mark = remembered.end;
+  const bool is_in_hole = absl::c_any_of(log->holes(), [&mark](const storage::LogHole& hole) {
+    return mark.end > hole.from && mark.end <= hole.to;
+  });
+  // The mark has no epoch if all committed records were deleted.
+  const bool is_current = std::max(mark.epoch, LeaderEpoch(0)) >= partition.unclean_epoch;
+  const bool holds = is_current && (log->Has(mark) || is_in_hole);
+  return std::max(partition.log_start, holds ? remembered.log_start : Offset(0));
+}
+
 Offset ReplicaState::KnownLogStart() const {
-  const bool holds = remembered.end.epoch >= partition.unclean_epoch && log->Has(remembered.end);
-  const Offset known = std::max(partition.log_start, holds ? remembered.log_start : Offset(0));
-  return std::max(log->log_start(), std::min(known, high_watermark));
+  return std::max(log->log_start(), std::min(DeletedBefore(), high_watermark));
 }
 
 void ReplicaState::RestoreHighWatermark() {

@@ -66,6 +66,7 @@ struct ReplicaState {
   }
   // The log start offset, also if the log has lost a deletion. At most the high watermark.
   Offset KnownLogStart() const;
+  Offset DeletedBefore() const;  // as the metadata and this broker's memory say
   // Raises the high watermark to what is known of it, but not into a hole.
   void RestoreHighWatermark();
   void Become(ReplicaPhase next);  // CHECKs the transition

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "broker/replica/core/role.h"
@@ -347,7 +348,7 @@ bool Scrubber::IsSomebodyAway() const {
 // A follower whose compacted batches don't fit into this log can still catch up, and take over.
 bool Scrubber::MightBeServedLater(Offset at) const {
   if (IsSomebodyAway() && !IsLost(at, /*for_certain=*/true)) return true;
-  const bool might_be_elsewhere = std::ranges::any_of(lost_, [at](const LostPlace& place) {
+  const bool might_be_elsewhere = absl::c_any_of(lost_, [at](const LostPlace& place) {
     return at >= place.from && at <= place.to && place.might_be_elsewhere;
   });
   const Leader* leader = AsLeader(role_);
@@ -355,7 +356,7 @@ bool Scrubber::MightBeServedLater(Offset at) const {
     return !other.stuck_at.has_value() && !leader->IsDamaged(other.broker);
   };
   return might_be_elsewhere && leader != nullptr &&
-         std::ranges::any_of(leader->in_sync().followers(), can_take_over);
+         absl::c_any_of(leader->in_sync().followers(), can_take_over);
 }
 
 // Damage counts as lost only after this follower was asked for it, too.

@@ -2,9 +2,6 @@
 
 #include <utility>
 
-#include "base/text.h"
-#include "broker/runtime/logging.h"
-
 namespace catamaran::broker {
 namespace {
 
@@ -30,16 +27,9 @@ void Losses::SetUnreadable(TopicPartitionId partition, const std::optional<Unrea
 void Losses::LookAtAside(FileSystem& fs) {
   for (const auto& [partition, kept] : has_aside_ ? view().aside : View().aside) {
     if (!IsNeedless(kept)) continue;
-    const absl::Status removed = storage::RemoveLogDirectory(fs, kept.log.directory);
-    if (removed.ok()) {
-      Log(LogLevel::kInfo, "aside_removed",
-          Cat("Removed ", kept.log.directory, ": the partition has all of its records."));
-    } else {
-      Log(LogLevel::kWarning, "aside_not_removed",
-          Cat(kept.log.directory,
-              " is no longer needed, but can't be removed: ", removed.message()));
-    }
-    NoteAside();  // a rest is compared again
+    storage::RemoveLogDirectory(fs, kept.log.directory)
+        .IgnoreError();  // its rest is compared again
+    NoteAside();
   }
   const bool is_gone = has_aside_ && absl::IsNotFound(fs.Stat(storage::kAsideDirectory).status());
   if (!is_stale_.exchange(false) && !is_gone) return;

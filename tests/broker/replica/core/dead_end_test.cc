@@ -73,6 +73,28 @@ TEST_F(DeadEndTest, RecordsThatConsumersCouldReadAreNeverCut) {
   EXPECT_EQ(ReasonOf(Read(3)), Reason::kCorruptLog);
 }
 
+TEST_F(DeadEndTest, SegmentsWhoseDeletionOnlyTheBrokerRemembersAreNoHole) {
+  config_.log.segment_bytes = 1;
+  pair_.Configure(config_);
+  pair_.Write("keyA", "value");
+  pair_.DeleteBefore(Offset(11));
+  pair_.Run(10);
+  pair_.Connect(false);
+  pair_.Produce("keyB", "value", [](auto) {});
+  pair_.Run(1);
+  pair_.RestartBoth(config_, [this] {
+    for (const char* file : {"t-0/checkpoint", "t-0/log-start"}) {
+      ASSERT_TRUE(pair_.disk(kFirst).Remove(file).ok());
+    }
+    ASSERT_TRUE(storage::RemoveLogDirectory(pair_.disk(kSecond), "t-0").ok());
+  });
+  pair_.Connect(true);
+  pair_.Lead(kFirst);
+  pair_.Run(50);
+  EXPECT_EQ(pair_.core(kSecond).log()->log_start(), Offset(11));
+  EXPECT_EQ(pair_.ValuesOf(kSecond).size(), 1u);
+}
+
 TEST_F(DeadEndTest, ALeaderDoesNotWaitForAFollowerThatWaitsForItsVerification) {
   AppendOnlyToTheFirst();
   pair_.remembers = false;
