@@ -223,16 +223,9 @@ Channel::~Channel() = default;
 PeerCertificate Channel::peer() const {
   const X509* const shown = encrypted() ? SSL_get0_peer_certificate(tls_->ssl.get()) : nullptr;
   if (shown == nullptr) return {};
-  PeerCertificate result{SubjectOf(shown), {}, TimestampOf(X509_get0_notAfter(shown))};
-  const Owned<GENERAL_NAMES, GENERAL_NAMES_free> names(
-      static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(shown, NID_subject_alt_name, nullptr, nullptr)));
-  for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
-    const GENERAL_NAME* const name = sk_GENERAL_NAME_value(names.get(), i);
-    if (name->type != GEN_DNS) continue;
-    result.names.emplace_back(reinterpret_cast<const char*>(ASN1_STRING_get0_data(name->d.dNSName)),
-                              static_cast<size_t>(ASN1_STRING_length(name->d.dNSName)));
-  }
-  return result;
+  const auto verified = SSL_get_verify_result(tls_->ssl.get());
+  if (verified != X509_V_OK) return {.refusal = X509_verify_cert_error_string(verified)};
+  return DescribeCertificate(shown);
 }
 
 std::string Channel::tls_failure() const { return encrypted() ? tls_->failure : ""; }
@@ -270,6 +263,13 @@ class TlsHandshake : public std::enable_shared_from_this<TlsHandshake> {
  public:
   TlsHandshake(EventLoop& loop, Descriptor connection, const TlsContext& context, Secured done)
       : loop_(loop), watched_(loop, Wrap(std::move(connection), context)), done_(std::move(done)) {}
+
+  // The handshake goes on, and the result of the verification stays.
+  void TolerateInvalidCertificate() {
+    if (!watched_.is_open()) return;
+    SSL* const ssl = watched_.channel().tls_->ssl.get();
+    SSL_set_verify(ssl, SSL_get_verify_mode(ssl), [](int, X509_STORE_CTX*) { return 1; });
+  }
 
   // `server_name`: null on the server's side.
   void Start(const char* server_name, MonotonicTime deadline) {
@@ -336,9 +336,11 @@ class TlsHandshake : public std::enable_shared_from_this<TlsHandshake> {
 };
 
 void AcceptTls(EventLoop& loop, Descriptor connection, std::shared_ptr<const TlsContext> context,
-               MonotonicTime deadline, Secured done) {
-  std::make_shared<TlsHandshake>(loop, std::move(connection), *context, std::move(done))
-      ->Start(nullptr, deadline);
+               MonotonicTime deadline, Secured done, bool can_log_in) {
+  const auto handshake =
+      std::make_shared<TlsHandshake>(loop, std::move(connection), *context, std::move(done));
+  if (can_log_in) handshake->TolerateInvalidCertificate();
+  handshake->Start(nullptr, deadline);
 }
 
 void ConnectTls(EventLoop& loop, Descriptor connection, std::shared_ptr<const TlsContext> context,

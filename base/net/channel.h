@@ -14,16 +14,10 @@
 #include "absl/status/statusor.h"
 #include "base/net/descriptor.h"
 #include "base/net/event_loop.h"
+#include "base/net/peer_certificate.h"
 #include "base/net/tls.h"
 
 namespace catamaran {
-
-// Of a certificate that the authorities have verified.
-struct PeerCertificate {
-  std::string subject;             // as in RFC 2253: "CN=ada,O=example". Empty: it showed none
-  std::vector<std::string> names;  // its DNS names
-  TimestampMs expires{0};
-};
 
 // Use it on one thread at a time. No call blocks.
 class Channel {
@@ -69,9 +63,10 @@ class Channel {
 // runs there, never within the call. If the loop ends first, `done` is destroyed without a call.
 // Its error is kTlsFailed.
 using Secured = absl::AnyInvocable<void(absl::StatusOr<Channel>)>;
-// A client needn't show a certificate, but one that it shows must be valid.
+// A client needn't show a certificate. One that it shows must be valid, unless the client
+// `can_log_in` in another way: peer() then has the refusal.
 void AcceptTls(EventLoop& loop, Descriptor connection, std::shared_ptr<const TlsContext> context,
-               MonotonicTime deadline, Secured done);
+               MonotonicTime deadline, Secured done, bool can_log_in = false);
 // The server's certificate must have exactly the DNS name `name`; a wildcard doesn't count.
 void ConnectTls(EventLoop& loop, Descriptor connection, std::shared_ptr<const TlsContext> context,
                 std::string name, MonotonicTime deadline, Secured done);

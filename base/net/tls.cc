@@ -84,6 +84,8 @@ absl::StatusOr<TimestampMs> Trust(SSL_CTX* native, const std::string& pem, Times
     expires = std::max(expires, TimestampOf(X509_get0_notAfter(authority.get())));
   }
   if (now > expires) return Unusable(Cat("The CA certificate expired at ", DateOf(expires), "."));
+  // As in gRPC, an intermediate authority is trusted without its root.
+  X509_STORE_set_flags(SSL_CTX_get_cert_store(native), X509_V_FLAG_PARTIAL_CHAIN);
   SSL_CTX_set_verify(native, SSL_VERIFY_PEER, nullptr);
   return expires;
 }
@@ -105,7 +107,9 @@ bool SetPolicy(SSL_CTX* native) {
   SSL_CTX_set_options(native, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET |
                                   SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_IGNORE_UNEXPECTED_EOF);
   SSL_CTX_set_session_cache_mode(native, SSL_SESS_CACHE_OFF);
-  SSL_CTX_set_mode(native, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
+  // Without SSL_MODE_NO_AUTO_CHAIN: as in gRPC, the authorities complete a lone certificate's
+  // chain.
+  SSL_CTX_set_mode(native, SSL_MODE_RELEASE_BUFFERS);
   SSL_CTX_set_read_ahead(native, 1);
   SSL_CTX_set_default_read_buffer_len(native, kCiphertextAheadBytes);
   return SSL_CTX_set_num_tickets(native, 0) == 1 &&

@@ -81,6 +81,7 @@ struct BrokerConfig {
   std::string security_admins;
   std::string security_admin_user;
   std::string security_admin_password_file;
+  std::string security_certificate_name;
   std::string admin_password;  // from the environment; it has no key, so that nothing prints it
   int64_t security_token_lifetime_ms = 0;
   int64_t security_stale_after_ms = 0;
@@ -89,6 +90,8 @@ struct BrokerConfig {
   std::string oidc_issuer;
   std::string oidc_audience;
   std::string oidc_keys_url;
+  std::string oidc_keys_file;
+  std::string oidc_token_file;
   std::string oidc_ca;
   std::string oidc_user_claim;
   std::string oidc_groups_claim;
@@ -98,6 +101,7 @@ struct BrokerConfig {
   std::string console_oidc_client_id;
   std::string console_oidc_secret_file;
   std::string console_oidc_scopes;
+  std::string console_oidc_parameters;
   // audit
   std::string audit_file;
   int64_t audit_file_bytes = 0;

@@ -171,6 +171,11 @@ constexpr ConfigKey kKeys[] = {
          "The kinds of login, separated by commas. On gRPC and HTTP, plain is a password and "
          "oauthbearer is an OIDC token.",
          &Config::security_mechanisms),
+    Text(
+        "security", "certificate_name", kEnum, "subject", "subject|cn|uri|dns|email",
+        "What names the user of a client's certificate: its subject, its common name, or its first "
+        "alternative name of that kind. Use the same on all brokers.",
+        &Config::security_certificate_name),
     Text("security", "permissions", kEnum, "off", "off|log|enforce",
          "Whether ACLs decide what a client can do. log: allows everything, and counts and audits "
          "what enforce would deny.",
@@ -200,11 +205,20 @@ constexpr ConfigKey kKeys[] = {
          "URL of the OIDC provider whose tokens are logins, exactly as in their claim iss. Empty: "
          "off.",
          &Config::oidc_issuer),
-    Text("oidc", "audience", kString, "", "", "What a token's claim aud must contain.",
+    Text("oidc", "audience", kString, "", "",
+         "What a token's claim aud must contain, or client_id if it has no aud. Separate several "
+         "by commas.",
          &Config::oidc_audience),
     Text("oidc", "keys_url", kString, "", "",
          "URL of the provider's keys (JWKS). Empty: the one that the issuer names.",
          &Config::oidc_keys_url),
+    Text("oidc", "keys_file", kString, "", "",
+         "File with the provider's keys (JWKS), instead of a URL. It's read again as they would be "
+         "fetched.",
+         &Config::oidc_keys_file),
+    Text("oidc", "token_file", kString, "", "",
+         "File with a token for fetching the provider's keys, as Kubernetes requires. Empty: none.",
+         &Config::oidc_token_file),
     Text("oidc", "ca", kString, "", "",
          "PEM file with the authorities of the provider's certificate. Empty: the system's.",
          &Config::oidc_ca),
@@ -229,6 +243,10 @@ constexpr ConfigKey kKeys[] = {
     Text("console", "oidc_scopes", kString, "openid", "",
          "The scopes that the console asks the provider for, separated by spaces.",
          &Config::console_oidc_scopes),
+    Text("console", "oidc_parameters", kString, "", "",
+         "Further parameters of the console's login at the provider, separated by spaces, such as "
+         "'audience=https://logs.example.org' for Auth0.",
+         &Config::console_oidc_parameters),
     Text("audit", "file", kString, "", "",
          "File of the audit log, which has JSON lines. '-': standard output. Empty: off.",
          &Config::audit_file),

@@ -3,13 +3,14 @@
 #include <arpa/inet.h>
 
 #include <algorithm>
-#include <fstream>
 #include <map>
 #include <optional>
 #include <string>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "base/error.h"
+#include "base/secret_file.h"
 #include "base/text.h"
 #include "broker/config/config_keys.h"
 
@@ -141,10 +142,20 @@ absl::Status CheckIdentityKeys(const BrokerConfig& config) {
                              "'. Use User:NAME or Group:NAME, separated by semicolons."));
   }
   if (config.oidc_issuer.empty() != config.oidc_audience.empty() ||
-      (config.oidc_issuer.empty() && !config.oidc_keys_url.empty())) {
+      (config.oidc_issuer.empty() &&
+       !(config.oidc_keys_url + config.oidc_keys_file + config.oidc_token_file).empty())) {
     return Contradiction(
         "Set both 'oidc.issuer' and 'oidc.audience', or neither. Without an audience, every token "
         "of the provider would be valid here.");
+  }
+  if (!config.oidc_keys_file.empty() && !(config.oidc_keys_url + config.oidc_token_file).empty()) {
+    return Contradiction(
+        "With 'oidc.keys_file', no keys are fetched. Remove 'oidc.keys_url' and "
+        "'oidc.token_file'.");
+  }
+  for (std::string_view parameter : Split(config.console_oidc_parameters, ' ')) {
+    if (parameter.empty() || parameter.find('=', 1) != std::string_view::npos) continue;
+    return Contradiction("Each of 'console.oidc_parameters' must have the form name=value.");
   }
   if (!config.console_oidc_client_id.empty() && config.oidc_issuer.empty()) {
     return Contradiction(
@@ -208,16 +219,12 @@ absl::StatusOr<std::string> ReadAdminPassword(const BrokerConfig& config) {
   std::string password = config.admin_password;
   const std::string& path = config.security_admin_password_file;
   if (!path.empty()) {
-    std::ifstream file(path, std::ios::binary);
-    password.resize(2 * kAdminPasswordBytesMax);
-    file.read(password.data(), static_cast<std::streamsize>(password.size()));
-    if (!file.is_open() || file.bad()) {
+    std::optional<std::string> secret = ReadSecretFile(path);
+    if (!secret.has_value()) {
       return Contradiction(Cat("'security.admin_password_file' (", path,
                                ") can't be read. Check its name and permissions."));
     }
-    password.resize(static_cast<size_t>(file.gcount()));
-    if (password.starts_with("\xEF\xBB\xBF")) password.erase(0, 3);
-    password.erase(password.find_last_not_of("\r\n") + 1);
+    password = *std::move(secret);
   }
   if (password.size() < kAdminPasswordBytesMin || password.size() > kAdminPasswordBytesMax ||
       password.find_first_of(std::string_view("\n\0", 2)) != std::string::npos) {
@@ -311,7 +318,13 @@ absl::StatusOr<SecurityOptions> LoadSecurityOptions(const BrokerConfig& config) 
                .keys_url = config.oidc_keys_url,
                .ca_file = config.oidc_ca,
                .user_claim = config.oidc_user_claim,
-               .groups_claim = config.oidc_groups_claim}};
+               .groups_claim = config.oidc_groups_claim,
+               .keys_file = config.oidc_keys_file,
+               .token_file = config.oidc_token_file}};
+  constexpr std::string_view kNames[] = {"subject", "cn", "uri", "dns", "email"};
+  static_assert(std::size(kNames) == static_cast<size_t>(CertificateName::kEmail) + 1);
+  options.certificate_name =
+      static_cast<CertificateName>(absl::c_find(kNames, config.security_certificate_name) - kNames);
   if (config.security_permissions == "log") options.permissions = PermissionMode::kLog;
   if (config.security_permissions == "enforce") options.permissions = PermissionMode::kEnforce;
   for (std::string_view admin : Split(config.security_admins, ';')) {

@@ -16,8 +16,7 @@ HttpLoginCheck MakeMetricsLogin(ListenerOptions listener, Authenticator* authent
     const Arrival arrival = {.listener = &port,
                              .address = client.address,
                              .encrypted = client.encrypted,
-                             .certificate_subject = client.certificate.subject,
-                             .certificate_expires = client.certificate.expires};
+                             .certificate = std::make_shared<PeerCertificate>(client.certificate)};
     CATAMARAN_ASSIGN_OR_RETURN(const Caller caller, authenticator->WithHeader(arrival, header));
     // A connection can outlast its certificate.
     CATAMARAN_RETURN_IF_ERROR(authenticator->CheckStillValid(caller));

@@ -1,10 +1,10 @@
 #include "broker/process/console_front.h"
 
-#include <fstream>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "base/error.h"
+#include "base/secret_file.h"
 #include "base/text.h"
 #include "broker/config/quorum_setup.h"
 #include "broker/config/security_config.h"
@@ -33,9 +33,8 @@ std::vector<ListenerOptions> AdvertisedListeners(const BrokerConfig& config,
 absl::StatusOr<std::string> ReadClientSecret(const std::string& path) {
   std::string secret;
   if (path.empty()) return secret;
-  std::ifstream file(path);
-  std::getline(file, secret);
-  if (secret.starts_with("\xEF\xBB\xBF")) secret.erase(0, 3);
+  secret = ReadSecretFile(path).value_or("");
+  secret = secret.substr(0, secret.find('\n'));
   absl::StripAsciiWhitespace(&secret);
   if (!secret.empty()) return secret;
   return MakeError(Reason::kInvalidConfig,
@@ -83,6 +82,7 @@ absl::Status ConsoleFront::Listen(const BrokerConfig& config, const OidcOptions&
       .oidc = oidc,
       .oidc_client_id = config.console_oidc_client_id,
       .oidc_scopes = config.console_oidc_scopes,
+      .oidc_parameters = config.console_oidc_parameters,
       .schema_registry_url = registry_url};
   CATAMARAN_ASSIGN_OR_RETURN(options.oidc_secret,
                              ReadClientSecret(config.console_oidc_secret_file));

@@ -84,7 +84,8 @@ absl::Status Security::LoadLogins(KnownSecuritySource known) {
   if (!AnyListener(config_, has_logins)) return absl::OkStatus();
   AuthenticatorParts parts = {&SystemClock(), counters_, std::move(known), audit_.get()};
   if (const OidcOptions& oidc = options_.oidc; !oidc.issuer.empty()) {
-    if (!IsSafeProviderUrl(oidc.keys_url.empty() ? oidc.issuer : oidc.keys_url)) {
+    if (oidc.keys_file.empty() &&
+        !IsSafeProviderUrl(oidc.keys_url.empty() ? oidc.issuer : oidc.keys_url)) {
       return MakeError(Reason::kInvalidConfig,
                        Cat("'oidc.", oidc.keys_url.empty() ? "issuer" : "keys_url",
                            "' must begin with https://, or with http:// for a loopback address."));

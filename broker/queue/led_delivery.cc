@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "broker/queue/led_partition.h"
 
 namespace catamaran::broker {
@@ -108,13 +109,17 @@ void LedPartition::Bury() {
   if (session_.is_burying || !core.FindDying().has_value()) return;
   if (now_.mono < session_.burial_pause.until()) return WakeBy(session_.burial_pause.until());
   DeadLetters dead = {config_->dead_letter_topic, queue_->name(), topic_, id_.partition};
+  // Whoever has turned on the copies might not be allowed to read other topics.
+  const bool is_named = config_->topics.empty() || absl::c_count(config_->topics, topic_) > 0;
   std::vector<Offset> offsets;
   int64_t bytes = 0;
   for (std::optional<RecordRun> run = core.FindDying();
        run.has_value() && offsets.size() < kDeadLettersMax && bytes < kDeadLetterBytesMax;
        run = core.FindDying(run->first + 1)) {
     DeadLetter letter = {.record = {.offset = run->first}, .reason = run->state.reason};
-    if (config_->copies_dead_records) {
+    if (config_->copies_dead_records && !is_named) {
+      letter.omitted = "not in share.topics";
+    } else if (config_->copies_dead_records) {
       const LogWindow* const window = WindowAt(run->first, /*decoded=*/true);
       const Record* const record = window == nullptr ? nullptr : window->RecordAt(run->first);
       const bool is_gone =

@@ -80,7 +80,8 @@ absl::StatusOr<Accounts::Account> Accounts::Find(std::string_view name,
   if (!known.loaded) return MetadataIsBehind();
   const metadata::User* user = UserWithPassword(known, name);
   if (user == nullptr) return account;
-  const auto stored = hash ? user->credentials.find(*hash) : user->credentials.begin();
+  auto stored = user->credentials.find(hash.value_or(user->newest_hash));
+  if (!hash && stored == user->credentials.end()) stored = user->credentials.begin();
   if (stored == user->credentials.end()) return account;
   return Account{stored->first, stored->second, UserCalled(name, user->password_version.value())};
 }

@@ -37,8 +37,11 @@ std::shared_ptr<const KnownUsers> IndexUsers(const metadata::SecurityState::User
 AclSubject SubjectOf(const Caller& caller, const KnownUser* stored) {
   AclSubject subject{{caller.principal}, caller.address};
   for (const std::string& group : caller.groups) {
-    // A token's claim must not pass for a user.
-    if (group.starts_with(metadata::kGroupPrefix)) subject.principals.push_back(group);
+    // A token's claim must not pass for a user. A subject's other spelling has an attribute.
+    const bool is_subject =
+        group.starts_with(metadata::kUserPrefix) && group.find('=') != std::string::npos;
+    if (is_subject || group.starts_with(metadata::kGroupPrefix))
+      subject.principals.push_back(group);
   }
   if (stored != nullptr) {
     subject.principals.insert(subject.principals.end(), stored->groups.begin(),

@@ -165,8 +165,10 @@ bool AclIndex::Allows(const AclSubject& subject, Operation operation, const Name
     allowed = ask(operation, resource.kind).AllowsSomeName();
   } else {
     const Says says = ask(operation, resource.kind).About(*resource.name);
-    const bool creates_topic = operation == Operation::kCreate && resource.kind == Resource::kTopic;
-    allowed = says == Says::kAllow || (says == Says::kNothing && creates_topic && of_cluster());
+    const bool cluster_counts =
+        resource.kind == Resource::kTopic &&
+        (operation == Operation::kCreate || operation == Operation::kDelete);
+    allowed = says == Says::kAllow || (says == Says::kNothing && cluster_counts && of_cluster());
   }
   if (deciding != nullptr) {
     const auto effect = allowed ? metadata::AclEffect::kAllow : metadata::AclEffect::kDeny;

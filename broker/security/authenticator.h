@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "base/net/peer_certificate.h"
 #include "broker/security/options.h"
 #include "broker/service/call.h"
 
@@ -18,8 +19,7 @@ struct Arrival {
   const ListenerOptions* listener = nullptr;
   std::string address;  // as Caller::address
   bool encrypted = false;
-  std::string certificate_subject;  // of a verified certificate. Empty: none
-  TimestampMs certificate_expires{0};
+  std::shared_ptr<const PeerCertificate> certificate = nullptr;  // null, or empty: it showed none
 };
 
 // One login by SASL. Use it on one thread at a time.

@@ -3,12 +3,15 @@
 #include <array>
 #include <utility>
 
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/security/login_cache.h"
 #include "broker/security/login_limiter.h"
 #include "broker/security/sasl_messages.h"
+#include "metadata/image/security_rules.h"
 
 namespace catamaran::broker {
 namespace {
@@ -48,6 +51,19 @@ absl::Status CheckLoginSize(std::string_view message) {
   return LoginRefused(Cat("The login is larger than ", kLoginMessageBytesMax, " bytes."));
 }
 
+// Empty: there is no certificate, or it has no such name that an ACL could spell.
+std::string_view NameIn(const Arrival& arrival, CertificateName kind) {
+  if (arrival.certificate == nullptr) return "";
+  const PeerCertificate& shown = *arrival.certificate;
+  if (kind == CertificateName::kSubject) return shown.subject;
+  std::string_view name = shown.common_name;
+  if (kind == CertificateName::kUri) name = shown.uri;
+  if (kind == CertificateName::kEmail) name = shown.email;
+  if (kind == CertificateName::kDns)
+    name = shown.names.empty() ? std::string_view() : shown.names.front();
+  return name == metadata::kWildcard || absl::c_any_of(name, absl::ascii_iscntrl) ? "" : name;
+}
+
 Caller ArrivedAt(const Arrival& arrival, Caller caller) {
   caller.address = arrival.address;
   caller.listener = arrival.listener->name;
@@ -68,7 +84,9 @@ struct LoginAttempt {
 class Logins final : public Authenticator {
  public:
   Logins(const SecurityOptions& options, AuthenticatorParts parts)
-      : parts_(std::move(parts)), accounts_(options, parts_.clock, parts_.known) {}
+      : parts_(std::move(parts)),
+        accounts_(options, parts_.clock, parts_.known),
+        certificate_name_(options.certificate_name) {}
 
   absl::StatusOr<Caller> WithoutLogin(const Arrival& arrival) const override;
   absl::StatusOr<Caller> WithHeader(const Arrival& arrival, std::string_view value) override;
@@ -99,6 +117,7 @@ class Logins final : public Authenticator {
 
   const AuthenticatorParts parts_;
   const Accounts accounts_;
+  const CertificateName certificate_name_;
   LoginLimiter limiter_{parts_.clock};
   // Of limited addresses, by name. Otherwise checked_ would tell them which guess is right.
   LoginLimiter guesses_{parts_.clock};
@@ -138,29 +157,48 @@ class Logins::Exchange final : public SaslExchange {
 // ---- the ways to log in ----
 
 absl::StatusOr<Caller> Logins::WithoutLogin(const Arrival& arrival) const {
-  const std::string& subject = arrival.certificate_subject;
-  if (subject.empty() || !CheckOffered(arrival, Mechanism::kCertificate).ok()) {
+  const std::string_view name = NameIn(arrival, certificate_name_);
+  const bool is_refused = arrival.certificate != nullptr && !arrival.certificate->refusal.empty();
+  if ((name.empty() && !is_refused) || !CheckOffered(arrival, Mechanism::kCertificate).ok()) {
     if (arrival.listener->login != LoginMode::kRequired) return ArrivedAt(arrival, {});
+    if (name.empty() && arrival.certificate != nullptr &&
+        arrival.certificate->expires != TimestampMs(0)) {
+      return LoginRefused(
+          "This listener requires a login, and the client's certificate has no name of the kind in "
+          "security.certificate_name.");
+    }
     return LoginRefused(
         "This listener requires a login. Give the client a user name and password, a token or a "
         "certificate.");
   }
-  absl::StatusOr<Caller> caller = accounts_.Outsider(subject);
+  const PeerCertificate& shown = *arrival.certificate;
+  absl::StatusOr<Caller> caller =
+      is_refused ? LoginRefused(Cat("The client's certificate was refused: ", shown.refusal, "."))
+                 : accounts_.Outsider(name);
+  if (caller.ok() && certificate_name_ == CertificateName::kSubject && shown.java_subject != name) {
+    const absl::StatusOr<Caller> as_in_kafka = accounts_.Outsider(shown.java_subject);
+    if (as_in_kafka.ok()) {
+      caller->groups.push_back(as_in_kafka->principal);
+    } else {
+      caller = as_in_kafka.status();
+    }
+  }
   if (caller.ok()) {
-    caller->expires = arrival.certificate_expires;
+    caller->expires = shown.expires;
     caller = ArrivedAt(arrival, *std::move(caller));
     if (!CheckStillValid(*caller).ok()) {
       caller = LoginRefused("The client's certificate has expired. Connect with a new one.");
     }
   }
-  ReportOnce({arrival, "certificate", subject}, caller);
+  ReportOnce({arrival, "certificate", std::string(name)}, caller);
   return caller;
 }
 
 absl::StatusOr<Caller> Logins::WithHeader(const Arrival& arrival, std::string_view value) {
   if (value.empty() || arrival.listener->login == LoginMode::kOff) {
     absl::StatusOr<Caller> caller = WithoutLogin(arrival);
-    if (!caller.ok() && arrival.certificate_subject.empty()) ReportOnce({arrival, "none"}, caller);
+    if (!caller.ok() && NameIn(arrival, certificate_name_).empty())
+      ReportOnce({arrival, "none"}, caller);
     return caller;
   }
   LoginAttempt attempt{arrival, "header"};

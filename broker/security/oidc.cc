@@ -8,6 +8,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "base/error.h"
@@ -157,12 +158,47 @@ bool LooksLikeSubject(std::string_view name) {
   return name.find_first_not_of('=', name.find('=')) != std::string_view::npos;
 }
 
+// Cognito's access tokens name their client instead of an audience.
+bool IsForAudience(const json_t* claims, std::string_view audiences) {
+  const json_t* named = json_object_get(claims, "aud");
+  if (named == nullptr) named = json_object_get(claims, "client_id");
+  return JsonListHas(named, audiences) ||
+         absl::c_any_of(Split(audiences, ','), [named](std::string_view one) {
+           return JsonListHas(named, FromAbsl(absl::StripAsciiWhitespace(ToAbsl(one))));
+         });
+}
+
+// No group is left out, since an ACL might deny it something.
+absl::StatusOr<std::vector<std::string>> GroupsOf(const json_t* claims, const std::string& name) {
+  if (json_object_get(json_object_get(claims, "_claim_names"), name.c_str()) != nullptr ||
+      (name == "groups" && json_is_true(json_object_get(claims, "hasgroups")))) {
+    return InvalidJwt(
+        Cat("it says that its claim '", name,
+            "' was left out, as providers do for "
+            "users with many groups. Let the provider send only this application's groups"));
+  }
+  const json_t* claim = FindClaim(claims, name);
+  std::vector<std::string_view> names;
+  if (json_is_string(claim) && (name == "scope" || name == "scp")) {
+    names = Split(JsonText(claim), ' ');
+    std::erase(names, "");
+  } else {
+    for (const json_t* group : JsonList(claim)) names.push_back(JsonText(group));
+  }
+  if (names.size() > OidcVerifier::kGroupsMax || !absl::c_all_of(names, IsClaimedName)) {
+    return InvalidJwt(
+        Cat("its claim '", name, "' isn't a list of at most ", OidcVerifier::kGroupsMax, " names"));
+  }
+  std::vector<std::string> groups;
+  for (std::string_view group : names) groups.push_back(Cat("Group:", group));
+  return groups;
+}
+
 absl::StatusOr<OidcIdentity> IdentityOf(const json_t* claims, const OidcOptions& options,
                                         TimestampMs now) {
   if (JsonText(claims, "iss") != options.issuer) return InvalidJwt("its issuer isn't oidc.issuer");
-  if (!JsonListHas(json_object_get(claims, "aud"), options.audience)) {
+  if (!IsForAudience(claims, options.audience))
     return InvalidJwt("its audience isn't oidc.audience");
-  }
   const std::optional<TimestampMs> expires = TimeOfClaim(json_object_get(claims, "exp"));
   if (!expires) return InvalidJwt("it has no expiry");
   if (*expires <= now) {
@@ -179,14 +215,7 @@ absl::StatusOr<OidcIdentity> IdentityOf(const json_t* claims, const OidcOptions&
     return InvalidJwt(Cat("its claim '", options.user_claim, "' isn't a valid user name"));
   }
   if (options.groups_claim.empty()) return identity;
-  // No group is left out, since an ACL might deny it something.
-  for (const json_t* group : JsonList(FindClaim(claims, options.groups_claim))) {
-    if (!IsClaimedName(JsonText(group)) || identity.groups.size() == OidcVerifier::kGroupsMax) {
-      return InvalidJwt(Cat("its claim '", options.groups_claim, "' isn't a list of at most ",
-                            OidcVerifier::kGroupsMax, " names"));
-    }
-    identity.groups.push_back(Cat("Group:", JsonText(group)));
-  }
+  CATAMARAN_ASSIGN_OR_RETURN(identity.groups, GroupsOf(claims, options.groups_claim));
   return identity;
 }
 

@@ -6,7 +6,10 @@
 
 #include <utility>
 
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
 #include "base/error.h"
+#include "base/secret_file.h"
 #include "base/text.h"
 #include "base/thread_executor.h"
 
@@ -46,6 +49,13 @@ int AbortIfStopped(void* stop, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
 
 bool IsPlainUrl(std::string_view url) { return url.starts_with("http://"); }
 
+absl::StatusOr<std::string> ReadSetting(std::string_view key, const std::string& path) {
+  const std::optional<std::string> text = path.empty() ? "" : ReadSecretFile(path);
+  if (text.has_value()) return *text;
+  return absl::UnavailableError(
+      Cat("oidc.", key, " (", path, ") can't be read, or is larger than 1 MiB"));
+}
+
 }  // namespace
 
 bool IsSafeProviderUrl(std::string_view url) {
@@ -67,7 +77,7 @@ std::string DiscoveryUrlOf(const std::string& issuer) {
 
 absl::StatusOr<std::string> FetchFromProvider(const std::string& url, const std::string& ca_file,
                                               const std::atomic<bool>& stop,
-                                              const ProviderForm* form) {
+                                              const ProviderForm* form, const std::string& token) {
   const auto failure = [&url](const std::string& why) {
     return absl::UnavailableError(Cat(Shown(url.substr(0, 200)), ": ", why));
   };
@@ -84,6 +94,7 @@ absl::StatusOr<std::string> FetchFromProvider(const std::string& url, const std:
   };
   set(CURLOPT_URL, url.c_str());
   set(CURLOPT_NOSIGNAL, 1L);
+  set(CURLOPT_USERAGENT, "catamaran");  // some firewalls block requests without one
   set(CURLOPT_TIMEOUT_MS, kProviderTimeoutMs);
   set(CURLOPT_SSLVERSION, int64_t{CURL_SSLVERSION_TLSv1_2});
   set(CURLOPT_NOPROXY, IsPlainUrl(url) ? "*" : nullptr);
@@ -95,6 +106,10 @@ absl::StatusOr<std::string> FetchFromProvider(const std::string& url, const std:
   if (form != nullptr && !form->password.empty()) {
     set(CURLOPT_USERNAME, form->user.c_str());
     set(CURLOPT_PASSWORD, form->password.c_str());
+  }
+  if (!token.empty()) {
+    set(CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
+    set(CURLOPT_XOAUTH2_BEARER, token.c_str());
   }
   set(CURLOPT_WRITEFUNCTION, &AppendToAnswer);
   set(CURLOPT_WRITEDATA, &answer);
@@ -131,18 +146,29 @@ void OidcProvider::RefreshSoon() {
 }
 
 absl::StatusOr<size_t> OidcProvider::FetchKeys() {
+  if (!options_.keys_file.empty()) {
+    CATAMARAN_ASSIGN_OR_RETURN(const std::string keys,
+                               ReadSetting("keys_file", options_.keys_file));
+    return verifier_.SetKeys(keys);
+  }
+  CATAMARAN_ASSIGN_OR_RETURN(const std::string token,
+                             ReadSetting("token_file", options_.token_file));
+  if (absl::c_any_of(token, absl::ascii_iscntrl)) {
+    return absl::UnavailableError("oidc.token_file must have one line");
+  }
+  const auto fetch = [&](const std::string& from) {
+    return FetchFromProvider(from, options_.ca_file, stop_, /*form=*/nullptr, token);
+  };
   std::string url = options_.keys_url;
   if (url.empty()) {
     const std::string& issuer = options_.issuer;
-    CATAMARAN_ASSIGN_OR_RETURN(const std::string discovery,
-                               FetchFromProvider(DiscoveryUrlOf(issuer), options_.ca_file, stop_));
+    CATAMARAN_ASSIGN_OR_RETURN(const std::string discovery, fetch(DiscoveryUrlOf(issuer)));
     CATAMARAN_ASSIGN_OR_RETURN(url, KeysUrlOf(discovery, issuer));
     if (IsPlainUrl(url) && !IsPlainUrl(issuer)) {
       return absl::UnavailableError("the discovery document's jwks_uri doesn't use https");
     }
   }
-  CATAMARAN_ASSIGN_OR_RETURN(const std::string keys,
-                             FetchFromProvider(url, options_.ca_file, stop_));
+  CATAMARAN_ASSIGN_OR_RETURN(const std::string keys, fetch(url));
   return verifier_.SetKeys(keys);
 }
 

@@ -32,7 +32,8 @@ std::string DiscoveryUrlOf(const std::string& issuer);
 // most 1 MiB. Redirects aren't followed.
 absl::StatusOr<std::string> FetchFromProvider(const std::string& url, const std::string& ca_file,
                                               const std::atomic<bool>& stop,
-                                              const ProviderForm* form = nullptr);
+                                              const ProviderForm* form = nullptr,
+                                              const std::string& token = "");
 
 // A verifier, and a thread that keeps its keys current.
 class OidcProvider {

@@ -17,6 +17,9 @@ enum class LoginMode : uint8_t { kOff, kOptional, kRequired };
 // kLog allows everything, and logs what kEnforce would deny.
 enum class PermissionMode : uint8_t { kOff, kLog, kEnforce };
 
+// What names the user of a certificate.
+enum class CertificateName : uint8_t { kSubject, kCommonName, kUri, kDns, kEmail };
+
 // A port for clients.
 struct ListenerOptions {
   enum class Protocol : uint8_t { kGrpc, kKafka, kHttp, kConsole, kSchemas };
@@ -33,12 +36,14 @@ struct ListenerOptions {
 };
 
 struct OidcOptions {
-  std::string issuer;  // empty: off
-  std::string audience;
+  std::string issuer;    // empty: off
+  std::string audience;  // or several, separated by commas
   std::string keys_url;  // empty: from the issuer's discovery document
   std::string ca_file;   // of the provider's certificate. Empty: the system's
   std::string user_claim = "sub";
   std::string groups_claim = "groups";
+  std::string keys_file = {};   // set: nothing is fetched
+  std::string token_file = {};  // for a provider that gives its keys only to those with a token
 };
 
 struct SecurityOptions {
@@ -51,6 +56,7 @@ struct SecurityOptions {
   // A broker whose metadata wasn't confirmed for this long refuses all but administrators.
   Duration stale_after = std::chrono::minutes(5);
   OidcOptions oidc;
+  CertificateName certificate_name = CertificateName::kSubject;
 };
 
 }  // namespace catamaran::broker

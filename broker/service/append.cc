@@ -128,16 +128,19 @@ Targets FindTargets(const ServiceContext& context, const Caller& caller,
 
 ProduceCommand ToProduceCommand(const ServiceContext& context, const FoundPartition& partition,
                                 std::string batch, const AckPolicy& policy, MonotonicTime arrived,
-                                ProduceReply reply, const storage::TransactionTerms& transaction) {
+                                ProduceReply reply, const storage::TransactionTerms& transaction,
+                                std::optional<ProducerSuccessors::Owner> owner) {
   ProduceCommand command;
   command.transaction = transaction;
   command.acks = policy.acks;
   command.raise_to_sync = policy.raise_to_sync;
   command.can_wait = policy.batches >= context.limits.wide_request_batches;
   command.deadline = policy.deadline;
-  // Anybody can ask for a successor of any id, which must not stop a transaction.
-  if (transaction.number == TransactionNumber(0))
+  // A transaction's coordinator fences its producers.
+  if (owner.has_value() && transaction.number == TransactionNumber(0)) {
     command.successors = context.producer_ids->successors();
+    command.owner = *owner;
+  }
   command.expected_epoch = partition.expected_epoch;
   command.reply = [arrived, bytes = batch.size(), clock = context.clock,
                    counters = context.counters,
@@ -155,10 +158,11 @@ struct Appending {
   Targets targets;
   Task dispatched;
   Reply<AppendAnswer> reply;
+  std::optional<ProducerSuccessors::Owner> owner = {};  // none: Kafka's producers exchange no ids
 };
 
 void Dispatch(const ServiceContext& context, Appending& appending, MonotonicTime arrived) {
-  auto& [request, targets, dispatched, reply] = appending;
+  auto& [request, targets, dispatched, reply, owner] = appending;
   auto gather = std::make_shared<GatheredAppends>(request.batches.size(), std::move(reply));
   std::vector<ReplicaManager::PartitionProduce> produces;
   produces.reserve(request.batches.size());
@@ -173,7 +177,7 @@ void Dispatch(const ServiceContext& context, Appending& appending, MonotonicTime
     ProduceCommand command = ToProduceCommand(
         context, *partition, std::move(batch.bytes), request.policy, arrived,
         [gather, i](absl::StatusOr<ProduceOutcome> outcome) { gather->Set(i, std::move(outcome)); },
-        batch.transaction.value_or(storage::TransactionTerms()));
+        batch.transaction.value_or(storage::TransactionTerms()), owner);
     produces.push_back({partition->topic.get(), partition->partition, std::move(command)});
   }
   if (!produces.empty()) context.replicas->Produce(std::move(produces));
@@ -239,17 +243,21 @@ void Append(const ServiceContext& context, const CallContext& call, AppendReques
   quick = quick && bytes <= request.checked_here_bytes_max;
   Appending appending = {std::move(request), std::move(targets), std::move(dispatched),
                          std::move(reply)};
+  if (appending.request.dialect == Dialect::kOurs) {
+    appending.owner = ProducerSuccessors::OwnerOf(call.caller.principal);
+  }
   if (quick) return CheckAndDispatch(context, appending);
   context.RunOnPool(
       [&context, slow = std::move(appending)]() mutable { CheckAndDispatch(context, slow); });
 }
 
-void AppendValid(const ServiceContext& context, const FoundPartition& partition, std::string batch,
-                 const AckPolicy& policy, MonotonicTime arrived, ProduceReply reply,
-                 const storage::TransactionTerms& transaction) {
-  context.replicas->Produce(*partition.topic, partition.partition,
-                            ToProduceCommand(context, partition, std::move(batch), policy, arrived,
-                                             std::move(reply), transaction));
+void AppendValid(const ServiceContext& context, const Caller& caller,
+                 const FoundPartition& partition, std::string batch, const AckPolicy& policy,
+                 MonotonicTime arrived, ProduceReply reply) {
+  context.replicas->Produce(
+      *partition.topic, partition.partition,
+      ToProduceCommand(context, partition, std::move(batch), policy, arrived, std::move(reply), {},
+                       ProducerSuccessors::OwnerOf(caller.principal)));
 }
 
 absl::Status ValidateBatch(std::string_view batch, const metadata::TopicConfig& config,
@@ -280,7 +288,8 @@ void IssueProducerId(const ServiceContext& context, const Caller& caller,
   const absl::Status allowed =
       context.authorizer->Authorize(caller, Operation::kIdempotentWrite, kTheCluster);
   if (!allowed.ok()) return reply(allowed);
-  context.producer_ids->Issue(current, std::move(reply));
+  context.producer_ids->Issue(ProducerSuccessors::OwnerOf(caller.principal), current,
+                              std::move(reply));
 }
 
 void CountAppend(Counters& counters, const absl::StatusOr<ProduceOutcome>& outcome, size_t bytes,

@@ -56,9 +56,9 @@ void Append(const ServiceContext& context, const CallContext& call, AppendReques
             Task dispatched, Reply<AppendAnswer> reply);
 
 // Appends one batch that ValidateBatch accepted. `arrived`: for the metric of the latency.
-void AppendValid(const ServiceContext& context, const FoundPartition& partition, std::string batch,
-                 const AckPolicy& policy, MonotonicTime arrived, ProduceReply reply,
-                 const storage::TransactionTerms& transaction = {});
+void AppendValid(const ServiceContext& context, const Caller& caller,
+                 const FoundPartition& partition, std::string batch, const AckPolicy& policy,
+                 MonotonicTime arrived, ProduceReply reply);
 
 // The one validation of a batch. Also kUnknownProducer for a producer id that was never issued,
 // kLeaderUnknown while that isn't sure, and kNotSupported (for Kafka: kInvalidTransactionState)

@@ -63,7 +63,7 @@ struct Caller {
   bool is_broker = false;  // a broker asks for itself
   std::string listener;    // its name, which chooses the addresses in answers. Empty: the default
   std::string client_id;   // what the client calls itself: for quotas, never for rights
-  std::vector<std::string> groups;  // "Group:ops", from a token. Stored users' are in the metadata
+  std::vector<std::string> groups;  // a token's "Group:ops"; a certificate's "User:" as in Java
   int64_t password_version = 0;     // of a stored user's login, by password or by token for it
   TimestampMs expires{0};           // when the login ends. 0: never
   bool sent_password = false;       // with this call

@@ -57,7 +57,8 @@ std::optional<ProducerId> ProducerIds::NextAtHand(int64_t divisor, int64_t remai
   return std::nullopt;
 }
 
-void ProducerIds::Issue(const std::optional<ProducerIdentity>& current,
+void ProducerIds::Issue(ProducerSuccessors::Owner owner,
+                        const std::optional<ProducerIdentity>& current,
                         absl::AnyInvocable<void(absl::StatusOr<ProducerIdentity>)> reply) {
   constexpr int32_t kEpochMax = std::numeric_limits<int16_t>::max();
   if (current.has_value()) {
@@ -73,7 +74,7 @@ void ProducerIds::Issue(const std::optional<ProducerIdentity>& current,
     reply(ProducerIdentity{*id, 0});
   };
   if (current.has_value()) {
-    NextInPlaceOf(current->id, std::move(answer));
+    NextInPlaceOf(owner, current->id, std::move(answer));
   } else {
     Next(std::move(answer));
   }
@@ -135,7 +136,7 @@ absl::Status ProducerIds::CheckShown(ProducerId id, int32_t epoch) const {
 ProducerId ProducerIds::State::Take(const Waiting& taker) {
   const ProducerId id = next;
   next = ProducerId(next.value() + 1);
-  if (taker.given_up.has_value()) successors.Add(*taker.given_up, id);
+  if (taker.given_up.has_value()) successors.Add(taker.owner, *taker.given_up, id, taker.asked_at);
   return id;
 }
 

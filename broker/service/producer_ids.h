@@ -53,7 +53,7 @@ class ProducerIds {
 
   // A new identity, or the next epoch of `current`, which its holder gives up. kUnknownProducer if
   // no broker ever issued `current`. Replies at once or on the metadata service's executor.
-  void Issue(const std::optional<ProducerIdentity>& current,
+  void Issue(ProducerSuccessors::Owner owner, const std::optional<ProducerIdentity>& current,
              absl::AnyInvocable<void(absl::StatusOr<ProducerIdentity>)> reply);
 
   // The next epoch of `id`, whose holder says that it has `epoch`: above that and every epoch
@@ -68,7 +68,9 @@ class ProducerIds {
   // were asked for.
   std::optional<ProducerId> NextAtHand(int64_t divisor, int64_t remainder);
   // The same as Next for who gives up `id`.
-  void NextInPlaceOf(ProducerId id, Reply reply) { Hand({id, std::move(reply)}); }
+  void NextInPlaceOf(ProducerSuccessors::Owner owner, ProducerId id, Reply reply) {
+    Hand({id, std::move(reply), owner, clock_->Now()});
+  }
 
   // Of an identity that a client names. kUnknownProducer when it was never issued: else whoever
   // gets the id later would be fenced, or taken for another one's retry. kLeaderUnknown while it
@@ -85,6 +87,8 @@ class ProducerIds {
   struct Waiting {
     std::optional<ProducerId> given_up;
     Reply reply;
+    ProducerSuccessors::Owner owner = 0;
+    MonotonicTime asked_at = {};
   };
   struct State {
     mutable Mutex mu;

@@ -9,6 +9,7 @@
 #include <filesystem>
 
 #include "base/error.h"
+#include "base/secret_file.h"
 #include "client/cli/text.h"
 
 namespace catamaran::cli {
@@ -164,7 +165,7 @@ absl::StatusOr<std::string> ReadSmallFile(const std::string& path, size_t bytes_
 
 absl::StatusOr<std::string> ReadSecret(const std::string& path) {
   CATAMARAN_ASSIGN_OR_RETURN(std::string secret, ReadSmallFile(path, kSecretBytesMax));
-  secret.erase(secret.find_last_not_of("\r\n") + 1);
+  secret = SecretIn(secret);
   if (!secret.empty()) return secret;
   return MakeFailure(absl::StatusCode::kInvalidArgument, "FILE_NOT_READABLE",
                      Cat("The file \"", path, "\" is empty."));

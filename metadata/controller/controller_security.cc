@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "metadata/controller/controller_decide.h"
@@ -46,6 +47,9 @@ absl::Status ChangeUser(const UserChange& change, User& user) {
     user.credentials.erase(hash);
     if (credential) user.credentials[hash] = *credential;
   }
+  const auto first_set =
+      absl::c_find_if(change.credentials, [](const auto& each) { return each.second.has_value(); });
+  if (first_set != change.credentials.end()) user.newest_hash = first_set->first;
   user.groups.insert(change.add_groups.begin(), change.add_groups.end());
   for (const std::string& group : change.remove_groups) user.groups.erase(group);
   if (change.remove) user = {.name = change.name};

@@ -32,6 +32,8 @@ struct User {
   std::set<std::string> groups;  // without "Group:"
   // The revision of the last change of `credentials`. Logins of another one have ended.
   MetadataRevision password_version{0};
+  // Of the credential that was set last, which checks a password that is sent as it is.
+  ScramHash newest_hash = ScramHash::kSha256;
   bool operator==(const User&) const = default;
 };
 

@@ -77,10 +77,14 @@ std::map<ScramHash, std::optional<ScramCredential>> ReadCredentials(
   return credentials;
 }
 
+// The newest credential comes first. 0.3.0 reads them in any order, and writes SHA-256 first.
 void WriteUser(const User& user, internal::v1::UserRecord* record) {
   record->set_name(user.name);
-  for (const auto& [hash, credential] : user.credentials) {
-    WriteCredential(hash, credential, record->mutable_credentials());
+  for (const bool is_newest : {true, false}) {
+    for (const auto& [hash, credential] : user.credentials) {
+      if ((hash == user.newest_hash) != is_newest) continue;
+      WriteCredential(hash, credential, record->mutable_credentials());
+    }
   }
   for (const std::string& group : user.groups) record->add_groups(group);
 }
@@ -150,6 +154,8 @@ bool SecurityEdit::ReplayUser(const internal::v1::UserRecord& record,
     if (!credential) return false;
     after.credentials[hash] = *credential;
   }
+  if (!whole.credentials.empty())
+    after.newest_hash = EnumFrom<ScramHash>(record.credentials(0).hash());
   User& user = users[whole.name];
   if (!revision) {
     after.password_version = MetadataRevision(record.password_version());

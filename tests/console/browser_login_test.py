@@ -77,7 +77,7 @@ class ClosedCluster(brokers.Cluster):
         self.login = ["--tls-ca", tls.ca, "--user", "admin", "--password-file", password]
         super().__init__(3, *tls.flags(), "--tls.client=required", "--security.login=required",
                          "--security.permissions=enforce", f"--security.admin_password_file={password}",
-                         "--security.admins=Group:ops", f"--oidc.issuer={issuer}", "--oidc.audience=console",
+                         "--security.admins=Group:ops", f"--oidc.issuer={issuer}", "--oidc.audience=api,console",
                          "--console.oidc_client_id=console", console=True)
 
     def run(self, *words, stdin=""):

@@ -25,6 +25,9 @@ default_md = sha256
 copy_extensions = copy
 policy = any
 [any]
+[intermediate]
+basicConstraints = critical,CA:TRUE
+keyUsage = critical,keyCertSign
 """
 
 
@@ -51,8 +54,8 @@ class Authority:
         self._openssl("req", "-x509", *NEW_KEY, "-subj", f"/CN={name}", "-days", "3650", "-keyout", "ca.key",
                       "-out", "ca.pem", "-addext", "keyUsage=critical,keyCertSign")
 
-    def issue(self, name: str, names: Sequence[str] = (), days: float = 365) -> Identity:
-        """For servers and clients, with the subject CN=name. It expires in `days`, or has expired if that is negative.
+    def issue(self, name: str, names: Sequence[str] = (), days: float = 365, subject: str = "") -> Identity:
+        """For servers and clients, by default with the subject CN=name. It expires in `days`, which can be negative.
 
         A second one with the same name replaces the files.
         """
@@ -60,12 +63,20 @@ class Authority:
         start, end = ((now + datetime.timedelta(days=after)).strftime("%Y%m%d%H%M%SZ")
                       for after in (min(days, 0) - 1, days))
         alternatives = ["-addext", f"subjectAltName={','.join(names)}"] if names else []
-        self._openssl("req", "-new", *NEW_KEY, "-subj", f"/CN={name}", "-keyout", f"{name}.key", "-out", "request",
-                      "-addext", "extendedKeyUsage=serverAuth,clientAuth", *alternatives)
+        self._openssl("req", "-new", *NEW_KEY, "-utf8", "-subj", subject or f"/CN={name}", "-keyout", f"{name}.key",
+                      "-out", "request", "-addext", "extendedKeyUsage=serverAuth,clientAuth", *alternatives)
         self._openssl("ca", "-batch", "-notext", "-preserveDN", "-config", "config", "-cert", "ca.pem",
                       "-keyfile", "ca.key", "-in", "request", "-out", f"{name}.pem", "-startdate", start,
                       "-enddate", end)
         return Identity(self.directory / f"{name}.pem", self.directory / f"{name}.key", self.certificate)
+
+    def delegate(self, name: str) -> "Authority":
+        """An intermediate authority, beside this one."""
+        lower = Authority(self.directory.parent, name)
+        self._openssl("x509", "-in", str(lower.certificate), "-CA", "ca.pem", "-CAkey", "ca.key", "-days", "3650",
+                      "-clrext", "-extfile", "config", "-extensions", "intermediate", "-out", "delegated.pem")
+        (self.directory / "delegated.pem").replace(lower.certificate)
+        return lower
 
     def _openssl(self, *words: str) -> None:
         done = subprocess.run(["openssl", *words], cwd=self.directory, capture_output=True, text=True, check=False)

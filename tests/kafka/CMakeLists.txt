@@ -29,6 +29,7 @@ if(NOT CATAMARAN_SANITIZE)
   kafka_check(kafka_java_queues queues_test.py Java.test_accepts_releases_and_rejects Java.test_renews_a_lock
               Java.test_reads_only_committed_records)
 endif()
+kafka_check(kafka_identity identity_test.py)
 kafka_check(kafka_security security_test.py Kcat Confluent Optional)
 kafka_check(kafka_schemas schemas_test.py Avro Protobuf JsonSchema Administration)
 kafka_check(kafka_schemas_kill schemas_kill_test.py)

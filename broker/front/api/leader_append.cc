@@ -86,8 +86,8 @@ class LeaderAppend : public std::enable_shared_from_this<LeaderAppend> {
       const bool moved = sends_on && ReasonOf(outcome.status()) == Reason::kNotLeader;
       reply(moved ? MisroutedTwice(outcome.status()) : std::move(outcome));
     };
-    AppendValid(*context_, {.topic = topic, .partition = batch.partition}, std::move(batch.batch),
-                policy_, context_->clock->Now(), std::move(reply));
+    AppendValid(*context_, call_.caller, {.topic = topic, .partition = batch.partition},
+                std::move(batch.batch), policy_, context_->clock->Now(), std::move(reply));
   }
 
   void AppendThere(const CatalogTopicRef& topic, Parcel parcel, bool may_try_again) {

@@ -31,6 +31,7 @@ struct ConsoleOptions {
   std::string oidc_client_id;  // empty: no login at the provider
   std::string oidc_secret;
   std::string oidc_scopes;
+  std::string oidc_parameters;      // "name=value", separated by spaces
   std::string schema_registry_url;  // empty: listen.schemas is off
 
   // The listener is listen.schemas, which has its own routes and errors, and no cookies.

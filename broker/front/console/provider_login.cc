@@ -5,6 +5,8 @@
 #include <array>
 #include <utility>
 
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "base/error.h"
 #include "base/text.h"
@@ -63,6 +65,12 @@ absl::Status BeginFlow(Exchange& exchange) {
           "response_type=code&client_id=", UrlEncoded(options.oidc_client_id),
           "&scope=", UrlEncoded(options.oidc_scopes), "&redirect_uri=", UrlEncoded(redirect),
           "&state=", state, "&code_challenge_method=S256&code_challenge=", ChallengeOf(verifier));
+  for (std::string_view parameter : Split(options.oidc_parameters, ' ')) {
+    const size_t equals = parameter.find('=', 1);
+    if (equals == std::string_view::npos) continue;
+    url += Cat("&", UrlEncoded(parameter.substr(0, equals)), "=",
+               UrlEncoded(parameter.substr(equals + 1)));
+  }
   std::string json = "{\"url\":";
   AppendJsonString(&json, Shown(url));
   HttpResponse response = JsonResponse(json + "}");
@@ -93,8 +101,12 @@ absl::StatusOr<std::string> TokenForCode(const Exchange& exchange, const std::st
       FetchFromProvider(url, options.oidc.ca_file, console.stopping, &form);
   if (!answer.ok()) return ProviderFailed(FromAbsl(answer.status().message()));
   // The audience of an ID token is the client.
-  const char* const kind =
-      options.oidc.audience == options.oidc_client_id ? "id_token" : "access_token";
+  const bool is_audience =
+      options.oidc.audience == options.oidc_client_id ||
+      absl::c_any_of(Split(options.oidc.audience, ','), [&options](std::string_view one) {
+        return absl::StripAsciiWhitespace(ToAbsl(one)) == options.oidc_client_id;
+      });
+  const char* const kind = is_audience ? "id_token" : "access_token";
   const std::string token = JsonTextOf(*answer, kind);
   if (token.empty()) return ProviderFailed(Cat("its answer has no ", kind));
   return token;

@@ -41,8 +41,7 @@ Arrival ArrivalOf(const Exchange& exchange) {
   return {.listener = &exchange.console->options.listener,
           .address = client.address,
           .encrypted = client.encrypted || IsFromLoopback(client),
-          .certificate_subject = client.certificate.subject,
-          .certificate_expires = client.certificate.expires};
+          .certificate = std::make_shared<PeerCertificate>(client.certificate)};
 }
 
 // As the header "authorization" would have it.
@@ -142,7 +141,9 @@ void ServeSession(Exchange exchange) {
   };
   nlohmann::json session;
   session["principal"] = exchange.caller.principal;
-  session["groups"] = exchange.caller.groups;
+  std::vector<std::string> groups = exchange.caller.groups;
+  std::erase_if(groups, [](const std::string& each) { return !each.starts_with("Group:"); });
+  session["groups"] = groups;
   session["expires_at_ms"] = exchange.caller.expires.value();
   session["login"] = kModeNames[static_cast<size_t>(listener.login)];
   session["password"] = offers(Mechanism::kPlain);

@@ -1,9 +1,6 @@
 #include "broker/front/grpc/gate.h"
 
-#include <openssl/pem.h>
-
 #include <algorithm>
-#include <ctime>
 #include <utility>
 
 #include "base/error.h"
@@ -36,19 +33,6 @@ std::string_view ClientIdOf(const grpc::ServerContextBase& context) {
   if (const std::string_view id = HeaderOf(context, kClientIdKey); !id.empty()) return id;
   const std::string_view agent = HeaderOf(context, "user-agent");
   return agent.starts_with("grpc-") ? std::string_view() : agent.substr(0, agent.find(" grpc-"));
-}
-
-// One that can't be read has expired.
-TimestampMs ParseExpiry(std::string_view pem) {
-  const std::unique_ptr<BIO, decltype(&BIO_free)> text(
-      BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())), BIO_free);
-  const std::unique_ptr<X509, decltype(&X509_free)> certificate(
-      PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr), X509_free);
-  std::tm end{};
-  if (certificate == nullptr || ASN1_TIME_to_tm(X509_get0_notAfter(certificate.get()), &end) != 1) {
-    return TimestampMs(1);
-  }
-  return TimestampMs(int64_t{timegm(&end)} * 1'000);
 }
 
 }  // namespace
@@ -86,20 +70,19 @@ Arrival Gate::ArrivalOf(const grpc::ServerContextBase& context, const std::strin
                       PropertyOf(*connection, GRPC_TRANSPORT_SECURITY_TYPE_PROPERTY_NAME) ==
                           GRPC_SSL_TRANSPORT_SECURITY_TYPE;
   if (!arrival.encrypted) return arrival;
-  // gRPC writes it as RFC 2253 says, and only for a certificate that it has verified.
-  arrival.certificate_subject = PropertyOf(*connection, GRPC_X509_SUBJECT_PROPERTY_NAME);
-  if (arrival.certificate_subject.empty()) return arrival;
-  arrival.certificate_expires = ExpiryOf(PropertyOf(*connection, GRPC_X509_PEM_CERT_PROPERTY_NAME));
+  // gRPC names only a certificate that it has verified.
+  const std::string_view pem = PropertyOf(*connection, GRPC_X509_PEM_CERT_PROPERTY_NAME);
+  if (!pem.empty()) arrival.certificate = Describe(pem);
   return arrival;
 }
 
-TimestampMs Gate::ExpiryOf(std::string_view certificate) {
+std::shared_ptr<const PeerCertificate> Gate::Describe(std::string_view pem) {
   MutexLock lock(&mu_);
-  if (const auto known = expiries_.find(certificate); known != expiries_.end()) {
+  if (const auto known = certificates_.find(pem); known != certificates_.end())
     return known->second;
-  }
-  if (expiries_.size() >= kCertificatesKeptMax) expiries_.clear();
-  return expiries_.emplace(certificate, ParseExpiry(certificate)).first->second;
+  if (certificates_.size() >= kCertificatesKeptMax) certificates_.clear();
+  return certificates_.emplace(pem, std::make_shared<PeerCertificate>(DescribeCertificate(pem)))
+      .first->second;
 }
 
 // ---- calls that last ----

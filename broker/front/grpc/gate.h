@@ -63,7 +63,7 @@ class Gate : public std::enable_shared_from_this<Gate> {
   };
 
   Arrival ArrivalOf(const grpc::ServerContextBase& context, const std::string& address);
-  TimestampMs ExpiryOf(std::string_view certificate);
+  std::shared_ptr<const PeerCertificate> Describe(std::string_view pem);
   void RecheckAll();
   void RecheckSoon() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
@@ -75,7 +75,8 @@ class Gate : public std::enable_shared_from_this<Gate> {
   std::vector<std::weak_ptr<const Lasting>> lasting_ ABSL_GUARDED_BY(mu_);
   bool recheck_is_due_ ABSL_GUARDED_BY(mu_) = false;
   // By PEM. To parse a certificate takes longer than most calls.
-  std::map<std::string, TimestampMs, std::less<>> expiries_ ABSL_GUARDED_BY(mu_);
+  std::map<std::string, std::shared_ptr<const PeerCertificate>, std::less<>> certificates_
+      ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace catamaran::broker

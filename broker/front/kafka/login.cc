@@ -51,7 +51,13 @@ std::vector<std::string> Login::Mechanisms() const {
 std::string Login::HowToLogIn() const {
   const bool encrypted = entrance_.arrival.encrypted;
   if (const std::vector<std::string> mechanisms = Mechanisms(); !mechanisms.empty()) {
-    return Cat("In the client, set security.protocol=", encrypted ? "SASL_SSL" : "SASL_PLAINTEXT",
+    const PeerCertificate* shown = entrance_.arrival.certificate.get();
+    const std::string refusal =
+        shown == nullptr || shown->refusal.empty()
+            ? ""
+            : Cat("Its certificate was refused (", shown->refusal, "). Check it and tls.ca. ");
+    return Cat(refusal,
+               "In the client, set security.protocol=", encrypted ? "SASL_SSL" : "SASL_PLAINTEXT",
                ", and sasl.mechanism to one of ", absl::StrJoin(mechanisms, ", "), ".");
   }
   const ListenerOptions* listener = entrance_.arrival.listener;

@@ -84,15 +84,21 @@ void Server::OnFirstByte(size_t shard, Descriptor socket, char first, Entrance e
                   Cat("It doesn't use TLS, which ", TlsKeyOf(listener.name),
                       " requires. In the client, set security.protocol to SSL or SASL_SSL."));
   }
-  AcceptTls(*EventLoop::Current(), std::move(socket), guards_.tls->Current(),
-            entrance.accepted_at + entrance.login_timeout,
-            [this, shard, entrance](absl::StatusOr<Channel> channel) mutable {
-              if (channel.ok()) return Enter(shard, *std::move(channel), std::move(entrance));
-              homes_.front()->parts().counters->Add(Counter::kTlsFailures);
-              Report(entrance.arrival.address,
-                     Cat("Check both sides' certificates and authorities, since ",
-                         channel.status().message(), "."));
-            });
+  // A client that logs in by SASL can have a certificate for other servers.
+  const bool has_sasl =
+      listener.login != LoginMode::kOff &&
+      listener.mechanisms.size() > listener.mechanisms.count(Mechanism::kCertificate);
+  AcceptTls(
+      *EventLoop::Current(), std::move(socket), guards_.tls->Current(),
+      entrance.accepted_at + entrance.login_timeout,
+      [this, shard, entrance](absl::StatusOr<Channel> channel) mutable {
+        if (channel.ok()) return Enter(shard, *std::move(channel), std::move(entrance));
+        homes_.front()->parts().counters->Add(Counter::kTlsFailures);
+        Report(entrance.arrival.address,
+               Cat("Check both sides' certificates and authorities, since ",
+                   channel.status().message(), "."));
+      },
+      has_sasl);
 }
 
 void Server::Report(std::string address, std::string why) {
@@ -103,10 +109,8 @@ void Server::Report(std::string address, std::string why) {
 
 void Server::Enter(size_t shard, Channel channel, Entrance entrance) {
   if (channel.encrypted()) {
-    PeerCertificate peer = channel.peer();
     entrance.arrival.encrypted = true;
-    entrance.arrival.certificate_subject = std::move(peer.subject);
-    entrance.arrival.certificate_expires = peer.expires;
+    entrance.arrival.certificate = std::make_shared<PeerCertificate>(channel.peer());
   }
   const MonotonicTime accepted_at = entrance.accepted_at;
   Serve(shard, std::move(channel),

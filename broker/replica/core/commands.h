@@ -84,6 +84,7 @@ struct ProduceCommand {
   // Checked when the batch is staged, since its producer might replace its id while the batch
   // waits. Null: ids are never replaced.
   const ProducerSuccessors* successors = nullptr;
+  uint64_t owner = 0;  // of the exchanges that apply
   // For a transactional batch or a marker. A marker passes all limits, and one that is outdated
   // succeeds as a duplicate.
   storage::TransactionTerms transaction;

@@ -173,7 +173,7 @@ absl::Status Produces::CheckSuccessors(const ProduceCommand& command,
   if (command.successors == nullptr || command.successors->empty()) return absl::OkStatus();
   const auto header = ParseBatchHeader(command.batch);
   if (!header.ok() || !header->has_producer() || header->is_control()) return absl::OkStatus();
-  const auto successors = command.successors->Of(header->producer_id);
+  const auto successors = command.successors->Of(command.owner, header->producer_id);
   // No write is in flight now, so the log knows of all but those that are staged with this one.
   const auto writes_here = [&](ProducerId id) {
     return staged->contains(id) || log_.KnowsProducer(id);

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
 #include "base/error.h"
@@ -38,18 +39,40 @@ struct NeededRight {
   }
 };
 
-// The brokers copy a queue's records into dead letters on behalf of the caller who sets that up.
+// The brokers copy a queue's records into dead letters on behalf of the caller who sets that up:
+// those of the topics in share.topics, or of all topics if there are none.
 absl::Status AuthorizeDeadLetters(const ServiceContext& context, const Caller& caller,
-                                  const std::string& queue, const metadata::ConfigValues& set) {
+                                  metadata::UpdateConfigCommand& command,
+                                  metadata::CommandOptions& options) {
   const Authorizer& authorizer = *context.authorizer;
-  const auto to = set.find(metadata::kDeadLetterTopicName);
-  if (to != set.end() && !to->second.empty()) {
+  const std::string& queue = *command.group;
+  const auto to = command.set.find(metadata::kDeadLetterTopicName);
+  if (to != command.set.end() && !to->second.empty()) {
     CATAMARAN_RETURN_IF_ERROR(
         authorizer.Authorize(caller, Operation::kWrite, TopicNamed(to->second)));
   }
-  const metadata::ConfigValues values = context.metadata->image()->configs().OfGroup(queue).values;
-  metadata::ConfigValues changed = set;
-  changed.insert(values.begin(), values.end());
+  const metadata::ScopedConfigs stored = context.metadata->image()->configs().OfGroup(queue);
+  const metadata::ConfigValues& values = stored.values;
+  // Otherwise, two changes that are harmless on their own could both pass.
+  const auto changes = [&command](const std::string& name) {
+    return command.set.contains(name) || absl::c_count(command.remove, name) > 0;
+  };
+  const bool concerns_copies = changes(metadata::kDeadLetterTopicName) ||
+                               changes(metadata::kQueueTopicsName) ||
+                               changes("errors.deadletterqueue.copy.record.enable");
+  if (concerns_copies && !authorizer.May(caller, Operation::kAlter, kTheCluster)) {
+    if (!command.expected_version.has_value()) {
+      command.expected_version = stored.version;
+      options.request_id = {};  // a retry would have another version, and is harmless
+    } else if (*command.expected_version > stored.version) {
+      return MakeError(Reason::kLeaderUnknown,
+                       "This broker doesn't know that version of the settings yet. Nothing was "
+                       "changed. Retry after a short pause.");
+    }
+  }
+  metadata::ConfigValues changed = values;
+  for (const std::string& name : command.remove) changed.erase(name);
+  for (const auto& [name, value] : command.set) changed[name] = value;
   const metadata::QueueConfig before = metadata::EffectiveQueueConfig(values);
   const metadata::QueueConfig after = metadata::EffectiveQueueConfig(changed);
   if (!after.copies_dead_records || after.dead_letter_topic.empty() ||
@@ -58,6 +81,11 @@ absl::Status AuthorizeDeadLetters(const ServiceContext& context, const Caller& c
     return absl::OkStatus();
   }
   absl::Status allowed = authorizer.Authorize(caller, Operation::kRead, GroupNamed(queue));
+  if (after.topics.empty() && !authorizer.Authorize(caller, Operation::kAlter, kTheCluster).ok()) {
+    allowed.Update(MakeError(Reason::kPermissionDenied,
+                             "Dead letters with copies need the queue's topics in share.topics, "
+                             "or the right to alter the cluster. Set share.topics, too."));
+  }
   for (const std::string& topic : after.topics) {
     // Without the name, which the request might not have.
     if (authorizer.Authorize(caller, Operation::kRead, TopicNamed(topic)).ok()) continue;
@@ -67,12 +95,12 @@ absl::Status AuthorizeDeadLetters(const ServiceContext& context, const Caller& c
 }
 
 absl::Status AuthorizeChange(const ServiceContext& context, const Caller& caller,
-                             const AdminCommand& command) {
+                             AdminCommand& command, metadata::CommandOptions& options) {
   const auto [operation, resource] = std::visit(NeededRight(), command);
   CATAMARAN_RETURN_IF_ERROR(context.authorizer->Authorize(caller, operation, resource));
-  const auto* update = std::get_if<metadata::UpdateConfigCommand>(&command);
+  auto* update = std::get_if<metadata::UpdateConfigCommand>(&command);
   if (update == nullptr || !update->group) return absl::OkStatus();
-  return AuthorizeDeadLetters(context, caller, *update->group, update->set);
+  return AuthorizeDeadLetters(context, caller, *update, options);
 }
 
 // No setting of ours is a secret, but a tool can try to set one of Kafka's.
@@ -161,7 +189,7 @@ absl::Status HideOtherTopic(const Authorizer& authorizer, const Caller& caller,
 
 void SubmitChange(const ServiceContext& context, const Caller& caller, AdminCommand command,
                   metadata::CommandOptions options, Reply<metadata::Answer> reply) {
-  const absl::Status allowed = AuthorizeChange(context, caller, command);
+  const absl::Status allowed = AuthorizeChange(context, caller, command, options);
   if (!allowed.ok()) return reply(allowed);
   if (context.guards.audit != nullptr && !options.validate_only) {
     reply = Audited(context.guards.audit, caller, std::visit(ChangesOfCommand(), command),

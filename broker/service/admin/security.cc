@@ -139,6 +139,7 @@ absl::StatusOr<std::set<std::string>> OwnGroups(const ServiceContext& context,
                                                 const Caller& caller) {
   CATAMARAN_RETURN_IF_ERROR(CheckAdmitted(*context.authorizer, caller));
   std::set<std::string> groups(caller.groups.begin(), caller.groups.end());
+  std::erase_if(groups, [](const auto& each) { return !each.starts_with(metadata::kGroupPrefix); });
   if (!caller.principal.starts_with(metadata::kUserPrefix)) return groups;
   const UsersRef users = context.metadata->image()->security()->users;
   const auto user = users->find(caller.principal.substr(metadata::kUserPrefix.size()));

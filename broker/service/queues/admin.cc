@@ -136,6 +136,10 @@ void RemoveQueueSettings(const ServiceContext& context, const std::string& queue
   }
   const bool is_gone = deleted.ok() || ReasonOf(deleted.status()) == Reason::kUnknownQueue;
   if (!is_gone || command.remove.empty()) return reply(std::move(deleted));
+  // If it's being set just now, it would otherwise stay without its topics, and so apply to all.
+  if (!settings.values.contains(metadata::kDeadLetterTopicName)) {
+    command.remove.push_back(metadata::kDeadLetterTopicName);
+  }
   SubmitChange(context, BrokerItself(), std::move(command), {.validate_only = validate_only},
                [outline = std::move(deleted).value_or(QueueOutline{.name = queue}),
                 reply = std::move(reply)](const absl::StatusOr<metadata::Answer>& answer) mutable {

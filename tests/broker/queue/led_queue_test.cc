@@ -272,6 +272,18 @@ TEST_F(LedQueueTest, ADyingRecordThatCantBeReadStopsNoDeliveries) {
   EXPECT_EQ(letters_[0].omitted, "unreadable");
 }
 
+TEST_F(LedQueueTest, OnlyRecordsOfTheNamedTopicsAreCopied) {
+  metadata::ConfigValues settings = kWithDeadLetters;
+  settings["share.topics"] = "other";
+  Configure(settings);
+  Write(1);
+  EXPECT_EQ(Get(1, 1), "0");
+  EXPECT_EQ(Settle(1, 0, 0, kReject), "OK");
+  world_.RunFor(1s);
+  ASSERT_EQ(letters_.size(), 1u);
+  EXPECT_EQ(letters_[0].omitted, "not in share.topics");
+}
+
 TEST_F(LedQueueTest, DeadRecordsMakeRoomInAFullCoordinator) {
   Configure(kWithDeadLetters);
   Write(8);

@@ -47,7 +47,8 @@ struct NaiveAcls {
     }
     if (Has(AclEffect::kDeny, operation, kind, name)) return false;
     return Has(AclEffect::kAllow, operation, kind, name) ||
-           (kind == AclResource::kTopic && operation == AclOperation::kCreate &&
+           (kind == AclResource::kTopic &&
+            (operation == AclOperation::kCreate || operation == AclOperation::kDelete) &&
             Allows(operation, AclResource::kCluster, metadata::kClusterResourceName));
   }
   bool AllowsSome(AclOperation operation, AclResource kind) const {
@@ -99,7 +100,8 @@ TEST(AclIndexTest, AgreesWithANaiveModel) {
       const bool expected = model.Allows(operation, kind, name);
       ++(expected ? allowed : denied);
       ASSERT_EQ(index.Allows(subject, *asked, {*ResourceOf(kind), name}), expected) << seed;
-      if (operation == AclOperation::kCreate) continue;  // nothing is created by id
+      // The cluster's rights count only for a topic whose name is known.
+      if (operation == AclOperation::kCreate || operation == AclOperation::kDelete) continue;
       ASSERT_EQ(index.Allows(subject, *asked, kAnyTopic),
                 model.AllowsSome(operation, AclResource::kTopic))
           << seed;

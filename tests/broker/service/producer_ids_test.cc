@@ -138,32 +138,51 @@ TEST(ProducerIdsTest, AnIdThatWaitsInItsBlockIsNobodys) {
   EXPECT_EQ(ReasonOf(answer.status()), Reason::kUnknownProducer);
 }
 
-TEST(ProducerSuccessorsTest, WhatIsForgottenIsRefusedEverywhere) {
-  ProducerSuccessors successors(/*exchanges_max=*/2);
-  EXPECT_TRUE(successors.empty());
-  EXPECT_THAT(*successors.Of(ProducerId(5)), ElementsAre());
-  successors.Add(ProducerId(5), ProducerId(10));
-  successors.Add(ProducerId(10), ProducerId(11));
-  EXPECT_THAT(*successors.Of(ProducerId(5)), ElementsAre(ProducerId(10), ProducerId(11)));
-  EXPECT_THAT(*successors.Of(ProducerId(10)), ElementsAre(ProducerId(11)));
-  EXPECT_THAT(*successors.Of(ProducerId(11)), ElementsAre());
-  successors.Add(ProducerId(7), ProducerId(12));
-  EXPECT_EQ(successors.Of(ProducerId(5)), std::nullopt);
-  EXPECT_EQ(successors.Of(ProducerId(4)), std::nullopt);
-  EXPECT_THAT(*successors.Of(ProducerId(10)), ElementsAre(ProducerId(11)));
-  EXPECT_THAT(*successors.Of(ProducerId(7)), ElementsAre(ProducerId(12)));
+struct Exchanges {
+  void Add(int64_t id, int64_t next, uint64_t owner = 0) {
+    successors.Add(owner, ProducerId(id), ProducerId(next), now);
+  }
+  auto Of(int64_t id, uint64_t owner = 0) const { return successors.Of(owner, ProducerId(id)); }
+
+  ProducerSuccessors successors;
+  MonotonicTime now = {};
+};
+
+TEST(ProducerSuccessorsTest, WhatIsDroppedIsRefusedEverywhereUntilItIsOld) {
+  Exchanges all{ProducerSuccessors(/*exchanges_max=*/2)};
+  EXPECT_TRUE(all.successors.empty());
+  EXPECT_THAT(*all.Of(5), ElementsAre());
+  all.Add(5, 10);
+  all.Add(10, 11);
+  EXPECT_THAT(*all.Of(5), ElementsAre(ProducerId(10), ProducerId(11)));
+  EXPECT_THAT(*all.Of(11), ElementsAre());
+  all.Add(7, 12);
+  EXPECT_EQ(all.Of(5), std::nullopt);
+  EXPECT_EQ(all.Of(4), std::nullopt);
+  EXPECT_THAT(*all.Of(10), ElementsAre(ProducerId(11)));
+  EXPECT_THAT(*all.Of(7), ElementsAre(ProducerId(12)));
+  all.now = all.now + 2 * kProducerExchangeAge;
+  all.Add(12, 13);
+  EXPECT_THAT(all.Of(4).value(), ElementsAre());
+  EXPECT_THAT(all.Of(7).value(), ElementsAre());
+}
+
+TEST(ProducerSuccessorsTest, NoOwnerHarmsAnother) {
+  Exchanges all{ProducerSuccessors(/*exchanges_max=*/200)};
+  all.Add(5, 10);
+  for (int64_t next = 11; next < 1'000; ++next) all.Add(next % 2 == 0 ? 10 : next - 1, next, 1);
+  EXPECT_EQ(all.Of(10, 1), std::nullopt);
+  EXPECT_THAT(all.Of(10).value(), ElementsAre());
+  EXPECT_THAT(all.Of(5).value(), ElementsAre(ProducerId(10)));
 }
 
 TEST(ProducerSuccessorsTest, AnIdWithTooManyIsRefusedEverywhere) {
-  ProducerSuccessors successors;
-  for (size_t i = 0; i < kProducerSuccessorsMax; ++i) {
-    successors.Add(ProducerId(1), ProducerId(100 + static_cast<int64_t>(i)));
-  }
-  ASSERT_TRUE(successors.Of(ProducerId(1)).has_value());
-  EXPECT_EQ(successors.Of(ProducerId(1))->size(), kProducerSuccessorsMax);
-  successors.Add(ProducerId(100), ProducerId(100'000));
-  EXPECT_EQ(successors.Of(ProducerId(1)), std::nullopt);
-  EXPECT_THAT(*successors.Of(ProducerId(100)), ElementsAre(ProducerId(100'000)));
+  Exchanges all;
+  for (size_t i = 0; i < kProducerSuccessorsMax; ++i) all.Add(1, 100 + static_cast<int64_t>(i));
+  EXPECT_EQ(all.Of(1).value().size(), kProducerSuccessorsMax);
+  all.Add(100, 100'000);
+  EXPECT_EQ(all.Of(1), std::nullopt);
+  EXPECT_THAT(*all.Of(100), ElementsAre(ProducerId(100'000)));
 }
 
 // Three brokers, of which only the metadata and the ids exist.
@@ -272,9 +291,9 @@ TEST_F(ProducerIdsOfACluster, AnotherBrokersEpochsAreNotJudged) {
   ASSERT_TRUE(epoch.ok()) << epoch.status();
   EXPECT_EQ(*epoch, std::nullopt);
   std::optional<ProducerId> next;
-  a.ids->NextInPlaceOf(of_b, [&](absl::StatusOr<ProducerId> id) { next = id.value(); });
+  a.ids->NextInPlaceOf(0, of_b, [&](absl::StatusOr<ProducerId> id) { next = id.value(); });
   ASSERT_TRUE(next.has_value()) << "from the block";
-  EXPECT_THAT(*a.ids->successors()->Of(of_b), ElementsAre(*next));
+  EXPECT_THAT(*a.ids->successors()->Of(0, of_b), ElementsAre(*next));
   // Blocks of others between its own.
   EXPECT_EQ(*a.ids->NextEpoch(of_a, 0), 1);
   EXPECT_TRUE(a.ids->Check(of_a, 1).ok());

@@ -1,6 +1,7 @@
 // DescribeUserScramCredentials and AlterUserScramCredentials.
 #include <map>
 
+#include "absl/algorithm/container.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/front/kafka/admin/changes.h"
@@ -37,6 +38,17 @@ struct UserEdit {
   }
 };
 
+// Our API stores one password with both hashes. Kafka's tools set each on its own, and Java's salts
+// are text.
+bool HasOnePassword(const metadata::User& user) {
+  const auto is_ours = [](const auto& each) {
+    const std::string& salt = each.second.salt;
+    return salt.size() == kScramSaltBytes && each.second.iterations == kScramIterationsMin &&
+           salt.find_first_not_of("0123456789abcdefghijklmnopqrstuvwxyz") != std::string::npos;
+  };
+  return user.credentials.size() > 1 && absl::c_all_of(user.credentials, is_ours);
+}
+
 std::map<std::string, UserEdit> ToUserEdits(const AlterUserScramCredentialsRequest& request,
                                             const metadata::SecurityState::Users& users) {
   std::map<std::string, UserEdit> edits;
@@ -60,7 +72,14 @@ std::map<std::string, UserEdit> ToUserEdits(const AlterUserScramCredentialsReque
     edit.change.credentials[*hash] = CredentialFromSaltedPassword(
         *hash, entry.salted_password.value, entry.salt.value, entry.iterations);
   }
-  for (auto& [name, edit] : edits) edit.change.name = name;
+  for (auto& [name, edit] : edits) {
+    edit.change.name = name;
+    const auto user = users.find(name);
+    if (user == users.end() || !HasOnePassword(user->second)) continue;
+    for (const auto& [hash, old] : user->second.credentials) {
+      edit.change.credentials.emplace(hash, std::nullopt);  // unless it's replaced
+    }
+  }
   return edits;
 }
 

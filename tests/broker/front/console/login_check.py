@@ -86,6 +86,7 @@ class Logins(unittest.TestCase):
             "--tls.console=optional", "--security.login=required", "--security.permissions=enforce",
             f"--security.admin_password_file={directory}/password", f"--audit.file={cls.audit}",
             f"--oidc.issuer={cls.provider.issuer}", "--oidc.audience=catamaran", "--console.oidc_client_id=web",
+            "--console.oidc_parameters=audience=https://logs/?a&b prompt=login",
             f"--console.oidc_secret_file={directory}/secret", console=True))
         brokers.wait_for("the provider's keys", lambda: "oidc_keys_loaded" in cls.broker.log())
         cls.admin = Web(cls.broker, basic("admin", PASSWORD))
@@ -170,6 +171,8 @@ class Logins(unittest.TestCase):
         url = web.ask("/api/session/oidc", {"redirect_uri": f"{origin}/a b/"}).json()["url"]
         self.assertTrue(url.startswith(f"{self.provider.issuer}/auth?"))
         self.provider.authorized = dict(urllib.parse.parse_qsl(url.partition("?")[2]))
+        further = [self.provider.authorized[name] for name in ("audience", "prompt")]
+        self.assertEqual(further, ["https://logs/?a&b", "login"])
         good = {"code": "good", "state": self.provider.authorized["state"]}
         self.assertEqual(other.ask("/api/session/oidc", good).status, 401)
         self.assertEqual(web.ask("/api/session/oidc", {**good, "state": "other"}).status, 401)

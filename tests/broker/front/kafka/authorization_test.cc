@@ -292,6 +292,22 @@ TEST_F(KafkaAuthorizationTest, ChoosingATopicForDeadLettersNeedsTheRightToWriteT
   EXPECT_EQ(code("dlq.workers"), kNone);
 }
 
+TEST_F(KafkaAuthorizationTest, CopiesOfAllTopicsNeedTheRightToAlterTheCluster) {
+  broker().authorizer.denies = [](const Right& right) {
+    return std::get<Resource>(right) == Resource::kCluster;
+  };
+  const auto code = [&](const char* name, int8_t operation, const char* value) {
+    const IncrementalAlterConfigsRequest request{{{32, "workers", {{name, operation, value}}}}};
+    return Ask(request).responses.at(0).error_code;
+  };
+  constexpr char kCopies[] = "errors.deadletterqueue.copy.record.enable";
+  EXPECT_EQ(code("errors.deadletterqueue.topic.name", 0, "dlq.workers"), kNone);
+  EXPECT_NE(code(kCopies, 0, "true"), kNone);
+  EXPECT_EQ(code("share.topics", 0, "cars"), kNone);
+  EXPECT_EQ(code(kCopies, 0, "true"), kNone);
+  EXPECT_NE(code("share.topics", /*delete*/ 1, ""), kNone);
+}
+
 // ---- with ACLs ----
 
 class KafkaAclTest : public KafkaAuthorizationTest {

@@ -90,7 +90,7 @@ class ReplicaScript {
     } else if (verb_ == "delete-records") {
       DeleteRecords();
     } else if (verb_ == "exchange") {
-      successors_.Add(ProducerId(Int("old", 0)), ProducerId(Int("new", 0)));
+      successors_.Add(0, ProducerId(Int("old", 0)), ProducerId(Int("new", 0)), {});
     } else if (verb_ == "cancel") {
       core_->CancelReads(static_cast<uint64_t>(Int("token", 0)));
     } else if (verb_ == "open") {

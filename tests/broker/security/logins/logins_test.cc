@@ -18,7 +18,8 @@ struct LoginsTest : testing::Test, LoginRig {
     return logins->IssueToken(Basic(name, password).value()).value().text;
   }
   std::string ByCertificate(const std::string& subject) {
-    arrival.certificate_subject = subject;
+    shown->subject = shown->java_subject = subject;
+    arrival.certificate = shown;
     return Who(logins->WithoutLogin(arrival));
   }
   Reason WhyEnded(const Caller& caller) { return ReasonOf(logins->CheckStillValid(caller)); }
@@ -27,6 +28,8 @@ struct LoginsTest : testing::Test, LoginRig {
       ASSERT_EQ(Who(Basic("ada", "guess")), "UNAUTHENTICATED");
     }
   }
+
+  const std::shared_ptr<PeerCertificate> shown = std::make_shared<PeerCertificate>();
 };
 
 TEST_F(LoginsTest, TheListenerDecidesAboutClientsWithoutALogin) {
@@ -41,7 +44,7 @@ TEST_F(LoginsTest, TheListenerDecidesAboutClientsWithoutALogin) {
 }
 
 TEST_F(LoginsTest, ACertificateIsAUserUntilItExpires) {
-  arrival.certificate_expires = clock.WallNow() + 1000;
+  shown->expires = clock.WallNow() + 1000;
   EXPECT_EQ(ByCertificate("CN=a,O=b"), "User:CN=a,O=b");
   EXPECT_EQ(Who(Basic("ada", "pencil")), "User:ada");
   EXPECT_EQ(Who(Basic("ada", "wrong")), "UNAUTHENTICATED");
@@ -50,6 +53,38 @@ TEST_F(LoginsTest, ACertificateIsAUserUntilItExpires) {
   clock.passed += std::chrono::seconds(1);
   EXPECT_EQ(WhyEnded(caller), Reason::kLoginExpired);
   EXPECT_EQ(ByCertificate("CN=a,O=b"), "UNAUTHENTICATED");
+}
+
+TEST_F(LoginsTest, ASettingSaysWhatNamesACertificate) {
+  *shown = {.names = {"a.test", "b.test"},
+            .expires = clock.WallNow() + 1000,
+            .common_name = "till",
+            .uri = "spiffe://shop/till",
+            .email = "till@a.test"};
+  arrival.certificate = shown;
+  const auto named_by = [this](CertificateName kind) {
+    options.certificate_name = kind;
+    Restart();
+    return Who(logins->WithoutLogin(arrival));
+  };
+  EXPECT_EQ(named_by(CertificateName::kSubject), "UNAUTHENTICATED");
+  EXPECT_EQ(named_by(CertificateName::kUri), "User:spiffe://shop/till");
+  EXPECT_EQ(named_by(CertificateName::kDns), "User:a.test");
+  EXPECT_EQ(named_by(CertificateName::kEmail), "User:till@a.test");
+  EXPECT_EQ(named_by(CertificateName::kCommonName), "User:till");
+  for (const char* name : {"*", "root", "ada", "a\nb"}) {
+    shown->common_name = name;
+    EXPECT_EQ(named_by(CertificateName::kCommonName), "UNAUTHENTICATED") << name;
+  }
+}
+
+TEST_F(LoginsTest, ARefusedCertificateIsAuditedAndIsNotAnonymous) {
+  listener.login = LoginMode::kOptional;
+  shown->refusal = "certificate has expired";
+  arrival.certificate = shown;
+  EXPECT_EQ(Who(logins->WithoutLogin(arrival)), "UNAUTHENTICATED");
+  EXPECT_EQ(audited.size(), 1u);
+  EXPECT_EQ(Who(Basic("ada", "pencil")), "User:ada");
 }
 
 TEST_F(LoginsTest, ACertificateGainsNothingByItsName) {

@@ -46,6 +46,8 @@ class OidcFetchTest : public testing::Test {
     server_->Get(".*", [this](const httplib::Request& request, httplib::Response& response) {
       if (request.path == "/moved") return response.set_redirect("/keys");
       MutexLock lock(&mu_);
+      last_headers_ = Cat(request.get_header_value("User-Agent"), ", ",
+                          request.get_header_value("Authorization"));
       response.status = pages_.contains(request.path) ? 200 : 404;
       response.set_content(pages_[request.path], "application/json");
     });
@@ -76,10 +78,15 @@ class OidcFetchTest : public testing::Test {
   }
 
   // Its clock stands still, so it fetches only when the test causes that.
-  std::unique_ptr<OidcProvider> Start() {
+  std::unique_ptr<OidcProvider> Start(const std::string& keys_file = "",
+                                      const std::string& token_file = "") {
     return std::make_unique<OidcProvider>(
-        OidcOptions{.issuer = url_, .audience = "logs", .ca_file = ca_}, &clock_,
-        [this](const absl::StatusOr<size_t>& keys) {
+        OidcOptions{.issuer = url_,
+                    .audience = "logs",
+                    .ca_file = ca_,
+                    .keys_file = keys_file,
+                    .token_file = token_file},
+        &clock_, [this](const absl::StatusOr<size_t>& keys) {
           MutexLock lock(&mu_);
           reports_.push_back(keys.ok() ? Cat(*keys, " keys") : Cat(keys.status().message()));
           reported_.Signal();
@@ -102,6 +109,7 @@ class OidcFetchTest : public testing::Test {
   Mutex mu_;
   CondVar reported_;
   std::map<std::string, std::string> pages_ ABSL_GUARDED_BY(mu_);
+  std::string last_headers_ ABSL_GUARDED_BY(mu_);
   std::deque<std::string> reports_ ABSL_GUARDED_BY(mu_);
   std::unique_ptr<httplib::SSLServer> server_;
   const std::unique_ptr<Executor> thread_ = MakeThreadExecutor("provider", SystemClock());
@@ -127,6 +135,20 @@ TEST_F(OidcFetchTest, DiscoversTheKeysAndFetchesThemAgainForAnUnknownOne) {
   EXPECT_EQ(ReasonOf(provider->verifier()->Verify(token).status()), Reason::kOverloaded);
   ASSERT_EQ(NextReport(), "2 keys");
   EXPECT_EQ(provider->verifier()->Verify(token).value().name, "eve");
+}
+
+TEST_F(OidcFetchTest, TakesKeysFromAFileOrFetchesThemWithAToken) {
+  const auto first_report = [this](const std::string& keys_file, const std::string& token_file) {
+    const std::unique_ptr<OidcProvider> provider = Start(keys_file, token_file);
+    return NextReport();
+  };
+  EXPECT_EQ(first_report(Write("keys", KeySetOf(SigningKey::Curve("own").Jwk())), ""), "1 keys");
+  EXPECT_THAT(first_report(folder_ + "/absent", ""), HasSubstr("oidc.keys_file"));
+  ServeDiscovery(url_, url_ + "/keys");
+  EXPECT_THAT(first_report("", Write("token", "a\r\nX-Other: b")), HasSubstr("one line"));
+  EXPECT_EQ(first_report("", Write("token", "\xEF\xBB\xBFsecret\r\n")), "1 keys");
+  MutexLock lock(&mu_);
+  EXPECT_EQ(last_headers_, "catamaran, Bearer secret");
 }
 
 TEST_F(OidcFetchTest, ReportsAWrongDiscoveryDocument) {

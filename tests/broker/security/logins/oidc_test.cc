@@ -65,6 +65,34 @@ TEST_F(OidcTest, ATokenIsAUserWithGroupsUntilItExpires) {
   EXPECT_EQ(Who(Bearer(token)), "LOGIN_EXPIRED");
 }
 
+TEST_F(OidcTest, ATokenThatSaysItsGroupsWereLeftOutIsRefused) {
+  for (const Claims& claims :
+       {Claims{{"_claim_names", R"({"groups":"src1"})"}}, Claims{{"hasgroups", "true"}}}) {
+    EXPECT_THAT(With(claims).status().message(), testing::HasSubstr("was left out"));
+  }
+  EXPECT_EQ(Who(With({{"_claim_names", R"({"address":"src1"})"}})), "User:eve");
+}
+
+TEST_F(OidcTest, OnlyScopesAreSplitAtSpaces) {
+  for (const char* claim : {"scope", "scp", "groups"}) {
+    options.oidc.groups_claim = claim;
+    Restart();
+    Publish(key.Jwk());
+    EXPECT_EQ(With({{claim, R"("a  b")"}}).value().groups.size(), claim[0] == 's' ? 2u : 1u);
+  }
+}
+
+TEST_F(OidcTest, TakesSeveralAudiencesAndTheClientOfATokenWithoutOne) {
+  options.oidc.audience = "logs, app";
+  Restart();
+  Publish(key.Jwk());
+  for (const char* audience : {R"("logs")", R"(["x","app"])", R"("logs, app")"}) {
+    EXPECT_EQ(Who(With({{"aud", audience}})), "User:eve") << audience;
+  }
+  EXPECT_EQ(Who(With({{"aud", ""}, {"client_id", R"("app")"}})), "User:eve");
+  EXPECT_EQ(Who(With({{"aud", R"("other")"}, {"client_id", R"("app")"}})), "UNAUTHENTICATED");
+}
+
 TEST_F(OidcTest, TakesEachAlgorithm) {
   const SigningKey p384 = SigningKey::Curve("384", CJOSE_JWK_EC_P_384);
   const SigningKey p521 = SigningKey::Curve("521", CJOSE_JWK_EC_P_521);
