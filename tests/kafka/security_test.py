@@ -172,10 +172,14 @@ class Confluent(Secured):
 
     def test_a_new_password_ends_an_idle_connection(self):
         self.add_owner("bob")
-        producer = client.Producer({**self.librdkafka("bob"), "log_level": 0})
-        self.assertEqual(deliver(producer, "bob", [b"x"]), set())
-        self.add_user("bob")
-        self.wait_for_log("Its login has ended", lambda: True)
+        idle = []
+
+        def leave_one_behind():
+            idle.append(client.Producer({**self.librdkafka("bob"), "log_level": 0}))
+            self.assertEqual(deliver(idle[-1], "bob", [b"x"]), set())
+            self.add_user("bob")
+            return True
+        self.wait_for_log("Its login has ended", leave_one_behind)
 
 
 class Optional(Secured):
