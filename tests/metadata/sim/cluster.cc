@@ -180,11 +180,13 @@ void Cluster::NoteDecided(Node& node, const raft::Raft& core) {
     return;
   }
   auto [it, begins] = noted_.try_emplace(
-      node.number(), Noted{core.term(), core.log().last(), core.membership_index()});
+      node.number(),
+      Noted{core.term(), core.log().last(), core.membership_index(), core.log().last()});
   if (begins) {
-    leading_since_[node.number()] = world_.Now();
     Say(Cat("node ", node.number(), " leads in term ", core.term().value()));
   }
+  // A controller's sessions begin then, which a slow store of another voter can delay.
+  if (core.commit() >= it->second.first) leading_since_.try_emplace(node.number(), world_.Now());
   for (raft::LogIndex i = it->second.last + 1; i <= core.log().last(); i = i + 1) {
     origins_[i] = Origin{core.term(), node.number(), world_.Now()};
   }

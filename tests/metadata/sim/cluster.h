@@ -137,10 +137,11 @@ class Cluster {
     raft::Term term;
     raft::LogIndex last;
     raft::LogIndex membership;
+    raft::LogIndex first;  // its last entry when it began
   };
   std::map<int, Noted> noted_;  // per node, while it leads
   std::map<raft::LogIndex, Origin> origins_;
-  std::map<int, MonotonicTime> leading_since_;  // of those who lead
+  std::map<int, MonotonicTime> leading_since_;  // of those who lead, from their first commit
 
   // Answers that came during the event, to be checked after it.
   struct Reply {

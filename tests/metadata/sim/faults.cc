@@ -141,6 +141,8 @@ void Cluster::BeginStoreFaults() {
     Node& node = *nodes_[random_.Below(nodes_.size())];
     const Duration time(random_.Between(0, kStoreTroubleMax.count()));
     Saw("fault slow store");
+    Say(Cat("the store of node ", node.number(), " is slow for ",
+            time / std::chrono::milliseconds(1), " ms"));
     Disturb(node.number(), time);
     node.SlowDown(world_.Now() + time);
   });
