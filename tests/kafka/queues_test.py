@@ -164,7 +164,11 @@ class Java(Cases):
         self.write("abcde")
         worker = self.worker({**EXPLICIT, "share.acquire.mode": "record_limit", "max.poll.records": 2})
         self.assertEqual(worker.poll(), delivered("ab"))
-        self.assertEqual(self.worker().poll(), delivered("cde"))
+        rest = self.worker().poll()
+        if rest == delivered("e"):  # the first client has fetched once more in the background
+            worker.settle(accept="ab")
+            rest = worker.poll() + rest
+        self.assertEqual(rest, delivered("cde"))
 
     def test_renews_a_lock(self) -> None:
         self.needs_catamaran()
