@@ -178,6 +178,19 @@ class LoginTest(Fixture):
 
 
 class EndOfAccessTest(Fixture):
+    def open_at_coordinator(self, client, method, **first):
+        """A stream after its first answer. A cluster's first group is told to retry until its coordinator runs."""
+        def attempt():
+            call = client.open(method, **first)
+            try:
+                call.next()
+            except grpc.RpcError as error:
+                if error.code() != grpc.StatusCode.UNAVAILABLE:
+                    raise
+                return None
+            return call
+        return brokers.wait_for(f"a coordinator for {method}", attempt)
+
     def open_all(self, client):
         """Idle streams and waiting calls of each kind, with only the rights of a producer, a consumer and a worker."""
         partition = {"topic_id": self.topic_id}
@@ -189,13 +202,15 @@ class EndOfAccessTest(Fixture):
             "AppendStream": client.open("AppendStream",
                                         append={"batches": [{"partition": partition, "batch": data.batches}]}),
             "FetchStream": client.open("FetchStream", positions=[{"partition": partition}], add_credit_bytes=9999),
-            "Consume": client.open("Consume", open={"group": "readers", "topics": ["cars"], "offset_reset": EARLIEST}),
-            "GroupSession": client.open("GroupSession", heartbeat={"group": "members", "member_id": "m",
-                                                                   "subscription": {"topics": ["cars"]}}),
             "WatchMetadata": client.start("WatchMetadata"),
         }
         for call in calls.values():
             call.next()
+        calls["Consume"] = self.open_at_coordinator(
+            client, "Consume", open={"group": "readers", "topics": ["cars"], "offset_reset": EARLIEST})
+        calls["GroupSession"] = self.open_at_coordinator(
+            client, "GroupSession",
+            heartbeat={"group": "members", "member_id": "m", "subscription": {"topics": ["cars"]}})
         self.assertTrue(calls["AppendStream"].next().results[0].HasField("receipt"))
         while not calls["Consume"].next().HasField("records"):
             pass
@@ -203,8 +218,7 @@ class EndOfAccessTest(Fixture):
         calls["FetchBatches"] = client.start("FetchBatches", partitions=[{"partition": partition, "offset": 2}],
                                              min_bytes=1, max_wait_ms=60_000)
         self.admin.call("CreateQueue", queue="jobs", topics=["cars"], configs={"share.auto.offset.reset": "latest"})
-        calls["Receive"] = client.open("Receive", open={"queue": "jobs"})
-        calls["Receive"].next()
+        calls["Receive"] = self.open_at_coordinator(client, "Receive", open={"queue": "jobs"})
         calls["Pull"] = client.start("Pull", queue="jobs", max_wait_ms=60_000)
         client.call("GetMetadata")
         return calls
