@@ -16,6 +16,7 @@
 #include "storage/log/log_state.h"
 #include "storage/log/partition_log.h"
 #include "storage/log/producer_state.h"
+#include "storage/log/replaced_batches.h"
 #include "storage/log/scrub.h"
 #include "storage/segment/cache_pool.h"
 #include "storage/segment/segment.h"
@@ -120,6 +121,7 @@ struct ReadJob::State {
   Offset from{0};
   Offset limit{0};
   size_t max_bytes = 0;
+  ReplacedBatches replaced;
   // If the read lists aborted transactions: those that the shard had in memory and that might
   // overlap it, and whether the segment's file has more.
   std::vector<AbortedTransaction> aborted;

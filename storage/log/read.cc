@@ -143,13 +143,15 @@ std::optional<IndexEntry> SearchBound(SegmentReader& reader, const TopicPartitio
 // Returns how many of the batches, from the first one on, are bound to their place. Error if none
 // is.
 absl::StatusOr<size_t> CountBound(SegmentReader& reader, const TopicPartitionId& partition,
-                                  const Range& range, const std::vector<BatchHeader>& headers) {
+                                  const ReplacedBatches& replaced, const Range& range,
+                                  const std::vector<BatchHeader>& headers) {
   std::string entries(headers.size() * kBindEntryBytes, '\0');
   CATAMARAN_ASSIGN_OR_RETURN(
       const size_t got,
       reader.files().bind.ReadAt(range.ordinal * kBindEntryBytes, entries.data(), entries.size()));
   size_t bound = 0;
   while (bound < headers.size() && (bound + 1) * kBindEntryBytes <= got &&
+         !replaced.Has(headers[bound]) &&
          BindEntryMatches(ReadBindEntry(entries.data() + bound * kBindEntryBytes), partition,
                           headers[bound])) {
     ++bound;
@@ -163,8 +165,8 @@ absl::StatusOr<size_t> CountBound(SegmentReader& reader, const TopicPartitionId&
 // Checks whole batches from `range` on, and takes them while they fit, until one is damaged.
 // Returns an error only if the first one is.
 absl::StatusOr<ReadResult> Collect(SegmentReader& reader, const TopicPartitionId& partition,
-                                   const Range& range, Offset from, Offset limit,
-                                   size_t max_bytes) {
+                                   const ReplacedBatches& replaced, const Range& range, Offset from,
+                                   Offset limit, size_t max_bytes) {
   ReadResult result;
   result.next_offset = from;
   std::vector<BatchHeader> headers;
@@ -199,7 +201,8 @@ absl::StatusOr<ReadResult> Collect(SegmentReader& reader, const TopicPartitionId
     position += size;
   }
   if (headers.empty()) return result;
-  CATAMARAN_ASSIGN_OR_RETURN(const size_t bound, CountBound(reader, partition, range, headers));
+  CATAMARAN_ASSIGN_OR_RETURN(const size_t bound,
+                             CountBound(reader, partition, replaced, range, headers));
   for (; headers.size() > bound; headers.pop_back()) result.bytes -= headers.back().size_bytes();
   result.next_offset = headers.back().next_offset();
   result.batches_runs.push_back(reader.Slice(range.position, result.bytes));
@@ -389,6 +392,7 @@ absl::StatusOr<ReadJob> PartitionLog::PlanRead(Offset from, size_t max_bytes, Of
   const Segment& segment = impl.state.segments[impl.SegmentOf(from)];
   state.Aim(impl.identity.partition, segment, impl.config.index_interval_bytes, from, limit,
             max_bytes);
+  state.replaced = {impl.state.epochs, from, std::min(limit, segment.end)};
   state.use_aborted_file =
       lists_aborted && !impl.FindAborted(from, std::min(limit, segment.end), &state.aborted);
   return job;
@@ -423,11 +427,13 @@ absl::AnyInvocable<std::optional<DamagedRange>()> PartitionLog::PlanDamageSurvey
     return [] { return std::nullopt; };
   }
   return [from, segment = impl.state.segments[index], partition = impl.identity.partition,
+          epochs = impl.state.epochs,
           interval = impl.config.index_interval_bytes]() -> std::optional<DamagedRange> {
     const auto fails = [&](Offset at) {
       ReadJob job;
       job.state_ = std::make_unique<ReadJob::State>();
       job.state_->Aim(partition, segment, interval, at, segment.end, 1);
+      job.state_->replaced = {epochs, at, segment.end};
       const absl::Status status = job.Run().status();
       return !status.ok() && (ReasonOf(status) == Reason::kCorruptLog ||
                               ReasonOf(status) == Reason::kStorageFailed);
@@ -499,7 +505,8 @@ absl::StatusOr<ReadResult> ReadJob::Run() {
     CATAMARAN_ASSIGN_OR_RETURN(const Range range,
                                Locate(reader, state.begin, state.length, state.from,
                                       std::max(state.max_bytes, kBatchHeaderBytes)));
-    return Collect(reader, state.partition, range, state.from, state.limit, state.max_bytes);
+    return Collect(reader, state.partition, state.replaced, range, state.from, state.limit,
+                   state.max_bytes);
   };
   absl::StatusOr<ReadResult> result = read();
   if (ReasonOf(result.status()) == Reason::kCorruptLog && state.begin.offset < state.from) {

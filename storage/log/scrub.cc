@@ -127,7 +127,8 @@ absl::Status ScrubWork::VerifyFrom(const IndexEntry& at) {
     if (ReasonOf(bindings.status()) == Reason::kLimitExceeded) return bindings.status();
     const bool intact = step.ok() && *step == BatchScanner::Step::kBatch && entry.has_value() &&
                         scanner.header().base_offset == next &&
-                        BindEntryMatches(*entry, partition, scanner.header());
+                        BindEntryMatches(*entry, partition, scanner.header()) &&
+                        !replaced.Has(scanner.header());
     if (!intact) {
       result.damaged = true;
       return absl::OkStatus();
@@ -152,6 +153,7 @@ void ScrubWork::WalkTo(Offset offset, IndexEntry* at) const {
                         scanner.header().base_offset == next.offset;
     if (!begins) return;
     *at = next;
+    if (replaced.Has(scanner.header())) return;  // the later ones have other places
     next.offset = scanner.header().next_offset();
     next.position = scanner.position() + scanner.header().size_bytes();
   }
@@ -310,6 +312,7 @@ std::unique_ptr<ScrubWork> PartitionLog::Impl::PlanScrub(Offset from, Offset to,
   work->from = from;
   work->to = std::min(to, segment.end);
   work->bytes_max = bytes_max;
+  work->replaced = {state.epochs, segment.base, segment.end};
   work->result.segment = segment.files;
   return work;
 }

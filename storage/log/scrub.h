@@ -12,6 +12,7 @@
 #include "base/buffer.h"
 #include "base/ids.h"
 #include "storage/log/partition_log.h"
+#include "storage/log/replaced_batches.h"
 #include "storage/segment/binding.h"
 #include "storage/segment/segment.h"
 
@@ -31,6 +32,7 @@ struct ScrubWork {
   Offset from{0};
   Offset to{0};
   size_t bytes_max = 0;
+  ReplacedBatches replaced;
   bool skips = false;   // damage before `from`
   ScrubResult result;   // for a repair: the damaged place
   IndexEntry verified;  // the last batch that was intact

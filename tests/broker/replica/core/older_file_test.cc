@@ -19,8 +19,9 @@ class OlderFileTest : public IntactCopyTest, public ::testing::WithParamInterfac
     pair_.Lead(kSecond, /*both=*/true);
     pair_.Connect(true);
     for (const char* key : {"keyA", "keyB", "keyC"}) pair_.Write(key, "value");
+    if (keeps_checkpoint_) pair_.Run(10);
     pair_.RestartBoth(config_, [&] {
-      pair_.disk(kFirst).Remove("t-0/checkpoint").IgnoreError();
+      if (!keeps_checkpoint_) pair_.disk(kFirst).Remove("t-0/checkpoint").IgnoreError();
       for (const auto& [path, bytes] : older) {
         ASSERT_TRUE(WriteFileAtomically(pair_.disk(kFirst), path, bytes).ok());
       }
@@ -28,6 +29,7 @@ class OlderFileTest : public IntactCopyTest, public ::testing::WithParamInterfac
     });
   }
 
+  bool keeps_checkpoint_ = false;
   const std::string bind_ = "t-0/" + storage::SegmentFileName(Offset(0), storage::kBindSuffix);
 };
 
@@ -40,6 +42,18 @@ TEST_P(OlderFileTest, ItsReplacedLastBatchDoesNotComeBack) {
   if (!GetParam()) {
     EXPECT_EQ(pair_.ValuesOf(kFirst), pair_.ValuesOf(kSecond));
   }
+}
+
+TEST_F(OlderFileTest, ALaterCheckpointShowsThatItsLastBatchWasReplaced) {
+  keeps_checkpoint_ = true;
+  Restore(/*with_bind_file=*/true, [] {});
+  pair_.Connect(false);
+  pair_.Lead(kFirst);
+  ASSERT_TRUE(pair_.core(kFirst).log()->holes().empty());
+  EXPECT_NE(Read(10), absl::OkStatus());
+  pair_.Connect(true);
+  pair_.Run(50);
+  EXPECT_EQ(pair_.ValuesOf(kFirst), pair_.ValuesOf(kSecond));
 }
 
 TEST_F(OlderFileTest, ItFillsNoHoleOfALeaderWhileAnotherReplicaMightAnswer) {
