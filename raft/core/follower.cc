@@ -33,7 +33,8 @@ LogPosition Raft::known_committed() const {
 }
 
 // A leader of this term or a later one has all committed entries (§5.4.1). An earlier leader's log
-// is right as far as it's committed.
+// is right as far as it's committed. Voters that have forgotten a term can use it again, and then
+// only the entries' contents differ.
 bool Raft::IsFork(const Message& message) const {
   const LogPosition known = known_committed();
   const auto contradicts = [&](LogPosition theirs) {
@@ -51,7 +52,12 @@ bool Raft::IsFork(const Message& message) const {
   };
   if (counts(request->previous.index) && contradicts(request->previous)) return true;
   return std::any_of(request->entries.begin(), request->entries.end(), [&](const Entry& entry) {
-    return counts(entry.index) && contradicts({entry.term, entry.index});
+    const LogPosition at{entry.term, entry.index};
+    if (entry.index >= log_.first() && log_.Matches(at)) {
+      const Entry& ours = log_.At(entry.index);
+      if (ours.kind != entry.kind || ours.payload.view() != entry.payload.view()) return true;
+    }
+    return counts(entry.index) && contradicts(at);
   });
 }
 

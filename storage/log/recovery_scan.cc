@@ -225,9 +225,9 @@ absl::StatusOr<std::optional<TailDamage>> Loader::FindDamage(const Scan& scan) {
 
 // nullopt: the log can't go on behind this damage.
 std::optional<LogHole> Loader::HoleOf(const TailDamage& damage, const Scan& scan) const {
-  if (!config_.opens_damaged || (damage.might_be_end && !config_.keeps_behind_gaps) ||
-      damage.next.end == Offset(0) || damage.next.epoch < state_.epochs.last_epoch() ||
-      state_.holes.size() >= kLogHolesMax) {
+  const bool needs_other_replicas = damage.might_be_end || damage.might_be_value;
+  if (!config_.opens_damaged || (needs_other_replicas && !config_.keeps_behind_gaps) ||
+      damage.next.epoch < state_.epochs.last_epoch() || state_.holes.size() >= kLogHolesMax) {
     return std::nullopt;
   }
   const bool ends_segment = !damage.position.has_value();

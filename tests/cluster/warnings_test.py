@@ -241,7 +241,7 @@ class Losses(unittest.TestCase):
         third.start()
         self.assertIn("waits until that directory counts as gone", third.log())
 
-    def lose_a_majority(self, cluster, meanwhile, stop):
+    def lose_a_majority(self, cluster, meanwhile, stop, forgets_a_term=False):
         """Broker 3 goes back in time while broker 1 is away. Only broker 2, which starts last, knows better."""
         first, second, third = cluster.brokers
         cluster.run("topic", "create", "t", "--assignment", "3,2,1")
@@ -249,6 +249,8 @@ class Losses(unittest.TestCase):
         first.stop()
         third.process.send_signal(signal.SIGSTOP)
         shutil.copytree(third.data, cluster.directory / "snapshot")
+        if forgets_a_term:
+            brokers.wait_for("the next election", lambda: "\ncatamaran_quorum_has_leader 0" in second.get("/metrics")[1])
         third.process.send_signal(signal.SIGCONT)
         cluster.run("produce", "t", stdin='lost\n"quoted"\n')
         meanwhile()
@@ -290,7 +292,7 @@ class Losses(unittest.TestCase):
                     getattr(cluster.brokers[2], how)()
                     getattr(cluster.brokers[1], how)()
                 self.assertIn("new-0, offset 0 (the cluster doesn't have this topic)",
-                              self.lose_a_majority(cluster, meanwhile, stop))
+                              self.lose_a_majority(cluster, meanwhile, stop, forgets_a_term=how == "kill"))
 
     def test_committed_records_are_kept_aside_without_a_new_topic(self):
         cluster = self.three()

@@ -54,6 +54,7 @@ const storage::LogHole* HoleAt(const storage::PartitionLog& log, Offset offset) 
 void BatchSearch::Ask(ReplicaState& replica, BatchRequest request) {
   if (request_ == 0) request_ = ++replica.last_session;
   request.session = request_;
+  from_ = request.from;
   if (closer_.end > request.from) request.mark = closer_;
   const bool asks_all = helper_ == kNoBroker || std::exchange(has_asked_helper_, true);
   metadata::BrokerList asked = Awaited(replica);
@@ -72,7 +73,8 @@ bool BatchSearch::Take(const ReplicaState& replica, BrokerId from, const BatchAn
   }
   if (answer.verdict != Verdict::kBatches) {
     refusals_[from] = answer.verdict;
-    if (answer.mark != LogMark()) std::tie(offered_, offered_by_) = std::pair(answer.mark, from);
+    if (answer.mark != LogMark()) epochs_there_.insert(answer.mark.epoch);
+    if (answer.mark.end > from_) std::tie(offered_, offered_by_) = std::pair(answer.mark, from);
     if (closer_ == LogMark() && offered_ != LogMark() && Awaited(replica).empty()) {
       closer_ = offered_;  // all are asked again
       request_ = 0;
@@ -87,6 +89,7 @@ bool BatchSearch::Take(const ReplicaState& replica, BrokerId from, const BatchAn
 
 void BatchSearch::OnBatchesFit() {
   refusals_.clear();
+  epochs_there_.clear();
   closer_ = offered_ = {};
   offered_by_ = kNoBroker;
   has_asked_helper_ = false;
@@ -215,7 +218,9 @@ LogMark CloserMark(const ReplicaState& replica, const BatchRequest& request) {
   for (const storage::LogHole& hole : log.holes()) {  // an epoch can end anywhere within one
     if (hole.to > request.from && hole.next.epoch != epoch) end = std::min(end, hole.from);
   }
-  return end > request.from ? LogMark{epoch, end} : LogMark();
+  if (end > request.from) return {epoch, end};
+  const bool has_one = request.from < log.end() && HoleAt(log, request.from) == nullptr;
+  return has_one ? LogMark{epoch, request.from} : LogMark();
 }
 
 }  // namespace catamaran::broker

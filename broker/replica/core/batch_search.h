@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <variant>
 
 #include "broker/replica/core/replica_state.h"
@@ -24,6 +25,8 @@ class BatchSearch {
 
   metadata::BrokerList Awaited(const ReplicaState& replica) const;
   bool HasRefusal(Verdict verdict) const;
+  // The epochs that those who have refused have at this place.
+  const std::set<LeaderEpoch>& epochs_there() const { return epochs_there_; }
   // Whether the log ends at this hole: nothing from there on was acknowledged, or the leader has
   // it. `has_waited`: those that haven't answered count as absent.
   bool EndsLog(const ReplicaState& replica, const storage::LogHole& hole, bool has_waited) const;
@@ -45,9 +48,11 @@ class BatchSearch {
   bool HasCandidateRefused(const ReplicaState& replica, Verdict verdict) const;
 
   uint64_t request_ = 0;  // the number of all requests for this place; 0: none was sent
+  Offset from_{0};
   BrokerId helper_ = kNoBroker;
   bool has_asked_helper_ = false;
   std::map<BrokerId, Verdict> refusals_;
+  std::set<LeaderEpoch> epochs_there_;
   LogMark offered_;  // by a refusal. It can be an older copy's, so it's the last resort
   BrokerId offered_by_ = kNoBroker;
   LogMark closer_;  // the same, once all have refused. It replaces the mark of the requests
@@ -57,7 +62,8 @@ class BatchSearch {
 std::variant<Offset, BatchAnswer::Verdict> FindRequested(const ReplicaState& replica,
                                                          const BatchRequest& request);
 // The epoch of the wanted batch, if this log knows it, and the request has a later one. With that,
-// a shorter log can tell that it has the right batch.
+// a shorter log can tell that it has the right batch. The mark ends at `request.from` if this log
+// has a batch there, but can't tell that it's the wanted one.
 LogMark CloserMark(const ReplicaState& replica, const BatchRequest& request);
 
 }  // namespace catamaran::broker

@@ -1,6 +1,7 @@
 #include "broker/replica/core/hole_filler.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/error.h"
@@ -13,6 +14,16 @@ constexpr Duration kFirstAskAgainAfter = std::chrono::milliseconds(100);
 constexpr int kAsksUntilAbsent = 5;
 // An operator can end the wait for an absent replica only while the partition has no leader.
 constexpr int kAsksUntilSteppingDown = 10;
+
+// Of runs whose binding was checked.
+BatchHeader LastHeaderOf(const std::vector<Buffer>& runs) {
+  BatchHeader header;
+  for (std::string_view rest = runs.back().view(); !rest.empty();) {
+    header = *ParseBatchHeader(rest);
+    rest.remove_prefix(header.size_bytes());
+  }
+  return header;
+}
 
 }  // namespace
 
@@ -68,7 +79,11 @@ bool HoleFiller::Advance() {
 void HoleFiller::Ask(const storage::LogHole& hole) {
   using Need = BatchRequest::Need;
   BatchRequest request{.from = hole.from, .mark = hole.next};
-  if (filling_->refused.has_value()) request.mark = {replica_.log->EpochAt(hole.from), hole.to};
+  if (filling_->refused.has_value()) {
+    const LeaderEpoch epoch = filling_->guesses.back().epoch;
+    const Offset next = replica_.log->EndOfEpoch(epoch).start_offset;  // as the bind entries say
+    request.mark = {epoch, next > hole.from ? std::min(next, hole.to) : hole.to};
+  }
   request.need = replica_.leading() ? Need::kCommitted : Need::kAnyForm;
   // Until a reload, the log doesn't know the epochs within any hole.
   if (filling_->hole == 0 && !filling_->has_filled) {
@@ -110,33 +125,50 @@ void HoleFiller::EndLogAt(Offset end) {
 }
 
 // A log that ends within the hole's epoch can't tell that it has the right batches. So a leader
-// asks once more, for those of that epoch, and its bind entries decide.
+// asks once more for each epoch that another log has there, and its bind entries decide. They might
+// be damaged, too. In the end it takes the latest epoch without them, unless it knows of a later
+// one.
+std::vector<HoleFiller::Guess> HoleFiller::Guesses() const {
+  const Offset from = replica_.log->holes()[filling_->hole].from;
+  const std::set<LeaderEpoch>& epochs = filling_->search.epochs_there();
+  if (!replica_.leading() || !replica_.IsKnownCommitted(from) || epochs.empty() ||
+      !filling_->search.Awaited(replica_).empty()) {
+    return {};
+  }
+  std::vector<Guess> guesses;
+  if (*epochs.rbegin() >= std::max(replica_.log->EpochAt(from), filling_->filled_epoch)) {
+    guesses.push_back({*epochs.rbegin(), /*must_be_bound=*/false});
+  }
+  for (LeaderEpoch epoch : epochs) guesses.push_back({epoch});
+  return guesses;
+}
+
 bool HoleFiller::BeginsGuessing() {
   Filling& filling = *filling_;
   if (filling.refused.has_value()) {
+    filling.guesses.pop_back();
+  } else {
+    filling.guesses = Guesses();
+    filling.refused = filling.search;
+  }
+  if (filling.guesses.empty()) {
     filling.search = *std::exchange(filling.refused, std::nullopt);
     return false;
   }
-  const storage::LogHole& hole = replica_.log->holes()[filling.hole];
-  const LeaderEpoch epoch = replica_.log->EpochAt(hole.from);
-  if (!replica_.leading() || !replica_.IsKnownCommitted(hole.from) || epoch == kNoLeaderEpoch ||
-      epoch >= hole.next.epoch || !filling.search.Awaited(replica_).empty()) {
-    return false;
-  }
-  filling.refused = std::exchange(filling.search, {});
+  filling.search = {};
   filling.ask_again = MonotonicTime();
   filling.unanswered = 0;
   return true;
 }
 
+void HoleFiller::TakeBatches(BatchAnswer answer) {
+  filling_->filled_epoch = LastHeaderOf(answer.runs).leader_epoch;
+  filling_->batches = std::move(answer.runs);
+}
+
 void HoleFiller::TakeIfBound(BatchAnswer answer) {
   const Offset from = replica_.log->holes()[filling_->hole].from;
-  Offset to = from;
-  for (std::string_view rest = answer.runs.back().view(); !rest.empty();) {
-    const BatchHeader header = *ParseBatchHeader(rest);  // its binding was checked
-    to = header.next_offset();
-    rest.remove_prefix(header.size_bytes());
-  }
+  const Offset to = LastHeaderOf(answer.runs).next_offset();
   auto digest = std::make_shared<absl::StatusOr<uint32_t>>(absl::CancelledError());
   ++replica_.reads_in_flight;
   replica_.Out().read_tasks.push_back(
@@ -147,7 +179,7 @@ void HoleFiller::TakeIfBound(BatchAnswer answer) {
            return;
          }
          if (digest->ok() && **digest == answer.binding) {
-           filling_->batches = std::move(answer.runs);
+           TakeBatches(std::move(answer));
          } else {
            filling_->search.OnBatchesUseless(BatchAnswer::Verdict::kMissing);
          }
@@ -159,7 +191,9 @@ void HoleFiller::OnAllRefused() {
   const BatchSearch& search = filling_->search;
   const Offset from = replica_.log->holes()[filling_->hole].from;
   if (!search.IsAnotherLogBetter(replica_, from) && !search.IsDeadEnd(replica_, from)) {
-    *filling_ = {.hole = filling_->hole + 1, .has_filled = filling_->has_filled};
+    *filling_ = {.hole = filling_->hole + 1,
+                 .filled_epoch = filling_->filled_epoch,
+                 .has_filled = filling_->has_filled};
     return;
   }
   if (replica_.leading() && !search.HasRefusal(BatchAnswer::Verdict::kCompacted)) {
@@ -193,12 +227,13 @@ void HoleFiller::OnAnswer(BrokerId from, BatchAnswer answer) {
   const storage::PartitionLog& log = *replica_.log;
   if (filling_ == nullptr || filling_->hole >= log.holes().size()) return;
   // The hole's bind entries might show that this epoch was replaced there.
-  if (answer.mark.epoch < log.EpochAt(log.holes()[filling_->hole].from)) answer.mark = {};
+  const Offset hole = log.holes()[filling_->hole].from;
+  if (answer.mark.epoch < log.EpochAt(hole)) answer.mark.end = std::min(answer.mark.end, hole);
   if (!filling_->search.Take(replica_, from, answer)) return;
   if (answer.verdict == BatchAnswer::Verdict::kBatches) {
     filling_->unanswered = 0;
-    if (filling_->refused.has_value()) return TakeIfBound(std::move(answer));
-    filling_->batches = std::move(answer.runs);
+    const bool checks = filling_->refused.has_value() && filling_->guesses.back().must_be_bound;
+    checks ? TakeIfBound(std::move(answer)) : TakeBatches(std::move(answer));
   } else if (answer.verdict == BatchAnswer::Verdict::kDeleted &&
              std::min(answer.log_start, replica_.log->end()) > replica_.log->log_start()) {
     filling_->deleted_before = answer.log_start;

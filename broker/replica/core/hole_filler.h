@@ -33,10 +33,16 @@ class HoleFiller {
   std::optional<Unreadable> unreadable() const;  // of a leader that waits for a replica
 
  private:
+  struct Guess {
+    LeaderEpoch epoch;  // of the hole's first batches
+    bool must_be_bound = true;
+  };
   struct Filling {
     size_t hole = 0;  // no replica has those before it
     BatchSearch search;
-    std::optional<BatchSearch> refused;  // the first search, while a second one guesses the epoch
+    std::optional<BatchSearch> refused;         // the first search, while others guess the epoch
+    std::vector<Guess> guesses;                 // the last one is being tried
+    LeaderEpoch filled_epoch = kNoLeaderEpoch;  // of the last batch that was received
     MonotonicTime ask_again;
     int unanswered = 0;           // requests in a row
     std::vector<Buffer> batches;  // received, not written yet
@@ -52,7 +58,9 @@ class HoleFiller {
   void Ask(const storage::LogHole& hole);
   void AskForConsent();
   void EndLogAt(Offset end);
+  std::vector<Guess> Guesses() const;
   bool BeginsGuessing();
+  void TakeBatches(BatchAnswer answer);
   void TakeIfBound(BatchAnswer answer);
   void OnAllRefused();
 

@@ -46,6 +46,20 @@ TEST(ForkTest, AnEarlierLeaderCountsAsFarAsItHasCommitted) {
   EXPECT_EQ(Offer(*RestartedWith(last), 2, 3, 3), StepResult::kForked);
 }
 
+TEST(ForkTest, ATermThatIsUsedAgainShowsInItsEntries) {
+  const auto offer = [](std::string payload) {
+    Entry entry;
+    entry.term = Term(3);
+    entry.index = LogIndex(4);
+    entry.payload = Buffer::FromString(std::move(payload));
+    const AppendRequest request{{Term(1), LogIndex(3)}, LogIndex(4), {entry}};
+    return RestartedWith({Term(3), LogIndex(4)})
+        ->Step(MonotonicTime(), IdOf(1), {ClusterId(), IdOf(1), IdOf(2), Term(3), request});
+  };
+  EXPECT_EQ(offer(""), StepResult::kTaken);
+  EXPECT_EQ(offer("other"), StepResult::kForked);
+}
+
 TEST(ForkTest, WhoMakesALeaderStepDownLetsOthersCampaignFirst) {
   const std::unique_ptr<Raft> raft = RestartedWith({Term(3), LogIndex(4)});
   const MonotonicTime before = raft->NextDeadline();

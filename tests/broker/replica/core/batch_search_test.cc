@@ -28,6 +28,25 @@ TEST(BatchSearchTest, AsksAgainWithTheEpochThatADamagedReplicaKnows) {
   EXPECT_EQ(last().mark, closer);
 }
 
+// It can vouch for its batches once it has filled its own hole. The third one might never answer.
+TEST(BatchSearchTest, AReplicaThatHasOfferedAMarkIsAskedAgain) {
+  ReplicaState replica{.self = kFirst};
+  replica.partition.leader = kFirst;
+  replica.partition.replicas = {kFirst, kSecond, BrokerId(3)};
+  const BatchRequest request{.from = Offset(6), .mark = {LeaderEpoch(2), Offset(20)}};
+  BatchSearch search;
+  search.Ask(replica, request);
+  const auto sent = std::get<BatchRequest>(replica.Out().messages.back().message.body);
+  ASSERT_TRUE(search.Take(replica, kSecond,
+                          {.session = sent.session,
+                           .verdict = BatchAnswer::Verdict::kDamaged,
+                           .mark = {LeaderEpoch(0), Offset(9)}}));
+  replica.Out().messages.clear();
+  search.Ask(replica, request);
+  ASSERT_EQ(replica.Out().messages.size(), 2u);
+  EXPECT_EQ(replica.Out().messages.back().to, kSecond);
+}
+
 // The scrub asks for offset 2 while the hole at 6 waits for an answer.
 TEST(BatchSearchTest, TakesNoAnswerOfAnotherSearch) {
   ReplicaState replica{.self = kFirst};

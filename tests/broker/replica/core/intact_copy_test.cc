@@ -422,22 +422,6 @@ TEST_F(IntactCopyTest, AGapAcrossTwoEpochsIsFilledByAShorterLog) {
   EXPECT_EQ(pair_.ValuesOf(kFirst).size(), 13u);
 }
 
-TEST_F(IntactCopyTest, ALogThatEndsWithTheEpochOfAHoleFillsItIfTheBindEntryAgrees) {
-  pair_.Lead(kFirst, /*both=*/true);
-  for (const char* key : {"keyA", "keyB"}) pair_.Write(key, "value");
-  pair_.RestartBoth(config_, [this] {
-    for (BrokerId id : {kFirst, kSecond}) pair_.disk(id).Remove("t-0/checkpoint").IgnoreError();
-    Rot(kFirst, 9);
-    Shorten(kSecond, 10);
-  });
-  pair_.holds_job = kFirst;
-  pair_.Lead(kFirst);
-  EXPECT_TRUE(!pair_.core(kFirst).log()->holes().empty()) << "it was accepted as lost";
-  pair_.FinishHeldJob();
-  pair_.Run(5);
-  EXPECT_EQ(Read(9), absl::OkStatus());
-}
-
 TEST_F(IntactCopyTest, EachOfTwoLostBatchesGivesAFinalError) {
   for (BrokerId id : {kFirst, kSecond}) {
     for (uint64_t offset : {3u, 7u}) Rot(id, offset);

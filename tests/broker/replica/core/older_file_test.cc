@@ -78,21 +78,6 @@ TEST_F(OlderFileTest, ItRepairsNoBatchWhoseEpochTheLeaderKnows) {
   EXPECT_FALSE(Has(kSecond, "lost"));
 }
 
-TEST_F(IntactCopyTest, AReplicaThatHasFilledItsOwnHoleIsAskedAgain) {
-  pair_.Lead(kFirst, /*both=*/true);
-  for (const char* key : {"keyA", "keyB"}) pair_.Write(key, "value");
-  pair_.RestartBoth(config_, [this] {
-    for (BrokerId id : {kFirst, kSecond}) pair_.disk(id).Remove("t-0/checkpoint").IgnoreError();
-    Rot(kFirst, 9);
-    Rot(kSecond, 10);
-  });
-  pair_.absent = {BrokerId(3)};
-  pair_.far_apart = true;
-  pair_.Lead(kFirst);
-  pair_.Run(40);
-  EXPECT_EQ(Read(9), absl::OkStatus());
-}
-
 INSTANTIATE_TEST_SUITE_P(WithItsBindFile, OlderFileTest, ::testing::Bool());
 
 }  // namespace

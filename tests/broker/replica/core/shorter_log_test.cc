@@ -1,0 +1,93 @@
+// The only copy of a leader's last batch of an epoch is in a log that ends with it.
+#include "storage/segment/binding.h"
+#include "tests/broker/replica/core/intact_copy.h"
+
+namespace catamaran::broker {
+namespace {
+
+class ShorterLogTest : public IntactCopyTest {
+ protected:
+  // The first has a hole at `offset`, and the second ends behind it.
+  void Restart(uint64_t offset, const std::function<void()>& meanwhile) {
+    pair_.Lead(kFirst, /*both=*/true);
+    for (const char* key : {"keyA", "keyB"}) pair_.Write(key, "value");
+    pair_.RestartBoth(config_, [&] {
+      for (BrokerId id : {kFirst, kSecond}) pair_.disk(id).Remove("t-0/checkpoint").IgnoreError();
+      Rot(kFirst, offset);
+      Shorten(kSecond, offset + 1);
+      meanwhile();
+    });
+    pair_.Lead(kFirst);
+    pair_.Run(10);
+  }
+  // Both have "last" at the offset 10, in an epoch of its own.
+  void WriteInAnEpochOfItsOwn() {
+    pair_.Lead(kFirst, /*both=*/true);
+    pair_.Write("last", "value");
+  }
+
+  const std::string bind_ = "t-0/" + storage::SegmentFileName(Offset(0), storage::kBindSuffix);
+};
+
+TEST_F(ShorterLogTest, ItFillsTheHoleIfTheBindEntryAgrees) {
+  Restart(9, [] {});
+  EXPECT_EQ(Read(9), absl::OkStatus());
+}
+
+TEST_F(ShorterLogTest, ItFillsTheHoleWithoutABindFile) {
+  WriteInAnEpochOfItsOwn();
+  Restart(10, [this] { ASSERT_TRUE(pair_.disk(kFirst).Remove(bind_).ok()); });
+  EXPECT_EQ(Read(10), absl::OkStatus());
+  EXPECT_TRUE(Has(kSecond, "keyB"));
+}
+
+class WrongBindEntryTest : public ShorterLogTest, public ::testing::WithParamInterface<size_t> {};
+
+TEST_P(WrongBindEntryTest, TheHoleIsFilledWhicheverByteIsWrong) {
+  WriteInAnEpochOfItsOwn();
+  Restart(10, [this] {
+    const uint64_t at = 10 * storage::kBindEntryBytes + GetParam();
+    ASSERT_TRUE(pair_.disk(kFirst).FlipBit(bind_, at, 0));
+  });
+  EXPECT_EQ(Read(10), absl::OkStatus());
+}
+
+INSTANTIATE_TEST_SUITE_P(Bytes, WrongBindEntryTest,
+                         ::testing::Range(size_t{3}, size_t{storage::kBindEntryBytes}, size_t{4}));
+
+TEST_F(ShorterLogTest, ABatchThatTheBindEntryShowsAsReplacedFillsNothing) {
+  pair_.Lead(kSecond, /*both=*/true);
+  pair_.Connect(false);
+  pair_.Produce("lost", "value", [](auto) {});
+  pair_.Run(1);
+  const std::string older = *ReadWholeFile(pair_.disk(kSecond), path_, 1 << 20);
+  pair_.Lead(kFirst, /*both=*/true);
+  pair_.Connect(true);
+  pair_.Write("last", "value");
+  Restart(10, [&] {
+    ASSERT_TRUE(WriteFileAtomically(pair_.disk(kSecond), path_, older).ok());
+    ASSERT_TRUE(pair_.disk(kSecond).Remove(bind_).ok());
+  });
+  EXPECT_FALSE(Has(kFirst, "lost"));
+  EXPECT_NE(Read(10), absl::OkStatus());
+}
+
+// Nothing but its checksum says that the offset 8 is a batch of the log.
+TEST_F(IntactCopyTest, ALogOpensWithOneUnboundBatchBetweenTwoDamagedOnes) {
+  pair_.RestartBoth(config_, [this] {
+    pair_.disk(kFirst).Remove("t-0/checkpoint").IgnoreError();
+    const std::string bind = storage::SegmentFileName(Offset(0), storage::kBindSuffix);
+    ASSERT_TRUE(pair_.disk(kFirst).Remove("t-0/" + bind).ok());
+    Rot(kFirst, 7);
+    Zero(kFirst, 9, 10);
+    Rot(kSecond, 8);
+  });
+  pair_.Lead(kSecond);
+  ASSERT_NE(pair_.core(kFirst).log(), nullptr);
+  pair_.Run(50);
+  EXPECT_EQ(pair_.ValuesOf(kSecond).size(), 10u);
+  EXPECT_EQ(pair_.ValuesOf(kFirst).size(), 10u);
+}
+
+}  // namespace
+}  // namespace catamaran::broker
