@@ -270,6 +270,10 @@ const (
 	HealthFindingKind_HEALTH_FINDING_KIND_LISTENER_MISSING HealthFindingKind = 28
 	// Queues can't write their dead letters.
 	HealthFindingKind_HEALTH_FINDING_KIND_DEAD_LETTERS_STUCK HealthFindingKind = 29
+	// A broker takes connections without TLS or without a login, since a setting is "optional".
+	HealthFindingKind_HEALTH_FINDING_KIND_SECURITY_OPTIONAL HealthFindingKind = 30
+	// A principal has used up one of its budgets.
+	HealthFindingKind_HEALTH_FINDING_KIND_BUDGET_REACHED HealthFindingKind = 31
 )
 
 // Enum value maps for HealthFindingKind.
@@ -305,6 +309,8 @@ var (
 		27: "HEALTH_FINDING_KIND_PERMISSIONS_NOT_ENFORCED",
 		28: "HEALTH_FINDING_KIND_LISTENER_MISSING",
 		29: "HEALTH_FINDING_KIND_DEAD_LETTERS_STUCK",
+		30: "HEALTH_FINDING_KIND_SECURITY_OPTIONAL",
+		31: "HEALTH_FINDING_KIND_BUDGET_REACHED",
 	}
 	HealthFindingKind_value = map[string]int32{
 		"HEALTH_FINDING_KIND_UNSPECIFIED":                 0,
@@ -337,6 +343,8 @@ var (
 		"HEALTH_FINDING_KIND_PERMISSIONS_NOT_ENFORCED":    27,
 		"HEALTH_FINDING_KIND_LISTENER_MISSING":            28,
 		"HEALTH_FINDING_KIND_DEAD_LETTERS_STUCK":          29,
+		"HEALTH_FINDING_KIND_SECURITY_OPTIONAL":           30,
+		"HEALTH_FINDING_KIND_BUDGET_REACHED":              31,
 	}
 )
 
@@ -2752,7 +2760,7 @@ const file_catamaran_v1_cluster_service_proto_rawDesc = "" +
 	"\x1bHEALTH_SEVERITY_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14HEALTH_SEVERITY_INFO\x10\x01\x12\x1b\n" +
 	"\x17HEALTH_SEVERITY_WARNING\x10\x02\x12\x1c\n" +
-	"\x18HEALTH_SEVERITY_CRITICAL\x10\x03*\x9f\n" +
+	"\x18HEALTH_SEVERITY_CRITICAL\x10\x03*\xf2\n" +
 	"\n" +
 	"\x11HealthFindingKind\x12#\n" +
 	"\x1fHEALTH_FINDING_KIND_UNSPECIFIED\x10\x00\x12%\n" +
@@ -2785,7 +2793,9 @@ const file_catamaran_v1_cluster_service_proto_rawDesc = "" +
 	"(HEALTH_FINDING_KIND_CERTIFICATE_EXPIRING\x10\x1a\x120\n" +
 	",HEALTH_FINDING_KIND_PERMISSIONS_NOT_ENFORCED\x10\x1b\x12(\n" +
 	"$HEALTH_FINDING_KIND_LISTENER_MISSING\x10\x1c\x12*\n" +
-	"&HEALTH_FINDING_KIND_DEAD_LETTERS_STUCK\x10\x1d*\xa3\x01\n" +
+	"&HEALTH_FINDING_KIND_DEAD_LETTERS_STUCK\x10\x1d\x12)\n" +
+	"%HEALTH_FINDING_KIND_SECURITY_OPTIONAL\x10\x1e\x12&\n" +
+	"\"HEALTH_FINDING_KIND_BUDGET_REACHED\x10\x1f*\xa3\x01\n" +
 	"\n" +
 	"ClockState\x12\x1b\n" +
 	"\x17CLOCK_STATE_UNSPECIFIED\x10\x00\x12\x18\n" +

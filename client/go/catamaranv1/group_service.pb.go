@@ -2980,8 +2980,10 @@ type ListGroupsResponse_Summary struct {
 	MemberCount int32 `protobuf:"varint,3,opt,name=member_count,json=memberCount,proto3" json:"member_count,omitempty"`
 	// Broker id of its coordinator.
 	CoordinatorBrokerId int32 `protobuf:"varint,4,opt,name=coordinator_broker_id,json=coordinatorBrokerId,proto3" json:"coordinator_broker_id,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// The principal whose budget it counts in. Empty: none.
+	Owner         string `protobuf:"bytes,5,opt,name=owner,proto3" json:"owner,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListGroupsResponse_Summary) Reset() {
@@ -3040,6 +3042,13 @@ func (x *ListGroupsResponse_Summary) GetCoordinatorBrokerId() int32 {
 		return x.CoordinatorBrokerId
 	}
 	return 0
+}
+
+func (x *ListGroupsResponse_Summary) GetOwner() string {
+	if x != nil {
+		return x.Owner
+	}
+	return ""
 }
 
 // A member.
@@ -3469,18 +3478,19 @@ const file_catamaran_v1_group_service_proto_rawDesc = "" +
 	"\x11ListGroupsRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
-	"page_token\x18\x02 \x01(\tR\tpageToken\"\xdc\x02\n" +
+	"page_token\x18\x02 \x01(\tR\tpageToken\"\xf2\x02\n" +
 	"\x12ListGroupsResponse\x12@\n" +
 	"\x06groups\x18\x01 \x03(\v2(.catamaran.v1.ListGroupsResponse.SummaryR\x06groups\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x123\n" +
 	"\n" +
 	"incomplete\x18\x03 \x01(\v2\x13.catamaran.v1.ErrorR\n" +
-	"incomplete\x1a\xa6\x01\n" +
+	"incomplete\x1a\xbc\x01\n" +
 	"\aSummary\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12.\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x18.catamaran.v1.GroupStateR\x05state\x12!\n" +
 	"\fmember_count\x18\x03 \x01(\x05R\vmemberCount\x122\n" +
-	"\x15coordinator_broker_id\x18\x04 \x01(\x05R\x13coordinatorBrokerId\",\n" +
+	"\x15coordinator_broker_id\x18\x04 \x01(\x05R\x13coordinatorBrokerId\x12\x14\n" +
+	"\x05owner\x18\x05 \x01(\tR\x05owner\",\n" +
 	"\x14DescribeGroupRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\"\xbb\b\n" +
 	"\x15DescribeGroupResponse\x12\x14\n" +

@@ -957,8 +957,10 @@ type QueueSummary struct {
 	Error *Error `protobuf:"bytes,5,opt,name=error,proto3" json:"error,omitempty"`
 	// Empty: dead records are dropped.
 	DeadLetterTopic string `protobuf:"bytes,6,opt,name=dead_letter_topic,json=deadLetterTopic,proto3" json:"dead_letter_topic,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The principal whose budget it counts in. Empty: none.
+	Owner         string `protobuf:"bytes,7,opt,name=owner,proto3" json:"owner,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *QueueSummary) Reset() {
@@ -1029,6 +1031,13 @@ func (x *QueueSummary) GetError() *Error {
 func (x *QueueSummary) GetDeadLetterTopic() string {
 	if x != nil {
 		return x.DeadLetterTopic
+	}
+	return ""
+}
+
+func (x *QueueSummary) GetOwner() string {
+	if x != nil {
+		return x.Owner
 	}
 	return ""
 }
@@ -2366,14 +2375,15 @@ const file_catamaran_v1_queue_service_proto_rawDesc = "" +
 	"\x05dying\x18\x04 \x01(\x03R\x05dying\x12\x12\n" +
 	"\x04dead\x18\x05 \x01(\x03R\x04dead\x12\x18\n" +
 	"\adeleted\x18\x06 \x01(\x03R\adeleted\x12\"\n" +
-	"\roldest_age_ms\x18\a \x01(\x03R\voldestAgeMs\"\xe7\x01\n" +
+	"\roldest_age_ms\x18\a \x01(\x03R\voldestAgeMs\"\xfd\x01\n" +
 	"\fQueueSummary\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06topics\x18\x02 \x03(\tR\x06topics\x12!\n" +
 	"\fmember_count\x18\x03 \x01(\x05R\vmemberCount\x121\n" +
 	"\x06counts\x18\x04 \x01(\v2\x19.catamaran.v1.QueueCountsR\x06counts\x12)\n" +
 	"\x05error\x18\x05 \x01(\v2\x13.catamaran.v1.ErrorR\x05error\x12*\n" +
-	"\x11dead_letter_topic\x18\x06 \x01(\tR\x0fdeadLetterTopic\"\xa5\x02\n" +
+	"\x11dead_letter_topic\x18\x06 \x01(\tR\x0fdeadLetterTopic\x12\x14\n" +
+	"\x05owner\x18\a \x01(\tR\x05owner\"\xa5\x02\n" +
 	"\x0eQueuePartition\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12!\n" +

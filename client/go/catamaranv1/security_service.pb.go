@@ -1668,11 +1668,194 @@ func (x *UpdateQuotaResponse) GetQuota() *Quota {
 	return nil
 }
 
+// What one principal uses of a limit that all share.
+type Budget struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Such as "User:ada".
+	Principal string `protobuf:"bytes,1,opt,name=principal,proto3" json:"principal,omitempty"`
+	// What is counted, such as "connections" or "offset_bytes".
+	Kind string `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
+	// At the broker or coordinator where it's nearest to `limit`.
+	Used int64 `protobuf:"varint,3,opt,name=used,proto3" json:"used,omitempty"`
+	// The principal's part of the limit there.
+	Limit int64 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`
+	// Of that place. -1: the limit is the cluster's.
+	BrokerId      int32 `protobuf:"varint,5,opt,name=broker_id,json=brokerId,proto3" json:"broker_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Budget) Reset() {
+	*x = Budget{}
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Budget) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Budget) ProtoMessage() {}
+
+func (x *Budget) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Budget.ProtoReflect.Descriptor instead.
+func (*Budget) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *Budget) GetPrincipal() string {
+	if x != nil {
+		return x.Principal
+	}
+	return ""
+}
+
+func (x *Budget) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *Budget) GetUsed() int64 {
+	if x != nil {
+		return x.Used
+	}
+	return 0
+}
+
+func (x *Budget) GetLimit() int64 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+func (x *Budget) GetBrokerId() int32 {
+	if x != nil {
+		return x.BrokerId
+	}
+	return 0
+}
+
+// Which budgets to list.
+type ListBudgetsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Only this principal's. Empty: all.
+	Principal     string `protobuf:"bytes,1,opt,name=principal,proto3" json:"principal,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListBudgetsRequest) Reset() {
+	*x = ListBudgetsRequest{}
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListBudgetsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListBudgetsRequest) ProtoMessage() {}
+
+func (x *ListBudgetsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListBudgetsRequest.ProtoReflect.Descriptor instead.
+func (*ListBudgetsRequest) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *ListBudgetsRequest) GetPrincipal() string {
+	if x != nil {
+		return x.Principal
+	}
+	return ""
+}
+
+// The budgets that are in use.
+type ListBudgetsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The fullest first, at most 1,000.
+	Budgets []*Budget `protobuf:"bytes,1,rep,name=budgets,proto3" json:"budgets,omitempty"`
+	// Set if a broker hasn't answered.
+	Incomplete    *Error `protobuf:"bytes,2,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListBudgetsResponse) Reset() {
+	*x = ListBudgetsResponse{}
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListBudgetsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListBudgetsResponse) ProtoMessage() {}
+
+func (x *ListBudgetsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListBudgetsResponse.ProtoReflect.Descriptor instead.
+func (*ListBudgetsResponse) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *ListBudgetsResponse) GetBudgets() []*Budget {
+	if x != nil {
+		return x.Budgets
+	}
+	return nil
+}
+
+func (x *ListBudgetsResponse) GetIncomplete() *Error {
+	if x != nil {
+		return x.Incomplete
+	}
+	return nil
+}
+
 var File_catamaran_v1_security_service_proto protoreflect.FileDescriptor
 
 const file_catamaran_v1_security_service_proto_rawDesc = "" +
 	"\n" +
-	"#catamaran/v1/security_service.proto\x12\fcatamaran.v1\"\x0e\n" +
+	"#catamaran/v1/security_service.proto\x12\fcatamaran.v1\x1a\x19catamaran/v1/common.proto\"\x0e\n" +
 	"\fLoginRequest\"\x7f\n" +
 	"\rLoginResponse\x12\x1c\n" +
 	"\tprincipal\x18\x01 \x01(\tR\tprincipal\x12\x16\n" +
@@ -1760,7 +1943,20 @@ const file_catamaran_v1_security_service_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\"@\n" +
 	"\x13UpdateQuotaResponse\x12)\n" +
-	"\x05quota\x18\x01 \x01(\v2\x13.catamaran.v1.QuotaR\x05quota*l\n" +
+	"\x05quota\x18\x01 \x01(\v2\x13.catamaran.v1.QuotaR\x05quota\"\x81\x01\n" +
+	"\x06Budget\x12\x1c\n" +
+	"\tprincipal\x18\x01 \x01(\tR\tprincipal\x12\x12\n" +
+	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x12\n" +
+	"\x04used\x18\x03 \x01(\x03R\x04used\x12\x14\n" +
+	"\x05limit\x18\x04 \x01(\x03R\x05limit\x12\x1b\n" +
+	"\tbroker_id\x18\x05 \x01(\x05R\bbrokerId\"2\n" +
+	"\x12ListBudgetsRequest\x12\x1c\n" +
+	"\tprincipal\x18\x01 \x01(\tR\tprincipal\"z\n" +
+	"\x13ListBudgetsResponse\x12.\n" +
+	"\abudgets\x18\x01 \x03(\v2\x14.catamaran.v1.BudgetR\abudgets\x123\n" +
+	"\n" +
+	"incomplete\x18\x02 \x01(\v2\x13.catamaran.v1.ErrorR\n" +
+	"incomplete*l\n" +
 	"\x0fUserExpectation\x12 \n" +
 	"\x1cUSER_EXPECTATION_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14USER_EXPECTATION_NEW\x10\x01\x12\x1d\n" +
@@ -1794,7 +1990,7 @@ const file_catamaran_v1_security_service_proto_rawDesc = "" +
 	"\tAclEffect\x12\x1a\n" +
 	"\x16ACL_EFFECT_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fACL_EFFECT_DENY\x10\x02\x12\x14\n" +
-	"\x10ACL_EFFECT_ALLOW\x10\x032\xa9\x06\n" +
+	"\x10ACL_EFFECT_ALLOW\x10\x032\xfd\x06\n" +
 	"\x0fSecurityService\x12@\n" +
 	"\x05Login\x12\x1a.catamaran.v1.LoginRequest\x1a\x1b.catamaran.v1.LoginResponse\x12L\n" +
 	"\tListUsers\x12\x1e.catamaran.v1.ListUsersRequest\x1a\x1f.catamaran.v1.ListUsersResponse\x12O\n" +
@@ -1810,7 +2006,8 @@ const file_catamaran_v1_security_service_proto_rawDesc = "" +
 	"\vCheckAccess\x12 .catamaran.v1.CheckAccessRequest\x1a!.catamaran.v1.CheckAccessResponse\x12O\n" +
 	"\n" +
 	"ListQuotas\x12\x1f.catamaran.v1.ListQuotasRequest\x1a .catamaran.v1.ListQuotasResponse\x12R\n" +
-	"\vUpdateQuota\x12 .catamaran.v1.UpdateQuotaRequest\x1a!.catamaran.v1.UpdateQuotaResponseBW\n" +
+	"\vUpdateQuota\x12 .catamaran.v1.UpdateQuotaRequest\x1a!.catamaran.v1.UpdateQuotaResponse\x12R\n" +
+	"\vListBudgets\x12 .catamaran.v1.ListBudgetsRequest\x1a!.catamaran.v1.ListBudgetsResponseBW\n" +
 	"\x0fio.catamaran.v1P\x01ZBgithub.com/catamaran-log/catamaran/gen/go/catamaran/v1;catamaranv1b\x06proto3"
 
 var (
@@ -1826,7 +2023,7 @@ func file_catamaran_v1_security_service_proto_rawDescGZIP() []byte {
 }
 
 var file_catamaran_v1_security_service_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_catamaran_v1_security_service_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_catamaran_v1_security_service_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
 var file_catamaran_v1_security_service_proto_goTypes = []any{
 	(UserExpectation)(0),        // 0: catamaran.v1.UserExpectation
 	(AclResource)(0),            // 1: catamaran.v1.AclResource
@@ -1857,8 +2054,12 @@ var file_catamaran_v1_security_service_proto_goTypes = []any{
 	(*ListQuotasResponse)(nil),  // 26: catamaran.v1.ListQuotasResponse
 	(*UpdateQuotaRequest)(nil),  // 27: catamaran.v1.UpdateQuotaRequest
 	(*UpdateQuotaResponse)(nil), // 28: catamaran.v1.UpdateQuotaResponse
-	nil,                         // 29: catamaran.v1.Quota.LimitsEntry
-	nil,                         // 30: catamaran.v1.UpdateQuotaRequest.SetEntry
+	(*Budget)(nil),              // 29: catamaran.v1.Budget
+	(*ListBudgetsRequest)(nil),  // 30: catamaran.v1.ListBudgetsRequest
+	(*ListBudgetsResponse)(nil), // 31: catamaran.v1.ListBudgetsResponse
+	nil,                         // 32: catamaran.v1.Quota.LimitsEntry
+	nil,                         // 33: catamaran.v1.UpdateQuotaRequest.SetEntry
+	(*Error)(nil),               // 34: catamaran.v1.Error
 }
 var file_catamaran_v1_security_service_proto_depIdxs = []int32{
 	7,  // 0: catamaran.v1.ListUsersResponse.users:type_name -> catamaran.v1.User
@@ -1877,36 +2078,40 @@ var file_catamaran_v1_security_service_proto_depIdxs = []int32{
 	1,  // 13: catamaran.v1.CheckAccessRequest.resource:type_name -> catamaran.v1.AclResource
 	14, // 14: catamaran.v1.CheckAccessResponse.acls:type_name -> catamaran.v1.Acl
 	23, // 15: catamaran.v1.Quota.entity:type_name -> catamaran.v1.QuotaEntity
-	29, // 16: catamaran.v1.Quota.limits:type_name -> catamaran.v1.Quota.LimitsEntry
+	32, // 16: catamaran.v1.Quota.limits:type_name -> catamaran.v1.Quota.LimitsEntry
 	24, // 17: catamaran.v1.ListQuotasResponse.quotas:type_name -> catamaran.v1.Quota
 	23, // 18: catamaran.v1.UpdateQuotaRequest.entity:type_name -> catamaran.v1.QuotaEntity
-	30, // 19: catamaran.v1.UpdateQuotaRequest.set:type_name -> catamaran.v1.UpdateQuotaRequest.SetEntry
+	33, // 19: catamaran.v1.UpdateQuotaRequest.set:type_name -> catamaran.v1.UpdateQuotaRequest.SetEntry
 	24, // 20: catamaran.v1.UpdateQuotaResponse.quota:type_name -> catamaran.v1.Quota
-	5,  // 21: catamaran.v1.SecurityService.Login:input_type -> catamaran.v1.LoginRequest
-	8,  // 22: catamaran.v1.SecurityService.ListUsers:input_type -> catamaran.v1.ListUsersRequest
-	10, // 23: catamaran.v1.SecurityService.UpdateUser:input_type -> catamaran.v1.UpdateUserRequest
-	12, // 24: catamaran.v1.SecurityService.DeleteUser:input_type -> catamaran.v1.DeleteUserRequest
-	15, // 25: catamaran.v1.SecurityService.ListAcls:input_type -> catamaran.v1.ListAclsRequest
-	17, // 26: catamaran.v1.SecurityService.CreateAcls:input_type -> catamaran.v1.CreateAclsRequest
-	19, // 27: catamaran.v1.SecurityService.DeleteAcls:input_type -> catamaran.v1.DeleteAclsRequest
-	21, // 28: catamaran.v1.SecurityService.CheckAccess:input_type -> catamaran.v1.CheckAccessRequest
-	25, // 29: catamaran.v1.SecurityService.ListQuotas:input_type -> catamaran.v1.ListQuotasRequest
-	27, // 30: catamaran.v1.SecurityService.UpdateQuota:input_type -> catamaran.v1.UpdateQuotaRequest
-	6,  // 31: catamaran.v1.SecurityService.Login:output_type -> catamaran.v1.LoginResponse
-	9,  // 32: catamaran.v1.SecurityService.ListUsers:output_type -> catamaran.v1.ListUsersResponse
-	11, // 33: catamaran.v1.SecurityService.UpdateUser:output_type -> catamaran.v1.UpdateUserResponse
-	13, // 34: catamaran.v1.SecurityService.DeleteUser:output_type -> catamaran.v1.DeleteUserResponse
-	16, // 35: catamaran.v1.SecurityService.ListAcls:output_type -> catamaran.v1.ListAclsResponse
-	18, // 36: catamaran.v1.SecurityService.CreateAcls:output_type -> catamaran.v1.CreateAclsResponse
-	20, // 37: catamaran.v1.SecurityService.DeleteAcls:output_type -> catamaran.v1.DeleteAclsResponse
-	22, // 38: catamaran.v1.SecurityService.CheckAccess:output_type -> catamaran.v1.CheckAccessResponse
-	26, // 39: catamaran.v1.SecurityService.ListQuotas:output_type -> catamaran.v1.ListQuotasResponse
-	28, // 40: catamaran.v1.SecurityService.UpdateQuota:output_type -> catamaran.v1.UpdateQuotaResponse
-	31, // [31:41] is the sub-list for method output_type
-	21, // [21:31] is the sub-list for method input_type
-	21, // [21:21] is the sub-list for extension type_name
-	21, // [21:21] is the sub-list for extension extendee
-	0,  // [0:21] is the sub-list for field type_name
+	29, // 21: catamaran.v1.ListBudgetsResponse.budgets:type_name -> catamaran.v1.Budget
+	34, // 22: catamaran.v1.ListBudgetsResponse.incomplete:type_name -> catamaran.v1.Error
+	5,  // 23: catamaran.v1.SecurityService.Login:input_type -> catamaran.v1.LoginRequest
+	8,  // 24: catamaran.v1.SecurityService.ListUsers:input_type -> catamaran.v1.ListUsersRequest
+	10, // 25: catamaran.v1.SecurityService.UpdateUser:input_type -> catamaran.v1.UpdateUserRequest
+	12, // 26: catamaran.v1.SecurityService.DeleteUser:input_type -> catamaran.v1.DeleteUserRequest
+	15, // 27: catamaran.v1.SecurityService.ListAcls:input_type -> catamaran.v1.ListAclsRequest
+	17, // 28: catamaran.v1.SecurityService.CreateAcls:input_type -> catamaran.v1.CreateAclsRequest
+	19, // 29: catamaran.v1.SecurityService.DeleteAcls:input_type -> catamaran.v1.DeleteAclsRequest
+	21, // 30: catamaran.v1.SecurityService.CheckAccess:input_type -> catamaran.v1.CheckAccessRequest
+	25, // 31: catamaran.v1.SecurityService.ListQuotas:input_type -> catamaran.v1.ListQuotasRequest
+	27, // 32: catamaran.v1.SecurityService.UpdateQuota:input_type -> catamaran.v1.UpdateQuotaRequest
+	30, // 33: catamaran.v1.SecurityService.ListBudgets:input_type -> catamaran.v1.ListBudgetsRequest
+	6,  // 34: catamaran.v1.SecurityService.Login:output_type -> catamaran.v1.LoginResponse
+	9,  // 35: catamaran.v1.SecurityService.ListUsers:output_type -> catamaran.v1.ListUsersResponse
+	11, // 36: catamaran.v1.SecurityService.UpdateUser:output_type -> catamaran.v1.UpdateUserResponse
+	13, // 37: catamaran.v1.SecurityService.DeleteUser:output_type -> catamaran.v1.DeleteUserResponse
+	16, // 38: catamaran.v1.SecurityService.ListAcls:output_type -> catamaran.v1.ListAclsResponse
+	18, // 39: catamaran.v1.SecurityService.CreateAcls:output_type -> catamaran.v1.CreateAclsResponse
+	20, // 40: catamaran.v1.SecurityService.DeleteAcls:output_type -> catamaran.v1.DeleteAclsResponse
+	22, // 41: catamaran.v1.SecurityService.CheckAccess:output_type -> catamaran.v1.CheckAccessResponse
+	26, // 42: catamaran.v1.SecurityService.ListQuotas:output_type -> catamaran.v1.ListQuotasResponse
+	28, // 43: catamaran.v1.SecurityService.UpdateQuota:output_type -> catamaran.v1.UpdateQuotaResponse
+	31, // 44: catamaran.v1.SecurityService.ListBudgets:output_type -> catamaran.v1.ListBudgetsResponse
+	34, // [34:45] is the sub-list for method output_type
+	23, // [23:34] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_catamaran_v1_security_service_proto_init() }
@@ -1914,6 +2119,7 @@ func file_catamaran_v1_security_service_proto_init() {
 	if File_catamaran_v1_security_service_proto != nil {
 		return
 	}
+	file_catamaran_v1_common_proto_init()
 	file_catamaran_v1_security_service_proto_msgTypes[5].OneofWrappers = []any{}
 	file_catamaran_v1_security_service_proto_msgTypes[18].OneofWrappers = []any{}
 	type x struct{}
@@ -1924,7 +2130,7 @@ func file_catamaran_v1_security_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_catamaran_v1_security_service_proto_rawDesc), len(file_catamaran_v1_security_service_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   26,
+			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -31,6 +31,7 @@ const (
 	SecurityService_CheckAccess_FullMethodName = "/catamaran.v1.SecurityService/CheckAccess"
 	SecurityService_ListQuotas_FullMethodName  = "/catamaran.v1.SecurityService/ListQuotas"
 	SecurityService_UpdateQuota_FullMethodName = "/catamaran.v1.SecurityService/UpdateQuota"
+	SecurityService_ListBudgets_FullMethodName = "/catamaran.v1.SecurityService/ListBudgets"
 )
 
 // SecurityServiceClient is the client API for SecurityService service.
@@ -66,6 +67,8 @@ type SecurityServiceClient interface {
 	ListQuotas(ctx context.Context, in *ListQuotasRequest, opts ...grpc.CallOption) (*ListQuotasResponse, error)
 	// Sets and removes limits of one quota.
 	UpdateQuota(ctx context.Context, in *UpdateQuotaRequest, opts ...grpc.CallOption) (*UpdateQuotaResponse, error)
+	// Says how much of their budgets the principals use. Empty below feature level 12.
+	ListBudgets(ctx context.Context, in *ListBudgetsRequest, opts ...grpc.CallOption) (*ListBudgetsResponse, error)
 }
 
 type securityServiceClient struct {
@@ -176,6 +179,16 @@ func (c *securityServiceClient) UpdateQuota(ctx context.Context, in *UpdateQuota
 	return out, nil
 }
 
+func (c *securityServiceClient) ListBudgets(ctx context.Context, in *ListBudgetsRequest, opts ...grpc.CallOption) (*ListBudgetsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListBudgetsResponse)
+	err := c.cc.Invoke(ctx, SecurityService_ListBudgets_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // SecurityServiceServer is the server API for SecurityService service.
 // All implementations must embed UnimplementedSecurityServiceServer
 // for forward compatibility.
@@ -209,6 +222,8 @@ type SecurityServiceServer interface {
 	ListQuotas(context.Context, *ListQuotasRequest) (*ListQuotasResponse, error)
 	// Sets and removes limits of one quota.
 	UpdateQuota(context.Context, *UpdateQuotaRequest) (*UpdateQuotaResponse, error)
+	// Says how much of their budgets the principals use. Empty below feature level 12.
+	ListBudgets(context.Context, *ListBudgetsRequest) (*ListBudgetsResponse, error)
 	mustEmbedUnimplementedSecurityServiceServer()
 }
 
@@ -248,6 +263,9 @@ func (UnimplementedSecurityServiceServer) ListQuotas(context.Context, *ListQuota
 }
 func (UnimplementedSecurityServiceServer) UpdateQuota(context.Context, *UpdateQuotaRequest) (*UpdateQuotaResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method UpdateQuota not implemented")
+}
+func (UnimplementedSecurityServiceServer) ListBudgets(context.Context, *ListBudgetsRequest) (*ListBudgetsResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method ListBudgets not implemented")
 }
 func (UnimplementedSecurityServiceServer) mustEmbedUnimplementedSecurityServiceServer() {}
 func (UnimplementedSecurityServiceServer) testEmbeddedByValue()                         {}
@@ -450,6 +468,24 @@ func _SecurityService_UpdateQuota_Handler(srv interface{}, ctx context.Context, 
 	return interceptor(ctx, in, info, handler)
 }
 
+func _SecurityService_ListBudgets_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListBudgetsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SecurityServiceServer).ListBudgets(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: SecurityService_ListBudgets_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SecurityServiceServer).ListBudgets(ctx, req.(*ListBudgetsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // SecurityService_ServiceDesc is the grpc.ServiceDesc for SecurityService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -496,6 +532,10 @@ var SecurityService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "UpdateQuota",
 			Handler:    _SecurityService_UpdateQuota_Handler,
+		},
+		{
+			MethodName: "ListBudgets",
+			Handler:    _SecurityService_ListBudgets_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

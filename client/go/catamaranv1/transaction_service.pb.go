@@ -362,8 +362,10 @@ type TransactionSummary struct {
 	Sequence int64 `protobuf:"varint,7,opt,name=sequence,proto3" json:"sequence,omitempty"`
 	// Broker id of its coordinator.
 	CoordinatorBrokerId int32 `protobuf:"varint,8,opt,name=coordinator_broker_id,json=coordinatorBrokerId,proto3" json:"coordinator_broker_id,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// The principal whose budget it counts in. Empty: none.
+	Owner         string `protobuf:"bytes,9,opt,name=owner,proto3" json:"owner,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TransactionSummary) Reset() {
@@ -450,6 +452,13 @@ func (x *TransactionSummary) GetCoordinatorBrokerId() int32 {
 		return x.CoordinatorBrokerId
 	}
 	return 0
+}
+
+func (x *TransactionSummary) GetOwner() string {
+	if x != nil {
+		return x.Owner
+	}
+	return ""
 }
 
 // The page to return.
@@ -783,6 +792,89 @@ func (*AbortTransactionResponse) Descriptor() ([]byte, []int) {
 	return file_catamaran_v1_transaction_service_proto_rawDescGZIP(), []int{10}
 }
 
+// The id to delete.
+type DeleteTransactionalIdRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A writer or a transactional id.
+	Id            string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteTransactionalIdRequest) Reset() {
+	*x = DeleteTransactionalIdRequest{}
+	mi := &file_catamaran_v1_transaction_service_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteTransactionalIdRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteTransactionalIdRequest) ProtoMessage() {}
+
+func (x *DeleteTransactionalIdRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_transaction_service_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteTransactionalIdRequest.ProtoReflect.Descriptor instead.
+func (*DeleteTransactionalIdRequest) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_transaction_service_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *DeleteTransactionalIdRequest) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+// The id is deleted. Its next user begins as a new one.
+type DeleteTransactionalIdResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteTransactionalIdResponse) Reset() {
+	*x = DeleteTransactionalIdResponse{}
+	mi := &file_catamaran_v1_transaction_service_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteTransactionalIdResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteTransactionalIdResponse) ProtoMessage() {}
+
+func (x *DeleteTransactionalIdResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_transaction_service_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteTransactionalIdResponse.ProtoReflect.Descriptor instead.
+func (*DeleteTransactionalIdResponse) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_transaction_service_proto_rawDescGZIP(), []int{12}
+}
+
 // A record and where it goes.
 type TransactRequest_Write struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -798,7 +890,7 @@ type TransactRequest_Write struct {
 
 func (x *TransactRequest_Write) Reset() {
 	*x = TransactRequest_Write{}
-	mi := &file_catamaran_v1_transaction_service_proto_msgTypes[11]
+	mi := &file_catamaran_v1_transaction_service_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -810,7 +902,7 @@ func (x *TransactRequest_Write) String() string {
 func (*TransactRequest_Write) ProtoMessage() {}
 
 func (x *TransactRequest_Write) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_transaction_service_proto_msgTypes[11]
+	mi := &file_catamaran_v1_transaction_service_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -866,7 +958,7 @@ type TransactRequest_Progress struct {
 
 func (x *TransactRequest_Progress) Reset() {
 	*x = TransactRequest_Progress{}
-	mi := &file_catamaran_v1_transaction_service_proto_msgTypes[12]
+	mi := &file_catamaran_v1_transaction_service_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -878,7 +970,7 @@ func (x *TransactRequest_Progress) String() string {
 func (*TransactRequest_Progress) ProtoMessage() {}
 
 func (x *TransactRequest_Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_transaction_service_proto_msgTypes[12]
+	mi := &file_catamaran_v1_transaction_service_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -937,7 +1029,7 @@ type TransactRequest_Processed struct {
 
 func (x *TransactRequest_Processed) Reset() {
 	*x = TransactRequest_Processed{}
-	mi := &file_catamaran_v1_transaction_service_proto_msgTypes[13]
+	mi := &file_catamaran_v1_transaction_service_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -949,7 +1041,7 @@ func (x *TransactRequest_Processed) String() string {
 func (*TransactRequest_Processed) ProtoMessage() {}
 
 func (x *TransactRequest_Processed) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_transaction_service_proto_msgTypes[13]
+	mi := &file_catamaran_v1_transaction_service_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -996,7 +1088,7 @@ type TransactResponse_Written struct {
 
 func (x *TransactResponse_Written) Reset() {
 	*x = TransactResponse_Written{}
-	mi := &file_catamaran_v1_transaction_service_proto_msgTypes[14]
+	mi := &file_catamaran_v1_transaction_service_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1008,7 +1100,7 @@ func (x *TransactResponse_Written) String() string {
 func (*TransactResponse_Written) ProtoMessage() {}
 
 func (x *TransactResponse_Written) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_transaction_service_proto_msgTypes[14]
+	mi := &file_catamaran_v1_transaction_service_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1096,7 +1188,7 @@ const file_catamaran_v1_transaction_service_proto_rawDesc = "" +
 	"\x06writer\x18\x01 \x01(\tR\x06writer\"E\n" +
 	"\x11GetWriterResponse\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x03R\bsequence\x12\x14\n" +
-	"\x05state\x18\x02 \x01(\fR\x05state\"\xb9\x02\n" +
+	"\x05state\x18\x02 \x01(\fR\x05state\"\xcf\x02\n" +
 	"\x12TransactionSummary\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
 	"\tis_writer\x18\x02 \x01(\bR\bisWriter\x124\n" +
@@ -1106,7 +1198,8 @@ const file_catamaran_v1_transaction_service_proto_rawDesc = "" +
 	"\n" +
 	"timeout_ms\x18\x06 \x01(\x03R\ttimeoutMs\x12\x1a\n" +
 	"\bsequence\x18\a \x01(\x03R\bsequence\x122\n" +
-	"\x15coordinator_broker_id\x18\b \x01(\x05R\x13coordinatorBrokerId\"\xa3\x01\n" +
+	"\x15coordinator_broker_id\x18\b \x01(\x05R\x13coordinatorBrokerId\x12\x14\n" +
+	"\x05owner\x18\t \x01(\tR\x05owner\"\xa3\x01\n" +
 	"\x17ListTransactionsRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
@@ -1129,7 +1222,10 @@ const file_catamaran_v1_transaction_service_proto_rawDesc = "" +
 	"\x06groups\x18\x03 \x03(\tR\x06groups\")\n" +
 	"\x17AbortTransactionRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\"\x1a\n" +
-	"\x18AbortTransactionResponse*\xf0\x01\n" +
+	"\x18AbortTransactionResponse\".\n" +
+	"\x1cDeleteTransactionalIdRequest\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"\x1f\n" +
+	"\x1dDeleteTransactionalIdResponse*\xf0\x01\n" +
 	"\x10TransactionState\x12!\n" +
 	"\x1dTRANSACTION_STATE_UNSPECIFIED\x10\x00\x12\x1b\n" +
 	"\x17TRANSACTION_STATE_EMPTY\x10\x01\x12\x1a\n" +
@@ -1137,13 +1233,14 @@ const file_catamaran_v1_transaction_service_proto_rawDesc = "" +
 	"\x1cTRANSACTION_STATE_COMMITTING\x10\x03\x12\x1e\n" +
 	"\x1aTRANSACTION_STATE_ABORTING\x10\x04\x12\x1f\n" +
 	"\x1bTRANSACTION_STATE_COMMITTED\x10\x05\x12\x1d\n" +
-	"\x19TRANSACTION_STATE_ABORTED\x10\x062\xdf\x03\n" +
+	"\x19TRANSACTION_STATE_ABORTED\x10\x062\xd1\x04\n" +
 	"\x12TransactionService\x12I\n" +
 	"\bTransact\x12\x1d.catamaran.v1.TransactRequest\x1a\x1e.catamaran.v1.TransactResponse\x12L\n" +
 	"\tGetWriter\x12\x1e.catamaran.v1.GetWriterRequest\x1a\x1f.catamaran.v1.GetWriterResponse\x12a\n" +
 	"\x10ListTransactions\x12%.catamaran.v1.ListTransactionsRequest\x1a&.catamaran.v1.ListTransactionsResponse\x12j\n" +
 	"\x13DescribeTransaction\x12(.catamaran.v1.DescribeTransactionRequest\x1a).catamaran.v1.DescribeTransactionResponse\x12a\n" +
-	"\x10AbortTransaction\x12%.catamaran.v1.AbortTransactionRequest\x1a&.catamaran.v1.AbortTransactionResponseBW\n" +
+	"\x10AbortTransaction\x12%.catamaran.v1.AbortTransactionRequest\x1a&.catamaran.v1.AbortTransactionResponse\x12p\n" +
+	"\x15DeleteTransactionalId\x12*.catamaran.v1.DeleteTransactionalIdRequest\x1a+.catamaran.v1.DeleteTransactionalIdResponseBW\n" +
 	"\x0fio.catamaran.v1P\x01ZBgithub.com/catamaran-log/catamaran/gen/go/catamaran/v1;catamaranv1b\x06proto3"
 
 var (
@@ -1159,57 +1256,61 @@ func file_catamaran_v1_transaction_service_proto_rawDescGZIP() []byte {
 }
 
 var file_catamaran_v1_transaction_service_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_catamaran_v1_transaction_service_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_catamaran_v1_transaction_service_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_catamaran_v1_transaction_service_proto_goTypes = []any{
-	(TransactionState)(0),               // 0: catamaran.v1.TransactionState
-	(*TransactRequest)(nil),             // 1: catamaran.v1.TransactRequest
-	(*TransactResponse)(nil),            // 2: catamaran.v1.TransactResponse
-	(*GetWriterRequest)(nil),            // 3: catamaran.v1.GetWriterRequest
-	(*GetWriterResponse)(nil),           // 4: catamaran.v1.GetWriterResponse
-	(*TransactionSummary)(nil),          // 5: catamaran.v1.TransactionSummary
-	(*ListTransactionsRequest)(nil),     // 6: catamaran.v1.ListTransactionsRequest
-	(*ListTransactionsResponse)(nil),    // 7: catamaran.v1.ListTransactionsResponse
-	(*DescribeTransactionRequest)(nil),  // 8: catamaran.v1.DescribeTransactionRequest
-	(*DescribeTransactionResponse)(nil), // 9: catamaran.v1.DescribeTransactionResponse
-	(*AbortTransactionRequest)(nil),     // 10: catamaran.v1.AbortTransactionRequest
-	(*AbortTransactionResponse)(nil),    // 11: catamaran.v1.AbortTransactionResponse
-	(*TransactRequest_Write)(nil),       // 12: catamaran.v1.TransactRequest.Write
-	(*TransactRequest_Progress)(nil),    // 13: catamaran.v1.TransactRequest.Progress
-	(*TransactRequest_Processed)(nil),   // 14: catamaran.v1.TransactRequest.Processed
-	(*TransactResponse_Written)(nil),    // 15: catamaran.v1.TransactResponse.Written
-	(Compression)(0),                    // 16: catamaran.v1.Compression
-	(*ProducerIdentity)(nil),            // 17: catamaran.v1.ProducerIdentity
-	(*Error)(nil),                       // 18: catamaran.v1.Error
-	(*TopicPartitions)(nil),             // 19: catamaran.v1.TopicPartitions
-	(*Record)(nil),                      // 20: catamaran.v1.Record
-	(*PartitionOffset)(nil),             // 21: catamaran.v1.PartitionOffset
+	(TransactionState)(0),                 // 0: catamaran.v1.TransactionState
+	(*TransactRequest)(nil),               // 1: catamaran.v1.TransactRequest
+	(*TransactResponse)(nil),              // 2: catamaran.v1.TransactResponse
+	(*GetWriterRequest)(nil),              // 3: catamaran.v1.GetWriterRequest
+	(*GetWriterResponse)(nil),             // 4: catamaran.v1.GetWriterResponse
+	(*TransactionSummary)(nil),            // 5: catamaran.v1.TransactionSummary
+	(*ListTransactionsRequest)(nil),       // 6: catamaran.v1.ListTransactionsRequest
+	(*ListTransactionsResponse)(nil),      // 7: catamaran.v1.ListTransactionsResponse
+	(*DescribeTransactionRequest)(nil),    // 8: catamaran.v1.DescribeTransactionRequest
+	(*DescribeTransactionResponse)(nil),   // 9: catamaran.v1.DescribeTransactionResponse
+	(*AbortTransactionRequest)(nil),       // 10: catamaran.v1.AbortTransactionRequest
+	(*AbortTransactionResponse)(nil),      // 11: catamaran.v1.AbortTransactionResponse
+	(*DeleteTransactionalIdRequest)(nil),  // 12: catamaran.v1.DeleteTransactionalIdRequest
+	(*DeleteTransactionalIdResponse)(nil), // 13: catamaran.v1.DeleteTransactionalIdResponse
+	(*TransactRequest_Write)(nil),         // 14: catamaran.v1.TransactRequest.Write
+	(*TransactRequest_Progress)(nil),      // 15: catamaran.v1.TransactRequest.Progress
+	(*TransactRequest_Processed)(nil),     // 16: catamaran.v1.TransactRequest.Processed
+	(*TransactResponse_Written)(nil),      // 17: catamaran.v1.TransactResponse.Written
+	(Compression)(0),                      // 18: catamaran.v1.Compression
+	(*ProducerIdentity)(nil),              // 19: catamaran.v1.ProducerIdentity
+	(*Error)(nil),                         // 20: catamaran.v1.Error
+	(*TopicPartitions)(nil),               // 21: catamaran.v1.TopicPartitions
+	(*Record)(nil),                        // 22: catamaran.v1.Record
+	(*PartitionOffset)(nil),               // 23: catamaran.v1.PartitionOffset
 }
 var file_catamaran_v1_transaction_service_proto_depIdxs = []int32{
-	12, // 0: catamaran.v1.TransactRequest.records:type_name -> catamaran.v1.TransactRequest.Write
-	13, // 1: catamaran.v1.TransactRequest.progress:type_name -> catamaran.v1.TransactRequest.Progress
-	16, // 2: catamaran.v1.TransactRequest.compression:type_name -> catamaran.v1.Compression
-	15, // 3: catamaran.v1.TransactResponse.partitions:type_name -> catamaran.v1.TransactResponse.Written
+	14, // 0: catamaran.v1.TransactRequest.records:type_name -> catamaran.v1.TransactRequest.Write
+	15, // 1: catamaran.v1.TransactRequest.progress:type_name -> catamaran.v1.TransactRequest.Progress
+	18, // 2: catamaran.v1.TransactRequest.compression:type_name -> catamaran.v1.Compression
+	17, // 3: catamaran.v1.TransactResponse.partitions:type_name -> catamaran.v1.TransactResponse.Written
 	0,  // 4: catamaran.v1.TransactionSummary.state:type_name -> catamaran.v1.TransactionState
-	17, // 5: catamaran.v1.TransactionSummary.producer:type_name -> catamaran.v1.ProducerIdentity
+	19, // 5: catamaran.v1.TransactionSummary.producer:type_name -> catamaran.v1.ProducerIdentity
 	5,  // 6: catamaran.v1.ListTransactionsResponse.transactions:type_name -> catamaran.v1.TransactionSummary
-	18, // 7: catamaran.v1.ListTransactionsResponse.incomplete:type_name -> catamaran.v1.Error
+	20, // 7: catamaran.v1.ListTransactionsResponse.incomplete:type_name -> catamaran.v1.Error
 	5,  // 8: catamaran.v1.DescribeTransactionResponse.transaction:type_name -> catamaran.v1.TransactionSummary
-	19, // 9: catamaran.v1.DescribeTransactionResponse.partitions:type_name -> catamaran.v1.TopicPartitions
-	20, // 10: catamaran.v1.TransactRequest.Write.record:type_name -> catamaran.v1.Record
-	14, // 11: catamaran.v1.TransactRequest.Progress.partitions:type_name -> catamaran.v1.TransactRequest.Processed
-	21, // 12: catamaran.v1.TransactRequest.Processed.next:type_name -> catamaran.v1.PartitionOffset
+	21, // 9: catamaran.v1.DescribeTransactionResponse.partitions:type_name -> catamaran.v1.TopicPartitions
+	22, // 10: catamaran.v1.TransactRequest.Write.record:type_name -> catamaran.v1.Record
+	16, // 11: catamaran.v1.TransactRequest.Progress.partitions:type_name -> catamaran.v1.TransactRequest.Processed
+	23, // 12: catamaran.v1.TransactRequest.Processed.next:type_name -> catamaran.v1.PartitionOffset
 	1,  // 13: catamaran.v1.TransactionService.Transact:input_type -> catamaran.v1.TransactRequest
 	3,  // 14: catamaran.v1.TransactionService.GetWriter:input_type -> catamaran.v1.GetWriterRequest
 	6,  // 15: catamaran.v1.TransactionService.ListTransactions:input_type -> catamaran.v1.ListTransactionsRequest
 	8,  // 16: catamaran.v1.TransactionService.DescribeTransaction:input_type -> catamaran.v1.DescribeTransactionRequest
 	10, // 17: catamaran.v1.TransactionService.AbortTransaction:input_type -> catamaran.v1.AbortTransactionRequest
-	2,  // 18: catamaran.v1.TransactionService.Transact:output_type -> catamaran.v1.TransactResponse
-	4,  // 19: catamaran.v1.TransactionService.GetWriter:output_type -> catamaran.v1.GetWriterResponse
-	7,  // 20: catamaran.v1.TransactionService.ListTransactions:output_type -> catamaran.v1.ListTransactionsResponse
-	9,  // 21: catamaran.v1.TransactionService.DescribeTransaction:output_type -> catamaran.v1.DescribeTransactionResponse
-	11, // 22: catamaran.v1.TransactionService.AbortTransaction:output_type -> catamaran.v1.AbortTransactionResponse
-	18, // [18:23] is the sub-list for method output_type
-	13, // [13:18] is the sub-list for method input_type
+	12, // 18: catamaran.v1.TransactionService.DeleteTransactionalId:input_type -> catamaran.v1.DeleteTransactionalIdRequest
+	2,  // 19: catamaran.v1.TransactionService.Transact:output_type -> catamaran.v1.TransactResponse
+	4,  // 20: catamaran.v1.TransactionService.GetWriter:output_type -> catamaran.v1.GetWriterResponse
+	7,  // 21: catamaran.v1.TransactionService.ListTransactions:output_type -> catamaran.v1.ListTransactionsResponse
+	9,  // 22: catamaran.v1.TransactionService.DescribeTransaction:output_type -> catamaran.v1.DescribeTransactionResponse
+	11, // 23: catamaran.v1.TransactionService.AbortTransaction:output_type -> catamaran.v1.AbortTransactionResponse
+	13, // 24: catamaran.v1.TransactionService.DeleteTransactionalId:output_type -> catamaran.v1.DeleteTransactionalIdResponse
+	19, // [19:25] is the sub-list for method output_type
+	13, // [13:19] is the sub-list for method input_type
 	13, // [13:13] is the sub-list for extension type_name
 	13, // [13:13] is the sub-list for extension extendee
 	0,  // [0:13] is the sub-list for field type_name
@@ -1223,8 +1324,8 @@ func file_catamaran_v1_transaction_service_proto_init() {
 	file_catamaran_v1_common_proto_init()
 	file_catamaran_v1_group_service_proto_init()
 	file_catamaran_v1_records_proto_init()
-	file_catamaran_v1_transaction_service_proto_msgTypes[11].OneofWrappers = []any{}
 	file_catamaran_v1_transaction_service_proto_msgTypes[13].OneofWrappers = []any{}
+	file_catamaran_v1_transaction_service_proto_msgTypes[15].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: Types,
@@ -1233,7 +1334,7 @@ func file_catamaran_v1_transaction_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_catamaran_v1_transaction_service_proto_rawDesc), len(file_catamaran_v1_transaction_service_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   15,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

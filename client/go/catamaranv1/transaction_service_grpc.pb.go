@@ -21,11 +21,12 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	TransactionService_Transact_FullMethodName            = "/catamaran.v1.TransactionService/Transact"
-	TransactionService_GetWriter_FullMethodName           = "/catamaran.v1.TransactionService/GetWriter"
-	TransactionService_ListTransactions_FullMethodName    = "/catamaran.v1.TransactionService/ListTransactions"
-	TransactionService_DescribeTransaction_FullMethodName = "/catamaran.v1.TransactionService/DescribeTransaction"
-	TransactionService_AbortTransaction_FullMethodName    = "/catamaran.v1.TransactionService/AbortTransaction"
+	TransactionService_Transact_FullMethodName              = "/catamaran.v1.TransactionService/Transact"
+	TransactionService_GetWriter_FullMethodName             = "/catamaran.v1.TransactionService/GetWriter"
+	TransactionService_ListTransactions_FullMethodName      = "/catamaran.v1.TransactionService/ListTransactions"
+	TransactionService_DescribeTransaction_FullMethodName   = "/catamaran.v1.TransactionService/DescribeTransaction"
+	TransactionService_AbortTransaction_FullMethodName      = "/catamaran.v1.TransactionService/AbortTransaction"
+	TransactionService_DeleteTransactionalId_FullMethodName = "/catamaran.v1.TransactionService/DeleteTransactionalId"
 )
 
 // TransactionServiceClient is the client API for TransactionService service.
@@ -46,6 +47,9 @@ type TransactionServiceClient interface {
 	// Aborts the open transaction of one id, in all its partitions and groups.
 	// INVALID_TRANSACTION_STATE: none is open.
 	AbortTransaction(ctx context.Context, in *AbortTransactionRequest, opts ...grpc.CallOption) (*AbortTransactionResponse, error)
+	// Deletes a writer with its state, or a transactional id. UNKNOWN_TRANSACTION.
+	// INVALID_TRANSACTION_STATE: it has an unfinished transaction. Needs feature level 12.
+	DeleteTransactionalId(ctx context.Context, in *DeleteTransactionalIdRequest, opts ...grpc.CallOption) (*DeleteTransactionalIdResponse, error)
 }
 
 type transactionServiceClient struct {
@@ -106,6 +110,16 @@ func (c *transactionServiceClient) AbortTransaction(ctx context.Context, in *Abo
 	return out, nil
 }
 
+func (c *transactionServiceClient) DeleteTransactionalId(ctx context.Context, in *DeleteTransactionalIdRequest, opts ...grpc.CallOption) (*DeleteTransactionalIdResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(DeleteTransactionalIdResponse)
+	err := c.cc.Invoke(ctx, TransactionService_DeleteTransactionalId_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // TransactionServiceServer is the server API for TransactionService service.
 // All implementations must embed UnimplementedTransactionServiceServer
 // for forward compatibility.
@@ -124,6 +138,9 @@ type TransactionServiceServer interface {
 	// Aborts the open transaction of one id, in all its partitions and groups.
 	// INVALID_TRANSACTION_STATE: none is open.
 	AbortTransaction(context.Context, *AbortTransactionRequest) (*AbortTransactionResponse, error)
+	// Deletes a writer with its state, or a transactional id. UNKNOWN_TRANSACTION.
+	// INVALID_TRANSACTION_STATE: it has an unfinished transaction. Needs feature level 12.
+	DeleteTransactionalId(context.Context, *DeleteTransactionalIdRequest) (*DeleteTransactionalIdResponse, error)
 	mustEmbedUnimplementedTransactionServiceServer()
 }
 
@@ -148,6 +165,9 @@ func (UnimplementedTransactionServiceServer) DescribeTransaction(context.Context
 }
 func (UnimplementedTransactionServiceServer) AbortTransaction(context.Context, *AbortTransactionRequest) (*AbortTransactionResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method AbortTransaction not implemented")
+}
+func (UnimplementedTransactionServiceServer) DeleteTransactionalId(context.Context, *DeleteTransactionalIdRequest) (*DeleteTransactionalIdResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method DeleteTransactionalId not implemented")
 }
 func (UnimplementedTransactionServiceServer) mustEmbedUnimplementedTransactionServiceServer() {}
 func (UnimplementedTransactionServiceServer) testEmbeddedByValue()                            {}
@@ -260,6 +280,24 @@ func _TransactionService_AbortTransaction_Handler(srv interface{}, ctx context.C
 	return interceptor(ctx, in, info, handler)
 }
 
+func _TransactionService_DeleteTransactionalId_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(DeleteTransactionalIdRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(TransactionServiceServer).DeleteTransactionalId(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: TransactionService_DeleteTransactionalId_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(TransactionServiceServer).DeleteTransactionalId(ctx, req.(*DeleteTransactionalIdRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // TransactionService_ServiceDesc is the grpc.ServiceDesc for TransactionService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -286,6 +324,10 @@ var TransactionService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "AbortTransaction",
 			Handler:    _TransactionService_AbortTransaction_Handler,
+		},
+		{
+			MethodName: "DeleteTransactionalId",
+			Handler:    _TransactionService_DeleteTransactionalId_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

@@ -850,6 +850,7 @@ class ListGroupsResponse(Message):
         state: int
         member_count: int
         coordinator_broker_id: int
+        owner: str
         def __init__(
             self,
             *,
@@ -857,6 +858,7 @@ class ListGroupsResponse(Message):
             state: int | None = ...,
             member_count: int | None = ...,
             coordinator_broker_id: int | None = ...,
+            owner: str | None = ...,
         ) -> None: ...
 
     @property
@@ -1255,6 +1257,8 @@ HEALTH_FINDING_KIND_CERTIFICATE_EXPIRING: int
 HEALTH_FINDING_KIND_PERMISSIONS_NOT_ENFORCED: int
 HEALTH_FINDING_KIND_LISTENER_MISSING: int
 HEALTH_FINDING_KIND_DEAD_LETTERS_STUCK: int
+HEALTH_FINDING_KIND_SECURITY_OPTIONAL: int
+HEALTH_FINDING_KIND_BUDGET_REACHED: int
 CLOCK_STATE_UNSPECIFIED: int
 CLOCK_STATE_SETTLING: int
 CLOCK_STATE_CONTRADICTED: int
@@ -1931,6 +1935,42 @@ class UpdateQuotaResponse(Message):
         quota: Quota | None = ...,
     ) -> None: ...
 
+class Budget(Message):
+    principal: str
+    kind: str
+    used: int
+    limit: int
+    broker_id: int
+    def __init__(
+        self,
+        *,
+        principal: str | None = ...,
+        kind: str | None = ...,
+        used: int | None = ...,
+        limit: int | None = ...,
+        broker_id: int | None = ...,
+    ) -> None: ...
+
+class ListBudgetsRequest(Message):
+    principal: str
+    def __init__(
+        self,
+        *,
+        principal: str | None = ...,
+    ) -> None: ...
+
+class ListBudgetsResponse(Message):
+    @property
+    def budgets(self) -> RepeatedCompositeFieldContainer[Budget]: ...
+    @property
+    def incomplete(self) -> Error: ...
+    def __init__(
+        self,
+        *,
+        budgets: Iterable[Budget] | None = ...,
+        incomplete: Error | None = ...,
+    ) -> None: ...
+
 TRANSACTION_STATE_UNSPECIFIED: int
 TRANSACTION_STATE_EMPTY: int
 TRANSACTION_STATE_OPEN: int
@@ -2051,6 +2091,7 @@ class TransactionSummary(Message):
     timeout_ms: int
     sequence: int
     coordinator_broker_id: int
+    owner: str
     def __init__(
         self,
         *,
@@ -2062,6 +2103,7 @@ class TransactionSummary(Message):
         timeout_ms: int | None = ...,
         sequence: int | None = ...,
         coordinator_broker_id: int | None = ...,
+        owner: str | None = ...,
     ) -> None: ...
 
 class ListTransactionsRequest(Message):
@@ -2125,6 +2167,16 @@ class AbortTransactionRequest(Message):
     ) -> None: ...
 
 class AbortTransactionResponse(Message): ...
+
+class DeleteTransactionalIdRequest(Message):
+    id: str
+    def __init__(
+        self,
+        *,
+        id: str | None = ...,
+    ) -> None: ...
+
+class DeleteTransactionalIdResponse(Message): ...
 
 class Delivery(Message):
     receipt: str
@@ -2366,6 +2418,7 @@ class QueueSummary(Message):
     @property
     def error(self) -> Error: ...
     dead_letter_topic: str
+    owner: str
     def __init__(
         self,
         *,
@@ -2375,6 +2428,7 @@ class QueueSummary(Message):
         counts: QueueCounts | None = ...,
         error: Error | None = ...,
         dead_letter_topic: str | None = ...,
+        owner: str | None = ...,
     ) -> None: ...
 
 class QueuePartition(Message):
