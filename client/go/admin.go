@@ -170,6 +170,9 @@ func (a *Admin) call(ctx context.Context, when repeat, attempt unaryAttempt) err
 			return failure
 		}
 		if !route.failed(ctx, failure) {
+			if uncertain != nil && failure.Reason == ReasonLoginExpired {
+				return newError(uncertain.Reason, uncertain.Message+" Last error: "+failure.Message, uncertain.Metadata)
+			}
 			return cmp.Or(uncertain, failure)
 		}
 	}

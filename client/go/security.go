@@ -13,9 +13,12 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/genproto/googleapis/rpc/errdetails"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/status"
 )
 
 const clientIDDefault = "catamaran-go"
@@ -36,7 +39,8 @@ type Security struct {
 	Password string `json:"-"`
 
 	// Token is used instead of a password, and returns a token that is valid now. It's called for each call and each new
-	// stream, on any goroutine, so it should keep a token until that is about to expire.
+	// stream, on any goroutine, so it should keep a token until that is about to expire. An error is retried, with the reason
+	// LOGIN_EXPIRED.
 	Token func(context.Context) (string, error) `json:"-"`
 }
 
@@ -134,7 +138,7 @@ func (h handshaker) ClientHandshake(ctx context.Context, name string, raw net.Co
 	return credentials.NewTLS(config).ClientHandshake(ctx, name, raw)
 }
 
-// login adds the password or a token to each call. gRPC reports its errors as UNAUTHENTICATED.
+// login adds the password or a token to each call. gRPC reports its errors without a status as UNAUTHENTICATED.
 type login struct{ security *Security }
 
 func (login) RequireTransportSecurity() bool { return true }
@@ -147,7 +151,11 @@ func (l login) GetRequestMetadata(ctx context.Context, _ ...string) (map[string]
 	token, err := s.Token(ctx)
 	if err != nil {
 		// Not wrapped: gRPC would take the status of the callback's own call for the broker's.
-		return nil, fmt.Errorf("the token callback failed: %v", err)
+		failure := status.Newf(codes.Unauthenticated, "The token callback failed: %v", err)
+		if failure, err = failure.WithDetails(&errdetails.ErrorInfo{Reason: ReasonLoginExpired}); err != nil {
+			return nil, err
+		}
+		return nil, failure.Err()
 	}
 	if token = strings.TrimSpace(token); !visibleASCII.MatchString(token) {
 		return nil, errors.New("the token is empty, or has characters other than visible ASCII")

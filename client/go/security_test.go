@@ -119,7 +119,7 @@ func TestAFailedLoginNamesItsCause(t *testing.T) {
 	expired, expiredCA := newCertificate(t, -time.Hour)
 	address := serveSecurity(t, secure)
 	must(newTestAdmin(t, &Security{CAFile: ca, ServerName: "brokers.example"}, address).Users(testContext(t)))
-	noToken := func(context.Context) (string, error) { return "", errors.New("the provider is down") }
+	badToken := func(context.Context) (string, error) { return "two\nlines", nil }
 	for _, c := range []struct {
 		address      string
 		security     Security
@@ -129,7 +129,7 @@ func TestAFailedLoginNamesItsCause(t *testing.T) {
 		{address, Security{CAFile: ca, ServerName: "other.example"}, ReasonTLSFailed, "not other.example"},
 		{serveSecurity(t, expired), Security{CAFile: expiredCA}, ReasonTLSFailed, "expired"},
 		{serveSecurity(t), Security{User: "ada", Password: "secret"}, ReasonTLSFailed, "not look like a TLS handshake"},
-		{address, Security{CAFile: ca, Token: noToken}, ReasonUnauthenticated, "the provider is down"},
+		{address, Security{CAFile: ca, Token: badToken}, ReasonUnauthenticated, "visible ASCII"},
 	} {
 		_, err := newTestAdmin(t, &c.security, c.address).Users(testContext(t))
 		wantFailure(t, err, c.reason, c.text)
@@ -146,6 +146,30 @@ func TestOneBadCertificateLeadsToTheNextBroker(t *testing.T) {
 	for range 8 { // The first broker is random.
 		must(newTestAdmin(t, &Security{CAFile: ca}, addresses...).Users(testContext(t)))
 	}
+}
+
+func TestAFailedTokenCallbackIsRetried(t *testing.T) {
+	secure, ca := newCertificate(t, time.Hour)
+	topic := newFakeTopic(1)
+	address := serve(t, func(server *grpc.Server) { v1.RegisterProducerServiceServer(server, topic) }, secure)
+	var calls atomic.Int32
+	security := &Security{CAFile: ca, Token: func(context.Context) (string, error) {
+		if calls.Add(1) <= 2 {
+			return "", errors.New("the provider is down")
+		}
+		return "token", nil
+	}}
+	producer := newTestProducer(t, ProducerOptions{Brokers: []string{address}, Security: security})
+	wantStored(t, sendValues(t, producer, 0, "a"), 0, 0)
+	wantValues(t, topic, 0, []string{"a"})
+
+	ctx, cancel := context.WithCancel(testContext(t))
+	defer cancel()
+	_, err := newTestAdmin(t, &Security{CAFile: ca, Token: func(context.Context) (string, error) {
+		cancel() // This attempt is the last one.
+		return "", errors.New("the provider is down")
+	}}, address).Users(ctx)
+	wantFailure(t, err, ReasonLoginExpired, "the provider is down")
 }
 
 func TestAStreamEndsWithItsLogin(t *testing.T) {

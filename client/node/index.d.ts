@@ -66,7 +66,10 @@ export interface Security {
   /** Both or neither. */
   user?: string;
   password?: string;
-  /** Instead of a password: returns a token that is valid now. It's called for each call and each new stream. */
+  /**
+   * Instead of a password: returns a token that is valid now. It's called for each call and each new stream. If it
+   * throws, the client retries, with the reason LOGIN_EXPIRED.
+   */
   token?: () => string | Promise<string>;
 }
 

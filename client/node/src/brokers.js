@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Call } from './call.js';
 import { invalid } from './checks.js';
 import { Connection } from './connection.js';
-import { CatamaranError, ConnectionError, isFinal, outcomeUnknown, reasonOf } from './errors.js';
+import { CatamaranError, ConnectionError, isFinal, outcomeUnknown, reasonOf, TokenError } from './errors.js';
 import { checkSecurity, VISIBLE_ASCII } from './security.js';
 import { encode } from './wire.js';
 
@@ -69,7 +69,8 @@ export class Backoff {
    */
   pauseAfter(failure, round) {
     const reason = reasonOf(failure);
-    this.#expiredSince = reason === 'LOGIN_EXPIRED' ? Math.min(this.#expiredSince, performance.now()) : Infinity;
+    const isExpired = reason === 'LOGIN_EXPIRED' && !(failure instanceof TokenError); // a provider can come back
+    this.#expiredSince = isExpired ? Math.min(this.#expiredSince, performance.now()) : Infinity;
     if (!isAboutTheRequest(failure) && !THROTTLING_REASONS.has(reason) && ++this.#failures % round > 0) return 0;
     const pauseMs = this.#pauseMs * (1 + Math.random()) / 2;
     this.#pauseMs = Math.min(2 * this.#pauseMs, PAUSE_MS_MAX);
@@ -219,6 +220,8 @@ export class Brokers {
     const backoff = new Backoff();
     let limitMs = SILENCE_MS;
     let isInDoubt = exactlyOnce?.isInDoubt ?? false;
+    /** @type {TokenError | undefined} why the last attempt that had time enough wasn't sent */
+    let noToken;
     for (;;) {
       const leftMs = Math.max(1, deadline - performance.now());
       const startMs = Math.min(limitMs, leftMs);
@@ -226,6 +229,7 @@ export class Brokers {
       if (attempt.response) return attempt.response;
       const failure = this.onFailure(attempt.call.connection, attempt.failure);
       const error = failure instanceof CatamaranError ? failure : undefined;
+      if (!attempt.isLate || attempt.call.hasStarted) noToken = error instanceof TokenError ? error : undefined;
       if (attempt.isLate && attempt.call.hasStarted) limitMs = Math.min(2 * limitMs, SILENCE_MS_MAX);
       if (isFinal(error) && (exactlyOnce?.endsDoubt(error) ?? !ACCESS_REASONS.has(error.reason))) throw error;
       isInDoubt ||= error ? error.outcome === 'unknown' : attempt.call.hasStarted;
@@ -237,10 +241,10 @@ export class Brokers {
       if (canHelp && isSafe && !backoff.isLoginHopeless && hasTime) {
         if (await sleep(pauseMs, true, { signal }).catch(() => false)) continue;
       }
-      if (doubt && isInDoubt && (exactlyOnce || error?.outcome !== 'unknown')) throw outcomeUnknown(doubt, failure);
+      if (doubt && isInDoubt && (exactlyOnce || error?.outcome !== 'unknown')) throw outcomeUnknown(doubt, noToken ?? failure);
       const when = signal.aborted ? 'before the client was closed' : `within ${Math.round(timeoutMs)} ms`;
       const text = `No broker answered ${when}. Last error: ${failure.message}`;
-      throw error ?? new CatamaranError('DEADLINE_EXCEEDED', text);
+      throw error ?? noToken ?? new CatamaranError('DEADLINE_EXCEEDED', text);
     }
   }
 

@@ -28,6 +28,14 @@ export class CatamaranError extends Error {
   }
 }
 
+/** The token callback has failed, so the call wasn't sent. */
+export class TokenError extends CatamaranError {
+  /** @param {unknown} thrown */
+  constructor(thrown) {
+    super('LOGIN_EXPIRED', `The token callback failed: ${textOf(thrown)}`);
+  }
+}
+
 /** A call that ended without a broker's reason. Users never get one: it's retried, or becomes a CatamaranError. */
 export class ConnectionError extends Error {
   /** @param {string} message */

@@ -2,7 +2,7 @@
 /** @import { Security } from '../index.js' */
 import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
-import { CatamaranError, textOf } from './errors.js';
+import { CatamaranError, TokenError } from './errors.js';
 
 export const VISIBLE_ASCII = /^[!-~]+$/;
 
@@ -35,11 +35,14 @@ export function readTlsFiles({ caFile, certificateFile, keyFile }) {
 export async function login({ user, password, token }) {
   if (password) return { authorization: `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}` };
   if (!token) return {};
+  let text;
   try {
-    const text = (await token()).trim();
-    if (!VISIBLE_ASCII.test(text)) throw new Error('the token is empty, or has characters other than visible ASCII');
-    return { authorization: `Bearer ${text}` };
+    text = await token();
   } catch (error) {
-    throw new CatamaranError('UNAUTHENTICATED', `The token callback failed: ${textOf(error)}`);
+    throw new TokenError(error);
   }
+  if (typeof text !== 'string' || !VISIBLE_ASCII.test(text.trim())) {
+    throw new CatamaranError('UNAUTHENTICATED', 'The token is empty, or has characters other than visible ASCII');
+  }
+  return { authorization: `Bearer ${text.trim()}` };
 }

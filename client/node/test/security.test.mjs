@@ -65,6 +65,21 @@ describe('with TLS', { timeout: 120_000 }, () => {
     assert.deepEqual(logins.splice(0).map(([login]) => login), ['Bearer t1', 'Bearer t2', 'Bearer t3', 'Bearer t4']);
   });
 
+  it('retries a token callback that fails, also for longer than an expired token', async (test) => {
+    const pass = stopClock(test);
+    let calls = 0;
+    const token = async () => {
+      pass(11_000);
+      if (++calls <= 2) throw new Error('the provider is down');
+      return 'token';
+    };
+    await produce(address, 'cars', [{}], { security: { caFile, token }, timeoutMs: 60_000 });
+    assert.deepEqual(logins.splice(0), [['Bearer token', 'catamaran-node']]);
+    calls = 0;
+    await assert.rejects(produce(address, 'cars', [{}], { security: { caFile, token }, timeoutMs: 20_000 }),
+      { reason: 'LOGIN_EXPIRED', outcome: 'rejected', message: /the provider is down/ });
+  });
+
   it('names the cause of a failed handshake or token', async () => {
     const password = { user: 'ada', password: 'secret' };
     await assert.rejects(send(password), { reason: 'TLS_FAILED', message: /self.signed/ });

@@ -1,5 +1,6 @@
 from __future__ import annotations
 
+import itertools
 import pathlib
 import shutil
 import subprocess
@@ -122,6 +123,26 @@ class SecurityTest(unittest.TestCase):
         with self.assertRaisesRegex(UnauthenticatedError, "visible ASCII") as raised:
             self.list_topics(self.broker.address, Security(self.ca, token=lambda: "top\nsecret"))
         self.assertNotIn("secret", str(raised.exception))
+        self.assertEqual("UNAUTHENTICATED", raised.exception.reason)
+
+    def test_a_failed_token_callback_is_retried(self) -> None:
+        calls = itertools.count()
+
+        def token() -> str:
+            if next(calls) < 2:
+                raise OSError("the provider is down")
+            return "token"
+
+        security = Security(self.ca, token=token)
+        with self.assertLogs("catamaran", "INFO") as logs, Producer(self.broker.address, security=security) as producer:
+            future = producer.send("cars", "parked")
+            stream = self.broker.next_stream()
+            open_session(stream)
+            request = stream.receive()
+            self.assertEqual(1, len(request.send.records))
+            acknowledge(stream, request, 7)
+            self.assertEqual(7, future.result(WAIT_SECONDS).offset)
+        self.assertIn("OSError: the provider is down (LOGIN_EXPIRED)", logs.output[0])
 
     def test_an_expired_login_resumes_with_a_fresh_token(self) -> None:
         token = "first"

@@ -16,7 +16,7 @@ from google.protobuf.message import Message
 from catamaran import _proto
 from catamaran._forks import ForkCheck
 from catamaran.errors import ACCESS_REASONS, UNKNOWN, CatamaranError, describe, from_rpc, is_final, make_error
-from catamaran.security import NO_TOKEN, Credentials, Security
+from catamaran.security import BAD_TOKEN, NO_TOKEN, Credentials, Security
 
 Request = TypeVar("Request", bound=Message)
 Response = TypeVar("Response", bound=Message)
@@ -95,7 +95,8 @@ class Backoff:
     def seconds(self, error: CatamaranError | None = None) -> float:
         """The pause after a failure. It's at least as long as the broker asks for."""
         self._failures += 1
-        if self._failures <= self._brokers.count() and not (error and error.reason in _BUSY_REASONS):
+        attempts = 1 if error and error.reason == "LOGIN_EXPIRED" else self._brokers.count()  # the broker stays
+        if self._failures <= attempts and not (error and error.reason in _BUSY_REASONS):
             return 0
         self._failures = 1
         pause, self._next = self._next, min(self._next * 2, RETRY_SECONDS_MAX)
@@ -112,6 +113,15 @@ def parse(bootstrap: Bootstrap) -> list[str]:
         if match is None or not 0 < int(match[1]) < 1 << 16:
             raise ValueError(f'"{address}" isn\'t a valid address: use host:port, such as localhost:7400')
     return addresses
+
+
+def _from_login(failure: grpc.RpcError) -> CatamaranError | None:
+    """The error of a call that wasn't sent, since it got no valid token."""
+    text = describe(failure)
+    for start, reason in ((NO_TOKEN, "LOGIN_EXPIRED"), (BAD_TOKEN, "UNAUTHENTICATED")):
+        if start in text:
+            return make_error(reason, text[text.index(start) :])
+    return None
 
 
 def _is_about_the_request(error: CatamaranError) -> bool:
@@ -206,7 +216,7 @@ class Brokers:
 
         Later calls use the next broker, unless they already do.
         """
-        error, address = from_rpc(failure), connection.address
+        error, address = from_rpc(failure) or _from_login(failure), connection.address
         code = getattr(failure, "code", lambda: None)()
         if error is None and code == grpc.StatusCode.UNIMPLEMENTED and method.startswith("QueueService/"):
             error = make_error("NOT_SUPPORTED", f"The broker at {address} is too old for queues. Upgrade the cluster.")
@@ -220,6 +230,8 @@ class Brokers:
                 error, text = self._explain(address, failure)
                 if is_silent:
                     text = f"{address} didn't answer in time"
+                    if self._credentials is not None and self._credentials.login.failure:  # it might be what is slow
+                        text += f". {self._credentials.login.failure}"
                 if self._channels.get(address) is connection.channel:
                     del self._channels[address]  # a new channel connects at once, whatever gRPC's own backoff is
             if not (error and _is_about_the_request(error)):
@@ -252,8 +264,6 @@ class Brokers:
     def _explain(self, address: str, failure: grpc.RpcError) -> tuple[CatamaranError | None, str]:
         """A failure without a reason. Needs the lock."""
         text = f"{address}: {describe(failure)}"
-        if NO_TOKEN in text:
-            return make_error("UNAUTHENTICATED", text[text.index(NO_TOKEN) :]), text
         if _HANDSHAKE_FAILED.search(text):
             text = f"The TLS handshake failed. Check the CA, the server name and that the port uses TLS. Cause: {text}"
             # One broker with a bad certificate is like one that is down.

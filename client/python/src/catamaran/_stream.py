@@ -11,6 +11,7 @@ import grpc
 
 from catamaran._brokers import SILENCE_SECONDS, SILENCE_SECONDS_MAX, Backoff, Brokers, Call
 from catamaran.errors import CatamaranError
+from catamaran.security import NO_TOKEN
 
 TICK_SECONDS = 0.25
 SILENT_INTERVALS = 5  # so many signs of life can be missing
@@ -93,7 +94,7 @@ class Streams:
         finally:
             self._call, self._is_reading = None, False
             call.cancel()
-        if time.monotonic() - started > STEADY_SECONDS:
+        if time.monotonic() - started > STEADY_SECONDS and NO_TOKEN not in cause:  # a callback can fail slowly
             self._backoff.reset()
         return End(error, cause, self._backoff.seconds(error))
 

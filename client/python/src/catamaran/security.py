@@ -18,6 +18,7 @@ from catamaran.errors import logger
 Path = Union[str, "os.PathLike[str]"]
 
 NO_TOKEN = "The token callback failed"
+BAD_TOKEN = "The token is empty, or has characters other than visible ASCII"
 
 
 @dataclass(frozen=True)
@@ -29,7 +30,8 @@ class Security:
     certificate_file, key_file: the client's own certificate and key, to log in with. Both or neither.
     user, password: both or neither.
     token: instead of a password, returns a token that is valid now. It's called for each call and each new stream, on
-        any thread, so it should keep a token until that is about to expire.
+        any thread, so it should keep a token until that is about to expire. If it raises, the client retries, with the
+        reason LOGIN_EXPIRED.
     """
 
     ca_file: Path | None = None
@@ -56,6 +58,7 @@ class Credentials:
 
     def __init__(self, security: Security) -> None:
         self._security = security
+        self.login = _Login(security)
         self._version = self._read_version()
         self._credentials = self._load()
 
@@ -101,7 +104,7 @@ class Credentials:
             checker.load_cert_chain(security.certificate_file, security.key_file, password="")
         if not security.password and security.token is None:
             return tls
-        return grpc.composite_channel_credentials(tls, grpc.metadata_call_credentials(_Login(security)))
+        return grpc.composite_channel_credentials(tls, grpc.metadata_call_credentials(self.login))
 
 
 class _Login(grpc.AuthMetadataPlugin):
@@ -109,20 +112,26 @@ class _Login(grpc.AuthMetadataPlugin):
 
     def __init__(self, security: Security) -> None:
         self._security = security
+        self.failure = ""  # of the token callback's last call
 
     def __call__(self, context: grpc.AuthMetadataContext, callback: grpc.AuthMetadataPluginCallback) -> None:
         try:
             authorization = self._authorization()
         except Exception as error:
-            callback((), RuntimeError(f"{NO_TOKEN}: {type(error).__name__}: {error}"))
+            text = self.failure = f"{NO_TOKEN}: {type(error).__name__}: {error}"
+            callback((), RuntimeError(text))
+            return
+        self.failure = ""
+        if authorization is None:
+            callback((), RuntimeError(BAD_TOKEN))
         else:
             callback((("authorization", authorization),), None)
 
-    def _authorization(self) -> str:
+    def _authorization(self) -> str | None:
+        """None if the token isn't valid."""
         security = self._security
         if security.token is None:
             return "Basic " + base64.b64encode(f"{security.user}:{security.password}".encode()).decode()
-        token = security.token().strip()
-        if not re.fullmatch(r"[!-~]+", token):
-            raise ValueError("the token is empty, or has characters other than visible ASCII")
-        return f"Bearer {token}"
+        token = security.token()
+        is_valid = isinstance(token, str) and re.fullmatch(r"[!-~]+", token.strip())
+        return f"Bearer {token.strip()}" if is_valid else None

@@ -297,6 +297,7 @@ public final class Admin {
     long deadline = System.nanoTime() + timeoutNanos;
     String broker = brokers.first();
     CatamaranException doubt = null; // of an attempt that might have made the change
+    CatamaranException last = null;
     for (int failures = 1;; failures++) {
       ManagedChannel channel = brokers.connect(broker);
       Attempt attempt = new Attempt();
@@ -307,7 +308,8 @@ public final class Admin {
         brokers.answered(broker, channel);
         return answer;
       } catch (StatusRuntimeException e) {
-        CatamaranException error = brokers.judge(broker, CatamaranException.fromUnary(e));
+        last = attempt.errorOf(e, last);
+        CatamaranException error = brokers.judge(broker, last);
         boolean mayBeDone = attempt.isSent && error.outcome() == CatamaranException.Outcome.UNKNOWN;
         if (error.reason().equals(CatamaranException.OUTCOME_UNKNOWN)) {
           doubt = error;
@@ -318,7 +320,7 @@ public final class Admin {
               "An attempt got no answer. Last error: " + error.getMessage(), Map.of(), doubt);
         }
         if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED) brokers.wasSilent(broker);
-        long pauseMs = brokers.pauseMs(failures);
+        long pauseMs = brokers.pauseMs(failures, error);
         if (System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(pauseMs) - deadline > 0) throw error;
         broker = brokers.next(broker); // the next call avoids the failed one, too
         if (mayBeDone && repeat == Repeat.IF_REJECTED) throw error;

@@ -185,6 +185,11 @@ final class Brokers {
     return backoffMs(failures / all.size() - 1);
   }
 
+  /** The same after this error. Another broker doesn't help with a login, so then there is always a pause. */
+  long pauseMs(int failures, CatamaranException error) {
+    return error.reason().equals(CatamaranException.LOGIN_EXPIRED) ? backoffMs(failures - 1) : pauseMs(failures);
+  }
+
   /** A random pause that grows with the number of earlier pauses. */
   static long backoffMs(int pauses) {
     long most = Math.min(BACKOFF_MS_MAX, BACKOFF_MS_MIN << Math.min(pauses, 10));

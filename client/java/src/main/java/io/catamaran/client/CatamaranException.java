@@ -103,6 +103,7 @@ public final class CatamaranException extends RuntimeException {
     CatamaranException error = fromBroker(failure);
     if (error != null) return error;
     Status status = Status.fromThrowable(failure);
+    if (status.getCause() instanceof CatamaranException) return (CatamaranException) status.getCause(); // of the login
     if (status.getCode() == Status.Code.RESOURCE_EXHAUSTED) {
       // The broker's gRPC library doesn't read messages that are far above the limit.
       return new CatamaranException("REQUEST_TOO_LARGE", status.getDescription(), Map.of(), failure);

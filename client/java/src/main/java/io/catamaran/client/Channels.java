@@ -11,8 +11,8 @@ import io.grpc.Status;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 
 /** Prepares channels that say who the client is. Thread-safe. */
 final class Channels {
@@ -79,9 +79,9 @@ final class Channels {
 
   /** Adds the password or a token to each call. */
   private static final class Login extends CallCredentials {
-    private final Callable<String> authorization;
+    private final Supplier<String> authorization;
 
-    Login(Callable<String> authorization) {
+    Login(Supplier<String> authorization) {
       this.authorization = authorization;
     }
 
@@ -90,9 +90,9 @@ final class Channels {
       executor.execute(() -> {
         Metadata login = new Metadata();
         try {
-          login.put(key("authorization"), authorization.call());
-        } catch (Exception e) {
-          applier.fail(Status.UNAUTHENTICATED.withDescription("The token callback failed: " + e).withCause(e));
+          login.put(key("authorization"), authorization.get());
+        } catch (CatamaranException e) {
+          applier.fail(Status.UNAUTHENTICATED.withDescription(e.text()).withCause(e));
           return;
         }
         applier.apply(login);

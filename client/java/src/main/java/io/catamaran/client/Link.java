@@ -33,6 +33,7 @@ final class Link<Q, A> implements Streams<Q> {
   private boolean isPausing;
   private int failures; // in a row
   private boolean hasWarned; // about these failures
+  private boolean hasWarnedOfLogin; // an earlier warning with another cause mustn't hide this one
   private String loss; // how the last stream ended, for the log; null: its broker gave a reason
   private int silentIntervalsMax = SILENT_INTERVALS_MIN;
 
@@ -102,8 +103,9 @@ final class Link<Q, A> implements Streams<Q> {
     boolean hasExpired = error.reason().equals(CatamaranException.LOGIN_EXPIRED);
     // Brokers stop and tokens expire regularly. That needs attention only if the next stream is no better.
     boolean isRoutine = failures == 0 && (hasExpired || error.reason().equals("SHUTTING_DOWN"));
-    if (!isRoutine && !hasWarned) {
+    if (!isRoutine && !(hasExpired ? hasWarnedOfLogin : hasWarned)) {
       hasWarned = true;
+      hasWarnedOfLogin |= hasExpired;
       // The next stream continues where this one ended. So an unknown outcome is nothing to warn of.
       boolean isLoss = loss != null && error.reason().equals(CatamaranException.OUTCOME_UNKNOWN);
       LOG.log(System.Logger.Level.WARNING, "{0} reconnects: {1}", name, isLoss ? loss : error.getMessage());
@@ -113,12 +115,12 @@ final class Link<Q, A> implements Streams<Q> {
     loop.schedule(() -> {
       isPausing = false;
       listener.onCanOpen();
-    }, brokers.pauseMs(++failures));
+    }, brokers.pauseMs(++failures, error));
   }
 
   private void forgetFailures() {
     failures = 0;
-    hasWarned = false;
+    hasWarned = hasWarnedOfLogin = false;
   }
 
   /** One call on a connection of its own. */

@@ -3,8 +3,10 @@ package io.catamaran.client;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Base64;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
 
 /**
  * How a client encrypts its connections and logs in. Any {@code Security} turns TLS on: a new one trusts the
@@ -16,7 +18,7 @@ public final class Security {
   String serverName;
   Path certificateFile;
   Path keyFile;
-  Callable<String> authorization; // the value of that header
+  Supplier<String> authorization; // the value of that header, or a CatamaranException
 
   /** The authorities of the brokers' certificates. */
   public Security caFile(Path file) {
@@ -50,16 +52,21 @@ public final class Security {
   /**
    * Logs in with tokens. Replaces an earlier password or token. {@code source} returns a token that is valid
    * now. It's called for each call and each new stream, on any thread, so it should keep a token until that is
-   * about to expire.
+   * about to expire. If it throws, the client retries, with the reason {@code LOGIN_EXPIRED}.
    */
   public Security token(Callable<String> source) {
     Objects.requireNonNull(source);
     authorization = () -> {
-      String token = source.call().strip();
-      if (!token.matches("[!-~]+")) {
-        throw new IllegalArgumentException("the token is empty, or has characters other than visible ASCII");
+      String token;
+      try {
+        token = source.call();
+      } catch (Exception e) {
+        throw new CatamaranException(CatamaranException.LOGIN_EXPIRED, "The token callback failed: " + e, Map.of(), e);
       }
-      return "Bearer " + token;
+      if (token == null || !token.strip().matches("[!-~]+")) {
+        throw new CatamaranException("UNAUTHENTICATED", "The token is empty, or has characters other than visible ASCII.");
+      }
+      return "Bearer " + token.strip();
     };
     return this;
   }

@@ -36,6 +36,7 @@ final class WriterCalls {
     long deadline = System.nanoTime() + timeoutNanos;
     long limit = ATTEMPT_NANOS_MIN;
     isInDoubt = false;
+    CatamaranException last = null;
     for (int failures = 1;; failures++) {
       if (channel == null) channel = brokers.connect(broker);
       // A broker that hangs must leave time for another one.
@@ -47,7 +48,8 @@ final class WriterCalls {
         brokers.answered(broker, channel);
         return answer;
       } catch (StatusRuntimeException e) {
-        CatamaranException error = brokers.judge(broker, CatamaranException.fromUnary(e));
+        last = attempt.errorOf(e, last);
+        CatamaranException error = brokers.judge(broker, last);
         isInDoubt |= attempt.isSent && error.outcome() == CatamaranException.Outcome.UNKNOWN;
         if (error.isFinal()) throw error;
         if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED) {
@@ -56,7 +58,7 @@ final class WriterCalls {
         }
         close();
         broker = brokers.next(broker);
-        if (!pause(brokers.pauseMs(failures), deadline)) throw error;
+        if (!pause(brokers.pauseMs(failures, error), deadline)) throw error;
       }
     }
   }

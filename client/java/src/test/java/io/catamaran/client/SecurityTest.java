@@ -5,8 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.catamaran.client.FakeBroker.Call;
 import io.catamaran.v1.ListUsersRequest;
 import io.catamaran.v1.ListUsersResponse;
+import io.catamaran.v1.ProduceSessionRequest;
+import io.catamaran.v1.ProduceSessionResponse;
+import io.catamaran.v1.ProduceSessionResume;
+import io.catamaran.v1.ProducerServiceGrpc;
 import io.catamaran.v1.SecurityServiceGrpc;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.ManagedChannel;
@@ -26,6 +31,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -38,6 +47,7 @@ class SecurityTest {
   @TempDir Path folder;
 
   private final List<Server> servers = new ArrayList<>();
+  private final BlockingQueue<Call<ProduceSessionRequest, ProduceSessionResponse>> sessions = new LinkedBlockingQueue<>();
   private volatile Metadata received;
   private Path ca;
   private String address;
@@ -73,6 +83,14 @@ class SecurityTest {
           public void listUsers(ListUsersRequest request, StreamObserver<ListUsersResponse> answers) {
             answers.onNext(ListUsersResponse.getDefaultInstance());
             answers.onCompleted();
+          }
+        })
+        .addService(new ProducerServiceGrpc.ProducerServiceImplBase() {
+          @Override
+          public StreamObserver<ProduceSessionRequest> produceSession(StreamObserver<ProduceSessionResponse> answers) {
+            Call<ProduceSessionRequest, ProduceSessionResponse> session = new Call<>(answers);
+            sessions.add(session);
+            return session;
           }
         })
         .intercept(new ServerInterceptor() {
@@ -122,6 +140,31 @@ class SecurityTest {
     assertEquals("Bearer first", received("authorization"));
     token.set("top\nsecret");
     assertFalse(assertFails("UNAUTHENTICATED", "visible ASCII", admin).contains("secret"));
+  }
+
+  @Test
+  void retriesATokenCallbackThatFails() throws Exception {
+    AtomicInteger calls = new AtomicInteger();
+    Security security = new Security().caFile(ca).token(() -> {
+      if (calls.incrementAndGet() <= 2) throw new IOException("the provider is down");
+      return "token";
+    });
+    admin(address, security).listUsers();
+    calls.set(0);
+    try (Producer producer = new Producer(address, new ProducerOptions().security(security))) {
+      CompletableFuture<Delivery> delivery = producer.send(Record.of("cars", null, "parked"));
+      Call<ProduceSessionRequest, ProduceSessionResponse> session = FakeBroker.take(sessions);
+      assertTrue(session.next().hasOpen());
+      ProduceSessionResume.Builder resume = ProduceSessionResume.newBuilder().setPartitionCount(1);
+      session.answer(ProduceSessionResponse.newBuilder().setMessageId(-1).setResume(resume).setWindowBytes(1_000).build());
+      assertEquals(1, session.next().getSend().getRecordsCount());
+      ProduceSessionResponse.Builder stored = ProduceSessionResponse.newBuilder().setResume(resume.setNextMessageId(1));
+      stored.addResultsBuilder().addRecordIndexes(0).getReceiptBuilder().setBaseOffset(7);
+      session.answer(stored.build());
+      assertEquals(7, delivery.get().offset());
+      assertEquals(List.of(), session.unread());
+      assertTrue(sessions.isEmpty());
+    }
   }
 
   @Test
