@@ -210,7 +210,7 @@ BatchRequest ReadBatchRequest(uint64_t session, ByteReader& in) {
   BatchRequest request{session, ReadOffset(in)};
   request.mark.epoch = LeaderEpoch(in.ReadBigEndian<int32_t>());
   request.mark.end = ReadOffset(in);
-  request.need = ReadUpTo(BatchRequest::Need::kCommitted, in);
+  request.need = ReadUpTo(BatchRequest::Need::kGuessed, in);
   request.epoch_before = LeaderEpoch(in.ReadBigEndian<int32_t>());
   if (request.from < Offset(0) || request.mark.end <= request.from) in.Fail();
   return request;

@@ -140,6 +140,7 @@ struct LogHole {
   bool ends_segment = false;             // then its batches might need more bytes
   std::optional<uint64_t> ordinal = {};  // of its first batch, until that is filled
   bool might_be_end = false;  // a power failure can leave this, or an earlier one, in unsynced data
+  Offset bound_before{0};     // bind entries name the epochs of its batches that begin before it
 };
 inline constexpr size_t kLogHolesMax = 1'000;
 

@@ -225,9 +225,9 @@ absl::StatusOr<std::optional<TailDamage>> Loader::FindDamage(const Scan& scan) {
 
 // nullopt: the log can't go on behind this damage.
 std::optional<LogHole> Loader::HoleOf(const TailDamage& damage, const Scan& scan) const {
-  const bool needs_other_replicas = damage.might_be_end || damage.might_be_value;
-  if (!config_.opens_damaged || (needs_other_replicas && !config_.keeps_behind_gaps) ||
-      damage.next.epoch < state_.epochs.last_epoch() || state_.holes.size() >= kLogHolesMax) {
+  if (!config_.opens_damaged || (damage.might_be_end && !config_.keeps_behind_gaps) ||
+      damage.next.end == Offset(0) || damage.next.epoch < state_.epochs.last_epoch() ||
+      state_.holes.size() >= kLogHolesMax) {
     return std::nullopt;
   }
   const bool ends_segment = !damage.position.has_value();
@@ -278,8 +278,10 @@ absl::Status Loader::AddHole(const TailDamage& damage, Scan& scan) {
     scan.scanned.push_back(entry);
     // Otherwise, a replica with a batch of an earlier epoch here would seem to agree.
     const bool is_within = entry.base_offset >= hole.from && entry.base_offset < hole.to;
-    if (is_within && entry.binding != 0 && entry.leader_epoch <= hole.next.epoch) {
+    const bool is_blank = entry.binding == 0 && entry.leader_epoch <= LeaderEpoch(0);
+    if (is_within && !is_blank && entry.leader_epoch <= hole.next.epoch) {
       state_.epochs.Assign(entry.leader_epoch, entry.base_offset);
+      hole.bound_before = entry.base_offset + 1;
     }
   }
   segment.batches += last - first + 1;

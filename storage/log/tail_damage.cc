@@ -195,7 +195,8 @@ absl::StatusOr<std::optional<TailDamage>> FindTailDamage(const TopicPartitionId&
   CATAMARAN_ASSIGN_OR_RETURN(BadBatch bad,
                              BadBatch::Read(*tail[0].files, position, tail[0].log_size, expected));
   std::optional<uint64_t> first_here;
-  std::optional<TailDamage> damage;
+  bool found_any = false;
+  TailDamage damage;
   for (size_t i = 0; i < tail.size(); ++i) {
     Searcher searcher(partition, tail[i], expected);
     uint64_t from = i == 0 ? position + 1 : 0;
@@ -211,26 +212,27 @@ absl::StatusOr<std::optional<TailDamage>> FindTailDamage(const TopicPartitionId&
           continue;
         }
       }
-      const bool is_certain = found->entry != nullptr || found->is_followed;
-      if (!damage.has_value() || (damage->might_be_value && is_certain)) {
-        damage = {.next = found->mark,
-                  .position = i == 0 ? std::optional(found->position) : std::nullopt,
-                  .might_be_value = !is_certain};
+      const bool is_next = i == 0 && found->position == bad.extent_end();
+      const bool is_no_value = found->entry != nullptr || found->is_followed || is_next;
+      if (damage.next.end == Offset(0) && is_no_value) {
+        damage = {found->mark, i == 0 ? std::optional(found->position) : std::nullopt};
       }
       was_synced |= found->entry != nullptr && found->entry->synced_end > expected;
-      if (was_synced && !damage->might_be_value) return damage;
+      if (was_synced && damage.next.end > Offset(0)) return damage;
       if (i == 0 && !first_here.has_value()) first_here = found->position;
+      found_any = true;
       from = found->next;
     }
   }
-  if (!damage.has_value() || was_synced) return damage;
+  if (!found_any) return std::nullopt;
+  if (was_synced) return damage;
   const uint64_t size = tail[0].log_size;
   CATAMARAN_ASSIGN_OR_RETURN(
       const bool lost,
       HasLostUnit(tail[0].files->log, position, first_here.value_or(size), size, expected));
   const bool has_lost_its_end =
       position + kBatchHeaderBytes > size || (!first_here.has_value() && bad.extent_end() > size);
-  damage->might_be_end = lost || has_lost_its_end;
+  damage.might_be_end = lost || has_lost_its_end;
   return damage;
 }
 

@@ -27,12 +27,11 @@ struct TailSegment {
 };
 
 struct TailDamage {
-  // The first valid batch after the damage that is bound to its place, or ends where another one or
-  // its file does. If there is none, the first valid one, and `might_be_value` is set.
+  // The first valid batch after the damage that is bound to its place, begins where the damaged one
+  // ends, or ends where another one or its file does. `next.end` is 0 if there is none.
   LogMark next;
   std::optional<uint64_t> position;  // none: it's in a later segment
   bool might_be_end = false;
-  bool might_be_value = false;  // of a record in the damaged batch
 };
 
 // `position` in `tail[0]` is the invalid place, where the batch at offset `expected` should begin.

@@ -250,7 +250,7 @@ class Losses(unittest.TestCase):
         third.process.send_signal(signal.SIGSTOP)
         shutil.copytree(third.data, cluster.directory / "snapshot")
         if forgets_a_term:
-            brokers.wait_for("the next election", lambda: "\ncatamaran_quorum_has_leader 0" in second.get("/metrics")[1])
+            brokers.wait_for("an election", lambda: "\ncatamaran_quorum_has_leader 0" in second.get("/metrics")[1])
         third.process.send_signal(signal.SIGCONT)
         cluster.run("produce", "t", stdin='lost\n"quoted"\n')
         meanwhile()

@@ -24,7 +24,7 @@ Offset EndOfShared(const storage::PartitionLog& log, const LogMark& mark) {
 // Up to where this log must have the same batches as the sender's.
 Offset EndOfSame(const ReplicaState& replica, const BatchRequest& request) {
   const Offset shared = EndOfShared(*replica.log, request.mark);
-  if (request.need != BatchRequest::Need::kCommitted) return shared;
+  if (request.need < BatchRequest::Need::kCommitted) return shared;
   const LogMark committed = replica.Committed();
   if (committed == LogMark()) return shared;
   const Offset end = std::max(replica.high_watermark, EndOfShared(*replica.log, committed));

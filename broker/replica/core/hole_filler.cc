@@ -44,7 +44,7 @@ bool HoleFiller::Advance() {
     filling.deleted_before = std::max(filling.deleted_before, start);
   }
   if (NeedsReload() || filling.hole == log.holes().size()) return true;
-  if (replica_.maintaining()) return false;
+  if (replica_.maintaining() || filling.awaited_digest != 0) return false;
   if (replica_.now.mono < replica_.keep_aside_again && !OthersMayLead(replica_.partition)) {
     replica_.WakeBy(replica_.keep_aside_again);  // it can't make way instead
     return false;
@@ -85,6 +85,9 @@ void HoleFiller::Ask(const storage::LogHole& hole) {
     request.mark = {epoch, next > hole.from ? std::min(next, hole.to) : hole.to};
   }
   request.need = replica_.leading() ? Need::kCommitted : Need::kAnyForm;
+  if (filling_->refused.has_value() && !filling_->guesses.back().must_be_bound) {
+    request.need = Need::kGuessed;
+  }
   // Until a reload, the log doesn't know the epochs within any hole.
   if (filling_->hole == 0 && !filling_->has_filled) {
     request.epoch_before = replica_.log->EpochAt(hole.from - 1);
@@ -126,19 +129,19 @@ void HoleFiller::EndLogAt(Offset end) {
 
 // A log that ends within the hole's epoch can't tell that it has the right batches. So a leader
 // asks once more for each epoch that another log has there, and its bind entries decide. They might
-// be damaged, too. In the end it takes the latest epoch without them, unless it knows of a later
-// one.
+// be damaged, too. In the end it takes their epoch without a proof, or the latest if they name
+// none.
 std::vector<HoleFiller::Guess> HoleFiller::Guesses() const {
-  const Offset from = replica_.log->holes()[filling_->hole].from;
+  const storage::LogHole& hole = replica_.log->holes()[filling_->hole];
+  const Offset from = hole.from;
   const std::set<LeaderEpoch>& epochs = filling_->search.epochs_there();
   if (!replica_.leading() || !replica_.IsKnownCommitted(from) || epochs.empty() ||
       !filling_->search.Awaited(replica_).empty()) {
     return {};
   }
-  std::vector<Guess> guesses;
-  if (*epochs.rbegin() >= std::max(replica_.log->EpochAt(from), filling_->filled_epoch)) {
-    guesses.push_back({*epochs.rbegin(), /*must_be_bound=*/false});
-  }
+  LeaderEpoch likeliest = std::max(replica_.log->EpochAt(from), filling_->filled_epoch);
+  if (from >= hole.bound_before) likeliest = std::max(likeliest, *epochs.rbegin());
+  std::vector<Guess> guesses = {{likeliest, /*must_be_bound=*/false}};
   for (LeaderEpoch epoch : epochs) guesses.push_back({epoch});
   return guesses;
 }
@@ -162,7 +165,7 @@ bool HoleFiller::BeginsGuessing() {
 }
 
 void HoleFiller::TakeBatches(BatchAnswer answer) {
-  filling_->filled_epoch = LastHeaderOf(answer.runs).leader_epoch;
+  filling_->received_epoch = LastHeaderOf(answer.runs).leader_epoch;
   filling_->batches = std::move(answer.runs);
 }
 
@@ -170,14 +173,13 @@ void HoleFiller::TakeIfBound(BatchAnswer answer) {
   const Offset from = replica_.log->holes()[filling_->hole].from;
   const Offset to = LastHeaderOf(answer.runs).next_offset();
   auto digest = std::make_shared<absl::StatusOr<uint32_t>>(absl::CancelledError());
+  const uint64_t number = filling_->awaited_digest = ++replica_.last_session;
   ++replica_.reads_in_flight;
   replica_.Out().read_tasks.push_back(
       {[digest, plan = replica_.log->PlanDigest(from, to)]() mutable { *digest = plan(); },
-       [this, digest, from, answer = std::move(answer)](const Times&) mutable {
-         if (filling_ == nullptr || !filling_->refused.has_value() ||
-             replica_.log->holes()[filling_->hole].from != from) {
-           return;
-         }
+       [this, digest, number, answer = std::move(answer)](const Times&) mutable {
+         if (filling_ == nullptr || filling_->awaited_digest != number) return;
+         filling_->awaited_digest = 0;
          if (digest->ok() && **digest == answer.binding) {
            TakeBatches(std::move(answer));
          } else {
@@ -253,6 +255,7 @@ void HoleFiller::OnFilled(const absl::Status& status) {
     filling_->is_full = std::any_of(holes.begin(), holes.end(),
                                     [](const auto& hole) { return hole.from == hole.to; });
     filling_->has_filled = true;
+    filling_->filled_epoch = filling_->received_epoch;
     filling_->refused.reset();
     filling_->search.OnBatchesFit();
     filling_->ask_again = MonotonicTime();

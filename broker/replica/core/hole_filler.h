@@ -40,9 +40,11 @@ class HoleFiller {
   struct Filling {
     size_t hole = 0;  // no replica has those before it
     BatchSearch search;
-    std::optional<BatchSearch> refused;         // the first search, while others guess the epoch
-    std::vector<Guess> guesses;                 // the last one is being tried
-    LeaderEpoch filled_epoch = kNoLeaderEpoch;  // of the last batch that was received
+    std::optional<BatchSearch> refused;           // the first search, while others guess the epoch
+    std::vector<Guess> guesses;                   // the last one is being tried
+    uint64_t awaited_digest = 0;                  // of the bind entries, for a guess. 0: none
+    LeaderEpoch received_epoch = kNoLeaderEpoch;  // of the last batch
+    LeaderEpoch filled_epoch = kNoLeaderEpoch;    // the same, once it has fitted
     MonotonicTime ask_again;
     int unanswered = 0;           // requests in a row
     std::vector<Buffer> batches;  // received, not written yet

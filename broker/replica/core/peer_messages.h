@@ -108,6 +108,7 @@ struct BatchRequest {
     kSameBytes,  // the sender's log isn't compacted
     kAnyForm,    // it checks the batches against its bind entries, or fills a hole
     kCommitted,  // the same for a leader's hole: its log has whatever is committed there
+    kGuessed,    // as kCommitted, but nothing proves the mark, so the recipient's might be right
   };
   uint64_t session = 0;
   Offset from{0};
@@ -132,7 +133,7 @@ struct BatchAnswer {
   Offset log_start{0};
   uint32_t binding = 0;  // as in CopiedBatches
   std::vector<Buffer> runs = {};
-  LogMark mark = {};  // with a refusal: one to ask others with, of the wanted batch's own epoch
+  LogMark mark = {};  // with a refusal: see CloserMark()
 };
 
 // The follower's log is damaged and must be deleted. Its reports in this epoch no longer count, and

@@ -145,6 +145,9 @@ void Scrubber::OnBatchRequest(BrokerId from, bool is_follower, const BatchReques
     return answer(Verdict::kCutOff);
   }
   if (!replica_.serving() || replica_.truncating() || (is_follower && !replica_.leading())) return;
+  if (request.need == BatchRequest::Need::kGuessed && request.from < log().end()) {
+    replica_.disputed = std::max(replica_.disputed.value_or(request.from), request.from);
+  }
   const std::variant<Offset, Verdict> found = FindRequested(replica_, request);
   if (const Verdict* refusal = std::get_if<Verdict>(&found)) {
     // A follower gives up batches for a refusal. This log's end and epochs might yet change.

@@ -72,7 +72,27 @@ TEST_F(ShorterLogTest, ABatchThatTheBindEntryShowsAsReplacedFillsNothing) {
   EXPECT_NE(Read(10), absl::OkStatus());
 }
 
-// Nothing but its checksum says that the offset 8 is a batch of the log.
+// The first has "last" at the offset 10, and the second "lost", of a later epoch.
+TEST_F(ShorterLogTest, ALaterEpochDoesNotOverrideTheBindEntry) {
+  pair_.Connect(false);
+  pair_.Produce("last", "value", [](auto) {});
+  pair_.Run(1);
+  pair_.Lead(kSecond, /*both=*/true);
+  pair_.Produce("lost", "value", [](auto) {});
+  pair_.Run(1);
+  const std::string older = *ReadWholeFile(pair_.disk(kSecond), path_, 1 << 20);
+  pair_.Lead(kFirst, /*both=*/true);
+  pair_.Connect(true);
+  Restart(10, [&] {
+    ASSERT_TRUE(WriteFileAtomically(pair_.disk(kSecond), path_, older).ok());
+    ASSERT_TRUE(pair_.disk(kSecond).Remove(bind_).ok());
+  });
+  EXPECT_FALSE(Has(kFirst, "lost"));
+  EXPECT_EQ(pair_.core(kSecond).log()->end(), Offset(10));
+  EXPECT_TRUE(Has(kSecond, "lost")) << "the bind file could have been the older one";
+}
+
+// Only the header of the offset 7 says that the offset 8 is no record's value.
 TEST_F(IntactCopyTest, ALogOpensWithOneUnboundBatchBetweenTwoDamagedOnes) {
   pair_.RestartBoth(config_, [this] {
     pair_.disk(kFirst).Remove("t-0/checkpoint").IgnoreError();
