@@ -7,14 +7,14 @@ find_package(tomlplusplus REQUIRED CONFIG)
 catamaran_library(
   NAME catamaran_broker_base
   SOURCES clocks/clock_judge.cc clocks/clock_watch.cc disks/disk_watch.cc disks/sync_pace.cc front/admission.cc
-          metrics/metrics.cc runtime/host_port.cc runtime/listen.cc
+          metrics/metrics.cc runtime/host_port.cc runtime/listen.cc runtime/read_allowance.cc
   DEPS catamaran_net)
 catamaran_library(
   NAME catamaran_replica
   SOURCES replica/core/agreement.cc replica/core/batch_search.cc replica/core/hole_filler.cc replica/core/reporter.cc
           replica/core/follower.cc replica/core/hidden_batches.cc replica/core/in_sync.cc replica/core/leader.cc
           replica/core/leader_sessions.cc replica/core/maintainer.cc replica/core/not_leading.cc
-          replica/core/pending_acks.cc replica/core/producer_search.cc
+          replica/core/pending_acks.cc replica/core/producer_charges.cc replica/core/producer_search.cc
           replica/core/producer_successors.cc replica/core/produces.cc
           replica/core/readers.cc replica/core/rebuilder.cc replica/core/replica_core.cc replica/core/replica_parts.cc
           replica/core/replica_state.cc replica/core/scrubber.cc replica/core/scrubber_peers.cc
@@ -59,6 +59,7 @@ catamaran_library(
           security/accounts.cc
           security/acl_authorizer.cc
           security/acl_index.cc
+          security/budgets.cc
           service/authorizer.cc
           security/doorman.cc
           security/login_cache.cc
@@ -100,7 +101,7 @@ catamaran_library(
        service/admin/loss_findings.cc service/admin/partition_findings.cc service/admin/partitions.cc service/admin/quorum.cc
        service/admin/restart_check.cc service/admin/security.cc service/admin/settings.cc node/group_metrics.cc node/node.cc
        observe/quorum_state.cc process/broker.cc process/quorum_watch.cc process/registration.cc
-       front/api/activity_api.cc front/api/cluster_activity.cc
+       front/api/activity_api.cc front/api/budget_list.cc front/api/cluster_activity.cc
        front/api/peer_api.cc front/api/remote_peer.cc front/api/transact.cc front/api/transaction_api.cc
        service/transactions/here.cc service/transactions/network.cc service/transactions/permitted.cc
        service/transactions/transactions.cc service/transactions/watch.cc
@@ -132,7 +133,8 @@ catamaran_library(
   NAME catamaran_broker_rpc
   SOURCES front/grpc/callers.cc front/grpc/message_codec.cc front/grpc/remote_channels.cc
           front/grpc/forwarded_server.cc front/grpc/server.cc front/grpc/services.cc front/grpc/status.cc
-          front/grpc/entrance.cc front/grpc/gate.cc front/grpc/tls_credentials.cc front/grpc/unary_call.cc
+          front/grpc/early_login.cc front/grpc/entrance.cc front/grpc/gate.cc front/grpc/health_service.cc
+          front/grpc/tls_credentials.cc front/grpc/unary_call.cc
   DEPS catamaran_broker_node catamaran_grpc_pollers gRPC::grpc++_reflection
   GRPC)
 catamaran_library(
@@ -154,11 +156,11 @@ catamaran_library(
   NAME catamaran_broker_process
   COLD observe/deletion_log.cc observe/fencing_log.cc observe/in_sync_gate.cc observe/leadership_log.cc
        observe/metrics_export.cc observe/partition_metrics.cc observe/probes.cc observe/process_gauges.cc
-       peer/replication_setup.cc process/accept.cc process/aside_command.cc process/displaced.cc process/grpc_setup.cc process/kafka_front.cc
+       peer/replication_setup.cc process/accept.cc process/receive.cc process/aside_command.cc process/displaced.cc process/grpc_setup.cc process/kafka_front.cc
        process/live_appliers.cc process/process.cc process/process_options.cc process/recover_quorum.cc
        process/restart.cc process/security.cc process/service_manager.cc process/stop_signals.cc process/version.cc runtime/heartbeat.cc
        config/quorum_setup.cc process/console_front.cc process/grpc_front.cc observe/peer_tls_log.cc
-       observe/metrics_login.cc observe/security_state.cc
+       observe/budget_state.cc observe/metrics_login.cc observe/security_state.cc
   DEPS catamaran_broker_rpc catamaran_console catamaran_kafka catamaran_raft_recovery catamaran_raft_rocks
        prometheus-cpp::core
   GRPC)

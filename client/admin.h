@@ -248,6 +248,9 @@ class Admin {
   // Aborts the transaction that is open now, in all its partitions and groups. kUnknownTransaction,
   // kInvalidTransactionState (none is open).
   absl::Status AbortTransaction(std::string_view id);
+  // Deletes a writer with its state, or a transactional id. kUnknownTransaction,
+  // kInvalidTransactionState (a transaction is open), kUnsupportedVersion below feature level 12.
+  absl::Status DeleteTransactionalId(std::string_view id);
 
   // The quorum as its leader sees it, confirmed by a majority. With `stale`, the local view of any
   // node, also without a leader. kLeaderUnknown, kNotSupported (a broker without a quorum).
@@ -291,6 +294,8 @@ class Admin {
   // Sets and removes limits, and returns the quota after the change.
   absl::StatusOr<Quota> AlterQuota(const QuotaEntity& entity, const QuotaLimits& set,
                                    const std::vector<std::string>& remove = {});
+  // Those of `principal`, such as "User:ada", or of all if that is empty.
+  absl::StatusOr<BudgetList> ListBudgets(std::string_view principal = "");
 
  private:
   friend class QueueAdmin;

@@ -122,8 +122,10 @@ enum class HealthFindingKind : uint8_t {
   kPermissionsNotEnforced = 27,
   kListenerMissing = 28,
   kDeadLettersStuck = 29,
+  kSecurityOptional = 30,
+  kBudgetReached = 31,
 };
-inline constexpr HealthFindingKind kHealthFindingKindLast = HealthFindingKind::kDeadLettersStuck;
+inline constexpr HealthFindingKind kHealthFindingKindLast = HealthFindingKind::kBudgetReached;
 
 struct PartitionHealth {
   std::string topic;

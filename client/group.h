@@ -56,6 +56,7 @@ struct GroupSummary {
   GroupState state = GroupState::kUnknown;
   int32_t member_count = 0;
   BrokerId coordinator = kNoBroker;
+  std::string owner = {};  // the principal whose budget it counts in; empty: none
 };
 
 struct GroupList {

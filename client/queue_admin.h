@@ -41,6 +41,7 @@ struct QueueSummary {
   QueueCounts counts;
   absl::Status incomplete;        // why a partition is missing in the counts
   std::string dead_letter_topic;  // empty: dead records are dropped
+  std::string owner = {};         // the principal whose budget it counts in; empty: none
 };
 
 struct QueuePartition {

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "base/ids.h"
 #include "client/client_options.h"
 
@@ -99,6 +100,20 @@ using QuotaLimits = std::map<std::string, double>;
 struct Quota {
   QuotaEntity entity;
   QuotaLimits limits;
+};
+
+// What a principal uses of its part of a limit, where it's nearest to that.
+struct Budget {
+  std::string principal;
+  std::string kind;  // such as "connections"
+  int64_t used = 0;
+  int64_t limit = 0;
+  BrokerId broker = kNoBroker;  // kNoBroker: the limit is the cluster's
+};
+
+struct BudgetList {
+  std::vector<Budget> budgets;  // the fullest first, at most 1,000
+  absl::Status incomplete;      // why a broker's are missing
 };
 
 }  // namespace catamaran::client

@@ -26,7 +26,8 @@ struct LoginOptions {
   std::string user;
   std::string password;
   // Returns a token of the cluster's OIDC provider that is valid now. It's called for each call and
-  // each new stream, on any thread, so it should keep a token until that is about to expire.
+  // each new stream, on any thread, so it should keep a token until that is about to expire. After
+  // an error, the call is retried as after kLoginExpired.
   std::function<absl::StatusOr<std::string>()> token;
 };
 

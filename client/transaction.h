@@ -54,6 +54,7 @@ struct TransactionSummary {
   Duration timeout{0};                   // an open transaction is aborted at this age
   int64_t sequence = 0;                  // of a writer's last committed transaction
   BrokerId coordinator = kNoBroker;
+  std::string owner = {};  // the principal whose budget it counts in; empty: none
 };
 
 struct TransactionFilter {

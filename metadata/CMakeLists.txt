@@ -1,8 +1,8 @@
 catamaran_library(
   NAME catamaran_metadata
-  SOURCES image/config_notes.cc image/dynamic_config.cc image/group_config.cc image/entry_codec.cc image/image.cc image/kafka_settings.cc image/nearest_name.cc
+  SOURCES image/budgets.cc image/config_notes.cc image/dynamic_config.cc image/group_config.cc image/entry_codec.cc image/image.cc image/kafka_settings.cc image/nearest_name.cc
           image/log_comparison.cc image/partition_codec.cc image/partition_rules.cc image/replay.cc image/replay_snapshot.cc
-          image/topic_config.cc controller/controller.cc controller/controller_brokers.cc
+          image/replay_topics.cc image/topic_config.cc controller/controller.cc controller/controller_brokers.cc
           controller/controller_configs.cc controller/controller_moves.cc controller/controller_partitions.cc controller/controller_security.cc
           controller/partition_moves.cc controller/placement.cc controller/placement_quotas.cc controller/rebalance.cc
           controller/slow_disks.cc service/broker_sessions.cc service/call_codec.cc service/member_calls.cc

@@ -138,7 +138,7 @@ struct Channel::Tls {
     const long verdict = SSL_get_verify_result(ssl.get());
     const std::string reason = TakeOpenSslError();
     if (verdict != X509_V_OK) {
-      failure = Cat("its certificate isn't valid: ", X509_verify_cert_error_string(verdict));
+      failure = Cat(kCertificateRefusal, ": ", X509_verify_cert_error_string(verdict));
     } else if (end == Progress::kEnded || at_end) {
       failure = "the other side closed the connection";
     } else if (failure.empty()) {

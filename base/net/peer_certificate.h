@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "base/ids.h"
 
 struct x509_st;
@@ -26,5 +27,11 @@ struct PeerCertificate {
 PeerCertificate DescribeCertificate(const x509_st* certificate);
 // One that can't be read has a refusal.
 PeerCertificate DescribeCertificate(std::string_view pem);
+
+// What the error of a TLS handshake says if the other side's certificate was refused.
+inline constexpr char kCertificateRefusal[] = "its certificate isn't valid";
+inline bool IsCertificateRefusal(const absl::Status& failure) {
+  return failure.message().find(kCertificateRefusal) != absl::string_view::npos;
+}
 
 }  // namespace catamaran

@@ -20,6 +20,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "base/budget.h"
 #include "base/clock.h"
 #include "base/mutex.h"
 #include "broker/methods/methods.h"
@@ -66,13 +67,25 @@ struct AdmissionOptions {
   int32_t connections_max = 10'000;
   // Until Open() only the quorum is answered for; everything else is LEADER_UNKNOWN.
   bool closed_at_first = false;
+  std::shared_ptr<BudgetBook> budgets = std::make_shared<BudgetBook>();
+};
+
+// A connection, and the principal in whose budgets its work counts. A connection with several
+// principals counts as one for each.
+struct Sender {
+  Sender(const char* peer) : key(peer) {}  // NOLINT(google-explicit-constructor)
+  Sender(const std::string& peer,
+         const std::string& principal = "")  // NOLINT(google-explicit-constructor)
+      : key(principal.empty() ? peer : peer + principal), owner(principal) {}
+
+  std::string key;
+  std::string owner;  // empty: none
 };
 
 // Those of the limits above that can change at run time.
 enum class CallLimit : uint8_t { kCalls, kStreams, kConnections };
 
-// Thread-safe. One for all fronts of a broker, and shared by every call that it admitted. `peer`
-// names a connection.
+// Thread-safe. One for all fronts of a broker, and shared by every call that it admitted.
 class Admission : public std::enable_shared_from_this<Admission> {
  public:
   Admission(const AdmissionOptions& options, Counters* counters, Clock* clock)
@@ -127,15 +140,15 @@ class Admission : public std::enable_shared_from_this<Admission> {
   enum class Needs : uint8_t { kNothing, kMetadata };
   // kRequestTooLarge, kOverloaded when a limit is reached, kLeaderUnknown before Open() and after
   // Leave().
-  absl::StatusOr<Ticket> AdmitCall(const std::string& peer, const RequestSize& size, Work work,
+  absl::StatusOr<Ticket> AdmitCall(const Sender& peer, const RequestSize& size, Work work,
                                    Needs needs = Needs::kMetadata);
-  absl::StatusOr<Ticket> AdmitStream(const std::string& peer);
+  absl::StatusOr<Ticket> AdmitStream(const Sender& peer);
   // kRequestTooLarge: it mustn't be decoded.
   absl::Status CheckSize(const RequestSize& size) const;
 
   // A stream's message of `bytes` is in work until the credit goes. Never refuses: the bytes are
   // here already.
-  StreamCredit Account(const std::string& peer, int64_t bytes, Work work = Work::kWriting);
+  StreamCredit Account(const Sender& peer, int64_t bytes, Work work = Work::kWriting);
   // An answer on its way, until the client has taken it.
   class Untaken {
    public:
@@ -145,7 +158,7 @@ class Admission : public std::enable_shared_from_this<Admission> {
   // The same for an answer that is about to be sent, or kOverloaded when the connection, or all
   // together, hold too much that isn't sent: a client that asks and never reads. One answer always
   // fits.
-  absl::StatusOr<StreamCredit> AdmitAnswer(const std::string& peer, int64_t bytes, Work work,
+  absl::StatusOr<StreamCredit> AdmitAnswer(const Sender& peer, int64_t bytes, Work work,
                                            const std::weak_ptr<Untaken>& answer);
 
   // Told once when its turn has come, on any thread, outside of every lock of ours.
@@ -156,13 +169,13 @@ class Admission : public std::enable_shared_from_this<Admission> {
   };
   // For a request that is in memory already: it's admitted while the bytes in work are below their
   // limits. An empty ticket: `waiter` gets the real one later. kLeaderUnknown as above.
-  absl::StatusOr<Ticket> AdmitInTurn(const std::string& peer, int64_t bytes, Work work,
+  absl::StatusOr<Ticket> AdmitInTurn(const Sender& peer, int64_t bytes, Work work,
                                      const std::weak_ptr<Waiter>& waiter);
   // Whether a stream of `peer` that writes may be read from. If not, `waiter` is told when it may.
-  bool MayRead(const std::string& peer, const std::weak_ptr<Waiter>& waiter);
+  bool MayRead(const Sender& peer, const std::weak_ptr<Waiter>& waiter);
   // Ends the calls whose answers have waited for too long: everybody's where all together hold too
   // much for `bytes` more, only the peer's where its connection does.
-  void MakeRoom(const std::string& peer, int64_t bytes, Work work);
+  void MakeRoom(const Sender& peer, int64_t bytes, Work work);
 
   const AdmissionOptions& options() const { return options_; }
   size_t message_bytes_max() const { return options_.message_bytes_max; }
@@ -173,37 +186,49 @@ class Admission : public std::enable_shared_from_this<Admission> {
   enum class Gate : uint8_t { kStarting, kOpen, kLeft };
   struct Waiting {
     uint64_t number = 0;  // in the order of arrival
-    std::string peer;
+    Sender peer;
     std::optional<int64_t> bytes;  // of a request; none: a stream
     Work work = Work::kWriting;
     std::weak_ptr<Waiter> waiter;
   };
   struct Connection {
+    std::string owner;
     int64_t calls = 0;  // streams too
     int64_t bytes = 0;
     int64_t credits = 0;
     std::vector<Waiting> waiting;  // for this connection's own limit
   };
   // The limit that is reached.
-  enum class Lack : uint8_t { kNone, kBytes, kConnectionBytes, kCalls, kConnections };
+  enum class Lack : uint8_t {
+    kNone,
+    kBytes,
+    kConnectionBytes,
+    kCalls,
+    kConnections,
+    kOwnBytes,
+    kOwnCalls,
+    kOwnConnections
+  };
+  static bool IsOwn(Lack lack) { return lack >= Lack::kOwnBytes; }
   using Turns = std::vector<std::pair<std::shared_ptr<Waiter>, Ticket>>;
 
   absl::Status CheckOpen() const;
-  Lack LackOfBytes(const std::string& peer, int64_t bytes, Work work) const
+  Lack LackOfBytes(const Sender& peer, int64_t bytes, Work work) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  Lack LackOfCalls(const std::string& peer, Work work) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  Lack LackOf(const std::string& peer, std::optional<int64_t> bytes, Work work) const
+  Lack LackOfCalls(const Sender& peer, Work work) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  Lack LackOf(const Sender& peer, std::optional<int64_t> bytes, Work work) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  absl::Status Refusal(Lack lack) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  absl::Status Refusal(Lack lack, const Sender& peer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // False: it can begin now.
-  bool MustWait(const std::string& peer, std::optional<int64_t> bytes, Work work,
+  bool MustWait(const Sender& peer, std::optional<int64_t> bytes, Work work,
                 const std::weak_ptr<Waiter>& waiter) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  Connection& AddBytes(const std::string& peer, int64_t bytes, Work work)
+  Connection& ConnectionOf(const Sender& peer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void AddBytes(Connection& connection, int64_t bytes, Work work)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  Ticket TakeTicket(const std::string& peer, int64_t bytes, Work work, bool stream)
+  Ticket TakeTicket(const Sender& peer, int64_t bytes, Work work, bool stream)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // `answer`: its key in untaken_; 0: none.
-  StreamCredit TakeCredit(const std::string& peer, int64_t bytes, Work work, uint64_t answer)
+  StreamCredit TakeCredit(const Sender& peer, int64_t bytes, Work work, uint64_t answer)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Release(const Ticket& ticket);
   void ReleaseCredit(const std::string& peer, int64_t bytes, Work work, uint64_t answer);
@@ -216,13 +241,19 @@ class Admission : public std::enable_shared_from_this<Admission> {
 
   struct Answer {
     MonotonicTime sent;
-    std::string peer;
+    Sender peer;
     std::weak_ptr<Untaken> call;
   };
 
   const AdmissionOptions options_;
   Counters* const counters_;
   Clock* const clock_;
+  const LedgerRef own_bytes_ =
+      options_.budgets->Open(BudgetKind::kRequestBytes, options_.inflight_bytes_max);
+  const LedgerRef own_calls_ = options_.budgets->Open(BudgetKind::kCalls, options_.calls_max);
+  const LedgerRef own_streams_ = options_.budgets->Open(BudgetKind::kStreams, options_.streams_max);
+  const LedgerRef own_connections_ =
+      options_.budgets->Open(BudgetKind::kBusyConnections, options_.connections_max);
   std::atomic<Gate> gate_;
   std::atomic<int64_t> calls_{0};  // streams too
   Mutex mu_;
@@ -235,6 +266,9 @@ class Admission : public std::enable_shared_from_this<Admission> {
   std::array<int64_t, kWorks> bytes_of_ ABSL_GUARDED_BY(mu_) = {};  // parts of bytes_
   // Invariant: the first of each lacks something that a release gives back.
   std::array<std::deque<Waiting>, kWorks> queues_ ABSL_GUARDED_BY(mu_);
+  // By owner, those that wait for room in its budgets, so that they delay nobody else. None is
+  // empty.
+  std::map<std::string, std::deque<Waiting>> over_budget_ ABSL_GUARDED_BY(mu_);
   uint64_t waiters_ ABSL_GUARDED_BY(mu_) = 0;                // so far
   std::map<uint64_t, Answer> untaken_ ABSL_GUARDED_BY(mu_);  // by age
   uint64_t last_answer_ ABSL_GUARDED_BY(mu_) = 0;

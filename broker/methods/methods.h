@@ -112,16 +112,19 @@ constexpr Work WorkOf(Operation operation, Resource resource) {
   X(SecurityService, DeleteAcls, Unary, security, Together, kAlter, kCluster)           \
   X(SecurityService, CheckAccess, Unary, security, Together, kDescribe, kCluster)       \
   X(SecurityService, ListQuotas, Unary, security, Together, kDescribeConfigs, kCluster) \
-  X(SecurityService, UpdateQuota, Unary, security, Together, kAlterConfigs, kCluster)
+  X(SecurityService, UpdateQuota, Unary, security, Together, kAlterConfigs, kCluster)   \
+  X(SecurityService, ListBudgets, Unary, security, Together, kDescribe, kCluster)
 // Transact also needs the right to write to its transactional id.
-#define CATAMARAN_TRANSACTION_SERVICE(X)                                                       \
-  X(TransactionService, Transact, Unary, transactions, Alone, kWrite, kTopic)                  \
-  X(TransactionService, GetWriter, Unary, transactions, Together, kDescribe, kTransactionalId) \
-  X(TransactionService, ListTransactions, Unary, transactions, Together, kDescribe,            \
-    kTransactionalId)                                                                          \
-  X(TransactionService, DescribeTransaction, Unary, transactions, Together, kDescribe,         \
-    kTransactionalId)                                                                          \
-  X(TransactionService, AbortTransaction, Unary, transactions, Together, kWrite, kTransactionalId)
+#define CATAMARAN_TRANSACTION_SERVICE(X)                                                           \
+  X(TransactionService, Transact, Unary, transactions, Alone, kWrite, kTopic)                      \
+  X(TransactionService, GetWriter, Unary, transactions, Together, kDescribe, kTransactionalId)     \
+  X(TransactionService, ListTransactions, Unary, transactions, Together, kDescribe,                \
+    kTransactionalId)                                                                              \
+  X(TransactionService, DescribeTransaction, Unary, transactions, Together, kDescribe,             \
+    kTransactionalId)                                                                              \
+  X(TransactionService, AbortTransaction, Unary, transactions, Together, kWrite, kTransactionalId) \
+  X(TransactionService, DeleteTransactionalId, Unary, transactions, Together, kWrite,              \
+    kTransactionalId)
 #define CATAMARAN_ACTIVITY_SERVICE(X) \
   X(ActivityService, GetActivity, Unary, activity, Together, kDescribe, kTopic)
 // A subject has the rights of its topic (broker/service/schemas/subject_rights.h).

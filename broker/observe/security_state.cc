@@ -6,6 +6,7 @@
 #include <chrono>
 #include <utility>
 
+#include "absl/strings/str_join.h"
 #include "base/duration_text.h"
 #include "base/net/openssl.h"
 #include "base/text.h"
@@ -81,6 +82,19 @@ void AddCertificateFinding(const std::vector<CertificateState>& states, Timestam
       "Replace the files with a valid certificate, its key and its authority. The broker takes "
       "them within seconds, without a restart.";
   trouble->losses[HealthKind::kCertificateExpiring][self] = std::move(finding);
+}
+
+// Only information, since a rolling restart waits for good health.
+void AddOptionalFinding(const std::vector<std::string>& keys, BrokerId self,
+                        StorageTrouble* trouble) {
+  if (keys.empty()) return;
+  trouble->losses[HealthKind::kSecurityOptional][self] = {
+      .severity = HealthSeverity::kInfo,
+      .message = Cat("Broker ", self.value(), " has \"optional\" in ", absl::StrJoin(keys, ", "),
+                     ", which protects nothing."),
+      .action =
+          "When all clients and brokers have TLS and logins, set these to required, and restart.",
+      .count = 1};
 }
 
 void AddPermissionsFinding(PermissionMode mode, size_t acls, BrokerId self,

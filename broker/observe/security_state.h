@@ -34,5 +34,8 @@ void AddCertificateFinding(const std::vector<CertificateState>& states, Timestam
                            BrokerId self, StorageTrouble* trouble);
 void AddPermissionsFinding(PermissionMode mode, size_t acls, BrokerId self,
                            StorageTrouble* trouble);
+// `keys`: of the settings that are "optional".
+void AddOptionalFinding(const std::vector<std::string>& keys, BrokerId self,
+                        StorageTrouble* trouble);
 
 }  // namespace catamaran::broker

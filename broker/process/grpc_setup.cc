@@ -6,16 +6,36 @@
 
 #include "absl/synchronization/mutex.h"
 #include "base/clock.h"
+#include "base/mutex.h"
 #include "broker/runtime/logging.h"
+#include "broker/security/audit.h"
 
 namespace catamaran::broker {
 namespace {
+
+struct GrpcAudit {
+  Mutex mu;
+  Audit* audit ABSL_GUARDED_BY(mu) = nullptr;
+};
+GrpcAudit& TheGrpcAudit() {
+  static auto* const audit = new GrpcAudit();
+  return *audit;
+}
+
+// gRPC tells of a refused certificate only in its log, and without the address.
+void AuditGrpcError(std::string_view message) {
+  if (message.find("certificate verify failed") == std::string_view::npos) return;
+  MutexLock lock(&TheGrpcAudit().mu);
+  AuditIfCertificateRefused(TheGrpcAudit().audit, "",
+                            MakeError(Reason::kTlsFailed, Cat("gRPC says ", kCertificateRefusal)));
+}
 
 // Any client can cause most of these messages, so at most one per second is logged. Otherwise they
 // would displace important ones.
 void LogGrpcError(gpr_log_func_args* args) {
   static std::atomic<int64_t> next_at{0};
   if (args->severity != GPR_LOG_SEVERITY_ERROR) return;
+  AuditGrpcError(args->message);
   const int64_t now = SystemClock().Now().since_start.count();
   int64_t at = next_at.load();
   const int64_t second = Duration(std::chrono::seconds(1)).count();
@@ -24,6 +44,11 @@ void LogGrpcError(gpr_log_func_args* args) {
 }
 
 }  // namespace
+
+void AuditGrpcHandshakes(Audit* audit) {
+  MutexLock lock(&TheGrpcAudit().mu);
+  TheGrpcAudit().audit = audit;
+}
 
 void SetUpGrpc() {
   gpr_set_log_function(LogGrpcError);

@@ -7,4 +7,8 @@ namespace catamaran::broker {
 // as possible.
 void SetUpGrpc();
 
+class Audit;
+// Certificates that gRPC refuses go to `audit`, until this is called with null.
+void AuditGrpcHandshakes(Audit* audit);
+
 }  // namespace catamaran::broker

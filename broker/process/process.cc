@@ -19,6 +19,7 @@
 #include "broker/front/grpc/forwarded_server.h"
 #include "broker/front/grpc/remote_channels.h"
 #include "broker/front/http/http.h"
+#include "broker/observe/budget_state.h"
 #include "broker/observe/deletion_log.h"
 #include "broker/observe/fencing_log.h"
 #include "broker/observe/in_sync_gate.h"
@@ -51,6 +52,7 @@
 #include "broker/runtime/listen.h"
 #include "broker/runtime/logging.h"
 #include "broker/service/admin/loss_findings.h"
+#include "metadata/image/budgets.h"
 #include "storage/data_directory.h"
 #include "storage/sync_service.h"
 
@@ -104,6 +106,7 @@ class BrokerProcessImpl final : public BrokerProcess, private Front {
   BrokerSeams MakeSeams();
   metadata::MetadataServiceOptions MakeMetadataOptions();
   StorageTrouble OwnTrouble();
+  std::vector<BudgetUse> BudgetUses() const;
   void DescribeSelf(const std::string& replication, metadata::RegisterBrokerCommand* command);
   RpcParts MakeRpcParts();
   absl::Status StartHttp();
@@ -127,8 +130,8 @@ class BrokerProcessImpl final : public BrokerProcess, private Front {
   InSyncGate in_sync_{&SystemClock(),
                       std::chrono::milliseconds(config_.startup_in_sync_timeout_ms)};
   const Probes probes_{MakeProbeSources()};
-  const std::shared_ptr<Admission> admission_ =
-      std::make_shared<Admission>(MakeAdmissionOptions(config_), &counters_, &SystemClock());
+  const std::shared_ptr<Admission> admission_ = std::make_shared<Admission>(
+      MakeAdmissionOptions(config_, security_.budgets()), &counters_, &SystemClock());
   HostPort http_address_;
 
   // In the order of creation.
@@ -278,7 +281,18 @@ StorageTrouble BrokerProcessImpl::OwnTrouble() {
                         &trouble);
   AddPermissionsFinding(security_.options().permissions, image->security()->acls->size(), self,
                         &trouble);
+  AddOptionalFinding(security_.OptionalKeys(), self, &trouble);
+  AddBudgetFinding(BudgetUses(), self, &trouble);
   return trouble;
+}
+
+// The controller reports those of the metadata.
+std::vector<BudgetUse> BrokerProcessImpl::BudgetUses() const {
+  const metadata::ImageRef image = broker_->metadata().image();
+  std::vector<BudgetUse> uses = security_.budgets()->Uses();
+  if (image->controller() != broker_->self()) return uses;
+  for (BudgetUse& use : metadata::BudgetUses(*image)) uses.push_back(std::move(use));
+  return uses;
 }
 
 BrokerSeams BrokerProcessImpl::MakeSeams() {
@@ -352,6 +366,7 @@ absl::Status BrokerProcessImpl::MakeBroker() {
   };
   options.node.authorizer = security_.authorizer();
   options.node.guards = security_.guards();
+  options.node.groups.budgets = options.node.transactions.budgets = security_.budgets();
   options.node.version = VersionText();
   options.node.own_trouble = [this] { return OwnTrouble(); };
   options.node.own_config = LiveValuesOf(config_);
@@ -447,6 +462,7 @@ absl::Status BrokerProcessImpl::StartHttp() {
   options.tables.push_back([gauges] { return ProcessTables(gauges); });
   options.tables.push_back(
       [this] { return CertificateMetrics(StatesOf(security_.certificates())); });
+  options.tables.push_back([this] { return BudgetMetrics(BudgetUses()); });
   metrics_ = std::make_unique<MetricsExport>(&counters_, std::move(options));
   http_address_ = *ParseHostPort(config_.listen_http);
   const ListenerOptions listener = ListenersOf(config_, ListenerOptions::Protocol::kHttp).front();
@@ -455,7 +471,8 @@ absl::Status BrokerProcessImpl::StartHttp() {
                             .port = http_address_.port,
                             .tls = listener.tls,
                             .certificates = guards.tls,
-                            .counters = &counters_};
+                            .counters = &counters_,
+                            .audit = guards.audit};
   HttpSources sources;
   sources.check_login = MakeMetricsLogin(listener, guards.authenticator, security_.authorizer());
   sources.metrics = [this] { return metrics_->Text(); };

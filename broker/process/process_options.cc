@@ -43,8 +43,10 @@ RpcOptions MakeRpcOptions(const BrokerConfig& config) {
   return options;
 }
 
-AdmissionOptions MakeAdmissionOptions(const BrokerConfig& config) {
+AdmissionOptions MakeAdmissionOptions(const BrokerConfig& config,
+                                      std::shared_ptr<BudgetBook> budgets) {
   AdmissionOptions options;
+  options.budgets = std::move(budgets);
   options.message_bytes_max = static_cast<size_t>(config.request_bytes);
   options.inflight_bytes_max = config.inflight_bytes;
   options.connection_inflight_bytes_max = config.connection_inflight_bytes;

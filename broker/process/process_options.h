@@ -17,7 +17,8 @@ namespace catamaran::broker {
 
 NodeOptions MakeNodeOptions(const BrokerConfig& config);
 RpcOptions MakeRpcOptions(const BrokerConfig& config);
-AdmissionOptions MakeAdmissionOptions(const BrokerConfig& config);
+AdmissionOptions MakeAdmissionOptions(const BrokerConfig& config,
+                                      std::shared_ptr<BudgetBook> budgets);
 storage::JournalOptions MakeJournalOptions(FileSystem& files, uint64_t start, Counters* counters);
 
 // Storage problems that only this broker knows about, for the cluster's health. Thread-safe.

@@ -1,7 +1,10 @@
 #include "broker/process/security.h"
 
+#include <sys/resource.h>
+
 #include <algorithm>
 #include <filesystem>
+#include <set>
 #include <utility>
 
 #include "base/error.h"
@@ -9,11 +12,15 @@
 #include "base/text.h"
 #include "base/thread_executor.h"
 #include "broker/config/security_config.h"
+#include "broker/front/console/exchange.h"
+#include "broker/front/kafka/server.h"
 #include "broker/observe/peer_tls_log.h"
+#include "broker/process/grpc_setup.h"
 #include "broker/runtime/logging.h"
 #include "broker/security/audit_file.h"
 #include "broker/security/doorman.h"
 #include "broker/security/logins.h"
+#include "metadata/service/watch_hub.h"
 
 namespace catamaran::broker {
 namespace {
@@ -27,6 +34,15 @@ bool AnyListener(const BrokerConfig& config, bool (*matches)(const ListenerOptio
     }
   }
   return false;
+}
+
+// Logs and other brokers need descriptors, too.
+Budgets::Limits SharedLimits() {
+  rlimit files{};
+  const rlim_t most = getrlimit(RLIMIT_NOFILE, &files) == 0 ? files.rlim_cur / 2 : RLIM_INFINITY;
+  return {.connections = static_cast<int64_t>(std::min<rlim_t>(kafka::kConnectionsMax, most)),
+          .watches = static_cast<int64_t>(metadata::WatchHubOptions().watchers_max),
+          .http_streams = kConsoleStreamsMax};
 }
 
 void LogOidcKeys(const absl::StatusOr<size_t>& keys) {
@@ -43,7 +59,12 @@ void LogOidcKeys(const absl::StatusOr<size_t>& keys) {
 }  // namespace
 
 Security::Security(const BrokerConfig* config, Counters* counters)
-    : config_(*config), counters_(counters), quotas_(&SystemClock(), counters) {}
+    : config_(*config),
+      counters_(counters),
+      quotas_(&SystemClock(), counters),
+      budgets_(std::make_shared<BudgetBook>(), SharedLimits()) {}
+
+Security::~Security() { AuditGrpcHandshakes(nullptr); }
 
 absl::Status Security::Load(KnownSecuritySource known) {
   CATAMARAN_ASSIGN_OR_RETURN(options_, LoadSecurityOptions(config_));
@@ -56,15 +77,34 @@ absl::Status Security::Load(KnownSecuritySource known) {
     CATAMARAN_ASSIGN_OR_RETURN(audit_, OpenAuditFile(audit, &SystemClock(), counters_));
   }
   guards_.audit = audit_.get();
+  AuditGrpcHandshakes(guards_.audit);
   authorizer_ = std::make_unique<AclAuthorizer>(options_, &SystemClock(), counters_, audit_.get());
   CATAMARAN_RETURN_IF_ERROR(LoadLogins(std::move(known)));
 
   guards_.quotas = &quotas_;
+  guards_.budgets = &budgets_;
   const DoorLimits door = {.per_address = config_.connections_per_address,
                            .login_timeout = std::chrono::milliseconds(config_.login_timeout_ms)};
-  guards_.doorman = std::make_shared<Doorman>(door, counters_);
+  guards_.doorman = std::make_shared<Doorman>(door, counters_, &budgets_);
 
   return absl::OkStatus();
+}
+
+std::vector<std::string> Security::OptionalKeys() const {
+  using Protocol = ListenerOptions::Protocol;
+  std::set<std::string> keys;
+  if (peer_tls_.mode == TlsMode::kOptional) keys.insert("tls.brokers");
+  for (const auto& [protocol, tls] :
+       {std::pair(Protocol::kGrpc, "tls.client"), {Protocol::kKafka, "tls.kafka"}}) {
+    for (const ListenerOptions& listener : ListenersOf(config_, protocol)) {
+      const std::string own = Cat("listeners.", listener.name, ".");
+      if (listener.tls == TlsMode::kOptional)
+        keys.insert(listener.name.empty() ? tls : own + "tls");
+      if (listener.login == LoginMode::kOptional)
+        keys.insert((listener.name.empty() ? "security." : own) + "login");
+    }
+  }
+  return {keys.begin(), keys.end()};
 }
 
 absl::Status Security::CheckFiles() {
@@ -136,6 +176,7 @@ absl::StatusOr<const TlsSource*> Security::Follow(CertificateFiles files) {
 
 void Security::OnImage(const metadata::MetadataImage& image) {
   quotas_.Set(image.security()->quotas);
+  budgets_.OnImage(image);
   authorizer_->OnImage(image);
   // A new image comes from a controller. So a broker that starts is confirmed before it serves.
   if (metadata_ != nullptr && !confirmed_) Confirm();

@@ -11,6 +11,7 @@
 #include "broker/security/accounts.h"
 #include "broker/security/acl_authorizer.h"
 #include "broker/security/audit.h"
+#include "broker/security/budgets.h"
 #include "broker/security/certificates.h"
 #include "broker/security/guards.h"
 #include "broker/security/oidc_fetch.h"
@@ -26,6 +27,7 @@ namespace catamaran::broker {
 class Security {
  public:
   Security(const BrokerConfig* config, Counters* counters);
+  ~Security();
 
   // Reads the files that the configuration names. Once, before anything else. kInvalidConfig.
   absl::Status Load(KnownSecuritySource known);
@@ -40,6 +42,9 @@ class Security {
   const SecurityOptions& options() const { return options_; }
   const Guards& guards() const { return guards_; }
   const Authorizer* authorizer() const { return authorizer_.get(); }
+  const std::shared_ptr<BudgetBook>& budgets() const { return budgets_.book; }
+  // Of the listeners for clients and brokers.
+  std::vector<std::string> OptionalKeys() const;
   const PeerTls& peer_tls() const { return peer_tls_; }
   // Those for clients and those for brokers, as far as they are in use.
   const std::vector<std::unique_ptr<Certificates>>& certificates() const { return certificates_; }
@@ -63,6 +68,7 @@ class Security {
   std::unique_ptr<Authenticator> authenticator_;
   std::unique_ptr<AclAuthorizer> authorizer_;
   Quotas quotas_;
+  Budgets budgets_;
 
   // On the metadata executor.
   metadata::MetadataService* metadata_ = nullptr;  // null: no confirmation is needed

@@ -292,8 +292,9 @@ absl::Status LedPartition::Obstacle() const {
   }
   if (!session_.is_crowded) return absl::OkStatus();
   return MakeError(Reason::kOverloaded,
-                   "The queue's coordinator has used up its memory for queues, so they begin no "
-                   "new records. Let workers finish the delayed ones, or reset or delete queues.");
+                   "The queue's coordinator has used up its memory for queues, or their owner its "
+                   "budget, so they begin no new records. Let workers finish the delayed ones, or "
+                   "reset or delete queues.");
 }
 
 void LedPartition::CheckInvariants() const {

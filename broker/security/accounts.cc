@@ -120,8 +120,14 @@ absl::Status Accounts::CheckStillValid(const Caller& caller) const {
     return LoginHasExpired();
   }
   const std::string_view name = UserNameOf(caller);
-  if (name.empty() || IsAnonymousName(name) || IsAdmin(name)) return absl::OkStatus();
+  if (name.empty() || IsAnonymousName(name)) return absl::OkStatus();
   const KnownSecurity known = known_();
+  const metadata::SecurityState::Logouts& logouts = *known.state->logouts;
+  if (!logouts.empty() && caller.expires != TimestampMs(0) &&
+      logouts.contains({caller.principal, caller.expires})) {
+    return MakeError(Reason::kLoginExpired, "The login has ended with a logout. Log in again.");
+  }
+  if (IsAdmin(name)) return absl::OkStatus();
   // Another broker has checked a password that this one doesn't know yet.
   if (caller.password_version > known.revision.value()) return absl::OkStatus();
   // An outsider has version 0, so its login ends when a user with a password takes its name.

@@ -5,6 +5,9 @@
 #include <string_view>
 
 #include "absl/status/status.h"
+#include "base/error.h"
+#include "base/net/peer_certificate.h"
+#include "base/text.h"
 #include "broker/service/call.h"
 
 namespace catamaran::broker {
@@ -25,5 +28,17 @@ class Audit {
   virtual ~Audit() = default;
   virtual void Record(const Caller& caller, const AuditEvent& event) = 0;
 };
+
+// Records a TLS handshake that has failed, if the reason is the client's certificate. `audit` can
+// be null.
+inline void AuditIfCertificateRefused(Audit* audit, const std::string& address,
+                                      const absl::Status& failure) {
+  if (audit == nullptr || !IsCertificateRefusal(failure)) return;
+  audit->Record({.address = address},
+                {.action = "login",
+                 .resource = "user",
+                 .detail = "certificate",
+                 .outcome = MakeError(Reason::kUnauthenticated, FromAbsl(failure.message()))});
+}
 
 }  // namespace catamaran::broker

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/error.h"
+#include "broker/security/budgets.h"
 #include "broker/security/login_limiter.h"
 
 namespace catamaran::broker {
@@ -32,6 +34,20 @@ Doorman::Pass::~Pass() {
   Identified();
   MutexLock lock(&doorman_->mu_);
   if (--doorman_->by_host_[host_].open == 0) doorman_->by_host_.erase(host_);
+}
+
+absl::Status Doorman::Pass::LogIn(const Caller& caller) {
+  if (const Budgets* budgets = doorman_->budgets_; budgets != nullptr) {
+    absl::StatusOr<StreamCredit> credit = budgets->connections->Take(budgets->OwnerOf(caller));
+    if (credit.ok()) {
+      credit_ = *std::move(credit);
+    } else if (credit_ == nullptr) {  // a later login is no new connection
+      doorman_->counters_->Add(Counter::kConnectionsRefused);
+      return credit.status();
+    }
+  }
+  Identified();
+  return absl::OkStatus();
 }
 
 void Doorman::Pass::Identified() {

@@ -10,8 +10,11 @@
 #include "base/clock.h"
 #include "base/mutex.h"
 #include "broker/metrics/metrics.h"
+#include "broker/service/call.h"
 
 namespace catamaran::broker {
+
+class Budgets;
 
 // The largest request before a login.
 inline constexpr size_t kBytesBeforeLoginMax = 64 << 10;
@@ -34,15 +37,20 @@ class Doorman : public std::enable_shared_from_this<Doorman> {
     ~Pass();
     // The connection has logged in, or needs no login. It's no stranger any more.
     void Identified();
+    // The same for a login. kOverloaded: the caller has too many connections, so it stays a
+    // stranger.
+    absl::Status LogIn(const Caller& caller);
 
    private:
     const std::shared_ptr<Doorman> doorman_;
     const std::string host_;
     const std::string listener_;
     bool stranger_ = true;
+    StreamCredit credit_;  // of its principal's budget
   };
 
-  Doorman(DoorLimits limits, Counters* counters) : limits_(limits), counters_(counters) {}
+  Doorman(DoorLimits limits, Counters* counters, const Budgets* budgets = nullptr)
+      : limits_(limits), counters_(counters), budgets_(budgets) {}
 
   // `address` as Caller::address. Null: close the connection. That is counted.
   std::shared_ptr<Pass> Admit(std::string_view address, const std::string& listener);
@@ -56,6 +64,7 @@ class Doorman : public std::enable_shared_from_this<Doorman> {
 
   const DoorLimits limits_;
   Counters* const counters_;
+  const Budgets* const budgets_;  // can be null
   Mutex mu_;
   std::map<std::string, Count> by_host_ ABSL_GUARDED_BY(mu_);
   std::map<std::string, int64_t> strangers_ ABSL_GUARDED_BY(mu_);  // by listener

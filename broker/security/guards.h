@@ -11,6 +11,7 @@ namespace catamaran::broker {
 
 class Audit;
 class Authenticator;
+class Budgets;
 class Doorman;
 class Quotas;
 
@@ -21,6 +22,7 @@ struct Guards {
   Quotas* quotas = nullptr;
   Audit* audit = nullptr;
   std::shared_ptr<Doorman> doorman;
+  Budgets* budgets = nullptr;
 };
 
 }  // namespace catamaran::broker

@@ -264,7 +264,9 @@ absl::StatusOr<Caller> Logins::ByToken(LoginAttempt& attempt, std::string_view t
   }
   absl::StatusOr<Caller> caller =
       own ? accounts_.CheckToken(token) : ByProviderToken(attempt, token);
-  if (caller.ok()) checked_.Add(key, *caller);
+  if (!caller.ok()) return caller;
+  CATAMARAN_RETURN_IF_ERROR(CheckStillValid(*caller));
+  checked_.Add(key, *caller);
   return caller;
 }
 

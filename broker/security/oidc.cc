@@ -159,13 +159,11 @@ bool LooksLikeSubject(std::string_view name) {
 }
 
 // Cognito's access tokens name their client instead of an audience.
-bool IsForAudience(const json_t* claims, std::string_view audiences) {
+bool IsForAudience(const json_t* claims, const OidcOptions& options) {
   const json_t* named = json_object_get(claims, "aud");
   if (named == nullptr) named = json_object_get(claims, "client_id");
-  return JsonListHas(named, audiences) ||
-         absl::c_any_of(Split(audiences, ','), [named](std::string_view one) {
-           return JsonListHas(named, FromAbsl(absl::StripAsciiWhitespace(ToAbsl(one))));
-         });
+  return absl::c_any_of(AudiencesOf(options),
+                        [named](std::string_view one) { return JsonListHas(named, one); });
 }
 
 // No group is left out, since an ACL might deny it something.
@@ -197,8 +195,7 @@ absl::StatusOr<std::vector<std::string>> GroupsOf(const json_t* claims, const st
 absl::StatusOr<OidcIdentity> IdentityOf(const json_t* claims, const OidcOptions& options,
                                         TimestampMs now) {
   if (JsonText(claims, "iss") != options.issuer) return InvalidJwt("its issuer isn't oidc.issuer");
-  if (!IsForAudience(claims, options.audience))
-    return InvalidJwt("its audience isn't oidc.audience");
+  if (!IsForAudience(claims, options)) return InvalidJwt("its audience isn't oidc.audience");
   const std::optional<TimestampMs> expires = TimeOfClaim(json_object_get(claims, "exp"));
   if (!expires) return InvalidJwt("it has no expiry");
   if (*expires <= now) {
@@ -220,6 +217,14 @@ absl::StatusOr<OidcIdentity> IdentityOf(const json_t* claims, const OidcOptions&
 }
 
 }  // namespace
+
+std::vector<std::string_view> AudiencesOf(const OidcOptions& options) {
+  std::vector<std::string_view> audiences = {options.audience};
+  for (std::string_view one : Split(options.audience, ',')) {
+    audiences.push_back(FromAbsl(absl::StripAsciiWhitespace(ToAbsl(one))));
+  }
+  return audiences;
+}
 
 absl::StatusOr<std::string> KeysUrlOf(std::string_view discovery, std::string_view issuer) {
   const JsonOwner json = ParseJsonObject(discovery);

@@ -16,6 +16,9 @@
 
 namespace catamaran::broker {
 
+// Each of the list, and also the whole text, since an audience can have a comma.
+std::vector<std::string_view> AudiencesOf(const OidcOptions& options);
+
 struct OidcIdentity {
   std::string name;                 // without "User:"
   std::vector<std::string> groups;  // with "Group:"

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/batch/filter.h"
 #include "base/error.h"
+#include "broker/security/budgets.h"
 #include "broker/service/schemas/schema_rule.h"
 
 namespace catamaran::broker {
@@ -129,8 +130,11 @@ Targets FindTargets(const ServiceContext& context, const Caller& caller,
 ProduceCommand ToProduceCommand(const ServiceContext& context, const FoundPartition& partition,
                                 std::string batch, const AckPolicy& policy, MonotonicTime arrived,
                                 ProduceReply reply, const storage::TransactionTerms& transaction,
-                                std::optional<ProducerSuccessors::Owner> owner) {
+                                std::optional<ProducerSuccessors::Owner> owner,
+                                const std::string& budget_owner) {
   ProduceCommand command;
+  if (!budget_owner.empty()) command.producers = context.guards.budgets->producers.get();
+  command.budget_owner = budget_owner;
   command.transaction = transaction;
   command.acks = policy.acks;
   command.raise_to_sync = policy.raise_to_sync;
@@ -159,10 +163,11 @@ struct Appending {
   Task dispatched;
   Reply<AppendAnswer> reply;
   std::optional<ProducerSuccessors::Owner> owner = {};  // none: Kafka's producers exchange no ids
+  std::string budget_owner = {};
 };
 
 void Dispatch(const ServiceContext& context, Appending& appending, MonotonicTime arrived) {
-  auto& [request, targets, dispatched, reply, owner] = appending;
+  auto& [request, targets, dispatched, reply, owner, budget_owner] = appending;
   auto gather = std::make_shared<GatheredAppends>(request.batches.size(), std::move(reply));
   std::vector<ReplicaManager::PartitionProduce> produces;
   produces.reserve(request.batches.size());
@@ -177,7 +182,7 @@ void Dispatch(const ServiceContext& context, Appending& appending, MonotonicTime
     ProduceCommand command = ToProduceCommand(
         context, *partition, std::move(batch.bytes), request.policy, arrived,
         [gather, i](absl::StatusOr<ProduceOutcome> outcome) { gather->Set(i, std::move(outcome)); },
-        batch.transaction.value_or(storage::TransactionTerms()), owner);
+        batch.transaction.value_or(storage::TransactionTerms()), owner, budget_owner);
     produces.push_back({partition->topic.get(), partition->partition, std::move(command)});
   }
   if (!produces.empty()) context.replicas->Produce(std::move(produces));
@@ -246,6 +251,7 @@ void Append(const ServiceContext& context, const CallContext& call, AppendReques
   if (appending.request.dialect == Dialect::kOurs) {
     appending.owner = ProducerSuccessors::OwnerOf(call.caller.principal);
   }
+  appending.budget_owner = OwnerOf(context.guards, call.caller);
   if (quick) return CheckAndDispatch(context, appending);
   context.RunOnPool(
       [&context, slow = std::move(appending)]() mutable { CheckAndDispatch(context, slow); });
@@ -257,7 +263,8 @@ void AppendValid(const ServiceContext& context, const Caller& caller,
   context.replicas->Produce(
       *partition.topic, partition.partition,
       ToProduceCommand(context, partition, std::move(batch), policy, arrived, std::move(reply), {},
-                       ProducerSuccessors::OwnerOf(caller.principal)));
+                       ProducerSuccessors::OwnerOf(caller.principal),
+                       OwnerOf(context.guards, caller)));
 }
 
 absl::Status ValidateBatch(std::string_view batch, const metadata::TopicConfig& config,

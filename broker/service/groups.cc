@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/coordinator/group/consumer_protocol.h"
+#include "broker/security/budgets.h"
 #include "broker/service/access.h"
 #include "broker/service/admin/audited.h"
 #include "broker/service/group_members.h"
@@ -99,6 +100,7 @@ void Groups::Submit(const CallContext& call, Operation operation, Command comman
     allowed.Update(AuthorizeTopics(*context_, call.caller, Operation::kRead, command.removals));
   }
   if (!allowed.ok()) return command.reply(allowed);
+  if constexpr (requires { command.owner; }) command.owner = OwnerOf(context_->guards, call.caller);
   if constexpr (requires { ChangesOfGroup(command, *context_->metadata->image()); }) {
     command.reply =
         Audited(context_->guards.audit, call.caller,

@@ -11,10 +11,10 @@ catamaran_library(
        report/table.cc report/topic_report.cc report/transaction_report.cc console.cc failure.cc interrupts.cc
        contexts.cc dev/dev_cluster.cc dev/dev_secrets.cc
        dev/dev_directory.cc dev/port_claims.cc dev/process.cc doctor/doctor_checks.cc doctor/local_ports.cc
-       doctor/machine.cc doctor/machine_checks.cc doctor/prober.cc
+       doctor/machine.cc doctor/machine_checks.cc doctor/handshake.cc doctor/prober.cc
        registry/import_plan.cc registry/schema_text.cc registry/source_connection.cc registry/source_reader.cc
        record/record_program.cc report/queue_report.cc report/schema_report.cc
-  DEPS catamaran_base catamaran_schema re2 OpenSSL::Crypto)
+  DEPS catamaran_base catamaran_schema re2 OpenSSL::SSL)
 # toml++ takes long to compile.
 set_source_files_properties(contexts.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 catamaran_library(
@@ -38,9 +38,9 @@ catamaran_library(
        command/version.cc dev/dev_start.cc doctor/facts.cc
        command/acl/acl_command.cc command/acl/add.cc command/acl/check.cc command/acl/list.cc command/acl/remove.cc
        command/context/delete.cc command/context/list.cc command/context/set.cc command/context/use.cc
-       command/quota/change.cc command/quota/list.cc command/token.cc command/user/alter.cc command/user/create.cc
+       command/quota/change.cc command/quota/list.cc command/quota/usage.cc command/token.cc command/user/alter.cc command/user/create.cc
        command/user/delete.cc command/user/list.cc command/whoami.cc
-       command/transaction/abort.cc command/transaction/describe.cc command/transaction/list.cc
+       command/transaction/abort.cc command/transaction/delete.cc command/transaction/describe.cc command/transaction/list.cc
        command/schema/check.cc command/schema/compare.cc command/schema/delete.cc command/schema/describe.cc
        command/schema/get.cc command/schema/import.cc command/schema/list.cc command/schema/register.cc
        command/schema/schema_command.cc command/schema/settings.cc registry/importer.cc

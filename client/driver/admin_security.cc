@@ -158,6 +158,21 @@ absl::StatusOr<std::vector<Quota>> Admin::ListQuotas() {
   return quotas;
 }
 
+absl::StatusOr<BudgetList> Admin::ListBudgets(std::string_view principal) {
+  v1::ListBudgetsRequest request;
+  request.set_principal(std::string(principal));
+  CATAMARAN_ASSIGN_OR_RETURN(
+      const auto response,
+      impl_->InvokeSecurity(Impl::Repeat::kRead, request, &SecurityStub::ListBudgets));
+  BudgetList list;
+  for (const v1::Budget& each : response.budgets()) {
+    list.budgets.push_back(
+        {each.principal(), each.kind(), each.used(), each.limit(), BrokerId(each.broker_id())});
+  }
+  if (response.has_incomplete()) list.incomplete = rpc::FromProtoError(response.incomplete());
+  return list;
+}
+
 absl::StatusOr<Quota> Admin::AlterQuota(const QuotaEntity& entity, const QuotaLimits& set,
                                         const std::vector<std::string>& remove) {
   v1::UpdateQuotaRequest request;

@@ -50,4 +50,17 @@ absl::Status Admin::AbortTransaction(std::string_view id) {
       .status();
 }
 
+absl::Status Admin::DeleteTransactionalId(std::string_view id) {
+  v1::DeleteTransactionalIdRequest request;
+  request.set_id(std::string(id));
+  // A repetition could delete the state of the id's next writer.
+  return impl_
+      ->Invoke<v1::DeleteTransactionalIdResponse>(
+          Impl::Repeat::kOnlyIfRejected,
+          [&](Impl::Peer& peer, grpc::ClientContext* context, auto* out) {
+            return peer.transactions->DeleteTransactionalId(context, request, out);
+          })
+      .status();
+}
+
 }  // namespace catamaran::client

@@ -26,7 +26,8 @@ QueueSummary QueueSummaryOf(const v1::QueueSummary& queue) {
           queue.member_count(),
           QueueCountsOf(queue.counts()),
           queue.has_error() ? rpc::FromProtoError(queue.error()) : absl::OkStatus(),
-          queue.dead_letter_topic()};
+          queue.dead_letter_topic(),
+          queue.owner()};
 }
 
 QueuePartition QueuePartitionOf(const v1::QueuePartition& each) {

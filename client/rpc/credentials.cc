@@ -47,7 +47,8 @@ absl::StatusOr<grpc::SslCredentialsOptions> ReadPemFiles(const TlsOptions& tls) 
 absl::StatusOr<std::string> TokenOf(const LoginOptions& login) {
   absl::StatusOr<std::string> token = login.token();
   if (!token.ok()) {
-    return MakeError(Reason::kUnauthenticated,
+    // Callers retry this reason, with a new token.
+    return MakeError(Reason::kLoginExpired,
                      Cat("Getting a token for the login failed: ", token.status().message()));
   }
   // gRPC aborts the process if metadata has other bytes.

@@ -173,7 +173,7 @@ std::vector<absl::Status> FromProto(const v1::CommitOffsetsResponse& response) {
 
 GroupSummary FromProto(const v1::ListGroupsResponse::Summary& summary) {
   return {summary.group(), StateOf(summary.state()), summary.member_count(),
-          BrokerId(summary.coordinator_broker_id())};
+          BrokerId(summary.coordinator_broker_id()), summary.owner()};
 }
 
 GroupDescription FromProto(const v1::DescribeGroupResponse& response) {

@@ -85,6 +85,7 @@ TransactionSummary FromProto(const v1::TransactionSummary& summary) {
   if (summary.age_ms() >= 0) converted.age = std::chrono::milliseconds(summary.age_ms());
   converted.timeout = std::chrono::milliseconds(summary.timeout_ms());
   converted.sequence = summary.sequence();
+  converted.owner = summary.owner();
   converted.coordinator = BrokerId(summary.coordinator_broker_id());
   return converted;
 }

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "metadata/controller/controller_decide.h"
+#include "metadata/image/budgets.h"
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/group_config.h"
 #include "metadata/image/kafka_settings.h"
@@ -20,6 +21,9 @@ std::string NameOf(const UpdateConfigCommand& command) {
 
 // The feature level that a command needs, and for which settings.
 std::pair<int32_t, const char*> LevelOfUpdate(const UpdateConfigCommand& command) {
+  if (command.set.contains(kUserPercentName) || command.set.contains(kProducersLimitName)) {
+    return {kFeatureLevelOfBudgets, "of budgets"};
+  }
   if (!command.group) return {kFeatureLevelOfConfigs, "at run time"};
   for (const auto& [name, value] : command.set) {
     if (IsQueueSetting(name)) return {kFeatureLevelOfQueues, "of queues"};
@@ -87,8 +91,8 @@ absl::StatusOr<ConfigValues> ValuesAfter(const UpdateConfigCommand& command,
   return after;
 }
 
-void AddRecord(const UpdateConfigCommand& command, const std::string& name,
-               const std::string* value, std::vector<Record>* records) {
+void AddRecord(const UpdateConfigCommand& command, const std::string& owner,
+               const std::string& name, const std::string* value, std::vector<Record>* records) {
   const auto fill = [&](auto* setting) {
     setting->set_name(name);
     if (value != nullptr) setting->set_value(*value);
@@ -97,6 +101,7 @@ void AddRecord(const UpdateConfigCommand& command, const std::string& name,
   Record& record = records->emplace_back();
   if (command.group) {
     fill(record.mutable_group_config())->set_group_id(*command.group);
+    record.mutable_group_config()->set_owner(owner);
   } else if (command.broker != kNoBroker) {
     fill(record.mutable_broker_config())->set_broker_id(command.broker.value());
   } else {
@@ -148,8 +153,10 @@ absl::StatusOr<Decision> Decide(const UpdateConfigCommand& command, const Metada
   const ScopedConfigs before =
       command.group ? image.configs().OfGroup(*command.group) : image.configs().Of(command.broker);
   CATAMARAN_ASSIGN_OR_RETURN(ConfigValues after, ValuesAfter(command, before));
-  if (command.group && before.values.empty() && !after.empty() &&
-      image.configs().groups.size() >= kGroupsWithConfigsMax) {
+  const bool adds_group = command.group && before.values.empty() && !after.empty();
+  const std::string& owner = adds_group ? command.owner : before.owner;
+  CATAMARAN_RETURN_IF_ERROR(CheckBudget(image, owner, BudgetKind::kGroupSettings, adds_group));
+  if (adds_group && image.configs().groups.size() >= kGroupsWithConfigsMax) {
     return MakeError(Reason::kLimitExceeded,
                      Cat(kGroupsWithConfigsMax,
                          " groups have settings, which is the limit. Reset "
@@ -162,10 +169,10 @@ absl::StatusOr<Decision> Decide(const UpdateConfigCommand& command, const Metada
   for (const auto& [name, value] : after) {
     const auto it = before.values.find(name);
     if (it != before.values.end() && it->second == value) continue;
-    AddRecord(command, name, &value, &decision.records);
+    AddRecord(command, owner, name, &value, &decision.records);
   }
   for (const auto& [name, value] : before.values) {
-    if (after.count(name) == 0) AddRecord(command, name, nullptr, &decision.records);
+    if (after.count(name) == 0) AddRecord(command, owner, name, nullptr, &decision.records);
   }
   if (command.group || command.broker != kNoBroker || decision.records.empty()) return decision;
   // With a lower min.insync.replicas, eligible replicas might no longer be needed.

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "base/utf8.h"
 #include "metadata/controller/controller_decide.h"
+#include "metadata/image/budgets.h"
 #include "metadata/image/schema_records.h"
 #include "metadata/image/schema_rules.h"
 #include "schema/wire.h"
@@ -97,6 +98,23 @@ absl::StatusOr<StoredSchema> Identified(const SchemaState& state, StoredSchema w
   return wanted;
 }
 
+// For a schema whose text the registry doesn't have.
+absl::Status CheckSchemaBudgets(const MetadataImage& image, const std::string& subject,
+                                const StoredSchema& added) {
+  if (added.owner.empty()) return absl::OkStatus();
+  const SchemaState& state = image.schemas();
+  const SchemaRef known = state.schemas.Get(added.id);
+  const bool has_id = known != nullptr && known->owner == added.owner;
+  CATAMARAN_RETURN_IF_ERROR(CheckBudget(image, added.owner, BudgetKind::kSchemaIds, !has_id));
+  size_t bytes = added.bytes();
+  CATAMARAN_RETURN_IF_ERROR(
+      CheckBudget(image, added.owner, BudgetKind::kSchemaBytes, static_cast<int64_t>(bytes)));
+  for (const SubjectVersion* version : VersionsOf(state, subject, /*with_deleted=*/true)) {
+    bytes += state.schemas.Get(version->id)->bytes();
+  }
+  return CheckRegistryRoom(bytes, kSchemaBytesPerSubjectMax, "bytes for one subject");
+}
+
 // V4. A deleted version needs what it refers to until it's removed, but only by id.
 absl::Status CheckNotReferenced(const SchemaState& state, const DeleteSchemasCommand& command,
                                 const SubjectVersion& version, std::set<int32_t>* cleared) {
@@ -125,8 +143,9 @@ void DropUnusedTexts(const SchemaState& state, const std::map<int32_t, size_t>& 
   for (const auto& [id, count] : removed) {
     if (UsesOf(state, id).size() > count) continue;
     const SchemaRef was = state.schemas.Get(id);
-    WriteSchema({id, was->guid, was->fingerprint, was->normalized_fingerprint, was->format},
-                records->emplace_back().mutable_schema());
+    StoredSchema left = {id, was->guid, was->fingerprint, was->normalized_fingerprint, was->format};
+    left.owner = was->owner;
+    WriteSchema(left, records->emplace_back().mutable_schema());
   }
 }
 
@@ -164,12 +183,15 @@ absl::StatusOr<Decision> Decide(const RegisterSchemaCommand& command, const Meta
   CATAMARAN_ASSIGN_OR_RETURN(const StoredSchema stored, Identified(state, command.schema));
   CATAMARAN_RETURN_IF_ERROR(
       CheckRegistryRoom(state.versions.size() + 1, kSchemaEntriesMax, "versions"));
+  const std::string& owner = command.schema.owner;
+  CATAMARAN_RETURN_IF_ERROR(CheckBudget(image, owner, BudgetKind::kSchemaVersions, 1));
   if (SchemaWithId(state, stored.id) == nullptr) {
+    CATAMARAN_RETURN_IF_ERROR(CheckSchemaBudgets(image, command.subject, stored));
     CATAMARAN_RETURN_IF_ERROR(
         CheckRegistryRoom(state.bytes + stored.bytes(), kSchemaBytesMax, "bytes"));
     WriteSchema(stored, decision.records.emplace_back().mutable_schema());
   }
-  WriteSchemaVersion({command.subject, version, stored.id},
+  WriteSchemaVersion({command.subject, version, stored.id, /*deleted=*/false, owner},
                      decision.records.emplace_back().mutable_schema_version());
   decision.answer = SchemaAnswer{version, stored.id, /*created=*/true};
   return decision;
@@ -199,7 +221,8 @@ absl::StatusOr<Decision> Decide(const DeleteSchemasCommand& command, const Metad
     }
     CATAMARAN_RETURN_IF_ERROR(CheckNotReferenced(state, command, *version, &cleared));
     auto* const record = decision.records.emplace_back().mutable_schema_version();
-    WriteSchemaVersion({command.subject, number, version->id, /*deleted=*/true}, record);
+    WriteSchemaVersion({command.subject, number, version->id, /*deleted=*/true, version->owner},
+                       record);
     record->set_removed(command.permanent);
     if (command.permanent) ++removed[version->id];
   }
@@ -234,7 +257,11 @@ absl::StatusOr<Decision> Decide(const UpdateSchemaSettingsCommand& command,
   }
   Decision decision;
   decision.answer = SchemaAnswer{};
+  after.owner = before.owner;
   if (after == before) return decision;
+  if (before.empty()) after.owner = set.owner;
+  CATAMARAN_RETURN_IF_ERROR(
+      CheckBudget(image, after.owner, BudgetKind::kSchemaSettings, before.empty()));
   CATAMARAN_RETURN_IF_ERROR(CheckRegistryRoom(state.settings.size() + before.empty(),
                                               kSchemaEntriesMax, "subjects with settings"));
   WriteSchemaSettings(after, decision.records.emplace_back().mutable_schema_settings());

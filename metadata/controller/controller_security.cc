@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "metadata/controller/controller_decide.h"
+#include "metadata/image/budgets.h"
 #include "metadata/image/security_records.h"
 #include "metadata/image/security_rules.h"
 
@@ -20,6 +21,8 @@ namespace {
 constexpr size_t kRemovedAclBytesMax = 3 << 20;
 // The controller does nothing else while it compares the filters of one command.
 constexpr size_t kAclComparisonsMax = 20 * kAclsMax;
+// After its token has expired, for brokers whose clocks are behind.
+constexpr int64_t kLogoutKeptMs = 600'000;
 
 absl::Status CheckRoom(size_t count, size_t max, std::string_view what) {
   if (count <= max) return absl::OkStatus();
@@ -140,6 +143,26 @@ absl::Status DecideQuotas(const std::vector<QuotaChange>& changes,
   return CheckRoom(count, kQuotasMax, "quotas");
 }
 
+absl::Status DecideLogout(const Logout& logout, TimestampMs now, const MetadataImage& image,
+                          std::vector<Record>* records) {
+  CATAMARAN_RETURN_IF_ERROR(CheckBudgetsLevel(image.feature_level(), "Revoking a token"));
+  const SecurityState::Logouts& logouts = *image.security()->logouts;
+  if (logouts.contains(logout)) return absl::OkStatus();
+  int64_t own_growth = 1;
+  size_t count = logouts.size() + 1;
+  for (const Logout& old : logouts) {
+    if (now - old.expires < kLogoutKeptMs) continue;
+    auto* record = records->emplace_back().mutable_logout();
+    WriteLogout(old, record);
+    record->set_removed(true);
+    own_growth -= old.principal == logout.principal;
+    --count;
+  }
+  WriteLogout(logout, records->emplace_back().mutable_logout());
+  CATAMARAN_RETURN_IF_ERROR(CheckBudget(image, logout.principal, BudgetKind::kLogouts, own_growth));
+  return CheckRoom(count, kLogoutsMax, "logouts of tokens that haven't expired");
+}
+
 }  // namespace
 
 absl::StatusOr<Decision> Decide(const UpdateSecurityCommand& command, const MetadataImage& image,
@@ -156,6 +179,9 @@ absl::StatusOr<Decision> Decide(const UpdateSecurityCommand& command, const Meta
   Decision decision;
   if (security.secret.empty() && !command.secret.empty()) {
     decision.records.emplace_back().mutable_secret()->set_secret(command.secret);
+  }
+  if (command.logout.has_value()) {
+    CATAMARAN_RETURN_IF_ERROR(DecideLogout(*command.logout, command.now, image, &decision.records));
   }
   CATAMARAN_RETURN_IF_ERROR(DecideUsers(command.users, *security.users, &decision.records));
   CATAMARAN_RETURN_IF_ERROR(DecideQuotas(command.quotas, *security.quotas, &decision.records));

@@ -54,6 +54,7 @@ struct UpdateConfigCommand {
   std::optional<MetadataRevision> expected_version;  // ScopedConfigs::version
   // Set: the settings are this group's (metadata/image/group_config.h), and `broker` is ignored.
   std::optional<std::string> group = {};
+  std::string owner = {};  // of a group's first settings
 };
 
 // Allocates kProducerIdsPerBlock producer ids. Each is allocated only once.

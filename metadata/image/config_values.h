@@ -17,6 +17,7 @@ struct ScopedConfigs {
   // Revision of their last change. Invariant: 0 exactly when there are no values, so that nothing
   // needs to be remembered of a scope where nothing is set.
   MetadataRevision version{0};
+  std::string owner = {};  // of a group's (base/budget.h)
   bool operator==(const ScopedConfigs&) const = default;
 };
 

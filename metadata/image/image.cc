@@ -89,6 +89,7 @@ void HashConfigs(const ScopedConfigs& configs, StableHash& hash) {
     hash.AddString(name);
     hash.AddString(value);
   }
+  if (!configs.owner.empty()) hash.AddString(configs.owner);
 }
 
 }  // namespace

@@ -137,7 +137,7 @@ struct ReplicaCount {
 // The feature levels of the metadata that this version supports. Each level adds record types.
 // Records of a level above the cluster's are never written (FeatureLevelRecord).
 inline constexpr int32_t kFeatureLevelMin = 1;
-inline constexpr int32_t kFeatureLevelMax = 11;
+inline constexpr int32_t kFeatureLevelMax = 12;
 // From this level on, settings can be changed at run time.
 inline constexpr int32_t kFeatureLevelOfConfigs = 2;
 // From this level on, partitions can be reassigned, brokers can be removed, and the metadata lists
@@ -168,6 +168,8 @@ inline constexpr int32_t kFeatureLevelOfQueues = 10;
 // From this level on, brokers and the metadata remember what was committed, reports of logs have
 // signs of loss, logs open with holes, and brokers can be marked as having a full disk.
 inline constexpr int32_t kFeatureLevelOfIntactCopies = 11;
+// From this level on, what a principal creates has it as its owner, and the metadata has logouts.
+inline constexpr int32_t kFeatureLevelOfBudgets = 12;
 
 struct BrokerInfo {
   BrokerId id = kNoBroker;

@@ -85,6 +85,7 @@ void WriteConfigs(const DynamicConfigs& configs, Sink& sink) {
     for (const auto& setting : scope.values) {
       auto* record = sink.Next().mutable_group_config();
       record->set_group_id(group);
+      record->set_owner(scope.owner);
       write(setting, scope.version, record);
     }
   }
@@ -102,6 +103,7 @@ void WriteSecurity(const SecurityState& security, Sink& sink) {
   for (const auto& [entity, limits] : *security.quotas) {
     WriteQuota({entity, {limits.begin(), limits.end()}}, sink.Next().mutable_quota());
   }
+  for (const Logout& logout : *security.logouts) WriteLogout(logout, sink.Next().mutable_logout());
 }
 
 template <class Sink>

@@ -24,6 +24,7 @@ void WriteSchema(const StoredSchema& stored, internal::v1::SchemaRecord* record)
   }
   record->set_metadata(stored.metadata);
   record->set_rule_set(stored.rule_set);
+  record->set_owner(stored.owner);
 }
 
 StoredSchema ReadSchema(const internal::v1::SchemaRecord& record) {
@@ -34,7 +35,8 @@ StoredSchema ReadSchema(const internal::v1::SchemaRecord& record) {
                          .format = EnumFrom<schema::Format>(record.format()),
                          .text = record.text(),
                          .metadata = record.metadata(),
-                         .rule_set = record.rule_set()};
+                         .rule_set = record.rule_set(),
+                         .owner = record.owner()};
   for (const internal::v1::SchemaReferenceRecord& in : record.references()) {
     stored.references.push_back({in.name(), in.subject(), in.version(), in.id()});
   }
@@ -46,6 +48,7 @@ void WriteSchemaVersion(const SubjectVersion& version, internal::v1::SchemaVersi
   record->set_version(version.version);
   record->set_id(version.id);
   record->set_deleted(version.deleted);
+  record->set_owner(version.owner);
 }
 
 void WriteSchemaSettings(const SchemaSettings& settings,
@@ -55,6 +58,7 @@ void WriteSchemaSettings(const SchemaSettings& settings,
   record->set_mode(static_cast<int32_t>(settings.mode));
   if (settings.normalize.has_value()) record->set_normalize(*settings.normalize);
   if (settings.lenient.has_value()) record->set_lenient(*settings.lenient);
+  record->set_owner(settings.owner);
 }
 
 SchemaSettings ReadSchemaSettings(const internal::v1::SchemaSettingsRecord& record) {
@@ -62,6 +66,7 @@ SchemaSettings ReadSchemaSettings(const internal::v1::SchemaSettingsRecord& reco
                              EnumFrom<SchemaMode>(record.mode())};
   if (record.has_normalize()) settings.normalize = record.normalize();
   if (record.has_lenient()) settings.lenient = record.lenient();
+  settings.owner = record.owner();
   return settings;
 }
 
@@ -76,6 +81,11 @@ bool SchemaEdit::Replay(const internal::v1::MetadataRecord& record) {
   return ReplaySettings(record.schema_settings());
 }
 
+void SchemaEdit::Count(const std::string& owner, BudgetKind kind, int64_t change) {
+  if (!owner.empty() && (state_->used[{owner, kind}] += change) == 0)
+    state_->used.erase({owner, kind});
+}
+
 bool SchemaEdit::ReplaySchema(const internal::v1::SchemaRecord& record) {
   const auto after = std::make_shared<const StoredSchema>(ReadSchema(record));
   if (!record.context().empty() || after->id == 0 || !CheckStoredSchema(*after).ok()) return false;
@@ -84,11 +94,15 @@ bool SchemaEdit::ReplaySchema(const internal::v1::SchemaRecord& record) {
   if (before != nullptr) {
     if (before->fingerprint != after->fingerprint || before->guid != after->guid) return false;
     state_->bytes -= before->bytes();
+    Count(before->owner, BudgetKind::kSchemaIds, -1);
+    Count(before->owner, BudgetKind::kSchemaBytes, -static_cast<int64_t>(before->bytes()));
     for (const SchemaReference& reference : before->references) {
       referrers_.Erase({reference.subject, reference.version, before->id});
     }
   }
   state_->bytes += after->bytes();
+  Count(after->owner, BudgetKind::kSchemaIds, 1);
+  Count(after->owner, BudgetKind::kSchemaBytes, static_cast<int64_t>(after->bytes()));
   state_->id_max = std::max(state_->id_max, after->id);
   for (const SchemaReference& reference : after->references) {
     referrers_.Set(std::make_shared<const SubjectVersion>(
@@ -101,18 +115,20 @@ bool SchemaEdit::ReplaySchema(const internal::v1::SchemaRecord& record) {
 }
 
 bool SchemaEdit::ReplayVersion(const internal::v1::SchemaVersionRecord& record) {
-  const auto after = std::make_shared<const SubjectVersion>(
-      SubjectVersion{record.subject(), record.version(), record.id(), record.deleted()});
+  const auto after = std::make_shared<const SubjectVersion>(SubjectVersion{
+      record.subject(), record.version(), record.id(), record.deleted(), record.owner()});
   const auto before = state_->versions.Get({after->subject, after->version});
   if (!record.context().empty() || after->version < 1 || !CheckSubject(after->subject).ok() ||
       SchemaWithId(*state_, after->id) == nullptr || (before && before->id != after->id)) {
     return false;
   }
+  if (before != nullptr) Count(before->owner, BudgetKind::kSchemaVersions, -1);
   if (record.removed()) {
     versions_.Erase({after->subject, after->version});
     uses_.Erase({after->id, after->subject, after->version});
     return before != nullptr;
   }
+  Count(after->owner, BudgetKind::kSchemaVersions, 1);
   versions_.Set(after);
   uses_.Set(after);
   return true;
@@ -121,9 +137,13 @@ bool SchemaEdit::ReplayVersion(const internal::v1::SchemaVersionRecord& record) 
 bool SchemaEdit::ReplaySettings(const internal::v1::SchemaSettingsRecord& record) {
   const auto after = std::make_shared<const SchemaSettings>(ReadSchemaSettings(record));
   if (!record.context().empty() || !CheckSchemaSettings(*after).ok()) return false;
+  if (const auto before = state_->settings.Get(std::string_view(after->subject))) {
+    Count(before->owner, BudgetKind::kSchemaSettings, -1);
+  }
   if (after->empty()) {
     settings_.Erase(std::string_view(after->subject));
   } else {
+    Count(after->owner, BudgetKind::kSchemaSettings, 1);
     settings_.Set(after);
   }
   return true;
@@ -153,6 +173,10 @@ void HashSchemas(const SchemaState& state, StableHash& hash) {
     hash.Add(version.deleted);
   }
   for (const auto& [settings, ref] : state.settings) HashSchemaSettings(settings, hash);
+  for (const auto& [key, count] : state.used) {
+    hash.AddString(key.first);
+    hash.AddSigned(count);
+  }
 }
 
 }  // namespace catamaran::metadata

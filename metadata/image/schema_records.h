@@ -33,6 +33,7 @@ class SchemaEdit {
   bool ReplaySchema(const internal::v1::SchemaRecord& record);
   bool ReplayVersion(const internal::v1::SchemaVersionRecord& record);
   bool ReplaySettings(const internal::v1::SchemaSettingsRecord& record);
+  void Count(const std::string& owner, BudgetKind kind, int64_t change);
 
   const std::shared_ptr<SchemaState> state_;
   Editor<SchemaState::ById> schemas_{&state_->schemas};

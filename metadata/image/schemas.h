@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -15,6 +16,7 @@
 #include <type_traits>
 #include <vector>
 
+#include "base/budget.h"
 #include "metadata/image/topic_index.h"
 #include "schema/schema.h"
 
@@ -28,6 +30,8 @@ inline constexpr size_t kSchemaFingerprintBytes = 32;
 inline constexpr size_t kVersionsPerSubjectMax = 10'000;
 inline constexpr size_t kSchemaEntriesMax = 500'000;  // each: ids, versions, settings
 inline constexpr size_t kSchemaBytesMax = 64 << 20;   // of all schemas
+// Of the versions of one subject, if a principal with a budget adds one.
+inline constexpr size_t kSchemaBytesPerSubjectMax = 16 << 20;
 inline constexpr int32_t kLatestVersion = -1;
 
 struct SchemaReference {
@@ -49,6 +53,7 @@ struct StoredSchema {
   std::vector<SchemaReference> references;
   std::string metadata;
   std::string rule_set;
+  std::string owner = {};  // of its id and text (base/budget.h)
 
   size_t bytes() const {
     size_t sum = text.size() + metadata.size() + rule_set.size();
@@ -66,6 +71,7 @@ struct SubjectVersion {
   int32_t version = 0;
   int32_t id = 0;
   bool deleted = false;  // but not permanently
+  std::string owner = {};
   bool operator==(const SubjectVersion&) const = default;
 };
 
@@ -88,8 +94,9 @@ struct SchemaSettings {
   SchemaMode mode = SchemaMode::kUnset;
   std::optional<bool> normalize;
   std::optional<bool> lenient;
+  std::string owner = {};
 
-  bool empty() const { return *this == SchemaSettings{subject}; }
+  bool empty() const { return *this == SchemaSettings{.subject = subject, .owner = owner}; }
   bool operator==(const SchemaSettings&) const = default;
 };
 
@@ -134,6 +141,7 @@ struct SchemaState {
   TopicIndex<ByTarget> referrers;  // a version, with the id of a schema that refers to it
   int32_t id_max = 0;
   size_t bytes = 0;
+  std::map<std::pair<std::string, BudgetKind>, int64_t> used;  // by each owner; none is 0
 
   bool operator==(const SchemaState&) const = default;
 };

@@ -81,15 +81,25 @@ inline constexpr std::array<const char*, 4> kQuotaNames = {
     "producer_byte_rate", "consumer_byte_rate", "request_percentage", "controller_mutation_rate"};
 using QuotaLimits = std::map<QuotaKind, double>;
 
+// Ends the principal's tokens that expire at this time.
+struct Logout {
+  std::string principal;
+  TimestampMs expires{0};
+  auto operator<=>(const Logout&) const = default;
+};
+inline constexpr size_t kLogoutsMax = 10'000;
+
 // Immutable. Each part is the same object until it changes, so its address can key a cache.
 struct SecurityState {
   using Users = std::map<std::string, User, std::less<>>;
   using Acls = std::set<Acl>;
   using Quotas = std::map<QuotaEntity, QuotaLimits>;
+  using Logouts = std::set<Logout>;
 
   std::shared_ptr<const Users> users = std::make_shared<Users>();
   std::shared_ptr<const Acls> acls = std::make_shared<Acls>();
   std::shared_ptr<const Quotas> quotas = std::make_shared<Quotas>();
+  std::shared_ptr<const Logouts> logouts = std::make_shared<Logouts>();
   // 32 random bytes that sign tokens. Empty until the first change.
   std::string secret;
 };
@@ -117,6 +127,8 @@ struct UpdateSecurityCommand {
   std::vector<Acl> remove_acls;  // filters
   std::vector<QuotaChange> quotas;
   std::string secret;  // becomes SecurityState::secret if that is empty
+  std::optional<Logout> logout = {};
+  TimestampMs now{0};  // with `logout`: those that have expired by then are removed
 };
 struct SecurityAnswer {
   int32_t acls_added = 0;

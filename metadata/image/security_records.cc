@@ -130,6 +130,15 @@ QuotaChange ReadQuota(const internal::v1::QuotaRecord& record) {
   return quota;
 }
 
+void WriteLogout(const Logout& logout, internal::v1::LogoutRecord* record) {
+  record->set_principal(logout.principal);
+  record->set_expires_at_ms(logout.expires.value());
+}
+
+Logout ReadLogout(const internal::v1::LogoutRecord& record) {
+  return {record.principal(), TimestampMs(record.expires_at_ms())};
+}
+
 bool SecurityEdit::Replay(const internal::v1::MetadataRecord& record,
                           std::optional<MetadataRevision> revision,
                           std::shared_ptr<const SecurityState>* state) {
@@ -137,6 +146,11 @@ bool SecurityEdit::Replay(const internal::v1::MetadataRecord& record,
   if (record.has_user()) return ReplayUser(record.user(), revision);
   if (record.has_acl()) return ReplayAcl(record.acl());
   if (record.has_quota()) return ReplayQuota(record.quota());
+  if (record.has_logout()) {
+    SecurityState::Logouts& logouts = OwnPart(logouts_, &state_->logouts);
+    const Logout logout = ReadLogout(record.logout());
+    return record.logout().removed() ? logouts.erase(logout) == 1 : logouts.insert(logout).second;
+  }
   state_->secret = record.secret().secret();
   return state_->secret.size() == kClusterSecretBytes;
 }
@@ -190,10 +204,14 @@ bool SecurityEdit::ReplayQuota(const internal::v1::QuotaRecord& record) {
 
 bool SameSecurity(const SecurityState& a, const SecurityState& b) {
   return a.secret == b.secret && *a.users == *b.users && *a.acls == *b.acls &&
-         *a.quotas == *b.quotas;
+         *a.quotas == *b.quotas && *a.logouts == *b.logouts;
 }
 
 void HashSecurity(const SecurityState& security, StableHash& hash) {
+  for (const Logout& logout : *security.logouts) {
+    hash.AddString(logout.principal);
+    hash.AddSigned(logout.expires.value());
+  }
   if (security.secret.empty() && security.users->empty() && security.acls->empty() &&
       security.quotas->empty()) {
     return;

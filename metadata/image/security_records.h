@@ -29,6 +29,8 @@ void WriteAcl(const Acl& acl, internal::v1::AclRecord* record);
 Acl ReadAcl(const internal::v1::AclRecord& record);
 void WriteQuota(const QuotaChange& quota, internal::v1::QuotaRecord* record);
 QuotaChange ReadQuota(const internal::v1::QuotaRecord& record);
+void WriteLogout(const Logout& logout, internal::v1::LogoutRecord* record);
+Logout ReadLogout(const internal::v1::LogoutRecord& record);
 
 // Replays the records for one next image. Copies a part at the first record that changes it.
 class SecurityEdit {
@@ -48,6 +50,7 @@ class SecurityEdit {
   std::shared_ptr<SecurityState::Users> users_;
   std::shared_ptr<SecurityState::Acls> acls_;
   std::shared_ptr<SecurityState::Quotas> quotas_;
+  std::shared_ptr<SecurityState::Logouts> logouts_;
 };
 
 bool SameSecurity(const SecurityState& a, const SecurityState& b);

@@ -98,6 +98,7 @@ void Write(const UpdateTopicConfigCommand& command, MetadataCall* call) {
 void Write(const UpdateConfigCommand& command, MetadataCall* call) {
   auto* out = command.group ? call->mutable_update_group_config() : call->mutable_update_config();
   if (command.group) out->set_group_id(*command.group);
+  out->set_owner(command.owner);
   if (command.broker != kNoBroker) out->set_broker_id(command.broker.value());
   WriteConfigs(command.set, out->mutable_set());
   for (const std::string& name : command.remove) out->add_remove(name);
@@ -256,6 +257,7 @@ absl::StatusOr<Command> Read(const internal::v1::UpdateTopicConfigCall& in) {
 absl::StatusOr<Command> Read(const internal::v1::UpdateConfigCall& in, bool of_group) {
   UpdateConfigCommand command;
   if (of_group) command.group = in.group_id();
+  command.owner = in.owner();
   if (in.has_broker_id()) command.broker = BrokerId(in.broker_id());
   command.set = ReadConfigs(in.set());
   command.remove.assign(in.remove().begin(), in.remove().end());

@@ -21,6 +21,8 @@ void WriteSecurityCall(const UpdateSecurityCommand& command,
   for (const Acl& filter : command.remove_acls) WriteAcl(filter, out->add_remove_acls());
   for (const QuotaChange& quota : command.quotas) WriteQuota(quota, out->add_quotas());
   out->set_secret(command.secret);
+  if (command.logout.has_value()) WriteLogout(*command.logout, out->mutable_logout());
+  out->set_now_ms(command.now.value());
 }
 
 std::optional<UpdateSecurityCommand> ReadSecurityCall(const internal::v1::UpdateSecurityCall& in) {
@@ -40,6 +42,8 @@ std::optional<UpdateSecurityCommand> ReadSecurityCall(const internal::v1::Update
   for (const auto& filter : in.remove_acls()) command.remove_acls.push_back(ReadAcl(filter));
   for (const auto& quota : in.quotas()) command.quotas.push_back(ReadQuota(quota));
   command.secret = in.secret();
+  if (in.has_logout()) command.logout = ReadLogout(in.logout());
+  command.now = TimestampMs(in.now_ms());
   return command;
 }
 

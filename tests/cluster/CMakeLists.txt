@@ -75,4 +75,9 @@ foreach(suite Calls Kills)
     COMMAND /usr/bin/python3 tests/cluster/queue_workers_test.py --catamaran $<TARGET_FILE:catamaran>
             --catamarand $<TARGET_FILE:catamarand> ${suite})
 endforeach()
+foreach(name access_test neighbour_test)
+  catamaran_check(NAME cluster_${name} LABELS cluster TIMEOUT 600
+    COMMAND /usr/bin/python3 tests/cluster/${name}.py --catamaran $<TARGET_FILE:catamaran>
+            --catamarand $<TARGET_FILE:catamarand>)
+endforeach()
 catamaran_sanitize_too(replica_kills_check cluster_damage_cases_test.Holes)

@@ -28,7 +28,9 @@ absl::Status NoCommonProtocol() {
                      MakeError(Reason::kInvalidArgument, "The group uses another protocol."));
 }
 absl::Status NoRoom() {
-  return MakeError(Reason::kLimitExceeded, "The group's members are too many or too large.");
+  return MakeError(
+      Reason::kLimitExceeded,
+      "The group's members are too many or too large, for it or for its owner's budget.");
 }
 
 const ClassicProtocol* FindProtocol(const ClassicProfile& profile, const std::string& name) {

@@ -14,9 +14,11 @@ void GroupCoordinator::ChangeClassic(
   const int64_t bytes = classic.bytes();
   const int32_t generation = classic.generation();
   const int64_t room =
-      std::min(kClassicGroupBytesMax - bytes, options_.classic_bytes_max - classic_bytes_);
+      std::min({kClassicGroupBytesMax - bytes, options_.classic_bytes_max - classic_bytes_,
+                own_member_bytes_->Room(group.owner)});
   change(classic, {now.mono, std::max<int64_t>(room, 0), &output_.answers});
   classic_bytes_ += classic.bytes() - bytes;
+  CountMembers(group);
   output_.rebalances += classic.generation() - generation;
   if (MemberCount(group) > 0) {
     live_.insert(group.name);
@@ -34,7 +36,7 @@ void GroupCoordinator::ClassicJoin(ClassicJoinCommand command, const Times& now)
   }
   needs_proof_ = true;
   if (offered_ids_.Take(command.member_id)) command.fresh_id = std::exchange(command.member_id, "");
-  const absl::StatusOr<Group*> found = FindOrCreate(command.group);
+  const absl::StatusOr<Group*> found = FindOrCreate(command.group, command.owner);
   const absl::Status valid =
       found.ok() ? CheckProtocol(**found, GroupProtocol::kKafkaClassic) : found.status();
   if (!valid.ok()) return Defer(&output_.answers, std::move(command.reply), valid);
@@ -43,7 +45,7 @@ void GroupCoordinator::ClassicJoin(ClassicJoinCommand command, const Times& now)
   ChangeClassic(group, now,
                 [&](auto& classic, const auto& step) { classic.Join(std::move(command), step); });
   if (!group.classic()->exists()) group.kind.emplace<ConsumerGroup>();  // the first join failed
-  if (IsGone(group)) groups_.erase(groups_.find(group.name));
+  if (IsGone(group)) Erase(group);
 }
 
 void GroupCoordinator::ClassicSync(ClassicSyncCommand command, const Times& now) {

@@ -76,6 +76,7 @@ struct HeartbeatCommand {
   Unchanged unchanged;
   std::string instance_id = {};   // that one of Kafka's members names, also without `subscription`
   TopicFilter may_describe = {};  // limits what its pattern matches
+  std::string owner = {};         // of the group, if it's new (base/budget.h)
 };
 
 using PartitionOffsets = std::vector<std::pair<TopicPartitionId, StoredOffset>>;
@@ -105,6 +106,7 @@ struct CommitCommand {
   // More errors with it: kTransactionPending (it has ended here, or another one is in the way),
   // kVersionMismatch (a committed offset is past a first offset).
   std::optional<CommitTransaction> transaction = std::nullopt;
+  std::string owner = {};
 };
 
 // Commits or drops the pending offsets of one transaction. It can be repeated, and can come late.
@@ -146,6 +148,7 @@ struct AlterOffsetsCommand {
   bool fence_members = false;
   bool validate_only = false;
   GroupReply<bool> reply;
+  std::string owner = {};
 };
 
 // Replies with the partitions whose offsets stay, because members subscribe to their topics.
@@ -171,6 +174,7 @@ struct GroupSummary {
   // Kafka.
   std::optional<ClassicPhase> classic_phase;
   std::string protocol_type;  // empty if it never had members
+  std::string owner = {};
 };
 
 struct MemberDescription {
@@ -227,6 +231,7 @@ struct ClassicJoinCommand {
   std::string protocol_type;
   ClassicProfile profile;
   GroupReply<ClassicJoinAnswer> reply;
+  std::string owner = {};
 };
 
 struct ClassicSender {

@@ -33,7 +33,8 @@ bool IsPlainHeartbeat(const QueueHeartbeatCommand& command) { return command.mem
 }  // namespace
 
 GroupCoordinator::GroupCoordinator(GroupOptions options) : options_(options) {
-  queues_ = std::make_unique<QueueKeeper>(options.queue_bytes_max, &output_.records);
+  queues_ =
+      std::make_unique<QueueKeeper>(options.queue_bytes_max, &output_.records, *options.budgets);
 }
 
 GroupCoordinator::~GroupCoordinator() = default;
@@ -43,12 +44,14 @@ Group* GroupCoordinator::Find(const std::string& name) {
   return it == groups_.end() ? nullptr : &it->second;
 }
 
-absl::StatusOr<Group*> GroupCoordinator::FindOrCreate(const std::string& name) {
+absl::StatusOr<Group*> GroupCoordinator::FindOrCreate(const std::string& name,
+                                                      const std::string& owner) {
   if (Group* group = Find(name)) return group;
   if (queues_->Has(name)) {
     needs_proof_ = true;
     return NameIsOfQueue(Reason::kWrongGroupType, name);
   }
+  CATAMARAN_RETURN_IF_ERROR(own_groups_->Check(owner, 1));
   if (groups_.size() >= kGroupsPerCoordinatorMax) {
     const auto vacant = std::find_if(groups_.begin(), groups_.end(),
                                      [this](const auto& entry) { return IsVacant(entry.second); });
@@ -62,7 +65,28 @@ absl::StatusOr<Group*> GroupCoordinator::FindOrCreate(const std::string& name) {
   }
   Group& group = groups_[name];
   group.name = name;
+  group.owner = owner;
+  own_groups_->Add(owner, 1);
+  group.write_group = !owner.empty();
+  if (group.write_group) MarkChanged(group);
   return &group;
+}
+
+void GroupCoordinator::Erase(Group& group) {
+  own_groups_->Add(group.owner, -1);
+  own_member_bytes_->Add(group.owner, -group.member_bytes);
+  groups_.erase(groups_.find(group.name));
+}
+
+void GroupCoordinator::CountMembers(Group& group) {
+  if (group.owner.empty()) return;
+  const int64_t before = std::exchange(group.member_bytes, MemberBytes(group));
+  own_member_bytes_->Add(group.owner, group.member_bytes - before);
+}
+
+void GroupCoordinator::CountPositions(const Group& group, int64_t bytes) {
+  position_bytes_ += bytes;
+  own_position_bytes_->Add(group.owner, bytes);
 }
 
 void GroupCoordinator::Handle(GroupCommand command, const Times& now) {
@@ -297,7 +321,7 @@ void GroupCoordinator::WriteChanges(Group& group) {
     output_.records.push_back(EncodeGroupRecord({type, group.name, member, {}}, std::move(value)));
   };
   if (std::exchange(group.write_group, false)) {
-    write(GroupRecordType::kGroup, "", GroupValue{group.epoch, group.empty_since});
+    write(GroupRecordType::kGroup, "", GroupValue{group.epoch, group.empty_since, group.owner});
   }
   if (group.consumers() == nullptr) return;
   for (auto& [id, member] : group.consumers()->members) {
@@ -319,6 +343,7 @@ GroupCoordinator::Output GroupCoordinator::TakeOutput(const Times& now) {
     if (group == nullptr) continue;
     if (ConsumerGroup* consumers = group->consumers()) Settle(*group, *consumers, now);
     WriteChanges(*group);
+    CountMembers(*group);
   }
   changed_.clear();
   created_.clear();
@@ -369,6 +394,11 @@ void GroupCoordinator::CheckInvariants() const {
   }
   CATAMARAN_CHECK(bytes == position_bytes_, "what positions take");
   CATAMARAN_CHECK(classic_bytes == classic_bytes_, "the memory of classic members");
+  std::map<std::string, int64_t> owned;
+  for (const auto& [name, group] : groups_) owned[group.owner] += !group.owner.empty();
+  std::vector<BudgetUse> counted;
+  own_groups_->AppendUses(&counted);
+  for (const BudgetUse& use : counted) CATAMARAN_CHECK(owned[use.owner] == use.used, use.owner);
   queues_->CheckInvariants();
 }
 

@@ -25,6 +25,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "base/budget.h"
 #include "broker/coordinator/group/commands.h"
 #include "broker/coordinator/group/group.h"
 #include "broker/coordinator/group/recent_producers.h"
@@ -44,6 +45,7 @@ struct GroupOptions {
   int64_t classic_bytes_max = 128 << 20;
   // Limit for the memory of all queues together.
   int64_t queue_bytes_max = 128 << 20;
+  std::shared_ptr<BudgetBook> budgets = std::make_shared<BudgetBook>();
 };
 
 // Heartbeats that change nothing need no record. But after this time without a record, the
@@ -175,7 +177,11 @@ class GroupCoordinator {
 
   void FinishGroup(Group& group, ClassicGroup classic, const Times& now);
   Group* Find(const std::string& name);
-  absl::StatusOr<Group*> FindOrCreate(const std::string& name);
+  absl::StatusOr<Group*> FindOrCreate(const std::string& name, const std::string& owner);
+  // Of a group without offsets. It stores nothing.
+  void Erase(Group& group);
+  void CountMembers(Group& group);
+  void CountPositions(const Group& group, int64_t bytes);
   // Returns nullptr and sets `refusal` to kUnknownMember or kFencedMemberEpoch.
   GroupMember* FindMember(Group* group, const std::string& member_id, int32_t epoch,
                           absl::Status* refusal);
@@ -209,7 +215,7 @@ class GroupCoordinator {
                             const TopicPartitionId& partition, StoredOffset offset,
                             const Times& now);
   // kLimitExceeded if the offsets would need too much memory after this growth.
-  absl::Status CheckRoom(int64_t growth) const;
+  absl::Status CheckRoom(const std::string& owner, int64_t growth) const;
   void Store(Group& group, const TopicPartitionId& partition, StoredOffset offset);
   void StoreStarts(Group& group, const Times& now);
   void Forget(Group& group, const TopicPartitionId& partition);
@@ -269,6 +275,12 @@ class GroupCoordinator {
   }
 
   const GroupOptions options_;
+  const LedgerRef own_groups_ =
+      options_.budgets->Open(BudgetKind::kGroups, kGroupsPerCoordinatorMax);
+  const LedgerRef own_position_bytes_ =
+      options_.budgets->Open(BudgetKind::kOffsetBytes, options_.position_bytes_max);
+  const LedgerRef own_member_bytes_ =
+      options_.budgets->Open(BudgetKind::kMemberBytes, options_.classic_bytes_max);
   metadata::ImageRef image_;
   std::map<std::string, Group> groups_;
   int64_t position_bytes_ = 0;                            // of all groups, after loading

@@ -56,6 +56,7 @@ size_t MemberCount(const Group& group) {
 
 GroupSummary SummaryOf(const Group& group) {
   GroupSummary summary{group.name, PhaseOf(group), static_cast<int32_t>(MemberCount(group))};
+  summary.owner = group.owner;
   if (const ClassicGroup* classic = group.classic()) {
     summary.classic_phase = classic->phase();
     summary.protocol_type = classic->protocol_type();
@@ -76,6 +77,21 @@ GroupPhase PhaseOf(const Group& group) {
 bool IsGone(const Group& group) {
   return group.classic() == nullptr && MemberCount(group) == 0 && group.offsets.empty() &&
          group.pending.empty() && group.empty_since == kNoTimestamp;
+}
+
+int64_t MemberBytes(const Subscription& subscription) {
+  constexpr int64_t kBytesOfMember = 2'000;
+  constexpr int64_t kBytesOfTopicName = 128;
+  return kBytesOfMember + kBytesOfTopicName * std::ssize(subscription.topics);
+}
+
+int64_t MemberBytes(const Group& group) {
+  constexpr int64_t kBytesOfHolding = 128;
+  if (const ClassicGroup* classic = group.classic()) return classic->bytes();
+  int64_t bytes = kBytesOfHolding * std::ssize(group.consumers()->holders);
+  for (const auto& [id, member] : group.consumers()->members)
+    bytes += MemberBytes(member.subscription);
+  return bytes;
 }
 
 int64_t PositionBytes(const StoredOffset& offset) {

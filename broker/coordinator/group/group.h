@@ -36,6 +36,8 @@ struct Group {
   // NoteTopics).
   std::map<TopicId, int32_t> begun_with;
   bool write_group = false;
+  std::string owner;
+  int64_t member_bytes = 0;  // as they count for the owner. Not stored
 };
 
 // Null if it has no such member, or is of the other kind.
@@ -65,6 +67,9 @@ GroupPhase PhaseOf(const Group& group);
 // Nothing is stored for the group.
 bool IsGone(const Group& group);
 
+// The approximate memory of its members, and of one that the coordinator assigns partitions to.
+int64_t MemberBytes(const Group& group);
+int64_t MemberBytes(const Subscription& subscription);
 // The approximate memory that a committed offset needs.
 int64_t PositionBytes(const StoredOffset& offset);
 // The same while it's pending. That is more, so a marker never needs room.

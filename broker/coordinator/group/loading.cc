@@ -24,6 +24,7 @@ void ReplayTombstone(const GroupRecordKey& key, Group& group, ClassicGroups& cla
     if (all.empty()) group.pending.erase(key.partition);
   } else if (key.type == GroupRecordType::kGroup) {
     group.empty_since = kNoTimestamp;
+    group.owner.clear();
   } else if (key.type == GroupRecordType::kClassicGroup) {
     classic[key.group].Replay(std::nullopt);
   } else if (key.type == GroupRecordType::kClassicMember) {
@@ -55,6 +56,7 @@ struct ReplayValue {
   void operator()(const GroupValue& value) const {
     group.epoch = std::max(group.epoch, value.epoch);
     group.empty_since = value.empty_since;
+    group.owner = value.owner;
   }
   void operator()(MemberValue& value) const {
     GroupMember& member = group.consumers()->members[key.member];
@@ -127,13 +129,15 @@ void GroupCoordinator::FinishLoading(metadata::ImageRef image, const Times& now)
   recent_.FinishLoading(now.mono);
   queues_->FinishLoading(image_, now);
   for (const auto& [name, group] : groups_) {
-    for (const auto& [partition, offset] : group.offsets) position_bytes_ += PositionBytes(offset);
+    own_groups_->Add(group.owner, 1);
+    for (const auto& [partition, offset] : group.offsets)
+      CountPositions(group, PositionBytes(offset));
   }
   for (auto it = groups_.begin(); it != groups_.end();) {
-    Group& group = it->second;
+    Group& group = (it++)->second;
     auto classic = replayed_classic_.extract(group.name);
     FinishGroup(group, classic.empty() ? ClassicGroup() : std::move(classic.mapped()), now);
-    it = IsGone(group) ? groups_.erase(it) : std::next(it);
+    IsGone(group) ? Erase(group) : CountMembers(group);
   }
 }
 

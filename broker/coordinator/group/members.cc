@@ -117,8 +117,10 @@ void GroupCoordinator::Heartbeat(HeartbeatCommand command, const Times& now) {
       command.subscription->session_timeout = member->subscription.session_timeout;
     }
     FillIn(command.unchanged, member->subscription, *command.subscription);
-    const absl::Status fits =
+    absl::Status fits =
         consumers->CheckSubscription(group->name, command.member_id, *command.subscription);
+    fits.Update(own_member_bytes_->Check(
+        group->owner, MemberBytes(*command.subscription) - MemberBytes(member->subscription)));
     if (!fits.ok()) return Answer<HeartbeatAnswer>(std::move(command.reply), fits);
   }
   const Duration timeout_before = member->subscription.session_timeout;
@@ -198,11 +200,14 @@ void GroupCoordinator::Join(HeartbeatCommand command, const Times& now) {
                   "A member that joins (epoch 0) must subscribe to topics. Set `subscription`.",
                   {{"field", "subscription"}}));
   }
-  absl::StatusOr<Group*> found = FindOrCreate(command.group);
+  absl::StatusOr<Group*> found = FindOrCreate(command.group, command.owner);
   if (!found.ok()) return Answer<HeartbeatAnswer>(std::move(command.reply), found.status());
   Group& group = **found;
   absl::StatusOr<GroupMember*> admitted = Admit(group, command, now);
-  if (!admitted.ok()) return Answer<HeartbeatAnswer>(std::move(command.reply), admitted.status());
+  if (!admitted.ok()) {
+    if (IsGone(group)) Erase(group);
+    return Answer<HeartbeatAnswer>(std::move(command.reply), admitted.status());
+  }
   ConsumerGroup& consumers = *group.consumers();
   GroupMember& member = **admitted;
   member.subscription = *std::move(command.subscription);
@@ -227,6 +232,7 @@ void GroupCoordinator::Join(HeartbeatCommand command, const Times& now) {
   consumers.targets_stale = true;
   live_.insert(group.name);
   MarkChanged(group);
+  CountMembers(group);
   Hear(group, member, now);
   Wait(group, member, std::move(command.reply), now.mono, now);
   member.waiting->takes_change = true;
@@ -238,7 +244,7 @@ absl::StatusOr<GroupMember*> GroupCoordinator::Admit(Group& group, const Heartbe
     needs_proof_ = true;
     return other;
   }
-  // Without members, none of the checks below fails.
+  // Without members, only the budget can refuse it below.
   if (ClassicGroup* classic = group.classic()) {
     classic->Erase(group.name, &output_.records);
     group.kind.emplace<ConsumerGroup>();
@@ -273,6 +279,10 @@ absl::StatusOr<GroupMember*> GroupCoordinator::Admit(Group& group, const Heartbe
                      " members, which is the limit. Use another group, or stop members."),
         {{"group", group.name}, {"max", absl::StrCat(kMembersPerGroupMax)}});
   }
+  const GroupMember* const replaced = MemberOf(group, takes_over ? from : command.member_id);
+  CATAMARAN_RETURN_IF_ERROR(own_member_bytes_->Check(
+      group.owner, MemberBytes(*command.subscription) -
+                       (replaced == nullptr ? 0 : MemberBytes(replaced->subscription))));
   GroupMember& member = consumers.members[command.member_id];
   member.id = command.member_id;
   if (const std::string& before = member.subscription.instance_id; !before.empty()) {
@@ -371,8 +381,9 @@ void GroupCoordinator::WriteEmptySince(Group& group, const Times& now) {
   group.vacant_looks = 0;
   group.empty_since = now.may_age ? WallTime(now) : kUndated;
   undated_ |= !now.may_age;
-  output_.records.push_back(EncodeGroupRecord({GroupRecordType::kGroup, group.name, "", {}},
-                                              GroupValue{group.epoch, group.empty_since}));
+  output_.records.push_back(
+      EncodeGroupRecord({GroupRecordType::kGroup, group.name, "", {}},
+                        GroupValue{group.epoch, group.empty_since, group.owner}));
 }
 
 }  // namespace catamaran::broker

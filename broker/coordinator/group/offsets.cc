@@ -69,7 +69,8 @@ PartitionOffsets MarkUnstable(const PartitionOffsets& committed, const Partition
 
 }  // namespace
 
-absl::Status GroupCoordinator::CheckRoom(int64_t growth) const {
+absl::Status GroupCoordinator::CheckRoom(const std::string& owner, int64_t growth) const {
+  CATAMARAN_RETURN_IF_ERROR(own_position_bytes_->Check(owner, growth));
   if (growth <= 0 || position_bytes_ + growth <= options_.position_bytes_max) {
     return absl::OkStatus();
   }
@@ -89,7 +90,7 @@ void GroupCoordinator::Store(Group& group, const TopicPartitionId& partition, St
       group.begun_with[partition.topic] = static_cast<int32_t>(topic->partitions.size());
     }
   }
-  position_bytes_ += GrowthBy(&group, partition, offset);
+  CountPositions(group, GrowthBy(&group, partition, offset));
   group.last_commit = std::max(group.last_commit, offset.committed_at);
   output_.records.push_back(
       EncodeGroupRecord({GroupRecordType::kOffset, group.name, "", partition}, offset));
@@ -106,7 +107,7 @@ void GroupCoordinator::StoreStarts(Group& group, const Times& now) {
       if (!CameLater(group, partition)) continue;
       StoredOffset start;
       start.committed_at = WallTime(now);
-      if (!CheckRoom(GrowthBy(&group, partition, start)).ok()) return;
+      if (!CheckRoom(group.owner, GrowthBy(&group, partition, start)).ok()) return;
       Store(group, partition, std::move(start));
     }
   }
@@ -116,7 +117,7 @@ void GroupCoordinator::Forget(Group& group, const TopicPartitionId& partition) {
   output_.records.push_back(
       EncodeGroupRecord({GroupRecordType::kOffset, group.name, "", partition}, std::nullopt));
   const auto it = group.offsets.find(partition);
-  position_bytes_ -= PositionBytes(it->second);
+  CountPositions(group, -PositionBytes(it->second));
   group.offsets.erase(it);
 }
 
@@ -157,7 +158,7 @@ absl::StatusOr<GroupCoordinator::Committer> GroupCoordinator::FindCommitter(
     refusal = NotEmpty(*group,
                        "Only members can commit its offsets. Stop all members, or join the group.");
   } else {
-    CATAMARAN_ASSIGN_OR_RETURN(group, FindOrCreate(command.group));
+    CATAMARAN_ASSIGN_OR_RETURN(group, FindOrCreate(command.group, command.owner));
   }
   if (!refusal.ok()) return refusal;
   // With an epoch from another client, commits of members that join later would seem outdated.
@@ -200,7 +201,7 @@ absl::Status GroupCoordinator::CommitOffset(const Committer& committer, int64_t 
   const auto stored = group.offsets.find(partition);
   if (stored != group.offsets.end() && is_newer(stored->second)) return absl::OkStatus();
   if (next >= Offset(0)) {
-    CATAMARAN_RETURN_IF_ERROR(CheckRoom(GrowthBy(&group, partition, offset)));
+    CATAMARAN_RETURN_IF_ERROR(CheckRoom(group.owner, GrowthBy(&group, partition, offset)));
     if (sequence >= kResumeSequenceMin) KeepTombstonesFrom(group, partition, offset);
     offset.committed_at = WallTime(now);
     offset.member_epoch = committer.epoch;
@@ -230,7 +231,7 @@ void GroupCoordinator::Commit(CommitCommand command, const Times& now) {
     }
   }
   if (IsGone(*committer->group)) {
-    groups_.erase(command.group);  // it is new, and nothing was stored
+    Erase(*committer->group);  // it is new, and nothing was stored
   } else {
     NoteIdle(*committer->group, now);
   }
@@ -290,12 +291,13 @@ void GroupCoordinator::AlterOffsets(AlterOffsetsCommand command, const Times& no
     const auto stored = group->offsets.find(command.removals[i]);
     if (stored != group->offsets.end()) growth -= PositionBytes(stored->second);
   }
-  if (absl::Status full = CheckRoom(growth); !full.ok()) {
+  if (absl::Status full = CheckRoom(group == nullptr ? command.owner : group->owner, growth);
+      !full.ok()) {
     return Answer<bool>(std::move(command.reply), std::move(full));
   }
   if (command.validate_only) return Answer<bool>(std::move(command.reply), true);
   if (group == nullptr) {
-    absl::StatusOr<Group*> created = FindOrCreate(command.group);
+    absl::StatusOr<Group*> created = FindOrCreate(command.group, command.owner);
     if (!created.ok()) return Answer<bool>(std::move(command.reply), created.status());
     group = *created;
   }
@@ -358,7 +360,7 @@ void GroupCoordinator::RemoveGroup(const std::string& name) {
   if (ClassicGroup* classic = group.classic()) classic->Erase(name, &output_.records);
   output_.records.push_back(
       EncodeGroupRecord({GroupRecordType::kGroup, name, "", {}}, std::nullopt));
-  groups_.erase(name);
+  Erase(group);
 }
 
 void GroupCoordinator::Describe(DescribeGroupCommand command, const Times& now) {

@@ -31,6 +31,7 @@ struct QueueHeartbeatCommand {
   std::string client_id = {};
   std::string client_host = {};
   QueueReply<QueueHeartbeatAnswer> reply = {};
+  std::string owner = {};  // of the queue, if it's new (base/budget.h)
 };
 
 // Errors: kQueueExists, kLimitExceeded.
@@ -38,6 +39,7 @@ struct CreateQueueCommand {
   std::string group;
   bool validate_only = false;
   QueueReply<bool> reply = {};
+  std::string owner = {};
 };
 
 struct QueueMember {
@@ -56,6 +58,7 @@ struct QueueOutline {
   int32_t member_count = 0;
   std::vector<TopicId> topics;                       // that it has begun to read; ascending
   std::map<TopicPartitionId, int64_t> state_epochs;  // of the partitions that have a state
+  std::string owner = {};
 };
 
 struct QueueDescription {
@@ -78,6 +81,7 @@ struct ResetQueueCommand {
   bool creates = false;                 // the queue, if it doesn't exist
   bool validate_only = false;
   QueueReply<QueueOutline> reply = {};
+  std::string owner = {};
 };
 
 // Replies with the queue as it was. Errors: kUnknownQueue, kGroupNotEmpty.

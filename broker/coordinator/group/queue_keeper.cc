@@ -75,8 +75,18 @@ int64_t QueueKeeper::BytesOf(const Queue& queue) {
   return bytes;
 }
 
-absl::Status QueueKeeper::CheckRoomForQueue() const {
-  if (is_crowded()) return QueuesAreCrowded(bytes_max_);
+absl::Status QueueKeeper::CheckNotCrowded(const std::string& owner) const {
+  return bytes_ > bytes_max_ ? QueuesAreCrowded(bytes_max_) : own_bytes_->Check(owner, 1);
+}
+
+void QueueKeeper::Grow(const Queue& queue, int64_t bytes) {
+  bytes_ += bytes;
+  own_bytes_->Add(queue.value.owner, bytes);
+}
+
+absl::Status QueueKeeper::CheckRoomForQueue(const std::string& owner) const {
+  CATAMARAN_RETURN_IF_ERROR(own_queues_->Check(owner, 1));
+  CATAMARAN_RETURN_IF_ERROR(CheckNotCrowded(owner));
   if (queues_.size() < kQueuesPerCoordinatorMax) return absl::OkStatus();
   return MakeError(Reason::kLimitExceeded,
                    Cat("This group coordinator has ", queues_.size(),
@@ -86,7 +96,7 @@ absl::Status QueueKeeper::CheckRoomForQueue() const {
 
 absl::Status QueueKeeper::CheckRoomForStates(const Queue& queue, size_t topics,
                                              size_t states) const {
-  if (topics + states > 0 && is_crowded()) return QueuesAreCrowded(bytes_max_);
+  if (topics + states > 0) CATAMARAN_RETURN_IF_ERROR(CheckNotCrowded(queue.value.owner));
   if (queue.value.topics.size() + topics > kTopicsPerQueueMax) {
     return QueueIsFull(queue.name, kTopicsPerQueueMax, "topics");
   }
@@ -98,10 +108,12 @@ absl::Status QueueKeeper::CheckRoomForStates(const Queue& queue, size_t topics,
 
 // ---- queues ----
 
-QueueKeeper::Queue& QueueKeeper::Add(const std::string& name) {
-  bytes_ += kBytesOfQueue;
+QueueKeeper::Queue& QueueKeeper::Add(const std::string& name, const std::string& owner) {
   Queue& queue = queues_[name];
   queue.name = name;
+  queue.value.owner = owner;
+  own_queues_->Add(owner, 1);
+  Grow(queue, kBytesOfQueue);
   return queue;
 }
 
@@ -116,7 +128,8 @@ void QueueKeeper::Remove(Queue& queue) {
   for (const auto& [id, member] : queue.members) {
     records_->push_back({KeyOfQueueMember(queue.name, id), std::nullopt});
   }
-  bytes_ -= kBytesOfQueue + kBytesOfTopic * static_cast<int64_t>(queue.value.topics.size());
+  own_queues_->Add(queue.value.owner, -1);
+  Grow(queue, -kBytesOfQueue - kBytesOfTopic * std::ssize(queue.value.topics));
   queue.value.topics.clear();
   RemoveVoidStates(queue);
   queues_.erase(queues_.find(queue.name));
@@ -128,8 +141,8 @@ absl::StatusOr<bool> QueueKeeper::Decide(const CreateQueueCommand& command, cons
                      Cat("Queue '", command.group, "' already exists. Use it, or another name."),
                      {{"group", command.group}});
   }
-  CATAMARAN_RETURN_IF_ERROR(CheckRoomForQueue());
-  if (!command.validate_only) WriteQueue(Add(command.group));
+  CATAMARAN_RETURN_IF_ERROR(CheckRoomForQueue(command.owner));
+  if (!command.validate_only) WriteQueue(Add(command.group, command.owner));
   return true;
 }
 
@@ -165,16 +178,16 @@ absl::StatusOr<std::map<TopicId, int32_t>> QueueKeeper::NewTopicsOf(
 absl::StatusOr<QueueOutline> QueueKeeper::Decide(const ResetQueueCommand& command,
                                                  const Times& now) {
   const bool is_new = command.creates && !Has(command.group);
-  Queue planned{.name = command.group};
+  Queue planned{.name = command.group, .value = {.owner = command.owner}};
   Queue* queue = &planned;
   if (is_new) {
-    CATAMARAN_RETURN_IF_ERROR(CheckRoomForQueue());
+    CATAMARAN_RETURN_IF_ERROR(CheckRoomForQueue(command.owner));
   } else {
     CATAMARAN_ASSIGN_OR_RETURN(queue, FindEmpty(command.group));
   }
   CATAMARAN_ASSIGN_OR_RETURN(const auto topics, NewTopicsOf(*queue, command));
   if (command.validate_only) return OutlineOf(*queue);
-  if (is_new) queue = &Add(command.group);
+  if (is_new) queue = &Add(command.group, command.owner);
   ForgetTopics(*queue, command.forgotten);
   for (const auto& [topic, partitions] : topics) AddTopic(*queue, topic, partitions);
   if (is_new || !topics.empty()) WriteQueue(*queue);
@@ -187,6 +200,7 @@ absl::StatusOr<QueueOutline> QueueKeeper::Decide(const ResetQueueCommand& comman
 
 QueueOutline QueueKeeper::OutlineOf(const Queue& queue) {
   QueueOutline outline{queue.name, static_cast<int32_t>(queue.members.size())};
+  outline.owner = queue.value.owner;
   for (const auto& [topic, partitions] : queue.value.topics) outline.topics.push_back(topic);
   for (const auto& [partition, state] : queue.states) {
     outline.state_epochs.emplace_hint(outline.state_epochs.end(), partition,
@@ -209,7 +223,7 @@ std::vector<QueueOutline> QueueKeeper::List(
 // ---- topics ----
 
 void QueueKeeper::AddTopic(Queue& queue, TopicId topic, int32_t partitions) {
-  if (queue.value.topics.emplace(topic, partitions).second) bytes_ += kBytesOfTopic;
+  if (queue.value.topics.emplace(topic, partitions).second) Grow(queue, kBytesOfTopic);
 }
 
 bool QueueKeeper::MaybeAddTopic(Queue& queue, TopicId topic, int32_t partitions) {
@@ -223,7 +237,7 @@ void QueueKeeper::ForgetTopics(Queue& queue, const std::vector<TopicId>& topics)
   int64_t forgotten = 0;
   for (const TopicId& topic : topics) forgotten += queue.value.topics.erase(topic) > 0;
   if (forgotten == 0) return;
-  bytes_ -= forgotten * kBytesOfTopic;
+  Grow(queue, -forgotten * kBytesOfTopic);
   WriteQueue(queue);
   RemoveVoidStates(queue);
 }

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "base/budget.h"
 #include "base/error.h"
 #include "base/times.h"
 #include "broker/coordinator/group/queue_commands.h"
@@ -42,8 +43,12 @@ absl::Status UnknownQueue(const std::string& name);
 class QueueKeeper {
  public:
   // Appends the records of its decisions to `records`, which must outlive it.
-  QueueKeeper(int64_t bytes_max, std::vector<GroupLogRecord>* records)
-      : bytes_max_(bytes_max), records_(records) {}
+  QueueKeeper(int64_t bytes_max, std::vector<GroupLogRecord>* records, BudgetBook& budgets)
+      : bytes_max_(bytes_max),
+        records_(records),
+        own_queues_(budgets.Open(BudgetKind::kQueues, kQueuesPerCoordinatorMax)),
+        own_bytes_(budgets.Open(BudgetKind::kQueueBytes, bytes_max)),
+        own_member_bytes_(budgets.Open(BudgetKind::kQueueMemberBytes, kQueueMemberBytesMax)) {}
 
   // As those of the GroupCoordinator. Replay requires IsQueueRecord(key).
   absl::Status Replay(std::string_view key, std::optional<std::string_view> value);
@@ -119,11 +124,13 @@ class QueueKeeper {
   // ---- queue_keeper.cc ----
   absl::StatusOr<Queue*> Find(const std::string& name);
   absl::StatusOr<Queue*> FindEmpty(const std::string& name);
-  bool is_crowded() const { return bytes_ > bytes_max_; }
-  absl::Status CheckRoomForQueue() const;
+  // An error if all queues, or those of the owner, have more memory than they should.
+  absl::Status CheckNotCrowded(const std::string& owner) const;
+  void Grow(const Queue& queue, int64_t bytes);
+  absl::Status CheckRoomForQueue(const std::string& owner) const;
   absl::Status CheckRoomForStates(const Queue& queue, size_t topics, size_t states) const;
   // Call WriteQueue afterwards.
-  Queue& Add(const std::string& name);
+  Queue& Add(const std::string& name, const std::string& owner);
   void Remove(Queue& queue);
   void WriteQueue(Queue& queue);
   void AddTopic(Queue& queue, TopicId topic, int32_t partitions);
@@ -180,6 +187,9 @@ class QueueKeeper {
 
   const int64_t bytes_max_;
   std::vector<GroupLogRecord>* const records_;
+  const LedgerRef own_queues_;
+  const LedgerRef own_bytes_;
+  const LedgerRef own_member_bytes_;
   metadata::ImageRef image_;
   std::map<std::string, Queue> queues_;
   std::set<std::string> live_;  // queues with members

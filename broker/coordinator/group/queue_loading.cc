@@ -57,7 +57,10 @@ void QueueKeeper::ReplayTombstone(const QueueRecordKey& key) {
 
 void QueueKeeper::FinishLoading(metadata::ImageRef image, const Times& now) {
   image_ = std::move(image);
-  for (const auto& [name, queue] : queues_) bytes_ += BytesOf(queue);
+  for (const auto& [name, queue] : queues_) {
+    own_queues_->Add(queue.value.owner, 1);
+    Grow(queue, BytesOf(queue));
+  }
   for (auto it = queues_.begin(); it != queues_.end();) {
     Queue& queue = (it++)->second;
     if (!queue.has_record) {

@@ -83,7 +83,7 @@ metadata::QueueConfig QueueKeeper::ConfigOf(const Queue& queue) const {
 absl::StatusOr<QueueHeartbeatAnswer> QueueKeeper::Decide(const QueueHeartbeatCommand& command,
                                                          const Times& now) {
   const auto found = queues_.find(command.group);
-  const Queue none{.name = command.group};
+  const Queue none{.name = command.group, .value = {.owner = command.owner}};
   const Queue& queue = found == queues_.end() ? none : found->second;
   const auto member = queue.members.find(command.member_id);
   const bool is_member = member != queue.members.end();
@@ -107,8 +107,8 @@ absl::StatusOr<QueueHeartbeatAnswer> QueueKeeper::Decide(const QueueHeartbeatCom
   QueueMemberValue after = MemberAfter(command, is_member ? *before : QueueMemberValue());
   CATAMARAN_RETURN_IF_ERROR(CheckRoomForMember(queue, before, after));
   if (found != queues_.end()) return Hear(found->second, command, std::move(after), now);
-  CATAMARAN_RETURN_IF_ERROR(CheckRoomForQueue());
-  return Hear(Add(command.group), command, std::move(after), now);
+  CATAMARAN_RETURN_IF_ERROR(CheckRoomForQueue(command.owner));
+  return Hear(Add(command.group, command.owner), command, std::move(after), now);
 }
 
 absl::Status QueueKeeper::CheckRoomForMember(const Queue& queue, const QueueMemberValue* before,
@@ -128,6 +128,7 @@ absl::Status QueueKeeper::CheckRoomForMember(const Queue& queue, const QueueMemb
     return refuse(kSubscribedTopicsPerGroupMax, "subscribed topics in all members together");
   }
   const int64_t growth = BytesOf(after) - (before == nullptr ? 0 : BytesOf(*before));
+  CATAMARAN_RETURN_IF_ERROR(own_member_bytes_->Check(queue.value.owner, growth));
   if (growth <= 0 || member_bytes_ + growth <= kQueueMemberBytesMax) return absl::OkStatus();
   return MakeError(Reason::kLimitExceeded,
                    "This group coordinator has used up its memory for the members of queues. Stop "
@@ -184,6 +185,7 @@ void QueueKeeper::Subscribe(Queue& queue, std::string_view id, const QueueMember
   }
   queue.subscriptions += member.topics.size();
   member_bytes_ += BytesOf(member);
+  own_member_bytes_->Add(queue.value.owner, BytesOf(member));
 }
 
 void QueueKeeper::Unsubscribe(Queue& queue, std::string_view id, const QueueMemberValue& member) {
@@ -194,6 +196,7 @@ void QueueKeeper::Unsubscribe(Queue& queue, std::string_view id, const QueueMemb
   }
   queue.subscriptions -= member.topics.size();
   member_bytes_ -= BytesOf(member);
+  own_member_bytes_->Add(queue.value.owner, -BytesOf(member));
 }
 
 std::vector<QueueShare> QueueKeeper::SharesOf(const Queue& queue, std::string_view id,

@@ -87,6 +87,7 @@ absl::StatusOr<QueueRecordKey> ParseQueueKey(std::string_view key) {
 std::string EncodeQueue(const QueueValue& value) {
   internal::v1::QueueRecord record;
   record.set_epoch(value.epoch.value());
+  record.set_owner(value.owner);
   for (const auto& [topic, partitions] : value.topics) {
     auto* const added = record.add_topics();
     added->set_id(topic.uuid.ToBytes());
@@ -98,7 +99,7 @@ std::string EncodeQueue(const QueueValue& value) {
 absl::StatusOr<QueueValue> ParseQueue(std::string_view bytes) {
   internal::v1::QueueRecord record;
   if (!ParseQueueMessage(bytes, &record)) return BadQueueValue();
-  QueueValue value{MemberEpoch(record.epoch())};
+  QueueValue value{.epoch = MemberEpoch(record.epoch()), .owner = record.owner()};
   for (const auto& topic : record.topics()) {
     const std::optional<Uuid> id = Uuid::FromBytes(topic.id());
     if (!id.has_value()) return BadQueueValue();

@@ -39,6 +39,7 @@ struct QueueValue {
   MemberEpoch epoch{0};  // the last that a member got
   // The topics that it has begun to read, and their numbers of partitions at that time.
   std::map<TopicId, int32_t> topics;
+  std::string owner = {};
   bool operator==(const QueueValue&) const = default;
 };
 

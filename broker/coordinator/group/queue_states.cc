@@ -60,7 +60,7 @@ absl::StatusOr<StoreQueueAnswer> QueueKeeper::Decide(const StoreQueueCommand& co
   for (const QueueLoad& load : command.loads) {
     answer.loaded.push_back(ApplyLoad(*queue, command.broker, load, &loaded_bytes, now));
   }
-  answer.is_crowded = is_crowded();
+  answer.is_crowded = !CheckNotCrowded(queue->value.owner).ok();
   return answer;
 }
 
@@ -153,7 +153,7 @@ void QueueKeeper::NextStateEpoch(const Times& now) {
 
 QueueKeeper::State& QueueKeeper::AddState(Queue& queue, const TopicPartitionId& partition) {
   const auto [it, is_new] = queue.states.try_emplace(partition);
-  if (is_new) bytes_ += kBytesOfState;
+  if (is_new) Grow(queue, kBytesOfState);
   return it->second;
 }
 
@@ -175,7 +175,7 @@ void QueueKeeper::RemoveVoidStates(Queue& queue) {
     }
     if (has_head) records_->push_back({KeyOfQueueHead(queue.name, partition), std::nullopt});
     while (!state.pages.empty()) PutPage(queue, partition, state, {state.pages.begin()->first});
-    bytes_ -= kBytesOfState;
+    Grow(queue, -kBytesOfState);
     it = queue.states.erase(it);
   }
 }
@@ -194,10 +194,10 @@ void QueueKeeper::PutPage(const Queue& queue, const TopicPartitionId& partition,
   std::optional<std::string> value;
   if (!page.runs.empty()) value = EncodeQueuePage(state.head.state_epoch, page);
   if (is_stored ? value == stored->second.value : !value.has_value()) return;
-  if (is_stored) bytes_ -= BytesOf(stored->second);
+  if (is_stored) Grow(queue, -BytesOf(stored->second));
   if (value.has_value()) {
-    bytes_ += BytesOf(state.pages[page.index] =
-                          Page{state.head.state_epoch, page.runs.back().end, *value});
+    Grow(queue, BytesOf(state.pages[page.index] =
+                            Page{state.head.state_epoch, page.runs.back().end, *value}));
   } else {
     state.pages.erase(stored);
   }

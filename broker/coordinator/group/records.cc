@@ -118,6 +118,7 @@ std::string Encode(const GroupValue& value) {
   internal::v1::GroupRecord record;
   record.set_epoch(value.epoch.value());
   record.set_empty_since_ms(value.empty_since.value());
+  record.set_owner(value.owner);
   return record.SerializeAsString();
 }
 
@@ -213,7 +214,8 @@ std::optional<GroupRecordValue> ParseEnded(std::string_view bytes) {
 std::optional<GroupRecordValue> ParseGroup(std::string_view bytes) {
   internal::v1::GroupRecord record;
   if (!Parse(bytes, &record)) return std::nullopt;
-  return GroupValue{MemberEpoch(record.epoch()), TimestampMs(record.empty_since_ms())};
+  return GroupValue{MemberEpoch(record.epoch()), TimestampMs(record.empty_since_ms()),
+                    record.owner()};
 }
 
 std::optional<GroupRecordValue> ParseMember(std::string_view bytes) {

@@ -39,6 +39,7 @@ struct GroupRecordKey {
 struct GroupValue {
   MemberEpoch epoch{0};
   TimestampMs empty_since = kNoTimestamp;
+  std::string owner = {};
   bool operator==(const GroupValue&) const = default;
 };
 struct MemberValue {

@@ -84,7 +84,7 @@ void GroupCoordinator::StorePending(Group& group, const TopicPartitionId& partit
   for (const auto& [other, pending] : group.pending[partition]) {
     order = std::max(order, pending.order + 1);
   }
-  position_bytes_ += GrowthByPending(group, partition, producer, offset);
+  CountPositions(group, GrowthByPending(group, partition, producer, offset));
   PendingOffset pending{std::move(offset), transaction.producer.epoch, transaction.number,
                         is_repeated ? before->order : order};
   output_.records.push_back(EncodeGroupRecord(KeyOfPending(group, partition, producer), pending));
@@ -112,7 +112,7 @@ void GroupCoordinator::DropPending(Group& group, TopicPartitionId partition,
     if (!is_dropped(producer, pending)) return false;
     output_.records.push_back(
         EncodeGroupRecord(KeyOfPending(group, partition, producer), std::nullopt));
-    position_bytes_ -= PendingBytes(pending.offset);
+    CountPositions(group, -PendingBytes(pending.offset));
     const auto open = open_.find({group.name, producer});
     open->second.partitions.erase(partition);
     if (open->second.partitions.empty()) open_.erase(open);
@@ -135,7 +135,7 @@ void GroupCoordinator::DropTransaction(Group& group, ProducerId producer) {
 void GroupCoordinator::LoadPending(Group& group, const Times& now) {
   for (const auto& [partition, all] : group.pending) {
     for (const auto& [producer, pending] : all) {
-      position_bytes_ += PendingBytes(pending.offset);
+      CountPositions(group, PendingBytes(pending.offset));
       NotePending({group.name, producer}, partition, pending, now);
       recent_.UseConnection({group.name, producer}, now.mono, now.mono);
     }
@@ -195,7 +195,7 @@ absl::Status GroupCoordinator::CheckAllOffsets(const Committer& committer,
         CheckUnprocessed(*committer.group, *image_->FindTopic(partition.topic), partition,
                          transaction.producer.id, transaction.first_offsets[i]));
   }
-  return CheckRoom(growth);
+  return CheckRoom(committer.group->owner, growth);
 }
 
 absl::StatusOr<std::vector<absl::Status>> GroupCoordinator::CommitInTransaction(
@@ -214,7 +214,7 @@ absl::StatusOr<std::vector<absl::Status>> GroupCoordinator::CommitInTransaction(
   std::vector<absl::Status> results;
   for (auto& [partition, offset] : command.offsets) {
     absl::Status& result = results.emplace_back(CheckPartition(committer, partition));
-    result.Update(CheckRoom(GrowthByPending(group, partition, producer, offset)));
+    result.Update(CheckRoom(group.owner, GrowthByPending(group, partition, producer, offset)));
     if (!result.ok()) continue;
     offset.member_epoch = committer.epoch;
     offset.sequence = committer.member == nullptr ? 0 : kTransactedSequence;
@@ -257,7 +257,8 @@ void GroupCoordinator::EndInGroup(EndInGroupCommand command, const Times& now) {
   recent_.End(who, command.number, now.mono, &output_.records);
   if (group != nullptr) {
     DropTransaction(*group, command.producer);
-    if (IsGone(*group)) groups_.erase(command.group);
+    // Only a group with an owner has a record before it has members.
+    if (IsGone(*group)) group->owner.empty() ? Erase(*group) : RemoveGroup(command.group);
   }
   Answer<bool>(std::move(command.reply), has_offsets);
 }

@@ -49,6 +49,7 @@ struct InitProducerCommand {
   Duration timeout{0};
   std::optional<ProducerPair> current;  // absent: fences the producer that has the id now
   TransactionReply<ProducerPair> reply;
+  std::string owner = {};  // of the id, if it's new (base/budget.h)
 };
 
 // Replies once the producer can write to the participants. Errors: kInvalidTransactionState
@@ -90,6 +91,7 @@ struct BeginWriteCommand {
   std::string digest;
   Participants participants;
   TransactionReply<std::variant<WriteTicket, std::string>> reply;
+  std::string owner = {};  // as in InitProducerCommand
 };
 
 // Commits if `failure` is OK, which means that all participants have stored their parts. Errors:
@@ -136,6 +138,7 @@ struct TransactionDescription {
   int64_t sequence = 0;         // of a writer
   // Of the open transaction, and those that lack a marker. Empty in lists.
   std::set<Participant> participants;
+  std::string owner = {};
 };
 
 struct TransactionFilter {
@@ -155,6 +158,13 @@ struct DescribeTransactionCommand {
 // kInvalidTransactionState (none is open), kProducerFenced (it has another epoch).
 struct AbortTransactionCommand {
   std::variant<std::string, ProducerPair> whose;
+  TransactionReply<bool> reply;
+};
+
+// Forgets the id, also a writer's state. Errors: kUnknownTransaction, kInvalidTransactionState (it
+// has an open transaction), kTransactionPending.
+struct DeleteIdCommand {
+  std::string id;
   TransactionReply<bool> reply;
 };
 
@@ -189,6 +199,6 @@ struct InquireCommand {
 using TransactionCommand =
     std::variant<InitProducerCommand, PermitCommand, EndTransactionCommand, BeginWriteCommand,
                  FinishWriteCommand, GetWriterCommand, DescribeTransactionCommand,
-                 AbortTransactionCommand, MarkedCommand, InquireCommand>;
+                 AbortTransactionCommand, DeleteIdCommand, MarkedCommand, InquireCommand>;
 
 }  // namespace catamaran::broker

@@ -42,12 +42,15 @@ absl::Status WaitedTooLong(const std::string& id) {
                    {{"id", Shown(id)}});
 }
 
-int64_t BytesOfId(const IdState& state) {
+IdCost CostOfId(const IdState& state) {
   size_t participants = state.open ? state.open->participants.all.size() : 0;
   for (const Transaction& ending : state.ending) participants += ending.participants.all.size();
-  const WriterCommit* const writer = state.writer();
-  return ParticipantBytes(participants) +
-         (writer == nullptr ? 0 : std::ssize(writer->state) + std::ssize(writer->answer));
+  IdCost cost = {.ids = 1, .participant_bytes = ParticipantBytes(participants)};
+  if (const WriterCommit* const writer = state.writer()) {
+    cost.writer_bytes = std::ssize(writer->state) + std::ssize(writer->answer);
+    cost.writes = std::ssize(state.ending) + state.open.has_value();
+  }
+  return cost;
 }
 
 }  // namespace
@@ -118,9 +121,12 @@ void TransactionCoordinator::Handle(Command command, const Times& now) {
                                 " requests wait for earlier transactions, which is the limit of a "
                                 "coordinator. Retry after a short pause.")));
   }
-  ++held_count_;
   const std::string name = WaitingId(command);
-  held_[name].push_back({std::move(command), now.mono + kTransactionWaitMax});
+  const Id* const id = Find(name);
+  auto credit = own_held_->Take(id == nullptr ? "" : id->second.owner);
+  if (!credit.ok()) return Reject(std::move(command), credit.status());
+  ++held_count_;
+  held_[name].push_back({std::move(command), now.mono + kTransactionWaitMax, *std::move(credit)});
 }
 
 void TransactionCoordinator::RetryHeld(const std::string& name) {
@@ -191,7 +197,9 @@ TransactionCoordinator::Output TransactionCoordinator::TakeOutput(const Times& n
     if (id == nullptr) continue;
     SendMarkers(*id);
     const WriterCommit* const writer = id->second.writer();
-    if (writer != nullptr && writer->sequence == 0 && !id->second.is_busy()) ids_.erase(name);
+    if (writer == nullptr || writer->sequence > 0 || id->second.is_busy()) continue;
+    SetCost(id->second, {});
+    ids_.erase(name);
   }
   for (const std::string& name : std::exchange(changed_, {})) {
     outdated_.erase(name);
@@ -223,14 +231,25 @@ void TransactionCoordinator::Store(Id& id) {
 void TransactionCoordinator::Account(Id& id) {
   auto& [name, state] = id;
   state.touched = now_.mono;
-  bytes_ -= std::exchange(state.bytes, BytesOfId(state));
-  bytes_ += state.bytes;
+  SetCost(state, CostOfId(state));
   if (state.is_busy()) {
     busy_.insert(name);
   } else {
     busy_.erase(name);
   }
   woken_.insert(name);
+}
+
+void TransactionCoordinator::SetCost(IdState& state, const IdCost& cost) {
+  const auto count = [&](int64_t IdCost::*part, Ledger& ledger) {
+    const int64_t change = cost.*part - std::exchange(state.cost.*part, cost.*part);
+    cost_.*part += change;
+    ledger.Add(state.owner, change);
+  };
+  count(&IdCost::ids, *own_ids_);
+  count(&IdCost::participant_bytes, *own_participant_bytes_);
+  count(&IdCost::writer_bytes, *own_writer_bytes_);
+  count(&IdCost::writes, *own_writes_);
 }
 
 // A writer's state might be the only copy of its position in a source.
@@ -240,7 +259,7 @@ bool TransactionCoordinator::CanForget(const Id& id) const {
 }
 
 void TransactionCoordinator::Forget(const std::string& name) {
-  bytes_ -= ids_.at(name).bytes;
+  SetCost(ids_.at(name), {});
   ids_.erase(name);
   changed_.insert(name);
 }
@@ -261,14 +280,35 @@ void TransactionCoordinator::ForgetOldIds() {
   for (const std::string& name : old) Forget(name);
 }
 
-absl::Status TransactionCoordinator::MakeRoom(size_t ids, int64_t bytes, const std::string& keep) {
-  const auto has_room = [&] {
-    return (ids == 0 || ids_.size() + ids <= options_.ids_max) &&
-           (bytes <= 0 || bytes_ + bytes <= options_.bytes_max);
+bool TransactionCoordinator::HasRoom(const IdCost& growth) const {
+  const auto fits = [&](int64_t IdCost::*part, int64_t max) {
+    return growth.*part <= 0 || cost_.*part + growth.*part <= max;
   };
-  if (!has_room() && now_.mono >= make_room_at_) {
+  return fits(&IdCost::ids, static_cast<int64_t>(options_.ids_max)) &&
+         fits(&IdCost::participant_bytes, options_.bytes_max) &&
+         fits(&IdCost::writer_bytes, options_.bytes_max);
+}
+
+absl::Status TransactionCoordinator::CheckBudgets(const IdCost& growth,
+                                                  const std::string& owner) const {
+  CATAMARAN_RETURN_IF_ERROR(own_ids_->Check(owner, growth.ids));
+  return own_writer_bytes_->Check(owner, growth.writer_bytes);
+}
+
+absl::Status TransactionCoordinator::MakeRoom(const IdCost& growth, const std::string& owner,
+                                              const std::string& keep) {
+  // Idle ids have none of these.
+  CATAMARAN_RETURN_IF_ERROR(own_participant_bytes_->Check(owner, growth.participant_bytes));
+  CATAMARAN_RETURN_IF_ERROR(own_writes_->Check(owner, growth.writes));
+  const auto has_room = [&] { return HasRoom(growth) && CheckBudgets(growth, owner).ok(); };
+  if (has_room()) return absl::OkStatus();
+  std::erase_if(make_room_at_, [this](const auto& each) { return now_.mono >= each.second; });
+  if (!make_room_at_.contains(owner) && HasRoom({.participant_bytes = growth.participant_bytes})) {
+    const bool only_own = !CheckBudgets(growth, owner).ok();
     std::vector<std::pair<MonotonicTime, std::string>> idle;
     for (const Id& id : ids_) {
+      if (only_own && id.second.owner != owner) continue;
+      if (growth.writer_bytes > 0 && id.second.cost.writer_bytes == 0) continue;  // in vain
       if (CanForget(id) && id.first != keep && now_.mono - id.second.touched >= kIdIdleMin) {
         idle.emplace_back(id.second.touched, id.first);
       }
@@ -278,15 +318,17 @@ absl::Status TransactionCoordinator::MakeRoom(size_t ids, int64_t bytes, const s
     for (size_t i = 0; i < idle.size() && (i <= options_.ids_max / 20 || !has_room()); ++i) {
       Forget(idle[i].second);
     }
-    if (!has_room()) make_room_at_ = now_.mono + kMakeRoomInterval;
+    if (!has_room()) make_room_at_[owner] = now_.mono + kMakeRoomInterval;
   }
-  if (has_room()) return absl::OkStatus();
+  CATAMARAN_RETURN_IF_ERROR(CheckBudgets(growth, owner));
+  if (HasRoom(growth)) return absl::OkStatus();
   return MakeError(
       Reason::kLimitExceeded,
       Cat("The coordinator of '", Shown(keep), "' has reached its limit of ", options_.ids_max,
           " transactional ids and writers, or of ", options_.bytes_max,
-          " bytes for their partitions and states. Ids that are idle for 15 minutes make room, "
-          "except writers with a state. Use the same ids again."),
+          " bytes for their partitions, or for their states. Ids that are idle for 15 minutes make "
+          "room, except writers with a state. Use the same ids again, or delete some with "
+          "'catamaran transaction delete'."),
       {{"ids_max", Cat(options_.ids_max)}, {"bytes_max", Cat(options_.bytes_max)}});
 }
 
@@ -294,20 +336,21 @@ void TransactionCoordinator::CheckInvariants() const {
   int64_t bytes = 0;
   size_t busy = 0;
   for (const auto& [name, state] : ids_) {
-    CATAMARAN_CHECK(state.bytes == BytesOfId(state) && state.is_busy() == busy_.contains(name),
-                    name);
+    CATAMARAN_CHECK(state.cost == CostOfId(state) && state.is_busy() == busy_.contains(name), name);
     CATAMARAN_CHECK(state.ending.size() + state.open.has_value() <= kEndingTransactionsMax, name);
     if (const ProducerState* producer = state.producer(); producer != nullptr && state.open) {
       CATAMARAN_CHECK(
           state.open->producer == producer->current && state.open->number == producer->number,
           name);
     }
-    bytes += state.bytes;
+    bytes += state.cost.participant_bytes + state.cost.writer_bytes;
     busy += state.is_busy();
   }
   size_t held = 0;
   for (const auto& [name, commands] : held_) held += commands.size();
-  CATAMARAN_CHECK(bytes == bytes_ && busy == busy_.size() && held == held_count_, "the sums hold");
+  CATAMARAN_CHECK(bytes == cost_.participant_bytes + cost_.writer_bytes &&
+                      cost_.ids == std::ssize(ids_) && busy == busy_.size() && held == held_count_,
+                  "the sums hold");
 }
 
 }  // namespace catamaran::broker

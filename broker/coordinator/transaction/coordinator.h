@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/budget.h"
 #include "base/times.h"
 #include "broker/coordinator/transaction/commands.h"
 #include "broker/coordinator/transaction/records.h"
@@ -22,11 +23,12 @@ namespace catamaran::broker {
 // The limits are those of one partition of __transaction_state.
 struct TransactionOptions {
   size_t ids_max = 20'000;
-  int64_t bytes_max = 64 << 20;  // of participants, and of writers' states and answers
+  int64_t bytes_max = 64 << 20;  // of participants; as much again of writers' states and answers
   // An idle id is forgotten after this time, unless it's a writer with a state.
   Duration retention = std::chrono::hours(24 * 7);
   // A producer id is replaced when it reaches this epoch.
   ProducerEpoch epoch_max{32'767};
+  std::shared_ptr<BudgetBook> budgets = std::make_shared<BudgetBook>();
 };
 
 // At a limit, ids that have been idle for this long make room. Clients stop retrying sooner.
@@ -90,6 +92,7 @@ class TransactionCoordinator {
   struct Held {
     Command command;
     MonotonicTime until;
+    std::shared_ptr<const void> credit;  // of its id's owner
   };
 
   // Each returns false if the command must wait. It's then called again when something has changed,
@@ -104,6 +107,7 @@ class TransactionCoordinator {
   bool Decide(InquireCommand& command);
   bool Decide(DescribeTransactionCommand& command);  // operators.cc
   bool Decide(AbortTransactionCommand& command);
+  bool Decide(DeleteIdCommand& command);
 
   // OK if `producer` is the current pair of `id`, which can be null.
   absl::Status CheckCurrent(const std::string& name, const Id* id, ProducerPair producer) const;
@@ -124,9 +128,12 @@ class TransactionCoordinator {
   void SendMarkers(Id& id);
 
   Id* Find(const std::string& name);
-  // kLimitExceeded unless there's room for so much more, if necessary without idle ids. It never
-  // forgets `keep`.
-  absl::Status MakeRoom(size_t ids, int64_t bytes, const std::string& keep);
+  // kLimitExceeded unless there's room for so much more, also in the owner's budgets, if necessary
+  // without idle ids. It never forgets `keep`.
+  absl::Status MakeRoom(const IdCost& growth, const std::string& owner, const std::string& keep);
+  bool HasRoom(const IdCost& growth) const;
+  absl::Status CheckBudgets(const IdCost& growth, const std::string& owner) const;
+  void SetCost(IdState& state, const IdCost& cost);
   bool CanForget(const Id& id) const;
   void Forget(const std::string& name);
   void ForgetOldIds();
@@ -157,7 +164,16 @@ class TransactionCoordinator {
   const TransactionSeams seams_;
   Times now_;
   std::map<std::string, IdState> ids_;
-  int64_t bytes_ = 0;           // Invariant: the sum of IdState::bytes
+  IdCost cost_;  // Invariant: the sum of IdState::cost
+  const LedgerRef own_ids_ =
+      options_.budgets->Open(BudgetKind::kTransactionalIds, static_cast<int64_t>(options_.ids_max));
+  const LedgerRef own_participant_bytes_ =
+      options_.budgets->Open(BudgetKind::kTransactionBytes, options_.bytes_max);
+  const LedgerRef own_writer_bytes_ =
+      options_.budgets->Open(BudgetKind::kWriterBytes, options_.bytes_max);
+  const LedgerRef own_writes_ =
+      options_.budgets->Open(BudgetKind::kRunningWrites, kRunningWritesMax);
+  const LedgerRef own_held_ = options_.budgets->Open(BudgetKind::kWaitingCalls, kHeldCommandsMax);
   std::set<std::string> busy_;  // Invariant: the ids with an unfinished transaction
 
   std::map<std::string, std::vector<Held>> held_;
@@ -178,7 +194,7 @@ class TransactionCoordinator {
   bool is_dated_ = false;  // DateLoadedTransactions has run
   MonotonicTime store_outdated_at_;
   MonotonicTime forget_old_at_;
-  MonotonicTime make_room_at_;
+  std::map<std::string, MonotonicTime> make_room_at_;  // by owner, after a search in vain
 };
 
 // kUnknownTransaction.

@@ -25,7 +25,7 @@ std::vector<const Transaction*> UnfinishedOf(const IdState& state) {
 
 TransactionDescription SummaryOfId(const std::string& name, const IdState& state,
                                    MonotonicTime now) {
-  TransactionDescription summary = {.id = name, .phase = PhaseOfId(state)};
+  TransactionDescription summary = {.id = name, .phase = PhaseOfId(state), .owner = state.owner};
   if (const auto unfinished = UnfinishedOf(state); !unfinished.empty()) {
     summary.age = now - unfinished.front()->began;
     summary.producer = unfinished.front()->producer;
@@ -74,6 +74,21 @@ bool TransactionCoordinator::Decide(DescribeTransactionCommand& command) {
     description.participants.insert(all.begin(), all.end());
   }
   return Answer(command.reply, std::move(description));
+}
+
+bool TransactionCoordinator::Decide(DeleteIdCommand& command) {
+  const Id* const id = Find(command.id);
+  if (id == nullptr) return Answer(command.reply, UnknownTransactionalId(command.id));
+  if (id->second.open.has_value()) {
+    return Answer(command.reply,
+                  MakeError(Reason::kInvalidTransactionState,
+                            Cat("'", Shown(command.id),
+                                "' has an open transaction, so it wasn't deleted. Stop its "
+                                "producer, and abort the transaction or wait until it ends.")));
+  }
+  if (id->second.is_busy()) return false;
+  Forget(command.id);
+  return Answer(command.reply, true);
 }
 
 bool TransactionCoordinator::Decide(AbortTransactionCommand& command) {

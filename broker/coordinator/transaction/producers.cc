@@ -81,13 +81,13 @@ bool TransactionCoordinator::AnswerWithPair(Id& id, TransactionReply<ProducerPai
 bool TransactionCoordinator::Decide(InitProducerCommand& command) {
   Id* id = Find(command.id);
   if (id == nullptr) {
-    if (absl::Status room = MakeRoom(1, 0, command.id); !room.ok())
+    if (absl::Status room = MakeRoom({.ids = 1}, command.owner, command.id); !room.ok())
       return Answer(command.reply, room);
     const std::optional<ProducerId> fresh = NewProducerId(command.id);
     if (!fresh.has_value()) return false;
     const ProducerState producer = {.current = {*fresh, ProducerEpoch(0)},
                                     .timeout = command.timeout};
-    Store(*ids_.emplace(command.id, IdState{.kind = producer}).first);
+    Store(*ids_.emplace(command.id, IdState{.kind = producer, .owner = command.owner}).first);
     return Answer(command.reply, producer.current);
   }
   IdState& state = id->second;
@@ -146,7 +146,8 @@ absl::Status TransactionCoordinator::Extend(Id& id, const Participants& added) {
             kGroupsPerTransactionMax, " groups. Use smaller transactions."),
         {{"limit", Cat(kPartitionsPerTransactionMax)}});
   }
-  CATAMARAN_RETURN_IF_ERROR(MakeRoom(0, ParticipantBytes(fresh.size()), id.first));
+  CATAMARAN_RETURN_IF_ERROR(
+      MakeRoom({.participant_bytes = ParticipantBytes(fresh.size())}, state.owner, id.first));
   ProducerState& producer = *state.producer();
   if (!state.open) Open(id, producer.current, producer.number += 1, producer.timeout);
   Participants& participants = state.open->participants;

@@ -79,6 +79,7 @@ std::optional<IdState> ParseIdState(std::string_view value) {
   }
   IdState state;
   state.updated_at = TimestampMs(message.updated_at_ms());
+  state.owner = message.owner();
   for (const IdMessage::Transaction& ending : message.ending()) {
     std::optional<Transaction> transaction = ParseTransaction(ending);
     if (!transaction) return std::nullopt;
@@ -141,6 +142,7 @@ TransactionLogRecord EncodeIdRecord(const std::string& id, const IdState* state)
   if (state == nullptr) return {kIdKey + id, std::nullopt};
   IdMessage message;
   message.set_updated_at_ms(state->updated_at.value());
+  message.set_owner(state->owner);
   const WriterCommit* const writer = state->writer();
   for (const Transaction& ending : state->ending) {
     if (writer == nullptr || ending.commits) EncodeTransaction(ending, message.add_ending());

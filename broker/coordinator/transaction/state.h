@@ -51,6 +51,16 @@ struct WriterCommit {
   std::string open_digest;  // not stored
 };
 
+// What ids take of a coordinator's limits.
+struct IdCost {
+  bool operator==(const IdCost&) const = default;
+
+  int64_t ids = 0;
+  int64_t participant_bytes = 0;
+  int64_t writer_bytes = 0;  // of states and answers
+  int64_t writes = 0;        // unfinished transactions of writers
+};
+
 struct IdState {
   ProducerState* producer() { return std::get_if<ProducerState>(&kind); }
   const ProducerState* producer() const { return std::get_if<ProducerState>(&kind); }
@@ -63,10 +73,11 @@ struct IdState {
   std::optional<Transaction> open;
   std::vector<Transaction> ending;        // the oldest first
   TimestampMs updated_at = kNoTimestamp;  // only from a confirmed clock
+  std::string owner = {};
 
   // Not stored.
   MonotonicTime touched;
-  int64_t bytes = 0;  // as counted for the coordinator's limit
+  IdCost cost;  // as it's counted
 };
 
 }  // namespace catamaran::broker

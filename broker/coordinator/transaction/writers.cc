@@ -64,8 +64,11 @@ bool TransactionCoordinator::Decide(BeginWriteCommand& command) {
     return Answer(command.reply, OtherSequence(command, last->sequence));
   }
   if (id != nullptr && id->second.ending.size() >= kEndingTransactionsMax) return false;
-  absl::Status room = MakeRoom(id == nullptr ? 1 : 0,
-                               ParticipantBytes(command.participants.all.size()), command.id);
+  const IdCost growth = {.ids = id == nullptr,
+                         .participant_bytes = ParticipantBytes(command.participants.all.size()),
+                         .writes = 1};
+  absl::Status room =
+      MakeRoom(growth, id == nullptr ? command.owner : id->second.owner, command.id);
   if (spare_tickets_.empty() && writers_producers_.size() >= kRunningWritesMax) {
     room =
         MakeError(Reason::kOverloaded,
@@ -75,7 +78,8 @@ bool TransactionCoordinator::Decide(BeginWriteCommand& command) {
   if (!room.ok()) return Answer(command.reply, room);
   const std::optional<WriteTicket> ticket = TakeTicket(command.id);
   if (!ticket.has_value()) return false;
-  if (id == nullptr) id = &*ids_.emplace(command.id, IdState{.kind = none}).first;
+  if (id == nullptr)
+    id = &*ids_.emplace(command.id, IdState{.kind = none, .owner = command.owner}).first;
   Open(*id, ticket->producer, ticket->number, kWriteTimeout);
   id->second.open->participants = std::move(command.participants);
   id->second.writer()->open_digest = std::move(command.digest);
@@ -95,7 +99,8 @@ bool TransactionCoordinator::Decide(FinishWriteCommand& command) {
   WriterCommit& writer = *id->second.writer();
   const int64_t growth = std::ssize(command.state) + std::ssize(command.answer) -
                          std::ssize(writer.state) - std::ssize(writer.answer);
-  if (command.failure.ok()) command.failure = MakeRoom(0, growth, command.id);
+  if (command.failure.ok())
+    command.failure = MakeRoom({.writer_bytes = growth}, id->second.owner, command.id);
   if (!command.failure.ok()) {
     // Somebody else has written under this producer id.
     if (ReasonOf(command.failure) == Reason::kProducerFenced) {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/text.h"
 #include "broker/front/api/api_error.h"
 #include "broker/front/api/coordinator_calls.h"
 #include "broker/front/api/group_api.h"
@@ -86,6 +87,7 @@ void GroupApi::ListHere(const CallContext& call, const v1::ListGroupsRequest& re
                     summary.set_group(group.name);
                     summary.set_state(ToProto(group.phase));
                     summary.set_member_count(group.member_count);
+                    summary.set_owner(Shown(group.owner));
                     summary.set_coordinator_broker_id(context_->self.value());
                   }
                   v1::ListGroupsResponse page = ToPage(groups, size, /*has_more=*/false);

@@ -15,7 +15,7 @@ using raft::ReplicaId;
 using raft::RoleName;
 using std::chrono::milliseconds;
 
-static_assert(static_cast<int>(HealthKind::kDeadLettersStuck) == v1::HealthFindingKind_MAX);
+static_assert(static_cast<int>(HealthKind::kBudgetReached) == v1::HealthFindingKind_MAX);
 static_assert(static_cast<int>(HealthSeverity::kCritical) == v1::HealthSeverity_MAX);
 static_assert(static_cast<int>(ObstacleKind::kReplicaNotInSync) == v1::RestartObstacleKind_MAX);
 // The API's numbers are these plus one.

@@ -35,7 +35,8 @@ std::optional<TransactionPart> ParsePart(internal::v1::WritePartRequest& request
   TransactionPart part = {.ticket = {*producer, TransactionNumber(request.number())},
                           .group = offsets.group(),
                           .member_id = offsets.member_id(),
-                          .member_epoch = offsets.member_epoch()};
+                          .member_epoch = offsets.member_epoch(),
+                          .owner = request.owner()};
   for (auto& batch : *request.mutable_batches()) {
     const std::optional<Uuid> topic = Uuid::FromBytes(batch.topic_id());
     if (!topic.has_value()) return std::nullopt;

@@ -21,6 +21,7 @@ internal::v1::WritePartRequest ToPartRequest(TransactionPart part) {
     out->set_data(std::move(batch.bytes));
   }
   if (part.group.empty()) return request;
+  request.set_owner(part.owner);
   auto* const offsets = request.mutable_offsets();
   offsets->set_group(part.group);
   offsets->set_member_id(part.member_id);

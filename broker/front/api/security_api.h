@@ -30,6 +30,8 @@ class SecurityApi {
                   Reply<v1::ListQuotasResponse> reply);
   void UpdateQuota(const CallContext& call, v1::UpdateQuotaRequest request,
                    Reply<v1::UpdateQuotaResponse> reply);
+  void ListBudgets(const CallContext& call, v1::ListBudgetsRequest request,
+                   Reply<v1::ListBudgetsResponse> reply);
 
  private:
   const ApiContext* const context_;

@@ -15,6 +15,7 @@
 #include "broker/front/api/encode.h"
 #include "broker/front/api/group_convert.h"
 #include "broker/front/api/leader_call.h"
+#include "broker/security/budgets.h"
 #include "broker/security/scram.h"
 #include "broker/service/schemas/schema_rule.h"
 #include "broker/service/transactions/transactions.h"
@@ -173,6 +174,7 @@ class Transacting : public std::enable_shared_from_this<Transacting> {
     CATAMARAN_RETURN_IF_ERROR(context_->authorizer->Authorize(call_.caller, Operation::kRead,
                                                               GroupNamed(progress.group())));
     whole_.group = progress.group();
+    whole_.owner = OwnerOf(context_->guards, call_.caller);
     whole_.member_id = progress.member_id();
     whole_.member_epoch = progress.member_epoch();
     const metadata::ImageRef image = context_->metadata->image();

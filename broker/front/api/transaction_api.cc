@@ -14,6 +14,7 @@
 #include "broker/front/api/transact.h"
 #include "broker/service/rights.h"
 #include "broker/service/transactions/transactions.h"
+#include "metadata/image/budgets.h"
 
 namespace catamaran::broker {
 namespace {
@@ -62,6 +63,7 @@ void ToSummary(const TransactionDescription& description, BrokerId self,
   out->set_timeout_ms(description.timeout / kMillisecond);
   out->set_sequence(description.sequence);
   out->set_coordinator_broker_id(self.value());
+  out->set_owner(Shown(description.owner));
 }
 
 absl::StatusOr<TransactionFilter> ToTransactionFilter(const v1::ListTransactionsRequest& request) {
@@ -192,6 +194,24 @@ void TransactionApi::AbortTransaction(const CallContext& call, v1::AbortTransact
         context->transactions->Abort(
             call, here.id(), [to = std::move(to)](const absl::StatusOr<bool>& aborted) mutable {
               aborted.ok() ? to(Response()) : to(aborted.status());
+            });
+      });
+}
+
+void TransactionApi::DeleteTransactionalId(const CallContext& call,
+                                           v1::DeleteTransactionalIdRequest request,
+                                           Reply<v1::DeleteTransactionalIdResponse> reply) {
+  using Response = v1::DeleteTransactionalIdResponse;
+  const absl::Status level = metadata::CheckBudgetsLevel(
+      context_->metadata->image()->feature_level(), "Deleting a transactional id");
+  if (!level.ok()) return reply(level);
+  AtCoordinator(
+      context_, call, context_->transactions->ForAbort(call), Method::kDeleteTransactionalId,
+      request.id(), request, std::move(reply),
+      [context = context_, call](const v1::DeleteTransactionalIdRequest& here, Reply<Response> to) {
+        context->transactions->Delete(
+            call, here.id(), [to = std::move(to)](const absl::StatusOr<bool>& deleted) mutable {
+              deleted.ok() ? to(Response()) : to(deleted.status());
             });
       });
 }

@@ -25,6 +25,8 @@ class TransactionApi {
                            Reply<v1::DescribeTransactionResponse> reply);
   void AbortTransaction(const CallContext& call, v1::AbortTransactionRequest request,
                         Reply<v1::AbortTransactionResponse> reply);
+  void DeleteTransactionalId(const CallContext& call, v1::DeleteTransactionalIdRequest request,
+                             Reply<v1::DeleteTransactionalIdResponse> reply);
 
  private:
   const ApiContext* const context_;

@@ -7,6 +7,7 @@
 #include "broker/front/console/answers.h"
 #include "broker/front/console/registry_json.h"
 #include "broker/security/authenticator.h"
+#include "broker/security/budgets.h"
 
 namespace catamaran::broker {
 
@@ -15,16 +16,22 @@ absl::Status Console::CheckLogin(const Caller& caller) const {
   return authenticator == nullptr ? absl::OkStatus() : authenticator->CheckStillValid(caller);
 }
 
+Sender Console::SenderOf(const Caller& caller) const {
+  return {caller.address, OwnerOf(api->guards, caller)};
+}
+
 absl::StatusOr<StreamCredit> Console::AdmitStream(const Caller& caller) const {
+  CATAMARAN_ASSIGN_OR_RETURN(StreamCredit own,
+                             TakeOne(api->guards, &Budgets::http_streams, caller));
   Counters* const counters = api->counters;
   if (counters->Get(Gauge::kConsoleStreams) >= kConsoleStreamsMax) {
     return MakeError(Reason::kOverloaded,
                      Cat("This broker already has ", kConsoleStreamsMax,
                          " open reads and watches over HTTP. Close some, or use another broker."));
   }
-  CATAMARAN_ASSIGN_OR_RETURN(Admission::Ticket ticket, admission->AdmitStream(caller.address));
+  CATAMARAN_ASSIGN_OR_RETURN(Admission::Ticket ticket, admission->AdmitStream(SenderOf(caller)));
   counters->Change(Gauge::kConsoleStreams, 1);
-  return StreamCredit(new Admission::Ticket(std::move(ticket)), [counters](auto* held) {
+  return StreamCredit(new Admission::Ticket(std::move(ticket)), [counters, own](auto* held) {
     counters->Change(Gauge::kConsoleStreams, -1);
     delete held;
   });

@@ -52,11 +52,13 @@ struct Console {
   Mailbox calls;     // reads and writes the JSON of methods
   Mailbox reads;     // scans records
   std::atomic<bool> stopping{false};
+  std::atomic<int> revocations{0};  // that wait for `provider`
 
   MonotonicTime Now() const { return api->clock->Now(); }
   CallQuotas quotas() const { return {api->guards.quotas, api->clock}; }
   // An error once the caller's login has ended.
   absl::Status CheckLogin(const Caller& caller) const;
+  Sender SenderOf(const Caller& caller) const;
   // What a stream holds while it's open.
   absl::StatusOr<StreamCredit> AdmitStream(const Caller& caller) const;
 };

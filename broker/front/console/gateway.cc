@@ -122,7 +122,8 @@ class GatewayCall : public std::enable_shared_from_this<GatewayCall> {
     const auto needs =
         info_.needs_metadata ? Admission::Needs::kMetadata : Admission::Needs::kNothing;
     CATAMARAN_ASSIGN_OR_RETURN(
-        ticket_, console_->admission->AdmitCall(call_.caller.address, size, info_.work(), needs));
+        ticket_, console_->admission->AdmitCall(console_->SenderOf(call_.caller), size,
+                                                info_.work(), needs));
     answer_at_ = start_ + quotas_.ChargeRequest(call_.caller, info_.method, wire.size());
     if (request->ParseFromString(wire)) return absl::OkStatus();
     return MakeError(Reason::kInvalidArgument, "The request has a text that isn't valid UTF-8.");
@@ -168,9 +169,10 @@ HttpResponse AnswerOfMethod(const Exchange& exchange, const MethodInfo& info,
   HttpResponse response = JsonResponse(JsonOf(message));
   const int64_t bytes = std::ssize(response.body);
   const Work work = info.work();
-  absl::StatusOr<StreamCredit> credit =
-      OnlyReadsRecords(info) ? admission.AdmitAnswer(exchange.caller.address, bytes, work, {})
-                             : admission.Account(exchange.caller.address, bytes, work);
+  const Sender sender = exchange.console->SenderOf(exchange.caller);
+  absl::StatusOr<StreamCredit> credit = OnlyReadsRecords(info)
+                                            ? admission.AdmitAnswer(sender, bytes, work, {})
+                                            : admission.Account(sender, bytes, work);
   if (!credit.ok()) return ErrorResponse(credit.status());
   response.credit = *std::move(credit);
   return response;

@@ -189,8 +189,8 @@ class RecordStream final : public HttpStream, public std::enable_shared_from_thi
     std::deque<Fetched> asked;
     for (const RecordScan::Read& read : reads)
       bytes += asked.emplace_back(Fetched{read}).read.bytes_max;
-    auto credit =
-        console_.admission->AdmitAnswer(exchange_.caller.address, bytes, Work::kReading, {});
+    auto credit = console_.admission->AdmitAnswer(console_.SenderOf(exchange_.caller), bytes,
+                                                  Work::kReading, {});
     if (!credit.ok()) return OnFailure(credit.status());
     fetching_ = *std::move(credit);
     const auto join = Join<std::deque<Fetched>>::Of(
@@ -272,8 +272,8 @@ class RecordStream final : public HttpStream, public std::enable_shared_from_thi
   }
 
   void Send(std::string bytes, Then then) {
-    unsent_ =
-        console_.admission->Account(exchange_.caller.address, std::ssize(bytes), Work::kReading);
+    unsent_ = console_.admission->Account(console_.SenderOf(exchange_.caller), std::ssize(bytes),
+                                          Work::kReading);
     std::exchange(take_, nullptr)(std::move(bytes), then);
   }
 

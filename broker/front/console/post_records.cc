@@ -59,7 +59,7 @@ class RecordPost : public std::enable_shared_from_this<RecordPost> {
     CATAMARAN_ASSIGN_OR_RETURN(parameters_, ParseUrlQuery(exchange_.request.query));
     // Without the metadata, every topic would be unknown.
     CATAMARAN_RETURN_IF_ERROR(
-        console.admission->AdmitCall(caller.address, {}, Work::kWriting).status());
+        console.admission->AdmitCall(console.SenderOf(caller), {}, Work::kWriting).status());
     CATAMARAN_ASSIGN_OR_RETURN(topic_, FindTopic(*console.api, caller, Operation::kWrite, name));
     CATAMARAN_ASSIGN_OR_RETURN(records_,
                                ParseRecordLines(std::exchange(exchange_.request.body, {})));

@@ -6,13 +6,13 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/front/console/answers.h"
 #include "broker/front/console/session.h"
 #include "broker/front/console/url_text.h"
+#include "broker/security/oidc.h"
 #include "broker/security/oidc_fetch.h"
 #include "broker/security/scram.h"
 #include "schema/json_text.h"
@@ -80,36 +80,62 @@ absl::Status BeginFlow(Exchange& exchange) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::string> TokenForCode(const Exchange& exchange, const std::string& code) {
-  const Console& console = *exchange.console;
+absl::StatusOr<std::string> PostAsClient(const Console& console, std::string_view endpoint,
+                                         std::string fields) {
   const ConsoleOptions& options = console.options;
+  CATAMARAN_ASSIGN_OR_RETURN(const std::string url, ProviderEndpoint(console, endpoint));
+  if (options.oidc_secret.empty()) fields += "&client_id=" + UrlEncoded(options.oidc_client_id);
+  const ProviderForm form = {.fields = std::move(fields),
+                             .user = UrlEncoded(options.oidc_client_id),
+                             .password = UrlEncoded(options.oidc_secret)};
+  absl::StatusOr<std::string> answer =
+      FetchFromProvider(url, options.oidc.ca_file, console.stopping, &form);
+  return answer.ok() ? answer : ProviderFailed(FromAbsl(answer.status().message()));
+}
+
+absl::StatusOr<std::string> GrantOfCode(const Exchange& exchange, const std::string& code) {
   const std::vector<std::string_view> flow = Split(OwnCookie(exchange, kFlowCookie), ':');
   if (flow.size() != 3 || flow[0].empty() ||
       flow[0] != JsonTextOf(exchange.request.body, "state")) {
     return MakeError(Reason::kUnauthenticated,
                      "This browser didn't begin this login, or it took too long. Log in again.");
   }
-  CATAMARAN_ASSIGN_OR_RETURN(const std::string url, ProviderEndpoint(console, "token_endpoint"));
-  const ProviderForm form = {
-      .fields = Cat(
-          "grant_type=authorization_code&code=", UrlEncoded(code),
-          "&code_verifier=", UrlEncoded(flow[1]), "&redirect_uri=", UrlEncoded(UrlDecoded(flow[2])),
-          options.oidc_secret.empty() ? "&client_id=" + UrlEncoded(options.oidc_client_id) : ""),
-      .user = UrlEncoded(options.oidc_client_id),
-      .password = UrlEncoded(options.oidc_secret)};
-  const absl::StatusOr<std::string> answer =
-      FetchFromProvider(url, options.oidc.ca_file, console.stopping, &form);
-  if (!answer.ok()) return ProviderFailed(FromAbsl(answer.status().message()));
+  return Cat("grant_type=authorization_code&code=", UrlEncoded(code),
+             "&code_verifier=", UrlEncoded(flow[1]),
+             "&redirect_uri=", UrlEncoded(UrlDecoded(flow[2])));
+}
+
+// It needs a valid login, so that a copy of the cookies is useless after a logout.
+absl::StatusOr<std::string> GrantOfRefresh(Exchange& exchange) {
+  CATAMARAN_RETURN_IF_ERROR(Identify(&exchange));
+  const std::string token = UrlDecoded(OwnCookie(exchange, kRefreshCookie));
+  if (token.empty()) return ProviderFailed("it has given no refresh token");
+  return Cat("grant_type=refresh_token&refresh_token=", UrlEncoded(token));
+}
+
+// Without a code, it refreshes the login.
+absl::Status LogInByGrant(Exchange& exchange, const std::string& code) {
+  const ConsoleOptions& options = exchange.console->options;
+  CATAMARAN_ASSIGN_OR_RETURN(std::string grant,
+                             code.empty() ? GrantOfRefresh(exchange) : GrantOfCode(exchange, code));
+  CATAMARAN_ASSIGN_OR_RETURN(const std::string answer,
+                             PostAsClient(*exchange.console, "token_endpoint", std::move(grant)));
   // The audience of an ID token is the client.
-  const bool is_audience =
-      options.oidc.audience == options.oidc_client_id ||
-      absl::c_any_of(Split(options.oidc.audience, ','), [&options](std::string_view one) {
-        return absl::StripAsciiWhitespace(ToAbsl(one)) == options.oidc_client_id;
-      });
+  const bool is_audience = absl::c_linear_search(AudiencesOf(options.oidc), options.oidc_client_id);
   const char* const kind = is_audience ? "id_token" : "access_token";
-  const std::string token = JsonTextOf(*answer, kind);
+  const std::string token = JsonTextOf(answer, kind);
   if (token.empty()) return ProviderFailed(Cat("its answer has no ", kind));
-  return token;
+  HttpHeaders headers;
+  if (!code.empty()) SetOwnCookie(exchange, kFlowCookie, "", Duration(0), &headers);
+  const std::string refresh = UrlEncoded(JsonTextOf(answer, "refresh_token"));
+  const bool keeps = !refresh.empty() && refresh.size() <= kTokenCookieBytesMax;
+  if (keeps || !code.empty()) {
+    SetOwnCookie(exchange, kRefreshCookie, keeps ? refresh : "",
+                 keeps ? options.login_lifetime : Duration(0), &headers);
+  }
+  const std::string principal = code.empty() ? exchange.caller.principal : "";
+  LogInWithToken(std::move(exchange), token, principal, std::move(headers));
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -122,15 +148,22 @@ void ServeProviderLogin(Exchange exchange) {
                   "This broker offers no login by OIDC: console.oidc_client_id is empty."));
   }
   const std::string code = JsonTextOf(exchange.request.body, "code");
-  if (code.empty()) {
-    if (const absl::Status begun = BeginFlow(exchange); !begun.ok()) exchange.Fail(begun);
-    return;
-  }
-  const absl::StatusOr<std::string> token = TokenForCode(exchange, code);
-  if (!token.ok()) return exchange.Fail(token.status());
-  HttpHeaders headers;
-  SetOwnCookie(exchange, kFlowCookie, "", Duration(0), &headers);
-  LogInWithToken(std::move(exchange), *token, std::move(headers));
+  const bool begins = code.empty() && JsonTextOf(exchange.request.body, "grant") != "refresh";
+  const absl::Status status = begins ? BeginFlow(exchange) : LogInByGrant(exchange, code);
+  if (!status.ok()) exchange.Fail(status);
+}
+
+void RevokeAtProvider(const ConsoleRef& console, const std::string& refresh_token) {
+  constexpr int kWaitingMax = 16;
+  if (console->options.oidc_client_id.empty() || refresh_token.empty()) return;
+  if (console->revocations >= kWaitingMax) return;
+  ++console->revocations;
+  console->provider.Post([console, refresh_token] {
+    PostAsClient(*console, "revocation_endpoint",
+                 Cat("token_type_hint=refresh_token&token=", UrlEncoded(refresh_token)))
+        .IgnoreError();
+    --console->revocations;
+  });
 }
 
 }  // namespace catamaran::broker

@@ -3,8 +3,9 @@
 //
 //   {"redirect_uri"}   answers with the provider's URL, and puts the flow's secrets into a cookie
 //   {"code", "state"}  trades the code for a token, which becomes the login
+//   {"grant": "refresh"}  replaces a login that is still valid with a later one of the same user
 //
-// The page makes both requests, so no GET changes anything, and each can go to any broker.
+// The page makes these requests, so no GET changes anything, and each can go to any broker.
 #pragma once
 
 #include "broker/front/console/exchange.h"
@@ -13,5 +14,8 @@ namespace catamaran::broker {
 
 // On the thread of Console::provider. Blocks for up to 20 s.
 void ServeProviderLogin(Exchange exchange);
+// In the background. Does nothing if the provider can't revoke tokens (RFC 7009), can't be reached,
+// or is far behind.
+void RevokeAtProvider(const ConsoleRef& console, const std::string& refresh_token);
 
 }  // namespace catamaran::broker

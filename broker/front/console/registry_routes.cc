@@ -189,7 +189,7 @@ class RegistryCall : public std::enable_shared_from_this<RegistryCall> {
     if (json->empty()) return;
     HttpResponse response = RegistryResponse(*std::move(json));
     response.credit = exchange_.console->admission->Account(
-        exchange_.caller.address, std::ssize(response.body), Work::kControl);
+        exchange_.console->SenderOf(exchange_.caller), std::ssize(response.body), Work::kControl);
     exchange_.reply(std::move(response));
   }
 
@@ -202,7 +202,7 @@ class RegistryCall : public std::enable_shared_from_this<RegistryCall> {
     }
     held_ = nullptr;
     CATAMARAN_ASSIGN_OR_RETURN(held_, exchange_.console->admission->AdmitAnswer(
-                                          exchange_.caller.address,
+                                          exchange_.console->SenderOf(exchange_.caller),
                                           static_cast<int64_t>(list_.bytes()), Work::kReading, {}));
     page_token_ = token;
     CATAMARAN_RETURN_IF_ERROR((this->*list)());

@@ -145,6 +145,7 @@ absl::StatusOr<std::unique_ptr<ConsoleServer>> ConsoleServer::Start(ConsoleRef c
                                .tls = shared.options.listener.tls,
                                .certificates = shared.api->guards.tls,
                                .counters = shared.api->counters,
+                               .audit = shared.api->guards.audit,
                                .bodies_bytes_max = server->BodiesBytesMax(),
                                .handler_timeout = kConsoleHandlerTimeout};
   CATAMARAN_ASSIGN_OR_RETURN(server->loop_, HttpLoop::Start(options, server->MakeRoutes()));
@@ -245,7 +246,8 @@ void ConsoleServer::Route(Exchange exchange) {
   if (is(false, "/api/session")) return ServeOn(console.logins, std::move(exchange), ServeSession);
   if (is(true, "/api/session/login"))
     return ServeOn(console.logins, std::move(exchange), ServeLogin);
-  if (is(true, "/api/session/logout")) return ServeLogout(std::move(exchange));
+  if (is(true, "/api/session/logout"))
+    return ServeOn(console.logins, std::move(exchange), ServeLogout);
   if (is(true, "/api/session/oidc"))
     return ServeOn(console.provider, std::move(exchange), ServeProviderLogin);
   exchange.reply(ErrorResponse(

@@ -8,17 +8,20 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/front/console/answers.h"
+#include "broker/front/console/provider_login.h"
 #include "broker/front/console/url_text.h"
 #include "broker/security/authenticator.h"
+#include "broker/service/admin/security.h"
 #include "schema/json_text.h"
 
 namespace catamaran::broker {
 namespace {
 
-// A browser keeps 4 KiB in a cookie, and a provider's token with many groups is longer.
-constexpr size_t kTokenCookieBytesMax = 3'800;
+// A provider's token with many groups doesn't fit into one.
 constexpr std::array<std::string_view, 3> kTokenCookies = {"login", "login-2", "login-3"};
 constexpr size_t kHttpClientIdBytesMax = 255;
+// A browser runs the timers of a hidden page once a minute.
+constexpr int64_t kRefreshBeforeMs = 150'000;
 
 // The names of the configuration, in the order of their enums.
 constexpr std::array kModeNames = {"off", "optional", "required"};
@@ -69,6 +72,11 @@ void SetTokenCookies(const Exchange& exchange, std::string_view token, Duration 
     if (part.empty() && OwnCookie(exchange, name).empty()) continue;
     SetOwnCookie(exchange, name, part, part.empty() ? Duration(0) : lifetime, headers);
   }
+}
+
+void RemoveRefreshCookie(const Exchange& exchange, HttpHeaders* headers) {
+  if (OwnCookie(exchange, kRefreshCookie).empty()) return;
+  SetOwnCookie(exchange, kRefreshCookie, "", Duration(0), headers);
 }
 
 nlohmann::json DescribeListeners(const std::vector<ListenerOptions>& listeners) {
@@ -145,6 +153,9 @@ void ServeSession(Exchange exchange) {
   std::erase_if(groups, [](const std::string& each) { return !each.starts_with("Group:"); });
   session["groups"] = groups;
   session["expires_at_ms"] = exchange.caller.expires.value();
+  session["refresh"] = exchange.caller.expires != TimestampMs(0) &&
+                       exchange.caller.expires - console.api->clock->WallNow() < kRefreshBeforeMs &&
+                       !OwnCookie(exchange, kRefreshCookie).empty();
   session["login"] = kModeNames[static_cast<size_t>(listener.login)];
   session["password"] = offers(Mechanism::kPlain);
   session["oidc"] = offers(Mechanism::kOAuthBearer) && !console.options.oidc_client_id.empty();
@@ -178,12 +189,18 @@ void ServeLogin(Exchange exchange) {
   }
   HttpResponse response = JsonResponse("{}");
   SetTokenCookies(exchange, token->text, lifetime, &response.headers);
+  RemoveRefreshCookie(exchange, &response.headers);
   exchange.reply(std::move(response));
 }
 
-void LogInWithToken(Exchange exchange, const std::string& token, HttpHeaders headers) {
+void LogInWithToken(Exchange exchange, const std::string& token, const std::string& principal,
+                    HttpHeaders headers) {
   const absl::StatusOr<Caller> caller = CallerOfLogin(exchange, "Bearer " + token);
   if (!caller.ok()) return exchange.Fail(caller.status());
+  if (!principal.empty() && caller->principal != principal) {
+    return exchange.Fail(
+        MakeError(Reason::kUnauthenticated, "The new token is another user's. Log in again."));
+  }
   if (token.size() > kTokenCookies.size() * kTokenCookieBytesMax) {
     return exchange.Fail(MakeError(
         Reason::kUnauthenticated, Cat("The provider's token has ", token.size(),
@@ -199,10 +216,31 @@ void LogInWithToken(Exchange exchange, const std::string& token, HttpHeaders hea
   exchange.reply(std::move(response));
 }
 
+// The cookies go, also if their copies can't be revoked.
 void ServeLogout(Exchange exchange) {
-  HttpResponse response = JsonResponse("{}");
-  SetTokenCookies(exchange, "", Duration(0), &response.headers);
-  exchange.reply(std::move(response));
+  const ConsoleRef console = exchange.console;
+  const std::string login = LoginOf(exchange);
+  absl::StatusOr<Caller> caller = Caller();
+  if (!login.empty() && AuthenticatorOf(exchange) != nullptr)
+    caller = CallerOfLogin(exchange, login);
+  if (caller.ok() && caller->expires != TimestampMs(0)) {
+    RevokeAtProvider(console, UrlDecoded(OwnCookie(exchange, kRefreshCookie)));
+  }
+  auto finish = [exchange = std::move(exchange)](const absl::Status& revoked) mutable {
+    HttpResponse response = revoked.ok() ? JsonResponse("{}") : ErrorResponse(revoked);
+    SetTokenCookies(exchange, "", Duration(0), &response.headers);
+    RemoveRefreshCookie(exchange, &response.headers);
+    exchange.reply(std::move(response));
+  };
+  if (!caller.ok()) {
+    return finish(absl::IsUnauthenticated(caller.status()) ? absl::OkStatus() : caller.status());
+  }
+  if (caller->expires == TimestampMs(0) ||
+      console->api->metadata->image()->feature_level() < metadata::kFeatureLevelOfBudgets) {
+    return finish(absl::OkStatus());
+  }
+  LogOut(*console->api, *caller,
+         [then = std::move(finish)](const auto& revoked) mutable { then(revoked.status()); });
 }
 
 }  // namespace catamaran::broker

@@ -16,9 +16,15 @@ void ServeSession(Exchange exchange);  // GET /api/session
 void ServeLogin(Exchange exchange);    // POST /api/session/login
 void ServeLogout(Exchange exchange);   // POST /api/session/logout
 
+// It has the provider's refresh token, encoded as in a URL.
+inline constexpr std::string_view kRefreshCookie = "refresh";
+// A browser keeps 4 KiB in a cookie.
+inline constexpr size_t kTokenCookieBytesMax = 3'800;
+
 // For other ways to log in, on any thread that can compute for milliseconds.
-// Answers with the cookie of `token` if that is valid.
-void LogInWithToken(Exchange exchange, const std::string& token, HttpHeaders headers);
+// Answers with the cookie of `token` if that is valid, and is of `principal` unless that is empty.
+void LogInWithToken(Exchange exchange, const std::string& token, const std::string& principal,
+                    HttpHeaders headers);
 // With a lifetime of 0, it removes the cookie.
 void SetOwnCookie(const Exchange& exchange, std::string_view name, std::string_view value,
                   Duration lifetime, HttpHeaders* headers);

@@ -2,25 +2,21 @@
 
 #include <fcntl.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_replace.h"
+#include "base/error.h"
 #include "base/text.h"
 #include "broker/runtime/logging.h"
+#include "broker/runtime/read_allowance.h"
 
 namespace catamaran::broker {
 namespace {
 
 constexpr Duration kSweepInterval = std::chrono::seconds(1);
 constexpr Duration kMismatchWarningInterval = std::chrono::seconds(10);
-
-// 0: it's closed, or something else.
-ino_t SocketBehind(int descriptor) {
-  struct stat about {};
-  return fstat(descriptor, &about) == 0 && S_ISSOCK(about.st_mode) ? about.st_ino : 0;
-}
 
 // Through a copy, since gRPC can close the descriptor at any time and another file can get its
 // number. gRPC then sees the end of the connection.
@@ -86,6 +82,8 @@ void Entrance::OnFirstByte(const std::string& address, Descriptor socket, char b
       if (it->second.stage == Stage::kSilent) it->second.stage = Stage::kStranger;
     }
   }
+  if (parts_.listener.login == LoginMode::kRequired)
+    AllowReads(socket.get(), kGrpcBytesBeforeLoginMax);
   Acceptor::NewConnectionParameters parameters;
   parameters.fd = socket.Release();
   acceptor->HandleNewConnection(&parameters);
@@ -107,15 +105,41 @@ void Entrance::WarnOfMismatch(const std::string& address, bool encrypted) {
       {{"from", address}, {"listener", parts_.listener.listen}});
 }
 
-void Entrance::Identified(const std::string& address) {
-  if (strangers_ == 0) return;
+bool Entrance::IsStranger(const std::string& address) {
   MutexLock lock(&mu_);
-  for (auto [it, end] = connections_.equal_range(address); it != end; ++it) Identify(it->second);
+  const auto [begin, end] = connections_.equal_range(address);
+  return std::any_of(begin, end,
+                     [](const auto& each) { return each.second.stage != Stage::kIdentified; });
+}
+
+absl::Status Entrance::Identified(const Caller& caller) {
+  if (!has_strangers()) return absl::OkStatus();
+  MutexLock lock(&mu_);
+  for (auto [it, end] = connections_.equal_range(caller.address); it != end; ++it) {
+    if (it->second.stage == Stage::kIdentified) continue;
+    CATAMARAN_RETURN_IF_ERROR(it->second.pass->LogIn(caller));
+    it->second.caller = caller;
+    Identify(it->second);
+  }
+  return absl::OkStatus();
+}
+
+void Entrance::Refused(const std::string& address) {
+  MutexLock lock(&mu_);
+  for (auto [it, end] = connections_.equal_range(address); it != end; ++it) {
+    it->second.was_refused = true;
+  }
+}
+
+bool Entrance::HasLoginEnded(const Connection& connection) const {
+  return connection.stage == Stage::kIdentified && parts_.authenticator != nullptr &&
+         absl::IsUnauthenticated(parts_.authenticator->CheckStillValid(connection.caller));
 }
 
 void Entrance::Identify(Connection& connection) {
   if (std::exchange(connection.stage, Stage::kIdentified) == Stage::kIdentified) return;
   connection.pass->Identified();
+  AllowAllReads(connection.descriptor, connection.socket);
   --strangers_;
 }
 
@@ -131,12 +155,23 @@ void Entrance::Sweep(const std::string& prefix) {
   while (it != connections_.end() && it->first.starts_with(prefix)) {
     Connection& connection = it->second;
     bool ended = SocketBehind(connection.descriptor) != connection.socket;
-    if (!ended && connection.stage != Stage::kIdentified && now >= connection.login_by) {
+    if (!ended && HasLoginEnded(connection)) {
+      connection.stage = Stage::kLoggedOut;
+      connection.login_by = now + parts_.doorman->limits().login_timeout;
+      ++strangers_;
+    }
+    // No further call can arrive, so its client should connect again.
+    const bool is_stuck = connection.was_refused && ReadsAllowed(connection.descriptor) == 0u;
+    if (!ended && connection.stage != Stage::kIdentified &&
+        (now >= connection.login_by || is_stuck)) {
       if (connection.stage == Stage::kStranger && parts_.listener.login != LoginMode::kRequired) {
         Identify(connection);  // gRPC itself ends a handshake that takes this long
       } else if (ShutDownSocket(connection.descriptor, connection.socket)) {
-        parts_.counters->Add(Counter::kConnectionsRefused);
-        ended = true;
+        // It keeps its allowance until gRPC has closed it, or gRPC would read all that has arrived.
+        if (!std::exchange(connection.is_shut_down, true)) {
+          parts_.counters->Add(Counter::kConnectionsRefused);
+          connection.pass->Identified();
+        }
       }
     }
     if (ended) Identify(connection);

@@ -1,6 +1,7 @@
 // Accepts the connections of a gRPC listener, where TLS or limits need that. It applies the
 // Doorman's limits, chooses by the first byte between TLS and plaintext, and then hands the
-// connection to gRPC.
+// connection to gRPC. Where a login is required, gRPC reads only the first bytes until there is
+// one.
 //
 // gRPC doesn't report the end of a connection. So the entrance looks at the descriptor once a
 // second, and a connection has ended when the descriptor is no longer the same socket.
@@ -18,11 +19,16 @@
 #include "base/mutex.h"
 #include "base/net/accept.h"
 #include "broker/metrics/metrics.h"
+#include "broker/security/authenticator.h"
 #include "broker/security/doorman.h"
 #include "broker/security/options.h"
 #include "grpcpp/server_builder.h"
 
 namespace catamaran::broker {
+
+// What gRPC reads of a connection without a login: enough for a TLS handshake and the largest
+// headers.
+inline constexpr size_t kGrpcBytesBeforeLoginMax = 80 << 10;
 
 // Thread-safe. Destroy the loop first.
 class Entrance {
@@ -33,6 +39,7 @@ class Entrance {
     EventLoop* loop = nullptr;
     Counters* counters = nullptr;
     std::shared_ptr<Doorman> doorman;
+    const Authenticator* authenticator = nullptr;  // can be null
     // Null: such connections are closed.
     std::unique_ptr<Acceptor> plain;
     std::unique_ptr<Acceptor> encrypted;
@@ -43,17 +50,26 @@ class Entrance {
   // After the server has started, and before it shuts down. Both block briefly.
   void Open(std::vector<Descriptor> sockets);
   void Close();
-  // The connection from `address` has made a call with a valid login, or needs none.
-  void Identified(const std::string& address);
+  bool has_strangers() const { return strangers_ > 0; }
+  bool IsStranger(const std::string& address);
+  // The caller's connection has a call with a valid login, or needs none. Errors: as
+  // Pass::LogIn.
+  absl::Status Identified(const Caller& caller);
+  // A call from `address` was refused.
+  void Refused(const std::string& address);
 
  private:
-  enum class Stage : uint8_t { kSilent, kStranger, kIdentified };
+  // kLoggedOut: its login has ended, and it needs another one in time.
+  enum class Stage : uint8_t { kSilent, kStranger, kIdentified, kLoggedOut };
   struct Connection {
     int descriptor = -1;  // gRPC closes it
     ino_t socket = 0;
     std::shared_ptr<Doorman::Pass> pass;
     MonotonicTime login_by;
     Stage stage = Stage::kSilent;
+    Caller caller = {};  // who has identified it
+    bool was_refused = false;
+    bool is_shut_down = false;
   };
   // By address. Several local addresses can have a connection from the same one.
   using Connections = std::multimap<std::string, Connection>;
@@ -64,6 +80,7 @@ class Entrance {
   void SweepRegularly();
   // Forgets those that have ended, and ends those that are late, among the addresses with `prefix`.
   void Sweep(const std::string& prefix);
+  bool HasLoginEnded(const Connection& connection) const;
   void Identify(Connection& connection) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   const Parts parts_;

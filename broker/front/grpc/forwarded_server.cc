@@ -6,7 +6,6 @@
 #include "base/check.h"
 #include "broker/front/grpc/services.h"
 #include "broker/runtime/grpc_pollers.h"
-#include "grpcpp/ext/health_check_service_server_builder_option.h"
 #include "grpcpp/grpcpp.h"
 
 namespace catamaran::broker {
@@ -48,7 +47,6 @@ class ForwardedServerImpl final : public ForwardedServer {
     }
     builder.SetMaxReceiveMessageSize(static_cast<int>(message_bytes_max));
     builder.SetMaxSendMessageSize(-1);
-    builder.SetOption(std::make_unique<grpc::HealthCheckServiceServerBuilderOption>(nullptr));
     // The public server's reflection is a plugin of the whole process, with threads of its own.
     builder.SetSyncServerOption(grpc::ServerBuilder::SyncServerOption::NUM_CQS, 1);
     builder.SetSyncServerOption(grpc::ServerBuilder::SyncServerOption::MIN_POLLERS, 1);

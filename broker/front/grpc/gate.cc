@@ -8,6 +8,7 @@
 #include "broker/front/api/listener_addresses.h"
 #include "broker/front/grpc/entrance.h"
 #include "broker/front/grpc/status.h"
+#include "broker/security/budgets.h"
 #include "grpc/grpc_security_constants.h"
 
 namespace catamaran::broker {
@@ -45,6 +46,24 @@ Gate::Gate(Parts parts)
 
 absl::Status Gate::Identify(const grpc::ServerContextBase& context, Caller* caller) {
   caller->address = PlainAddress(std::move(caller->address));
+  absl::Status status = LogIn(context, caller);
+  if (parts_.entrance == nullptr) return status;
+  if (status.ok()) status = parts_.entrance->Identified(*caller);
+  if (!status.ok()) parts_.entrance->Refused(caller->address);
+  return status;
+}
+
+bool Gate::IsStranger(const grpc::ServerContextBase& context) const {
+  return parts_.entrance->has_strangers() &&
+         parts_.entrance->IsStranger(PlainAddress(context.peer()));
+}
+
+const std::string& Gate::OwnerOf(const Caller& caller) const {
+  static const auto* const none = new Guards();
+  return broker::OwnerOf(parts_.service == nullptr ? *none : service().guards, caller);
+}
+
+absl::Status Gate::LogIn(const grpc::ServerContextBase& context, Caller* caller) {
   if (authenticator_ != nullptr) {
     const Arrival arrival = ArrivalOf(context, caller->address);
     const std::string_view login = HeaderOf(context, kAuthorizationKey);
@@ -58,7 +77,6 @@ absl::Status Gate::Identify(const grpc::ServerContextBase& context, Caller* call
   }
   caller->listener = parts_.listener.name;
   caller->client_id = Shown(ClientIdOf(context).substr(0, kClientIdBytesMax));
-  if (parts_.entrance != nullptr) parts_.entrance->Identified(caller->address);
   return absl::OkStatus();
 }
 
@@ -113,8 +131,14 @@ void Gate::RecheckAll() {
   for (const auto& weak : all) {
     const std::shared_ptr<const Lasting> call = weak.lock();
     if (call == nullptr) continue;
-    call->recheck(authenticator_ == nullptr ? absl::OkStatus()
-                                            : authenticator_->CheckStillValid(call->caller));
+    const absl::Status login = authenticator_ == nullptr
+                                   ? absl::OkStatus()
+                                   : authenticator_->CheckStillValid(call->caller);
+    // Its connection can have begun with another login, which has ended.
+    if (login.ok() && parts_.entrance != nullptr) {
+      parts_.entrance->Identified(call->caller).IgnoreError();
+    }
+    call->recheck(login);
   }
 }
 

@@ -40,6 +40,14 @@ class Gate : public std::enable_shared_from_this<Gate> {
   // Completes a caller that has only its address. The errors are those of Authenticator.
   absl::Status Identify(const grpc::ServerContextBase& context, Caller* caller);
 
+  // Whether the connection of a call hasn't logged in yet.
+  bool IsStranger(const grpc::ServerContextBase& context) const;
+  bool requires_login() const {
+    return parts_.entrance != nullptr && parts_.listener.login == LoginMode::kRequired;
+  }
+  // In whose budgets the caller's work counts.
+  const std::string& OwnerOf(const Caller& caller) const;
+
   // ---- calls that last ----
   using Recheck = std::function<void(const absl::Status& login)>;
   bool rechecks() const { return parts_.checks != nullptr; }
@@ -62,6 +70,7 @@ class Gate : public std::enable_shared_from_this<Gate> {
     Recheck recheck;
   };
 
+  absl::Status LogIn(const grpc::ServerContextBase& context, Caller* caller);
   Arrival ArrivalOf(const grpc::ServerContextBase& context, const std::string& address);
   std::shared_ptr<const PeerCertificate> Describe(std::string_view pem);
   void RecheckAll();

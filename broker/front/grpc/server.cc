@@ -10,6 +10,7 @@
 #include "broker/front/admission.h"
 #include "broker/front/api/held_rights.h"
 #include "broker/front/grpc/entrance.h"
+#include "broker/front/grpc/health_service.h"
 #include "broker/front/grpc/services.h"
 #include "broker/front/grpc/tls_credentials.h"
 #include "broker/runtime/grpc_pollers.h"
@@ -17,7 +18,6 @@
 #include "broker/runtime/listen.h"
 #include "grpcpp/ext/proto_server_reflection_plugin.h"
 #include "grpcpp/grpcpp.h"
-#include "grpcpp/health_check_service_interface.h"
 #include "grpcpp/resource_quota.h"
 
 namespace catamaran::broker {
@@ -41,6 +41,9 @@ constexpr int kKeepaliveTimeoutMs = 60'000;
 constexpr int64_t kQuotaPerInflight = 4;
 
 // Otherwise gRPC accepts the connections itself.
+// Each stream of reflection has one, and needs no login.
+constexpr int kReflectionThreadsMax = 32;
+
 bool NeedsEntrance(const Guards& guards) {
   return guards.tls != nullptr || guards.authenticator != nullptr ||
          (guards.doorman != nullptr && guards.doorman->limits().per_address > 0);
@@ -52,7 +55,6 @@ class RpcServerImpl final : public RpcServer {
 
   absl::Status Listen(const RpcOptions& options, const RpcParts& parts) {
     StartGrpcPollers();
-    grpc::EnableDefaultHealthCheckService(true);
     if (options.reflection) grpc::reflection::InitProtoReflectionServerBuilderPlugin();
     const Guards guards = parts.service == nullptr ? Guards() : parts.service->guards;
     CATAMARAN_CHECK(options.listener.tls == TlsMode::kOff || guards.tls != nullptr,
@@ -82,6 +84,8 @@ class RpcServerImpl final : public RpcServer {
                               .checks = rechecks ? loop_.get() : nullptr,
                               .entrance = entrance_.get()});
     for (const auto& service : services_) builder.RegisterService(service.get());
+    health_ = std::make_unique<HealthService>(options.listener.login == LoginMode::kRequired);
+    builder.RegisterService(health_.get());
     Configure(options, parts.admission->options(), &builder);
     server_ = builder.BuildAndStart();
     if (server_ == nullptr || port_ == 0) {
@@ -92,21 +96,17 @@ class RpcServerImpl final : public RpcServer {
                        "machine. Stop the other process, or use another address."),
           {{"address", options.listen_address}});
     }
-    SetServing(false);
     if (entrance_ != nullptr) entrance_->Open(std::move(sockets));
     return absl::OkStatus();
   }
 
   int port() const override { return port_; }
-  void SetServing(bool serving) override {
-    // For "" and all registered services.
-    server_->GetHealthCheckService()->SetServingStatus(serving);
-  }
+  void SetServing(bool serving) override { health_->SetServing(serving); }
 
   void Shutdown(Duration grace) override {
     if (server_ == nullptr) return;
     if (entrance_ != nullptr) entrance_->Close();
-    if (auto* health = server_->GetHealthCheckService()) health->Shutdown();
+    health_->Shutdown();
     gpr_timespec deadline = gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC),
                                          gpr_time_from_nanos(grace.count(), GPR_TIMESPAN));
     server_->Shutdown(deadline);
@@ -123,8 +123,11 @@ class RpcServerImpl final : public RpcServer {
           grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD,
           std::move(credentials));
     };
-    Entrance::Parts parts = {
-        .listener = listener, .loop = loop_.get(), .counters = counters, .doorman = guards.doorman};
+    Entrance::Parts parts = {.listener = listener,
+                             .loop = loop_.get(),
+                             .counters = counters,
+                             .doorman = guards.doorman,
+                             .authenticator = guards.authenticator};
     if (parts.doorman == nullptr) parts.doorman = std::make_shared<Doorman>(DoorLimits(), counters);
     if (listener.tls != TlsMode::kRequired) {
       parts.plain = acceptor(grpc::InsecureServerCredentials());
@@ -158,11 +161,12 @@ class RpcServerImpl final : public RpcServer {
                                 kPingIntervalMsMin);
     builder->AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);  // a second broker must fail
     builder->AddChannelArgument(GRPC_ARG_ENABLE_CHANNELZ, 0);
-    // It has no bound: see Inflate() in message_codec.h. gRPC's own services, health and
-    // reflection, don't take compressed requests for that.
+    // It has no bound: see Inflate() in message_codec.h. Health and
+    // reflection don't take compressed requests for that.
     builder->AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);
     grpc::ResourceQuota quota("catamarand");
     quota.Resize(static_cast<size_t>(limits.inflight_bytes_max * kQuotaPerInflight));
+    quota.SetMaxThreads(kReflectionThreadsMax);
     builder->SetResourceQuota(quota);
     // The reflection service is synchronous: one poller is enough.
     builder->SetSyncServerOption(grpc::ServerBuilder::SyncServerOption::NUM_CQS, 1);
@@ -173,6 +177,7 @@ class RpcServerImpl final : public RpcServer {
   std::unique_ptr<Entrance> entrance_;  // null: gRPC accepts the connections
   std::unique_ptr<EventLoop> loop_;     // of the entrance and the gate's checks; can be null
   std::vector<std::unique_ptr<grpc::Service>> services_;
+  std::unique_ptr<HealthService> health_;
   std::unique_ptr<grpc::Server> server_;  // after the services: it ends first
   int port_ = 0;
 };

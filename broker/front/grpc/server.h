@@ -42,7 +42,7 @@ class RpcServer {
   virtual ~RpcServer() = default;  // shuts down at once if that wasn't done
 
   virtual int port() const = 0;
-  // What the health service answers, for "" and every service of ours. Begins as not serving.
+  // What the health service answers. Begins as not serving.
   virtual void SetServing(bool serving) = 0;
   // Reports not serving, rejects new calls, and cancels those still running after `grace`. Blocks
   // until the last one has ended, so handlers must continue to answer meanwhile.

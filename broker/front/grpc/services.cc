@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "broker/front/grpc/early_login.h"
 #include "broker/front/grpc/stream_call.h"
 #include "broker/front/grpc/unary_call.h"
 #include "broker/front/grpc/watch_call.h"
@@ -60,6 +61,10 @@ class BytesService final : public grpc::Service {
 
  private:
   void Add(Method method, RpcMethod::RpcType type, grpc::internal::MethodHandler* handler) {
+    if (type != RpcMethod::BIDI_STREAMING && shared_->gate->requires_login()) {
+      type = RpcMethod::BIDI_STREAMING;
+      handler = WithEarlyLogin(shared_, method, handler);
+    }
     paths_.push_back(Cat("/", InfoOf(method).full_name));
     AddMethod(new grpc::internal::RpcServiceMethod(paths_.back().c_str(), type, nullptr));
     MarkMethodRawCallback(static_cast<int>(paths_.size()) - 1, handler);

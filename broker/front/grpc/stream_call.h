@@ -31,10 +31,11 @@ class StreamReactor final : public grpc::ServerBidiReactor<grpc::ByteBuffer, grp
     CallContext call;
     absl::Status allowed = shared_->Identify(*context, &call);
     if (allowed.ok() && movable) allowed = shared_->hand_over->CheckOpen();
-    carrier_ = std::make_shared<StreamCarrier<Response>>(this, *shared_, method, context->peer(),
-                                                         call.caller);
+    const Sender sender = shared_->SenderOf(*context, call.caller);
+    carrier_ =
+        std::make_shared<StreamCarrier<Response>>(this, *shared_, method, sender, call.caller);
     absl::StatusOr<Admission::Ticket> ticket =
-        allowed.ok() ? shared_->AdmitStream(context->peer()) : allowed;
+        allowed.ok() ? shared_->AdmitStream(sender) : allowed;
     if (!ticket.ok()) {
       carrier_->Finish(ticket.status());
       return;

@@ -38,7 +38,7 @@ class StreamCarrier final : public StreamWriter<Response>,
                             public std::enable_shared_from_this<StreamCarrier<Response>> {
  public:
   using Reactor = grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>;
-  StreamCarrier(Reactor* reactor, const RpcShared& shared, Method method, std::string peer,
+  StreamCarrier(Reactor* reactor, const RpcShared& shared, Method method, Sender peer,
                 Caller caller)
       : reactor_(reactor),
         admission_(shared.admission),
@@ -267,7 +267,7 @@ class StreamCarrier final : public StreamWriter<Response>,
   const std::shared_ptr<Admission> admission_;
   const std::shared_ptr<Gate> gate_;
   const Method method_;
-  const std::string peer_;
+  const Sender peer_;
   const Caller caller_;
   grpc::ByteBuffer request_;  // owned by the outstanding read, else by the reactor's event
   Mutex mu_;

@@ -34,13 +34,13 @@ UnaryCall::UnaryCall(std::shared_ptr<const RpcShared> shared, Method method,
       method_(method),
       context_(context),
       response_(response),
-      start_(shared_->clock->Now()),
-      connection_(context->peer()) {}
+      start_(shared_->clock->Now()) {}
 
 bool UnaryCall::Begin(const MessageSizes& sizes, grpc::ByteBuffer* bytes,
                       google::protobuf::Message* request) {
   const absl::Status taken = [&]() -> absl::Status {
     CATAMARAN_RETURN_IF_ERROR(shared_->Identify(*context_, &call_));
+    connection_ = shared_->SenderOf(*context_, call_.caller);
     identified_ = shared_->gate->quotas().any() ? shared_->clock->Now() : start_;
     CATAMARAN_RETURN_IF_ERROR(CheckDebt());
     Admission& admission = *shared_->admission;

@@ -45,11 +45,14 @@ struct RpcShared {
   std::shared_ptr<StreamHandOver> hand_over;
 
   // Brokers forward no streams: on their listener, one would outlast the calls at a stop.
-  absl::StatusOr<Admission::Ticket> AdmitStream(const std::string& connection) const {
+  absl::StatusOr<Admission::Ticket> AdmitStream(const Sender& connection) const {
     if (listener == Listener::kClients) return admission->AdmitStream(connection);
     return MakeError(Reason::kNotSupported,
                      "This port is for other brokers, and takes no streams. Use the port for "
                      "clients.");
+  }
+  Sender SenderOf(const grpc::ServerContextBase& context, const Caller& caller) const {
+    return {context.peer(), gate->OwnerOf(caller)};
   }
   // Before anything else is done for a call. An error: its caller isn't let in.
   absl::Status Identify(grpc::ServerContextBase& context, CallContext* call) const {
@@ -111,7 +114,7 @@ class UnaryCall final : public grpc::ServerUnaryReactor {
   grpc::CallbackServerContext* const context_;
   grpc::ByteBuffer* const response_;
   const MonotonicTime start_;
-  const std::string connection_;
+  Sender connection_ = "";  // once the caller is known
   const std::shared_ptr<CallCancellation> cancellation_ = std::make_shared<CallCancellation>();
   CallContext call_;
   MonotonicTime identified_;

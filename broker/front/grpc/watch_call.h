@@ -20,7 +20,8 @@ class WatchReactor final : public grpc::ServerWriteReactor<grpc::ByteBuffer> {
     CallContext call;
     const absl::Status identified = shared_->Identify(*context, &call);
     absl::StatusOr<Admission::Ticket> ticket =
-        identified.ok() ? shared_->AdmitStream(context->peer()) : identified;
+        identified.ok() ? shared_->AdmitStream(shared_->SenderOf(*context, call.caller))
+                        : identified;
     if (!ticket.ok()) {
       End(ticket.status());
       return;

@@ -22,6 +22,7 @@
 #include "broker/front/http/mailbox.h"
 #include "broker/runtime/descriptor_reserve.h"
 #include "broker/runtime/listen.h"
+#include "broker/security/audit.h"
 
 namespace catamaran::broker {
 namespace {
@@ -212,6 +213,8 @@ void HttpLoopImpl::ShakeHands(const ConnectionRef& connection) {
   AcceptTls(loop_, std::move(copy), options_.certificates->Current(),
             loop_.Now() + kHttpHeadTimeout, [this, connection](absl::StatusOr<Channel> channel) {
               if (!channel.ok()) options_.counters->Add(Counter::kTlsFailures);
+              AuditIfCertificateRefused(options_.audit, connection->client.address,
+                                        channel.status());
               if (!channel.ok() || connection->turn == 0) return Close(connection);
               connection->socket = Descriptor();
               connection->channel = *std::move(channel);

@@ -17,6 +17,8 @@
 
 namespace catamaran::broker {
 
+class Audit;
+
 // Maximum of open connections. One more closes the one whose last request is the oldest.
 inline constexpr size_t kHttpConnectionsMax = 512;
 // The same for connections on reserved descriptors (broker/runtime/descriptor_reserve.h). They
@@ -60,6 +62,7 @@ struct HttpOptions {
   // These must outlive the server. They are needed only with TLS.
   const TlsSource* certificates = nullptr;
   Counters* counters = nullptr;
+  Audit* audit = nullptr;  // can be null
 
   size_t bodies_bytes_max = 64u << 20;                  // of all unanswered requests. More: 503
   Duration body_timeout = std::chrono::seconds(30);     // then the connection is closed

@@ -24,17 +24,18 @@ Login::Login(Entrance entrance)
       deadline_(entrance_.accepted_at + entrance_.login_timeout) {
   if (entrance_.authenticator != nullptr) {
     absl::StatusOr<Caller> caller = entrance_.authenticator->WithoutLogin(entrance_.arrival);
-    if (caller.ok()) Serve(*std::move(caller));
+    if (caller.ok()) refusal_ = std::string(Serve(*std::move(caller)).message());
   } else if (entrance_.arrival.listener->login != LoginMode::kRequired) {
-    Serve(caller_);
+    Serve(caller_).IgnoreError();  // it has no budget
   }
 }
 
-void Login::Serve(Caller caller) {
+absl::Status Login::Serve(Caller caller) {
+  if (entrance_.pass != nullptr) CATAMARAN_RETURN_IF_ERROR(entrance_.pass->LogIn(caller));
   state_ = State::kServed;
   caller_ = std::move(caller);
   exchange_ = nullptr;
-  if (entrance_.pass != nullptr) entrance_.pass->Identified();
+  return absl::OkStatus();
 }
 
 void Login::Fail(std::string why) {
@@ -49,6 +50,7 @@ std::vector<std::string> Login::Mechanisms() const {
 }
 
 std::string Login::HowToLogIn() const {
+  if (!refusal_.empty()) return refusal_;
   const bool encrypted = entrance_.arrival.encrypted;
   if (const std::vector<std::string> mechanisms = Mechanisms(); !mechanisms.empty()) {
     const PeerCertificate* shown = entrance_.arrival.certificate.get();
@@ -138,7 +140,11 @@ SaslAuthenticateResponse Login::OnStep(absl::StatusOr<SaslExchange::Turn> turn, 
     turn = MakeError(Reason::kUnauthenticated,
                      "A connection can't change its user. Open a new connection.");
   }
+  if (turn.ok() && turn->caller.has_value()) {
+    if (absl::Status served = Serve(*turn->caller); !served.ok()) turn = std::move(served);
+  }
   if (!turn.ok()) {
+    is_final_ = absl::IsUnauthenticated(turn.status());
     Fail(Cat("Its login failed. ", turn.status().message()));
     return {ErrorCode::kSaslAuthenticationFailed, MessageOf(turn.status())};
   }
@@ -148,7 +154,6 @@ SaslAuthenticateResponse Login::OnStep(absl::StatusOr<SaslExchange::Turn> turn, 
     return response;
   }
   has_logged_in_ = true;
-  Serve(*std::move(turn->caller));
   // To a client, 0 or less means that the login never ends (KAFKA-13848).
   if (const int64_t expires = caller_.expires.value(); expires != 0) {
     response.session_lifetime_ms = std::max<int64_t>(expires - now.value(), 1);
@@ -178,11 +183,11 @@ void ServeSaslAuthenticate(const Call& call, SaslAuthenticateRequest request,
   }
   auto then = OnShard<Stepped>(call, [call, respond = std::move(respond)](Stepped turn) mutable {
     const Clock& clock = *call.context->service->clock;
-    // Clients give up after an error, and connect again after a closed connection.
-    const bool is_final = absl::IsUnauthenticated(turn.status()) || turn.ok();
     SaslAuthenticateResponse response =
         call.conversation->login.OnStep(std::move(turn), clock.WallNow());
     if (response.error_code == ErrorCode::kNone) return respond(std::move(response));
+    // Clients give up after an error, and connect again after a closed connection.
+    const bool is_final = call.conversation->login.is_final();
     call.executor->PostAt(clock.Now() + kFailedLoginDelay,
                           [call, is_final, response, send = std::move(respond)]() mutable {
                             is_final ? send(std::move(response)) : call.turn->EndWithoutResponse();

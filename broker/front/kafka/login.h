@@ -49,6 +49,7 @@ class Login {
 
   // Each of these returns why the connection must be closed, or an empty text.
   const std::string& failure() const { return failure_; }  // after the current answer
+  bool is_final() const { return is_final_; }  // of OnStep's failure: another attempt is in vain
   std::string CheckRequest(int16_t api_key) const;
   std::string CheckTime(MonotonicTime now) const;
 
@@ -63,7 +64,7 @@ class Login {
 
   std::vector<std::string> Mechanisms() const;
   std::string HowToLogIn() const;
-  void Serve(Caller caller);
+  absl::Status Serve(Caller caller);
   void Fail(std::string why);
 
   Entrance entrance_;
@@ -74,7 +75,9 @@ class Login {
   std::string mechanism_;  // of the first handshake
   bool bare_tokens_ = false;
   bool has_logged_in_ = false;  // by SASL
+  bool is_final_ = false;
   MonotonicTime repeat_from_;
+  std::string refusal_;  // why its certificate isn't enough
   std::string failure_;  // Invariant: not empty exactly in kFailed
 };
 

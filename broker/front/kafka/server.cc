@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "broker/front/kafka/conversation.h"
 #include "broker/front/kafka/translate.h"
+#include "broker/security/audit.h"
 #include "broker/service/service_context.h"
 
 namespace catamaran::broker::kafka {
@@ -94,6 +95,7 @@ void Server::OnFirstByte(size_t shard, Descriptor socket, char first, Entrance e
       [this, shard, entrance](absl::StatusOr<Channel> channel) mutable {
         if (channel.ok()) return Enter(shard, *std::move(channel), std::move(entrance));
         homes_.front()->parts().counters->Add(Counter::kTlsFailures);
+        AuditIfCertificateRefused(guards_.audit, entrance.arrival.address, channel.status());
         Report(entrance.arrival.address,
                Cat("Check both sides' certificates and authorities, since ",
                    channel.status().message(), "."));

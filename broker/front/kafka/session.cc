@@ -11,6 +11,7 @@
 #include "broker/front/kafka/session_home.h"
 #include "broker/front/kafka/throttle.h"
 #include "broker/front/kafka/translate.h"
+#include "broker/security/budgets.h"
 #include "broker/service/service_context.h"
 
 namespace catamaran::broker::kafka {
@@ -47,11 +48,11 @@ class Session::Request final : public Turn, public std::enable_shared_from_this<
     if (bytes <= kUnsentBytesMax || session == nullptr) return true;
     // The answer to a write frees more memory than it takes.
     const Work answer_work = is_produce() ? Work::kControl : work();
-    credit = home_->parts()
-                 .admission
-                 ->AdmitAnswer(session->caller().address, static_cast<int64_t>(bytes), answer_work,
-                               session_)
-                 .value_or(nullptr);
+    credit =
+        home_->parts()
+            .admission
+            ->AdmitAnswer(session->sender(), static_cast<int64_t>(bytes), answer_work, session_)
+            .value_or(nullptr);
     return credit != nullptr;
   }
   void EndWithoutResponse() override { Answer({}); }
@@ -101,6 +102,15 @@ void Session::Attach(std::shared_ptr<FrameStream> stream) {
 }
 
 // ---- the connection ----
+
+// Once for each principal, so that a connection from before the budgets stays without one.
+const Sender& Session::sender() {
+  if (sender_of_ != caller().principal) {
+    sender_of_ = caller().principal;
+    sender_ = {caller().address, OwnerOf(home_->parts().context->service->guards, caller())};
+  }
+  return sender_;
+}
 
 size_t Session::FrameBytesMax() const {
   return conversation_->login.is_served() ? home_->parts().request_bytes_max : kBytesBeforeLoginMax;
@@ -207,7 +217,7 @@ void Session::CheckTime(MonotonicTime now) {
   if (const std::string why = conversation_->login.CheckTime(now); !why.empty()) {
     Disconnect(why);
   } else if (awaits_admission_ && waiting_ != nullptr) {
-    home_->parts().admission->MakeRoom(caller().address, 1, waiting_->work());
+    home_->parts().admission->MakeRoom(sender(), 1, waiting_->work());
   } else if (paused_) {
     return;
   } else if (in_frame_ && now - active_at_ > kSilenceInRequestMax) {
@@ -276,8 +286,8 @@ void Session::Begin() {
     if (!Meter(*waiting_)) return;
     const RequestSize size{static_cast<int64_t>(parsed.bytes),
                            static_cast<int64_t>(parsed.decoded_bytes)};
-    absl::StatusOr<Admission::Ticket> ticket = parts.admission->AdmitInTurn(
-        caller().address, size.counted(), waiting_->work(), weak_from_this());
+    absl::StatusOr<Admission::Ticket> ticket =
+        parts.admission->AdmitInTurn(sender(), size.counted(), waiting_->work(), weak_from_this());
     // This broker is starting, or was removed. The client turns to another one.
     if (!ticket.ok()) return Disconnect("");
     waiting_->ticket = *std::move(ticket);

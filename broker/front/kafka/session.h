@@ -30,6 +30,7 @@ class Session final : public FrameReceiver,
   void Attach(std::shared_ptr<FrameStream> stream);
   // Closes the connection. If `why` isn't empty, logs it and counts it.
   void Disconnect(const std::string& why);
+  const Sender& sender();
   // Closes the connection if it has been silent for too long, or has no login any more.
   void CheckTime(MonotonicTime now);
   // For its home, which lacks memory. Whether the memory of the next request is held up by the
@@ -72,6 +73,8 @@ class Session final : public FrameReceiver,
   bool in_frame_ = false;                         // a part of a request has arrived
   MonotonicTime active_at_;
   std::optional<MonotonicTime> muted_until_;  // by a quota; a timer is set
+  Sender sender_ = "";
+  std::optional<std::string> sender_of_;  // the principal
 };
 
 }  // namespace catamaran::broker::kafka

@@ -19,6 +19,10 @@
 #include "broker/replica/core/copy_throttle.h"
 #include "storage/log/partition_log.h"
 
+namespace catamaran {
+class Ledger;
+}  // namespace catamaran
+
 namespace catamaran::broker {
 
 class ProducerSuccessors;
@@ -85,6 +89,10 @@ struct ProduceCommand {
   // waits. Null: ids are never replaced.
   const ProducerSuccessors* successors = nullptr;
   uint64_t owner = 0;  // of the exchanges that apply
+  // A producer that is new to the partition counts for `budget_owner` in `producers`, unless that
+  // is empty.
+  Ledger* producers = nullptr;
+  std::string budget_owner;
   // For a transactional batch or a marker. A marker passes all limits, and one that is outdated
   // succeeds as a duplicate.
   storage::TransactionTerms transaction;

@@ -205,7 +205,9 @@ void Produces::Stage() {
   requests.reserve(count);
   commands.reserve(count);
   for (size_t i = 0; i < count; ++i) {
-    if (absl::Status status = CheckSuccessors(queue[i], &staged_producers); !status.ok()) {
+    absl::Status status = CheckSuccessors(queue[i], &staged_producers);
+    if (status.ok()) status = charges_.Admit(queue[i]);
+    if (!status.ok()) {
       replica_.Refuse(queue[i], status);
       continue;
     }
@@ -334,6 +336,7 @@ void Produces::FailStaged(const absl::Status& status) {
 
 void Produces::OnTick() {
   queue_.Expire(replica_);
+  charges_.OnTick();
   for (PendingAck& waiter : writing_) Expire(waiter);
   for (PendingAck& waiter : awaiting_sync_) Expire(waiter);
   for (PendingAck& waiter : awaiting_sync_by_all_) Expire(waiter);

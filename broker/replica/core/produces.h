@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "broker/replica/core/in_sync.h"
 #include "broker/replica/core/pending_acks.h"
+#include "broker/replica/core/producer_charges.h"
 #include "broker/replica/core/replica_state.h"
 
 namespace catamaran::broker {
@@ -74,6 +75,7 @@ class Produces {
   ReplicaState& replica_;
   storage::PartitionLog& log_;
   InSync& in_sync_;
+  ProducerCharges charges_{replica_};
   ProduceQueue queue_;                // Invariant: empty, unless a write is in flight or it waits
   std::vector<PendingAck> writing_;   // Invariant: empty, unless a write is in flight
   PendingAcks awaiting_sync_;         // the leader's own

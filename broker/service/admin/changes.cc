@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/security/budgets.h"
 #include "broker/service/admin/audited.h"
 #include "metadata/image/group_config.h"
 
@@ -100,6 +101,7 @@ absl::Status AuthorizeChange(const ServiceContext& context, const Caller& caller
   CATAMARAN_RETURN_IF_ERROR(context.authorizer->Authorize(caller, operation, resource));
   auto* update = std::get_if<metadata::UpdateConfigCommand>(&command);
   if (update == nullptr || !update->group) return absl::OkStatus();
+  update->owner = OwnerOf(context.guards, caller);
   return AuthorizeDeadLetters(context, caller, *update, options);
 }
 

@@ -366,7 +366,9 @@ std::string_view NameOfKind(HealthKind kind) {
                                                 "certificate_expiring",
                                                 "permissions_not_enforced",
                                                 "listener_missing",
-                                                "dead_letters_stuck"};
+                                                "dead_letters_stuck",
+                                                "security_optional",
+                                                "budget_reached"};
   const auto number = static_cast<size_t>(kind);
   return kNames[number < std::size(kNames) ? number : 0];
 }

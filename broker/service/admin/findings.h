@@ -46,6 +46,8 @@ enum class HealthKind : uint8_t {
   kPermissionsNotEnforced,
   kListenerMissing,
   kDeadLettersStuck,
+  kSecurityOptional,
+  kBudgetReached,
 };
 enum class HealthSeverity : uint8_t { kInfo = 1, kWarning, kCritical };
 

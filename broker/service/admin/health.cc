@@ -20,7 +20,7 @@ void NoteTrouble(BrokerId broker, const HealthFinding& finding, StorageTrouble* 
     trouble->outdated.insert(finding.brokers.begin(), finding.brokers.end());
   if (kind == HealthKind::kRecordsUnreadable || kind == HealthKind::kCommittedDataMissing ||
       kind == HealthKind::kCertificateExpiring || kind == HealthKind::kPermissionsNotEnforced ||
-      kind == HealthKind::kDeadLettersStuck) {
+      kind >= HealthKind::kDeadLettersStuck) {
     trouble->losses[kind][broker] = finding;
   }
   if (finding.clocks.contains(broker)) trouble->clocks[broker] = finding.clocks.at(broker);

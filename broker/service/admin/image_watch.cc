@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "base/mutex.h"
+#include "broker/security/budgets.h"
 #include "broker/service/access.h"
 #include "broker/service/rights.h"
 
@@ -54,6 +55,7 @@ struct ImageWatch::State {
 
   const ServiceContext* context = nullptr;
   Caller caller;
+  StreamCredit credit;  // of the caller's budget
   Mutex mu;
   WatchHub::WatcherId id ABSL_GUARDED_BY(mu){0};
   Reply<ImageEvent> waiting ABSL_GUARDED_BY(mu);
@@ -66,6 +68,7 @@ absl::StatusOr<std::unique_ptr<ImageWatch>> ImageWatch::Start(
   auto state = std::make_shared<State>();
   state->context = &context;
   state->caller = caller;
+  CATAMARAN_ASSIGN_OR_RETURN(state->credit, TakeOne(context.guards, &Budgets::watches, caller));
   auto wake = [weak = std::weak_ptr<State>(state)] {
     if (const auto alive = weak.lock()) alive->Deliver();
   };

@@ -51,6 +51,7 @@ std::vector<AuditedChange> SecurityChangesOf(const UpdateSecurityCommand& comman
   for (const metadata::Acl& filter : command.remove_acls) {
     changes.push_back({"delete_acls", "acl", filter.name, metadata::Describe(filter)});
   }
+  if (command.logout.has_value()) changes.push_back({"logout", "user", command.logout->principal});
   return changes;
 }
 
@@ -230,6 +231,12 @@ absl::StatusOr<AccessExplanation> CheckAccess(const ServiceContext& context, con
       kind == Resource::kCluster ? kTheCluster : NamedResource{*kind, question.name});
   if (!authorizer.May(caller, Operation::kDescribe, kTheCluster)) explanation.acls.clear();
   return explanation;
+}
+
+void LogOut(const ServiceContext& context, const Caller& caller, Reply<SecurityAnswer> reply) {
+  const metadata::Logout logout{caller.principal, caller.expires};
+  SubmitSecurity(context, caller, {.logout = logout, .now = context.clock->WallNow()}, {},
+                 std::move(reply));
 }
 
 absl::StatusOr<QuotasRef> ListQuotas(const ServiceContext& context, const Caller& caller) {

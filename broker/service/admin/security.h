@@ -63,6 +63,10 @@ struct AccessQuestion {
 absl::StatusOr<AccessExplanation> CheckAccess(const ServiceContext& context, const Caller& caller,
                                               const AccessQuestion& question);
 
+// Ends the token with which the caller has logged in, on all brokers. It needs no right.
+void LogOut(const ServiceContext& context, const Caller& caller,
+            Reply<metadata::SecurityAnswer> reply);
+
 // Needs DescribeConfigs on the cluster.
 absl::StatusOr<QuotasRef> ListQuotas(const ServiceContext& context, const Caller& caller);
 // Needs AlterConfigs on the cluster. Replies with all quotas after the change.

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "broker/coordinator/group/queue_keeper.h"
 #include "broker/coordinator/group_coordinators.h"
+#include "broker/security/budgets.h"
 #include "broker/service/access.h"
 #include "broker/service/admin/audited.h"
 #include "broker/service/admin/changes.h"
@@ -203,6 +204,7 @@ void QueueAdmin::Heartbeat(const CallContext& call, QueueHeartbeatCommand comman
   }
   if (!allowed.ok()) return command.reply(allowed);
   command.client_host = MemberHostOf(call.caller);
+  command.owner = OwnerOf(context_->guards, call.caller);
   command.reply = WithAuthorizedAssignment(*context_, call.caller, std::move(command.reply));
   if (command.member_epoch == 0) return Submit(std::move(command), /*creates=*/true);
   std::string queue = command.group;
@@ -287,8 +289,9 @@ void QueueAdmin::Create(const CallContext& call, NewQueue queue,
       AuditedQueueChange(*context_, call.caller, "create_queue", queue.name, queue.validate_only,
                          absl::StrJoin(queue.topics, ", "), std::move(reply));
   ChangeAlone<Settings>(queue.name, std::move(reply), [this, call, queue](Reply<Settings> done) {
-    if (!queue.validate_only) done = ThenCreate(queue.name, std::move(done));
-    CreateQueueCommand check{.group = queue.name, .validate_only = true};
+    const std::string& owner = OwnerOf(context_->guards, call.caller);
+    if (!queue.validate_only) done = ThenCreate(queue.name, owner, std::move(done));
+    CreateQueueCommand check{.group = queue.name, .validate_only = true, .owner = owner};
     check.reply = [this, call, queue, then = std::move(done),
                    before = context_->metadata->image()->configs().OfGroup(queue.name)](
                       const absl::StatusOr<bool>& is_free) mutable {
@@ -302,11 +305,12 @@ void QueueAdmin::Create(const CallContext& call, NewQueue queue,
 }
 
 Reply<metadata::ConfigValues> QueueAdmin::ThenCreate(const std::string& queue,
+                                                     const std::string& owner,
                                                      Reply<metadata::ConfigValues> reply) {
-  return [this, queue,
+  return [this, queue, owner,
           reply = std::move(reply)](absl::StatusOr<metadata::ConfigValues> settings) mutable {
     if (!settings.ok()) return reply(settings.status());
-    CreateQueueCommand command{.group = queue};
+    CreateQueueCommand command{.group = queue, .owner = owner};
     command.reply = [this, queue, values = *std::move(settings),
                      then = std::move(reply)](const absl::StatusOr<bool>& created) mutable {
       if (!created.ok()) return then(created.status());
@@ -343,6 +347,7 @@ void QueueAdmin::Reset(const CallContext& call, ResetQueueCommand command) {
     };
   }
   const bool creates = command.creates;
+  command.owner = OwnerOf(context_->guards, call.caller);
   Submit(std::move(command), creates);
 }
 

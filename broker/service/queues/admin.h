@@ -97,7 +97,7 @@ class QueueAdmin {
   void ChangeAlone(const std::string& queue, Reply<Value> reply,
                    absl::AnyInvocable<void(Reply<Value>)> change);
   // A reply that creates the queue once it has its settings.
-  Reply<metadata::ConfigValues> ThenCreate(const std::string& queue,
+  Reply<metadata::ConfigValues> ThenCreate(const std::string& queue, const std::string& owner,
                                            Reply<metadata::ConfigValues> reply);
   // False: the command has got its reply.
   bool AdmitDeletion(const Caller& caller, DeleteQueueCommand* command) const;

@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/security/budgets.h"
 #include "broker/service/admin/audited.h"
 #include "broker/service/schemas/schema_work.h"
 #include "broker/service/schemas/subject_rights.h"
@@ -76,6 +77,7 @@ class Registering : public std::enable_shared_from_this<Registering> {
                                  JudgeSchema(context_, state, command.subject, **fresh));
       CATAMARAN_RETURN_IF_ERROR(ErrorOfVerdict(command.subject, verdict));
     }
+    command.schema.owner = OwnerOf(context_.guards, caller_);
     context_.metadata->Submit(
         std::move(command), {.caller_deadline = deadline_},
         [self = shared_from_this()](const auto& answer) { self->OnAnswer(answer); });
@@ -223,6 +225,7 @@ void UpdateSchemaSettings(
   reply = Audited(context.guards.audit, call.caller,
                   {{"update_schema_settings", "subject", subject, SchemaSettingsInWords(command)}},
                   std::move(reply));
+  command.set.owner = OwnerOf(context.guards, call.caller);
   context.metadata->Submit(std::move(command), {.caller_deadline = call.deadline},
                            [&context, subject, reply = std::move(reply)](
                                const absl::StatusOr<metadata::Answer>& answer) mutable {

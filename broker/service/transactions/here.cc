@@ -52,6 +52,7 @@ void TransactionNetwork::WritePart(TransactionPart part, Reply<std::vector<Offse
                             .member_id = std::move(part.member_id),
                             .member_epoch = part.member_epoch,
                             .offsets = std::move(part.offsets)};
+    commit.owner = std::move(part.owner);
     commit.transaction = {.producer = part.ticket.producer,
                           .number = part.ticket.number,
                           .first_offsets = std::move(part.first_offsets)};

@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/security/budgets.h"
 #include "broker/service/transactions/network.h"
 #include "broker/service/transactions/transactions.h"
 
@@ -148,6 +149,7 @@ void Transactions::CommitOffsets(const CallContext& call, const TransactionalSen
     allowed = CoordinatorMoves("this broker isn't the coordinator");
   }
   if (!allowed.ok()) return command.reply(allowed);
+  command.owner = OwnerOf(context_->guards, call.caller);
   PermitCommand permit = {.id = sender.id,
                           .producer = command.transaction->producer,
                           .participants = {.all = {command.group}},

@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/security/budgets.h"
 #include "broker/service/admin/audited.h"
 #include "broker/service/rights.h"
 #include "broker/service/transactions/network.h"
@@ -76,6 +77,7 @@ void Transactions::Submit(const CallContext& call, Operation operation, Command 
   std::string id = command.id;
   if (absl::Status allowed = Authorize(call, operation, id); !allowed.ok())
     return command.reply(allowed);
+  if constexpr (requires { command.owner; }) command.owner = OwnerOf(context_->guards, call.caller);
   if constexpr (requires { command.participants; }) {
     command.participants.revision = context_->metadata->image()->revision();
     for (const Participant& participant : command.participants.all) {
@@ -157,6 +159,14 @@ void Transactions::Abort(const CallContext& call, const std::string& id, Reply<b
                   {{"abort_transaction", "transactional id", id}}, std::move(reply));
   reply = LoggingAbort(network_, call.caller, Cat("'", id, "'"), std::move(reply));
   network_->coordinators().Submit(id, AbortTransactionCommand{id, std::move(reply)});
+}
+
+void Transactions::Delete(const CallContext& call, const std::string& id, Reply<bool> reply) {
+  if (absl::Status allowed = Authorize(ForAbort(call), Operation::kWrite, id); !allowed.ok())
+    return reply(allowed);
+  reply = Audited(context_->guards.audit, call.caller,
+                  {{"delete_transactional_id", "transactional id", id}}, std::move(reply));
+  network_->coordinators().Submit(id, DeleteIdCommand{id, std::move(reply)});
 }
 
 void Transactions::AbortProducer(const CallContext& call, ProducerPair producer,

@@ -37,6 +37,7 @@ struct TransactionPart {
   int32_t member_epoch = 0;
   PartitionOffsets offsets;
   std::vector<Offset> first_offsets;  // as in CommitTransaction
+  std::string owner = {};             // of the group, if it's new
 };
 
 struct TransactionListing {
@@ -89,6 +90,8 @@ class Transactions {
   void Describe(const CallContext& call, DescribeTransactionCommand command);
   // Needs the right to write to the id, or to alter the cluster. Use ForAbort for its Locate.
   void Abort(const CallContext& call, const std::string& id, Reply<bool> reply);
+  // Needs the same.
+  void Delete(const CallContext& call, const std::string& id, Reply<bool> reply);
   CallContext ForAbort(const CallContext& call) const;
   // The ids that are coordinated here and that the caller can describe.
   void List(const CallContext& call, TransactionFilter filter,

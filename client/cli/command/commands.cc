@@ -40,6 +40,7 @@ const std::vector<CommandEntry> kCommands = {
     {"transaction list", New<class TransactionList>},
     {"transaction describe", New<class TransactionDescribe>},
     {"transaction abort", New<class TransactionAbort>},
+    {"transaction delete", New<class TransactionDelete>},
     {"schema", nullptr, "Register, check, compare and delete schemas, and import another registry",
      "  catamaran schema register cars-value car.avsc\n"
      "  catamaran schema check cars-value car-2.avsc\n"
@@ -118,6 +119,7 @@ const std::vector<CommandEntry> kCommands = {
     {"quota set", New<class QuotaSet>},
     {"quota unset", New<class QuotaUnset>},
     {"quota list", New<class QuotaList>},
+    {"quota usage", New<class QuotaUsage>},
     {"whoami", New<class Whoami>},
     {"token", New<class Token>},
     {"context", nullptr, "Store the brokers, TLS files and login of each cluster under a name",

@@ -1,5 +1,6 @@
 #include "client/cli/command/sending.h"
 
+#include "absl/strings/str_replace.h"
 #include "client/cli/record/record_reader.h"
 
 namespace catamaran::cli {
@@ -37,7 +38,15 @@ void SendingCommand::DefineSending(Flags& flags) {
 
 absl::Status SendingCommand::OpenProducer() {
   CATAMARAN_RETURN_IF_ERROR(Connect());
-  CATAMARAN_ASSIGN_OR_RETURN(const client::TopicDescription topic, admin_->DescribeTopic(topic_));
+  absl::StatusOr<client::TopicDescription> found = admin_->DescribeTopic(topic_);
+  // The right to write includes that to describe, and is the one to ask for.
+  if (ReasonOf(found.status()) == Reason::kPermissionDenied) {
+    found = MakeError(
+        Reason::kPermissionDenied,
+        absl::StrReplaceAll(found.status().message(), {{"to describe topic", "to write to topic"}}),
+        {{"operation", "write"}, {"resource", "topic"}});
+  }
+  CATAMARAN_ASSIGN_OR_RETURN(const client::TopicDescription topic, std::move(found));
   admin_.reset();
   if (partition_.has_value())
     CATAMARAN_RETURN_IF_ERROR(SelectPartitions(topic, {*partition_}).status());

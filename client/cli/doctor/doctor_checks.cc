@@ -105,6 +105,23 @@ Findings JudgeKafkaAddresses(const DoctorFacts& facts) {
   return findings;
 }
 
+Findings JudgeCertificates(const DoctorFacts& facts) {
+  Findings findings;
+  if (!facts.cluster.has_value()) return findings;
+  for (const BrokerFacts& broker : facts.cluster->brokers) {
+    const std::string subject = BrokerText(broker.id);
+    for (const auto& [address, trouble] : broker.certificate_troubles) {
+      findings.push_back(
+          trouble.empty()
+              ? Ok(subject, Cat(address, " has a valid certificate"))
+              : Failed(subject, Cat(address, ": ", trouble),
+                       "Give the broker a certificate with all its advertised names, from the "
+                       "authority in --tls-ca. It takes new files without a restart."));
+    }
+  }
+  return findings;
+}
+
 Findings JudgeReachable(const DoctorFacts& facts) {
   Findings findings;
   if (!facts.cluster.has_value()) return findings;
@@ -274,16 +291,17 @@ std::string_view LevelName(Level level) {
 
 const std::vector<Check>& DoctorChecks() {
   static const auto* checks = new std::vector<Check>{
-      {"open-files", JudgeOpenFiles},  {"port", JudgePorts},
-      {"disk-space", JudgeDiskSpace},  {"file-system", JudgeFileSystem},
-      {"disk-sync", JudgeDiskSync},    {"bootstrap", JudgeBootstrap},
-      {"advertised-name", JudgeNames}, {"reachable", JudgeReachable},
-      {"identity", JudgeIdentity},     {"version", JudgeVersions},
-      {"broker-state", nullptr},       {"quorum-leader", JudgeLeader},
-      {"quorum-voters", nullptr},      {"quorum-learner", nullptr},
-      {"quorum-node", JudgeNodes},     {"partitions", JudgeDiagnosis},
-      {"replication", nullptr},        {"kafka-address", JudgeKafkaAddresses},
-      {"settings", nullptr},           {"health", JudgeOldBrokers},
+      {"open-files", JudgeOpenFiles},     {"port", JudgePorts},
+      {"disk-space", JudgeDiskSpace},     {"file-system", JudgeFileSystem},
+      {"disk-sync", JudgeDiskSync},       {"bootstrap", JudgeBootstrap},
+      {"advertised-name", JudgeNames},    {"reachable", JudgeReachable},
+      {"identity", JudgeIdentity},        {"version", JudgeVersions},
+      {"broker-state", nullptr},          {"quorum-leader", JudgeLeader},
+      {"quorum-voters", nullptr},         {"quorum-learner", nullptr},
+      {"quorum-node", JudgeNodes},        {"partitions", JudgeDiagnosis},
+      {"replication", nullptr},           {"kafka-address", JudgeKafkaAddresses},
+      {"certificate", JudgeCertificates}, {"settings", nullptr},
+      {"health", JudgeOldBrokers},
   };
   return *checks;
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -50,6 +51,10 @@ struct BrokerFacts {
   AnswerFacts answer;              // at the address
   std::string kafka_address = {};  // empty: it has no listener for Kafka's clients
   std::string kafka_trouble = {};  // why this machine can't connect to it; empty if it can
+  std::vector<std::string> client_addresses =
+      {};  // of all its listeners for gRPC and Kafka's protocol
+  // By address, of those that have shown a certificate. Empty: this machine accepts it.
+  std::map<std::string, std::string> certificate_troubles = {};
 };
 
 struct ClusterFacts {

@@ -9,6 +9,7 @@
 #include "client/admin.h"
 #include "client/cli/command/session.h"
 #include "client/cli/doctor/doctor_checks.h"
+#include "client/cli/doctor/handshake.h"
 #include "client/cli/doctor/machine.h"
 #include "client/cli/doctor/prober.h"
 #include "client/cli/text.h"
@@ -133,6 +134,11 @@ void ListBrokers(ClusterFacts* facts) {
       one.id = broker.broker_id;
       one.address = broker.address;
       if (broker.listeners.contains("kafka")) one.kafka_address = broker.listeners.at("kafka");
+      one.client_addresses = {broker.address};
+      for (const auto& [name, address] : broker.listeners) {
+        if (name.starts_with("kafka") || name.starts_with("client/"))
+          one.client_addresses.push_back(address);
+      }
       facts->brokers.push_back(std::move(one));
     }
     return;
@@ -172,6 +178,22 @@ void LookAtBrokers(Examiner* examiner, ClusterFacts* facts) {
   }
   std::vector<AnswerFacts> answers = examiner->AskAll(addresses);
   for (size_t i = 0; i < answers.size(); ++i) facts->brokers[i].answer = std::move(answers[i]);
+}
+
+void ShakeHands(const GlobalOptions& global, ClusterFacts* facts) {
+  if (!client::UsesTls(MakeClientOptions(global))) return;
+  Prober prober;
+  for (const BrokerFacts& broker : facts->brokers) {
+    for (const std::string& address : broker.client_addresses) prober.Begin(address);
+  }
+  prober.WaitForAll(kConnectPatience);
+  for (BrokerFacts& broker : facts->brokers) {
+    for (const std::string& address : broker.client_addresses) {
+      if (!prober.connected(address)) continue;
+      const auto trouble = CertificateTroubleAt(address, global.tls, kAnswerPatience);
+      if (trouble.has_value()) broker.certificate_troubles[address] = *trouble;
+    }
+  }
 }
 
 // Facts that only a working cluster can report.
@@ -251,6 +273,7 @@ ClusterFacts LookAtCluster(const GlobalOptions& global) {
   ListBrokers(&facts);
   if (facts.brokers.empty()) return facts;
   LookAtBrokers(&examiner, &facts);
+  ShakeHands(global, &facts);
   LookAtWhole(global, &facts);
   return facts;
 }

@@ -62,42 +62,46 @@ Resolution ResolveHost(const std::string& host) {
   return resolution;
 }
 
-std::string FindOtherServer(const std::string& address, Duration timeout) {
-  // HTTP/2's connection preface and an empty SETTINGS frame. The server answers with its own
-  // SETTINGS.
-  constexpr std::string_view kPreface("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0", 33);
-  constexpr size_t kTypeAt = 3;
-  constexpr char kSettings = 4;
+int ConnectTo(const std::string& address, Duration timeout) {
   const std::optional<HostPort> parts = SplitHostPort(address);
-  if (!parts.has_value()) return "";
+  if (!parts.has_value()) return -1;
   std::string trouble;
   const Addresses addresses = LookUp(parts->host, std::to_string(parts->port), &trouble);
   const timeval wait{timeout / std::chrono::seconds(1),
                      (timeout % std::chrono::seconds(1)) / std::chrono::microseconds(1)};
   for (const addrinfo* at = addresses.get(); at != nullptr; at = at->ai_next) {
     const int fd = socket(at->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (fd < 0) return "";
+    if (fd < 0) return -1;
     setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &wait, sizeof(wait));  // also limits connect
     setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &wait, sizeof(wait));
-    char answer[16];
-    ssize_t size = -1;
-    const bool sent = connect(fd, at->ai_addr, at->ai_addrlen) == 0 &&
-                      send(fd, kPreface.data(), kPreface.size(), MSG_NOSIGNAL) > 0;
-    if (sent) size = recv(fd, answer, sizeof(answer), 0);
+    if (connect(fd, at->ai_addr, at->ai_addrlen) == 0) return fd;
     close(fd);
-    if (!sent) continue;
-    if (size < 0) return "";
-    if (size == 0) {
-      return "the connection was closed: either this isn't a broker's port for gRPC clients (the "
-             "Kafka port does this, too), or it requires TLS, or the broker has reached its limit "
-             "of open files";
-    }
-    const std::string_view text(answer, static_cast<size_t>(size));
-    if (text.starts_with("\x15\x03")) return "it requires TLS";  // an alert
-    if (text.size() <= kTypeAt || text[kTypeAt] == kSettings) return "";
-    return Cat("this isn't a broker: it answers \"", PrintableCut(text, sizeof(answer)), "\"");
   }
-  return "";
+  return -1;
+}
+
+std::string FindOtherServer(const std::string& address, Duration timeout) {
+  // HTTP/2's connection preface and an empty SETTINGS frame. The server answers with its own
+  // SETTINGS.
+  constexpr std::string_view kPreface("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0", 33);
+  constexpr size_t kTypeAt = 3;
+  constexpr char kSettings = 4;
+  const int fd = ConnectTo(address, timeout);
+  if (fd < 0) return "";
+  char answer[16];
+  const bool sent = send(fd, kPreface.data(), kPreface.size(), MSG_NOSIGNAL) > 0;
+  const ssize_t size = sent ? recv(fd, answer, sizeof(answer), 0) : -1;
+  close(fd);
+  if (size < 0) return "";
+  if (size == 0) {
+    return "the connection was closed: either this isn't a broker's port for gRPC clients (the "
+           "Kafka port does this, too), or it requires TLS, or the broker has reached its limit "
+           "of open files";
+  }
+  const std::string_view text(answer, static_cast<size_t>(size));
+  if (text.starts_with("\x15\x03")) return "it requires TLS";  // an alert
+  if (text.size() <= kTypeAt || text[kTypeAt] == kSettings) return "";
+  return Cat("this isn't a broker: it answers \"", PrintableCut(text, sizeof(answer)), "\"");
 }
 
 Prober::~Prober() {

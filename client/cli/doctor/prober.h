@@ -26,6 +26,9 @@ struct Resolution {
 };
 Resolution ResolveHost(const std::string& host);
 
+// A socket whose reads and writes wait for `timeout` at most. -1: no address of the host connects.
+int ConnectTo(const std::string& address, Duration timeout);
+
 // Which kind of server listens at `address`, if it can't be a broker because it doesn't use HTTP/2,
 // as gRPC does. Empty: it might be a broker, or it sent nothing within `timeout`.
 std::string FindOtherServer(const std::string& address, Duration timeout);

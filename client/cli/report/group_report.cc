@@ -323,7 +323,8 @@ Report GroupListReport(const client::GroupList& list, const std::map<std::string
                Column("COORDINATOR", "coordinator_broker_id", group.coordinator),
                std::move(records),
                Column("LAG-TIME", "lag_ms", InMilliseconds(lag.time))
-                   .As(lag.time > Duration(0) ? FormatDuration(*lag.time) : "")};
+                   .As(lag.time > Duration(0) ? FormatDuration(*lag.time) : ""),
+               Column("OWNER", "owner", group.owner).Wide()};
   });
   if (list.groups.empty()) report.next = "catamaran consume TOPIC --group NAME";
   return Within("groups", report);

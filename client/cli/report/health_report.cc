@@ -194,6 +194,10 @@ std::string_view FindingKindText(HealthFindingKind kind) {
       return "listener_missing";
     case HealthFindingKind::kDeadLettersStuck:
       return "dead_letters_stuck";
+    case HealthFindingKind::kSecurityOptional:
+      return "security_optional";
+    case HealthFindingKind::kBudgetReached:
+      return "budget_reached";
   }
   return "unknown";
 }

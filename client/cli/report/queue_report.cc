@@ -39,6 +39,7 @@ Row QueueRow(const client::QueueSummary& queue) {
                  queue.counts, /*known=*/true);
   row.push_back(Column("DEAD-LETTERS", "dead_letter_topic", queue.dead_letter_topic).Wide());
   row.push_back(Column("KAFKA-MEMBERS", "member_count", queue.member_count).Wide());
+  row.push_back(Column("OWNER", "owner", queue.owner).Wide());
   row.push_back(Field("error", QueueErrorOf(queue.incomplete)));
   return row;
 }

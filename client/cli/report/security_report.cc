@@ -115,4 +115,20 @@ Report QuotasReport(const std::vector<client::Quota>& quotas) {
                 }));
 }
 
+Report BudgetsReport(const std::vector<client::Budget>& budgets) {
+  return Within(
+      "budgets", Tabulate(budgets, [](const client::Budget& budget) {
+        const auto amount = [&budget](const char* heading, const char* key, int64_t value) {
+          Cell cell = Column(heading, key, value).Right();
+          if (!budget.kind.ends_with("_bytes")) return cell;
+          return std::move(cell).As(FormatBytes(static_cast<double>(value)));
+        };
+        return Row{
+            Column("PRINCIPAL", "principal", budget.principal),
+            Column("BUDGET", "kind", budget.kind), amount("USED", "used", budget.used),
+            amount("LIMIT", "limit", budget.limit),
+            Column("BROKER", "broker_id", budget.broker == kNoBroker ? Value() : budget.broker)};
+      }));
+}
+
 }  // namespace catamaran::cli

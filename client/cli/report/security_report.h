@@ -30,5 +30,6 @@ Report AclsReport(const std::vector<client::Acl>& acls);
 Report AccessReport(
     const std::vector<std::pair<client::AccessQuestion, client::AccessAnswer>>& checks);
 Report QuotasReport(const std::vector<client::Quota>& quotas);
+Report BudgetsReport(const std::vector<client::Budget>& budgets);
 
 }  // namespace catamaran::cli

@@ -29,6 +29,7 @@ Row TransactionRow(const client::TransactionSummary& transaction, bool in_table)
           detail(Column(heading("EPOCH", "Producer epoch"), "producer_epoch",
                         producer.has_value() ? producer->epoch : Value())
                      .Right()),
+          detail(Column(heading("OWNER", "Owner"), "owner", transaction.owner)),
           detail(Column(heading("COORDINATOR", "Coordinator"), "coordinator_broker_id",
                         transaction.coordinator)
                      .As(Cat(in_table ? "" : "broker ", transaction.coordinator.value())))};

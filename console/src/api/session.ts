@@ -23,6 +23,8 @@ export interface Session {
   /** The ways to log in on this connection. */
   password: boolean;
   oidc: boolean;
+  /** The login ends soon, and the provider can give a later one. */
+  refresh: boolean;
   read_only: boolean;
   broker_id: number;
   version: string;
@@ -47,6 +49,14 @@ export const userOf = ({ principal }: Session) =>
 
 export async function getSession(signal: AbortSignal): Promise<Session> {
   return (await request("api/session", { signal })).json();
+}
+
+/** If that fails, the next call tries again, until the login ends. */
+export async function refreshLoginIfDue(): Promise<void> {
+  try {
+    const { refresh } = await getSession(AbortSignal.timeout(10_000));
+    if (refresh) await send({ path: "api/session/oidc", body: { grant: "refresh" } });
+  } catch {}
 }
 
 export async function logIn(user: string, password: string): Promise<void> {

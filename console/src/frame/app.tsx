@@ -1,7 +1,7 @@
 import { useEffect, useState } from "preact/hooks";
 import { ApiError, isBrokerReachable, loginDemands } from "../api/client";
 import { SELDOM, usePoll } from "../api/poll";
-import { getSession, SessionContext, userOf } from "../api/session";
+import { getSession, refreshLoginIfDue, SessionContext, userOf } from "../api/session";
 import { useStore } from "../lib/store";
 import { forgetCharts } from "../ui/chart";
 import { Loaded } from "../ui/states";
@@ -26,6 +26,14 @@ export function App({ loginError }: { loginError?: ApiError }) {
       setPrompt({ error: EXPIRED });
     };
   }, [user]);
+
+  // Unlike a poll, it goes on while the page is hidden.
+  const mayRefresh = Boolean(user && session.data?.oidc);
+  useEffect(() => {
+    if (!mayRefresh) return;
+    const timer = setInterval(refreshLoginIfDue, SELDOM);
+    return () => clearInterval(timer);
+  }, [mayRefresh]);
 
   return (
     <>

@@ -25,7 +25,7 @@ constexpr int32_t kWindow = 5;  // batches that a producer sends at once
 // Of each producer, between two events. After 32, its connection moves to the partition's shard.
 constexpr int32_t kBatchesPerPhase = 40;
 // Fewer calls than a window has, so that requests wait. Waiting joins and fetches leave some.
-constexpr AdmissionOptions kLimits{
+const AdmissionOptions kLimits{
     .inflight_bytes_max = 48 << 10, .calls_max = kWindow - 1, .closed_at_first = true};
 constexpr int32_t kFetchBytes = 24 << 10;  // so large that the answer counts in Admission
 constexpr Duration kTestTimeMax = std::chrono::minutes(2);

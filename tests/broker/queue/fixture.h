@@ -186,7 +186,7 @@ class LedQueueTest : public ImageTest, public QueueSeams {
   std::unique_ptr<IoPool> pool_ = node_.MakeIoPool();
   Counters counters_;
   std::vector<GroupLogRecord> records_;
-  QueueKeeper keeper_{128 << 20, &records_};
+  QueueKeeper keeper_{128 << 20, &records_, *std::make_shared<BudgetBook>()};
   bool has_coordinator_ = true;
   bool is_crowded_ = false;
   TopicPartitionId id_;

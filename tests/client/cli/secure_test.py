@@ -65,6 +65,7 @@ class SecureTest(unittest.TestCase):
         self.check_who_gets_in()
         self.check_permissions()
         self.check_rules_that_would_have_no_effect()
+        self.check_a_team_with_a_queue()
         self.check_quotas()
         self.check_prompt()
         self.cli("user", "delete", "ada", "--yes")
@@ -131,6 +132,19 @@ class SecureTest(unittest.TestCase):
 
         (self.root / "token").write_bytes(self.cli(*ada, "token").stdout)
         self.assertEqual(self.document("whoami", "--token-file", self.root / "token")["principal"], "User:ada")
+
+    def check_a_team_with_a_queue(self):
+        ada = ("--context", "ada")
+        self.cli("topic", "create", "shop.orders")
+        self.assertIn(b"to write to topic", self.cli(*ada, "produce", "shop.orders", stdin=b"one\n", code=5).stderr)
+        rights = ("--consumer-of", "shop.*", "--queue", "shop.*")
+        self.cli("acl", "allow", "ada", *rights)
+        self.everywhere(*ada, "acl", "check", "--consumer-of", "dlq.shop.mails")
+        self.cli(*ada, "queue", "create", "shop.mails", "--topic", "shop.orders")
+        self.everywhere(*ada, "consume", "dlq.shop.mails", "--offset", "start:end")
+        budgets = self.document("quota", "usage", "--for-user", "ada")["budgets"]
+        self.assertEqual([(each["used"], each["limit"]) for each in budgets if each["kind"] == "queues"], [(1, 5000)])
+        self.cli(*ada, "queue", "delete", "shop.mails", "--yes")
 
     def check_rules_that_would_have_no_effect(self):
         for principal, topic in (("ada", "cars,secret"), ("ada", "c*rs"), ("user:ada", "cars"), ("ad*", "cars")):

@@ -157,10 +157,23 @@ TEST_F(CredentialsTest, AsksForAFreshTokenButNotForEver) {
   EXPECT_EQ(OutcomeOf(Append()), Outcome::kUnknown) << "the server had taken the request";
 }
 
-TEST_F(CredentialsTest, AMissingTokenFailsTheCall) {
+TEST_F(CredentialsTest, ATokenCallbackThatFailsIsAskedAgain) {
   Serve(authority_.Issue());
-  for (const absl::StatusOr<std::string>& token : std::vector<absl::StatusOr<std::string>>{
-           absl::UnavailableError("down"), std::string("two\nlines"), std::string()}) {
+  int failures = 1;
+  options_.login.token = [&failures]() -> absl::StatusOr<std::string> {
+    if (failures-- > 0) return absl::UnavailableError("the provider is down");
+    return "new";
+  };
+  EXPECT_EQ(Login().value().principal, "Bearer new");
+  failures = 1'000;
+  const absl::Status failure = Login().status();
+  EXPECT_EQ(ReasonOf(failure), Reason::kLoginExpired);
+  EXPECT_THAT(std::string(failure.message()), HasSubstr("the provider is down"));
+}
+
+TEST_F(CredentialsTest, AnInvalidTokenFailsTheCall) {
+  Serve(authority_.Issue());
+  for (const std::string token : {"two\nlines", ""}) {
     options_.login.token = [token] { return token; };
     EXPECT_EQ(ReasonOf(Login().status()), Reason::kUnauthenticated);
     EXPECT_THAT(std::string(Append().message()), HasSubstr("token"));

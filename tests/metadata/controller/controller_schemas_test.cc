@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "gtest/gtest.h"
+#include "metadata/image/budgets.h"
 #include "metadata/image/schema_records.h"
 #include "metadata/image/schema_rules.h"
 #include "metadata/service/call_codec.h"
@@ -191,6 +192,24 @@ TEST_F(ControllerSchemasTest, RefusesWhatIsTooLargeOrMalformed) {
   EXPECT_EQ(Ask(largest(0)), "LIMIT_EXCEEDED");
   Remove("s", {9});
   EXPECT_EQ(Ask(largest(0)), "257:257");
+}
+
+TEST_F(ControllerSchemasTest, AnOwnerHasItsPartOfTheBytesAndASubjectHasABound) {
+  const auto add = [this](const std::string& owner, const std::string& subject, int number) {
+    RegisterSchemaCommand command = Version(subject, Cat(owner, number, std::string(250'000, ' ')));
+    command.schema.owner = owner;
+    return Ask(command);
+  };
+  for (int i = 0; i < 67; ++i) ASSERT_EQ(add("User:many", "long", i), Cat(i + 1, ":", i + 1));
+  EXPECT_EQ(add("User:many", "long", 67), "LIMIT_EXCEEDED");
+
+  ASSERT_TRUE(machine_.Run(UpdateConfigCommand{kNoBroker, {{kUserPercentName, "1"}}}).ok());
+  for (int i = 0; i < 2; ++i) ASSERT_EQ(add("User:loud", "s", i), Cat(i + 1, ":", i + 68));
+  EXPECT_EQ(add("User:loud", "t", 2), "LIMIT_EXCEEDED");
+  EXPECT_EQ(add("User:quiet", "u", 0), "1:70");
+  EXPECT_EQ(add("User:many", "v", 0), "1:1") << "the registry has this text";
+  Remove("s", {1});
+  EXPECT_EQ(add("User:loud", "t", 2), "1:71");
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "metadata/image/budgets.h"
 #include "metadata/image/entry_codec.h"
 #include "metadata/image/security_records.h"
 #include "metadata/image/security_rules.h"
@@ -263,6 +264,24 @@ TEST_F(ControllerSecurityTest, TakesUpToItsLimits) {
             Reason::kLimitExceeded);
   EXPECT_EQ(Change({.remove_acls = acls.add_acls}).value().acls_removed.size(),
             kSecurityChangesMax);
+}
+
+TEST_F(ControllerSecurityTest, LogoutsHaveABudgetAndGoAfterTheirTokens) {
+  const auto logout = [](const std::string& principal, int64_t expires, int64_t now = 0) {
+    return UpdateSecurityCommand{.logout = Logout{principal, TimestampMs(expires)},
+                                 .now = TimestampMs(now)};
+  };
+  Machine old;
+  ASSERT_TRUE(old.Run(RaiseFeatureLevelCommand{kFeatureLevelOfBudgets - 1}).ok());
+  EXPECT_EQ(ReasonOf(old.Run(logout("User:ada", 1)).status()), Reason::kUnsupportedVersion);
+
+  ASSERT_TRUE(machine_.Run(UpdateConfigCommand{kNoBroker, {{kUserPercentName, "1"}}}).ok());
+  for (int i = 1; i <= 100; ++i) ASSERT_TRUE(Change(logout("User:loud", i)).ok());
+  EXPECT_EQ(Refusal(logout("User:loud", 9'000'000)), Reason::kLimitExceeded);
+  EXPECT_TRUE(Change(logout("User:quiet", 9'000'000)).ok());
+  CheckRebuild(*machine_.image());
+  EXPECT_TRUE(Change(logout("User:loud", 9'000'000, 1'000'000)).ok());
+  EXPECT_EQ(state().logouts->size(), 2u);
 }
 
 }  // namespace

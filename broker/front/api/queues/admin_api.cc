@@ -142,6 +142,7 @@ void SetQueueSummary(const ApiContext& context, const Caller& caller, const Insp
   const QueueOutline& outline = queue.description.outline;
   out->set_name(outline.name);
   out->set_member_count(outline.member_count);
+  out->set_owner(Shown(outline.owner));
   const QueueTotals totals = TotalsOf(queue);
   SetQueueCounts(totals.counts, out->mutable_counts());
   if (!totals.error.ok()) ToProto(totals.error, out->mutable_error());

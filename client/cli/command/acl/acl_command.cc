@@ -12,6 +12,10 @@ Flag AclCommand::DefineAcls(Flags& flags) {
       .Plain("--consumer-of", "TOPIC", &consumed_,
              "What a consumer needs: read this topic, and the groups of --group")
       .Completes(Names::kTopics);
+  flags.Plain(
+      "--queue", "QUEUE", &queues_,
+      "What a team needs for a queue, besides --consumer-of for its topics: create, work on, "
+      "change and delete it, and create, write and read its topic dlq.QUEUE");
   std::vector<std::string> names;
   for (const auto& [name, operation] : kAclOperations) names.push_back(name);
   flags.Plain("--operation", "OPERATION", &operations_, Cat("One of ", Join(names, ", ")))
@@ -57,6 +61,16 @@ std::vector<client::Acl> AclCommand::Acls() const {
     add(AclOperation::kWrite, AclResource::kTransactionalId, transactional_ids_);
   add(AclOperation::kRead, AclResource::kTopic, consumed_);
   if (!consumed_.empty()) add(AclOperation::kRead, AclResource::kGroup, groups_);
+  for (const std::string& queue : queues_) {
+    for (AclOperation operation :
+         {AclOperation::kRead, AclOperation::kAlterConfigs, AclOperation::kDelete}) {
+      add(operation, AclResource::kGroup, {queue});
+    }
+    for (AclOperation operation :
+         {AclOperation::kCreate, AclOperation::kWrite, AclOperation::kRead}) {
+      add(operation, AclResource::kTopic, {"dlq." + queue});
+    }
+  }
   std::vector<AclOperation> operations;
   for (const auto& [name, operation] : kAclOperations) {
     if (IsIn<std::string>(operations_, name)) operations.push_back(operation);
@@ -82,7 +96,8 @@ absl::Status AclCommand::CheckComplete() const {
     if (acl.operation != client::AclOperation::kAny && acl.resource != client::AclResource::kAny)
       continue;
     return WrongUsage(
-        "Pass --producer-of or --consumer-of, or pass --operation together with --topic, --group, "
+        "Pass --producer-of, --consumer-of or --queue, or pass --operation together with --topic, "
+        "--group, "
         "--transactional-id or --cluster.");
   }
   return absl::OkStatus();

@@ -28,6 +28,7 @@ class AclCommand : public AdminCommand {
   std::vector<std::string> transactional_ids_;
   std::vector<std::string> produced_;
   std::vector<std::string> consumed_;
+  std::vector<std::string> queues_;
   bool cluster_ = false;
 };
 

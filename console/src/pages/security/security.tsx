@@ -3,6 +3,7 @@ import { Page, Views } from "../../ui/layout";
 import { Notice } from "../../ui/states";
 import { AccessCheck } from "./access_check";
 import { Acls } from "./acls";
+import { Budgets } from "./budgets";
 import { Quotas } from "./quotas";
 import { Users } from "./users";
 
@@ -22,6 +23,7 @@ export function SecurityPage({ view }: { view?: string }) {
           Users: <Users canChange={rights.canChange("ALTER")} />,
           ACLs: <Acls canChange={rights.canChange("ALTER")} />,
           Quotas: rights.canSee("DESCRIBE_CONFIGS") && <Quotas canChange={rights.canChange("ALTER_CONFIGS")} />,
+          Budgets: <Budgets />,
           "Check access": <AccessCheck />,
         }}
       />

@@ -84,18 +84,32 @@ const Abort = ({ id }: { id: string }) => (
   </Action>
 );
 
+const Delete = ({ id }: { id: string }) => (
+  <Action
+    title={`Delete ${id}`}
+    verb="Delete"
+    request={rpc("TransactionService/DeleteTransactionalId", { id })}
+    words={["transaction", "delete", id]}
+    done={() => `Deleted ${id}.`}
+    next={link(["transactions"])}
+    isDangerous
+  >
+    <p>A writer loses its state. A program that uses the id again begins as a new one, and can write records twice.</p>
+  </Action>
+);
+
 export function TransactionPage({ id }: { id: string }) {
   const rights = useRights("TRANSACTIONAL_ID", id).data;
   const canSee = rights?.canSee("DESCRIBE");
   const answer = useCall("TransactionService/DescribeTransaction", canSee ? { id } : false);
   const current = answer.data?.transaction;
-  const abort = current && isOpen(current) && rights?.canChange("WRITE") && (
-    <DialogButton text="Abort">
-      <Abort id={id} />
+  const action = current && rights?.canChange("WRITE") && (
+    <DialogButton text={isOpen(current) ? "Abort" : "Delete"}>
+      {isOpen(current) ? <Abort id={id} /> : <Delete id={id} />}
     </DialogButton>
   );
   return (
-    <Page title={id} parent="Transactions" badges={current && State(current)} actions={abort}>
+    <Page title={id} parent="Transactions" badges={current && State(current)} actions={action}>
       {canSee === false ? (
         <NotAllowed needs="describe on this transactional id" />
       ) : (
@@ -108,6 +122,7 @@ export function TransactionPage({ id }: { id: string }) {
                   Age: duration(transaction?.age_ms),
                   Timeout: duration(transaction?.timeout_ms),
                   "Producer id": transaction?.producer?.producer_id,
+                  Owner: transaction?.owner || undefined,
                   Coordinator: `Broker ${transaction?.coordinator_broker_id}`,
                   Partitions: partitions.length > 0 && <PartitionList topics={partitions} />,
                   Groups: groups.length > 0 && (

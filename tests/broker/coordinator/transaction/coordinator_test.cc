@@ -29,10 +29,12 @@ Value Got(const TransactionRig::Awaited<Value>& answer) {
 
 class TransactionCoreTest : public testing::Test, public TransactionRig {
  protected:
-  TransactionCoreTest() : TransactionRig({.ids_max = 3, .epoch_max = ProducerEpoch(6)}) {}
+  explicit TransactionCoreTest(TransactionOptions options = {.ids_max = 3,
+                                                             .epoch_max = ProducerEpoch(6)})
+      : TransactionRig(std::move(options)) {}
 
   auto Init(std::optional<ProducerPair> current = std::nullopt, const std::string& id = "t") {
-    return Send<ProducerPair>(InitProducerCommand{id, 10s, current});
+    return Send<ProducerPair>(InitProducerCommand{id, 10s, current, {}, owner_});
   }
   auto Permit(ProducerPair producer, std::set<Participant> participants, bool adds = true) {
     return Send<TransactionNumber>(PermitCommand{"t", producer, {std::move(participants)}, adds});
@@ -45,7 +47,7 @@ class TransactionCoreTest : public testing::Test, public TransactionRig {
     return Send<ProducerPair>(EndTransactionCommand{"t", producer, commits, false, connection});
   }
   auto Begin(int64_t sequence, const std::string& content, const std::string& id = "w") {
-    return Send<Begun>(BeginWriteCommand{id, sequence, content, {{kFirst}}});
+    return Send<Begun>(BeginWriteCommand{id, sequence, content, {{kFirst}}, {}, owner_});
   }
   WriteTicket Ticket(int64_t sequence, const std::string& id = "w") {
     return std::get<WriteTicket>(Got(Begin(sequence, "content", id)));
@@ -75,6 +77,8 @@ class TransactionCoreTest : public testing::Test, public TransactionRig {
     Got(Permit(producer, {kFirst}));
     return producer;
   }
+
+  std::string owner_;  // of new ids
 };
 
 // ---- producers ----
@@ -390,6 +394,83 @@ TEST_F(TransactionCoreTest, IdleIdsMakeRoomExceptWritersWithAState) {
   EXPECT_EQ(Said(Describe("t")), "UNKNOWN_TRANSACTION");
   EXPECT_EQ(Said(Describe("kept")), "OK");
 }
+
+TEST_F(TransactionCoreTest, AnIdIsDeletedWithItsStateOnceItsTransactionHasEnded) {
+  const WriteTicket ticket = Ticket(1);
+  EXPECT_EQ(Said(Send<bool>(DeleteIdCommand{"w"})), "INVALID_TRANSACTION_STATE");
+  Got(Finish(ticket, {}, "w", "position"));
+  const auto deleted = Send<bool>(DeleteIdCommand{"w"});
+  EXPECT_EQ(Said(deleted), "waits");
+  MarkAll();
+  EXPECT_EQ(Said(deleted), "OK");
+  Load();
+  EXPECT_EQ(Said(Send<bool>(DeleteIdCommand{"w"})), "UNKNOWN_TRANSACTION");
+}
+
+// ---- budgets ----
+
+class TransactionBudgetTest : public TransactionCoreTest {
+ protected:
+  TransactionBudgetTest() : TransactionCoreTest({.ids_max = 4, .bytes_max = 1'000}) {
+    owner_ = "User:loud";
+  }
+  std::string Commit(const std::string& id, size_t state_bytes) {
+    const auto finished = Finish(Ticket(1, id), {}, id, std::string(state_bytes, 's'));
+    MarkAll();
+    return Said(finished);
+  }
+};
+
+TEST_F(TransactionBudgetTest, AnOwnerHasItsPartOfTheIdsAndOnlyItsOwnMakeRoom) {
+  owner_ = "User:quiet";
+  Got(Init(std::nullopt, "idle"));
+  owner_ = "User:loud";
+  for (const char* id : {"a", "b"}) ASSERT_EQ(Commit(id, 1), "OK");
+  Load();
+  MarkAll();
+  Pass(kIdIdleMin + 1s);
+  EXPECT_EQ(Said(Init()), "LIMIT_EXCEEDED");
+  EXPECT_EQ(Said(Begin(2, "content", "a")), "OK");
+  EXPECT_EQ(Got(Describe("idle")).owner, "User:quiet");
+  Got(Send<bool>(DeleteIdCommand{"b"}));
+  EXPECT_EQ(Said(Init()), "OK");
+}
+
+TEST_F(TransactionBudgetTest, StatesFillOnlyTheirOwnersBudget) {
+  EXPECT_EQ(Commit("a", 400), "OK");
+  EXPECT_EQ(Commit("b", 400), "LIMIT_EXCEEDED");
+  owner_ = "User:quiet";
+  EXPECT_EQ(Commit("c", 400), "OK");
+}
+
+TEST_F(TransactionBudgetTest, AStateThatIsTooLargeCostsNoIdleProducerItsId) {
+  Got(Init());
+  Pass(kIdIdleMin + 1s);
+  EXPECT_EQ(Commit("a", 600), "LIMIT_EXCEEDED");
+  EXPECT_EQ(Said(Describe()), "OK");
+}
+
+TEST_F(TransactionBudgetTest, StatesTakeNoRoomFromTheTransactionsOfProducers) {
+  owner_ = "";
+  EXPECT_EQ(Commit("a", 890), "OK");
+  EXPECT_EQ(Said(Permit(Got(Init()), {kFirst, kSecond})), "OK");
+}
+
+TEST_F(TransactionBudgetTest, AnOwnerHasItsPartOfTheParticipantsAndOfTheCallsThatWait) {
+  const ProducerPair producer = Got(Init());
+  EXPECT_EQ(Said(Permit(producer, {"a", "b", "c", "d", "e", "f"})), "LIMIT_EXCEEDED");
+  Got(Permit(producer, {kFirst}));
+  Got(EndOn(now.mono, producer, kCommit));
+  for (size_t i = 0; i < kHeldCommandsMax / 2; ++i) {
+    core->Handle(PermitCommand{"t", producer, {{kFirst}}, true, [](const auto&) {}}, now);
+  }
+  EXPECT_EQ(Said(Permit(producer, {kFirst})), "OVERLOADED");
+  owner_ = "User:quiet";
+  Ticket(1);
+  EXPECT_EQ(Said(Begin(1, "content")), "waits");
+}
+
+// ---- records ----
 
 TEST_F(TransactionCoreTest, ARecordHasTheDocumentedBytes) {
   const IdState state = {.kind = WriterCommit{2, "d", "s"}, .updated_at = TimestampMs(1'000)};

@@ -97,12 +97,14 @@ const std::map<Method, std::string> kValidRequests = {
     {Method::kCheckAccess,
      "principal: 'User:bob' resource: ACL_RESOURCE_CLUSTER operation: ACL_OPERATION_ALTER"},
     {Method::kListQuotas, ""},
+    {Method::kListBudgets, ""},
     {Method::kUpdateQuota, "entity { user: 'bob' } set { key: 'producer_byte_rate' value: 1e6 }"},
     {Method::kTransact, "writer: 'mover' sequence: 2 records { topic: 'cars' }"},
     {Method::kGetWriter, "writer: 'mover'"},
     {Method::kListTransactions, "include_finished: true"},
     {Method::kDescribeTransaction, "id: 'mover'"},
     {Method::kAbortTransaction, "id: 'mover'"},
+    {Method::kDeleteTransactionalId, "id: 'mover'"},
     {Method::kGetActivity, "topics { size: 9 } groups { size: 9 } include_internal: true"},
     {Method::kListSubjects, ""},
     {Method::kGetSubject, "subject: 'cars-value'"},
@@ -328,7 +330,8 @@ TEST_F(AuthorizationTest, EachMethodNeedsTheRightOfItsRow) {
       return right == needed || right == Right(info.operation, info.resource, "") ||
              (same_operation &&
               (info.method == Method::kListGroups || info.method == Method::kListQueues)) ||
-             (info.method == Method::kAbortTransaction &&
+             ((info.method == Method::kAbortTransaction ||
+               info.method == Method::kDeleteTransactionalId) &&
               right == Right(Operation::kAlter, Resource::kCluster, ""));
     };
     broker_.authorizer.denied.clear();

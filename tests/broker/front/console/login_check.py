@@ -1,17 +1,11 @@
 #!/usr/bin/env python3
 """Logins, permissions, quotas and audit on listen.console."""
 
-import base64
-import hashlib
-import http.server
-import json
 import ssl
-import subprocess
-import threading
-import time
 import unittest
 import urllib.parse
 
+from provider import Provider
 from web_client import Web, basic, brokers, events
 
 import certificates  # isort: skip (web_client has made it importable)
@@ -19,64 +13,11 @@ import certificates  # isort: skip (web_client has made it importable)
 PASSWORD = "pencil sharpener"
 
 
-def encoded(data):
-    return base64.urlsafe_b64encode(data).decode().rstrip("=")
-
-
-class Provider(http.server.ThreadingHTTPServer):
-    """An OIDC provider that has given the code "good" for the parameters in `authorized`."""
-
-    def __init__(self, directory):
-        super().__init__(("127.0.0.1", 0), ProviderHandler)
-        self.issuer = f"http://127.0.0.1:{self.server_port}"
-        self.key = directory / "provider.key"
-        self.authorized = {}
-        subprocess.run(["openssl", "genrsa", "-out", self.key, "2048"], check=True, capture_output=True)
-
-    def keys(self):
-        modulus = subprocess.check_output(["openssl", "rsa", "-in", self.key, "-noout", "-modulus"], text=True)
-        return {"keys": [{"kty": "RSA", "e": "AQAB", "n": encoded(bytes.fromhex(modulus.partition("=")[2]))}]}
-
-    def token(self):
-        claims = {"iss": self.issuer, "aud": "catamaran", "sub": "grace", "exp": int(time.time()) + 600,
-                  "groups": [f"a-team-with-a-long-name-{i}" for i in range(150)]}  # more than one cookie
-        text = ".".join(encoded(json.dumps(part).encode()) for part in ({"alg": "RS256"}, claims))
-        signature = subprocess.check_output(["openssl", "dgst", "-sha256", "-sign", self.key], input=text.encode())
-        return f"{text}.{encoded(signature)}"
-
-
-class ProviderHandler(http.server.BaseHTTPRequestHandler):
-    def do_GET(self):
-        issuer = self.server.issuer
-        self.answer(200, self.server.keys() if self.path == "/keys" else {
-            "issuer": issuer, "jwks_uri": f"{issuer}/keys", "authorization_endpoint": f"{issuer}/auth",
-            "token_endpoint": f"{issuer}/token"})
-
-    def do_POST(self):
-        form = dict(urllib.parse.parse_qsl(self.rfile.read(int(self.headers["Content-Length"])).decode()))
-        asked = self.server.authorized
-        challenge = encoded(hashlib.sha256(form["code_verifier"].encode()).digest())
-        if (form["code"], form["redirect_uri"], challenge, self.headers["Authorization"]) != (
-                "good", asked["redirect_uri"], asked["code_challenge"], basic("web", "s3cret")["Authorization"]):
-            return self.answer(400, {"error": "invalid_grant"})
-        return self.answer(200, {"access_token": self.server.token()})
-
-    def answer(self, status, body):
-        self.send_response(status)
-        self.end_headers()
-        self.wfile.write(json.dumps(body).encode())
-
-    def log_message(self, *_):
-        pass
-
-
 class Logins(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         directory = cls.enterClassContext(brokers.Workspace()).directory
         cls.provider = cls.enterClassContext(Provider(directory))
-        threading.Thread(target=cls.provider.serve_forever, daemon=True).start()
-        cls.addClassCleanup(cls.provider.shutdown)
         cls.authority = certificates.Authority(directory)
         (directory / "password").write_text(PASSWORD)
         (directory / "secret").write_text("s3cret\n")
@@ -181,6 +122,39 @@ class Logins(unittest.TestCase):
         self.assertTrue(all(len(value) < 4000 for value in web.cookies.values()))
         session = web.ask("/api/session").json()
         self.assertEqual((session["principal"], len(session["groups"])), ("User:grace", 150))
+
+    def log_in_at_provider(self, user, seconds):
+        self.provider.user, self.provider.seconds = user, seconds
+        self.addCleanup(vars(self.provider).update, user="grace", seconds=600)
+        origin = f"http://{self.broker.console}"
+        web = Web(self.broker, {"Origin": origin})
+        url = web.ask("/api/session/oidc", {"redirect_uri": f"{origin}/"}).json()["url"]
+        self.provider.authorized = dict(urllib.parse.parse_qsl(url.partition("?")[2]))
+        done = web.ask("/api/session/oidc", {"code": "good", "state": self.provider.authorized["state"]})
+        self.assertEqual(done.status, 200)
+        return web
+
+    def test_a_login_at_the_provider_is_refreshed_for_the_same_user_until_the_logout(self):
+        refresh = ("/api/session/oidc", {"grant": "refresh"})
+        web = self.log_in_at_provider("heidi", seconds=140)
+        before = web.ask("/api/session").json()
+        self.provider.seconds = 600
+        for _ in range(2):  # the second time with the refresh token of the first
+            self.assertEqual(web.ask(*refresh).status, 200)
+        after = web.ask("/api/session").json()
+        self.assertEqual((before["refresh"], after["refresh"], after["principal"]), (True, False, "User:heidi"))
+        self.assertGreater(after["expires_at_ms"], before["expires_at_ms"])
+
+        copy = Web(self.broker, web.headers)
+        copy.cookies = dict(web.cookies)
+        self.assertEqual(web.ask("/api/session/logout", {}).status, 200)
+        self.assertEqual(copy.ask(*refresh).status, 401)
+        brokers.wait_for("the revocation at the provider", lambda: not self.provider.refresh_token)
+
+        web = self.log_in_at_provider("ivan", seconds=140)
+        self.provider.user = "judy"
+        self.assertEqual(web.ask(*refresh).status, 401)
+        self.assertEqual(web.ask("/api/session").json()["principal"], "User:ivan")
 
 
 if __name__ == "__main__":

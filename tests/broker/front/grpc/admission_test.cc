@@ -5,6 +5,8 @@
 
 #include <deque>
 
+#include "base/error.h"
+
 namespace catamaran::broker {
 namespace {
 
@@ -19,7 +21,7 @@ class AdmissionTest : public ::testing::Test {
     Admission::Ticket ticket;
   };
 
-  std::shared_ptr<Turn> Queue(const std::string& peer, int64_t bytes, Work work = Work::kWriting) {
+  std::shared_ptr<Turn> Queue(const Sender& peer, int64_t bytes, Work work = Work::kWriting) {
     auto turn = std::make_shared<Turn>();
     EXPECT_FALSE(*admission_->AdmitInTurn(peer, bytes, work, turn));
     return turn;
@@ -89,6 +91,34 @@ TEST_F(AdmissionTest, AConnectionAtItsOwnLimitHoldsUpNoOther) {
   EXPECT_FALSE(next->has_come);
   own = nullptr;
   EXPECT_TRUE(next->ticket);
+}
+
+TEST_F(AdmissionTest, APrincipalAtItsBudgetOfCallsLeavesTheOthersTheirs) {
+  std::deque<Admission::Ticket> fetches;
+  for (const std::string peer : {"a", "b", "c", "d"}) {
+    fetches.push_back(*admission_->AdmitCall({peer, "User:loud"}, {1, 0}, Work::kReading));
+  }
+  const Sender loud("e", "User:loud");
+  EXPECT_EQ(ReasonOf(admission_->AdmitStream(loud).status()), Reason::kOverloaded);
+  const auto next = Queue(loud, 1, Work::kReading);
+  EXPECT_TRUE(*admission_->AdmitInTurn({"e", "User:quiet"}, 1, Work::kReading, {}));
+  EXPECT_FALSE(next->has_come);
+  fetches.pop_back();
+  EXPECT_TRUE(next->ticket);
+}
+
+TEST_F(AdmissionTest, APrincipalAtItsBudgetOfBytesHoldsUpNoOther) {
+  StreamCredit own = admission_->Account({"a", "User:loud"}, 400);
+  const auto first = Queue({"b", "User:loud"}, 400);
+  const auto second = Queue({"c", "User:loud"}, 1);
+  EXPECT_TRUE(*admission_->AdmitInTurn({"d", "User:quiet"}, 300, Work::kWriting, {}));
+  own = nullptr;
+  EXPECT_TRUE(first->ticket);
+  EXPECT_FALSE(second->has_come);
+  first->ticket = Admission::Ticket();
+  EXPECT_TRUE(second->ticket);
+  second->ticket = Admission::Ticket();
+  EXPECT_TRUE(admission_->options().budgets->Uses().empty());
 }
 
 }  // namespace

@@ -160,6 +160,48 @@ class LoginTest(Fixture):
         while "cars" not in str(watch.next()):
             pass
 
+    def test_a_connection_is_read_only_so_far_until_its_login(self):
+        self.start_closed("--limits.login_timeout_ms=3s", "--tls.client=optional")
+        settings, acknowledgment = b"\0\0\0\4\0\0\0\0\0", b"\0\0\0\4\1\0\0\0\0"
+        answers = b""
+        with self.broker.connect("client") as connection, contextlib.suppress(ConnectionError):
+            connection.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + settings * 12_000)
+            while more := connection.recv(1 << 16):
+                answers += more
+        self.assertLessEqual(answers.count(acknowledgment) * len(settings), 80 << 10)
+        self.assertIn(acknowledgment, answers)
+
+    def test_a_connection_has_few_open_health_checks(self):
+        self.start_closed("--limits.login_timeout_ms=120s")
+        channel = self.client(ca=self.ca).channel
+        check, watch = channel.unary_unary("/grpc.health.v1.Health/Check"), channel.unary_stream(
+            "/grpc.health.v1.Health/Watch")
+        watches = [watch(b"\x0a\x01x"), *(watch(b"") for _ in range(7))]
+        self.assertEqual([next(each) for each in watches], [b"\x08\x03"] + [b"\x08\x01"] * 7)
+        self.assertEqual(check.future(b"").code(), grpc.StatusCode.RESOURCE_EXHAUSTED)
+        watches[0].cancel()
+        brokers.wait_for("room for a check", lambda: check.future(b"\x0a\x01x").code() == grpc.StatusCode.NOT_FOUND)
+        self.broker.process.terminate()
+        self.assertEqual(next(watches[1]), b"\x08\x02")
+        for each in watches:
+            each.cancel()
+        self.assertEqual(self.broker.wait(), 0)
+
+    def test_the_first_call_of_a_connection_can_be_large(self):
+        self.start_closed()
+        self.create("cars")
+        records = [{"value": b"v" * 900_000}]
+        for _ in range(5):
+            calls = [self.client(ADMIN, ca=self.ca).start("Produce", topic="cars", records=records) for _ in range(4)]
+            for call in calls:
+                call.next()
+        session = self.client(ADMIN, ca=self.ca).open("ProduceSession", open={"topic": "cars"})
+        session.send(send={"records": records})
+        session.close()
+        self.assertEqual(len(list(session.answers)), 2)
+        wrong = self.client(password("admin", "a wrong one"), ca=self.ca)
+        self.assertEqual(wrong.reason("Produce", topic="cars", records=records), "UNAUTHENTICATED")
+
     def test_an_address_has_a_limit_of_connections(self):
         self.start("--limits.connections_per_address=2")
         first, second = self.client(), self.client()
@@ -256,6 +298,20 @@ class EndOfAccessTest(Fixture):
         self.admin.call("UpdateUser", name="ada", password="another secret")
         for method, call in calls.items():
             self.assertIn(self.refusal(call)[0], ("LOGIN_EXPIRED", "UNAUTHENTICATED"), method)
+
+    def test_a_connection_ends_after_its_login_unless_it_has_another(self):
+        idle = self.start_with_user("--limits.login_timeout_ms=3s")
+        busy = self.client(*idle.headers, ca=self.ca)
+        for client in (idle, busy):
+            client.call("GetMetadata")
+        busy.headers = (ADMIN,)
+        watch = busy.start("WatchMetadata")
+        watch.next()
+        self.admin.call("UpdateUser", name="ada", password="another secret")
+        brokers.wait_for("the end of both", lambda: not self.admin.call("ListBudgets", principal="User:ada").budgets)
+        self.create("bikes")
+        while "bikes" not in str(watch.next()):
+            pass
 
     def test_a_consumer_whose_token_expires_leaves_its_group(self):
         self.start_with_user("--security.token_lifetime_ms=2s").call("Produce", topic="cars", records=[RECORD])

@@ -128,6 +128,19 @@ class HttpsTest(unittest.TestCase):
         self.assertEqual(series["metric"]["use"], "clients")
         self.assertAlmostEqual(float(series["value"][1]), time.time() + 365 * DAY_SECONDS, delta=DAY_SECONDS)
 
+    def test_the_doctor_shakes_hands_on_each_port_and_health_tells_of_optional(self):
+        self.server = self.authority.issue("broker", ("IP:127.0.0.1",))
+        with brokers.reserved_port() as port:
+            broker = self.start("--tls.client=optional", "--listeners.outside.protocol=kafka",
+                                f"--listeners.outside.listen=127.0.0.1:{port}", "--listeners.outside.tls=required",
+                                f"--listeners.outside.advertised=localhost:{port}")
+        ca = f"--tls-ca={self.authority.certificate}"
+        said = brokers.run(broker.client, ca, "cluster", "doctor").stdout.decode()
+        self.assertIn(f"localhost:{port}: its certificate doesn't have the name localhost", said)
+        self.assertNotIn(f"{broker.client}: its certificate", said)
+        brokers.wait_for("the finding", lambda: b'"optional" in tls.client' in brokers.run(
+            broker.client, ca, "cluster", "health").stdout)
+
     def test_each_broker_knows_of_the_certificate_of_another(self):
         cluster = self.enterContext(brokers.Cluster(1))
         second = self.start("--tls.http=optional", "--node.id=2", f"--cluster.seeds={cluster.brokers[0].peer}")

@@ -1,0 +1,117 @@
+// A principal's part of a limit that all share (SECURITY.md, "Budgets"). What a principal has
+// created has it as its owner. What has no owner, the empty text, is in no budget.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/status/statusor.h"
+#include "base/mutex.h"
+
+namespace catamaran {
+
+// In the order of the table in budget.cc.
+enum class BudgetKind : uint8_t {
+  kConnections,
+  kBusyConnections,
+  kCalls,
+  kStreams,
+  kRequestBytes,
+  kWatches,
+  kHttpStreams,
+  kProducers,
+  kTransactionalIds,
+  kWriterBytes,
+  kTransactionBytes,
+  kRunningWrites,
+  kWaitingCalls,
+  kGroups,
+  kOffsetBytes,
+  kMemberBytes,
+  kQueues,
+  kQueueBytes,
+  kQueueMemberBytes,
+  kGroupSettings,
+  kSchemaIds,
+  kSchemaVersions,
+  kSchemaBytes,
+  kSchemaSettings,
+  kLogouts,
+};
+std::string_view BudgetName(BudgetKind kind);
+
+inline constexpr int32_t kBudgetPercentDefault = 50;
+int64_t BudgetOf(int64_t limit, int32_t percent);
+
+struct BudgetUse {
+  double part() const { return static_cast<double>(used) / static_cast<double>(budget); }
+  // OK if it can grow by so much. kOverloaded if waiting makes room, and kLimitExceeded otherwise.
+  absl::Status Check(int64_t growth) const {
+    return owner.empty() || growth <= 0 || used + growth <= budget ? absl::OkStatus() : Refusal();
+  }
+  absl::Status Refusal() const;
+
+  std::string owner;
+  BudgetKind kind = BudgetKind::kConnections;
+  int64_t used = 0;
+  int64_t budget = 1;
+};
+// The fullest first, and only the fullest of each owner and kind.
+void KeepFullest(size_t count_max, std::vector<BudgetUse>* uses);
+
+class BudgetBook;
+
+// What each owner has of one limit. Thread-safe. Without an owner, no call takes a lock.
+class Ledger : public std::enable_shared_from_this<Ledger> {
+ public:
+  Ledger(std::shared_ptr<const BudgetBook> book, BudgetKind kind, int64_t limit)
+      : book_(std::move(book)), kind_(kind), limit_(limit) {}
+
+  void SetLimit(int64_t limit) { limit_ = limit; }
+  int64_t budget() const;
+  int64_t Used(const std::string& owner) const;
+  // Negative: the owner is above its budget.
+  int64_t Room(const std::string& owner) const {
+    return owner.empty() ? INT64_MAX : budget() - Used(owner);
+  }
+  absl::Status Check(const std::string& owner, int64_t growth) const {
+    return growth <= 0 || growth <= Room(owner) ? absl::OkStatus() : Refusal(owner);
+  }
+  absl::Status Refusal(const std::string& owner) const {
+    return BudgetUse{.owner = owner, .kind = kind_, .budget = budget()}.Refusal();
+  }
+  // Never refuses.
+  void Add(const std::string& owner, int64_t amount);
+  // Counts one, until the last copy of the result is destroyed. Errors: as Check.
+  absl::StatusOr<std::shared_ptr<const void>> Take(const std::string& owner);
+  void AppendUses(std::vector<BudgetUse>* uses) const;
+
+ private:
+  const std::shared_ptr<const BudgetBook> book_;
+  const BudgetKind kind_;
+  std::atomic<int64_t> limit_;
+  mutable Mutex mu_;
+  absl::flat_hash_map<std::string, int64_t> used_ ABSL_GUARDED_BY(mu_);  // none is 0
+};
+using LedgerRef = std::shared_ptr<Ledger>;
+
+// The ledgers of one broker, for as long as their holders keep them. Thread-safe.
+class BudgetBook : public std::enable_shared_from_this<BudgetBook> {
+ public:
+  LedgerRef Open(BudgetKind kind, int64_t limit);
+  void SetPercent(int32_t percent) { percent_ = percent; }
+  int32_t percent() const { return percent_.load(std::memory_order_relaxed); }
+  std::vector<BudgetUse> Uses() const;
+
+ private:
+  std::atomic<int32_t> percent_{kBudgetPercentDefault};
+  mutable Mutex mu_;
+  std::vector<std::weak_ptr<const Ledger>> ledgers_ ABSL_GUARDED_BY(mu_);
+};
+
+}  // namespace catamaran

@@ -1,0 +1,49 @@
+#include "broker/security/budgets.h"
+
+#include <utility>
+
+#include "metadata/image/budgets.h"
+#include "metadata/image/dynamic_config.h"
+
+namespace catamaran::broker {
+namespace {
+
+const std::string& NoOwner() {
+  static const auto* const none = new std::string();
+  return *none;
+}
+
+}  // namespace
+
+Budgets::Budgets(std::shared_ptr<BudgetBook> shared, const Limits& limits)
+    : book(std::move(shared)),
+      connections(book->Open(BudgetKind::kConnections, limits.connections)),
+      watches(book->Open(BudgetKind::kWatches, limits.watches)),
+      http_streams(book->Open(BudgetKind::kHttpStreams, limits.http_streams)),
+      producers(book->Open(BudgetKind::kProducers, metadata::kProducersLimitDefault)) {}
+
+void Budgets::OnImage(const metadata::MetadataImage& image) {
+  book->SetPercent(metadata::BudgetPercent(image));
+  producers->SetLimit(
+      metadata::DynamicNumber(image.configs(), kNoBroker, metadata::kProducersLimitName)
+          .value_or(metadata::kProducersLimitDefault));
+  is_on_ = image.feature_level() >= metadata::kFeatureLevelOfBudgets;
+}
+
+const std::string& Budgets::OwnerOf(const Caller& caller) const {
+  const bool has_budget =
+      is_on_.load(std::memory_order_relaxed) && !caller.is_broker && caller.principal != kAnonymous;
+  return has_budget ? caller.principal : NoOwner();
+}
+
+const std::string& OwnerOf(const Guards& guards, const Caller& caller) {
+  return guards.budgets == nullptr ? NoOwner() : guards.budgets->OwnerOf(caller);
+}
+
+absl::StatusOr<StreamCredit> TakeOne(const Guards& guards, const LedgerRef Budgets::*ledger,
+                                     const Caller& caller) {
+  if (guards.budgets == nullptr) return nullptr;
+  return (guards.budgets->*ledger)->Take(guards.budgets->OwnerOf(caller));
+}
+
+}  // namespace catamaran::broker

@@ -1,0 +1,47 @@
+// Which callers have budgets, and the ledgers of what a whole broker has. Coordinators and the
+// admission of requests open their own in `book`.
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <string>
+
+#include "base/budget.h"
+#include "broker/security/guards.h"
+#include "broker/service/call.h"
+#include "metadata/image/image.h"
+
+namespace catamaran::broker {
+
+// Thread-safe.
+class Budgets {
+ public:
+  struct Limits {
+    int64_t connections = 0;
+    int64_t watches = 0;
+    int64_t http_streams = 0;
+  };
+  Budgets(std::shared_ptr<BudgetBook> shared, const Limits& limits);
+
+  // With each image, one at a time.
+  void OnImage(const metadata::MetadataImage& image);
+  // Empty without a login, and until the cluster has the feature level.
+  const std::string& OwnerOf(const Caller& caller) const;
+
+  const std::shared_ptr<BudgetBook> book;
+  const LedgerRef connections;
+  const LedgerRef watches;
+  const LedgerRef http_streams;
+  const LedgerRef producers;
+
+ private:
+  std::atomic<bool> is_on_{false};
+};
+
+// Empty without budgets, too.
+const std::string& OwnerOf(const Guards& guards, const Caller& caller);
+// One of what `ledger` counts, while the result lives. Errors: as Ledger::Take.
+absl::StatusOr<StreamCredit> TakeOne(const Guards& guards, const LedgerRef Budgets::*ledger,
+                                     const Caller& caller);
+
+}  // namespace catamaran::broker

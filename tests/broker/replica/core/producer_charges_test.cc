@@ -1,0 +1,40 @@
+// A leader counts new producers in their owners' budgets.
+#include "base/budget.h"
+#include "tests/broker/replica/core/intact_copy.h"
+
+namespace catamaran::broker {
+namespace {
+
+class ProducerChargesTest : public IntactCopyTest {
+ protected:
+  absl::Status Write(const std::string& owner, int64_t producer) {
+    absl::Status status = absl::UnknownError("not answered");
+    ProduceCommand command;
+    command.batch = storage::MakeBatch({.producer = ProducerId(producer)});
+    command.deadline = pair_.now().mono + seconds(5);
+    command.producers = producers_.get();
+    command.budget_owner = owner;
+    command.reply = [&status](absl::StatusOr<ProduceOutcome> outcome) {
+      status = outcome.status();
+    };
+    pair_.core(kFirst).Produce(std::move(command), pair_.now());
+    pair_.Run(1);
+    return status;
+  }
+
+  const LedgerRef producers_ = std::make_shared<BudgetBook>()->Open(BudgetKind::kProducers, 4);
+};
+
+TEST_F(ProducerChargesTest, OnlyANewProducerOfAnOwnerAtItsBudgetIsRefused) {
+  for (int64_t producer : {1, 2}) ASSERT_EQ(Write("User:loud", producer), absl::OkStatus());
+  EXPECT_EQ(ReasonOf(Write("User:loud", 3)), Reason::kLimitExceeded);
+  EXPECT_EQ(Write("User:loud", 2), absl::OkStatus());
+  EXPECT_EQ(Write("User:quiet", 4), absl::OkStatus());
+  EXPECT_EQ(Write("", 5), absl::OkStatus());
+  EXPECT_EQ(Write("User:loud", 5), absl::OkStatus());
+  pair_.Lead(kSecond, /*both=*/true);
+  EXPECT_EQ(producers_->Used("User:loud"), 0);
+}
+
+}  // namespace
+}  // namespace catamaran::broker
