@@ -26,7 +26,7 @@ constexpr BudgetWords kBudgetWords[] = {
     {"http_streams", "reads and watches over HTTP at this broker", nullptr},
     {"producers", "idempotent producers, counted once for each partition at this broker",
      "They count for a day after their last write, or until the partition gets another leader. "
-     "Reuse producers, or use producers without idempotence."},
+     "Reuse producers, or have limits.producers raised."},
     {"transactional_ids", "transactional ids and writers at one coordinator",
      "Use the same ids again, or delete some with 'catamaran transaction delete'."},
     {"writer_bytes", "bytes for the states of writers at one coordinator",

@@ -19,7 +19,7 @@ from closed_cluster import SECRET, ClosedCluster, brokers, kafka_wire, plain_cli
 
 from web_client import Web, basic  # isort: skip (closed_cluster has made it importable)
 
-RESIDENT_MIB_MAX = 300  # of each broker
+RESIDENT_MIB_MAX = 150  # of each broker
 WIDE = 100  # partitions
 INIT_PRODUCER_ID, ADD_PARTITIONS, SHARE_HEARTBEAT = (22, 0), (24, 0), (76, 1)
 COORDINATOR_ELSEWHERE = (14, 15, 16)
@@ -182,6 +182,10 @@ class NeighbourTest(ClosedCluster):
         self.fill("queues", lambda name: create(name, "loud"), threads=1)
         self.fill("group_settings", lambda name: self.loud.call(
             "UpdateGroupConfig", group_id=name, set_configs={"share.auto.offset.reset": "earliest"}))
+        with self.assertRaisesRegex(grpc.RpcError, "with settings"):
+            self.loud.call("CreateQueue", queue="loud-more", topics=["loud"],
+                           configs={"errors.deadletterqueue.topic.name": "loud-dead"})
+        self.assertEqual(self.admin.reason("DescribeTopic", name="loud-dead"), "UNKNOWN_TOPIC")
 
     def fill_metadata(self):
         def register(name, padding=0):

@@ -6,8 +6,10 @@
 #include "absl/strings/str_join.h"
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/security/budgets.h"
 #include "broker/service/access.h"
 #include "broker/service/admin/changes.h"
+#include "metadata/image/budgets.h"
 #include "metadata/image/group_config.h"
 #include "metadata/image/kafka_settings.h"
 
@@ -141,6 +143,11 @@ void PrepareQueue(const ServiceContext& context, const CallContext& call, const 
                   const metadata::ScopedConfigs& before, Reply<metadata::ConfigValues> reply) {
   const absl::StatusOr<QueuePlan> plan = PlanQueue(context, call.caller, queue, before);
   if (!plan.ok()) return reply(plan.status());
+  // Before the topic is created, which would stay.
+  const absl::Status room =
+      metadata::CheckBudget(*context.metadata->image(), OwnerOf(context.guards, call.caller),
+                            BudgetKind::kGroupSettings, before.values.empty());
+  if (!room.ok()) return reply(room);
   const metadata::CommandOptions options{.validate_only = queue.validate_only,
                                          .caller_deadline = call.deadline};
   if (!plan->dead_letter_topic.has_value()) {

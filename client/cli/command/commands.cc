@@ -34,7 +34,8 @@ const std::vector<CommandEntry> kCommands = {
     {"queue reset", New<class QueueReset>},
     {"queue redrive", New<class QueueRedrive>},
     {"queue receive", New<class QueueReceive>},
-    {"transaction", nullptr, "Show transactions, and abort one that holds back readers",
+    {"transaction", nullptr,
+     "Show transactions, abort one that holds back readers, and delete writers",
      "  catamaran transaction list\n"
      "  catamaran transaction describe payments-1"},
     {"transaction list", New<class TransactionList>},
@@ -113,7 +114,7 @@ const std::vector<CommandEntry> kCommands = {
     {"acl remove", New<class AclRemove>},
     {"acl list", New<class AclList>},
     {"acl check", New<class AclCheck>},
-    {"quota", nullptr, "Limit the throughput of users and clients",
+    {"quota", nullptr, "Limit the throughput of users and clients, and show their budgets",
      "  catamaran quota set --for-user ada producer_byte_rate=1MB\n"
      "  catamaran quota list"},
     {"quota set", New<class QuotaSet>},

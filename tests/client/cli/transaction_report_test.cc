@@ -30,7 +30,7 @@ TEST(TransactionReport, ListsBothKinds) {
   EXPECT_EQ(WriteJsonLine(report.document.Find("transactions")->array()->front()),
             R"({"id":"ledger","is_writer":true,"state":"committed","age_ms":null,)"
             R"("timeout_ms":30000,"sequence":41,"producer_id":null,"producer_epoch":null,)"
-            R"("coordinator_broker_id":1})");
+            R"("owner":"","coordinator_broker_id":1})");
 }
 
 TEST(TransactionReport, DescribesOnlyWhatThereIs) {

@@ -54,6 +54,7 @@ class AclAllow : public AclAdd {
         "  catamaran acl allow sensors --producer-of cars\n"
         "  catamaran acl allow billing --consumer-of 'orders-*' --group billing\n"
         "  catamaran acl allow billing --producer-of invoices --transactional-id 'billing.*'\n"
+        "  catamaran acl allow team --consumer-of 'shop.*' --queue 'shop.*'\n"
         "  catamaran acl allow Group:ops --operation describe --cluster --topic '*'");
     DefineAcls(flags);
     effect_ = client::AclEffect::kAllow;

@@ -7,7 +7,8 @@ class QuotaUsage : public AdminCommand {
   void Define(Flags& flags) override {
     flags.Help(
         "Show how much of their budgets the principals use, the fullest first. A budget is a "
-        "principal's part of a limit that all share",
+        "principal's part of a limit that all share. A row is for the broker or coordinator where "
+        "it's fullest",
         "  catamaran quota usage\n"
         "  catamaran quota usage --for-user ada");
     flags.Plain("--for-user", "NAME", &user_, "Only this user's");
