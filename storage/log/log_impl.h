@@ -341,6 +341,8 @@ absl::Status MakeLogDirectory(FileSystem& fs, const std::string& directory,
 
 // Blocking. Removes the clean-shutdown marker, before the log is changed. OK if there is none.
 absl::Status UnmarkCleanStop(FileSystem& fs, const std::string& directory);
+// Converts the error of a read whose segment was removed by retention after planning.
+absl::Status ReadError(const SegmentFiles& files, const absl::Status& status);
 
 // Blocking. Removes the segment's files, including its indexes.
 absl::Status RemoveSegment(SegmentFiles& files);

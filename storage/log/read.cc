@@ -21,21 +21,6 @@ constexpr size_t kChecksummedFrom = 21;  // byte of a batch: docs/formats.md
 // A read of at least this many index intervals can end up to one interval earlier without much
 // loss.
 constexpr uint64_t kLongReadIntervals = 16;
-constexpr size_t kLookupDecompressedBytesMax = 64u << 20;
-
-// Converts the error of a read whose segment was removed by retention after planning.
-absl::Status ReadError(const SegmentFiles& files, const absl::Status& status) {
-  if (absl::IsNotFound(status)) {
-    if (!files.log.retired()) return DamagedSegment(files, 0, "one of its files is missing.");
-    return MakeError(Reason::kOffsetOutOfRange,
-                     "The record at this offset was deleted. Continue at the log start offset.");
-  }
-  if (ReasonOf(status) == Reason::kLimitExceeded) {  // too many open files: temporary
-    return MakeError(Reason::kOverloaded,
-                     Cat("The log can't be read at the moment: ", status.message()));
-  }
-  return status;
-}
 
 struct Range {
   uint64_t position = 0;  // of the first batch to return
@@ -209,6 +194,72 @@ absl::StatusOr<ReadResult> Collect(SegmentReader& reader, const TopicPartitionId
   return result;
 }
 
+// The offset and the ordinal of the last batch that begins at or before `offset`; -1 if none does.
+absl::StatusOr<IndexEntry> FloorInBindFile(File& bind, Offset offset) {
+  CATAMARAN_ASSIGN_OR_RETURN(const uint64_t size, bind.Size());
+  IndexEntry floor{Offset(-1)};
+  for (uint64_t low = 0, high = size / kBindEntryBytes; low < high;) {
+    const uint64_t middle = low + (high - low) / 2;
+    char bytes[kBindEntryBytes] = {};
+    CATAMARAN_RETURN_IF_ERROR(bind.ReadAt(middle * sizeof(bytes), bytes, sizeof(bytes)).status());
+    const Offset base = ReadBindEntry(bytes).base_offset;
+    if (base <= offset) floor = {base, 0, middle};
+    base <= offset ? low = middle + 1 : high = middle;
+  }
+  return floor;
+}
+
+// Whether there are batches, and all must be the log's.
+bool AreConfirmed(std::string_view batches, const ReplacedBatches& epochs) {
+  const auto header = ParseBatchHeader(batches);
+  for (auto each = header; each.ok() && epochs.Confirms(*each); each = ParseBatchHeader(batches)) {
+    batches.remove_prefix(each->size_bytes());
+  }
+  return header.ok() && batches.empty();
+}
+
+// An older copy of the directory, put back while the log was open, can have a segment that begins
+// elsewhere. Then the batches from `from` on might be only there. Not for a compacted segment,
+// whose deleted values would come back.
+absl::StatusOr<ReadResult> ReadFromStray(const SegmentFiles& own, const TopicPartitionId& partition,
+                                         const ReplacedBatches& epochs, Offset from, Offset limit,
+                                         size_t max_bytes) {
+  const absl::Status none = absl::NotFoundError("no other file has it");
+  CATAMARAN_ASSIGN_OR_RETURN(const std::vector<FileInfo> listed, own.fs.List(own.directory));
+  std::pair<Offset, uint64_t> found(Offset(-1), 0);  // its base and size
+  for (const FileInfo& file : listed) {
+    const auto name = ParseSegmentFileName(file.name, kLogSuffix);
+    if (!name.has_value() || name->generation != 0 || *name == own.name) continue;
+    if (name->base <= from) found = std::max(found, {name->base, file.size});
+  }
+  if (own.name.generation != 0 || found.second == 0) return none;
+  SegmentFiles files(own.fs, own.directory, found.first);
+  CATAMARAN_ASSIGN_OR_RETURN(const IndexEntry wanted, FloorInBindFile(files.bind, from));
+  if (wanted.offset < own.name.base) return none;  // such as in the log's own segment before
+
+  char first[sizeof(int64_t)];
+  StoreBigEndian<int64_t>(first, wanted.offset.value());
+  SegmentReader reader(files, found.second);
+  for (uint64_t at = 0; at < found.second;) {  // damage can hide where its batches begin
+    CATAMARAN_RETURN_IF_ERROR(reader.Load(at, kScanWindowBytes + sizeof(first)));
+    const size_t skipped = reader.From(at).find(std::string_view(first, sizeof(first)));
+    at += skipped == std::string_view::npos ? kScanWindowBytes : skipped;
+    if (skipped == std::string_view::npos) continue;
+    CATAMARAN_RETURN_IF_ERROR(reader.Load(at, kBatchHeaderBytes));
+    if (const auto header = ParseBatchHeader(reader.From(at));
+        header.ok() && header->next_offset() > from && header->size_bytes() <= kReadBytesMax) {
+      CATAMARAN_RETURN_IF_ERROR(reader.Load(at, std::max(max_bytes, header->size_bytes())));
+      auto result =
+          Collect(reader, partition, epochs, {at, wanted.ordinal}, from, limit, max_bytes);
+      if (result.ok() && AreConfirmed(reader.From(at).substr(0, result->bytes), epochs)) {
+        return result;
+      }
+    }
+    ++at;
+  }
+  return none;
+}
+
 // Keeps those that begin below `end`, by first offset. A segment's index can repeat a transaction
 // that spans segments, with a later first offset.
 std::vector<AbortedTransaction> SortAborted(std::vector<AbortedTransaction> aborted, Offset end) {
@@ -224,80 +275,20 @@ std::vector<AbortedTransaction> SortAborted(std::vector<AbortedTransaction> abor
   return aborted;
 }
 
-// A segment to search for a timestamp.
-struct LookupPart {
-  std::shared_ptr<SegmentFiles> files;
-  bool use_segment_index = false;
-  IndexEntry begin;
-  uint64_t bytes = 0;
-};
-
-struct Lookup {
-  std::vector<LookupPart> parts;
-  TimestampMs timestamp;
-  Offset log_start;
-  Offset limit;
-  int64_t interval = 0;
-
-  absl::StatusOr<std::optional<OffsetAndTimestamp>> Run() const;
-  absl::StatusOr<std::optional<OffsetAndTimestamp>> SearchSegment(const LookupPart& part) const;
-  absl::StatusOr<std::optional<OffsetAndTimestamp>> SearchBatch(std::string_view bytes) const;
-};
-
-absl::StatusOr<std::optional<OffsetAndTimestamp>> Lookup::SearchBatch(
-    std::string_view bytes) const {
-  CATAMARAN_ASSIGN_OR_RETURN(const BatchRecords records,
-                             BatchRecords::Open(bytes, kLookupDecompressedBytesMax));
-  const BatchHeader& header = records.header();
-  RecordIterator iterator = records.begin_reading();
-  Record record;
-  while (iterator.Next(&record)) {
-    const TimestampMs when = header.timestamp_type() == TimestampType::kLogAppendTime
-                                 ? header.max_timestamp
-                                 : record.timestamp;
-    if (when >= timestamp && record.offset >= log_start && record.offset < limit) {
-      return OffsetAndTimestamp{record.offset, when, header.leader_epoch};
-    }
-  }
-  CATAMARAN_RETURN_IF_ERROR(iterator.status());
-  return std::nullopt;
-}
-
-absl::StatusOr<std::optional<OffsetAndTimestamp>> Lookup::SearchSegment(
-    const LookupPart& part) const {
-  IndexEntry begin = part.begin;
-  if (part.use_segment_index) {
-    CATAMARAN_ASSIGN_OR_RETURN(const auto index,
-                               LoadSegmentIndex(*part.files, part.bytes, interval));
-    begin = index->FloorTimestamp(timestamp, part.begin);
-  }
-  BatchScanner scanner(part.files->log, begin.position, part.bytes, BatchScanner::Check::kCrc);
-  while (true) {
-    CATAMARAN_ASSIGN_OR_RETURN(const auto step, scanner.Next());
-    if (step == BatchScanner::Step::kBad) {
-      return DamagedSegment(*part.files, scanner.position(),
-                            "there is no valid batch at this position.");
-    }
-    if (step == BatchScanner::Step::kEnd) return std::nullopt;
-    const BatchHeader& header = scanner.header();
-    if (header.base_offset >= limit) return std::nullopt;
-    if (header.max_timestamp < timestamp || header.next_offset() <= log_start) continue;
-    if (header.is_control()) continue;
-    CATAMARAN_ASSIGN_OR_RETURN(const auto found, SearchBatch(scanner.bytes()));
-    if (found.has_value()) return found;
-  }
-}
-
-absl::StatusOr<std::optional<OffsetAndTimestamp>> Lookup::Run() const {
-  for (const LookupPart& part : parts) {
-    auto found = SearchSegment(part);
-    if (!found.ok()) return ReadError(*part.files, found.status());
-    if (found->has_value()) return found;
-  }
-  return std::nullopt;
-}
-
 }  // namespace
+
+absl::Status ReadError(const SegmentFiles& files, const absl::Status& status) {
+  if (absl::IsNotFound(status)) {
+    if (!files.log.retired()) return DamagedSegment(files, 0, "one of its files is missing.");
+    return MakeError(Reason::kOffsetOutOfRange,
+                     "The record at this offset was deleted. Continue at the log start offset.");
+  }
+  if (ReasonOf(status) == Reason::kLimitExceeded) {  // too many open files: temporary
+    return MakeError(Reason::kOverloaded,
+                     Cat("The log can't be read at the moment: ", status.message()));
+  }
+  return status;
+}
 
 // ---- tail cache ----
 
@@ -398,27 +389,6 @@ absl::StatusOr<ReadJob> PartitionLog::PlanRead(Offset from, size_t max_bytes, Of
   return job;
 }
 
-absl::AnyInvocable<absl::StatusOr<std::optional<OffsetAndTimestamp>>()>
-PartitionLog::PlanTimestampLookup(TimestampMs timestamp, Offset limit) {
-  const Impl& impl = *impl_;
-  Lookup lookup;
-  lookup.timestamp = timestamp;
-  lookup.log_start = impl.state.log_start;
-  lookup.limit = std::min(limit, impl.state.end);
-  lookup.interval = impl.config.index_interval_bytes;
-  for (const Segment& segment : impl.state.segments) {
-    if (segment.max_timestamp < timestamp || segment.end <= lookup.log_start) continue;
-    if (segment.base >= lookup.limit) break;
-    lookup.parts.push_back({segment.files, segment.finished,
-                            segment.finished
-                                ? segment.Begin()
-                                : segment.index.FloorTimestamp(timestamp, segment.Begin()),
-                            segment.bytes});
-  }
-  return [lookup = std::move(lookup)] { return lookup.Run(); };
-}
-
-// Tries reads at growing distances, then halves the last step.
 absl::AnyInvocable<std::optional<DamagedRange>()> PartitionLog::PlanDamageSurvey(
     Offset from) const {
   const Impl& impl = *impl_;
@@ -463,7 +433,7 @@ void ReadJob::State::Aim(const TopicPartitionId& of, const Segment& segment, int
   segment_bytes = segment.bytes;
   index_interval = interval;
   from = first;
-  limit = below;
+  limit = std::min(below, segment.end);
   max_bytes = std::min(bytes, kReadBytesMax);
   begin = segment.Begin();
   if (!segment.finished) Begin(segment.index, segment.Begin());
@@ -518,6 +488,11 @@ absl::StatusOr<ReadResult> ReadJob::Run() {
       state.use_segment_index = false;
       result = read();
     }
+  }
+  if (ReasonOf(result.status()) == Reason::kCorruptLog) {
+    absl::StatusOr<ReadResult> stray = ReadFromStray(*state.files, state.partition, state.replaced,
+                                                     state.from, state.limit, state.max_bytes);
+    if (stray.ok()) result = std::move(stray);
   }
   if (!result.ok()) return ReadError(*state.files, result.status());
   result->from_disk = true;

@@ -27,6 +27,10 @@ class ReplacedBatches {
   bool Has(const BatchHeader& header) const {
     return header.leader_epoch < epochs_.At(header.base_offset);
   }
+  // Whether it must be the log's batch at its offset.
+  bool Confirms(const BatchHeader& header) const {
+    return header.leader_epoch == epochs_.At(header.base_offset);
+  }
 
  private:
   EpochHistory epochs_;

@@ -40,6 +40,7 @@ struct Found {
   const BindEntry* entry = nullptr;  // if the batch is bound to its place
   LogMark mark = {};                 // after its first record
   bool is_followed = false;          // by the next offset, or by the end of the file
+  bool follows_zeros = false;        // a record's value follows its length
 };
 
 // Searches one segment for valid batches after a damaged place.
@@ -97,6 +98,11 @@ class Searcher {
                                scanner_.Peek(found.next, sizeof(int64_t)));
     found.is_followed = after.empty() || (after.size() == sizeof(int64_t) &&
                                           LoadBigEndian<int64_t>(after.data()) == next.value());
+    if (!found.is_followed && position >= kBatchHeaderBytes) {
+      CATAMARAN_ASSIGN_OR_RETURN(const std::string_view before,
+                                 scanner_.Peek(position - kBatchHeaderBytes, kBatchHeaderBytes));
+      found.follows_zeros = AllZero(before);
+    }
     return found;
   }
 
@@ -213,7 +219,8 @@ absl::StatusOr<std::optional<TailDamage>> FindTailDamage(const TopicPartitionId&
         }
       }
       const bool is_next = i == 0 && found->position == bad.extent_end();
-      const bool is_no_value = found->entry != nullptr || found->is_followed || is_next;
+      const bool is_no_value =
+          found->entry != nullptr || found->is_followed || found->follows_zeros || is_next;
       if (damage.next.end == Offset(0) && is_no_value) {
         damage = {found->mark, i == 0 ? std::optional(found->position) : std::nullopt};
       }

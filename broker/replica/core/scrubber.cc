@@ -149,6 +149,7 @@ absl::Status Scrubber::FinishJob(storage::MaintenanceJob job) {
       return status;
     }
     scrub_->search.OnBatchesFit();
+    scrub_->asks_twice = false;
     ++replica_.Out().damages_repaired;
     unreadable_.reset();
     has_looked_ = false;

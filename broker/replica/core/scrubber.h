@@ -82,6 +82,7 @@ class Scrubber {
     std::optional<storage::ScrubResult> damage;  // at `from`, or before it on the way there
     uint64_t request = 0;                        // the outstanding RepairRequest; 0: none
     BatchSearch search;                          // in its place from feature level 11 on
+    bool asks_twice = false;                     // all have refused once
     MonotonicTime ask_again;
     int attempts = 0;             // since the last successful repair
     std::vector<Buffer> batches;  // received, not written yet

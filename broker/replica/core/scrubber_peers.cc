@@ -27,6 +27,7 @@ void Scrubber::GiveUpRepair(bool all_refused) {
   const storage::ScrubResult damage = *std::exchange(scrub_->damage, std::nullopt);
   const BatchSearch search = std::exchange(scrub_->search, {});
   const Offset at = damage.wanted();
+  scrub_->asks_twice = false;
   if (search.IsDeadEnd(replica_, damage.next) && scrub_->lost_places == 0) {
     replica_.ends_at = damage.next;
     replica_.WakeBy(replica_.now.mono);
@@ -72,7 +73,15 @@ void Scrubber::AskForBatches() {
   const bool searches = replica_.config.seeks_intact_copies;
   const bool has_role = replica_.leading() || replica_.following();
   if (searches && has_role && scrub_->search.Awaited(replica_).empty()) {
-    return GiveUpRepair(/*all_refused=*/true);
+    // The first might have got its file back before the last has answered.
+    const bool might_be_stale = replica_.leading() && replica_.partition.replicas.size() > 2 &&
+                                scrub_->search.HasRefusal(BatchAnswer::Verdict::kDamaged);
+    if (!might_be_stale || std::exchange(scrub_->asks_twice, true)) {
+      return GiveUpRepair(/*all_refused=*/true);
+    }
+    scrub_->search = {};
+    scrub_->ask_again = MonotonicTime();
+    scrub_->attempts = 0;
   }
   if (replica_.now.mono < scrub_->ask_again) return replica_.WakeBy(scrub_->ask_again);
   if (++scrub_->attempts > kRepairAttemptsMax) return GiveUpRepair(/*all_refused=*/false);

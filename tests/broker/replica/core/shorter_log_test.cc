@@ -92,13 +92,30 @@ TEST_F(ShorterLogTest, ALaterEpochDoesNotOverrideTheBindEntry) {
   EXPECT_TRUE(Has(kSecond, "lost")) << "the bind file could have been the older one";
 }
 
-// Only the header of the offset 7 says that the offset 8 is no record's value.
-TEST_F(IntactCopyTest, ALogOpensWithOneUnboundBatchBetweenTwoDamagedOnes) {
+TEST_F(IntactCopyTest, AReplicaThatGetsItsBatchBackAfterItsRefusalIsAskedAgain) {
+  const BrokerId third(3);
+  pair_.absent = {third};
+  pair_.Lead(kFirst, /*both=*/true);
+  for (BrokerId id : {kFirst, kSecond}) Rot(id, 3);
+  Read(3).IgnoreError();
+  Rot(kSecond, 3);  // the same bit again
+  for (uint64_t session = 1; session < 100; ++session) {
+    pair_.core(kFirst).OnBatchAnswer(third, {session, BatchAnswer::Verdict::kDamaged}, pair_.now());
+  }
+  EXPECT_NE(ReasonOf(Read(3)), Reason::kCorruptLog);
+  EXPECT_EQ(Read(3), absl::OkStatus());
+}
+
+// Only the header of the offset 7, or its zeros, say that the offset 8 is no record's value.
+class UnboundBatchTest : public IntactCopyTest, public ::testing::WithParamInterface<bool> {};
+INSTANTIATE_TEST_SUITE_P(Zeros, UnboundBatchTest, ::testing::Bool());
+
+TEST_P(UnboundBatchTest, ALogOpensWithOneUnboundBatchBetweenTwoDamagedOnes) {
   pair_.RestartBoth(config_, [this] {
     pair_.disk(kFirst).Remove("t-0/checkpoint").IgnoreError();
     const std::string bind = storage::SegmentFileName(Offset(0), storage::kBindSuffix);
     ASSERT_TRUE(pair_.disk(kFirst).Remove("t-0/" + bind).ok());
-    Rot(kFirst, 7);
+    GetParam() ? Zero(kFirst, 7, 8) : Rot(kFirst, 7);
     Zero(kFirst, 9, 10);
     Rot(kSecond, 8);
   });

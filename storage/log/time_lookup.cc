@@ -1,0 +1,110 @@
+// Finds the first record of a log that has a timestamp or a later one.
+#include <algorithm>
+#include <utility>
+
+#include "base/error.h"
+#include "storage/log/log_impl.h"
+#include "storage/segment/batch_scanner.h"
+
+namespace catamaran::storage {
+namespace {
+
+constexpr size_t kLookupDecompressedBytesMax = 64u << 20;
+
+// A segment to search for a timestamp.
+struct LookupPart {
+  std::shared_ptr<SegmentFiles> files;
+  bool use_segment_index = false;
+  IndexEntry begin;
+  uint64_t bytes = 0;
+};
+
+struct Lookup {
+  std::vector<LookupPart> parts;
+  TimestampMs timestamp;
+  Offset log_start;
+  Offset limit;
+  int64_t interval = 0;
+
+  absl::StatusOr<std::optional<OffsetAndTimestamp>> Run() const;
+  absl::StatusOr<std::optional<OffsetAndTimestamp>> SearchSegment(const LookupPart& part) const;
+  absl::StatusOr<std::optional<OffsetAndTimestamp>> SearchBatch(std::string_view bytes) const;
+};
+
+absl::StatusOr<std::optional<OffsetAndTimestamp>> Lookup::SearchBatch(
+    std::string_view bytes) const {
+  CATAMARAN_ASSIGN_OR_RETURN(const BatchRecords records,
+                             BatchRecords::Open(bytes, kLookupDecompressedBytesMax));
+  const BatchHeader& header = records.header();
+  RecordIterator iterator = records.begin_reading();
+  Record record;
+  while (iterator.Next(&record)) {
+    const TimestampMs when = header.timestamp_type() == TimestampType::kLogAppendTime
+                                 ? header.max_timestamp
+                                 : record.timestamp;
+    if (when >= timestamp && record.offset >= log_start && record.offset < limit) {
+      return OffsetAndTimestamp{record.offset, when, header.leader_epoch};
+    }
+  }
+  CATAMARAN_RETURN_IF_ERROR(iterator.status());
+  return std::nullopt;
+}
+
+absl::StatusOr<std::optional<OffsetAndTimestamp>> Lookup::SearchSegment(
+    const LookupPart& part) const {
+  IndexEntry begin = part.begin;
+  if (part.use_segment_index) {
+    CATAMARAN_ASSIGN_OR_RETURN(const auto index,
+                               LoadSegmentIndex(*part.files, part.bytes, interval));
+    begin = index->FloorTimestamp(timestamp, part.begin);
+  }
+  BatchScanner scanner(part.files->log, begin.position, part.bytes, BatchScanner::Check::kCrc);
+  while (true) {
+    CATAMARAN_ASSIGN_OR_RETURN(const auto step, scanner.Next());
+    if (step == BatchScanner::Step::kBad) {
+      return DamagedSegment(*part.files, scanner.position(),
+                            "there is no valid batch at this position.");
+    }
+    if (step == BatchScanner::Step::kEnd) return std::nullopt;
+    const BatchHeader& header = scanner.header();
+    if (header.base_offset >= limit) return std::nullopt;
+    if (header.max_timestamp < timestamp || header.next_offset() <= log_start) continue;
+    if (header.is_control()) continue;
+    CATAMARAN_ASSIGN_OR_RETURN(const auto found, SearchBatch(scanner.bytes()));
+    if (found.has_value()) return found;
+  }
+}
+
+absl::StatusOr<std::optional<OffsetAndTimestamp>> Lookup::Run() const {
+  for (const LookupPart& part : parts) {
+    auto found = SearchSegment(part);
+    if (!found.ok()) return ReadError(*part.files, found.status());
+    if (found->has_value()) return found;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+absl::AnyInvocable<absl::StatusOr<std::optional<OffsetAndTimestamp>>()>
+PartitionLog::PlanTimestampLookup(TimestampMs timestamp, Offset limit) {
+  const Impl& impl = *impl_;
+  Lookup lookup;
+  lookup.timestamp = timestamp;
+  lookup.log_start = impl.state.log_start;
+  lookup.limit = std::min(limit, impl.state.end);
+  lookup.interval = impl.config.index_interval_bytes;
+  for (const Segment& segment : impl.state.segments) {
+    if (segment.max_timestamp < timestamp || segment.end <= lookup.log_start) continue;
+    if (segment.base >= lookup.limit) break;
+    lookup.parts.push_back({segment.files, segment.finished,
+                            segment.finished
+                                ? segment.Begin()
+                                : segment.index.FloorTimestamp(timestamp, segment.Begin()),
+                            segment.bytes});
+  }
+  return [lookup = std::move(lookup)] { return lookup.Run(); };
+}
+
+// Tries reads at growing distances, then halves the last step.
+}  // namespace catamaran::storage
