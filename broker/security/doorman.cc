@@ -41,6 +41,8 @@ absl::Status Doorman::Pass::LogIn(const Caller& caller) {
     absl::StatusOr<StreamCredit> credit = budgets->connections->Take(budgets->OwnerOf(caller));
     if (credit.ok()) {
       credit_ = *std::move(credit);
+      // A login from before the budgets counts in none, and can be repeated.
+      if (credit_ == nullptr && caller.principal != kAnonymous) credit_ = doorman_;
     } else if (credit_ == nullptr) {  // a later login is no new connection
       doorman_->counters_->Add(Counter::kConnectionsRefused);
       return credit.status();

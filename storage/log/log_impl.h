@@ -122,6 +122,7 @@ struct ReadJob::State {
   Offset limit{0};
   size_t max_bytes = 0;
   ReplacedBatches replaced;
+  bool tries_strays = false;  // at damage: segments that the log doesn't know
   // If the read lists aborted transactions: those that the shard had in memory and that might
   // overlap it, and whether the segment's file has more.
   std::vector<AbortedTransaction> aborted;

@@ -218,29 +218,21 @@ bool AreConfirmed(std::string_view batches, const ReplacedBatches& epochs) {
   return header.ok() && batches.empty();
 }
 
-// An older copy of the directory, put back while the log was open, can have a segment that begins
-// elsewhere. Then the batches from `from` on might be only there. Not for a compacted segment,
-// whose deleted values would come back.
-absl::StatusOr<ReadResult> ReadFromStray(const SegmentFiles& own, const TopicPartitionId& partition,
+// The batches from `from` on in a segment that the log doesn't know. `own` should have them.
+absl::StatusOr<ReadResult> ReadFromStray(const SegmentFiles& own, Offset base,
+                                         const TopicPartitionId& partition,
                                          const ReplacedBatches& epochs, Offset from, Offset limit,
                                          size_t max_bytes) {
-  const absl::Status none = absl::NotFoundError("no other file has it");
-  CATAMARAN_ASSIGN_OR_RETURN(const std::vector<FileInfo> listed, own.fs.List(own.directory));
-  std::pair<Offset, uint64_t> found(Offset(-1), 0);  // its base and size
-  for (const FileInfo& file : listed) {
-    const auto name = ParseSegmentFileName(file.name, kLogSuffix);
-    if (!name.has_value() || name->generation != 0 || *name == own.name) continue;
-    if (name->base <= from) found = std::max(found, {name->base, file.size});
-  }
-  if (own.name.generation != 0 || found.second == 0) return none;
-  SegmentFiles files(own.fs, own.directory, found.first);
+  const absl::Status none = absl::NotFoundError("this file doesn't have it");
+  SegmentFiles files(own.fs, own.directory, base);
   CATAMARAN_ASSIGN_OR_RETURN(const IndexEntry wanted, FloorInBindFile(files.bind, from));
-  if (wanted.offset < own.name.base) return none;  // such as in the log's own segment before
+  if (wanted.offset < own.name.base) return none;  // such as in one of the log's own segments
+  CATAMARAN_ASSIGN_OR_RETURN(const uint64_t size, files.log.Size());
 
   char first[sizeof(int64_t)];
   StoreBigEndian<int64_t>(first, wanted.offset.value());
-  SegmentReader reader(files, found.second);
-  for (uint64_t at = 0; at < found.second;) {  // damage can hide where its batches begin
+  SegmentReader reader(files, size);
+  for (uint64_t at = 0; at < size;) {  // damage can hide where its batches begin
     CATAMARAN_RETURN_IF_ERROR(reader.Load(at, kScanWindowBytes + sizeof(first)));
     const size_t skipped = reader.From(at).find(std::string_view(first, sizeof(first)));
     at += skipped == std::string_view::npos ? kScanWindowBytes : skipped;
@@ -258,6 +250,22 @@ absl::StatusOr<ReadResult> ReadFromStray(const SegmentFiles& own, const TopicPar
     ++at;
   }
   return none;
+}
+
+// An older copy of the directory, put back while the log was open, can have segments that begin
+// elsewhere. These are the nearest others that might have `from`.
+std::vector<Offset> StrayCandidates(const SegmentFiles& own, Offset from) {
+  constexpr size_t kCandidatesMax = 16;
+  std::vector<Offset> bases;
+  for (const FileInfo& file : own.fs.List(own.directory).value_or(std::vector<FileInfo>())) {
+    const auto name = ParseSegmentFileName(file.name, kLogSuffix);
+    if (name.has_value() && name->generation == 0 && *name != own.name && name->base <= from) {
+      bases.push_back(name->base);
+    }
+  }
+  std::sort(bases.rbegin(), bases.rend());
+  if (bases.size() > kCandidatesMax) bases.erase(bases.begin() + kCandidatesMax, bases.end());
+  return bases;
 }
 
 // Keeps those that begin below `end`, by first offset. A segment's index can repeat a transaction
@@ -384,6 +392,9 @@ absl::StatusOr<ReadJob> PartitionLog::PlanRead(Offset from, size_t max_bytes, Of
   state.Aim(impl.identity.partition, segment, impl.config.index_interval_bytes, from, limit,
             max_bytes);
   state.replaced = {impl.state.epochs, from, std::min(limit, segment.end)};
+  // Their values might have been deleted since, and a hole's epochs aren't known.
+  state.tries_strays = !impl.config.compact && !is_compacted() && holes().empty() &&
+                       from >= tombstones_complete_from();
   state.use_aborted_file =
       lists_aborted && !impl.FindAborted(from, std::min(limit, segment.end), &state.aborted);
   return job;
@@ -489,10 +500,14 @@ absl::StatusOr<ReadResult> ReadJob::Run() {
       result = read();
     }
   }
-  if (ReasonOf(result.status()) == Reason::kCorruptLog) {
-    absl::StatusOr<ReadResult> stray = ReadFromStray(*state.files, state.partition, state.replaced,
-                                                     state.from, state.limit, state.max_bytes);
-    if (stray.ok()) result = std::move(stray);
+  if (ReasonOf(result.status()) == Reason::kCorruptLog && state.tries_strays) {
+    for (const Offset base : StrayCandidates(*state.files, state.from)) {
+      auto stray = ReadFromStray(*state.files, base, state.partition, state.replaced, state.from,
+                                 state.limit, state.max_bytes);
+      if (!stray.ok()) continue;
+      result = std::move(stray);
+      break;
+    }
   }
   if (!result.ok()) return ReadError(*state.files, result.status());
   result->from_disk = true;

@@ -203,6 +203,7 @@ absl::StatusOr<std::optional<TailDamage>> FindTailDamage(const TopicPartitionId&
   std::optional<uint64_t> first_here;
   bool found_any = false;
   TailDamage damage;
+  TailDamage behind_zeros;  // less certain, since a value can have zeros before a batch
   for (size_t i = 0; i < tail.size(); ++i) {
     Searcher searcher(partition, tail[i], expected);
     uint64_t from = i == 0 ? position + 1 : 0;
@@ -219,11 +220,10 @@ absl::StatusOr<std::optional<TailDamage>> FindTailDamage(const TopicPartitionId&
         }
       }
       const bool is_next = i == 0 && found->position == bad.extent_end();
-      const bool is_no_value =
-          found->entry != nullptr || found->is_followed || found->follows_zeros || is_next;
-      if (damage.next.end == Offset(0) && is_no_value) {
-        damage = {found->mark, i == 0 ? std::optional(found->position) : std::nullopt};
-      }
+      const bool is_no_value = found->entry != nullptr || found->is_followed || is_next;
+      const TailDamage here{found->mark, i == 0 ? std::optional(found->position) : std::nullopt};
+      if (damage.next.end == Offset(0) && is_no_value) damage = here;
+      if (behind_zeros.next.end == Offset(0) && found->follows_zeros) behind_zeros = here;
       was_synced |= found->entry != nullptr && found->entry->synced_end > expected;
       if (was_synced && damage.next.end > Offset(0)) return damage;
       if (i == 0 && !first_here.has_value()) first_here = found->position;
@@ -232,6 +232,7 @@ absl::StatusOr<std::optional<TailDamage>> FindTailDamage(const TopicPartitionId&
     }
   }
   if (!found_any) return std::nullopt;
+  if (damage.next.end == Offset(0)) damage = behind_zeros;
   if (was_synced) return damage;
   const uint64_t size = tail[0].log_size;
   CATAMARAN_ASSIGN_OR_RETURN(

@@ -28,7 +28,8 @@ struct TailSegment {
 
 struct TailDamage {
   // The first valid batch after the damage that is bound to its place, begins where the damaged one
-  // or zeros end, or ends where another one or its file does. `next.end` is 0 if there is none.
+  // ends, or ends where another one or its file does. Otherwise the first one behind zeros.
+  // `next.end` is 0 if there is none.
   LogMark next;
   std::optional<uint64_t> position;  // none: it's in a later segment
   bool might_be_end = false;

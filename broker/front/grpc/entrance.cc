@@ -113,10 +113,16 @@ bool Entrance::IsStranger(const std::string& address) {
 }
 
 absl::Status Entrance::Identified(const Caller& caller) {
-  if (!has_strangers()) return absl::OkStatus();
+  if (!has_strangers() && caller.expires == TimestampMs(0)) return absl::OkStatus();
   MutexLock lock(&mu_);
   for (auto [it, end] = connections_.equal_range(caller.address); it != end; ++it) {
-    if (it->second.stage == Stage::kIdentified) continue;
+    if (it->second.stage == Stage::kIdentified) {
+      Caller& known = it->second.caller;
+      const bool is_renewed = known.expires != TimestampMs(0) && known.expires < caller.expires &&
+                              known.principal == caller.principal;
+      if (is_renewed) known = caller;
+      continue;
+    }
     CATAMARAN_RETURN_IF_ERROR(it->second.pass->LogIn(caller));
     it->second.caller = caller;
     Identify(it->second);

@@ -40,10 +40,10 @@ constexpr int kKeepaliveTimeoutMs = 60'000;
 // A backstop above our own accounting, loose enough that gRPC doesn't shrink its windows.
 constexpr int64_t kQuotaPerInflight = 4;
 
-// Otherwise gRPC accepts the connections itself.
 // Each stream of reflection has one, and needs no login.
 constexpr int kReflectionThreadsMax = 32;
 
+// Otherwise gRPC accepts the connections itself.
 bool NeedsEntrance(const Guards& guards) {
   return guards.tls != nullptr || guards.authenticator != nullptr ||
          (guards.doorman != nullptr && guards.doorman->limits().per_address > 0);
