@@ -185,7 +185,7 @@ class NeighbourTest(ClosedCluster):
         with self.assertRaisesRegex(grpc.RpcError, "with settings"):
             self.loud.call("CreateQueue", queue="loud-more", topics=["loud"],
                            configs={"errors.deadletterqueue.topic.name": "loud-dead"})
-        self.assertEqual(self.admin.reason("DescribeTopic", name="loud-dead"), "UNKNOWN_TOPIC")
+        self.assertEqual(self.admin.reason("Fetch", topic="loud-dead"), "UNKNOWN_TOPIC")
 
     def fill_metadata(self):
         def register(name, padding=0):
