@@ -120,6 +120,7 @@ void WriteBody(const TopicPartitionId& at, const BatchAnswer& body, Writer& out)
   out.Begin(Kind::kBatchAnswer, at, body.session);
   out.Byte(static_cast<uint8_t>(body.verdict)).At(body.log_start);
   out.Number<int32_t>(body.mark.epoch.value()).At(body.mark.end);
+  out.Number<int32_t>(body.end.epoch.value()).At(body.end.end).Byte(body.is_sound);
   WriteRuns(body.binding, body.runs, out);
 }
 void WriteBody(const TopicPartitionId& at, const LogDigest& body, Writer& out) {
@@ -206,10 +207,12 @@ Enum ReadUpTo(Enum last, ByteReader& in) {
   return value;
 }
 
+LogMark ReadMark(ByteReader& in) {
+  return {LeaderEpoch(in.ReadBigEndian<int32_t>()), ReadOffset(in)};
+}
+
 BatchRequest ReadBatchRequest(uint64_t session, ByteReader& in) {
-  BatchRequest request{session, ReadOffset(in)};
-  request.mark.epoch = LeaderEpoch(in.ReadBigEndian<int32_t>());
-  request.mark.end = ReadOffset(in);
+  BatchRequest request{session, ReadOffset(in), ReadMark(in)};
   request.need = ReadUpTo(BatchRequest::Need::kGuessed, in);
   request.epoch_before = LeaderEpoch(in.ReadBigEndian<int32_t>());
   if (request.from < Offset(0) || request.mark.end <= request.from) in.Fail();
@@ -219,8 +222,9 @@ BatchRequest ReadBatchRequest(uint64_t session, ByteReader& in) {
 BatchAnswer ReadBatchAnswer(uint64_t session, const Buffer& frame, ByteReader& in) {
   BatchAnswer answer{session, ReadUpTo(BatchAnswer::Verdict::kCutOff, in)};
   answer.log_start = ReadOffset(in);
-  answer.mark.epoch = LeaderEpoch(in.ReadBigEndian<int32_t>());
-  answer.mark.end = ReadOffset(in);
+  answer.mark = ReadMark(in);
+  answer.end = ReadMark(in);
+  answer.is_sound = in.ReadBigEndian<uint8_t>() != 0;
   answer.binding = in.ReadBigEndian<uint32_t>();
   answer.runs = ReadRuns(frame, in);
   return answer;

@@ -42,6 +42,16 @@ bool MightBeReplaced(const ReplicaState& replica, const BatchRequest& request) {
   });
 }
 
+// A leader knows what its own epoch has committed, but not what the earlier ones have.
+Offset EndOfEarlierEpochs(const ReplicaState& replica) {
+  return replica.log->EndOfEpoch(LeaderEpoch(replica.epoch().value() - 1)).start_offset;
+}
+
+bool IsCandidate(BrokerId id, const metadata::PartitionState& state) {
+  return metadata::Holds(state.in_sync_replicas, id) ||
+         metadata::Holds(state.eligible_leader_replicas, id);
+}
+
 const storage::LogHole* HoleAt(const storage::PartitionLog& log, Offset offset) {
   for (const storage::LogHole& hole : log.holes()) {
     if (offset >= hole.from && offset < hole.to) return &hole;
@@ -71,6 +81,7 @@ bool BatchSearch::Take(const ReplicaState& replica, BrokerId from, const BatchAn
       (answer.verdict == Verdict::kBatches) == answer.runs.empty()) {
     return false;
   }
+  others_[from] = {answer.end, answer.is_sound};
   if (answer.verdict != Verdict::kBatches) {
     refusals_[from] = answer.verdict;
     if (answer.mark != LogMark()) epochs_there_.insert(answer.mark.epoch);
@@ -116,8 +127,19 @@ bool BatchSearch::HasRefusal(Verdict verdict) const {
 // Batches that no other log has ever had weren't acknowledged, and would keep all from copying.
 bool BatchSearch::IsAnotherLogBetter(const ReplicaState& replica, Offset damaged) const {
   if (!replica.leading()) return !HasRefusal(Verdict::kDamaged);
-  const bool was_only_here = !replica.IsKnownCommitted(damaged) && !HasRefusal(Verdict::kDamaged);
-  return OthersMayLead(replica.partition) && (was_only_here || HasRefusal(Verdict::kCompacted));
+  if (!OthersMayLead(replica.partition)) return false;
+  if (HasRefusal(Verdict::kCompacted)) return IsNewestSafeElsewhere(replica);
+  return !replica.IsKnownCommitted(damaged) && !HasRefusal(Verdict::kDamaged);
+}
+
+// Whether another replica has all of this leader's records that might be acknowledged.
+bool BatchSearch::IsNewestSafeElsewhere(const ReplicaState& replica) const {
+  const Offset newest = std::max(replica.high_watermark, EndOfEarlierEpochs(replica));
+  return absl::c_any_of(others_, [&](const auto& each) {
+    const auto& [id, other] = each;
+    return (other.is_sound && IsCandidate(id, replica.partition)) ||
+           EndOfShared(*replica.log, other.end) >= newest;
+  });
 }
 
 bool BatchSearch::IsDeadEnd(const ReplicaState& replica, Offset damaged) const {
@@ -148,9 +170,7 @@ bool BatchSearch::EndsLog(const ReplicaState& replica, const storage::LogHole& h
 
 bool BatchSearch::MightBeLastCopy(const ReplicaState& replica, Offset damaged) const {
   if (HasRefusal(Verdict::kCompacted)) {  // the other log has those records, but maybe not the last
-    const LeaderEpoch earlier(replica.epoch().value() - 1);  // it knows what its own has committed
-    return replica.leading() &&
-           !replica.IsKnownCommitted(replica.log->EndOfEpoch(earlier).start_offset - 1);
+    return replica.leading() && !replica.IsKnownCommitted(EndOfEarlierEpochs(replica) - 1);
   }
   return replica.leading() ? !HasProofOfAbsence(replica) : damaged < replica.Committed().end;
 }
@@ -172,11 +192,13 @@ bool BatchSearch::HasProofOfAbsence(const ReplicaState& replica) const {
 }
 
 bool BatchSearch::HasCandidateRefused(const ReplicaState& replica, Verdict verdict) const {
-  const metadata::PartitionState& state = replica.partition;
-  return std::any_of(refusals_.begin(), refusals_.end(), [&](const auto& each) {
-    return each.second == verdict && (metadata::Holds(state.in_sync_replicas, each.first) ||
-                                      metadata::Holds(state.eligible_leader_replicas, each.first));
+  return absl::c_any_of(refusals_, [&](const auto& each) {
+    return each.second == verdict && IsCandidate(each.first, replica.partition);
   });
+}
+
+bool ShowsSignOfLoss(const ReplicaState& replica) {
+  return replica.log->is_cut() || replica.Committed().end > replica.log->end();
 }
 
 std::variant<Offset, BatchAnswer::Verdict> FindRequested(const ReplicaState& replica,
@@ -188,8 +210,7 @@ std::variant<Offset, BatchAnswer::Verdict> FindRequested(const ReplicaState& rep
     const bool is_current = unclean == LeaderEpoch(0) || log.last_epoch() >= unclean;
     return is_current || replica.leading() ? Verdict::kDeleted : Verdict::kMissing;
   }
-  const bool has_sign = log.is_cut() || replica.Committed().end > log.end();
-  const Verdict lacks = has_sign ? Verdict::kCutOff : Verdict::kMissing;
+  const Verdict lacks = ShowsSignOfLoss(replica) ? Verdict::kCutOff : Verdict::kMissing;
   if (request.from >= log.end()) return lacks;
   if (const storage::LogHole* hole = HoleAt(log, request.from)) {
     return hole->might_be_end ? Verdict::kCutOff : Verdict::kDamaged;

@@ -44,6 +44,12 @@ class BatchSearch {
   void GiveUpLog(ReplicaState& replica, Offset damaged) const;
 
  private:
+  struct OtherLog {
+    LogMark end;
+    bool is_sound = false;
+  };
+
+  bool IsNewestSafeElsewhere(const ReplicaState& replica) const;
   bool HasProofOfAbsence(const ReplicaState& replica) const;
   bool HasCandidateRefused(const ReplicaState& replica, Verdict verdict) const;
 
@@ -52,12 +58,14 @@ class BatchSearch {
   BrokerId helper_ = kNoBroker;
   bool has_asked_helper_ = false;
   std::map<BrokerId, Verdict> refusals_;
+  std::map<BrokerId, OtherLog> others_;  // as of their last answer
   std::set<LeaderEpoch> epochs_there_;
   LogMark offered_;  // by a refusal. It can be an older copy's, so it's the last resort
   BrokerId offered_by_ = kNoBroker;
   LogMark closer_;  // the same, once all have refused. It replaces the mark of the requests
 };
 
+bool ShowsSignOfLoss(const ReplicaState& replica);
 // The other side: up to where this log has the batches of the sender's, or why it has none.
 std::variant<Offset, BatchAnswer::Verdict> FindRequested(const ReplicaState& replica,
                                                          const BatchRequest& request);

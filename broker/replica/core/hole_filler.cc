@@ -242,8 +242,8 @@ void HoleFiller::OnAnswer(BrokerId from, BatchAnswer answer) {
     filling_->ask_again = MonotonicTime();
   } else if (answer.verdict == BatchAnswer::Verdict::kDeleted) {
     // The hole begins among deleted records, so the place of its other batches is unknown.
-    filling_->search.Take(replica_, from,
-                          {answer.session, BatchAnswer::Verdict::kCompacted, {}, answer.binding});
+    answer.verdict = BatchAnswer::Verdict::kCompacted;
+    filling_->search.Take(replica_, from, answer);
   }
 }
 

@@ -64,6 +64,7 @@ class Leader {
   void SendDigest(Offset from, Offset to, uint32_t digest);
 
   // ---- the end ----
+  void DismissFollowers();  // they ask again
   // Ends the sessions, and all requests but staged produces.
   void StopServing(const absl::Status& reason);
   void FailStaged(const absl::Status& status) { produces_.FailStaged(status); }

@@ -53,6 +53,10 @@ void Leader::DismissFollowersIf(absl::FunctionRef<bool(const Copying&)> ends) {
   }
 }
 
+void Leader::DismissFollowers() {
+  DismissFollowersIf([](const Copying&) { return true; });
+}
+
 void Leader::OnSessionEnd(BrokerId from, uint64_t session) {
   if (FindCopying(from, session) != nullptr) EndCopying(from);
 }

@@ -133,7 +133,9 @@ struct BatchAnswer {
   Offset log_start{0};
   uint32_t binding = 0;  // as in CopiedBatches
   std::vector<Buffer> runs = {};
-  LogMark mark = {};  // with a refusal: see CloserMark()
+  LogMark mark = {};      // with a refusal: see CloserMark()
+  LogMark end = {};       // of its log
+  bool is_sound = false;  // its log shows no sign of loss
 };
 
 // The follower's log is damaged and must be deleted. Its reports in this epoch no longer count, and

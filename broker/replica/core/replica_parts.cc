@@ -36,9 +36,7 @@ void ReplicaParts::Advance() {
 bool ReplicaParts::FillHoles() {
   const bool reloads = filler.Advance();
   const bool steps_down = replica.must_be_compared && replica.log->health().ok();
-  if ((reloads || steps_down) && !std::holds_alternative<Idle>(role)) {
-    EndRole(replica.RetryLater("is being repaired"));
-  }
+  if (reloads || steps_down) EndRoleForRepair();
   if (!reloads) return true;
   if (!filler.Finish() || replica.truncating()) return false;
   OnLoaded();
@@ -54,7 +52,7 @@ bool ReplicaParts::EndLogAtDamage() {
     replica.ends_at.reset();
     return false;
   }
-  if (!std::holds_alternative<Idle>(role)) EndRole(replica.RetryLater("is being repaired"));
+  EndRoleForRepair();
   if (replica.writing() || replica.maintaining()) return true;
   if (replica.reads_in_flight > 0 || replica.syncs_in_flight > 0) return true;
   if (log.health().ok() && replica.kept_aside_from != end) {
@@ -84,7 +82,7 @@ bool ReplicaParts::ReloadIfFilesAreLost() {
     has_to_stay_ = false;
     return false;
   }
-  if (!std::holds_alternative<Idle>(role)) EndRole(replica.RetryLater("is being repaired"));
+  EndRoleForRepair();
   if (replica.writing() || replica.maintaining()) return true;
   if (replica.reads_in_flight > 0 || replica.syncs_in_flight > 0) return true;
   reload_again_ = replica.now.mono + kRepairAgainAfter;
@@ -132,6 +130,12 @@ void ReplicaParts::EndRole(const absl::Status& reason) {
   if (Leader* leads = AsLeader(role)) leads->End(reason);
   role.emplace<Idle>(replica);
   readers.RejectParked(reason);
+}
+
+// The epoch might stay, and then nothing else tells the followers that their sessions are over.
+void ReplicaParts::EndRoleForRepair() {
+  if (Leader* leads = AsLeader(role)) leads->DismissFollowers();
+  if (!std::holds_alternative<Idle>(role)) EndRole(replica.RetryLater("is being repaired"));
 }
 
 void ReplicaParts::SetPartition(const metadata::PartitionState& state, std::string leader_address) {

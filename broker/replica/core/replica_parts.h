@@ -99,6 +99,7 @@ struct ReplicaParts {
   bool WantsSync() const;
   void BeginRole();
   void EndRole(const absl::Status& reason);
+  void EndRoleForRepair();
   absl::Status WhyNotServed() const;  // OK: a request can wait for the log
   void FailOpening(const absl::Status& status);
   void RefuseWaiting(const absl::Status& status);

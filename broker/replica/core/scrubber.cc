@@ -170,6 +170,7 @@ absl::Status Scrubber::FinishJob(storage::MaintenanceJob job) {
   if (found->next > scrub_->from) scrub_->attempts = 0;
   scrub_->from = std::max(scrub_->from, found->next);
   scrub_->digest = found->digest;
+  if (doubted_ >= scrub_->begin && doubted_ < found->next) doubted_.reset();
   if (suspect_.has_value() && scrub_->begin <= suspect_->from && scrub_->lost_places == 0) {
     suspect_->from = std::max(suspect_->from, scrub_->from);
   }

@@ -113,6 +113,7 @@ class Scrubber {
   absl::Status DamageAt(Offset offset) const;
   void Survey(Offset at);
   void AskForBatches();
+  bool LooksAgainAt(Offset damaged);
   void GiveUpRepair(bool all_refused);
   void EndWithLoss();
   void OnRepairFailed(const absl::Status& status);
@@ -141,6 +142,8 @@ class Scrubber {
   std::optional<storage::DamagedRange> suspect_;
   MonotonicTime suspect_again_;
   MonotonicTime damaged_again_;
+  std::optional<Offset> doubted_;  // see LooksAgainAt()
+  MonotonicTime doubted_until_;
   MonotonicTime keeps_log_until_;  // see GoOnDamaged() and OnRoleBegun()
 };
 

@@ -10,6 +10,8 @@
 namespace catamaran::broker {
 namespace {
 
+constexpr Duration kReadErrorsPassWithin = std::chrono::seconds(5);
+
 // A follower loses its session each time that the leader reads ahead into the damage.
 bool IsAnyCopyingBefore(const InSync& in_sync, Offset end, MonotonicTime now) {
   const auto copies = [end, now](const FollowerState& each) {
@@ -23,12 +25,27 @@ bool IsAnyCopyingBefore(const InSync& in_sync, Offset end, MonotonicTime now) {
 
 }  // namespace
 
+// A read error counts as damage, but can pass. So a leader gives up what might be the last copy of
+// a batch only if it still can't read it a while later.
+bool Scrubber::LooksAgainAt(Offset damaged) {
+  if (std::exchange(doubted_, damaged) != damaged) {
+    doubted_until_ = replica_.now.mono + kReadErrorsPassWithin;
+  }
+  if (replica_.now.mono >= doubted_until_) return false;
+  suspect_ = {suspect_.has_value() ? std::min(suspect_->from, damaged) : damaged, log().end()};
+  suspect_again_ = doubted_until_;
+  replica_.WakeBy(doubted_until_);
+  return true;
+}
+
 void Scrubber::GiveUpRepair(bool all_refused) {
   const storage::ScrubResult damage = *std::exchange(scrub_->damage, std::nullopt);
   const BatchSearch search = std::exchange(scrub_->search, {});
   const Offset at = damage.wanted();
   scrub_->asks_twice = false;
+  const bool is_at_stake = replica_.leading() && search.MightBeLastCopy(replica_, at);
   if (search.IsDeadEnd(replica_, damage.next) && scrub_->lost_places == 0) {
+    if (is_at_stake && LooksAgainAt(damage.next)) return EndScrub();
     replica_.ends_at = damage.next;
     replica_.WakeBy(replica_.now.mono);
     return EndScrub();
@@ -39,8 +56,9 @@ void Scrubber::GiveUpRepair(bool all_refused) {
       (IsLastResort() && at < replica_.high_watermark) || replica_.now.mono < keeps_log_until_;
   if (gives_up && !stays && scrub_->lost_places == 0) {
     // The next leader might lack the intact batches before the damage. A later scrub decides again.
-    const bool waits = replica_.leading() && search.MightBeLastCopy(replica_, at) &&
-                       IsAnyCopyingBefore(InSyncOf(role_), damage.next, replica_.now.mono);
+    const bool waits =
+        is_at_stake && (LooksAgainAt(damage.next) ||
+                        IsAnyCopyingBefore(InSyncOf(role_), damage.next, replica_.now.mono));
     if (!waits) search.GiveUpLog(replica_, at);
     return EndScrub();
   }
@@ -145,8 +163,13 @@ void Scrubber::OnBatchRequest(BrokerId from, bool is_follower, const BatchReques
                                                          std::vector<Buffer> runs = {}) {
     const uint32_t binding = storage::BindingOfRuns(replica_.identity.partition, runs);
     BatchAnswer body{request.session, verdict, Offset(0), binding, std::move(runs)};
-    if (replica_.log != nullptr) body.log_start = log().log_start();
-    if (replica_.log != nullptr && body.runs.empty()) body.mark = CloserMark(replica_, request);
+    if (replica_.log != nullptr) {
+      body.log_start = log().log_start();
+      // A log that has made way won't lead, so nobody must rely on its newest records.
+      body.end = {replica_.has_made_way ? kNoLeaderEpoch : log().last_epoch(), log().end()};
+      body.is_sound = !ShowsSignOfLoss(replica_);
+      if (body.runs.empty()) body.mark = CloserMark(replica_, request);
+    }
     replica_.Reply(from, is_follower, std::move(body));
   };
   if (replica_.phase == ReplicaPhase::kFailed && !is_follower &&
@@ -177,6 +200,13 @@ void Scrubber::OnBatchRequest(BrokerId from, bool is_follower, const BatchReques
 void Scrubber::OnBatchAnswer(BrokerId from, BatchAnswer answer) {
   if (scrub_ == nullptr || !scrub_->damage.has_value()) return;
   answer.mark = {};  // this log knows the batch's epoch, so another one is an older copy's
+  // Except within a hole that it has accepted.
+  const bool lacks = answer.verdict == BatchAnswer::Verdict::kMissing ||
+                     answer.verdict == BatchAnswer::Verdict::kCutOff;
+  const Offset at = scrub_->damage->wanted();
+  if (lacks && DiffersFromOthers() && answer.log_start <= at && at < answer.end.end) {
+    answer.verdict = BatchAnswer::Verdict::kCompacted;
+  }
   if (!scrub_->search.Take(replica_, from, answer)) return;
   if (Leader* leader = AsLeader(role_);
       leader && answer.verdict == BatchAnswer::Verdict::kDamaged) {

@@ -70,6 +70,73 @@ TEST_F(CompactedDamageTest, ALeaderMakesWayForAWholeLogWhoseBatchesDoNotFit) {
   EXPECT_FALSE(IsKept(kFirst));
 }
 
+// No broker remembers whether the newest record was acknowledged.
+class NewestRecordTest : public CompactedDamageTest {
+ protected:
+  void RestartWithDamage(const std::function<void()>& meanwhile) {
+    pair_.remembers = false;
+    pair_.other_is_eligible = true;
+    pair_.refusal = MakeError(Reason::kNotEnoughReplicas, "not now");
+    pair_.RestartBoth(config_, [&] {
+      HarmTheFirst();
+      pair_.disk(kFirst).Remove("t-0/checkpoint").IgnoreError();
+      meanwhile();
+    });
+  }
+};
+
+TEST_F(NewestRecordTest, ALeaderMakesWayOnlyWhenAnotherLogHasIt) {
+  CompactTheFirst();
+  pair_.Write("newest", "value");
+  RestartWithDamage([this] {
+    const auto [path, at] = Find(kSecond, "newest").value();
+    ASSERT_TRUE((*pair_.disk(kSecond).Open(path, OpenMode::kReadWrite))->Truncate(at).ok());
+  });
+  pair_.Lead(kFirst);
+  pair_.Run(20);
+  EXPECT_TRUE(Has(kSecond, "newest"));
+  pair_.Admit();
+  Read(0).IgnoreError();
+  pair_.Run(330);
+  EXPECT_FALSE(IsKept(kFirst));
+}
+
+TEST_F(NewestRecordTest, ACandidateWithoutASignOfLossNeedsNoCopyOfIt) {
+  CompactTheFirst();
+  AppendOnlyToTheFirst();
+  RestartWithDamage([] {});
+  pair_.answers_lost = 1'000;
+  pair_.Lead(kFirst);
+  pair_.Connect(true);
+  Read(0).IgnoreError();
+  pair_.Run(100);
+  EXPECT_FALSE(IsKept(kFirst));
+  EXPECT_FALSE(Has(kSecond, "keyB"));
+}
+
+TEST_F(NewestRecordTest, ALogThatHasMadeWayIsNoPlaceForIt) {
+  CompactTheFirst();
+  RestartWithDamage([this] {
+    ASSERT_TRUE(pair_.disk(kSecond).FlipBit(path_, Find(kSecond, "replaced").value().second, 0));
+    pair_.disk(kSecond).Remove("t-0/checkpoint").IgnoreError();
+  });
+  pair_.Lead(kFirst);
+  ASSERT_FALSE(IsKept(kFirst));
+  const BrokerId third(3);
+  pair_.absent = pair_.eligible_absent = {third};
+  pair_.other_is_eligible = false;
+  pair_.Lead(kSecond);
+  for (uint64_t session = 3'000; session < 3'100; ++session) {
+    const BatchAnswer cut{.session = session,
+                          .verdict = BatchAnswer::Verdict::kCompacted,
+                          .end = {LeaderEpoch(2), Offset(12)}};
+    pair_.core(kSecond).OnBatchAnswer(third, cut, pair_.now());
+  }
+  pair_.Settle();
+  EXPECT_TRUE(IsKept(kSecond));
+  EXPECT_TRUE(pair_.core(kSecond).log()->holes().empty()) << "it hasn't decided";
+}
+
 TEST_F(CompactedDamageTest, WritesGoOnIfNeitherLogIsWhole) {
   CompactTheFirst();
   HarmTheFirst();

@@ -43,11 +43,33 @@ TEST_F(DeadEndTest, ItStepsDownOnlyWhenTheRestIsSetAside) {
   EXPECT_EQ(report.end, Offset(10));
 }
 
+class PassingDamageTest : public DeadEndTest, public ::testing::WithParamInterface<bool> {};
+INSTANTIATE_TEST_SUITE_P(HasSuccessor, PassingDamageTest, ::testing::Bool());
+
+TEST_P(PassingDamageTest, ALastCopyThatCanBeReadAgainIsKept) {
+  config_.min_insync_replicas = 2;
+  AppendOnlyToTheFirst();
+  pair_.RestartBoth(config_, [this] {
+    const auto file = pair_.disk(kSecond).Open(path_, OpenMode::kReadWrite);
+    ASSERT_TRUE((*file)->WriteAt(10 * batch_bytes_, "a cut tail").ok());
+  });
+  pair_.other_is_eligible = GetParam();
+  pair_.Lead(kFirst);
+  Rot(kFirst, 10);
+  pair_.Connect(true);
+  pair_.Run(20);
+  Rot(kFirst, 10);  // the same bit again
+  pair_.Run(100);
+  EXPECT_EQ(pair_.core(kFirst).log()->health(), absl::OkStatus());
+  EXPECT_TRUE(Has(kSecond, "keyB"));
+}
+
 TEST_F(DeadEndTest, ACopyThatFailsIsRepeatedAfterAPause) {
   LeadAlone(2);
   Rot(kFirst, 10);
   BlockAside();
   pair_.Connect(true);
+  pair_.Run(50);  // until it has read the batch again
   ExpectACutAfterAPause();
 }
 
@@ -104,7 +126,7 @@ TEST_F(DeadEndTest, ALeaderDoesNotWaitForAFollowerThatWaitsForItsVerification) {
   GiveUp(kSecond);
   pair_.refusal = absl::OkStatus();
   pair_.Connect(true);
-  pair_.Run(30);
+  pair_.Run(80);
   EXPECT_FALSE(pair_.core(kFirst).log()->health().ok()) << "it has never made way";
 }
 

@@ -236,7 +236,7 @@ TEST_F(IntactCopyTest, SoDoesOneThatFindsSuchDamageLater) {
   pair_.Lead(kFirst);
   Rot(kFirst, 10);
   pair_.Connect(true);
-  pair_.Run(30);
+  pair_.Run(80);
   const auto report = ReportOf(kFirst);
   EXPECT_TRUE(report.steps_down);
   EXPECT_EQ(report.end, Offset(10)) << "no follower can ever copy this log";
@@ -281,7 +281,7 @@ TEST_F(IntactCopyTest, ALeaderThatHasMadeWaySaysSoAndItsLogIsKeptAside) {
   Rot(kFirst, 10);
   pair_.refusal = absl::OkStatus();
   pair_.Connect(true);
-  pair_.Run(20);
+  pair_.Run(70);
   ASSERT_TRUE(pair_.proposal.value().members.empty());
   pair_.Lead(kNoBroker);
   EXPECT_TRUE(ReportOf(kFirst).has_made_way) << "it's elected again and again";

@@ -89,6 +89,7 @@ class Pair {
       if (both) state.in_sync_replicas = {kFirst, kSecond};
       if (!both && other_is_eligible)
         state.eligible_leader_replicas = {leader == kFirst ? kSecond : kFirst};
+      for (BrokerId other : eligible_absent) state.eligible_leader_replicas.push_back(other);
       node.core->SetPartition(state, "leader:1", now_);
     }
     leader_ = leader;
@@ -204,11 +205,12 @@ class Pair {
   void Scrub(BrokerId id) {
     while (core(id).Scrub(now_)) Run(1);
   }
-  bool other_is_eligible = false;  // while it isn't in sync
-  std::vector<BrokerId> absent;    // further replicas, which never answer
-  LogMark committed;               // as the metadata has it
-  bool remembers = true;           // in RestartBoth()
-  bool can_wait = false;           // of the next produces
+  bool other_is_eligible = false;         // while it isn't in sync
+  std::vector<BrokerId> absent;           // further replicas, which never answer
+  std::vector<BrokerId> eligible_absent;  // among them
+  LogMark committed;                      // as the metadata has it
+  bool remembers = true;                  // in RestartBoth()
+  bool can_wait = false;                  // of the next produces
   // Messages arrive with the next step of Run().
   bool far_apart = false;
   // Followers go while batches are read from disk for them.

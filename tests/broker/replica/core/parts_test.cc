@@ -378,8 +378,14 @@ TEST(ReplicationFramesTest, EveryMessageComesBack) {
   const BatchRequest wish{
       9, Offset(4), {LeaderEpoch(2), Offset(7)}, BatchRequest::Need::kAnyForm, LeaderEpoch(1)};
   AppendMessage(PeerMessage{Partition(), wish}, &frame);
-  const BatchAnswer refusal{9,  BatchAnswer::Verdict::kDeleted, Offset(5), 78,
-                            {}, {LeaderEpoch(1), Offset(6)}};
+  const BatchAnswer refusal{9,
+                            BatchAnswer::Verdict::kDeleted,
+                            Offset(5),
+                            78,
+                            {},
+                            {LeaderEpoch(1), Offset(6)},
+                            {LeaderEpoch(3), Offset(12)},
+                            true};
   AppendMessage(PeerMessage{Partition(), refusal}, &frame);
 
   const Buffer bytes = JoinParts(frame.Take());
@@ -410,6 +416,8 @@ TEST(ReplicationFramesTest, EveryMessageComesBack) {
   EXPECT_EQ(std::get<BatchAnswer>(body(13)).verdict, refusal.verdict);
   EXPECT_EQ(std::get<BatchAnswer>(body(13)).log_start, refusal.log_start);
   EXPECT_EQ(std::get<BatchAnswer>(body(13)).mark, refusal.mark);
+  EXPECT_EQ(std::get<BatchAnswer>(body(13)).end, refusal.end);
+  EXPECT_TRUE(std::get<BatchAnswer>(body(13)).is_sound);
   for (size_t size = 1; size < bytes.size(); ++size) {
     const auto cut = ParseFrame(bytes.Sub(0, size));
     EXPECT_TRUE(!cut.ok() || cut->size() < 15u) << size;

@@ -8,7 +8,7 @@ namespace {
 class ShorterLogTest : public IntactCopyTest {
  protected:
   // The first has a hole at `offset`, and the second ends behind it.
-  void Restart(uint64_t offset, const std::function<void()>& meanwhile) {
+  void Harm(uint64_t offset, const std::function<void()>& meanwhile) {
     pair_.Lead(kFirst, /*both=*/true);
     for (const char* key : {"keyA", "keyB"}) pair_.Write(key, "value");
     pair_.RestartBoth(config_, [&] {
@@ -17,6 +17,9 @@ class ShorterLogTest : public IntactCopyTest {
       Shorten(kSecond, offset + 1);
       meanwhile();
     });
+  }
+  void Restart(uint64_t offset, const std::function<void()>& meanwhile) {
+    Harm(offset, meanwhile);
     pair_.Lead(kFirst);
     pair_.Run(10);
   }
@@ -30,7 +33,12 @@ class ShorterLogTest : public IntactCopyTest {
 };
 
 TEST_F(ShorterLogTest, ItFillsTheHoleIfTheBindEntryAgrees) {
-  Restart(9, [] {});
+  Harm(9, [] {});
+  pair_.holds_job = kFirst;
+  pair_.Lead(kFirst);
+  EXPECT_FALSE(pair_.core(kFirst).log()->holes().empty()) << "it was accepted as lost";
+  pair_.FinishHeldJob();
+  pair_.Run(5);
   EXPECT_EQ(Read(9), absl::OkStatus());
 }
 
