@@ -126,7 +126,8 @@ catamaran_node_part(
   front/api/queues/settlements.cc)
 
 catamaran_node_part(catamaran_queue_admin COLD front/api/queues/admin_api.cc service/queues/admin.cc
-                    service/queues/creation.cc service/queues/inspection.cc service/queues/watch.cc)
+                    service/queues/author.cc service/queues/creation.cc service/queues/inspection.cc
+                    service/queues/watch.cc)
 
 catamaran_library(NAME catamaran_grpc_pollers SOURCES runtime/grpc_pollers.cc DEPS catamaran_net GRPC)
 catamaran_library(

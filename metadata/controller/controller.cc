@@ -14,6 +14,7 @@
 #include "metadata/image/hash.h"
 #include "metadata/image/kafka_settings.h"
 #include "metadata/image/producer_id_ranges.h"
+#include "metadata/image/queue_author.h"
 #include "metadata/image/schema_records.h"
 #include "metadata/image/security_records.h"
 #include "metadata/image/topic_config.h"
@@ -434,7 +435,9 @@ Fingerprint FingerprintOf(const UpdateTopicConfigCommand& command) {
   return result;
 }
 
-Fingerprint FingerprintOf(const UpdateConfigCommand& command) {
+Fingerprint FingerprintOf(UpdateConfigCommand command) {
+  command.set.erase(kDeadLetterAuthorName);  // the broker adds it, and might not to a retry
+  std::erase(command.remove, kDeadLetterAuthorName);
   std::string scope =
       command.broker == kNoBroker ? "cluster" : Cat("broker ", command.broker.value());
   if (command.group)

@@ -10,6 +10,7 @@
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/group_config.h"
 #include "metadata/image/kafka_settings.h"
+#include "metadata/image/queue_author.h"
 
 namespace catamaran::metadata {
 namespace {
@@ -87,7 +88,9 @@ absl::StatusOr<ConfigValues> ValuesAfter(const UpdateConfigCommand& command,
     }
     after.erase(name);
   }
-  if (command.group) CATAMARAN_RETURN_IF_ERROR(ValidateGroupConfigs(after));
+  if (!command.group) return after;
+  CATAMARAN_RETURN_IF_ERROR(ValidateGroupConfigs(after));
+  if (EffectiveQueueConfig(after).dead_letter_topic.empty()) after.erase(kDeadLetterAuthorName);
   return after;
 }
 

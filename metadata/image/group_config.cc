@@ -11,6 +11,7 @@
 #include "base/utf8.h"
 #include "metadata/image/commands.h"
 #include "metadata/image/nearest_name.h"
+#include "metadata/image/queue_author.h"
 
 namespace catamaran::metadata {
 namespace {
@@ -208,6 +209,7 @@ absl::Status CheckConfiguredGroupId(const std::string& group) {
 
 absl::Status ValidateGroupConfigs(const ConfigValues& configs) {
   for (const auto& [name, value] : configs) {
+    if (name == kDeadLetterAuthorName) continue;
     CATAMARAN_ASSIGN_OR_RETURN(const ConfigDefinition* definition, FindGroupConfigDefinition(name));
     CATAMARAN_RETURN_IF_ERROR(ValidateConfigValue(*definition, value));
     const std::string fault = FaultOfQueueSetting(name, value);

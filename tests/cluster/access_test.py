@@ -20,6 +20,7 @@ from provider import Provider  # isort: skip (closed_cluster has made these impo
 from web_client import Web, basic, events  # isort: skip
 
 SHORT_SECONDS = 6  # of the first broker's tokens
+TEAM = "Group:a-team-with-a-long-name-7"  # in the provider's tokens
 STREAMS_END_WITHIN = 30  # on a busy machine; the test prints the time
 HTTP_PATHS = {"console": "/api/topics/cars/records?limit=1", "schemas": "/subjects/cars-value/versions",
               "http": "/metrics"}
@@ -179,6 +180,56 @@ class AccessTest(ClosedCluster):
         expiry, requests, streams = brokers.wait_for("logins that work", open_in_time)
         self.wait_for_ends(expiry, streams)
         self.assertEqual(self.served(requests), set())
+
+    def test_dead_letters_end_with_a_right_of_whoever_has_set_them_up(self):
+        def acl(principal, operation, resource, name):
+            return {"principal": principal, "operation": f"ACL_OPERATION_{operation}",
+                    "resource": f"ACL_RESOURCE_{resource}", "name": name}
+
+        def take_over(client):
+            self.wait_until_all_brokers_know()
+            client.call("UpdateGroupConfig", group_id="jobs", set_configs={"errors.deadletterqueue.topic.name": "dead"})
+            self.wait_until_all_brokers_know()
+
+        def reject():
+            self.wait_until_all_brokers_know()
+            self.admin.call("Produce", topic="cars", records=[{"value": b"private"}])
+            (job,) = self.admin.call("Pull", queue="jobs", max_records=1, max_wait_ms=20_000).deliveries
+            self.admin.call("Settle", queue="jobs", settlements=[{"receipt": job.receipt, "outcome": "OUTCOME_REJECT"}])
+
+        def wait_for(letters, error=""):
+            def is_there():
+                queue = self.admin.call("DescribeQueue", queue="jobs")
+                return queue.queue.counts.dead == letters and error in str(queue)
+            brokers.wait_for(f"{letters} dead letters {error}", is_there)
+            self.assertEqual(len(self.admin.call("Fetch", topic="dead").records), letters)
+
+        created = self.admin.call("CreateQueue", queue="jobs", topics=["cars"],
+                                  configs={"errors.deadletterqueue.topic.name": "dead"})
+        self.assertNotIn("author", str(created))
+        rights = [("ALL", "GROUP", "jobs"), ("READ", "TOPIC", "cars"), ("WRITE", "TOPIC", "dead")]
+        self.admin.call("CreateAcls", acls=[acl(who, *each) for who in ("User:ada", TEAM) for each in rights])
+        self.admin.call("UpdateUser", name="ada", password=SECRET)
+        take_over(self.client("ada"))
+        self.admin.call("UpdateUser", name="ada", password="another secret")
+        reject()
+        wait_for(1)
+        self.admin.call("DeleteUser", name="ada")
+        reject()
+        wait_for(1, "User:ada was deleted")
+        self.admin.call("UpdateGroupConfig", group_id="jobs", set_configs=dict(created.configs))  # takes nothing over
+        self.wait_until_all_brokers_know()
+        reject()
+        wait_for(1, "User:ada was deleted")
+        grace = self.connect_grpc(Login("OIDC token", token=self.provider.token("grace", 600)))
+        for letters, right in enumerate(rights[1:], 3):
+            take_over(grace)
+            wait_for(letters)
+            self.admin.call("DeleteAcls", filters=[acl(TEAM, *right)])
+            reject()
+            wait_for(letters, "User:grace")
+            self.admin.call("CreateAcls", acls=[acl(TEAM, *right)])
+        wait_for(5)
 
     def test_a_refused_certificate_is_audited_on_each_port(self):
         tls = self.tls_of(certificates.Authority(self.directory, "foreign").issue("mallory"))

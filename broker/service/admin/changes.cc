@@ -4,14 +4,14 @@
 #include <utility>
 #include <vector>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/security/budgets.h"
 #include "broker/service/admin/audited.h"
-#include "metadata/image/group_config.h"
+#include "broker/service/queues/author.h"
+#include "metadata/image/queue_author.h"
 
 namespace catamaran::broker {
 namespace {
@@ -40,61 +40,6 @@ struct NeededRight {
   }
 };
 
-// The brokers copy a queue's records into dead letters on behalf of the caller who sets that up:
-// those of the topics in share.topics, or of all topics if there are none.
-absl::Status AuthorizeDeadLetters(const ServiceContext& context, const Caller& caller,
-                                  metadata::UpdateConfigCommand& command,
-                                  metadata::CommandOptions& options) {
-  const Authorizer& authorizer = *context.authorizer;
-  const std::string& queue = *command.group;
-  const auto to = command.set.find(metadata::kDeadLetterTopicName);
-  if (to != command.set.end() && !to->second.empty()) {
-    CATAMARAN_RETURN_IF_ERROR(
-        authorizer.Authorize(caller, Operation::kWrite, TopicNamed(to->second)));
-  }
-  const metadata::ScopedConfigs stored = context.metadata->image()->configs().OfGroup(queue);
-  const metadata::ConfigValues& values = stored.values;
-  // Otherwise, two changes that are harmless on their own could both pass.
-  const auto changes = [&command](const std::string& name) {
-    return command.set.contains(name) || absl::c_count(command.remove, name) > 0;
-  };
-  const bool concerns_copies = changes(metadata::kDeadLetterTopicName) ||
-                               changes(metadata::kQueueTopicsName) ||
-                               changes("errors.deadletterqueue.copy.record.enable");
-  if (concerns_copies && !authorizer.May(caller, Operation::kAlter, kTheCluster)) {
-    if (!command.expected_version.has_value()) {
-      command.expected_version = stored.version;
-      options.request_id = {};  // a retry would have another version, and is harmless
-    } else if (*command.expected_version > stored.version) {
-      return MakeError(Reason::kLeaderUnknown,
-                       "This broker doesn't know that version of the settings yet. Nothing was "
-                       "changed. Retry after a short pause.");
-    }
-  }
-  metadata::ConfigValues changed = values;
-  for (const std::string& name : command.remove) changed.erase(name);
-  for (const auto& [name, value] : command.set) changed[name] = value;
-  const metadata::QueueConfig before = metadata::EffectiveQueueConfig(values);
-  const metadata::QueueConfig after = metadata::EffectiveQueueConfig(changed);
-  if (!after.copies_dead_records || after.dead_letter_topic.empty() ||
-      (before.copies_dead_records && before.dead_letter_topic == after.dead_letter_topic &&
-       before.topics == after.topics)) {
-    return absl::OkStatus();
-  }
-  absl::Status allowed = authorizer.Authorize(caller, Operation::kRead, GroupNamed(queue));
-  if (after.topics.empty() && !authorizer.Authorize(caller, Operation::kAlter, kTheCluster).ok()) {
-    allowed.Update(MakeError(Reason::kPermissionDenied,
-                             "Dead letters with copies need the queue's topics in share.topics, "
-                             "or the right to alter the cluster. Set share.topics, too."));
-  }
-  for (const std::string& topic : after.topics) {
-    // Without the name, which the request might not have.
-    if (authorizer.Authorize(caller, Operation::kRead, TopicNamed(topic)).ok()) continue;
-    allowed.Update(Denial(caller, Operation::kRead, {Resource::kTopic}));
-  }
-  return allowed;
-}
-
 absl::Status AuthorizeChange(const ServiceContext& context, const Caller& caller,
                              AdminCommand& command, metadata::CommandOptions& options) {
   const auto [operation, resource] = std::visit(NeededRight(), command);
@@ -102,7 +47,7 @@ absl::Status AuthorizeChange(const ServiceContext& context, const Caller& caller
   auto* update = std::get_if<metadata::UpdateConfigCommand>(&command);
   if (update == nullptr || !update->group) return absl::OkStatus();
   update->owner = OwnerOf(context.guards, caller);
-  return AuthorizeDeadLetters(context, caller, *update, options);
+  return AuthorizeDeadLetterSettings(context, caller, *update, options);
 }
 
 // No setting of ours is a secret, but a tool can try to set one of Kafka's.
@@ -114,8 +59,10 @@ bool LooksSecret(const std::string& name) {
   return false;
 }
 
-std::string AuditedSettings(const std::map<std::string, std::string>& set,
-                            const std::vector<std::string>& remove = {}) {
+std::string AuditedSettings(std::map<std::string, std::string> set,
+                            std::vector<std::string> remove = {}) {
+  set.erase(metadata::kDeadLetterAuthorName);
+  std::erase(remove, metadata::kDeadLetterAuthorName);
   std::vector<std::string> parts;
   for (const auto& [name, value] : set) {
     parts.push_back(Cat(name, "=", LooksSecret(name) ? "(hidden)" : value));

@@ -12,6 +12,7 @@
 #include "metadata/image/budgets.h"
 #include "metadata/image/group_config.h"
 #include "metadata/image/kafka_settings.h"
+#include "metadata/image/queue_author.h"
 
 namespace catamaran::broker {
 namespace {
@@ -133,7 +134,9 @@ void StoreQueueSettings(const ServiceContext& context, const Caller& caller,
                                           "just changed its settings. Retry after a short pause."));
                  }
                  if (!answer.ok()) return reply(answer.status());
-                 reply(std::get<metadata::ConfigAnswer>(*answer).configs.values);
+                 auto values = std::get<metadata::ConfigAnswer>(*answer).configs.values;
+                 values.erase(metadata::kDeadLetterAuthorName);
+                 reply(std::move(values));
                });
 }
 

@@ -10,6 +10,7 @@
 #include "broker/queue/led_queue.h"
 #include "broker/replica/driver/read_window.h"
 #include "broker/service/append.h"
+#include "broker/service/queues/author.h"
 
 namespace catamaran::broker {
 namespace {
@@ -222,6 +223,9 @@ void QueueNetwork::AskCoordinator(StoreQueueCommand command) {
 }
 
 void QueueNetwork::Bury(DeadLetters letters, absl::AnyInvocable<void(absl::Status)> reply) {
+  if (absl::Status allowed = AuthorizeDeadLetters(*context_, letters); !allowed.ok()) {
+    return reply(std::move(allowed));
+  }
   const absl::StatusOr<CatalogTopicRef> topic = FindDeadLetterTopic(*context_, letters.to);
   if (!topic.ok()) return reply(topic.status());
   const metadata::TopicConfig& config = (*topic)->config;

@@ -1,0 +1,9 @@
+// Who has set up a queue's dead letters is stored among its settings, from kFeatureLevelOfBudgets
+// on. No client can list or set it (broker/service/queues/author.h).
+#pragma once
+
+namespace catamaran::metadata {
+
+inline constexpr char kDeadLetterAuthorName[] = "errors.deadletterqueue.author";
+
+}  // namespace catamaran::metadata
