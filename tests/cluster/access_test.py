@@ -181,6 +181,25 @@ class AccessTest(ClosedCluster):
         self.wait_for_ends(expiry, streams)
         self.assertEqual(self.served(requests), set())
 
+    def test_a_connection_with_a_renewed_token_outlasts_its_first_one(self):
+        self.allow("grace", "heidi")
+
+        def log_in(user, seconds):
+            """None if a busy machine took longer than the token lasts."""
+            client = self.connect_grpc(Login("OIDC token", token=self.provider.token(user, seconds)))
+            with contextlib.suppress(grpc.RpcError):
+                return client.call("GetMetadata") and client
+            return None
+
+        renewed = brokers.wait_for("a login", lambda: log_in("grace", SHORT_SECONDS))
+        renewed.headers = [("authorization", f"Bearer {self.provider.token('grace', 600)}")]
+        renewed.call("GetMetadata")
+        brokers.wait_for("a later login", lambda: log_in("heidi", SHORT_SECONDS + 3))
+        admin = self.client("admin", 1)
+        self.assertTrue(admin.call("ListBudgets", principal="User:heidi").budgets)
+        brokers.wait_for("its end", lambda: not admin.call("ListBudgets", principal="User:heidi").budgets)
+        self.assertTrue(admin.call("ListBudgets", principal="User:grace").budgets, "its connection was closed")
+
     def test_dead_letters_end_with_a_right_of_whoever_has_set_them_up(self):
         def acl(principal, operation, resource, name):
             return {"principal": principal, "operation": f"ACL_OPERATION_{operation}",

@@ -34,5 +34,26 @@ TEST_P(StraySegmentTest, ItsBatchesAreStillRead) {
   EXPECT_EQ(Read(8), absl::OkStatus());
 }
 
+TEST_P(StraySegmentTest, ANearerOneWithoutThemDoesNotHideThem) {
+  Split(BrokerId(GetParam()));
+  const std::string nearer = "t-0/" + storage::SegmentFileName(Offset(7), storage::kLogSuffix);
+  ASSERT_TRUE(WriteFileAtomically(pair_.disk(BrokerId(GetParam())), nearer, "").ok());
+  Rot(BrokerId(3 - GetParam()), 8);
+  Read(8).IgnoreError();
+  pair_.Run(5);
+  EXPECT_EQ(Read(8), absl::OkStatus());
+}
+
+TEST_P(StraySegmentTest, ACompactedLogTakesNoneSinceItsValuesMightBeDeleted) {
+  config_.log.compact = true;
+  pair_.Configure(config_);
+  pair_.failures_expected = 100;
+  Split(BrokerId(GetParam()));
+  Rot(BrokerId(3 - GetParam()), 8);
+  Read(8).IgnoreError();
+  pair_.Run(5);
+  EXPECT_NE(Read(8), absl::OkStatus());
+}
+
 }  // namespace
 }  // namespace catamaran::broker
