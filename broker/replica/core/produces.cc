@@ -28,6 +28,21 @@ bool Exceeds(const ProduceCommand& command, size_t count, size_t limit, size_t e
   return count > limit && (count > limit + extra_for_markers || !ParseMarker(command.batch));
 }
 
+// What a producer hears of a failed write or sync. A sync's error is the file system's own.
+absl::Status ErrorOfLog(const ReplicaState& replica, const absl::Status& failure) {
+  const bool is_raw = absl::IsNotFound(failure) && !GetErrorDetail(failure).has_value();
+  const absl::Status& status =
+      is_raw && !replica.log->health().ok() ? replica.log->health() : failure;
+  const bool fails_over = OthersMayLead(replica.partition) ||
+                          (replica.is_replicated() && replica.config.seeks_intact_copies);
+  if (ReasonOf(status) != Reason::kCorruptLog || !fails_over) return status;
+  return MakeError(Reason::kOutcomeUnknown,
+                   absl::StrCat("The leader of partition ", replica.name(),
+                                " has lost a file, and the partition is failing over. The records "
+                                "might have been stored."),
+                   {{"partition", replica.name()}});
+}
+
 }  // namespace
 
 // ---- the queue ----
@@ -247,17 +262,8 @@ void Produces::OnWriteDone(const absl::Status& status) {
     // A retry of a batch that stands since long holds, whatever became of this write.
     if (status.ok() || (waiter.appended.duplicate && waiter.appended.last_offset < log_.end())) {
       Settle(std::move(waiter));
-    } else if (ReasonOf(status) == Reason::kCorruptLog &&
-               (OthersMayLead(replica_.partition) ||
-                (replica_.is_replicated() && replica_.config.seeks_intact_copies))) {
-      replica_.Refuse(waiter,
-                      MakeError(Reason::kOutcomeUnknown,
-                                absl::StrCat("The leader of partition ", replica_.name(),
-                                             " has lost a file, and the partition is failing over. "
-                                             "The records might have been stored."),
-                                {{"partition", replica_.name()}}));
     } else {
-      replica_.Refuse(waiter, status);
+      replica_.Refuse(waiter, ErrorOfLog(replica_, status));
     }
   }
 }
@@ -325,7 +331,9 @@ void Produces::FailWhatTheLogCannotTake() {
 void Produces::FailAwaiting(const absl::Status& status) {
   for (PendingAcks* awaiting :
        {&awaiting_sync_, &awaiting_sync_by_all_, &awaiting_high_watermark_}) {
-    for (PendingAck& waiter : std::exchange(*awaiting, {})) replica_.Refuse(waiter, status);
+    for (PendingAck& waiter : std::exchange(*awaiting, {})) {
+      replica_.Refuse(waiter, ErrorOfLog(replica_, status));
+    }
   }
 }
 

@@ -254,10 +254,12 @@ void ReplicaShard::StartSync(const ReplicaRef& replica, storage::SyncTarget targ
       std::move(files), std::move(entries), executor_,
       [self = shared_from_this(), replica, target = std::move(target)](const absl::Status& status) {
         if (!status.ok()) {
-          self->Warn(absl::StrCat(
-              "a sync of ", replica->core.identity().directory,
-              " failed: ", std::string(status.message()),
-              " The partition accepts no writes on this broker until the broker is restarted."));
+          self->Warn(absl::StrCat("a sync of ", replica->core.identity().directory,
+                                  " failed: ", std::string(status.message()),
+                                  absl::IsNotFound(status)
+                                      ? ". The replica has to be copied again from another replica."
+                                      : " The partition accepts no writes on this broker until the "
+                                        "broker is restarted."));
         }
         replica->core.OnSyncDone(target, status, self->Now());
         self->Drain(replica);

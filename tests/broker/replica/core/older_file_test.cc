@@ -80,5 +80,10 @@ TEST_F(OlderFileTest, ItRepairsNoBatchWhoseEpochTheLeaderKnows) {
 
 INSTANTIATE_TEST_SUITE_P(WithItsBindFile, OlderFileTest, ::testing::Bool());
 
+TEST_F(IntactCopyTest, AProducerRetriesIfASyncFindsTheFileGone) {
+  pair_.leaders_sync = absl::NotFoundError("it doesn't exist");
+  EXPECT_EQ(ReasonOf(Produce()), Reason::kOutcomeUnknown);
+}
+
 }  // namespace
 }  // namespace catamaran::broker

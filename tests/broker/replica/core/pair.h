@@ -245,8 +245,9 @@ class Pair {
   int64_t TakeBudget() { return budget_->Take(kBudget); }
   static constexpr int64_t kBudget = 64 << 20;
 
-  absl::Status deletion;  // the last one's answer
-  absl::Status read;      // the same
+  absl::Status leaders_sync;  // how each ends
+  absl::Status deletion;      // the last one's answer
+  absl::Status read;          // the same
 
   // What the controller says to whom the leader wants in sync.
   absl::Status refusal = MakeError(Reason::kNotEnoughReplicas, "not now");
@@ -315,7 +316,7 @@ class Pair {
     }
     if (out.sync.has_value()) {
       for (const auto& file : out.sync->files) EXPECT_TRUE(file->SyncData().ok());
-      core.OnSyncDone(*out.sync, absl::OkStatus(), now_);
+      core.OnSyncDone(*out.sync, id == leader_ ? leaders_sync : absl::OkStatus(), now_);
     }
     if (out.maintenance.has_value()) {
       out.maintenance->Run();
