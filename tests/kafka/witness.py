@@ -19,6 +19,18 @@ def only(futures):
     return future.result(harness.WAIT_SECONDS_MAX)
 
 
+def until_coordinated(group, call):
+    def attempt():
+        try:
+            return call()
+        except client.KafkaException as error:
+            if error.args[0].name() not in COORDINATOR_NOT_READY:
+                raise
+            return None
+
+    return harness.wait_for(f"the coordinator of {group}", attempt)
+
+
 class Witness:
     def __init__(self, cluster):
         self._settings = {"bootstrap.servers": cluster.bootstrap, "client.id": CLIENT_ID, "log_level": 0}
@@ -85,22 +97,18 @@ class Witness:
         """Commits as a consumer that is no member."""
         consumer = client.Consumer({**self._settings, "group.id": group})
         partitions = [client.TopicPartition(topic, index, offset) for index, offset in enumerate(offsets)]
-
-        def attempt():
-            try:
-                return consumer.commit(offsets=partitions, asynchronous=False)
-            except client.KafkaException as error:
-                if error.args[0].name() not in COORDINATOR_NOT_READY:
-                    raise
-                return None
-
-        harness.wait_for(f"the coordinator of {group}", attempt)
+        until_coordinated(group, lambda: consumer.commit(offsets=partitions, asynchronous=False))
         consumer.close()
 
     def committed(self, group, topic):
         """The committed offsets, in the order of their partitions."""
-        found = only(self._admin.list_consumer_group_offsets([client.ConsumerGroupTopicPartitions(group)]))
-        return [each.offset for each in sorted(found.topic_partitions) if each.topic == topic]
+        # Not the admin client, which crashes if the coordinator has just moved.
+        consumer = client.Consumer({**self._settings, "group.id": group, "isolation.level": "read_uncommitted"})
+        partitions = [client.TopicPartition(topic, index) for index in sorted(self.partitions(topic))]
+        found = partitions and until_coordinated(
+            group, lambda: consumer.committed(partitions, harness.WAIT_SECONDS_MAX))
+        consumer.close()
+        return [each.offset for each in found if each.offset >= 0]
 
     def coordinator(self, name, is_transaction=True):
         """The id of the broker that coordinates a transactional id or a group."""
