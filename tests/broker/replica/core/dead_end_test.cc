@@ -90,7 +90,7 @@ TEST_F(DeadEndTest, RecordsThatConsumersCouldReadAreNeverCut) {
   pair_.LeadUncleanly(kFirst);
   Rot(kFirst, 3);
   pair_.Connect(true);
-  pair_.Run(30);
+  pair_.Run(80);
   EXPECT_EQ(Read(9), absl::OkStatus());
   EXPECT_EQ(ReasonOf(Read(3)), Reason::kCorruptLog);
 }

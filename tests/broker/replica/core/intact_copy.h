@@ -78,10 +78,10 @@ class IntactCopyTest : public ::testing::Test {
   }
   bool Has(BrokerId id, std::string_view text) { return Find(id, text).has_value(); }
   absl::Status Produce() {
-    absl::Status status = absl::UnknownError("not answered");
-    pair_.Produce("new", "value", [&status](auto outcome) { status = outcome.status(); });
+    const auto status = std::make_shared<absl::Status>(absl::UnknownError("not answered"));
+    pair_.Produce("new", "value", [status](auto outcome) { *status = outcome.status(); });
     pair_.Run(1);
-    return status;
+    return *status;
   }
   absl::Status Read(int64_t offset) {
     pair_.Read(kFirst, Offset(offset));
