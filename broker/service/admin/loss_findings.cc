@@ -175,9 +175,9 @@ void AddStuckDeadLetters(const std::vector<QueueWatch::Sample>& queues, BrokerId
   finding.message = Cat("Dead letters can't be written for queue ", Enumerated(names), ". ",
                         names.size() > 1 ? "The first error: " : "", FromAbsl(first.message()));
   finding.action =
-      "'catamaran queue describe QUEUE' shows the error of each partition. Fix the topic for dead "
-      "letters, or name another one in the queue's setting errors.deadletterqueue.topic.name. No "
-      "record is lost, but a partition with 10,000 unwritten dead letters delivers nothing.";
+      "'catamaran queue describe QUEUE' shows the error of each partition. Fix its cause, or name "
+      "another topic in the queue's setting errors.deadletterqueue.topic.name. No record is lost, "
+      "but a partition with 10,000 unwritten dead letters delivers nothing.";
   finding.count = std::ssize(names);
 }
 

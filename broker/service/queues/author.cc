@@ -89,6 +89,14 @@ absl::Status MakeAuthor(const Caller& caller, const metadata::ConfigValues& befo
                        " bytes, so it can't set up dead letters. Use another login."));
 }
 
+absl::Status AuthorIsUnfit(const Caller& author, const char* why) {
+  return MakeError(
+      Reason::kPermissionDenied,
+      Cat(Shown(author.principal), " ", why,
+          ", and the dead letters are written in its name. To take them over, run 'catamaran queue "
+          "alter QUEUE --dead-letters TOPIC' with the same topic."));
+}
+
 }  // namespace
 
 absl::Status AuthorizeDeadLetterSettings(const ServiceContext& context, const Caller& caller,
@@ -142,21 +150,18 @@ absl::Status AuthorizeDeadLetters(const ServiceContext& context, const DeadLette
   });
   const Authorizer& authorizer = *context.authorizer;
   const auto [author, is_deleted] = ReadAuthor(stored->second, *image);
-  absl::Status allowed = authorizer.Authorize(author, Operation::kWrite, TopicNamed(dead.to));
-  if (is_deleted && authorizer.Explain(author, Operation::kWrite, TopicNamed(dead.to)).enforced) {
-    allowed = MakeError(Reason::kPermissionDenied, Cat(Shown(author.principal), " was deleted."));
+  const NamedResource target = TopicNamed(dead.to);
+  if (is_deleted && authorizer.Explain(author, Operation::kWrite, target).enforced) {
+    return AuthorIsUnfit(author, "was deleted");
   }
-  if (allowed.ok() && has_copies) {
-    std::vector<std::string> topics = metadata::EffectiveQueueConfig(settings).topics;
-    if (!topics.empty()) topics = {dead.topic};
-    allowed = AuthorizeCopies(authorizer, author, dead.queue, topics);
-  }
-  if (ReasonOf(allowed) != Reason::kPermissionDenied) return allowed;
-  return MakeError(Reason::kPermissionDenied,
-                   Cat("Whoever has set up the dead letters has lost a right that they need. To "
-                       "take them over, set only ",
-                       metadata::kDeadLetterTopicName, " to '", dead.to, "' again. ",
-                       FromAbsl(allowed.message())));
+  absl::Status allowed = authorizer.Authorize(author, Operation::kWrite, target);
+  if (absl::IsPermissionDenied(allowed)) return AuthorIsUnfit(author, "can't write to their topic");
+  if (!allowed.ok() || !has_copies) return allowed;
+  std::vector<std::string> topics = metadata::EffectiveQueueConfig(settings).topics;
+  if (!topics.empty()) topics = {dead.topic};
+  allowed = AuthorizeCopies(authorizer, author, dead.queue, topics);
+  if (!absl::IsPermissionDenied(allowed)) return allowed;
+  return AuthorIsUnfit(author, "lacks a right to copy the queue's records");
 }
 
 }  // namespace catamaran::broker
