@@ -22,7 +22,7 @@ MEGABYTE = b"x" * 1_000_000
 
 def said(cluster, *words, stdin=b""):
     done = brokers.run(cluster.addresses, *map(str, words), stdin=stdin)
-    return (done.stdout + done.stderr).decode()
+    return (done.stdout + done.stderr).decode(errors="replace")
 
 
 def finding(cluster, kind):
@@ -175,12 +175,16 @@ class Losses(unittest.TestCase):
         self.assertEqual([record["value"] for record in cluster.records("t")], ["b"])
 
     def damage_everywhere(self, cluster, partition):
+        """While all brokers are down: one that returned earlier could repair itself from the others."""
         for broker in cluster.brokers:
-            broker.stop()
+            broker.process.send_signal(signal.SIGTERM)
+        for broker in cluster.brokers:
+            broker.wait(brokers.WAIT_SECONDS_MAX)
             damage(broker, partition, 70)
-            broker.start()
-            brokers.wait_for("three running brokers", lambda: not finding(cluster, "broker_fenced")
-                             and not finding(cluster, "broker_stopped"))
+        for broker in cluster.brokers:
+            broker.spawn()
+        for broker in cluster.brokers:
+            broker.wait_until_ready()
 
     def follow_the_advice(self, cluster, topic):
         def succeeds():  # the lead can still pass to a replica that hasn't met its damage
