@@ -1,5 +1,5 @@
 // One partition of a queue at its leader: which records wait, who has them, and what must be
-// stored. A core without threads, clock or I/O. README.md has its invariants.
+// stored. A core without threads, clock or I/O. docs/invariants.md has its rules.
 //
 //   core.Verify(...); core.Learn(...);     what the log has
 //   core.Acquire(...); core.Settle(...);   what workers do; Tick(now) comes first

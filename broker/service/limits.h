@@ -33,9 +33,9 @@ inline constexpr int64_t kFetchStreamBufferBytesMin = 64 << 10;
 // Set by the broker's configuration.
 struct ApiLimits {
   size_t request_bytes_max = 16u << 20;  // one message, either way
-  // Bytes of batches that may be unanswered on one append stream or produce session.
-  // Of an append stream's requests without an answer. Below request_bytes_max, so that one which is
-  // refused for its size came alone.
+  // Bytes of requests without an answer, on one append stream or produce session. The limit is
+  // below request_bytes_max, so that a request which is refused for its size was the only one
+  // without an answer.
   int64_t stream_window_bytes = 15 << 20;
   // Bytes read ahead of what the reader has taken, on one fetch stream; with many streams each gets
   // an equal part of `fetch_buffers_bytes` instead, but no less than kFetchStreamBufferBytesMin.

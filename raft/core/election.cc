@@ -111,7 +111,7 @@ void Raft::HearLeader(const ReplicaId& leader) {
   std::get<Follower>(role_).election_deadline = RandomElectionDeadline();
 }
 
-// A configuration is appended only after the one before it was committed (R13 in README.md). So
+// A configuration is appended only after the one before it was committed (R13 in invariants.md). So
 // only the last one of a log can be uncommitted, even though a restart forgets the commit index.
 const Membership& Raft::CommittedMembership() const {
   return memberships_.At(std::max(commit_, membership_index() - 1));

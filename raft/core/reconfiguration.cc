@@ -24,8 +24,8 @@ bool Raft::changing() const {
   return ProposedMembership().is_joint() || membership_index() > commit_;
 }
 
-// R13, R18 (README.md): one change at a time, and none before an entry of the leader's own term is
-// committed. (This is the erratum of the single-server change: otherwise two leaders could each
+// R13, R18 (invariants.md): one change at a time, and none before an entry of the leader's own term
+// is committed. (This is the erratum of the single-server change: otherwise two leaders could each
 // have a change that the other lacks.)
 RejectReason Raft::CheckChange(const Leader& leader) const {
   if (leader.transfer) return RejectReason::kTransferring;
@@ -130,7 +130,7 @@ void Raft::AdoptPeers(Leader* leader) {
 }
 
 // Also called when later entries are committed: a leader that inherits a joint configuration leaves
-// it only after an entry of its own term (R14 in README.md).
+// it only after an entry of its own term (R14 in invariants.md).
 void Raft::OnMembershipCommitted() {
   auto* leader = std::get_if<Leader>(&role_);
   const bool is_member = FindMember(membership(), config_.self) != nullptr;

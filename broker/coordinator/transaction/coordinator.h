@@ -1,5 +1,5 @@
 // Coordinates the transactions of one partition of __transaction_state: a core without threads,
-// clock or I/O (../core.h). README.md has its invariants. One owner.
+// clock or I/O (../core.h). docs/invariants.md has its rules. One owner.
 #pragma once
 
 #include <functional>

@@ -51,7 +51,7 @@ struct OpenTransactionStats {
   Duration oldest_age{0};  // since this broker first saw it
 };
 
-// Thread-safe. Each method calls its reply exactly once, on any thread, and begins with Authorize.
+// Thread-safe. Each method calls its reply exactly once, on any thread. Most begin with Authorize.
 // kLeaderUnknown: another broker coordinates the id (see Locate), or none does at present.
 class Transactions {
  public:

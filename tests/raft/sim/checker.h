@@ -1,4 +1,4 @@
-// The invariants R1 to R20 (raft/core/README.md), checked from outside: it sees every core and
+// The invariants R1 to R20 (docs/invariants.md), checked from outside: it sees every core and
 // every disk, keeps its own copy of each log, and its own map C of what was committed. Each check
 // runs after each event, on the replica that the event touched.
 #pragma once
