@@ -18,6 +18,9 @@ set(CATAMARAN_FLAGS_TEST "")
 if(CATAMARAN_SANITIZE)
   set(CATAMARAN_FLAGS_COLD -O0)
   set(CATAMARAN_FLAGS_TEST -O0)
+  if(CATAMARAN_SANITIZE STREQUAL "thread")
+    set(CATAMARAN_FLAGS_HOT -O0)  # its tests take seconds, and optimizing for them takes minutes
+  endif()
 elseif(CMAKE_BUILD_TYPE STREQUAL "Release")
   # Not -O0: the linker can take a template's instance from a cold unit for a hot one, too.
   set(CATAMARAN_FLAGS_COLD -O1 -g0)

@@ -18,7 +18,7 @@
 # CATAMARAN_SIM_SCALE  runs so many times the usual number of seeds: 1
 # CATAMARAN_FUZZ_RUNS  inputs that each fuzzer tries, in place of its own number
 # CATAMARAN_ASAN=all   the stage asan also runs the tests that wait or are slow there, as with --all
-# CATAMARAN_MEANWHILE  a preset whose tree is compiled while the tests of the stage test wait: none
+# CATAMARAN_MEANWHILE  a preset whose tree is compiled whenever the stages leave a processor idle: none
 # CATAMARAN_KAFKA      the parts of the stage kafka, as tests/kafka/run.sh takes them: all
 # CATAMARAN_JOBS       parallel jobs: as many as there are processors
 set -euo pipefail
@@ -205,16 +205,15 @@ stage_sim() {
 
 stage_quickstart() { timeout 3600 bash deploy/quickstart.sh </dev/null; }
 
-# Ends with the stage. Its errors come again when that tree's own stage compiles the rest.
+# Ends with this script. Its errors come again when that tree's own stage compiles the rest.
 compile_meanwhile() {
   configure "$1" || return 0
-  nice -n 19 ninja -C "build/$1" -j "$jobs" &>/dev/null &
+  nice -n 19 ninja -C "build/$1" -j "$jobs" </dev/null &>/dev/null &
   trap 'kill $! 2>/dev/null || true; wait' EXIT
 }
 
 stage_test() {
   build release
-  [[ -z ${CATAMARAN_MEANWHILE:-} ]] || compile_meanwhile "$CATAMARAN_MEANWHILE"
   if is_chosen lint; then
     run_ctest --preset release --label-exclude '^lint$'
   else
@@ -341,6 +340,7 @@ for stage in "${STAGES[@]}"; do
     failed+=("$name")
   fi
   say "${results[-1]}"
+  [[ $name != deps || -z ${CATAMARAN_MEANWHILE:-} ]] || compile_meanwhile "$CATAMARAN_MEANWHILE"
 done
 printf '\nAll stages, %d s:\n' "$SECONDS"
 printf '  %s\n' "${results[@]}"
