@@ -14,9 +14,9 @@ catamaran_library(
   NAME catamaran_client
   SOURCES driver/consumer.cc driver/group_consumer.cc driver/producer.cc rpc/append_connection.cc rpc/append_encoder.cc
           rpc/convert.cc rpc/credentials.cc rpc/group_convert.cc rpc/queue_executor.cc rpc/rpc_client.cc rpc/rpc_status.cc
-  COLD driver/admin.cc driver/admin_brokers.cc driver/admin_configs.cc driver/admin_groups.cc driver/admin_partitions.cc
-       driver/admin_security.cc driver/admin_transactions.cc driver/process.cc driver/queue_admin.cc
-       driver/queue_consumer.cc driver/schema_registry.cc driver/silence_watch.cc driver/writer.cc rpc/admin_convert.cc
-       rpc/cluster_convert.cc rpc/receive_stream.cc rpc/transaction_convert.cc
+  COLD driver/admin.cc driver/admin_brokers.cc driver/admin_call.cc driver/admin_configs.cc driver/admin_groups.cc
+       driver/admin_partitions.cc driver/admin_security.cc driver/admin_transactions.cc driver/process.cc
+       driver/queue_admin.cc driver/queue_consumer.cc driver/schema_registry.cc driver/silence_watch.cc driver/writer.cc
+       rpc/admin_convert.cc rpc/cluster_convert.cc rpc/receive_stream.cc rpc/transaction_convert.cc
   DEPS catamaran_client_core catamaran_proto)
 target_compile_features(catamaran_client INTERFACE cxx_std_20)

@@ -22,6 +22,10 @@
 #include "client/security.h"
 #include "client/transaction.h"
 
+namespace google::protobuf {
+class Message;
+}
+
 namespace catamaran::client {
 
 struct PartitionDescription {
@@ -110,16 +114,28 @@ struct OffsetAnswer {
 };
 
 // Thread-safe, with one thread. Calls are retried on other brokers, also if one hangs, until
-// ClientOptions::request_timeout. Changes have a request id, so retrying them is safe. Besides its
-// own errors, every call can return kDeadlineExceeded or kLeaderUnknown (no broker can be reached,
-// and nothing was changed) and kOutcomeUnknown (the change might have been made), and
-// kTlsFailed, kUnauthenticated, kLoginExpired and kPermissionDenied.
+// ClientOptions::request_timeout. A retry never makes a change twice. Besides its own errors, every
+// call can return kDeadlineExceeded or kLeaderUnknown (no broker can be reached, and nothing was
+// changed) and kOutcomeUnknown (the change might have been made), and kTlsFailed, kUnauthenticated,
+// kLoginExpired and kPermissionDenied.
 class Admin {
  public:
   static absl::StatusOr<std::unique_ptr<Admin>> Create(const ClientOptions& options);
   ~Admin();
   Admin(const Admin&) = delete;
   Admin& operator=(const Admin&) = delete;
+
+  // Makes any call of proto/catamaran/v1 that isn't a stream. The request's type says which one:
+  //   admin->Call<v1::ListBrokersResponse>(v1::ListBrokersRequest())
+  // "Administration" in client/README.md says when it's retried. kInvalidArgument: no such call has
+  // these two messages.
+  template <class Response>
+  absl::StatusOr<Response> Call(const google::protobuf::Message& request) {
+    Response response;
+    if (absl::Status status = Call(request, &response); !status.ok()) return status;
+    return response;
+  }
+  absl::Status Call(const google::protobuf::Message& request, google::protobuf::Message* response);
 
   // With `validate_only`, this and all other methods only validate the request. kTopicExists,
   // kInvalidTopicName, kInvalidConfig, kInvalidArgument, kReplicationUnavailable,
@@ -298,8 +314,6 @@ class Admin {
   absl::StatusOr<BudgetList> ListBudgets(std::string_view principal = "");
 
  private:
-  friend class QueueAdmin;
-  friend class SchemaRegistry;
   friend class Writer;
   class Impl;
   explicit Admin(std::unique_ptr<Impl> impl);

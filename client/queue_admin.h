@@ -105,7 +105,6 @@ class QueueAdmin {
                                              bool validate_only = false);
 
  private:
-  class Calls;
   explicit QueueAdmin(std::unique_ptr<Admin> admin) : admin_(std::move(admin)) {}
 
   const std::unique_ptr<Admin> admin_;  // for its connections and retries

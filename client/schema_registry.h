@@ -162,7 +162,6 @@ class SchemaRegistry {
                                                           const SchemaSettingsChange& change);
 
  private:
-  class Calls;
   explicit SchemaRegistry(std::unique_ptr<Admin> admin) : admin_(std::move(admin)) {}
 
   const std::unique_ptr<Admin> admin_;  // for its connections and retries

@@ -25,6 +25,9 @@ foreach(header client/admin.h client/client_options.h client/cluster.h client/co
   install(FILES ${PROJECT_SOURCE_DIR}/${header} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/catamaran/${folder}
           COMPONENT dev)
 endforeach()
+# The messages that Admin::Call takes and returns.
+install(DIRECTORY ${PROJECT_BINARY_DIR}/proto/catamaran/v1 DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/catamaran/catamaran
+        COMPONENT dev FILES_MATCHING PATTERN "*.pb.h" PATTERN "*.grpc.pb.h" EXCLUDE)
 configure_package_config_file(
   ${PROJECT_SOURCE_DIR}/cmake/catamaranConfig.cmake.in ${PROJECT_BINARY_DIR}/catamaranConfig.cmake
   INSTALL_DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/catamaran)

@@ -22,12 +22,7 @@ absl::StatusOr<std::vector<BrokerDetails>> Admin::ListBrokers() {
   std::vector<BrokerDetails> brokers;
   v1::ListBrokersRequest request;
   do {
-    CATAMARAN_ASSIGN_OR_RETURN(
-        v1::ListBrokersResponse response,
-        impl_->Invoke<v1::ListBrokersResponse>(
-            Impl::Repeat::kRead, [&](Impl::Peer& peer, grpc::ClientContext* context, auto* out) {
-              return peer.brokers->ListBrokers(context, request, out);
-            }));
+    CATAMARAN_ASSIGN_OR_RETURN(const auto response, Call<v1::ListBrokersResponse>(request));
     for (const v1::BrokerDescription& broker : response.brokers()) {
       brokers.push_back(rpc::FromProto(broker));
     }
@@ -39,12 +34,7 @@ absl::StatusOr<std::vector<BrokerDetails>> Admin::ListBrokers() {
 absl::StatusOr<BrokerDetails> Admin::DescribeBroker(BrokerId broker) {
   v1::DescribeBrokerRequest request;
   request.set_broker_id(broker.value());
-  CATAMARAN_ASSIGN_OR_RETURN(
-      v1::DescribeBrokerResponse response,
-      impl_->Invoke<v1::DescribeBrokerResponse>(
-          Impl::Repeat::kRead, [&](Impl::Peer& peer, grpc::ClientContext* context, auto* out) {
-            return peer.brokers->DescribeBroker(context, request, out);
-          }));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, Call<v1::DescribeBrokerResponse>(request));
   return rpc::FromProto(response.broker());
 }
 
@@ -52,12 +42,9 @@ absl::StatusOr<BrokerChange> Admin::DrainBroker(BrokerId broker,
                                                 std::optional<int64_t> broker_epoch,
                                                 bool validate_only) {
   const auto request = ForBroker<v1::DrainBrokerRequest>(broker, broker_epoch, validate_only);
-  CATAMARAN_ASSIGN_OR_RETURN(v1::DrainBrokerResponse response,
-                             impl_->Invoke<v1::DrainBrokerResponse>(
-                                 Impl::RepeatOf(broker_epoch.has_value()),
-                                 [&](Impl::Peer& peer, grpc::ClientContext* context, auto* out) {
-                                   return peer.brokers->DrainBroker(context, request, out);
-                                 }));
+  CATAMARAN_ASSIGN_OR_RETURN(
+      const auto response,
+      impl_->Invoke<v1::DrainBrokerResponse>(Impl::RepeatOf(broker_epoch.has_value()), request));
   return BrokerChange{response.changed(), rpc::FromProto(response.broker())};
 }
 
@@ -65,12 +52,9 @@ absl::StatusOr<BrokerChange> Admin::UndrainBroker(BrokerId broker,
                                                   std::optional<int64_t> broker_epoch,
                                                   bool validate_only) {
   const auto request = ForBroker<v1::UndrainBrokerRequest>(broker, broker_epoch, validate_only);
-  CATAMARAN_ASSIGN_OR_RETURN(v1::UndrainBrokerResponse response,
-                             impl_->Invoke<v1::UndrainBrokerResponse>(
-                                 Impl::RepeatOf(broker_epoch.has_value()),
-                                 [&](Impl::Peer& peer, grpc::ClientContext* context, auto* out) {
-                                   return peer.brokers->UndrainBroker(context, request, out);
-                                 }));
+  CATAMARAN_ASSIGN_OR_RETURN(
+      const auto response,
+      impl_->Invoke<v1::UndrainBrokerResponse>(Impl::RepeatOf(broker_epoch.has_value()), request));
   return BrokerChange{response.changed(), rpc::FromProto(response.broker())};
 }
 
@@ -79,24 +63,14 @@ absl::StatusOr<RestartCheck> Admin::CheckRestart(BrokerId broker, RestartMoment 
   request.set_broker_id(broker.value());
   request.set_moment(moment == RestartMoment::kAfter ? v1::RESTART_MOMENT_AFTER
                                                      : v1::RESTART_MOMENT_BEFORE);
-  CATAMARAN_ASSIGN_OR_RETURN(
-      v1::CheckRestartResponse response,
-      impl_->Invoke<v1::CheckRestartResponse>(
-          Impl::Repeat::kRead, [&](Impl::Peer& peer, grpc::ClientContext* context, auto* out) {
-            return peer.brokers->CheckRestart(context, request, out);
-          }));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, Call<v1::CheckRestartResponse>(request));
   return rpc::FromProto(response);
 }
 
 absl::StatusOr<BrokerClock> Admin::DescribeClock(BrokerId broker) {
   v1::DescribeClockRequest request;
   request.set_broker_id(broker.value());
-  CATAMARAN_ASSIGN_OR_RETURN(
-      v1::DescribeClockResponse response,
-      impl_->Invoke<v1::DescribeClockResponse>(
-          Impl::Repeat::kRead, [&](Impl::Peer& peer, grpc::ClientContext* context, auto* out) {
-            return peer.brokers->DescribeClock(context, request, out);
-          }));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, Call<v1::DescribeClockResponse>(request));
   return rpc::FromProto(response.clock());
 }
 
@@ -104,32 +78,19 @@ absl::StatusOr<ClockConfirmation> Admin::ConfirmClock(BrokerId broker, bool vali
   v1::ConfirmClockRequest request;
   request.set_broker_id(broker.value());
   request.set_validate_only(validate_only);
-  CATAMARAN_ASSIGN_OR_RETURN(
-      v1::ConfirmClockResponse response,
-      impl_->Invoke<v1::ConfirmClockResponse>(
-          Impl::Repeat::kSafe, [&](Impl::Peer& peer, grpc::ClientContext* context, auto* out) {
-            return peer.brokers->ConfirmClock(context, request, out);
-          }));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, Call<v1::ConfirmClockResponse>(request));
   return ClockConfirmation{response.changed(), rpc::FromProto(response.clock())};
 }
 
 absl::StatusOr<HealthReport> Admin::CheckHealth() {
-  CATAMARAN_ASSIGN_OR_RETURN(
-      v1::GetClusterHealthResponse response,
-      impl_->Invoke<v1::GetClusterHealthResponse>(
-          Impl::Repeat::kRead, [&](Impl::Peer& peer, grpc::ClientContext* context, auto* out) {
-            return peer.cluster->GetClusterHealth(context, v1::GetClusterHealthRequest(), out);
-          }));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response,
+                             Call<v1::GetClusterHealthResponse>(v1::GetClusterHealthRequest()));
   return rpc::FromProto(response);
 }
 
 absl::StatusOr<std::vector<CheckResult>> Admin::DiagnoseCluster() {
-  CATAMARAN_ASSIGN_OR_RETURN(
-      v1::DiagnoseClusterResponse response,
-      impl_->Invoke<v1::DiagnoseClusterResponse>(
-          Impl::Repeat::kRead, [&](Impl::Peer& peer, grpc::ClientContext* context, auto* out) {
-            return peer.cluster->DiagnoseCluster(context, v1::DiagnoseClusterRequest(), out);
-          }));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response,
+                             Call<v1::DiagnoseClusterResponse>(v1::DiagnoseClusterRequest()));
   std::vector<CheckResult> results;
   for (const v1::CheckResult& result : response.results()) {
     const CheckLevel level = v1::CheckLevel_IsValid(result.level())
@@ -148,13 +109,7 @@ absl::StatusOr<ElectionResult> Admin::ElectLeaders(const Election& election, boo
   request.set_election_type(election.unclean ? v1::ELECTION_TYPE_UNCLEAN
                                              : v1::ELECTION_TYPE_PREFERRED);
   request.set_validate_only(validate_only);
-  // Can be repeated: a broker that already leads isn't elected again.
-  CATAMARAN_ASSIGN_OR_RETURN(
-      v1::ElectLeadersResponse response,
-      impl_->Invoke<v1::ElectLeadersResponse>(
-          Impl::Repeat::kSafe, [&](Impl::Peer& peer, grpc::ClientContext* context, auto* out) {
-            return peer.cluster->ElectLeaders(context, request, out);
-          }));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, Call<v1::ElectLeadersResponse>(request));
   return ElectionResult{response.changed_count(), response.leaderless_count()};
 }
 
@@ -163,12 +118,7 @@ absl::StatusOr<FeatureLevelChange> Admin::FinalizeUpgrade(int32_t feature_level,
   v1::FinalizeUpgradeRequest request;
   request.set_feature_level(feature_level);
   request.set_validate_only(validate_only);
-  CATAMARAN_ASSIGN_OR_RETURN(
-      v1::FinalizeUpgradeResponse response,
-      impl_->Invoke<v1::FinalizeUpgradeResponse>(
-          Impl::Repeat::kSafe, [&](Impl::Peer& peer, grpc::ClientContext* context, auto* out) {
-            return peer.cluster->FinalizeUpgrade(context, request, out);
-          }));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, Call<v1::FinalizeUpgradeResponse>(request));
   return FeatureLevelChange{response.feature_level(), response.previous_feature_level()};
 }
 

@@ -11,12 +11,7 @@ absl::StatusOr<GroupList> Admin::ListGroups() {
   GroupList list;
   v1::ListGroupsRequest request;
   do {
-    CATAMARAN_ASSIGN_OR_RETURN(
-        v1::ListGroupsResponse response,
-        impl_->Invoke<v1::ListGroupsResponse>(
-            Impl::Repeat::kRead, [&](Impl::Peer& peer, grpc::ClientContext* context, auto* out) {
-              return peer.groups->ListGroups(context, request, out);
-            }));
+    CATAMARAN_ASSIGN_OR_RETURN(const auto response, Call<v1::ListGroupsResponse>(request));
     for (const v1::ListGroupsResponse::Summary& group : response.groups()) {
       list.groups.push_back(rpc::FromProto(group));
     }
@@ -29,12 +24,7 @@ absl::StatusOr<GroupList> Admin::ListGroups() {
 absl::StatusOr<GroupDescription> Admin::DescribeGroup(std::string_view group) {
   v1::DescribeGroupRequest request;
   request.set_group(std::string(group));
-  CATAMARAN_ASSIGN_OR_RETURN(
-      v1::DescribeGroupResponse response,
-      impl_->Invoke<v1::DescribeGroupResponse>(
-          Impl::Repeat::kRead, [&](Impl::Peer& peer, grpc::ClientContext* context, auto* out) {
-            return peer.groups->DescribeGroup(context, request, out);
-          }));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, Call<v1::DescribeGroupResponse>(request));
   return rpc::FromProto(response);
 }
 
@@ -52,13 +42,7 @@ absl::StatusOr<std::vector<PositionResult>> Admin::AlterGroupPositions(
   }
   request.set_fence_members(change.fence_members);
   request.set_validate_only(validate_only);
-  // A repetition would also overwrite offsets that members have committed since.
-  CATAMARAN_ASSIGN_OR_RETURN(v1::AlterOffsetsResponse response,
-                             impl_->Invoke<v1::AlterOffsetsResponse>(
-                                 Impl::RepeatOf(validate_only),
-                                 [&](Impl::Peer& peer, grpc::ClientContext* context, auto* out) {
-                                   return peer.groups->AlterOffsets(context, request, out);
-                                 }));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, Call<v1::AlterOffsetsResponse>(request));
   return rpc::FromProto(response);
 }
 
@@ -66,13 +50,7 @@ absl::Status Admin::DeleteGroup(std::string_view group, bool validate_only) {
   v1::DeleteGroupRequest request;
   request.set_group(std::string(group));
   request.set_validate_only(validate_only);
-  return impl_
-      ->Invoke<v1::DeleteGroupResponse>(
-          Impl::RepeatOf(validate_only),
-          [&](Impl::Peer& peer, grpc::ClientContext* context, auto* out) {
-            return peer.groups->DeleteGroup(context, request, out);
-          })
-      .status();
+  return Call<v1::DeleteGroupResponse>(request).status();
 }
 
 }  // namespace catamaran::client

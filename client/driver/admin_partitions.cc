@@ -45,25 +45,14 @@ absl::StatusOr<int32_t> Admin::ReassignPartitions(
     WriteIds(assignment.expected_replicas, out->mutable_expected_replicas());
   }
   request.set_validate_only(validate_only);
-  // Can be repeated: a partition that is already moving there isn't changed.
-  CATAMARAN_ASSIGN_OR_RETURN(
-      v1::ReassignPartitionsResponse response,
-      impl_->Invoke<v1::ReassignPartitionsResponse>(
-          Impl::Repeat::kSafe, [&](Impl::Peer& peer, grpc::ClientContext* context, auto* out) {
-            return peer.partitions->ReassignPartitions(context, request, out);
-          }));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, Call<v1::ReassignPartitionsResponse>(request));
   return response.changed_count();
 }
 
 absl::StatusOr<std::vector<PartitionAssignment>> Admin::PlanRebalance(int32_t copies_max) {
   v1::PlanRebalanceRequest request;
   request.set_copies_max(copies_max);
-  CATAMARAN_ASSIGN_OR_RETURN(
-      v1::PlanRebalanceResponse response,
-      impl_->Invoke<v1::PlanRebalanceResponse>(
-          Impl::Repeat::kRead, [&](Impl::Peer& peer, grpc::ClientContext* context, auto* out) {
-            return peer.partitions->PlanRebalance(context, request, out);
-          }));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, Call<v1::PlanRebalanceResponse>(request));
   std::vector<PartitionAssignment> plan;
   for (const v1::PartitionAssignment& assignment : response.assignments()) {
     plan.push_back(AssignmentOf(assignment));
@@ -80,14 +69,12 @@ absl::StatusOr<std::map<BrokerId, ReplicaSizes>> Admin::ListReplicaSizes() {
     // A broker that hangs leaves time for the others.
     const Duration wait =
         std::min(impl_->options().connect_timeout, (deadline - SystemClock().Now()) / 2);
-    const auto response = impl_->InvokeAt<v1::ListReplicaSizesResponse>(
-        broker.broker.address, SystemClock().Now() + wait,
-        [](Impl::Peer& peer, grpc::ClientContext* context, auto* out) {
-          return peer.partitions->ListReplicaSizes(context, v1::ListReplicaSizesRequest(), out);
-        });
-    if (!response.ok()) continue;
+    v1::ListReplicaSizesResponse response;
+    const absl::Status asked = impl_->InvokeAt(broker.broker.address, SystemClock().Now() + wait,
+                                               v1::ListReplicaSizesRequest(), &response);
+    if (!asked.ok()) continue;
     ReplicaSizes& sizes = all[broker.broker.broker_id];
-    for (const v1::ReplicaSize& replica : response->replicas()) {
+    for (const v1::ReplicaSize& replica : response.replicas()) {
       sizes[{replica.topic(), PartitionIndex(replica.partition())}] = replica.size_bytes();
     }
   }
@@ -98,12 +85,8 @@ absl::StatusOr<BrokerChange> Admin::DecommissionBroker(BrokerId broker, bool val
   v1::DecommissionBrokerRequest request;
   request.set_broker_id(broker.value());
   request.set_validate_only(validate_only);
-  CATAMARAN_ASSIGN_OR_RETURN(
-      v1::DecommissionBrokerResponse response,
-      impl_->Invoke<v1::DecommissionBrokerResponse>(
-          Impl::Repeat::kSafe, [&](Impl::Peer& peer, grpc::ClientContext* context, auto* out) {
-            return peer.brokers->DecommissionBroker(context, request, out);
-          }));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, impl_->Invoke<v1::DecommissionBrokerResponse>(
+                                                      Impl::Repeat::kSafe, request));
   return BrokerChange{response.changed(), rpc::FromProto(response.broker())};
 }
 
@@ -111,12 +94,8 @@ absl::StatusOr<BrokerChange> Admin::RecommissionBroker(BrokerId broker, bool val
   v1::RecommissionBrokerRequest request;
   request.set_broker_id(broker.value());
   request.set_validate_only(validate_only);
-  CATAMARAN_ASSIGN_OR_RETURN(
-      v1::RecommissionBrokerResponse response,
-      impl_->Invoke<v1::RecommissionBrokerResponse>(
-          Impl::Repeat::kSafe, [&](Impl::Peer& peer, grpc::ClientContext* context, auto* out) {
-            return peer.brokers->RecommissionBroker(context, request, out);
-          }));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, impl_->Invoke<v1::RecommissionBrokerResponse>(
+                                                      Impl::Repeat::kSafe, request));
   return BrokerChange{response.changed(), rpc::FromProto(response.broker())};
 }
 

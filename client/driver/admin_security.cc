@@ -7,8 +7,6 @@
 namespace catamaran::client {
 namespace {
 
-using SecurityStub = v1::SecurityService::Stub;
-
 static_assert(int{v1::ACL_RESOURCE_TRANSACTIONAL_ID} == int(AclResource::kTransactionalId));
 static_assert(int{v1::ACL_PATTERN_PREFIXED} == int(AclPattern::kPrefixed));
 static_assert(int{v1::ACL_EFFECT_ALLOW} == int(AclEffect::kAllow));
@@ -42,15 +40,13 @@ User UserFrom(const v1::User& user) {
           {user.mechanisms().begin(), user.mechanisms().end()}};
 }
 
-v1::UpdateUserRequest UserRequest(const UserChange& change, v1::UserExpectation expectation,
-                                  const std::string& request_id) {
+v1::UpdateUserRequest UserRequest(const UserChange& change, v1::UserExpectation expectation) {
   v1::UpdateUserRequest request;
   request.set_name(change.name);
   if (change.password.has_value()) request.set_password(*change.password);
   for (const std::string& group : change.add_groups) request.add_add_groups(group);
   for (const std::string& group : change.remove_groups) request.add_remove_groups(group);
   request.set_expectation(expectation);
-  request.set_request_id(request_id);
   return request;
 }
 
@@ -64,9 +60,7 @@ Quota QuotaFrom(const v1::Quota& from) {
 }  // namespace
 
 absl::StatusOr<Identity> Admin::Login() {
-  CATAMARAN_ASSIGN_OR_RETURN(
-      const auto response,
-      impl_->InvokeSecurity(Impl::Repeat::kRead, v1::LoginRequest(), &SecurityStub::Login));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, Call<v1::LoginResponse>(v1::LoginRequest()));
   Identity identity{response.principal(),
                     {response.groups().begin(), response.groups().end()},
                     response.token(),
@@ -76,61 +70,49 @@ absl::StatusOr<Identity> Admin::Login() {
 }
 
 absl::StatusOr<std::vector<User>> Admin::ListUsers() {
-  CATAMARAN_ASSIGN_OR_RETURN(
-      const auto response,
-      impl_->InvokeSecurity(Impl::Repeat::kRead, v1::ListUsersRequest(), &SecurityStub::ListUsers));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response,
+                             Call<v1::ListUsersResponse>(v1::ListUsersRequest()));
   std::vector<User> users;
   for (const v1::User& user : response.users()) users.push_back(UserFrom(user));
   return users;
 }
 
 absl::StatusOr<User> Admin::CreateUser(const UserChange& user) {
-  const auto request = UserRequest(user, v1::USER_EXPECTATION_NEW, impl_->NewRequestId());
-  CATAMARAN_ASSIGN_OR_RETURN(
-      const auto response,
-      impl_->InvokeSecurity(Impl::Repeat::kSafe, request, &SecurityStub::UpdateUser));
+  const auto request = UserRequest(user, v1::USER_EXPECTATION_NEW);
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, Call<v1::UpdateUserResponse>(request));
   return UserFrom(response.user());
 }
 
 absl::StatusOr<User> Admin::AlterUser(const UserChange& change) {
-  const auto request = UserRequest(change, v1::USER_EXPECTATION_EXISTING, impl_->NewRequestId());
-  CATAMARAN_ASSIGN_OR_RETURN(
-      const auto response,
-      impl_->InvokeSecurity(Impl::Repeat::kSafe, request, &SecurityStub::UpdateUser));
+  const auto request = UserRequest(change, v1::USER_EXPECTATION_EXISTING);
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, Call<v1::UpdateUserResponse>(request));
   return UserFrom(response.user());
 }
 
 absl::Status Admin::DeleteUser(std::string_view name) {
   v1::DeleteUserRequest request;
   request.set_name(std::string(name));
-  request.set_request_id(impl_->NewRequestId());
-  return impl_->InvokeSecurity(Impl::Repeat::kSafe, request, &SecurityStub::DeleteUser).status();
+  return Call<v1::DeleteUserResponse>(request).status();
 }
 
 absl::StatusOr<std::vector<Acl>> Admin::ListAcls(const Acl& filter) {
   v1::ListAclsRequest request;
   FillAcl(filter, request.mutable_filter());
-  CATAMARAN_ASSIGN_OR_RETURN(
-      const auto response,
-      impl_->InvokeSecurity(Impl::Repeat::kRead, request, &SecurityStub::ListAcls));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, Call<v1::ListAclsResponse>(request));
   return AclsIn(response);
 }
 
 absl::StatusOr<int32_t> Admin::CreateAcls(const std::vector<Acl>& acls) {
   v1::CreateAclsRequest request;
   for (const Acl& acl : acls) FillAcl(acl, request.add_acls());
-  CATAMARAN_ASSIGN_OR_RETURN(
-      const auto response,
-      impl_->InvokeSecurity(Impl::Repeat::kSafe, request, &SecurityStub::CreateAcls));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, Call<v1::CreateAclsResponse>(request));
   return response.created();
 }
 
 absl::StatusOr<std::vector<Acl>> Admin::DeleteAcls(const std::vector<Acl>& filters) {
   v1::DeleteAclsRequest request;
   for (const Acl& filter : filters) FillAcl(filter, request.add_filters());
-  CATAMARAN_ASSIGN_OR_RETURN(
-      const auto response,
-      impl_->InvokeSecurity(Impl::Repeat::kSafe, request, &SecurityStub::DeleteAcls));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, Call<v1::DeleteAclsResponse>(request));
   return AclsIn(response);
 }
 
@@ -142,17 +124,14 @@ absl::StatusOr<AccessAnswer> Admin::CheckAccess(const AccessQuestion& question) 
   request.set_name(question.name);
   for (const std::string& group : question.groups) request.add_groups(group);
   request.set_host(question.host);
-  CATAMARAN_ASSIGN_OR_RETURN(
-      const auto response,
-      impl_->InvokeSecurity(Impl::Repeat::kRead, request, &SecurityStub::CheckAccess));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, Call<v1::CheckAccessResponse>(request));
   return AccessAnswer{response.allowed(), response.explanation(), AclsIn(response),
                       response.enforced()};
 }
 
 absl::StatusOr<std::vector<Quota>> Admin::ListQuotas() {
   CATAMARAN_ASSIGN_OR_RETURN(const auto response,
-                             impl_->InvokeSecurity(Impl::Repeat::kRead, v1::ListQuotasRequest(),
-                                                   &SecurityStub::ListQuotas));
+                             Call<v1::ListQuotasResponse>(v1::ListQuotasRequest()));
   std::vector<Quota> quotas;
   for (const v1::Quota& quota : response.quotas()) quotas.push_back(QuotaFrom(quota));
   return quotas;
@@ -161,9 +140,7 @@ absl::StatusOr<std::vector<Quota>> Admin::ListQuotas() {
 absl::StatusOr<BudgetList> Admin::ListBudgets(std::string_view principal) {
   v1::ListBudgetsRequest request;
   request.set_principal(std::string(principal));
-  CATAMARAN_ASSIGN_OR_RETURN(
-      const auto response,
-      impl_->InvokeSecurity(Impl::Repeat::kRead, request, &SecurityStub::ListBudgets));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, Call<v1::ListBudgetsResponse>(request));
   BudgetList list;
   for (const v1::Budget& each : response.budgets()) {
     list.budgets.push_back(
@@ -180,9 +157,7 @@ absl::StatusOr<Quota> Admin::AlterQuota(const QuotaEntity& entity, const QuotaLi
   if (entity.client_id.has_value()) request.mutable_entity()->set_client_id(*entity.client_id);
   request.mutable_set()->insert(set.begin(), set.end());
   for (const std::string& name : remove) request.add_remove(name);
-  CATAMARAN_ASSIGN_OR_RETURN(
-      const auto response,
-      impl_->InvokeSecurity(Impl::Repeat::kSafe, request, &SecurityStub::UpdateQuota));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, Call<v1::UpdateQuotaResponse>(request));
   return QuotaFrom(response.quota());
 }
 

@@ -10,12 +10,7 @@ absl::StatusOr<TransactionList> Admin::ListTransactions(const TransactionFilter&
   request.set_include_finished(filter.include_finished);
   for (ProducerId id : filter.producer_ids) request.add_producer_ids(id.value());
   do {
-    CATAMARAN_ASSIGN_OR_RETURN(
-        const v1::ListTransactionsResponse response,
-        impl_->Invoke<v1::ListTransactionsResponse>(
-            Impl::Repeat::kRead, [&](Impl::Peer& peer, grpc::ClientContext* context, auto* out) {
-              return peer.transactions->ListTransactions(context, request, out);
-            }));
+    CATAMARAN_ASSIGN_OR_RETURN(const auto response, Call<v1::ListTransactionsResponse>(request));
     for (const v1::TransactionSummary& summary : response.transactions()) {
       list.transactions.push_back(rpc::FromProto(summary));
     }
@@ -28,39 +23,20 @@ absl::StatusOr<TransactionList> Admin::ListTransactions(const TransactionFilter&
 absl::StatusOr<TransactionDescription> Admin::DescribeTransaction(std::string_view id) {
   v1::DescribeTransactionRequest request;
   request.set_id(std::string(id));
-  CATAMARAN_ASSIGN_OR_RETURN(
-      const v1::DescribeTransactionResponse response,
-      impl_->Invoke<v1::DescribeTransactionResponse>(
-          Impl::Repeat::kRead, [&](Impl::Peer& peer, grpc::ClientContext* context, auto* out) {
-            return peer.transactions->DescribeTransaction(context, request, out);
-          }));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, Call<v1::DescribeTransactionResponse>(request));
   return rpc::FromProto(response);
 }
 
 absl::Status Admin::AbortTransaction(std::string_view id) {
   v1::AbortTransactionRequest request;
   request.set_id(std::string(id));
-  // A repetition could abort the id's next transaction.
-  return impl_
-      ->Invoke<v1::AbortTransactionResponse>(
-          Impl::Repeat::kOnlyIfRejected,
-          [&](Impl::Peer& peer, grpc::ClientContext* context, auto* out) {
-            return peer.transactions->AbortTransaction(context, request, out);
-          })
-      .status();
+  return Call<v1::AbortTransactionResponse>(request).status();
 }
 
 absl::Status Admin::DeleteTransactionalId(std::string_view id) {
   v1::DeleteTransactionalIdRequest request;
   request.set_id(std::string(id));
-  // A repetition could delete the state of the id's next writer.
-  return impl_
-      ->Invoke<v1::DeleteTransactionalIdResponse>(
-          Impl::Repeat::kOnlyIfRejected,
-          [&](Impl::Peer& peer, grpc::ClientContext* context, auto* out) {
-            return peer.transactions->DeleteTransactionalId(context, request, out);
-          })
-      .status();
+  return Call<v1::DeleteTransactionalIdResponse>(request).status();
 }
 
 }  // namespace catamaran::client

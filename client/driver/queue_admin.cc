@@ -1,12 +1,20 @@
 #include "client/queue_admin.h"
 
-#include "catamaran/v1/queue_service.grpc.pb.h"
-#include "client/driver/admin_impl.h"
+#include "base/error.h"
+#include "catamaran/v1/queue_service.pb.h"
+#include "client/admin.h"
+#include "client/rpc/rpc_status.h"
 
 namespace catamaran::client {
 namespace {
 
-using QueueStub = v1::QueueService::Stub;
+template <class Response, class Request>
+absl::StatusOr<Response> ChangeQueue(Admin& admin, Request request, const std::string& queue,
+                                     bool validate_only) {
+  request.set_queue(queue);
+  request.set_validate_only(validate_only);
+  return admin.Call<Response>(request);
+}
 
 QueueCounts QueueCountsOf(const v1::QueueCounts& counts) {
   // A record's timestamp can be any number.
@@ -42,32 +50,6 @@ QueuePartition QueuePartitionOf(const v1::QueuePartition& each) {
 
 }  // namespace
 
-class QueueAdmin::Calls {
- public:
-  using Repeat = Admin::Impl::Repeat;
-  template <class Request, class Response>
-  using Method = grpc::Status (QueueStub::*)(grpc::ClientContext*, const Request&, Response*);
-
-  template <class Request, class Response>
-  static absl::StatusOr<Response> Make(Admin& admin, Method<Request, Response> method,
-                                       const Request& request, Repeat repeat = Repeat::kRead) {
-    return admin.impl_->Invoke<Response>(
-        repeat, [&](Admin::Impl::Peer& peer, grpc::ClientContext* context, Response* out) {
-          return (QueueStub(peer.channel).*method)(context, request, out);
-        });
-  }
-
-  // A repetition would fail, or undo what workers have done since the first attempt.
-  template <class Request, class Response>
-  static absl::StatusOr<Response> Change(Admin& admin, Method<Request, Response> method,
-                                         Request request, const std::string& queue,
-                                         bool validate_only) {
-    request.set_queue(queue);
-    request.set_validate_only(validate_only);
-    return Make(admin, method, request, validate_only ? Repeat::kRead : Repeat::kOnlyIfRejected);
-  }
-};
-
 absl::StatusOr<std::unique_ptr<QueueAdmin>> QueueAdmin::Create(const ClientOptions& options) {
   CATAMARAN_ASSIGN_OR_RETURN(std::unique_ptr<Admin> admin, Admin::Create(options));
   return std::unique_ptr<QueueAdmin>(new QueueAdmin(std::move(admin)));
@@ -78,9 +60,8 @@ absl::StatusOr<std::map<std::string, std::string>> QueueAdmin::CreateQueue(const
   v1::CreateQueueRequest request;
   for (const std::string& topic : queue.topics) request.add_topics(topic);
   request.mutable_configs()->insert(queue.configs.begin(), queue.configs.end());
-  CATAMARAN_ASSIGN_OR_RETURN(
-      const auto response,
-      Calls::Change(*admin_, &QueueStub::CreateQueue, request, queue.name, validate_only));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, ChangeQueue<v1::CreateQueueResponse>(
+                                                      *admin_, request, queue.name, validate_only));
   return std::map<std::string, std::string>(response.configs().begin(), response.configs().end());
 }
 
@@ -88,8 +69,7 @@ absl::StatusOr<std::vector<QueueSummary>> QueueAdmin::ListQueues() {
   std::vector<QueueSummary> queues;
   v1::ListQueuesRequest request;
   do {
-    CATAMARAN_ASSIGN_OR_RETURN(const auto response,
-                               Calls::Make(*admin_, &QueueStub::ListQueues, request));
+    CATAMARAN_ASSIGN_OR_RETURN(const auto response, admin_->Call<v1::ListQueuesResponse>(request));
     for (const v1::QueueSummary& queue : response.queues()) queues.push_back(QueueSummaryOf(queue));
     request.set_page_token(response.next_page_token());
   } while (!request.page_token().empty());
@@ -99,8 +79,7 @@ absl::StatusOr<std::vector<QueueSummary>> QueueAdmin::ListQueues() {
 absl::StatusOr<QueueDescription> QueueAdmin::DescribeQueue(const std::string& queue) {
   v1::DescribeQueueRequest request;
   request.set_queue(queue);
-  CATAMARAN_ASSIGN_OR_RETURN(const auto response,
-                             Calls::Make(*admin_, &QueueStub::DescribeQueue, request));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, admin_->Call<v1::DescribeQueueResponse>(request));
   QueueDescription description{QueueSummaryOf(response.queue())};
   for (const v1::QueuePartition& partition : response.partitions()) {
     description.partitions.push_back(QueuePartitionOf(partition));
@@ -115,8 +94,8 @@ absl::StatusOr<QueueDescription> QueueAdmin::DescribeQueue(const std::string& qu
 }
 
 absl::Status QueueAdmin::DeleteQueue(const std::string& queue, bool validate_only) {
-  return Calls::Change(*admin_, &QueueStub::DeleteQueue, v1::DeleteQueueRequest(), queue,
-                       validate_only)
+  return ChangeQueue<v1::DeleteQueueResponse>(*admin_, v1::DeleteQueueRequest(), queue,
+                                              validate_only)
       .status();
 }
 
@@ -130,7 +109,7 @@ absl::Status QueueAdmin::ResetQueue(const std::string& queue,
     start->set_partition(partition.partition.value());
     start->set_offset(offset.value());
   }
-  return Calls::Change(*admin_, &QueueStub::ResetQueue, request, queue, validate_only).status();
+  return ChangeQueue<v1::ResetQueueResponse>(*admin_, request, queue, validate_only).status();
 }
 
 absl::StatusOr<RedriveResult> QueueAdmin::RedriveQueue(const std::string& queue,
@@ -140,8 +119,8 @@ absl::StatusOr<RedriveResult> QueueAdmin::RedriveQueue(const std::string& queue,
   request.set_topic(which.topic);
   if (which.partition.has_value()) request.set_partition(which.partition->value());
   if (which.offset.has_value()) request.set_offset(which.offset->value());
-  CATAMARAN_ASSIGN_OR_RETURN(const auto response, Calls::Change(*admin_, &QueueStub::RedriveQueue,
-                                                                request, queue, validate_only));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, ChangeQueue<v1::RedriveQueueResponse>(
+                                                      *admin_, request, queue, validate_only));
   RedriveResult result{response.records()};
   for (const v1::QueuePartition& each : response.failed()) {
     result.failed.push_back(QueuePartitionOf(each));

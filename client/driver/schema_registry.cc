@@ -1,12 +1,11 @@
 #include "client/schema_registry.h"
 
-#include "catamaran/v1/schema_service.grpc.pb.h"
-#include "client/driver/admin_impl.h"
+#include "base/error.h"
+#include "catamaran/v1/schema_service.pb.h"
+#include "client/admin.h"
 
 namespace catamaran::client {
 namespace {
-
-using SchemaStub = v1::SchemaService::Stub;
 
 SchemaFormat SchemaFormatOf(v1::SchemaFormat format) {
   return static_cast<SchemaFormat>(std::max(format, v1::SCHEMA_FORMAT_AVRO));
@@ -54,23 +53,6 @@ SchemaSettings SchemaSettingsOf(const v1::SchemaSettings& settings) {
 
 }  // namespace
 
-class SchemaRegistry::Calls {
- public:
-  using Repeat = Admin::Impl::Repeat;
-
-  template <class Request, class Response>
-  static absl::StatusOr<Response> Make(Admin& admin,
-                                       grpc::Status (SchemaStub::*method)(grpc::ClientContext*,
-                                                                          const Request&,
-                                                                          Response*),
-                                       const Request& request, Repeat repeat = Repeat::kRead) {
-    return admin.impl_->Invoke<Response>(
-        repeat, [&](Admin::Impl::Peer& peer, grpc::ClientContext* context, Response* out) {
-          return (SchemaStub(peer.channel).*method)(context, request, out);
-        });
-  }
-};
-
 absl::StatusOr<std::unique_ptr<SchemaRegistry>> SchemaRegistry::Create(
     const ClientOptions& options) {
   CATAMARAN_ASSIGN_OR_RETURN(std::unique_ptr<Admin> admin, Admin::Create(options));
@@ -85,7 +67,7 @@ absl::StatusOr<std::vector<SubjectSummary>> SchemaRegistry::ListSubjects(const s
   request.set_include_deleted(include_deleted);
   do {
     CATAMARAN_ASSIGN_OR_RETURN(const auto response,
-                               Calls::Make(*admin_, &SchemaStub::ListSubjects, request));
+                               admin_->Call<v1::ListSubjectsResponse>(request));
     for (const v1::SubjectSummary& subject : response.subjects()) {
       subjects.push_back({SchemaVersionOf(subject.latest()), SchemaFormatOf(subject.format()),
                           subject.version_count(),
@@ -101,8 +83,7 @@ absl::StatusOr<SubjectDescription> SchemaRegistry::DescribeSubject(const std::st
   v1::GetSubjectRequest request;
   request.set_subject(subject);
   request.set_include_deleted(include_deleted);
-  CATAMARAN_ASSIGN_OR_RETURN(const auto response,
-                             Calls::Make(*admin_, &SchemaStub::GetSubject, request));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, admin_->Call<v1::GetSubjectResponse>(request));
   SubjectDescription description{.settings = SchemaSettingsOf(response.settings())};
   for (const v1::SchemaVersion& version : response.versions()) {
     description.versions.push_back(SchemaVersionOf(version));
@@ -115,8 +96,7 @@ absl::StatusOr<std::vector<VersionedSchema>> SchemaRegistry::ListSchemas(bool in
   v1::ListSchemasRequest request;
   request.set_include_deleted(include_deleted);
   do {
-    CATAMARAN_ASSIGN_OR_RETURN(const auto response,
-                               Calls::Make(*admin_, &SchemaStub::ListSchemas, request));
+    CATAMARAN_ASSIGN_OR_RETURN(const auto response, admin_->Call<v1::ListSchemasResponse>(request));
     for (const v1::VersionedSchema& each : response.schemas()) {
       schemas.push_back({SchemaVersionOf(each.version()), SchemaOf(each.schema())});
     }
@@ -133,8 +113,7 @@ absl::StatusOr<SchemaDescription> SchemaRegistry::GetSchema(const SchemaQuery& q
   request.set_version(query.version);
   request.set_include_deleted(query.include_deleted);
   request.set_with_dependencies(query.with_dependencies);
-  CATAMARAN_ASSIGN_OR_RETURN(const auto response,
-                             Calls::Make(*admin_, &SchemaStub::GetSchema, request));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, admin_->Call<v1::GetSchemaResponse>(request));
   SchemaDescription description{SchemaOf(response.schema())};
   if (response.has_version()) description.version = SchemaVersionOf(response.version());
   for (const v1::SchemaDependency& dependency : response.dependencies()) {
@@ -151,8 +130,7 @@ absl::StatusOr<SchemaVerdict> SchemaRegistry::CheckSchema(const std::string& sub
   FillSchema(schema, request.mutable_schema());
   request.set_version(version);
   request.set_compatibility(static_cast<v1::SchemaCompatibility>(compatibility));
-  CATAMARAN_ASSIGN_OR_RETURN(const auto response,
-                             Calls::Make(*admin_, &SchemaStub::CheckSchema, request));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, admin_->Call<v1::CheckSchemaResponse>(request));
   SchemaVerdict verdict{.compatibility =
                             static_cast<SchemaCompatibility>(response.compatibility())};
   for (const v1::SchemaIncompatibility& each : response.incompatibilities()) {
@@ -170,8 +148,8 @@ absl::StatusOr<Registration> SchemaRegistry::RegisterSchema(const std::string& s
   FillSchema(schema, request.mutable_schema());
   request.set_normalize(normalize);
   request.set_version(version);
-  CATAMARAN_ASSIGN_OR_RETURN(const auto response, Calls::Make(*admin_, &SchemaStub::RegisterSchema,
-                                                              request, Calls::Repeat::kSafe));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response,
+                             admin_->Call<v1::RegisterSchemaResponse>(request));
   return Registration{{SchemaVersionOf(response.version()), SchemaOf(response.schema())},
                       response.created()};
 }
@@ -183,10 +161,7 @@ absl::StatusOr<std::vector<int32_t>> SchemaRegistry::DeleteSchemas(const std::st
   request.set_subject(subject);
   request.set_version(version);
   request.set_permanent(permanent);
-  // A repetition could delete the version before the latest, or one that was added meanwhile.
-  CATAMARAN_ASSIGN_OR_RETURN(
-      const auto response,
-      Calls::Make(*admin_, &SchemaStub::DeleteSchemas, request, Calls::Repeat::kOnlyIfRejected));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, admin_->Call<v1::DeleteSchemasResponse>(request));
   return std::vector<int32_t>(response.versions().begin(), response.versions().end());
 }
 
@@ -195,7 +170,7 @@ absl::StatusOr<SchemaSettingsDescription> SchemaRegistry::DescribeSettings(
   v1::GetSchemaSettingsRequest request;
   request.set_subject(subject);
   CATAMARAN_ASSIGN_OR_RETURN(const auto response,
-                             Calls::Make(*admin_, &SchemaStub::GetSchemaSettings, request));
+                             admin_->Call<v1::GetSchemaSettingsResponse>(request));
   return SchemaSettingsDescription{SchemaSettingsOf(response.own()),
                                    SchemaSettingsOf(response.effective())};
 }
@@ -212,9 +187,8 @@ absl::StatusOr<SchemaSettingsDescription> SchemaRegistry::AlterSettings(
   request.set_reset_compatibility(change.reset_compatibility);
   request.set_reset_mode(change.reset_mode);
   request.set_force(change.force);
-  CATAMARAN_ASSIGN_OR_RETURN(
-      const auto response,
-      Calls::Make(*admin_, &SchemaStub::UpdateSchemaSettings, request, Calls::Repeat::kSafe));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response,
+                             admin_->Call<v1::UpdateSchemaSettingsResponse>(request));
   return SchemaSettingsDescription{SchemaSettingsOf(response.own()),
                                    SchemaSettingsOf(response.effective())};
 }

@@ -12,13 +12,8 @@ absl::StatusOr<std::unique_ptr<Writer>> Writer::Open(const ClientOptions& option
   CATAMARAN_ASSIGN_OR_RETURN(std::unique_ptr<Admin> admin, Admin::Create(options));
   v1::GetWriterRequest request;
   request.set_writer(name);
-  CATAMARAN_ASSIGN_OR_RETURN(
-      const v1::GetWriterResponse last,
-      admin->impl_->Invoke<v1::GetWriterResponse>(
-          Admin::Impl::Repeat::kUntilDeadline,
-          [&](Admin::Impl::Peer& peer, grpc::ClientContext* context, auto* out) {
-            return peer.transactions->GetWriter(context, request, out);
-          }));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto last, admin->impl_->Invoke<v1::GetWriterResponse>(
+                                                  Admin::Impl::Repeat::kUntilDeadline, request));
   std::unique_ptr<Writer> writer(new Writer(std::move(admin), std::move(name), compression));
   writer->sequence_ = last.sequence();
   writer->state_ = last.state();
@@ -45,15 +40,10 @@ absl::StatusOr<std::vector<WrittenRecords>> Writer::Transact(
                                   " might have been committed, so this one wasn't sent. Repeat the "
                                   "previous one, or open the writer again."));
   }
-  const auto response = admin_->impl_->Invoke<v1::TransactResponse>(
-      Admin::Impl::Repeat::kUntilDeadline,
-      [&](Admin::Impl::Peer& peer, grpc::ClientContext* context, auto* out) {
-        const grpc::Status status = peer.transactions->Transact(context, request, out);
-        is_in_doubt |= !status.ok() &&
-                       OutcomeOf(rpc::FromGrpcStatus(status, peer.address)) == Outcome::kUnknown;
-        return status;
-      });
-  if (response.ok() && response->duplicate() && !is_in_doubt) {
+  v1::TransactResponse response;
+  const absl::Status error = admin_->impl_->Invoke(Admin::Impl::Repeat::kUntilDeadline, request,
+                                                   &response, kNever, &is_in_doubt);
+  if (error.ok() && response.duplicate() && !is_in_doubt) {
     replaced_ = MakeError(Reason::kVersionMismatch,
                           absl::StrCat("Another instance of the writer ", name_,
                                        " has committed the same content as transaction ",
@@ -61,13 +51,12 @@ absl::StatusOr<std::vector<WrittenRecords>> Writer::Transact(
                           {{"writer", name_}, {"last_sequence", absl::StrCat(request.sequence())}});
     return replaced_;
   }
-  if (response.ok()) {
+  if (error.ok()) {
     ++sequence_;
     state_ = request.state();
     in_doubt_.clear();
-    return rpc::FromProto(*response);
+    return rpc::FromProto(response);
   }
-  const absl::Status& error = response.status();
   // Any other number leaves the doubt: after a lost attempt of this writer, another instance might
   // have continued, or the name might have been forgotten.
   const int64_t last = NumberIn(error, "last_sequence");

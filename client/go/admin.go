@@ -1,14 +1,9 @@
 package catamaran
 
 import (
-	"cmp"
 	"context"
-	"crypto/rand"
-	"encoding/hex"
 	"math"
 	"time"
-
-	"google.golang.org/grpc"
 
 	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
 )
@@ -31,8 +26,8 @@ type AdminOptions struct {
 	Security *Security // TLS and the login. Nil: neither.
 }
 
-// Admin manages topics, queues, transactions, users, ACLs and quotas. It retries calls until their context is done, or for
-// 30 seconds if the context has no deadline. A retry never makes a change twice. All methods are safe for concurrent use.
+// Admin manages a cluster: with its methods for the common tasks, and with Call. It retries until the context is done, or
+// for 30 seconds if the context has no deadline. A retry never makes a change twice. All methods are safe for concurrent use.
 type Admin struct{ connections *connections }
 
 // NewAdmin returns an admin client for the cluster of these brokers ("host:port"). It finds the others.
@@ -59,30 +54,29 @@ func (a *Admin) CreateTopic(ctx context.Context, topic Topic) error {
 		PartitionCount:    toInt32(topic.Partitions),
 		ReplicationFactor: toInt32(topic.ReplicationFactor),
 		Configs:           topic.Configs,
-		RequestId:         newRequestID(),
 	}
-	_, err := callTopics(ctx, a, v1.TopicServiceClient.CreateTopic, request)
+	_, err := call[v1.CreateTopicResponse](ctx, a, request)
 	return err
 }
 
 // AddPartitions raises the number of a topic's partitions to `total`. Running producers and consumers use the new ones
 // within seconds. New records with an existing key might then go to a different partition.
 func (a *Admin) AddPartitions(ctx context.Context, name string, total int) error {
-	request := &v1.CreatePartitionsRequest{Name: name, PartitionCount: toInt32(total), RequestId: newRequestID()}
-	_, err := callTopics(ctx, a, v1.TopicServiceClient.CreatePartitions, request)
+	request := &v1.CreatePartitionsRequest{Name: name, PartitionCount: toInt32(total)}
+	_, err := call[v1.CreatePartitionsResponse](ctx, a, request)
 	return err
 }
 
 // DeleteTopic deletes a topic and its records permanently.
 func (a *Admin) DeleteTopic(ctx context.Context, name string) error {
-	request := &v1.DeleteTopicRequest{Name: name, RequestId: newRequestID()}
-	_, err := callTopics(ctx, a, v1.TopicServiceClient.DeleteTopic, request)
+	request := &v1.DeleteTopicRequest{Name: name}
+	_, err := call[v1.DeleteTopicResponse](ctx, a, request)
 	return err
 }
 
 // DescribeTopic returns a topic with all its settings. If it doesn't exist, the error has the reason UNKNOWN_TOPIC.
 func (a *Admin) DescribeTopic(ctx context.Context, name string) (Topic, error) {
-	answer, err := callTopics(ctx, a, v1.TopicServiceClient.GetTopic, &v1.GetTopicRequest{Name: name})
+	answer, err := call[v1.GetTopicResponse](ctx, a, &v1.GetTopicRequest{Name: name})
 	return topicFromProto(answer.GetTopic()), err
 }
 
@@ -93,7 +87,7 @@ func (a *Admin) Topics(ctx context.Context) ([]Topic, error) {
 	var topics []Topic
 	request := &v1.ListTopicsRequest{}
 	for {
-		page, err := callTopics(ctx, a, v1.TopicServiceClient.ListTopics, request)
+		page, err := call[v1.ListTopicsResponse](ctx, a, request)
 		if err != nil {
 			return nil, err
 		}
@@ -118,66 +112,6 @@ func topicFromProto(topic *v1.Topic) Topic {
 	return result
 }
 
-func callTopics[Request, Response any](
-	ctx context.Context, a *Admin,
-	method func(v1.TopicServiceClient, context.Context, Request, ...grpc.CallOption) (Response, error), request Request,
-) (answer Response, err error) {
-	err = a.call(ctx, repeatAlways, func(ctx context.Context, connection *grpc.ClientConn, option grpc.CallOption) (err error) {
-		answer, err = method(v1.NewTopicServiceClient(connection), ctx, request, option)
-		return err
-	})
-	return answer, err
-}
-
-// repeat says when a request can be sent again.
-type repeat int
-
-const (
-	repeatAlways     repeat = iota // It changes nothing, has a request id or is idempotent.
-	repeatIfRejected               // A second request could make a second change.
-)
-
-// call repeats an attempt until it has a result.
-func (a *Admin) call(ctx context.Context, when repeat, attempt unaryAttempt) error {
-	ctx, cancel := withDefaultTimeout(ctx)
-	defer cancel()
-	route := newRoute(a.connections)
-	limitMax := route.attemptLimit(ctx)
-	var uncertain *Error // The last error with an unknown outcome.
-	inDoubt := false     // An attempt with such an error was sent, so it might have made the change.
-	for {
-		failure, sent := route.try(ctx, limitMax, attempt)
-		if failure == nil {
-			return nil
-		}
-		if route.isClosed() {
-			return ErrClosed
-		}
-		if failure.Outcome == Unknown {
-			uncertain, inDoubt = failure, inDoubt || sent
-		} else if inDoubt && deniesAccess[failure.Reason] { // For example, the change was the caller's own password.
-			failure.Outcome = Unknown
-			failure.Message += " An earlier attempt got no answer, and might have succeeded."
-		}
-		if !failure.Retriable && failure.Reason != ReasonOutcomeUnknown {
-			if failure.Reason != ReasonTLSFailed {
-				route.reached()
-			}
-			return failure
-		}
-		if inDoubt && when == repeatIfRejected {
-			route.moveOn(failure) // For the next call.
-			return failure
-		}
-		if !route.failed(ctx, failure) {
-			if uncertain != nil && failure.Reason == ReasonLoginExpired {
-				return newError(uncertain.Reason, uncertain.Message+" Last error: "+failure.Message, uncertain.Metadata)
-			}
-			return cmp.Or(uncertain, failure)
-		}
-	}
-}
-
 func withDefaultTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
 	if _, limited := ctx.Deadline(); limited {
 		return ctx, func() {}
@@ -188,10 +122,4 @@ func withDefaultTimeout(ctx context.Context) (context.Context, context.CancelFun
 // toInt32 doesn't wrap around, so that the broker rejects a number that is out of range.
 func toInt32[T int | int64](number T) int32 {
 	return int32(max(min(number, math.MaxInt32), math.MinInt32))
-}
-
-func newRequestID() string {
-	var id [16]byte
-	_, _ = rand.Read(id[:]) // Never fails.
-	return hex.EncodeToString(id[:])
 }

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"google.golang.org/grpc"
-
 	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
 )
 
@@ -78,7 +76,7 @@ type Redrive struct {
 // QUEUE_EXISTS. No change of a queue is sent again after an unknown outcome.
 func (a *Admin) CreateQueue(ctx context.Context, queue Queue) error {
 	request := &v1.CreateQueueRequest{Queue: queue.Name, Topics: queue.Topics, Configs: queue.Configs}
-	_, err := callQueues(ctx, a, repeatIfRejected, v1.QueueServiceClient.CreateQueue, request)
+	_, err := call[v1.CreateQueueResponse](ctx, a, request)
 	return err
 }
 
@@ -89,7 +87,7 @@ func (a *Admin) Queues(ctx context.Context) ([]QueueInfo, error) {
 	var queues []QueueInfo
 	request := &v1.ListQueuesRequest{}
 	for {
-		page, err := callQueues(ctx, a, repeatAlways, v1.QueueServiceClient.ListQueues, request)
+		page, err := call[v1.ListQueuesResponse](ctx, a, request)
 		if err != nil {
 			return nil, err
 		}
@@ -102,7 +100,7 @@ func (a *Admin) Queues(ctx context.Context) ([]QueueInfo, error) {
 
 // DescribeQueue returns a queue with its partitions. If it doesn't exist, the error has the reason UNKNOWN_QUEUE.
 func (a *Admin) DescribeQueue(ctx context.Context, name string) (QueueInfo, error) {
-	answer, err := callQueues(ctx, a, repeatAlways, v1.QueueServiceClient.DescribeQueue, &v1.DescribeQueueRequest{Queue: name})
+	answer, err := call[v1.DescribeQueueResponse](ctx, a, &v1.DescribeQueueRequest{Queue: name})
 	info := queueFromProto(answer.GetQueue())
 	info.Partitions = convert(answer.GetPartitions(), func(p *v1.QueuePartition) QueuePartition {
 		return QueuePartition{
@@ -118,7 +116,7 @@ func (a *Admin) DescribeQueue(ctx context.Context, name string) (QueueInfo, erro
 
 // DeleteQueue deletes a queue with its state and its settings. Its topics stay.
 func (a *Admin) DeleteQueue(ctx context.Context, name string) error {
-	_, err := callQueues(ctx, a, repeatIfRejected, v1.QueueServiceClient.DeleteQueue, &v1.DeleteQueueRequest{Queue: name})
+	_, err := call[v1.DeleteQueueResponse](ctx, a, &v1.DeleteQueueRequest{Queue: name})
 	return err
 }
 
@@ -127,7 +125,7 @@ func (a *Admin) ResetQueue(ctx context.Context, name string, starts ...QueueStar
 	request := &v1.ResetQueueRequest{Queue: name, Starts: convert(starts, func(s QueueStart) *v1.QueueStart {
 		return &v1.QueueStart{Topic: s.Topic, Partition: s.Partition, Offset: s.Offset}
 	})}
-	_, err := callQueues(ctx, a, repeatIfRejected, v1.QueueServiceClient.ResetQueue, request)
+	_, err := call[v1.ResetQueueResponse](ctx, a, request)
 	return err
 }
 
@@ -135,7 +133,7 @@ func (a *Admin) ResetQueue(ctx context.Context, name string, starts ...QueueStar
 // the number of the others together with an error, and can be repeated.
 func (a *Admin) RedriveQueue(ctx context.Context, name string, which Redrive) (int64, error) {
 	request := &v1.RedriveQueueRequest{Queue: name, Topic: which.Topic, Partition: which.Partition, Offset: which.Offset}
-	answer, err := callQueues(ctx, a, repeatIfRejected, v1.QueueServiceClient.RedriveQueue, request)
+	answer, err := call[v1.RedriveQueueResponse](ctx, a, request)
 	if err != nil {
 		return 0, err
 	}
@@ -163,15 +161,4 @@ func optionalError(e *v1.Error) error {
 		return nil
 	}
 	return errorFromProto(e)
-}
-
-func callQueues[Request, Response any](
-	ctx context.Context, a *Admin, when repeat,
-	method func(v1.QueueServiceClient, context.Context, Request, ...grpc.CallOption) (Response, error), request Request,
-) (answer Response, err error) {
-	err = a.call(ctx, when, func(ctx context.Context, connection *grpc.ClientConn, option grpc.CallOption) (err error) {
-		answer, err = method(v1.NewQueueServiceClient(connection), ctx, request, option)
-		return err
-	})
-	return answer, err
 }

@@ -4,8 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"google.golang.org/grpc"
-
 	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
 )
 
@@ -97,44 +95,43 @@ func (a *Admin) UpdateUser(ctx context.Context, change UserChange) error {
 func (a *Admin) updateUser(ctx context.Context, change UserChange, expectation v1.UserExpectation) error {
 	request := &v1.UpdateUserRequest{
 		Name: change.Name, AddGroups: change.AddGroups, RemoveGroups: change.RemoveGroups, Expectation: expectation,
-		RequestId: newRequestID(),
 	}
 	if change.Password != "" {
 		request.Password = &change.Password
 	}
-	_, err := callSecurity(ctx, a, v1.SecurityServiceClient.UpdateUser, request)
+	_, err := call[v1.UpdateUserResponse](ctx, a, request)
 	return err
 }
 
 // DeleteUser deletes a user, and ends its connections and tokens. Its ACLs and quotas stay.
 func (a *Admin) DeleteUser(ctx context.Context, name string) error {
-	request := &v1.DeleteUserRequest{Name: name, RequestId: newRequestID()}
-	_, err := callSecurity(ctx, a, v1.SecurityServiceClient.DeleteUser, request)
+	request := &v1.DeleteUserRequest{Name: name}
+	_, err := call[v1.DeleteUserResponse](ctx, a, request)
 	return err
 }
 
 // Users returns all users, sorted by name.
 func (a *Admin) Users(ctx context.Context) ([]User, error) {
-	answer, err := callSecurity(ctx, a, v1.SecurityServiceClient.ListUsers, &v1.ListUsersRequest{})
+	answer, err := call[v1.ListUsersResponse](ctx, a, &v1.ListUsersRequest{})
 	return convert(answer.GetUsers(), func(user *v1.User) User { return User{user.GetName(), user.GetGroups()} }), err
 }
 
 // CreateACLs adds ACLs, all or none. One that exists is no error.
 func (a *Admin) CreateACLs(ctx context.Context, acls ...ACL) error {
-	_, err := callSecurity(ctx, a, v1.SecurityServiceClient.CreateAcls, &v1.CreateAclsRequest{Acls: convert(acls, ACL.toProto)})
+	_, err := call[v1.CreateAclsResponse](ctx, a, &v1.CreateAclsRequest{Acls: convert(acls, ACL.toProto)})
 	return err
 }
 
 // DeleteACLs removes the ACLs that match any of the filters. It returns those that the last attempt removed.
 func (a *Admin) DeleteACLs(ctx context.Context, filters ...ACL) ([]ACL, error) {
 	request := &v1.DeleteAclsRequest{Filters: convert(filters, ACL.toProto)}
-	answer, err := callSecurity(ctx, a, v1.SecurityServiceClient.DeleteAcls, request)
+	answer, err := call[v1.DeleteAclsResponse](ctx, a, request)
 	return convert(answer.GetAcls(), aclFromProto), err
 }
 
 // ACLs returns the ACLs that match a filter.
 func (a *Admin) ACLs(ctx context.Context, filter ACL) ([]ACL, error) {
-	answer, err := callSecurity(ctx, a, v1.SecurityServiceClient.ListAcls, &v1.ListAclsRequest{Filter: filter.toProto()})
+	answer, err := call[v1.ListAclsResponse](ctx, a, &v1.ListAclsRequest{Filter: filter.toProto()})
 	return convert(answer.GetAcls(), aclFromProto), err
 }
 
@@ -143,13 +140,13 @@ func (a *Admin) UpdateQuota(ctx context.Context, quota Quota, remove ...string) 
 	request := &v1.UpdateQuotaRequest{
 		Entity: &v1.QuotaEntity{User: quota.User, ClientId: quota.ClientID}, Set: quota.Limits, Remove: remove,
 	}
-	_, err := callSecurity(ctx, a, v1.SecurityServiceClient.UpdateQuota, request)
+	_, err := call[v1.UpdateQuotaResponse](ctx, a, request)
 	return err
 }
 
 // Quotas returns all quotas.
 func (a *Admin) Quotas(ctx context.Context) ([]Quota, error) {
-	answer, err := callSecurity(ctx, a, v1.SecurityServiceClient.ListQuotas, &v1.ListQuotasRequest{})
+	answer, err := call[v1.ListQuotasResponse](ctx, a, &v1.ListQuotasRequest{})
 	return convert(answer.GetQuotas(), func(quota *v1.Quota) Quota {
 		result := Quota{Limits: quota.GetLimits()}
 		if entity := quota.GetEntity(); entity != nil {
@@ -157,17 +154,6 @@ func (a *Admin) Quotas(ctx context.Context) ([]Quota, error) {
 		}
 		return result
 	}), err
-}
-
-func callSecurity[Request, Response any](
-	ctx context.Context, a *Admin,
-	method func(v1.SecurityServiceClient, context.Context, Request, ...grpc.CallOption) (Response, error), request Request,
-) (answer Response, err error) {
-	err = a.call(ctx, repeatAlways, func(ctx context.Context, connection *grpc.ClientConn, option grpc.CallOption) (err error) {
-		answer, err = method(v1.NewSecurityServiceClient(connection), ctx, request, option)
-		return err
-	})
-	return answer, err
 }
 
 func (a ACL) toProto() *v1.Acl {

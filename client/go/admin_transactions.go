@@ -5,8 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"google.golang.org/grpc"
-
 	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
 )
 
@@ -35,7 +33,7 @@ func (a *Admin) Transactions(ctx context.Context, includeFinished bool) ([]Trans
 	var incomplete error
 	request := &v1.ListTransactionsRequest{IncludeFinished: includeFinished}
 	for {
-		page, err := callTransactions(ctx, a, repeatAlways, v1.TransactionServiceClient.ListTransactions, request)
+		page, err := call[v1.ListTransactionsResponse](ctx, a, request)
 		if err != nil {
 			return nil, err
 		}
@@ -52,7 +50,7 @@ func (a *Admin) Transactions(ctx context.Context, includeFinished bool) ([]Trans
 // DescribeTransaction describes one id. If the id isn't in use, the error has the reason UNKNOWN_TRANSACTION.
 func (a *Admin) DescribeTransaction(ctx context.Context, id string) (TransactionInfo, error) {
 	request := &v1.DescribeTransactionRequest{Id: id}
-	answer, err := callTransactions(ctx, a, repeatAlways, v1.TransactionServiceClient.DescribeTransaction, request)
+	answer, err := call[v1.DescribeTransactionResponse](ctx, a, request)
 	if err != nil {
 		return TransactionInfo{}, err
 	}
@@ -69,7 +67,7 @@ func (a *Admin) DescribeTransaction(ctx context.Context, id string) (Transaction
 // transaction.
 func (a *Admin) AbortTransaction(ctx context.Context, id string) error {
 	request := &v1.AbortTransactionRequest{Id: id}
-	_, err := callTransactions(ctx, a, repeatIfRejected, v1.TransactionServiceClient.AbortTransaction, request)
+	_, err := call[v1.AbortTransactionResponse](ctx, a, request)
 	return err
 }
 
@@ -85,15 +83,4 @@ func transactionFromProto(summary *v1.TransactionSummary) TransactionInfo {
 		info.ProducerID = producer.GetProducerId()
 	}
 	return info
-}
-
-func callTransactions[Request, Response any](
-	ctx context.Context, a *Admin, when repeat,
-	method func(v1.TransactionServiceClient, context.Context, Request, ...grpc.CallOption) (Response, error), request Request,
-) (answer Response, err error) {
-	err = a.call(ctx, when, func(ctx context.Context, connection *grpc.ClientConn, option grpc.CallOption) (err error) {
-		answer, err = method(v1.NewTransactionServiceClient(connection), ctx, request, option)
-		return err
-	})
-	return answer, err
 }

@@ -30,9 +30,6 @@ import (
 	"os"
 	"os/signal"
 
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/credentials/insecure"
-
 	_ "example.com/program/own"
 	catamaran "$MODULE"
 	"$MODULE/catamaranv1"
@@ -41,7 +38,7 @@ import (
 var caFile, password, brokers = "", "", []string{}
 
 func main() {
-	for _, example := range []func(context.Context) error{Manage, Store, Read, Stubs, Write, Process, Work} {
+	for _, example := range []func(context.Context) error{Manage, Store, Read, Any, Write, Process, Work} {
 		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 		if err := example(ctx); err != nil && !errors.Is(err, context.Canceled) {
 			panic(err)

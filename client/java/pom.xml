@@ -46,6 +46,12 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>com.google.protobuf</groupId>
+      <artifactId>protobuf-java-util</artifactId>
+      <version>${protobuf.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>com.google.code.gson</groupId>
       <artifactId>gson</artifactId>
       <version>2.14.0</version>
@@ -71,15 +77,7 @@
             <sourceDirectory>${project.basedir}/../../proto</sourceDirectory>
           </sourceDirectories>
           <includes>
-            <include>catamaran/v1/common.proto</include>
-            <include>catamaran/v1/records.proto</include>
-            <include>catamaran/v1/producer_service.proto</include>
-            <include>catamaran/v1/group_service.proto</include>
-            <include>catamaran/v1/topic_service.proto</include>
-            <include>catamaran/v1/cluster_service.proto</include>
-            <include>catamaran/v1/security_service.proto</include>
-            <include>catamaran/v1/transaction_service.proto</include>
-            <include>catamaran/v1/queue_service.proto</include>
+            <include>catamaran/v1/*.proto</include>
           </includes>
           <binaryMavenPlugins>
             <binaryMavenPlugin>

@@ -84,6 +84,8 @@ const commands = {
 
   describe_topic: async ({ topic }) => ({ partitions: (await client.admin.describeTopic(topic)).partitions.length }),
 
+  call: async ({ method, request }) => ({ response: await client.admin.call(method, request) }),
+
   list_topics: async () => ({ topics: (await client.admin.listTopics()).map(({ name }) => name) }),
 
   /** @param {{ topic: string, partition?: number, records: GivenRecord[] }} _ */

@@ -439,11 +439,16 @@ export interface AdminOptions extends ConnectionOptions {
 }
 
 /**
- * Manages topics, queues and transactions. A change is made only once, however often the client must send it. A change
- * of a queue isn't retried after an unknown outcome.
+ * Manages a cluster. A change is made only once, however often the client must send it. A change of a queue
+ * isn't retried after an unknown outcome.
  */
 export class Admin {
   constructor(bootstrap: Bootstrap, options?: AdminOptions);
+  /**
+   * Makes any call of the API that isn't a stream, such as 'BrokerService/ListBrokers'. Fields and values of enums have
+   * their names from the files in proto/. "Administration" in client/README.md says when it's retried.
+   */
+  call(method: string, request?: object): Promise<Record<string, any>>;
   /** Fails with TOPIC_EXISTS if the name is taken. */
   createTopic(name: string, options?: TopicOptions): Promise<Topic>;
   /** Deletes a topic and its records permanently. */

@@ -13,6 +13,7 @@ from __future__ import annotations
 
 import argparse
 import base64
+import copy
 import pathlib
 import shutil
 import subprocess
@@ -25,7 +26,6 @@ from google.protobuf import descriptor_pb2
 HERE = pathlib.Path(__file__).resolve().parent
 PROTOS = HERE.parents[1] / "proto"
 OUTPUT = HERE / "src" / "catamaran" / "_proto.py"
-SERVICES = ["producer", "consumer", "group", "topic", "cluster", "security", "transaction", "queue"]
 
 Field = descriptor_pb2.FieldDescriptorProto
 SCALARS = {
@@ -36,6 +36,8 @@ SCALARS = {
     Field.TYPE_INT32: "int",
     Field.TYPE_INT64: "int",
     Field.TYPE_STRING: "str",
+    Field.TYPE_UINT32: "int",
+    Field.TYPE_UINT64: "int",
 }
 
 MODULE = '''\
@@ -66,6 +68,11 @@ def _class_of(descriptor):
     return message
 
 
+def _call(method, idempotency):
+    request, response = (globals()[method.split("/")[1] + role] for role in ("Request", "Response"))
+    request._method, request._response, request._idempotency = method, response, idempotency
+
+
 {names}
 '''
 
@@ -82,24 +89,41 @@ from google.protobuf.message import Message
 
 
 def read_protos() -> descriptor_pb2.FileDescriptorSet:
-    """The descriptors of the services and all that they import, without what messages don't need."""
+    """The descriptors of the API's files."""
     protoc = [shutil.which("protoc") or ""]
     if not protoc[0]:
         protoc = [sys.executable, "-m", "grpc_tools.protoc"]
     with tempfile.TemporaryDirectory() as folder:
         output = pathlib.Path(folder, "descriptors")
-        files = [f"catamaran/v1/{name}_service.proto" for name in SERVICES]
+        files = sorted(file.relative_to(PROTOS).as_posix() for file in PROTOS.glob("catamaran/v1/*.proto"))
         paths = [f"--proto_path={PROTOS}", f"--proto_path={HERE}"]
         subprocess.run(
             [*protoc, *paths, "--include_imports", f"--descriptor_set_out={output}", *files, "status.proto"], check=True
         )
-        descriptors = descriptor_pb2.FileDescriptorSet.FromString(output.read_bytes())
-    for file in descriptors.file:
+        return descriptor_pb2.FileDescriptorSet.FromString(output.read_bytes())
+
+
+def calls(descriptors: descriptor_pb2.FileDescriptorSet) -> dict[str, str]:
+    """The idempotency level of each call without streams, by "Service/Method". Its messages are named after it."""
+    levels = descriptor_pb2.MethodOptions.IdempotencyLevel
+    return {
+        f"{service.name}/{method.name}": levels.Name(method.options.idempotency_level)
+        for file in descriptors.file
+        for service in file.service
+        for method in service.method
+        if not (method.client_streaming or method.server_streaming)
+    }
+
+
+def encode(descriptors: descriptor_pb2.FileDescriptorSet) -> str:
+    """In Base64, without what messages don't need."""
+    bare = copy.deepcopy(descriptors)
+    for file in bare.file:
         file.ClearField("options")
         file.ClearField("service")
         for message in file.message_type:
             clear_json_names(message)
-    return descriptors
+    return base64.b64encode(bare.SerializeToString(deterministic=True)).decode()
 
 
 def clear_json_names(message: descriptor_pb2.DescriptorProto) -> None:
@@ -116,26 +140,29 @@ def module(descriptors: descriptor_pb2.FileDescriptorSet) -> str:
             names.append(f'{message.name} = _message("{file.package}.{message.name}")')
         for enum in file.enum_type:
             names += [f"{value.name} = {value.number}" for value in enum.value]
-    encoded = base64.b64encode(descriptors.SerializeToString(deterministic=True)).decode()
-    return MODULE.format(files="\n".join(textwrap.wrap(encoded, 118)), names="\n".join(names))
+    names += [f'_call("{method}", "{level}")' for method, level in calls(descriptors).items()]
+    return MODULE.format(files="\n".join(textwrap.wrap(encode(descriptors), 118)), names="\n".join(names))
 
 
 def types(descriptors: descriptor_pb2.FileDescriptorSet) -> str:
     names: list[str] = []
+    responses = {f"{name}Request": f"{name}Response" for _, name in (call.split("/") for call in calls(descriptors))}
     for file in descriptors.file:
         names += [""] if names and names[-1] and file.enum_type else []
         for enum in file.enum_type:
             names += [f"{value.name}: int" for value in enum.value]
         names += [""] if file.enum_type else []
         for message in file.message_type:
-            names += class_of(message, f".{file.package}.")
+            names += class_of(message, f".{file.package}.", responses.get(message.name))
     return TYPES.format(names="\n".join(names).rstrip())
 
 
-def class_of(message: descriptor_pb2.DescriptorProto, package: str) -> list[str]:
-    """The lines of a message's class."""
+def class_of(message: descriptor_pb2.DescriptorProto, package: str, response: str | None = None) -> list[str]:
+    """The lines of a message's class. `response` is that of a request."""
     maps = {nested.name: nested for nested in message.nested_type if nested.options.map_entry}
     lines = [f"class {message.name}(Message):"]
+    if response:
+        lines += ["    _method: str", f"    _response: type[{response}]", "    _idempotency: str"]
     for nested in message.nested_type:
         if nested.name not in maps:
             lines += [f"    {line}" if line else "" for line in class_of(nested, package)]
@@ -157,7 +184,7 @@ def class_of(message: descriptor_pb2.DescriptorProto, package: str) -> list[str]
             lines += ["    @property", f"    def {field.name}(self) -> {read}: ..."]
         arguments.append(f"        {field.name}: {argument} = ...,")
     if not arguments:
-        return [f"class {message.name}(Message): ...", ""]
+        return [*lines, ""] if response else [f"class {message.name}(Message): ...", ""]
     lines += ["    def __init__(", "        self,", "        *,", *arguments, "    ) -> None: ..."]
     return [*lines, ""]
 

@@ -25,6 +25,7 @@ class Proxy:
     def __init__(self, broker: brokers.Broker, host: str) -> None:
         self._broker = broker
         self.loses_answers = False
+        self.loses_after = b""  # answers are lost from the first request that has these bytes
         self.refuses = False  # new connections end at once
         self.refused = 0
         self.request_bytes = 0
@@ -79,6 +80,8 @@ class Proxy:
                         self.answer_bytes += len(data)
                     else:
                         self.request_bytes += len(data)
+                        if self.loses_after and self.loses_after in data:
+                            self.loses_answers, self.loses_after = True, b""
                 if not (answers and self.loses_answers):
                     sink.sendall(data)
         for side in (source, sink):

@@ -1,4 +1,6 @@
 // The driver of the C++ client library for tests/conformance (README.md).
+#include <google/protobuf/util/json_util.h>
+
 #include <atomic>
 #include <deque>
 #include <fstream>
@@ -278,6 +280,7 @@ class Driver {
     if (what == "delete_topic")
       return Answer(admin_->DeleteTopic(command.at("topic").get<std::string>()).status());
     if (what == "list_topics") return ListTopics();
+    if (what == "call") return Call(command);
     if (what == "add_partitions") return AddPartitions(command);
     if (what == "describe_topic") return DescribeTopic(command);
     if (what == "send") return Send(command);
@@ -355,6 +358,29 @@ class Driver {
   Json DescribeTopic(const Json& command) {
     const auto topic = admin_->DescribeTopic(command.at("topic").get<std::string>());
     return topic.ok() ? Json{{"partitions", topic->partitions.size()}} : ToJson(topic.status());
+  }
+
+  Json Call(const Json& command) {
+    namespace protobuf = google::protobuf;
+    const std::string method = command.at("method");
+    const auto make = [&](const char* role) {
+      const protobuf::Descriptor* type =
+          protobuf::DescriptorPool::generated_pool()->FindMessageTypeByName(
+              "catamaran.v1." + method.substr(method.find('/') + 1) + role);
+      return std::unique_ptr<protobuf::Message>(
+          protobuf::MessageFactory::generated_factory()->GetPrototype(type)->New());
+    };
+    const auto request = make("Request");
+    const auto response = make("Response");
+    if (!protobuf::util::JsonStringToMessage(command.at("request").dump(), request.get()).ok())
+      std::abort();
+    if (absl::Status status = admin_->Call(*request, response.get()); !status.ok())
+      return ToJson(status);
+    protobuf::util::JsonPrintOptions options;
+    options.preserve_proto_field_names = true;
+    std::string text;
+    if (!protobuf::util::MessageToJsonString(*response, &text, options).ok()) std::abort();
+    return {{"response", Json::parse(text)}};
   }
 
   Json ListTopics() {

@@ -20,6 +20,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
+import administration  # noqa: F401 (it adds its cases to DAYS)
 import brokers
 import exactly_once  # noqa: F401 (it adds its cases to DAYS)
 import namespaces
@@ -31,6 +32,7 @@ from driver import Json, Library
 from script import Script
 
 HERE = pathlib.Path(__file__).resolve().parent
+FILES_OF_CASES = ("administration.py", "day.py", "exactly_once.py", "queues.py")
 TOLD_BYTES_MAX = 4000  # of what the drivers of a failed case wrote to their standard error
 
 
@@ -67,7 +69,7 @@ def play(case: Case, command: str, cluster_of: Callable[[], contextlib.AbstractC
                 passed, text = True, case.play(cluster, library) or ""
         except AssertionError as failure:
             lines = [f"{name}:{frame.lineno}" for frame in traceback.extract_tb(failure.__traceback__)
-                     if (name := pathlib.Path(frame.filename).name) in ("day.py", "exactly_once.py", "queues.py")]
+                     if (name := pathlib.Path(frame.filename).name) in FILES_OF_CASES]
             errors.seek(0)
             told = errors.read()[-TOLD_BYTES_MAX:].decode(errors="replace")
             passed, text = False, f"{failure} {' '.join(lines)}\n{told}"

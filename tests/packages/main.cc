@@ -2,6 +2,7 @@
 // HOST:PORT
 #include <iostream>
 
+#include "catamaran/v1/topic_service.pb.h"
 #include "client/admin.h"
 #include "client/group_consumer.h"
 #include "client/producer.h"
@@ -13,8 +14,10 @@ using namespace catamaran::client;  // NOLINT
 int main(int, char** arguments) {
   ClientOptions options;
   options.bootstrap = {arguments[1]};
-  if (auto topic = Admin::Create(options).value()->CreateTopic({.name = "greetings"});
-      !topic.ok()) {
+  catamaran::v1::CreateTopicRequest request;
+  request.set_name("greetings");
+  auto admin = Admin::Create(options).value();
+  if (auto topic = admin->Call<catamaran::v1::CreateTopicResponse>(request); !topic.ok()) {
     std::cerr << topic.status() << "\n";
     return 1;
   }

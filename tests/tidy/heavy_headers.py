@@ -24,7 +24,7 @@ HEAVY = {
         "raft", "metadata/service/service_core.h", "metadata/service/service_options.h", "broker/process",
         "broker/observe", "broker/config/quorum_setup.h", "broker/service/admin/quorum.h"
     ],
-    r".*\.grpc\.pb\.h": ["client/rpc", "client/driver"],
+    r".*\.grpc\.pb\.h": ["client/rpc"],
     r"grpcpp/.*": ["broker/front/grpc", "client/rpc", "client/driver"],
     r"asio/.*": ["base/net/socket.h"],
     r"rocksdb/.*": ["raft/store/rocks_latched_files.h", "raft/store/rocks_synced_mark.h"],

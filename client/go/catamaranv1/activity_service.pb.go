@@ -844,9 +844,9 @@ const file_catamaran_v1_activity_service_proto_rawDesc = "" +
 	"\x1aACTIVITY_ORDER_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13ACTIVITY_ORDER_SIZE\x10\x01\x12\x17\n" +
 	"\x13ACTIVITY_ORDER_LOAD\x10\x02\x12\x19\n" +
-	"\x15ACTIVITY_ORDER_MOVING\x10\x032e\n" +
-	"\x0fActivityService\x12R\n" +
-	"\vGetActivity\x12 .catamaran.v1.GetActivityRequest\x1a!.catamaran.v1.GetActivityResponseBW\n" +
+	"\x15ACTIVITY_ORDER_MOVING\x10\x032j\n" +
+	"\x0fActivityService\x12W\n" +
+	"\vGetActivity\x12 .catamaran.v1.GetActivityRequest\x1a!.catamaran.v1.GetActivityResponse\"\x03\x90\x02\x01BW\n" +
 	"\x0fio.catamaran.v1P\x01ZBgithub.com/catamaran-log/catamaran/gen/go/catamaran/v1;catamaranv1b\x06proto3"
 
 var (

@@ -1523,13 +1523,13 @@ const file_catamaran_v1_batch_service_proto_rawDesc = "" +
 	"\x0eOffsetPosition\x12\x1f\n" +
 	"\x1bOFFSET_POSITION_UNSPECIFIED\x10\x00\x12\x1c\n" +
 	"\x18OFFSET_POSITION_EARLIEST\x10\x01\x12\x1a\n" +
-	"\x16OFFSET_POSITION_LATEST\x10\x022\xc6\x03\n" +
+	"\x16OFFSET_POSITION_LATEST\x10\x022\xd0\x03\n" +
 	"\fBatchService\x12X\n" +
 	"\rAppendBatches\x12\".catamaran.v1.AppendBatchesRequest\x1a#.catamaran.v1.AppendBatchesResponse\x12Y\n" +
-	"\fAppendStream\x12!.catamaran.v1.AppendStreamRequest\x1a\".catamaran.v1.AppendStreamResponse(\x010\x01\x12U\n" +
-	"\fFetchBatches\x12!.catamaran.v1.FetchBatchesRequest\x1a\".catamaran.v1.FetchBatchesResponse\x12V\n" +
-	"\vFetchStream\x12 .catamaran.v1.FetchStreamRequest\x1a!.catamaran.v1.FetchStreamResponse(\x010\x01\x12R\n" +
-	"\vListOffsets\x12 .catamaran.v1.ListOffsetsRequest\x1a!.catamaran.v1.ListOffsetsResponseBW\n" +
+	"\fAppendStream\x12!.catamaran.v1.AppendStreamRequest\x1a\".catamaran.v1.AppendStreamResponse(\x010\x01\x12Z\n" +
+	"\fFetchBatches\x12!.catamaran.v1.FetchBatchesRequest\x1a\".catamaran.v1.FetchBatchesResponse\"\x03\x90\x02\x01\x12V\n" +
+	"\vFetchStream\x12 .catamaran.v1.FetchStreamRequest\x1a!.catamaran.v1.FetchStreamResponse(\x010\x01\x12W\n" +
+	"\vListOffsets\x12 .catamaran.v1.ListOffsetsRequest\x1a!.catamaran.v1.ListOffsetsResponse\"\x03\x90\x02\x01BW\n" +
 	"\x0fio.catamaran.v1P\x01ZBgithub.com/catamaran-log/catamaran/gen/go/catamaran/v1;catamaranv1b\x06proto3"
 
 var (

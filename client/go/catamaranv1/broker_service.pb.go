@@ -1445,17 +1445,17 @@ const file_catamaran_v1_broker_service_proto_rawDesc = "" +
 	",RESTART_OBSTACLE_KIND_PARTITION_LOSES_LEADER\x10\x03\x125\n" +
 	"1RESTART_OBSTACLE_KIND_PARTITION_BELOW_MIN_IN_SYNC\x10\x04\x12,\n" +
 	"(RESTART_OBSTACLE_KIND_BROKER_NOT_SERVING\x10\x05\x12-\n" +
-	")RESTART_OBSTACLE_KIND_REPLICA_NOT_IN_SYNC\x10\x062\xc8\x06\n" +
-	"\rBrokerService\x12R\n" +
-	"\vListBrokers\x12 .catamaran.v1.ListBrokersRequest\x1a!.catamaran.v1.ListBrokersResponse\x12[\n" +
-	"\x0eDescribeBroker\x12#.catamaran.v1.DescribeBrokerRequest\x1a$.catamaran.v1.DescribeBrokerResponse\x12R\n" +
+	")RESTART_OBSTACLE_KIND_REPLICA_NOT_IN_SYNC\x10\x062\xe1\x06\n" +
+	"\rBrokerService\x12W\n" +
+	"\vListBrokers\x12 .catamaran.v1.ListBrokersRequest\x1a!.catamaran.v1.ListBrokersResponse\"\x03\x90\x02\x01\x12`\n" +
+	"\x0eDescribeBroker\x12#.catamaran.v1.DescribeBrokerRequest\x1a$.catamaran.v1.DescribeBrokerResponse\"\x03\x90\x02\x01\x12R\n" +
 	"\vDrainBroker\x12 .catamaran.v1.DrainBrokerRequest\x1a!.catamaran.v1.DrainBrokerResponse\x12X\n" +
-	"\rUndrainBroker\x12\".catamaran.v1.UndrainBrokerRequest\x1a#.catamaran.v1.UndrainBrokerResponse\x12U\n" +
-	"\fCheckRestart\x12!.catamaran.v1.CheckRestartRequest\x1a\".catamaran.v1.CheckRestartResponse\x12g\n" +
+	"\rUndrainBroker\x12\".catamaran.v1.UndrainBrokerRequest\x1a#.catamaran.v1.UndrainBrokerResponse\x12Z\n" +
+	"\fCheckRestart\x12!.catamaran.v1.CheckRestartRequest\x1a\".catamaran.v1.CheckRestartResponse\"\x03\x90\x02\x01\x12g\n" +
 	"\x12DecommissionBroker\x12'.catamaran.v1.DecommissionBrokerRequest\x1a(.catamaran.v1.DecommissionBrokerResponse\x12g\n" +
-	"\x12RecommissionBroker\x12'.catamaran.v1.RecommissionBrokerRequest\x1a(.catamaran.v1.RecommissionBrokerResponse\x12X\n" +
-	"\rDescribeClock\x12\".catamaran.v1.DescribeClockRequest\x1a#.catamaran.v1.DescribeClockResponse\x12U\n" +
-	"\fConfirmClock\x12!.catamaran.v1.ConfirmClockRequest\x1a\".catamaran.v1.ConfirmClockResponseBW\n" +
+	"\x12RecommissionBroker\x12'.catamaran.v1.RecommissionBrokerRequest\x1a(.catamaran.v1.RecommissionBrokerResponse\x12]\n" +
+	"\rDescribeClock\x12\".catamaran.v1.DescribeClockRequest\x1a#.catamaran.v1.DescribeClockResponse\"\x03\x90\x02\x01\x12Z\n" +
+	"\fConfirmClock\x12!.catamaran.v1.ConfirmClockRequest\x1a\".catamaran.v1.ConfirmClockResponse\"\x03\x90\x02\x02BW\n" +
 	"\x0fio.catamaran.v1P\x01ZBgithub.com/catamaran-log/catamaran/gen/go/catamaran/v1;catamaranv1b\x06proto3"
 
 var (

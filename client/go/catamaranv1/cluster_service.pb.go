@@ -221,11 +221,10 @@ const (
 	HealthFindingKind_HEALTH_FINDING_KIND_BROKER_STOPPED HealthFindingKind = 7
 	// Brokers that are draining.
 	HealthFindingKind_HEALTH_FINDING_KIND_BROKER_DRAINING HealthFindingKind = 8
-	// Partitions without a leader, because every data directory with their acknowledged records was
-	// lost.
+	// Partitions without a leader, because every replica lacks records that were committed.
 	HealthFindingKind_HEALTH_FINDING_KIND_PARTITION_LOST HealthFindingKind = 9
-	// Partitions without a leader whose last in-sync replicas weren't shut down cleanly. All of these
-	// brokers must be back before a leader can be elected.
+	// Partitions without a leader that wait for certain replicas, since each of the others might lack
+	// acknowledged records, for example after a power failure.
 	HealthFindingKind_HEALTH_FINDING_KIND_PARTITION_AWAITS_ALL HealthFindingKind = 10
 	// Partitions without a leader that need one of several brokers to be back.
 	HealthFindingKind_HEALTH_FINDING_KIND_PARTITION_AWAITS_ONE HealthFindingKind = 11
@@ -2812,15 +2811,15 @@ const file_catamaran_v1_cluster_service_proto_rawDesc = "" +
 	"\x17CHECK_LEVEL_UNSPECIFIED\x10\x00\x12\x12\n" +
 	"\x0eCHECK_LEVEL_OK\x10\x01\x12\x17\n" +
 	"\x13CHECK_LEVEL_WARNING\x10\x02\x12\x17\n" +
-	"\x13CHECK_LEVEL_FAILURE\x10\x032\x97\x05\n" +
-	"\x0eClusterService\x12[\n" +
-	"\x0eGetClusterInfo\x12#.catamaran.v1.GetClusterInfoRequest\x1a$.catamaran.v1.GetClusterInfoResponse\x12R\n" +
-	"\vGetMetadata\x12 .catamaran.v1.GetMetadataRequest\x1a!.catamaran.v1.GetMetadataResponse\x12Z\n" +
-	"\rWatchMetadata\x12\".catamaran.v1.WatchMetadataRequest\x1a#.catamaran.v1.WatchMetadataResponse0\x01\x12a\n" +
-	"\x10GetClusterHealth\x12%.catamaran.v1.GetClusterHealthRequest\x1a&.catamaran.v1.GetClusterHealthResponse\x12^\n" +
-	"\x0fDiagnoseCluster\x12$.catamaran.v1.DiagnoseClusterRequest\x1a%.catamaran.v1.DiagnoseClusterResponse\x12U\n" +
-	"\fElectLeaders\x12!.catamaran.v1.ElectLeadersRequest\x1a\".catamaran.v1.ElectLeadersResponse\x12^\n" +
-	"\x0fFinalizeUpgrade\x12$.catamaran.v1.FinalizeUpgradeRequest\x1a%.catamaran.v1.FinalizeUpgradeResponseBW\n" +
+	"\x13CHECK_LEVEL_FAILURE\x10\x032\xb5\x05\n" +
+	"\x0eClusterService\x12`\n" +
+	"\x0eGetClusterInfo\x12#.catamaran.v1.GetClusterInfoRequest\x1a$.catamaran.v1.GetClusterInfoResponse\"\x03\x90\x02\x01\x12W\n" +
+	"\vGetMetadata\x12 .catamaran.v1.GetMetadataRequest\x1a!.catamaran.v1.GetMetadataResponse\"\x03\x90\x02\x01\x12Z\n" +
+	"\rWatchMetadata\x12\".catamaran.v1.WatchMetadataRequest\x1a#.catamaran.v1.WatchMetadataResponse0\x01\x12f\n" +
+	"\x10GetClusterHealth\x12%.catamaran.v1.GetClusterHealthRequest\x1a&.catamaran.v1.GetClusterHealthResponse\"\x03\x90\x02\x01\x12c\n" +
+	"\x0fDiagnoseCluster\x12$.catamaran.v1.DiagnoseClusterRequest\x1a%.catamaran.v1.DiagnoseClusterResponse\"\x03\x90\x02\x01\x12Z\n" +
+	"\fElectLeaders\x12!.catamaran.v1.ElectLeadersRequest\x1a\".catamaran.v1.ElectLeadersResponse\"\x03\x90\x02\x02\x12c\n" +
+	"\x0fFinalizeUpgrade\x12$.catamaran.v1.FinalizeUpgradeRequest\x1a%.catamaran.v1.FinalizeUpgradeResponse\"\x03\x90\x02\x02BW\n" +
 	"\x0fio.catamaran.v1P\x01ZBgithub.com/catamaran-log/catamaran/gen/go/catamaran/v1;catamaranv1b\x06proto3"
 
 var (

@@ -918,13 +918,13 @@ const file_catamaran_v1_config_service_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x13\n" +
 	"\x11_expected_version\"T\n" +
 	"\x19UpdateGroupConfigResponse\x127\n" +
-	"\x06config\x18\x01 \x01(\v2\x1f.catamaran.v1.ConfigDescriptionR\x06config2\xea\x04\n" +
-	"\rConfigService\x12a\n" +
-	"\x10GetClusterConfig\x12%.catamaran.v1.GetClusterConfigRequest\x1a&.catamaran.v1.GetClusterConfigResponse\x12j\n" +
-	"\x13UpdateClusterConfig\x12(.catamaran.v1.UpdateClusterConfigRequest\x1a).catamaran.v1.UpdateClusterConfigResponse\x12^\n" +
-	"\x0fGetBrokerConfig\x12$.catamaran.v1.GetBrokerConfigRequest\x1a%.catamaran.v1.GetBrokerConfigResponse\x12g\n" +
-	"\x12UpdateBrokerConfig\x12'.catamaran.v1.UpdateBrokerConfigRequest\x1a(.catamaran.v1.UpdateBrokerConfigResponse\x12[\n" +
-	"\x0eGetGroupConfig\x12#.catamaran.v1.GetGroupConfigRequest\x1a$.catamaran.v1.GetGroupConfigResponse\x12d\n" +
+	"\x06config\x18\x01 \x01(\v2\x1f.catamaran.v1.ConfigDescriptionR\x06config2\xf9\x04\n" +
+	"\rConfigService\x12f\n" +
+	"\x10GetClusterConfig\x12%.catamaran.v1.GetClusterConfigRequest\x1a&.catamaran.v1.GetClusterConfigResponse\"\x03\x90\x02\x01\x12j\n" +
+	"\x13UpdateClusterConfig\x12(.catamaran.v1.UpdateClusterConfigRequest\x1a).catamaran.v1.UpdateClusterConfigResponse\x12c\n" +
+	"\x0fGetBrokerConfig\x12$.catamaran.v1.GetBrokerConfigRequest\x1a%.catamaran.v1.GetBrokerConfigResponse\"\x03\x90\x02\x01\x12g\n" +
+	"\x12UpdateBrokerConfig\x12'.catamaran.v1.UpdateBrokerConfigRequest\x1a(.catamaran.v1.UpdateBrokerConfigResponse\x12`\n" +
+	"\x0eGetGroupConfig\x12#.catamaran.v1.GetGroupConfigRequest\x1a$.catamaran.v1.GetGroupConfigResponse\"\x03\x90\x02\x01\x12d\n" +
 	"\x11UpdateGroupConfig\x12&.catamaran.v1.UpdateGroupConfigRequest\x1a'.catamaran.v1.UpdateGroupConfigResponseBW\n" +
 	"\x0fio.catamaran.v1P\x01ZBgithub.com/catamaran-log/catamaran/gen/go/catamaran/v1;catamaranv1b\x06proto3"
 

@@ -299,9 +299,9 @@ const file_catamaran_v1_consumer_service_proto_rawDesc = "" +
 	"\x0ftombstones_from\x18\b \x01(\x03H\x01R\x0etombstonesFrom\x88\x01\x01\x12H\n" +
 	"\x10open_transaction\x18\t \x01(\v2\x1d.catamaran.v1.OpenTransactionR\x0fopenTransactionB\x14\n" +
 	"\x12_next_offset_epochB\x12\n" +
-	"\x10_tombstones_from2S\n" +
-	"\x0fConsumerService\x12@\n" +
-	"\x05Fetch\x12\x1a.catamaran.v1.FetchRequest\x1a\x1b.catamaran.v1.FetchResponseBW\n" +
+	"\x10_tombstones_from2X\n" +
+	"\x0fConsumerService\x12E\n" +
+	"\x05Fetch\x12\x1a.catamaran.v1.FetchRequest\x1a\x1b.catamaran.v1.FetchResponse\"\x03\x90\x02\x01BW\n" +
 	"\x0fio.catamaran.v1P\x01ZBgithub.com/catamaran-log/catamaran/gen/go/catamaran/v1;catamaranv1b\x06proto3"
 
 var (

@@ -3540,17 +3540,17 @@ const file_catamaran_v1_group_service_proto_rawDesc = "" +
 	"\x17GROUP_STATE_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11GROUP_STATE_EMPTY\x10\x01\x12\x1b\n" +
 	"\x17GROUP_STATE_RECONCILING\x10\x02\x12\x16\n" +
-	"\x12GROUP_STATE_STABLE\x10\x032\x99\x06\n" +
+	"\x12GROUP_STATE_STABLE\x10\x032\xa8\x06\n" +
 	"\fGroupService\x12J\n" +
 	"\aConsume\x12\x1c.catamaran.v1.ConsumeRequest\x1a\x1d.catamaran.v1.ConsumeResponse(\x010\x01\x12[\n" +
 	"\x0eGroupHeartbeat\x12#.catamaran.v1.GroupHeartbeatRequest\x1a$.catamaran.v1.GroupHeartbeatResponse\x12Y\n" +
 	"\fGroupSession\x12!.catamaran.v1.GroupSessionRequest\x1a\".catamaran.v1.GroupSessionResponse(\x010\x01\x12X\n" +
-	"\rCommitOffsets\x12\".catamaran.v1.CommitOffsetsRequest\x1a#.catamaran.v1.CommitOffsetsResponse\x12U\n" +
-	"\fFetchOffsets\x12!.catamaran.v1.FetchOffsetsRequest\x1a\".catamaran.v1.FetchOffsetsResponse\x12U\n" +
-	"\fAlterOffsets\x12!.catamaran.v1.AlterOffsetsRequest\x1a\".catamaran.v1.AlterOffsetsResponse\x12O\n" +
+	"\rCommitOffsets\x12\".catamaran.v1.CommitOffsetsRequest\x1a#.catamaran.v1.CommitOffsetsResponse\x12Z\n" +
+	"\fFetchOffsets\x12!.catamaran.v1.FetchOffsetsRequest\x1a\".catamaran.v1.FetchOffsetsResponse\"\x03\x90\x02\x01\x12U\n" +
+	"\fAlterOffsets\x12!.catamaran.v1.AlterOffsetsRequest\x1a\".catamaran.v1.AlterOffsetsResponse\x12T\n" +
 	"\n" +
-	"ListGroups\x12\x1f.catamaran.v1.ListGroupsRequest\x1a .catamaran.v1.ListGroupsResponse\x12X\n" +
-	"\rDescribeGroup\x12\".catamaran.v1.DescribeGroupRequest\x1a#.catamaran.v1.DescribeGroupResponse\x12R\n" +
+	"ListGroups\x12\x1f.catamaran.v1.ListGroupsRequest\x1a .catamaran.v1.ListGroupsResponse\"\x03\x90\x02\x01\x12]\n" +
+	"\rDescribeGroup\x12\".catamaran.v1.DescribeGroupRequest\x1a#.catamaran.v1.DescribeGroupResponse\"\x03\x90\x02\x01\x12R\n" +
 	"\vDeleteGroup\x12 .catamaran.v1.DeleteGroupRequest\x1a!.catamaran.v1.DeleteGroupResponseBW\n" +
 	"\x0fio.catamaran.v1P\x01ZBgithub.com/catamaran-log/catamaran/gen/go/catamaran/v1;catamaranv1b\x06proto3"
 

@@ -64,6 +64,7 @@ type GroupServiceClient interface {
 	FetchOffsets(ctx context.Context, in *FetchOffsetsRequest, opts ...grpc.CallOption) (*FetchOffsetsResponse, error)
 	// Changes or removes committed offsets as an operator. The group must have no members, unless
 	// fence_members is set. Then its members are fenced, join again and resume at the new offsets.
+	// A repetition would overwrite offsets that members have committed since.
 	AlterOffsets(ctx context.Context, in *AlterOffsetsRequest, opts ...grpc.CallOption) (*AlterOffsetsResponse, error)
 	// Returns all groups, sorted by name, in pages.
 	ListGroups(ctx context.Context, in *ListGroupsRequest, opts ...grpc.CallOption) (*ListGroupsResponse, error)
@@ -208,6 +209,7 @@ type GroupServiceServer interface {
 	FetchOffsets(context.Context, *FetchOffsetsRequest) (*FetchOffsetsResponse, error)
 	// Changes or removes committed offsets as an operator. The group must have no members, unless
 	// fence_members is set. Then its members are fenced, join again and resume at the new offsets.
+	// A repetition would overwrite offsets that members have committed since.
 	AlterOffsets(context.Context, *AlterOffsetsRequest) (*AlterOffsetsResponse, error)
 	// Returns all groups, sorted by name, in pages.
 	ListGroups(context.Context, *ListGroupsRequest) (*ListGroupsResponse, error)

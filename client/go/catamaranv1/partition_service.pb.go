@@ -488,11 +488,11 @@ const file_catamaran_v1_partition_service_proto_rawDesc = "" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x1d\n" +
 	"\n" +
-	"size_bytes\x18\x03 \x01(\x03R\tsizeBytes2\xb8\x02\n" +
-	"\x10PartitionService\x12g\n" +
-	"\x12ReassignPartitions\x12'.catamaran.v1.ReassignPartitionsRequest\x1a(.catamaran.v1.ReassignPartitionsResponse\x12X\n" +
-	"\rPlanRebalance\x12\".catamaran.v1.PlanRebalanceRequest\x1a#.catamaran.v1.PlanRebalanceResponse\x12a\n" +
-	"\x10ListReplicaSizes\x12%.catamaran.v1.ListReplicaSizesRequest\x1a&.catamaran.v1.ListReplicaSizesResponseBW\n" +
+	"size_bytes\x18\x03 \x01(\x03R\tsizeBytes2\xc7\x02\n" +
+	"\x10PartitionService\x12l\n" +
+	"\x12ReassignPartitions\x12'.catamaran.v1.ReassignPartitionsRequest\x1a(.catamaran.v1.ReassignPartitionsResponse\"\x03\x90\x02\x02\x12]\n" +
+	"\rPlanRebalance\x12\".catamaran.v1.PlanRebalanceRequest\x1a#.catamaran.v1.PlanRebalanceResponse\"\x03\x90\x02\x01\x12f\n" +
+	"\x10ListReplicaSizes\x12%.catamaran.v1.ListReplicaSizesRequest\x1a&.catamaran.v1.ListReplicaSizesResponse\"\x03\x90\x02\x01BW\n" +
 	"\x0fio.catamaran.v1P\x01ZBgithub.com/catamaran-log/catamaran/gen/go/catamaran/v1;catamaranv1b\x06proto3"
 
 var (

@@ -2452,15 +2452,15 @@ const file_catamaran_v1_queue_service_proto_rawDesc = "" +
 	"\a_offset\"f\n" +
 	"\x14RedriveQueueResponse\x12\x18\n" +
 	"\arecords\x18\x01 \x01(\x03R\arecords\x124\n" +
-	"\x06failed\x18\x02 \x03(\v2\x1c.catamaran.v1.QueuePartitionR\x06failed2\xd9\x05\n" +
+	"\x06failed\x18\x02 \x03(\v2\x1c.catamaran.v1.QueuePartitionR\x06failed2\xe3\x05\n" +
 	"\fQueueService\x12J\n" +
 	"\aReceive\x12\x1c.catamaran.v1.ReceiveRequest\x1a\x1d.catamaran.v1.ReceiveResponse(\x010\x01\x12=\n" +
 	"\x04Pull\x12\x19.catamaran.v1.PullRequest\x1a\x1a.catamaran.v1.PullResponse\x12C\n" +
 	"\x06Settle\x12\x1b.catamaran.v1.SettleRequest\x1a\x1c.catamaran.v1.SettleResponse\x12R\n" +
-	"\vCreateQueue\x12 .catamaran.v1.CreateQueueRequest\x1a!.catamaran.v1.CreateQueueResponse\x12O\n" +
+	"\vCreateQueue\x12 .catamaran.v1.CreateQueueRequest\x1a!.catamaran.v1.CreateQueueResponse\x12T\n" +
 	"\n" +
-	"ListQueues\x12\x1f.catamaran.v1.ListQueuesRequest\x1a .catamaran.v1.ListQueuesResponse\x12X\n" +
-	"\rDescribeQueue\x12\".catamaran.v1.DescribeQueueRequest\x1a#.catamaran.v1.DescribeQueueResponse\x12R\n" +
+	"ListQueues\x12\x1f.catamaran.v1.ListQueuesRequest\x1a .catamaran.v1.ListQueuesResponse\"\x03\x90\x02\x01\x12]\n" +
+	"\rDescribeQueue\x12\".catamaran.v1.DescribeQueueRequest\x1a#.catamaran.v1.DescribeQueueResponse\"\x03\x90\x02\x01\x12R\n" +
 	"\vDeleteQueue\x12 .catamaran.v1.DeleteQueueRequest\x1a!.catamaran.v1.DeleteQueueResponse\x12O\n" +
 	"\n" +
 	"ResetQueue\x12\x1f.catamaran.v1.ResetQueueRequest\x1a .catamaran.v1.ResetQueueResponse\x12U\n" +

@@ -1323,9 +1323,9 @@ const file_catamaran_v1_quorum_proto_rawDesc = "" +
 	"\x10QuorumMembership\x12!\n" +
 	"\x1dQUORUM_MEMBERSHIP_UNSPECIFIED\x10\x00\x12\x1b\n" +
 	"\x17QUORUM_MEMBERSHIP_VOTER\x10\x01\x12\x1d\n" +
-	"\x19QUORUM_MEMBERSHIP_LEARNER\x10\x022\xdd\x03\n" +
-	"\rQuorumService\x12[\n" +
-	"\x0eDescribeQuorum\x12#.catamaran.v1.DescribeQuorumRequest\x1a$.catamaran.v1.DescribeQuorumResponse\x12X\n" +
+	"\x19QUORUM_MEMBERSHIP_LEARNER\x10\x022\xe2\x03\n" +
+	"\rQuorumService\x12`\n" +
+	"\x0eDescribeQuorum\x12#.catamaran.v1.DescribeQuorumRequest\x1a$.catamaran.v1.DescribeQuorumResponse\"\x03\x90\x02\x01\x12X\n" +
 	"\rPromoteMember\x12\".catamaran.v1.PromoteMemberRequest\x1a#.catamaran.v1.PromoteMemberResponse\x12U\n" +
 	"\fDemoteMember\x12!.catamaran.v1.DemoteMemberRequest\x1a\".catamaran.v1.DemoteMemberResponse\x12U\n" +
 	"\fRemoveMember\x12!.catamaran.v1.RemoveMemberRequest\x1a\".catamaran.v1.RemoveMemberResponse\x12g\n" +

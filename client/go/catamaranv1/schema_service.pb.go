@@ -2289,20 +2289,20 @@ const file_catamaran_v1_schema_service_proto_rawDesc = "" +
 	"\x15SCHEMA_MODE_READWRITE\x10\x01\x12\x18\n" +
 	"\x14SCHEMA_MODE_READONLY\x10\x02\x12!\n" +
 	"\x1dSCHEMA_MODE_READONLY_OVERRIDE\x10\x03\x12\x16\n" +
-	"\x12SCHEMA_MODE_IMPORT\x10\x042\x8a\a\n" +
-	"\rSchemaService\x12U\n" +
-	"\fListSubjects\x12!.catamaran.v1.ListSubjectsRequest\x1a\".catamaran.v1.ListSubjectsResponse\x12O\n" +
+	"\x12SCHEMA_MODE_IMPORT\x10\x042\xb7\a\n" +
+	"\rSchemaService\x12Z\n" +
+	"\fListSubjects\x12!.catamaran.v1.ListSubjectsRequest\x1a\".catamaran.v1.ListSubjectsResponse\"\x03\x90\x02\x01\x12T\n" +
 	"\n" +
-	"GetSubject\x12\x1f.catamaran.v1.GetSubjectRequest\x1a .catamaran.v1.GetSubjectResponse\x12R\n" +
-	"\vListSchemas\x12 .catamaran.v1.ListSchemasRequest\x1a!.catamaran.v1.ListSchemasResponse\x12L\n" +
-	"\tGetSchema\x12\x1e.catamaran.v1.GetSchemaRequest\x1a\x1f.catamaran.v1.GetSchemaResponse\x12O\n" +
+	"GetSubject\x12\x1f.catamaran.v1.GetSubjectRequest\x1a .catamaran.v1.GetSubjectResponse\"\x03\x90\x02\x01\x12W\n" +
+	"\vListSchemas\x12 .catamaran.v1.ListSchemasRequest\x1a!.catamaran.v1.ListSchemasResponse\"\x03\x90\x02\x01\x12Q\n" +
+	"\tGetSchema\x12\x1e.catamaran.v1.GetSchemaRequest\x1a\x1f.catamaran.v1.GetSchemaResponse\"\x03\x90\x02\x01\x12T\n" +
 	"\n" +
-	"FindSchema\x12\x1f.catamaran.v1.FindSchemaRequest\x1a .catamaran.v1.FindSchemaResponse\x12R\n" +
-	"\vCheckSchema\x12 .catamaran.v1.CheckSchemaRequest\x1a!.catamaran.v1.CheckSchemaResponse\x12[\n" +
-	"\x0eRegisterSchema\x12#.catamaran.v1.RegisterSchemaRequest\x1a$.catamaran.v1.RegisterSchemaResponse\x12X\n" +
-	"\rDeleteSchemas\x12\".catamaran.v1.DeleteSchemasRequest\x1a#.catamaran.v1.DeleteSchemasResponse\x12d\n" +
-	"\x11GetSchemaSettings\x12&.catamaran.v1.GetSchemaSettingsRequest\x1a'.catamaran.v1.GetSchemaSettingsResponse\x12m\n" +
-	"\x14UpdateSchemaSettings\x12).catamaran.v1.UpdateSchemaSettingsRequest\x1a*.catamaran.v1.UpdateSchemaSettingsResponseBW\n" +
+	"FindSchema\x12\x1f.catamaran.v1.FindSchemaRequest\x1a .catamaran.v1.FindSchemaResponse\"\x03\x90\x02\x01\x12W\n" +
+	"\vCheckSchema\x12 .catamaran.v1.CheckSchemaRequest\x1a!.catamaran.v1.CheckSchemaResponse\"\x03\x90\x02\x01\x12`\n" +
+	"\x0eRegisterSchema\x12#.catamaran.v1.RegisterSchemaRequest\x1a$.catamaran.v1.RegisterSchemaResponse\"\x03\x90\x02\x02\x12X\n" +
+	"\rDeleteSchemas\x12\".catamaran.v1.DeleteSchemasRequest\x1a#.catamaran.v1.DeleteSchemasResponse\x12i\n" +
+	"\x11GetSchemaSettings\x12&.catamaran.v1.GetSchemaSettingsRequest\x1a'.catamaran.v1.GetSchemaSettingsResponse\"\x03\x90\x02\x01\x12r\n" +
+	"\x14UpdateSchemaSettings\x12).catamaran.v1.UpdateSchemaSettingsRequest\x1a*.catamaran.v1.UpdateSchemaSettingsResponse\"\x03\x90\x02\x02BW\n" +
 	"\x0fio.catamaran.v1P\x01ZBgithub.com/catamaran-log/catamaran/gen/go/catamaran/v1;catamaranv1b\x06proto3"
 
 var (

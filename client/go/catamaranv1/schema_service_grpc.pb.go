@@ -61,6 +61,7 @@ type SchemaServiceClient interface {
 	// INVALID_SCHEMA, INCOMPATIBLE_SCHEMA; SCHEMA_CONFLICT: the mode doesn't allow it.
 	RegisterSchema(ctx context.Context, in *RegisterSchemaRequest, opts ...grpc.CallOption) (*RegisterSchemaResponse, error)
 	// Deletes one version of a subject, or all. SCHEMA_CONFLICT: another schema refers to one.
+	// A repetition could delete the version before the latest, or one that was added meanwhile.
 	DeleteSchemas(ctx context.Context, in *DeleteSchemasRequest, opts ...grpc.CallOption) (*DeleteSchemasResponse, error)
 	// The settings of a subject, or of the registry.
 	GetSchemaSettings(ctx context.Context, in *GetSchemaSettingsRequest, opts ...grpc.CallOption) (*GetSchemaSettingsResponse, error)
@@ -204,6 +205,7 @@ type SchemaServiceServer interface {
 	// INVALID_SCHEMA, INCOMPATIBLE_SCHEMA; SCHEMA_CONFLICT: the mode doesn't allow it.
 	RegisterSchema(context.Context, *RegisterSchemaRequest) (*RegisterSchemaResponse, error)
 	// Deletes one version of a subject, or all. SCHEMA_CONFLICT: another schema refers to one.
+	// A repetition could delete the version before the latest, or one that was added meanwhile.
 	DeleteSchemas(context.Context, *DeleteSchemasRequest) (*DeleteSchemasResponse, error)
 	// The settings of a subject, or of the registry.
 	GetSchemaSettings(context.Context, *GetSchemaSettingsRequest) (*GetSchemaSettingsResponse, error)

@@ -1990,24 +1990,24 @@ const file_catamaran_v1_security_service_proto_rawDesc = "" +
 	"\tAclEffect\x12\x1a\n" +
 	"\x16ACL_EFFECT_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fACL_EFFECT_DENY\x10\x02\x12\x14\n" +
-	"\x10ACL_EFFECT_ALLOW\x10\x032\xfd\x06\n" +
-	"\x0fSecurityService\x12@\n" +
-	"\x05Login\x12\x1a.catamaran.v1.LoginRequest\x1a\x1b.catamaran.v1.LoginResponse\x12L\n" +
-	"\tListUsers\x12\x1e.catamaran.v1.ListUsersRequest\x1a\x1f.catamaran.v1.ListUsersResponse\x12O\n" +
+	"\x10ACL_EFFECT_ALLOW\x10\x032\xaa\a\n" +
+	"\x0fSecurityService\x12E\n" +
+	"\x05Login\x12\x1a.catamaran.v1.LoginRequest\x1a\x1b.catamaran.v1.LoginResponse\"\x03\x90\x02\x01\x12Q\n" +
+	"\tListUsers\x12\x1e.catamaran.v1.ListUsersRequest\x1a\x1f.catamaran.v1.ListUsersResponse\"\x03\x90\x02\x01\x12O\n" +
 	"\n" +
 	"UpdateUser\x12\x1f.catamaran.v1.UpdateUserRequest\x1a .catamaran.v1.UpdateUserResponse\x12O\n" +
 	"\n" +
-	"DeleteUser\x12\x1f.catamaran.v1.DeleteUserRequest\x1a .catamaran.v1.DeleteUserResponse\x12I\n" +
-	"\bListAcls\x12\x1d.catamaran.v1.ListAclsRequest\x1a\x1e.catamaran.v1.ListAclsResponse\x12O\n" +
+	"DeleteUser\x12\x1f.catamaran.v1.DeleteUserRequest\x1a .catamaran.v1.DeleteUserResponse\x12N\n" +
+	"\bListAcls\x12\x1d.catamaran.v1.ListAclsRequest\x1a\x1e.catamaran.v1.ListAclsResponse\"\x03\x90\x02\x01\x12T\n" +
 	"\n" +
-	"CreateAcls\x12\x1f.catamaran.v1.CreateAclsRequest\x1a .catamaran.v1.CreateAclsResponse\x12O\n" +
+	"CreateAcls\x12\x1f.catamaran.v1.CreateAclsRequest\x1a .catamaran.v1.CreateAclsResponse\"\x03\x90\x02\x02\x12T\n" +
 	"\n" +
-	"DeleteAcls\x12\x1f.catamaran.v1.DeleteAclsRequest\x1a .catamaran.v1.DeleteAclsResponse\x12R\n" +
-	"\vCheckAccess\x12 .catamaran.v1.CheckAccessRequest\x1a!.catamaran.v1.CheckAccessResponse\x12O\n" +
+	"DeleteAcls\x12\x1f.catamaran.v1.DeleteAclsRequest\x1a .catamaran.v1.DeleteAclsResponse\"\x03\x90\x02\x02\x12W\n" +
+	"\vCheckAccess\x12 .catamaran.v1.CheckAccessRequest\x1a!.catamaran.v1.CheckAccessResponse\"\x03\x90\x02\x01\x12T\n" +
 	"\n" +
-	"ListQuotas\x12\x1f.catamaran.v1.ListQuotasRequest\x1a .catamaran.v1.ListQuotasResponse\x12R\n" +
-	"\vUpdateQuota\x12 .catamaran.v1.UpdateQuotaRequest\x1a!.catamaran.v1.UpdateQuotaResponse\x12R\n" +
-	"\vListBudgets\x12 .catamaran.v1.ListBudgetsRequest\x1a!.catamaran.v1.ListBudgetsResponseBW\n" +
+	"ListQuotas\x12\x1f.catamaran.v1.ListQuotasRequest\x1a .catamaran.v1.ListQuotasResponse\"\x03\x90\x02\x01\x12W\n" +
+	"\vUpdateQuota\x12 .catamaran.v1.UpdateQuotaRequest\x1a!.catamaran.v1.UpdateQuotaResponse\"\x03\x90\x02\x02\x12W\n" +
+	"\vListBudgets\x12 .catamaran.v1.ListBudgetsRequest\x1a!.catamaran.v1.ListBudgetsResponse\"\x03\x90\x02\x01BW\n" +
 	"\x0fio.catamaran.v1P\x01ZBgithub.com/catamaran-log/catamaran/gen/go/catamaran/v1;catamaranv1b\x06proto3"
 
 var (

@@ -1377,12 +1377,12 @@ const file_catamaran_v1_topic_service_proto_rawDesc = "" +
 	"\x14CONFIG_ORIGIN_BROKER\x10\x03\x12\x17\n" +
 	"\x13CONFIG_ORIGIN_TOPIC\x10\x04\x12!\n" +
 	"\x1dCONFIG_ORIGIN_BROKER_OVERRIDE\x10\x05\x12\x17\n" +
-	"\x13CONFIG_ORIGIN_GROUP\x10\x062\xf5\x04\n" +
+	"\x13CONFIG_ORIGIN_GROUP\x10\x062\xff\x04\n" +
 	"\fTopicService\x12R\n" +
-	"\vCreateTopic\x12 .catamaran.v1.CreateTopicRequest\x1a!.catamaran.v1.CreateTopicResponse\x12I\n" +
-	"\bGetTopic\x12\x1d.catamaran.v1.GetTopicRequest\x1a\x1e.catamaran.v1.GetTopicResponse\x12O\n" +
+	"\vCreateTopic\x12 .catamaran.v1.CreateTopicRequest\x1a!.catamaran.v1.CreateTopicResponse\x12N\n" +
+	"\bGetTopic\x12\x1d.catamaran.v1.GetTopicRequest\x1a\x1e.catamaran.v1.GetTopicResponse\"\x03\x90\x02\x01\x12T\n" +
 	"\n" +
-	"ListTopics\x12\x1f.catamaran.v1.ListTopicsRequest\x1a .catamaran.v1.ListTopicsResponse\x12d\n" +
+	"ListTopics\x12\x1f.catamaran.v1.ListTopicsRequest\x1a .catamaran.v1.ListTopicsResponse\"\x03\x90\x02\x01\x12d\n" +
 	"\x11UpdateTopicConfig\x12&.catamaran.v1.UpdateTopicConfigRequest\x1a'.catamaran.v1.UpdateTopicConfigResponse\x12a\n" +
 	"\x10CreatePartitions\x12%.catamaran.v1.CreatePartitionsRequest\x1a&.catamaran.v1.CreatePartitionsResponse\x12R\n" +
 	"\vDeleteTopic\x12 .catamaran.v1.DeleteTopicRequest\x1a!.catamaran.v1.DeleteTopicResponse\x12X\n" +

@@ -1233,12 +1233,12 @@ const file_catamaran_v1_transaction_service_proto_rawDesc = "" +
 	"\x1cTRANSACTION_STATE_COMMITTING\x10\x03\x12\x1e\n" +
 	"\x1aTRANSACTION_STATE_ABORTING\x10\x04\x12\x1f\n" +
 	"\x1bTRANSACTION_STATE_COMMITTED\x10\x05\x12\x1d\n" +
-	"\x19TRANSACTION_STATE_ABORTED\x10\x062\xd1\x04\n" +
+	"\x19TRANSACTION_STATE_ABORTED\x10\x062\xe0\x04\n" +
 	"\x12TransactionService\x12I\n" +
-	"\bTransact\x12\x1d.catamaran.v1.TransactRequest\x1a\x1e.catamaran.v1.TransactResponse\x12L\n" +
-	"\tGetWriter\x12\x1e.catamaran.v1.GetWriterRequest\x1a\x1f.catamaran.v1.GetWriterResponse\x12a\n" +
-	"\x10ListTransactions\x12%.catamaran.v1.ListTransactionsRequest\x1a&.catamaran.v1.ListTransactionsResponse\x12j\n" +
-	"\x13DescribeTransaction\x12(.catamaran.v1.DescribeTransactionRequest\x1a).catamaran.v1.DescribeTransactionResponse\x12a\n" +
+	"\bTransact\x12\x1d.catamaran.v1.TransactRequest\x1a\x1e.catamaran.v1.TransactResponse\x12Q\n" +
+	"\tGetWriter\x12\x1e.catamaran.v1.GetWriterRequest\x1a\x1f.catamaran.v1.GetWriterResponse\"\x03\x90\x02\x01\x12f\n" +
+	"\x10ListTransactions\x12%.catamaran.v1.ListTransactionsRequest\x1a&.catamaran.v1.ListTransactionsResponse\"\x03\x90\x02\x01\x12o\n" +
+	"\x13DescribeTransaction\x12(.catamaran.v1.DescribeTransactionRequest\x1a).catamaran.v1.DescribeTransactionResponse\"\x03\x90\x02\x01\x12a\n" +
 	"\x10AbortTransaction\x12%.catamaran.v1.AbortTransactionRequest\x1a&.catamaran.v1.AbortTransactionResponse\x12p\n" +
 	"\x15DeleteTransactionalId\x12*.catamaran.v1.DeleteTransactionalIdRequest\x1a+.catamaran.v1.DeleteTransactionalIdResponseBW\n" +
 	"\x0fio.catamaran.v1P\x01ZBgithub.com/catamaran-log/catamaran/gen/go/catamaran/v1;catamaranv1b\x06proto3"

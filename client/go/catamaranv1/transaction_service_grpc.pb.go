@@ -45,7 +45,7 @@ type TransactionServiceClient interface {
 	// Describes the transaction of one id. UNKNOWN_TRANSACTION: the id isn't in use.
 	DescribeTransaction(ctx context.Context, in *DescribeTransactionRequest, opts ...grpc.CallOption) (*DescribeTransactionResponse, error)
 	// Aborts the open transaction of one id, in all its partitions and groups.
-	// INVALID_TRANSACTION_STATE: none is open.
+	// INVALID_TRANSACTION_STATE: none is open. A repetition could abort the id's next transaction.
 	AbortTransaction(ctx context.Context, in *AbortTransactionRequest, opts ...grpc.CallOption) (*AbortTransactionResponse, error)
 	// Deletes a writer with its state, or a transactional id. UNKNOWN_TRANSACTION.
 	// INVALID_TRANSACTION_STATE: it has an unfinished transaction. Needs feature level 12.
@@ -136,7 +136,7 @@ type TransactionServiceServer interface {
 	// Describes the transaction of one id. UNKNOWN_TRANSACTION: the id isn't in use.
 	DescribeTransaction(context.Context, *DescribeTransactionRequest) (*DescribeTransactionResponse, error)
 	// Aborts the open transaction of one id, in all its partitions and groups.
-	// INVALID_TRANSACTION_STATE: none is open.
+	// INVALID_TRANSACTION_STATE: none is open. A repetition could abort the id's next transaction.
 	AbortTransaction(context.Context, *AbortTransactionRequest) (*AbortTransactionResponse, error)
 	// Deletes a writer with its state, or a transactional id. UNKNOWN_TRANSACTION.
 	// INVALID_TRANSACTION_STATE: it has an unfinished transaction. Needs feature level 12.

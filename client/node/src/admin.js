@@ -1,4 +1,4 @@
-// Manages topics, queues and transactions.
+// Manages a cluster: with any call of the API, and with functions for the common tasks.
 /** @import { AdminOptions, Bootstrap, Topic, TopicOptions, Transaction, TransactionSummary } from '../index.js' */
 /** @import { Queue, QueueCounts, QueuePartition, QueueStart, QueueSummary, RedriveOptions } from '../index.js' */
 /** @import * as messages from './messages.js' */
@@ -7,6 +7,7 @@ import { randomUUID } from 'node:crypto';
 import { Brokers } from './brokers.js';
 import { integer, text } from './checks.js';
 import { fromMessage } from './errors.js';
+import { prepare } from './requests.js';
 
 /** @type {(topic: TopicMessage) => Topic} */
 const toTopic = ({ name, partitions, configs }) => ({
@@ -72,6 +73,20 @@ export class Admin {
   constructor(bootstrap, options = {}) {
     this.#timeoutMs = integer('timeoutMs', options.timeoutMs ?? 30_000, 1);
     this.#brokers = new Brokers(bootstrap, options);
+  }
+
+  /**
+   * @param {string} method
+   * @param {object} request
+   * @returns {Promise<any>}
+   */
+  async call(method, request = {}) {
+    const { fields, hasId, idempotency } = prepare(method, request);
+    if (hasId) fields.request_id ||= randomUUID();
+    const changes = idempotency !== 'NO_SIDE_EFFECTS' && !fields.validate_only;
+    const isRepeatable = hasId || idempotency === 'IDEMPOTENT';
+    const change = { doubt: `${method} might have made its change.`, hasId, isRepeatable };
+    return this.#call(/** @type {Method} */ (method), fields, changes ? change : undefined);
   }
 
   /**

@@ -82,6 +82,7 @@ export class Backoff {
  * @typedef {object} Change
  * @property {string} [doubt] what might have happened without an answer
  * @property {boolean} [isRepeatable] whether it can be sent again then
+ * @property {boolean} [hasId] whether it has a request id, so that a refusal also holds for earlier attempts
  * @property {{ isInDoubt: boolean, endsDoubt: (error: CatamaranError) => boolean }} [exactlyOnce] for a transaction:
  *   it's sent again after every unknown outcome, which sets `isInDoubt`. Only some refusals show that no earlier attempt
  *   can take effect.
@@ -212,7 +213,7 @@ export class Brokers {
    * @param {Change} [change]
    * @returns {Promise<Responses[M]>}
    */
-  async call(method, request, timeoutMs, { doubt, isRepeatable = true, exactlyOnce } = {}) {
+  async call(method, request, timeoutMs, { doubt, isRepeatable = true, hasId = true, exactlyOnce } = {}) {
     const parts = Array.isArray(request) ? request : encode(method, request);
     const { signal } = this.#closing;
     if (signal.aborted) throw new Error('the client is closed');
@@ -227,11 +228,13 @@ export class Brokers {
       const startMs = Math.min(limitMs, leftMs);
       const attempt = await this.#attempt(method, parts, startMs, isRepeatable ? startMs : leftMs, true);
       if (attempt.response) return attempt.response;
+      // Only the controller serves the quorum's calls, so the other brokers must be learned.
+      if (reasonOf(attempt.failure) === 'NOT_LEADER') this.learn();
       const failure = this.onFailure(attempt.call.connection, attempt.failure);
       const error = failure instanceof CatamaranError ? failure : undefined;
       if (!attempt.isLate || attempt.call.hasStarted) noToken = error instanceof TokenError ? error : undefined;
       if (attempt.isLate && attempt.call.hasStarted) limitMs = Math.min(2 * limitMs, SILENCE_MS_MAX);
-      if (isFinal(error) && (exactlyOnce?.endsDoubt(error) ?? !ACCESS_REASONS.has(error.reason))) throw error;
+      if (isFinal(error) && (exactlyOnce?.endsDoubt(error) ?? (hasId && !ACCESS_REASONS.has(error.reason)))) throw error;
       isInDoubt ||= error ? error.outcome === 'unknown' : attempt.call.hasStarted;
       if (exactlyOnce) exactlyOnce.isInDoubt = isInDoubt;
       const pauseMs = backoff.pauseAfter(failure, this.round);

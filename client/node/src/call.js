@@ -11,6 +11,8 @@ import { decode, decodeStatus } from './wire.js';
 const PREFIX_BYTES = 5; // before each message: whether it's compressed, and its length
 const RESOURCE_EXHAUSTED = 8;
 const UNIMPLEMENTED = 12;
+// Only a proxy answers these with UNIMPLEMENTED, so another address can help.
+const IN_EVERY_BROKER = new Set(['GroupService/Consume', 'ProducerService/ProduceSession']);
 
 /**
  * @template {Method} M
@@ -128,8 +130,9 @@ export class Call {
     if (Number(code) === RESOURCE_EXHAUSTED && !status && message.includes('larger than max')) {
       return new CatamaranError('REQUEST_TOO_LARGE', message, { code: RESOURCE_EXHAUSTED });
     }
-    if (Number(code) === UNIMPLEMENTED && !status && this.#method.startsWith('QueueService/')) {
-      const text = `Broker ${this.connection.address.text} doesn't have queues. Upgrade the cluster.`;
+    if (Number(code) === UNIMPLEMENTED && !status && !IN_EVERY_BROKER.has(this.#method)) {
+      const missing = this.#method.startsWith('QueueService/') ? 'queues' : this.#method;
+      const text = `Broker ${this.connection.address.text} doesn't have ${missing}. Upgrade the cluster.`;
       return new CatamaranError('NOT_SUPPORTED', text, { code: UNIMPLEMENTED });
     }
     const cause = code === undefined ? 'the connection broke.' : `gRPC status ${code}: ${message}`;

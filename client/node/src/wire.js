@@ -1,14 +1,15 @@
 // Encodes requests and decodes responses, with the files in proto/.
 /** @import { Method, Responses } from './messages.js' */
+import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import protobuf from 'protobufjs';
 import { CatamaranError } from './errors.js';
 
-const root = new protobuf.Root();
+export const root = new protobuf.Root();
 /** @type {(origin: string, file: string) => string} */
 root.resolvePath = (_, file) => fileURLToPath(new URL(`../proto/${file}`, import.meta.url));
-const SERVICES = ['cluster', 'group', 'producer', 'queue', 'transaction'];
-root.loadSync(SERVICES.map((name) => `catamaran/v1/${name}_service.proto`), { keepCase: true });
+const FILES = readdirSync(new URL('../proto/catamaran/v1', import.meta.url));
+root.loadSync(FILES.map((name) => `catamaran/v1/${name}`), { keepCase: true });
 // What a failed call has in its trailer: the messages of google.rpc, with the fields that brokers set.
 protobuf.parse(`syntax = "proto3";
   message Status { repeated Any details = 3; }

@@ -18,9 +18,11 @@ from concurrent.futures import Future
 from types import ModuleType
 from typing import Any
 
+from google.protobuf import json_format
+
 import catamaran
 import catamaran.aio
-from catamaran import CatamaranError, Processed, Progress, Record, Reject, Security, Write
+from catamaran import CatamaranError, Processed, Progress, Record, Reject, Security, Write, api
 
 Json = dict[str, Any]
 SHOWN_BYTES_MAX = 1_000
@@ -144,6 +146,11 @@ class Driver:
 
     def describe_topic(self, topic: str) -> Json:
         return {"partitions": len(self.wait(self.admin.describe_topic(topic)).partitions)}
+
+    def call(self, method: str, request: Json) -> Json:
+        message = json_format.ParseDict(request, getattr(api, method.split("/")[1] + "Request")())
+        response = self.wait(self.admin.call(message))
+        return {"response": json_format.MessageToDict(response, preserving_proto_field_name=True)}
 
     def list_topics(self) -> Json:
         return {"topics": [topic.name for topic in self.wait(self.admin.list_topics())]}

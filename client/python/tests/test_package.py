@@ -10,11 +10,12 @@ import subprocess
 import sys
 import time
 import unittest
+from typing import Any
 
 from google.protobuf import descriptor_pb2, descriptor_pool
 from mock_broker import WAIT_SECONDS, MockBroker, fail
 
-from catamaran import Admin, CatamaranError, OutcomeUnknownError, TopicExistsError, _proto
+from catamaran import Admin, CatamaranError, OutcomeUnknownError, TopicExistsError, _proto, api
 from catamaran._murmur2 import murmur2, partition_of
 from catamaran.errors import make_error
 
@@ -49,6 +50,49 @@ class ErrorsTest(unittest.TestCase):
         self.assertEqual({"topic": "cars"}, raised.exception.metadata)
         self.assertEqual("It is TOPIC_EXISTS. (TOPIC_EXISTS)", str(raised.exception))
         self.assertEqual(1, len(requests), "each attempt has the same request_id")
+
+    def test_any_call_takes_only_requests_without_streams(self) -> None:
+        with Admin("localhost:1") as admin:
+            for wrong in (api.WatchMetadataRequest(), api.Topic(), {"name": "cars"}):
+                self.assertRaises(TypeError, admin.call, wrong)
+
+    def test_any_call_keeps_the_callers_request_id_and_request(self) -> None:
+        broker = MockBroker()
+        self.addCleanup(broker.close)
+        ids = []
+
+        def answer(name: str, request: api.CreateTopicRequest, context: object) -> api.CreateTopicResponse:
+            ids.append(request.request_id)
+            return api.CreateTopicResponse(topic=api.Topic(name=request.name))
+
+        broker.on_call = answer
+        request = api.CreateTopicRequest(name="cars")
+        with Admin(broker.address) as admin:
+            self.assertEqual("cars", admin.call(request).topic.name)
+            admin.call(request)
+            admin.call(api.CreateTopicRequest(name="cars", request_id="mine"))
+        self.assertEqual((3, "mine", ""), (len(set(ids)), ids[2], request.request_id))
+
+    def test_any_call_after_an_unknown_outcome(self) -> None:
+        broker = MockBroker()
+        self.addCleanup(broker.close)
+        failures: list[str] = []
+
+        def answer(name: str, request: object, context: Any) -> None:
+            fail(context, broker.codes.UNAVAILABLE, failures.pop(0))
+
+        broker.on_call = answer
+        cases: list[tuple[Any, int, str]] = [
+            (api.DeleteQueueRequest(), 1, "OUTCOME_UNKNOWN"),
+            (api.DeleteQueueRequest(validate_only=True), 2, "INVALID_ARGUMENT"),
+            (api.CreateAclsRequest(), 2, "OUTCOME_UNKNOWN"),
+            (api.CreateTopicRequest(), 2, "INVALID_ARGUMENT"),
+        ]
+        for request, attempts, reason in cases:
+            failures[:] = ["OUTCOME_UNKNOWN", "INVALID_ARGUMENT"]
+            with Admin(broker.address) as admin, self.assertRaises(CatamaranError) as raised:
+                admin.call(request)
+            self.assertEqual((attempts, reason), (2 - len(failures), raised.exception.reason), type(request))
 
     def test_nobody_answers(self) -> None:
         broker = MockBroker()

@@ -9,9 +9,15 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path"
 	"time"
 
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
 	catamaran "github.com/catamaran-log/catamaran/client/go"
+	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
 )
 
 type command struct {
@@ -33,6 +39,8 @@ type command struct {
 	Commit            *bool             `json:"commit"`
 	Count             int               `json:"count"`
 	TimeoutMs         int64             `json:"timeout_ms"`
+	Method            string            `json:"method"`
+	Request           json.RawMessage   `json:"request"`
 	transactionFields
 	queueFields
 }
@@ -192,6 +200,8 @@ func (d *driver) run(ctx context.Context, c *command) (answer, error) {
 	case "describe_topic":
 		topic, err := d.admin.DescribeTopic(ctx, c.Topic)
 		return answer{"partitions": topic.Partitions}, err
+	case "call":
+		return d.call(ctx, c)
 	case "list_topics":
 		topics, err := d.admin.Topics(ctx)
 		names := []string{}
@@ -305,4 +315,24 @@ func describe(err error) answer {
 		return answer{"reason": e.Reason, "outcome": e.Outcome, "message": e.Message}
 	}
 	return answer{"reason": err.Error(), "outcome": catamaran.Unknown}
+}
+
+func (d *driver) call(ctx context.Context, c *command) (answer, error) {
+	var messages []proto.Message
+	for _, role := range []string{"Request", "Response"} {
+		kind, err := v1.Types.FindMessageByName(protoreflect.FullName("catamaran.v1." + path.Base(c.Method) + role))
+		if err != nil {
+			return nil, err
+		}
+		messages = append(messages, kind.New().Interface())
+	}
+	request, response := messages[0], messages[1]
+	if err := protojson.Unmarshal(c.Request, request); err != nil {
+		return nil, err
+	}
+	if err := d.admin.Call(ctx, request, response); err != nil {
+		return nil, err
+	}
+	text, err := protojson.MarshalOptions{UseProtoNames: true}.Marshal(response)
+	return answer{"response": json.RawMessage(text)}, err
 }

@@ -299,8 +299,8 @@ class Brokers:
         deadline = time.monotonic() + timeout
         backoff = Backoff(self)
         # Without an id, an overdue attempt of a change could take effect after a later change. So it's waited for.
-        is_repeatable = not changes or hasattr(request, "request_id")
-        limit = SILENCE_SECONDS if is_repeatable else timeout
+        has_id = hasattr(request, "request_id")
+        limit = SILENCE_SECONDS if has_id or not changes else timeout
         in_doubt = was_sent = False  # of an attempt with an unknown outcome
         while True:
             started = time.monotonic()
@@ -308,12 +308,14 @@ class Brokers:
             if not isinstance(answer, Failure):
                 return answer
             error = answer.error
-            is_unknown = error is None or (is_repeatable and error.reason == "OUTCOME_UNKNOWN")
-            # The change might be of the caller's own login.
-            if (error and error.reason in ACCESS_REASONS and was_sent) or (at_most_once and answer.is_unknown):
+            is_unknown = error is None or (not at_most_once and error.reason == "OUTCOME_UNKNOWN")
+            refusal = error if error and not error.retriable and not is_unknown else None
+            # With a request id, a refusal holds for earlier attempts, unless they changed the caller's own access.
+            leaves_doubt = refusal and was_sent and (not has_id or refusal.reason in ACCESS_REASONS)
+            if leaves_doubt or (at_most_once and answer.is_unknown):
                 raise make_error("OUTCOME_UNKNOWN", f"The change might have been made. Last error: {answer.cause}")
-            if error and not error.retriable and not is_unknown:
-                raise error
+            if refusal:
+                raise refusal
             if changes and is_unknown:
                 in_doubt, was_sent = True, was_sent or answer.is_unknown
             limit = max(limit, 2 * (time.monotonic() - started))
@@ -335,6 +337,9 @@ class Brokers:
             error, text = self.on_failure(connection, failure, method)
             if error is None and _TOO_LARGE.search(text):
                 error = make_error("REQUEST_TOO_LARGE", text)
+            elif error is None and getattr(failure, "code", lambda: None)() == grpc.StatusCode.UNIMPLEMENTED:
+                text = f"The broker at {connection.address} is too old for {method}. Upgrade the cluster."
+                error = make_error("NOT_SUPPORTED", text)
             return Failure(error, text)
         except BaseException:  # KeyboardInterrupt
             future.cancel()

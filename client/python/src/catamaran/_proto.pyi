@@ -123,247 +123,6 @@ class StoredRecord(Message):
         leader_epoch: int | None = ...,
     ) -> None: ...
 
-class InitProducerIdRequest(Message):
-    @property
-    def current(self) -> ProducerIdentity: ...
-    def __init__(
-        self,
-        *,
-        current: ProducerIdentity | None = ...,
-    ) -> None: ...
-
-class InitProducerIdResponse(Message):
-    @property
-    def producer(self) -> ProducerIdentity: ...
-    def __init__(
-        self,
-        *,
-        producer: ProducerIdentity | None = ...,
-    ) -> None: ...
-
-class ProduceRequest(Message):
-    topic: str
-    topic_id: bytes
-    partition: int
-    @property
-    def records(self) -> RepeatedCompositeFieldContainer[Record]: ...
-    acks: int
-    durability: int
-    timeout_ms: int
-    compression: int
-    @property
-    def producer(self) -> ProducerIdentity: ...
-    base_sequence: int
-    def __init__(
-        self,
-        *,
-        topic: str | None = ...,
-        topic_id: bytes | None = ...,
-        partition: int | None = ...,
-        records: Iterable[Record] | None = ...,
-        acks: int | None = ...,
-        durability: int | None = ...,
-        timeout_ms: int | None = ...,
-        compression: int | None = ...,
-        producer: ProducerIdentity | None = ...,
-        base_sequence: int | None = ...,
-    ) -> None: ...
-
-class ProduceResponse(Message):
-    class PartitionResult(Message):
-        partition: int
-        @property
-        def record_indexes(self) -> RepeatedScalarFieldContainer[int]: ...
-        @property
-        def receipt(self) -> Receipt: ...
-        @property
-        def error(self) -> Error: ...
-        def __init__(
-            self,
-            *,
-            partition: int | None = ...,
-            record_indexes: Iterable[int] | None = ...,
-            receipt: Receipt | None = ...,
-            error: Error | None = ...,
-        ) -> None: ...
-
-    topic_id: bytes
-    @property
-    def results(self) -> RepeatedCompositeFieldContainer[ProduceResponse.PartitionResult]: ...
-    def __init__(
-        self,
-        *,
-        topic_id: bytes | None = ...,
-        results: Iterable[ProduceResponse.PartitionResult] | None = ...,
-    ) -> None: ...
-
-class ProduceSessionRequest(Message):
-    class Open(Message):
-        topic: str
-        acks: int
-        durability: int
-        timeout_ms: int
-        compression: int
-        @property
-        def resume(self) -> ProduceSessionResume: ...
-        notices: bool
-        def __init__(
-            self,
-            *,
-            topic: str | None = ...,
-            acks: int | None = ...,
-            durability: int | None = ...,
-            timeout_ms: int | None = ...,
-            compression: int | None = ...,
-            resume: ProduceSessionResume | None = ...,
-            notices: bool | None = ...,
-        ) -> None: ...
-
-    class Send(Message):
-        message_id: int
-        partition: int
-        @property
-        def records(self) -> RepeatedCompositeFieldContainer[Record]: ...
-        partition_count: int
-        def __init__(
-            self,
-            *,
-            message_id: int | None = ...,
-            partition: int | None = ...,
-            records: Iterable[Record] | None = ...,
-            partition_count: int | None = ...,
-        ) -> None: ...
-
-    @property
-    def open(self) -> ProduceSessionRequest.Open: ...
-    @property
-    def send(self) -> ProduceSessionRequest.Send: ...
-    def __init__(
-        self,
-        *,
-        open: ProduceSessionRequest.Open | None = ...,
-        send: ProduceSessionRequest.Send | None = ...,
-    ) -> None: ...
-
-class ProduceSessionResume(Message):
-    class PartitionSequence(Message):
-        partition: int
-        next_sequence: int
-        def __init__(
-            self,
-            *,
-            partition: int | None = ...,
-            next_sequence: int | None = ...,
-        ) -> None: ...
-
-    @property
-    def producer(self) -> ProducerIdentity: ...
-    topic_id: bytes
-    partition_count: int
-    next_message_id: int
-    @property
-    def next_sequences(self) -> RepeatedCompositeFieldContainer[ProduceSessionResume.PartitionSequence]: ...
-    def __init__(
-        self,
-        *,
-        producer: ProducerIdentity | None = ...,
-        topic_id: bytes | None = ...,
-        partition_count: int | None = ...,
-        next_message_id: int | None = ...,
-        next_sequences: Iterable[ProduceSessionResume.PartitionSequence] | None = ...,
-    ) -> None: ...
-
-class ProduceSessionResponse(Message):
-    class Alive(Message): ...
-
-    class End(Message):
-        @property
-        def maybe_stored(self) -> RepeatedScalarFieldContainer[int]: ...
-        use_another_broker: bool
-        def __init__(
-            self,
-            *,
-            maybe_stored: Iterable[int] | None = ...,
-            use_another_broker: bool | None = ...,
-        ) -> None: ...
-
-    message_id: int
-    @property
-    def results(self) -> RepeatedCompositeFieldContainer[ProduceResponse.PartitionResult]: ...
-    @property
-    def resume(self) -> ProduceSessionResume: ...
-    window_bytes: int
-    partition_count: int
-    message_bytes_max: int
-    alive_interval_ms: int
-    @property
-    def alive(self) -> ProduceSessionResponse.Alive: ...
-    @property
-    def end(self) -> ProduceSessionResponse.End: ...
-    def __init__(
-        self,
-        *,
-        message_id: int | None = ...,
-        results: Iterable[ProduceResponse.PartitionResult] | None = ...,
-        resume: ProduceSessionResume | None = ...,
-        window_bytes: int | None = ...,
-        partition_count: int | None = ...,
-        message_bytes_max: int | None = ...,
-        alive_interval_ms: int | None = ...,
-        alive: ProduceSessionResponse.Alive | None = ...,
-        end: ProduceSessionResponse.End | None = ...,
-    ) -> None: ...
-
-class FetchRequest(Message):
-    topic: str
-    topic_id: bytes
-    partition: int
-    offset: int
-    max_records: int
-    max_bytes: int
-    max_wait_ms: int
-    isolation_level: int
-    last_read_epoch: int
-    def __init__(
-        self,
-        *,
-        topic: str | None = ...,
-        topic_id: bytes | None = ...,
-        partition: int | None = ...,
-        offset: int | None = ...,
-        max_records: int | None = ...,
-        max_bytes: int | None = ...,
-        max_wait_ms: int | None = ...,
-        isolation_level: int | None = ...,
-        last_read_epoch: int | None = ...,
-    ) -> None: ...
-
-class FetchResponse(Message):
-    @property
-    def records(self) -> RepeatedCompositeFieldContainer[StoredRecord]: ...
-    next_offset: int
-    high_watermark: int
-    last_stable_offset: int
-    log_start_offset: int
-    topic_id: bytes
-    next_offset_epoch: int
-    tombstones_from: int
-    @property
-    def open_transaction(self) -> OpenTransaction: ...
-    def __init__(
-        self,
-        *,
-        records: Iterable[StoredRecord] | None = ...,
-        next_offset: int | None = ...,
-        high_watermark: int | None = ...,
-        last_stable_offset: int | None = ...,
-        log_start_offset: int | None = ...,
-        topic_id: bytes | None = ...,
-        next_offset_epoch: int | None = ...,
-        tombstones_from: int | None = ...,
-        open_transaction: OpenTransaction | None = ...,
-    ) -> None: ...
-
 OFFSET_RESET_UNSPECIFIED: int
 OFFSET_RESET_LATEST: int
 OFFSET_RESET_EARLIEST: int
@@ -673,6 +432,9 @@ class PartitionOffsetResult(Message):
     ) -> None: ...
 
 class GroupHeartbeatRequest(Message):
+    _method: str
+    _response: type[GroupHeartbeatResponse]
+    _idempotency: str
     class Subscription(Message):
         @property
         def topics(self) -> RepeatedScalarFieldContainer[str]: ...
@@ -758,6 +520,9 @@ class GroupSessionResponse(Message):
     ) -> None: ...
 
 class CommitOffsetsRequest(Message):
+    _method: str
+    _response: type[CommitOffsetsResponse]
+    _idempotency: str
     group: str
     member_id: str
     member_epoch: int
@@ -784,6 +549,9 @@ class CommitOffsetsResponse(Message):
     ) -> None: ...
 
 class FetchOffsetsRequest(Message):
+    _method: str
+    _response: type[FetchOffsetsResponse]
+    _idempotency: str
     group: str
     @property
     def partitions(self) -> RepeatedCompositeFieldContainer[TopicPartitions]: ...
@@ -808,6 +576,9 @@ class FetchOffsetsResponse(Message):
     ) -> None: ...
 
 class AlterOffsetsRequest(Message):
+    _method: str
+    _response: type[AlterOffsetsResponse]
+    _idempotency: str
     group: str
     @property
     def offsets(self) -> RepeatedCompositeFieldContainer[PartitionOffset]: ...
@@ -835,6 +606,9 @@ class AlterOffsetsResponse(Message):
     ) -> None: ...
 
 class ListGroupsRequest(Message):
+    _method: str
+    _response: type[ListGroupsResponse]
+    _idempotency: str
     page_size: int
     page_token: str
     def __init__(
@@ -875,6 +649,9 @@ class ListGroupsResponse(Message):
     ) -> None: ...
 
 class DescribeGroupRequest(Message):
+    _method: str
+    _response: type[DescribeGroupResponse]
+    _idempotency: str
     group: str
     def __init__(
         self,
@@ -959,6 +736,9 @@ class DescribeGroupResponse(Message):
     ) -> None: ...
 
 class DeleteGroupRequest(Message):
+    _method: str
+    _response: type[DeleteGroupResponse]
+    _idempotency: str
     group: str
     validate_only: bool
     def __init__(
@@ -969,6 +749,437 @@ class DeleteGroupRequest(Message):
     ) -> None: ...
 
 class DeleteGroupResponse(Message): ...
+
+ACTIVITY_ORDER_UNSPECIFIED: int
+ACTIVITY_ORDER_SIZE: int
+ACTIVITY_ORDER_LOAD: int
+ACTIVITY_ORDER_MOVING: int
+
+class ActivityPage(Message):
+    contains: str
+    order: int
+    skip: int
+    size: int
+    def __init__(
+        self,
+        *,
+        contains: str | None = ...,
+        order: int | None = ...,
+        skip: int | None = ...,
+        size: int | None = ...,
+    ) -> None: ...
+
+class GetActivityRequest(Message):
+    _method: str
+    _response: type[GetActivityResponse]
+    _idempotency: str
+    @property
+    def topics(self) -> ActivityPage: ...
+    @property
+    def groups(self) -> ActivityPage: ...
+    include_internal: bool
+    @property
+    def replicas_of(self) -> RepeatedScalarFieldContainer[str]: ...
+    def __init__(
+        self,
+        *,
+        topics: ActivityPage | None = ...,
+        groups: ActivityPage | None = ...,
+        include_internal: bool | None = ...,
+        replicas_of: Iterable[str] | None = ...,
+    ) -> None: ...
+
+class GetActivityResponse(Message):
+    time_ms: int
+    @property
+    def brokers(self) -> RepeatedCompositeFieldContainer[BrokerActivity]: ...
+    @property
+    def missing_broker_ids(self) -> RepeatedScalarFieldContainer[int]: ...
+    @property
+    def all_topics(self) -> TopicActivity: ...
+    @property
+    def all_groups(self) -> GroupActivity: ...
+    @property
+    def topics(self) -> RepeatedCompositeFieldContainer[TopicActivity]: ...
+    topic_count: int
+    @property
+    def groups(self) -> RepeatedCompositeFieldContainer[GroupActivity]: ...
+    group_count: int
+    @property
+    def replicas(self) -> RepeatedCompositeFieldContainer[ReplicaActivity]: ...
+    def __init__(
+        self,
+        *,
+        time_ms: int | None = ...,
+        brokers: Iterable[BrokerActivity] | None = ...,
+        missing_broker_ids: Iterable[int] | None = ...,
+        all_topics: TopicActivity | None = ...,
+        all_groups: GroupActivity | None = ...,
+        topics: Iterable[TopicActivity] | None = ...,
+        topic_count: int | None = ...,
+        groups: Iterable[GroupActivity] | None = ...,
+        group_count: int | None = ...,
+        replicas: Iterable[ReplicaActivity] | None = ...,
+    ) -> None: ...
+
+class BrokerActivity(Message):
+    broker_id: int
+    size_bytes: int
+    free_bytes: int
+    produced_bytes: int
+    fetched_bytes: int
+    produced_bytes_per_second: float
+    fetched_bytes_per_second: float
+    def __init__(
+        self,
+        *,
+        broker_id: int | None = ...,
+        size_bytes: int | None = ...,
+        free_bytes: int | None = ...,
+        produced_bytes: int | None = ...,
+        fetched_bytes: int | None = ...,
+        produced_bytes_per_second: float | None = ...,
+        fetched_bytes_per_second: float | None = ...,
+    ) -> None: ...
+
+class TopicActivity(Message):
+    topic: str
+    partition_count: int
+    replication_factor: int
+    leaderless_count: int
+    under_replicated_count: int
+    moving_count: int
+    size_bytes: int
+    record_count: int
+    records_per_second: float
+    internal: bool
+    def __init__(
+        self,
+        *,
+        topic: str | None = ...,
+        partition_count: int | None = ...,
+        replication_factor: int | None = ...,
+        leaderless_count: int | None = ...,
+        under_replicated_count: int | None = ...,
+        moving_count: int | None = ...,
+        size_bytes: int | None = ...,
+        record_count: int | None = ...,
+        records_per_second: float | None = ...,
+        internal: bool | None = ...,
+    ) -> None: ...
+
+class GroupActivity(Message):
+    group: str
+    state: int
+    member_count: int
+    lag_records: int
+    lag_ms: int
+    def __init__(
+        self,
+        *,
+        group: str | None = ...,
+        state: int | None = ...,
+        member_count: int | None = ...,
+        lag_records: int | None = ...,
+        lag_ms: int | None = ...,
+    ) -> None: ...
+
+class ReplicaActivity(Message):
+    topic: str
+    partition: int
+    broker_id: int
+    size_bytes: int
+    log_start_offset: int
+    high_watermark: int
+    log_end_offset: int
+    def __init__(
+        self,
+        *,
+        topic: str | None = ...,
+        partition: int | None = ...,
+        broker_id: int | None = ...,
+        size_bytes: int | None = ...,
+        log_start_offset: int | None = ...,
+        high_watermark: int | None = ...,
+        log_end_offset: int | None = ...,
+    ) -> None: ...
+
+OFFSET_POSITION_UNSPECIFIED: int
+OFFSET_POSITION_EARLIEST: int
+OFFSET_POSITION_LATEST: int
+
+class PartitionRef(Message):
+    topic_id: bytes
+    partition: int
+    leader_epoch: int
+    def __init__(
+        self,
+        *,
+        topic_id: bytes | None = ...,
+        partition: int | None = ...,
+        leader_epoch: int | None = ...,
+    ) -> None: ...
+
+class AppendBatchesRequest(Message):
+    _method: str
+    _response: type[AppendBatchesResponse]
+    _idempotency: str
+    class PartitionBatch(Message):
+        @property
+        def partition(self) -> PartitionRef: ...
+        batch: bytes
+        def __init__(
+            self,
+            *,
+            partition: PartitionRef | None = ...,
+            batch: bytes | None = ...,
+        ) -> None: ...
+
+    acks: int
+    durability: int
+    timeout_ms: int
+    @property
+    def batches(self) -> RepeatedCompositeFieldContainer[AppendBatchesRequest.PartitionBatch]: ...
+    def __init__(
+        self,
+        *,
+        acks: int | None = ...,
+        durability: int | None = ...,
+        timeout_ms: int | None = ...,
+        batches: Iterable[AppendBatchesRequest.PartitionBatch] | None = ...,
+    ) -> None: ...
+
+class AppendBatchesResponse(Message):
+    @property
+    def results(self) -> RepeatedCompositeFieldContainer[AppendResult]: ...
+    def __init__(
+        self,
+        *,
+        results: Iterable[AppendResult] | None = ...,
+    ) -> None: ...
+
+class AppendResult(Message):
+    @property
+    def receipt(self) -> Receipt: ...
+    @property
+    def error(self) -> Error: ...
+    log_start_offset: int
+    def __init__(
+        self,
+        *,
+        receipt: Receipt | None = ...,
+        error: Error | None = ...,
+        log_start_offset: int | None = ...,
+    ) -> None: ...
+
+class AppendStreamRequest(Message):
+    correlation_id: int
+    @property
+    def append(self) -> AppendBatchesRequest: ...
+    def __init__(
+        self,
+        *,
+        correlation_id: int | None = ...,
+        append: AppendBatchesRequest | None = ...,
+    ) -> None: ...
+
+class AppendStreamResponse(Message):
+    correlation_id: int
+    @property
+    def results(self) -> RepeatedCompositeFieldContainer[AppendResult]: ...
+    credit_bytes: int
+    def __init__(
+        self,
+        *,
+        correlation_id: int | None = ...,
+        results: Iterable[AppendResult] | None = ...,
+        credit_bytes: int | None = ...,
+    ) -> None: ...
+
+class FetchBatchesRequest(Message):
+    _method: str
+    _response: type[FetchBatchesResponse]
+    _idempotency: str
+    class FetchPartition(Message):
+        @property
+        def partition(self) -> PartitionRef: ...
+        offset: int
+        max_bytes: int
+        last_read_epoch: int
+        def __init__(
+            self,
+            *,
+            partition: PartitionRef | None = ...,
+            offset: int | None = ...,
+            max_bytes: int | None = ...,
+            last_read_epoch: int | None = ...,
+        ) -> None: ...
+
+    @property
+    def partitions(self) -> RepeatedCompositeFieldContainer[FetchBatchesRequest.FetchPartition]: ...
+    min_bytes: int
+    max_bytes: int
+    max_wait_ms: int
+    isolation_level: int
+    rack: str
+    def __init__(
+        self,
+        *,
+        partitions: Iterable[FetchBatchesRequest.FetchPartition] | None = ...,
+        min_bytes: int | None = ...,
+        max_bytes: int | None = ...,
+        max_wait_ms: int | None = ...,
+        isolation_level: int | None = ...,
+        rack: str | None = ...,
+    ) -> None: ...
+
+class FetchBatchesResponse(Message):
+    @property
+    def partitions(self) -> RepeatedCompositeFieldContainer[PartitionData]: ...
+    def __init__(
+        self,
+        *,
+        partitions: Iterable[PartitionData] | None = ...,
+    ) -> None: ...
+
+class PartitionData(Message):
+    topic_id: bytes
+    partition: int
+    @property
+    def error(self) -> Error: ...
+    batches: bytes
+    next_offset: int
+    high_watermark: int
+    last_stable_offset: int
+    log_start_offset: int
+    leader_epoch: int
+    @property
+    def aborted_transactions(self) -> RepeatedCompositeFieldContainer[AbortedTransaction]: ...
+    preferred_read_replica: int
+    tombstones_from: int
+    def __init__(
+        self,
+        *,
+        topic_id: bytes | None = ...,
+        partition: int | None = ...,
+        error: Error | None = ...,
+        batches: bytes | None = ...,
+        next_offset: int | None = ...,
+        high_watermark: int | None = ...,
+        last_stable_offset: int | None = ...,
+        log_start_offset: int | None = ...,
+        leader_epoch: int | None = ...,
+        aborted_transactions: Iterable[AbortedTransaction] | None = ...,
+        preferred_read_replica: int | None = ...,
+        tombstones_from: int | None = ...,
+    ) -> None: ...
+
+class AbortedTransaction(Message):
+    producer_id: int
+    first_offset: int
+    def __init__(
+        self,
+        *,
+        producer_id: int | None = ...,
+        first_offset: int | None = ...,
+    ) -> None: ...
+
+class FetchStreamRequest(Message):
+    isolation_level: int
+    rack: str
+    @property
+    def positions(self) -> RepeatedCompositeFieldContainer[FetchStreamPosition]: ...
+    @property
+    def removals(self) -> RepeatedCompositeFieldContainer[PartitionRef]: ...
+    add_credit_bytes: int
+    def __init__(
+        self,
+        *,
+        isolation_level: int | None = ...,
+        rack: str | None = ...,
+        positions: Iterable[FetchStreamPosition] | None = ...,
+        removals: Iterable[PartitionRef] | None = ...,
+        add_credit_bytes: int | None = ...,
+    ) -> None: ...
+
+class FetchStreamPosition(Message):
+    @property
+    def partition(self) -> PartitionRef: ...
+    offset: int
+    generation: int
+    last_read_epoch: int
+    def __init__(
+        self,
+        *,
+        partition: PartitionRef | None = ...,
+        offset: int | None = ...,
+        generation: int | None = ...,
+        last_read_epoch: int | None = ...,
+    ) -> None: ...
+
+class FetchStreamResponse(Message):
+    @property
+    def data(self) -> PartitionData: ...
+    generation: int
+    caught_up: bool
+    def __init__(
+        self,
+        *,
+        data: PartitionData | None = ...,
+        generation: int | None = ...,
+        caught_up: bool | None = ...,
+    ) -> None: ...
+
+class ListOffsetsRequest(Message):
+    _method: str
+    _response: type[ListOffsetsResponse]
+    _idempotency: str
+    class OffsetQuery(Message):
+        @property
+        def partition(self) -> PartitionRef: ...
+        position: int
+        timestamp_ms: int
+        def __init__(
+            self,
+            *,
+            partition: PartitionRef | None = ...,
+            position: int | None = ...,
+            timestamp_ms: int | None = ...,
+        ) -> None: ...
+
+    @property
+    def queries(self) -> RepeatedCompositeFieldContainer[ListOffsetsRequest.OffsetQuery]: ...
+    isolation_level: int
+    def __init__(
+        self,
+        *,
+        queries: Iterable[ListOffsetsRequest.OffsetQuery] | None = ...,
+        isolation_level: int | None = ...,
+    ) -> None: ...
+
+class ListOffsetsResponse(Message):
+    class OffsetResult(Message):
+        offset: int
+        timestamp_ms: int
+        leader_epoch: int
+        @property
+        def error(self) -> Error: ...
+        def __init__(
+            self,
+            *,
+            offset: int | None = ...,
+            timestamp_ms: int | None = ...,
+            leader_epoch: int | None = ...,
+            error: Error | None = ...,
+        ) -> None: ...
+
+    @property
+    def results(self) -> RepeatedCompositeFieldContainer[ListOffsetsResponse.OffsetResult]: ...
+    def __init__(
+        self,
+        *,
+        results: Iterable[ListOffsetsResponse.OffsetResult] | None = ...,
+    ) -> None: ...
 
 CONFIG_ORIGIN_UNSPECIFIED: int
 CONFIG_ORIGIN_DEFAULT: int
@@ -1037,6 +1248,9 @@ class ConfigEntry(Message):
     ) -> None: ...
 
 class CreateTopicRequest(Message):
+    _method: str
+    _response: type[CreateTopicResponse]
+    _idempotency: str
     name: str
     partition_count: int
     replication_factor: int
@@ -1077,6 +1291,9 @@ class CreateTopicResponse(Message):
     ) -> None: ...
 
 class GetTopicRequest(Message):
+    _method: str
+    _response: type[GetTopicResponse]
+    _idempotency: str
     name: str
     topic_id: bytes
     def __init__(
@@ -1096,6 +1313,9 @@ class GetTopicResponse(Message):
     ) -> None: ...
 
 class ListTopicsRequest(Message):
+    _method: str
+    _response: type[ListTopicsResponse]
+    _idempotency: str
     page_size: int
     page_token: str
     include_internal: bool
@@ -1119,6 +1339,9 @@ class ListTopicsResponse(Message):
     ) -> None: ...
 
 class UpdateTopicConfigRequest(Message):
+    _method: str
+    _response: type[UpdateTopicConfigResponse]
+    _idempotency: str
     name: str
     @property
     def set_configs(self) -> MutableMapping[str, str]: ...
@@ -1148,6 +1371,9 @@ class UpdateTopicConfigResponse(Message):
     ) -> None: ...
 
 class CreatePartitionsRequest(Message):
+    _method: str
+    _response: type[CreatePartitionsResponse]
+    _idempotency: str
     name: str
     partition_count: int
     request_id: str
@@ -1174,6 +1400,9 @@ class CreatePartitionsResponse(Message):
     ) -> None: ...
 
 class DeleteTopicRequest(Message):
+    _method: str
+    _response: type[DeleteTopicResponse]
+    _idempotency: str
     name: str
     topic_id: bytes
     request_id: str
@@ -1196,6 +1425,9 @@ class DeleteTopicResponse(Message):
     ) -> None: ...
 
 class DeleteRecordsRequest(Message):
+    _method: str
+    _response: type[DeleteRecordsResponse]
+    _idempotency: str
     topic: str
     partition: int
     before_offset: int
@@ -1313,7 +1545,10 @@ class BrokerListener(Message):
         address: str | None = ...,
     ) -> None: ...
 
-class GetClusterInfoRequest(Message): ...
+class GetClusterInfoRequest(Message):
+    _method: str
+    _response: type[GetClusterInfoResponse]
+    _idempotency: str
 
 class GetClusterInfoResponse(Message):
     cluster_id: str
@@ -1354,6 +1589,9 @@ class Limits(Message):
     ) -> None: ...
 
 class GetMetadataRequest(Message):
+    _method: str
+    _response: type[GetMetadataResponse]
+    _idempotency: str
     @property
     def topics(self) -> RepeatedScalarFieldContainer[str]: ...
     @property
@@ -1562,7 +1800,10 @@ class ClusterCounts(Message):
         partitions_preferred_offline: int | None = ...,
     ) -> None: ...
 
-class GetClusterHealthRequest(Message): ...
+class GetClusterHealthRequest(Message):
+    _method: str
+    _response: type[GetClusterHealthResponse]
+    _idempotency: str
 
 class GetClusterHealthResponse(Message):
     status: int
@@ -1587,6 +1828,9 @@ class GetClusterHealthResponse(Message):
     ) -> None: ...
 
 class ElectLeadersRequest(Message):
+    _method: str
+    _response: type[ElectLeadersResponse]
+    _idempotency: str
     topic: str
     @property
     def partitions(self) -> RepeatedScalarFieldContainer[int]: ...
@@ -1614,6 +1858,9 @@ class ElectLeadersResponse(Message):
     ) -> None: ...
 
 class FinalizeUpgradeRequest(Message):
+    _method: str
+    _response: type[FinalizeUpgradeResponse]
+    _idempotency: str
     feature_level: int
     validate_only: bool
     def __init__(
@@ -1633,7 +1880,10 @@ class FinalizeUpgradeResponse(Message):
         previous_feature_level: int | None = ...,
     ) -> None: ...
 
-class DiagnoseClusterRequest(Message): ...
+class DiagnoseClusterRequest(Message):
+    _method: str
+    _response: type[DiagnoseClusterResponse]
+    _idempotency: str
 
 class CheckResult(Message):
     check: str
@@ -1660,523 +1910,789 @@ class DiagnoseClusterResponse(Message):
         results: Iterable[CheckResult] | None = ...,
     ) -> None: ...
 
-USER_EXPECTATION_UNSPECIFIED: int
-USER_EXPECTATION_NEW: int
-USER_EXPECTATION_EXISTING: int
-ACL_RESOURCE_UNSPECIFIED: int
-ACL_RESOURCE_TOPIC: int
-ACL_RESOURCE_GROUP: int
-ACL_RESOURCE_CLUSTER: int
-ACL_RESOURCE_TRANSACTIONAL_ID: int
-ACL_PATTERN_UNSPECIFIED: int
-ACL_PATTERN_MATCH: int
-ACL_PATTERN_LITERAL: int
-ACL_PATTERN_PREFIXED: int
-ACL_OPERATION_UNSPECIFIED: int
-ACL_OPERATION_ALL: int
-ACL_OPERATION_READ: int
-ACL_OPERATION_WRITE: int
-ACL_OPERATION_CREATE: int
-ACL_OPERATION_DELETE: int
-ACL_OPERATION_ALTER: int
-ACL_OPERATION_DESCRIBE: int
-ACL_OPERATION_CLUSTER_ACTION: int
-ACL_OPERATION_DESCRIBE_CONFIGS: int
-ACL_OPERATION_ALTER_CONFIGS: int
-ACL_OPERATION_IDEMPOTENT_WRITE: int
-ACL_EFFECT_UNSPECIFIED: int
-ACL_EFFECT_DENY: int
-ACL_EFFECT_ALLOW: int
+RESTART_MOMENT_UNSPECIFIED: int
+RESTART_MOMENT_BEFORE: int
+RESTART_MOMENT_AFTER: int
+RESTART_OBSTACLE_KIND_UNSPECIFIED: int
+RESTART_OBSTACLE_KIND_NO_CONTROLLER: int
+RESTART_OBSTACLE_KIND_QUORUM_LOSES_MAJORITY: int
+RESTART_OBSTACLE_KIND_PARTITION_LOSES_LEADER: int
+RESTART_OBSTACLE_KIND_PARTITION_BELOW_MIN_IN_SYNC: int
+RESTART_OBSTACLE_KIND_BROKER_NOT_SERVING: int
+RESTART_OBSTACLE_KIND_REPLICA_NOT_IN_SYNC: int
 
-class LoginRequest(Message): ...
-
-class LoginResponse(Message):
-    principal: str
+class BrokerDescription(Message):
     @property
-    def groups(self) -> RepeatedScalarFieldContainer[str]: ...
-    token: str
-    expires_at_ms: int
+    def broker(self) -> Broker: ...
+    is_controller: bool
+    replica_count: int
+    in_sync_replica_count: int
+    leader_count: int
+    preferred_leader_count: int
+    movable_leader_count: int
+    leaderless_replica_count: int
+    is_empty: bool
     def __init__(
         self,
         *,
-        principal: str | None = ...,
-        groups: Iterable[str] | None = ...,
-        token: str | None = ...,
-        expires_at_ms: int | None = ...,
+        broker: Broker | None = ...,
+        is_controller: bool | None = ...,
+        replica_count: int | None = ...,
+        in_sync_replica_count: int | None = ...,
+        leader_count: int | None = ...,
+        preferred_leader_count: int | None = ...,
+        movable_leader_count: int | None = ...,
+        leaderless_replica_count: int | None = ...,
+        is_empty: bool | None = ...,
     ) -> None: ...
 
-class User(Message):
-    name: str
+class RestartObstacle(Message):
+    kind: int
+    message: str
+    count: int
     @property
-    def groups(self) -> RepeatedScalarFieldContainer[str]: ...
-    @property
-    def mechanisms(self) -> RepeatedScalarFieldContainer[str]: ...
+    def partitions(self) -> RepeatedCompositeFieldContainer[PartitionHealth]: ...
     def __init__(
         self,
         *,
-        name: str | None = ...,
-        groups: Iterable[str] | None = ...,
-        mechanisms: Iterable[str] | None = ...,
+        kind: int | None = ...,
+        message: str | None = ...,
+        count: int | None = ...,
+        partitions: Iterable[PartitionHealth] | None = ...,
     ) -> None: ...
 
-class ListUsersRequest(Message): ...
-
-class ListUsersResponse(Message):
-    @property
-    def users(self) -> RepeatedCompositeFieldContainer[User]: ...
-    def __init__(
-        self,
-        *,
-        users: Iterable[User] | None = ...,
-    ) -> None: ...
-
-class UpdateUserRequest(Message):
-    name: str
-    password: str
-    @property
-    def add_groups(self) -> RepeatedScalarFieldContainer[str]: ...
-    @property
-    def remove_groups(self) -> RepeatedScalarFieldContainer[str]: ...
-    expectation: int
-    request_id: str
-    def __init__(
-        self,
-        *,
-        name: str | None = ...,
-        password: str | None = ...,
-        add_groups: Iterable[str] | None = ...,
-        remove_groups: Iterable[str] | None = ...,
-        expectation: int | None = ...,
-        request_id: str | None = ...,
-    ) -> None: ...
-
-class UpdateUserResponse(Message):
-    @property
-    def user(self) -> User: ...
-    def __init__(
-        self,
-        *,
-        user: User | None = ...,
-    ) -> None: ...
-
-class DeleteUserRequest(Message):
-    name: str
-    request_id: str
-    def __init__(
-        self,
-        *,
-        name: str | None = ...,
-        request_id: str | None = ...,
-    ) -> None: ...
-
-class DeleteUserResponse(Message): ...
-
-class Acl(Message):
-    resource: int
-    name: str
-    pattern: int
-    principal: str
-    host: str
-    operation: int
-    effect: int
-    def __init__(
-        self,
-        *,
-        resource: int | None = ...,
-        name: str | None = ...,
-        pattern: int | None = ...,
-        principal: str | None = ...,
-        host: str | None = ...,
-        operation: int | None = ...,
-        effect: int | None = ...,
-    ) -> None: ...
-
-class ListAclsRequest(Message):
-    @property
-    def filter(self) -> Acl: ...
-    def __init__(
-        self,
-        *,
-        filter: Acl | None = ...,
-    ) -> None: ...
-
-class ListAclsResponse(Message):
-    @property
-    def acls(self) -> RepeatedCompositeFieldContainer[Acl]: ...
-    def __init__(
-        self,
-        *,
-        acls: Iterable[Acl] | None = ...,
-    ) -> None: ...
-
-class CreateAclsRequest(Message):
-    @property
-    def acls(self) -> RepeatedCompositeFieldContainer[Acl]: ...
-    def __init__(
-        self,
-        *,
-        acls: Iterable[Acl] | None = ...,
-    ) -> None: ...
-
-class CreateAclsResponse(Message):
-    created: int
-    def __init__(
-        self,
-        *,
-        created: int | None = ...,
-    ) -> None: ...
-
-class DeleteAclsRequest(Message):
-    @property
-    def filters(self) -> RepeatedCompositeFieldContainer[Acl]: ...
-    def __init__(
-        self,
-        *,
-        filters: Iterable[Acl] | None = ...,
-    ) -> None: ...
-
-class DeleteAclsResponse(Message):
-    @property
-    def acls(self) -> RepeatedCompositeFieldContainer[Acl]: ...
-    def __init__(
-        self,
-        *,
-        acls: Iterable[Acl] | None = ...,
-    ) -> None: ...
-
-class CheckAccessRequest(Message):
-    principal: str
-    @property
-    def groups(self) -> RepeatedScalarFieldContainer[str]: ...
-    host: str
-    operation: int
-    resource: int
-    name: str
-    def __init__(
-        self,
-        *,
-        principal: str | None = ...,
-        groups: Iterable[str] | None = ...,
-        host: str | None = ...,
-        operation: int | None = ...,
-        resource: int | None = ...,
-        name: str | None = ...,
-    ) -> None: ...
-
-class CheckAccessResponse(Message):
-    allowed: bool
-    explanation: str
-    @property
-    def acls(self) -> RepeatedCompositeFieldContainer[Acl]: ...
-    enforced: bool
-    def __init__(
-        self,
-        *,
-        allowed: bool | None = ...,
-        explanation: str | None = ...,
-        acls: Iterable[Acl] | None = ...,
-        enforced: bool | None = ...,
-    ) -> None: ...
-
-class QuotaEntity(Message):
-    user: str
-    client_id: str
-    def __init__(
-        self,
-        *,
-        user: str | None = ...,
-        client_id: str | None = ...,
-    ) -> None: ...
-
-class Quota(Message):
-    @property
-    def entity(self) -> QuotaEntity: ...
-    @property
-    def limits(self) -> MutableMapping[str, float]: ...
-    def __init__(
-        self,
-        *,
-        entity: QuotaEntity | None = ...,
-        limits: Mapping[str, float] | None = ...,
-    ) -> None: ...
-
-class ListQuotasRequest(Message): ...
-
-class ListQuotasResponse(Message):
-    @property
-    def quotas(self) -> RepeatedCompositeFieldContainer[Quota]: ...
-    def __init__(
-        self,
-        *,
-        quotas: Iterable[Quota] | None = ...,
-    ) -> None: ...
-
-class UpdateQuotaRequest(Message):
-    @property
-    def entity(self) -> QuotaEntity: ...
-    @property
-    def set(self) -> MutableMapping[str, float]: ...
-    @property
-    def remove(self) -> RepeatedScalarFieldContainer[str]: ...
-    def __init__(
-        self,
-        *,
-        entity: QuotaEntity | None = ...,
-        set: Mapping[str, float] | None = ...,
-        remove: Iterable[str] | None = ...,
-    ) -> None: ...
-
-class UpdateQuotaResponse(Message):
-    @property
-    def quota(self) -> Quota: ...
-    def __init__(
-        self,
-        *,
-        quota: Quota | None = ...,
-    ) -> None: ...
-
-class Budget(Message):
-    principal: str
-    kind: str
-    used: int
-    limit: int
+class CheckRestartRequest(Message):
+    _method: str
+    _response: type[CheckRestartResponse]
+    _idempotency: str
     broker_id: int
+    moment: int
     def __init__(
         self,
         *,
-        principal: str | None = ...,
-        kind: str | None = ...,
-        used: int | None = ...,
-        limit: int | None = ...,
         broker_id: int | None = ...,
+        moment: int | None = ...,
     ) -> None: ...
 
-class ListBudgetsRequest(Message):
-    principal: str
-    def __init__(
-        self,
-        *,
-        principal: str | None = ...,
-    ) -> None: ...
-
-class ListBudgetsResponse(Message):
+class CheckRestartResponse(Message):
+    may_go_on: bool
     @property
-    def budgets(self) -> RepeatedCompositeFieldContainer[Budget]: ...
-    @property
-    def incomplete(self) -> Error: ...
+    def obstacles(self) -> RepeatedCompositeFieldContainer[RestartObstacle]: ...
+    revision: int
     def __init__(
         self,
         *,
-        budgets: Iterable[Budget] | None = ...,
-        incomplete: Error | None = ...,
+        may_go_on: bool | None = ...,
+        obstacles: Iterable[RestartObstacle] | None = ...,
+        revision: int | None = ...,
     ) -> None: ...
 
-TRANSACTION_STATE_UNSPECIFIED: int
-TRANSACTION_STATE_EMPTY: int
-TRANSACTION_STATE_OPEN: int
-TRANSACTION_STATE_COMMITTING: int
-TRANSACTION_STATE_ABORTING: int
-TRANSACTION_STATE_COMMITTED: int
-TRANSACTION_STATE_ABORTED: int
-
-class TransactRequest(Message):
-    class Write(Message):
-        topic: str
-        partition: int
-        @property
-        def record(self) -> Record: ...
-        def __init__(
-            self,
-            *,
-            topic: str | None = ...,
-            partition: int | None = ...,
-            record: Record | None = ...,
-        ) -> None: ...
-
-    class Progress(Message):
-        group: str
-        member_id: str
-        member_epoch: int
-        @property
-        def partitions(self) -> RepeatedCompositeFieldContainer[TransactRequest.Processed]: ...
-        def __init__(
-            self,
-            *,
-            group: str | None = ...,
-            member_id: str | None = ...,
-            member_epoch: int | None = ...,
-            partitions: Iterable[TransactRequest.Processed] | None = ...,
-        ) -> None: ...
-
-    class Processed(Message):
-        @property
-        def next(self) -> PartitionOffset: ...
-        first_offset: int
-        def __init__(
-            self,
-            *,
-            next: PartitionOffset | None = ...,
-            first_offset: int | None = ...,
-        ) -> None: ...
-
-    writer: str
-    sequence: int
-    @property
-    def records(self) -> RepeatedCompositeFieldContainer[TransactRequest.Write]: ...
-    @property
-    def progress(self) -> TransactRequest.Progress: ...
-    state: bytes
-    compression: int
-    def __init__(
-        self,
-        *,
-        writer: str | None = ...,
-        sequence: int | None = ...,
-        records: Iterable[TransactRequest.Write] | None = ...,
-        progress: TransactRequest.Progress | None = ...,
-        state: bytes | None = ...,
-        compression: int | None = ...,
-    ) -> None: ...
-
-class TransactResponse(Message):
-    class Written(Message):
-        topic: str
-        partition: int
-        first_offset: int
-        last_offset: int
-        def __init__(
-            self,
-            *,
-            topic: str | None = ...,
-            partition: int | None = ...,
-            first_offset: int | None = ...,
-            last_offset: int | None = ...,
-        ) -> None: ...
-
-    @property
-    def partitions(self) -> RepeatedCompositeFieldContainer[TransactResponse.Written]: ...
-    duplicate: bool
-    def __init__(
-        self,
-        *,
-        partitions: Iterable[TransactResponse.Written] | None = ...,
-        duplicate: bool | None = ...,
-    ) -> None: ...
-
-class GetWriterRequest(Message):
-    writer: str
-    def __init__(
-        self,
-        *,
-        writer: str | None = ...,
-    ) -> None: ...
-
-class GetWriterResponse(Message):
-    sequence: int
-    state: bytes
-    def __init__(
-        self,
-        *,
-        sequence: int | None = ...,
-        state: bytes | None = ...,
-    ) -> None: ...
-
-class TransactionSummary(Message):
-    id: str
-    is_writer: bool
-    state: int
-    @property
-    def producer(self) -> ProducerIdentity: ...
-    age_ms: int
-    timeout_ms: int
-    sequence: int
-    coordinator_broker_id: int
-    owner: str
-    def __init__(
-        self,
-        *,
-        id: str | None = ...,
-        is_writer: bool | None = ...,
-        state: int | None = ...,
-        producer: ProducerIdentity | None = ...,
-        age_ms: int | None = ...,
-        timeout_ms: int | None = ...,
-        sequence: int | None = ...,
-        coordinator_broker_id: int | None = ...,
-        owner: str | None = ...,
-    ) -> None: ...
-
-class ListTransactionsRequest(Message):
+class ListBrokersRequest(Message):
+    _method: str
+    _response: type[ListBrokersResponse]
+    _idempotency: str
     page_size: int
     page_token: str
-    include_finished: bool
-    @property
-    def producer_ids(self) -> RepeatedScalarFieldContainer[int]: ...
     def __init__(
         self,
         *,
         page_size: int | None = ...,
         page_token: str | None = ...,
-        include_finished: bool | None = ...,
-        producer_ids: Iterable[int] | None = ...,
     ) -> None: ...
 
-class ListTransactionsResponse(Message):
+class ListBrokersResponse(Message):
     @property
-    def transactions(self) -> RepeatedCompositeFieldContainer[TransactionSummary]: ...
+    def brokers(self) -> RepeatedCompositeFieldContainer[BrokerDescription]: ...
     next_page_token: str
-    @property
-    def incomplete(self) -> Error: ...
+    revision: int
     def __init__(
         self,
         *,
-        transactions: Iterable[TransactionSummary] | None = ...,
+        brokers: Iterable[BrokerDescription] | None = ...,
         next_page_token: str | None = ...,
-        incomplete: Error | None = ...,
+        revision: int | None = ...,
     ) -> None: ...
 
-class DescribeTransactionRequest(Message):
-    id: str
+class DescribeBrokerRequest(Message):
+    _method: str
+    _response: type[DescribeBrokerResponse]
+    _idempotency: str
+    broker_id: int
     def __init__(
         self,
         *,
-        id: str | None = ...,
+        broker_id: int | None = ...,
     ) -> None: ...
 
-class DescribeTransactionResponse(Message):
+class DescribeBrokerResponse(Message):
     @property
-    def transaction(self) -> TransactionSummary: ...
+    def broker(self) -> BrokerDescription: ...
+    revision: int
+    def __init__(
+        self,
+        *,
+        broker: BrokerDescription | None = ...,
+        revision: int | None = ...,
+    ) -> None: ...
+
+class DrainBrokerRequest(Message):
+    _method: str
+    _response: type[DrainBrokerResponse]
+    _idempotency: str
+    broker_id: int
+    broker_epoch: int
+    validate_only: bool
+    def __init__(
+        self,
+        *,
+        broker_id: int | None = ...,
+        broker_epoch: int | None = ...,
+        validate_only: bool | None = ...,
+    ) -> None: ...
+
+class DrainBrokerResponse(Message):
+    changed: bool
     @property
-    def partitions(self) -> RepeatedCompositeFieldContainer[TopicPartitions]: ...
+    def broker(self) -> BrokerDescription: ...
+    def __init__(
+        self,
+        *,
+        changed: bool | None = ...,
+        broker: BrokerDescription | None = ...,
+    ) -> None: ...
+
+class UndrainBrokerRequest(Message):
+    _method: str
+    _response: type[UndrainBrokerResponse]
+    _idempotency: str
+    broker_id: int
+    broker_epoch: int
+    validate_only: bool
+    def __init__(
+        self,
+        *,
+        broker_id: int | None = ...,
+        broker_epoch: int | None = ...,
+        validate_only: bool | None = ...,
+    ) -> None: ...
+
+class UndrainBrokerResponse(Message):
+    changed: bool
     @property
-    def groups(self) -> RepeatedScalarFieldContainer[str]: ...
+    def broker(self) -> BrokerDescription: ...
     def __init__(
         self,
         *,
-        transaction: TransactionSummary | None = ...,
-        partitions: Iterable[TopicPartitions] | None = ...,
-        groups: Iterable[str] | None = ...,
+        changed: bool | None = ...,
+        broker: BrokerDescription | None = ...,
     ) -> None: ...
 
-class AbortTransactionRequest(Message):
-    id: str
+class DecommissionBrokerRequest(Message):
+    _method: str
+    _response: type[DecommissionBrokerResponse]
+    _idempotency: str
+    broker_id: int
+    validate_only: bool
     def __init__(
         self,
         *,
-        id: str | None = ...,
+        broker_id: int | None = ...,
+        validate_only: bool | None = ...,
     ) -> None: ...
 
-class AbortTransactionResponse(Message): ...
-
-class DeleteTransactionalIdRequest(Message):
-    id: str
+class DecommissionBrokerResponse(Message):
+    changed: bool
+    @property
+    def broker(self) -> BrokerDescription: ...
     def __init__(
         self,
         *,
-        id: str | None = ...,
+        changed: bool | None = ...,
+        broker: BrokerDescription | None = ...,
     ) -> None: ...
 
-class DeleteTransactionalIdResponse(Message): ...
+class RecommissionBrokerRequest(Message):
+    _method: str
+    _response: type[RecommissionBrokerResponse]
+    _idempotency: str
+    broker_id: int
+    validate_only: bool
+    def __init__(
+        self,
+        *,
+        broker_id: int | None = ...,
+        validate_only: bool | None = ...,
+    ) -> None: ...
+
+class RecommissionBrokerResponse(Message):
+    changed: bool
+    @property
+    def broker(self) -> BrokerDescription: ...
+    def __init__(
+        self,
+        *,
+        changed: bool | None = ...,
+        broker: BrokerDescription | None = ...,
+    ) -> None: ...
+
+class DescribeClockRequest(Message):
+    _method: str
+    _response: type[DescribeClockResponse]
+    _idempotency: str
+    broker_id: int
+    def __init__(
+        self,
+        *,
+        broker_id: int | None = ...,
+    ) -> None: ...
+
+class DescribeClockResponse(Message):
+    @property
+    def clock(self) -> BrokerClock: ...
+    def __init__(
+        self,
+        *,
+        clock: BrokerClock | None = ...,
+    ) -> None: ...
+
+class ConfirmClockRequest(Message):
+    _method: str
+    _response: type[ConfirmClockResponse]
+    _idempotency: str
+    broker_id: int
+    validate_only: bool
+    def __init__(
+        self,
+        *,
+        broker_id: int | None = ...,
+        validate_only: bool | None = ...,
+    ) -> None: ...
+
+class ConfirmClockResponse(Message):
+    changed: bool
+    @property
+    def clock(self) -> BrokerClock: ...
+    def __init__(
+        self,
+        *,
+        changed: bool | None = ...,
+        clock: BrokerClock | None = ...,
+    ) -> None: ...
+
+class ConfigSetting(Message):
+    name: str
+    value: str
+    origin: int
+    description: str
+    note: str
+    def __init__(
+        self,
+        *,
+        name: str | None = ...,
+        value: str | None = ...,
+        origin: int | None = ...,
+        description: str | None = ...,
+        note: str | None = ...,
+    ) -> None: ...
+
+class ConfigDescription(Message):
+    @property
+    def settings(self) -> RepeatedCompositeFieldContainer[ConfigSetting]: ...
+    version: int
+    def __init__(
+        self,
+        *,
+        settings: Iterable[ConfigSetting] | None = ...,
+        version: int | None = ...,
+    ) -> None: ...
+
+class GetClusterConfigRequest(Message):
+    _method: str
+    _response: type[GetClusterConfigResponse]
+    _idempotency: str
+
+class GetClusterConfigResponse(Message):
+    @property
+    def config(self) -> ConfigDescription: ...
+    def __init__(
+        self,
+        *,
+        config: ConfigDescription | None = ...,
+    ) -> None: ...
+
+class UpdateClusterConfigRequest(Message):
+    _method: str
+    _response: type[UpdateClusterConfigResponse]
+    _idempotency: str
+    @property
+    def set_configs(self) -> MutableMapping[str, str]: ...
+    @property
+    def remove_configs(self) -> RepeatedScalarFieldContainer[str]: ...
+    expected_version: int
+    request_id: str
+    validate_only: bool
+    def __init__(
+        self,
+        *,
+        set_configs: Mapping[str, str] | None = ...,
+        remove_configs: Iterable[str] | None = ...,
+        expected_version: int | None = ...,
+        request_id: str | None = ...,
+        validate_only: bool | None = ...,
+    ) -> None: ...
+
+class UpdateClusterConfigResponse(Message):
+    @property
+    def config(self) -> ConfigDescription: ...
+    def __init__(
+        self,
+        *,
+        config: ConfigDescription | None = ...,
+    ) -> None: ...
+
+class GetBrokerConfigRequest(Message):
+    _method: str
+    _response: type[GetBrokerConfigResponse]
+    _idempotency: str
+    broker_id: int
+    def __init__(
+        self,
+        *,
+        broker_id: int | None = ...,
+    ) -> None: ...
+
+class GetBrokerConfigResponse(Message):
+    @property
+    def config(self) -> ConfigDescription: ...
+    broker_id: int
+    def __init__(
+        self,
+        *,
+        config: ConfigDescription | None = ...,
+        broker_id: int | None = ...,
+    ) -> None: ...
+
+class UpdateBrokerConfigRequest(Message):
+    _method: str
+    _response: type[UpdateBrokerConfigResponse]
+    _idempotency: str
+    broker_id: int
+    @property
+    def set_configs(self) -> MutableMapping[str, str]: ...
+    @property
+    def remove_configs(self) -> RepeatedScalarFieldContainer[str]: ...
+    expected_version: int
+    request_id: str
+    validate_only: bool
+    def __init__(
+        self,
+        *,
+        broker_id: int | None = ...,
+        set_configs: Mapping[str, str] | None = ...,
+        remove_configs: Iterable[str] | None = ...,
+        expected_version: int | None = ...,
+        request_id: str | None = ...,
+        validate_only: bool | None = ...,
+    ) -> None: ...
+
+class UpdateBrokerConfigResponse(Message):
+    @property
+    def config(self) -> ConfigDescription: ...
+    def __init__(
+        self,
+        *,
+        config: ConfigDescription | None = ...,
+    ) -> None: ...
+
+class GetGroupConfigRequest(Message):
+    _method: str
+    _response: type[GetGroupConfigResponse]
+    _idempotency: str
+    group_id: str
+    def __init__(
+        self,
+        *,
+        group_id: str | None = ...,
+    ) -> None: ...
+
+class GetGroupConfigResponse(Message):
+    @property
+    def config(self) -> ConfigDescription: ...
+    def __init__(
+        self,
+        *,
+        config: ConfigDescription | None = ...,
+    ) -> None: ...
+
+class UpdateGroupConfigRequest(Message):
+    _method: str
+    _response: type[UpdateGroupConfigResponse]
+    _idempotency: str
+    group_id: str
+    @property
+    def set_configs(self) -> MutableMapping[str, str]: ...
+    @property
+    def remove_configs(self) -> RepeatedScalarFieldContainer[str]: ...
+    expected_version: int
+    request_id: str
+    validate_only: bool
+    def __init__(
+        self,
+        *,
+        group_id: str | None = ...,
+        set_configs: Mapping[str, str] | None = ...,
+        remove_configs: Iterable[str] | None = ...,
+        expected_version: int | None = ...,
+        request_id: str | None = ...,
+        validate_only: bool | None = ...,
+    ) -> None: ...
+
+class UpdateGroupConfigResponse(Message):
+    @property
+    def config(self) -> ConfigDescription: ...
+    def __init__(
+        self,
+        *,
+        config: ConfigDescription | None = ...,
+    ) -> None: ...
+
+class FetchRequest(Message):
+    _method: str
+    _response: type[FetchResponse]
+    _idempotency: str
+    topic: str
+    topic_id: bytes
+    partition: int
+    offset: int
+    max_records: int
+    max_bytes: int
+    max_wait_ms: int
+    isolation_level: int
+    last_read_epoch: int
+    def __init__(
+        self,
+        *,
+        topic: str | None = ...,
+        topic_id: bytes | None = ...,
+        partition: int | None = ...,
+        offset: int | None = ...,
+        max_records: int | None = ...,
+        max_bytes: int | None = ...,
+        max_wait_ms: int | None = ...,
+        isolation_level: int | None = ...,
+        last_read_epoch: int | None = ...,
+    ) -> None: ...
+
+class FetchResponse(Message):
+    @property
+    def records(self) -> RepeatedCompositeFieldContainer[StoredRecord]: ...
+    next_offset: int
+    high_watermark: int
+    last_stable_offset: int
+    log_start_offset: int
+    topic_id: bytes
+    next_offset_epoch: int
+    tombstones_from: int
+    @property
+    def open_transaction(self) -> OpenTransaction: ...
+    def __init__(
+        self,
+        *,
+        records: Iterable[StoredRecord] | None = ...,
+        next_offset: int | None = ...,
+        high_watermark: int | None = ...,
+        last_stable_offset: int | None = ...,
+        log_start_offset: int | None = ...,
+        topic_id: bytes | None = ...,
+        next_offset_epoch: int | None = ...,
+        tombstones_from: int | None = ...,
+        open_transaction: OpenTransaction | None = ...,
+    ) -> None: ...
+
+class PartitionAssignment(Message):
+    topic: str
+    topic_id: bytes
+    partition: int
+    @property
+    def replicas(self) -> RepeatedScalarFieldContainer[int]: ...
+    @property
+    def expected_replicas(self) -> RepeatedScalarFieldContainer[int]: ...
+    def __init__(
+        self,
+        *,
+        topic: str | None = ...,
+        topic_id: bytes | None = ...,
+        partition: int | None = ...,
+        replicas: Iterable[int] | None = ...,
+        expected_replicas: Iterable[int] | None = ...,
+    ) -> None: ...
+
+class ReassignPartitionsRequest(Message):
+    _method: str
+    _response: type[ReassignPartitionsResponse]
+    _idempotency: str
+    @property
+    def assignments(self) -> RepeatedCompositeFieldContainer[PartitionAssignment]: ...
+    validate_only: bool
+    def __init__(
+        self,
+        *,
+        assignments: Iterable[PartitionAssignment] | None = ...,
+        validate_only: bool | None = ...,
+    ) -> None: ...
+
+class ReassignPartitionsResponse(Message):
+    changed_count: int
+    def __init__(
+        self,
+        *,
+        changed_count: int | None = ...,
+    ) -> None: ...
+
+class PlanRebalanceRequest(Message):
+    _method: str
+    _response: type[PlanRebalanceResponse]
+    _idempotency: str
+    copies_max: int
+    def __init__(
+        self,
+        *,
+        copies_max: int | None = ...,
+    ) -> None: ...
+
+class PlanRebalanceResponse(Message):
+    @property
+    def assignments(self) -> RepeatedCompositeFieldContainer[PartitionAssignment]: ...
+    def __init__(
+        self,
+        *,
+        assignments: Iterable[PartitionAssignment] | None = ...,
+    ) -> None: ...
+
+class ListReplicaSizesRequest(Message):
+    _method: str
+    _response: type[ListReplicaSizesResponse]
+    _idempotency: str
+
+class ListReplicaSizesResponse(Message):
+    broker_id: int
+    @property
+    def replicas(self) -> RepeatedCompositeFieldContainer[ReplicaSize]: ...
+    def __init__(
+        self,
+        *,
+        broker_id: int | None = ...,
+        replicas: Iterable[ReplicaSize] | None = ...,
+    ) -> None: ...
+
+class ReplicaSize(Message):
+    topic: str
+    partition: int
+    size_bytes: int
+    def __init__(
+        self,
+        *,
+        topic: str | None = ...,
+        partition: int | None = ...,
+        size_bytes: int | None = ...,
+    ) -> None: ...
+
+class InitProducerIdRequest(Message):
+    _method: str
+    _response: type[InitProducerIdResponse]
+    _idempotency: str
+    @property
+    def current(self) -> ProducerIdentity: ...
+    def __init__(
+        self,
+        *,
+        current: ProducerIdentity | None = ...,
+    ) -> None: ...
+
+class InitProducerIdResponse(Message):
+    @property
+    def producer(self) -> ProducerIdentity: ...
+    def __init__(
+        self,
+        *,
+        producer: ProducerIdentity | None = ...,
+    ) -> None: ...
+
+class ProduceRequest(Message):
+    _method: str
+    _response: type[ProduceResponse]
+    _idempotency: str
+    topic: str
+    topic_id: bytes
+    partition: int
+    @property
+    def records(self) -> RepeatedCompositeFieldContainer[Record]: ...
+    acks: int
+    durability: int
+    timeout_ms: int
+    compression: int
+    @property
+    def producer(self) -> ProducerIdentity: ...
+    base_sequence: int
+    def __init__(
+        self,
+        *,
+        topic: str | None = ...,
+        topic_id: bytes | None = ...,
+        partition: int | None = ...,
+        records: Iterable[Record] | None = ...,
+        acks: int | None = ...,
+        durability: int | None = ...,
+        timeout_ms: int | None = ...,
+        compression: int | None = ...,
+        producer: ProducerIdentity | None = ...,
+        base_sequence: int | None = ...,
+    ) -> None: ...
+
+class ProduceResponse(Message):
+    class PartitionResult(Message):
+        partition: int
+        @property
+        def record_indexes(self) -> RepeatedScalarFieldContainer[int]: ...
+        @property
+        def receipt(self) -> Receipt: ...
+        @property
+        def error(self) -> Error: ...
+        def __init__(
+            self,
+            *,
+            partition: int | None = ...,
+            record_indexes: Iterable[int] | None = ...,
+            receipt: Receipt | None = ...,
+            error: Error | None = ...,
+        ) -> None: ...
+
+    topic_id: bytes
+    @property
+    def results(self) -> RepeatedCompositeFieldContainer[ProduceResponse.PartitionResult]: ...
+    def __init__(
+        self,
+        *,
+        topic_id: bytes | None = ...,
+        results: Iterable[ProduceResponse.PartitionResult] | None = ...,
+    ) -> None: ...
+
+class ProduceSessionRequest(Message):
+    class Open(Message):
+        topic: str
+        acks: int
+        durability: int
+        timeout_ms: int
+        compression: int
+        @property
+        def resume(self) -> ProduceSessionResume: ...
+        notices: bool
+        def __init__(
+            self,
+            *,
+            topic: str | None = ...,
+            acks: int | None = ...,
+            durability: int | None = ...,
+            timeout_ms: int | None = ...,
+            compression: int | None = ...,
+            resume: ProduceSessionResume | None = ...,
+            notices: bool | None = ...,
+        ) -> None: ...
+
+    class Send(Message):
+        message_id: int
+        partition: int
+        @property
+        def records(self) -> RepeatedCompositeFieldContainer[Record]: ...
+        partition_count: int
+        def __init__(
+            self,
+            *,
+            message_id: int | None = ...,
+            partition: int | None = ...,
+            records: Iterable[Record] | None = ...,
+            partition_count: int | None = ...,
+        ) -> None: ...
+
+    @property
+    def open(self) -> ProduceSessionRequest.Open: ...
+    @property
+    def send(self) -> ProduceSessionRequest.Send: ...
+    def __init__(
+        self,
+        *,
+        open: ProduceSessionRequest.Open | None = ...,
+        send: ProduceSessionRequest.Send | None = ...,
+    ) -> None: ...
+
+class ProduceSessionResume(Message):
+    class PartitionSequence(Message):
+        partition: int
+        next_sequence: int
+        def __init__(
+            self,
+            *,
+            partition: int | None = ...,
+            next_sequence: int | None = ...,
+        ) -> None: ...
+
+    @property
+    def producer(self) -> ProducerIdentity: ...
+    topic_id: bytes
+    partition_count: int
+    next_message_id: int
+    @property
+    def next_sequences(self) -> RepeatedCompositeFieldContainer[ProduceSessionResume.PartitionSequence]: ...
+    def __init__(
+        self,
+        *,
+        producer: ProducerIdentity | None = ...,
+        topic_id: bytes | None = ...,
+        partition_count: int | None = ...,
+        next_message_id: int | None = ...,
+        next_sequences: Iterable[ProduceSessionResume.PartitionSequence] | None = ...,
+    ) -> None: ...
+
+class ProduceSessionResponse(Message):
+    class Alive(Message): ...
+
+    class End(Message):
+        @property
+        def maybe_stored(self) -> RepeatedScalarFieldContainer[int]: ...
+        use_another_broker: bool
+        def __init__(
+            self,
+            *,
+            maybe_stored: Iterable[int] | None = ...,
+            use_another_broker: bool | None = ...,
+        ) -> None: ...
+
+    message_id: int
+    @property
+    def results(self) -> RepeatedCompositeFieldContainer[ProduceResponse.PartitionResult]: ...
+    @property
+    def resume(self) -> ProduceSessionResume: ...
+    window_bytes: int
+    partition_count: int
+    message_bytes_max: int
+    alive_interval_ms: int
+    @property
+    def alive(self) -> ProduceSessionResponse.Alive: ...
+    @property
+    def end(self) -> ProduceSessionResponse.End: ...
+    def __init__(
+        self,
+        *,
+        message_id: int | None = ...,
+        results: Iterable[ProduceResponse.PartitionResult] | None = ...,
+        resume: ProduceSessionResume | None = ...,
+        window_bytes: int | None = ...,
+        partition_count: int | None = ...,
+        message_bytes_max: int | None = ...,
+        alive_interval_ms: int | None = ...,
+        alive: ProduceSessionResponse.Alive | None = ...,
+        end: ProduceSessionResponse.End | None = ...,
+    ) -> None: ...
 
 class Delivery(Message):
     receipt: str
@@ -2340,6 +2856,9 @@ class ReceiveResponse(Message):
     ) -> None: ...
 
 class PullRequest(Message):
+    _method: str
+    _response: type[PullResponse]
+    _idempotency: str
     queue: str
     @property
     def topics(self) -> RepeatedScalarFieldContainer[str]: ...
@@ -2369,6 +2888,9 @@ class PullResponse(Message):
     ) -> None: ...
 
 class SettleRequest(Message):
+    _method: str
+    _response: type[SettleResponse]
+    _idempotency: str
     queue: str
     @property
     def settlements(self) -> RepeatedCompositeFieldContainer[Settlement]: ...
@@ -2470,6 +2992,9 @@ class QueueMember(Message):
     ) -> None: ...
 
 class CreateQueueRequest(Message):
+    _method: str
+    _response: type[CreateQueueResponse]
+    _idempotency: str
     queue: str
     @property
     def topics(self) -> RepeatedScalarFieldContainer[str]: ...
@@ -2495,6 +3020,9 @@ class CreateQueueResponse(Message):
     ) -> None: ...
 
 class ListQueuesRequest(Message):
+    _method: str
+    _response: type[ListQueuesResponse]
+    _idempotency: str
     page_size: int
     page_token: str
     def __init__(
@@ -2516,6 +3044,9 @@ class ListQueuesResponse(Message):
     ) -> None: ...
 
 class DescribeQueueRequest(Message):
+    _method: str
+    _response: type[DescribeQueueResponse]
+    _idempotency: str
     queue: str
     def __init__(
         self,
@@ -2539,6 +3070,9 @@ class DescribeQueueResponse(Message):
     ) -> None: ...
 
 class DeleteQueueRequest(Message):
+    _method: str
+    _response: type[DeleteQueueResponse]
+    _idempotency: str
     queue: str
     validate_only: bool
     def __init__(
@@ -2563,6 +3097,9 @@ class QueueStart(Message):
     ) -> None: ...
 
 class ResetQueueRequest(Message):
+    _method: str
+    _response: type[ResetQueueResponse]
+    _idempotency: str
     queue: str
     @property
     def starts(self) -> RepeatedCompositeFieldContainer[QueueStart]: ...
@@ -2578,6 +3115,9 @@ class ResetQueueRequest(Message):
 class ResetQueueResponse(Message): ...
 
 class RedriveQueueRequest(Message):
+    _method: str
+    _response: type[RedriveQueueResponse]
+    _idempotency: str
     queue: str
     topic: str
     partition: int
@@ -2603,6 +3143,1242 @@ class RedriveQueueResponse(Message):
         records: int | None = ...,
         failed: Iterable[QueuePartition] | None = ...,
     ) -> None: ...
+
+QUORUM_ROLE_UNSPECIFIED: int
+QUORUM_ROLE_FOLLOWER: int
+QUORUM_ROLE_PRE_CANDIDATE: int
+QUORUM_ROLE_CANDIDATE: int
+QUORUM_ROLE_LEADER: int
+QUORUM_NODE_STATE_UNSPECIFIED: int
+QUORUM_NODE_STATE_OPENING: int
+QUORUM_NODE_STATE_FOUNDING: int
+QUORUM_NODE_STATE_RUNNING: int
+QUORUM_NODE_STATE_FAILED: int
+QUORUM_NODE_STATE_STOPPED: int
+QUORUM_MEMBERSHIP_UNSPECIFIED: int
+QUORUM_MEMBERSHIP_VOTER: int
+QUORUM_MEMBERSHIP_LEARNER: int
+
+class Quorum(Message):
+    node_id: int
+    directory_id: str
+    cluster_id: str
+    state: int
+    founding: str
+    failure: str
+    role: int
+    term: int
+    @property
+    def leader(self) -> QuorumLeader: ...
+    leader_age_ms_max: int
+    commit_index: int
+    applied_index: int
+    last_index: int
+    durable_index: int
+    snapshot_index: int
+    joint: bool
+    storage_full: bool
+    removed: bool
+    last_refusal: str
+    @property
+    def members(self) -> RepeatedCompositeFieldContainer[QuorumMember]: ...
+    def __init__(
+        self,
+        *,
+        node_id: int | None = ...,
+        directory_id: str | None = ...,
+        cluster_id: str | None = ...,
+        state: int | None = ...,
+        founding: str | None = ...,
+        failure: str | None = ...,
+        role: int | None = ...,
+        term: int | None = ...,
+        leader: QuorumLeader | None = ...,
+        leader_age_ms_max: int | None = ...,
+        commit_index: int | None = ...,
+        applied_index: int | None = ...,
+        last_index: int | None = ...,
+        durable_index: int | None = ...,
+        snapshot_index: int | None = ...,
+        joint: bool | None = ...,
+        storage_full: bool | None = ...,
+        removed: bool | None = ...,
+        last_refusal: str | None = ...,
+        members: Iterable[QuorumMember] | None = ...,
+    ) -> None: ...
+
+class QuorumLeader(Message):
+    node_id: int
+    directory_id: str
+    address: str
+    def __init__(
+        self,
+        *,
+        node_id: int | None = ...,
+        directory_id: str | None = ...,
+        address: str | None = ...,
+    ) -> None: ...
+
+class QuorumMember(Message):
+    node_id: int
+    directory_id: str
+    @property
+    def endpoints(self) -> RepeatedScalarFieldContainer[str]: ...
+    address: str
+    membership: int
+    connected: bool
+    caught_up: bool
+    match_index: int
+    lag_entries: int
+    lag_ms: int
+    silent_ms: int
+    phase: str
+    def __init__(
+        self,
+        *,
+        node_id: int | None = ...,
+        directory_id: str | None = ...,
+        endpoints: Iterable[str] | None = ...,
+        address: str | None = ...,
+        membership: int | None = ...,
+        connected: bool | None = ...,
+        caught_up: bool | None = ...,
+        match_index: int | None = ...,
+        lag_entries: int | None = ...,
+        lag_ms: int | None = ...,
+        silent_ms: int | None = ...,
+        phase: str | None = ...,
+    ) -> None: ...
+
+class DescribeQuorumRequest(Message):
+    _method: str
+    _response: type[DescribeQuorumResponse]
+    _idempotency: str
+    stale: bool
+    def __init__(
+        self,
+        *,
+        stale: bool | None = ...,
+    ) -> None: ...
+
+class DescribeQuorumResponse(Message):
+    @property
+    def quorum(self) -> Quorum: ...
+    def __init__(
+        self,
+        *,
+        quorum: Quorum | None = ...,
+    ) -> None: ...
+
+class PromoteMemberRequest(Message):
+    _method: str
+    _response: type[PromoteMemberResponse]
+    _idempotency: str
+    node_id: int
+    directory_id: str
+    validate_only: bool
+    def __init__(
+        self,
+        *,
+        node_id: int | None = ...,
+        directory_id: str | None = ...,
+        validate_only: bool | None = ...,
+    ) -> None: ...
+
+class PromoteMemberResponse(Message):
+    changed: bool
+    @property
+    def quorum(self) -> Quorum: ...
+    def __init__(
+        self,
+        *,
+        changed: bool | None = ...,
+        quorum: Quorum | None = ...,
+    ) -> None: ...
+
+class DemoteMemberRequest(Message):
+    _method: str
+    _response: type[DemoteMemberResponse]
+    _idempotency: str
+    node_id: int
+    directory_id: str
+    validate_only: bool
+    def __init__(
+        self,
+        *,
+        node_id: int | None = ...,
+        directory_id: str | None = ...,
+        validate_only: bool | None = ...,
+    ) -> None: ...
+
+class DemoteMemberResponse(Message):
+    changed: bool
+    @property
+    def quorum(self) -> Quorum: ...
+    def __init__(
+        self,
+        *,
+        changed: bool | None = ...,
+        quorum: Quorum | None = ...,
+    ) -> None: ...
+
+class RemoveMemberRequest(Message):
+    _method: str
+    _response: type[RemoveMemberResponse]
+    _idempotency: str
+    node_id: int
+    directory_id: str
+    validate_only: bool
+    def __init__(
+        self,
+        *,
+        node_id: int | None = ...,
+        directory_id: str | None = ...,
+        validate_only: bool | None = ...,
+    ) -> None: ...
+
+class RemoveMemberResponse(Message):
+    changed: bool
+    @property
+    def quorum(self) -> Quorum: ...
+    def __init__(
+        self,
+        *,
+        changed: bool | None = ...,
+        quorum: Quorum | None = ...,
+    ) -> None: ...
+
+class TransferLeadershipRequest(Message):
+    _method: str
+    _response: type[TransferLeadershipResponse]
+    _idempotency: str
+    node_id: int
+    directory_id: str
+    validate_only: bool
+    def __init__(
+        self,
+        *,
+        node_id: int | None = ...,
+        directory_id: str | None = ...,
+        validate_only: bool | None = ...,
+    ) -> None: ...
+
+class TransferLeadershipResponse(Message):
+    changed: bool
+    @property
+    def quorum(self) -> Quorum: ...
+    def __init__(
+        self,
+        *,
+        changed: bool | None = ...,
+        quorum: Quorum | None = ...,
+    ) -> None: ...
+
+SCHEMA_FORMAT_UNSPECIFIED: int
+SCHEMA_FORMAT_AVRO: int
+SCHEMA_FORMAT_PROTOBUF: int
+SCHEMA_FORMAT_JSON: int
+SCHEMA_COMPATIBILITY_UNSPECIFIED: int
+SCHEMA_COMPATIBILITY_NONE: int
+SCHEMA_COMPATIBILITY_BACKWARD: int
+SCHEMA_COMPATIBILITY_BACKWARD_TRANSITIVE: int
+SCHEMA_COMPATIBILITY_FORWARD: int
+SCHEMA_COMPATIBILITY_FORWARD_TRANSITIVE: int
+SCHEMA_COMPATIBILITY_FULL: int
+SCHEMA_COMPATIBILITY_FULL_TRANSITIVE: int
+SCHEMA_MODE_UNSPECIFIED: int
+SCHEMA_MODE_READWRITE: int
+SCHEMA_MODE_READONLY: int
+SCHEMA_MODE_READONLY_OVERRIDE: int
+SCHEMA_MODE_IMPORT: int
+
+class SchemaReference(Message):
+    name: str
+    subject: str
+    version: int
+    def __init__(
+        self,
+        *,
+        name: str | None = ...,
+        subject: str | None = ...,
+        version: int | None = ...,
+    ) -> None: ...
+
+class Schema(Message):
+    id: int
+    guid: str
+    format: int
+    text: str
+    @property
+    def references(self) -> RepeatedCompositeFieldContainer[SchemaReference]: ...
+    metadata_json: str
+    rule_set_json: str
+    def __init__(
+        self,
+        *,
+        id: int | None = ...,
+        guid: str | None = ...,
+        format: int | None = ...,
+        text: str | None = ...,
+        references: Iterable[SchemaReference] | None = ...,
+        metadata_json: str | None = ...,
+        rule_set_json: str | None = ...,
+    ) -> None: ...
+
+class SchemaVersion(Message):
+    subject: str
+    version: int
+    id: int
+    deleted: bool
+    def __init__(
+        self,
+        *,
+        subject: str | None = ...,
+        version: int | None = ...,
+        id: int | None = ...,
+        deleted: bool | None = ...,
+    ) -> None: ...
+
+class SchemaSettings(Message):
+    compatibility: int
+    mode: int
+    normalize: bool
+    lenient: bool
+    def __init__(
+        self,
+        *,
+        compatibility: int | None = ...,
+        mode: int | None = ...,
+        normalize: bool | None = ...,
+        lenient: bool | None = ...,
+    ) -> None: ...
+
+class ListSubjectsRequest(Message):
+    _method: str
+    _response: type[ListSubjectsResponse]
+    _idempotency: str
+    prefix: str
+    include_deleted: bool
+    page_size: int
+    page_token: str
+    contains: str
+    def __init__(
+        self,
+        *,
+        prefix: str | None = ...,
+        include_deleted: bool | None = ...,
+        page_size: int | None = ...,
+        page_token: str | None = ...,
+        contains: str | None = ...,
+    ) -> None: ...
+
+class SubjectSummary(Message):
+    @property
+    def latest(self) -> SchemaVersion: ...
+    format: int
+    version_count: int
+    compatibility: int
+    def __init__(
+        self,
+        *,
+        latest: SchemaVersion | None = ...,
+        format: int | None = ...,
+        version_count: int | None = ...,
+        compatibility: int | None = ...,
+    ) -> None: ...
+
+class ListSubjectsResponse(Message):
+    @property
+    def subjects(self) -> RepeatedCompositeFieldContainer[SubjectSummary]: ...
+    next_page_token: str
+    def __init__(
+        self,
+        *,
+        subjects: Iterable[SubjectSummary] | None = ...,
+        next_page_token: str | None = ...,
+    ) -> None: ...
+
+class GetSubjectRequest(Message):
+    _method: str
+    _response: type[GetSubjectResponse]
+    _idempotency: str
+    subject: str
+    include_deleted: bool
+    def __init__(
+        self,
+        *,
+        subject: str | None = ...,
+        include_deleted: bool | None = ...,
+    ) -> None: ...
+
+class GetSubjectResponse(Message):
+    @property
+    def versions(self) -> RepeatedCompositeFieldContainer[SchemaVersion]: ...
+    @property
+    def settings(self) -> SchemaSettings: ...
+    def __init__(
+        self,
+        *,
+        versions: Iterable[SchemaVersion] | None = ...,
+        settings: SchemaSettings | None = ...,
+    ) -> None: ...
+
+class ListSchemasRequest(Message):
+    _method: str
+    _response: type[ListSchemasResponse]
+    _idempotency: str
+    prefix: str
+    include_deleted: bool
+    latest_only: bool
+    page_size: int
+    page_token: str
+    def __init__(
+        self,
+        *,
+        prefix: str | None = ...,
+        include_deleted: bool | None = ...,
+        latest_only: bool | None = ...,
+        page_size: int | None = ...,
+        page_token: str | None = ...,
+    ) -> None: ...
+
+class VersionedSchema(Message):
+    @property
+    def version(self) -> SchemaVersion: ...
+    @property
+    def schema(self) -> Schema: ...
+    def __init__(
+        self,
+        *,
+        version: SchemaVersion | None = ...,
+        schema: Schema | None = ...,
+    ) -> None: ...
+
+class ListSchemasResponse(Message):
+    @property
+    def schemas(self) -> RepeatedCompositeFieldContainer[VersionedSchema]: ...
+    next_page_token: str
+    def __init__(
+        self,
+        *,
+        schemas: Iterable[VersionedSchema] | None = ...,
+        next_page_token: str | None = ...,
+    ) -> None: ...
+
+class GetSchemaRequest(Message):
+    _method: str
+    _response: type[GetSchemaResponse]
+    _idempotency: str
+    guid: str
+    id: int
+    subject: str
+    version: int
+    include_deleted: bool
+    with_dependencies: bool
+    with_uses: bool
+    serialized: bool
+    def __init__(
+        self,
+        *,
+        guid: str | None = ...,
+        id: int | None = ...,
+        subject: str | None = ...,
+        version: int | None = ...,
+        include_deleted: bool | None = ...,
+        with_dependencies: bool | None = ...,
+        with_uses: bool | None = ...,
+        serialized: bool | None = ...,
+    ) -> None: ...
+
+class SchemaDependency(Message):
+    name: str
+    text: str
+    def __init__(
+        self,
+        *,
+        name: str | None = ...,
+        text: str | None = ...,
+    ) -> None: ...
+
+class GetSchemaResponse(Message):
+    @property
+    def schema(self) -> Schema: ...
+    @property
+    def version(self) -> SchemaVersion: ...
+    @property
+    def dependencies(self) -> RepeatedCompositeFieldContainer[SchemaDependency]: ...
+    @property
+    def uses(self) -> RepeatedCompositeFieldContainer[SchemaVersion]: ...
+    @property
+    def referenced_by(self) -> RepeatedScalarFieldContainer[int]: ...
+    def __init__(
+        self,
+        *,
+        schema: Schema | None = ...,
+        version: SchemaVersion | None = ...,
+        dependencies: Iterable[SchemaDependency] | None = ...,
+        uses: Iterable[SchemaVersion] | None = ...,
+        referenced_by: Iterable[int] | None = ...,
+    ) -> None: ...
+
+class FindSchemaRequest(Message):
+    _method: str
+    _response: type[FindSchemaResponse]
+    _idempotency: str
+    subject: str
+    @property
+    def schema(self) -> Schema: ...
+    normalize: bool
+    include_deleted: bool
+    serialized: bool
+    def __init__(
+        self,
+        *,
+        subject: str | None = ...,
+        schema: Schema | None = ...,
+        normalize: bool | None = ...,
+        include_deleted: bool | None = ...,
+        serialized: bool | None = ...,
+    ) -> None: ...
+
+class FindSchemaResponse(Message):
+    @property
+    def version(self) -> SchemaVersion: ...
+    @property
+    def schema(self) -> Schema: ...
+    def __init__(
+        self,
+        *,
+        version: SchemaVersion | None = ...,
+        schema: Schema | None = ...,
+    ) -> None: ...
+
+class CheckSchemaRequest(Message):
+    _method: str
+    _response: type[CheckSchemaResponse]
+    _idempotency: str
+    subject: str
+    @property
+    def schema(self) -> Schema: ...
+    version: int
+    compatibility: int
+    def __init__(
+        self,
+        *,
+        subject: str | None = ...,
+        schema: Schema | None = ...,
+        version: int | None = ...,
+        compatibility: int | None = ...,
+    ) -> None: ...
+
+class SchemaIncompatibility(Message):
+    version: int
+    backward: bool
+    path: str
+    rule: str
+    problem: str
+    advice: str
+    def __init__(
+        self,
+        *,
+        version: int | None = ...,
+        backward: bool | None = ...,
+        path: str | None = ...,
+        rule: str | None = ...,
+        problem: str | None = ...,
+        advice: str | None = ...,
+    ) -> None: ...
+
+class CheckSchemaResponse(Message):
+    @property
+    def incompatibilities(self) -> RepeatedCompositeFieldContainer[SchemaIncompatibility]: ...
+    compatibility: int
+    def __init__(
+        self,
+        *,
+        incompatibilities: Iterable[SchemaIncompatibility] | None = ...,
+        compatibility: int | None = ...,
+    ) -> None: ...
+
+class RegisterSchemaRequest(Message):
+    _method: str
+    _response: type[RegisterSchemaResponse]
+    _idempotency: str
+    subject: str
+    @property
+    def schema(self) -> Schema: ...
+    normalize: bool
+    version: int
+    def __init__(
+        self,
+        *,
+        subject: str | None = ...,
+        schema: Schema | None = ...,
+        normalize: bool | None = ...,
+        version: int | None = ...,
+    ) -> None: ...
+
+class RegisterSchemaResponse(Message):
+    @property
+    def version(self) -> SchemaVersion: ...
+    @property
+    def schema(self) -> Schema: ...
+    created: bool
+    def __init__(
+        self,
+        *,
+        version: SchemaVersion | None = ...,
+        schema: Schema | None = ...,
+        created: bool | None = ...,
+    ) -> None: ...
+
+class DeleteSchemasRequest(Message):
+    _method: str
+    _response: type[DeleteSchemasResponse]
+    _idempotency: str
+    subject: str
+    version: int
+    permanent: bool
+    def __init__(
+        self,
+        *,
+        subject: str | None = ...,
+        version: int | None = ...,
+        permanent: bool | None = ...,
+    ) -> None: ...
+
+class DeleteSchemasResponse(Message):
+    @property
+    def versions(self) -> RepeatedScalarFieldContainer[int]: ...
+    def __init__(
+        self,
+        *,
+        versions: Iterable[int] | None = ...,
+    ) -> None: ...
+
+class GetSchemaSettingsRequest(Message):
+    _method: str
+    _response: type[GetSchemaSettingsResponse]
+    _idempotency: str
+    subject: str
+    def __init__(
+        self,
+        *,
+        subject: str | None = ...,
+    ) -> None: ...
+
+class GetSchemaSettingsResponse(Message):
+    @property
+    def own(self) -> SchemaSettings: ...
+    @property
+    def effective(self) -> SchemaSettings: ...
+    def __init__(
+        self,
+        *,
+        own: SchemaSettings | None = ...,
+        effective: SchemaSettings | None = ...,
+    ) -> None: ...
+
+class UpdateSchemaSettingsRequest(Message):
+    _method: str
+    _response: type[UpdateSchemaSettingsResponse]
+    _idempotency: str
+    subject: str
+    @property
+    def set(self) -> SchemaSettings: ...
+    reset_compatibility: bool
+    reset_mode: bool
+    force: bool
+    def __init__(
+        self,
+        *,
+        subject: str | None = ...,
+        set: SchemaSettings | None = ...,
+        reset_compatibility: bool | None = ...,
+        reset_mode: bool | None = ...,
+        force: bool | None = ...,
+    ) -> None: ...
+
+class UpdateSchemaSettingsResponse(Message):
+    @property
+    def own(self) -> SchemaSettings: ...
+    @property
+    def effective(self) -> SchemaSettings: ...
+    def __init__(
+        self,
+        *,
+        own: SchemaSettings | None = ...,
+        effective: SchemaSettings | None = ...,
+    ) -> None: ...
+
+USER_EXPECTATION_UNSPECIFIED: int
+USER_EXPECTATION_NEW: int
+USER_EXPECTATION_EXISTING: int
+ACL_RESOURCE_UNSPECIFIED: int
+ACL_RESOURCE_TOPIC: int
+ACL_RESOURCE_GROUP: int
+ACL_RESOURCE_CLUSTER: int
+ACL_RESOURCE_TRANSACTIONAL_ID: int
+ACL_PATTERN_UNSPECIFIED: int
+ACL_PATTERN_MATCH: int
+ACL_PATTERN_LITERAL: int
+ACL_PATTERN_PREFIXED: int
+ACL_OPERATION_UNSPECIFIED: int
+ACL_OPERATION_ALL: int
+ACL_OPERATION_READ: int
+ACL_OPERATION_WRITE: int
+ACL_OPERATION_CREATE: int
+ACL_OPERATION_DELETE: int
+ACL_OPERATION_ALTER: int
+ACL_OPERATION_DESCRIBE: int
+ACL_OPERATION_CLUSTER_ACTION: int
+ACL_OPERATION_DESCRIBE_CONFIGS: int
+ACL_OPERATION_ALTER_CONFIGS: int
+ACL_OPERATION_IDEMPOTENT_WRITE: int
+ACL_EFFECT_UNSPECIFIED: int
+ACL_EFFECT_DENY: int
+ACL_EFFECT_ALLOW: int
+
+class LoginRequest(Message):
+    _method: str
+    _response: type[LoginResponse]
+    _idempotency: str
+
+class LoginResponse(Message):
+    principal: str
+    @property
+    def groups(self) -> RepeatedScalarFieldContainer[str]: ...
+    token: str
+    expires_at_ms: int
+    def __init__(
+        self,
+        *,
+        principal: str | None = ...,
+        groups: Iterable[str] | None = ...,
+        token: str | None = ...,
+        expires_at_ms: int | None = ...,
+    ) -> None: ...
+
+class User(Message):
+    name: str
+    @property
+    def groups(self) -> RepeatedScalarFieldContainer[str]: ...
+    @property
+    def mechanisms(self) -> RepeatedScalarFieldContainer[str]: ...
+    def __init__(
+        self,
+        *,
+        name: str | None = ...,
+        groups: Iterable[str] | None = ...,
+        mechanisms: Iterable[str] | None = ...,
+    ) -> None: ...
+
+class ListUsersRequest(Message):
+    _method: str
+    _response: type[ListUsersResponse]
+    _idempotency: str
+
+class ListUsersResponse(Message):
+    @property
+    def users(self) -> RepeatedCompositeFieldContainer[User]: ...
+    def __init__(
+        self,
+        *,
+        users: Iterable[User] | None = ...,
+    ) -> None: ...
+
+class UpdateUserRequest(Message):
+    _method: str
+    _response: type[UpdateUserResponse]
+    _idempotency: str
+    name: str
+    password: str
+    @property
+    def add_groups(self) -> RepeatedScalarFieldContainer[str]: ...
+    @property
+    def remove_groups(self) -> RepeatedScalarFieldContainer[str]: ...
+    expectation: int
+    request_id: str
+    def __init__(
+        self,
+        *,
+        name: str | None = ...,
+        password: str | None = ...,
+        add_groups: Iterable[str] | None = ...,
+        remove_groups: Iterable[str] | None = ...,
+        expectation: int | None = ...,
+        request_id: str | None = ...,
+    ) -> None: ...
+
+class UpdateUserResponse(Message):
+    @property
+    def user(self) -> User: ...
+    def __init__(
+        self,
+        *,
+        user: User | None = ...,
+    ) -> None: ...
+
+class DeleteUserRequest(Message):
+    _method: str
+    _response: type[DeleteUserResponse]
+    _idempotency: str
+    name: str
+    request_id: str
+    def __init__(
+        self,
+        *,
+        name: str | None = ...,
+        request_id: str | None = ...,
+    ) -> None: ...
+
+class DeleteUserResponse(Message): ...
+
+class Acl(Message):
+    resource: int
+    name: str
+    pattern: int
+    principal: str
+    host: str
+    operation: int
+    effect: int
+    def __init__(
+        self,
+        *,
+        resource: int | None = ...,
+        name: str | None = ...,
+        pattern: int | None = ...,
+        principal: str | None = ...,
+        host: str | None = ...,
+        operation: int | None = ...,
+        effect: int | None = ...,
+    ) -> None: ...
+
+class ListAclsRequest(Message):
+    _method: str
+    _response: type[ListAclsResponse]
+    _idempotency: str
+    @property
+    def filter(self) -> Acl: ...
+    def __init__(
+        self,
+        *,
+        filter: Acl | None = ...,
+    ) -> None: ...
+
+class ListAclsResponse(Message):
+    @property
+    def acls(self) -> RepeatedCompositeFieldContainer[Acl]: ...
+    def __init__(
+        self,
+        *,
+        acls: Iterable[Acl] | None = ...,
+    ) -> None: ...
+
+class CreateAclsRequest(Message):
+    _method: str
+    _response: type[CreateAclsResponse]
+    _idempotency: str
+    @property
+    def acls(self) -> RepeatedCompositeFieldContainer[Acl]: ...
+    def __init__(
+        self,
+        *,
+        acls: Iterable[Acl] | None = ...,
+    ) -> None: ...
+
+class CreateAclsResponse(Message):
+    created: int
+    def __init__(
+        self,
+        *,
+        created: int | None = ...,
+    ) -> None: ...
+
+class DeleteAclsRequest(Message):
+    _method: str
+    _response: type[DeleteAclsResponse]
+    _idempotency: str
+    @property
+    def filters(self) -> RepeatedCompositeFieldContainer[Acl]: ...
+    def __init__(
+        self,
+        *,
+        filters: Iterable[Acl] | None = ...,
+    ) -> None: ...
+
+class DeleteAclsResponse(Message):
+    @property
+    def acls(self) -> RepeatedCompositeFieldContainer[Acl]: ...
+    def __init__(
+        self,
+        *,
+        acls: Iterable[Acl] | None = ...,
+    ) -> None: ...
+
+class CheckAccessRequest(Message):
+    _method: str
+    _response: type[CheckAccessResponse]
+    _idempotency: str
+    principal: str
+    @property
+    def groups(self) -> RepeatedScalarFieldContainer[str]: ...
+    host: str
+    operation: int
+    resource: int
+    name: str
+    def __init__(
+        self,
+        *,
+        principal: str | None = ...,
+        groups: Iterable[str] | None = ...,
+        host: str | None = ...,
+        operation: int | None = ...,
+        resource: int | None = ...,
+        name: str | None = ...,
+    ) -> None: ...
+
+class CheckAccessResponse(Message):
+    allowed: bool
+    explanation: str
+    @property
+    def acls(self) -> RepeatedCompositeFieldContainer[Acl]: ...
+    enforced: bool
+    def __init__(
+        self,
+        *,
+        allowed: bool | None = ...,
+        explanation: str | None = ...,
+        acls: Iterable[Acl] | None = ...,
+        enforced: bool | None = ...,
+    ) -> None: ...
+
+class QuotaEntity(Message):
+    user: str
+    client_id: str
+    def __init__(
+        self,
+        *,
+        user: str | None = ...,
+        client_id: str | None = ...,
+    ) -> None: ...
+
+class Quota(Message):
+    @property
+    def entity(self) -> QuotaEntity: ...
+    @property
+    def limits(self) -> MutableMapping[str, float]: ...
+    def __init__(
+        self,
+        *,
+        entity: QuotaEntity | None = ...,
+        limits: Mapping[str, float] | None = ...,
+    ) -> None: ...
+
+class ListQuotasRequest(Message):
+    _method: str
+    _response: type[ListQuotasResponse]
+    _idempotency: str
+
+class ListQuotasResponse(Message):
+    @property
+    def quotas(self) -> RepeatedCompositeFieldContainer[Quota]: ...
+    def __init__(
+        self,
+        *,
+        quotas: Iterable[Quota] | None = ...,
+    ) -> None: ...
+
+class UpdateQuotaRequest(Message):
+    _method: str
+    _response: type[UpdateQuotaResponse]
+    _idempotency: str
+    @property
+    def entity(self) -> QuotaEntity: ...
+    @property
+    def set(self) -> MutableMapping[str, float]: ...
+    @property
+    def remove(self) -> RepeatedScalarFieldContainer[str]: ...
+    def __init__(
+        self,
+        *,
+        entity: QuotaEntity | None = ...,
+        set: Mapping[str, float] | None = ...,
+        remove: Iterable[str] | None = ...,
+    ) -> None: ...
+
+class UpdateQuotaResponse(Message):
+    @property
+    def quota(self) -> Quota: ...
+    def __init__(
+        self,
+        *,
+        quota: Quota | None = ...,
+    ) -> None: ...
+
+class Budget(Message):
+    principal: str
+    kind: str
+    used: int
+    limit: int
+    broker_id: int
+    def __init__(
+        self,
+        *,
+        principal: str | None = ...,
+        kind: str | None = ...,
+        used: int | None = ...,
+        limit: int | None = ...,
+        broker_id: int | None = ...,
+    ) -> None: ...
+
+class ListBudgetsRequest(Message):
+    _method: str
+    _response: type[ListBudgetsResponse]
+    _idempotency: str
+    principal: str
+    def __init__(
+        self,
+        *,
+        principal: str | None = ...,
+    ) -> None: ...
+
+class ListBudgetsResponse(Message):
+    @property
+    def budgets(self) -> RepeatedCompositeFieldContainer[Budget]: ...
+    @property
+    def incomplete(self) -> Error: ...
+    def __init__(
+        self,
+        *,
+        budgets: Iterable[Budget] | None = ...,
+        incomplete: Error | None = ...,
+    ) -> None: ...
+
+TRANSACTION_STATE_UNSPECIFIED: int
+TRANSACTION_STATE_EMPTY: int
+TRANSACTION_STATE_OPEN: int
+TRANSACTION_STATE_COMMITTING: int
+TRANSACTION_STATE_ABORTING: int
+TRANSACTION_STATE_COMMITTED: int
+TRANSACTION_STATE_ABORTED: int
+
+class TransactRequest(Message):
+    _method: str
+    _response: type[TransactResponse]
+    _idempotency: str
+    class Write(Message):
+        topic: str
+        partition: int
+        @property
+        def record(self) -> Record: ...
+        def __init__(
+            self,
+            *,
+            topic: str | None = ...,
+            partition: int | None = ...,
+            record: Record | None = ...,
+        ) -> None: ...
+
+    class Progress(Message):
+        group: str
+        member_id: str
+        member_epoch: int
+        @property
+        def partitions(self) -> RepeatedCompositeFieldContainer[TransactRequest.Processed]: ...
+        def __init__(
+            self,
+            *,
+            group: str | None = ...,
+            member_id: str | None = ...,
+            member_epoch: int | None = ...,
+            partitions: Iterable[TransactRequest.Processed] | None = ...,
+        ) -> None: ...
+
+    class Processed(Message):
+        @property
+        def next(self) -> PartitionOffset: ...
+        first_offset: int
+        def __init__(
+            self,
+            *,
+            next: PartitionOffset | None = ...,
+            first_offset: int | None = ...,
+        ) -> None: ...
+
+    writer: str
+    sequence: int
+    @property
+    def records(self) -> RepeatedCompositeFieldContainer[TransactRequest.Write]: ...
+    @property
+    def progress(self) -> TransactRequest.Progress: ...
+    state: bytes
+    compression: int
+    def __init__(
+        self,
+        *,
+        writer: str | None = ...,
+        sequence: int | None = ...,
+        records: Iterable[TransactRequest.Write] | None = ...,
+        progress: TransactRequest.Progress | None = ...,
+        state: bytes | None = ...,
+        compression: int | None = ...,
+    ) -> None: ...
+
+class TransactResponse(Message):
+    class Written(Message):
+        topic: str
+        partition: int
+        first_offset: int
+        last_offset: int
+        def __init__(
+            self,
+            *,
+            topic: str | None = ...,
+            partition: int | None = ...,
+            first_offset: int | None = ...,
+            last_offset: int | None = ...,
+        ) -> None: ...
+
+    @property
+    def partitions(self) -> RepeatedCompositeFieldContainer[TransactResponse.Written]: ...
+    duplicate: bool
+    def __init__(
+        self,
+        *,
+        partitions: Iterable[TransactResponse.Written] | None = ...,
+        duplicate: bool | None = ...,
+    ) -> None: ...
+
+class GetWriterRequest(Message):
+    _method: str
+    _response: type[GetWriterResponse]
+    _idempotency: str
+    writer: str
+    def __init__(
+        self,
+        *,
+        writer: str | None = ...,
+    ) -> None: ...
+
+class GetWriterResponse(Message):
+    sequence: int
+    state: bytes
+    def __init__(
+        self,
+        *,
+        sequence: int | None = ...,
+        state: bytes | None = ...,
+    ) -> None: ...
+
+class TransactionSummary(Message):
+    id: str
+    is_writer: bool
+    state: int
+    @property
+    def producer(self) -> ProducerIdentity: ...
+    age_ms: int
+    timeout_ms: int
+    sequence: int
+    coordinator_broker_id: int
+    owner: str
+    def __init__(
+        self,
+        *,
+        id: str | None = ...,
+        is_writer: bool | None = ...,
+        state: int | None = ...,
+        producer: ProducerIdentity | None = ...,
+        age_ms: int | None = ...,
+        timeout_ms: int | None = ...,
+        sequence: int | None = ...,
+        coordinator_broker_id: int | None = ...,
+        owner: str | None = ...,
+    ) -> None: ...
+
+class ListTransactionsRequest(Message):
+    _method: str
+    _response: type[ListTransactionsResponse]
+    _idempotency: str
+    page_size: int
+    page_token: str
+    include_finished: bool
+    @property
+    def producer_ids(self) -> RepeatedScalarFieldContainer[int]: ...
+    def __init__(
+        self,
+        *,
+        page_size: int | None = ...,
+        page_token: str | None = ...,
+        include_finished: bool | None = ...,
+        producer_ids: Iterable[int] | None = ...,
+    ) -> None: ...
+
+class ListTransactionsResponse(Message):
+    @property
+    def transactions(self) -> RepeatedCompositeFieldContainer[TransactionSummary]: ...
+    next_page_token: str
+    @property
+    def incomplete(self) -> Error: ...
+    def __init__(
+        self,
+        *,
+        transactions: Iterable[TransactionSummary] | None = ...,
+        next_page_token: str | None = ...,
+        incomplete: Error | None = ...,
+    ) -> None: ...
+
+class DescribeTransactionRequest(Message):
+    _method: str
+    _response: type[DescribeTransactionResponse]
+    _idempotency: str
+    id: str
+    def __init__(
+        self,
+        *,
+        id: str | None = ...,
+    ) -> None: ...
+
+class DescribeTransactionResponse(Message):
+    @property
+    def transaction(self) -> TransactionSummary: ...
+    @property
+    def partitions(self) -> RepeatedCompositeFieldContainer[TopicPartitions]: ...
+    @property
+    def groups(self) -> RepeatedScalarFieldContainer[str]: ...
+    def __init__(
+        self,
+        *,
+        transaction: TransactionSummary | None = ...,
+        partitions: Iterable[TopicPartitions] | None = ...,
+        groups: Iterable[str] | None = ...,
+    ) -> None: ...
+
+class AbortTransactionRequest(Message):
+    _method: str
+    _response: type[AbortTransactionResponse]
+    _idempotency: str
+    id: str
+    def __init__(
+        self,
+        *,
+        id: str | None = ...,
+    ) -> None: ...
+
+class AbortTransactionResponse(Message): ...
+
+class DeleteTransactionalIdRequest(Message):
+    _method: str
+    _response: type[DeleteTransactionalIdResponse]
+    _idempotency: str
+    id: str
+    def __init__(
+        self,
+        *,
+        id: str | None = ...,
+    ) -> None: ...
+
+class DeleteTransactionalIdResponse(Message): ...
 
 class Status(Message):
     class Detail(Message):

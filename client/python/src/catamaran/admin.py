@@ -1,12 +1,15 @@
-"""Manages topics, queues, users, ACLs and quotas, and shows consumer groups and transactions."""
+"""Manages a cluster: with any call of the API, and with functions for the common tasks."""
 
 from __future__ import annotations
 
+import copy
 import uuid
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from types import TracebackType
-from typing import Any
+from typing import Any, Protocol, TypeVar
+
+from google.protobuf.message import Message
 
 from catamaran import _proto
 from catamaran._brokers import CLIENT_ID, Bootstrap, Brokers
@@ -15,6 +18,16 @@ from catamaran.errors import from_message, in_partition
 from catamaran.queues import Queue, QueueSummary, to_queue, to_queue_summary
 from catamaran.security import Security
 from catamaran.transactions import OpenTransaction, Transaction, TransactionSummary, to_summary, to_transaction
+
+Response = TypeVar("Response", bound=Message)
+Response_co = TypeVar("Response_co", bound=Message, covariant=True)
+
+
+class Request(Protocol[Response_co]):
+    """A request in `catamaran.api`, of a call without streams."""
+
+    @property
+    def _response(self) -> type[Response_co]: ...
 
 
 @dataclass(frozen=True)
@@ -101,6 +114,22 @@ class Admin:
         self._brokers = Brokers(bootstrap, options, security, client_id)
         self._timeout = timeout
 
+    def call(self, request: Request[Response]) -> Response:
+        """Makes any call of the API that isn't a stream, such as `call(catamaran.api.ListBrokersRequest())`.
+
+        "Administration" in client/README.md says when it's retried.
+        """
+        message: Any = request
+        if not hasattr(type(message), "_method"):
+            raise TypeError(f"{type(message).__name__} isn't a valid request: use a unary one of catamaran.api")
+        has_id = hasattr(message, "request_id")
+        if has_id and not message.request_id:
+            message = copy.deepcopy(message)
+            message.request_id = str(uuid.uuid4())
+        changes = message._idempotency != "NO_SIDE_EFFECTS" and not getattr(message, "validate_only", False)
+        at_most_once = changes and not has_id and message._idempotency != "IDEMPOTENT"
+        return self._brokers.call(message._method, message, request._response, self._timeout, changes, at_most_once)
+
     def create_topic(
         self,
         name: str,
@@ -114,26 +143,23 @@ class Admin:
             partition_count=partitions,
             replication_factor=replication_factor,
             configs=configs,
-            request_id=str(uuid.uuid4()),
         )
-        return _topic(self._change("TopicService/CreateTopic", request, _proto.CreateTopicResponse).topic)
+        return _topic(self.call(request).topic)
 
     def delete_topic(self, name: str) -> None:
         """Deletes a topic and its records permanently. Raises UnknownTopicError."""
-        request = _proto.DeleteTopicRequest(name=name, request_id=str(uuid.uuid4()))
-        self._change("TopicService/DeleteTopic", request, _proto.DeleteTopicResponse)
+        self.call(_proto.DeleteTopicRequest(name=name))
 
     def add_partitions(self, name: str, partitions: int) -> Topic:
         """Raises the number of partitions to `partitions`. New records with an existing key might then go elsewhere."""
-        request = _proto.CreatePartitionsRequest(name=name, partition_count=partitions, request_id=str(uuid.uuid4()))
-        return _topic(self._change("TopicService/CreatePartitions", request, _proto.CreatePartitionsResponse).topic)
+        return _topic(self.call(_proto.CreatePartitionsRequest(name=name, partition_count=partitions)).topic)
 
     def list_topics(self, include_internal: bool = False) -> list[Topic]:
         """Returns all topics, sorted by name."""
         topics: list[Topic] = []
         request = _proto.ListTopicsRequest(include_internal=include_internal)
         while True:
-            page = self._read("TopicService/ListTopics", request, _proto.ListTopicsResponse)
+            page = self.call(request)
             topics += [_topic(topic) for topic in page.topics]
             if not page.next_page_token:
                 return topics
@@ -141,15 +167,14 @@ class Admin:
 
     def describe_topic(self, name: str) -> Topic:
         """Returns a topic with its partitions and settings. Raises UnknownTopicError."""
-        request = _proto.GetTopicRequest(name=name)
-        return _topic(self._read("TopicService/GetTopic", request, _proto.GetTopicResponse).topic)
+        return _topic(self.call(_proto.GetTopicRequest(name=name)).topic)
 
     def list_groups(self) -> list[GroupSummary]:
         """Returns all consumer groups, sorted by name."""
         groups: list[GroupSummary] = []
         request = _proto.ListGroupsRequest()
         while True:
-            page = self._read("GroupService/ListGroups", request, _proto.ListGroupsResponse)
+            page = self.call(request)
             if page.HasField("incomplete"):
                 raise from_message(page.incomplete)
             groups += [GroupSummary(one.group, _state(one.state), one.member_count) for one in page.groups]
@@ -159,8 +184,7 @@ class Admin:
 
     def describe_group(self, group: str) -> Group:
         """Returns a group with its members, committed offsets and lag. Raises UnknownGroupError."""
-        request = _proto.DescribeGroupRequest(group=group)
-        answer = self._read("GroupService/DescribeGroup", request, _proto.DescribeGroupResponse)
+        answer = self.call(_proto.DescribeGroupRequest(group=group))
         members = [
             GroupMember(
                 member.member_id,
@@ -191,7 +215,7 @@ class Admin:
         transactions: list[TransactionSummary] = []
         request = _proto.ListTransactionsRequest(include_finished=include_finished, producer_ids=producer_ids)
         while True:
-            page = self._read("TransactionService/ListTransactions", request, _proto.ListTransactionsResponse)
+            page = self.call(request)
             if page.HasField("incomplete"):
                 raise from_message(page.incomplete)
             transactions += map(to_summary, page.transactions)
@@ -201,16 +225,14 @@ class Admin:
 
     def describe_transaction(self, id: str) -> Transaction:
         """Returns the newest transaction of a writer or a transactional id. Raises UnknownTransactionError."""
-        request, response = _proto.DescribeTransactionRequest(id=id), _proto.DescribeTransactionResponse
-        return to_transaction(self._read("TransactionService/DescribeTransaction", request, response))
+        return to_transaction(self.call(_proto.DescribeTransactionRequest(id=id)))
 
     def abort_transaction(self, id: str) -> None:
         """Aborts the open transaction of an id. Reason if it has none: INVALID_TRANSACTION_STATE.
 
         After an unknown outcome, the request isn't sent again: it could abort the id's next transaction.
         """
-        request = _proto.AbortTransactionRequest(id=id)
-        self._change_once("TransactionService/AbortTransaction", request, _proto.AbortTransactionResponse)
+        self.call(_proto.AbortTransactionRequest(id=id))
 
     def create_queue(
         self, name: str, topics: str | Iterable[str], configs: Mapping[str, str] | None = None
@@ -220,15 +242,14 @@ class Admin:
         Raises QueueExistsError. No change of a queue is sent again after an unknown outcome.
         """
         topics = [topics] if isinstance(topics, str) else topics
-        request = _proto.CreateQueueRequest(queue=name, topics=topics, configs=configs)
-        return dict(self._change_once("QueueService/CreateQueue", request, _proto.CreateQueueResponse).configs)
+        return dict(self.call(_proto.CreateQueueRequest(queue=name, topics=topics, configs=configs)).configs)
 
     def list_queues(self) -> list[QueueSummary]:
         """Returns all queues, sorted by name."""
         queues: list[QueueSummary] = []
         request = _proto.ListQueuesRequest()
         while True:
-            page = self._read("QueueService/ListQueues", request, _proto.ListQueuesResponse)
+            page = self.call(request)
             queues += map(to_queue_summary, page.queues)
             if not page.next_page_token:
                 return queues
@@ -236,19 +257,18 @@ class Admin:
 
     def describe_queue(self, name: str) -> Queue:
         """Returns a queue with its partitions and their counts. Raises UnknownQueueError."""
-        request = _proto.DescribeQueueRequest(queue=name)
-        return to_queue(self._read("QueueService/DescribeQueue", request, _proto.DescribeQueueResponse))
+        return to_queue(self.call(_proto.DescribeQueueRequest(queue=name)))
 
     def delete_queue(self, name: str) -> None:
         """Deletes a queue with its state and its settings. Its topics stay. Raises UnknownQueueError."""
-        self._change_once("QueueService/DeleteQueue", _proto.DeleteQueueRequest(queue=name), _proto.DeleteQueueResponse)
+        self.call(_proto.DeleteQueueRequest(queue=name))
 
     def reset_queue(self, name: str, starts: Mapping[tuple[str, int], int]) -> None:
         """Sets the first offset of partitions, such as {("jobs", 0): 42}. All later records wait, and locks end."""
         request = _proto.ResetQueueRequest(queue=name)
         for (topic, partition), offset in starts.items():
             request.starts.add(topic=topic, partition=partition, offset=offset)
-        self._change_once("QueueService/ResetQueue", request, _proto.ResetQueueResponse)
+        self.call(request)
 
     def redrive_queue(
         self, name: str, topic: str | None = None, partition: int | None = None, offset: int | None = None
@@ -257,8 +277,7 @@ class Admin:
 
         If a partition doesn't confirm it, its error is raised. The others are redriven, and the call can be repeated.
         """
-        request = _proto.RedriveQueueRequest(queue=name, topic=topic, partition=partition, offset=offset)
-        answer = self._change_once("QueueService/RedriveQueue", request, _proto.RedriveQueueResponse)
+        answer = self.call(_proto.RedriveQueueRequest(queue=name, topic=topic, partition=partition, offset=offset))
         for failed in answer.failed:
             raise in_partition(from_message(failed.error), failed.topic, failed.partition)
         return int(answer.records)
@@ -275,29 +294,25 @@ class Admin:
 
     def delete_user(self, name: str) -> None:
         """Deletes a user, and ends its connections and tokens. Its ACLs and quotas stay. Reason: UNKNOWN_USER."""
-        request = _proto.DeleteUserRequest(name=name, request_id=str(uuid.uuid4()))
-        self._change("SecurityService/DeleteUser", request, _proto.DeleteUserResponse)
+        self.call(_proto.DeleteUserRequest(name=name))
 
     def list_users(self) -> list[User]:
         """Returns all users, sorted by name."""
-        answer = self._read("SecurityService/ListUsers", _proto.ListUsersRequest(), _proto.ListUsersResponse)
+        answer = self.call(_proto.ListUsersRequest())
         return [to_user(user) for user in answer.users]
 
     def create_acls(self, *acls: Acl) -> None:
         """Adds ACLs, all or none. One that exists is no error."""
-        request = _proto.CreateAclsRequest(acls=[from_acl(acl) for acl in acls])
-        self._change("SecurityService/CreateAcls", request, _proto.CreateAclsResponse)
+        self.call(_proto.CreateAclsRequest(acls=[from_acl(acl) for acl in acls]))
 
     def delete_acls(self, *filters: Acl) -> list[Acl]:
         """Removes the ACLs that match any of the filters. Returns those that the last attempt removed."""
-        request = _proto.DeleteAclsRequest(filters=[from_acl(acl) for acl in filters])
-        answer = self._change("SecurityService/DeleteAcls", request, _proto.DeleteAclsResponse)
+        answer = self.call(_proto.DeleteAclsRequest(filters=[from_acl(acl) for acl in filters]))
         return [to_acl(acl) for acl in answer.acls]
 
     def list_acls(self, matching: Acl | None = None) -> list[Acl]:
         """Returns the ACLs that match a filter, or all."""
-        request = _proto.ListAclsRequest(filter=from_acl(matching or Acl()))
-        return [to_acl(acl) for acl in self._read("SecurityService/ListAcls", request, _proto.ListAclsResponse).acls]
+        return [to_acl(acl) for acl in self.call(_proto.ListAclsRequest(filter=from_acl(matching or Acl()))).acls]
 
     def update_quota(
         self, limits: Mapping[str, float | None], *, user: str | None = None, client_id: str | None = None
@@ -308,11 +323,11 @@ class Admin:
             set={name: value for name, value in limits.items() if value is not None},
             remove=[name for name, value in limits.items() if value is None],
         )
-        return to_quota(self._change("SecurityService/UpdateQuota", request, _proto.UpdateQuotaResponse).quota)
+        return to_quota(self.call(request).quota)
 
     def list_quotas(self) -> list[Quota]:
         """Returns all quotas."""
-        answer = self._read("SecurityService/ListQuotas", _proto.ListQuotasRequest(), _proto.ListQuotasResponse)
+        answer = self.call(_proto.ListQuotasRequest())
         return [to_quota(quota) for quota in answer.quotas]
 
     def close(self) -> None:
@@ -335,18 +350,8 @@ class Admin:
             add_groups=[add] if isinstance(add, str) else add,
             remove_groups=[remove] if isinstance(remove, str) else remove,
             expectation=expectation,
-            request_id=str(uuid.uuid4()),
         )
-        return to_user(self._change("SecurityService/UpdateUser", request, _proto.UpdateUserResponse).user)
-
-    def _read(self, method: str, request: Any, response: type[Any]) -> Any:
-        return self._brokers.call(method, request, response, self._timeout)
-
-    def _change(self, method: str, request: Any, response: type[Any]) -> Any:
-        return self._brokers.call(method, request, response, self._timeout, changes=True)
-
-    def _change_once(self, method: str, request: Any, response: type[Any]) -> Any:
-        return self._brokers.call(method, request, response, self._timeout, changes=True, at_most_once=True)
+        return to_user(self.call(request).user)
 
 
 def _topic(topic: _proto.Topic) -> Topic:

@@ -377,6 +377,7 @@ class Admin:
         )
         self._executor = ThreadPoolExecutor(ADMIN_CALLS_MAX, "catamaran-admin")
 
+    call = _awaitable(blocking.Admin.call)
     create_topic = _awaitable(blocking.Admin.create_topic)
     delete_topic = _awaitable(blocking.Admin.delete_topic)
     add_partitions = _awaitable(blocking.Admin.add_partitions)

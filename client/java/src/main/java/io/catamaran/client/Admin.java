@@ -1,5 +1,7 @@
 package io.catamaran.client;
 
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
 import io.catamaran.v1.AbortTransactionRequest;
 import io.catamaran.v1.Acl;
 import io.catamaran.v1.CreateAclsRequest;
@@ -25,7 +27,6 @@ import io.catamaran.v1.ListTransactionsRequest;
 import io.catamaran.v1.ListTransactionsResponse;
 import io.catamaran.v1.ListUsersRequest;
 import io.catamaran.v1.QueueServiceGrpc;
-import io.catamaran.v1.QueueServiceGrpc.QueueServiceBlockingStub;
 import io.catamaran.v1.QueueStart;
 import io.catamaran.v1.QueueSummary;
 import io.catamaran.v1.Quota;
@@ -34,40 +35,43 @@ import io.catamaran.v1.RedriveQueueRequest;
 import io.catamaran.v1.RedriveQueueResponse;
 import io.catamaran.v1.ResetQueueRequest;
 import io.catamaran.v1.SecurityServiceGrpc;
-import io.catamaran.v1.SecurityServiceGrpc.SecurityServiceBlockingStub;
 import io.catamaran.v1.Topic;
 import io.catamaran.v1.TopicServiceGrpc;
-import io.catamaran.v1.TopicServiceGrpc.TopicServiceBlockingStub;
 import io.catamaran.v1.TransactionServiceGrpc;
-import io.catamaran.v1.TransactionServiceGrpc.TransactionServiceBlockingStub;
 import io.catamaran.v1.TransactionSummary;
 import io.catamaran.v1.UpdateQuotaRequest;
 import io.catamaran.v1.UpdateUserRequest;
 import io.catamaran.v1.User;
 import io.catamaran.v1.UserExpectation;
+import io.grpc.CallOptions;
+import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.stub.AbstractStub;
+import io.grpc.stub.ClientCalls;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 
 /**
- * Manages topics, queues, transactions, users, ACLs and quotas. Thread-safe. Each call retries on all brokers for up to
- * 30 seconds, and then throws a {@link CatamaranException}. It makes its change at most once.
+ * Manages a cluster: with methods for the common tasks, and with {@link #call}. Thread-safe. Each call retries on all
+ * brokers for up to 30 seconds, and then throws a {@link CatamaranException}. It makes its change at most once.
  */
 public final class Admin {
   private static final long TIMEOUT_MS = 30_000;
   private static final int ATTEMPTS_MIN = 3; // fit into the timeout, also if no broker answers
+  private static final Set<String> ACCESS_REASONS = Set.of("UNAUTHENTICATED", "PERMISSION_DENIED", "TLS_FAILED");
 
-  /** When a request can be sent again. */
-  private enum Repeat {
-    ALWAYS, // it changes nothing, has a request id, or sets a state
-    IF_REJECTED // a second request could make a second change
+  /** What follows an attempt with an unknown outcome. */
+  private enum Kind {
+    READ, // another attempt, since it changes nothing
+    WITH_ID, // another attempt, which decides unless the first has changed the caller's own access
+    IDEMPOTENT, // another attempt, whose refusal says nothing about the first
+    ONCE // nothing: a second request could make a second change
   }
 
   private final Brokers brokers;
@@ -96,27 +100,26 @@ public final class Admin {
   public void createTopic(String name, int partitions, int replicationFactor, Map<String, String> configs) {
     CreateTopicRequest request = CreateTopicRequest.newBuilder()
         .setName(name).setPartitionCount(partitions).setReplicationFactor(replicationFactor)
-        .putAllConfigs(configs).setRequestId(UUID.randomUUID().toString()).build();
-    callTopics(stub -> stub.createTopic(request));
+        .putAllConfigs(configs).build();
+    call(TopicServiceGrpc.getCreateTopicMethod(), request);
   }
 
   /** A topic with its partitions and settings. */
   public Topic describeTopic(String name) {
-    return callTopics(stub -> stub.getTopic(GetTopicRequest.newBuilder().setName(name).build())).getTopic();
+    return call(TopicServiceGrpc.getGetTopicMethod(), GetTopicRequest.newBuilder().setName(name).build()).getTopic();
   }
 
   /** Adds partitions, up to this total. New records with an existing key might then go to a different partition. */
   public void addPartitions(String name, int total) {
-    CreatePartitionsRequest request = CreatePartitionsRequest.newBuilder()
-        .setName(name).setPartitionCount(total).setRequestId(UUID.randomUUID().toString()).build();
-    callTopics(stub -> stub.createPartitions(request));
+    CreatePartitionsRequest request =
+        CreatePartitionsRequest.newBuilder().setName(name).setPartitionCount(total).build();
+    call(TopicServiceGrpc.getCreatePartitionsMethod(), request);
   }
 
   /** Deletes a topic and its records. */
   public void deleteTopic(String name) {
-    DeleteTopicRequest request = DeleteTopicRequest.newBuilder()
-        .setName(name).setRequestId(UUID.randomUUID().toString()).build();
-    callTopics(stub -> stub.deleteTopic(request));
+    DeleteTopicRequest request = DeleteTopicRequest.newBuilder().setName(name).build();
+    call(TopicServiceGrpc.getDeleteTopicMethod(), request);
   }
 
   /** The names of all topics, sorted, without internal ones. */
@@ -125,7 +128,7 @@ public final class Admin {
     String token = "";
     do {
       ListTopicsRequest request = ListTopicsRequest.newBuilder().setPageToken(token).build();
-      ListTopicsResponse page = callTopics(stub -> stub.listTopics(request));
+      ListTopicsResponse page = call(TopicServiceGrpc.getListTopicsMethod(), request);
       for (Topic topic : page.getTopicsList()) names.add(topic.getName());
       token = page.getNextPageToken();
     } while (!token.isEmpty());
@@ -141,7 +144,7 @@ public final class Admin {
   public void createQueue(String name, List<String> topics, Map<String, String> configs) {
     CreateQueueRequest request =
         CreateQueueRequest.newBuilder().setQueue(name).addAllTopics(topics).putAllConfigs(configs).build();
-    callQueues(Repeat.IF_REJECTED, stub -> stub.createQueue(request));
+    call(QueueServiceGrpc.getCreateQueueMethod(), request);
   }
 
   /** All queues with their counts of records, sorted by name. */
@@ -150,7 +153,7 @@ public final class Admin {
     String token = "";
     do {
       ListQueuesRequest request = ListQueuesRequest.newBuilder().setPageToken(token).build();
-      ListQueuesResponse page = callQueues(Repeat.ALWAYS, stub -> stub.listQueues(request));
+      ListQueuesResponse page = call(QueueServiceGrpc.getListQueuesMethod(), request);
       all.addAll(page.getQueuesList());
       token = page.getNextPageToken();
     } while (!token.isEmpty());
@@ -160,18 +163,18 @@ public final class Admin {
   /** A queue with its partitions and members. */
   public DescribeQueueResponse describeQueue(String name) {
     DescribeQueueRequest request = DescribeQueueRequest.newBuilder().setQueue(name).build();
-    return callQueues(Repeat.ALWAYS, stub -> stub.describeQueue(request));
+    return call(QueueServiceGrpc.getDescribeQueueMethod(), request);
   }
 
   /** Deletes a queue with its state and its settings. Its topics stay. */
   public void deleteQueue(String name) {
-    callQueues(Repeat.IF_REJECTED, stub -> stub.deleteQueue(DeleteQueueRequest.newBuilder().setQueue(name).build()));
+    call(QueueServiceGrpc.getDeleteQueueMethod(), DeleteQueueRequest.newBuilder().setQueue(name).build());
   }
 
   /** Sets where partitions start: earlier records are finished, and all later ones wait as if they were new. */
   public void resetQueue(String name, List<QueueStart> starts) {
     ResetQueueRequest request = ResetQueueRequest.newBuilder().setQueue(name).addAllStarts(starts).build();
-    callQueues(Repeat.IF_REJECTED, stub -> stub.resetQueue(request));
+    call(QueueServiceGrpc.getResetQueueMethod(), request);
   }
 
   /** Makes all dead records wait again. The answer has their number, and the partitions that didn't confirm it. */
@@ -181,7 +184,7 @@ public final class Admin {
 
   /** The same for the dead records of one topic, partition or offset. */
   public RedriveQueueResponse redriveQueue(RedriveQueueRequest request) {
-    return callQueues(Repeat.IF_REJECTED, stub -> stub.redriveQueue(request));
+    return call(QueueServiceGrpc.getRedriveQueueMethod(), request);
   }
 
   /**
@@ -194,7 +197,7 @@ public final class Admin {
     do {
       ListTransactionsRequest request =
           ListTransactionsRequest.newBuilder().setIncludeFinished(includeFinished).setPageToken(token).build();
-      ListTransactionsResponse page = callTransactions(stub -> stub.listTransactions(request));
+      ListTransactionsResponse page = call(TransactionServiceGrpc.getListTransactionsMethod(), request);
       if (page.hasIncomplete()) throw CatamaranException.from(page.getIncomplete());
       all.addAll(page.getTransactionsList());
       token = page.getNextPageToken();
@@ -205,7 +208,7 @@ public final class Admin {
   /** A writer or transactional id with its unfinished transactions. UNKNOWN_TRANSACTION: the id isn't in use. */
   public DescribeTransactionResponse describeTransaction(String id) {
     DescribeTransactionRequest request = DescribeTransactionRequest.newBuilder().setId(id).build();
-    return callTransactions(stub -> stub.describeTransaction(request));
+    return call(TransactionServiceGrpc.getDescribeTransactionMethod(), request);
   }
 
   /**
@@ -214,7 +217,7 @@ public final class Admin {
    */
   public void abortTransaction(String id) {
     AbortTransactionRequest request = AbortTransactionRequest.newBuilder().setId(id).build();
-    call(TransactionServiceGrpc::newBlockingStub, Repeat.IF_REJECTED, stub -> stub.abortTransaction(request));
+    call(TransactionServiceGrpc.getAbortTransactionMethod(), request);
   }
 
   /** Creates a user. One that logs in with a certificate or a token needs no password: pass null. */
@@ -231,99 +234,104 @@ public final class Admin {
       String name, String password, List<String> addGroups, List<String> removeGroups, UserExpectation expectation) {
     UpdateUserRequest.Builder request = UpdateUserRequest.newBuilder()
         .setName(name).addAllAddGroups(addGroups).addAllRemoveGroups(removeGroups)
-        .setExpectation(expectation).setRequestId(UUID.randomUUID().toString());
+        .setExpectation(expectation);
     if (password != null) request.setPassword(password);
-    return callSecurity(stub -> stub.updateUser(request.build())).getUser();
+    return call(SecurityServiceGrpc.getUpdateUserMethod(), request.build()).getUser();
   }
 
   /** Deletes a user, and ends its connections and tokens. Its ACLs and quotas stay. */
   public void deleteUser(String name) {
-    DeleteUserRequest request = DeleteUserRequest.newBuilder()
-        .setName(name).setRequestId(UUID.randomUUID().toString()).build();
-    callSecurity(stub -> stub.deleteUser(request));
+    DeleteUserRequest request = DeleteUserRequest.newBuilder().setName(name).build();
+    call(SecurityServiceGrpc.getDeleteUserMethod(), request);
   }
 
   /** All users, sorted by name. */
   public List<User> listUsers() {
-    return callSecurity(stub -> stub.listUsers(ListUsersRequest.getDefaultInstance())).getUsersList();
+    return call(SecurityServiceGrpc.getListUsersMethod(), ListUsersRequest.getDefaultInstance()).getUsersList();
   }
 
   /** Adds ACLs, all or none. One that exists is no error. */
   public void createAcls(List<Acl> acls) {
-    callSecurity(stub -> stub.createAcls(CreateAclsRequest.newBuilder().addAllAcls(acls).build()));
+    call(SecurityServiceGrpc.getCreateAclsMethod(), CreateAclsRequest.newBuilder().addAllAcls(acls).build());
   }
 
   /** Removes the ACLs that match any of the filters. Returns those that the last attempt removed. */
   public List<Acl> deleteAcls(List<Acl> filters) {
-    return callSecurity(stub -> stub.deleteAcls(DeleteAclsRequest.newBuilder().addAllFilters(filters).build()))
-        .getAclsList();
+    DeleteAclsRequest request = DeleteAclsRequest.newBuilder().addAllFilters(filters).build();
+    return call(SecurityServiceGrpc.getDeleteAclsMethod(), request).getAclsList();
   }
 
   /** The ACLs that match a filter, in which each field that isn't set matches anything. */
   public List<Acl> listAcls(Acl filter) {
-    return callSecurity(stub -> stub.listAcls(ListAclsRequest.newBuilder().setFilter(filter).build())).getAclsList();
+    ListAclsRequest request = ListAclsRequest.newBuilder().setFilter(filter).build();
+    return call(SecurityServiceGrpc.getListAclsMethod(), request).getAclsList();
   }
 
   /** Sets and removes limits of a quota. They have Kafka's names, such as {@code producer_byte_rate}. */
   public Quota updateQuota(QuotaEntity entity, Map<String, Double> set, List<String> remove) {
     UpdateQuotaRequest request =
         UpdateQuotaRequest.newBuilder().setEntity(entity).putAllSet(set).addAllRemove(remove).build();
-    return callSecurity(stub -> stub.updateQuota(request)).getQuota();
+    return call(SecurityServiceGrpc.getUpdateQuotaMethod(), request).getQuota();
   }
 
   /** All quotas. */
   public List<Quota> listQuotas() {
-    return callSecurity(stub -> stub.listQuotas(ListQuotasRequest.getDefaultInstance())).getQuotasList();
+    return call(SecurityServiceGrpc.getListQuotasMethod(), ListQuotasRequest.getDefaultInstance()).getQuotasList();
   }
 
-  private <T> T callTopics(Function<TopicServiceBlockingStub, T> request) {
-    return call(TopicServiceGrpc::newBlockingStub, Repeat.ALWAYS, request);
+  /**
+   * Makes any call of the API that isn't a stream, such as {@code BrokerServiceGrpc.getListBrokersMethod()}.
+   * "Administration" in client/README.md says when it's retried.
+   */
+  public <Q extends Message, A> A call(MethodDescriptor<Q, A> method, Q request) {
+    if (method.getType() != MethodDescriptor.MethodType.UNARY) {
+      throw new IllegalArgumentException(method.getFullMethodName() + " is a stream: use a call with one response");
+    }
+    FieldDescriptor id = request.getDescriptorForType().findFieldByName("request_id");
+    FieldDescriptor dry = request.getDescriptorForType().findFieldByName("validate_only");
+    if (method.isSafe() || dry != null && request.getField(dry).equals(true)) return retry(method, request, Kind.READ);
+    if (id == null) return retry(method, request, method.isIdempotent() ? Kind.IDEMPOTENT : Kind.ONCE);
+    if (request.hasField(id)) return retry(method, request, Kind.WITH_ID);
+    @SuppressWarnings("unchecked") // a message's builder builds the same type
+    Q withId = (Q) request.toBuilder().setField(id, UUID.randomUUID().toString()).build();
+    return retry(method, withId, Kind.WITH_ID);
   }
 
-  private <T> T callQueues(Repeat repeat, Function<QueueServiceBlockingStub, T> request) {
-    return call(QueueServiceGrpc::newBlockingStub, repeat, request);
-  }
-
-  private <T> T callTransactions(Function<TransactionServiceBlockingStub, T> request) {
-    return call(TransactionServiceGrpc::newBlockingStub, Repeat.ALWAYS, request);
-  }
-
-  private <T> T callSecurity(Function<SecurityServiceBlockingStub, T> request) {
-    return call(SecurityServiceGrpc::newBlockingStub, Repeat.ALWAYS, request);
-  }
-
-  private <S extends AbstractStub<S>, T> T call(
-      Function<ManagedChannel, S> service, Repeat repeat, Function<S, T> request) {
+  private <Q, A> A retry(MethodDescriptor<Q, A> method, Q request, Kind kind) {
     long deadline = System.nanoTime() + timeoutNanos;
     String broker = brokers.first();
     CatamaranException doubt = null; // of an attempt that might have made the change
     CatamaranException last = null;
+    boolean mayBeDone = false;
     for (int failures = 1;; failures++) {
       ManagedChannel channel = brokers.connect(broker);
       Attempt attempt = new Attempt();
       try {
         long left = Math.min(deadline - System.nanoTime(), timeoutNanos / ATTEMPTS_MIN);
-        T answer = request.apply(
-            service.apply(channel).withInterceptors(attempt).withDeadlineAfter(left, TimeUnit.NANOSECONDS));
+        A answer = ClientCalls.blockingUnaryCall(ClientInterceptors.intercept(channel, attempt), method,
+            CallOptions.DEFAULT.withDeadlineAfter(left, TimeUnit.NANOSECONDS), request);
         brokers.answered(broker, channel);
         return answer;
       } catch (StatusRuntimeException e) {
         last = attempt.errorOf(e, last);
         CatamaranException error = brokers.judge(broker, last);
-        boolean mayBeDone = attempt.isSent && error.outcome() == CatamaranException.Outcome.UNKNOWN;
+        // Only the controller serves the quorum's calls, so the other brokers must be learned.
+        if (error.reason().equals("NOT_LEADER")) brokers.answered(broker, channel);
+        mayBeDone |= attempt.isSent && error.outcome() == CatamaranException.Outcome.UNKNOWN;
         if (error.reason().equals(CatamaranException.OUTCOME_UNKNOWN)) {
           doubt = error;
         } else if (!error.isRetriable()) {
-          throw error;
+          boolean leavesDoubt =
+              kind == Kind.IDEMPOTENT || kind == Kind.WITH_ID && ACCESS_REASONS.contains(error.reason());
+          throw doubt != null && mayBeDone && leavesDoubt ? unanswered(doubt, error) : error;
         } else if (doubt != null) {
-          error = new CatamaranException(CatamaranException.OUTCOME_UNKNOWN,
-              "An attempt got no answer. Last error: " + error.getMessage(), Map.of(), doubt);
+          error = unanswered(doubt, error);
         }
         if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED) brokers.wasSilent(broker);
         long pauseMs = brokers.pauseMs(failures, error);
         if (System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(pauseMs) - deadline > 0) throw error;
         broker = brokers.next(broker); // the next call avoids the failed one, too
-        if (mayBeDone && repeat == Repeat.IF_REJECTED) throw error;
+        if (mayBeDone && kind == Kind.ONCE) throw error;
         try {
           Thread.sleep(pauseMs);
         } catch (InterruptedException interrupted) {
@@ -334,5 +342,10 @@ public final class Admin {
         channel.shutdown(); // after the call of `answered`
       }
     }
+  }
+
+  private static CatamaranException unanswered(CatamaranException doubt, CatamaranException last) {
+    return new CatamaranException(CatamaranException.OUTCOME_UNKNOWN,
+        "An attempt got no answer. Last error: " + last.getMessage(), Map.of(), doubt);
   }
 }

@@ -6,9 +6,13 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import com.google.protobuf.util.JsonFormat;
 import io.catamaran.v1.TransactRequest;
 import io.catamaran.v1.TransactResponse;
 import io.catamaran.v1.TransactionSummary;
+import io.grpc.MethodDescriptor;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
@@ -64,6 +68,21 @@ public final class ConformanceDriver {
     if (driver.producer != null) driver.producer.close();
   }
 
+  @SuppressWarnings("unchecked")
+  private JsonElement call(String[] names, JsonElement request) {
+    try {
+      MethodDescriptor<Message, Message> method = (MethodDescriptor<Message, Message>)
+          Class.forName("io.catamaran.v1." + names[0] + "Grpc").getMethod("get" + names[1] + "Method").invoke(null);
+      Message.Builder fields = (Message.Builder)
+          Class.forName("io.catamaran.v1." + names[1] + "Request").getMethod("newBuilder").invoke(null);
+      JsonFormat.parser().merge(request.toString(), fields);
+      String response = JsonFormat.printer().preservingProtoFieldNames().print(admin.call(method, fields.build()));
+      return GSON.fromJson(response, JsonElement.class);
+    } catch (ReflectiveOperationException | InvalidProtocolBufferException e) {
+      throw new IllegalArgumentException(e);
+    }
+  }
+
   private void run(JsonObject command, JsonObject answer) throws InterruptedException {
     switch (command.get("do").getAsString()) {
       case "connect":
@@ -86,6 +105,9 @@ public final class ConformanceDriver {
         break;
       case "describe_topic":
         answer.addProperty("partitions", admin.describeTopic(command.get("topic").getAsString()).getPartitionsCount());
+        break;
+      case "call":
+        answer.add("response", call(command.get("method").getAsString().split("/"), command.get("request")));
         break;
       case "list_topics":
         answer.add("topics", GSON.toJsonTree(admin.listTopics()));

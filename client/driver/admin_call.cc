@@ -1,0 +1,260 @@
+// How Admin makes a call: its connections to brokers, and its retries.
+#include <google/protobuf/descriptor.h>
+#include <grpcpp/impl/client_unary_call.h>
+
+#include <algorithm>
+#include <chrono>
+#include <set>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "client/driver/admin_impl.h"
+#include "client/member/backoff.h"
+#include "client/rpc/credentials.h"
+#include "client/rpc/rpc_client.h"
+
+namespace catamaran::client {
+namespace {
+
+namespace protobuf = google::protobuf;
+
+// How long an address can take to connect before the next is tried.
+constexpr Duration kConnectSlice = std::chrono::milliseconds(200);
+constexpr Duration kAttemptMin = std::chrono::milliseconds(300);
+// Few enough to try them all within the default connect_timeout.
+constexpr size_t kLearnedAddressesMax = 5;
+// After so many fresh tokens that have expired, too, the caller gets that error.
+constexpr int kFreshTokensMax = 2;
+
+gpr_timespec AdminDeadlineAfter(Duration duration) {
+  return gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC),
+                      gpr_time_from_nanos(std::max(duration, Duration(0)).count(), GPR_TIMESPAN));
+}
+
+// The call without streams that takes this request, or null. A request is in its service's file.
+const protobuf::MethodDescriptor* MethodOf(const protobuf::Message& request) {
+  const protobuf::FileDescriptor& file = *request.GetDescriptor()->file();
+  if (file.package() != "catamaran.v1" || file.service_count() == 0) return nullptr;
+  for (int i = 0; i < file.service(0)->method_count(); ++i) {
+    const protobuf::MethodDescriptor* method = file.service(0)->method(i);
+    if (method->client_streaming() || method->server_streaming()) continue;
+    if (method->input_type() == request.GetDescriptor()) return method;
+  }
+  return nullptr;
+}
+
+grpc::Status CallAndWait(const std::shared_ptr<grpc::Channel>& channel,
+                         grpc::ClientContext* context, const protobuf::Message& request,
+                         protobuf::Message* response) {
+  const protobuf::MethodDescriptor& method = *MethodOf(request);
+  const std::string path = absl::StrCat("/", method.service()->full_name(), "/", method.name());
+  // As the generated stubs do. gRPC's generic one reports success for a response that isn't valid.
+  return grpc::internal::BlockingUnaryCall(channel.get(),
+                                           {path.c_str(), grpc::internal::RpcMethod::NORMAL_RPC},
+                                           context, request, response);
+}
+
+}  // namespace
+
+absl::Status Admin::Call(const protobuf::Message& request, protobuf::Message* response) {
+  const protobuf::MethodDescriptor* method = MethodOf(request);
+  if (method == nullptr || method->output_type() != response->GetDescriptor()) {
+    return MakeError(Reason::kInvalidArgument,
+                     absl::StrCat("No call without a stream takes ", request.GetTypeName(),
+                                  " and returns ", response->GetTypeName(), "."));
+  }
+  if (const auto* id = request.GetDescriptor()->FindFieldByName("request_id")) {
+    const std::unique_ptr<protobuf::Message> copy(request.New());
+    copy->GetReflection()->SetString(copy.get(), id, impl_->NewRequestId());
+    copy->MergeFrom(request);  // the caller's own id wins
+    return impl_->Invoke(Impl::Repeat::kSafe, *copy, response);
+  }
+  const auto level = method->options().idempotency_level();
+  const auto* dry = request.GetDescriptor()->FindFieldByName("validate_only");
+  if (level == protobuf::MethodOptions::NO_SIDE_EFFECTS ||
+      (dry != nullptr && request.GetReflection()->GetBool(request, dry))) {
+    return impl_->Invoke(Impl::Repeat::kRead, request, response);
+  }
+  return impl_->Invoke(Impl::RepeatOf(level == protobuf::MethodOptions::IDEMPOTENT), request,
+                       response);
+}
+
+absl::Status Admin::Impl::Invoke(Repeat repeat, const Message& request, Message* response,
+                                 MonotonicTime deadline, bool* in_doubt) {
+  deadline = std::min(deadline, clock_.Now() + options_.request_timeout);
+  bool may_be_done = false;
+  int redirects = 0;
+  int tokens = 0;
+  std::string leader;  // the address that a refusal named
+  for (int failures = 1;; ++failures) {
+    absl::Status status;
+    std::string address = std::exchange(leader, "");
+    if (address.empty()) {
+      const absl::StatusOr<std::string> connected = Connect();
+      status = connected.status();
+      address = connected.value_or("");
+      const bool waits = repeat == Repeat::kUntilDeadline && IsRetriable(ReasonOf(status));
+      if (waits && BackOff(failures, deadline)) continue;
+    }
+    if (!address.empty()) {
+      // If no other attempt can follow, waiting is the only way to an answer.
+      const bool can_leave = repeat != Repeat::kOnlyIfRejected && KnowsOtherThan(address);
+      status = InvokeAt(address, deadline, request, response,
+                        can_leave ? IfSilent::kGiveUp : IfSilent::kWait, in_doubt);
+      if (status.ok()) {
+        MaybeLearnAddresses(address, deadline);
+        return status;
+      }
+      const bool unknown = OutcomeOf(status) == Outcome::kUnknown;
+      may_be_done |= unknown && (repeat == Repeat::kSafe || repeat == Repeat::kOnlyIfRejected);
+      if (auto hint = core::LeaderHintOf(status); hint.has_value() && hint->address != address) {
+        leader = std::move(hint->address);
+        if (!leader.empty() && ++redirects <= kAdminRedirectsMax) continue;
+      }
+      bool again = unknown ? repeat != Repeat::kOnlyIfRejected : IsRetriable(ReasonOf(status));
+      if (ReasonOf(status) == Reason::kLoginExpired) again = ++tokens <= kFreshTokensMax;
+      if (again || unknown) MoveOn(address, status);
+      if (again && BackOff(failures, deadline)) continue;
+    }
+    if (repeat == Repeat::kRead && !GetErrorDetail(status).has_value()) {
+      return MakeError(Reason::kDeadlineExceeded, std::string(status.message()));
+    }
+    if (!may_be_done) return status;
+    if (GetErrorDetail(status).has_value() && OutcomeOf(status) == Outcome::kUnknown) return status;
+    return MakeError(
+        Reason::kOutcomeUnknown,
+        absl::StrCat(
+            "The request might have been carried out. Check before you send it again. Last error: ",
+            status.message()));
+  }
+}
+
+absl::Status Admin::Impl::InvokeAt(const std::string& address, MonotonicTime deadline,
+                                   const Message& request, Message* response, IfSilent if_silent,
+                                   bool* in_doubt) {
+  const std::shared_ptr<grpc::Channel> channel = ChannelTo(address);
+  grpc::ClientContext context;
+  context.set_deadline(AdminDeadlineAfter(deadline - clock_.Now()));
+  CATAMARAN_RETURN_IF_ERROR(rpc::Identify(options_, &context));
+  grpc::Status answer;
+  const auto run = [&] { answer = CallAndWait(channel, &context, request, response); };
+  bool was_silent = false;
+  if (if_silent == IfSilent::kWait) {
+    run();
+  } else {
+    was_silent = silence_.Run(channel, &context, run);
+  }
+  if (answer.ok()) return absl::OkStatus();
+  const absl::Status status = rpc::FromGrpcStatus(answer, address);
+  if (in_doubt != nullptr) *in_doubt |= OutcomeOf(status) == Outcome::kUnknown;
+  if (!was_silent) return status;
+  return absl::DeadlineExceededError(absl::StrCat("no answer from ", address, " in time"));
+}
+
+std::shared_ptr<grpc::Channel> Admin::Impl::ChannelTo(const std::string& address) {
+  MutexLock lock(&mu_);
+  Peer& peer = peers_[address];
+  if (peer.channel == nullptr || rpc::IsStale(*peer.channel, clock_.Now() - peer.made)) {
+    peer = {clock_.Now(), rpc::MakeChannel(options_, address)};
+  }
+  return peer.channel;
+}
+
+absl::StatusOr<std::string> Admin::Impl::Connect() {
+  const MonotonicTime deadline = clock_.Now() + options_.connect_timeout;
+  std::set<std::string> all;
+  std::set<std::string> failed;
+  absl::Status tls_failure;
+  bool turned_away = false;
+  do {
+    std::string address;
+    {
+      MutexLock lock(&mu_);
+      all.insert(addresses_.begin(), addresses_.end());
+      address = addresses_[next_];
+    }
+    const std::shared_ptr<grpc::Channel> channel = ChannelTo(address);
+    const Duration slice = std::min(deadline - clock_.Now(), kConnectSlice);
+    if (channel->WaitForConnected(AdminDeadlineAfter(slice))) return address;
+    if (channel->GetState(/*try_to_connect=*/false) == GRPC_CHANNEL_TRANSIENT_FAILURE) {
+      // Only the status of a call says why.
+      grpc::ClientContext context;
+      context.set_deadline(AdminDeadlineAfter(kConnectSlice));
+      v1::LoginResponse ignored;
+      const grpc::Status why = CallAndWait(channel, &context, v1::LoginRequest(), &ignored);
+      const absl::Status status = rpc::FromGrpcStatus(why, address);
+      // The certificate needn't be valid for a learned address, if clients use other names.
+      const bool is_given =
+          std::count(options_.bootstrap.begin(), options_.bootstrap.end(), address) > 0;
+      if (is_given && ReasonOf(status) == Reason::kTlsFailed) tls_failure = status;
+      turned_away |= rpc::WasTurnedAway(why);
+      failed.insert(address);
+    }
+    MutexLock lock(&mu_);
+    next_ = (next_ + 1) % addresses_.size();
+  } while (clock_.Now() < deadline && (tls_failure.ok() || failed != all));
+  CATAMARAN_RETURN_IF_ERROR(tls_failure);
+  const std::string addresses = absl::StrJoin(options_.bootstrap, ", ");
+  ErrorMetadata metadata = {{"addresses", addresses}};
+  if (turned_away) metadata.emplace_back("turned_away", "true");
+  return MakeError(
+      Reason::kLeaderUnknown,
+      absl::StrCat("No broker can be reached at ", addresses, ". ",
+                   turned_away ? rpc::kTurnedAwayAdvice
+                               : "Check the addresses, and that a broker is running there."),
+      std::move(metadata));
+}
+
+void Admin::Impl::MaybeLearnAddresses(const std::string& address, MonotonicTime deadline) {
+  {
+    MutexLock lock(&mu_);
+    if (clock_.Now() < learn_at_) return;
+    learn_at_ = clock_.Now() + options_.request_timeout;  // if this attempt fails
+  }
+  v1::GetMetadataResponse metadata;
+  deadline = std::min(deadline, clock_.Now() + options_.connect_timeout);
+  if (!InvokeAt(address, deadline, v1::GetMetadataRequest(), &metadata).ok()) return;
+  std::vector<std::string> addresses = options_.bootstrap;
+  for (const v1::Broker& broker : metadata.brokers()) {
+    if (addresses.size() == options_.bootstrap.size() + kLearnedAddressesMax) break;
+    // The only broker of a cluster is the one that has answered, perhaps under another name.
+    if (metadata.brokers_size() == 1 || broker.address().empty()) continue;
+    if (std::count(addresses.begin(), addresses.end(), broker.address()) == 0)
+      addresses.push_back(broker.address());
+  }
+  MutexLock lock(&mu_);
+  addresses_ = std::move(addresses);
+  next_ %= addresses_.size();
+  learn_at_ = clock_.Now() + options_.metadata_age_max;
+}
+
+bool Admin::Impl::KnowsOtherThan(const std::string& address) {
+  MutexLock lock(&mu_);
+  return std::any_of(addresses_.begin(), addresses_.end(),
+                     [&](const std::string& each) { return each != address; });
+}
+
+void Admin::Impl::MoveOn(const std::string& address, const absl::Status& failure) {
+  const bool answered = GetErrorDetail(failure).has_value();
+  MutexLock lock(&mu_);
+  // A broker that hangs still looks connected, but it doesn't complete a new connection.
+  if (!answered) peers_.erase(address);
+  // Learned addresses are for emergencies: they might not be reachable from here.
+  next_ = (next_ + 1) % (answered ? options_.bootstrap.size() : addresses_.size());
+}
+
+bool Admin::Impl::BackOff(int failures, MonotonicTime deadline) {
+  MutexLock lock(&mu_);
+  const MonotonicTime until =
+      clock_.Now() + core::BackoffAfter({options_.retry_backoff_min, options_.retry_backoff_max},
+                                        failures, random_);
+  // Another attempt couldn't be answered in time, and would hide why the last one was rejected.
+  if (until + kAttemptMin >= deadline) return false;
+  for (MonotonicTime now = clock_.Now(); now < until; now = clock_.Now()) {
+    never_.WaitFor(&mu_, until - now);
+  }
+  return true;
+}
+
+}  // namespace catamaran::client
