@@ -18,7 +18,25 @@ STREAMS: dict[str, Any] = {
     "GroupService/Consume": _proto.ConsumeRequest,
     "QueueService/Receive": _proto.ReceiveRequest,
 }
-CALLS = {kind._method: kind for kind in vars(_proto).values() if hasattr(kind, "_method")}
+CALLS: dict[str, Any] = {
+    "ClusterService/GetMetadata": _proto.GetMetadataRequest,
+    "ConsumerService/Fetch": _proto.FetchRequest,
+    "GroupService/DeleteGroup": _proto.DeleteGroupRequest,
+    "GroupService/DescribeGroup": _proto.DescribeGroupRequest,
+    "QueueService/RedriveQueue": _proto.RedriveQueueRequest,
+    "SecurityService/CreateAcls": _proto.CreateAclsRequest,
+    "SecurityService/DeleteAcls": _proto.DeleteAclsRequest,
+    "SecurityService/UpdateQuota": _proto.UpdateQuotaRequest,
+    "SecurityService/UpdateUser": _proto.UpdateUserRequest,
+    "TopicService/CreateTopic": _proto.CreateTopicRequest,
+    "TopicService/GetTopic": _proto.GetTopicRequest,
+    "TopicService/ListTopics": _proto.ListTopicsRequest,
+    "TransactionService/AbortTransaction": _proto.AbortTransactionRequest,
+    "TransactionService/DescribeTransaction": _proto.DescribeTransactionRequest,
+    "TransactionService/GetWriter": _proto.GetWriterRequest,
+    "TransactionService/ListTransactions": _proto.ListTransactionsRequest,
+    "TransactionService/Transact": _proto.TransactRequest,
+}
 
 
 class Stream:

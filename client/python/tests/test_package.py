@@ -83,8 +83,8 @@ class ErrorsTest(unittest.TestCase):
 
         broker.on_call = answer
         cases: list[tuple[Any, int, str]] = [
-            (api.DeleteQueueRequest(), 1, "OUTCOME_UNKNOWN"),
-            (api.DeleteQueueRequest(validate_only=True), 2, "INVALID_ARGUMENT"),
+            (api.DeleteGroupRequest(), 1, "OUTCOME_UNKNOWN"),
+            (api.DeleteGroupRequest(validate_only=True), 2, "INVALID_ARGUMENT"),
             (api.CreateAclsRequest(), 2, "OUTCOME_UNKNOWN"),
             (api.CreateTopicRequest(), 2, "INVALID_ARGUMENT"),
         ]
