@@ -63,13 +63,18 @@ class CiTest(unittest.TestCase):
         self.assertIn("SKIPPED, run it by hand: the test fault_storm_check", output)
 
     def test_tests_start_only_if_they_fit(self):
-        code, output = run_ci(seconds_gone=65 * 60, test_seconds=15 * 60)
+        code, output = run_ci(seconds_gone=70 * 60, test_seconds=15 * 60)
         self.assertEqual(code, 0, output)
         self.assertIn("SKIPPED, run it by hand: asan (no time to run it)", output)
         self.assertIn("ran --only fuzz.", output)
 
+    def test_the_usual_times_of_an_empty_cache_skip_nothing(self):
+        code, output = run_ci(seconds_gone=65 * 60, test_seconds=13 * 60)
+        self.assertEqual(code, 0, output)
+        self.assertNotIn("SKIPPED", output)
+
     def test_with_a_warm_cache_a_skipped_sanitizer_fails_the_run(self):
-        code, output = run_ci(seconds_gone=65 * 60, test_seconds=15 * 60, build_seconds=60)
+        code, output = run_ci(seconds_gone=70 * 60, test_seconds=15 * 60, build_seconds=60)
         self.assertEqual(code, 1, output)
         self.assertIn("asan: no time to run it, although the compiler cache was warm", output)
 
