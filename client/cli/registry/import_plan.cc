@@ -143,6 +143,7 @@ client::SchemaSettings SettingsAfterImport(client::SchemaSettings here,
   }
   if (source.normalize.has_value()) here.normalize = source.normalize;
   if (source.lenient.has_value()) here.lenient = source.lenient;
+  if (source.validate_new.has_value()) here.validate_new = source.validate_new;
   return here;
 }
 

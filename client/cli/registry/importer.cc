@@ -1,5 +1,6 @@
 #include "client/cli/registry/importer.h"
 
+#include <algorithm>
 #include <set>
 
 #include "client/cli/registry/schema_text.h"
@@ -13,6 +14,7 @@ absl::Status Importer::Plan(SourceContent source) {
   subjects_ = std::ssize(source.subjects);
   CATAMARAN_ASSIGN_OR_RETURN(const auto here, registry_->ListSchemas(/*include_deleted=*/true));
   CATAMARAN_ASSIGN_OR_RETURN(steps_, PlanImport(std::move(source.versions), here, &left_out_));
+  for (const auto& each : here) last_stored_id_ = std::max(last_stored_id_, each.schema.id);
   std::set<std::string> unfinished;
   for (size_t i = 0; i < steps_.size(); ++i) {
     const client::SchemaVersion& version = steps_[i].source.version;
@@ -29,17 +31,30 @@ absl::Status Importer::Plan(SourceContent source) {
   if (SettingsAfterImport(now.effective, source.registry) != now.effective) {
     changed_registry_ = SettingsAfterImport(now.own, source.registry);
   }
+  last_id_ = source.last_id;
+  if (last_id_ == 0) return absl::OkStatus();
+  ids_ = last_id_ <= now.own.last_reserved_id ? Ids::kReserved : Ids::kFree;
+  // Such a broker is too old, and would take a reservation for a change that its mode can forbid.
+  if (!now.effective.validate_new.has_value()) ids_ = Ids::kCantReserve;
   return absl::OkStatus();
 }
 
 absl::Status Importer::Run() {
-  absl::Status status = BeginImportMode();
+  absl::Status status = ReserveIds();
+  if (status.ok()) status = BeginImportMode();
   if (status.ok() && !Interrupted()) {
     status = CopyVersions();
     // Otherwise a deleted version could stay the latest one.
     status.Update(DeleteVersions());
   }
   status.Update(EndImportMode());
+  if (leaves_ids_free()) {
+    console_->Warn(Cat("The ids from ", last_stored_id_ + 1, " to ", last_id_,
+                       " can't be reserved before the cluster's upgrade is finalized. A new schema "
+                       "would get one of them, and copied records would be decoded with it. Before "
+                       "anything registers a schema here, upgrade all brokers, run 'catamaran "
+                       "cluster finalize-upgrade', and repeat this import."));
+  }
   // Last, since READONLY_OVERRIDE would keep an unfinished import from being repeated.
   if (!status.ok() || Interrupted()) changed_registry_.reset();
   if (!changed_registry_.has_value()) return status;
@@ -48,9 +63,26 @@ absl::Status Importer::Run() {
   return status;
 }
 
-absl::Status Importer::Alter(const std::string& subject,
-                             const client::SchemaSettingsChange& change) {
-  return dry_run_ ? absl::OkStatus() : registry_->AlterSettings(subject, change).status();
+absl::Status Importer::Alter(const std::string& subject, client::SchemaSettingsChange change) {
+  if (dry_run_) return absl::OkStatus();
+  const absl::Status status = registry_->AlterSettings(subject, change).status();
+  if (ReasonOf(status) != Reason::kUnsupportedVersion || !change.set.validate_new.has_value()) {
+    return status;
+  }
+  left_out_.push_back(
+      {LeftOut::Kind::kSetting,
+       Cat("setting validateNewSchemas of ", subject.empty() ? "the registry" : Printable(subject)),
+       Printable(FromAbsl(status.message()))});
+  change.set.validate_new.reset();
+  return registry_->AlterSettings(subject, change).status();
+}
+
+absl::Status Importer::ReserveIds() {
+  if (ids_ != Ids::kFree || dry_run_) return absl::OkStatus();
+  const absl::Status status = Alter("", {.set = {.last_reserved_id = last_id_}});
+  if (!status.ok() && ReasonOf(status) != Reason::kUnsupportedVersion) return status;
+  ids_ = status.ok() ? Ids::kReserved : Ids::kCantReserve;
+  return absl::OkStatus();
 }
 
 absl::Status Importer::BeginImportMode() {
@@ -77,12 +109,15 @@ absl::Status Importer::CopyVersions() {
     const absl::Status status = Copy(step.source);
     if (status.ok()) {
       step.here = ImportStep::Here::kLive;
+      last_stored_id_ = std::max(last_stored_id_, version.id);
       ++copied_;
       continue;
     }
     // One schema that can't be stored doesn't hold up the others.
-    if (!absl::IsInvalidArgument(status) && ReasonOf(status) != Reason::kUnknownSchema)
+    if (!absl::IsInvalidArgument(status) && ReasonOf(status) != Reason::kUnknownSchema &&
+        ReasonOf(status) != Reason::kUnsupportedVersion) {
       return status;
+    }
     left_out_.push_back({LeftOut::Kind::kVersion, name, Printable(FromAbsl(status.message()))});
   }
   return absl::OkStatus();
@@ -159,13 +194,15 @@ Report Importer::MakeReport() const {
                                 {"what", each.what},
                                 {"why", each.why}}));
   }
+  const bool reserves = ids_ == Ids::kReserved || ids_ == Ids::kFree;
   Report report{Members({{"dry_run", dry_run_},
                          {"subjects", subjects_},
                          {"versions_copied", copied_},
                          {"versions_present", present_},
                          {"versions_deleted", deleted_},
                          {"registry_settings_changed", changed_registry_.has_value()},
-                         {"left_out", std::move(left_out)}})};
+                         {"left_out", std::move(left_out)},
+                         {"last_reserved_id", reserves ? Value(last_id_) : Value()}})};
   for (const auto& [subject, settings] : changed_subjects_) report.names.push_back(subject);
   report.table = Cat("The source has ", Plural(subjects_, "subject"), ". ",
                      dry_run_ ? "Would copy " : "Copied ", Plural(copied_, "version"));
@@ -174,6 +211,10 @@ Report Importer::MakeReport() const {
   }
   if (present_ > 0) report.table += Cat(". Already here: ", Plural(present_, "version"));
   report.table += ".\n";
+  if (reserves) {
+    report.table += Cat(ids_ == Ids::kFree ? "Would reserve" : "Reserved", " the ids up to ",
+                        last_id_, ", so that no new schema gets one of them.\n");
+  }
   if (changed_registry_.has_value()) {
     const std::string mode = WordOf(changed_registry_->mode);
     report.table += Cat(dry_run_ ? "Would copy" : "Copied", " the registry's settings.",

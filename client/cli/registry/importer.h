@@ -19,21 +19,27 @@ class Importer {
 
   // Changes nothing. kSchemaConflict.
   absl::Status Plan(SourceContent source);
-  // Stops early at Ctrl-C. Ends the mode IMPORT, also after a failure.
+  // First reserves the source's ids. Stops early at Ctrl-C. Ends the mode IMPORT, also after a
+  // failure.
   absl::Status Run();
 
   Report MakeReport() const;
   const std::vector<LeftOut>& left_out() const { return left_out_; }
   bool has_copied() const { return copied_ > 0; }
+  // The cluster can't reserve ids, and a new schema would get one that the source has used.
+  bool leaves_ids_free() const { return ids_ == Ids::kCantReserve && last_stored_id_ < last_id_; }
 
  private:
+  enum class Ids : uint8_t { kNone, kFree, kReserved, kCantReserve };  // those up to last_id_
+
+  absl::Status ReserveIds();
   absl::Status BeginImportMode();
   absl::Status CopyVersions();
   absl::Status Copy(const client::VersionedSchema& source);
   absl::Status Rehearse(const client::Schema& schema) const;
   absl::Status DeleteVersions();
   absl::Status EndImportMode();
-  absl::Status Alter(const std::string& subject, const client::SchemaSettingsChange& change);
+  absl::Status Alter(const std::string& subject, client::SchemaSettingsChange change);
 
   client::SchemaRegistry* const registry_;
   Console* const console_;
@@ -44,6 +50,9 @@ class Importer {
   std::map<std::string, client::SchemaSettings> changed_subjects_;  // with their final settings
   std::optional<client::SchemaSettings> changed_registry_;
   std::vector<std::string> importing_;  // subjects that might be in the mode IMPORT
+  Ids ids_ = Ids::kNone;
+  int32_t last_id_ = 0;  // of the source
+  int32_t last_stored_id_ = 0;
   int64_t subjects_ = 0;
   int64_t present_ = 0;
   int64_t copied_ = 0;

@@ -156,6 +156,7 @@ absl::StatusOr<std::shared_ptr<const schema::Schema>> ParseDescribed(
   for (const auto& [name, text] : description.dependencies) {
     source.dependencies.push_back({name, text});
   }
+  source.grammar = schema::Grammar::kStored;
   return schema::Parse(source);
 }
 

@@ -1,5 +1,6 @@
 #include "client/cli/registry/source_reader.h"
 
+#include <algorithm>
 #include <set>
 
 #include "absl/strings/ascii.h"
@@ -27,6 +28,11 @@ std::string PathSegment(std::string_view name) {
 // ":.:cars" is "cars" in the default context.
 std::string WithoutDefaultContext(const std::string& subject) {
   return subject.starts_with(":.:") ? subject.substr(3) : subject;
+}
+
+// ".test" for ":.test:cars". Empty: the default context.
+std::string ContextOfSubject(const std::string& subject) {
+  return subject.starts_with(":.") ? subject.substr(1, subject.find(':', 1) - 1) : "";
 }
 
 bool IsSubjectName(std::string_view name) {
@@ -68,6 +74,10 @@ bool TakeSetting(const std::string& name, std::string_view value, client::Schema
     out->normalize = value == "true";
     return true;
   }
+  if (name == "validateNewSchemas" && (value == "true" || value == "false")) {
+    out->validate_new = value == "true";
+    return true;
+  }
   if (name == "compatibilityPolicy" && (word == "LENIENT" || word == "STRICT")) {
     out->lenient = word == "LENIENT";
     return true;
@@ -87,13 +97,20 @@ class SourceReader {
     for (const std::string& qualified : *subjects) {
       const std::string subject = WithoutDefaultContext(qualified);
       if (subject.starts_with(":.")) {
-        contexts.insert(subject.substr(1, subject.find(':', 1) - 1));
+        contexts.insert(ContextOfSubject(subject));
       } else if (!IsSubjectName(subject)) {
         LeaveOut(LeftOut::Kind::kSubject, Cat("subject ", PrintableCut(subject, 100)),
                  Cat("A name has 1 to ", kSubjectBytesMax, " bytes, and no control characters."));
       } else if (!content_.subjects.contains(subject)) {
         CATAMARAN_RETURN_IF_ERROR(ReadSubject(subject));
       }
+      if (!subject.starts_with(":.") && IsSubjectName(subject)) continue;
+      CATAMARAN_RETURN_IF_ERROR(UnlessRefused(ReadIds(subject), LeftOut::Kind::kSubject,
+                                              Cat("the ids of ", PrintableCut(subject, 100))));
+    }
+    for (const auto& [context, id] : id_in_context_) {
+      CATAMARAN_RETURN_IF_ERROR(UnlessRefused(ReadMaxId(context, id), LeftOut::Kind::kSetting,
+                                              "the ids that were deleted permanently"));
     }
     contexts.erase(".");
     for (const std::string& context : contexts) {
@@ -154,6 +171,7 @@ class SourceReader {
 
   absl::Status ReadVersion(const std::string& path, client::SchemaVersion version) {
     CATAMARAN_ASSIGN_OR_RETURN(const auto body, Get(path, '{'));
+    NoteId(version.subject, body.value_or(""));
     const std::string type = JsonTextOf(body.value_or(""), "schemaType");
     const auto format = ParseWord<client::SchemaFormat>(type.empty() ? "AVRO" : type);
     if (!body.has_value() || !format.has_value()) {
@@ -177,6 +195,44 @@ class SourceReader {
     }
     version.id = schema.id;
     content_.versions.push_back({std::move(version), std::move(schema)});
+    return absl::OkStatus();
+  }
+
+  void NoteId(const std::string& subject, std::string_view version) {
+    const int32_t id = NumberMember(version, "id");
+    if (id > 0) id_in_context_[ContextOfSubject(subject)] = id;
+    content_.last_id = std::max(content_.last_id, id);
+  }
+
+  // Of a subject that is left out. Copied records can still name them.
+  absl::Status ReadIds(const std::string& subject) {
+    const std::string path = Cat("/subjects/", PathSegment(subject), "/versions");
+    CATAMARAN_ASSIGN_OR_RETURN(const auto all, List(path + "?deleted=true"));
+    for (const std::string& word : all.value_or(std::set<std::string>())) {
+      CATAMARAN_ASSIGN_OR_RETURN(const auto body,
+                                 Get(Cat(path, "/", PathSegment(word), "?deleted=true"), '{'));
+      NoteId(subject, body.value_or(""));
+    }
+    return absl::OkStatus();
+  }
+
+  // Each context counts its own ids. Not every registry tells the highest one.
+  absl::Status ReadMaxId(const std::string& context, int32_t id) {
+    const std::string in = context.empty() ? "" : "&subject=" + PathSegment(Cat(":", context, ":"));
+    CATAMARAN_ASSIGN_OR_RETURN(const auto body,
+                               Get(Cat("/schemas/ids/", id, "?fetchMaxId=true", in), '{'));
+    content_.last_id = std::max(content_.last_id, NumberMember(body.value_or(""), "maxId"));
+    return absl::OkStatus();
+  }
+
+  // A source that refuses to tell some ids can still be copied.
+  absl::Status UnlessRefused(const absl::Status& status, LeftOut::Kind kind, std::string what) {
+    const bool is_refused =
+        absl::IsPermissionDenied(status) || DescribeFailure(status).reason == "SOURCE_FAILED";
+    if (!is_refused) return status;
+    LeaveOut(kind, std::move(what),
+             Cat("Reserve them with 'catamaran schema settings --reserve-ids'. ",
+                 FromAbsl(status.message())));
     return absl::OkStatus();
   }
 
@@ -204,6 +260,7 @@ class SourceReader {
 
   const GetFromSource& get_;
   SourceContent content_;
+  std::map<std::string, int32_t> id_in_context_;  // any one that it has
 };
 
 }  // namespace

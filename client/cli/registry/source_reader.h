@@ -25,6 +25,7 @@ struct SourceContent {
   std::map<std::string, client::SchemaSettings> subjects;  // with what each sets itself
   client::SchemaSettings registry;
   std::vector<LeftOut> left_out;
+  int32_t last_id = 0;  // the highest, also of what is left out or was deleted permanently
 };
 
 // See SourceConnection::Get.

@@ -36,6 +36,7 @@ class MockRegistry(http.server.ThreadingHTTPServer):
         self.versions: dict[tuple[str, int], dict[str, Any]] = {}
         self.documents: dict[str, Any] = {"config": {"compatibilityLevel": "BACKWARD"}}
         self.authorization: str | None = None
+        self.forbidden: str | None = None  # a part of a path
         self.next_answers: list[tuple[int, bytes]] = []
 
     def add(self, subject: str, version: int, schema_id: int, text: str, **more: Any) -> None:
@@ -52,6 +53,8 @@ class MockRegistry(http.server.ThreadingHTTPServer):
                 return numbers[page] if numbers else None
             case ["subjects", wanted, "versions", number]:
                 return versions.get((wanted, int(number)))
+            case ["schemas", "ids", _] if query.get("fetchMaxId") == "true":
+                return self.documents.get("ids" + query.get("subject", ""))
         return self.documents.get("/".join(path))
 
 
@@ -63,6 +66,8 @@ class MockHandler(http.server.BaseHTTPRequestHandler):
             return self.server.next_answers.pop(0)
         if self.headers["Authorization"] != self.server.authorization:
             return 401, b'{"error_code":401,"message":"Who are you?"}'
+        if self.server.forbidden and self.server.forbidden in self.path:
+            return 403, b"{}"
         url = urllib.parse.urlsplit(self.path)
         found = self.server.find([urllib.parse.unquote(part) for part in url.path.split("/")[1:]],
                                  dict(urllib.parse.parse_qsl(url.query)))
@@ -117,7 +122,8 @@ class SchemaImportTest(unittest.TestCase):
         self.source.add(":.test:cars", 1, 5, '"long"')
         self.source.documents |= {
             "config": {"compatibilityLevel": "FULL"}, "mode/cars": {"mode": "READONLY"}, "contexts": [".", ".idle"],
-            "config/cars": {"compatibilityLevel": "NONE", "compatibilityPolicy": "LENIENT", "alias": "autos"}}
+            "config/cars": {"compatibilityLevel": "NONE", "compatibilityPolicy": "LENIENT", "alias": "autos",
+                            "validateNewSchemas": False}}
         self.assertEqual(self.counts("--dry-run"), (5, 2, 0))
         self.assertEqual(self.ask("list", "--deleted")["subjects"], [])
         self.assertEqual(self.ask("settings")["effective"]["compatibility"], "BACKWARD")
@@ -130,10 +136,12 @@ class SchemaImportTest(unittest.TestCase):
         copy = self.ask("get", "--id", "5")
         self.assertEqual((copy["guid"], copy["references"]), (GUID, TO_OWNER))
         self.assertEqual((json.loads(copy["metadata_json"]), json.loads(copy["rule_set_json"])), (metadata, rules))
-        settings = {"compatibility": "NONE", "mode": "READONLY", "normalize": None, "lenient": True}
+        settings = {"compatibility": "NONE", "mode": "READONLY", "normalize": None, "lenient": True,
+                    "validate_new": False}
         self.assertEqual(self.ask("settings", "cars")["own"], settings)
         self.assertEqual(self.ask("settings", "old")["effective"],
-                         {"compatibility": "FULL", "mode": "READWRITE", "normalize": False, "lenient": False})
+                         {"compatibility": "FULL", "mode": "READWRITE", "normalize": False, "lenient": False,
+                          "validate_new": True})
 
         self.cli("settings", "old", "--mode", "IMPORT", "--force")  # as a killed run leaves it
         self.assertEqual(self.counts(), (0, 0, 5))
@@ -167,6 +175,7 @@ class SchemaImportTest(unittest.TestCase):
         self.assertEqual(self.refusal(code=8)["reason"], "SCHEMA_CONFLICT")
         self.assertEqual(self.versions("cars"), [(1, 1, True), (2, 2, False)])
         self.assertEqual(self.ask("settings", "cars")["effective"]["mode"], "READWRITE")
+        self.assertEqual(self.ask("settings")["own"]["last_reserved_id"], 2)
         self.source.versions["cars", 3]["id"] = 3
         self.assertEqual(self.counts(), (1, 0, 2))
         self.assertEqual(self.ask("settings", "cars")["effective"]["mode"], "READONLY_OVERRIDE")
@@ -184,6 +193,53 @@ class SchemaImportTest(unittest.TestCase):
             result = self.ask("import", self.source.url, *flags, code=8)
             self.assertEqual((result["versions_copied"], len(result["left_out"])), (1, 5), result)
         self.assertEqual([each["subject"] for each in self.ask("list")["subjects"]], ["good"])
+
+    def test_no_new_schema_gets_an_id_of_the_source(self) -> None:
+        def reserved(code: int = 8) -> Any:
+            result = self.ask("import", self.source.url, code=code)
+            self.assertFalse(result["registry_settings_changed"])
+            self.assertEqual(self.ask("settings")["own"]["last_reserved_id"], result["last_reserved_id"])
+            return result["last_reserved_id"]
+
+        self.serve()
+        self.source.add("good", 1, 1, '"int"')
+        self.assertEqual(self.ask("import", self.source.url, "--dry-run")["last_reserved_id"], 1)
+        self.assertIsNone(self.ask("settings")["own"]["last_reserved_id"])
+        self.source.documents["ids"] = {"maxId": 2}  # it was deleted permanently
+        self.assertEqual(reserved(code=0), 2)
+        self.source.add(":.test:cars", 1, 3, '"long"', deleted=True)
+        self.assertEqual(reserved(code=0), 3)
+        self.source.documents["ids:.test:"] = {"maxId": 4}
+        self.assertEqual(reserved(code=0), 4)
+        self.source.add("xml", 1, 5, "<a/>", schemaType="XSD")
+        self.assertEqual(reserved(), 5)
+        self.source.add("x" * 256, 1, 6, '"long"')
+        self.assertEqual(reserved(), 6)
+        self.source.add("invalid", 1, 7, '{"type":"nothing"}')
+        self.assertEqual(reserved(), 7)
+        self.assertIn(b"Reserved the ids up to 7,",
+                      brokers.run(self.broker.client, "schema", "import", self.source.url).stdout)
+        self.assertEqual(json.loads(self.cli("register", "new", "-", "--format=avro", stdin='"null"').stdout)["id"], 8)
+
+    def test_ids_that_the_source_doesnt_tell_are_reported(self) -> None:
+        self.serve()
+        self.source.add("good", 1, 1, '"int"')
+        self.source.add(":.test:secret", 1, 3, '"long"')
+        for forbidden, code, what in (("secret", 8, "the ids of :.test:secret"),
+                                      ("/schemas/", 0, "the ids that were deleted permanently")):
+            self.source.forbidden = forbidden
+            self.assertEqual(self.ask("import", self.source.url, code=code)["left_out"][0]["what"], what)
+        self.assertEqual(self.versions("good"), [(1, 1, False)])
+
+    def test_an_old_schema_is_copied_and_its_records_are_read(self) -> None:
+        self.serve()
+        self.source.add("stock-value", 1, 1, json.dumps({"type": "record", "name": "Row", "namespace": "shop-eu",
+                                                         "fields": [{"name": "a", "type": "string", "default": None}]}))
+        self.assertEqual([self.counts("--dry-run"), self.counts()], [(1, 0, 0)] * 2)
+        brokers.run(self.broker.client, "topic", "create", "stock")
+        brokers.run(self.broker.client, "produce", "stock", "--value-file=-", stdin=b"\0\0\0\0\1\6tea")
+        self.assertEqual(brokers.run(self.broker.client, "consume", "stock", "--offset=start:end").stdout,
+                         b'{"a":"tea"}\n')
 
     def test_tls_and_logins(self) -> None:
         identity = certificates.Authority(self.broker.directory).issue("registry", ["IP:127.0.0.1"])

@@ -10,9 +10,11 @@ class SchemaImport : public SchemaCommand {
   void Define(Flags& flags) override {
     flags.Help(
         "Copy the schemas of a registry that has Confluent's API, with their ids, versions and "
-        "settings. The settings of subjects without versions aren't copied, since that API can't "
+        "settings. First reserves all ids that the source has used, so that no new schema gets "
+        "one. "
+        "The settings of subjects without versions aren't copied, since that API can't "
         "list them. Repeat the command to resume, or to copy what is new. Exit code 8 if a version "
-        "is left out",
+        "is left out, or if such an id stays free",
         "  catamaran schema import http://registry:8081 --dry-run\n"
         "  catamaran schema import https://registry:8081 --source-ca ca.pem --source-user ada");
     flags.Argument("URL", &source_.url);
@@ -49,7 +51,7 @@ class SchemaImport : public SchemaCommand {
     CATAMARAN_RETURN_IF_ERROR(importer.Plan(std::move(content)));
     SetInterruptMode(InterruptMode::kFinish);
     const absl::Status status = importer.Run();
-    bool is_partial = false;
+    bool is_partial = importer.leaves_ids_free();
     for (const LeftOut& each : importer.left_out()) {
       console_->Warn(Cat("Left out: ", each.what, ". ", each.why));
       is_partial |= each.kind == LeftOut::Kind::kSubject || each.kind == LeftOut::Kind::kVersion;
