@@ -212,6 +212,7 @@ class Schemas(ConsoleTest):
         tab.click("Subject settings")
         tab.choose("Compatibility", "full transitive")
         tab.choose("Mode", "readonly")
+        tab.choose("Validate new schemas", "off")
         tab.click("Save")
         tab.see("No version can be registered or deleted. The mode")
         self.assertNotIn("Register version", tab.text())
@@ -223,6 +224,12 @@ class Schemas(ConsoleTest):
         tab.click("Save")
         tab.see("Register version", "full transitive")
         self.assertEqual(self.api.call("SchemaService/GetSchemaSettings", subject="address"), by_command)
+        self.assertIs(by_command["own"]["validate_new"], False)
+        self.api.call("SchemaService/UpdateSchemaSettings", set={"last_reserved_id": 900})
+        tab.open("schemas")
+        tab.click("Registry settings")
+        tab.see("The ids up to 900 are reserved.")
+        tab.press("Escape")
 
         tab.open("schemas/person")
         tab.see("message P")  # the page before has the same buttons

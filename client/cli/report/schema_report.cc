@@ -13,11 +13,15 @@ constexpr size_t kListedVersionsMax = 10;
 
 Value TextOrNull(const std::string& text) { return text.empty() ? Value() : Value(text); }
 
-Row SchemaSettingsRow(const client::SchemaSettings& settings) {
-  return {Column("Compatibility", "compatibility", TextOrNull(WordOf(settings.compatibility))),
-          Column("Mode", "mode", TextOrNull(WordOf(settings.mode))),
-          Column("Normalize", "normalize", settings.normalize),
-          Column("Lenient", "lenient", settings.lenient)};
+Row SchemaSettingsRow(const client::SchemaSettings& settings, bool is_registry = false) {
+  Row row = {Column("Compatibility", "compatibility", TextOrNull(WordOf(settings.compatibility))),
+             Column("Mode", "mode", TextOrNull(WordOf(settings.mode))),
+             Column("Normalize", "normalize", settings.normalize),
+             Column("Lenient", "lenient", settings.lenient),
+             Column("Validate new", "validate_new", settings.validate_new)};
+  const Value reserved = settings.last_reserved_id > 0 ? settings.last_reserved_id : Value();
+  if (is_registry) row.push_back(Column("Reserved ids", "last_reserved_id", reserved));
+  return row;
 }
 
 Value IncompatibilitiesValue(const Incompatibilities& incompatibilities) {
@@ -174,11 +178,11 @@ Report ComparisonReport(const client::SchemaDescription& before,
 
 Report SchemaSettingsReport(const std::string& subject,
                             const client::SchemaSettingsDescription& settings) {
-  const Row own = SchemaSettingsRow(settings.own);
-  const Row effective = SchemaSettingsRow(settings.effective);
+  const Row own = SchemaSettingsRow(settings.own, subject.empty());
+  const Row effective = SchemaSettingsRow(settings.effective, subject.empty());
   std::vector<Row> rows;
   for (size_t i = 0; i < own.size(); ++i) {
-    const bool is_own = own[i].value == effective[i].value;
+    const bool is_own = !own[i].text.empty() && own[i].value == effective[i].value;
     const char* origin =
         subject.empty() ? (is_own ? "registry" : "default") : (is_own ? "subject" : "registry");
     rows.push_back({Column("SETTING", own[i].field), Column("VALUE", effective[i].text),

@@ -93,13 +93,24 @@ class SchemasTest(unittest.TestCase):
 
     def test_settings_are_set_and_reset(self) -> None:
         own = self.ask("schema settings set --compatibility full-transitive --no-normalize --lenient")["own"]
-        self.assertEqual(own, {"compatibility": "FULL_TRANSITIVE", "mode": None, "normalize": False, "lenient": True})
+        self.assertEqual(own, {"compatibility": "FULL_TRANSITIVE", "mode": None, "normalize": False, "lenient": True,
+                               "validate_new": None})
         self.assertRegex(self.out("schema settings set"), r"FULL_TRANSITIVE +subject\nmode +READWRITE +registry\n")
         self.register("set", '"int"')
         self.refusal("schema settings set --mode import", 4)
         self.assertEqual(self.ask("schema settings set --mode import --force")["effective"]["mode"], "IMPORT")
         self.assertEqual(set(self.ask("schema settings set --reset")["own"].values()), {None})
         self.assertEqual(self.ask("schema settings")["effective"]["compatibility"], "BACKWARD")
+
+    def test_ids_are_reserved_and_flawed_schemas_allowed(self) -> None:
+        flawed = car({**PLATE, "default": None})
+        self.refusal("schema register flawed - --format avro", 2, stdin=flawed)
+        self.assertIs(self.ask("schema settings flawed --no-validate-new")["effective"]["validate_new"], False)
+        self.cli("schema settings flawed --reserve-ids 5000", code=2)
+        self.assertRegex(self.out("schema settings --reserve-ids 5000"),
+                         r"validate_new +yes +default\nlast_reserved_id +5000 +registry\n")
+        self.assertIn(b"up to 5000 were reserved", self.cli("schema settings --reset --reserve-ids 7").stderr)
+        self.assertEqual(self.register("flawed", flawed), 5001)
 
     def test_deleting_needs_a_confirmation_and_two_steps(self) -> None:
         self.register("gone", '"int"')

@@ -31,13 +31,25 @@ class SchemaSettings : public SchemaCommand {
     lenient_.Define(flags, "lenient",
                     "For JSON Schema: assume that writers send only the properties that their "
                     "schema names, so that an optional property can be added to an open object");
-    flags.Switch("--reset", &reset_, "First remove all settings that are set here");
+    validate_new_.Define(flags, "validate-new",
+                         "For Avro: refuse a new schema with an invalid name or default. This is "
+                         "the default");
+    flags.Number("--reserve-ids", &reserved_id_, 1, INT32_MAX,
+                 "Give no new schema an id up to N, since another registry has used them. Only "
+                 "without SUBJECT. This can't be undone");
+    flags.Switch("--reset", &reset_,
+                 "First remove all settings that are set here. Reserved ids stay reserved");
     flags.Switch("--force", &change_.force, "Allow --mode IMPORT although there are versions");
   }
 
   absl::Status Validate() override {
     change_.set.normalize = normalize_.value();
     change_.set.lenient = lenient_.value();
+    change_.set.validate_new = validate_new_.value();
+    change_.set.last_reserved_id = static_cast<int32_t>(reserved_id_);
+    if (reserved_id_ > 0 && !subject_.empty()) {
+      return WrongUsage("Ids belong to all subjects. Pass --reserve-ids without SUBJECT.");
+    }
     change_.reset_compatibility = change_.reset_mode = reset_;
     if (!change_.force || change_.set.mode == client::SchemaMode::kImport) return absl::OkStatus();
     return WrongUsage("--force is only for --mode IMPORT.");
@@ -52,12 +64,18 @@ class SchemaSettings : public SchemaCommand {
       console_->Warn(Cat("Subject ", Printable(subject_),
                          " has no versions. Check its name with catamaran schema list."));
     }
+    if (reserved_id_ > 0 && reserved_id_ < settings.own.last_reserved_id) {
+      console_->Warn(Cat("The ids up to ", settings.own.last_reserved_id,
+                         " were reserved before, and stay reserved."));
+    }
     return Show(SchemaSettingsReport(subject_, settings));
   }
 
   client::SchemaSettingsChange change_;
   Toggle normalize_;
   Toggle lenient_;
+  Toggle validate_new_;
+  int64_t reserved_id_ = 0;
   bool reset_ = false;
 };
 

@@ -12,6 +12,8 @@ import { LEVELS, levelName, MODES, modeName } from "./words";
 
 const NORMALIZE = "Stores each schema with a uniform order and qualified names.";
 const LENIENT = "JSON Schema: allows a new optional property in an open object.";
+const VALIDATE_NEW = "Avro: refuses a new schema with an invalid name or default.";
+const RESERVED = "No new schema gets one of them, unless it's imported.";
 
 /** Each value as the form has it. Empty: it isn't set here. */
 const textsOf = (settings?: SchemaSettings) => ({
@@ -19,6 +21,7 @@ const textsOf = (settings?: SchemaSettings) => ({
   mode: settings && settings.mode in MODES ? settings.mode : "",
   normalize: String(settings?.normalize ?? ""),
   lenient: String(settings?.lenient ?? ""),
+  validate_new: String(settings?.validate_new ?? ""),
 });
 
 type Texts = ReturnType<typeof textsOf>;
@@ -27,9 +30,9 @@ const switchName = (value: string) => (value === "true" ? "on" : "off");
 
 /** The command line removes only all settings together. So a removal sets again those that stay. */
 function changeOf(subject: string, before: Texts, after: Texts, force: boolean) {
-  const names = ["compatibility", "mode", "normalize", "lenient"] as const;
+  const names = ["compatibility", "mode", "normalize", "lenient", "validate_new"] as const;
   const resets = names.some((name) => before[name] && !after[name]) || undefined;
-  const [level, mode, normalize, lenient] = names.map(
+  const [level, mode, normalize, lenient, validate] = names.map(
     (name) => ((resets || after[name] !== before[name]) && after[name]) || undefined,
   );
   return {
@@ -40,6 +43,7 @@ function changeOf(subject: string, before: Texts, after: Texts, force: boolean) 
         mode: mode as SchemaMode | undefined,
         normalize: normalize ? normalize === "true" : undefined,
         lenient: lenient ? lenient === "true" : undefined,
+        validate_new: validate ? validate === "true" : undefined,
       },
       reset_compatibility: resets,
       reset_mode: resets,
@@ -51,6 +55,7 @@ function changeOf(subject: string, before: Texts, after: Texts, force: boolean) 
       flag("--mode", mode?.replace("SCHEMA_MODE_", "")),
       normalize && (normalize === "true" ? "--normalize" : "--no-normalize"),
       lenient && (lenient === "true" ? "--lenient" : "--no-lenient"),
+      validate && (validate === "true" ? "--validate-new" : "--no-validate-new"),
       force && "--force",
     ],
   };
@@ -86,11 +91,18 @@ function SettingsForm({ subject, title, of }: { subject: string; title: string; 
         {select("Normalize", "normalize", { true: NORMALIZE, false: NORMALIZE }, switchName)}
         {select("Lenient", "lenient", { true: LENIENT, false: LENIENT }, switchName)}
       </div>
+      {select("Validate new schemas", "validate_new", { true: VALIDATE_NEW, false: VALIDATE_NEW }, switchName)}
+      {!!of.own?.last_reserved_id && (
+        <p class="muted">
+          The ids up to {of.own.last_reserved_id} are reserved. {RESERVED}
+        </p>
+      )}
     </Action>
   );
 }
 
-function SettingFacts({ of: { compatibility, mode, normalize, lenient } }: { of: SchemaSettings }) {
+function SettingFacts({ of }: { of: SchemaSettings }) {
+  const { compatibility, mode, normalize, lenient, validate_new, last_reserved_id } = of;
   const explained = (value: string, hint?: string) => (
     <>
       {value}
@@ -104,6 +116,8 @@ function SettingFacts({ of: { compatibility, mode, normalize, lenient } }: { of:
         Mode: explained(modeName(mode), MODES[mode]),
         Normalize: explained(switchName(String(normalize)), NORMALIZE),
         Lenient: explained(switchName(String(lenient)), LENIENT),
+        "Validate new schemas": explained(switchName(String(validate_new)), VALIDATE_NEW),
+        ...(last_reserved_id > 0 && { "Reserved ids": explained(`up to ${last_reserved_id}`, RESERVED) }),
       }}
     />
   );
