@@ -158,7 +158,9 @@ class FileComparison {
       if (!read && written->is_required()) {
         Required(*written, "REQUIRED_FIELD_REMOVED", /*is_new=*/!is_reader_newer_);
       }
-      OneofMember(reader, read, *written);
+    }
+    for (int i = 0; i < writer.real_oneof_decl_count(); ++i) {
+      OneofMembers(reader, *writer.oneof_decl(i));
     }
     for (int i = 0; i < reader.real_oneof_decl_count(); ++i) Oneof(*reader.oneof_decl(i), writer);
     return reads.size() + writes.size();
@@ -166,7 +168,7 @@ class FileComparison {
 
   void Required(const Field& field, const char* rule, bool is_new) {
     Add(PathOf(field), rule,
-        Cat("The required field ", field.name(), is_new ? " was added." : " was removed."),
+        Cat("The required field ", MemberName(field), is_new ? " was added." : " was removed."),
         is_new ? "Make the field optional." : "Keep the field.");
   }
 
@@ -207,16 +209,26 @@ class FileComparison {
         Cat("Keep the field ", older, ", and add another field with a new number."));
   }
 
-  void OneofMember(const pb::Descriptor& reader, const Field* read, const Field& written) {
-    if (!written.real_containing_oneof()) return;
-    const std::string& name = written.real_containing_oneof()->name();
-    const pb::OneofDescriptor* oneof = reader.FindOneofByName(name);
-    if (!oneof || oneof->is_synthetic() || (read && read->containing_oneof() == oneof)) return;
-    Add(PathOf(written), "ONEOF_FIELD_REMOVED",
-        Cat("The field ", written.name(), is_reader_newer_ ? " was removed from" : " was added to",
-            " the oneof ", name, ", so a reader can't tell it from a oneof that isn't set."),
-        is_reader_newer_ ? "Keep the field in the oneof, and mark it as deprecated."
-                         : "Put the field outside the oneof.");
+  // The reader continues a oneof that it has by its name, or by one of its fields. Then it must
+  // know all those fields, although they can be elsewhere.
+  void OneofMembers(const pb::Descriptor& reader, const pb::OneofDescriptor& written) {
+    const pb::OneofDescriptor* namesake = reader.FindOneofByName(written.name());
+    bool is_continued = namesake != nullptr && !namesake->is_synthetic();
+    std::vector<const Field*> unknown;
+    for (int i = 0; i < written.field_count(); ++i) {
+      const Field* read = FieldOrExtension(reader, written.field(i)->number());
+      if (read == nullptr) unknown.push_back(written.field(i));
+      is_continued |= read != nullptr && read->real_containing_oneof() != nullptr;
+    }
+    if (!is_continued) return;
+    for (const Field* field : unknown) {
+      Add(PathOf(*field), "ONEOF_FIELD_REMOVED",
+          Cat("The field ", MemberName(*field),
+              is_reader_newer_ ? " was removed from" : " was added to", " the oneof ",
+              written.name(), ", so a reader can't tell it from a oneof that isn't set."),
+          is_reader_newer_ ? "Keep the field, and mark it as deprecated."
+                           : "Put the field outside the oneof.");
+    }
   }
 
   // A reader keeps one field of a oneof, so the writer must be unable to set two of them.
