@@ -118,7 +118,7 @@ catamaran_node_part(
   service/transactions/manager.cc service/transactions/peer_calls.cc service/transactions/peer_service.cc
   service/transactions/permitted.cc service/transactions/transact.cc service/transactions/transactions.cc
   service/transactions/watch.cc service/schemas/drafts.cc service/schemas/registry.cc service/schemas/schema_cache.cc
-  service/schemas/schema_reader.cc service/schemas/subject_rights.cc)
+  service/schemas/schema_reader.cc service/schemas/subject_rights.cc service/schemas/verdicts.cc)
 catamaran_node_part(
   catamaran_queue_service HOT
   queue/service/acquirer.cc queue/service/leader_turns.cc queue/service/manager.cc queue/service/peer_calls.cc

@@ -66,6 +66,8 @@ struct SchemaSettings {
   SchemaMode mode = SchemaMode::kUnset;
   std::optional<bool> normalize;
   std::optional<bool> lenient;
+  std::optional<bool> validate_new = {};
+  int32_t last_reserved_id = 0;  // only of the registry
 
   bool operator==(const SchemaSettings&) const = default;
 };
@@ -77,7 +79,7 @@ struct SchemaSettingsDescription {
 
 struct SchemaSettingsChange {
   SchemaSettings set;                // a field that isn't set stays as it is
-  bool reset_compatibility = false;  // first removes all but the mode
+  bool reset_compatibility = false;  // first removes all but the mode and the reserved ids
   bool reset_mode = false;           // first removes the mode
   bool force = false;                // allows kImport although there are versions
 };
@@ -102,13 +104,15 @@ struct SchemaQuery {
   int32_t version = kLatestVersion;
   bool include_deleted = false;
   bool with_dependencies = false;
+  bool with_uses = false;
 };
 
 struct SchemaDescription {
   Schema schema;
-  std::optional<SchemaVersion> version;  // absent for an id or a GUID
+  std::optional<SchemaVersion> version;  // for an id or a GUID: only if the subject has it
   // The name and the text of all that it refers to. Each comes after those that it refers to.
   std::vector<std::pair<std::string, std::string>> dependencies;
+  std::vector<SchemaVersion> uses = {};  // that the caller can read; at most 10,000
 };
 
 struct SchemaIncompatibility {

@@ -1,9 +1,11 @@
 #include "schema/json_tree.h"
 
 #include <algorithm>
+#include <optional>
+#include <utility>
 #include <vector>
 
-#include "absl/container/flat_hash_set.h"
+#include "absl/container/flat_hash_map.h"
 #include "base/error.h"
 #include "base/text.h"
 
@@ -13,7 +15,8 @@ namespace {
 // The library's own builder has no limit of depth, and takes quadratic time for a large object.
 class TreeBuilder {
  public:
-  TreeBuilder(std::string_view text, size_t depth_max) : text_(text), depth_max_(depth_max) {}
+  TreeBuilder(std::string_view text, size_t depth_max, JsonDialect dialect)
+      : text_(text), depth_max_(depth_max), dialect_(dialect) {}
 
   bool null() { return Add(nullptr); }
   bool boolean(bool value) { return Add(value); }
@@ -26,10 +29,13 @@ class TreeBuilder {
   bool start_array(size_t) { return Open(); }
 
   bool key(std::string& name) {
-    if (!open_.back().seen.insert(name).second) {
-      return Fail(Cat("an object has \"", Shown(name.substr(0, 100)), "\" twice"));
+    Level& level = open_.back();
+    const auto [entry, is_new] = level.positions.emplace(name, level.names.size());
+    if (is_new) {
+      level.names.push_back(std::move(name));
+    } else {
+      level.repeated = entry->second;
     }
-    open_.back().names.push_back(std::move(name));
     return true;
   }
 
@@ -49,7 +55,7 @@ class TreeBuilder {
     if (text_.find_first_not_of(" \t\r\n") == std::string_view::npos) return Fail("it's empty");
     const std::string_view before = text_.substr(0, bytes_read - 1);
     const std::string_view rest = text_.substr(before.size());
-    if (rest.starts_with("//") || rest.starts_with("/*")) {
+    if (dialect_ != JsonDialect::kJava && (rest.starts_with("//") || rest.starts_with("/*"))) {
       return Fail(Cat("JSON has no comments. Remove the one in line ",
                       std::count(before.begin(), before.end(), '\n') + 1));
     }
@@ -64,11 +70,22 @@ class TreeBuilder {
   struct Level {
     Json::array_t values;
     std::vector<std::string> names;
-    absl::flat_hash_set<std::string> seen;
+    absl::flat_hash_map<std::string, size_t> positions;
+    std::optional<size_t> repeated;  // the member whose name the next value has, too
   };
 
   bool Add(Json value) {
-    open_.back().values.push_back(std::move(value));
+    Level& level = open_.back();
+    const std::optional<size_t> at = std::exchange(level.repeated, std::nullopt);
+    if (!at.has_value()) {
+      level.values.push_back(std::move(value));
+      return true;
+    }
+    if (dialect_ == JsonDialect::kStrict ||
+        (dialect_ == JsonDialect::kEqualRepeats && level.values[*at] != value)) {
+      return Fail(Cat("an object has \"", Shown(level.names[*at].substr(0, 100)), "\" twice"));
+    }
+    level.values[*at] = std::move(value);
     return true;
   }
 
@@ -91,16 +108,19 @@ class TreeBuilder {
 
   const std::string_view text_;
   const size_t depth_max_;
+  const JsonDialect dialect_;
   std::vector<Level> open_{1};
   std::string problem_ = "it has a null byte";
 };
 
 }  // namespace
 
-absl::StatusOr<Json> ParseJsonTree(std::string_view text, size_t depth_max) {
-  TreeBuilder builder(text, depth_max);
+absl::StatusOr<Json> ParseJsonTree(std::string_view text, size_t depth_max, JsonDialect dialect) {
+  TreeBuilder builder(text, depth_max, dialect);
   // The library would take a null byte for the end.
-  if (text.find('\0') == std::string_view::npos && Json::sax_parse(text, &builder)) {
+  if (text.find('\0') == std::string_view::npos &&
+      Json::sax_parse(text, &builder, Json::input_format_t::json, /*strict=*/true,
+                      /*ignore_comments=*/dialect == JsonDialect::kJava)) {
     return absl::StatusOr<Json>(absl::in_place, std::move(builder.root()));
   }
   return MakeError(Reason::kInvalidSchema,

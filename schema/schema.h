@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "schema/format.h"
 
 namespace catamaran::schema {
 
@@ -24,8 +25,21 @@ inline constexpr size_t kValueDepthMax = 100;  // of a record's content, which c
 inline constexpr size_t kJsonBytesMax = 64 << 20;
 inline constexpr size_t kIncompatibilitiesMax = 20;
 
-// Stored: never renumber.
-enum class Format : uint8_t { kAvro = 1, kProtobuf = 2, kJson = 3 };
+// Which texts a parser takes.
+enum class Grammar : uint8_t {
+  kNew,       // those that protoc and Avro for Java take
+  kStored,    // also what registries hold from laxer times, such as an invalid default
+  kOriginal,  // only those that version 0.3 takes, which are printed as it prints them
+};
+
+// How a Protobuf file has the entries of its maps, which clients count in different ways
+// (protobuf/README.md).
+enum class MapEntries : uint8_t {
+  kHarmless,      // no message follows an entry, so all ways agree
+  kImplied,       // as map<>
+  kInText,        // as messages with the option map_entry, as Java sends them
+  kInDescriptor,  // in a FileDescriptorProto
+};
 
 // A schema that another one refers to, under the name that the referrer uses for it.
 struct Dependency {
@@ -37,6 +51,8 @@ struct Source {
   Format format = Format::kAvro;
   std::string text;
   std::vector<Dependency> dependencies;  // each comes after those that it refers to
+  Grammar grammar = Grammar::kNew;
+  bool puts_map_entries_last = false;  // for a writer that doesn't count them
 };
 
 struct Incompatibility {
@@ -71,6 +87,12 @@ class Schema {
   virtual std::string Text() const = 0;
   // The same, with a uniform order and qualified names.
   virtual std::string NormalizedText() const = 0;
+  // One of these two, without what depends on the sender: Avro's also defines the types of its
+  // dependencies, and Protobuf's always has map<>.
+  virtual std::string ResolvedText(bool normalized) const {
+    return normalized ? NormalizedText() : Text();
+  }
+  virtual MapEntries map_entries() const { return MapEntries::kHarmless; }
   // For Protobuf, a FileDescriptorProto in base64.
   virtual std::string Serialized() const { return Text(); }
 

@@ -48,6 +48,8 @@ SchemaSettings SchemaSettingsOf(const v1::SchemaSettings& settings) {
                      static_cast<SchemaMode>(settings.mode())};
   if (settings.has_normalize()) out.normalize = settings.normalize();
   if (settings.has_lenient()) out.lenient = settings.lenient();
+  if (settings.has_validate_new()) out.validate_new = settings.validate_new();
+  out.last_reserved_id = settings.last_reserved_id();
   return out;
 }
 
@@ -113,11 +115,15 @@ absl::StatusOr<SchemaDescription> SchemaRegistry::GetSchema(const SchemaQuery& q
   request.set_version(query.version);
   request.set_include_deleted(query.include_deleted);
   request.set_with_dependencies(query.with_dependencies);
+  request.set_with_uses(query.with_uses);
   CATAMARAN_ASSIGN_OR_RETURN(const auto response, admin_->Call<v1::GetSchemaResponse>(request));
   SchemaDescription description{SchemaOf(response.schema())};
   if (response.has_version()) description.version = SchemaVersionOf(response.version());
   for (const v1::SchemaDependency& dependency : response.dependencies()) {
     description.dependencies.emplace_back(dependency.name(), dependency.text());
+  }
+  for (const v1::SchemaVersion& use : response.uses()) {
+    description.uses.push_back(SchemaVersionOf(use));
   }
   return description;
 }
@@ -184,11 +190,19 @@ absl::StatusOr<SchemaSettingsDescription> SchemaRegistry::AlterSettings(
   set->set_mode(static_cast<v1::SchemaMode>(change.set.mode));
   if (change.set.normalize.has_value()) set->set_normalize(*change.set.normalize);
   if (change.set.lenient.has_value()) set->set_lenient(*change.set.lenient);
+  if (change.set.validate_new.has_value()) set->set_validate_new(*change.set.validate_new);
+  set->set_last_reserved_id(change.set.last_reserved_id);
   request.set_reset_compatibility(change.reset_compatibility);
   request.set_reset_mode(change.reset_mode);
   request.set_force(change.force);
   CATAMARAN_ASSIGN_OR_RETURN(const auto response,
                              admin_->Call<v1::UpdateSchemaSettingsResponse>(request));
+  if (response.own().last_reserved_id() < set->last_reserved_id() ||
+      (set->has_validate_new() && !response.own().has_validate_new())) {
+    return MakeError(Reason::kUnsupportedVersion,
+                     "The broker is too old to reserve ids or to turn off the validation of new "
+                     "schemas. It has made the other changes. Upgrade the cluster.");
+  }
   return SchemaSettingsDescription{SchemaSettingsOf(response.own()),
                                    SchemaSettingsOf(response.effective())};
 }

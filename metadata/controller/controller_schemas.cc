@@ -65,13 +65,8 @@ absl::StatusOr<int32_t> ChooseVersion(const SchemaState& state,
 
 // V1, V2: the schema as it's stored after the command.
 absl::StatusOr<StoredSchema> Identified(const SchemaState& state, StoredSchema wanted) {
-  SchemaRef known = state.schemas.Get(wanted.id);
-  if (wanted.id == 0) {
-    const auto same = state.by_fingerprint.lower_bound({wanted.fingerprint, 0});
-    if (same != state.by_fingerprint.end() && same->first.fingerprint == wanted.fingerprint) {
-      known = same->second;
-    }
-  }
+  const SchemaRef known = wanted.id == 0 ? SchemaWithFingerprint(state, wanted.fingerprint)
+                                         : state.schemas.Get(wanted.id);
   if (known != nullptr) {
     if (known->fingerprint != wanted.fingerprint) {
       return SchemaError(
@@ -84,18 +79,43 @@ absl::StatusOr<StoredSchema> Identified(const SchemaState& state, StoredSchema w
     wanted.guid = known->guid;
     return wanted;
   }
-  if (state.schemas.size() >= kSchemaEntriesMax || (wanted.id == 0 && state.id_max == INT32_MAX)) {
+  const int32_t last_id = LastSchemaId(state);
+  if (state.schemas.size() >= kSchemaEntriesMax || (wanted.id == 0 && last_id == INT32_MAX)) {
     return MakeError(Reason::kLimitExceeded,
                      Cat("The schema registry has no further id. It gives out ", kSchemaEntriesMax,
                          " in its life, up to the number 2147483647."));
   }
-  if (wanted.id == 0) wanted.id = state.id_max + 1;
+  if (wanted.id == 0) wanted.id = last_id + 1;
   // Confluent's GUID leaves out the format, and what a reference's version stands for.
   for (uint64_t salt = 0; state.by_guid.count(std::string_view(wanted.guid)) > 0; ++salt) {
     wanted.guid = wanted.fingerprint.substr(0, schema::kGuidBytes - sizeof(salt));
     AppendBigEndian(&wanted.guid, salt + (static_cast<uint64_t>(wanted.id) << 32));
   }
   return wanted;
+}
+
+// See RegisterSchemaCommand::replaces_text.
+void ReplaceText(const MetadataImage& image, const RegisterSchemaCommand& command, int32_t id,
+                 std::vector<Record>* records) {
+  if (!command.replaces_text || image.feature_level() < kFeatureLevelOfForeignSchemas) return;
+  StoredSchema stored = *image.schemas().schemas.Get(id);
+  if (stored.fingerprint != command.schema.fingerprint || stored.text == command.schema.text)
+    return;
+  stored.text = command.schema.text;
+  WriteSchema(stored, records->emplace_back().mutable_schema());
+}
+
+// Only an import finds a deleted version, and brings it back.
+absl::StatusOr<Decision> RegisterAgain(const MetadataImage& image,
+                                       const RegisterSchemaCommand& command, SubjectVersion has) {
+  Decision decision;
+  decision.answer = SchemaAnswer{has.version, has.id, /*created=*/has.deleted};
+  const absl::Status allowed = CheckSchemaMode(image.schemas(), command);
+  if (allowed.ok()) ReplaceText(image, command, has.id, &decision.records);
+  if (!std::exchange(has.deleted, false)) return decision;
+  CATAMARAN_RETURN_IF_ERROR(allowed);
+  WriteSchemaVersion(has, decision.records.emplace_back().mutable_schema_version());
+  return decision;
 }
 
 // For a schema whose text the registry doesn't have.
@@ -172,10 +192,8 @@ absl::StatusOr<Decision> Decide(const RegisterSchemaCommand& command, const Meta
     return SchemaError(SchemaCode::kBadSchema, "A schema needs a text, in UTF-8.");
   }
   const SchemaState& state = image.schemas();
-  Decision decision;
   if (const SubjectVersion* has = FindRegistered(state, command, /*with_deleted=*/false)) {
-    decision.answer = SchemaAnswer{has->version, has->id};
-    return decision;
+    return RegisterAgain(image, command, *has);
   }
   CATAMARAN_RETURN_IF_ERROR(CheckSchemaMode(state, command));
   CATAMARAN_RETURN_IF_ERROR(CheckBasis(state, command));
@@ -185,13 +203,18 @@ absl::StatusOr<Decision> Decide(const RegisterSchemaCommand& command, const Meta
       CheckRegistryRoom(state.versions.size() + 1, kSchemaEntriesMax, "versions"));
   const std::string& owner = command.schema.owner;
   CATAMARAN_RETURN_IF_ERROR(CheckBudget(image, owner, BudgetKind::kSchemaVersions, 1));
-  if (SchemaWithId(state, stored.id) == nullptr) {
+  Decision decision;
+  if (SchemaWithId(state, stored.id) != nullptr) {
+    ReplaceText(image, command, stored.id, &decision.records);
+  } else {
     CATAMARAN_RETURN_IF_ERROR(CheckSchemaBudgets(image, command.subject, stored));
     CATAMARAN_RETURN_IF_ERROR(
         CheckRegistryRoom(state.bytes + stored.bytes(), kSchemaBytesMax, "bytes"));
     WriteSchema(stored, decision.records.emplace_back().mutable_schema());
   }
-  WriteSchemaVersion({command.subject, version, stored.id, /*deleted=*/false, owner},
+  const bool has_times = image.feature_level() >= kFeatureLevelOfForeignSchemas;
+  WriteSchemaVersion({command.subject, version, stored.id, /*deleted=*/false, owner,
+                      has_times ? command.registered_at_ms : 0},
                      decision.records.emplace_back().mutable_schema_version());
   decision.answer = SchemaAnswer{version, stored.id, /*created=*/true};
   return decision;
@@ -221,8 +244,8 @@ absl::StatusOr<Decision> Decide(const DeleteSchemasCommand& command, const Metad
     }
     CATAMARAN_RETURN_IF_ERROR(CheckNotReferenced(state, command, *version, &cleared));
     auto* const record = decision.records.emplace_back().mutable_schema_version();
-    WriteSchemaVersion({command.subject, number, version->id, /*deleted=*/true, version->owner},
-                       record);
+    WriteSchemaVersion(*version, record);
+    record->set_deleted(true);
     record->set_removed(command.permanent);
     if (command.permanent) ++removed[version->id];
   }
@@ -237,8 +260,8 @@ absl::StatusOr<Decision> Decide(const DeleteSchemasCommand& command, const Metad
 
 absl::StatusOr<Decision> Decide(const UpdateSchemaSettingsCommand& command,
                                 const MetadataImage& image, const ControllerLimits&, Random&) {
-  CATAMARAN_RETURN_IF_ERROR(CheckSchemasLevel(image.feature_level()));
   const SchemaSettings& set = command.set;
+  CATAMARAN_RETURN_IF_ERROR(CheckLevelOfSettings(image.feature_level(), set));
   CATAMARAN_RETURN_IF_ERROR(CheckSchemaSettings(set));
   const SchemaState& state = image.schemas();
   const SchemaSettings before = OwnSettings(state, set.subject);
@@ -247,9 +270,14 @@ absl::StatusOr<Decision> Decide(const UpdateSchemaSettingsCommand& command,
   if (set.compatibility != Compatibility::kUnset) after.compatibility = set.compatibility;
   if (set.normalize.has_value()) after.normalize = set.normalize;
   if (set.lenient.has_value()) after.lenient = set.lenient;
+  if (set.validate_new.has_value()) after.validate_new = set.validate_new;
+  after.last_reserved_id = std::max(before.last_reserved_id, set.last_reserved_id);
+  const bool only_reserves =
+      set.last_reserved_id != 0 && !command.reset_compatibility &&
+      set == SchemaSettings{.owner = set.owner, .last_reserved_id = set.last_reserved_id};
   if (command.reset_mode || set.mode != SchemaMode::kUnset) {
     after.mode = set.mode;
-  } else {
+  } else if (!only_reserves) {
     CATAMARAN_RETURN_IF_ERROR(CheckSubjectWritable(state, set.subject));
   }
   if (after.mode == SchemaMode::kImport && before.mode != after.mode && !command.force) {

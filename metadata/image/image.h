@@ -137,7 +137,7 @@ struct ReplicaCount {
 // The feature levels of the metadata that this version supports. Each level adds record types.
 // Records of a level above the cluster's are never written (FeatureLevelRecord).
 inline constexpr int32_t kFeatureLevelMin = 1;
-inline constexpr int32_t kFeatureLevelMax = 12;
+inline constexpr int32_t kFeatureLevelMax = 13;
 // From this level on, settings can be changed at run time.
 inline constexpr int32_t kFeatureLevelOfConfigs = 2;
 // From this level on, partitions can be reassigned, brokers can be removed, and the metadata lists
@@ -170,6 +170,9 @@ inline constexpr int32_t kFeatureLevelOfQueues = 10;
 inline constexpr int32_t kFeatureLevelOfIntactCopies = 11;
 // From this level on, what a principal creates has it as its owner, and the metadata has logouts.
 inline constexpr int32_t kFeatureLevelOfBudgets = 12;
+// From this level on, the registry takes what schema::Grammar::kOriginal refuses, reserves ids, and
+// knows when a version was registered.
+inline constexpr int32_t kFeatureLevelOfForeignSchemas = 13;
 
 struct BrokerInfo {
   BrokerId id = kNoBroker;

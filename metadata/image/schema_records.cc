@@ -49,6 +49,7 @@ void WriteSchemaVersion(const SubjectVersion& version, internal::v1::SchemaVersi
   record->set_id(version.id);
   record->set_deleted(version.deleted);
   record->set_owner(version.owner);
+  record->set_registered_at_ms(version.registered_at_ms);
 }
 
 void WriteSchemaSettings(const SchemaSettings& settings,
@@ -59,6 +60,8 @@ void WriteSchemaSettings(const SchemaSettings& settings,
   if (settings.normalize.has_value()) record->set_normalize(*settings.normalize);
   if (settings.lenient.has_value()) record->set_lenient(*settings.lenient);
   record->set_owner(settings.owner);
+  if (settings.validate_new.has_value()) record->set_validate_new(*settings.validate_new);
+  record->set_last_reserved_id(settings.last_reserved_id);
 }
 
 SchemaSettings ReadSchemaSettings(const internal::v1::SchemaSettingsRecord& record) {
@@ -67,6 +70,8 @@ SchemaSettings ReadSchemaSettings(const internal::v1::SchemaSettingsRecord& reco
   if (record.has_normalize()) settings.normalize = record.normalize();
   if (record.has_lenient()) settings.lenient = record.lenient();
   settings.owner = record.owner();
+  if (record.has_validate_new()) settings.validate_new = record.validate_new();
+  settings.last_reserved_id = record.last_reserved_id();
   return settings;
 }
 
@@ -115,8 +120,9 @@ bool SchemaEdit::ReplaySchema(const internal::v1::SchemaRecord& record) {
 }
 
 bool SchemaEdit::ReplayVersion(const internal::v1::SchemaVersionRecord& record) {
-  const auto after = std::make_shared<const SubjectVersion>(SubjectVersion{
-      record.subject(), record.version(), record.id(), record.deleted(), record.owner()});
+  const auto after = std::make_shared<const SubjectVersion>(
+      SubjectVersion{record.subject(), record.version(), record.id(), record.deleted(),
+                     record.owner(), record.registered_at_ms()});
   const auto before = state_->versions.Get({after->subject, after->version});
   if (!record.context().empty() || after->version < 1 || !CheckSubject(after->subject).ok() ||
       SchemaWithId(*state_, after->id) == nullptr || (before && before->id != after->id)) {
@@ -156,6 +162,9 @@ void HashSchemaSettings(const SchemaSettings& settings, StableHash& hash) {
   for (const std::optional<bool>& flag : {settings.normalize, settings.lenient}) {
     hash.Add(flag.has_value() ? 1 + *flag : 0);
   }
+  // These add nothing unless they are set, so that brokers of lower feature levels agree.
+  if (settings.validate_new.has_value()) hash.Add(*settings.validate_new);
+  if (settings.last_reserved_id != 0) hash.AddSigned(-int64_t{settings.last_reserved_id});
 }
 
 // The fingerprint stands for the content, which can have 64 MiB.
@@ -171,6 +180,7 @@ void HashSchemas(const SchemaState& state, StableHash& hash) {
     hash.AddSigned(version.version);
     hash.AddSigned(version.id);
     hash.Add(version.deleted);
+    if (version.registered_at_ms != 0) hash.AddSigned(version.registered_at_ms);
   }
   for (const auto& [settings, ref] : state.settings) HashSchemaSettings(settings, hash);
   for (const auto& [key, count] : state.used) {

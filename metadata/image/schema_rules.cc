@@ -7,6 +7,7 @@
 #include "base/utf8.h"
 #include "metadata/image/hash.h"
 #include "metadata/image/image.h"
+#include "schema/schema.h"
 #include "schema/wire.h"
 
 namespace catamaran::metadata {
@@ -30,6 +31,14 @@ bool IsPlainName(std::string_view name, size_t bytes_max) {
          std::none_of(name.begin(), name.end(), is_control);
 }
 
+absl::Status CheckLevelForSchemas(int32_t feature_level, int32_t needed, std::string_view needs) {
+  if (feature_level >= needed) return absl::OkStatus();
+  return MakeError(Reason::kUnsupportedVersion,
+                   Cat(needs, " feature level ", needed, ", and the cluster uses ", feature_level,
+                       ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."),
+                   {{"feature_level", Cat(feature_level)}});
+}
+
 SchemaRef UnlessRemoved(SchemaRef schema) {
   return schema != nullptr && !schema->text.empty() ? schema : nullptr;
 }
@@ -48,12 +57,20 @@ std::string SubjectInWords(std::string_view subject) {
 }
 
 absl::Status CheckSchemasLevel(int32_t feature_level) {
-  if (feature_level >= kFeatureLevelOfSchemas) return absl::OkStatus();
-  return MakeError(
-      Reason::kUnsupportedVersion,
-      Cat("Schemas need feature level ", kFeatureLevelOfSchemas, ", and the cluster uses ",
-          feature_level, ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."),
-      {{"feature_level", Cat(feature_level)}});
+  return CheckLevelForSchemas(feature_level, kFeatureLevelOfSchemas, "Schemas need");
+}
+
+absl::Status CheckForeignSchemasLevel(int32_t feature_level, std::string_view what) {
+  return CheckLevelForSchemas(feature_level, kFeatureLevelOfForeignSchemas, Cat(what, " needs"));
+}
+
+absl::Status CheckLevelOfSettings(int32_t feature_level, const SchemaSettings& settings) {
+  CATAMARAN_RETURN_IF_ERROR(CheckSchemasLevel(feature_level));
+  if (settings.last_reserved_id != 0) {
+    return CheckForeignSchemasLevel(feature_level, "Reserving ids");
+  }
+  if (!settings.validate_new.has_value()) return absl::OkStatus();
+  return CheckForeignSchemasLevel(feature_level, "The setting for the validation of new schemas");
 }
 
 absl::Status CheckSubject(std::string_view subject) {
@@ -77,6 +94,12 @@ absl::Status CheckSchemaSettings(const SchemaSettings& settings) {
   if (settings.mode > SchemaMode::kImport) {
     return SchemaError(SchemaCode::kBadMode,
                        "The mode must be READWRITE, READONLY, READONLY_OVERRIDE or IMPORT.");
+  }
+  if (settings.last_reserved_id < 0 ||
+      (settings.last_reserved_id > 0 && !settings.subject.empty())) {
+    return MakeError(Reason::kInvalidArgument,
+                     "Ids belong to all subjects. Reserve them in the registry's own settings, "
+                     "with a number from 1.");
   }
   return settings.subject.empty() ? absl::OkStatus() : CheckSubject(settings.subject);
 }
@@ -159,6 +182,12 @@ SchemaRef SchemaWithGuid(const SchemaState& state, std::string_view guid) {
   return UnlessRemoved(state.by_guid.Get(guid));
 }
 
+SchemaRef SchemaWithFingerprint(const SchemaState& state, std::string_view fingerprint) {
+  const auto it = state.by_fingerprint.lower_bound({fingerprint, 0});
+  if (it == state.by_fingerprint.end() || it->first.fingerprint != fingerprint) return nullptr;
+  return it->second;
+}
+
 VersionList UsesOf(const SchemaState& state, int32_t id) {
   VersionList uses;
   for (auto it = state.uses.lower_bound({id, "", 0}); it != state.uses.end() && it->first.id == id;
@@ -184,6 +213,10 @@ std::vector<int32_t> ReferrersOf(const SchemaState& state, const SubjectVersion&
   return ids;
 }
 
+int32_t LastSchemaId(const SchemaState& state) {
+  return std::max(state.id_max, OwnSettings(state, "").last_reserved_id);
+}
+
 SchemaSettings OwnSettings(const SchemaState& state, std::string_view subject) {
   const auto own = state.settings.Get(subject);
   return own != nullptr ? *own : SchemaSettings{std::string(subject)};
@@ -192,6 +225,7 @@ SchemaSettings OwnSettings(const SchemaState& state, std::string_view subject) {
 SchemaSettings EffectiveSettings(const SchemaState& state, std::string_view subject) {
   SchemaSettings result = {std::string(subject), Compatibility::kBackward, SchemaMode::kReadWrite,
                            false, false};
+  result.validate_new = true;
   for (const SchemaSettings& own : {OwnSettings(state, ""), OwnSettings(state, subject)}) {
     if (own.compatibility != Compatibility::kUnset) result.compatibility = own.compatibility;
     if (own.mode != SchemaMode::kUnset && result.mode != SchemaMode::kReadOnlyOverride) {
@@ -199,6 +233,8 @@ SchemaSettings EffectiveSettings(const SchemaState& state, std::string_view subj
     }
     if (own.normalize.has_value()) result.normalize = own.normalize;
     if (own.lenient.has_value()) result.lenient = own.lenient;
+    if (own.validate_new.has_value()) result.validate_new = own.validate_new;
+    result.last_reserved_id = own.last_reserved_id;
   }
   return result;
 }

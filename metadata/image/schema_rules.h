@@ -46,7 +46,10 @@ inline constexpr const char* kCompatibilityNames[] = {
 inline constexpr const char* kSchemaModeNames[] = {"", "READWRITE", "READONLY", "READONLY_OVERRIDE",
                                                    "IMPORT"};
 
-absl::Status CheckSchemasLevel(int32_t feature_level);  // kUnsupportedVersion
+// These fail with kUnsupportedVersion. `what` starts the error's sentence.
+absl::Status CheckSchemasLevel(int32_t feature_level);
+absl::Status CheckForeignSchemasLevel(int32_t feature_level, std::string_view what);
+absl::Status CheckLevelOfSettings(int32_t feature_level, const SchemaSettings& settings);
 
 // These check the form of what comes from outside.
 absl::Status CheckSubject(std::string_view subject);
@@ -67,14 +70,19 @@ absl::StatusOr<const SubjectVersion*> FindVersion(const SchemaState& state,
 // Null also for a schema that was removed.
 SchemaRef SchemaWithId(const SchemaState& state, int32_t id);
 SchemaRef SchemaWithGuid(const SchemaState& state, std::string_view guid);
+// The one with the lowest id, also if it was removed. Null: there is none.
+SchemaRef SchemaWithFingerprint(const SchemaState& state, std::string_view fingerprint);
 // The versions that have a schema, also deleted ones.
 VersionList UsesOf(const SchemaState& state, int32_t id);
 bool SubjectHasId(const SchemaState& state, std::string_view subject, int32_t id);
 // The ids of the schemas that refer to a version.
 std::vector<int32_t> ReferrersOf(const SchemaState& state, const SubjectVersion& version);
 
+// The highest id that was given out or reserved.
+int32_t LastSchemaId(const SchemaState& state);
+
 SchemaSettings OwnSettings(const SchemaState& state, std::string_view subject);
-// Every field is set.
+// Every field is set, and `last_reserved_id` only for the registry.
 SchemaSettings EffectiveSettings(const SchemaState& state, std::string_view subject);
 
 // The newest version that is what `command` asks for. Null: there is none.

@@ -18,7 +18,7 @@
 
 #include "base/budget.h"
 #include "metadata/image/topic_index.h"
-#include "schema/schema.h"
+#include "schema/format.h"
 
 namespace catamaran::metadata {
 
@@ -72,6 +72,7 @@ struct SubjectVersion {
   int32_t id = 0;
   bool deleted = false;  // but not permanently
   std::string owner = {};
+  int64_t registered_at_ms = 0;  // 0: unknown
   bool operator==(const SubjectVersion&) const = default;
 };
 
@@ -95,6 +96,8 @@ struct SchemaSettings {
   std::optional<bool> normalize;
   std::optional<bool> lenient;
   std::string owner = {};
+  std::optional<bool> validate_new = {};
+  int32_t last_reserved_id = 0;  // only of the registry; it never falls
 
   bool empty() const { return *this == SchemaSettings{.subject = subject, .owner = owner}; }
   bool operator==(const SchemaSettings&) const = default;
@@ -154,6 +157,9 @@ struct RegisterSchemaCommand {
   StoredSchema schema;     // with the id 0, unless it's imported
   bool normalize = false;  // a version with the same normalized text is the same schema
   uint64_t basis = 0;      // BasisOf the subject that the broker saw
+  int64_t registered_at_ms = 0;
+  // The text is a better spelling of the stored one with this fingerprint, and replaces it.
+  bool replaces_text = false;
 };
 
 struct DeleteSchemasCommand {
@@ -164,7 +170,7 @@ struct DeleteSchemasCommand {
 
 struct UpdateSchemaSettingsCommand {
   SchemaSettings set;
-  bool reset_compatibility = false;  // with `normalize` and `lenient`
+  bool reset_compatibility = false;  // with `normalize`, `lenient` and `validate_new`
   bool reset_mode = false;
   bool force = false;  // allows kImport although there are versions
 };

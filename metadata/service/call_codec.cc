@@ -272,6 +272,8 @@ void MapRegisterSchema(FieldMap<wire::RegisterSchemaCall> map, RegisterSchemaCom
   map(command.schema, CATAMARAN_FIELD(schema), WithCodec(WriteSchema, ReadSchema));
   map(command.normalize, CATAMARAN_FIELD(normalize));
   map(command.basis, CATAMARAN_FIELD(basis));
+  map(command.registered_at_ms, CATAMARAN_FIELD(registered_at_ms));
+  map(command.replaces_text, CATAMARAN_FIELD(replaces_text));
 }
 
 void MapDeleteSchemas(FieldMap<wire::DeleteSchemasCall> map, DeleteSchemasCommand& command) {

@@ -5,18 +5,26 @@
 #include "schema/avro/resolution.h"
 #include "schema/avro/values.h"
 #include "schema/formats.h"
+#include "schema/json_tree.h"
 
 namespace catamaran::schema {
 namespace {
 
 class AvroSchema final : public Schema {
  public:
-  absl::Status Parse(const Source& source) { return avro::ParseTypes(source, &graph_); }
+  absl::Status Parse(const Source& source) {
+    CATAMARAN_RETURN_IF_ERROR(avro::ParseTypes(source, &graph_));
+    return graph_.has_forward_names ? ParseJsonTree(Text(), kDepthMax).status() : absl::OkStatus();
+  }
 
   Format format() const override { return Format::kAvro; }
   std::string Text() const override { return avro::PrintSchema(root(), avro::Style::kAsJava); }
   std::string NormalizedText() const override {
     return avro::PrintSchema(root(), avro::Style::kNormalized);
+  }
+  std::string ResolvedText(bool normalized) const override {
+    return avro::PrintSchema(root(), normalized ? avro::Style::kNormalized : avro::Style::kAsJava,
+                             /*resolves=*/true);
   }
 
   std::vector<Incompatibility> WhyCantRead(const Schema& writer,

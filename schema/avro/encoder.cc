@@ -133,7 +133,8 @@ std::string WhyNotJson(const Type& type) {
 
 class Encoder {
  public:
-  explicit Encoder(int64_t steps) : steps_left_(steps) {}
+  explicit Encoder(int64_t steps, bool takes_any_string = false)
+      : steps_left_(steps), takes_any_string_(takes_any_string) {}
 
   bool Value(const Type& type, const Token& token) {
     if (!Spend(1 + token.text.size() / kBytesPerStep)) return false;
@@ -177,13 +178,13 @@ class Encoder {
       case Kind::kDouble:
         return Floating(FloatingOf<double>(token.text)) || Mismatch(type, token);
       case Kind::kEnum:
-        return Integer(type.Find(StringOf(token))) || Mismatch(type, token);
+        return takes_any_string_ || Integer(type.Find(StringOf(token))) || Mismatch(type, token);
       case Kind::kString:
         AppendSized(StringOf(token));
         return true;
       case Kind::kBytes:
       case Kind::kFixed:
-        return Bytes(type, token);
+        return takes_any_string_ || Bytes(type, token);
       default:  // null takes no bytes
         return true;
     }
@@ -347,6 +348,7 @@ class Encoder {
   }
 
   int64_t steps_left_;
+  const bool takes_any_string_;
   size_t depth_ = 0;
   bool is_in_default_ = false;  // a default has no wrappers
   std::string bytes_;
@@ -371,8 +373,8 @@ absl::StatusOr<std::string> EncodeValue(const Type& type, std::string_view json)
   return bytes;
 }
 
-std::string WhyInvalidDefault(const Field& field, int64_t* steps_left) {
-  Encoder encoder(*steps_left);
+std::string WhyInvalidDefault(const Field& field, bool as_java, int64_t* steps_left) {
+  Encoder encoder(*steps_left, as_java);
   const bool is_valid = encoder.Default(field);
   *steps_left = encoder.steps_left();
   return is_valid ? "" : encoder.mistake().Sentence(field.name);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <span>
+#include <tuple>
 
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/ascii.h"
@@ -60,6 +61,11 @@ std::optional<Kind> KindNamed(std::string_view name) {
   return static_cast<Kind>(found - kKindNames.begin());
 }
 
+// By an object's member "type".
+std::optional<Kind> KindOfObject(std::string_view type) {
+  return type == "error" ? Kind::kRecord : KindNamed(type);
+}
+
 std::string AdviceForUnknown(const std::string& name) {
   const std::string lower = absl::AsciiStrToLower(name);
   std::string meant;
@@ -69,7 +75,7 @@ std::string AdviceForUnknown(const std::string& name) {
       if (foreign == lower) meant = avro_type;
     }
   }
-  const std::string own = "Define it before its first use, or add a reference to its schema";
+  const std::string own = "Define it, or add a reference to its schema";
   if (meant.empty()) return own;
   // "Date" can also be the name of a record.
   return name == lower ? Cat("Write ", meant) : Cat(own, ". For Avro's own type, write ", meant);
@@ -84,9 +90,23 @@ bool IsValidName(std::string_view name) {
          std::all_of(name.begin(), name.end(), is_allowed);
 }
 
+// Old versions of Java didn't check namespaces, and registries can turn off all checks. The decoder
+// writes names into JSON as they are.
+bool IsPrintableAsName(std::string_view name) {
+  const auto needs_escape = [](unsigned char c) { return c < ' ' || c == '"' || c == '\\'; };
+  return !name.empty() && std::none_of(name.begin(), name.end(), needs_escape);
+}
+
 std::string FullName(std::string_view name, std::string_view space) {
   if (space.empty() || name.find('.') != std::string_view::npos) return std::string(name);
   return Cat(space, ".", name);
+}
+
+// `json` has a "name".
+std::string DefinedName(const Json& json, std::string_view space) {
+  if (const std::string* own = TextOf(json, "namespace")) space = *own;
+  const std::string name = FullName(*TextOf(json, "name"), space);
+  return name.rfind('.') == 0 ? name.substr(1) : name;  // ".Car" is in no namespace
 }
 
 // The one spelling of an alias of a type in `space`.
@@ -143,14 +163,69 @@ const Type* PlainPrimitive(Kind kind) {
   return &primitives[static_cast<size_t>(kind)];
 }
 
-// Its recursion is as deep as the text, which ParseJsonTree limits.
+bool HaveSameProperties(const Attributes& a, const Attributes& b) {
+  auto some = a.properties, others = b.properties;
+  std::sort(some.begin(), some.end());
+  std::sort(others.begin(), others.end());
+  return some == others && a.default_value == b.default_value;
+}
+
+// As in Java, docs and aliases don't count. The named types inside are each known only once.
+bool AreSameTypes(const Type& a, const Type& b) {
+  const auto are_same = [](const Type* some, const Type* other) {
+    return some == other || (some && other && !IsNamed(some->kind) && AreSameTypes(*some, *other));
+  };
+  const auto are_same_fields = [&](const Field& some, const Field& other) {
+    return some.name == other.name && some.order == other.order &&
+           HaveSameProperties(some, other) && are_same(some.type, other.type);
+  };
+  return std::tie(a.kind, a.size, a.symbols) == std::tie(b.kind, b.size, b.symbols) &&
+         HaveSameProperties(a, b) && are_same(a.items, b.items) &&
+         std::equal(a.branches.begin(), a.branches.end(), b.branches.begin(), b.branches.end(),
+                    are_same) &&
+         std::equal(a.fields.begin(), a.fields.end(), b.fields.begin(), b.fields.end(),
+                    are_same_fields);
+}
+
+// Where a text first defines each name, for the uses that come before it.
+struct Definition {
+  const Json* json;
+  std::string outer_space;
+};
+using Definitions = absl::flat_hash_map<std::string, Definition>;
+
+void CollectDefinitions(const Json& json, std::string_view space, Definitions* all) {
+  if (json.is_array()) {
+    for (const Json& branch : json) CollectDefinitions(branch, space, all);
+  }
+  const std::string* type = TextOf(json, "type");
+  const std::optional<Kind> kind = type == nullptr ? std::nullopt : KindOfObject(*type);
+  if (kind == Kind::kArray || kind == Kind::kMap) {
+    const Json* items = MemberOf(json, kind == Kind::kArray ? "items" : "values");
+    if (items != nullptr) CollectDefinitions(*items, space, all);
+  }
+  if (!kind || !IsNamed(*kind) || TextOf(json, "name") == nullptr) return;
+  const std::string name = DefinedName(json, space);
+  if (name.size() > kNameBytesMax) return;
+  all->try_emplace(name, Definition{&json, std::string(space)});
+  const Json* fields = MemberOf(json, "fields");
+  if (kind != Kind::kRecord || fields == nullptr) return;
+  for (const Json& field : *fields) {
+    if (const Json* of = MemberOf(field, "type")) CollectDefinitions(*of, NamespaceOf(name), all);
+  }
+}
+
 class Parser {
  public:
-  explicit Parser(TypeGraph* graph) : graph_(*graph) {}
+  Parser(Grammar grammar, TypeGraph* graph) : grammar_(grammar), graph_(*graph) {}
 
   absl::StatusOr<const Type*> ParseText(std::string_view text, bool is_dependency) {
-    CATAMARAN_ASSIGN_OR_RETURN(const Json json, ParseJsonTree(text, kDepthMax));
+    const JsonDialect dialect = is_original() ? JsonDialect::kStrict : JsonDialect::kJava;
+    CATAMARAN_ASSIGN_OR_RETURN(const Json json, ParseJsonTree(text, kDepthMax, dialect));
     is_in_dependency_ = is_dependency;
+    definitions_.clear();
+    defined_by_.clear();
+    if (!is_original()) CollectDefinitions(json, "", &definitions_);
     const size_t first = graph_.types.size();
     CATAMARAN_ASSIGN_OR_RETURN(const Type* root, ParseType(json, ""));
     // Only now, since a default can be of a record that was still open.
@@ -161,7 +236,23 @@ class Parser {
   }
 
  private:
+  bool is_original() const { return grammar_ == Grammar::kOriginal; }
+  // A dependency is stored, too.
+  bool takes_flaws() const {
+    return grammar_ == Grammar::kStored || (is_in_dependency_ && !is_original());
+  }
+
+  // Names that come before their definitions make the recursion deeper than the text.
   absl::StatusOr<const Type*> ParseType(const Json& json, std::string_view space) {
+    if (depth_ > 2 * kDepthMax) return Invalid("types are nested more than ", kDepthMax, " times");
+    ++depth_;
+    const absl::StatusOr<const Type*> type = ParseAnyType(json, space);
+    --depth_;
+    return type;
+  }
+
+  absl::StatusOr<const Type*> ParseAnyType(const Json& json, std::string_view space) {
+    if (const auto done = defined_by_.find(&json); done != defined_by_.end()) return done->second;
     if (json.is_string()) return Lookup(*json.get_ptr<const std::string*>(), space);
     if (json.is_array()) return ParseUnion(json, space);
     if (!json.is_object()) {
@@ -169,7 +260,7 @@ class Parser {
     }
     const std::string* name = TextOf(json, "type");
     if (name == nullptr) return Invalid("an object needs a \"type\" that is a string");
-    const std::optional<Kind> kind = *name == "error" ? Kind::kRecord : KindNamed(*name);
+    const std::optional<Kind> kind = KindOfObject(*name);
     if (!kind || (IsPrimitive(*kind) && json.size() == 1)) return Lookup(*name, space);
 
     Type& type = NewType(*kind);
@@ -181,15 +272,26 @@ class Parser {
     }
     KeepLogicalType(json, &type);
     if (type.height > kDepthMax) return Invalid("types are nested more than ", kDepthMax, " times");
-    return &type;
+    if (!IsNamed(*kind)) return &type;
+    const Type* first = named_[type.name];
+    if (first == &type || (!is_original() && AreSameTypes(*first, type))) return first;
+    return Invalid("the type ", Quoted(type.name),
+                   " is defined twice. After its definition, write only its name");
   }
 
   absl::StatusOr<const Type*> Lookup(const std::string& name, std::string_view space) {
     const std::optional<Kind> kind = KindNamed(name);
     if (kind && IsPrimitive(*kind)) return PlainPrimitive(*kind);
-    auto found = named_.find(FullName(name, space));
-    if (found == named_.end()) found = named_.find(name);
-    if (found != named_.end()) return found->second;
+    const std::string meanings[] = {FullName(name, space), name};
+    for (const std::string& each : meanings) {
+      if (const auto found = named_.find(each); found != named_.end()) return found->second;
+    }
+    for (const std::string& each : meanings) {
+      const auto later = definitions_.find(each);
+      if (later == definitions_.end()) continue;
+      graph_.has_forward_names = true;
+      return ParseType(*later->second.json, later->second.outer_space);
+    }
     if (kind) {
       return Invalid(Quoted(name), " needs an object of its own: {\"type\": ", Quoted(name),
                      ", ...}");
@@ -224,8 +326,7 @@ class Parser {
   absl::Status ParseNamed(const Json& json, std::string_view space, Type* type) {
     const std::string* name = TextOf(json, "name");
     if (name == nullptr) return Invalid("the ", type->name, " needs a \"name\" that is a string");
-    if (const std::string* own = TextOf(json, "namespace")) space = *own;
-    CATAMARAN_RETURN_IF_ERROR(Define(FullName(*name, space), type));
+    CATAMARAN_RETURN_IF_ERROR(Define(json, DefinedName(json, space), type));
     const std::string outer = std::exchange(place_, type->name);
     CATAMARAN_RETURN_IF_ERROR(ParseDocAndAliases(json, NamespaceOf(type->name), type));
     CATAMARAN_RETURN_IF_ERROR(type->kind == Kind::kRecord ? ParseFields(json, type)
@@ -235,16 +336,12 @@ class Parser {
     return absl::OkStatus();
   }
 
-  absl::Status Define(std::string name, Type* type) {
-    if (name.rfind('.') == 0) name.erase(0, 1);  // ".Car" is in no namespace
+  absl::Status Define(const Json& json, std::string name, Type* type) {
     CATAMARAN_RETURN_IF_ERROR(CheckName(name, /*can_have_dots=*/true));
     if (const std::optional<Kind> kind = KindNamed(name); kind && IsPrimitive(*kind)) {
       return Invalid(Quoted(name), " is the name of a primitive type. Choose another one");
     }
-    if (!named_.emplace(name, type).second) {
-      return Invalid("the type ", Quoted(name),
-                     " is defined twice. After its definition, write only its name");
-    }
+    defined_by_[&json] = named_.try_emplace(name, type).first->second;
     type->name = std::move(name);
     return absl::OkStatus();
   }
@@ -295,12 +392,15 @@ class Parser {
 
   absl::Status ParseSymbols(const Json& json, Type* type) {
     CATAMARAN_ASSIGN_OR_RETURN(type->symbols, ParseStrings(json, "symbols"));
-    for (const std::string& symbol : type->symbols) {
-      CATAMARAN_RETURN_IF_ERROR(CheckName(symbol));
-      CATAMARAN_RETURN_IF_ERROR(AddPosition("symbol", symbol, type));
+    for (const std::string& each : type->symbols) {
+      CATAMARAN_RETURN_IF_ERROR(CheckName(each));
+      CATAMARAN_RETURN_IF_ERROR(AddPosition("symbol", each, type));
     }
+    const std::string* symbol = TextOf(json, "default");
+    // Before Avro 1.9, it was a custom property.
+    if (symbol != nullptr && !type->Find(*symbol) && takes_flaws()) return absl::OkStatus();
     std::erase_if(type->properties, [](const auto& entry) { return entry.first == "default"; });
-    if (const std::string* symbol = TextOf(json, "default")) {
+    if (symbol != nullptr) {
       if (!type->Find(*symbol)) return Invalid("the default ", Quoted(*symbol), " isn't a symbol");
       type->default_value = Json(*symbol).dump();
     }
@@ -352,7 +452,7 @@ class Parser {
     CATAMARAN_RETURN_IF_ERROR(CheckLength(name));
     const std::vector<std::string_view> parts = Split(name, '.');
     if ((can_have_dots || parts.size() == 1) &&
-        std::all_of(parts.begin(), parts.end(), IsValidName)) {
+        std::all_of(parts.begin(), parts.end(), takes_flaws() ? IsPrintableAsName : IsValidName)) {
       return absl::OkStatus();
     }
     return Invalid(Quoted(name),
@@ -364,11 +464,15 @@ class Parser {
     return Invalid("the ", KindName(type->kind), " has the ", what, " ", Quoted(name), " twice");
   }
 
-  absl::Status CheckDefaults(const Type& type) {
-    for (const Field& field : type.fields) {
+  absl::Status CheckDefaults(Type& type) {
+    for (Field& field : type.fields) {
       if (field.default_value.empty()) continue;
-      const std::string why = WhyInvalidDefault(field, &default_steps_left_);
-      if (why.empty()) continue;
+      const std::string why = WhyInvalidDefault(field, /*as_java=*/false, &default_steps_left_);
+      field.has_usable_default = why.empty();
+      if (why.empty() || takes_flaws() ||
+          (!is_original() && WhyInvalidDefault(field, true, &default_steps_left_).empty())) {
+        continue;
+      }
       return MakeError(Reason::kInvalidSchema,
                        Cat("The default of ", Abridged(Cat(type.name, ".", field.name), 200),
                            " isn't valid. ", why));
@@ -390,8 +494,12 @@ class Parser {
                          Abridged(place_, kPathBytesMax), ": ", parts..., "."));
   }
 
+  const Grammar grammar_;
   TypeGraph& graph_;
   absl::flat_hash_map<std::string, const Type*> named_;
+  Definitions definitions_;                                   // of the text that is being parsed
+  absl::flat_hash_map<const Json*, const Type*> defined_by_;  // likewise
+  size_t depth_ = 0;
   bool is_in_dependency_ = false;
   std::string place_;  // the type or the field that is being parsed
   int64_t default_steps_left_ = kDefaultStepsMax;
@@ -400,7 +508,7 @@ class Parser {
 }  // namespace
 
 absl::Status ParseTypes(const Source& source, TypeGraph* graph) {
-  Parser parser(graph);
+  Parser parser(source.grammar, graph);
   absl::flat_hash_set<absl::string_view> texts;  // two names can stand for one schema
   for (const Dependency& dependency : source.dependencies) {
     if (!texts.insert(dependency.text).second) continue;

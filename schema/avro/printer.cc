@@ -4,15 +4,19 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "schema/json_text.h"
+#include "schema/schema.h"
 
 namespace catamaran::schema::avro {
 namespace {
 
-// A type is first used where the parsed text defined it, so the recursion is as deep as that text.
+// Deeper types are printed as names. No text that we parse has so many records inside each other.
+constexpr size_t kPrintedRecordsDepthMax = kDepthMax;
+
 // Each value is followed by a comma, which Close takes back.
 class Printer {
  public:
-  explicit Printer(Style style) : is_normalized_(style == Style::kNormalized) {}
+  Printer(Style style, bool resolves)
+      : is_normalized_(style == Style::kNormalized), resolves_(resolves) {}
 
   std::string Print(const Type& root) && {
     PrintType(root, "");
@@ -25,7 +29,8 @@ class Printer {
 
   void PrintType(const Type& type, std::string_view space) {
     if (IsPrimitive(type.kind) && type.properties.empty()) return String(type.name);
-    if (IsNamed(type.kind) && (type.is_imported || !defined_.insert(&type).second)) {
+    const bool is_elsewhere = (type.is_imported && !resolves_) || depth_ == kPrintedRecordsDepthMax;
+    if (IsNamed(type.kind) && (is_elsewhere || !defined_.insert(&type).second)) {
       return String(Reference(type, space));
     }
     if (type.kind == Kind::kUnion) {
@@ -62,7 +67,9 @@ class Printer {
     MaybeMember("default", type.default_value);
     if (type.kind != Kind::kRecord) return;
     Key("fields").text_ += '[';
+    ++depth_;
     for (const Field& field : type.fields) PrintField(field, space);
+    --depth_;
     Close(']');
   }
 
@@ -131,12 +138,16 @@ class Printer {
   }
 
   const bool is_normalized_;
+  const bool resolves_;
+  size_t depth_ = 0;
   absl::flat_hash_set<const Type*> defined_;
   std::string text_;
 };
 
 }  // namespace
 
-std::string PrintSchema(const Type& root, Style style) { return Printer(style).Print(root); }
+std::string PrintSchema(const Type& root, Style style, bool resolves) {
+  return Printer(style, resolves).Print(root);
+}
 
 }  // namespace catamaran::schema::avro

@@ -1,4 +1,4 @@
-// From types to the text of a schema, without spaces. Imported types are printed as names.
+// From types to the text of a schema, without spaces.
 #pragma once
 
 #include <string>
@@ -12,6 +12,7 @@ enum class Style : uint8_t {
   kNormalized,  // full names; aliases, properties and the members of their values are sorted
 };
 
-std::string PrintSchema(const Type& root, Style style);
+// Imported types are printed as names, unless it `resolves` them.
+std::string PrintSchema(const Type& root, Style style, bool resolves = false);
 
 }  // namespace catamaran::schema::avro

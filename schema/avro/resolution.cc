@@ -118,7 +118,7 @@ class PairGraph {
     }
     if (position) {
       AddPart(pair, *field.type, *pair->writer.fields[*position].type, &field);
-    } else if (field.default_value.empty()) {
+    } else if (!field.has_usable_default) {
       pair->flaws.push_back({Rule::kDefault, &field});
     }
   }
@@ -243,7 +243,9 @@ Incompatibility Describe(const Pair& pair, const Flaw& flaw, const std::string& 
     case Rule::kDefault:
       return {path, "READER_FIELD_MISSING_DEFAULT_VALUE",
               Cat("The ", writer, " doesn't write the field ", Abridged(flaw.field->name),
-                  ", and the ", reader, " has no default for it."),
+                  ", and the ", reader,
+                  flaw.field->default_value.empty() ? " has no default for it."
+                                                    : " has no valid default for it."),
               either("Give the field a default. If it was renamed, add its old name as an alias.",
                      "Keep the field. Only a field that has a default can be removed.")};
     case Rule::kAmbiguousField:

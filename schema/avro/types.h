@@ -68,7 +68,8 @@ struct Type;
 struct Field : Attributes {
   std::string name;
   const Type* type = nullptr;
-  std::string order;  // empty: ascending
+  std::string order;                // empty: ascending
+  bool has_usable_default = false;  // an invalid one is printed, but no reader can use it
 };
 
 inline std::string_view SimpleNameOf(std::string_view full_name) {
@@ -120,6 +121,7 @@ struct Type : Attributes {
 struct TypeGraph {
   std::deque<Type> types;  // a deque, since they point to each other
   const Type* root = nullptr;
+  bool has_forward_names = false;  // then a printed text can be deeper than the parsed one
 };
 
 // For messages: the start of a UTF-8 text, in whole characters.

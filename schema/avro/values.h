@@ -20,8 +20,8 @@ absl::StatusOr<std::string> DecodeValue(const Type& type, std::string_view bytes
 absl::StatusOr<std::string> EncodeValue(const Type& type, std::string_view json);
 
 // Why the field's default isn't a value of its type, as a sentence. Empty: it is one. Subtracts
-// its work from `steps_left`.
-std::string WhyInvalidDefault(const Field& field, int64_t* steps_left);
+// its work from `steps_left`. With `as_java`, any string passes for bytes, a fixed or an enum.
+std::string WhyInvalidDefault(const Field& field, bool as_java, int64_t* steps_left);
 
 // What is wrong with a value. The path grows outward while the recursion unwinds, so that a valid
 // value pays nothing for it. The methods that note something return false, for `return`.

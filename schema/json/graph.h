@@ -125,6 +125,13 @@ struct Node : Demands {
   }
 };
 
+inline void MarkUndecided(Node& node, std::string_view keyword, Types types,
+                          std::string_view detail = "") {
+  node.keyword = keyword;
+  node.undecided_types |= types;
+  node.detail += Cat(keyword, detail, ";");
+}
+
 inline constexpr size_t kNodesMax = 100'000;
 inline constexpr size_t kChainMax = 128;
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/error.h"
+#include "schema/json/unevaluated.h"
 #include "schema/json/uri.h"
 #include "schema/json_tree.h"
 
@@ -178,6 +179,8 @@ class GraphParser {
 
   absl::Status Finish() {
     for (size_t i = 0; i < references_.size() && problem_.empty(); ++i) Link(references_[i]);
+    if (problem_.empty() && !unevaluated_.empty())
+      ResolveUnevaluated(unevaluated_, graph_.emplace_back());
     for (Node& node : graph_) {
       node.weight = WeightOf(node);
       if (problem_.empty()) ChainLength(node, 0);
@@ -363,13 +366,6 @@ class GraphParser {
       node.pattern = StringOf(*pattern);
   }
 
-  static void MarkUndecided(Node& node, std::string_view keyword, Types types,
-                            std::string_view detail = "") {
-    node.keyword = keyword;
-    node.undecided_types |= types;
-    node.detail += Cat(keyword, detail, ";");
-  }
-
   void ReadRanges(const Place& place) {
     auto& ranges = place.node.ranges;
     ranges[kAmount] = {ReadLimit(place, "minimum", "exclusiveMinimum", -1),
@@ -480,7 +476,9 @@ class GraphParser {
                        const Node** others) {
     const Node* rest = One(place, keyword, kSince2019);
     if (!rest || *others) return;
-    if (is_combined) {
+    if (is_combined && type == kObject) {
+      unevaluated_.emplace_back(&place.node, rest);
+    } else if (is_combined) {
       MarkUndecided(place.node, keyword, type);
       place.node.undecided.push_back(rest);
     } else {
@@ -557,6 +555,7 @@ class GraphParser {
   std::map<std::string, Resource*> by_uri_;
   std::map<const Json*, const Node*> nodes_;
   std::vector<Reference> references_;
+  Unevaluated unevaluated_;
   std::map<std::string, size_t> dynamic_anchors_;  // how often each name is defined
   Node* dynamic_ = nullptr;
   std::map<const Node*, size_t> chain_lengths_;
@@ -567,7 +566,9 @@ class GraphParser {
 }  // namespace
 
 absl::Status ParseGraph(const Source& source, Parsed* parsed) {
-  CATAMARAN_ASSIGN_OR_RETURN(Json root, ParseJsonTree(source.text, kDepthMax));
+  const JsonDialect dialect =
+      source.grammar == Grammar::kOriginal ? JsonDialect::kStrict : JsonDialect::kEqualRepeats;
+  CATAMARAN_ASSIGN_OR_RETURN(Json root, ParseJsonTree(source.text, kDepthMax, dialect));
   parsed->text = root.dump();
   SortMembers(root);
   parsed->normalized_text = root.dump();
@@ -578,7 +579,7 @@ absl::Status ParseGraph(const Source& source, Parsed* parsed) {
   parser.AddDocument("", root);
   std::deque<Json> documents;
   for (const Dependency& dependency : source.dependencies) {
-    absl::StatusOr<Json> json = ParseJsonTree(dependency.text, kDepthMax);
+    absl::StatusOr<Json> json = ParseJsonTree(dependency.text, kDepthMax, dialect);
     if (!json.ok()) {
       return MakeError(Reason::kInvalidSchema, Cat("The reference \"", Excerpt(dependency.name),
                                                    "\" isn't valid. ", json.status().message()));

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "base/utf8.h"
 #include "google/protobuf/descriptor.pb.h"
+#include "schema/protobuf/similar_names.h"
 
 namespace catamaran::schema::protobuf {
 namespace {
@@ -132,7 +133,7 @@ std::vector<const Field*> FieldsOf(const pb::Descriptor& type) {
 }
 
 std::string MemberName(const Field& field) {
-  return field.is_extension() ? Cat("[", field.full_name(), "]") : field.name();
+  return field.is_extension() ? Cat("[", field.full_name(), "]") : OwnName(field.name());
 }
 
 bool Fault::Set(std::string problem) {

@@ -13,12 +13,15 @@
 #include "google/protobuf/io/zero_copy_stream.h"
 #include "schema/protobuf/built_in.h"
 #include "schema/protobuf/limits.h"
+#include "schema/protobuf/map_entries.h"
 #include "schema/protobuf/printer.h"
+#include "schema/protobuf/similar_names.h"
 
 namespace catamaran::schema::protobuf {
 namespace {
 
 constexpr char kRootName[] = "default";  // as in Confluent's registry
+constexpr char kConfluentOptions[] = "confluent/meta.proto";
 
 std::string Excerpt(std::string_view text) { return Shown(text.substr(0, 300)); }
 
@@ -88,11 +91,12 @@ class TextUntilError : public pb::io::ZeroCopyInputStream {
   size_t at_ = 0;
 };
 
-absl::Status CheckTokens(std::string_view text, FileErrors* errors) {
+absl::Status CheckTokens(std::string_view text, bool can_be_empty, FileErrors* errors) {
   TextUntilError input(text, *errors);
   pb::io::Tokenizer tokenizer(&input, errors);
   size_t braces = 0, angles = 0;  // The value of an option can nest with either.
-  for (bool is_first = true; tokenizer.Next(); is_first = false) {
+  bool is_first = true;
+  for (; tokenizer.Next(); is_first = false) {
     const pb::io::Tokenizer::Token& token = tokenizer.current();
     const auto refuse = [&](const std::string& problem) {
       errors->AddError(token.line, token.column, problem);
@@ -108,13 +112,22 @@ absl::Status CheckTokens(std::string_view text, FileErrors* errors) {
       refuse("Editions aren't supported. Use proto2 or proto3.");
     }
   }
-  return errors->status();
+  return is_first && !can_be_empty ? errors->Add("It's empty, or has only comments.")
+                                   : errors->status();
 }
 
-absl::Status ParseProtoText(std::string_view text, FileErrors* errors,
+absl::Status ParseProtoText(std::string_view text, bool can_be_empty, FileErrors* errors,
                             pb::FileDescriptorProto* file) {
   if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
-  CATAMARAN_RETURN_IF_ERROR(CheckTokens(text, errors));
+  // Only LF ends a comment. In a file whose lines end with CR, the first one would hide all the
+  // rest.
+  std::string with_line_feeds;
+  if (text.find('\n') > text.find_last_not_of(" \t\r\n")) {
+    with_line_feeds = text;
+    std::replace(with_line_feeds.begin(), with_line_feeds.end(), '\r', '\n');
+    text = with_line_feeds;
+  }
+  CATAMARAN_RETURN_IF_ERROR(CheckTokens(text, can_be_empty, errors));
   TextUntilError input(text, *errors);
   pb::io::Tokenizer tokenizer(&input, errors);
   pb::compiler::Parser parser;
@@ -156,9 +169,12 @@ void AppendMessages(const pb::Descriptor& type, std::vector<const pb::Descriptor
 // Builds the root and what it imports in one pool. The custom options of imports are ignored.
 class FileLoader {
  public:
-  FileLoader(const std::vector<Dependency>& dependencies, bool keeps_custom_options)
-      : keeps_custom_options_(keeps_custom_options) {
-    for (const Dependency& dependency : dependencies) texts_[dependency.name] = dependency.text;
+  FileLoader(const Source& source, bool keeps_custom_options, bool adds_confluent_options)
+      : grammar_(source.grammar),
+        keeps_custom_options_(keeps_custom_options),
+        adds_confluent_options_(adds_confluent_options) {
+    for (const Dependency& dependency : source.dependencies)
+      texts_[dependency.name] = dependency.text;
     files_.pool = std::make_unique<pb::DescriptorPool>();
   }
 
@@ -166,7 +182,11 @@ class FileLoader {
     started_.insert(kRootName);
     CATAMARAN_RETURN_IF_ERROR(Load(kRootName, text));
     files_.root = files_.pool->FindFileByName(kRootName);
-    if (!IsSerialized(text)) files_.root->CopyTo(&files_.root_proto);
+    if (IsSerialized(text)) {
+      files_.map_entries = MapEntries::kInDescriptor;
+    } else {
+      files_.root_proto = ProtoOf(*files_.root);
+    }
     return std::move(files_);
   }
 
@@ -184,8 +204,17 @@ class FileLoader {
       if (name == kRootName) files_.root_proto = file;
       file.Clear();
     }
-    CATAMARAN_RETURN_IF_ERROR(ParseProtoText(text, &errors, &file));
+    const bool is_root = name == kRootName;
+    CATAMARAN_RETURN_IF_ERROR(ParseProtoText(
+        text, /*can_be_empty=*/!is_root || grammar_ == Grammar::kStored, &errors, &file));
     file.set_name(name);
+    if (grammar_ != Grammar::kOriginal) UseStandIns(&file);
+    if (is_root && DeclaresEntry(file)) files_.map_entries = MapEntries::kInText;
+    const auto& imports = file.dependency();
+    if (is_root && adds_confluent_options_ &&
+        std::count(imports.begin(), imports.end(), kConfluentOptions) == 0) {
+      file.add_dependency(kConfluentOptions);
+    }
     return Build(&file, &errors);
   }
 
@@ -220,29 +249,42 @@ class FileLoader {
                            "reference to it."));
   }
 
+  const Grammar grammar_;
   const bool keeps_custom_options_;
+  const bool adds_confluent_options_;
   std::map<std::string_view, std::string_view> texts_;
   std::set<std::string> started_;
   Limits limits_;
   Files files_;
 };
 
-}  // namespace
-
-absl::StatusOr<Files> LoadFiles(std::string_view text,
-                                const std::vector<Dependency>& dependencies) {
+absl::StatusOr<Files> LoadWithOptions(std::string_view text, const Source& source,
+                                      bool adds_confluent_options) {
   // The library interprets options before it validates their types, and crashes on invalid ones. So
   // a first pass goes without custom options.
-  FileLoader loader(dependencies, /*keeps_custom_options=*/false);
+  FileLoader loader(source, /*keeps_custom_options=*/false, adds_confluent_options);
   CATAMARAN_ASSIGN_OR_RETURN(Files files, loader.LoadRoot(text));
   if (!loader.had_custom_options()) return files;
   // With this file in the pool, no other can redefine the types of options.
   if (files.pool->FindFileByName("google/protobuf/descriptor.proto") == nullptr) {
     return FileErrors(kRootName).Add(
-        "It uses a custom option that no import defines. Import the option's file, such as "
-        "\"confluent/meta.proto\".");
+        "It uses a custom option that no import defines. Import the option's file.");
   }
-  return FileLoader(dependencies, /*keeps_custom_options=*/true).LoadRoot(text);
+  return FileLoader(source, /*keeps_custom_options=*/true, adds_confluent_options).LoadRoot(text);
+}
+
+}  // namespace
+
+absl::StatusOr<Files> LoadFiles(std::string_view text, const Source& source) {
+  absl::StatusOr<Files> files = LoadWithOptions(text, source, /*adds_confluent_options=*/false);
+  if (files.ok() || source.grammar == Grammar::kOriginal) return files;
+  // Kafka Connect's converter uses Confluent's options without their import.
+  if (text.find("confluent.") != text.npos && text.find("_meta") != text.npos) {
+    files = LoadWithOptions(text, source, /*adds_confluent_options=*/true);
+  }
+  if (files.ok() || source.grammar == Grammar::kNew) return files;
+  // Confluent's registry stores any option. None of them changes a record.
+  return FileLoader(source, /*keeps_custom_options=*/false, false).LoadRoot(text);
 }
 
 }  // namespace catamaran::schema::protobuf

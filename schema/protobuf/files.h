@@ -19,10 +19,12 @@ struct Files {
   // The root as a descriptor with qualified names. If it came serialized, only this has its custom
   // options.
   pb::FileDescriptorProto root_proto;
+  MapEntries map_entries = MapEntries::kImplied;  // of the root, also if they are harmless
 };
 
-// `text` and the dependencies are .proto files, or FileDescriptorProtos in base64. Errors are
-// INVALID_SCHEMA. The library logs warnings, unless the caller has a LogSilencer.
-absl::StatusOr<Files> LoadFiles(std::string_view text, const std::vector<Dependency>& dependencies);
+// `text` takes the place of the source's. It and the dependencies are .proto files, or
+// FileDescriptorProtos in base64. Errors are INVALID_SCHEMA. The library logs warnings, unless the
+// caller has a LogSilencer.
+absl::StatusOr<Files> LoadFiles(std::string_view text, const Source& source);
 
 }  // namespace catamaran::schema::protobuf

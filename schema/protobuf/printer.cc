@@ -5,10 +5,10 @@
 #include <set>
 #include <vector>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
 #include "base/text.h"
 #include "schema/protobuf/option_text.h"
+#include "schema/protobuf/similar_names.h"
 
 namespace catamaran::schema::protobuf {
 namespace {
@@ -16,15 +16,6 @@ namespace {
 using FieldProto = pb::FieldDescriptorProto;
 template <class T>
 using List = pb::RepeatedPtrField<T>;
-
-std::string DefaultJsonName(std::string_view name) {
-  std::string json;
-  for (size_t at = 0; at < name.size(); ++at) {
-    if (name[at] == '_') continue;
-    json.push_back(at > 0 && name[at - 1] == '_' ? absl::ascii_toupper(name[at]) : name[at]);
-  }
-  return json;
-}
 
 // Whether a type's name that starts with this word would be read as something else.
 bool IsKeyword(std::string_view word) {
@@ -51,7 +42,7 @@ struct Member {
   const pb::OneofDescriptorProto* oneof = nullptr;
 };
 
-void FindInlineMessages(const std::vector<Member>& members, Scope* scope) {
+void FindInlineMessages(const std::vector<Member>& members, bool with_maps, Scope* scope) {
   std::map<std::string, int> indexes;
   for (int i = 0; i < scope->messages.size(); ++i) {
     indexes[Cat(scope->name, ".", scope->messages[i].name())] = i;
@@ -61,7 +52,7 @@ void FindInlineMessages(const std::vector<Member>& members, Scope* scope) {
       const auto found = indexes.find(field->type_name());
       if (found == indexes.end()) continue;
       const pb::DescriptorProto& type = scope->messages[found->second];
-      const bool is_map = type.options().map_entry() && type.field_size() == 2 &&
+      const bool is_map = with_maps && type.options().map_entry() && type.field_size() == 2 &&
                           field->label() == FieldProto::LABEL_REPEATED && !field->has_extendee();
       if ((is_map || field->type() == FieldProto::TYPE_GROUP) &&
           scope->inline_messages.insert(found->second).second) {
@@ -99,11 +90,13 @@ void KeepMessageOrder(const Scope& scope, std::vector<Item>* items) {
 
 class FilePrinter {
  public:
-  FilePrinter(const pb::FileDescriptorProto& file, const pb::DescriptorPool* pool, Order order)
+  FilePrinter(const pb::FileDescriptorProto& file, const pb::DescriptorPool* pool, Order order,
+              bool declares_entries)
       : file_(file),
         package_(file.package().empty() ? "" : "." + file.package()),
         pool_(pool),
         is_uniform_(order == Order::kUniform),
+        declares_entries_(declares_entries),
         options_(pool) {}
 
   std::string Print() && {
@@ -254,7 +247,7 @@ class FilePrinter {
       return std::pair(field->extendee(), field->number());
     });
     for (const FieldProto* extension : sorted) members.push_back({{extension}});
-    FindInlineMessages(members, scope);
+    FindInlineMessages(members, /*with_maps=*/!declares_entries_, scope);
     for (Member& member : members) KeepMessageOrder(*scope, &member.fields);
     KeepMessageOrder(*scope, &members);
     for (const Member& member : members) {
@@ -393,6 +386,7 @@ class FilePrinter {
   const std::string package_;  // with a dot before it, or empty
   const pb::DescriptorPool* const pool_;
   const bool is_uniform_;
+  const bool declares_entries_;
   OptionPrinter options_;
   std::string out_;
   size_t depth_ = 0;
@@ -402,8 +396,8 @@ class FilePrinter {
 }  // namespace
 
 std::string PrintFile(const pb::FileDescriptorProto& file, const pb::DescriptorPool* pool,
-                      Order order) {
-  return FilePrinter(file, pool, order).Print();
+                      Order order, bool declares_entries) {
+  return FilePrinter(file, pool, order, declares_entries).Print();
 }
 
 }  // namespace catamaran::schema::protobuf

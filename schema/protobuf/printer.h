@@ -15,8 +15,9 @@ enum class Order : uint8_t {
 };
 
 // `file` can be invalid. `pool` has the file and its imports. Without it, custom options are left
-// out, and names stay as they are.
+// out, and names stay as they are. With `declares_entries`, a map is a list of a message that has
+// the option map_entry.
 std::string PrintFile(const pb::FileDescriptorProto& file, const pb::DescriptorPool* pool,
-                      Order order);
+                      Order order, bool declares_entries = false);
 
 }  // namespace catamaran::schema::protobuf

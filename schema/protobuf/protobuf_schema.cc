@@ -9,7 +9,10 @@
 #include "schema/protobuf/compatibility.h"
 #include "schema/protobuf/files.h"
 #include "schema/protobuf/json.h"
+#include "schema/protobuf/map_entries.h"
 #include "schema/protobuf/printer.h"
+#include "schema/protobuf/similar_names.h"
+#include "schema/protobuf/values.h"
 
 namespace catamaran::schema {
 namespace protobuf {
@@ -17,6 +20,11 @@ namespace {
 
 // Printing a second time can still change the spelling of a serialized file's default values.
 constexpr int kPrintingsMax = 4;
+
+// Stored: it also tells such a text from one of Grammar::kOriginal, whose sender isn't known.
+constexpr char kNoteOnImpliedEntries[] =
+    "// Clients disagree on the index of a message that follows a map.\n"
+    "// To use such a message as a record, declare it before the maps.\n";
 
 absl::Status NoSuchMessage(std::string_view problem) {
   return MakeError(Reason::kInvalidRecord, problem, {{"field", ""}});
@@ -36,23 +44,25 @@ std::string IndexesOf(const pb::Descriptor& message) {
 
 class ProtobufSchema final : public Schema {
  public:
-  ProtobufSchema(Files files, std::string text)
+  // `text` has map<>.
+  ProtobufSchema(Files files, std::string text, MapEntries map_entries)
       : pool_(std::move(files.pool)),
         file_(*files.root),
         text_(std::move(text)),
+        map_entries_(map_entries),
         checker_(files.messages) {}
 
   Format format() const override { return Format::kProtobuf; }
-  std::string Text() const override { return text_; }
-
-  std::string NormalizedText() const override {
-    const pb::LogSilencer silencer;
-    return PrintFile(Proto(), pool_.get(), Order::kUniform);
+  std::string Text() const override { return AsSent(/*normalized=*/false); }
+  std::string NormalizedText() const override { return AsSent(/*normalized=*/true); }
+  std::string ResolvedText(bool normalized) const override {
+    return normalized ? Print(Order::kUniform, /*declares_entries=*/false) : text_;
   }
+  MapEntries map_entries() const override { return map_entries_; }
 
   std::string Serialized() const override {
     const pb::LogSilencer silencer;
-    return absl::Base64Escape(Proto().SerializeAsString());
+    return absl::Base64Escape(ProtoOf(file_).SerializeAsString());
   }
 
   std::vector<Incompatibility> WhyCantRead(const Schema& writer,
@@ -126,10 +136,18 @@ class ProtobufSchema final : public Schema {
         detail->metadata);
   }
 
-  pb::FileDescriptorProto Proto() const {
-    pb::FileDescriptorProto proto;
-    file_.CopyTo(&proto);
-    return proto;
+  std::string Print(Order order, bool declares_entries) const {
+    const pb::LogSilencer silencer;
+    return PrintFile(ProtoOf(file_), pool_.get(), order, declares_entries);
+  }
+
+  // Java counts the messages that it finds in the text. So the text has the entries if its sender
+  // had them.
+  std::string AsSent(bool normalized) const {
+    if (map_entries_ == MapEntries::kHarmless) return ResolvedText(normalized);
+    if (map_entries_ == MapEntries::kImplied)
+      return kNoteOnImpliedEntries + ResolvedText(normalized);
+    return Print(normalized ? Order::kUniform : Order::kAsDeclared, /*declares_entries=*/true);
   }
 
   // `name` is with or without the package.
@@ -144,14 +162,40 @@ class ProtobufSchema final : public Schema {
 
   // Returns the message that the indexes name, or null, and sets `bytes` to its encoding.
   const pb::Descriptor* TypeOf(const Payload& payload, std::string_view* bytes) const {
+    const pb::Descriptor* type = IndexedType(payload, /*counts_entries=*/true, bytes);
+    if (map_entries_ != MapEntries::kImplied) return type;
+    const pb::Descriptor* other = IndexedType(payload, /*counts_entries=*/false, bytes);
+    if (other == nullptr || other == type) return type;
+    const bool is_likely = type != nullptr && !type->options().map_entry() &&
+                           (Explains(*type, *bytes) || !Explains(*other, *bytes));
+    return is_likely ? type : other;
+  }
+
+  // Whether `bytes` are such a message, without fields that it lacks.
+  bool Explains(const pb::Descriptor& type, std::string_view bytes) const {
+    Fault fault;
+    if (!CheckMessage(checker_.TableOf(type), bytes, 1, &fault)) return false;
+    WireReader reader(bytes);
+    Value value;
+    for (Tag tag; reader.ReadTag(&tag) && reader.ReadValue(tag, &value.bits, &value.bytes);) {
+      if (type.FindFieldByNumber(static_cast<int>(tag.number)) == nullptr) return false;
+    }
+    return true;
+  }
+
+  const pb::Descriptor* IndexedType(const Payload& payload, bool counts_entries,
+                                    std::string_view* bytes) const {
     ByteReader reader(payload.indexes.value_or(payload.bytes));
     const bool is_implied = payload.indexes && payload.indexes->empty();
     const int count = is_implied ? 0 : reader.ReadVarint32();
     if (count < 0) return nullptr;
     const pb::Descriptor* type = nullptr;
     for (int i = 0; i < std::max(count, 1); ++i) {
-      const int index = count == 0 ? 0 : reader.ReadVarint32();
+      int index = count == 0 ? 0 : reader.ReadVarint32();
       const int end = type ? type->nested_type_count() : file_.message_type_count();
+      for (int at = 0; type && !counts_entries && at <= index && index < end; ++at) {
+        index += type->nested_type(at)->options().map_entry();
+      }
       if (!reader.ok() || index < 0 || index >= end) return nullptr;
       type = type ? type->nested_type(index) : file_.message_type(index);
     }
@@ -162,6 +206,7 @@ class ProtobufSchema final : public Schema {
   const std::unique_ptr<const pb::DescriptorPool> pool_;
   const pb::FileDescriptor& file_;
   const std::string text_;
+  const MapEntries map_entries_;
   const Checker checker_;
 };
 
@@ -179,10 +224,15 @@ bool HaveSameIndexes(const pb::RepeatedPtrField<pb::DescriptorProto>& some,
 absl::StatusOr<std::shared_ptr<const Schema>> ParseUntilStable(const Source& source) {
   const pb::LogSilencer silencer;
   std::string text = source.text;
-  CATAMARAN_ASSIGN_OR_RETURN(Files files, LoadFiles(text, source.dependencies));
+  CATAMARAN_ASSIGN_OR_RETURN(Files files, LoadFiles(text, source));
+  if (source.puts_map_entries_last) PutEntriesLast(&files.root_proto);
+  const bool is_harmless =
+      source.grammar == Grammar::kOriginal || !HasMessageAfterEntry(files.root_proto);
+  const MapEntries map_entries = is_harmless ? MapEntries::kHarmless : files.map_entries;
   for (int i = 0; i < kPrintingsMax; ++i) {
     std::string printed = PrintFile(files.root_proto, files.pool.get(), Order::kAsDeclared);
-    if (printed == text) return std::make_shared<ProtobufSchema>(std::move(files), std::move(text));
+    if (printed == text)
+      return std::make_shared<ProtobufSchema>(std::move(files), std::move(text), map_entries);
     if (printed.size() > kTextBytesMax) {
       return MakeError(Reason::kInvalidSchema,
                        Cat("The schema has more than ", kTextBytesMax,
@@ -190,7 +240,7 @@ absl::StatusOr<std::shared_ptr<const Schema>> ParseUntilStable(const Source& sou
                            "imports."));
     }
     text = std::move(printed);
-    CATAMARAN_ASSIGN_OR_RETURN(Files next, LoadFiles(text, source.dependencies));
+    CATAMARAN_ASSIGN_OR_RETURN(Files next, LoadFiles(text, source));
     if (!HaveSameIndexes(files.root_proto.message_type(), next.root_proto.message_type())) break;
     files = std::move(next);
   }

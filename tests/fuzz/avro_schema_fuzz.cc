@@ -42,6 +42,7 @@ void TrySchemas(std::string_view input) {
   for (size_t i = 0; i < lines.size() && i < 3 && IsUtf8(lines[i]); ++i) {
     Source source{.text = std::string(lines[i])};
     if (i == 2) source.dependencies.push_back({"first", std::string(lines[0])});
+    source.grammar = input.size() % 2 == 0 ? Grammar::kNew : Grammar::kStored;
     const auto schema = ParseAvro(source);
     if (!schema.ok()) {
       CATAMARAN_CHECK(ReasonOf(schema.status()) == Reason::kInvalidSchema, "it has the reason");

@@ -26,10 +26,14 @@ std::shared_ptr<const Schema> Examine(const std::string& text,
   }
   const Schema& schema = **parsed;
   CATAMARAN_CHECK(IsUtf8(schema.Text()), "the text is UTF-8");
-  for (const std::string& form : {schema.Text(), schema.Serialized()}) {
-    const auto again = parse(form);
-    CATAMARAN_CHECK(again.ok() && (*again)->Text() == schema.Text(), schema.Text());
+  const auto printed = parse(schema.Text());
+  CATAMARAN_CHECK(printed.ok() && (*printed)->Text() == schema.Text(), schema.Text());
+  for (const auto& again : {printed, parse(schema.Serialized())}) {
+    CATAMARAN_CHECK(again.ok() && (*again)->ResolvedText(false) == schema.ResolvedText(false),
+                    schema.Text());
   }
+  const auto stored = ParseProtobuf({Format::kProtobuf, text, imports, Grammar::kStored});
+  CATAMARAN_CHECK(stored.ok() && (*stored)->Text() == schema.Text(), "it can be read when stored");
   const std::string normalized = schema.NormalizedText();
   const auto again = parse(normalized);
   CATAMARAN_CHECK(again.ok() && (*again)->NormalizedText() == normalized, normalized);

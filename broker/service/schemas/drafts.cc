@@ -16,14 +16,14 @@
 namespace catamaran::broker {
 namespace {
 
-using metadata::Compatibility;
 using metadata::SchemaCode;
 using metadata::SchemaError;
 using metadata::SchemaReference;
 using metadata::StoredSchema;
+using schema::MapEntries;
 
-// For all versions that one schema is compared with.
-constexpr Duration kJudgingTimeMax = std::chrono::seconds(5);
+// FindDraft parses so many of a subject's versions, the newest first.
+constexpr int kSearchedVersionsMax = 100;
 
 absl::Status ResolveReferences(const metadata::SchemaState& state, bool with_deleted,
                                StoredSchema* stored) {
@@ -97,102 +97,145 @@ std::string HintAtOtherFormat(const StoredSchema& stored) {
   return "";
 }
 
-void CompareSchemas(const schema::Schema& fresh, const schema::Schema& old, bool is_lenient,
-                    SchemaVerdict* verdict) {
-  const bool is_full = verdict->rule >= Compatibility::kFull;
-  const bool is_backward = is_full || verdict->rule <= Compatibility::kBackwardTransitive;
-  if (fresh.format() != old.format()) {
-    (is_backward ? verdict->backward : verdict->forward)
-        .push_back({"", "SCHEMA_TYPE_CHANGED", "The two schemas have different formats.",
-                    "Keep the format, or use a new subject."});
-    return;
+absl::StatusOr<ParsedDraft> ParseDraft(const metadata::MetadataImage& image,
+                                       const SchemaDraft& draft) {
+  const absl::Status level = metadata::CheckForeignSchemasLevel(
+      image.feature_level(), "Older brokers can't read this schema, so it");
+  schema::Source source = SourceOf(image.schemas(), draft.schema);
+  const auto parse = [&](schema::Grammar grammar) -> absl::StatusOr<ParsedSchema> {
+    source.grammar = grammar;
+    const absl::StatusOr<ParsedSchema> parsed = schema::Parse(source);
+    return parsed.ok() ? parsed
+                       : SchemaError(SchemaCode::kBadSchema, FromAbsl(parsed.status().message()));
+  };
+  const bool takes_flaws =
+      draft.schema.id != 0 || (source.format == schema::Format::kAvro &&
+                               !*EffectiveSettings(image.schemas(), draft.subject).validate_new);
+  if (!level.ok()) {
+    if (const auto parsed = parse(schema::Grammar::kOriginal); parsed.ok())
+      return ParsedDraft{*parsed};
   }
-  if (is_backward) verdict->backward = fresh.WhyCantRead(old, {true, is_lenient});
-  if (is_full || !is_backward) verdict->forward = old.WhyCantRead(fresh, {false, is_lenient});
+  const auto parsed = parse(takes_flaws ? schema::Grammar::kStored : schema::Grammar::kNew);
+  if (parsed.ok()) return ParsedDraft{*parsed, level};
+  if (const auto flawed = takes_flaws ? parsed : parse(schema::Grammar::kStored); flawed.ok()) {
+    return ParsedDraft{*flawed, parsed.status()};
+  }
+  return SchemaError(SchemaCode::kBadSchema,
+                     Cat(HintAtOtherFormat(draft.schema), parsed.status().message()));
+}
+
+// Gives the draft its fingerprints, and one of the texts unless it's imported.
+void Identify(std::string text, std::string normalized_text, SchemaDraft* draft) {
+  StoredSchema& stored = draft->schema;
+  StoredSchema printed = stored, normalized = stored;
+  printed.text = std::move(text);
+  normalized.text = std::move(normalized_text);
+  std::sort(normalized.references.begin(), normalized.references.end(),
+            [](const SchemaReference& a, const SchemaReference& b) { return a.name < b.name; });
+  if (stored.id == 0) stored = draft->normalize ? normalized : printed;
+  stored.fingerprint = FingerprintOfSchema(draft->normalize ? normalized : printed);
+  stored.normalized_fingerprint = FingerprintOfSchema(normalized);
+}
+
+// Below kFeatureLevelOfForeignSchemas, all spellings of Protobuf's maps were stored as map<>. Such
+// a schema keeps its id, and takes the text of a sender who counts its entries. Returns false if
+// the registry has no such schema.
+bool IdentifyAsOriginal(const metadata::SchemaState& state, const ParsedDraft& parsed,
+                        SchemaDraft* draft) {
+  const schema::Schema& sent = *parsed.schema;
+  SchemaDraft original = *draft;
+  Identify(sent.ResolvedText(false), sent.ResolvedText(true), &original);
+  const metadata::SubjectVersion* has = FindRegistered(state, original, /*with_deleted=*/false);
+  const metadata::SchemaRef known = has != nullptr
+                                        ? SchemaWithId(state, has->id)
+                                        : SchemaWithFingerprint(state, original.schema.fingerprint);
+  if (known == nullptr) return false;
+  const bool is_as_it_was = known->text.empty() || known->text == original.schema.text;
+  if (parsed.skips_map_entries) {
+    if (known->text.find("map_entry") != std::string::npos) return false;
+  } else if (is_as_it_was && original.schema.id == 0 &&
+             sent.map_entries() != MapEntries::kImplied) {
+    original.schema.text = original.normalize ? sent.NormalizedText() : sent.Text();
+    original.replaces_text = true;
+  }
+  *draft = std::move(original);
+  return true;
+}
+
+// Whether a sender's message indexes can be right for a schema that has these entries.
+bool CanShareMapEntries(const ParsedDraft& sent, MapEntries stored) {
+  if (sent.schema->map_entries() != MapEntries::kInText) return true;
+  return sent.skips_map_entries == (stored == MapEntries::kImplied);
 }
 
 }  // namespace
 
-absl::StatusOr<ParsedSchema> CompleteDraft(const metadata::SchemaState& state, bool with_deleted,
-                                           SchemaDraft* draft) {
+absl::StatusOr<ParsedDraft> CompleteDraft(const metadata::MetadataImage& image, bool with_deleted,
+                                          SchemaDraft* draft) {
+  const metadata::SchemaState& state = image.schemas();
   StoredSchema& stored = draft->schema;
   const bool is_imported = stored.id != 0;
   CATAMARAN_RETURN_IF_ERROR(CheckSchemaSizes(stored));
   CATAMARAN_RETURN_IF_ERROR(CompactExtras(&stored));
   CATAMARAN_RETURN_IF_ERROR(ResolveReferences(state, with_deleted || is_imported, &stored));
-  const absl::StatusOr<ParsedSchema> parsed = schema::Parse(SourceOf(state, stored));
-  if (!parsed.ok()) {
-    return SchemaError(SchemaCode::kBadSchema,
-                       Cat(HintAtOtherFormat(stored), parsed.status().message()));
-  }
-
-  StoredSchema printed = stored;
-  printed.text = (*parsed)->Text();
-  StoredSchema normalized = stored;
-  normalized.text = (*parsed)->NormalizedText();
-  std::sort(normalized.references.begin(), normalized.references.end(),
-            [](const SchemaReference& a, const SchemaReference& b) { return a.name < b.name; });
+  CATAMARAN_ASSIGN_OR_RETURN(ParsedDraft parsed, ParseDraft(image, *draft));
+  ParsedSchema printer = parsed.schema;
+  parsed.skips_map_entries =
+      !is_imported && draft->normalize && printer->map_entries() == MapEntries::kInText;
   draft->normalize =
       !is_imported && (draft->normalize || *EffectiveSettings(state, draft->subject).normalize);
-  if (!is_imported) stored = draft->normalize ? normalized : printed;
-  stored.fingerprint = FingerprintOfSchema(is_imported ? printed : stored);
-  stored.normalized_fingerprint = FingerprintOfSchema(normalized);
+  if (printer->map_entries() == MapEntries::kHarmless ||
+      !IdentifyAsOriginal(state, parsed, draft)) {
+    if (parsed.skips_map_entries) {
+      schema::Source source = SourceOf(state, stored);
+      source.puts_map_entries_last = true;
+      CATAMARAN_ASSIGN_OR_RETURN(printer, schema::Parse(source));
+    }
+    Identify(printer->Text(), printer->NormalizedText(), draft);
+  }
   if (!is_imported || stored.guid.empty()) stored.guid = GuidOfSchema(stored);
   draft->basis = BasisOf(state, draft->subject);
   CATAMARAN_RETURN_IF_ERROR(CheckStoredSchema(stored));
   return parsed;
 }
 
-absl::StatusOr<SchemaVerdict> JudgeSchema(const ServiceContext& context,
+const metadata::SubjectVersion* FindDraft(const ServiceContext& context,
                                           const metadata::SchemaState& state,
-                                          const std::string& subject, const schema::Schema& fresh,
-                                          int32_t version, Compatibility rule) {
-  CATAMARAN_RETURN_IF_ERROR(metadata::CheckSchemaSettings({.compatibility = rule}));
-  const metadata::SchemaSettings settings = EffectiveSettings(state, subject);
-  SchemaVerdict verdict = {rule == Compatibility::kUnset ? settings.compatibility : rule};
-  metadata::VersionList versions = VersionsOf(state, subject, /*with_deleted=*/false);
-  const bool is_transitive = verdict.rule == Compatibility::kBackwardTransitive ||
-                             verdict.rule == Compatibility::kForwardTransitive ||
-                             verdict.rule == Compatibility::kFullTransitive;
-  // As at Confluent, a subject without versions has no latest one to conflict with.
-  if (versions.empty() && (version == 0 || version == metadata::kLatestVersion)) return verdict;
-  if (version != 0 || !is_transitive) {
-    CATAMARAN_ASSIGN_OR_RETURN(
-        const metadata::SubjectVersion* only,
-        FindVersion(state, subject, version == 0 ? metadata::kLatestVersion : version,
-                    /*with_deleted=*/false));
-    versions = {only};
-  }
-  if (verdict.rule == Compatibility::kNone) return verdict;
-  const MonotonicTime deadline = context.clock->Now() + kJudgingTimeMax;
-  for (; !versions.empty() && verdict.version == 0; versions.pop_back()) {
-    if (context.clock->Now() > deadline) {
-      return MakeError(Reason::kLimitExceeded,
-                       Cat("Comparing with all versions of ", metadata::SubjectInWords(subject),
-                           " takes too long. Delete versions that no record has any more."));
+                                          const SchemaDraft& draft, const ParsedDraft& parsed,
+                                          Search search) {
+  const metadata::SubjectVersion* exact = FindRegistered(state, draft, search.with_deleted);
+  if (exact != nullptr || draft.schema.id != 0 || draft.version != 0) return exact;
+  const StoredSchema& wanted = draft.schema;
+  const bool takes_other_entries =
+      search.takes_other_map_entries && parsed.schema->map_entries() != MapEntries::kHarmless;
+  metadata::VersionList versions = VersionsOf(state, draft.subject, search.with_deleted);
+  for (int left = kSearchedVersionsMax; !versions.empty() && left > 0; versions.pop_back()) {
+    const metadata::SchemaRef has = SchemaWithId(state, versions.back()->id);
+    if (has->format != wanted.format ||
+        (!wanted.metadata.empty() && wanted.metadata != has->metadata) ||
+        (!wanted.rule_set.empty() && wanted.rule_set != has->rule_set)) {
+      continue;
     }
-    const metadata::SchemaRef stored = SchemaWithId(state, versions.back()->id);
-    CATAMARAN_ASSIGN_OR_RETURN(const ParsedSchema old, context.schemas->Get(state, *stored));
-    CompareSchemas(fresh, *old, *settings.lenient, &verdict);
-    if (verdict.backward.size() + verdict.forward.size() > 0) {
-      verdict.version = versions.back()->version;
+    const bool refers_alike =
+        std::is_permutation(wanted.references.begin(), wanted.references.end(),
+                            has->references.begin(), has->references.end());
+    const bool adds_extras = wanted.metadata != has->metadata || wanted.rule_set != has->rule_set;
+    const bool resolves = refers_alike
+                              ? takes_other_entries
+                              : wanted.format == schema::Format::kAvro && wanted.references.empty();
+    if (!resolves && !(refers_alike && adds_extras)) continue;
+    --left;
+    const ParsedSchema old = context.schemas->Get(state, *has).value_or(nullptr);
+    if (old == nullptr) continue;
+    if (refers_alike && wanted.text == (draft.normalize ? old->NormalizedText() : old->Text())) {
+      return versions.back();
+    }
+    if (resolves && CanShareMapEntries(parsed, old->map_entries()) &&
+        parsed.schema->ResolvedText(draft.normalize) == old->ResolvedText(draft.normalize)) {
+      return versions.back();
     }
   }
-  return verdict;
-}
-
-absl::Status ErrorOfVerdict(const std::string& subject, const SchemaVerdict& verdict) {
-  if (verdict.version == 0) return absl::OkStatus();
-  const bool is_backward = !verdict.backward.empty();
-  const schema::Incompatibility& first = (is_backward ? verdict.backward : verdict.forward).front();
-  const size_t more = verdict.backward.size() + verdict.forward.size() - 1;
-  return SchemaError(
-      SchemaCode::kIncompatible,
-      Cat("The schema is incompatible with version ", verdict.version, " of ",
-          metadata::SubjectInWords(subject), ", whose rule is ",
-          metadata::kCompatibilityNames[static_cast<size_t>(verdict.rule)], ". ", first.rule,
-          first.path.empty() ? "" : " at ", first.path, ": ", first.problem, " ", first.advice,
-          more == 0 ? "" : Cat(" 'catamaran schema check' lists ", more, " more.")));
+  return nullptr;
 }
 
 }  // namespace catamaran::broker

@@ -2,36 +2,41 @@
 // don't call them on a shard. They check no rights.
 #pragma once
 
-#include <vector>
-
 #include "broker/service/schemas/schema_cache.h"
 #include "broker/service/service_context.h"
-#include "metadata/image/schemas.h"
+#include "metadata/image/image.h"
 
 namespace catamaran::broker {
 
 // A command without the ids of its references, its fingerprints and its basis.
 using SchemaDraft = metadata::RegisterSchemaCommand;
 
-// Fills in what the draft lacks, and reformats its text unless it's imported. Error:
-// kInvalidSchema.
-absl::StatusOr<ParsedSchema> CompleteDraft(const metadata::SchemaState& state, bool with_deleted,
-                                           SchemaDraft* draft);
-
-struct SchemaVerdict {
-  metadata::Compatibility rule = metadata::Compatibility::kUnset;
-  int32_t version = 0;                            // the newest incompatible version. 0: none
-  std::vector<schema::Incompatibility> backward;  // why the new schema can't read that version
-  std::vector<schema::Incompatibility> forward;
+struct ParsedDraft {
+  ParsedSchema schema;  // as it was sent
+  // Why it can't become a version, although a subject might have it. kInvalidSchema or
+  // kUnsupportedVersion.
+  absl::Status as_new;
+  // Its sender leaves the entries of Protobuf's maps out of message indexes, as Java does when it
+  // normalizes.
+  bool skips_map_entries = false;
 };
 
-// Compares `fresh` with `version`, or for 0 with the versions that `rule` names. kUnset means the
-// subject's rule.
-absl::StatusOr<SchemaVerdict> JudgeSchema(const ServiceContext& context,
+// Fills in what the draft lacks, and reformats its text unless it's imported. Error:
+// kInvalidSchema.
+absl::StatusOr<ParsedDraft> CompleteDraft(const metadata::MetadataImage& image, bool with_deleted,
+                                          SchemaDraft* draft);
+
+struct Search {
+  bool with_deleted = false;
+  // A look-up can't add the sender's spelling of Protobuf's maps, so it can take another one.
+  bool takes_other_map_entries = false;
+};
+
+// The newest version that is the completed draft. Else the newest that only adds metadata or rules,
+// or that refers to the Avro types which the draft defines. Null: there is none.
+const metadata::SubjectVersion* FindDraft(const ServiceContext& context,
                                           const metadata::SchemaState& state,
-                                          const std::string& subject, const schema::Schema& fresh,
-                                          int32_t version = 0, metadata::Compatibility rule = {});
-// OK or kIncompatibleSchema.
-absl::Status ErrorOfVerdict(const std::string& subject, const SchemaVerdict& verdict);
+                                          const SchemaDraft& draft, const ParsedDraft& parsed,
+                                          Search search);
 
 }  // namespace catamaran::broker

@@ -63,21 +63,30 @@ class Registering : public std::enable_shared_from_this<Registering> {
     const SchemaReader reader(context_, caller_);
     const metadata::SchemaState& state = reader.image().schemas();
     SchemaDraft command = draft_;
-    const absl::StatusOr<ParsedSchema> fresh = reader.Complete(&command, /*with_deleted=*/false);
-    if (const auto* has = fresh.ok() ? FindRegistered(state, command, false) : nullptr) {
+    const absl::StatusOr<ParsedDraft> fresh = reader.Complete(&command, /*with_deleted=*/false);
+    const metadata::SubjectVersion* has =
+        fresh.ok() ? FindDraft(context_, state, command, *fresh, {}) : nullptr;
+    const bool replaces = command.replaces_text && current &&
+                          CheckSchemaMode(state, command).ok() &&
+                          FindRegistered(state, command, /*with_deleted=*/false) != nullptr;
+    if (has != nullptr && !has->deleted && !replaces) {
       reply_(RegisteredSchema{*has, reader.SchemaOf(*has)});
       return absl::OkStatus();
     }
     if (!current) return RegistryUnconfirmed();
     CATAMARAN_RETURN_IF_ERROR(metadata::CheckSchemasLevel(reader.image().feature_level()));
     CATAMARAN_RETURN_IF_ERROR(fresh.status());
+    CATAMARAN_RETURN_IF_ERROR(fresh->as_new);
     CATAMARAN_RETURN_IF_ERROR(CheckSchemaMode(state, command));
-    if (command.schema.id == 0) {
+    if (command.schema.id == 0 && has == nullptr) {
       CATAMARAN_ASSIGN_OR_RETURN(const SchemaVerdict verdict,
-                                 JudgeSchema(context_, state, command.subject, **fresh));
+                                 JudgeSchema(context_, state, command.subject, *fresh->schema));
       CATAMARAN_RETURN_IF_ERROR(ErrorOfVerdict(command.subject, verdict));
     }
     command.schema.owner = OwnerOf(context_.security, caller_);
+    if (reader.image().feature_level() >= metadata::kFeatureLevelOfForeignSchemas) {
+      command.registered_at_ms = context_.clock->WallNow().value();
+    }
     context_.metadata->Submit(
         std::move(command), {.caller_deadline = deadline_},
         [self = shared_from_this()](const auto& answer) { self->OnAnswer(answer); });
@@ -90,12 +99,17 @@ class Registering : public std::enable_shared_from_this<Registering> {
       return is_outdated && context_.clock->Now() < deadline_ ? Start() : Finish(answer.status());
     }
     const auto& done = std::get<metadata::SchemaAnswer>(*answer);
-    const metadata::SchemaRef stored = context_.metadata->image()->schemas().schemas.Get(done.id);
+    const metadata::ImageRef image = context_.metadata->image();
+    const metadata::SchemaRef stored = image->schemas().schemas.Get(done.id);
     if (stored == nullptr) {
       return Finish(MakeError(Reason::kOutcomeUnknown,
                               "This broker lags behind the controller. Send the schema again."));
     }
-    Finish(RegisteredSchema{{draft_.subject, done.version, done.id}, stored, done.created});
+    metadata::SubjectVersion version = {draft_.subject, done.version, done.id};
+    if (const auto has = image->schemas().versions.Get({draft_.subject, done.version})) {
+      version.registered_at_ms = has->registered_at_ms;
+    }
+    Finish(RegisteredSchema{std::move(version), stored, done.created});
   }
 
   void Finish(absl::StatusOr<RegisteredSchema> result) {
@@ -155,6 +169,8 @@ std::string SchemaSettingsInWords(const metadata::UpdateSchemaSettingsCommand& c
       "mode=", metadata::kSchemaModeNames[static_cast<size_t>(set.mode)]);
   add(set.normalize.has_value(), "normalize=", set.normalize == true ? "true" : "false");
   add(set.lenient.has_value(), "lenient=", set.lenient == true ? "true" : "false");
+  add(set.validate_new.has_value(), "validate_new=", set.validate_new == true ? "true" : "false");
+  add(set.last_reserved_id != 0, "last_reserved_id=", Cat(set.last_reserved_id));
   return absl::StrJoin(parts, ", ");
 }
 
@@ -220,7 +236,7 @@ void UpdateSchemaSettings(
   if (status.ok()) {
     status = AuthorizeSubject(*context.authorizer, call.caller, Operation::kAlter, subject);
   }
-  status.Update(metadata::CheckSchemasLevel(context.metadata->image()->feature_level()));
+  status.Update(CheckLevelOfSettings(context.metadata->image()->feature_level(), command.set));
   if (!status.ok()) return reply(status);
   reply = Audited(context.security.audit, call.caller,
                   {{"update_schema_settings", "subject", subject, SchemaSettingsInWords(command)}},

@@ -55,7 +55,8 @@ void AddDependencies(const metadata::StoredSchema& referrer, SchemasByName* left
 }  // namespace
 
 schema::Source SourceOf(const metadata::SchemaState& state, const metadata::StoredSchema& stored) {
-  schema::Source source = {stored.format, stored.text};
+  schema::Source source = {
+      .format = stored.format, .text = stored.text, .grammar = schema::Grammar::kStored};
   SchemasByName left = NearestDependencies(state, stored);
   AddDependencies(stored, &left, &source.dependencies);
   return source;

@@ -7,6 +7,7 @@
 #include "absl/status/statusor.h"
 #include "base/mutex.h"
 #include "metadata/image/schemas.h"
+#include "schema/schema.h"
 
 namespace catamaran::broker {
 

@@ -62,12 +62,12 @@ absl::StatusOr<metadata::VersionList> SchemaReader::Versions(std::string_view su
   return FindVersions(state(), subject, with_deleted);
 }
 
-absl::StatusOr<ParsedSchema> SchemaReader::Complete(SchemaDraft* draft, bool with_deleted) const {
+absl::StatusOr<ParsedDraft> SchemaReader::Complete(SchemaDraft* draft, bool with_deleted) const {
   CATAMARAN_RETURN_IF_ERROR(CheckSchemaSizes(draft->schema));
   for (const metadata::SchemaReference& reference : draft->schema.references) {
     CATAMARAN_RETURN_IF_ERROR(AuthorizeRead(reference.subject, reference.version));
   }
-  return CompleteDraft(state(), with_deleted, draft);
+  return CompleteDraft(*image_, with_deleted, draft);
 }
 
 absl::StatusOr<const SchemaReader::Version*> SchemaReader::Find(SchemaDraft draft,
@@ -83,8 +83,9 @@ absl::StatusOr<const SchemaReader::Version*> SchemaReader::Find(SchemaDraft draf
     if (same != all.rend()) return VersionOf(draft.subject, (*same)->version, with_deleted);
   }
   CATAMARAN_RETURN_IF_ERROR(Versions(draft.subject, with_deleted).status());
-  CATAMARAN_RETURN_IF_ERROR(Complete(&draft, /*with_deleted=*/true).status());
-  if (const Version* found = FindRegistered(state(), draft, with_deleted)) return found;
+  CATAMARAN_ASSIGN_OR_RETURN(const ParsedDraft parsed, Complete(&draft, /*with_deleted=*/true));
+  const Search search = {.with_deleted = with_deleted, .takes_other_map_entries = true};
+  if (const Version* found = FindDraft(context_, state(), draft, parsed, search)) return found;
   return SchemaError(metadata::SchemaCode::kNoSchema,
                      Cat("No version of ", metadata::SubjectInWords(draft.subject),
                          " is this schema. Register it first."));
@@ -93,8 +94,9 @@ absl::StatusOr<const SchemaReader::Version*> SchemaReader::Find(SchemaDraft draf
 absl::StatusOr<SchemaVerdict> SchemaReader::Check(SchemaDraft draft, int32_t version,
                                                   metadata::Compatibility rule) const {
   CATAMARAN_RETURN_IF_ERROR(AuthorizeRead(draft.subject));
-  CATAMARAN_ASSIGN_OR_RETURN(const ParsedSchema fresh, Complete(&draft, /*with_deleted=*/false));
-  return JudgeSchema(context_, state(), draft.subject, *fresh, version, rule);
+  CATAMARAN_ASSIGN_OR_RETURN(const ParsedDraft fresh, Complete(&draft, /*with_deleted=*/false));
+  CATAMARAN_RETURN_IF_ERROR(fresh.as_new);
+  return JudgeSchema(context_, state(), draft.subject, *fresh.schema, version, rule);
 }
 
 absl::StatusOr<std::pair<metadata::SchemaSettings, metadata::SchemaSettings>>
@@ -138,6 +140,18 @@ metadata::VersionList SchemaReader::UsesOf(const metadata::StoredSchema& stored,
            !MayReadSubject(*context_.authorizer, caller_, use->subject);
   });
   return uses;
+}
+
+const SchemaReader::Version* SchemaReader::UseIn(std::string_view subject,
+                                                 const metadata::StoredSchema& stored,
+                                                 bool with_deleted) const {
+  const Version* latest = nullptr;
+  for (auto it = state().uses.lower_bound({stored.id, subject, 0});
+       it != state().uses.end() && it->first.id == stored.id && it->first.subject == subject;
+       ++it) {
+    if (with_deleted || !it->first.deleted) latest = &it->first;
+  }
+  return latest && MayReadSubject(*context_.authorizer, caller_, subject) ? latest : nullptr;
 }
 
 std::vector<int32_t> SchemaReader::ReferrersOf(const Version& version, bool with_deleted) const {

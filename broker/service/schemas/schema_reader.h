@@ -7,6 +7,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "broker/service/schemas/drafts.h"
+#include "broker/service/schemas/verdicts.h"
 #include "metadata/image/schema_rules.h"
 #include "schema/wire.h"
 
@@ -45,6 +46,9 @@ class SchemaReader {
   metadata::SchemaRef SchemaOf(const Version& version) const;
   metadata::Compatibility RuleOf(const Version& version) const;
   metadata::VersionList UsesOf(const metadata::StoredSchema& stored, bool with_deleted) const;
+  // The latest of those in `subject`. Null: there is none.
+  const Version* UseIn(std::string_view subject, const metadata::StoredSchema& stored,
+                       bool with_deleted) const;
   std::vector<int32_t> ReferrersOf(const Version& version, bool with_deleted) const;
   std::vector<schema::Dependency> DependenciesOf(const metadata::StoredSchema& stored) const;
   absl::StatusOr<ParsedSchema> Parsed(const metadata::StoredSchema& stored) const;
@@ -54,8 +58,8 @@ class SchemaReader {
   ParsedSchema ParsedIfReadable(int32_t id) const;
 
   // CompleteDraft, for a caller that can read what the draft refers to.
-  absl::StatusOr<ParsedSchema> Complete(SchemaDraft* draft, bool with_deleted) const;
-  const metadata::MetadataImage& image() const { return *image_; }  // for registry.h
+  absl::StatusOr<ParsedDraft> Complete(SchemaDraft* draft, bool with_deleted) const;
+  const metadata::MetadataImage& image() const { return *image_; }  // checks no rights
 
  private:
   const metadata::SchemaState& state() const { return image_->schemas(); }

@@ -388,9 +388,11 @@ type SchemaVersion struct {
 	// Its schema's id.
 	Id int32 `protobuf:"varint,3,opt,name=id,proto3" json:"id,omitempty"`
 	// It's deleted, but not permanently. Its schema can still be read by id.
-	Deleted       bool `protobuf:"varint,4,opt,name=deleted,proto3" json:"deleted,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Deleted bool `protobuf:"varint,4,opt,name=deleted,proto3" json:"deleted,omitempty"`
+	// When it was registered, in milliseconds since 1970. 0: before feature level 13.
+	RegisteredAtMs int64 `protobuf:"varint,5,opt,name=registered_at_ms,json=registeredAtMs,proto3" json:"registered_at_ms,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *SchemaVersion) Reset() {
@@ -451,6 +453,13 @@ func (x *SchemaVersion) GetDeleted() bool {
 	return false
 }
 
+func (x *SchemaVersion) GetRegisteredAtMs() int64 {
+	if x != nil {
+		return x.RegisteredAtMs
+	}
+	return 0
+}
+
 // Settings of a subject or of the registry. What a subject doesn't set comes from the registry.
 type SchemaSettings struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -462,9 +471,15 @@ type SchemaSettings struct {
 	Normalize *bool `protobuf:"varint,3,opt,name=normalize,proto3,oneof" json:"normalize,omitempty"`
 	// For JSON Schema: assumes that writers send only the properties that their schema names, so that
 	// an optional property can be added to an open object. The default is false.
-	Lenient       *bool `protobuf:"varint,4,opt,name=lenient,proto3,oneof" json:"lenient,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Lenient *bool `protobuf:"varint,4,opt,name=lenient,proto3,oneof" json:"lenient,omitempty"`
+	// For Avro: refuses a new schema with an invalid name or default. The default is true. Needs
+	// feature level 13.
+	ValidateNew *bool `protobuf:"varint,5,opt,name=validate_new,json=validateNew,proto3,oneof" json:"validate_new,omitempty"`
+	// Only of the registry: no new schema gets an id up to this one, unless it's imported. It never
+	// falls, and every mode allows raising it. Needs feature level 13.
+	LastReservedId int32 `protobuf:"varint,6,opt,name=last_reserved_id,json=lastReservedId,proto3" json:"last_reserved_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *SchemaSettings) Reset() {
@@ -523,6 +538,20 @@ func (x *SchemaSettings) GetLenient() bool {
 		return *x.Lenient
 	}
 	return false
+}
+
+func (x *SchemaSettings) GetValidateNew() bool {
+	if x != nil && x.ValidateNew != nil {
+		return *x.ValidateNew
+	}
+	return false
+}
+
+func (x *SchemaSettings) GetLastReservedId() int32 {
+	if x != nil {
+		return x.LastReservedId
+	}
+	return 0
 }
 
 // Which subjects to list.
@@ -1055,7 +1084,9 @@ type GetSchemaRequest struct {
 	// Fills `uses` and `referenced_by`.
 	WithUses bool `protobuf:"varint,7,opt,name=with_uses,json=withUses,proto3" json:"with_uses,omitempty"`
 	// A Protobuf schema's text is a FileDescriptorProto in base64.
-	Serialized    bool `protobuf:"varint,8,opt,name=serialized,proto3" json:"serialized,omitempty"`
+	Serialized bool `protobuf:"varint,8,opt,name=serialized,proto3" json:"serialized,omitempty"`
+	// An Avro schema's text also defines the types of its references.
+	Resolved      bool `protobuf:"varint,9,opt,name=resolved,proto3" json:"resolved,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1146,6 +1177,13 @@ func (x *GetSchemaRequest) GetSerialized() bool {
 	return false
 }
 
+func (x *GetSchemaRequest) GetResolved() bool {
+	if x != nil {
+		return x.Resolved
+	}
+	return false
+}
+
 // The text of a schema that another one refers to.
 type SchemaDependency struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1206,14 +1244,17 @@ type GetSchemaResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The schema.
 	Schema *Schema `protobuf:"bytes,1,opt,name=schema,proto3" json:"schema,omitempty"`
-	// The version that was asked for. Absent for an id or a GUID.
+	// The version that was asked for. For an id or a GUID: the latest version of `subject` with this
+	// schema, if there is one that the caller can read.
 	Version *SchemaVersion `protobuf:"bytes,2,opt,name=version,proto3" json:"version,omitempty"`
 	// All that it refers to, also through others. Each comes after those that it refers to.
 	Dependencies []*SchemaDependency `protobuf:"bytes,3,rep,name=dependencies,proto3" json:"dependencies,omitempty"`
 	// The versions that have this schema and that the caller can read. At most 10,000.
 	Uses []*SchemaVersion `protobuf:"bytes,4,rep,name=uses,proto3" json:"uses,omitempty"`
 	// The ids of the schemas that refer to `version`.
-	ReferencedBy  []int32 `protobuf:"varint,5,rep,packed,name=referenced_by,json=referencedBy,proto3" json:"referenced_by,omitempty"`
+	ReferencedBy []int32 `protobuf:"varint,5,rep,packed,name=referenced_by,json=referencedBy,proto3" json:"referenced_by,omitempty"`
+	// The highest id that the registry has given out or reserved.
+	LastId        int32 `protobuf:"varint,6,opt,name=last_id,json=lastId,proto3" json:"last_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1283,19 +1324,29 @@ func (x *GetSchemaResponse) GetReferencedBy() []int32 {
 	return nil
 }
 
+func (x *GetSchemaResponse) GetLastId() int32 {
+	if x != nil {
+		return x.LastId
+	}
+	return 0
+}
+
 // A schema to look for.
 type FindSchemaRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Where.
 	Subject string `protobuf:"bytes,1,opt,name=subject,proto3" json:"subject,omitempty"`
-	// Its format, text and references.
+	// Its format, text and references. Without metadata or rules, it also finds a version that has
+	// them. Avro: instead of references, the text can define their types.
 	Schema *Schema `protobuf:"bytes,2,opt,name=schema,proto3" json:"schema,omitempty"`
 	// Ignores the order and the spelling of names, too.
 	Normalize bool `protobuf:"varint,3,opt,name=normalize,proto3" json:"normalize,omitempty"`
 	// Also finds versions that are deleted, but not permanently.
 	IncludeDeleted bool `protobuf:"varint,4,opt,name=include_deleted,json=includeDeleted,proto3" json:"include_deleted,omitempty"`
 	// See GetSchemaRequest.serialized.
-	Serialized    bool `protobuf:"varint,5,opt,name=serialized,proto3" json:"serialized,omitempty"`
+	Serialized bool `protobuf:"varint,5,opt,name=serialized,proto3" json:"serialized,omitempty"`
+	// See GetSchemaRequest.resolved.
+	Resolved      bool `protobuf:"varint,6,opt,name=resolved,proto3" json:"resolved,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1361,6 +1412,13 @@ func (x *FindSchemaRequest) GetIncludeDeleted() bool {
 func (x *FindSchemaRequest) GetSerialized() bool {
 	if x != nil {
 		return x.Serialized
+	}
+	return false
+}
+
+func (x *FindSchemaRequest) GetResolved() bool {
+	if x != nil {
+		return x.Resolved
 	}
 	return false
 }
@@ -1995,7 +2053,7 @@ type UpdateSchemaSettingsRequest struct {
 	Subject string `protobuf:"bytes,1,opt,name=subject,proto3" json:"subject,omitempty"`
 	// A field that isn't set stays as it is.
 	Set *SchemaSettings `protobuf:"bytes,2,opt,name=set,proto3" json:"set,omitempty"`
-	// First removes `compatibility`, `normalize` and `lenient`.
+	// First removes `compatibility`, `normalize`, `lenient` and `validate_new`.
 	ResetCompatibility bool `protobuf:"varint,3,opt,name=reset_compatibility,json=resetCompatibility,proto3" json:"reset_compatibility,omitempty"`
 	// First removes `mode`.
 	ResetMode bool `protobuf:"varint,4,opt,name=reset_mode,json=resetMode,proto3" json:"reset_mode,omitempty"`
@@ -2143,21 +2201,25 @@ const file_catamaran_v1_schema_service_proto_rawDesc = "" +
 	"references\x18\x05 \x03(\v2\x1d.catamaran.v1.SchemaReferenceR\n" +
 	"references\x12#\n" +
 	"\rmetadata_json\x18\x06 \x01(\tR\fmetadataJson\x12\"\n" +
-	"\rrule_set_json\x18\a \x01(\tR\vruleSetJson\"m\n" +
+	"\rrule_set_json\x18\a \x01(\tR\vruleSetJson\"\x97\x01\n" +
 	"\rSchemaVersion\x12\x18\n" +
 	"\asubject\x18\x01 \x01(\tR\asubject\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\x05R\aversion\x12\x0e\n" +
 	"\x02id\x18\x03 \x01(\x05R\x02id\x12\x18\n" +
-	"\adeleted\x18\x04 \x01(\bR\adeleted\"\xe3\x01\n" +
+	"\adeleted\x18\x04 \x01(\bR\adeleted\x12(\n" +
+	"\x10registered_at_ms\x18\x05 \x01(\x03R\x0eregisteredAtMs\"\xc6\x02\n" +
 	"\x0eSchemaSettings\x12G\n" +
 	"\rcompatibility\x18\x01 \x01(\x0e2!.catamaran.v1.SchemaCompatibilityR\rcompatibility\x12,\n" +
 	"\x04mode\x18\x02 \x01(\x0e2\x18.catamaran.v1.SchemaModeR\x04mode\x12!\n" +
 	"\tnormalize\x18\x03 \x01(\bH\x00R\tnormalize\x88\x01\x01\x12\x1d\n" +
-	"\alenient\x18\x04 \x01(\bH\x01R\alenient\x88\x01\x01B\f\n" +
+	"\alenient\x18\x04 \x01(\bH\x01R\alenient\x88\x01\x01\x12&\n" +
+	"\fvalidate_new\x18\x05 \x01(\bH\x02R\vvalidateNew\x88\x01\x01\x12(\n" +
+	"\x10last_reserved_id\x18\x06 \x01(\x05R\x0elastReservedIdB\f\n" +
 	"\n" +
 	"_normalizeB\n" +
 	"\n" +
-	"\b_lenient\"\xae\x01\n" +
+	"\b_lenientB\x0f\n" +
+	"\r_validate_new\"\xae\x01\n" +
 	"\x13ListSubjectsRequest\x12\x16\n" +
 	"\x06prefix\x18\x01 \x01(\tR\x06prefix\x12'\n" +
 	"\x0finclude_deleted\x18\x02 \x01(\bR\x0eincludeDeleted\x12\x1b\n" +
@@ -2192,7 +2254,7 @@ const file_catamaran_v1_schema_service_proto_rawDesc = "" +
 	"\x06schema\x18\x02 \x01(\v2\x14.catamaran.v1.SchemaR\x06schema\"v\n" +
 	"\x13ListSchemasResponse\x127\n" +
 	"\aschemas\x18\x01 \x03(\v2\x1d.catamaran.v1.VersionedSchemaR\aschemas\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xfd\x01\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x99\x02\n" +
 	"\x10GetSchemaRequest\x12\x12\n" +
 	"\x04guid\x18\x01 \x01(\tR\x04guid\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x05R\x02id\x12\x18\n" +
@@ -2203,16 +2265,18 @@ const file_catamaran_v1_schema_service_proto_rawDesc = "" +
 	"\twith_uses\x18\a \x01(\bR\bwithUses\x12\x1e\n" +
 	"\n" +
 	"serialized\x18\b \x01(\bR\n" +
-	"serialized\":\n" +
+	"serialized\x12\x1a\n" +
+	"\bresolved\x18\t \x01(\bR\bresolved\":\n" +
 	"\x10SchemaDependency\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
-	"\x04text\x18\x02 \x01(\tR\x04text\"\x92\x02\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\"\xab\x02\n" +
 	"\x11GetSchemaResponse\x12,\n" +
 	"\x06schema\x18\x01 \x01(\v2\x14.catamaran.v1.SchemaR\x06schema\x125\n" +
 	"\aversion\x18\x02 \x01(\v2\x1b.catamaran.v1.SchemaVersionR\aversion\x12B\n" +
 	"\fdependencies\x18\x03 \x03(\v2\x1e.catamaran.v1.SchemaDependencyR\fdependencies\x12/\n" +
 	"\x04uses\x18\x04 \x03(\v2\x1b.catamaran.v1.SchemaVersionR\x04uses\x12#\n" +
-	"\rreferenced_by\x18\x05 \x03(\x05R\freferencedBy\"\xc2\x01\n" +
+	"\rreferenced_by\x18\x05 \x03(\x05R\freferencedBy\x12\x17\n" +
+	"\alast_id\x18\x06 \x01(\x05R\x06lastId\"\xde\x01\n" +
 	"\x11FindSchemaRequest\x12\x18\n" +
 	"\asubject\x18\x01 \x01(\tR\asubject\x12,\n" +
 	"\x06schema\x18\x02 \x01(\v2\x14.catamaran.v1.SchemaR\x06schema\x12\x1c\n" +
@@ -2220,7 +2284,8 @@ const file_catamaran_v1_schema_service_proto_rawDesc = "" +
 	"\x0finclude_deleted\x18\x04 \x01(\bR\x0eincludeDeleted\x12\x1e\n" +
 	"\n" +
 	"serialized\x18\x05 \x01(\bR\n" +
-	"serialized\"y\n" +
+	"serialized\x12\x1a\n" +
+	"\bresolved\x18\x06 \x01(\bR\bresolved\"y\n" +
 	"\x12FindSchemaResponse\x125\n" +
 	"\aversion\x18\x01 \x01(\v2\x1b.catamaran.v1.SchemaVersionR\aversion\x12,\n" +
 	"\x06schema\x18\x02 \x01(\v2\x14.catamaran.v1.SchemaR\x06schema\"\xbf\x01\n" +

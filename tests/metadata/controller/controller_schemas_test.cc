@@ -8,6 +8,7 @@
 #include "metadata/image/schema_records.h"
 #include "metadata/image/schema_rules.h"
 #include "metadata/service/call_codec.h"
+#include "schema/schema.h"
 #include "tests/metadata/metadata_fixture.h"
 
 namespace catamaran::metadata {
@@ -143,6 +144,53 @@ TEST_F(ControllerSchemasTest, AnImportKeepsIdsAndNeverTakesOne) {
   EXPECT_EQ(Ask(Version("s", "c", 50, 7)), "42205");
   ASSERT_EQ(Ask(UpdateSchemaSettingsCommand{.reset_mode = true}), "OK");
   EXPECT_EQ(Ask(Version("t", "d")), "4:51");
+}
+
+TEST_F(ControllerSchemasTest, OnlyAnImportGetsAReservedId) {
+  EXPECT_EQ(SetMode("", SchemaMode::kReadOnlyOverride), "OK");
+  for (const int32_t last : {40, 7}) {
+    EXPECT_EQ(Ask(UpdateSchemaSettingsCommand{{.last_reserved_id = last}}), "OK");
+  }
+  EXPECT_EQ(Ask(UpdateSchemaSettingsCommand{{.lenient = true, .last_reserved_id = 50}}), "42205");
+  EXPECT_EQ(Ask(UpdateSchemaSettingsCommand{{.subject = "s", .last_reserved_id = 50}}),
+            "INVALID_ARGUMENT");
+  EXPECT_EQ(Ask(UpdateSchemaSettingsCommand{.reset_compatibility = true, .reset_mode = true}),
+            "OK");
+  EXPECT_EQ(Ask(Version("s", "a")), "1:41");
+  EXPECT_EQ(SetMode("old", SchemaMode::kImport), "OK");
+  EXPECT_EQ(Ask(Version("old", "b", 40, 3)), "3:40");
+}
+
+TEST_F(ControllerSchemasTest, AnImportBringsADeletedVersionBack) {
+  EXPECT_EQ(SetMode("s", SchemaMode::kImport), "OK");
+  RegisterSchemaCommand copy = Version("s", "a", 7, 2);
+  copy.registered_at_ms = 1'000;
+  EXPECT_EQ(Ask(copy), "2:7");
+  EXPECT_EQ(Delete("s", {2}, false), "OK");
+  EXPECT_EQ(SetMode("s", SchemaMode::kReadWrite), "OK");
+  EXPECT_EQ(Ask(copy), "42205");
+  EXPECT_EQ(SetMode("s", SchemaMode::kImport), "OK");
+  EXPECT_EQ(Ask(copy), "2:7");
+  EXPECT_EQ(FindVersion(state(), "s", 2, false).value()->registered_at_ms, 1'000);
+}
+
+TEST_F(ControllerSchemasTest, OlderBrokersSeeNothingOfForeignSchemas) {
+  Machine old;
+  ASSERT_TRUE(old.Run(RaiseFeatureLevelCommand{kFeatureLevelOfForeignSchemas - 1}).ok());
+  for (const SchemaSettings& set :
+       {SchemaSettings{.validate_new = false}, SchemaSettings{.last_reserved_id = 9}}) {
+    EXPECT_EQ(ReasonOf(old.Run(UpdateSchemaSettingsCommand{set}).status()),
+              Reason::kUnsupportedVersion);
+  }
+  RegisterSchemaCommand command = Version("s", "a");
+  command.registered_at_ms = 1'000;
+  command.replaces_text = true;
+  for (const char* text : {"a", "respelled"}) {
+    command.schema.text = text;
+    ASSERT_TRUE(old.Run(command).ok());
+  }
+  EXPECT_EQ(SchemaWithId(old.image()->schemas(), 1)->text, "a");
+  EXPECT_EQ(FindVersion(old.image()->schemas(), "s", 1, false).value()->registered_at_ms, 0);
 }
 
 TEST_F(ControllerSchemasTest, TheLastIdAndTheLastVersionEndTheSupply) {

@@ -14,6 +14,10 @@ std::string Refusal(const std::string& text, const std::vector<std::string>& dep
   return std::string(status.message());
 }
 
+auto ParseAs(Grammar grammar, const std::string& text) {
+  return ParseAvro({.text = Quotes(text), .grammar = grammar});
+}
+
 std::string WithDefault(const std::string& type, const std::string& value) {
   return RecordOf("R", FieldOf("f", type, "'default':" + value));
 }
@@ -64,7 +68,10 @@ TEST(AvroParser, PrintsTypesOfDependenciesAsNames) {
   const auto trip = Avro(RecordOf("a.Trip", FieldOf("c", "'Car'")), all);
   EXPECT_THAT(trip->Text(), HasSubstr(Quotes(FieldOf("c", "'Car'"))));
   EXPECT_EQ(trip->NormalizedText(), Quotes(RecordOf("a.Trip", FieldOf("c", "'a.Car'"))));
-  EXPECT_THAT(Refusal(owner, all), HasSubstr("defined twice"));
+  EXPECT_EQ(trip->ResolvedText(false),
+            Avro(RecordOf("a.Trip", FieldOf("c", RecordOf("Car", FieldOf("o", owner)))))->Text());
+  EXPECT_EQ(Avro(owner, all)->Text(), Quotes("'a.Owner'"));
+  EXPECT_THAT(Refusal(RecordOf("a.Car", ""), all), HasSubstr("defined twice"));
   EXPECT_THAT(Refusal("'int'", {"'Car'"}), HasSubstr("The reference \"d\" can't be used."));
 }
 
@@ -113,9 +120,9 @@ TEST(AvroParser, ChecksDefaults) {
       {"'long'", "1", "1.5"},
       {"'float'", "'NaN'", "'one'"},
       {"'string'", "''", "null"},
-      {"'bytes'", "'\\u00ff'", "'\\u0100'"},
-      {"{'type':'fixed','name':'F','size':2}", "'ab'", "'a'"},
-      {"{'type':'enum','name':'E','symbols':['A']}", "'A'", "'B'"},
+      {"'bytes'", "'\\u00ff'", "1"},
+      {"{'type':'fixed','name':'F','size':2}", "'ab'", "null"},
+      {"{'type':'enum','name':'E','symbols':['A']}", "'A'", "0"},
       {"['null','int']", "1", "{'int':1}"},
       {MapOf(ArrayOf("'boolean'")), "{'k':[true]}", "{'k':[1]}"},
       {RecordOf("S", FieldOf("a", "'int'")), "{'a':1,'unknown':2}", "{}"},
@@ -124,6 +131,77 @@ TEST(AvroParser, ChecksDefaults) {
   for (const auto& [type, valid, invalid] : cases) {
     EXPECT_TRUE(Avro(WithDefault(type, valid))->FromJson("{}", "").ok()) << type;
     EXPECT_THAT(Refusal(WithDefault(type, invalid)), HasSubstr("The default of R.f isn't valid."));
+  }
+}
+
+TEST(AvroParser, TakesWhatJavaTakes) {
+  const std::string money = RecordOf("Money", FieldOf("cents", "['null','long','Money']"));
+  const auto pair = [](const std::string& a, const std::string& b) {
+    return RecordOf("R", Cat(FieldOf("a", a), ",", FieldOf("b", b)));
+  };
+  const std::pair<std::string, std::string> cases[] = {
+      {"\xef\xbb\xbf// one\r/* two */ 'int' // three", "'int'"},
+      {"{'type':'int','x':1,'type':'long'}", "{'type':'long','x':1}"},
+      {pair(money, money), pair(money, "'Money'")},
+      {pair("'Money'", ArrayOf(money)), pair(money, ArrayOf("'Money'"))},
+      {pair("'B'", RecordOf("C", FieldOf("b", RecordOf("B", FieldOf("c", "['null','C']"))))),
+       pair(RecordOf("B", FieldOf("c", Cat("['null',", RecordOf("C", FieldOf("b", "'B'")), "]"))),
+            "'C'")},
+  };
+  for (const auto& [text, printed] : cases) {
+    EXPECT_EQ(Avro(text)->Text(), Quotes(printed));
+    EXPECT_FALSE(ParseAs(Grammar::kOriginal, text).ok()) << text;
+  }
+  const std::vector<std::string> events = {RecordOf("Paid", FieldOf("sum", money)),
+                                           RecordOf("Refunded", FieldOf("sum", money))};
+  EXPECT_EQ(Avro("['Paid','Refunded']", events)->Text(), Quotes("['Paid','Refunded']"));
+  for (const std::string& other : {RecordOf("Money", FieldOf("cents", "['null','int','Money']")),
+                                   RecordOf("Money", ""), RecordOf("R", "")}) {
+    EXPECT_THAT(Refusal(pair(money, other)), HasSubstr("defined twice")) << other;
+  }
+  EXPECT_THAT(Refusal("// nothing"), HasSubstr("can't be read as JSON"));
+}
+
+TEST(AvroParser, NoReaderReliesOnAnInvalidDefault) {
+  const std::tuple<const char*, const char*, bool> cases[] = {
+      {"'bytes'", "'\\u0100'", true},
+      {"{'type':'fixed','name':'F','size':2}", "'a'", true},
+      {"{'type':'enum','name':'E','symbols':['A']}", "'B'", true},
+      {"'string'", "null", false},
+      {"['null','int']", "'null'", false}};
+  for (const auto& [type, value, java_takes_it] : cases) {
+    const std::string text = WithDefault(type, value);
+    EXPECT_FALSE(ParseAs(Grammar::kOriginal, text).ok()) << text;
+    EXPECT_EQ(ParseAs(Grammar::kNew, text).ok(), java_takes_it) << text;
+    const auto stored = ParseAs(Grammar::kStored, text).value();
+    EXPECT_THAT(stored->Text(), HasSubstr("default"));
+    EXPECT_FALSE(stored->FromJson("{}", "").ok());
+    EXPECT_THAT(stored->WhyCantRead(*Avro(RecordOf("R", "")), {}).at(0).problem,
+                HasSubstr("no valid default"));
+  }
+}
+
+TEST(AvroParser, AStoredSchemaCanHaveInvalidNames) {
+  const std::string text =
+      RecordOf("shop-eu.1st",
+               FieldOf("a b", "{'type':'enum','name':'E','symbols':['A-B'],'default':'none'}"));
+  EXPECT_THAT(Refusal(text), HasSubstr("isn't a valid name"));
+  EXPECT_EQ(ParseAs(Grammar::kStored, text).value()->ToJson({std::nullopt, Longs({0})}).value(),
+            R"({"a b":"A-B"})");
+  EXPECT_EQ(Avro(ArrayOf("'shop-eu.1st'"), {text})->Text(), Quotes(ArrayOf("'shop-eu.1st'")));
+  EXPECT_FALSE(ParseAs(Grammar::kStored, RecordOf("R", FieldOf("a\\'", "'int'"))).ok());
+}
+
+TEST(AvroParser, LimitsChainsOfNamesBeforeTheirDefinitions) {
+  const auto chain = [](int count) {
+    const auto link = [](int i) {
+      return RecordOf(Cat("T", i), FieldOf("f", Cat("'T", i + 1, "'")));
+    };
+    return Cat("[", ListOf(count, link), ",", RecordOf(Cat("T", count), ""), "]");
+  };
+  EXPECT_EQ(Avro(Avro(chain(15))->Text())->Text(), Avro(chain(15))->Text());
+  for (const int count : {30, 3000}) {
+    EXPECT_THAT(Refusal(chain(count)), HasSubstr("nested more than 64 times"));
   }
 }
 

@@ -161,10 +161,27 @@ TEST(JsonSchemaChanges, CombinationsAndConditions) {
       {"{'contains':{'const':1},'maxItems':3}", "{'contains':{'const':1}}", "MAX_ITEMS_ADDED"},
       {"{'contains':{},'minContains':2}", "{}", "KEYWORD_NOT_COMPARABLE"},
       {"{'propertyNames':{'maxLength':2}}", "true", "KEYWORD_NOT_COMPARABLE"},
-      {"{'allOf':[{}],'unevaluatedProperties':false}", "{}", "KEYWORD_NOT_COMPARABLE"},
+      {"{'anyOf':[{'properties':{'a':{}}},{}],'unevaluatedProperties':false}", "{}",
+       "KEYWORD_NOT_COMPARABLE"},
       {"{'unevaluatedProperties':false}", "{'properties':{'a':{}},'additionalProperties':false}",
        "PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL"},
   });
+}
+
+TEST(JsonSchemaChanges, UnevaluatedPropertiesCloseAnObjectThatExtendsAnother) {
+  const auto extending = [](const std::string& base, const std::string& own) {
+    return OpenObject(own, Cat("'$ref':'#/$defs/base','$defs':{'base':", OpenObject(base), "},",
+                               "'oneOf':[{'required':['id']},{'maxProperties':0}],",
+                               "'unevaluatedProperties':false"));
+  };
+  const char* rule = "PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL";
+  ExpectWidenings({{extending(kId, ""), extending(kIdAndName, ""), rule},
+                   {extending(kId, ""), extending(kId, "'name':{'type':'string'}"), rule}});
+  EXPECT_EQ(BrokenRules(extending(kId, ""), ClosedObject(kId)), "");
+  // The base evaluates every property, so the keyword closes nothing.
+  EXPECT_NE(BrokenRules("{'allOf':[{'additionalProperties':true}],'unevaluatedProperties':false}",
+                        "{'additionalProperties':false}"),
+            "");
 }
 
 TEST(JsonSchemaChanges, RecursionIsFollowed) {

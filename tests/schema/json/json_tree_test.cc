@@ -33,6 +33,13 @@ TEST(JsonTree, SaysWhatIsWrong) {
   EXPECT_LT(TreeTextOrError("'" + std::string(10'000, 'a')).size(), 400u);
 }
 
+TEST(JsonTree, AJsonSchemaCanRepeatAMemberWithAnEqualValue) {
+  const std::string text = "{'properties':{'a':{'type':'null'},'b':{},'a':{'type':'null'}}}";
+  EXPECT_EQ(JsonSchemaOf(text)->Text(), Quotes("{'properties':{'a':{'type':'null'},'b':{}}}"));
+  EXPECT_FALSE(ParseJsonSchema({Format::kJson, Quotes(text), {}, Grammar::kOriginal}).ok());
+  EXPECT_FALSE(TryJsonSchema("{'type':'null','type':'string'}").ok());
+}
+
 TEST(JsonTree, LimitsTheDepth) {
   EXPECT_EQ(TreeTextOrError("[[[1]]]"), "[[[1]]]");
   EXPECT_THAT(TreeTextOrError("[[[{}]]]"), HasSubstr("nested more than 3 times"));

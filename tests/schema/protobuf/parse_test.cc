@@ -29,7 +29,8 @@ std::vector<std::string> NestedNames(const std::string& text) {
 void ExpectFixedPoint(const std::string& text, const Imports& imports = {}) {
   const auto schema = Parsed(text, imports);
   EXPECT_EQ(Parsed(schema->Text(), imports)->Text(), schema->Text());
-  EXPECT_EQ(Parsed(schema->Serialized(), imports)->Text(), schema->Text());
+  EXPECT_EQ(Parsed(schema->Serialized(), imports)->ResolvedText(false),
+            schema->ResolvedText(false));
   EXPECT_EQ(Parsed(schema->NormalizedText(), imports)->NormalizedText(), schema->NormalizedText());
 }
 
@@ -71,8 +72,58 @@ message Car {
       nested_type { name: "Part" }
       oneof_decl { name: "owner" } oneof_decl { name: "_plate_id" } })");
   for (const std::string& text : {expected, file, from_java, from_python}) {
-    EXPECT_EQ(Parsed(text)->Text(), expected);
+    EXPECT_EQ(Parsed(text)->ResolvedText(false), expected);
+    EXPECT_EQ(ParsedAs(Grammar::kOriginal, text).value()->Text(), expected);
     EXPECT_EQ(Parsed(text)->Serialized(), Parsed(expected)->Serialized());
+  }
+  EXPECT_EQ(Parsed(from_python)->Text(), Parsed(from_java)->Text());
+}
+
+TEST(ProtobufText, HasTheEntriesOfMapsIfItsSenderHadThemAndAMessageFollows) {
+  const auto car = [](const char* before, const char* after) {
+    return Proto3(Cat("message Car { ", before, " repeated TagsEntry tags = 1; message TagsEntry {",
+                      "option map_entry = true; string key = 1; string value = 2; } ", after, "}"));
+  };
+  const std::string text = car("", "message Sold {}");
+  EXPECT_THAT(Parsed(text)->Text(), HasSubstr("repeated TagsEntry tags = 1;"));
+  EXPECT_THAT(Parsed(text)->NormalizedText(), HasSubstr("option map_entry = true;"));
+  ExpectFixedPoint(text);
+  const std::string implied = Parsed(text)->ResolvedText(false);
+  EXPECT_THAT(Parsed(implied)->Text(), testing::StartsWith("// Clients disagree"));
+  ExpectFixedPoint(implied);
+
+  const auto harmless = Parsed(car("message Sold {}", ""));
+  EXPECT_EQ(harmless->Text(), harmless->ResolvedText(false));
+  const Source reordered = {Format::kProtobuf, text, {}, Grammar::kNew, /*entries_last=*/true};
+  EXPECT_EQ(ParseProtobuf(reordered).value()->Text(), harmless->Text());
+}
+
+TEST(ProtobufText, NamesCanDifferOnlyInUnderscoresAndCase) {
+  const std::string text = Proto3(R"(message Row { string id = 1; optional string _id = 2;
+      message Part { int32 user_name = 1 [json_name = "u"]; map<int32, bool> username = 2; } })");
+  EXPECT_THAT(Parsed(text)->Text(), HasSubstr("  string id = 1;\n  optional string _id = 2;\n"));
+  EXPECT_THAT(Parsed(text)->Text(), HasSubstr(R"(int32 user_name = 1 [json_name = "u"];)"));
+  ExpectFixedPoint(text);
+  const auto row = Parsed(text);
+  for (const char* json : {R"({"id":"a","_id":"b"})", R"({"id":"a","Id":"b"})"}) {
+    EXPECT_EQ(row->ToJson({std::nullopt, row->FromJson(json, "").value()}).value(),
+              R"({"id":"a","_id":"b"})");
+  }
+  EXPECT_FALSE(ParsedAs(Grammar::kOriginal, text).ok());
+  EXPECT_THAT(Refusal(Proto3("message M { int32 a_b = 1; int32 aB = 2; }")), HasSubstr("JSON"));
+  EXPECT_THAT(Refusal(Proto3("message M { int32 a = 1; int32 a = 2; }")), HasSubstr("already"));
+}
+
+TEST(ProtobufText, ReadsAnyEndOfLinesButNoEmptyFile) {
+  for (const char* end : {"\n", "\r\n", "\r"}) {
+    const std::string text = Cat("\xef\xbb\xbf// cars", end, Proto3(""), end,
+                                 "message Car {} // one", end, "message B {}", end);
+    EXPECT_EQ(Parsed(text)->Text(), Parsed(Proto3("message Car {} message B {}"))->Text());
+  }
+  for (const char* text : {"", " \r\n", "\xef\xbb\xbf", "// nothing\n/* at all */"}) {
+    EXPECT_THAT(Refusal(text), HasSubstr("empty"));
+    EXPECT_FALSE(ParsedAs(Grammar::kOriginal, text).ok());
+    EXPECT_TRUE(ParsedAs(Grammar::kStored, text).ok());
   }
 }
 
@@ -120,7 +171,20 @@ TEST(ProtobufText, CustomOptionsHaveOneSpelling) {
     extend google.protobuf.MessageOptions { repeated double d = 5000; sint32 zero = 5001; }
     message M { option (d) = 1e999; option (d) = -0.0; option (d) = 1.8446744073709552e19;
                 option (zero) = 0; })"));
-  EXPECT_THAT(Refusal(Proto3("option (confluent.file_meta).doc = 'd';")), HasSubstr("Import"));
+}
+
+TEST(ProtobufText, OnlyConfluentsOptionsNeedNoImport) {
+  const std::string body = "message M { int32 i = 1 [(confluent.field_meta).tags = 'PII']; }";
+  for (const char* other : {"", "import 'google/protobuf/descriptor.proto';"}) {
+    EXPECT_EQ(Parsed(Proto3(other + body))->Text(),
+              Parsed(Proto3(Cat(other, "import 'confluent/meta.proto';", body)))->Text());
+  }
+  EXPECT_FALSE(ParsedAs(Grammar::kOriginal, Proto3(body)).ok());
+  EXPECT_THAT(Refusal(Proto3("option (confluent.file_meta).dock = 'd';")), HasSubstr("dock"));
+  const std::string unknown = Proto3("message M { option (acme.owner) = 'me'; }");
+  EXPECT_THAT(Refusal(unknown), HasSubstr("Import"));
+  EXPECT_EQ(ParsedAs(Grammar::kStored, unknown).value()->Text(),
+            Parsed(Proto3("message M {}"))->Text());
 }
 
 TEST(ProtobufText, NormalizingOrdersAllButMessages) {

@@ -42,6 +42,25 @@ std::string CheckText(const Schema& schema, const std::string& bytes) {
   return std::string(schema.Check({std::nullopt, bytes}).message());
 }
 
+TEST(ProtobufRecord, AfterAnImpliedEntryTheContentTellsHowTheWriterCounts) {
+  const auto implied = Parsed(Proto3(R"(message Car { map<string, string> tags = 1;
+      message Sold { int32 price = 1; } message Scrapped { string why = 1; }
+      message Lost { int32 day = 2; } })"));
+  const auto declared = Parsed(implied->Serialized());
+  const auto names = [&](const char* hex) {
+    const std::string bytes = FromHex(hex);
+    return Cat(implied->NameOf({std::nullopt, bytes}), " ",
+               declared->NameOf({std::nullopt, bytes}));
+  };
+  EXPECT_EQ(names("04 00 00 0807"), "Car.Sold Car.TagsEntry");
+  EXPECT_EQ(names("04 00 02 0807"), "Car.Sold Car.Sold");
+  EXPECT_EQ(names("04 00 02 0a00"), "Car.Scrapped Car.Sold");
+  EXPECT_EQ(names("04 00 04 1007"), "Car.Lost Car.Scrapped");
+  EXPECT_EQ(names("04 00 06 1007"), "Car.Lost Car.Lost");
+  EXPECT_EQ(names("04 00 02"), "Car.Sold Car.Sold");  // Both fit, so entries count.
+  EXPECT_EQ(names("04 00 08"), " ");
+}
+
 TEST(ProtobufRecord, IndexesNameTheMessage) {
   const auto name = [](const char* hex) { return Car().NameOf({std::nullopt, FromHex(hex)}); };
   EXPECT_EQ(name("00"), "shop.Car");

@@ -26,6 +26,10 @@ inline std::shared_ptr<const Schema> Parsed(const std::string& text, const Impor
   return *schema;
 }
 
+inline auto ParsedAs(Grammar grammar, const std::string& text) {
+  return ParseProtobuf({Format::kProtobuf, text, {}, grammar});
+}
+
 inline std::string Refusal(const std::string& text, const Imports& imports = {}) {
   const absl::Status status = ParseProtobuf({Format::kProtobuf, text, imports}).status();
   EXPECT_EQ(ReasonOf(status), Reason::kInvalidSchema);

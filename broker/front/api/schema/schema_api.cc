@@ -68,12 +68,16 @@ void SchemaToProto(const metadata::StoredSchema& stored, v1::Schema* out) {
   out->set_rule_set_json(stored.rule_set);
 }
 
+// In the form that the request asks for.
+template <class Request>
 absl::Status SchemaToProto(const SchemaReader& reader, const metadata::StoredSchema& stored,
-                           bool serialized, v1::Schema* out) {
+                           const Request& request, v1::Schema* out) {
   SchemaToProto(stored, out);
-  if (!serialized || stored.format != schema::Format::kProtobuf) return absl::OkStatus();
+  const bool serializes = request.serialized() && stored.format == schema::Format::kProtobuf;
+  const bool resolves = request.resolved() && stored.format == schema::Format::kAvro;
+  if (!serializes && !resolves) return absl::OkStatus();
   CATAMARAN_ASSIGN_OR_RETURN(const ParsedSchema parsed, reader.Parsed(stored));
-  out->set_text(parsed->Serialized());
+  out->set_text(serializes ? parsed->Serialized() : parsed->ResolvedText(/*normalized=*/false));
   return absl::OkStatus();
 }
 
@@ -82,6 +86,7 @@ void VersionToProto(const SubjectVersion& version, v1::SchemaVersion* out) {
   out->set_version(version.version);
   out->set_id(version.id);
   out->set_deleted(version.deleted);
+  out->set_registered_at_ms(version.registered_at_ms);
 }
 
 void SchemaSettingsToProto(const metadata::SchemaSettings& settings, v1::SchemaSettings* out) {
@@ -89,6 +94,8 @@ void SchemaSettingsToProto(const metadata::SchemaSettings& settings, v1::SchemaS
   out->set_mode(static_cast<v1::SchemaMode>(settings.mode));
   if (settings.normalize.has_value()) out->set_normalize(*settings.normalize);
   if (settings.lenient.has_value()) out->set_lenient(*settings.lenient);
+  if (settings.validate_new.has_value()) out->set_validate_new(*settings.validate_new);
+  out->set_last_reserved_id(settings.last_reserved_id);
 }
 
 using BothSchemaSettings = std::pair<metadata::SchemaSettings, metadata::SchemaSettings>;
@@ -195,6 +202,12 @@ absl::StatusOr<metadata::SchemaRef> SchemaAskedFor(const SchemaReader& reader,
 absl::Status AnswerFrom(const SchemaReader& reader, const v1::GetSchemaRequest& request,
                         v1::GetSchemaResponse* out) {
   CATAMARAN_ASSIGN_OR_RETURN(const auto stored, SchemaAskedFor(reader, request, out));
+  out->set_last_id(metadata::LastSchemaId(reader.image().schemas()));
+  if (const SubjectVersion* use = out->has_version() ? nullptr
+                                                     : reader.UseIn(request.subject(), *stored,
+                                                                    request.include_deleted())) {
+    VersionToProto(*use, out->mutable_version());
+  }
   if (request.with_dependencies()) {
     for (schema::Dependency& dependency : reader.DependenciesOf(*stored)) {
       v1::SchemaDependency* const added = out->add_dependencies();
@@ -207,7 +220,7 @@ absl::Status AnswerFrom(const SchemaReader& reader, const v1::GetSchemaRequest& 
     uses.resize(std::min(uses.size(), kListedUsesMax));
     for (const SubjectVersion* use : uses) VersionToProto(*use, out->add_uses());
   }
-  return SchemaToProto(reader, *stored, request.serialized(), out->mutable_schema());
+  return SchemaToProto(reader, *stored, request, out->mutable_schema());
 }
 
 absl::Status AnswerFrom(const SchemaReader& reader, const v1::FindSchemaRequest& request,
@@ -217,8 +230,7 @@ absl::Status AnswerFrom(const SchemaReader& reader, const v1::FindSchemaRequest&
   CATAMARAN_ASSIGN_OR_RETURN(const SubjectVersion* version,
                              reader.Find(std::move(draft), request.include_deleted()));
   VersionToProto(*version, out->mutable_version());
-  return SchemaToProto(reader, *reader.SchemaOf(*version), request.serialized(),
-                       out->mutable_schema());
+  return SchemaToProto(reader, *reader.SchemaOf(*version), request, out->mutable_schema());
 }
 
 absl::Status AnswerFrom(const SchemaReader& reader, const v1::CheckSchemaRequest& request,
@@ -337,6 +349,8 @@ void SchemaApi::UpdateSchemaSettings(const CallContext& call,
                                   SchemaEnumOf<metadata::SchemaMode>(in.mode())};
   if (in.has_normalize()) set.normalize = in.normalize();
   if (in.has_lenient()) set.lenient = in.lenient();
+  if (in.has_validate_new()) set.validate_new = in.validate_new();
+  set.last_reserved_id = in.last_reserved_id();
   broker::UpdateSchemaSettings(
       *context_, call, {set, request.reset_compatibility(), request.reset_mode(), request.force()},
       Translating<BothSchemaSettings>(std::move(reply),

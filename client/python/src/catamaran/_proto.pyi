@@ -3430,6 +3430,7 @@ class SchemaVersion(Message):
     version: int
     id: int
     deleted: bool
+    registered_at_ms: int
     def __init__(
         self,
         *,
@@ -3437,6 +3438,7 @@ class SchemaVersion(Message):
         version: int | None = ...,
         id: int | None = ...,
         deleted: bool | None = ...,
+        registered_at_ms: int | None = ...,
     ) -> None: ...
 
 class SchemaSettings(Message):
@@ -3444,6 +3446,8 @@ class SchemaSettings(Message):
     mode: int
     normalize: bool
     lenient: bool
+    validate_new: bool
+    last_reserved_id: int
     def __init__(
         self,
         *,
@@ -3451,6 +3455,8 @@ class SchemaSettings(Message):
         mode: int | None = ...,
         normalize: bool | None = ...,
         lenient: bool | None = ...,
+        validate_new: bool | None = ...,
+        last_reserved_id: int | None = ...,
     ) -> None: ...
 
 class ListSubjectsRequest(Message):
@@ -3577,6 +3583,7 @@ class GetSchemaRequest(Message):
     with_dependencies: bool
     with_uses: bool
     serialized: bool
+    resolved: bool
     def __init__(
         self,
         *,
@@ -3588,6 +3595,7 @@ class GetSchemaRequest(Message):
         with_dependencies: bool | None = ...,
         with_uses: bool | None = ...,
         serialized: bool | None = ...,
+        resolved: bool | None = ...,
     ) -> None: ...
 
 class SchemaDependency(Message):
@@ -3611,6 +3619,7 @@ class GetSchemaResponse(Message):
     def uses(self) -> RepeatedCompositeFieldContainer[SchemaVersion]: ...
     @property
     def referenced_by(self) -> RepeatedScalarFieldContainer[int]: ...
+    last_id: int
     def __init__(
         self,
         *,
@@ -3619,6 +3628,7 @@ class GetSchemaResponse(Message):
         dependencies: Iterable[SchemaDependency] | None = ...,
         uses: Iterable[SchemaVersion] | None = ...,
         referenced_by: Iterable[int] | None = ...,
+        last_id: int | None = ...,
     ) -> None: ...
 
 class FindSchemaRequest(Message):
@@ -3631,6 +3641,7 @@ class FindSchemaRequest(Message):
     normalize: bool
     include_deleted: bool
     serialized: bool
+    resolved: bool
     def __init__(
         self,
         *,
@@ -3639,6 +3650,7 @@ class FindSchemaRequest(Message):
         normalize: bool | None = ...,
         include_deleted: bool | None = ...,
         serialized: bool | None = ...,
+        resolved: bool | None = ...,
     ) -> None: ...
 
 class FindSchemaResponse(Message):

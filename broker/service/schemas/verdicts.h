@@ -1,0 +1,29 @@
+// Whether a schema is compatible with a subject. This can take long, so don't call it on a shard.
+// It checks no rights.
+#pragma once
+
+#include <vector>
+
+#include "broker/service/schemas/schema_cache.h"
+#include "broker/service/service_context.h"
+#include "metadata/image/schemas.h"
+
+namespace catamaran::broker {
+
+struct SchemaVerdict {
+  metadata::Compatibility rule = metadata::Compatibility::kUnset;
+  int32_t version = 0;                            // the newest incompatible version. 0: none
+  std::vector<schema::Incompatibility> backward;  // why the new schema can't read that version
+  std::vector<schema::Incompatibility> forward;
+};
+
+// Compares `fresh` with `version`, or for 0 with the versions that `rule` names. kUnset means the
+// subject's rule.
+absl::StatusOr<SchemaVerdict> JudgeSchema(const ServiceContext& context,
+                                          const metadata::SchemaState& state,
+                                          const std::string& subject, const schema::Schema& fresh,
+                                          int32_t version = 0, metadata::Compatibility rule = {});
+// OK or kIncompatibleSchema.
+absl::Status ErrorOfVerdict(const std::string& subject, const SchemaVerdict& verdict);
+
+}  // namespace catamaran::broker
