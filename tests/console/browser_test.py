@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """The console in Chromium, on a cluster of three brokers without logins."""
 
+import base64
 import functools
 import http.server
 import json
@@ -194,6 +195,20 @@ class Schemas(ConsoleTest):
         tab.click(f"Schema {self.api.register('cars-value', second)}")
         tab.see("Used as", "cars-value, version 2")
         self.assertIn("color", self.run_shown_command())
+
+    def test_a_number_is_hex_and_is_decoded_only_on_request(self):
+        tab = self.tab
+        schema_id = self.api.register("elsewhere-value", '"long"')
+        numbers = [number.to_bytes(8, "big") for number in (42, (schema_id << 24) + 0x818101)]
+        self.api.create_topic("numbers", [{"value_base64": base64.b64encode(each).decode()} for each in numbers])
+        tab.open("topics/numbers?from=start")
+        small, large = (f"hex {each.hex(' ')}" for each in numbers)
+        tab.see_column("Records", VALUE, [small, large])
+        tab.evaluate("user.control('Decode all').click()")
+        tab.see_column("Records", VALUE, [small, "-8257"])
+        tab.click("0 / 1")
+        tab.see(f"Schema {schema_id}")
+        self.assertEqual(json.loads(self.run_shown_command())["value_decoded"], "-8257")
 
     def test_follows_references_changes_settings_and_deletes(self):
         tab = self.tab

@@ -223,7 +223,8 @@ class RecordStream final : public HttpStream, public std::enable_shared_from_thi
     const int64_t scanned = scan_.scanned_bytes();
     const absl::Status status =
         answer.ok() ? scan_.Scan(read, answer->batches, web_.api->limits.decompressed_bytes_max,
-                                 RecordDecoder(*web_.api, exchange_.caller))
+                                 RecordDecoder(*web_.api, exchange_.caller, topic_->topic->name,
+                                               scan_.query().decode_all))
                     : answer.status();
     if (!status.ok() && !scan_.SkipsDeleted(read, status)) {
       failing_cursor_ = read.cursor;

@@ -34,6 +34,7 @@ struct DecodedPart {
 struct DecodedRecord {
   std::optional<DecodedPart> key;
   std::optional<DecodedPart> value;
+  bool needed_schema = false;  // which can take long, also if nothing was decoded
 };
 // Returns null if the part wasn't decoded.
 inline const std::string* JsonIn(const std::optional<DecodedPart>& part) {

@@ -127,7 +127,11 @@ std::string ReadQueryParameter(const std::string& name, const std::string& text,
   if (name == "follow") return unless(ReadQuerySwitch(text, &query->follow), kSwitch);
   if (name == "uncommitted") return unless(ReadQuerySwitch(text, &query->uncommitted), kSwitch);
   if (name == "download") return unless(ReadQuerySwitch(text, &query->download), kSwitch);
-  if (name == "decode") return unless(ReadQuerySwitch(text, &query->decode), kSwitch);
+  if (name == "decode") {
+    query->decode_all = text == "all";
+    return unless(query->decode_all || ReadQuerySwitch(text, &query->decode),
+                  "Use true, false or all");
+  }
   if (name == "limit") return unless(ReadQueryCount(text, &query->limit), kCount);
   if (name == "scan_bytes") return unless(ReadQueryCount(text, &query->scan_bytes), kCount);
   if (name == "cut") return unless(ReadQueryCount(text, &query->cut), kCount);

@@ -56,6 +56,7 @@ struct RecordQuery {
   bool uncommitted = false;
   bool download = false;
   bool decode = true;
+  bool decode_all = false;  // also what schema::IsWrittenWith rejects
   int64_t limit = kNoQueryLimit;
   int64_t scan_bytes = kNoQueryLimit;
   int64_t cut = kNoQueryLimit;

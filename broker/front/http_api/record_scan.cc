@@ -124,7 +124,7 @@ absl::Status RecordScan::Scan(const Read& read, const storage::ReadResult& batch
     scanned_bytes_ += PayloadBytesOf(record);
     const DecodedRecord decoded = query_.decode && decode ? decode(record) : DecodedRecord();
     if (Accepts(record, decoded)) Write(record, decoded, read.partition, epoch);
-    const bool is_slow = query_.filter.pattern != nullptr || decoded.key || decoded.value;
+    const bool is_slow = query_.filter.pattern != nullptr || decoded.needed_schema;
     is_late = is_slow && clock_->Now() > turn_ends;
   };
   const RecordLimits limits = {read.offset, INT32_MAX, kScanWalkBytesMax, decompressed_bytes_max};

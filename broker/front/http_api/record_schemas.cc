@@ -68,19 +68,30 @@ absl::Status EncodePostedSide(const SchemaReader& reader, const std::string& sid
 }  // namespace
 
 DecodedRecord RecordDecoder::operator()(const Record& record) {
-  return {Decode(record.key, schema::LastHeader(record.headers, schema::kKeyHeader)),
-          Decode(record.value, schema::LastHeader(record.headers, schema::kValueHeader))};
+  return {Decode(record.key, schema::kKeyHeader, {topic_, "key", record.headers}),
+          Decode(record.value, schema::kValueHeader, {topic_, "value", record.headers}),
+          std::exchange(needed_schema_, false)};
 }
 
 std::optional<DecodedPart> RecordDecoder::Decode(std::optional<std::string_view> data,
-                                                 std::optional<std::string_view> header) {
-  const std::optional<schema::Framed> framed = data ? schema::Unframe(*data, header) : std::nullopt;
+                                                 std::string_view header,
+                                                 const schema::Place& place) {
+  const std::optional<schema::Framed> framed =
+      data ? schema::Unframe(*data, schema::LastHeader(place.headers, header)) : std::nullopt;
   const int32_t id = framed.has_value() ? reader_.IdOf(*framed) : 0;
   if (id == 0) return std::nullopt;
   if (parsed_.size() == kDecodersKeptMax) parsed_.clear();
   const auto [entry, is_new] = parsed_.try_emplace(id);
   if (is_new) entry->second = reader_.ParsedIfReadable(id);
   if (entry->second == nullptr) return std::nullopt;
+  needed_schema_ = true;
+  const metadata::SchemaRef stored = SchemaWithId(reader_.image().schemas(), id);
+  const auto is_in = [&](const std::string& subject) {
+    return reader_.UseIn(subject, *stored, /*with_deleted=*/true) != nullptr;
+  };
+  if (!decodes_all_ && !schema::IsWrittenWith(*entry->second, *framed, place, is_in)) {
+    return std::nullopt;
+  }
   return DecodedPart{id, entry->second->ToJson(framed->payload)};
 }
 

@@ -5,25 +5,33 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "broker/front/http_api/record_lines.h"
 #include "broker/service/schemas/schema_reader.h"
+#include "schema/subjects.h"
 
 namespace catamaran::broker {
 
 // Decodes the records of one fetch. A key or value that the caller can't decode stays as it is.
 class RecordDecoder {
  public:
-  RecordDecoder(const ServiceContext& context, const Caller& caller) : reader_(context, caller) {}
+  // `decodes_all`: also what schema::IsWrittenWith rejects.
+  RecordDecoder(const ServiceContext& context, const Caller& caller, std::string topic,
+                bool decodes_all)
+      : reader_(context, caller), topic_(std::move(topic)), decodes_all_(decodes_all) {}
 
   DecodedRecord operator()(const Record& record);
 
  private:
-  std::optional<DecodedPart> Decode(std::optional<std::string_view> data,
-                                    std::optional<std::string_view> header);
+  std::optional<DecodedPart> Decode(std::optional<std::string_view> data, std::string_view header,
+                                    const schema::Place& place);
 
   const SchemaReader reader_;
+  const std::string topic_;
+  const bool decodes_all_;
+  bool needed_schema_ = false;              // for the current record
   std::map<int32_t, ParsedSchema> parsed_;  // null: the caller can't use it
 };
 

@@ -54,7 +54,11 @@ class Consume : public Command {
                  "number of records: use 1 or more");
     DefineTemplate(flags, &options_.format,
                    "Format of a printed record, such as '%p %o %k{hex} %v\\n'. Default: '%v\\n'");
-    flags.Switch("--raw", &raw_, "Don't decode keys and values that name a schema");
+    flags.Switch("--raw", &raw_, "Don't decode keys and values that name a schema")
+        .Excludes({flags.Switch(
+            "--decode-all", &decodes_all_,
+            "Also decode keys and values whose schema has no subject that fits the topic, as in a "
+            "copy of another topic")});
     flags.Partitions(&options_.partitions);
     flags.Plain(
         "-k,--key", "TEXT", &filter_.key,
@@ -134,7 +138,7 @@ class Consume : public Command {
     RecordDecoder::Fetch fetch;
     if (!raw_) fetch = [this](const auto& query) { return registry_->GetSchema(query); };
     const auto note = [this](std::string_view text) { console_->Note(text); };
-    decoder_.emplace(fetch, note, &SystemClock());
+    decoder_.emplace(fetch, note, &SystemClock(), decodes_all_);
     return absl::OkStatus();
   }
 
@@ -222,7 +226,8 @@ class Consume : public Command {
     if (raw_) return false;
     // Numbers are common as plain keys, so they are no sign of a schema.
     const std::string& key = *filter_.key;
-    return (key.find_first_of("{[\"") != key.npos && IsJson(key)) || RequiresSchema(topic, "key") ||
+    return decodes_all_ || (key.find_first_of("{[\"") != key.npos && IsJson(key)) ||
+           RequiresSchema(topic, "key") ||
            registry_->DescribeSubject(options_.topic + "-key", /*include_deleted=*/true).ok();
   }
 
@@ -418,6 +423,7 @@ class Consume : public Command {
   ConsumeOptions options_;
   RecordFilter filter_;
   bool raw_ = false;
+  bool decodes_all_ = false;
   std::unique_ptr<client::SchemaRegistry> registry_;
   std::optional<RecordDecoder> decoder_;
   bool all_partitions_ = false;

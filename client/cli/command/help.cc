@@ -171,6 +171,10 @@ The default output, `-o wide`, `%k`, `%v`, `--key` and `--grep` then have its JS
 JSON, and `key_schema_id` and `value_schema_id`. Data that can't be decoded is printed as it is
 stored. `--raw` turns decoding off.
 
+A 64-bit number can look like a prefix with an id. So that prefix counts only if its schema is in
+the subject `TOPIC-key` or `TOPIC-value`, or in `NAME` or `TOPIC-NAME` for the name of its record.
+For a dead letter, the topic of its record counts, too. `--decode-all` decodes without this check.
+
 With `--value-subject` or `--value-schema-id`, `produce` reads each value as JSON and stores it
 encoded, after the schema's id. A null value stays null. The flags for keys do the same.
 

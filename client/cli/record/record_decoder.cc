@@ -2,8 +2,17 @@
 
 #include "client/cli/registry/schema_text.h"
 #include "client/cli/text.h"
+#include "schema/subjects.h"
 
 namespace catamaran::cli {
+namespace {
+
+std::string NameOfData(const client::ConsumedRecord& record, const char* side) {
+  return Cat("The ", side, " at offset ", record.offset.value(), " of ", record.topic, "-",
+             record.partition.value());
+}
+
+}  // namespace
 
 const DecodedData* RecordDecoder::DecodeSide(const client::ConsumedRecord& record,
                                              std::string_view data, Side* side) {
@@ -11,8 +20,20 @@ const DecodedData* RecordDecoder::DecodeSide(const client::ConsumedRecord& recor
   const std::optional<schema::Framed> framed =
       schema::Unframe(data, schema::LastHeader(record.headers, side->header));
   if (!framed.has_value() || (framed->guid.empty() && framed->id < 1)) return nullptr;
-  const Cached* cached = Find(*framed, side);
+  Cached* const cached = Find(*framed, record.topic, side);
   if (cached == nullptr) return nullptr;
+  const auto is_in = [&](const std::string& subject) { return cached->subjects.contains(subject); };
+  if (!decodes_all_ && cached->schema.ok() &&
+      !schema::IsWrittenWith(**cached->schema, *framed, {record.topic, side->name, record.headers},
+                             is_in)) {
+    cached->is_doubted = true;
+    if (std::exchange(has_noted_doubt_, true)) return nullptr;
+    note_(Cat(NameOfData(record, side->name), " seems to name schema ", cached->id,
+              ", which is neither in the subject ", record.topic, "-", side->name,
+              " nor in one for its record's name. Such data is printed as it is stored. "
+              "--decode-all decodes it."));
+    return nullptr;
+  }
   absl::StatusOr<std::string> json =
       cached->schema.ok() ? (*cached->schema)->ToJson(framed->payload) : cached->schema.status();
   if (!json.ok()) {
@@ -23,20 +44,25 @@ const DecodedData* RecordDecoder::DecodeSide(const client::ConsumedRecord& recor
   return &side->decoded;
 }
 
-const RecordDecoder::Cached* RecordDecoder::Find(const schema::Framed& framed, Side* side) {
-  std::pair<int32_t, std::string> name(framed.id, framed.guid);
+RecordDecoder::Cached* RecordDecoder::Find(const schema::Framed& framed, std::string_view topic,
+                                           Side* side) {
+  const std::tuple<int32_t, std::string_view, std::string_view, const Side*> name(
+      framed.id, framed.guid, topic, side);
   const auto found = cache_.find(name);
-  if (found != cache_.end() && found->second.schema.ok()) return &found->second;
+  Cached* const known =
+      found != cache_.end() && found->second.schema.ok() ? &found->second : nullptr;
+  if (known != nullptr && !known->is_doubted) return known;
   const MonotonicTime now = clock_->Now();
-  if (found != cache_.end() && now < found->second.retry_at) return nullptr;
+  if (found != cache_.end() && now < found->second.retry_at) return known;
   if (now < paused_until_ || side->misses_paid_at >= now + kMissesAtOnce * kMissInterval) {
-    return nullptr;
+    return known;
   }
   if (cache_.size() >= kCachedSchemasMax || cached_text_bytes_ >= kCachedTextBytesMax) {
     cache_.clear();
     cached_text_bytes_ = 0;
   }
-  const Cached& cached = cache_[std::move(name)] = LookUp(framed);
+  Cached& cached = cache_[decltype(cache_)::key_type(name)] =
+      LookUp(framed, Cat(topic, "-", side->name));
   if (cached.schema.ok()) return &cached;
   side->misses_paid_at = std::max(side->misses_paid_at, now) + kMissInterval;
   const Reason reason = ReasonOf(cached.schema.status());
@@ -51,24 +77,30 @@ const RecordDecoder::Cached* RecordDecoder::Find(const schema::Framed& framed, S
   return &cached;
 }
 
-RecordDecoder::Cached RecordDecoder::LookUp(const schema::Framed& framed) {
+RecordDecoder::Cached RecordDecoder::LookUp(const schema::Framed& framed,
+                                            const std::string& subject) {
   const absl::StatusOr<client::SchemaDescription> found =
       fetch_({.guid = framed.guid.empty() ? "" : schema::GuidText(framed.guid),
               .id = framed.id,
+              .subject = subject,  // the list of uses can be cut
               .include_deleted = true,
-              .with_dependencies = true});
+              .with_dependencies = true,
+              .with_uses = !decodes_all_ && framed.guid.empty()});
   const MonotonicTime retry_at = clock_->Now() + kRetryAfter;
   if (!found.ok()) return {found.status(), 0, retry_at};
   cached_text_bytes_ += found->schema.text.size();
   for (const auto& [name, text] : found->dependencies) cached_text_bytes_ += text.size();
-  return {ParseDescribed(*found), found->schema.id, retry_at};
+  Cached cached = {ParseDescribed(*found), found->schema.id, retry_at};
+  if (found->version.has_value()) cached.subjects.insert(found->version->subject);
+  for (const client::SchemaVersion& use : found->uses) cached.subjects.insert(use.subject);
+  for (const std::string& each : cached.subjects) cached_text_bytes_ += sizeof(each) + each.size();
+  return cached;
 }
 
 void RecordDecoder::NoteOnce(const client::ConsumedRecord& record, const Side& side,
                              const absl::Status& why) {
   if (!noted_.insert(ReasonOf(why)).second) return;
-  note_(Cat("The ", side.name, " at offset ", record.offset.value(), " of ", record.topic, "-",
-            record.partition.value(), " seems to name a schema, but can't be decoded. ",
+  note_(Cat(NameOfData(record, side.name), " seems to name a schema, but can't be decoded. ",
             Printable(FromAbsl(why.message())),
             " Such data is printed as it is stored. --raw turns decoding off."));
 }

@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <tuple>
 #include <utility>
 
 #include "base/clock.h"
@@ -26,7 +27,7 @@ class RecordDecoder {
   // fail at once, and then one in each interval. Keys and values are counted separately.
   static constexpr int kMissesAtOnce = 100;
   static constexpr Duration kMissInterval = std::chrono::milliseconds(100);
-  // How long a failure is remembered.
+  // How long a failure is remembered, and that no subject of a schema fits the topic.
   static constexpr Duration kRetryAfter = std::chrono::seconds(30);
 
   using Fetch =
@@ -34,8 +35,12 @@ class RecordDecoder {
   using Note = std::function<void(std::string_view)>;
 
   // Without `fetch`, it decodes nothing. `note` gets the first failure of each kind.
-  RecordDecoder(Fetch fetch, Note note, Clock* clock)
-      : fetch_(std::move(fetch)), note_(std::move(note)), clock_(clock) {}
+  // `decodes_all`: also what schema::IsWrittenWith rejects.
+  RecordDecoder(Fetch fetch, Note note, Clock* clock, bool decodes_all = false)
+      : fetch_(std::move(fetch)),
+        note_(std::move(note)),
+        clock_(clock),
+        decodes_all_(decodes_all) {}
 
   // The view is valid until the next call. What can't be decoded stays as it is.
   RecordView Decode(const client::ConsumedRecord& record) {
@@ -68,25 +73,30 @@ class RecordDecoder {
   struct Cached {
     absl::StatusOr<std::shared_ptr<const schema::Schema>> schema;
     int32_t id = 0;
-    MonotonicTime retry_at;  // of a failure
+    MonotonicTime retry_at;               // of a failure
+    std::set<std::string> subjects = {};  // that have it
+    bool is_doubted = false;              // none of them fitted a record, which is a failure
   };
 
   const DecodedData* DecodeSide(const client::ConsumedRecord& record, std::string_view data,
                                 Side* side);
   // Null: the registry can't be asked now.
-  const Cached* Find(const schema::Framed& framed, Side* side);
-  Cached LookUp(const schema::Framed& framed);
+  Cached* Find(const schema::Framed& framed, std::string_view topic, Side* side);
+  Cached LookUp(const schema::Framed& framed, const std::string& subject);
   void NoteOnce(const client::ConsumedRecord& record, const Side& side, const absl::Status& why);
 
   Fetch fetch_;
   const Note note_;
   Clock* const clock_;
+  const bool decodes_all_;
   Side key_{"key", schema::kKeyHeader};
   Side value_{"value", schema::kValueHeader};
-  std::map<std::pair<int32_t, std::string>, Cached> cache_;  // by id and GUID
+  // By id, GUID, topic and side: a schema can join another subject after its first look-up.
+  std::map<std::tuple<int32_t, std::string, std::string, const Side*>, Cached, std::less<>> cache_;
   size_t cached_text_bytes_ = 0;
   MonotonicTime paused_until_;  // after a look-up without an answer
   std::set<Reason> noted_;
+  bool has_noted_doubt_ = false;
 };
 
 }  // namespace catamaran::cli

@@ -120,8 +120,8 @@ export async function locate(topic: string, partitions: number[], from: string, 
 }
 
 /** Null if the offset has no record. */
-export async function readRecord(topic: string, partition: number, offset: number, cut: number, signal: AbortSignal) {
-  const params = { partition, from: offset, until: offset + 1, cut, uncommitted: "true" };
+export async function readRecord(topic: string, partition: number, offset: number, more: Params, signal: AbortSignal) {
+  const params = { partition, from: offset, until: offset + 1, uncommitted: "true", ...more };
   let record: StoredRecord | null = null;
   for await (const events of readEvents(topic, params, signal)) {
     record ??= events.find((event) => event.type === "record")?.data ?? null;

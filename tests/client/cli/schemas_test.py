@@ -186,9 +186,9 @@ class SchemasTest(unittest.TestCase):
 
     def test_keys_with_a_schema_are_found_in_any_partition(self) -> None:
         self.cli("topic create by-id by-name -p 4")
-        self.register("ids", car({"name": "id", "type": "int"}))
+        self.register("by-id-Car", car({"name": "id", "type": "int"}))
         self.register("by-name-key", '"string"')
-        for topic, subject, stored, typed in (("by-id", "ids", '{"id":N}', '{"id": N}'),
+        for topic, subject, stored, typed in (("by-id", "by-id-Car", '{"id":N}', '{"id": N}'),
                                               ("by-name", "by-name-key", '"kN"', "kN")):
             self.cli(f"produce {topic} --key-separator = --key-subject {subject}",
                      stdin="".join(f"{stored}=N\n".replace("N", n) for n in "012345"))
@@ -208,7 +208,7 @@ class SchemasTest(unittest.TestCase):
         done = self.cli("produce new --json --key-subject old-key --value-subject new-value",
                         stdin=self.out("consume old --offset start:end -o json"))
         self.assertIn(b"only checked to be valid JSON", done.stderr)
-        self.assertEqual(self.out("consume new --offset start:end -f %k=%v;"), '7={"seats":2};8=;')
+        self.assertEqual(self.out("consume new --offset start:end --decode-all -f %k=%v;"), '7={"seats":2};8=;')
         self.assertEqual(self.cli("consume new -n 1 --raw -f %v").stdout, prefix(new) + b'{"seats":2}')
         self.assertEqual(self.cli("produce new -q --value-subject new-value", stdin="{}").stderr, b"")
         self.assertIn("jq -c", self.refusal("produce old --value-subject old-value", 2, '{\n"seats": 2\n}')["hint"])
@@ -280,7 +280,22 @@ class SchemasTest(unittest.TestCase):
                   '{"a":1}': "objects"}
         for value, subject in values.items():
             self.cli(f"produce formats --value-subject {subject}", stdin=value)
-        self.assertEqual(self.out("consume formats --offset start:end").split(), list(values))
+        self.assertEqual(self.out("consume formats --offset start:end --decode-all").split(), list(values))
+
+    def test_a_number_that_looks_like_a_schema_id_is_decoded_only_on_request(self) -> None:
+        self.cli("topic create accounts -p 1")
+        number = prefix(self.register("elsewhere-value", '"long"')) + b"\x81\x81\x01"
+        self.cli("queue create accounts --topic accounts")
+        self.cli("produce accounts -f %v{hex}\\n", stdin=f"{number.hex()}\n" * 2)
+        read = "consume accounts --offset start:end -f %v;"
+        done = self.cli(read)
+        self.assertEqual((done.stdout, done.stderr.count(b"--decode-all")), ((number + b";") * 2, 1))
+        self.assertEqual(self.out(read + " --decode-all"), "-8257;" * 2)
+        self.assertEqual(self.out("queue receive accounts -n 1 --decode-all"), "-8257\n")
+        self.cli(read + " --decode-all --raw", code=2)
+        self.register("accounts-value", '"long"')
+        self.cli("schema delete accounts-value --yes")
+        self.assertEqual(self.out(read), "-8257;" * 2)
 
     def test_a_header_names_the_schema_and_other_data_stays(self) -> None:
         self.cli("topic create framed -p 1")

@@ -52,8 +52,12 @@ class QueueReceive : public Command {
                  kExpected);
     const Flag format =
         DefineTemplate(flags, &format_, "Format of a printed record. Default: '%v\\n'");
-    const Flag raw =
-        flags.Switch("--raw", &raw_, "Don't decode keys and values that name a schema");
+    Flag raw = flags.Switch("--raw", &raw_, "Don't decode keys and values that name a schema");
+    const Flag all = flags.Switch(
+        "--decode-all", &decodes_all_,
+        "Also decode keys and values whose schema has no subject that fits the topic, as in a "
+        "copy of another topic");
+    raw.Excludes({all});
     flags.Number("--concurrency", &concurrency_, 1, KillGroupAtExit::kGroupsMax,
                  "How many records are locked at once, and how many commands run. Default: 1 with "
                  "--exec, otherwise 100");
@@ -69,7 +73,7 @@ class QueueReceive : public Command {
               "code 0 accepts the record, and any other one releases it. The variables "
               "CATAMARAN_QUEUE, _TOPIC, _PARTITION, _OFFSET, _DELIVERY_COUNT and _KEY describe the "
               "record. All later words belong to the command")
-        .Excludes({format, raw});
+        .Excludes({format, raw, all});
   }
 
   absl::Status Validate() override {
@@ -183,7 +187,7 @@ class QueueReceive : public Command {
       MutexLock lock(&mu_);
       console_->Note(text);
     };
-    RecordDecoder decoder(fetch, note, &SystemClock());
+    RecordDecoder decoder(fetch, note, &SystemClock(), decodes_all_);
     console_->WriteOut(RecordHeadings(format_, console_->format()));
     for (int64_t count = 0;
          count != options_.records_max && !console_->out_broken() && !ShouldStop();) {
@@ -256,6 +260,7 @@ class QueueReceive : public Command {
   std::optional<Duration> wait_;
   std::optional<RecordTemplate> format_;
   bool raw_ = false;
+  bool decodes_all_ = false;
   std::optional<int32_t> concurrency_;
   Duration timeout_ = std::chrono::minutes(5);
   std::vector<int32_t> reject_on_;

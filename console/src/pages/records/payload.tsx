@@ -10,12 +10,17 @@ export interface Payload {
   /** In bytes, before it was cut. */
   size: number;
   isCut: boolean;
+  /** It's valid UTF-8, but probably binary, such as a small 64-bit number. */
+  hasControls: boolean;
 }
+
+/** A control character other than a tab or a line break. */
+const CONTROL = /[^\P{Cc}\t\n\r]/u;
 
 function payload(text?: string | null, base64?: string, fullSize?: number): Payload {
   const data = base64 === undefined ? (text ?? null) : fromBase64(base64);
   const size = fullSize ?? (typeof data === "string" ? new TextEncoder().encode(data) : data)?.length ?? 0;
-  return { data, size, isCut: fullSize !== undefined };
+  return { data, size, isCut: fullSize !== undefined, hasControls: CONTROL.test(text ?? "") };
 }
 
 export const keyOf = (record: StoredRecord) => payload(record.key, record.key_base64, record.key_bytes);
@@ -25,7 +30,8 @@ export const valueIn = (part: StoredRecord | Header) => payload(part.value, part
 /** The JSON that the broker has decoded with a schema. Undefined if the part has none. */
 export function decodedIn(record: StoredRecord, part: "key" | "value"): Payload | undefined {
   const json = record[`${part}_decoded`];
-  return json === undefined ? undefined : payload(json, undefined, record[`${part}_decoded_bytes`]);
+  if (json === undefined) return undefined;
+  return { ...payload(json, undefined, record[`${part}_decoded_bytes`]), hasControls: false };
 }
 
 export const Absent = ({ data }: Pick<Payload, "data">) => (
@@ -33,13 +39,13 @@ export const Absent = ({ data }: Pick<Payload, "data">) => (
 );
 
 /** On one line. */
-export function Inline({ of: { data, size, isCut } }: { of: Payload }) {
+export function Inline({ of: { data, size, isCut, hasControls } }: { of: Payload }) {
   if (data === null || size === 0) return <Absent data={data} />;
   const more = isCut && "…";
-  if (typeof data !== "string") {
+  if (typeof data !== "string" || hasControls) {
     return (
       <>
-        <span class="absent">hex</span> {toHex(data)}
+        <span class="absent">hex</span> {toHex(typeof data === "string" ? new TextEncoder().encode(data) : data)}
         {more}
       </>
     );
@@ -53,13 +59,13 @@ export function Inline({ of: { data, size, isCut } }: { of: Payload }) {
   );
 }
 
+type Formats = Partial<Record<"JSON" | "Text" | "Hex", () => ComponentChildren>>;
+
 /** The ways to show the data at length, by their names. The first one is the best. */
-export function formatsOf({ data, isCut }: Payload): Partial<Record<"JSON" | "Text" | "Hex", () => ComponentChildren>> {
+export function formatsOf({ data, isCut, hasControls }: Payload): Formats {
   if (typeof data !== "string") return data ? { Hex: () => hexDump(data) } : {};
+  const [Text, Hex] = [() => data, () => hexDump(new TextEncoder().encode(data))];
+  if (hasControls) return { Hex, Text };
   const tokens = tokenize(data, isCut);
-  return {
-    ...(tokens && { JSON: () => colored(indent(tokens)) }),
-    Text: () => data,
-    Hex: () => hexDump(new TextEncoder().encode(data)),
-  };
+  return { ...(tokens && { JSON: () => colored(indent(tokens)) }), Text, Hex };
 }

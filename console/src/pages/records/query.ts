@@ -16,6 +16,8 @@ export interface Query {
   q: string;
   by: keyof typeof MATCHES;
   in: keyof typeof PLACES;
+  /** "all": also data whose schema has no subject that fits the topic. */
+  decode: "" | "all";
 }
 
 export function useQuery(): Query {
@@ -29,6 +31,7 @@ export function useQuery(): Query {
     q: text("q"),
     by: oneOf("by", MATCHES, "filter"),
     in: oneOf("in", PLACES, ""),
+    decode: text("decode") === "all" ? "all" : "",
   };
 }
 
@@ -37,7 +40,7 @@ export const hasPlace = ({ by }: Query) => by === "filter" || by === "regex";
 /** The parameters of the records route that select partitions and records. */
 export function selectionOf(query: Query, partitionCount: number): Params {
   const partition = query.partition || (partitionCount > PARTITIONS_MAX ? `0-${PARTITIONS_MAX - 1}` : "");
-  return { partition, [query.by]: query.q, in: query.q && hasPlace(query) ? query.in : "" };
+  return { partition, decode: query.decode, [query.by]: query.q, in: query.q && hasPlace(query) ? query.in : "" };
 }
 
 /** How many offsets of each partition are "the newest": about 500 in all. */
@@ -51,5 +54,6 @@ export function consumeWords(topic: string, query: Query, offset: string): Words
   if (q && (by === "where" || (hasPlace(query) && query.in))) return undefined;
   const pattern = by === "filter" ? q.replace(/[\\.+*?()|[\]{}^$]/g, "\\$&") : q;
   const search = by === "key" ? ["--key", q, !query.partition && "--all-partitions"] : ["--grep", pattern];
-  return ["consume", topic, "--offset", offset, flag("--partition", query.partition), q !== "" && search, "-o", "json"];
+  const flags = [flag("--partition", query.partition), q !== "" && search, query.decode && "--decode-all"];
+  return ["consume", topic, "--offset", offset, flags, "-o", "json"];
 }

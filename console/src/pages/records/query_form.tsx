@@ -2,7 +2,7 @@ import { useLayoutEffect, useState } from "preact/hooks";
 import { localTime, TIME_ZONE } from "../../lib/format";
 import { linkWith, navigate } from "../../lib/route";
 import { Button } from "../../ui/button";
-import { Input, Select, submitting } from "../../ui/form";
+import { Checkbox, Input, Select, submitting } from "../../ui/form";
 import { hasPlace, MATCHES, PLACES, type Query } from "./query";
 
 const HOUR_MS = 3_600_000;
@@ -20,7 +20,7 @@ function startOf(from: string): keyof typeof STARTS {
   return from.startsWith("@") ? "time" : "offset";
 }
 
-/** The choice of the start takes effect at once, and everything else when the form is submitted. */
+/** The start and the decoding take effect at once, and everything else when the form is submitted. */
 export function QueryForm({ query, partitionCount }: { query: Query; partitionCount: number }) {
   const [draft, setDraft] = useState(query);
   const [start, setStart] = useState(startOf(query.from));
@@ -77,6 +77,7 @@ export function QueryForm({ query, partitionCount }: { query: Query; partitionCo
         <Select label="In" options={PLACES} value={draft.in} onChange={(place) => edit({ in: place })} />
       )}
       <Button>Apply</Button>
+      <Checkbox label="Decode all" value={!!query.decode} onChange={(all) => apply({ decode: all ? "all" : "" })} />
     </form>
   );
 }

@@ -29,7 +29,7 @@ function Part({ title, stored, decoded, schemaId, misfit }: PartProps) {
   const textOf = (view: string) => {
     const shown = decoded && view !== "Bytes" ? decoded.data : data;
     if (typeof shown !== "string") return shown ? toHex(shown) : "";
-    return view === "Bytes" ? toHex(new TextEncoder().encode(shown)) : shown;
+    return view === "Bytes" || view === "Hex" ? toHex(new TextEncoder().encode(shown)) : shown;
   };
   return (
     <section>
@@ -53,9 +53,9 @@ function Part({ title, stored, decoded, schemaId, misfit }: PartProps) {
   );
 }
 
-function Details({ topic, record }: { topic: string; record: StoredRecord }) {
+function Details({ topic, record, decode }: { topic: string; record: StoredRecord; decode: string }) {
   const { partition, offset, headers } = record;
-  const range = { partition, from: offset, until: offset + 1 };
+  const range = { partition, from: offset, until: offset + 1, decode };
   const download = (text: string, format: string) => (
     <a class="button" href={recordsPath(topic, { ...range, format, download: "true" })} download>
       <Icon name="download" />
@@ -99,18 +99,39 @@ function Details({ topic, record }: { topic: string; record: StoredRecord }) {
         {download("Record as JSON", "json")}
       </div>
       <Command
-        words={["consume", topic, "--partition", partition, "--offset", `${offset}:${offset + 1}`, "-o", "json"]}
+        words={[
+          "consume",
+          topic,
+          "--partition",
+          partition,
+          "--offset",
+          `${offset}:${offset + 1}`,
+          decode && "--decode-all",
+          "-o",
+          "json",
+        ]}
         request={{ path: recordsPath(topic, range) }}
       />
     </>
   );
 }
 
-export function RecordDetails({ topic, partition, offset }: { topic: string; partition: number; offset: number }) {
-  const answer = usePoll((signal) => readRecord(topic, partition, offset, SHOWN_BYTES, signal), "", ONCE);
+interface RecordDetailsProps {
+  topic: string;
+  partition: number;
+  offset: number;
+  decode: string;
+}
+
+export function RecordDetails({ topic, partition, offset, decode }: RecordDetailsProps) {
+  const answer = usePoll(
+    (signal) => readRecord(topic, partition, offset, { cut: SHOWN_BYTES, decode }, signal),
+    decode,
+    ONCE,
+  );
   const { data } = answer;
   // The page behind renders with each record that arrives.
-  const details = useMemo(() => data && <Details topic={topic} record={data} />, [data]);
+  const details = useMemo(() => data && <Details topic={topic} record={data} decode={decode} />, [data]);
   return (
     <Dialog title={`${topic}-${partition}, offset ${offset}`} style="drawer">
       <div class="stack">

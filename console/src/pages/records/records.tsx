@@ -137,7 +137,13 @@ export function Records({ topic, canProduce, hasSchema }: { topic: Topic; canPro
       )}
       {opened && (
         <Closing onClose={() => setParams({ record: "" })}>
-          <RecordDetails key={opened[0]} topic={topic.name} partition={Number(opened[1])} offset={Number(opened[2])} />
+          <RecordDetails
+            key={opened[0]}
+            topic={topic.name}
+            partition={Number(opened[1])}
+            offset={Number(opened[2])}
+            decode={query.decode}
+          />
         </Closing>
       )}
     </Card>

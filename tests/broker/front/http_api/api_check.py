@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """The API on listen.console, with three brokers that need no login."""
 
+import base64
 import contextlib
 import gzip
 import http.client
@@ -69,6 +70,16 @@ class Api(unittest.TestCase):
         self.assertEqual(len(self.web.values(topic, "limit=10")), 10)
         fetched = self.web.call("ConsumerService/Fetch", topic=topic, partition=places[0]["partition"], maxRecords=1)
         self.assertEqual((fetched["records"][0]["value"], fetched["next_offset"]), ("MA==", "1"))
+
+    def test_a_number_that_looks_like_a_schema_id_is_decoded_only_on_request(self):
+        topic = self.create(1)
+        schema = self.web.call("SchemaService/RegisterSchema", subject="elsewhere-key",
+                               schema={"format": "SCHEMA_FORMAT_AVRO", "text": '"long"'})["schema"]
+        number = {"key_base64": base64.b64encode(((schema["id"] << 24) + 0x818101).to_bytes(8, "big")).decode()}
+        self.web.post(topic, number, {**number, "headers": [{"key": "__dlq.errors.topic", "value": "elsewhere"}]})
+        for query, decoded in (("", [None, "-8257"]), ("decode=all", ["-8257"] * 2), ("decode=false", [None] * 2)):
+            lines = self.web.ask(f"/api/topics/{topic}/records?{query}").lines()
+            self.assertEqual([each.get("key_decoded") for each in lines], decoded, query)
 
     def test_offsets_and_times_choose_the_records(self):
         topic = self.create(1)

@@ -228,6 +228,7 @@ class Routes(unittest.TestCase):
     def test_a_key_is_found_as_people_write_it_and_a_broken_value_says_why(self):
         self.web.call("TopicService/CreateTopic", name="keys")
         text, car = self.ask.register("keys-key", '"string"'), self.ask.register("keys-value", record("Car", PLATE))
+        self.ask.register("keys-Car", record("Car", PLATE))  # so that it also fits the keys
         path = "/api/topics/keys/records"
         broken = base64.b64encode(b"\0" + car.to_bytes(4, "big") + b"\x7e").decode()
         for schema_id, key, asked in ((text, '"k1"', "k1"), (car, '{"plate":"TX"}', '{"plate":+"TX"}')):
@@ -292,7 +293,7 @@ class Rights(unittest.TestCase):
 
         web.ask(f"/api/topics/cars/records?value_schema_id={secret}", {"value": {"plate": "TX"}})
         for user, sees in (("admin", True), ("ada", False)):
-            [seen] = Web(broker, basic(user, PASSWORD)).ask("/api/topics/cars/records").lines()
+            [seen] = Web(broker, basic(user, PASSWORD)).ask("/api/topics/cars/records?decode=all").lines()
             self.assertEqual("value_decoded" in seen, sees)
         brokers.wait_for("the audit log", lambda: any(
             (event["action"], event["principal"]) == ("register_schema", "User:ada")
