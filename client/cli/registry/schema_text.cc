@@ -143,9 +143,10 @@ std::string ReferenceText(const client::SchemaReference& reference) {
 }
 
 std::optional<client::SchemaFormat> FormatOfFile(std::string_view path) {
-  if (path.ends_with(".avsc")) return client::SchemaFormat::kAvro;
-  if (path.ends_with(".proto")) return client::SchemaFormat::kProtobuf;
-  if (path.ends_with(".json")) return client::SchemaFormat::kJson;
+  const std::string name = absl::AsciiStrToLower(ToAbsl(path));
+  if (name.ends_with(".avsc")) return client::SchemaFormat::kAvro;
+  if (name.ends_with(".proto")) return client::SchemaFormat::kProtobuf;
+  if (name.ends_with(".json")) return client::SchemaFormat::kJson;
   return std::nullopt;
 }
 

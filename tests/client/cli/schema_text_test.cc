@@ -56,6 +56,12 @@ TEST(SchemaTextTest, OtherTextsKeepTheirLinesAndAreSafeForATerminal) {
             "a {\n\tb\\x1b\n}\n");
 }
 
+TEST(SchemaTextTest, AFileEndingCountsInAnyCase) {
+  EXPECT_EQ(FormatOfFile("CAR.AVSC"), client::SchemaFormat::kAvro);
+  EXPECT_EQ(FormatOfFile("car.Proto"), client::SchemaFormat::kProtobuf);
+  EXPECT_EQ(FormatOfFile("car.JSON"), client::SchemaFormat::kJson);
+}
+
 TEST(SchemaTextTest, DistantChangesAreInSeparateHunks) {
   EXPECT_EQ(DiffLines(OneALine("abcdefghijklm"), OneALine("Abcdefghijkm")),
             "@@ -1,4 +1,4 @@\n-a\n+A\n b\n c\n d\n@@ -9,5 +9,4 @@\n i\n j\n k\n-l\n m\n");
