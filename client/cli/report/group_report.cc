@@ -48,7 +48,7 @@ std::optional<int64_t> LagOf(const GroupProgress& position) {
   return position.log_end_offset == Offset(0) ? 0 : position.lag_records;
 }
 
-std::string_view CauseText(LagCause cause) {
+std::string_view CauseText(LagCause cause, bool has_commit) {
   switch (cause) {
     case LagCause::kNone:
       return "";
@@ -61,7 +61,9 @@ std::string_view CauseText(LagCause cause) {
     case LagCause::kMemberSilent:
       return "the member sends no heartbeats";
     case LagCause::kNothingStored:
-      return "the member commits no offsets: it is stuck or slow";
+      // Some programs are assigned partitions whose offsets they never commit.
+      return has_commit ? "the member commits no offsets: it is stuck or slow"
+                        : "no offset is committed";
     case LagCause::kReadsTooSlowly:
       return "the member reads more slowly than producers write, or is catching up";
     case LagCause::kOpenTransaction:
@@ -162,8 +164,25 @@ Row PositionRow(const GroupDescription& group, const GroupProgress& position, Ti
           .As(lags ? FormatDuration(*position.lag) : ""),
       Column("MEMBER", "member_id", position.member_id)
           .As(reader == nullptr ? "" : ShortName(*reader)),
-      Column("CAUSE", "lag_cause", LagCauseName(cause)).As(std::string(CauseText(cause))),
+      Column("CAUSE", "lag_cause", LagCauseName(cause))
+          .As(std::string(CauseText(cause, committed.has_value()))),
       Field("open_transaction", OpenTransactionOf(position, transactions))};
+}
+
+std::string TotalLagText(const GroupDescription& group) {
+  int64_t records = 0, uncommitted = 0;
+  for (const GroupProgress& position : group.positions) {
+    const std::optional<int64_t> lag = LagOf(position);
+    if (!lag.has_value() &&
+        (position.committed.has_value() || !position.log_end_offset.has_value())) {
+      return "unknown for some partitions";
+    }
+    records += lag.value_or(0);
+    if (!lag.has_value()) ++uncommitted;
+  }
+  return Cat(Plural(records, "record"), " in ",
+             Plural(std::ssize(group.positions) - uncommitted, "partition"),
+             uncommitted > 0 ? Cat("; no offset is committed for ", uncommitted, " more") : "");
 }
 
 Report DescribeGroup(const GroupDescription& group, TimestampMs now,
@@ -180,10 +199,7 @@ Report DescribeGroup(const GroupDescription& group, TimestampMs now,
        Field("group_epoch", group.group_epoch), Field("assignor", group.assignor),
        Column("Coordinator", "coordinator_broker_id", group.coordinator)
            .As(Cat("broker ", group.coordinator.value())),
-       Column("Lag", "lag_records", lag)
-           .As(lag.has_value() ? Cat(Plural(*lag, "record"), " in ",
-                                     Plural(std::ssize(group.positions), "partition"))
-                               : "unknown for some partitions"),
+       Column("Lag", "lag_records", lag).As(TotalLagText(group)),
        Field("missing_topics", group.missing_topics), Field("members", members.document),
        Field("offsets", positions.document)});
   if (!group.members.empty()) report.Append(members);

@@ -174,6 +174,16 @@ TEST(GroupReport, AMemberIsNotBlamedForRecordsThatJustArrived) {
   EXPECT_EQ(CauseOf(group), LagCause::kNone);
 }
 
+TEST(GroupReport, AMemberIsNotBlamedForAPartitionWithoutACommit) {
+  GroupDescription group = Billing();
+  group.positions[1].member_id = group.members[0].member_id;
+  group.positions[1].lag_records.reset();
+  const std::string table = GroupDescribeReport({group}, kReportTime).table;
+  EXPECT_THAT(table, HasSubstr("5 records in 1 partition; no offset is committed for 1 more\n"));
+  EXPECT_THAT(table, HasSubstr("  no offset is committed\n"));
+  EXPECT_THAT(table, Not(HasSubstr("stuck")));
+}
+
 TEST(GroupReport, TheListHasTheLagWhereItIsKnown) {
   const Report report =
       GroupListReport({{{"billing"}, {"other"}}}, {{"billing", LagOfGroup(Billing())}});

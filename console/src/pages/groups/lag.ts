@@ -31,6 +31,7 @@ export function causeOfLag(group: Group, position: Position): string {
   }
   if (Number(member.last_heartbeat_ago_ms) > SILENT_AFTER_MS) return "The member sends no heartbeats.";
   if (Number(position.lag_ms) >= 0 && Number(position.lag_ms) <= USUAL_LAG_MAX_MS) return "";
+  if (Number(committed?.offset ?? -1) < 0) return "No offset is committed.";
   return Date.now() - Number(position.committed_at_ms) <= NO_COMMIT_AFTER_MS
     ? "The member reads more slowly than producers write, or is catching up."
     : "The member commits no offsets: it is stuck or slow.";
