@@ -4,7 +4,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
-#include "schema/wire.h"
+#include "schema/subjects.h"
 
 namespace catamaran::broker {
 namespace {
@@ -68,16 +68,16 @@ absl::Status EncodePostedSide(const SchemaReader& reader, const std::string& sid
 }  // namespace
 
 DecodedRecord RecordDecoder::operator()(const Record& record) {
-  return {Decode(record.key, schema::kKeyHeader, {topic_, "key", record.headers}),
-          Decode(record.value, schema::kValueHeader, {topic_, "value", record.headers}),
+  return {Decode(record.key, schema::kKeyHeader, "key", record),
+          Decode(record.value, schema::kValueHeader, "value", record),
           std::exchange(needed_schema_, false)};
 }
 
 std::optional<DecodedPart> RecordDecoder::Decode(std::optional<std::string_view> data,
-                                                 std::string_view header,
-                                                 const schema::Place& place) {
+                                                 std::string_view header, const char* side,
+                                                 const Record& record) {
   const std::optional<schema::Framed> framed =
-      data ? schema::Unframe(*data, schema::LastHeader(place.headers, header)) : std::nullopt;
+      data ? schema::Unframe(*data, schema::LastHeader(record.headers, header)) : std::nullopt;
   const int32_t id = framed.has_value() ? reader_.IdOf(*framed) : 0;
   if (id == 0) return std::nullopt;
   if (parsed_.size() == kDecodersKeptMax) parsed_.clear();
@@ -89,7 +89,8 @@ std::optional<DecodedPart> RecordDecoder::Decode(std::optional<std::string_view>
   const auto is_in = [&](const std::string& subject) {
     return reader_.UseIn(subject, *stored, /*with_deleted=*/true) != nullptr;
   };
-  if (!decodes_all_ && !schema::IsWrittenWith(*entry->second, *framed, place, is_in)) {
+  if (!decodes_all_ &&
+      !schema::IsWrittenWith(*entry->second, *framed, topic_, side, record.headers, is_in)) {
     return std::nullopt;
   }
   return DecodedPart{id, entry->second->ToJson(framed->payload)};

@@ -10,7 +10,6 @@
 
 #include "broker/front/http_api/record_lines.h"
 #include "broker/service/schemas/schema_reader.h"
-#include "schema/subjects.h"
 
 namespace catamaran::broker {
 
@@ -26,7 +25,7 @@ class RecordDecoder {
 
  private:
   std::optional<DecodedPart> Decode(std::optional<std::string_view> data, std::string_view header,
-                                    const schema::Place& place);
+                                    const char* side, const Record& record);
 
   const SchemaReader reader_;
   const std::string topic_;

@@ -24,7 +24,7 @@ const DecodedData* RecordDecoder::DecodeSide(const client::ConsumedRecord& recor
   if (cached == nullptr) return nullptr;
   const auto is_in = [&](const std::string& subject) { return cached->subjects.contains(subject); };
   if (!decodes_all_ && cached->schema.ok() &&
-      !schema::IsWrittenWith(**cached->schema, *framed, {record.topic, side->name, record.headers},
+      !schema::IsWrittenWith(**cached->schema, *framed, record.topic, side->name, record.headers,
                              is_in)) {
     cached->is_doubted = true;
     if (std::exchange(has_noted_doubt_, true)) return nullptr;
