@@ -31,7 +31,7 @@ int IndexOfName(const char* const (&names)[kCount], std::string_view value) {
   return found == names + kCount ? -1 : static_cast<int>(found - names);
 }
 
-// Calls `read(name, value)` for each member that isn't null.
+// Calls `read(name, value)` for each member.
 template <class Read>
 absl::Status ReadRegistryBody(std::string_view body, const Read& read) {
   if (body.starts_with("\xEF\xBB\xBF")) body.remove_prefix(3);
@@ -40,7 +40,7 @@ absl::Status ReadRegistryBody(std::string_view body, const Read& read) {
     return MakeError(Reason::kInvalidArgument, "The body must be one JSON object, in UTF-8.");
   }
   for (JsonParts part(object); part.Next();) {
-    if (part.value() != "null") CATAMARAN_RETURN_IF_ERROR(read(part.name(), part.value()));
+    CATAMARAN_RETURN_IF_ERROR(read(part.name(), part.value()));
   }
   return absl::OkStatus();
 }
@@ -64,6 +64,13 @@ absl::Status ReadReferences(std::string_view list, v1::Schema* out) {
 absl::Status ReadSchemaMember(const std::string& name, std::string_view value,
                               v1::RegisterSchemaRequest* request) {
   v1::Schema& out = *request->mutable_schema();
+  if (value == "null") return absl::OkStatus();
+  if (((name == "schemaTagsToAdd" || name == "schemaTagsToRemove") && JsonParts(value).Next()) ||
+      (name == "propagateSchemaTags" && value == "true")) {
+    return SchemaError(SchemaCode::kNotPermitted,
+                       Cat("This registry doesn't edit tags, so it doesn't support \"", name,
+                           "\". Write the tags into the schema's text."));
+  }
   if (name == "references") return ReadReferences(value, &out);
   if (name == "schema") out.set_text(JsonStringOf(value).value_or(""));
   if (name == "guid") out.set_guid(JsonStringOf(value).value_or("?"));
@@ -84,6 +91,39 @@ absl::Status ReadSchemaMember(const std::string& name, std::string_view value,
   // Clients send -1 for "none".
   name == "id" ? out.set_id(std::max(*number, 0)) : request->set_version(std::max(*number, 0));
   return absl::OkStatus();
+}
+
+absl::Status ReadConfigMember(const std::string& name, std::string_view value, SettingsBody* body) {
+  constexpr const char* kPolicyNames[] = {"", "STRICT", "LENIENT"};
+  const bool is_null = value == "null";
+  const bool is_flag = is_null || value == "true" || value == "false";
+  v1::SchemaSettings& out = is_null ? body->cleared : body->set;
+  if (name == "compatibility" || name == "compatibilityLevel") {
+    const int level = IndexOfName(metadata::kCompatibilityNames, value);
+    out.set_compatibility(static_cast<v1::SchemaCompatibility>(level));  // -1 can't be set
+  } else if (name == "normalize" && is_flag) {
+    out.set_normalize(value == "true");
+  } else if (name == "validateNewSchemas" && is_flag) {
+    out.set_validate_new(value == "true");
+  } else if (name == "compatibilityPolicy" && (is_null || IndexOfName(kPolicyNames, value) > 0)) {
+    out.set_lenient(IndexOfName(kPolicyNames, value) == 2);
+  } else if ((name == "validateFields" || name == "validateRules") && value == "false") {
+    const std::string member = Cat("\"", name, "\":false");
+    std::erase(body->unchanged, member);
+    body->unchanged.push_back(member);
+  } else if (!is_null && value != R"("")" && (value != "false" || name == "compatibilityPolicy")) {
+    return SchemaError(
+        SchemaCode::kBadCompatibility,
+        Cat("This registry doesn't support \"", Shown(name.substr(0, 50)),
+            "\": ", Shown(value.substr(0, 50)),
+            R"(. It has "compatibility", "normalize" and "validateNewSchemas" (true or false),)"
+            R"( and "compatibilityPolicy" (STRICT or LENIENT).)"));
+  }
+  return absl::OkStatus();
+}
+
+std::string TimeMemberOf(const v1::SchemaVersion& version) {
+  return version.registered_at_ms() == 0 ? "" : Cat(",\"ts\":", version.registered_at_ms());
 }
 
 // Of an error that has no number of its own.
@@ -141,41 +181,55 @@ absl::StatusOr<v1::RegisterSchemaRequest> ParseSchemaBody(std::string_view body)
                      R"(The body needs "schema", with the schema's text as a JSON string.)");
 }
 
-absl::StatusOr<v1::SchemaSettings> ParseConfigBody(std::string_view body) {
-  constexpr const char* kPolicyNames[] = {"", "STRICT", "LENIENT"};
-  v1::SchemaSettings settings;
-  const auto read = [&](const std::string& name, std::string_view value) {
-    if (name == "compatibility" || name == "compatibilityLevel") {
-      const int level = IndexOfName(metadata::kCompatibilityNames, value);
-      settings.set_compatibility(static_cast<v1::SchemaCompatibility>(level));  // -1 is refused
-    } else if (name == "normalize" && (value == "true" || value == "false")) {
-      settings.set_normalize(value == "true");
-    } else if (name == "compatibilityPolicy" && IndexOfName(kPolicyNames, value) > 0) {
-      settings.set_lenient(IndexOfName(kPolicyNames, value) == 2);
-    } else if (value != "false" && value != R"("")") {
-      return SchemaError(
-          SchemaCode::kBadCompatibility,
-          Cat("This registry doesn't support \"", Shown(name.substr(0, 50)),
-              "\": ", Shown(value.substr(0, 50)),
-              R"(. It has "compatibility", "normalize" (true or false), and "compatibilityPolicy")"
-              " (STRICT or LENIENT)."));
-    }
-    return absl::OkStatus();
-  };
-  CATAMARAN_RETURN_IF_ERROR(ReadRegistryBody(body, read));
-  return settings;
+absl::StatusOr<SettingsBody> ParseConfigBody(std::string_view body) {
+  SettingsBody parsed;
+  CATAMARAN_RETURN_IF_ERROR(
+      ReadRegistryBody(body, [&parsed](const std::string& name, std::string_view value) {
+        return ReadConfigMember(name, value, &parsed);
+      }));
+  return parsed;
 }
 
-absl::StatusOr<v1::SchemaSettings> ParseModeBody(std::string_view body) {
-  int mode = -1;  // which is refused
+absl::StatusOr<SettingsBody> ParseModeBody(std::string_view body) {
+  std::string_view mode;  // without it, the request is refused
   CATAMARAN_RETURN_IF_ERROR(
       ReadRegistryBody(body, [&mode](const std::string& name, std::string_view value) {
-        if (name == "mode") mode = IndexOfName(metadata::kSchemaModeNames, value);
+        if (name == "mode") mode = value;
         return absl::OkStatus();
       }));
-  v1::SchemaSettings settings;
-  settings.set_mode(static_cast<v1::SchemaMode>(mode));
-  return settings;
+  SettingsBody parsed;
+  (mode == "null" ? parsed.cleared : parsed.set)
+      .set_mode(static_cast<v1::SchemaMode>(IndexOfName(metadata::kSchemaModeNames, mode)));
+  return parsed;
+}
+
+void ForEachUnknownMember(std::string_view body, std::string_view known,
+                          absl::FunctionRef<void(const std::string&)> visit) {
+  const std::vector<std::string_view> names = Split(known, ' ');
+  ReadRegistryBody(body, [&](const std::string& name, std::string_view value) {
+    if (value != "null" && std::count(names.begin(), names.end(), name) == 0) visit(name);
+    return absl::OkStatus();
+  }).IgnoreError();
+}
+
+v1::SchemaSettings ChangedConfig(v1::SchemaSettings own, const SettingsBody& change) {
+  own.clear_mode();
+  own.clear_last_reserved_id();
+  if (change.cleared.compatibility() != 0) own.clear_compatibility();
+  if (change.cleared.has_normalize()) own.clear_normalize();
+  if (change.cleared.has_lenient()) own.clear_lenient();
+  if (change.cleared.has_validate_new()) own.clear_validate_new();
+  own.MergeFrom(change.set);
+  return own;
+}
+
+bool HasRuleOfType(const v1::Schema& schema, std::string_view type) {
+  for (JsonParts rules(schema.rule_set_json()); rules.Next();) {
+    for (JsonParts rule(rules.value()); rule.Next();) {
+      if (JsonTextOf(rule.value(), "type") == type) return true;
+    }
+  }
+  return false;
 }
 
 std::string QuotedJson(std::string_view text) {
@@ -188,13 +242,20 @@ std::string RegistryJsonOf(const v1::SchemaVersion& version) {
   return Cat("\"subject\":", QuotedJson(version.subject()), ",\"version\":", version.version());
 }
 
-std::string RegistryJsonOf(const v1::Schema& schema, const v1::SchemaVersion* version) {
+std::string RegistryJsonOf(const v1::Schema& schema, const v1::SchemaVersion* version,
+                           SchemaJsonOptions options) {
+  const bool is_full = !options.for_old_java;
   std::string json = "{";
   if (version != nullptr) {
-    json += Cat(RegistryJsonOf(*version), version->deleted() ? ",\"deleted\":true," : ",");
+    json += Cat(RegistryJsonOf(*version), is_full ? TimeMemberOf(*version) : "",
+                is_full && version->deleted() ? ",\"deleted\":true," : ",");
   }
-  json += Cat("\"id\":", schema.id(), ",\"guid\":\"", schema.guid(), "\",\"schemaType\":\"",
-              kSchemaTypeNames[schema.format()], "\",");
+  if (is_full || version != nullptr) json += Cat("\"id\":", schema.id(), ",");
+  if (is_full) json += Cat("\"guid\":\"", schema.guid(), "\",");
+  if (is_full || schema.format() != v1::SCHEMA_FORMAT_AVRO) {
+    json += Cat("\"schemaType\":\"", kSchemaTypeNames[schema.format()], "\",");
+  }
+  if (options.max_id != 0) json += Cat("\"maxId\":", options.max_id, ",");
   std::vector<std::string> references;
   for (const v1::SchemaReference& each : schema.references()) {
     references.push_back(Cat("{\"name\":", QuotedJson(each.name()), ",\"subject\":",
@@ -204,6 +265,13 @@ std::string RegistryJsonOf(const v1::Schema& schema, const v1::SchemaVersion* ve
   if (!schema.metadata_json().empty()) json += Cat("\"metadata\":", schema.metadata_json(), ",");
   if (!schema.rule_set_json().empty()) json += Cat("\"ruleSet\":", schema.rule_set_json(), ",");
   return json + Cat("\"schema\":", QuotedJson(schema.text()), "}");
+}
+
+// Without the text: a client would cache that instead of the form that it has sent.
+std::string RegistryJsonOf(const v1::RegisterSchemaResponse& registered, bool for_old_java) {
+  if (for_old_java) return Cat("{\"id\":", registered.schema().id(), "}");
+  return Cat("{\"id\":", registered.schema().id(), ",\"guid\":\"", registered.schema().guid(),
+             "\",", RegistryJsonOf(registered.version()), TimeMemberOf(registered.version()), "}");
 }
 
 std::string RegistryJsonOf(const v1::CheckSchemaResponse& verdict, bool verbose) {
@@ -217,14 +285,17 @@ std::string RegistryJsonOf(const v1::CheckSchemaResponse& verdict, bool verbose)
              verbose ? Cat(",\"messages\":[", absl::StrJoin(messages, ","), "]") : "", "}");
 }
 
-std::string ConfigJsonOf(const v1::SchemaSettings& settings, std::string_view level_name) {
-  std::vector<std::string> members;
+std::string ConfigJsonOf(const v1::SchemaSettings& settings, std::string_view level_name,
+                         std::vector<std::string> members) {
   if (settings.compatibility() != v1::SCHEMA_COMPATIBILITY_UNSPECIFIED) {
     members.push_back(Cat("\"", level_name, "\":\"",
                           metadata::kCompatibilityNames[settings.compatibility()], "\""));
   }
   if (settings.has_normalize()) {
     members.push_back(Cat("\"normalize\":", settings.normalize() ? "true" : "false"));
+  }
+  if (settings.has_validate_new()) {
+    members.push_back(Cat("\"validateNewSchemas\":", settings.validate_new() ? "true" : "false"));
   }
   if (settings.has_lenient()) {
     members.push_back(
@@ -234,6 +305,7 @@ std::string ConfigJsonOf(const v1::SchemaSettings& settings, std::string_view le
 }
 
 std::string ModeJsonOf(const v1::SchemaSettings& settings) {
+  if (settings.mode() == v1::SCHEMA_MODE_UNSPECIFIED) return R"({"mode":null})";
   return Cat("{\"mode\":\"", metadata::kSchemaModeNames[settings.mode()], "\"}");
 }
 

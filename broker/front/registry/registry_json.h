@@ -3,7 +3,9 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "broker/front/http/http_message.h"
 #include "catamaran/v1/schema_service.pb.h"
@@ -15,19 +17,45 @@ std::string_view InDefaultContext(std::string_view subject);
 
 // Fills in every field but the subject.
 absl::StatusOr<v1::RegisterSchemaRequest> ParseSchemaBody(std::string_view body);
+
+struct SettingsBody {
+  v1::SchemaSettings set;
+  // The members that are null, which removes a setting. Only presence counts, not the values.
+  v1::SchemaSettings cleared;
+  // JSON members that switch off a check which this registry never makes.
+  std::vector<std::string> unchanged;
+};
 // Parse the bodies of PUT /config and PUT /mode.
-absl::StatusOr<v1::SchemaSettings> ParseConfigBody(std::string_view body);
-absl::StatusOr<v1::SchemaSettings> ParseModeBody(std::string_view body);
+absl::StatusOr<SettingsBody> ParseConfigBody(std::string_view body);
+absl::StatusOr<SettingsBody> ParseModeBody(std::string_view body);
+// Calls `visit` with the name of each member that isn't null, and isn't in `known`. Spaces separate
+// the names there.
+void ForEachUnknownMember(std::string_view body, std::string_view known,
+                          absl::FunctionRef<void(const std::string&)> visit);
+
+// Returns `own` after the change. It has no mode.
+v1::SchemaSettings ChangedConfig(v1::SchemaSettings own, const SettingsBody& change);
+
+bool HasRuleOfType(const v1::Schema& schema, std::string_view type);
+
+struct SchemaJsonOptions {
+  int32_t max_id = 0;  // 0: left out
+  // Only the members that Confluent's registry 6.1 had in the answer.
+  bool for_old_java = false;
+};
 
 std::string QuotedJson(std::string_view text);
 // Returns the members "subject" and "version".
 std::string RegistryJsonOf(const v1::SchemaVersion& version);
-// Returns an object. `version` can be null.
-std::string RegistryJsonOf(const v1::Schema& schema, const v1::SchemaVersion* version);
+// These return an object. `version` can be null.
+std::string RegistryJsonOf(const v1::Schema& schema, const v1::SchemaVersion* version,
+                           SchemaJsonOptions options = {});
+std::string RegistryJsonOf(const v1::RegisterSchemaResponse& registered, bool for_old_java);
 std::string RegistryJsonOf(const v1::CheckSchemaResponse& verdict, bool verbose);
-// Returns the settings that are set, without the mode. Requests and answers have different names
-// for the level.
-std::string ConfigJsonOf(const v1::SchemaSettings& settings, std::string_view level_name);
+// Returns `members` and the settings that are set, without the mode. Requests and answers have
+// different names for the level.
+std::string ConfigJsonOf(const v1::SchemaSettings& settings, std::string_view level_name,
+                         std::vector<std::string> members = {});
 std::string ModeJsonOf(const v1::SchemaSettings& settings);
 
 HttpResponse RegistryResponse(std::string json);

@@ -1,22 +1,23 @@
 #include "broker/front/registry/registry_routes.h"
 
 #include <algorithm>
-#include <map>
 #include <memory>
 #include <utility>
 #include <vector>
 
-#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "base/utf8.h"
 #include "broker/front/registry/registry_json.h"
+#include "broker/front/registry/registry_query.h"
 #include "broker/front/web/call_method.h"
 #include "broker/front/web/url_text.h"
 #include "metadata/image/schema_rules.h"
 #include "schema/json_text.h"
+#include "schema/wire.h"
 
 namespace catamaran::broker {
 namespace {
@@ -26,33 +27,12 @@ using metadata::SchemaError;
 
 constexpr size_t kRegistryListBytesMax = 96 << 20;
 
-// A JSON array, which leaves out what is outside `offset` and `limit`.
-class RegistryList {
- public:
-  RegistryList() = default;
-  RegistryList(int64_t offset, int64_t limit)
-      : skips_(offset), room_(limit < 0 ? INT64_MAX : limit) {}
-
-  void Add(std::string_view element) {
-    if (skips_-- > 0 || room_-- <= 0) return;
-    json_.append(json_.size() > 1 ? "," : "").append(element);
-  }
-  bool is_full() const { return room_ <= 0; }
-  size_t bytes() const { return json_.size(); }
-  std::string Take() { return std::move(json_ += ']'); }
-
- private:
-  int64_t skips_ = 0;
-  int64_t room_ = INT64_MAX;
-  std::string json_ = "[";
-};
-
 class RegistryCall : public std::enable_shared_from_this<RegistryCall> {
  public:
   explicit RegistryCall(Exchange exchange) : exchange_(std::move(exchange)) {}
 
   void Start() {
-    if (const absl::Status routed = Route(); !routed.ok()) exchange_.Fail(routed);
+    if (const absl::Status routed = Route(); !routed.ok()) Fail(routed);
   }
 
  private:
@@ -89,9 +69,11 @@ class RegistryCall : public std::enable_shared_from_this<RegistryCall> {
         {"", "mode", &RegistryCall::Settings},
         {"", "mode/S", &RegistryCall::Settings},
         {"GET", "schemas/types", &RegistryCall::Constant},
-        {"GET", "contexts", &RegistryCall::Constant},
+        {"GET", "contexts", &RegistryCall::ListContexts},
+        {"GET", "v1/metadata/id", &RegistryCall::DescribeServer},
+        {"GET", "v1/metadata/version", &RegistryCall::DescribeServer},
         {"GET", "", &RegistryCall::Constant}};
-    CATAMARAN_RETURN_IF_ERROR(ReadUrl());
+    ReadPath();
     for (const Row& row : kRows) {
       const std::vector<std::string_view> pattern = Split(row.path, '/');
       const auto fits = [](std::string_view word, const std::string& part) {
@@ -105,6 +87,7 @@ class RegistryCall : public std::enable_shared_from_this<RegistryCall> {
         CATAMARAN_RETURN_IF_ERROR(ReadPart(pattern[i], parts_[i]));
       }
       last_word_ = pattern.back();
+      CATAMARAN_ASSIGN_OR_RETURN(query_, RegistryQuery::Parse(exchange_.request.query));
       return (this->*row.serve)();
     }
     // Serializers ask for /associations first, and go on only after a 404.
@@ -113,7 +96,7 @@ class RegistryCall : public std::enable_shared_from_this<RegistryCall> {
                          Shown(exchange_.request.path.substr(0, 200)), ". Try GET /subjects."));
   }
 
-  absl::Status ReadUrl() {
+  void ReadPath() {
     const HttpRequest& request = exchange_.request;
     method_ = request.method == "HEAD" ? "GET" : request.method;
     const std::string path = absl::StrReplaceAll(request.path, {{"+", "%2B"}});
@@ -124,25 +107,6 @@ class RegistryCall : public std::enable_shared_from_this<RegistryCall> {
       parts_.erase(parts_.begin(), parts_.begin() + 2);
     }
     if (parts_.empty()) parts_.emplace_back();
-    std::string others;  // than those that can be repeated
-    for (const std::string_view pair : Split(request.query, '&')) {
-      if (pair.starts_with("key=")) {
-        keys_.push_back(UrlDecoded(pair.substr(4)));
-      } else if (pair.starts_with("value=")) {
-        values_.push_back(UrlDecoded(pair.substr(6)));
-      } else {
-        others += Cat(pair, "&");
-      }
-    }
-    CATAMARAN_ASSIGN_OR_RETURN(query_, ParseUrlQuery(others));
-    const auto offset = ParseNumber<int32_t>(query_.emplace("offset", "0").first->second);
-    const auto limit = ParseNumber<int32_t>(query_.emplace("limit", "-1").first->second);
-    if (!offset.has_value() || !limit.has_value() || !IsUtf8(query_["subjectPrefix"])) {
-      return MakeError(Reason::kInvalidArgument,
-                       "`offset` and `limit` must be numbers, and `subjectPrefix` UTF-8.");
-    }
-    list_ = RegistryList(*offset, *limit);
-    return absl::OkStatus();
   }
 
   absl::Status ReadPart(std::string_view word, const std::string& part) {
@@ -165,29 +129,98 @@ class RegistryCall : public std::enable_shared_from_this<RegistryCall> {
                        "A version is a number from 1 to 2147483647, or 'latest'.");
   }
 
-  bool Has(const char* flag) { return absl::AsciiStrToLower(query_[flag]) == "true"; }
-  bool WantsDeleted() { return Has("deleted") || Has("deletedOnly"); }
-  bool WantsSerialized() { return query_["format"] == "serialized"; }
-  std::string Prefix() {
-    const std::string& prefix = query_["subjectPrefix"];
-    return prefix.starts_with(":*:") ? prefix.substr(3) : std::string(InDefaultContext(prefix));
+  // ---- parameters ----
+
+  bool WantsDeleted() {
+    only_deleted_ = query_.Flag("deletedOnly");
+    return query_.Flag("deleted") || only_deleted_;
   }
+  bool Lists(const v1::SchemaVersion& version) const { return version.deleted() || !only_deleted_; }
+
+  // For the requests that list subjects or schemas.
+  template <class Request>
+  absl::Status ReadListing(Request* request) {
+    request->set_prefix(query_.Subject("subjectPrefix"));
+    request->set_include_deleted(WantsDeleted());
+    request->set_page_token(page_token_);
+    if (page_token_.empty()) {
+      CATAMARAN_ASSIGN_OR_RETURN(list_, query_.Page());
+    }
+    if (IsUtf8(request->prefix())) return absl::OkStatus();
+    return MakeError(Reason::kInvalidArgument, "`subjectPrefix` must be UTF-8.");
+  }
+
+  // As at Confluent, `subject` chooses the context of an id, and the id can be one of any subject.
+  absl::Status ReadSubjectOfId() {
+    const std::string subject = query_.Subject("subject");
+    const absl::Status valid = metadata::CheckSubject(subject);
+    if (valid.ok()) place_.set_subject(subject);
+    return subject.starts_with(":.") ? valid : absl::OkStatus();
+  }
+
+  void IgnoreMembersExcept(std::string_view known) {
+    ForEachUnknownMember(exchange_.request.body, known,
+                         [this](const std::string& name) { query_.Ignore(name); });
+  }
+
+  // `more`: further members that the route uses, each behind a space.
+  absl::StatusOr<v1::RegisterSchemaRequest> ReadSchemaBody(std::string_view more = "") {
+    CATAMARAN_RETURN_IF_ERROR(query_.ReadFormat());
+    IgnoreMembersExcept(
+        Cat("schema schemaType references metadata ruleSet schemaTagsToAdd schemaTagsToRemove "
+            "propagateSchemaTags",
+            more));
+    return ParseSchemaBody(exchange_.request.body);
+  }
+
+  // Confluent's clients for Java up to 6.1 fail at a member that they don't know, and no client for
+  // Java names its version. A newer one shows itself by a header or by a parameter. It sends
+  // neither for the latest version, whose GUID a serializer can need, but then it needs Java 11.
+  bool MightBeOldJava() const {
+    const HttpRequest& request = exchange_.request;
+    const bool is_latest = place_.version() == metadata::kLatestVersion;
+    return request.header("user-agent").starts_with(is_latest ? "Java/1." : "Java/") &&
+           request.header("confluent-accept-unknown-properties").empty() &&
+           !query_.contains("normalize") && !query_.contains("subject") && last_word_ != "G" &&
+           last_word_ != "metadata";
+  }
+
+  // ---- calls and answers ----
 
   // `then` gets the response, and returns the answer's body. Empty: it has made another call.
   template <class Response, class Then>
   absl::Status Call(Method method, const google::protobuf::Message& request, Then then) {
     CallMethod(exchange_.web, exchange_.caller, method, request.SerializeAsString(),
                [self = shared_from_this(), then](absl::StatusOr<AnyMessage> response) mutable {
-                 if (!response.ok()) return self->exchange_.Fail(response.status());
+                 if (!response.ok()) return self->Fail(response.status());
                  self->Answer(then(static_cast<const Response&>(**response)));
                });
     return absl::OkStatus();
   }
 
+  void Fail(const absl::Status& error) {
+    const std::string message(error.message());
+    if (ReasonOf(error) == Reason::kInvalidSchema && parts_[0] == "compatibility" &&
+        query_.Flag("verbose")) {
+      return Answer(Cat(R"({"is_compatible":false,"messages":[)", QuotedJson(message), "]}"));
+    }
+    if (ReasonOf(error) == Reason::kIncompatibleSchema && query_.Flag("force")) {
+      return exchange_.Fail(
+          SchemaError(SchemaCode::kIncompatible,
+                      Cat(message,
+                          " This registry doesn't support `force` here. To skip the check, set the "
+                          "subject's compatibility to NONE.")));
+    }
+    exchange_.Fail(error);
+  }
+
   void Answer(absl::StatusOr<std::string> json) {
-    if (!json.ok()) return exchange_.Fail(json.status());
+    if (!json.ok()) return Fail(json.status());
     if (json->empty()) return;
     HttpResponse response = RegistryResponse(*std::move(json));
+    if (std::string warning = query_.Warning(); !warning.empty()) {
+      response.headers.emplace_back("Warning", std::move(warning));
+    }
     response.credit = exchange_.web->admission->Account(exchange_.web->SenderOf(exchange_.caller),
                                                         std::ssize(response.body), Work::kControl);
     exchange_.reply(std::move(response));
@@ -212,43 +245,84 @@ class RegistryCall : public std::enable_shared_from_this<RegistryCall> {
   // ---- routes ----
 
   absl::Status Constant() {
-    Answer(last_word_ == "types" ? R"(["AVRO","JSON","PROTOBUF"])"
-                                 : (last_word_ == "contexts" ? R"(["."])" : "{}"));
+    Answer(last_word_ == "types" ? R"(["AVRO","JSON","PROTOBUF"])" : "{}");
     return absl::OkStatus();
   }
 
+  absl::Status ListContexts() {
+    CATAMARAN_ASSIGN_OR_RETURN(list_, query_.Page());
+    if (std::string_view(".").starts_with(query_.Text("contextPrefix"))) list_.Add(R"(".")");
+    Answer(list_.Take());
+    return absl::OkStatus();
+  }
+
+  // The cluster's id is the one of Kafka's protocol.
+  absl::Status DescribeServer() {
+    return Call<v1::GetClusterInfoResponse>(
+        Method::kGetClusterInfo, v1::GetClusterInfoRequest(), [this](const auto& cluster) {
+          if (last_word_ == "version") {
+            return Cat(R"({"version":)", QuotedJson(cluster.version()), R"(,"commitId":""})");
+          }
+          const std::string id = schema::GuidBytes(cluster.cluster_id()).value_or("");
+          return Cat(R"({"id":"","scope":{"path":[],"clusters":{"kafka-cluster":")",
+                     absl::WebSafeBase64Escape(id),
+                     R"(","schema-registry-cluster":"schema-registry"}}})");
+        });
+  }
+
   absl::Status GetSchema() {
-    place_.set_include_deleted(WantsDeleted());
-    place_.set_serialized(WantsSerialized());
+    const bool is_by_version = parts_[0] == "subjects";
+    if (place_.id() != 0) CATAMARAN_RETURN_IF_ERROR(ReadSubjectOfId());
+    CATAMARAN_RETURN_IF_ERROR(query_.ReadFormat());
+    query_.Text("referenceFormat");  // the default context has no qualified names
+    place_.set_include_deleted(WantsDeleted() || last_word_ == "N");
+    place_.set_serialized(query_.format() == "serialized");
+    place_.set_resolved(query_.format() == "resolved");
     place_.set_with_uses(last_word_ == "subjects" || last_word_ == "versions" ||
                          last_word_ == "referencedby");
-    return Call<v1::GetSchemaResponse>(Method::kGetSchema, place_, [this](const auto& found) {
-      if (last_word_ == "schema") return found.schema().text();
-      if (last_word_ == "ids") return Cat(R"([{"context":".","id":)", found.schema().id(), "}]");
-      if (!place_.with_uses()) {
-        return RegistryJsonOf(found.schema(), found.has_version() ? &found.version() : nullptr);
+    if (place_.with_uses()) {
+      CATAMARAN_ASSIGN_OR_RETURN(list_, query_.Page());
+    }
+    return Call<v1::GetSchemaResponse>(
+        Method::kGetSchema, place_,
+        [this, is_by_version](const auto& found) -> absl::StatusOr<std::string> {
+          if (place_.with_uses()) return JsonOfUses(found);
+          if (last_word_ == "ids") {
+            return Cat(R"([{"context":".","id":)", found.schema().id(), "}]");
+          }
+          CATAMARAN_RETURN_IF_ERROR(query_.CheckCanShow(found.schema()));
+          if (last_word_ == "schema") return found.schema().text();
+          const int32_t max_id = !is_by_version && query_.Flag("fetchMaxId") ? found.last_id() : 0;
+          return RegistryJsonOf(found.schema(), found.has_version() ? &found.version() : nullptr,
+                                {.max_id = max_id, .for_old_java = MightBeOldJava()});
+        });
+  }
+
+  std::string JsonOfUses(const v1::GetSchemaResponse& found) {
+    for (const int32_t id : found.referenced_by()) list_.Add(Cat(id));
+    std::string previous;
+    for (const v1::SchemaVersion& use : found.uses()) {
+      if (!Lists(use)) continue;
+      if (last_word_ == "versions") list_.Add(Cat("{", RegistryJsonOf(use), "}"));
+      if (last_word_ == "subjects" && std::exchange(previous, use.subject()) != use.subject()) {
+        list_.Add(QuotedJson(use.subject()));
       }
-      for (const int32_t id : found.referenced_by()) list_.Add(Cat(id));
-      std::string previous;
-      for (const v1::SchemaVersion& use : found.uses()) {
-        if (last_word_ == "versions") list_.Add(Cat("{", RegistryJsonOf(use), "}"));
-        if (last_word_ == "subjects" && std::exchange(previous, use.subject()) != use.subject()) {
-          list_.Add(QuotedJson(use.subject()));
-        }
-      }
-      return list_.Take();
-    });
+    }
+    return list_.Take();
   }
 
   absl::Status ListSchemas() {
     v1::ListSchemasRequest request;
-    request.set_prefix(Prefix());
-    request.set_include_deleted(WantsDeleted());
-    request.set_latest_only(Has("latestOnly"));
-    request.set_page_token(page_token_);
+    CATAMARAN_RETURN_IF_ERROR(ReadListing(&request));
+    request.set_latest_only(query_.Flag("latestOnly"));
+    query_.Flag("aliases");  // there are none to add
     return Call<v1::ListSchemasResponse>(Method::kListSchemas, request, [this](const auto& page) {
+      const std::string rule_type = query_.Text("ruleType");
       for (const v1::VersionedSchema& each : page.schemas()) {
-        list_.Add(RegistryJsonOf(each.schema(), &each.version()));
+        if (Lists(each.version()) &&
+            (rule_type.empty() || HasRuleOfType(each.schema(), rule_type))) {
+          list_.Add(RegistryJsonOf(each.schema(), &each.version()));
+        }
       }
       return EndOrGoOn(page.next_page_token(), &RegistryCall::ListSchemas);
     });
@@ -264,6 +338,8 @@ class RegistryCall : public std::enable_shared_from_this<RegistryCall> {
 
   // The latest version with these properties. A subject is the first of those with its prefix.
   absl::Status FindByMetadata() {
+    keys_ = query_.List("key");
+    values_ = query_.List("value");
     v1::ListSchemasRequest request;
     request.set_prefix(place_.subject());
     request.set_include_deleted(WantsDeleted());
@@ -290,72 +366,75 @@ class RegistryCall : public std::enable_shared_from_this<RegistryCall> {
 
   absl::Status ListSubjects() {
     v1::ListSubjectsRequest request;
-    request.set_prefix(Prefix());
-    request.set_include_deleted(WantsDeleted());
-    request.set_page_token(page_token_);
+    CATAMARAN_RETURN_IF_ERROR(ReadListing(&request));
     return Call<v1::ListSubjectsResponse>(Method::kListSubjects, request, [this](const auto& page) {
-      const bool only_deleted = Has("deletedOnly");
       for (const v1::SubjectSummary& each : page.subjects()) {
-        if (each.latest().deleted() || !only_deleted)
-          list_.Add(QuotedJson(each.latest().subject()));
+        if (Lists(each.latest())) list_.Add(QuotedJson(each.latest().subject()));
       }
       return EndOrGoOn(page.next_page_token(), &RegistryCall::ListSubjects);
     });
   }
 
   absl::Status ListVersions() {
+    CATAMARAN_ASSIGN_OR_RETURN(list_, query_.Page());
+    const bool negates = query_.Flag("deletedAsNegative");
     v1::GetSubjectRequest request;
     request.set_subject(place_.subject());
-    request.set_include_deleted(WantsDeleted());
-    return Call<v1::GetSubjectResponse>(Method::kGetSubject, request, [this](const auto& subject) {
-      const bool only_deleted = Has("deletedOnly");
-      for (const v1::SchemaVersion& each : subject.versions()) {
-        if (each.deleted() || !only_deleted) list_.Add(Cat(each.version()));
-      }
-      return list_.Take();
-    });
+    request.set_include_deleted(WantsDeleted() || negates);
+    return Call<v1::GetSubjectResponse>(
+        Method::kGetSubject, request, [this, negates](const auto& subject) {
+          for (const v1::SchemaVersion& each : subject.versions()) {
+            if (Lists(each)) list_.Add(Cat(negates && each.deleted() ? "-" : "", each.version()));
+          }
+          return list_.Take();
+        });
   }
 
   absl::Status Find() {
-    CATAMARAN_ASSIGN_OR_RETURN(const auto body, ParseSchemaBody(exchange_.request.body));
+    CATAMARAN_ASSIGN_OR_RETURN(const auto body, ReadSchemaBody());
     v1::FindSchemaRequest request;
     request.set_subject(place_.subject());
     *request.mutable_schema() = body.schema();
-    request.set_normalize(Has("normalize"));
+    request.set_normalize(query_.Flag("normalize"));
     request.set_include_deleted(WantsDeleted());
-    request.set_serialized(WantsSerialized());
-    return Call<v1::FindSchemaResponse>(Method::kFindSchema, request, [](const auto& found) {
-      return RegistryJsonOf(found.schema(), &found.version());
-    });
+    request.set_serialized(query_.format() == "serialized");
+    request.set_resolved(query_.format() == "resolved");
+    return Call<v1::FindSchemaResponse>(
+        Method::kFindSchema, request, [this](const auto& found) -> absl::StatusOr<std::string> {
+          CATAMARAN_RETURN_IF_ERROR(query_.CheckCanShow(found.schema()));
+          return RegistryJsonOf(found.schema(), &found.version(),
+                                {.for_old_java = MightBeOldJava()});
+        });
   }
 
-  // Without the text: a client would cache that instead of the form that it has sent.
   absl::Status Register() {
-    CATAMARAN_ASSIGN_OR_RETURN(auto request, ParseSchemaBody(exchange_.request.body));
+    CATAMARAN_ASSIGN_OR_RETURN(auto request, ReadSchemaBody(" id version guid"));
     request.set_subject(place_.subject());
-    request.set_normalize(Has("normalize"));
-    return Call<v1::RegisterSchemaResponse>(Method::kRegisterSchema, request, [](const auto& done) {
-      return Cat("{\"id\":", done.schema().id(), ",\"guid\":\"", done.schema().guid(), "\",",
-                 RegistryJsonOf(done.version()), "}");
-    });
+    request.set_normalize(query_.Flag("normalize"));
+    if (query_.Flag("force")) query_.Ignore("force");  // see Fail
+    if (request.schema().id() == 0 && !request.schema().guid().empty()) query_.Ignore("guid");
+    return Call<v1::RegisterSchemaResponse>(
+        Method::kRegisterSchema, request,
+        [this](const auto& done) { return RegistryJsonOf(done, MightBeOldJava()); });
   }
 
   absl::Status Check() {
-    CATAMARAN_ASSIGN_OR_RETURN(const auto body, ParseSchemaBody(exchange_.request.body));
+    query_.Flag("normalize");  // no verdict depends on the order or the spelling
+    CATAMARAN_ASSIGN_OR_RETURN(const auto body, ReadSchemaBody());
     v1::CheckSchemaRequest request;
     request.set_subject(place_.subject());
     *request.mutable_schema() = body.schema();
     request.set_version(place_.version());
     return Call<v1::CheckSchemaResponse>(
         Method::kCheckSchema, request,
-        [this](const auto& verdict) { return RegistryJsonOf(verdict, Has("verbose")); });
+        [this](const auto& verdict) { return RegistryJsonOf(verdict, query_.Flag("verbose")); });
   }
 
   absl::Status Delete() {
     v1::DeleteSchemasRequest request;
     request.set_subject(place_.subject());
     request.set_version(place_.version());
-    request.set_permanent(Has("permanent"));
+    request.set_permanent(query_.Flag("permanent"));
     return Call<v1::DeleteSchemasResponse>(
         Method::kDeleteSchemas, request, [this](const auto& gone) {
           const std::string versions = absl::StrJoin(gone.versions(), ",");
@@ -365,28 +444,62 @@ class RegistryCall : public std::enable_shared_from_this<RegistryCall> {
 
   bool is_about_mode() const { return parts_[0] == "mode"; }
 
-  absl::Status Settings() {
-    if (method_ == "PUT") {
-      const auto parse = is_about_mode() ? ParseModeBody : ParseConfigBody;
-      CATAMARAN_ASSIGN_OR_RETURN(const v1::SchemaSettings set, parse(exchange_.request.body));
-      return UpdateSettings(set, "");
-    }
+  // `then` gets the settings of the subject or the registry.
+  template <class Then>
+  absl::Status WithSettings(Then then) {
     v1::GetSchemaSettingsRequest request;
     request.set_subject(place_.subject());
-    return Call<v1::GetSchemaSettingsResponse>(
-        Method::kGetSchemaSettings, request,
-        [this](const auto& has) -> absl::StatusOr<std::string> {
-          CATAMARAN_ASSIGN_OR_RETURN(const std::string json, JsonOfSettings(has));
-          if (method_ == "GET") return json;
-          CATAMARAN_RETURN_IF_ERROR(UpdateSettings({}, json));
-          return "";
-        });
+    return Call<v1::GetSchemaSettingsResponse>(Method::kGetSchemaSettings, request, then);
+  }
+
+  absl::Status Settings() {
+    if (method_ == "PUT") return is_about_mode() ? PutMode() : PutConfig();
+    // No call lists the subjects that have a mode but no version.
+    if (method_ == "DELETE" && is_about_mode() && query_.Flag("recursive") &&
+        place_.subject().empty()) {
+      return SchemaError(SchemaCode::kNotPermitted,
+                         "This registry doesn't support `recursive`. Nothing was changed. Remove "
+                         "the mode of each subject with DELETE /mode/SUBJECT.");
+    }
+    return WithSettings([this](const auto& has) -> absl::StatusOr<std::string> {
+      CATAMARAN_ASSIGN_OR_RETURN(const std::string json, JsonOfSettings(has));
+      if (method_ == "GET") return json;
+      CATAMARAN_RETURN_IF_ERROR(UpdateSettings({}, /*resets=*/true, json));
+      return "";
+    });
+  }
+
+  absl::Status PutMode() {
+    CATAMARAN_ASSIGN_OR_RETURN(const SettingsBody body, ParseModeBody(exchange_.request.body));
+    IgnoreMembersExcept("mode");
+    return UpdateSettings(body.set, /*resets=*/body.cleared.mode() != 0, {});
+  }
+
+  absl::Status PutConfig() {
+    CATAMARAN_ASSIGN_OR_RETURN(config_, ParseConfigBody(exchange_.request.body));
+    IgnoreMembersExcept(
+        "compatibility compatibilityLevel compatibilityPolicy normalize validateNewSchemas "
+        "validateFields validateRules");
+    v1::SchemaSettings& set = config_.set;
+    // Such a cluster validates every new schema, but can't store the setting.
+    if (set.validate_new() && exchange_.web->api->metadata->image()->feature_level() <
+                                  metadata::kFeatureLevelOfForeignSchemas) {
+      set.clear_validate_new();
+      config_.unchanged.emplace_back(R"("validateNewSchemas":true)");
+    }
+    if (config_.cleared.ByteSizeLong() == 0) return UpdateSettings(set, /*resets=*/false, {});
+    // The service removes all settings or none, so the others are written again.
+    return WithSettings([this](const auto& has) -> absl::StatusOr<std::string> {
+      CATAMARAN_RETURN_IF_ERROR(
+          UpdateSettings(ChangedConfig(has.own(), config_), /*resets=*/true, {}));
+      return "";
+    });
   }
 
   absl::StatusOr<std::string> JsonOfSettings(const v1::GetSchemaSettingsResponse& has) {
     const bool is_own =
         is_about_mode() ? has.own().mode() != 0 : ConfigJsonOf(has.own(), "") != "{}";
-    if (!is_own && !place_.subject().empty() && !Has("defaultToGlobal")) {
+    if (!query_.Flag("defaultToGlobal") && !is_own && !place_.subject().empty()) {
       const SchemaCode code = is_about_mode() ? SchemaCode::kNoMode : SchemaCode::kNoCompatibility;
       return SchemaError(
           method_ == "GET" ? code : SchemaCode::kNoSubject,
@@ -396,21 +509,24 @@ class RegistryCall : public std::enable_shared_from_this<RegistryCall> {
     v1::SchemaSettings shown = has.effective();
     if (!shown.normalize() && !has.own().has_normalize()) shown.clear_normalize();
     if (!shown.lenient() && !has.own().has_lenient()) shown.clear_lenient();
+    if (shown.validate_new() && !has.own().has_validate_new()) shown.clear_validate_new();
     return is_about_mode() ? ModeJsonOf(shown) : ConfigJsonOf(shown, "compatibilityLevel");
   }
 
-  // A DELETE answers with what was set `before`.
-  absl::Status UpdateSettings(const v1::SchemaSettings& set, const std::string& before) {
+  // A DELETE answers with what was set `before`, and a PUT with what it has set.
+  absl::Status UpdateSettings(const v1::SchemaSettings& set, bool resets,
+                              const std::string& before) {
     v1::UpdateSchemaSettingsRequest request;
     request.set_subject(place_.subject());
     *request.mutable_set() = set;
-    request.set_force(Has("force"));
-    request.set_reset_mode(!before.empty() && is_about_mode());
-    request.set_reset_compatibility(!before.empty() && !is_about_mode());
+    request.set_force(is_about_mode() && query_.Flag("force"));
+    request.set_reset_mode(resets && is_about_mode());
+    request.set_reset_compatibility(resets && !is_about_mode());
     return Call<v1::UpdateSchemaSettingsResponse>(
         Method::kUpdateSchemaSettings, request, [this, set, before](const auto&) {
           if (!before.empty()) return before;
-          return is_about_mode() ? ModeJsonOf(set) : ConfigJsonOf(set, "compatibility");
+          return is_about_mode() ? ModeJsonOf(set)
+                                 : ConfigJsonOf(config_.set, "compatibility", config_.unchanged);
         });
   }
 
@@ -418,7 +534,9 @@ class RegistryCall : public std::enable_shared_from_this<RegistryCall> {
   std::string method_;
   std::vector<std::string> parts_;  // of the path, decoded
   std::string_view last_word_;      // of its row
-  std::map<std::string, std::string> query_;
+  RegistryQuery query_;
+  bool only_deleted_ = false;
+  SettingsBody config_;  // of PUT /config
   std::vector<std::string> keys_;
   std::vector<std::string> values_;
   v1::GetSchemaRequest place_;  // what the path names

@@ -9,9 +9,11 @@ import http.client
 import json
 import pathlib
 import sys
+import time
 import unittest
 import urllib.parse
 import uuid
+from unittest import mock
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "web"))
 from web_client import Answer, Web, basic, brokers
@@ -41,6 +43,7 @@ class Registry:
         """Returns the answer, or the code of its error."""
         answer = self.send(*request.split(), body or None)
         assert answer.headers["Content-Type"] == "application/vnd.schemaregistry.v1+json", answer
+        self.ignored = answer.headers.get("Warning", "").rpartition(": ")[2].strip('"')
         if answer.status == 200:
             return answer.json()
         self.message = answer.json()["message"]
@@ -66,9 +69,17 @@ class Routes(unittest.TestCase):
         self.assertEqual(first["guid"], str(uuid.UUID(bytes=hashlib.md5(text.encode()).digest())))
         self.assertEqual(self.ask.register(":.:found-too", text), first["id"])
         schema = {"id": first["id"], "guid": first["guid"], "schemaType": "AVRO", "schema": text}
-        version = {**schema, "subject": "found", "version": 1}
+        version = {**schema, "subject": "found", "version": 1, "ts": first["ts"]}
+        self.assertAlmostEqual(first["ts"] / 1000, time.time(), delta=3600)
         for path, expected in {
                 f"schemas/ids/{first['id']}": schema,
+                f"schemas/ids/{first['id']}?fetchMaxId=false&subject=found": version,
+                f"schemas/ids/{first['id']}?subject=:.:found": version,
+                f"schemas/ids/{first['id']}?subject=other": schema,
+                f"schemas/ids/{first['id']}?subject={'x' * 300}%ff": schema,
+                f"schemas/ids/{first['id']}?subject=": schema,
+                f"schemas/ids/{first['id']}?subject=:.other:found": 42208,
+                f"schemas/ids/{first['id']}/subjects?subject=other&limit=0": ["found", "found-too"],
                 f"schemas/guids/{first['guid']}": schema,
                 f"schemas/guids/{first['guid']}/ids": [{"context": ".", "id": first["id"]}],
                 f"schemas/ids/{first['id']}/schema": json.loads(text),
@@ -82,13 +93,18 @@ class Routes(unittest.TestCase):
                 "subjects/found/versions/1/schema": json.loads(text),
                 "schemas/types": ["AVRO", "JSON", "PROTOBUF"],
                 "contexts": ["."],
+                "contexts?offset=0&limit=-1&contextPrefix=.": ["."],
+                "contexts?offset=1": [],
+                "contexts?contextPrefix=.other": [],
+                "contexts?limit=many": 400,
+                "subjects?deleted=true&deleted=false": 400,
                 "subjects/none/versions": 40401,
                 "subjects/found/versions/2": 40402,
                 "subjects/found/versions/0": 42202,
                 "schemas/ids/999999": 40403,
                 "schemas/ids/x": 40403,
-                "associations/resources/-/cars": 404}.items():
-            self.assertEqual(self.ask(f"GET /{path}"), expected, path)
+                "associations/resources/-/cars?associationType=key&associationType=value": 404}.items():
+            self.assertEqual((self.ask(f"GET /{path}"), self.ask.ignored), (expected, ""), path)
         self.assertEqual(self.ask("POST /subjects/found", schema=text), version)
         self.assertEqual(self.ask("POST /subjects/found", schema='"int"'), 40403)
 
@@ -139,7 +155,11 @@ class Routes(unittest.TestCase):
                 ("DELETE /subjects/order", 40404),
                 ("GET /subjects?subjectPrefix=order", []),
                 ("GET /subjects?subjectPrefix=order&deletedOnly=true", ["order"]),
+                ("GET /subjects?subjectPrefix=order&deleted=False&deleted_only=True", ["order"]),
+                ("GET /schemas?subjectPrefix=money&deletedOnly=true", []),
                 ("GET /subjects/order/versions?deleted=True", [1]),
+                ("GET /subjects/order/versions?deletedAsNegative=true", [-1]),
+                ("GET /subjects/money/versions?deletedAsNegative=true", [1]),
                 ("DELETE /subjects/money", [1]),
                 ("DELETE /subjects/money?permanent=true", 42206)]:
             self.assertEqual(self.ask(request), expected, request)
@@ -168,11 +188,120 @@ class Routes(unittest.TestCase):
         copy = {"id": 5000, "version": 7, "guid": str(uuid.UUID(int=7)), "schema": '{ "type": "long" }',
                 "metadata": {"properties": {"owner": "a b"}}, "ruleSet": {"domainRules": []}}
         self.assertEqual(self.ask.register("set", **copy), 5000)
+        self.assertEqual(self.ask("DELETE /subjects/set/versions/7"), 7)
+        self.assertEqual(self.ask.register("set", **copy), 5000)
         self.assertEqual(self.ask("DELETE /mode/set"), {"mode": "IMPORT"})
-        self.assertEqual(self.ask("GET /subjects/set/versions/7"), {**copy, "subject": "set", "schemaType": "AVRO"})
+        self.assertEqual(self.ask("GET /subjects/set/versions/7"),
+                         {**copy, "subject": "set", "schemaType": "AVRO", "ts": mock.ANY})
         self.assertGreater(self.ask.register("set", '"double"'), 5000)
         self.assertEqual(self.ask("GET /subjects/set/metadata?key=owner&value=a+b")["version"], 7)
         self.assertEqual(self.ask("GET /subjects/set/metadata?key=owner&value=a+b&key=team&value=c"), 40403)
+
+    def test_null_removes_a_setting_and_false_is_a_value(self):
+        both = {"compatibility": "FULL", "normalize": True}
+        off = {"validateNewSchemas": False, "validateFields": False, "validateRules": False}
+        flawed = {"schema": record("Car", {**PLATE, "default": 7})}
+        for request, body, expected in [
+                ("PUT /config/null", both, both),
+                ("PUT /mode/null", {"mode": "READWRITE"}, {"mode": "READWRITE"}),
+                ("PUT /config/null", {"compatibility": None}, {}),
+                ("GET /config/null", {}, {"compatibilityLevel": "BACKWARD", "normalize": True}),
+                ("PUT /config/null", {"normalize": None}, {}),
+                ("GET /config/null", {}, 40408),
+                ("DELETE /mode?recursive=true", {}, 42205),
+                ("PUT /mode/null", {"mood": "READONLY"}, 42204),
+                ("GET /mode/null", {}, {"mode": "READWRITE"}),
+                ("PUT /mode/null?force=false", {"mode": None}, {"mode": None}),
+                ("GET /mode/null", {}, 40409),
+                ("PUT /config/null", {"validateFields": True}, 42203),
+                ("PUT /config/null", off, off),
+                ("GET /config/null", {}, {"compatibilityLevel": "BACKWARD", "validateNewSchemas": False}),
+                ("POST /compatibility/subjects/null/versions", flawed, {"is_compatible": True}),
+                ("PUT /config/null", {"validateNewSchemas": True}, {"validateNewSchemas": True}),
+                ("POST /compatibility/subjects/null/versions", flawed, 42201)]:
+            self.assertEqual((self.ask(request, **body), self.ask.ignored), (expected, ""), request)
+
+    def test_a_verbose_check_calls_an_invalid_schema_incompatible(self):
+        for body in ({"schema": "{"}, {"schema": ""}, {"schema": '"int"', "schemaType": "XML"}):
+            path = "POST /compatibility/subjects/invalid/versions/latest?normalize=false"
+            self.assertEqual(self.ask(f"{path}&verbose=false", **body), 42201)
+            self.assertEqual(self.ask(f"{path}&verbose=true", **body),
+                             {"is_compatible": False, "messages": [self.ask.message]})
+
+    def test_parameters_choose_what_is_shown(self):
+        part = self.ask.register("shown-part", record("Part", PLATE))
+        whole = {"schema": record("Whole", {"name": "part", "type": "Part"}),
+                 "references": [{"name": "Part", "subject": "shown-part", "version": 1}],
+                 "ruleSet": {"domainRules": [{"name": "check", "type": "CEL"}]}}
+        last = self.ask.register("shown-whole", **whole)
+        self.assertEqual(self.ask(f"GET /schemas/ids/{part}?fetchMaxId=true")["maxId"], last)
+        for request, body in ((f"GET /schemas/ids/{last}", {}), ("GET /subjects/shown-whole/versions/1", {}),
+                              ("POST /subjects/shown-whole", whole)):
+            self.assertNotIn("plate", self.ask(request, **body)["schema"])
+            self.assertIn("plate", self.ask(f"{request}?format=resolved", **body)["schema"])
+        for rule, expected in (("CEL", [last]), ("ENCRYPT", []), ("", [part, last])):
+            listed = self.ask(f"GET /schemas?subjectPrefix=shown-&aliases=true&ruleType={rule}")
+            self.assertEqual(([each["id"] for each in listed], self.ask.ignored), (expected, ""))
+        self.ask("DELETE /subjects/shown-whole")
+        self.assertEqual(self.ask(f"GET /schemas/ids/{last}?subject=shown-whole")["version"], 1)
+
+    def test_what_is_not_supported_is_refused_where_it_matters(self):
+        plain = self.ask.register("plain", record("Plain", PLATE))
+        tagged = self.ask.register("tagged", record("Tagged", {**PLATE, "confluent:tags": ["PII"]}))
+        proto = self.ask.register("proto", 'syntax = "proto3"; message A {}', schemaType="PROTOBUF")
+        for query in ("findTags=PII&findTags=*", "format=ignore_extensions", "referenceFormat=qualified"):
+            self.assertEqual((self.ask(f"GET /schemas/ids/{plain}?{query}")["id"], self.ask.ignored), (plain, ""))
+        same = {"schema": record("Plain", PLATE)}
+        for request, body, code, name in [
+                (f"GET /schemas/ids/{tagged}?findTags=PII", {}, 42205, "findTags"),
+                (f"GET /schemas/ids/{proto}?format=ignore_extensions", {}, 42205, "ignore_extensions"),
+                ("GET /subjects/plain/versions/1?format=logical", {}, 42205, "logical"),
+                ("POST /subjects/plain/versions?force=true", {"schema": '"int"'}, 40901, "force"),
+                ("POST /subjects/plain/versions", {**same, "schemaTagsToAdd": [{}]}, 42205, "schemaTagsToAdd"),
+                ("POST /subjects/plain/versions", {**same, "propagateSchemaTags": True}, 42205, "propagate")]:
+            self.assertEqual(self.ask(request, **body), code, request)
+            self.assertIn(name, self.ask.message)
+        self.assertEqual(self.ask.register("plain", **same, schemaTagsToAdd=[], propagateSchemaTags=False), plain)
+
+    def test_a_warning_names_what_was_ignored(self):
+        same = {"schema": '"float"'}
+        for request, body, ignored in [
+                ("POST /subjects/warned/versions?normalize=False&force=false", {**same, "id": -1, "other": None}, ""),
+                ("POST /subjects/warned/versions?force=true", {**same, "refs": []}, "force, refs"),
+                ("POST /subjects/warned?normalise=true", {**same, "version": 9}, "normalise, version"),
+                ("GET /subjects/warned/versions/1?format=short&deleted=1&limit=1", {}, "deleted, format, limit"),
+                ("GET /subjects?a%0d%0a%22", {}, "a%0d%0a%22"),
+                ("GET /subjects?" + "&".join("abcdefghijkl"), {}, ", ".join("abcdefghij")),
+                ("PUT /config/warned?force=true", {"normalise": False}, "force, normalise")]:
+            self.assertNotIsInstance(self.ask(request, **body), int, request)
+            self.assertEqual(self.ask.ignored, ignored, request)
+
+    def test_the_server_names_its_cluster_and_its_version(self):
+        cluster = self.web.call("ClusterService/GetClusterInfo")
+        kafka_id = base64.urlsafe_b64encode(uuid.UUID(cluster["cluster_id"]).bytes).decode().rstrip("=")
+        self.assertEqual(self.ask("GET /v1/metadata/id")["scope"]["clusters"],
+                         {"kafka-cluster": kafka_id, "schema-registry-cluster": "schema-registry"})
+        self.assertEqual(self.ask("GET /v1/metadata/version")["version"], cluster["version"])
+
+    def test_an_old_client_for_java_gets_only_the_members_that_it_knows(self):
+        java8, java11 = (Registry(self.broker, {"User-Agent": name}) for name in ("Java/1.8.0_402", "Java/11.0.22"))
+        newest = Registry(self.broker, {**java11.headers, "Confluent-Accept-Unknown-Properties": "true"})
+        body = {"schema": '"boolean"'}
+        number = self.ask.register("java", **body)
+        version = {**body, "subject": "java", "version": 1, "id": number}
+        for request, sent, expected in [("POST /subjects/java/versions", body, {"id": number}),
+                                        ("POST /subjects/java?deleted=false", body, version),
+                                        ("GET /subjects/java/versions/1", {}, version),
+                                        (f"GET /schemas/ids/{number}?fetchMaxId=false", {}, body)]:
+            self.assertEqual(java11(request, **sent), expected, request)
+            self.assertIn("guid", newest(request, **sent))
+        self.assertEqual(java8("GET /subjects/java/versions/latest"), version)
+        for request, sent in [("POST /subjects/java/versions?normalize=false", body),
+                              ("POST /subjects/java?normalize=false", body), ("GET /subjects/java/versions/latest", {}),
+                              (f"GET /schemas/ids/{number}?subject=java", {})]:
+            self.assertIn("guid", java11(request, **sent), request)
+        other = self.ask.register("java-json", "{}", schemaType="JSON")
+        self.assertEqual(java8(f"GET /schemas/ids/{other}"), {"schemaType": "JSON", "schema": "{}"})
 
     def test_only_normalization_ignores_the_order(self):
         one, other = '{"type":"object","title":"a"}', '{"title":"a","type":"object"}'
