@@ -245,9 +245,19 @@ class Parser {
   // Names that come before their definitions make the recursion deeper than the text.
   absl::StatusOr<const Type*> ParseType(const Json& json, std::string_view space) {
     if (depth_ > 2 * kDepthMax) return Invalid("types are nested more than ", kDepthMax, " times");
+    const size_t known = named_.size();
     ++depth_;
     const absl::StatusOr<const Type*> type = ParseAnyType(json, space);
     --depth_;
+    // A repeated definition is printed as a name, and no name can say "without a namespace".
+    if (type.ok() && !is_original() && json.is_object() && IsNamed((*type)->kind) &&
+        named_.size() == known) {
+      const auto meant = named_.find(FullName((*type)->name, space));
+      if (meant != named_.end() && meant->second != *type) {
+        return Invalid("the type ", Quoted((*type)->name),
+                       " is defined twice. Give it a namespace");
+      }
+    }
     return type;
   }
 
@@ -450,6 +460,7 @@ class Parser {
 
   absl::Status CheckName(std::string_view name, bool can_have_dots = false) const {
     CATAMARAN_RETURN_IF_ERROR(CheckLength(name));
+    if (takes_flaws() && !can_have_dots && IsPrintableAsName(name)) return absl::OkStatus();
     const std::vector<std::string_view> parts = Split(name, '.');
     if ((can_have_dots || parts.size() == 1) &&
         std::all_of(parts.begin(), parts.end(), takes_flaws() ? IsPrintableAsName : IsValidName)) {
@@ -469,7 +480,7 @@ class Parser {
       if (field.default_value.empty()) continue;
       const std::string why = WhyInvalidDefault(field, /*as_java=*/false, &default_steps_left_);
       field.has_usable_default = why.empty();
-      if (why.empty() || takes_flaws() ||
+      if (why.empty() || (takes_flaws() && default_steps_left_ >= 0) ||
           (!is_original() && WhyInvalidDefault(field, true, &default_steps_left_).empty())) {
         continue;
       }

@@ -28,6 +28,8 @@ class Printer {
   using Members = std::vector<std::pair<std::string, std::string>>;
 
   void PrintType(const Type& type, std::string_view space) {
+    // Full names can make a text a hundred times longer. Such a one equals no text that we parse.
+    if (resolves_ && is_normalized_ && text_.size() > 2 * kDependencyBytesMax) return String("");
     if (IsPrimitive(type.kind) && type.properties.empty()) return String(type.name);
     const bool is_elsewhere = (type.is_imported && !resolves_) || depth_ == kPrintedRecordsDepthMax;
     if (IsNamed(type.kind) && (is_elsewhere || !defined_.insert(&type).second)) {

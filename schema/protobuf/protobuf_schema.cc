@@ -231,8 +231,15 @@ absl::StatusOr<std::shared_ptr<const Schema>> ParseUntilStable(const Source& sou
   const MapEntries map_entries = is_harmless ? MapEntries::kHarmless : files.map_entries;
   for (int i = 0; i < kPrintingsMax; ++i) {
     std::string printed = PrintFile(files.root_proto, files.pool.get(), Order::kAsDeclared);
-    if (printed == text)
-      return std::make_shared<ProtobufSchema>(std::move(files), std::move(text), map_entries);
+    if (printed == text) {
+      auto schema =
+          std::make_shared<ProtobufSchema>(std::move(files), std::move(text), map_entries);
+      // The name of an entry is longer than its field's, and can exceed the limit.
+      if (map_entries == MapEntries::kInDescriptor && source.grammar == Grammar::kNew) {
+        CATAMARAN_RETURN_IF_ERROR(LoadFiles(schema->Text(), source).status());
+      }
+      return schema;
+    }
     if (printed.size() > kTextBytesMax) {
       return MakeError(Reason::kInvalidSchema,
                        Cat("The schema has more than ", kTextBytesMax,

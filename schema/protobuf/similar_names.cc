@@ -11,6 +11,15 @@ namespace {
 
 void UseStandInsIn(pb::DescriptorProto* message) {
   std::set<std::string> folded_names, json_names;
+  // A stand-in would hide a conflict with these.
+  std::set<std::string> taken(message->reserved_name().begin(), message->reserved_name().end());
+  for (const auto& each : message->nested_type()) taken.insert(each.name());
+  for (const auto& each : message->oneof_decl()) taken.insert(each.name());
+  for (const auto& each : message->extension()) taken.insert(each.name());
+  for (const auto& type : message->enum_type()) {
+    taken.insert(type.name());
+    for (const auto& value : type.value()) taken.insert(value.name());
+  }
   // A map can't have a stand-in, since its entry is named after it. So the maps go first.
   for (const bool maps : {true, false}) {
     for (pb::FieldDescriptorProto& field : *message->mutable_field()) {
@@ -19,7 +28,8 @@ void UseStandInsIn(pb::DescriptorProto* message) {
       }
       const std::string json = DefaultJsonName(field.name());
       const bool is_similar = !folded_names.insert(absl::AsciiStrToLower(json)).second;
-      if (!json_names.insert(json).second || !is_similar || maps) continue;
+      if (!json_names.insert(json).second || !is_similar || maps || taken.contains(field.name()))
+        continue;
       if (!field.has_json_name()) field.set_json_name(json);
       field.set_name(Cat(field.name(), "X", field.number(), std::string(kIdentifierBytesMax, '_')));
     }

@@ -22,7 +22,8 @@ using metadata::SchemaReference;
 using metadata::StoredSchema;
 using schema::MapEntries;
 
-// FindDraft parses so many of a subject's versions, the newest first.
+// FindDraft parses so many of a subject's versions, the newest first, within this time.
+constexpr Duration kSearchTimeMax = std::chrono::seconds(5);
 constexpr int kSearchedVersionsMax = 100;
 
 absl::Status ResolveReferences(const metadata::SchemaState& state, bool with_deleted,
@@ -138,8 +139,8 @@ void Identify(std::string text, std::string normalized_text, SchemaDraft* draft)
 }
 
 // Below kFeatureLevelOfForeignSchemas, all spellings of Protobuf's maps were stored as map<>. Such
-// a schema keeps its id, and takes the text of a sender who counts its entries. Returns false if
-// the registry has no such schema.
+// a schema keeps its id, and takes the text of a sender who counts its entries, unless another
+// subject has it. Returns false if the registry has no such schema.
 bool IdentifyAsOriginal(const metadata::SchemaState& state, const ParsedDraft& parsed,
                         SchemaDraft* draft) {
   const schema::Schema& sent = *parsed.schema;
@@ -150,11 +151,13 @@ bool IdentifyAsOriginal(const metadata::SchemaState& state, const ParsedDraft& p
                                         ? SchemaWithId(state, has->id)
                                         : SchemaWithFingerprint(state, original.schema.fingerprint);
   if (known == nullptr) return false;
+  if (parsed.skips_map_entries && known->text.find("map_entry") != std::string::npos) return false;
+  const metadata::VersionList uses = UsesOf(state, known->id);
+  const bool is_only_here = std::all_of(
+      uses.begin(), uses.end(), [&](const auto* use) { return use->subject == draft->subject; });
   const bool is_as_it_was = known->text.empty() || known->text == original.schema.text;
-  if (parsed.skips_map_entries) {
-    if (known->text.find("map_entry") != std::string::npos) return false;
-  } else if (is_as_it_was && original.schema.id == 0 &&
-             sent.map_entries() != MapEntries::kImplied) {
+  if (is_as_it_was && is_only_here && original.schema.id == 0 && !parsed.skips_map_entries &&
+      sent.map_entries() != MapEntries::kImplied) {
     original.schema.text = original.normalize ? sent.NormalizedText() : sent.Text();
     original.replaces_text = true;
   }
@@ -209,6 +212,8 @@ const metadata::SubjectVersion* FindDraft(const ServiceContext& context,
   const bool takes_other_entries =
       search.takes_other_map_entries && parsed.schema->map_entries() != MapEntries::kHarmless;
   metadata::VersionList versions = VersionsOf(state, draft.subject, search.with_deleted);
+  const MonotonicTime deadline = context.clock->Now() + kSearchTimeMax;
+  std::string resolved;
   for (int left = kSearchedVersionsMax; !versions.empty() && left > 0; versions.pop_back()) {
     const metadata::SchemaRef has = SchemaWithId(state, versions.back()->id);
     if (has->format != wanted.format ||
@@ -224,16 +229,15 @@ const metadata::SubjectVersion* FindDraft(const ServiceContext& context,
                               ? takes_other_entries
                               : wanted.format == schema::Format::kAvro && wanted.references.empty();
     if (!resolves && !(refers_alike && adds_extras)) continue;
-    --left;
+    left = context.clock->Now() < deadline ? left - 1 : 0;
     const ParsedSchema old = context.schemas->Get(state, *has).value_or(nullptr);
     if (old == nullptr) continue;
     if (refers_alike && wanted.text == (draft.normalize ? old->NormalizedText() : old->Text())) {
       return versions.back();
     }
-    if (resolves && CanShareMapEntries(parsed, old->map_entries()) &&
-        parsed.schema->ResolvedText(draft.normalize) == old->ResolvedText(draft.normalize)) {
-      return versions.back();
-    }
+    if (!resolves || !CanShareMapEntries(parsed, old->map_entries())) continue;
+    if (resolved.empty()) resolved = parsed.schema->ResolvedText(draft.normalize);
+    if (resolved == old->ResolvedText(draft.normalize)) return versions.back();
   }
   return nullptr;
 }

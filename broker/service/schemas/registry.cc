@@ -66,6 +66,12 @@ class Registering : public std::enable_shared_from_this<Registering> {
     const absl::StatusOr<ParsedDraft> fresh = reader.Complete(&command, /*with_deleted=*/false);
     const metadata::SubjectVersion* has =
         fresh.ok() ? FindDraft(context_, state, command, *fresh, {}) : nullptr;
+    // Options that can't be read are left out of the text, which can make it equal to a version's.
+    if (has != nullptr && !fresh->as_new.ok() &&
+        draft_.schema.format == schema::Format::kProtobuf &&
+        reader.SchemaOf(*has)->text != draft_.schema.text) {
+      has = nullptr;
+    }
     const bool replaces = command.replaces_text && current &&
                           CheckSchemaMode(state, command).ok() &&
                           FindRegistered(state, command, /*with_deleted=*/false) != nullptr;

@@ -72,14 +72,21 @@ absl::StatusOr<ParsedSchema> SchemaCache::Get(const metadata::SchemaState& state
                                               const metadata::StoredSchema& stored) {
   {
     MutexLock lock(&mu_);
-    if (const auto it = recent_.find(stored.id); it != recent_.end()) return it->second.parsed;
-    if (const auto node = older_.extract(stored.id)) {
+    const auto is_current = [&](const Entry& each) {
+      return each.text_bytes == stored.text.size();
+    };
+    if (const auto it = recent_.find(stored.id); it != recent_.end()) {
+      if (is_current(it->second)) return it->second.parsed;
+      recent_.erase(it);
+    }
+    if (const auto node = older_.extract(stored.id); node && is_current(node.mapped())) {
       Keep(stored.id, node.mapped());
       return node.mapped().parsed;
     }
   }
   const schema::Source source = SourceOf(state, stored);
-  Entry entry = {schema::Parse(source), std::max(source.text.size(), kCachedSchemaWeightMin)};
+  Entry entry = {schema::Parse(source), std::max(source.text.size(), kCachedSchemaWeightMin),
+                 source.text.size()};
   for (const schema::Dependency& each : source.dependencies) entry.weight += each.text.size();
   MutexLock lock(&mu_);
   Keep(stored.id, entry);

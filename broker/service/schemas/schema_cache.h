@@ -1,4 +1,5 @@
-// Stored schemas, parsed. An id never changes its meaning, so no entry is ever out of date.
+// Stored schemas, parsed. An id keeps its meaning. Its text can be replaced once, by a longer one
+// (RegisterSchemaCommand::replaces_text).
 #pragma once
 
 #include <map>
@@ -29,6 +30,7 @@ class SchemaCache {
   struct Entry {
     absl::StatusOr<ParsedSchema> parsed;
     size_t weight = 0;
+    size_t text_bytes = 0;
   };
   void Keep(int32_t id, const Entry& entry) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 

@@ -140,7 +140,7 @@ TEST_F(ControllerSchemasTest, AnImportKeepsIdsAndNeverTakesOne) {
   EXPECT_NE(SchemaWithId(state(), 40)->guid, SchemaWithId(state(), 50)->guid);
   ASSERT_EQ(Delete("s", {7}, false), "OK");
   EXPECT_EQ(Ask(Version("s", "b", 50, 7)), "7:50");
-  ASSERT_EQ(Delete("s", {7}, true), "OK");
+  Remove("s", {7});
   EXPECT_EQ(Ask(Version("s", "c", 50, 7)), "42205");
   ASSERT_EQ(Ask(UpdateSchemaSettingsCommand{.reset_mode = true}), "OK");
   EXPECT_EQ(Ask(Version("t", "d")), "4:51");
