@@ -102,6 +102,10 @@ class Schema {
                                                    const Comparison& comparison) const = 0;
 
   virtual absl::Status Check(const Payload& payload) const = 0;
+  // Like Check, which of JSON demands only the syntax. This also applies the schema's keywords.
+  virtual absl::Status Validate(const Payload& payload) const { return Check(payload); }
+  // INVALID_SCHEMA, with the keyword, if Validate can't apply it. Validate then returns the same.
+  virtual absl::Status CanValidate() const { return absl::OkStatus(); }
   // One line of at most kJsonBytesMax bytes, which FromJson takes.
   virtual absl::StatusOr<std::string> ToJson(const Payload& payload) const = 0;
   // Returns what follows the id. `message` chooses one of a Protobuf file; empty: its first.

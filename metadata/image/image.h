@@ -171,7 +171,7 @@ inline constexpr int32_t kFeatureLevelOfIntactCopies = 11;
 // From this level on, what a principal creates has it as its owner, and the metadata has logouts.
 inline constexpr int32_t kFeatureLevelOfBudgets = 12;
 // From this level on, the registry takes what schema::Grammar::kOriginal refuses, reserves ids, and
-// knows when a version was registered.
+// knows when a version was registered. A topic can have schema.validation.*=strict.
 inline constexpr int32_t kFeatureLevelOfForeignSchemas = 13;
 
 struct BrokerInfo {

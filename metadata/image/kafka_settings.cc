@@ -38,7 +38,9 @@ std::optional<std::string> AskedDurability(const ConfigValues& configs) {
 
 int32_t LevelOfSetting(std::string_view name, std::string_view value) {
   constexpr size_t kOldValueBytesMax = 16 << 10;
-  if (IsSchemaSetting(name)) return kFeatureLevelOfSchemas;
+  if (IsSchemaSetting(name)) {
+    return value == "strict" ? kFeatureLevelOfForeignSchemas : kFeatureLevelOfSchemas;
+  }
   if (value.size() > kOldValueBytesMax) return kFeatureLevelOfLongValues;
   return NeedsKafkaSettingsLevel(name, value) ? kFeatureLevelOfKafkaSettings : 0;
 }

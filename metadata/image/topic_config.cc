@@ -127,12 +127,14 @@ constexpr ConfigDefinition kDefinitions[] = {
     {"schema.strategy.value", kString, "topic", 0, 0, "topic|record|topic_record", true,
      "The subject that must have a value's schema. topic: TOPIC-value. record: the full name of "
      "the record or message. topic_record: TOPIC-NAME."},
-    {"schema.validation.key", kString, "off", 0, 0, "off|id|full", true,
+    {"schema.validation.key", kString, "off", 0, 0, "off|id|full|strict", true,
      "How the broker checks each key that isn't null. id: it must name a schema of its subject. "
-     "full: its content must also fit that schema."},
-    {"schema.validation.value", kString, "off", 0, 0, "off|id|full", true,
+     "full: its content must also fit that schema, but for JSON Schema only be JSON. strict: as "
+     "full, and JSON must also be valid for its schema."},
+    {"schema.validation.value", kString, "off", 0, 0, "off|id|full|strict", true,
      "How the broker checks each value that isn't null. id: it must name a schema of its subject. "
-     "full: its content must also fit that schema."},
+     "full: its content must also fit that schema, but for JSON Schema only be JSON. strict: as "
+     "full, and JSON must also be valid for its schema."},
     {"segment.bytes", kInt, "1073741824", kSegmentBytesMin, kMaxInt, "", true,
      "Size at which a segment is closed and a new one is started, in bytes."},
     {"segment.index.bytes", kInt, "10485760", 4, kMaxInt, "", false,
@@ -237,7 +239,9 @@ SchemaDemand DemandOf(std::string_view part, const Text& text) {
   if (theirs.ends_with(".RecordNameStrategy")) demand.strategy = kRecord;
   if (theirs.ends_with(".TopicRecordNameStrategy")) demand.strategy = kTopicRecord;
   const std::string_view validation = text(Cat("schema.validation.", part));
-  if (validation != "off") demand.validation = validation == "id" ? kId : kFull;
+  if (validation == "id") demand.validation = kId;
+  if (validation == "full") demand.validation = kFull;
+  if (validation == "strict") demand.validation = kStrict;
   const std::string_view strategy = text(Cat("schema.strategy.", part));
   if (strategy != "topic") demand.strategy = strategy == "record" ? kRecord : kTopicRecord;
   return demand;

@@ -28,7 +28,7 @@ inline constexpr int32_t DefaultMinInSync(size_t replicas) { return replicas >= 
 
 // What a topic demands of its keys, or of its values.
 struct SchemaDemand {
-  enum class Validation : uint8_t { kOff, kId, kFull };
+  enum class Validation : uint8_t { kOff, kId, kFull, kStrict };
   // The subject that must have the schema: TOPIC-value, the record's name, or TOPIC-NAME.
   enum class Strategy : uint8_t { kTopic, kRecord, kTopicRecord };
   Validation validation = Validation::kOff;  // schema.validation.*
@@ -36,7 +36,7 @@ struct SchemaDemand {
 
   bool is_on() const { return validation != Validation::kOff; }
   bool needs_parsing() const {
-    return is_on() && (validation == Validation::kFull || strategy != Strategy::kTopic);
+    return is_on() && (validation >= Validation::kFull || strategy != Strategy::kTopic);
   }
   bool operator==(const SchemaDemand&) const = default;
 };

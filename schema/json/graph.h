@@ -25,6 +25,8 @@ inline constexpr Types kNull = 1, kBoolean = 2, kInteger = 4, kFraction = 8, kSt
 // Holds every double and every 64-bit integer exactly.
 using Number = long double;
 
+inline bool IsWhole(Number number) { return number == std::floor(number); }
+
 // What a minimum and a maximum limit: a number itself, or the size of a value.
 enum Measure : uint8_t { kAmount, kLength, kItems, kProperties, kMeasures };
 
@@ -54,6 +56,9 @@ struct Range {
   Limit low, high;
 
   bool operator==(const Range&) const = default;
+  bool Has(Number number) const {
+    return !high.IsTighterThan({number}) && !low.IsTighterThan({-number});
+  }
   void Tighten(const Range& other) {
     low.Tighten(other.low);
     high.Tighten(other.high);
@@ -97,7 +102,9 @@ using NamedNodes = std::map<std::string, const Node*>;
 // `anyOf`, `oneOf`, `not`, `if`, each dependency and most undecided keywords get a node of their
 // own in `all_of`. So they're recognized as unchanged when a keyword beside them changes.
 struct Node : Demands {
-  size_t weight = 0;  // the steps that a look at all its demands takes
+  size_t index = 0;             // in its graph
+  size_t weight = 0;            // the steps that a look at all its demands takes
+  std::string unknown_keyword;  // one that is neither parsed nor an annotation
 
   // For the parts of a value. Null allows everything.
   NamedNodes properties, pattern_properties;
@@ -105,6 +112,7 @@ struct Node : Demands {
   Nodes first_items;
   const Node* other_items = nullptr;
   Nodes undecided;
+  Range contained;  // for `contains`: how many items must fit
 
   // For the value itself. Invariant: these form no cycle, and no chain longer than kChainMax.
   Nodes all_of, any_of, one_of;

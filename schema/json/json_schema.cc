@@ -1,20 +1,25 @@
+#include "absl/base/call_once.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "schema/formats.h"
 #include "schema/json/compatibility.h"
 #include "schema/json/parser.h"
 #include "schema/json/payload.h"
+#include "schema/json/validation.h"
 
 namespace catamaran::schema {
 namespace {
 
+absl::Status CheckJsonSize(std::string_view text) {
+  if (text.size() <= kJsonBytesMax) return absl::OkStatus();
+  return MakeError(
+      Reason::kInvalidRecord,
+      Cat("The JSON has ", text.size(), " bytes, and the limit is ", kJsonBytesMax, "."),
+      {{"field", ""}});
+}
+
 absl::StatusOr<std::string> CheckedLine(std::string_view text) {
-  if (text.size() > kJsonBytesMax) {
-    return MakeError(
-        Reason::kInvalidRecord,
-        Cat("The JSON has ", text.size(), " bytes, and the limit is ", kJsonBytesMax, "."),
-        {{"field", ""}});
-  }
+  CATAMARAN_RETURN_IF_ERROR(CheckJsonSize(text));
   CATAMARAN_RETURN_IF_ERROR(json::CheckPayload(text));
   return json::OnOneLine(text);
 }
@@ -37,6 +42,15 @@ class JsonSchema final : public Schema {
   absl::Status Check(const Payload& payload) const override {
     return json::CheckPayload(payload.bytes);
   }
+  absl::Status Validate(const Payload& payload) const override {
+    CATAMARAN_RETURN_IF_ERROR(CanValidate());
+    CATAMARAN_RETURN_IF_ERROR(CheckJsonSize(payload.bytes));
+    return json::ValidatePayload(*rules_, payload.bytes);
+  }
+  absl::Status CanValidate() const override {
+    absl::call_once(has_rules_, [this] { rules_.emplace(parsed_.graph); });
+    return rules_->status();
+  }
   absl::StatusOr<std::string> ToJson(const Payload& payload) const override {
     return CheckedLine(payload.bytes);
   }
@@ -47,6 +61,8 @@ class JsonSchema final : public Schema {
 
  private:
   json::Parsed parsed_;
+  mutable absl::once_flag has_rules_;  // most schemas never validate a record
+  mutable std::optional<json::Rules> rules_;
 };
 
 }  // namespace

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "absl/algorithm/container.h"
 #include "base/error.h"
+#include "schema/json/shapes.h"
 #include "schema/json/unevaluated.h"
 #include "schema/json/uri.h"
 #include "schema/json_tree.h"
@@ -25,11 +27,6 @@ unsigned DraftOf(std::string_view uri) {
   }
   return kAnyDraft;
 }
-
-const Json::object_t& MembersOf(const Json& object) {
-  return *object.get_ptr<const Json::object_t*>();
-}
-const std::string& StringOf(const Json& string) { return *string.get_ptr<const std::string*>(); }
 
 void SortMembers(Json& json) {
   if (!json.is_structured()) return;
@@ -57,14 +54,6 @@ const Json* PartOf(const Json& json, std::string_view name) {
   return found != members.end() && found->first == name ? &found->second : nullptr;
 }
 
-Number NumberOf(const Json& number) {
-  if (number.is_number_unsigned()) return number.get<uint64_t>();
-  if (number.is_number_integer()) return number.get<int64_t>();
-  return number.get<double>();
-}
-
-bool IsWhole(Number number) { return number == std::floor(number); }
-
 // 1.0 equals 1.
 void UnifyNumbers(Json& json) {
   if (json.is_structured()) {
@@ -89,18 +78,6 @@ std::pair<std::string, Constant> ConstantOf(Json json) {
   return {json.dump(), std::move(constant)};
 }
 
-Types TypesNamed(const Json& name) {
-  constexpr std::pair<std::string_view, Types> kNames[] = {
-      {"null", kNull},       {"boolean", kBoolean},
-      {"integer", kInteger}, {"number", kInteger | kFraction},
-      {"string", kString},   {"array", kArray},
-      {"object", kObject}};
-  for (const auto& [known, types] : kNames) {
-    if (name.is_string() && StringOf(name) == known) return types;
-  }
-  return 0;
-}
-
 size_t WeightOf(const Demands& demands) {
   constexpr size_t kStepBytes = 64;
   size_t bytes = demands.detail.size() + (demands.pattern ? demands.pattern->size() : 0);
@@ -110,34 +87,6 @@ size_t WeightOf(const Demands& demands) {
   }
   return bytes / kStepBytes;
 }
-
-// What a keyword's value must be.
-struct Shape {
-  const char* name;
-  bool (*fits)(const Json&);
-};
-constexpr Shape kAnyShape{"", [](const Json&) { return true; }};
-constexpr Shape kStringShape{"a string", [](const Json& j) { return j.is_string(); }};
-constexpr Shape kBooleanShape{"true or false", [](const Json& j) { return j.is_boolean(); }};
-constexpr Shape kNumberShape{"a number", [](const Json& j) { return j.is_number(); }};
-constexpr Shape kObjectShape{"an object", [](const Json& j) { return j.is_object(); }};
-constexpr Shape kArrayShape{"an array", [](const Json& j) { return j.is_array(); }};
-constexpr Shape kBranchesShape{"an array of at least one schema",
-                               [](const Json& j) { return j.is_array() && !j.empty(); }};
-constexpr Shape kFactorShape{"a number above 0",
-                             [](const Json& j) { return j.is_number() && NumberOf(j) > 0; }};
-constexpr Shape kCountShape{"an integer of at least 0", [](const Json& j) {
-                              return j.is_number() && NumberOf(j) >= 0 && IsWhole(NumberOf(j));
-                            }};
-constexpr Shape kNamesShape{"an array of strings", [](const Json& j) {
-                              return j.is_array() &&
-                                     std::all_of(j.begin(), j.end(), kStringShape.fits);
-                            }};
-constexpr Shape kTypesShape{
-    "null, boolean, integer, number, string, array or object in quotes, or an array of these",
-    [](const Json& j) {
-      return j.is_array() ? std::all_of(j.begin(), j.end(), TypesNamed) : TypesNamed(j) != 0;
-    }};
 
 // A document, or a part of one that has an `$id`. References are relative to it.
 struct Resource {
@@ -152,6 +101,7 @@ struct Place {
   const Json& json;
   Resource* resource;
   Node& node;
+  mutable std::vector<const Json*> read = {};  // the values of the keywords that were looked at
 };
 
 struct Reference {
@@ -181,7 +131,9 @@ class GraphParser {
     for (size_t i = 0; i < references_.size() && problem_.empty(); ++i) Link(references_[i]);
     if (problem_.empty() && !unevaluated_.empty())
       ResolveUnevaluated(unevaluated_, graph_.emplace_back());
+    size_t index = 0;
     for (Node& node : graph_) {
+      node.index = index++;
       node.weight = WeightOf(node);
       if (problem_.empty()) ChainLength(node, 0);
     }
@@ -231,6 +183,7 @@ class GraphParser {
   const Json* Get(const Place& place, std::string_view keyword, const Shape& shape,
                   unsigned drafts = kAnyDraft) {
     const Json* value = place.resource->drafts & drafts ? PartOf(place.json, keyword) : nullptr;
+    if (value) place.read.push_back(value);
     if (!value || shape.fits(*value)) return value;
     FailHere(keyword, shape.name);
     return nullptr;
@@ -303,6 +256,11 @@ class GraphParser {
     const bool is_combined = !place.node.all_of.empty();
     ReadObject(place, is_combined);
     ReadArray(place, is_combined);
+    for (const auto& [name, value] : MembersOf(place.json)) {
+      if (!absl::c_linear_search(place.read, &value) && !IsAnnotation(name)) {
+        place.node.unknown_keyword = Excerpt(name);
+      }
+    }
   }
 
   // Before 2019-09, the keywords beside `$ref` don't count.
@@ -467,6 +425,7 @@ class GraphParser {
       MarkUndecided(part, "contains", kArray,
                     Cat(least ? least->dump() : "1", "-", most ? most->dump() : ""));
       part.undecided = {contained};
+      part.contained = {{least ? -NumberOf(*least) : -1}, most ? Limit{NumberOf(*most)} : Limit{}};
     }
     ReadUnevaluated(place, "unevaluatedItems", kArray, is_combined || contained, &node.other_items);
   }

@@ -1,5 +1,10 @@
 #include "schema/json/payload.h"
 
+#include <algorithm>
+#include <bit>
+#include <cstring>
+#include <utility>
+
 #include "absl/strings/ascii.h"
 #include "base/error.h"
 #include "base/text.h"
@@ -9,14 +14,23 @@
 namespace catamaran::schema::json {
 namespace {
 
-constexpr size_t kFieldBytesMax = 200;
+bool IsInString(char c) { return static_cast<uint8_t>(c) >= ' ' && c != '"' && c != '\\'; }
 
-bool IsSpace(char c) { return c == ' ' || c == '\n' || c == '\t' || c == '\r'; }
+// Its lowest bit is in the first of eight bytes that isn't IsInString or isn't ASCII.
+uint64_t SpecialBytes(uint64_t word) {
+  static_assert(std::endian::native == std::endian::little);
+  constexpr uint64_t kEach = 0x0101010101010101;
+  const uint64_t below =
+      (word - kEach * ' ') | ((word ^ kEach * '"') - kEach) | ((word ^ kEach * '\\') - kEach);
+  return (below | word) & kEach * 0x80;
+}
+
+bool IsSpace(char c) { return c <= ' ' && (c == ' ' || c == '\n' || c == '\t' || c == '\r'); }
 
 // nlohmann's parser copies every token, and refuses numbers that don't fit into a double.
 class PayloadScanner {
  public:
-  explicit PayloadScanner(std::string_view text) : text_(text) {}
+  PayloadScanner(std::string_view text, Tokens* tokens) : text_(text), tokens_(tokens) {}
 
   absl::Status Scan() {
     if (Value(0) && (at_ == text_.size() || Expected("the end"))) return absl::OkStatus();
@@ -39,7 +53,7 @@ class PayloadScanner {
     return true;
   }
 
-  void SkipSpaces() {
+  [[gnu::always_inline]] void SkipSpaces() {
     while (IsSpace(Peek())) ++at_;
   }
 
@@ -49,33 +63,60 @@ class PayloadScanner {
   }
 
   // The path is put together on the way out of a failure, so a valid text doesn't pay for it.
-  bool FailedIn(const std::string& step) {
+  [[gnu::cold]] bool FailedIn(const std::string& step) {
     field_ = (step + field_).substr(0, kFieldBytesMax);
     return false;
   }
 
   // Also takes the spaces around the value.
-  bool Value(size_t depth) {
+  [[gnu::always_inline]] bool Value(size_t depth) {
     SkipSpaces();
     if (!BareValue(depth)) return false;
     SkipSpaces();
     return true;
   }
 
-  bool BareValue(size_t depth) {
+  // For what ends at `at_`.
+  [[gnu::always_inline]] bool Add(size_t start, Types type, bool has_escape = false) {
+    if (tokens_ == nullptr) return true;
+    if (count_ == room_ && !Grow()) return false;
+    const size_t index = count_++;
+    (*tokens_)[index] = {static_cast<uint32_t>(start), static_cast<uint32_t>(at_),
+                         static_cast<uint32_t>(index + 1), static_cast<uint8_t>(type), has_escape};
+    return true;
+  }
+
+  [[gnu::noinline]] bool Grow() {
+    if (count_ == kTokensMax) return Expected("at most 4,000,000 names and values");
+    room_ = std::min(std::max(2 * room_, std::min<size_t>(8 + text_.size() / 8, 1024)), kTokensMax);
+    tokens_->resize(room_);
+    return true;
+  }
+
+  [[gnu::noinline]] bool Structure(Types type, size_t depth) {
+    const size_t index = count_;
+    if (depth > kValueDepthMax || !Add(at_, type)) return false;
+    if (!(type == kObject ? Object(depth) : Array(depth))) return false;
+    if (tokens_ == nullptr) return true;
+    (*tokens_)[index].end = static_cast<uint32_t>(at_);
+    (*tokens_)[index].next = static_cast<uint32_t>(count_);
+    return true;
+  }
+
+  [[gnu::always_inline]] bool BareValue(size_t depth) {
     switch (Peek()) {
       case '{':
-        return depth < kValueDepthMax && Object(depth + 1);
+        return Structure(kObject, depth + 1);
       case '[':
-        return depth < kValueDepthMax && Array(depth + 1);
+        return Structure(kArray, depth + 1);
       case '"':
         return String();
       case 't':
-        return Word("true");
+        return Word("true", kBoolean);
       case 'f':
-        return Word("false");
+        return Word("false", kBoolean);
       case 'n':
-        return Word("null");
+        return Word("null", kNull);
       default:
         return Number();
     }
@@ -110,22 +151,37 @@ class PayloadScanner {
     return Take(']') || Expected("a comma or ]");
   }
 
-  bool String() {
-    const size_t start = ++at_;
-    uint8_t bits = 0;
-    do {
+  // Most strings are ASCII without escapes, and this reads eight bytes of them at a time.
+  [[gnu::always_inline]] bool String() {
+    const size_t start = at_ + 1;
+    size_t at = start;
+    for (uint64_t word = 0; text_.size() - at >= sizeof word; at += sizeof word) {
+      std::memcpy(&word, text_.data() + at, sizeof word);
+      const uint64_t special = SpecialBytes(word);
+      if (special == 0) continue;
+      at += static_cast<size_t>(std::countr_zero(special)) / 8;
+      if (text_[at] != '"') break;
+      at_ = at + 1;
+      return Add(start - 1, kString);
+    }
+    at_ = at;
+    return RestOfString(start);
+  }
+
+  [[gnu::noinline]] bool RestOfString(size_t start) {
+    bool has_escape = false;
+    while (true) {
       size_t end = at_;
-      for (; end < text_.size(); ++end) {
-        const auto byte = static_cast<uint8_t>(text_[end]);
-        if (byte < ' ' || byte == '"' || byte == '\\') break;
-        bits |= byte;
+      while (end < text_.size() && IsInString(text_[end])) ++end;
+      if (!IsUtf8(text_.substr(at_, end - at_))) {
+        at_ = start;
+        return Expected("a string in UTF-8");
       }
       at_ = end;
-      if (Peek() != '"' && !Escape()) return false;
-    } while (!Take('"'));
-    if (bits < 0x80 || IsUtf8(text_.substr(start, at_ - start))) return true;
-    at_ = start;
-    return Expected("a string in UTF-8");
+      if (Take('"')) return Add(start - 1, kString, has_escape);
+      if (!Escape()) return false;
+      has_escape = true;
+    }
   }
 
   bool Escape() {
@@ -141,28 +197,34 @@ class PayloadScanner {
     return true;
   }
 
-  bool Word(std::string_view word) {
+  bool Word(std::string_view word, Types type) {
     if (!text_.substr(at_).starts_with(word)) return Expected("a value");
     at_ += word.size();
-    return true;
+    return Add(at_ - word.size(), type);
   }
 
   bool Digits() {
-    const size_t start = at_;
-    while (Peek() >= '0' && Peek() <= '9') ++at_;
-    return at_ > start;
+    size_t end = at_;
+    while (end < text_.size() && text_[end] >= '0' && text_[end] <= '9') ++end;
+    return std::exchange(at_, end) < end;
   }
 
   bool Number() {
+    const size_t start = at_;
     const bool is_negative = Take('-');
     if (!Take('0') && !Digits()) return Expected(is_negative ? "a digit" : "a value");
+    const size_t whole_end = at_;
     if (Take('.') && !Digits()) return Expected("a digit");
-    if (!Take('e') && !Take('E')) return true;
-    if (!Take('+')) Take('-');
-    return Digits() || Expected("a digit");
+    if (Take('e') || Take('E')) {
+      if (!Take('+')) Take('-');
+      if (!Digits()) return Expected("a digit");
+    }
+    return Add(start, at_ == whole_end ? kInteger : kFraction);
   }
 
   const std::string_view text_;
+  Tokens* const tokens_;
+  size_t count_ = 0, room_ = 0;  // of tokens
   size_t at_ = 0;
   const char* expected_ = nullptr;  // null after a failure: the text is too deep
   std::string field_;
@@ -170,7 +232,9 @@ class PayloadScanner {
 
 }  // namespace
 
-absl::Status CheckPayload(std::string_view text) { return PayloadScanner(text).Scan(); }
+absl::Status CheckPayload(std::string_view text, Tokens* tokens) {
+  return PayloadScanner(text, tokens).Scan();
+}
 
 std::string OnOneLine(std::string_view text) {
   std::string line;

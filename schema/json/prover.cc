@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "absl/container/flat_hash_set.h"
+#include "schema/json/values.h"
 
 namespace catamaran::schema::json {
 namespace {
@@ -42,14 +43,8 @@ std::string_view LiteralStart(std::string_view pattern) {
 }  // namespace
 
 std::optional<bool> IsMultiple(Number number, Number factor) {
-  for (Number scale = 1; scale <= 1e12L; scale *= 10) {
-    const Number whole = std::round(number * scale), whole_factor = std::round(factor * scale);
-    if (std::max(std::abs(whole), whole_factor) >= 1e15L) break;
-    if (static_cast<double>(whole) / static_cast<double>(scale) == number &&
-        static_cast<double>(whole_factor) / static_cast<double>(scale) == factor) {
-      return std::fmod(whole, whole_factor) == 0;
-    }
-  }
+  // Beyond that, a double can stand for several decimals.
+  if (std::max(std::abs(number), factor) < 1e15L) return IsExactMultiple(number, factor);
   return number == factor ? std::optional(true) : std::nullopt;
 }
 

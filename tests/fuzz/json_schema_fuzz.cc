@@ -60,6 +60,14 @@ void CheckJsonRecord(const Payload& payload) {
   CATAMARAN_CHECK(schema->FromJson(*line, "") == line, "the line is a fixed point");
 }
 
+void CheckValidation(const Schema& schema, const Payload& payload) {
+  const absl::Status status = schema.Validate(payload);
+  CATAMARAN_CHECK(!status.ok() || schema.Check(payload).ok(), "what is valid is JSON");
+  CATAMARAN_CHECK(status.ok() || (FromAbsl(status.message()).ends_with('.') &&
+                                  IsUtf8(FromAbsl(status.message()))),
+                  "an error has sentences");
+}
+
 void CheckFraming(std::string_view data, std::string_view header) {
   if (const auto framed = Unframe(data, std::nullopt)) {
     CATAMARAN_CHECK(framed->guid.empty() ? Frame(framed->id, framed->payload.bytes) == data
@@ -85,6 +93,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     CheckComparison(*writer, *reader);
   }
   for (std::string_view bytes : {input, lines[0], lines[3]}) CheckJsonRecord({std::nullopt, bytes});
+  for (std::string_view bytes : {lines[1], lines[3]}) {
+    if (writer) CheckValidation(*writer, {std::nullopt, bytes});
+  }
   CheckFraming(lines[3], input);
   return 0;
 }

@@ -13,6 +13,7 @@ namespace catamaran::broker {
 namespace {
 
 using Strategy = metadata::SchemaDemand::Strategy;
+using Validation = metadata::SchemaDemand::Validation;
 
 // Of one batch. It can name any number, and each can be large.
 constexpr size_t kNamedSchemasMax = 16;
@@ -92,13 +93,17 @@ absl::Status SchemaRule::CheckSide(Side& side, int32_t index, std::string_view d
     CATAMARAN_RETURN_IF_ERROR(CheckSubject(side, index, framed->payload));
   }
   if (!side.demand.needs_parsing()) side.passing_id = side.last->id;
-  if (side.demand.validation != metadata::SchemaDemand::Validation::kFull) return absl::OkStatus();
-  const absl::Status fits = side.last->parsed->Check(framed->payload);
+  if (side.demand.validation < Validation::kFull) return absl::OkStatus();
+  const absl::Status fits = side.demand.validation == Validation::kStrict
+                                ? side.last->parsed->Validate(framed->payload)
+                                : side.last->parsed->Check(framed->payload);
   if (fits.ok()) return fits;
   ErrorMetadata metadata = GetErrorDetail(fits).value_or(ErrorDetail()).metadata;
   metadata.emplace_back("schema_id", Cat(side.last->id));
-  return Refuse(index, side, Cat("that doesn't fit schema ", side.last->id, ". ", fits.message()),
-                std::move(metadata));
+  const char* const what = ReasonOf(fits) == Reason::kInvalidSchema
+                               ? "that can't be checked with schema "
+                               : "that doesn't fit schema ";
+  return Refuse(index, side, Cat(what, side.last->id, ". ", fits.message()), std::move(metadata));
 }
 
 metadata::SchemaRef SchemaRule::SchemaOf(const schema::Framed& framed) const {

@@ -28,6 +28,23 @@ void CompareSchemas(const schema::Schema& fresh, const schema::Schema& old, bool
   if (is_full || !is_backward) verdict->forward = old.WhyCantRead(fresh, {false, is_lenient});
 }
 
+// A topic would refuse every record of a schema that it has to validate and can't.
+absl::Status CheckForStrictTopic(const ServiceContext& context, std::string_view subject,
+                                 const schema::Schema& fresh) {
+  const bool is_key = subject.ends_with("-key");
+  if (!is_key && !subject.ends_with("-value")) return absl::OkStatus();
+  const auto topic = context.catalog->FindByName(subject.substr(0, subject.rfind('-')));
+  if (!topic.ok()) return absl::OkStatus();
+  const auto& demand = is_key ? (*topic)->config.key_schema : (*topic)->config.value_schema;
+  if (demand.validation != metadata::SchemaDemand::Validation::kStrict ||
+      demand.strategy != metadata::SchemaDemand::Strategy::kTopic || fresh.CanValidate().ok()) {
+    return absl::OkStatus();
+  }
+  return MakeError(Reason::kInvalidSchema,
+                   Cat("Topic '", (*topic)->topic->name, "' has schema.validation.",
+                       is_key ? "key" : "value", "=strict. ", fresh.CanValidate().message()));
+}
+
 }  // namespace
 
 absl::StatusOr<SchemaVerdict> JudgeSchema(const ServiceContext& context,
@@ -35,6 +52,7 @@ absl::StatusOr<SchemaVerdict> JudgeSchema(const ServiceContext& context,
                                           const std::string& subject, const schema::Schema& fresh,
                                           int32_t version, Compatibility rule) {
   CATAMARAN_RETURN_IF_ERROR(metadata::CheckSchemaSettings({.compatibility = rule}));
+  CATAMARAN_RETURN_IF_ERROR(CheckForStrictTopic(context, subject, fresh));
   const metadata::SchemaSettings settings = EffectiveSettings(state, subject);
   SchemaVerdict verdict = {rule == Compatibility::kUnset ? settings.compatibility : rule};
   metadata::VersionList versions = VersionsOf(state, subject, /*with_deleted=*/false);

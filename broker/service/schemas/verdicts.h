@@ -18,7 +18,7 @@ struct SchemaVerdict {
 };
 
 // Compares `fresh` with `version`, or for 0 with the versions that `rule` names. kUnset means the
-// subject's rule.
+// subject's rule. kInvalidSchema if the subject's topic would have to validate it, and can't.
 absl::StatusOr<SchemaVerdict> JudgeSchema(const ServiceContext& context,
                                           const metadata::SchemaState& state,
                                           const std::string& subject, const schema::Schema& fresh,

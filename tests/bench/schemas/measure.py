@@ -79,7 +79,7 @@ class Writer:
             self.topic, [traffic.batch(list(itertools.islice(supply, per_batch))) for _ in range(PARTITIONS)])
         self.requests = max((options.mib << 20) // len(self.request), 1)
         self.records = self.requests * PARTITIONS * per_batch
-        self.refused = {"id": b"no id", "full": values[0][:-1]}
+        self.refused = {"id": b"no id", "full": values[0][:-1], "strict": prefix + b"{}"}
 
     def send(self, request: bytes, error: int) -> None:
         traffic.pump(functools.partial(self.broker.connect, "kafka"), 1, [request], traffic.produced(error))

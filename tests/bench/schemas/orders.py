@@ -1,7 +1,7 @@
-"""Orders of a shop, about 1 KiB each, in Avro and in Protobuf.
+"""Orders of a shop, about 1 KiB each, in Avro, Protobuf and JSON.
 
 An order has about 70 values: short and long texts, integers, doubles, enums, optional fields, a list of records and a
-map. It's encoded here, so the benchmark needs no library.
+map. JSON also has their names, and so room for about 40. It's encoded here, so the benchmark needs no library.
 """
 
 import dataclasses
@@ -37,6 +37,20 @@ message Order {
   map<string, string> labels = 6;
   optional string note = 7;
 }"""
+
+
+def json_object(**properties: object) -> dict[str, object]:
+    return {"type": "object", "properties": properties, "required": list(properties), "additionalProperties": False}
+
+
+TEXT = {"type": "string"}
+JSON = json.dumps(json_object(
+    id={"type": "string", "maxLength": 36}, placed_at={"type": "integer"}, state={"enum": ["NEW", "PAID", "SENT"]},
+    address=json_object(person=TEXT, street=TEXT, city=TEXT, zip={"type": "integer"}),
+    lines={"type": "array", "minItems": 1, "items": json_object(
+        article={"type": "integer"}, title=TEXT, count={"type": "integer", "minimum": 1}, price={"type": "number"},
+        is_gift={"type": "boolean"})},
+    labels={"type": "object", "additionalProperties": TEXT}, note={"type": ["null", "string"]}))
 
 # A tuple is a record or a message. An int is never negative.
 Value = str | int | float | tuple["Value", ...] | list["Value"]
@@ -77,18 +91,25 @@ def as_message(fields: tuple[Value, ...]) -> bytes:
     return b"".join(as_field(number, value) for number, value in enumerate(fields, 1))
 
 
-def random_order(dice: random.Random, is_avro: bool) -> bytes:
+def random_order(dice: random.Random, kind: str) -> bytes:
     """What follows the schema's id in a record's value."""
     def text(words: int) -> str:
         return " ".join(dice.choices(WORDS, k=words))
 
-    fields: tuple[Value, ...] = (
-        dice.randbytes(18).hex(), 1_800_000_000_000 + dice.randrange(10**9), dice.randrange(3),
-        (text(3), text(4), text(2), dice.randrange(100_000)),
-        [(dice.randrange(10**9), text(7), dice.randint(1, 300), dice.uniform(1, 500), dice.random() < 0.2)
-         for _ in range(10)],
-        [(f"label-{number}", text(2)) for number in range(5)])
-    if is_avro:
+    name, placed_at, state = dice.randbytes(18).hex(), 1_800_000_000_000 + dice.randrange(10**9), dice.randrange(3)
+    address = (text(3), text(4), text(2), dice.randrange(100_000))
+    lines = [(dice.randrange(10**9), text(7), dice.randint(1, 300), dice.uniform(1, 500), dice.random() < 0.2)
+             for _ in range(10)]
+    labels = [(f"label-{number}", text(2)) for number in range(5)]
+    if kind == "JSON":
+        return json.dumps({
+            "id": name, "placed_at": placed_at, "state": ["NEW", "PAID", "SENT"][state],
+            "address": dict(zip(("person", "street", "city", "zip"), address, strict=True)),
+            "lines": [dict(zip(("article", "title", "count", "price", "is_gift"), line, strict=True))
+                      for line in lines[:5]],
+            "labels": dict(labels), "note": text(6)}, ensure_ascii=False, separators=(",", ":")).encode()
+    fields: tuple[Value, ...] = (name, placed_at, state, address, [*lines], [*labels])
+    if kind == "AVRO":
         return as_avro((*fields, 1, text(42)))  # 1: the union's branch
     return b"\0" + as_message((*fields, text(24)))  # 0: the file's first message
 
@@ -104,9 +125,10 @@ class Load:
 
 def loads(count: int) -> list[Load]:
     dice = random.Random(1)
-    avro, protobuf = ([random_order(dice, is_avro) for _ in range(count)] for is_avro in (True, False))
+    avro, protobuf, texts = ([random_order(dice, kind) for _ in range(count)] for kind in ("AVRO", "PROTOBUF", "JSON"))
     return [Load("Avro", "AVRO", AVRO, ("off", "id", "full"), avro),
             Load("Protobuf", "PROTOBUF", PROTOBUF, ("off", "id", "full"), protobuf),
+            Load("JSON", "JSON", JSON, ("off", "full", "strict"), texts),
             Load("small", "AVRO", AVRO, ("off", "id"), [each[:95] for each in avro])]
 
 

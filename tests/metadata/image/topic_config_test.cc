@@ -148,6 +148,8 @@ TEST(TopicConfig, WhatOlderBrokersCantReadNeedsTheFeatureLevel) {
     EXPECT_FALSE(CheckSettingsLevel({{name, "x"}}, kFeatureLevelOfSchemas - 1).ok());
     EXPECT_TRUE(CheckSettingsLevel({{name, "x"}}, kFeatureLevelOfSchemas).ok());
   }
+  EXPECT_FALSE(CheckSettingsLevel({{"schema.validation.key", "strict"}}, 12).ok());
+  EXPECT_TRUE(CheckSettingsLevel({{"schema.validation.key", "strict"}}, 13).ok());
   const TopicConfig config = EffectiveTopicConfig(all);
   EXPECT_EQ(config.max_message_bytes, kMaxMessageBytesLimit);
   EXPECT_EQ(config.retention_bytes, -1);

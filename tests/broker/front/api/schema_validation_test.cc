@@ -168,6 +168,13 @@ TEST_F(SchemaValidationTest, FullLooksAtTheContentAndNamesTheField) {
   Expect(WithValue(schema::Frame(id, "\x7fTX")), "plate");
 }
 
+TEST_F(SchemaValidationTest, StrictIsFullForAvro) {
+  ASSERT_TRUE(broker_.CreateTopic("cars", 1, {{"schema.validation.value", "strict"}}).ok());
+  const int32_t id = Register("cars-value", kCar).id();
+  Expect(WithValue(schema::Frame(id, kPlate)));
+  Expect(WithValue(schema::Frame(id, "\x7fTX")), "plate");
+}
+
 TEST_F(SchemaValidationTest, AHeaderCanNameTheSchema) {
   ASSERT_TRUE(broker_.CreateTopic("cars", 1, {{"schema.validation.value", "full"}}).ok());
   v1::Record record = WithValue(kPlate);

@@ -1,0 +1,118 @@
+#include "schema/json/pattern.h"
+
+#include <charconv>
+
+#include "absl/strings/ascii.h"
+#include "base/text.h"
+
+namespace catamaran::schema::json {
+namespace {
+
+// For the inside of brackets. They begin and end with a class, so that a `-` forms no range there.
+constexpr std::string_view kPatternSpaces =
+    R"(\s\v\x{a0}\x{1680}\x{2000}-\x{200a}\x{2028}\x{2029}\x{202f}\x{205f}\x{3000}\x{feff}\s)";
+constexpr std::string_view kPatternNonSpaces =
+    R"(\d\x00-\x08\x0e-\x1f!-\x9f\xa1-\x{167f}\x{1681}-\x{1fff}\x{200b}-\x{2027}\x{202a}-\x{202e})"
+    R"(\x{2030}-\x{205e}\x{2060}-\x{2fff}\x{3001}-\x{fefe}\x{ff00}-\x{10ffff}\d)";
+
+class PatternTranslator {
+ public:
+  explicit PatternTranslator(std::string_view pattern) : rest_(pattern) {}
+
+  std::optional<std::string> Translate() {
+    std::string translated;
+    while (!rest_.empty()) {
+      const std::optional<std::string> part = Take("\\") ? Escape() : Plain();
+      if (!part.has_value()) return std::nullopt;
+      translated += *part;
+    }
+    return translated;
+  }
+
+ private:
+  bool Take(std::string_view start) {
+    if (!rest_.starts_with(start)) return false;
+    rest_.remove_prefix(start.size());
+    return true;
+  }
+
+  std::string TakeByte() {
+    const char c = rest_[0];
+    rest_.remove_prefix(1);
+    return {c};
+  }
+
+  std::string Plain() {
+    if (is_in_brackets_) {
+      is_in_brackets_ = rest_[0] != ']';
+      return Take("[") ? R"(\[)" : TakeByte();
+    }
+    if (Take(".")) return R"([^\n\r\x{2028}\x{2029}])";
+    if (Take("[]")) return R"([^\d\D])";
+    if (Take("[^]")) return R"([\d\D])";
+    if (Take("(?<")) return "(?P<";  // a lookbehind becomes an invalid name
+    is_in_brackets_ = rest_[0] == '[';
+    return TakeByte();
+  }
+
+  std::optional<std::string> Escape() {
+    if (rest_.empty()) return std::nullopt;
+    if (Take("s")) return InBrackets(kPatternSpaces);
+    if (Take("S")) return InBrackets(kPatternNonSpaces);
+    if (is_in_brackets_ && Take("b")) return R"(\x08)";
+    if (Take("u{")) return R"(\x{)";
+    if (Take("u")) return CodePoint();
+    if (Take("c")) {
+      if (rest_.empty() || !absl::ascii_isalpha(static_cast<uint8_t>(rest_[0])))
+        return std::nullopt;
+      return Literal(static_cast<uint32_t>(TakeByte()[0] % 32));
+    }
+    const auto c = static_cast<uint8_t>(rest_[0]);
+    if (c >= 0x80) return "";
+    const bool is_known = std::string_view("0BDPWbdfnprtvwx").find(rest_[0]) != std::string::npos;
+    if (absl::ascii_isalnum(c) && !is_known) return std::nullopt;
+    std::string same = Cat("\\", TakeByte());
+    if (c != 'p' && c != 'P') return same;
+    return same + (Take("{Letter}") ? "{L}" : Take("{Script=") ? "{" : "");
+  }
+
+  std::optional<std::string> CodePoint() {
+    const std::optional<uint32_t> unit = CodeUnit();
+    if (!unit.has_value()) return std::nullopt;
+    if (*unit >> 10 != 0x36 || !Take("\\u")) return Literal(*unit);
+    const std::optional<uint32_t> low = CodeUnit();
+    if (!low.has_value() || *low >> 10 != 0x37) return std::nullopt;
+    return Literal(0x10000 + ((*unit & 0x3ff) << 10 | (*low & 0x3ff)));
+  }
+
+  std::optional<uint32_t> CodeUnit() {
+    uint32_t unit = 0;
+    const char* const start = rest_.data();
+    if (rest_.size() < 4 || std::from_chars(start, start + 4, unit, 16).ptr != start + 4) {
+      return std::nullopt;
+    }
+    rest_.remove_prefix(4);
+    return unit;
+  }
+
+  static std::string Literal(uint32_t point) {
+    char hex[8];
+    return Cat("\\x{", std::string_view(hex, std::to_chars(hex, std::end(hex), point, 16).ptr),
+               "}");
+  }
+
+  std::string InBrackets(std::string_view set) const {
+    return is_in_brackets_ ? std::string(set) : Cat("[", set, "]");
+  }
+
+  std::string_view rest_;
+  bool is_in_brackets_ = false;
+};
+
+}  // namespace
+
+std::optional<std::string> PatternForRe2(std::string_view pattern) {
+  return PatternTranslator(pattern).Translate();
+}
+
+}  // namespace catamaran::schema::json
