@@ -243,19 +243,15 @@ std::string RegistryJsonOf(const v1::SchemaVersion& version) {
 }
 
 std::string RegistryJsonOf(const v1::Schema& schema, const v1::SchemaVersion* version,
-                           SchemaJsonOptions options) {
-  const bool is_full = !options.for_old_java;
+                           int32_t max_id) {
   std::string json = "{";
   if (version != nullptr) {
-    json += Cat(RegistryJsonOf(*version), is_full ? TimeMemberOf(*version) : "",
-                is_full && version->deleted() ? ",\"deleted\":true," : ",");
+    json += Cat(RegistryJsonOf(*version), TimeMemberOf(*version),
+                version->deleted() ? ",\"deleted\":true," : ",");
   }
-  if (is_full || version != nullptr) json += Cat("\"id\":", schema.id(), ",");
-  if (is_full) json += Cat("\"guid\":\"", schema.guid(), "\",");
-  if (is_full || schema.format() != v1::SCHEMA_FORMAT_AVRO) {
-    json += Cat("\"schemaType\":\"", kSchemaTypeNames[schema.format()], "\",");
-  }
-  if (options.max_id != 0) json += Cat("\"maxId\":", options.max_id, ",");
+  json += Cat("\"id\":", schema.id(), ",\"guid\":\"", schema.guid(), "\",\"schemaType\":\"",
+              kSchemaTypeNames[schema.format()], "\",");
+  if (max_id != 0) json += Cat("\"maxId\":", max_id, ",");
   std::vector<std::string> references;
   for (const v1::SchemaReference& each : schema.references()) {
     references.push_back(Cat("{\"name\":", QuotedJson(each.name()), ",\"subject\":",
@@ -268,8 +264,7 @@ std::string RegistryJsonOf(const v1::Schema& schema, const v1::SchemaVersion* ve
 }
 
 // Without the text: a client would cache that instead of the form that it has sent.
-std::string RegistryJsonOf(const v1::RegisterSchemaResponse& registered, bool for_old_java) {
-  if (for_old_java) return Cat("{\"id\":", registered.schema().id(), "}");
+std::string RegistryJsonOf(const v1::RegisterSchemaResponse& registered) {
   return Cat("{\"id\":", registered.schema().id(), ",\"guid\":\"", registered.schema().guid(),
              "\",", RegistryJsonOf(registered.version()), TimeMemberOf(registered.version()), "}");
 }

@@ -38,19 +38,13 @@ v1::SchemaSettings ChangedConfig(v1::SchemaSettings own, const SettingsBody& cha
 
 bool HasRuleOfType(const v1::Schema& schema, std::string_view type);
 
-struct SchemaJsonOptions {
-  int32_t max_id = 0;  // 0: left out
-  // Only the members that Confluent's registry 6.1 had in the answer.
-  bool for_old_java = false;
-};
-
 std::string QuotedJson(std::string_view text);
 // Returns the members "subject" and "version".
 std::string RegistryJsonOf(const v1::SchemaVersion& version);
-// These return an object. `version` can be null.
+// These return an object. `version` can be null, and a `max_id` of 0 is left out.
 std::string RegistryJsonOf(const v1::Schema& schema, const v1::SchemaVersion* version,
-                           SchemaJsonOptions options = {});
-std::string RegistryJsonOf(const v1::RegisterSchemaResponse& registered, bool for_old_java);
+                           int32_t max_id = 0);
+std::string RegistryJsonOf(const v1::RegisterSchemaResponse& registered);
 std::string RegistryJsonOf(const v1::CheckSchemaResponse& verdict, bool verbose);
 // Returns `members` and the settings that are set, without the mode. Requests and answers have
 // different names for the level.

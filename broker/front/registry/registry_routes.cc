@@ -173,18 +173,6 @@ class RegistryCall : public std::enable_shared_from_this<RegistryCall> {
     return ParseSchemaBody(exchange_.request.body);
   }
 
-  // Confluent's clients for Java up to 6.1 fail at a member that they don't know, and no client for
-  // Java names its version. A newer one shows itself by a header or by a parameter. It sends
-  // neither for the latest version, whose GUID a serializer can need, but then it needs Java 11.
-  bool MightBeOldJava() const {
-    const HttpRequest& request = exchange_.request;
-    const bool is_latest = place_.version() == metadata::kLatestVersion;
-    return request.header("user-agent").starts_with(is_latest ? "Java/1." : "Java/") &&
-           request.header("confluent-accept-unknown-properties").empty() &&
-           !query_.contains("normalize") && !query_.contains("subject") && last_word_ != "G" &&
-           last_word_ != "metadata";
-  }
-
   // ---- calls and answers ----
 
   // `then` gets the response, and returns the answer's body. Empty: it has made another call.
@@ -294,7 +282,7 @@ class RegistryCall : public std::enable_shared_from_this<RegistryCall> {
           if (last_word_ == "schema") return found.schema().text();
           const int32_t max_id = !is_by_version && query_.Flag("fetchMaxId") ? found.last_id() : 0;
           return RegistryJsonOf(found.schema(), found.has_version() ? &found.version() : nullptr,
-                                {.max_id = max_id, .for_old_java = MightBeOldJava()});
+                                max_id);
         });
   }
 
@@ -402,8 +390,7 @@ class RegistryCall : public std::enable_shared_from_this<RegistryCall> {
     return Call<v1::FindSchemaResponse>(
         Method::kFindSchema, request, [this](const auto& found) -> absl::StatusOr<std::string> {
           CATAMARAN_RETURN_IF_ERROR(query_.CheckCanShow(found.schema()));
-          return RegistryJsonOf(found.schema(), &found.version(),
-                                {.for_old_java = MightBeOldJava()});
+          return RegistryJsonOf(found.schema(), &found.version());
         });
   }
 
@@ -413,9 +400,8 @@ class RegistryCall : public std::enable_shared_from_this<RegistryCall> {
     request.set_normalize(query_.Flag("normalize"));
     if (query_.Flag("force")) query_.Ignore("force");  // see Fail
     if (request.schema().id() == 0 && !request.schema().guid().empty()) query_.Ignore("guid");
-    return Call<v1::RegisterSchemaResponse>(
-        Method::kRegisterSchema, request,
-        [this](const auto& done) { return RegistryJsonOf(done, MightBeOldJava()); });
+    return Call<v1::RegisterSchemaResponse>(Method::kRegisterSchema, request,
+                                            [](const auto& done) { return RegistryJsonOf(done); });
   }
 
   absl::Status Check() {

@@ -283,26 +283,6 @@ class Routes(unittest.TestCase):
                          {"kafka-cluster": kafka_id, "schema-registry-cluster": "schema-registry"})
         self.assertEqual(self.ask("GET /v1/metadata/version")["version"], cluster["version"])
 
-    def test_an_old_client_for_java_gets_only_the_members_that_it_knows(self):
-        java8, java11 = (Registry(self.broker, {"User-Agent": name}) for name in ("Java/1.8.0_402", "Java/11.0.22"))
-        newest = Registry(self.broker, {**java11.headers, "Confluent-Accept-Unknown-Properties": "true"})
-        body = {"schema": '"boolean"'}
-        number = self.ask.register("java", **body)
-        version = {**body, "subject": "java", "version": 1, "id": number}
-        for request, sent, expected in [("POST /subjects/java/versions", body, {"id": number}),
-                                        ("POST /subjects/java?deleted=false", body, version),
-                                        ("GET /subjects/java/versions/1", {}, version),
-                                        (f"GET /schemas/ids/{number}?fetchMaxId=false", {}, body)]:
-            self.assertEqual(java11(request, **sent), expected, request)
-            self.assertIn("guid", newest(request, **sent))
-        self.assertEqual(java8("GET /subjects/java/versions/latest"), version)
-        for request, sent in [("POST /subjects/java/versions?normalize=false", body),
-                              ("POST /subjects/java?normalize=false", body), ("GET /subjects/java/versions/latest", {}),
-                              (f"GET /schemas/ids/{number}?subject=java", {})]:
-            self.assertIn("guid", java11(request, **sent), request)
-        other = self.ask.register("java-json", "{}", schemaType="JSON")
-        self.assertEqual(java8(f"GET /schemas/ids/{other}"), {"schemaType": "JSON", "schema": "{}"})
-
     def test_only_normalization_ignores_the_order(self):
         one, other = '{"type":"object","title":"a"}', '{"title":"a","type":"object"}'
         first = self.ask.register("normal", one, schemaType="JSON")
