@@ -71,3 +71,8 @@ catamaran_check(
   COMMAND python3 tests/broker/front/registry/registry_check.py --catamarand $<TARGET_FILE:catamarand> --catamaran
           $<TARGET_FILE:catamaran>
   TIMEOUT 300)
+catamaran_check(
+  NAME schema_registry_java_check
+  COMMAND python3 tests/broker/front/registry/java_check.py --catamarand $<TARGET_FILE:catamarand> --catamaran
+          $<TARGET_FILE:catamaran>
+  TIMEOUT 300)
