@@ -6,14 +6,18 @@
 FOLDER has the release's programs, whose command line is also the client. Needs confluent_kafka.
 """
 
+import base64
 import collections
 import concurrent.futures
+import itertools
+import json
 import os
 import pathlib
 import subprocess
 import sys
 import threading
 import unittest
+import urllib.request
 
 from confluent_kafka import KafkaException, Producer
 
@@ -22,6 +26,10 @@ import brokers
 
 PARTITIONS = 3
 PROGRESS = 20  # transactions between two steps
+# A message that follows a map: as people write it, and as Java sends it.
+CARS = [f'syntax = "proto3"; message Car {{ {tags} message Sold {{ int32 price = 1; }} }}' for tags in (
+    "map<string, string> tags = 1;",
+    "repeated TagsEntry tags = 1; message TagsEntry { option map_entry = true; string key = 1; string value = 2; }")]
 
 
 class Load:
@@ -79,10 +87,46 @@ class Load:
 
 class Upgrade(unittest.TestCase):
 
+    def setUp(self):
+        self.new = brokers.CATAMARAND, brokers.CATAMARAN
+        self.old = f"{os.environ['RELEASE']}/catamarand", f"{os.environ['RELEASE']}/catamaran"
+        self.addCleanup(brokers.use, *self.new)
+        brokers.use(*self.old)
+
+    def test_a_schema_with_a_map_keeps_its_id(self):
+        cluster = self.enterContext(brokers.Cluster(1, schemas=True))
+        [broker] = cluster.brokers
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+        def register():
+            """Returns the ids. Each form has a subject and a package of its own."""
+            ids = []
+            for number, (text, normalize) in enumerate(itertools.product(CARS, ("false", "true"))):
+                body = json.dumps({"schemaType": "PROTOBUF", "schema": f"{text} package p{number};"}).encode()
+                path = f"subjects/p{number}.Car.Sold/versions?normalize={normalize}"
+                with opener.open(f"http://{broker.schemas}/{path}", body, brokers.WAIT_SECONDS_MAX) as answer:
+                    ids.append(json.load(answer)["id"])
+            return ids
+
+        def read():
+            return cluster.run("consume", "cars", "--offset", "start:end", "-f", "%v\\n").split()
+
+        ids = register()
+        cluster.run("topic", "create", "cars")
+        values = [b"\0" + each.to_bytes(4, "big") + b"\4\0\2\x08\7" for each in ids]  # Sold, after the map's entry
+        cluster.run("produce", "cars", "--json", stdin="\n".join(
+            json.dumps({"value_base64": base64.b64encode(each).decode()}) for each in values))
+        sold = ['{"price":7}'] * len(ids)
+        self.assertEqual(read(), sold)
+        self.assertEqual(broker.stop(), 0)
+        brokers.use(*self.new)
+        cluster.start()
+        self.assertEqual((register(), read()), (ids, sold))
+        cluster.run("cluster", "finalize-upgrade", "--yes")
+        self.assertEqual((register(), read()), (ids, sold))
+
     def test_loses_and_repeats_nothing(self):
-        new, old = ((brokers.CATAMARAND, brokers.CATAMARAN),
-                    (f"{os.environ['RELEASE']}/catamarand", f"{os.environ['RELEASE']}/catamaran"))
-        brokers.use(*old)
+        new, old = self.new, self.old
         cluster = self.enterContext(brokers.Cluster(3, kafka=True))
         cluster.run("topic", "create", "plain", "ledger", "--partitions", PARTITIONS, "--replication-factor", 3)
         cluster.run("queue", "create", "workers", "--topic", "plain", "--attempts", 25, "--backoff", "none")
