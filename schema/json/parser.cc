@@ -244,7 +244,15 @@ class GraphParser {
     Named(place, "definitions");
     Named(place, "$defs");
     ReadReference(place, "$ref", kAnyDraft);
-    if (IsOnlyReference(place)) return;
+    if (!IsOnlyReference(place)) ReadDemands(place);
+    for (const auto& [name, value] : MembersOf(place.json)) {
+      if (!absl::c_linear_search(place.read, &value) && !IsAnnotation(name)) {
+        place.node.unknown_keyword = Excerpt(name);
+      }
+    }
+  }
+
+  void ReadDemands(const Place& place) {
     ReadReference(place, "$recursiveRef", kDraft2019);
     ReadReference(place, "$dynamicRef", kDraft2020);
     ReadScalars(place);
@@ -256,11 +264,6 @@ class GraphParser {
     const bool is_combined = !place.node.all_of.empty();
     ReadObject(place, is_combined);
     ReadArray(place, is_combined);
-    for (const auto& [name, value] : MembersOf(place.json)) {
-      if (!absl::c_linear_search(place.read, &value) && !IsAnnotation(name)) {
-        place.node.unknown_keyword = Excerpt(name);
-      }
-    }
   }
 
   // Before 2019-09, the keywords beside `$ref` don't count.

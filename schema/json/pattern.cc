@@ -1,6 +1,7 @@
 #include "schema/json/pattern.h"
 
 #include <charconv>
+#include <optional>
 
 #include "absl/strings/ascii.h"
 #include "base/text.h"
@@ -8,20 +9,40 @@
 namespace catamaran::schema::json {
 namespace {
 
-// For the inside of brackets. They begin and end with a class, so that a `-` forms no range there.
+// For the inside of brackets. They end with a class, so that a `-` after them forms no range.
 constexpr std::string_view kPatternSpaces =
-    R"(\s\v\x{a0}\x{1680}\x{2000}-\x{200a}\x{2028}\x{2029}\x{202f}\x{205f}\x{3000}\x{feff}\s)";
+    R"(\v\x{a0}\x{1680}\x{2000}-\x{200a}\x{2028}\x{2029}\x{202f}\x{205f}\x{3000}\x{feff}\s)";
 constexpr std::string_view kPatternNonSpaces =
-    R"(\d\x00-\x08\x0e-\x1f!-\x9f\xa1-\x{167f}\x{1681}-\x{1fff}\x{200b}-\x{2027}\x{202a}-\x{202e})"
+    R"(\x00-\x08\x0e-\x1f!-\x9f\xa1-\x{167f}\x{1681}-\x{1fff}\x{200b}-\x{2027}\x{202a}-\x{202e})"
     R"(\x{2030}-\x{205e}\x{2060}-\x{2fff}\x{3001}-\x{fefe}\x{ff00}-\x{10ffff}\d)";
 
 class PatternTranslator {
  public:
   explicit PatternTranslator(std::string_view pattern) : rest_(pattern) {}
 
-  std::optional<std::string> Translate() {
+  std::vector<Re2Pattern> Translate() {
+    std::vector<Re2Pattern> parts;
+    const bool is_anchored = Take("^");
+    for (bool must_match = false; is_anchored && ((must_match = Take("(?=")) || Take("(?!"));) {
+      const std::optional<std::string> ahead = Group(/*takes_alternatives=*/true);
+      if (!ahead.has_value() || !Take(")") || rest_.substr(0, 1).find_first_of("*+?{") == 0)
+        return {};
+      parts.push_back({Cat("^(?:", *ahead, ")"), must_match});
+    }
+    const std::optional<std::string> rest = Group(/*takes_alternatives=*/parts.empty());
+    if (!rest.has_value() || !rest_.empty()) return {};
+    parts.push_back({Cat(is_anchored ? "^" : "", *rest)});
+    return parts;
+  }
+
+ private:
+  // Up to the end, or to a parenthesis that wasn't opened here.
+  std::optional<std::string> Group(bool takes_alternatives) {
     std::string translated;
-    while (!rest_.empty()) {
+    for (size_t depth = 0; !rest_.empty();) {
+      const char c = is_in_brackets_ ? ' ' : rest_[0];
+      if (depth == 0 && (c == ')' || (c == '|' && !takes_alternatives))) break;
+      depth = depth + (c == '(') - (c == ')');
       const std::optional<std::string> part = Take("\\") ? Escape() : Plain();
       if (!part.has_value()) return std::nullopt;
       translated += *part;
@@ -29,7 +50,6 @@ class PatternTranslator {
     return translated;
   }
 
- private:
   bool Take(std::string_view start) {
     if (!rest_.starts_with(start)) return false;
     rest_.remove_prefix(start.size());
@@ -45,7 +65,9 @@ class PatternTranslator {
   std::string Plain() {
     if (is_in_brackets_) {
       is_in_brackets_ = rest_[0] != ']';
-      return Take("[") ? R"(\[)" : TakeByte();
+      const bool is_before_class =
+          rest_.starts_with("-\\") && rest_.substr(0, 3).find_first_of("dDsSwW") == 2;
+      return rest_[0] == '[' || is_before_class ? Cat("\\", TakeByte()) : TakeByte();
     }
     if (Take(".")) return R"([^\n\r\x{2028}\x{2029}])";
     if (Take("[]")) return R"([^\d\D])";
@@ -73,7 +95,7 @@ class PatternTranslator {
     if (absl::ascii_isalnum(c) && !is_known) return std::nullopt;
     std::string same = Cat("\\", TakeByte());
     if (c != 'p' && c != 'P') return same;
-    return same + (Take("{Letter}") ? "{L}" : Take("{Script=") ? "{" : "");
+    return same + (Take("{Letter}") ? "{L}" : Take("{Script=") || Take("{sc=") ? "{" : "");
   }
 
   std::optional<std::string> CodePoint() {
@@ -111,7 +133,7 @@ class PatternTranslator {
 
 }  // namespace
 
-std::optional<std::string> PatternForRe2(std::string_view pattern) {
+std::vector<Re2Pattern> PatternsForRe2(std::string_view pattern) {
   return PatternTranslator(pattern).Translate();
 }
 

@@ -1,15 +1,24 @@
 #include "schema/json/rules.h"
 
+#include <algorithm>
 #include <bit>
 
 #include "base/error.h"
-#include "schema/json/pattern.h"
 #include "schema/json/values.h"
 
 namespace catamaran::schema::json {
 namespace {
 
 constexpr int64_t kCompiledPatternBytesMax = 256 << 10;
+
+// RE2 has no limit for its parser, which a class such as \p{L} costs as much as 500 bytes.
+size_t ParsingCost(std::string_view pattern) {
+  size_t cost = pattern.size();
+  for (size_t at = 1; at < pattern.size(); ++at) {
+    if (pattern[at - 1] == '\\' && (pattern[at] == 'p' || pattern[at] == 'P')) cost += 500;
+  }
+  return cost;
+}
 
 // Some are null.
 Nodes SubschemasOf(const Node& node) {
@@ -62,8 +71,8 @@ Rules::Rules(const Graph& graph) : root_(graph.front()), rules_(graph.size()) {
 }
 
 void Rules::Prepare(const Node& node, Rule& rule) {
-  if (!node.unknown_keyword.empty()) {
-    return Refuse(Cat("the keyword \"", node.unknown_keyword,
+  if (node.unknown_keyword) {
+    return Refuse(Cat("the keyword \"", *node.unknown_keyword,
                       "\", which means nothing there in the schema's draft. Correct it or $schema, "
                       "or start its name with x- if it's an annotation."));
   }
@@ -90,31 +99,44 @@ void Rules::Prepare(const Node& node, Rule& rule) {
   for (const auto& [text, _] : *node.constants) {
     std::string key;
     if (Values constant; constant.Read(text).ok()) constant.AppendKey(0, &key);
+    rule.constant_bytes_max = std::max(rule.constant_bytes_max, key.size());
     rule.constants.insert(std::move(key));
   }
 }
 
-const RE2* Rules::Compile(const std::string& pattern) {
-  if (const auto known = patterns_.find(pattern); known != patterns_.end()) return &known->second;
-  if (patterns_.size() == kPatternsMax) {
-    Refuse(Cat("more than ", kPatternsMax, " different patterns. Remove some."));
-  }
-  if (!status_.ok()) return nullptr;
+const Pattern* Rules::Compile(const std::string& pattern) {
+  const auto [entry, is_new] = patterns_.try_emplace(pattern);
+  if (!is_new || !status_.ok()) return &entry->second;
   RE2::Options options;
   options.set_log_errors(false);
   options.set_max_mem(kCompiledPatternBytesMax);
-  const std::optional<std::string> translated = PatternForRe2(pattern);
-  const RE2& compiled =
-      patterns_.try_emplace(pattern, translated.value_or(""), options).first->second;
-  const std::string name = Cat("the pattern \"", Excerpt(pattern), "\". ");
-  if (compiled.error_code() == RE2::ErrorPatternTooLarge ||
-      compiled.error_code() == RE2::ErrorRepeatSize ||
-      compiled.ProgramSize() > kPatternInstructionsMax) {
-    Refuse(Cat(name, "It's too large. Limit a length with maxLength, and not with a count."));
-  } else if (!translated.has_value() || !compiled.ok()) {
-    Refuse(Cat(name, "Write it in ECMAScript's syntax, without lookaround and backreferences."));
+  const std::vector<Re2Pattern> parts = PatternsForRe2(pattern);
+  bool is_valid = !parts.empty(), is_small = true;
+  for (const Re2Pattern& part : parts) {
+    instructions_ += ParsingCost(part.text);
+    if (++pattern_count_ > kPatternsMax || instructions_ > kSchemaInstructionsMax) {
+      Refuse(Cat("more than ", kPatternsMax,
+                 " different patterns, or ones that are too large together. Remove some."));
+      break;
+    }
+    const RE2& compiled = entry->second.emplace_back(part, options).compiled;
+    is_valid = compiled.ok();
+    is_small = compiled.error_code() != RE2::ErrorPatternTooLarge &&
+               compiled.error_code() != RE2::ErrorRepeatSize &&
+               compiled.ProgramSize() <= kPatternInstructionsMax;
+    if (!is_valid || !is_small) break;
+    instructions_ += static_cast<size_t>(compiled.ProgramSize());
   }
-  return &compiled;
+  const std::string name = Cat("the pattern \"", Excerpt(pattern), "\". ");
+  if (!is_small) {
+    Refuse(Cat(name, "It's too large. Limit a length with maxLength, and not with a count."));
+  } else if (!is_valid) {
+    Refuse(Cat(name,
+               "Write it in ECMAScript's syntax, without backreferences, with no lookaround but a "
+               "lookahead "
+               "after a leading ^, and with \\p only for a category or a script."));
+  }
+  return &entry->second;
 }
 
 void Rules::Refuse(const std::string& why) {

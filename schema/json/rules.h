@@ -4,6 +4,7 @@
 
 #include <re2/re2.h>
 
+#include <list>
 #include <map>
 #include <optional>
 #include <string>
@@ -15,11 +16,22 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/status/status.h"
 #include "schema/json/graph.h"
+#include "schema/json/pattern.h"
 
 namespace catamaran::schema::json {
 
 inline constexpr size_t kPatternsMax = 500;
 inline constexpr int kPatternInstructionsMax = 10'000;
+inline constexpr size_t kSchemaInstructionsMax = 300'000;  // of all its patterns
+
+struct PatternPart {
+  RE2 compiled;
+  bool must_match;
+
+  PatternPart(const Re2Pattern& pattern, const RE2::Options& options)
+      : compiled(pattern.text, options), must_match(pattern.must_match) {}
+};
+using Pattern = std::list<PatternPart>;
 
 // A property in `properties` or `required`.
 struct NamedProperty {
@@ -31,12 +43,13 @@ struct NamedProperty {
 struct Rule {
   Types examined = 0;           // the values of which the node demands more than the type
   bool applies_others = false;  // to the value itself
-  const RE2* pattern = nullptr;
+  const Pattern* pattern = nullptr;
   std::vector<NamedProperty> named;
   absl::flat_hash_map<std::string_view, size_t> index_of_name;
   std::vector<uint32_t> guesses;  // by GuessOf, modulo its size: the index of such a name
-  std::vector<std::pair<const RE2*, const Node*>> pattern_properties;
+  std::vector<std::pair<const Pattern*, const Node*>> pattern_properties;
   absl::flat_hash_set<std::string> constants;  // by Values::AppendKey
+  size_t constant_bytes_max = 0;
 
   // Hashing a whole name would take a third of a validation's time.
   static size_t GuessOf(std::string_view name) {
@@ -67,12 +80,13 @@ class Rules {
 
  private:
   void Prepare(const Node& node, Rule& rule);
-  const RE2* Compile(const std::string& pattern);
+  const Pattern* Compile(const std::string& pattern);
   void Refuse(const std::string& why);
 
   const Node& root_;
   std::vector<Rule> rules_;
-  std::map<std::string_view, RE2> patterns_;
+  std::map<std::string_view, Pattern> patterns_;
+  size_t pattern_count_ = 0, instructions_ = 0;
   absl::Status status_;
 };
 

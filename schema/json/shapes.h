@@ -65,24 +65,30 @@ inline constexpr Shape kTypesShape{
       return j.is_array() ? std::all_of(j.begin(), j.end(), TypesNamed) : TypesNamed(j) != 0;
     }};
 
-// Whether a keyword that the parser doesn't read demands nothing of a value: by the drafts, as an
-// extension such as connect.type, confluent:tags or x-owner, or as a hint for Java's generators.
+// Whether a keyword that the parser doesn't read demands nothing of a value: by the drafts, as a
+// hint for generators and forms, or as an extension such as connect.type, confluent:tags or
+// x-owner.
 inline bool IsAnnotation(std::string_view keyword) {
   constexpr std::string_view kNames[] = {"$comment",
                                          "$id",
                                          "$vocabulary",
-                                         "additionalItems",
                                          "contentEncoding",
                                          "contentMediaType",
                                          "contentSchema",
                                          "default",
                                          "deprecated",
+                                         "discriminator",
+                                         "enumNames",
+                                         "errorMessage",
                                          "example",
                                          "examples",
                                          "existingJavaType",
                                          "id",
                                          "javaType",
+                                         "markdownDescription",
+                                         "propertyOrder",
                                          "readOnly",
+                                         "self",
                                          "writeOnly"};
   return keyword.starts_with("x-") || keyword.find_first_of(".:") != std::string_view::npos ||
          std::find(std::begin(kNames), std::end(kNames), keyword) != std::end(kNames);

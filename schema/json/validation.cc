@@ -1,6 +1,7 @@
 #include "schema/json/validation.h"
 
 #include <algorithm>
+#include <optional>
 #include <tuple>
 #include <utility>
 
@@ -16,6 +17,8 @@ constexpr size_t kKeySteps = 8;  // for each token of a value that is compared
 constexpr size_t kMultipleSteps = 32;
 constexpr size_t kBytesPerStep = 8;           // of a string or a number that is read
 constexpr size_t kInstructionsPerStep = 128;  // of a pattern, for each byte
+
+constexpr size_t kRememberedMax = 100'000;
 
 constexpr std::string_view kLimitKeywords[kMeasures][2] = {{"minimum", "maximum"},
                                                            {"minLength", "maxLength"},
@@ -118,9 +121,7 @@ class Validation {
   }
 
   bool FitsOwn(const Node& node, const Rule& rule, size_t at) {
-    if (node.constants && !rule.constants.contains(KeyOf(at))) {
-      return Fail(node, at, "enum or const");
-    }
+    if (node.constants && !IsConstant(rule, at)) return Fail(node, at, "enum or const");
     switch (values_[at].type) {
       case kObject:
         return FitsObject(node, rule, at);
@@ -136,9 +137,19 @@ class Validation {
     }
   }
 
+  bool IsConstant(const Rule& rule, size_t at) {
+    const std::string& key = KeyOf(at);
+    return key.size() <= rule.constant_bytes_max && Spend(key.size() / kBytesPerStep) &&
+           rule.constants.contains(key);
+  }
+
+  // Alternatives ask for the same one many times.
   const std::string& KeyOf(size_t at) {
+    if (std::exchange(key_at_, at) == at) return key_;
     key_.clear();
-    if (Spend(kKeySteps * (values_[at].next - at)) && SpendOn(at)) values_.AppendKey(at, &key_);
+    if (!Spend(kKeySteps * (values_[at].next - at)) || !SpendOn(at)) return key_;
+    repeated_ = values_.AppendKey(at, &key_);
+    if (repeated_ != 0) Stop();
     return key_;
   }
 
@@ -162,14 +173,17 @@ class Validation {
     return FitsRange(node, at, kAmount, number);
   }
 
-  bool Matches(const RE2& pattern, std::string_view text) {
-    const size_t per_byte = 1 + static_cast<size_t>(pattern.ProgramSize()) / kInstructionsPerStep;
-    return Spend(kKeySteps + text.size() * per_byte) && RE2::PartialMatch(text, pattern);
+  bool Matches(const Pattern& pattern, std::string_view text) {
+    return std::all_of(pattern.begin(), pattern.end(), [&](const PatternPart& part) {
+      const auto instructions = static_cast<size_t>(part.compiled.ProgramSize());
+      return Spend(kKeySteps + text.size() * (1 + instructions / kInstructionsPerStep)) &&
+             RE2::PartialMatch(text, part.compiled) == part.must_match;
+    });
   }
 
   bool FitsString(const Node& node, const Rule& rule, size_t at) {
     if (!SpendOn(at)) return false;
-    const std::string_view string = values_.StringOf(at, &key_);
+    const std::string_view string = values_.StringOf(at, &string_);
     if (rule.pattern && !Matches(*rule.pattern, string)) return Fail(node, at, "pattern");
     // A character has one to four bytes, which often decides it.
     const Range& range = node.ranges[kLength];
@@ -230,6 +244,7 @@ class Validation {
       if (!rule.named[index].is_required || (seen[index / 64] >> index % 64 & 1)) continue;
       return Fail(node, at, "required", rule.named[index].name);
     }
+    if (node.ranges[kProperties].low.value < -1) KeyOf(at);  // no name counts twice
     return FitsRange(node, at, kProperties, count);
   }
 
@@ -252,24 +267,37 @@ class Validation {
     for (const Node* part : node.all_of) {
       if (!Fits(*part, at)) return false;
     }
-    if (!FitsSome(node, at, node.any_of, "anyOf") || !FitsSome(node, at, node.one_of, "oneOf")) {
-      return false;
-    }
+    if ((!node.any_of.empty() || !node.one_of.empty()) && !FitsChoice(node, at)) return false;
     if (node.negated && Fits(*node.negated, at)) return Fail(node, at, "not");
     if (node.condition == nullptr) return true;
     const Node* const branch = Fits(*node.condition, at) ? node.then : node.otherwise;
     return branch == nullptr || Fits(*branch, at);
   }
 
-  bool FitsSome(const Node& node, size_t at, const Nodes& alternatives, std::string_view keyword) {
-    if (alternatives.empty()) return true;
+  // In a recursive union, each alternative can look at the same parts, which would take exponential
+  // time. Most validations end before it pays to remember results.
+  bool FitsChoice(const Node& node, size_t at) {
+    if (steps_left_ >= remembers_below_ || values_[at].next == at + 1) return FitsSome(node, at);
+    if (const auto known = results_.find(std::pair(&node, at)); known != results_.end()) {
+      failure_ = known->second.value_or(failure_);
+      return !known->second.has_value();
+    }
+    const bool fits = Spend(kKeySteps) && FitsSome(node, at);
+    if (results_.size() == kRememberedMax) results_.clear();
+    results_.emplace(std::pair(&node, at), fits ? std::nullopt : std::optional(failure_));
+    return fits;
+  }
+
+  // A node has `any_of` or `one_of`, and never both.
+  bool FitsSome(const Node& node, size_t at) {
+    const bool takes_any = !node.any_of.empty();
     Failure furthest = {at, "type"};
     bool has_one = false;
-    for (const Node* alternative : alternatives) {
+    for (const Node* alternative : takes_any ? node.any_of : node.one_of) {
       if (!Fits(*alternative, at)) {
         if (steps_left_ < 0) return false;
         if (failure_.Progress() > furthest.Progress()) furthest = failure_;
-      } else if (&alternatives == &node.any_of) {
+      } else if (takes_any) {
         return true;
       } else if (std::exchange(has_one, true)) {
         return Fail(node, at, "oneOf, since it fits more than one alternative");
@@ -277,16 +305,20 @@ class Validation {
     }
     if (has_one) return true;
     failure_ = furthest;
-    return furthest.node == nullptr ? Fail(node, at, keyword) : false;
+    return furthest.node == nullptr ? Fail(node, at, takes_any ? "anyOf" : "oneOf") : false;
   }
 
   const Rules& rules_;
   const Values& values_;
   int64_t steps_left_;
+  const int64_t remembers_below_ = steps_left_ - steps_left_ / 16;
   size_t depth_ = 0;
   Failure failure_;
   size_t repeated_ = 0;  // the token of a name that an object has twice
-  std::string key_;
+  std::string string_, key_;
+  size_t key_at_ = SIZE_MAX;
+  // Of choices. nullopt: the value fits.
+  absl::flat_hash_map<std::pair<const Node*, size_t>, std::optional<Failure>> results_;
 };
 
 }  // namespace

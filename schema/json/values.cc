@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
-#include <vector>
+#include <map>
 
 #include "absl/numeric/int128.h"
 #include "absl/strings/charconv.h"
@@ -83,9 +83,10 @@ std::string_view Values::Unescape(std::string_view text, std::string* buffer) {
 Number Values::NumberOf(size_t at) const {
   const std::string_view text = TextOf(at);
   const char *const start = text.data(), *const end = start + text.size();
-  if (tokens_[at].type == kInteger) {
-    if (int64_t value = 0; std::from_chars(start, end, value).ec == std::errc()) return value;
-    if (uint64_t value = 0; std::from_chars(start, end, value).ec == std::errc()) return value;
+  const bool is_negative = text[0] == '-';
+  if (uint64_t amount = 0; tokens_[at].type == kInteger &&
+                           std::from_chars(start + is_negative, end, amount).ec == std::errc()) {
+    return is_negative ? -Number(amount) : Number(amount);
   }
   // Out of range, only abseil's sets the value: to the largest double, or to zero.
   double value = 0;
@@ -106,33 +107,36 @@ bool Values::IsInteger(size_t at) const {
   return exponent >= static_cast<double>(last + (last < point)) - static_cast<double>(point);
 }
 
-void Values::AppendKey(size_t at, std::string* key) const {
+size_t Values::AppendKey(size_t at, std::string* key) const {
   const Token& token = tokens_[at];
+  std::string buffer;
+  size_t repeated = 0;
   if (token.type == kString) {
-    std::string buffer;
-    const std::string_view string = StringOf(at, &buffer);
-    key->append("\"").append(string).push_back('\xff');  // which UTF-8 never has
+    key->append("\"").append(StringOf(at, &buffer));
   } else if (token.type & (kInteger | kFraction)) {
     const Number number = NumberOf(at);
     const DecimalNumber decimal = DecimalNumberOf(number);
     key->append(Cat(number < 0 ? "-" : "+", decimal.digits, "e", decimal.exponent));
   } else if (token.type == kArray) {
     key->push_back('[');
-    for (size_t item = at + 1; item < token.next; item = tokens_[item].next) AppendKey(item, key);
-    key->push_back(']');
-  } else if (token.type == kObject) {
-    std::vector<std::string> members;
-    for (size_t name = at + 1; name < token.next; name = tokens_[name + 1].next) {
-      AppendKey(name, &members.emplace_back());
-      AppendKey(name + 1, &members.back());
+    for (size_t item = at + 1; item < token.next; item = tokens_[item].next) {
+      repeated = std::max(repeated, AppendKey(item, key));
     }
-    std::sort(members.begin(), members.end());
+  } else if (token.type == kObject) {
+    std::map<std::string, size_t> members;
+    for (size_t name = at + 1; name < token.next; name = tokens_[name + 1].next) {
+      if (!members.emplace(StringOf(name, &buffer), name).second) return name;
+    }
     key->push_back('{');
-    for (const std::string& member : members) key->append(member);
-    key->push_back('}');
+    for (const auto& [_, name] : members) {
+      AppendKey(name, key);
+      repeated = std::max(repeated, AppendKey(name + 1, key));
+    }
   } else {
     key->append(TextOf(at));
   }
+  key->push_back('\xff');  // which UTF-8 never has
+  return repeated;
 }
 
 std::string Values::PathOf(size_t at) const {

@@ -27,8 +27,9 @@ class Values {
   Number NumberOf(size_t at) const;
   // Of a number, by all its digits.
   bool IsInteger(size_t at) const;
-  // Appends bytes that are the same for equal values, and only for those.
-  void AppendKey(size_t at, std::string* key) const;
+  // Appends bytes that are the same for equal values, and only for those. Returns 0, or the token
+  // of a name that an object has twice.
+  size_t AppendKey(size_t at, std::string* key) const;
   // "lines[2].price". Of a name: that of its value.
   std::string PathOf(size_t at) const;
 

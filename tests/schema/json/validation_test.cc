@@ -41,6 +41,10 @@ TEST(JsonValidation, ANamedPropertyCantOccurTwice) {
               HasSubstr("a occurs twice"));
   EXPECT_THAT(Verdict("{'not':{'properties':{'a':{'type':'string'}}}}", "{'a':1,'a':'x'}"),
               HasSubstr("a occurs twice"));
+  for (const char* schema :
+       {"{'items':{'minProperties':2}}", "{'uniqueItems':true}", "{'not':{'const':[{'a':1}]}}"}) {
+    EXPECT_THAT(Verdict(schema, "[{'a':1,'a':1}]"), HasSubstr("[0].a occurs twice"));
+  }
   EXPECT_EQ(Verdict("{'required':['a']}", "{'a':1,'b':1,'b':2}"), "");
 }
 
@@ -51,6 +55,7 @@ TEST(JsonValidation, NumbersAreDecimalsOrIntegersOf64Bits) {
            {"{'multipleOf':0.5}", "1e308", "1e-308"},
            {"{'multipleOf':3}", "18446744073709551615", "18446744073709551614"},
            {"{'maximum':9007199254740992}", "9007199254740992", "9007199254740993"},
+           {"{'minimum':-9223372036854775808}", "-9223372036854775808", "-9223372036854775809"},
            {"{'minimum':-1e300}", "1e999", "-1e999"},
            {"{'type':'integer'}", "1.5e+1", "15e-1"},
            {"{'type':'integer'}", "-100.0E-2", "9007199254740993.5"},
@@ -74,6 +79,9 @@ TEST(JsonValidation, PatternsAreEcmaScripts) {
            {R"(^[^\\s-x]$)", "a", "-"},
            {R"(^\\d\\w$)", "1_", "١a"},
            {R"(^\\u00e4\\ud83d\\udc32\\u{41}\\cJ$)", "ä🐲A\\n", "ä🐲A"},
+           {R"(^[_-\\s]$)", "-", "a"},
+           {"^(?!^[-+.]*$)[+-]?[0-9.]*$", "-1.5", "-."},
+           {"^(?=.*[)])(?!a|b).(c|d)?", "c)", "b)"},
            {"^[[:alpha:]]$", ":]", "b"},
            {"^(?<y>a[^]|[])$", "a\\n", "a"},
            {R"(^[\\b.]\\/\\p{Letter}$)", "\\b/é", "a/é"}}) {
@@ -93,6 +101,13 @@ TEST(JsonValidation, WhatCantBeValidatedIsRefusedByName) {
            {"{'$dynamicAnchor':'a','items':{'$dynamicRef':'#a'},"
             "'$defs':{'b':{'$id':'b','$dynamicAnchor':'a'}}}",
             "$dynamicRef"},
+           {"{'$schema':'http://json-schema.org/draft-07/schema','$ref':'#/definitions/"
+            "a','definitions':{'a':{}},'required':[]}",
+            "required"},
+           {"{'prefixItems':[],'additionalItems':false}", "additionalItems"},
+           {"{'pattern':'^(?!a)b|c'}", "lookaround"},
+           {Cat("{'pattern':'", Listed(20'000, [](int) { return R"(\\p{L})"; }), "'}"),
+            "too large"},
            {"{'pattern':'a(?!b)'}", "a(?!b)"},
            {"{'pattern':'(?<=a)b>'}", "lookaround"},
            {R"({'patternProperties':{'(a)\\1':{}}})", "backreferences"},
@@ -107,6 +122,23 @@ TEST(JsonValidation, WhatCantBeValidatedIsRefusedByName) {
                     "'pattern':'^.{1,255}$','$defs':{'unused':{'nullable':true}}}",
                     "'a'"),
             "");
+}
+
+TEST(JsonValidation, ManyAlternativesAndRecursiveUnionsStayWithinTheSteps) {
+  const std::string codes = Listed(250, [](int i) { return Cat("{'const':", i, ",'title':'a'}"); });
+  EXPECT_EQ(Verdict(Cat("{'items':{'oneOf':[", codes, "]}}"),
+                    Cat("[", Listed(150, [](int i) { return Cat(100 + i); }), "]")),
+            "");
+  const std::string kinds = Listed(4, [](int i) {
+    return Cat("{'type':'object','properties':{'left':{'$ref':'#'},'op':{'const':", i, "}}}");
+  });
+  const std::string term = Cat("{'oneOf':[{'type':'number'},", kinds, "]}");
+  std::string valid = "1", invalid = "null";
+  for (int depth = 0; depth < 40; ++depth) {
+    for (std::string* each : {&valid, &invalid}) *each = Cat("{'left':", *each, ",'op':3}");
+  }
+  EXPECT_EQ(Verdict(term, valid), "");
+  EXPECT_THAT(Verdict(term, invalid), HasSubstr(".left doesn't fit the schema's oneOf"));
 }
 
 // Without their limits, these would never end or overflow the stack.
