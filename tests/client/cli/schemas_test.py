@@ -67,9 +67,10 @@ class SchemasTest(unittest.TestCase):
                          r"isn't compatible with evolves \(BACKWARD\)[\s\S]*data of version 1:\n\n"
                          r"  Field: +Car.seats\n  Rule: +READER_FIELD_MISSING_DEFAULT_VALUE\n  Problem: .+\n  Advice: ")
         self.assertTrue(self.ask(f"schema check evolves {file} --version 1 --compatibility forward")["compatible"])
-        self.assertIn("--allow-new", self.refusal(f"schema check evolvs {file}", 3)["message"])
-        self.assertTrue(self.ask(f"schema check evolvs {file} --allow-new")["compatible"])
-        self.cli(f"schema check evolves {file} --allow-new", code=10)
+        self.assertIn(b"has no versions", self.cli(f"schema check evolvs {file}").stderr)
+        self.assertIn("evolvs", self.refusal(f"schema check evolvs {file} --require-subject", 3)["message"])
+        self.cli(f"schema check evolves {file} --require-subject --compatibility none")
+        self.cli(f"schema check evolves {file} --require-subject", code=10)
         self.assertEqual(self.refusal(f"schema register evolves {file}", 4)["reason"], "INCOMPATIBLE_SCHEMA")
         self.cli("schema settings evolves --compatibility FORWARD")
         second = self.ask(f"schema register evolves {file}")

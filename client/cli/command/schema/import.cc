@@ -11,8 +11,7 @@ class SchemaImport : public SchemaCommand {
     flags.Help(
         "Copy the schemas of a registry that has Confluent's API, with their ids, versions and "
         "settings. First reserves all ids that the source has used, so that no new schema gets "
-        "one. "
-        "The settings of subjects without versions aren't copied, since that API can't "
+        "one. The settings of subjects without versions aren't copied, since that API can't "
         "list them. Repeat the command to resume, or to copy what is new. Exit code 8 if a version "
         "is left out, or if such an id stays free",
         "  catamaran schema import http://registry:8081 --dry-run\n"
