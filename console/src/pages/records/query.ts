@@ -54,6 +54,6 @@ export function consumeWords(topic: string, query: Query, offset: string): Words
   if (q && (by === "where" || (hasPlace(query) && query.in))) return undefined;
   const pattern = by === "filter" ? q.replace(/[\\.+*?()|[\]{}^$]/g, "\\$&") : q;
   const search = by === "key" ? ["--key", q, !query.partition && "--all-partitions"] : ["--grep", pattern];
-  const flags = [flag("--partition", query.partition), q !== "" && search, query.decode && "--decode-all"];
+  const flags = [flag("--partition", query.partition), q !== "" && search, query.decode === "all" && "--decode-all"];
   return ["consume", topic, "--offset", offset, flags, "-o", "json"];
 }

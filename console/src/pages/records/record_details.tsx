@@ -106,7 +106,7 @@ function Details({ topic, record, decode }: { topic: string; record: StoredRecor
           partition,
           "--offset",
           `${offset}:${offset + 1}`,
-          decode && "--decode-all",
+          decode === "all" && "--decode-all",
           "-o",
           "json",
         ]}
