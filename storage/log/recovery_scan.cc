@@ -37,16 +37,20 @@ class Rewriter {
   std::string pending_;
 };
 
-// Those of the batches with an offset in [from, to), as if the first one began at `from`.
+// Those of the batches with an offset in [from, to), as if the first one began at `from`. If no
+// entry shows that it reaches there, it has no binding: its epoch is only the lowest possible one.
 std::string BindEntriesWithin(const std::vector<BindEntry>& all, Offset from, Offset to) {
   std::string bytes;
   bool is_past_first = false;
-  for (BindEntry entry : all) {
+  for (size_t i = 0; i < all.size(); ++i) {
+    BindEntry entry = all[i];
     if (entry == BindEntry() || entry.base_offset >= to) continue;
     if (entry.base_offset > from) {
       is_past_first = true;
     } else if (!is_past_first) {
       bytes.clear();
+      const bool is_followed = i + 1 < all.size() && all[i + 1].base_offset > from;
+      if (entry.base_offset < from && !is_followed) entry.binding = 0;
       entry.base_offset = from;
     } else {
       continue;  // it's damaged
@@ -306,7 +310,7 @@ absl::Status Loader::AddHole(const TailDamage& damage, Scan& scan) {
     const bool is_blank = entry.binding == 0 && entry.leader_epoch <= LeaderEpoch(0);
     if (is_within && !is_blank && entry.leader_epoch <= hole.next.epoch) {
       state_.epochs.Assign(entry.leader_epoch, entry.base_offset);
-      hole.bound_before = entry.base_offset + 1;
+      if (entry.binding != 0) hole.bound_before = entry.base_offset + 1;
     }
   }
   segment.batches += last - first + 1;

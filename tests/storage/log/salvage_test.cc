@@ -171,6 +171,26 @@ TEST(SalvageTest, AHoleThatBeginsAmongDeletedRecordsKeepsItsEpochs) {
   }
 }
 
+TEST(SalvageTest, AnEntryOfADeletedBatchProvesNoEpochOfAHole) {
+  // The segment's batches begin at 30, 33, 36, 39 and 42.
+  for (const auto& [entries, bound_before] : {std::pair(2, 0), std::pair(5, 43)}) {
+    TwoLogs logs(Stop::kKilledWithoutCheckpoint, Offset(40));
+    logs.disk.Remove("topic-3/checkpoint").IgnoreError();
+    logs.Shorten(logs.PathOf(30), 100);
+    logs.Shorten(logs.PathOf(30, kBindSuffix), entries * kBindEntryBytes);
+    for (int life = 0; life < 2; ++life) {
+      ASSERT_EQ(logs.bad.Open(), absl::OkStatus());
+      ASSERT_FALSE(logs.bad.log().holes().empty());
+      EXPECT_EQ(logs.bad.log().holes().front().bound_before, Offset(bound_before));
+      EXPECT_EQ(logs.bad.log().EpochAt(Offset(40)), LeaderEpoch(3));
+      logs.bad.Drop();
+    }
+    ASSERT_EQ(logs.bad.Open(), absl::OkStatus());
+    ASSERT_EQ(logs.FillHoles(), absl::OkStatus());
+    EXPECT_TRUE(logs.bad.ReadBatches(Offset(40)) == logs.good.ReadBatches(Offset(40)));
+  }
+}
+
 TEST(SalvageTest, TheCheckpointStandsInForALostLogStart) {
   TwoLogs logs(Stop::kClean, Offset(20));
   ASSERT_TRUE(logs.disk.Remove("topic-3/log-start").ok());
