@@ -4,7 +4,7 @@
 
 #include "absl/algorithm/container.h"
 #include "base/error.h"
-#include "schema/json/shapes.h"
+#include "schema/json/drafts.h"
 #include "schema/json/unevaluated.h"
 #include "schema/json/uri.h"
 #include "schema/json_tree.h"
@@ -14,19 +14,10 @@ namespace {
 
 constexpr size_t kUriBytesMax = 1024;
 
-// Sets of drafts. A schema that names none has the keywords of all.
-constexpr unsigned kDraft4 = 1, kDraft6 = 2, kDraft7 = 4, kDraft2019 = 8, kDraft2020 = 16,
-                   kAnyDraft = 31, kSince2019 = kDraft2019 | kDraft2020,
-                   kSince7 = kDraft7 | kSince2019, kSince6 = kDraft6 | kSince7;
-
-unsigned DraftOf(std::string_view uri) {
-  unsigned draft = kDraft4;
-  for (const char* name : {"/draft-04/", "/draft-06/", "/draft-07/", "/2019-09/", "/2020-12/"}) {
-    if (uri.find(name) != std::string_view::npos) return draft;
-    draft <<= 1;
-  }
-  return kAnyDraft;
+const Json::object_t& MembersOf(const Json& object) {
+  return *object.get_ptr<const Json::object_t*>();
 }
+const std::string& StringOf(const Json& string) { return *string.get_ptr<const std::string*>(); }
 
 void SortMembers(Json& json) {
   if (!json.is_structured()) return;
@@ -54,6 +45,12 @@ const Json* PartOf(const Json& json, std::string_view name) {
   return found != members.end() && found->first == name ? &found->second : nullptr;
 }
 
+Number NumberOf(const Json& number) {
+  if (number.is_number_unsigned()) return number.get<uint64_t>();
+  if (number.is_number_integer()) return number.get<int64_t>();
+  return number.get<double>();
+}
+
 // 1.0 equals 1.
 void UnifyNumbers(Json& json) {
   if (json.is_structured()) {
@@ -78,6 +75,18 @@ std::pair<std::string, Constant> ConstantOf(Json json) {
   return {json.dump(), std::move(constant)};
 }
 
+Types TypesNamed(const Json& name) {
+  constexpr std::pair<std::string_view, Types> kNames[] = {
+      {"null", kNull},       {"boolean", kBoolean},
+      {"integer", kInteger}, {"number", kInteger | kFraction},
+      {"string", kString},   {"array", kArray},
+      {"object", kObject}};
+  for (const auto& [known, types] : kNames) {
+    if (name.is_string() && StringOf(name) == known) return types;
+  }
+  return 0;
+}
+
 size_t WeightOf(const Demands& demands) {
   constexpr size_t kStepBytes = 64;
   size_t bytes = demands.detail.size() + (demands.pattern ? demands.pattern->size() : 0);
@@ -87,6 +96,34 @@ size_t WeightOf(const Demands& demands) {
   }
   return bytes / kStepBytes;
 }
+
+// What a keyword's value must be.
+struct Shape {
+  const char* name;
+  bool (*fits)(const Json&);
+};
+constexpr Shape kAnyShape{"", [](const Json&) { return true; }};
+constexpr Shape kStringShape{"a string", [](const Json& j) { return j.is_string(); }};
+constexpr Shape kBooleanShape{"true or false", [](const Json& j) { return j.is_boolean(); }};
+constexpr Shape kNumberShape{"a number", [](const Json& j) { return j.is_number(); }};
+constexpr Shape kObjectShape{"an object", [](const Json& j) { return j.is_object(); }};
+constexpr Shape kArrayShape{"an array", [](const Json& j) { return j.is_array(); }};
+constexpr Shape kBranchesShape{"an array of at least one schema",
+                               [](const Json& j) { return j.is_array() && !j.empty(); }};
+constexpr Shape kFactorShape{"a number above 0",
+                             [](const Json& j) { return j.is_number() && NumberOf(j) > 0; }};
+constexpr Shape kCountShape{"an integer of at least 0", [](const Json& j) {
+                              return j.is_number() && NumberOf(j) >= 0 && IsWhole(NumberOf(j));
+                            }};
+constexpr Shape kNamesShape{"an array of strings", [](const Json& j) {
+                              return j.is_array() &&
+                                     std::all_of(j.begin(), j.end(), kStringShape.fits);
+                            }};
+constexpr Shape kTypesShape{
+    "null, boolean, integer, number, string, array or object in quotes, or an array of these",
+    [](const Json& j) {
+      return j.is_array() ? std::all_of(j.begin(), j.end(), TypesNamed) : TypesNamed(j) != 0;
+    }};
 
 // A document, or a part of one that has an `$id`. References are relative to it.
 struct Resource {

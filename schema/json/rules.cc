@@ -1,9 +1,12 @@
 #include "schema/json/rules.h"
 
+#include <re2/re2.h>
+
 #include <algorithm>
 #include <bit>
 
 #include "base/error.h"
+#include "schema/json/pattern.h"
 #include "schema/json/values.h"
 
 namespace catamaran::schema::json {
@@ -119,7 +122,8 @@ const Pattern* Rules::Compile(const std::string& pattern) {
                  " different patterns, or ones that are too large together. Remove some."));
       break;
     }
-    const RE2& compiled = entry->second.emplace_back(part, options).compiled;
+    entry->second.push_back({std::make_shared<RE2>(part.text, options), part.must_match});
+    const RE2& compiled = *entry->second.back().compiled;
     is_valid = compiled.ok();
     is_small = compiled.error_code() != RE2::ErrorPatternTooLarge &&
                compiled.error_code() != RE2::ErrorRepeatSize &&

@@ -2,10 +2,8 @@
 // once it's made.
 #pragma once
 
-#include <re2/re2.h>
-
-#include <list>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,7 +14,10 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/status/status.h"
 #include "schema/json/graph.h"
-#include "schema/json/pattern.h"
+
+namespace re2 {
+class RE2;
+}
 
 namespace catamaran::schema::json {
 
@@ -25,13 +26,10 @@ inline constexpr int kPatternInstructionsMax = 10'000;
 inline constexpr size_t kSchemaInstructionsMax = 300'000;  // of all its patterns
 
 struct PatternPart {
-  RE2 compiled;
-  bool must_match;
-
-  PatternPart(const Re2Pattern& pattern, const RE2::Options& options)
-      : compiled(pattern.text, options), must_match(pattern.must_match) {}
+  std::shared_ptr<const re2::RE2> compiled;
+  bool must_match = true;
 };
-using Pattern = std::list<PatternPart>;
+using Pattern = std::vector<PatternPart>;
 
 // A property in `properties` or `required`.
 struct NamedProperty {

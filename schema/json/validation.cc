@@ -1,5 +1,7 @@
 #include "schema/json/validation.h"
 
+#include <re2/re2.h>
+
 #include <algorithm>
 #include <optional>
 #include <tuple>
@@ -175,9 +177,9 @@ class Validation {
 
   bool Matches(const Pattern& pattern, std::string_view text) {
     return std::all_of(pattern.begin(), pattern.end(), [&](const PatternPart& part) {
-      const auto instructions = static_cast<size_t>(part.compiled.ProgramSize());
+      const auto instructions = static_cast<size_t>(part.compiled->ProgramSize());
       return Spend(kKeySteps + text.size() * (1 + instructions / kInstructionsPerStep)) &&
-             RE2::PartialMatch(text, part.compiled) == part.must_match;
+             RE2::PartialMatch(text, *part.compiled) == part.must_match;
     });
   }
 

@@ -85,6 +85,8 @@ class Registering : public std::enable_shared_from_this<Registering> {
     CATAMARAN_RETURN_IF_ERROR(fresh->as_new);
     CATAMARAN_RETURN_IF_ERROR(CheckSchemaMode(state, command));
     if (command.schema.id == 0 && has == nullptr) {
+      CATAMARAN_RETURN_IF_ERROR(
+          CheckForStrictTopic(context_, caller_, command.subject, *fresh->schema));
       CATAMARAN_ASSIGN_OR_RETURN(const SchemaVerdict verdict,
                                  JudgeSchema(context_, state, command.subject, *fresh->schema));
       CATAMARAN_RETURN_IF_ERROR(ErrorOfVerdict(command.subject, verdict));

@@ -96,6 +96,7 @@ absl::StatusOr<SchemaVerdict> SchemaReader::Check(SchemaDraft draft, int32_t ver
   CATAMARAN_RETURN_IF_ERROR(AuthorizeRead(draft.subject));
   CATAMARAN_ASSIGN_OR_RETURN(const ParsedDraft fresh, Complete(&draft, /*with_deleted=*/false));
   CATAMARAN_RETURN_IF_ERROR(fresh.as_new);
+  CATAMARAN_RETURN_IF_ERROR(CheckForStrictTopic(context_, caller_, draft.subject, *fresh.schema));
   return JudgeSchema(context_, state(), draft.subject, *fresh.schema, version, rule);
 }
 

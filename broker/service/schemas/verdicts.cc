@@ -2,6 +2,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/service/access.h"
 #include "metadata/image/schema_rules.h"
 
 namespace catamaran::broker {
@@ -28,12 +29,14 @@ void CompareSchemas(const schema::Schema& fresh, const schema::Schema& old, bool
   if (is_full || !is_backward) verdict->forward = old.WhyCantRead(fresh, {false, is_lenient});
 }
 
-// A topic would refuse every record of a schema that it has to validate and can't.
-absl::Status CheckForStrictTopic(const ServiceContext& context, std::string_view subject,
-                                 const schema::Schema& fresh) {
+}  // namespace
+
+absl::Status CheckForStrictTopic(const ServiceContext& context, const Caller& caller,
+                                 std::string_view subject, const schema::Schema& fresh) {
   const bool is_key = subject.ends_with("-key");
   if (!is_key && !subject.ends_with("-value")) return absl::OkStatus();
-  const auto topic = context.catalog->FindByName(subject.substr(0, subject.rfind('-')));
+  const auto topic =
+      FindTopic(context, caller, Operation::kDescribe, subject.substr(0, subject.rfind('-')));
   if (!topic.ok()) return absl::OkStatus();
   const auto& demand = is_key ? (*topic)->config.key_schema : (*topic)->config.value_schema;
   if (demand.validation != metadata::SchemaDemand::Validation::kStrict ||
@@ -45,14 +48,11 @@ absl::Status CheckForStrictTopic(const ServiceContext& context, std::string_view
                        is_key ? "key" : "value", "=strict. ", fresh.CanValidate().message()));
 }
 
-}  // namespace
-
 absl::StatusOr<SchemaVerdict> JudgeSchema(const ServiceContext& context,
                                           const metadata::SchemaState& state,
                                           const std::string& subject, const schema::Schema& fresh,
                                           int32_t version, Compatibility rule) {
   CATAMARAN_RETURN_IF_ERROR(metadata::CheckSchemaSettings({.compatibility = rule}));
-  CATAMARAN_RETURN_IF_ERROR(CheckForStrictTopic(context, subject, fresh));
   const metadata::SchemaSettings settings = EffectiveSettings(state, subject);
   SchemaVerdict verdict = {rule == Compatibility::kUnset ? settings.compatibility : rule};
   metadata::VersionList versions = VersionsOf(state, subject, /*with_deleted=*/false);

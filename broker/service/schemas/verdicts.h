@@ -1,5 +1,5 @@
 // Whether a schema is compatible with a subject. This can take long, so don't call it on a shard.
-// It checks no rights.
+// It checks no rights on the subject.
 #pragma once
 
 #include <vector>
@@ -17,8 +17,11 @@ struct SchemaVerdict {
   std::vector<schema::Incompatibility> forward;
 };
 
+// kInvalidSchema if the subject's topic would refuse every record, since it can't validate it.
+absl::Status CheckForStrictTopic(const ServiceContext& context, const Caller& caller,
+                                 std::string_view subject, const schema::Schema& fresh);
 // Compares `fresh` with `version`, or for 0 with the versions that `rule` names. kUnset means the
-// subject's rule. kInvalidSchema if the subject's topic would have to validate it, and can't.
+// subject's rule.
 absl::StatusOr<SchemaVerdict> JudgeSchema(const ServiceContext& context,
                                           const metadata::SchemaState& state,
                                           const std::string& subject, const schema::Schema& fresh,
