@@ -171,6 +171,15 @@ bool CanShareMapEntries(const ParsedDraft& sent, MapEntries stored) {
   return sent.skips_map_entries == (stored == MapEntries::kImplied);
 }
 
+// Empty: the text can't be parsed.
+std::string TextWithMapsLast(const metadata::SchemaState& state, const StoredSchema& stored,
+                             bool normalized) {
+  schema::Source source = SourceOf(state, stored);
+  source.puts_map_entries_last = true;
+  const absl::StatusOr<ParsedSchema> parsed = schema::Parse(source);
+  return parsed.ok() ? (*parsed)->ResolvedText(normalized) : "";
+}
+
 }  // namespace
 
 absl::StatusOr<ParsedDraft> CompleteDraft(const metadata::MetadataImage& image, bool with_deleted,
@@ -214,6 +223,12 @@ const metadata::SubjectVersion* FindDraft(const ServiceContext& context,
   metadata::VersionList versions = VersionsOf(state, draft.subject, search.with_deleted);
   const MonotonicTime deadline = context.clock->Now() + kSearchTimeMax;
   std::string resolved;
+  // Java's readers ask for the version of a text that they got, also among the deleted ones. They
+  // print map<> before the nested messages. No writer looks up its id in this way.
+  const std::string with_maps_last =
+      search.with_deleted && parsed.schema->map_entries() == MapEntries::kImplied
+          ? TextWithMapsLast(state, wanted, draft.normalize)
+          : "";
   for (int left = kSearchedVersionsMax; !versions.empty() && left > 0; versions.pop_back()) {
     const metadata::SchemaRef has = SchemaWithId(state, versions.back()->id);
     if (has->format != wanted.format ||
@@ -228,7 +243,10 @@ const metadata::SubjectVersion* FindDraft(const ServiceContext& context,
     const bool resolves = refers_alike
                               ? takes_other_entries
                               : wanted.format == schema::Format::kAvro && wanted.references.empty();
-    if (!resolves && !(refers_alike && adds_extras)) continue;
+    // A text that was stored normalized has other names when it's sent back without `normalize`.
+    const bool can_be_sent_back = search.takes_other_map_entries &&
+                                  wanted.normalized_fingerprint == has->normalized_fingerprint;
+    if (!resolves && !(refers_alike && (adds_extras || can_be_sent_back))) continue;
     left = context.clock->Now() < deadline ? left - 1 : 0;
     const ParsedSchema old = context.schemas->Get(state, *has).value_or(nullptr);
     if (old == nullptr) continue;
@@ -237,7 +255,11 @@ const metadata::SubjectVersion* FindDraft(const ServiceContext& context,
     }
     if (!resolves || !CanShareMapEntries(parsed, old->map_entries())) continue;
     if (resolved.empty()) resolved = parsed.schema->ResolvedText(draft.normalize);
-    if (resolved == old->ResolvedText(draft.normalize)) return versions.back();
+    if (resolved == old->ResolvedText(draft.normalize) ||
+        (!with_maps_last.empty() &&
+         with_maps_last == TextWithMapsLast(state, *has, draft.normalize))) {
+      return versions.back();
+    }
   }
   return nullptr;
 }
