@@ -16,13 +16,19 @@ namespace {
 
 bool IsInString(char c) { return static_cast<uint8_t>(c) >= ' ' && c != '"' && c != '\\'; }
 
-// Its lowest bit is in the first of eight bytes that isn't IsInString or isn't ASCII.
-uint64_t SpecialBytes(uint64_t word) {
+// The first byte from `at` on that isn't IsInString, or if asked isn't ASCII. It reads eight at a
+// time, and can stop early among the last eight.
+[[gnu::always_inline]] inline size_t SkipWords(std::string_view text, size_t at, bool only_ascii) {
   static_assert(std::endian::native == std::endian::little);
   constexpr uint64_t kEach = 0x0101010101010101;
-  const uint64_t below =
-      (word - kEach * ' ') | ((word ^ kEach * '"') - kEach) | ((word ^ kEach * '\\') - kEach);
-  return (below | word) & kEach * 0x80;
+  for (uint64_t word = 0; text.size() - at > sizeof word; at += sizeof word) {
+    std::memcpy(&word, text.data() + at, sizeof word);
+    const uint64_t below =
+        (word - kEach * ' ') | ((word ^ kEach * '"') - kEach) | ((word ^ kEach * '\\') - kEach);
+    const uint64_t stops = (only_ascii ? below | word : below & ~word) & kEach * 0x80;
+    if (stops != 0) return at + static_cast<size_t>(std::countr_zero(stops)) / 8;
+  }
+  return at;
 }
 
 bool IsSpace(char c) { return c <= ' ' && (c == ' ' || c == '\n' || c == '\t' || c == '\r'); }
@@ -81,8 +87,7 @@ class PayloadScanner {
     if (tokens_ == nullptr) return true;
     if (count_ == room_ && !Grow()) return false;
     const size_t index = count_++;
-    (*tokens_)[index] = {static_cast<uint32_t>(start), static_cast<uint32_t>(at_),
-                         static_cast<uint32_t>(index + 1), static_cast<uint8_t>(type), has_escape};
+    (*tokens_)[index] = Token(start, at_, index + 1, type, has_escape);
     return true;
   }
 
@@ -151,27 +156,17 @@ class PayloadScanner {
     return Take(']') || Expected("a comma or ]");
   }
 
-  // Most strings are ASCII without escapes, and this reads eight bytes of them at a time.
+  // Most strings are ASCII without escapes.
   [[gnu::always_inline]] bool String() {
     const size_t start = at_ + 1;
-    size_t at = start;
-    for (uint64_t word = 0; text_.size() - at >= sizeof word; at += sizeof word) {
-      std::memcpy(&word, text_.data() + at, sizeof word);
-      const uint64_t special = SpecialBytes(word);
-      if (special == 0) continue;
-      at += static_cast<size_t>(std::countr_zero(special)) / 8;
-      if (text_[at] != '"') break;
-      at_ = at + 1;
-      return Add(start - 1, kString);
-    }
-    at_ = at;
-    return RestOfString(start);
+    at_ = SkipWords(text_, start, /*only_ascii=*/true);
+    return Take('"') ? Add(start - 1, kString) : RestOfString(start);
   }
 
   [[gnu::noinline]] bool RestOfString(size_t start) {
     bool has_escape = false;
     while (true) {
-      size_t end = at_;
+      size_t end = SkipWords(text_, at_, /*only_ascii=*/false);
       while (end < text_.size() && IsInString(text_[end])) ++end;
       if (!IsUtf8(text_.substr(at_, end - at_))) {
         at_ = start;

@@ -13,6 +13,14 @@ namespace catamaran::schema::json {
 
 // A value or a name. The parts of an array or an object follow it, each name before its value.
 struct Token {
+  Token() {}  // so that a vector doesn't fill its room
+  Token(size_t from, size_t to, size_t after, Types kind, bool escapes)
+      : start(static_cast<uint32_t>(from)),
+        end(static_cast<uint32_t>(to)),
+        next(static_cast<uint32_t>(after)),
+        type(static_cast<uint8_t>(kind)),
+        has_escape(escapes) {}
+
   uint32_t start, end;  // in the text
   uint32_t next;        // the first token after its parts
   uint8_t type;         // kFraction for all numbers with a point or an exponent, also 1.0

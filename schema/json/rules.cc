@@ -84,6 +84,7 @@ void Rules::Prepare(const Node& node, Rule& rule) {
   }
   rule.examined = ExaminedTypes(node);
   rule.applies_others = node.negated || !node.Applied().empty();
+  rule.counts_properties = node.ranges[kProperties] != Range();
   if (node.pattern) rule.pattern = Compile(*node.pattern);
   for (const auto& [pattern, part] : node.pattern_properties) {
     rule.pattern_properties.emplace_back(Compile(pattern), part);

@@ -41,6 +41,7 @@ struct NamedProperty {
 struct Rule {
   Types examined = 0;           // the values of which the node demands more than the type
   bool applies_others = false;  // to the value itself
+  bool counts_properties = false;
   const Pattern* pattern = nullptr;
   std::vector<NamedProperty> named;
   absl::flat_hash_map<std::string_view, size_t> index_of_name;

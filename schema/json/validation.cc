@@ -205,7 +205,7 @@ class Validation {
       if (!Spend(1) || (part && !Fits(*part, item))) return false;
       found += wanted && Fits(*wanted, item);
     }
-    if (!node.contained.Has(found)) return Fail(node, at, "contains");
+    if (wanted && !node.contained.Has(found)) return Fail(node, at, "contains");
     if (node.has_unique_items && !HasUniqueItems(at)) return Fail(node, at, "uniqueItems");
     return FitsRange(node, at, kItems, count);
   }
@@ -246,6 +246,7 @@ class Validation {
       if (!rule.named[index].is_required || (seen[index / 64] >> index % 64 & 1)) continue;
       return Fail(node, at, "required", rule.named[index].name);
     }
+    if (!rule.counts_properties) return true;
     if (node.ranges[kProperties].low.value < -1) KeyOf(at);  // no name counts twice
     return FitsRange(node, at, kProperties, count);
   }

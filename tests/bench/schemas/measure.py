@@ -1,6 +1,6 @@
 """Measures what schemas cost one broker on this machine.
 
-records    Records per second with schema.validation.value off, id and full. The levels take turns in each round.
+records    Records per second with schema.validation.value off, id, full and strict. The levels take turns.
            The producer repeats prebuilt batches over Kafka's protocol, to topics with durability=async, so that
            neither a client library nor syncs hide the cost of the check.
 registry   Registrations and look-ups by id per second. Then the time from a broker's start until it's ready and
