@@ -35,7 +35,7 @@ catamaran_library(
        command/quorum/remove.cc command/quorum/status.cc command/quorum/transfer.cc command/session.cc
        command/settings.cc command/topic/add_partitions.cc command/topic/alter.cc command/topic/create.cc
        command/topic/delete.cc command/topic/delete_records.cc command/topic/describe.cc command/topic/list.cc
-       command/version.cc dev/dev_start.cc doctor/facts.cc
+       command/validation_advice.cc command/version.cc dev/dev_start.cc doctor/facts.cc
        command/acl/acl_command.cc command/acl/add.cc command/acl/check.cc command/acl/list.cc command/acl/remove.cc
        command/context/delete.cc command/context/list.cc command/context/set.cc command/context/use.cc
        command/quota/change.cc command/quota/list.cc command/quota/usage.cc command/token.cc command/user/alter.cc command/user/create.cc

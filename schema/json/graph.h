@@ -102,9 +102,9 @@ using NamedNodes = std::map<std::string, const Node*>;
 // `anyOf`, `oneOf`, `not`, `if`, each dependency and most undecided keywords get a node of their
 // own in `all_of`. So they're recognized as unchanged when a keyword beside them changes.
 struct Node : Demands {
-  size_t index = 0;                            // in its graph
-  size_t weight = 0;                           // the steps that a look at all its demands takes
-  std::optional<std::string> unknown_keyword;  // one that is neither parsed nor an annotation
+  size_t index = 0;             // in its graph
+  size_t weight = 0;            // the steps that a look at all its demands takes
+  std::string unknown_keyword;  // one that is neither parsed nor an annotation, with its place
 
   // For the parts of a value. Null allows everything.
   NamedNodes properties, pattern_properties;

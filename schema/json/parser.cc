@@ -283,9 +283,12 @@ class GraphParser {
     ReadReference(place, "$ref", kAnyDraft);
     if (!IsOnlyReference(place)) ReadDemands(place);
     for (const auto& [name, value] : MembersOf(place.json)) {
-      if (!absl::c_linear_search(place.read, &value) && !IsAnnotation(name)) {
-        place.node.unknown_keyword = Excerpt(name);
-      }
+      if (absl::c_linear_search(place.read, &value) || IsAnnotation(name)) continue;
+      place.node.unknown_keyword =
+          Cat("\"", Excerpt(name), "\" at ", Excerpt(path_.front()), path_.size() > 2 ? "/..." : "",
+              path_.size() > 1 ? Cat("/", Excerpt(path_.back())) : "",
+              IsOnlyReference(place) ? ", beside $ref" : "");
+      break;
     }
   }
 

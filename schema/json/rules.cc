@@ -74,10 +74,10 @@ Rules::Rules(const Graph& graph) : root_(graph.front()), rules_(graph.size()) {
 }
 
 void Rules::Prepare(const Node& node, Rule& rule) {
-  if (node.unknown_keyword) {
-    return Refuse(Cat("the keyword \"", *node.unknown_keyword,
-                      "\", which means nothing there in the schema's draft. Correct it or $schema, "
-                      "or start its name with x- if it's an annotation."));
+  if (!node.unknown_keyword.empty()) {
+    return Refuse(Cat("the keyword ", node.unknown_keyword,
+                      ", which means nothing there in the schema's draft. Correct it or $schema, "
+                      "or start its name with x- if it's only an annotation."));
   }
   if (node.undecided_types && node.keyword != "contains" && node.keyword != "propertyNames") {
     return Refuse(WhyUndecided(node.keyword));

@@ -56,17 +56,16 @@ class Validation {
       field = values_.PathOf(failure_.at);
       problem = Problem();
     }
-    return MakeError(
-        Reason::kInvalidRecord,
-        Cat(field.empty() ? "The value " : Cat("The field ", field, " "), problem, "."),
-        {{"field", field}});
+    return MakeError(Reason::kInvalidRecord,
+                     Cat(field.empty() ? "The JSON " : Cat("The field ", field, " "), problem, "."),
+                     {{"field", field}});
   }
 
  private:
   struct Failure {
     size_t at = 0;
     std::string_view keyword;
-    const Node* node = nullptr;
+    Types allowed = 0;
     std::string_view missing;
 
     // Of alternatives, the writer has most likely meant the one that got furthest.
@@ -79,7 +78,7 @@ class Validation {
     }
     if (failure_.keyword != "type") return Cat("doesn't fit the schema's ", failure_.keyword);
     std::string allowed;
-    const Types types = failure_.node->types & ~(failure_.node->types & kFraction ? kInteger : 0);
+    const Types types = failure_.allowed & ~(failure_.allowed & kFraction ? kInteger : 0);
     for (Types type = 1; type <= kObject; type <<= 1) {
       if (types & type) allowed += Cat(allowed.empty() ? "" : " or ", TypeInWords(type));
     }
@@ -88,7 +87,7 @@ class Validation {
   }
 
   bool Fail(const Node& node, size_t at, std::string_view keyword, std::string_view missing = {}) {
-    failure_ = {at, keyword, &node, missing};
+    failure_ = {at, keyword, node.types, missing};
     return false;
   }
 
@@ -300,15 +299,15 @@ class Validation {
       if (!Fits(*alternative, at)) {
         if (steps_left_ < 0) return false;
         if (failure_.Progress() > furthest.Progress()) furthest = failure_;
+        if (failure_.Progress() == furthest.Progress()) furthest.allowed |= failure_.allowed;
       } else if (takes_any) {
         return true;
       } else if (std::exchange(has_one, true)) {
         return Fail(node, at, "oneOf, since it fits more than one alternative");
       }
     }
-    if (has_one) return true;
     failure_ = furthest;
-    return furthest.node == nullptr ? Fail(node, at, takes_any ? "anyOf" : "oneOf") : false;
+    return has_one;
   }
 
   const Rules& rules_;

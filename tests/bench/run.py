@@ -152,7 +152,7 @@ def run_one(name: str, words: list[str]) -> int:
 
 def run_all(words: list[str]) -> int:
     """Each benchmark has a process of its own, since the folders have modules with the same names."""
-    parser = arguments.Parser("all", "Runs each benchmark in turn. An option without a value keeps each one's default.")
+    parser = arguments.Parser("all", "Runs each benchmark in turn. Without an option, each one has its default.")
     parser.data(None)
     parser.seconds(None, most=30)  # the lowest limit of any benchmark
     parser.rounds(None)

@@ -91,7 +91,12 @@ std::string HintAtOtherFormat(const StoredSchema& stored) {
     // Almost any object is a JSON Schema, and an empty text is a Protobuf file.
     const bool can_be = format == kJson ? JsonPartOf(stored.text, "properties").has_value()
                                         : stored.text.find('{') != std::string::npos;
-    if (format == stored.format || !can_be || !schema::Parse({format, stored.text}).ok()) continue;
+    // Avro takes comments, but they don't make a JSON Schema one of Avro.
+    const auto grammar =
+        stored.format == kJson ? schema::Grammar::kOriginal : schema::Grammar::kNew;
+    if (format == stored.format || !can_be ||
+        !schema::Parse({format, stored.text, {}, grammar}).ok())
+      continue;
     return Cat("The schema seems to have the format ", name,
                ". Say so with --format or \"schemaType\". ");
   }

@@ -118,8 +118,8 @@ class Produce : public SendingCommand {
     }
     deliveries_ = std::make_shared<Deliveries>(receipts_);
     CATAMARAN_RETURN_IF_ERROR(OpenProducer());
-    CATAMARAN_RETURN_IF_ERROR(key_encoder_.Open(global_, console_));
-    CATAMARAN_RETURN_IF_ERROR(value_encoder_.Open(global_, console_));
+    CATAMARAN_RETURN_IF_ERROR(key_encoder_.Open(global_, topic_, console_));
+    CATAMARAN_RETURN_IF_ERROR(value_encoder_.Open(global_, topic_, console_));
     SetInterruptMode(InterruptMode::kFinish);
     bool single = value_.has_value() || tombstone_;
     if (!single && isatty(STDIN_FILENO) == 1) {

@@ -1,5 +1,6 @@
 #include "client/cli/command/record_encoder.h"
 
+#include "client/cli/command/validation_advice.h"
 #include "client/cli/record/input_notes.h"
 #include "client/cli/registry/schema_text.h"
 #include "schema/json_text.h"
@@ -14,7 +15,8 @@ void RecordEncoder::Define(Flags& flags) {
       .Plain(Cat("--", side_, "-subject"), "SUBJECT", &query_.subject,
              Cat("Each ", side_,
                  " is JSON: encode it with the latest schema of this subject. "
-                 "With a JSON Schema, it is only checked to be valid JSON"))
+                 "A JSON Schema is applied only by a topic with schema.validation.",
+                 side_, "=strict"))
       .Completes(Names::kSubjects)
       .Excludes({id});
   flags.Plain(Cat("--", side_, "-message"), "NAME", &message_,
@@ -27,7 +29,8 @@ absl::Status RecordEncoder::Validate() const {
       Cat("--", side_, "-message needs --", side_, "-subject or --", side_, "-schema-id."));
 }
 
-absl::Status RecordEncoder::Open(const GlobalOptions& global, Console* console) {
+absl::Status RecordEncoder::Open(const GlobalOptions& global, const std::string& topic,
+                                 Console* console) {
   if (!is_on()) return absl::OkStatus();
   query_.id = id_.value_or(0);
   CATAMARAN_ASSIGN_OR_RETURN(const auto registry, OpenRegistry(global));
@@ -38,10 +41,13 @@ absl::Status RecordEncoder::Open(const GlobalOptions& global, Console* console) 
   }
   id_ = found.schema.id;
   CATAMARAN_ASSIGN_OR_RETURN(schema_, ParseDescribed(found));
-  if (found.schema.format == client::SchemaFormat::kJson) {
-    console->Note(Cat("warning: Schema ", *id_, " is a JSON Schema. Each ", side_,
-                      " is only checked to be valid JSON, not to fit the schema."));
-  }
+  if (found.schema.format != client::SchemaFormat::kJson) return absl::OkStatus();
+  CATAMARAN_ASSIGN_OR_RETURN(const auto admin, OpenAdmin(global));
+  const auto described = admin->DescribeTopic(topic);
+  if (described.ok() && ValidationOf(*described, side_) == "strict") return absl::OkStatus();
+  console->Note(Cat("warning: Schema ", *id_, " is a JSON Schema. Without schema.validation.",
+                    side_, "=strict, each ", side_,
+                    " is only checked to be valid JSON, not to fit the schema."));
   return absl::OkStatus();
 }
 

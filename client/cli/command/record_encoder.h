@@ -23,7 +23,7 @@ class RecordEncoder {
   absl::Status Validate() const;
   bool is_on() const { return !query_.subject.empty() || id_.has_value(); }
   // Gets the schema, if it's on.
-  absl::Status Open(const GlobalOptions& global, Console* console);
+  absl::Status Open(const GlobalOptions& global, const std::string& topic, Console* console);
   // Replaces the JSON in `data` by a view that is valid until the next call. Null stays null.
   // `number` and `line` are the record's place in the input, for kInvalidRecord.
   absl::Status Encode(std::optional<std::string_view>* data, std::span<const RecordHeader> headers,

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "absl/algorithm/container.h"
+#include "client/cli/command/validation_advice.h"
 #include "client/cli/report/setting_units.h"
 
 namespace catamaran::cli {
@@ -151,7 +152,10 @@ absl::StatusOr<ConfigDescription> ConfigCommand::Describe() {
 absl::StatusOr<ConfigDescription> ConfigCommand::Alter() {
   if (!scope_.topic.empty()) {
     auto topic = admin_->AlterTopicConfig(scope_.topic, change_, dry_run_);
-    if (topic.ok()) WarnOfSettings(admin_.get(), *topic, console_);
+    if (topic.ok()) {
+      WarnOfSettings(admin_.get(), *topic, console_);
+      AdviseOnValidation(global_, *topic, console_);
+    }
     return OfTopic(std::move(topic));
   }
   absl::StatusOr<ConfigDescription> config =

@@ -101,7 +101,7 @@ class Writer:
 
 def measure_records(options: argparse.Namespace) -> None:
     table(["records", "validation", "records/s", "of `off` (lowest to highest round)", "broker's µs per record",
-           "client's"])
+           "client's µs"])
     with brokers.Cluster(1, *options.flag, kafka=True, schemas=True, parent=options.data) as cluster:
         for load in orders.loads(DIFFERENT_RECORDS):
             writer = Writer(cluster, load, options)

@@ -28,12 +28,12 @@ class StrictTopicTest(unittest.TestCase):
 
     def test_it_is_recommended_and_then_refuses_records_and_schemas(self) -> None:
         self.errors("schema register cars-value - --format json", json.dumps(CAR))
-        self.errors("produce cars --value-subject cars-value", '{"seats":10}')
+        self.assertIn("only checked", self.errors("produce cars --value-subject cars-value", '{"seats":10}'))
         advice = "topic alter cars --config schema.validation.value=strict"
         self.assertIn(advice, self.errors("topic describe cars"))
         self.errors(advice)
         self.assertNotIn("strict", self.errors("topic describe cars"))
-        self.errors("produce cars --value-subject cars-value", '{"seats":9}')
+        self.assertNotIn("warning", self.errors("produce cars --value-subject cars-value", '{"seats":9}'))
         self.assertIn("The field seats doesn't fit the schema's maximum.",
                       self.errors("produce cars --value-subject cars-value", '{"seats":10}', code=2))
         for command in ("check", "register"):
@@ -43,11 +43,17 @@ class StrictTopicTest(unittest.TestCase):
 
     def test_an_earlier_schema_that_cant_be_validated_lets_no_record_pass(self) -> None:
         self.errors("schema register cars-value - --format json", MISTYPED)
-        self.assertNotIn("strict", self.errors("topic describe cars"))
-        self.errors("topic alter cars --config schema.validation.value=strict")
-        self.assertIn("refuses all records with the latest version of cars-value", self.errors("topic describe cars"))
+        self.errors("schema register cars-value - --format json", json.dumps(CAR))
+        self.assertIn("strict would refuse all records with version 1 of", self.errors("topic describe cars"))
+        setting = "schema.validation.value=strict"
+        for line in (f"topic alter cars -c {setting} --dry-run", f"config set topic/cars {setting}",
+                     "topic describe cars"):
+            self.assertIn("refuses all records with version 1 of cars-value", self.errors(line))
         self.assertIn("can't be checked with schema 1. Records can't be validated with the keyword \"requried\"",
-                      self.errors("produce cars --value-subject cars-value", '{"seats":1}', code=2))
+                      self.errors("produce cars --value-schema-id 1", '{"seats":1}', code=2))
+
+    def test_a_comment_doesnt_make_a_schema_one_of_avro(self) -> None:
+        self.assertNotIn("AVRO", self.errors("schema register a - --format json", '// a\n{"type":"string"}', code=2))
 
     def test_it_isnt_recommended_for_avro(self) -> None:
         self.errors("schema register cars-value - --format avro", '"string"')

@@ -11,7 +11,7 @@ std::string Verdict(const std::string& schema, const std::string& record) {
 
 bool MatchesPattern(const std::string& pattern, const std::string& text) {
   const std::string verdict = Verdict(Cat("{'pattern':'", pattern, "'}"), Cat("'", text, "'"));
-  EXPECT_THAT(verdict, testing::AnyOf("", "The value doesn't fit the schema's pattern."));
+  EXPECT_THAT(verdict, testing::AnyOf("", "The JSON doesn't fit the schema's pattern."));
   return verdict.empty();
 }
 
@@ -21,12 +21,12 @@ TEST(JsonValidation, AnErrorNamesTheFieldAndTheKeyword) {
       'lines':{'items':{'oneOf':[{'type':'null'},
           {'type':'object','properties':{'price':{'exclusiveMinimum':0}}}]}}}})";
   EXPECT_EQ(Verdict(order, "{'id':1.0,'lines':[null,{'price':0.5}]}"), "");
-  EXPECT_EQ(Verdict(order, "{}"), "The value lacks the required property \"id\".");
+  EXPECT_EQ(Verdict(order, "{}"), "The JSON lacks the required property \"id\".");
   EXPECT_EQ(Verdict(order, "{'id':'7'}"),
             "The field id is a string, and must be null or an integer.");
   EXPECT_EQ(Verdict(order, "{'id':1,'\\u0078':2}"), "The field x isn't allowed by the schema.");
   EXPECT_EQ(Verdict(order, "{'id':1,'lines':[null,[]]}"),
-            "The field lines[1] doesn't fit the schema's oneOf.");
+            "The field lines[1] is an array, and must be null or an object.");
   const std::string cheap = Quotes("{'id':1,'lines':[{},null,{'price':0}]}");
   const absl::Status status = JsonSchemaOf(order)->Validate({std::nullopt, cheap});
   EXPECT_EQ(status.message(),
@@ -93,7 +93,7 @@ TEST(JsonValidation, PatternsAreEcmaScripts) {
 TEST(JsonValidation, WhatCantBeValidatedIsRefusedByName) {
   const std::string patterns = Listed(501, [](int i) { return Cat("{'pattern':'", i, "'}"); });
   for (const auto& [schema, name] : std::vector<std::pair<std::string, std::string>>{
-           {"{'items':{'maxlength':3}}", "\"maxlength\""},
+           {"{'items':{'maxlength':3}}", "\"maxlength\" at #/items,"},
            {"{'$schema':'http://json-schema.org/draft-07/schema','prefixItems':[]}", "prefixItems"},
            {"{'anyOf':[{'properties':{'a':{}}}],'unevaluatedProperties':false}",
             "unevaluatedProperties"},
@@ -103,7 +103,7 @@ TEST(JsonValidation, WhatCantBeValidatedIsRefusedByName) {
             "$dynamicRef"},
            {"{'$schema':'http://json-schema.org/draft-07/schema','$ref':'#/definitions/"
             "a','definitions':{'a':{}},'required':[]}",
-            "required"},
+            "\"required\" at #, beside $ref"},
            {"{'prefixItems':[],'additionalItems':false}", "additionalItems"},
            {"{'pattern':'^(?!a)b|c'}", "lookaround"},
            {Cat("{'pattern':'", Listed(20'000, [](int) { return R"(\\p{L})"; }), "'}"),
@@ -138,7 +138,8 @@ TEST(JsonValidation, ManyAlternativesAndRecursiveUnionsStayWithinTheSteps) {
     for (std::string* each : {&valid, &invalid}) *each = Cat("{'left':", *each, ",'op':3}");
   }
   EXPECT_EQ(Verdict(term, valid), "");
-  EXPECT_THAT(Verdict(term, invalid), HasSubstr(".left doesn't fit the schema's oneOf"));
+  EXPECT_THAT(Verdict(term, invalid),
+              HasSubstr(".left is null, and must be a number or an object"));
 }
 
 // Without their limits, these would never end or overflow the stack.

@@ -23,6 +23,9 @@ def main() -> int:
     cases = []
     for _ in range(options.schemas):
         _, other, schema = soundness_test.random_pair(rng)
+        for part in list(soundness_test.subschemas(schema)):
+            if not isinstance(part.get("items"), list):
+                part.pop("additionalItems", None)  # it means nothing there, and is refused
         judge = soundness_test.DRAFTS[schema["$schema"]](schema)
         for value in [*soundness_test.Values(rng, other, is_lenient=False).valid(), *soundness_test.CONSTANTS]:
             record = json.dumps(value, ensure_ascii=rng.random() < 0.5)

@@ -1,5 +1,6 @@
 #include "client/cli/command/command.h"
 #include "client/cli/command/settings.h"
+#include "client/cli/command/validation_advice.h"
 #include "client/cli/report/topic_report.h"
 
 namespace catamaran::cli {
@@ -31,6 +32,7 @@ class TopicAlter : public AdminCommand {
                                admin_->AlterTopicConfig(topic_, change_, dry_run_));
     for (const std::string& doubt : DoubtsOfSettings(change_.set)) console_->Warn(doubt);
     WarnOfSettings(admin_.get(), topic, console_);
+    AdviseOnValidation(global_, topic, console_);
     std::vector<std::string> changes;
     for (const auto& [name, value] : change_.set) changes.push_back(Cat(name, "=", value));
     for (const std::string& name : change_.remove)

@@ -1,5 +1,6 @@
 #include "client/cli/command/command.h"
 #include "client/cli/command/settings.h"
+#include "client/cli/command/validation_advice.h"
 #include "client/cli/report/topic_report.h"
 
 namespace catamaran::cli {
@@ -32,7 +33,10 @@ class TopicCreate : public AdminCommand {
     std::vector<TopicOutcome> outcomes;
     for (const std::string& name : names_) {
       outcomes.push_back(Create(name));
-      if (const auto& topic = outcomes.back().topic) WarnOfSettings(admin_.get(), *topic, console_);
+      if (const auto& topic = outcomes.back().topic) {
+        WarnOfSettings(admin_.get(), *topic, console_);
+        AdviseOnValidation(global_, *topic, console_);
+      }
     }
     for (const std::string& doubt : DoubtsOfSettings(topic_.configs)) console_->Warn(doubt);
     const client::TopicDescription first =
@@ -45,8 +49,9 @@ class TopicCreate : public AdminCommand {
     const bool needs_key = HasPolicy(topic, "compact");
     const bool for_value = RequiresSchema(topic, "value");
     if (for_value || (needs_key && RequiresSchema(topic, "key"))) {
-      return Cat("catamaran schema register ", SubjectFor(topic, for_value ? "value" : "key"),
-                 " schema.avsc");
+      const char* const side = for_value ? "value" : "key";
+      return Cat("catamaran schema register ", SubjectFor(topic, side),
+                 ValidationOf(topic, side) == "strict" ? " schema.json" : " schema.avsc");
     }
     return Cat("echo hello | catamaran produce ", topic.name, needs_key ? " --key greeting" : "");
   }
