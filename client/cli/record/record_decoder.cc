@@ -46,8 +46,7 @@ const DecodedData* RecordDecoder::DecodeSide(const client::ConsumedRecord& recor
 
 RecordDecoder::Cached* RecordDecoder::Find(const schema::Framed& framed, std::string_view topic,
                                            Side* side) {
-  const std::tuple<int32_t, std::string_view, std::string_view, const Side*> name(
-      framed.id, framed.guid, topic, side);
+  const Name name(framed.id, framed.guid, topic, side == &key_);
   const auto found = cache_.find(name);
   Cached* const known =
       found != cache_.end() && found->second.schema.ok() ? &found->second : nullptr;

@@ -77,6 +77,11 @@ class RecordDecoder {
     std::set<std::string> subjects = {};  // that have it
     bool is_doubted = false;              // none of them fitted a record, which is a failure
   };
+  using Name = std::tuple<int32_t, std::string_view, std::string_view, bool>;
+  struct ByName {  // std::less<> can't compare the two kinds of tuples with clang 14
+    using is_transparent = void;
+    bool operator()(const Name& a, const Name& b) const { return a < b; }
+  };
 
   const DecodedData* DecodeSide(const client::ConsumedRecord& record, std::string_view data,
                                 Side* side);
@@ -92,7 +97,7 @@ class RecordDecoder {
   Side key_{"key", schema::kKeyHeader};
   Side value_{"value", schema::kValueHeader};
   // By id, GUID, topic and side: a schema can join another subject after its first look-up.
-  std::map<std::tuple<int32_t, std::string, std::string, const Side*>, Cached, std::less<>> cache_;
+  std::map<std::tuple<int32_t, std::string, std::string, bool>, Cached, ByName> cache_;
   size_t cached_text_bytes_ = 0;
   MonotonicTime paused_until_;  // after a look-up without an answer
   std::set<Reason> noted_;
