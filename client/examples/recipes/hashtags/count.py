@@ -34,7 +34,8 @@ def main() -> None:
         commit_interval=1,
         state_dir=options.state,
         # With these ids, a restart doesn't wait for the timeouts of the killed instance's transaction and session.
-        producer_extra_config={"transactional.id": options.name},
+        # Closing idle connections wakes a commit that librdkafka has left waiting for a failed broker.
+        producer_extra_config={"transactional.id": options.name, "connections.max.idle.ms": 5000},
         consumer_extra_config={"group.instance.id": options.name},
     )
     posts = application.topic("posts", value_deserializer="bytes")
