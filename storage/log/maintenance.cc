@@ -375,6 +375,8 @@ absl::Status PartitionLog::FinishMaintenance(MaintenanceJob job) {
       auto& segments = state.segments;
       segments.erase(segments.begin(),
                      segments.begin() + static_cast<ptrdiff_t>(done.to_remove.size()));
+      // If `log-start` were lost, the old checkpoint would count these segments as missing.
+      impl.checkpoint_wanted |= !done.to_remove.empty() && !segments.empty();
       break;
     }
     case MaintenanceJob::State::Kind::kTruncate:

@@ -199,6 +199,20 @@ TEST(SalvageTest, TheCheckpointStandsInForALostLogStart) {
   EXPECT_TRUE(logs.bad.log().holes().empty());
 }
 
+TEST(SalvageTest, DeletedSegmentsAreNoHoleIfAnIdleLogCrashesAndLosesItsLogStart) {
+  TwoLogs logs(Stop::kKilled);
+  ASSERT_TRUE(logs.bad.Open().ok());
+  ASSERT_TRUE(logs.bad.Maintain().ok());
+  ASSERT_TRUE(logs.bad.DeleteRecords(Offset(50)).ok());
+  ASSERT_FALSE(logs.disk.Stat(logs.PathOf(0)).ok());
+  ASSERT_TRUE(logs.bad.Maintain().ok());
+  logs.bad.Drop();
+  logs.Shorten("topic-3/log-start", 3);
+  ASSERT_TRUE(logs.bad.Open().ok());
+  EXPECT_EQ(logs.bad.log().log_start(), Offset(50));
+  EXPECT_TRUE(logs.bad.log().holes().empty());
+}
+
 TEST(SalvageTest, TheSignOfACutOutlastsRestartsUntilItIsForgotten) {
   TwoLogs logs(Stop::kClean);
   logs.Shorten(logs.PathOf(75), 100);
