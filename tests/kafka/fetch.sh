@@ -14,8 +14,7 @@ readonly out
 make_jars() {
   local profile
   for profile in old-client streams connect flink; do
-    mvn --quiet --batch-mode --no-transfer-progress --strict-checksums --file java/pom.xml \
-      --activate-profiles "$profile" dependency:copy-dependencies \
+    maven --file java/pom.xml --activate-profiles "$profile" dependency:copy-dependencies \
       -DincludeScope=runtime "-DoutputDirectory=$out/jars/$profile"
   done
 }

@@ -21,5 +21,8 @@ make_venv() {
     --requirement requirements.txt
 }
 
+# maven ARGUMENT...: one at a time, since all share Maven's local repository.
+maven() { flock "$out/../maven.lock" mvn --quiet --batch-mode --no-transfer-progress --strict-checksums "$@"; }
+
 # npm_ci FOLDER: installs exactly the packages of FOLDER/package-lock.json. npm fails if the path has a link.
 npm_ci() { npm ci --prefix "$(realpath "$1")" --ignore-scripts --no-audit --no-fund --loglevel=error >&2; }

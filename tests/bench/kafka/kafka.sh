@@ -44,9 +44,13 @@ check_java() {
     fail "Kafka needs Java $JAVA_VERSION_MIN or newer, and java is version ${version:-unknown}"
 }
 
-fetch() {
+# In a shell of its own, so that the lock ends with it. Tests that run side by side all call it, or Maven.
+fetch() (
   local incomplete=$LIBRARIES.incomplete
   check_java
+  mkdir -p "${LIBRARIES%/*}"
+  exec 9>"${LIBRARIES%/*}/../maven.lock"
+  flock 9
   [[ ! -d $LIBRARIES ]] || return 0
   command -v mvn >/dev/null || fail "mvn is missing. On Debian: apt-get install maven"
   echo "Fetching Kafka $VERSION with Maven" >&2
@@ -56,7 +60,7 @@ fetch() {
     "-Dkafka.version=$VERSION" -DincludeScope=runtime "-DoutputDirectory=$incomplete" >&2 ||
     fail "Maven couldn't fetch Kafka $VERSION. Check the network and Maven's settings, then run this again."
   mv "$incomplete" "$LIBRARIES"
-}
+)
 
 run_class() { exec java "-Xmx$HEAP" "-Dlog4j2.configurationFile=$here/log4j2.properties" -cp "$LIBRARIES/*" "$@"; }
 

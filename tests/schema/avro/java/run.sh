@@ -11,10 +11,7 @@ mkdir -p ../../../../build/avro
 out=$(cd ../../../../build/avro && pwd)
 readonly driver out
 
-make_jars() {
-  mvn --quiet --batch-mode --no-transfer-progress --strict-checksums dependency:copy-dependencies \
-    "-DoutputDirectory=$out/jars"
-}
+make_jars() { maven dependency:copy-dependencies "-DoutputDirectory=$out/jars"; }
 
 make_classes() { javac -J-XX:TieredStopAtLevel=1 -proc:none -d "$out/classes" -cp "$out/jars/*" ./*.java; }
 
