@@ -159,6 +159,44 @@ absl::Status TakeFlags(const ConfigSources& sources, std::map<std::string, RawVa
   return absl::OkStatus();
 }
 
+// Whether two listeners can't both have their address. Names other than localhost aren't resolved.
+bool AddressesClash(const HostPort& a, const HostPort& b) {
+  const auto plain = [](const std::string& host) {
+    return host == "localhost" ? std::string("127.0.0.1") : host;
+  };
+  return a.port != 0 && a.port == b.port &&
+         (plain(a.host) == plain(b.host) || IsWildcard(a.host) || IsWildcard(b.host));
+}
+
+absl::Status CheckOwnPorts(const BrokerConfig& config) {
+  std::vector<std::pair<std::string, HostPort>> listeners;
+  const auto add = [&listeners](std::string_view key, const std::string& address) {
+    if (!address.empty()) listeners.emplace_back(Cat("'", key, "'"), *ParseHostPort(address));
+  };
+  for (const ConfigKey& key : ConfigKeys()) {
+    if (key.section == "listen") add(FullName(key), config.*key.text);
+  }
+  for (const auto& [name, listener] : config.listeners) {
+    add(Cat(kListenersSection, ".", name, ".listen"), listener.listen);
+  }
+  if (config.listen_peer.empty()) {
+    listeners.emplace_back("'listen.peer' (by default listen.client's port plus 2)",
+                           PeerListenAddress(config));
+  }
+  if (config.listen_replication.empty()) {
+    listeners.emplace_back("'listen.replication' (by default listen.peer's port plus 1)",
+                           ReplicationListenAddress(config));
+  }
+  for (auto a = listeners.begin(); a != listeners.end(); ++a) {
+    for (auto b = a + 1; b != listeners.end(); ++b) {
+      if (!AddressesClash(a->second, b->second)) continue;
+      return MakeError(Reason::kInvalidConfig, Cat(a->first, " and ", b->first, " both have port ",
+                                                   a->second.port, ". Use different ports."));
+    }
+  }
+  return absl::OkStatus();
+}
+
 absl::Status CheckTogether(const BrokerConfig& config) {
   auto refuse = [](std::string_view what) { return MakeError(Reason::kInvalidConfig, what); };
   if (config.connection_inflight_bytes < config.request_bytes) {
@@ -175,16 +213,6 @@ absl::Status CheckTogether(const BrokerConfig& config) {
     return refuse(
         "'advertised.kafka' is set, but 'listen.kafka' isn't, so the broker would serve no Kafka "
         "clients. Set 'listen.kafka', such as 0.0.0.0:9092, or remove 'advertised.kafka'.");
-  }
-  const HostPort peer = PeerListenAddress(config);
-  for (const auto& [name, address] : {std::pair{"listen.client", &config.listen_client},
-                                      std::pair{"listen.http", &config.listen_http},
-                                      std::pair{"listen.console", &config.listen_console},
-                                      std::pair{"listen.schemas", &config.listen_schemas}}) {
-    if (peer.port == 0 || JoinHostPort(peer) != *address) continue;
-    return refuse(Cat("'", name, "' and the address for other brokers ('listen.peer', by default ",
-                      "listen.client's port plus 2) are both ", *address,
-                      ". Use different ports."));
   }
   if (config.quorum_voters != 0 && config.quorum_voters % 2 == 0) {
     return refuse(
@@ -221,15 +249,19 @@ absl::StatusOr<LoadedConfig> LoadConfig(const ConfigSources& sources) {
     }
     std::string setting = TopicSetting(name);
     if (setting.empty()) continue;
-    absl::Status valid = metadata::ValidateTopicConfig(setting, value.text);
+    const absl::StatusOr<std::string> plain = WithoutUnit(setting, value.text);
+    const absl::Status valid =
+        plain.ok() ? metadata::ValidateTopicConfig(setting, *plain) : plain.status();
     if (!valid.ok()) return WithOrigin(valid, value.origin);
-    loaded.config.topic_defaults[setting] = value.text;
-    loaded.values.push_back({name, QuoteToml(value.text), "", value.origin});
+    loaded.config.topic_defaults[setting] = *plain;
+    loaded.values.push_back(
+        {name, QuoteToml(*plain), *plain == value.text ? "" : value.text, value.origin});
   }
   const auto password = sources.environment.find(std::string(kAdminPasswordVariable));
   if (password != sources.environment.end()) loaded.config.admin_password = password->second;
   CATAMARAN_RETURN_IF_ERROR(CheckTogether(loaded.config));
   CATAMARAN_RETURN_IF_ERROR(CheckNamedListeners(loaded.config));
+  CATAMARAN_RETURN_IF_ERROR(CheckOwnPorts(loaded.config));
   CATAMARAN_RETURN_IF_ERROR(CheckSecurity(loaded.config));
   return loaded;
 }

@@ -40,28 +40,40 @@ struct Unit {
   std::string_view suffix;
   int64_t factor;
 };
-// Longest suffixes first.
+// The largest first, for printing.
 constexpr Unit kByteUnits[] = {{"GiB", kGiB}, {"MiB", kMiB}, {"KiB", kKiB}, {"B", 1}};
-constexpr Unit kTimeUnits[] = {{"ms", 1}, {"min", 60'000}, {"s", 1'000}, {"h", 3'600'000}};
+constexpr Unit kTimeUnits[] = {{"ms", 1},       {"s", 1'000},     {"m", 60'000},
+                               {"min", 60'000}, {"h", 3'600'000}, {"d", 86'400'000}};
+constexpr std::string_view kUnitLetters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
-std::optional<int64_t> ParseWithUnit(std::string_view text, std::span<const Unit> units) {
-  int64_t factor = 1;
-  for (const Unit& unit : units) {
-    if (!text.ends_with(unit.suffix)) continue;
-    text = StripSpaces(text.substr(0, text.size() - unit.suffix.size()));
-    factor = unit.factor;
-    break;
+// Takes the units that the command line takes. 0: `type` has no such unit.
+int64_t FactorOfUnit(std::string_view suffix, KeyType type) {
+  if (type == KeyType::kMilliseconds) {
+    for (const Unit& unit : kTimeUnits) {
+      if (unit.suffix == suffix) return unit.factor;
+    }
   }
-  std::optional<int64_t> number = ParseNumber<int64_t>(text);
-  if (!number || *number > INT64_MAX / factor || *number < INT64_MIN / factor) return std::nullopt;
+  if (type != KeyType::kBytes) return 0;
+  const std::string lower = LowerCase(suffix), rest = lower.substr(1);
+  if (lower == "b") return 1;
+  const size_t power = std::string_view("kmgt").find(lower[0]);
+  if (power == std::string_view::npos || (!rest.empty() && rest != "ib" && rest != "b")) return 0;
+  int64_t factor = 1;
+  for (size_t i = 0; i <= power; ++i) factor *= rest == "b" ? 1'000 : kKiB;
+  return factor;
+}
+
+std::optional<int64_t> ParseWithUnit(std::string_view text, KeyType type) {
+  const size_t suffix = text.find_last_not_of(kUnitLetters) + 1;
+  if (suffix == text.size()) return ParseNumber<int64_t>(text);
+  const int64_t factor = FactorOfUnit(text.substr(suffix), type);
+  const std::optional<int64_t> number = ParseNumber<int64_t>(StripSpaces(text.substr(0, suffix)));
+  if (factor == 0 || !number || *number < 0 || *number > INT64_MAX / factor) return std::nullopt;
   return *number * factor;
 }
 
 absl::StatusOr<ParsedValue> ParseNumberValue(const ConfigKey& key, std::string_view text) {
-  std::span<const Unit> units;
-  if (key.type == KeyType::kBytes) units = kByteUnits;
-  if (key.type == KeyType::kMilliseconds) units = kTimeUnits;
-  std::optional<int64_t> number = ParseWithUnit(text, units);
+  std::optional<int64_t> number = ParseWithUnit(text, key.type);
   std::string range = Cat(key.min, " to ", key.max);
   if (key.type == KeyType::kBytes) range = Cat(FormatBytes(key.min), " to ", FormatBytes(key.max));
   if (key.type == KeyType::kMilliseconds) {
@@ -210,6 +222,18 @@ absl::StatusOr<ParsedValue> ParseValue(const ConfigKey& key, std::string_view te
   return value;
 }
 
+absl::StatusOr<std::string> WithoutUnit(std::string_view setting, std::string_view text) {
+  const bool is_time = setting.ends_with(".ms");
+  if (!is_time && !setting.ends_with(".bytes")) return std::string(text);
+  if (text.find_first_of(kUnitLetters) == std::string_view::npos) return std::string(text);
+  const KeyType type = is_time ? KeyType::kMilliseconds : KeyType::kBytes;
+  if (const std::optional<int64_t> number = ParseWithUnit(text, type)) return Cat(*number);
+  ConfigKey key{};
+  key.section = kTopicSection;
+  key.name = setting;
+  return Invalid(key, text, Cat("use ", TypeName(type), "."));
+}
+
 void Store(const ConfigKey& key, const ParsedValue& value, BrokerConfig* config) {
   if (key.number != nullptr) config->*key.number = value.number;
   if (key.text != nullptr) config->*key.text = value.text;
@@ -257,9 +281,9 @@ std::string_view TypeName(KeyType type) {
     case KeyType::kInteger:
       return "a whole number";
     case KeyType::kBytes:
-      return "bytes (or with KiB, MiB, GiB)";
+      return "bytes (or with kB to TB, or KiB to TiB)";
     case KeyType::kMilliseconds:
-      return "milliseconds (or with ms, s, min, h)";
+      return "milliseconds (or with ms, s, m, h, d)";
     case KeyType::kBool:
       return "true or false";
     case KeyType::kEnum:

@@ -39,6 +39,8 @@ struct ParsedValue {
 };
 // "16MiB" and "16777216" for bytes, "10s", "500ms" and "500" for milliseconds.
 absl::StatusOr<ParsedValue> ParseValue(const ConfigKey& key, std::string_view text);
+// The value of a topic setting as topics store it: "7d" becomes "604800000". Other values stay.
+absl::StatusOr<std::string> WithoutUnit(std::string_view setting, std::string_view text);
 void Store(const ConfigKey& key, const ParsedValue& value, BrokerConfig* config);
 
 std::string AsToml(const ConfigKey& key, const BrokerConfig& config);

@@ -168,7 +168,7 @@ TEST(Config, RefusesWrongValues) {
                            "[node]\nid = \"one\"\n",
                            "[node]\nid = 2147483648\n",
                            "[limits]\nrequest_bytes = 5\n",
-                           "[limits]\nrequest_bytes = \"16Mib\"\n",
+                           "[limits]\nrequest_bytes = \"16MiBs\"\n",
                            "[limits]\nrequest_bytes = 1.5\n",
                            "[limits]\nrequest_bytes = \"9999999999999GiB\"\n",
                            "[log]\nlevel = \"loud\"\n",
@@ -204,6 +204,57 @@ TEST(Config, UnitsAreUnderstood) {
   EXPECT_EQ(loaded->config.request_bytes, 32 << 20);
   EXPECT_EQ(loaded->config.shutdown_timeout_ms, 120'000);
   EXPECT_EQ(ValueOf(*loaded, "limits.request_bytes").note, "32 MiB");
+}
+
+absl::StatusOr<LoadedConfig> LoadFlags(const std::map<std::string, std::string>& flags) {
+  ConfigSources sources;
+  sources.flags.assign(flags.begin(), flags.end());
+  return LoadConfig(sources);
+}
+
+TEST(Config, UnitsAreThoseOfTheCommandLine) {
+  const auto loaded = LoadFlags({{"quorum.dead_after_ms", "1d"},
+                                 {"shutdown.timeout_ms", "2m"},
+                                 {"limits.request_bytes", "20MB"},
+                                 {"audit.file_bytes", "1TiB"},
+                                 {"topic.retention.ms", "7d"},
+                                 {"topic.retention.bytes", "2 GB"},
+                                 {"topic.segment.bytes", "16m"},
+                                 {"topic.flush.ms", "500"}});
+  ASSERT_TRUE(loaded.ok()) << loaded.status();
+  EXPECT_EQ(loaded->config.quorum_dead_after_ms, 86'400'000);
+  EXPECT_EQ(loaded->config.shutdown_timeout_ms, 120'000);
+  EXPECT_EQ(loaded->config.request_bytes, 20'000'000);
+  EXPECT_EQ(ValueOf(*loaded, "audit.file_bytes").text, "1099511627776");
+  EXPECT_EQ(loaded->config.topic_defaults,
+            (std::map<std::string, std::string>{{"retention.ms", "604800000"},
+                                                {"retention.bytes", "2000000000"},
+                                                {"segment.bytes", "16777216"},
+                                                {"flush.ms", "500"}}));
+  EXPECT_EQ(ValueOf(*loaded, "topic.retention.ms").note, "7d");
+  for (const char* text : {"7GB", "1M", "1.5d", "-1d", "d", "1h30m", "999999999999999d"}) {
+    EXPECT_NE(MessageOf(LoadFlags({{"topic.retention.ms", text}})).find("ms, s, m, h, d"),
+              std::string::npos)
+        << text;
+  }
+  for (const char* key : {"topic.retention.bytes", "topic.flush.messages", "node.id"}) {
+    EXPECT_FALSE(LoadFlags({{key, "7d"}}).ok()) << key;
+  }
+}
+
+TEST(Config, TwoListenersCantShareAPort) {
+  EXPECT_EQ(MessageOf(LoadFlags({{"listen.kafka", "0.0.0.0:7402"}})),
+            "'listen.kafka' and 'listen.peer' (by default listen.client's port plus 2) both have "
+            "port 7402. Use different ports.");
+  using Flags = std::map<std::string, std::string>;
+  for (const Flags& flags :
+       {Flags{{"listen.peer", "0.0.0.0:7400"}}, Flags{{"listen.peer", "localhost:7401"}},
+        Flags{{"listen.http", "[::]:7403"}}, Flags{{"listen.http", "127.0.0.1:7400"}},
+        Flags{{"listeners.a.protocol", "grpc"}, {"listeners.a.listen", "127.0.0.1:7402"}}}) {
+    EXPECT_NE(MessageOf(LoadFlags(flags)).find("both have port"), std::string::npos);
+  }
+  EXPECT_TRUE(LoadFlags({{"listen.peer", "127.0.0.2:7400"}}).ok());
+  EXPECT_TRUE(LoadFlags({{"listen.client", "127.0.0.1:0"}, {"listen.http", "127.0.0.1:0"}}).ok());
 }
 
 TEST(Config, TopicDefaultsComeFromEverySource) {
