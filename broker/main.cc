@@ -197,12 +197,21 @@ int AwaitStop(const StopSignals& signals, const ServiceManager& manager,
 // Raises the limit of open files to the hard limit: shells and container engines start a process
 // with a low one. Partition logs get their share of it.
 void UseOpenFilesLimit() {
+  constexpr rlim_t kWanted = 65'536;  // as for `catamaran cluster doctor`
   rlimit limit{};
   if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
   const rlim_t soft = std::exchange(limit.rlim_cur, limit.rlim_max);
   // If that failed, catamaran_open_files_max shows it.
   if (soft != limit.rlim_max && setrlimit(RLIMIT_NOFILE, &limit) != 0) limit.rlim_cur = soft;
   storage::FileHandlePool().SetCapacity(LogFilesWithin(limit.rlim_cur, 0));
+  if (limit.rlim_cur >= kWanted) return;
+  Log(LogLevel::kWarning, "open_files_limit_low",
+      Cat("The limit of open files is ", limit.rlim_cur, ". Writes get slower with more than ",
+          LogFilesWithin(limit.rlim_cur, 0) / 2,
+          " replicas in use on this broker, and it accepts at most ", limit.rlim_cur / 2,
+          " clients' connections. Raise the limit to ", kWanted,
+          " or more (LimitNOFILE, ulimit -Hn)."),
+      {{"limit", Cat(limit.rlim_cur)}});
 }
 
 int Serve(const Arguments& arguments, const BrokerConfig& config) {
@@ -210,11 +219,11 @@ int Serve(const Arguments& arguments, const BrokerConfig& config) {
   google::protobuf::SetLogHandler(nullptr);
   signal(SIGPIPE, SIG_IGN);
   umask(077);  // only the broker's user can read its files
-  UseOpenFilesLimit();
   const StopSignals signals;
   InitLogging(LogLevelOf(config.log_level),
               config.log_format == "json" ? LogFormat::kJson : LogFormat::kText,
               static_cast<int32_t>(config.node_id));
+  UseOpenFilesLimit();
   const ServiceManager manager(Environment(), getpid());
   manager.Tell("STATUS=Starting: /readyz shows what the broker is waiting for");
   MonotonicTime began = SystemClock().Now();

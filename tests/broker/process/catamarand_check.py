@@ -117,6 +117,11 @@ class CatamarandTest(unittest.TestCase):
             self.assertIn("[+] open_files: the process reached its limit", broker.get("/readyz")[1])
         self.assertEqual(broker.stop(), 0)
 
+    def test_a_low_limit_of_open_files_is_logged(self):
+        broker = self.start(preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (256, 1200)))
+        self.assertEqual(broker.stop(), 0)
+        self.assertRegex(broker.log(), "warning .*open_files_limit_low: .* is 1200. .* 200 replicas")
+
     def test_signals_that_come_together_are_one_wish(self):
         broker = self.start()
         # As timeout(1) does: to the process, and at once again to its group.
