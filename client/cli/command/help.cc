@@ -254,8 +254,10 @@ The directory remembers ports and data for the next start, until `dev reset`. Th
 listens on the port where the command line looks for one, if that is free.
 
 Kafka clients connect to the addresses under `KAFKA`. Each broker keeps its port of the last start
-if that is free, and otherwise takes the first free one from 9092. With `--base-port 0`, it takes
-any free port.
+if that is free, and otherwise takes the first free one from 9092. `--base-port` moves all ports:
+with 9000, broker 1 has 9000 for clients, 9001 for metrics, 9002 and 9003 for other brokers, 9004
+for the console, 9005 for Kafka clients and 9006 for the schema registry. If one of the last three
+is in use, the next free one replaces it. With `--base-port 0`, brokers take any free ports.
 
 `dev kill 2` ends one broker as a crash would, and `dev restart 2` starts it again.
 
@@ -283,12 +285,12 @@ std::string HelpFormatter::make_help(const CLI::App* app, std::string, CLI::AppF
     AppendEntry(&out, command->get_name(), command->get_description());
   }
   if (commands.empty()) AppendFlags(&out, app, "Flags");
-  const CLI::App* root = app;
-  while (root->get_parent() != nullptr) root = root->get_parent();
-  AppendFlags(&out, root, "Global flags");
+  const bool is_root = app->get_parent() == nullptr;
+  if (is_root) AppendFlags(&out, app, "Global flags");
   if (!app->get_footer().empty()) out += Cat("\nExamples:\n", app->get_footer(), "\n");
-  if (app == root) out += "\ncatamaran __reference prints exit codes, formats and all help.\n";
-  return out;
+  return out + (is_root ? "\ncatamaran __reference prints exit codes, formats and all help.\n"
+                        : "\ncatamaran --help lists the global flags, such as --brokers, --output "
+                          "and those for logins.\n");
 }
 
 std::string ReferenceMarkdown() {

@@ -32,6 +32,10 @@ static_assert(kDevBasePortDefault + kOtherBases * kOtherBaseStep <= kDevBasePort
 constexpr int kKafkaPortFirst = 9092;
 constexpr int kSchemasPortFirst = 8081;
 constexpr int kPortsTried = 100;
+// With --base-port, those two follow the console's.
+constexpr int kKafkaAfterClient = kDevConsoleAfterClient + 1;
+constexpr int kSchemasAfterClient = kDevConsoleAfterClient + 2;
+static_assert(kSchemasAfterClient < kDevPortStep);
 
 struct PortUse {
   int port;
@@ -98,24 +102,29 @@ absl::Status ChoosePorts(const std::vector<DevBroker*>& brokers, std::optional<i
 
 // Chooses the ports for Kafka's clients, the console and the schema registry. A broker keeps such a
 // port if it's free. A port in use never fails the start, since Kafka itself might run on this
-// machine. `any`: leaves the usual ports to others.
-absl::Status ChooseFurtherPorts(bool any, DevCluster* cluster, PortClaims* claims) {
+// machine. A `base`, also that of an earlier start, leaves the usual ports to others.
+absl::Status ChooseFurtherPorts(std::optional<int> base, DevCluster* cluster, PortClaims* claims) {
+  const bool any = base == 0;
+  const DevBroker& one = cluster->brokers.front();
+  const int distance = one.kafka_port - one.client_port;
+  const bool moved = base.has_value() || (one.kafka_port != kKafkaPortFirst &&
+                                          distance >= kKafkaAfterClient && distance < kDevPortStep);
   std::set<int> taken = {0};
   std::vector<std::pair<int*, int>> ports;  // each with the first one to try
   for (DevBroker& broker : cluster->brokers) {
     const int replication_port = broker.peer_port + 1;
     taken.insert({broker.client_port, broker.http_port, broker.peer_port, replication_port});
-    const int console_port = broker.client_port + kDevConsoleAfterClient;
-    ports.emplace_back(&broker.kafka_port, kKafkaPortFirst);
-    ports.emplace_back(&broker.console_port, std::min(console_port, 65'535 - kPortsTried));
-    ports.emplace_back(&broker.schemas_port, kSchemasPortFirst);
+    const int own = broker.client_port;
+    ports.emplace_back(&broker.console_port, own + kDevConsoleAfterClient);
+    ports.emplace_back(&broker.kafka_port, moved ? own + kKafkaAfterClient : kKafkaPortFirst);
+    ports.emplace_back(&broker.schemas_port, moved ? own + kSchemasAfterClient : kSchemasPortFirst);
   }
   const auto take = [&](int port) { return taken.insert(port).second && claims->Claim(port); };
   for (const auto& [port, first] : ports) {
-    if (any || !take(*port)) *port = 0;
+    if (base.has_value() || !take(*port)) *port = 0;
   }
   for (const auto& [port, first] : ports) {
-    for (int i = 0; !any && *port == 0 && i < kPortsTried; ++i) {
+    for (int i = 0; !any && *port == 0 && i < kPortsTried && first + i <= UINT16_MAX; ++i) {
       if (take(first + i)) *port = first + i;
     }
     for (int i = 0; *port == 0 && i < kPortsTried; ++i) {
@@ -215,14 +224,13 @@ absl::Status DevStarter::PlanBrokers() {
     CATAMARAN_RETURN_IF_ERROR(TakeAnyPorts(open));
   } else if (ordered) {
     SetAllPortsFrom(*command_.base_port, open);
-    for (DevBroker* broker : open) broker->console_port = 0;  // it moves along
   } else if (!open.empty()) {
     std::optional<int> base;
     if (known > 0) base = cluster_.brokers.front().client_port;
     CATAMARAN_RETURN_IF_ERROR(ChoosePorts(open, base, &claims_));
   }
   for (const DevBroker& broker : cluster_.brokers) CATAMARAN_RETURN_IF_ERROR(CheckPorts(broker));
-  return ChooseFurtherPorts(command_.base_port == 0, &cluster_, &claims_);
+  return ChooseFurtherPorts(command_.base_port, &cluster_, &claims_);
 }
 
 absl::Status DevStarter::FindProgram() {

@@ -263,6 +263,17 @@ class OneBrokerTest(DevTest):
         with socket.create_server(("127.0.0.1", 8081)):
             self.assertEqual(addresses("-n", "2"), ["127.0.0.1:8082", "127.0.0.1:8083"])
 
+    def test_a_base_port_moves_all_ports(self):
+        def ports(*words):
+            started = self.start(*words)["brokers"]
+            self.dev("stop")
+            return [[int(broker[f"{name}_address"].rsplit(":", 1)[1]) for name in ("console", "kafka", "schemas")]
+                    for broker in started]
+
+        self.assertEqual(ports("-n", "1"), [[7404, 9092, 8081]])
+        self.assertEqual(ports("--base-port", "9000"), [[9004, 9005, 9006]])
+        self.assertEqual(ports("-n", "2"), [[9004, 9005, 9006], [9014, 9015, 9016]])
+
     def test_refusals(self):
         with socket.socket() as taken:
             taken.bind(("127.0.0.1", 0))

@@ -15,12 +15,13 @@ class DevStart : public DevCommand {
     flags.Number("-n,--nodes", &options_.brokers, 1, kDevBrokersMax,
                  "Number of brokers. Default: 3, or the number of an existing cluster",
                  "number of brokers: use 1 to 9");
-    flags.Number("--base-port", &options_.base_port, 0, kDevBasePortMax,
-                 "Client port of broker 1. The next four ports are for metrics, other brokers and "
-                 "the console. "
-                 "Each further broker's ports are 10 higher. 0 uses any free ports. Default: the "
-                 "ports of the last start, or 7400 if it is free",
-                 "port: use 0 to 65445", "PORT");
+    flags.Number(
+        "--base-port", &options_.base_port, 0, kDevBasePortMax,
+        "Client port of broker 1. The next six ports are for metrics, other brokers (two), "
+        "the console, Kafka clients and the schema registry. "
+        "Each further broker's ports are 10 higher. 0 uses any free ports. Default: the "
+        "ports of the last start, or 7400 if it is free",
+        "port: use 0 to 65445", "PORT");
     DefineData(flags);
     flags
         .Plain("--catamarand", "FILE", &options_.catamarand,
