@@ -92,7 +92,8 @@ int Main(int argc, char** argv) {
       ->capture_default_str();
   app.add_option("--seed", options.seed, "drive: seed of the generated readings")
       ->capture_default_str();
-  app.add_option("--archive", options.archive, "cold: the topic that keeps all readings")
+  app.add_option("--archive", options.archive,
+                 "cold: the topic that keeps all readings. It must exist")
       ->capture_default_str();
   app.add_option("--session-seconds", options.session_seconds,
                  "hot, cold: seconds until the partitions of a failed reader move to another one")
