@@ -5,6 +5,7 @@
 
 #include "absl/strings/ascii.h"
 #include "base/text.h"
+#include "schema/json/values.h"
 
 namespace catamaran::schema::json {
 namespace {
@@ -31,7 +32,9 @@ class PatternTranslator {
     }
     const std::optional<std::string> rest = Group(/*takes_alternatives=*/parts.empty());
     if (!rest.has_value() || !rest_.empty()) return {};
-    parts.push_back({Cat(is_anchored ? "^" : "", *rest)});
+    const std::string text = Cat(is_anchored ? "^" : "", *rest);
+    // RE2 tries a match at every byte, and \B holds between the bytes of a character.
+    parts.push_back({has_non_boundary_ ? Cat(R"(^[\d\D]*?(?:)", text, ")") : text});
     return parts;
   }
 
@@ -83,7 +86,11 @@ class PatternTranslator {
     if (Take("S")) return InBrackets(kPatternNonSpaces);
     if (is_in_brackets_ && Take("b")) return R"(\x08)";
     if (Take("u{")) return R"(\x{)";
-    if (Take("u")) return CodePoint();
+    if (Take("u")) {
+      const std::optional<uint32_t> point = TakeCodePoint(&rest_);
+      if (!point.has_value()) return std::nullopt;
+      return Literal(*point);
+    }
     if (Take("c")) {
       if (rest_.empty() || !absl::ascii_isalpha(static_cast<uint8_t>(rest_[0])))
         return std::nullopt;
@@ -93,28 +100,10 @@ class PatternTranslator {
     if (c >= 0x80) return "";
     const bool is_known = std::string_view("0BDPWbdfnprtvwx").find(rest_[0]) != std::string::npos;
     if (absl::ascii_isalnum(c) && !is_known) return std::nullopt;
+    has_non_boundary_ |= c == 'B';
     std::string same = Cat("\\", TakeByte());
     if (c != 'p' && c != 'P') return same;
     return same + (Take("{Letter}") ? "{L}" : Take("{Script=") || Take("{sc=") ? "{" : "");
-  }
-
-  std::optional<std::string> CodePoint() {
-    const std::optional<uint32_t> unit = CodeUnit();
-    if (!unit.has_value()) return std::nullopt;
-    if (*unit >> 10 != 0x36 || !Take("\\u")) return Literal(*unit);
-    const std::optional<uint32_t> low = CodeUnit();
-    if (!low.has_value() || *low >> 10 != 0x37) return std::nullopt;
-    return Literal(0x10000 + ((*unit & 0x3ff) << 10 | (*low & 0x3ff)));
-  }
-
-  std::optional<uint32_t> CodeUnit() {
-    uint32_t unit = 0;
-    const char* const start = rest_.data();
-    if (rest_.size() < 4 || std::from_chars(start, start + 4, unit, 16).ptr != start + 4) {
-      return std::nullopt;
-    }
-    rest_.remove_prefix(4);
-    return unit;
   }
 
   static std::string Literal(uint32_t point) {
@@ -129,6 +118,7 @@ class PatternTranslator {
 
   std::string_view rest_;
   bool is_in_brackets_ = false;
+  bool has_non_boundary_ = false;
 };
 
 }  // namespace

@@ -41,10 +41,13 @@ DecimalNumber DecimalNumberOf(Number number) {
   return decimal;
 }
 
-// Of the \uXXXX at the start of `text`. 0: there is none.
-uint32_t CodeUnitOf(std::string_view text) {
+// Of the four hexadecimal digits at the start of `text`.
+std::optional<uint32_t> CodeUnitOf(std::string_view text) {
   uint32_t unit = 0;
-  if (text.starts_with("\\u")) std::from_chars(text.data() + 2, text.data() + 6, unit, 16);
+  const char* const start = text.data();
+  if (text.size() < 4 || std::from_chars(start, start + 4, unit, 16).ptr != start + 4) {
+    return std::nullopt;
+  }
   return unit;
 }
 
@@ -58,6 +61,17 @@ void AppendCodePoint(uint32_t point, std::string* out) {
 
 }  // namespace
 
+std::optional<uint32_t> TakeCodePoint(std::string_view* text) {
+  const std::optional<uint32_t> unit = CodeUnitOf(*text);
+  if (!unit.has_value()) return std::nullopt;
+  text->remove_prefix(4);
+  if (*unit >> 10 != 0x36 || !text->starts_with("\\u")) return unit;
+  const uint32_t low = CodeUnitOf(text->substr(2)).value_or(0);
+  if (low >> 10 != 0x37) return unit;
+  text->remove_prefix(6);
+  return 0x10000 + ((*unit & 0x3ff) << 10 | (low & 0x3ff));
+}
+
 std::string_view Values::Unescape(std::string_view text, std::string* buffer) {
   constexpr std::string_view kLetters = "\"\\/bfnrt", kMeanings = "\"\\/\b\f\n\r\t";
   buffer->clear();
@@ -69,12 +83,8 @@ std::string_view Values::Unescape(std::string_view text, std::string* buffer) {
       text.remove_prefix(2);
       continue;
     }
-    uint32_t point = CodeUnitOf(text);
-    text.remove_prefix(6);
-    if (const uint32_t low = CodeUnitOf(text); point >> 10 == 0x36 && low >> 10 == 0x37) {
-      point = 0x10000 + ((point & 0x3ff) << 10 | (low & 0x3ff));
-      text.remove_prefix(6);
-    }
+    text.remove_prefix(2);
+    const uint32_t point = TakeCodePoint(&text).value_or(0xfffd);
     AppendCodePoint(point >> 11 == 0x1b ? 0xfffd : point, buffer);
   }
   return buffer->append(text);

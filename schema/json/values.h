@@ -1,6 +1,7 @@
 // The values of a JSON text, by the indexes of their tokens. 0 is the whole. Pure.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -39,6 +40,10 @@ class Values {
   std::string_view text_;
   Tokens tokens_;
 };
+
+// Removes the four digits of a \uXXXX from the start of `text`, and the escape after them if the
+// two are a surrogate pair. Half of a pair is returned as it is. Nullopt: there are no four digits.
+std::optional<uint32_t> TakeCodePoint(std::string_view* text);
 
 // Takes both numbers as the shortest decimals that stand for them, so 0.3 is a multiple of 0.1.
 bool IsExactMultiple(Number number, Number factor);

@@ -79,6 +79,9 @@ TEST(JsonValidation, PatternsAreEcmaScripts) {
            {R"(^[^\\s-x]$)", "a", "-"},
            {R"(^\\d\\w$)", "1_", "١a"},
            {R"(^\\u00e4\\ud83d\\udc32\\u{41}\\cJ$)", "ä🐲A\\n", "ä🐲A"},
+           {R"(^[\\ud83d\\u0041]$)", "A", "🐲"},
+           {R"(\\B)", "aää", "aäa"},
+           {R"(^b|\\B)", "b", "a🐲b"},
            {R"(^[_-\\s]$)", "-", "a"},
            {"^(?!^[-+.]*$)[+-]?[0-9.]*$", "-1.5", "-."},
            {"^(?=.*[)])(?!a|b).(c|d)?", "c)", "b)"},
@@ -143,6 +146,14 @@ TEST(JsonValidation, ManyAlternativesAndRecursiveUnionsStayWithinTheSteps) {
 }
 
 // Without their limits, these would never end or overflow the stack.
+TEST(JsonValidation, ARecordHasAtMostFourMillionNamesAndValues) {
+  std::string items = "{'a':[0";  // four, with the object and the name
+  for (int count = 4; count < 4'000'000; ++count) items += ",0";
+  EXPECT_EQ(Verdict("{'type':'object'}", items + "]}"), "");
+  EXPECT_THAT(Verdict("{'type':'object'}", items + ",0]}"),
+              HasSubstr("at most 4,000,000 names and values"));
+}
+
 TEST(JsonValidation, StepsAndDepthAreBounded) {
   const auto chain = [](int length, const std::string& last, bool is_forked) {
     const std::string definitions = Listed(length, [&](int i) {
