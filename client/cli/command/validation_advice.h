@@ -12,7 +12,7 @@ namespace catamaran::cli {
 std::string ValidationOf(const client::TopicDescription& topic, std::string_view side);
 
 // With `strict`, warns of a version whose records are refused. With `full`, says that `strict`
-// would check more, or which version is in its way. Silent if the registry doesn't answer.
+// would check more, or which version is in its way. Says so if it can't read all versions.
 void AdviseOnValidation(const GlobalOptions& global, const client::TopicDescription& topic,
                         Console* console);
 

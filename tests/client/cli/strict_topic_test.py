@@ -52,6 +52,12 @@ class StrictTopicTest(unittest.TestCase):
         self.assertIn("can't be checked with schema 1. Records can't be validated with the keyword \"requried\"",
                       self.errors("produce cars --value-schema-id 1", '{"seats":1}', code=2))
 
+    def test_advice_says_when_it_hasnt_seen_all_versions(self) -> None:
+        for seats in range(51):
+            schema = CAR | {"properties": {"seats": {"type": "integer", "maximum": seats}}}
+            self.errors("schema register cars-value - --format json", json.dumps(schema))
+        self.assertIn("only 50 versions", self.errors("topic describe cars"))
+
     def test_a_comment_doesnt_make_a_schema_one_of_avro(self) -> None:
         self.assertNotIn("AVRO", self.errors("schema register a - --format json", '// a\n{"type":"string"}', code=2))
 
