@@ -304,7 +304,9 @@ TEST_F(ArgumentsTest, HelpIsZeroAndShowsExamplesAndGlobals) {
     EXPECT_EQ(early.code, ExitCode::kOk) << line;
     EXPECT_THAT(early.out, HasSubstr("Usage: catamaran")) << line;
     EXPECT_THAT(early.out, HasSubstr("Examples:\n  ")) << line;
-    EXPECT_THAT(early.out, HasSubstr("CATAMARAN_BROKERS")) << line;
+    const bool is_root = std::string_view(line) == "--help";
+    EXPECT_EQ(early.out.find("CATAMARAN_CLIENT_CA") != std::string::npos, is_root) << line;
+    EXPECT_THAT(early.out, HasSubstr(is_root ? "Global flags:" : "catamaran --help lists")) << line;
   }
   auto nothing = ParseArguments({}, kNow);
   EXPECT_EQ(std::get<EarlyExit>(nothing).code, ExitCode::kUsage);
