@@ -42,6 +42,7 @@ ConsumeMember::ConsumeMember(Options options, std::shared_ptr<const MemberCalls>
       is_static_(!options.subscription.instance_id.empty()),
       calls_(std::move(calls)),
       identity_(std::move(options.identity)),
+      subscription_(std::move(options.subscription)),
       random_(random),
       core_({.commit_interval = kCommitInterval,
              .backoff = kMemberBackoff,
@@ -51,7 +52,7 @@ ConsumeMember::ConsumeMember(Options options, std::shared_ptr<const MemberCalls>
       processed_(std::move(options.processed)),
       needs_signs_of_life_(options.resumable) {
   if (token_.epoch != kMemberJoins) resume_ = Resume();
-  core_.Subscribe(std::move(options.subscription), clock_->Now());
+  core_.Subscribe(subscription_, clock_->Now());
 }
 
 // ---- what has changed ----
@@ -197,8 +198,32 @@ void ConsumeMember::Detach() {
   core_wake_at_ = clock_->Now();
 }
 
+// A heartbeat has an epoch, which a resume fences. Leaving has none, and would remove the
+// successor. The coordinator applies a new timeout only from the heartbeat after the one that asks
+// for it.
+void ConsumeMember::ShortenSession(Duration timeout) {
+  if (!is_joined()) return;
+  subscription_.session_timeout = timeout;
+  short_heartbeats_left_ = 2;
+  SendShortSession();
+}
+
+void ConsumeMember::SendShortSession() {
+  client::core::SendHeartbeat request;
+  request.epoch = core_.epoch();
+  request.subscription = subscription_;
+  request.timeout = kResumeAnswerTime;
+  calls_->Heartbeat(identity_, request, [this, post = post_](auto answer) {
+    post([this, is_accepted = answer.ok()] {
+      short_heartbeats_left_ = is_accepted && is_joined() ? short_heartbeats_left_ - 1 : 0;
+      if (short_heartbeats_left_ > 0) SendShortSession();
+    });
+  });
+}
+
 bool ConsumeMember::is_done() const {
   if (!refusal_.ok() || core_.is_out()) return true;
+  if (short_heartbeats_left_ > 0) return false;
   return aim_ == Aim::kDetach && (commit_was_fenced_ || !core_.has_uncommitted());
 }
 

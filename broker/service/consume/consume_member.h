@@ -81,6 +81,9 @@ class ConsumeMember {
   // Only commits what was handled. The membership remains, for another stream or until it times
   // out. is_done() when nothing is left to commit.
   void Detach();
+  // After Detach(): lets the membership time out after `timeout`, unless another stream has resumed
+  // it, or does so in time. If the coordinator doesn't answer, the session timeout still applies.
+  void ShortenSession(Duration timeout);
   // Later calls are served although the caller's login has expired.
   void IgnoreExpiry() { identity_.caller.expires = TimestampMs(0); }
   bool is_done() const;
@@ -114,6 +117,7 @@ class ConsumeMember {
   void SendResume();
   void OnResumeAnswer(int attempt, const client::core::CommitAnswer& answer);
   void SendHeartbeat();
+  void SendShortSession();
   void SendCommit(const client::core::SendCommit& request);
   void SendFetchPositions(const client::core::SendFetchPositions& request);
   std::optional<consume::Assignment> NextAssignment(const Changes& changes);
@@ -126,6 +130,7 @@ class ConsumeMember {
   const bool is_static_;
   const std::shared_ptr<const MemberCalls> calls_;
   MemberIdentity identity_;
+  client::GroupSubscription subscription_;
   Random random_;
   client::core::MemberCore core_;
   ResumeToken token_;
@@ -136,6 +141,7 @@ class ConsumeMember {
   bool was_joined_ = false;
   bool told_assignment_ = false;
   bool commit_was_fenced_ = false;  // since Detach()
+  int short_heartbeats_left_ = 0;   // of ShortenSession()
 
   std::optional<Resume> resume_;         // Invariant: the core doesn't run while it's set
   Positions processed_;                  // until the first assignment

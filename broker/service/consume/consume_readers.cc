@@ -131,7 +131,10 @@ void ConsumeReaders::Seek(const consume::Positions& offsets, int64_t generation)
     reader->DropFetch();
     reader->next = to.offset.value();
     reader->epoch = to.leader_epoch;
-    reader->tombstones_from = to.tombstones_from;
+    // With a leader epoch, the client continues what it has read, as after a pause.
+    if (to.tombstones_from.has_value() || to.leader_epoch == kNoLeaderEpoch) {
+      reader->tombstones_from = to.tombstones_from;
+    }
     reader->progress = Offset(0);
     reader->doubted_since.reset();
     reader->needs_start = false;
@@ -141,7 +144,7 @@ void ConsumeReaders::Seek(const consume::Positions& offsets, int64_t generation)
     ++reader->turn;
     active_.insert(partition.name);
     member_->MarkMoved(partition.name, reader->claim,
-                       {to.offset, to.leader_epoch, "", to.tombstones_from});
+                       {to.offset, to.leader_epoch, "", reader->tombstones_from});
   }
 }
 

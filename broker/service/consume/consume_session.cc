@@ -76,6 +76,12 @@ absl::StatusOr<ConsumeMember::Options> MemberOptionsOf(const consume::Open& open
   if (options.was_member && !options.resumable) {
     return InvalidField("resume_token", "needs `resumable`. Set both, or neither.");
   }
+  if (open.resume_timeout != Duration(0) &&
+      (!open.resumable || open.resume_timeout < kSessionMin ||
+       open.resume_timeout > options.subscription.session_timeout)) {
+    return InvalidField("resume_timeout_ms",
+                        "must be 0, or with `resumable` from 1,000 up to the session timeout.");
+  }
   if (options.was_member) {
     CATAMARAN_ASSIGN_OR_RETURN(options.token, ResumeToken::Parse(open.resume_token));
     CATAMARAN_ASSIGN_OR_RETURN(options.processed, open.processed);
@@ -144,6 +150,7 @@ void ConsumeSession::OnClosed() {
     if (phase_ >= Phase::kLeaving) return;
     if (options_.resumable || outbox_.has_sent_records()) {
       Detach(absl::CancelledError(), kLeaveTime);
+      if (options_.resume_timeout > Duration(0)) member_->ShortenSession(options_.resume_timeout);
     } else {
       Leave(absl::CancelledError(), kLeaveTime);
     }

@@ -36,6 +36,7 @@ struct Open {
   bool resumable = false;
   std::string resume_token;
   absl::StatusOr<Positions> processed;
+  Duration resume_timeout{0};  // 0: the session timeout
 };
 struct Acknowledge {
   int64_t message_id = 0;

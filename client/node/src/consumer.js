@@ -51,6 +51,10 @@ function toInput({ after, parts }) {
  */
 export let bunchesOf;
 
+/** An option for process.js. Transactions fence a former member, so a killed process needn't keep its partitions. */
+export const IN_LOOP = Symbol('in loop');
+const LOOP_RESUME_TIMEOUT_MS = 1_000;
+
 export class Consumer {
   static {
     bunchesOf = (consumer) => ({
@@ -89,7 +93,7 @@ export class Consumer {
    * @param {Bootstrap} bootstrap
    * @param {string} group
    * @param {string | string[]} topics
-   * @param {ConsumerOptions} options
+   * @param {ConsumerOptions & { [IN_LOOP]?: boolean }} options
    */
   constructor(bootstrap, group, topics, options = {}) {
     const {
@@ -107,6 +111,7 @@ export class Consumer {
         bytes: integer('prefetchBytes', prefetchBytes, 1, 64 << 20),
       },
       report_gaps: true,
+      resume_timeout_ms: options[IN_LOOP] && !instanceId ? LOOP_RESUME_TIMEOUT_MS : 0,
     };
     const warn = warner(options.onWarning);
     this.#warn = (/** @type {string} */ cause, /** @type {string} */ what) => warn(cause, `Group ${group}: ${what}`);

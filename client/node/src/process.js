@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PAUSE_MS_MAX, PAUSE_MS_MIN } from './brokers.js';
 import { invalid, text } from './checks.js';
-import { bunchesOf, Consumer } from './consumer.js';
+import { bunchesOf, Consumer, IN_LOOP } from './consumer.js';
 import { CatamaranError, warner } from './errors.js';
 import { openWriter } from './writer.js';
 
@@ -46,7 +46,7 @@ export async function processRecords(bootstrap, group, topics, handler, options 
     try {
       writer = await openWriter(bootstrap, options.writer ?? randomName(group), options);
       consumer = new Consumer(bootstrap, group, topics,
-        { ...options, prefetchBytes, sessionTimeoutMs, onStopped, isolation: 'read_committed' });
+        { ...options, prefetchBytes, sessionTimeoutMs, onStopped, isolation: 'read_committed', [IN_LOOP]: true });
       const bunches = bunchesOf(consumer);
       for (let bunch; (bunch = await bunches.next());) {
         isInHandler = true;

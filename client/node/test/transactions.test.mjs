@@ -173,7 +173,7 @@ describe('the loop', { timeout: 120_000 }, () => {
   async function join(broker) {
     const [{ writer }] = await answer(broker, {});
     const stream = await broker.acceptMember();
-    assert.equal(stream.open.processed, undefined);
+    assert.deepEqual([stream.open.processed, stream.open.resume_timeout_ms], [undefined, 1_000]);
     stream.records(1, 5, 6);
     return { writer, stream };
   }

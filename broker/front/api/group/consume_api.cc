@@ -61,7 +61,8 @@ consume::Open ToOpen(const v1::ConsumeRequest::Open& open) {
           .report_gaps = open.report_gaps(),
           .resumable = open.resumable(),
           .resume_token = open.resume_token(),
-          .processed = ToCommitted("processed", open.processed())};
+          .processed = ToCommitted("processed", open.processed()),
+          .resume_timeout = std::chrono::milliseconds(open.resume_timeout_ms())};
 }
 
 consume::Pause ToPause(const v1::ConsumeRequest::Pause& message) {

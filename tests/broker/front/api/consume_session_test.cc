@@ -11,67 +11,11 @@
 #include "base/text.h"
 #include "broker/service/transactions/transactions.h"
 #include "gmock/gmock.h"
-#include "google/protobuf/text_format.h"
+#include "tests/broker/front/api/scripted_consumer.h"
 #include "tests/broker/sim_broker.h"
 
 namespace catamaran::broker {
 namespace {
-
-// Its messages leave at once. Requests are written in protobuf's text format.
-class ScriptedConsumer final : public StreamWriter<ConsumeAnswer> {
- public:
-  using Response = v1::ConsumeResponse;
-
-  static v1::ConsumeRequest Request(const std::string& text) {
-    v1::ConsumeRequest request;
-    EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(text, &request)) << text;
-    return request;
-  }
-  void Write(const std::string& text) const { session->OnMessage(Request(text)); }
-  void AcknowledgeAll() const {
-    Write(Cat("acknowledge { message_id: ", Last(Response::kRecords).records().message_id(), " }"));
-  }
-  std::vector<Response> All(Response::KindCase kind) const {
-    std::vector<Response> all;
-    for (const Response& response : responses) {
-      if (response.kind_case() == kind) all.push_back(response);
-    }
-    return all;
-  }
-  Response Last(Response::KindCase kind) const {
-    const std::vector<Response> all = All(kind);
-    EXPECT_FALSE(all.empty()) << "no response of kind " << kind;
-    return all.empty() ? Response() : all.back();
-  }
-  Response::Assignment assignment() const { return Last(Response::kAssignment).assignment(); }
-  std::string end() const {
-    if (!finished.has_value()) return "open";
-    return finished->ok() ? "OK" : std::string(ReasonName(ReasonOf(*finished)));
-  }
-
-  void Send(ConsumeAnswer answer, size_t bytes) override {
-    Response& response = responses.emplace_back();
-    ASSERT_TRUE(response.ParseFromString(answer.SerializeAsString()));
-    if (response.has_assignment()) token = response.assignment().resume_token();
-    for (const auto& record : response.records().records()) offsets.push_back(record.offset());
-    session->OnSent(bytes);
-  }
-  void SendSignOfLife(ConsumeAnswer answer) override {
-    const std::string& given = responses.emplace_back(answer.message).alive().resume_token();
-    if (!given.empty()) token = given;
-    if (replies) Write("alive {}");
-  }
-  void ReadMore() override { ++reads; }
-  void Finish(absl::Status status) override { finished = std::move(status); }
-
-  StreamSession<v1::ConsumeRequest>* session = nullptr;
-  bool replies = true;
-  int reads = 0;
-  std::vector<Response> responses;
-  std::vector<int64_t> offsets;
-  std::string token;
-  std::optional<absl::Status> finished;
-};
 
 class ConsumeSessionTest : public testing::Test {
  protected:
@@ -270,6 +214,39 @@ TEST_F(ConsumeSessionTest, AResumeWithoutOffsetsContinuesTheMembership) {
   EXPECT_TRUE(Open("", first.token).assignment().resumed());
 }
 
+TEST_F(ConsumeSessionTest, ThePartitionsOfAClosedStreamMoveAfterItsResumeTimeout) {
+  ScriptedConsumer& killed = Open("resume_timeout_ms: 1000");
+  Run(30);
+  ASSERT_EQ(killed.end(), "open");
+  killed.session->OnClosed();
+  const ScriptedConsumer& restarted = Open();
+  EXPECT_EQ(restarted.offsets.size(), 10u);
+  EXPECT_EQ(Group().members_size(), 1);
+}
+
+TEST_F(ConsumeSessionTest, AResumeInTimeHasTheWholeSessionTimeoutAgain) {
+  ScriptedConsumer& first = Open("resume_timeout_ms: 2000");
+  first.session->OnClosed();
+  Run(1);
+  ScriptedConsumer& second = Open("resume_timeout_ms: 2000", first.token);
+  EXPECT_TRUE(second.assignment().resumed());
+  second.replies = false;
+  Run(8);
+  EXPECT_EQ(Group().members_size(), 1);
+}
+
+TEST_F(ConsumeSessionTest, TheResumeTimeoutOfAReplacedStreamDoesNotHarmItsSuccessor) {
+  ScriptedConsumer& first = Open("resume_timeout_ms: 1000");
+  first.replies = false;
+  Run(4);  // it has no heartbeat at the coordinator any more, and so doesn't learn of the resume
+  ScriptedConsumer& second = Open("", first.token);
+  second.replies = false;
+  ASSERT_EQ(first.end(), "open");
+  first.session->OnClosed();
+  Run(6);
+  EXPECT_EQ(Group().members_size(), 1);
+}
+
 TEST_F(ConsumeSessionTest, AResumeCommitsNothingAfterTheMemberWasFenced) {
   ScriptedConsumer& first = Open();
   ResetAndFence(2);
@@ -314,6 +291,11 @@ TEST_F(ConsumeSessionTest, TheOffsetsOfAClientKeepWhatIsKnownOfTombstones) {
   Run(1);
   ASSERT_EQ(Committed(), 1);
   EXPECT_TRUE(Group().positions(0).committed().has_tombstones_from());
+  first.Write("pause { partitions { topic: 't' partitions: 0 } }");
+  first.Write("seek { offsets { topic: 't' offset: 0 leader_epoch: 0 } }");
+  Run(1);
+  ASSERT_EQ(Committed(), 0);
+  EXPECT_TRUE(Group().positions(0).committed().has_tombstones_from());
   Open("processed { topic: 't' offset: 2 }", first.token);
   ASSERT_EQ(Committed(), 2);
   EXPECT_TRUE(Group().positions(0).committed().has_tombstones_from());
@@ -338,6 +320,9 @@ TEST_F(ConsumeSessionTest, RefusesAnInvalidResume) {
     EXPECT_NE(client.finished->message().find("resume_token"), std::string::npos);
   }
   EXPECT_EQ(Open("processed { topic: 't' offset: -1 }", token).end(), "INVALID_ARGUMENT");
+  EXPECT_EQ(Open("resume_timeout_ms: 999").end(), "INVALID_ARGUMENT");
+  EXPECT_EQ(Open("resume_timeout_ms: 10001").end(), "INVALID_ARGUMENT");
+  EXPECT_EQ(OpenOld("resume_timeout_ms: 1000").end(), "INVALID_ARGUMENT");
   const ScriptedConsumer& not_resumable = Begin("", token);
   Run(1);
   EXPECT_EQ(not_resumable.end(), "INVALID_ARGUMENT");

@@ -18,6 +18,8 @@ import java.util.concurrent.TimeUnit;
 public final class GroupConsumer implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger("io.catamaran.client");
 
+  // Transactions fence a former member, so a killed process needn't keep its partitions for the session timeout.
+  private static final int LOOP_RESUME_TIMEOUT_MS = 1_000;
   private static final int CREDIT_RECORDS = 10_000;
   private static final long CREDIT_BYTES = 16 << 20;
   private static final Duration COMMIT_TIMEOUT = Duration.ofSeconds(30);
@@ -54,6 +56,7 @@ public final class GroupConsumer implements AutoCloseable {
         .setGroup(group).addAllTopics(topics).setReportGaps(true)
         .setOffsetReset(options.offsetReset).setIsolationLevel(options.isolationLevel).setInstanceId(options.instanceId)
         .setSessionTimeoutMs((int) options.sessionTimeout.toMillis())
+        .setResumeTimeoutMs(transacts && options.instanceId.isEmpty() ? LOOP_RESUME_TIMEOUT_MS : 0)
         .setCredit(ConsumeRequest.Credit.newBuilder().setRecords(CREDIT_RECORDS).setBytes(CREDIT_BYTES))
         .build();
     this.group = group;

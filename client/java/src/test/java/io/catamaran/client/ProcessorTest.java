@@ -102,7 +102,9 @@ class ProcessorTest {
 
     private void join(ConsumeResponse... messages) throws InterruptedException {
       member = FakeBroker.take(broker.members);
-      assertEquals(IsolationLevel.ISOLATION_LEVEL_READ_COMMITTED, member.next().getOpen().getIsolationLevel());
+      ConsumeRequest.Open open = member.next().getOpen();
+      assertEquals(IsolationLevel.ISOLATION_LEVEL_READ_COMMITTED, open.getIsolationLevel());
+      assertEquals(1_000, open.getResumeTimeoutMs());
       member.answer(assignment(4));
       for (ConsumeResponse message : messages) member.answer(message);
     }
