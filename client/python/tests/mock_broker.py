@@ -23,6 +23,7 @@ CALLS: dict[str, Any] = {
     "ConsumerService/Fetch": _proto.FetchRequest,
     "GroupService/DeleteGroup": _proto.DeleteGroupRequest,
     "GroupService/DescribeGroup": _proto.DescribeGroupRequest,
+    "QueueService/CreateQueue": _proto.CreateQueueRequest,
     "QueueService/RedriveQueue": _proto.RedriveQueueRequest,
     "SecurityService/CreateAcls": _proto.CreateAclsRequest,
     "SecurityService/DeleteAcls": _proto.DeleteAclsRequest,

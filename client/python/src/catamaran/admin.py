@@ -7,15 +7,16 @@ import uuid
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from types import TracebackType
-from typing import Any, Protocol, TypeVar
+from typing import Any, Literal, Protocol, TypeVar
 
 from google.protobuf.message import Message
 
 from catamaran import _proto
 from catamaran._brokers import CLIENT_ID, Bootstrap, Brokers
+from catamaran._settings import Seconds, Setting, to_configs
 from catamaran.access import Acl, Quota, User, from_acl, to_acl, to_quota, to_user
-from catamaran.errors import from_message, in_partition
-from catamaran.queues import Queue, QueueSummary, to_queue, to_queue_summary
+from catamaran.errors import QueueExistsError, from_message, in_partition
+from catamaran.queues import Queue, QueueSummary, to_queue, to_queue_configs, to_queue_summary
 from catamaran.security import Security
 from catamaran.transactions import OpenTransaction, Transaction, TransactionSummary, to_summary, to_transaction
 
@@ -135,14 +136,17 @@ class Admin:
         name: str,
         partitions: int | None = None,
         replication_factor: int | None = None,
-        configs: Mapping[str, str] | None = None,
+        configs: Mapping[str, Setting] | None = None,
     ) -> Topic:
-        """Creates a topic. None: the cluster's default. Raises TopicExistsError."""
+        """Creates a topic. None: the cluster's default. Raises TopicExistsError.
+
+        A value in `configs` is a string, a number, a bool, a list, or a timedelta for a setting that ends with `.ms`.
+        """
         request = _proto.CreateTopicRequest(
             name=name,
             partition_count=partitions,
             replication_factor=replication_factor,
-            configs=configs,
+            configs=to_configs(configs),
         )
         return _topic(self.call(request).topic)
 
@@ -235,14 +239,48 @@ class Admin:
         self.call(_proto.AbortTransactionRequest(id=id))
 
     def create_queue(
-        self, name: str, topics: str | Iterable[str], configs: Mapping[str, str] | None = None
+        self,
+        name: str,
+        topics: str | Iterable[str],
+        configs: Mapping[str, Setting] | None = None,
+        *,
+        attempts: int | None = None,
+        lock: Seconds | None = None,
+        backoff: Seconds | Iterable[Seconds] | None = None,
+        order_by_key: bool = False,
+        dead_letters: str | Literal[False] | None = None,
+        start: str | Seconds | None = None,
+        if_not_exists: bool = False,
+        dry_run: bool = False,
     ) -> dict[str, str]:
         """Creates a queue of existing topics, and its topic for dead letters. Returns the settings that are set for it.
 
+        The keywords are the flags of `catamaran queue create`. A duration is a number of seconds, or a timedelta.
+
+        configs: other settings, with values as in `create_topic`.
+        attempts: how often a record is delivered before it's dead. Default: 5.
+        lock: how long a record stays locked unless its lock is renewed. Default: 30.
+        backoff: the delay after each failed attempt. The last one repeats, and [] is none. Default: [1, 5, 30, 120].
+        order_by_key: deliver a record only when all earlier ones with its key are finished.
+        dead_letters: the topic for copies of dead records, or False to drop them. Default: dlq.NAME.
+        start: the flag `--from`: "earliest" (default), "latest", or a duration, to start with records of that age.
+        if_not_exists: leave an existing queue unchanged, and return {}.
+        dry_run: only validate the request.
+
         Raises QueueExistsError. No change of a queue is sent again after an unknown outcome.
         """
-        topics = [topics] if isinstance(topics, str) else topics
-        return dict(self.call(_proto.CreateQueueRequest(queue=name, topics=topics, configs=configs)).configs)
+        request = _proto.CreateQueueRequest(
+            queue=name,
+            topics=[topics] if isinstance(topics, str) else topics,
+            configs=to_queue_configs(configs, attempts, lock, backoff, order_by_key, dead_letters, start),
+            validate_only=dry_run,
+        )
+        try:
+            return dict(self.call(request).configs)
+        except QueueExistsError:
+            if not if_not_exists:
+                raise
+            return {}
 
     def list_queues(self) -> list[QueueSummary]:
         """Returns all queues, sorted by name."""

@@ -1,10 +1,14 @@
-"""Queues, as `Admin` shows them."""
+"""Queues, as `Admin` creates and shows them."""
 
 from __future__ import annotations
 
+import math
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, fields
+from typing import Literal
 
 from catamaran import _proto
+from catamaran._settings import Seconds, Setting, to_configs, to_duration
 from catamaran.errors import CatamaranError, from_message
 
 
@@ -66,6 +70,46 @@ class QueueMember:
 class Queue(QueueSummary):
     partitions: list[QueuePartition]
     members: list[QueueMember]
+
+
+def to_queue_configs(
+    configs: Mapping[str, Setting] | None,
+    attempts: int | None,
+    lock: Seconds | None,
+    backoff: Seconds | Iterable[Seconds] | None,
+    order_by_key: bool,
+    dead_letters: str | Literal[False] | None,
+    start: str | Seconds | None,
+) -> dict[str, str]:
+    """The arguments of `create_queue` as settings. The broker checks their ranges."""
+    words: dict[str, Setting] = {}
+    if attempts is not None:
+        words["share.delivery.count.limit"] = attempts
+    if lock is not None:
+        words["share.record.lock.duration.ms"] = to_duration("lock", lock)
+    if backoff is not None:
+        delays = backoff if isinstance(backoff, Iterable) and not isinstance(backoff, (str, bytes)) else [backoff]
+        words["share.retry.backoff.ms"] = [to_duration("backoff", delay) for delay in delays]
+    if order_by_key:
+        words["share.ordering"] = "key"
+    if dead_letters is not None:
+        if dead_letters is not False and not isinstance(dead_letters, str):
+            raise TypeError(f"dead_letters {dead_letters!r} isn't valid: use a topic, or False to drop dead records")
+        words["errors.deadletterqueue.topic.name"] = dead_letters or ""
+    if start is not None:
+        words["share.auto.offset.reset"] = _to_start(start)
+    others = to_configs(configs)
+    if twice := sorted(words.keys() & others.keys()):
+        raise ValueError(f"{twice[0]} is set both by an argument and in configs: remove one of them")
+    return others | to_configs(words)
+
+
+def _to_start(start: str | Seconds) -> str:
+    if not isinstance(start, str):
+        return f"by_duration:PT{math.ceil(to_duration('start', start).total_seconds())}S"
+    if start not in ("earliest", "latest"):
+        raise ValueError(f'start "{start}" isn\'t valid: use "earliest", "latest", or an age in seconds')
+    return start
 
 
 def to_queue_summary(queue: _proto.QueueSummary) -> QueueSummary:
