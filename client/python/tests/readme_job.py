@@ -14,6 +14,7 @@ OUTPUTS = [
     "'cars'",
     "offset 0",
     "b'parked'",
+    "while paused: None\nresumed: Record(",
     "value=b'driving'",
     "b'line 2'",
     "b'sold'",

@@ -10,6 +10,7 @@ from typing import Any
 
 from catamaran import CatamaranError, Gap, Record, _proto
 from catamaran._membership import Commit, Membership
+from catamaran._rebalances import Rebalance
 from catamaran.errors import make_error
 
 Request = _proto.ConsumeRequest
@@ -62,6 +63,7 @@ class Stream:
         self.generations: dict[int, int] = {}
         self.sent: deque[tuple[int, int, int, int]] = deque()  # id, partition, end, generation
         self.last_id = 0
+        self.paused: set[int] = set()
 
     def on_request(self, request: Request | None) -> None:
         assert not self.has_left
@@ -87,6 +89,9 @@ class Stream:
                 else:
                     result.error.reason = "FENCED_MEMBER_EPOCH"
             self.responses.append(Response(committed=answer))
+        elif request.HasField("pause"):
+            named = self.next.keys() & request.pause.partitions[0].partitions
+            self.paused = self.paused - named if request.pause.resume else self.paused | named
         elif request.HasField("seek"):
             (offset,) = request.seek.offsets
             if offset.partition in self.group.tenures:
@@ -122,6 +127,7 @@ class Stream:
             self.group.tenures[partition] = self.group.last_tenure
             self.next[partition] = self.group.committed[partition]
             self.generations.pop(partition, None)
+            self.paused.discard(partition)
             self.token = self.group.token = self.chance.randbytes(8)  # a new epoch
             self.announce([])
 
@@ -142,7 +148,7 @@ class Stream:
 
     def read(self, partition: int) -> None:
         start = self.next.get(partition, LOG_END)
-        if start == LOG_END or len(self.sent) == UNACKNOWLEDGED_MAX:
+        if start == LOG_END or partition in self.paused or len(self.sent) == UNACKNOWLEDGED_MAX:
             return
         end = self.next[partition] = min(start + self.chance.randint(1, 4), LOG_END)
         self.last_id += 1
@@ -161,7 +167,9 @@ class Run:
     def __init__(self, seed: int) -> None:
         self.chance = random.Random(seed)
         self.group = Group(has_seeks=seed % 3 == 0)
-        self.core = Membership(Request.Open(group="g"))
+        self.steers = seed % 4 < 2  # it pauses, and learns of rebalances
+        self.core = Membership(Request.Open(group="g"), tells=self.steers)
+        self.told: set[int] = set()
         self.held: Record | None = None  # the user is processing it
         self.positions: dict[int, tuple[int, int]] = {}  # by partition: the tenure, and the next offset to expect
         self.waiting: Commit | None = None
@@ -219,11 +227,23 @@ class Run:
             self.poll()
 
     def poll(self) -> None:
-        self.held = next(self.core.records, None) or (next(self.core.records) if self.core.advance() else None)
+        self.held = next(self.core.records, None)
+        if self.held is None and (news := self.core.advance()):
+            self.held = next(self.core.records, None)
+            if isinstance(news, Rebalance):
+                named = set(news.partitions["t"])
+                assert self.told.isdisjoint(named) if news.kind == "assigned" else self.told >= named
+                self.told ^= named
         if self.held is not None:
+            assert ("t", self.held.partition) not in self.core.paused
+            assert self.held.partition in self.told or not self.steers
             tenure, expected = self.positions.get(self.held.partition, (None, None))
             assert tenure != self.held.timestamp_ms or self.held.offset == expected, "repeated or skipped"
             self.positions[self.held.partition] = (self.held.timestamp_ms, self.held.offset + 1)
+
+    def toggle_pause(self) -> None:
+        name = "t", self.chance.choice(PARTITIONS)
+        (self.core.resume if name in self.core.paused else self.core.pause)({name})
 
     def check_commit(self, commit: Commit) -> None:
         if commit.error is not None:
@@ -240,6 +260,7 @@ class Run:
             lambda: self.serve("read", "assign"): 25,
             lambda: self.serve("revoke"): 1.5,
             lambda: self.core.report(includes_last=False): 3,
+            self.toggle_pause: 4 if self.steers else 0,
             self.end: 2,
             self.fence: 0.3,
         }
@@ -247,6 +268,7 @@ class Run:
             action()
 
     def read_the_rest(self) -> None:
+        self.core.resume(set(self.core.paused))
         for _ in range(20_000):
             if self.waiting is None and all(offset == LOG_END for offset in self.group.committed.values()):
                 return
@@ -357,6 +379,16 @@ class MembershipTest(unittest.TestCase):
                 core.advance()
             core.on_end(None, has_failed=True)
             self.assertEqual(processed, [one.offset for one in resume(core, resumed=True).processed])
+
+    def test_a_gap_does_not_pass_records_that_a_pause_has_dropped(self) -> None:
+        core = joined()
+        take(core, 1, range(3))
+        receive(core, Response(gap=Response.Gap(message_id=2, topic="t", position=3, resumes_at=9)))
+        core.pause({("t", 0)})
+        self.assertIsInstance(core.advance(), Gap)
+        self.assertFalse(core.advance())
+        core.on_end(None, has_failed=True)
+        self.assertEqual([1], [one.offset for one in resume(core, resumed=True).processed])
 
     def test_a_replaced_member_stays_out(self) -> None:
         core = joined(instance_id="one")

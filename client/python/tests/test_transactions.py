@@ -251,7 +251,8 @@ class ProcessorTest(unittest.TestCase):
     def join(self) -> Stream:
         """Sends the records 5 and 6."""
         stream = self.broker.next_stream()
-        self.assertEqual([], list(stream.receive().open.processed))
+        settings = stream.receive().open
+        self.assertEqual(([], 1_000), (list(settings.processed), settings.resume_timeout_ms))
         partitions = [_proto.TopicPartitions(topic="cars", topic_id=b"id", partitions=[0])]
         stream.send(Response(assignment=Response.Assignment(member_id="m", member_epoch=2, partitions=partitions)))
         stream.send(records(1, range(5, 7)))
@@ -284,6 +285,16 @@ class ProcessorTest(unittest.TestCase):
             self.assertRaisesRegex(CatamaranError, "PERMISSION_DENIED", self.ended.result, WAIT_SECONDS)
         self.assertEqual(4, sum("starts over" in line for line in logs.output))
         self.assertEqual(5, len(set(self.broker.names)))
+
+    def test_a_static_member_keeps_its_session_timeout(self) -> None:
+        processor = Processor(self.broker.address, "cars", group="g", instance_id="one")
+        with ThreadPoolExecutor(1) as executor:
+            executor.submit(processor.run, copy)
+            stream = self.broker.next_stream()
+            settings = stream.receive().open
+            processor.stop()
+            self.expect_leave(stream)
+        self.assertEqual(0, settings.resume_timeout_ms)
 
     def test_every_error_of_the_handler_ends_it(self) -> None:
         def handler(bunch: list[Record]) -> Any:

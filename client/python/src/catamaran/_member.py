@@ -23,8 +23,8 @@ TOPIC_SECONDS = 2.0  # a topic that was just created might not be known to every
 class Member:
     """Thread-safe. `changed` is notified when the user might get records, an answer or an error."""
 
-    def __init__(self, brokers: Brokers, settings: _proto.ConsumeRequest.Open) -> None:
-        self.core = Membership(settings)
+    def __init__(self, brokers: Brokers, settings: _proto.ConsumeRequest.Open, tells: bool) -> None:
+        self.core = Membership(settings, tells)
         self.changed = Signal()
         self._brokers = brokers
         self._settings = settings

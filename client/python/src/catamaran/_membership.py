@@ -8,6 +8,10 @@ Invariants:
 2. No request covers a record that the user hasn't processed, unless a seek or a gap has passed it.
 3. Only a seek or a gap moves a committed offset backwards.
 4. While the membership lasts and a partition stays, the user gets each of its records once.
+5. With `tells`, the user gets a partition's records only between its "assigned" and its "revoked" or "lost".
+
+An acknowledgment covers all earlier messages. So records of a paused partition can't wait in the buffer: when it's
+their turn, a seek goes back to the first one, and they are dropped.
 
 A user of transactions calls `take_bunch` instead of `advance`. Those records are processed only after `confirm`.
 
@@ -23,12 +27,14 @@ A user of transactions calls `take_bunch` instead of `advance`. Those records ar
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
+from itertools import islice
 from typing import NamedTuple
 
 from catamaran import _proto
 from catamaran._columns import Columns
+from catamaran._rebalances import Name, Rebalance, Told, by_topic
 from catamaran.errors import CatamaranError, from_message, in_partition, is_final, logger, make_error
 from catamaran.records import Gap, Record
 
@@ -59,6 +65,7 @@ class _Claim:
     generation: int = 0  # of its last seek on this stream
     is_rewound: bool = False  # by a gap, to before the committed offset. Until the next transaction
     must_seek: bool = False  # the user's seek waits for a stream
+    sought: int | None = None  # the offset of its last seek on this stream, until a message from there is taken
 
     def move(self, offset: int, leader_epoch: int | None) -> None:
         self.offset, self.leader_epoch, self.is_covered = offset, leader_epoch, False
@@ -88,6 +95,7 @@ class _Message:
     generation: int = 0
     settled: int = 0  # so many records count as processed
     assignment: Response.Assignment | None = None  # the last one before it
+    is_before_seek: bool = False  # of a gap
 
 
 class Span(NamedTuple):
@@ -134,21 +142,26 @@ class Commit:
 
 
 class Membership:
-    def __init__(self, settings: Request.Open) -> None:
+    def __init__(self, settings: Request.Open, tells: bool = False) -> None:
         self.records = _NO_RECORDS
         self.requests: deque[Request | None] = deque()  # of this stream. None: half-close it, which leaves the group
         self.error: CatamaranError | None = None  # it stays
         self.is_closing = False
         self.is_over = False  # no more streams
         self.is_joined = False  # this stream has had an assignment
+        self.paused: set[Name] = set()  # also partitions that aren't assigned
         self._settings = settings
+        self._tells = tells  # of rebalances
+        self._told: Told[_Claim] = Told()
+        self._keeps_last = False  # the last record never counts as processed
         self._token = b""  # empty with a broker of 0.2, which can't resume
         self._has_stream = False
         self._assignment = Response.Assignment()  # the last one
         self.is_greeted = False  # this stream has had an `alive`
         self._has_left = False  # this stream is half-closed
         self._claims: dict[tuple[str, int], _Claim] = {}  # of the assigned partitions
-        self._messages: deque[_Message | CatamaranError] = deque()  # within the credit
+        # Within the credit. With `tells`, the claims after each assignment are among them, never two in a row.
+        self._messages: deque[_Message | CatamaranError | dict[Name, _Claim]] = deque()
         self._hand: _Message | None = None  # whose records the user is getting
         self._commits: dict[int, Commit] = {}  # without an answer, by id
         self._last_id = 0  # of commits and seeks
@@ -157,10 +170,7 @@ class Membership:
         self._confirmed = 0  # and at the last one that needs no retry
 
     def assignment(self) -> dict[str, list[int]]:
-        partitions: dict[str, list[int]] = {}
-        for topic, partition in self._claims:
-            partitions.setdefault(topic, []).append(partition)
-        return partitions
+        return by_topic(self._claims)
 
     # ---- the stream ----
 
@@ -171,7 +181,7 @@ class Membership:
         first.open.resume_token = self._token
         first.open.processed.extend(claim.to_offset() for claim in self._claims.values() if claim.offset is not None)
         for claim in self._claims.values():
-            claim.generation, claim.is_covered = 0, True
+            claim.generation, claim.sought, claim.is_covered = 0, None, True
         self.requests = deque([first])
         self._has_stream = True
 
@@ -218,7 +228,13 @@ class Membership:
                 name = one.topic, partition
                 stays = name in before and name not in revoked and before[name].topic_id == one.topic_id
                 self._claims[name] = before[name] if stays else _Claim(one.topic, one.topic_id, partition)
+        self._send_pause(self.paused & self._claims.keys(), resume=False)
+        if self._tells:
+            if self._messages and isinstance(self._messages[-1], dict):
+                self._messages.pop()
+            self._messages.append(self._claims)
         if is_first:
+            self._told.lose_all_but(self._claims)
             self._send_seeks()
             commits, self._commits = self._commits, {}
             for commit in commits.values():
@@ -276,43 +292,70 @@ class Membership:
 
     # ---- records ----
 
-    def advance(self) -> Gap | bool:
+    def advance(self) -> Gap | Rebalance | bool:
         """The user has processed all that it got, and `records` is used up.
 
-        Returns whether there are new `records`, or a gap to report first. Raises the error of a stopped partition.
+        Returns whether there are new `records`, or something to report first. Raises the error of a stopped partition.
         """
+        if self.error is not None and (lost := self.give_up(includes_last=True)):
+            return lost
         self._check()
         if self.is_closing:
             return False
         self._settle()
-        self._hand = None
+        hand, self._hand = self._hand, None
+        if hand is not None and hand.message_id is not None:  # a pause has interrupted it
+            self._messages.appendleft(hand)
         while self._messages:
             message = self._messages.popleft()
             if isinstance(message, CatamaranError):
                 raise message
-            claim, content = message.claim, message.content
-            if isinstance(content, Gap):
+            if isinstance(message, dict):
+                if rebalance := self._told.step_to(message):
+                    self._messages.appendleft(message)
+                    return rebalance
+            elif isinstance(message.content, Gap):
+                message.is_before_seek = message.claim.sought not in (None, message.content.position)
+                if not message.is_before_seek:
+                    message.claim.sought = None
                 self._hand = message
-                return content
-            for offset, leader_epoch in zip(content.offsets, content.leader_epochs):
-                if message.generation >= claim.generation and not claim.has_processed(offset, leader_epoch):
-                    message.settled = content.taken()
-                    self._hand, self.records = message, content.records
-                    return True
+                return message.content
+            elif self._offer(message, message.content):
+                return True
+            else:
+                self._acknowledge(message)
+        return False
+
+    def _offer(self, message: _Message, content: Columns) -> bool:
+        """Makes the rest of a message the new `records`. False if the user must get none of them."""
+        claim = message.claim
+        if message.generation < claim.generation:
+            return False
+        claim.sought = None
+        for offset, leader_epoch in islice(zip(content.offsets, content.leader_epochs), content.taken(), None):
+            if claim.has_processed(offset, leader_epoch):
                 next(content.records)
-            self._acknowledge(message)
+            elif (claim.topic, claim.partition) in self.paused:
+                position = claim.to_offset()
+                position.offset, position.leader_epoch = offset, leader_epoch
+                self._send_seek(claim, position)
+                return False
+            else:
+                message.settled = content.taken()
+                self._hand, self.records = message, content.records
+                return True
         return False
 
     def _settle(self, includes_last: bool = True) -> None:
         """The records that the user got are processed, with or without the last one."""
-        hand = self._hand
+        hand, includes_last = self._hand, includes_last and not self._keeps_last
         if hand is None:
             return
         claim, content = hand.claim, hand.content
         if isinstance(content, Gap):
             is_over = includes_last
             is_before_seek = claim.leader_epoch is None and claim.offset not in (None, content.position)
-            if is_over and not is_before_seek:
+            if is_over and not is_before_seek and not hand.is_before_seek:
                 claim.move(content.resumes_at, None)
                 claim.is_rewound |= content.resumes_at < content.position
                 self._progress += 1
@@ -334,17 +377,19 @@ class Membership:
 
     def seek(self, topic: str, partition: int, offset: int) -> None:
         self._check()
-        claim = self._claims.get((topic, partition))
+        current = self._claims.get((topic, partition))
+        claim = self._told.claims.get((topic, partition), current)  # the user might not know yet that it has left
         if claim is None or self.is_closing:
             raise ValueError(f"{topic}-{partition} isn't assigned to this member")
         if not 0 <= offset < 1 << 63:
             raise ValueError(f"offset {offset} isn't valid: use 0 or more")
-        self._settle()
+        if self._hand is not None and self._hand.claim is not claim:
+            self._settle()
         claim.move(offset, None)
         claim.must_seek = True
         self._progress += 1
-        if self.is_joined:
-            self._send_seeks()
+        if self.is_joined and current in (None, claim):
+            self._send_seek(claim, claim.to_offset())
         if self._hand is not None and self._hand.claim is claim:
             self._acknowledge(self._hand)  # after the seek, it only returns the credit
             self._hand, self.records = None, _NO_RECORDS
@@ -352,9 +397,28 @@ class Membership:
     def _send_seeks(self) -> None:
         for claim in self._claims.values():
             if claim.must_seek:
-                self._last_id += 1
-                claim.generation, claim.must_seek, claim.is_covered = self._last_id, False, True
-                self._send(Request(seek=Request.Seek(offsets=[claim.to_offset()], generation=claim.generation)))
+                self._send_seek(claim, claim.to_offset())
+
+    def _send_seek(self, claim: _Claim, position: _proto.PartitionOffset) -> None:
+        self._last_id += 1
+        claim.generation, claim.sought = self._last_id, position.offset
+        claim.must_seek, claim.is_covered = False, True
+        self._send(Request(seek=Request.Seek(offsets=[position], generation=claim.generation)))
+
+    def pause(self, names: set[Name]) -> None:
+        self._send_pause(names - self.paused, resume=False)
+        self.paused |= names
+        if self._hand is not None and (self._hand.claim.topic, self._hand.claim.partition) in names:
+            self.records = _NO_RECORDS
+
+    def resume(self, names: set[Name]) -> None:
+        self._send_pause(names & self.paused, resume=True)
+        self.paused -= names
+
+    def _send_pause(self, names: Iterable[Name], resume: bool) -> None:
+        topics = [_proto.TopicPartitions(topic=topic, partitions=some) for topic, some in by_topic(names).items()]
+        if topics and self.is_joined:
+            self._send(Request(pause=Request.Pause(partitions=topics, resume=resume)))
 
     def _check(self) -> None:
         if self.error is not None and not self.is_closing:
@@ -456,6 +520,13 @@ class Membership:
             logger.warning("Group %s: some offsets weren't committed: %s", self._settings.group, error)
 
     # ---- the end ----
+
+    def give_up(self, includes_last: bool) -> Rebalance | None:
+        """Before `close`, or after a final error: the next report, until the user knows of no partition."""
+        self._keeps_last |= not includes_last
+        if self.error is not None:
+            self._told.lose_all_but({})
+        return self._told.step_to({})
 
     def close(self, includes_last: bool) -> None:
         """Commits and leaves the group: on this stream, or as soon as another one has resumed the membership."""

@@ -7,6 +7,8 @@ doesn't cost a consumer its membership. A constructor doesn't wait for a broker,
 from __future__ import annotations
 
 import asyncio
+import inspect
+import math
 import time
 from collections.abc import Awaitable, Callable, Coroutine, Iterable
 from concurrent.futures import ThreadPoolExecutor
@@ -18,6 +20,7 @@ from catamaran import admin as blocking
 from catamaran._brokers import CLIENT_ID, Bootstrap
 from catamaran._delivery import DeliveryFuture as Delivery
 from catamaran._ledger import Held, Outcomes
+from catamaran._rebalances import Rebalance
 from catamaran._stream import TICK_SECONDS
 from catamaran.consumer import BaseConsumer
 from catamaran.partition_consumer import BasePartitionConsumer
@@ -127,7 +130,10 @@ class Producer(BaseProducer):
 
 
 class Consumer(BaseConsumer):
-    """As `catamaran.Consumer`, for `async for`. One task at a time can use it."""
+    """As `catamaran.Consumer`, for `async for`. One task at a time can use it.
+
+    The callbacks of a rebalance can be `async def`.
+    """
 
     def __aiter__(self) -> Consumer:
         return self
@@ -143,8 +149,12 @@ class Consumer(BaseConsumer):
         record = next(self._core.records, None)
         if record is not None:
             return record
-        found = await self._member.changed.wait_async(self._next, timeout)
-        return found if isinstance(found, Record) else None
+        deadline = time.monotonic() + (math.inf if timeout is None else timeout)
+        while True:
+            found = await self._member.changed.wait_async(self._next, deadline - time.monotonic())
+            if not isinstance(found, Rebalance):
+                return found if isinstance(found, Record) else None
+            await self._report(found)
 
     async def commit(self, wait: bool = True, timeout: float = 30.0) -> None:
         """Commits the offsets of all returned records, including the last one."""
@@ -153,14 +163,25 @@ class Consumer(BaseConsumer):
 
     async def close(self) -> None:
         """Commits the offsets of all returned records, and leaves the group."""
-        await _in_thread(partial(self._close, is_processed=True))
+        await self._end(is_processed=True)
 
     async def __aenter__(self) -> Consumer:
         return self
 
     async def __aexit__(self, kind: type[BaseException] | None, *_: object) -> None:
         """After an exception or a cancellation, the group reads a record again if its processing was interrupted."""
-        await _in_thread(partial(self._close, is_processed=kind is None))
+        await self._end(is_processed=kind is None)
+
+    async def _report(self, rebalance: Rebalance) -> None:
+        if inspect.isawaitable(result := self._call_back(rebalance)):
+            await result
+
+    async def _end(self, is_processed: bool) -> None:
+        try:
+            for rebalance in self._last_rebalances(is_processed):
+                await self._report(rebalance)
+        finally:
+            await _in_thread(partial(self._close, is_processed))
 
 
 class PartitionConsumer(BasePartitionConsumer):
@@ -282,6 +303,10 @@ class QueueDelivery(BaseQueueDelivery):
         """Keeps the lock for at least `duration` seconds from now on, by default for the queue's lock duration."""
         await self._settle(to_settlement(Outcomes.OUTCOME_EXTEND, duration), wait)
 
+    async def wait_for_lost_lock(self, timeout: float | None = None) -> bool:
+        """Waits at most `timeout` seconds for `is_lock_lost`, and returns it."""
+        return bool(await self._receiver.changed.wait_async(lambda: self.is_lock_lost or None, timeout))
+
     async def _settle(self, message: _proto.Settlement, wait: bool) -> None:
         with self._settling(message, wait) as settlement:
             if settlement is not None:
@@ -328,7 +353,7 @@ class QueueWorker(BaseQueueWorker):
                     while not self._is_stopped:
                         if len(running) == self._concurrency:
                             await asyncio.wait(running, timeout=TICK_SECONDS, return_when=asyncio.FIRST_COMPLETED)
-                        elif delivery := await consumer.poll(TICK_SECONDS):
+                        elif (delivery := await consumer.poll(TICK_SECONDS)) and self._can_begin(delivery):
                             task = asyncio.create_task(self._handle(handler, delivery))
                             running.add(task)
                             task.add_done_callback(running.discard)

@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 import contextlib
+import inspect
+import math
+import time
 import weakref
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from types import TracebackType
 from typing import Any
 
@@ -12,6 +15,7 @@ from catamaran import _proto
 from catamaran._brokers import CLIENT_ID, Bootstrap, Brokers
 from catamaran._member import Member
 from catamaran._membership import Commit
+from catamaran._rebalances import Name, Rebalance, by_topic
 from catamaran.errors import make_error
 from catamaran.records import Gap, Record, to_isolation
 from catamaran.records import log_gap as log_gap
@@ -23,9 +27,13 @@ _STARTS = {
     "error": _proto.OFFSET_RESET_ERROR,
 }
 
+OnRebalance = Callable[[Any, dict[str, list[int]]], object]  # gets the consumer, and partitions by topic
+
 
 class BaseConsumer:
     """All of a consumer but its waits, which differ between threads and asyncio."""
+
+    _RESUME_TIMEOUT_MS = 0  # of a member without an instance id. 0: the session timeout
 
     def __init__(
         self,
@@ -37,6 +45,9 @@ class BaseConsumer:
         isolation: str = "read_committed",
         instance_id: str | None = None,
         on_gap: Callable[[Gap], object] = log_gap,
+        on_assigned: OnRebalance | None = None,
+        on_revoked: OnRebalance | None = None,
+        on_lost: OnRebalance | None = None,
         # With too few bytes, the broker sends many small messages. So the records are the usual limit.
         prefetch_records: int = 2_000,
         prefetch_bytes: int = 32 << 20,
@@ -58,8 +69,13 @@ class BaseConsumer:
             report_gaps=True,
             resumable=True,
         )
+        if self._RESUME_TIMEOUT_MS and not instance_id:
+            settings.resume_timeout_ms = self._RESUME_TIMEOUT_MS
+        self._topics = set(settings.topics)
         self._on_gap = on_gap
-        self._member = Member(Brokers(bootstrap, options, security, client_id), settings)
+        self._callbacks = {"assigned": on_assigned, "revoked": on_revoked, "lost": on_lost or on_revoked}
+        tells = any(self._callbacks.values())
+        self._member = Member(Brokers(bootstrap, options, security, client_id), settings, tells)
         self._core = self._member.core
         # Leaves the group when the consumer is dropped or the program ends, so that others needn't wait.
         self._finalizer = weakref.finalize(self, self._member.close)
@@ -75,13 +91,58 @@ class BaseConsumer:
         with self._member.locked() as core:
             core.seek(topic, partition, offset)
 
-    def _next(self) -> Record | bool | None:
+    @property
+    def paused(self) -> dict[str, list[int]]:
+        """The partitions that are paused, by topic."""
+        with self._member.locked() as core:
+            return by_topic(core.paused)
+
+    def pause(self, partitions: Mapping[str, Iterable[int]]) -> None:
+        """Returns no more records of these partitions, such as {"cars": [0]} or `assignment`. Any thread can call it.
+
+        A partition stays paused until `resume`, also if it's assigned only later, or leaves and comes back.
+        """
+        names = self._to_names(partitions)
+        with self._member.locked() as core:
+            core.pause(names)
+
+    def resume(self, partitions: Mapping[str, Iterable[int]]) -> None:
+        """Continues paused partitions with the first record that wasn't returned. Any thread can call it."""
+        names = self._to_names(partitions)
+        with self._member.locked() as core:
+            core.resume(names)
+
+    def _to_names(self, partitions: Mapping[str, Iterable[int]]) -> set[Name]:
+        if not isinstance(partitions, Mapping) or not all(isinstance(some, Iterable) for some in partitions.values()):
+            raise TypeError(f'{partitions!r} aren\'t valid partitions: use lists by topic, such as {{"cars": [0, 1]}}')
+        names = {(topic, partition) for topic, some in partitions.items() for partition in some}
+        for topic, partition in names:
+            if topic not in self._topics or not isinstance(partition, int) or not 0 <= partition < 1 << 31:
+                raise ValueError(f"{topic}-{partition!r} isn't a valid partition of the topics {sorted(self._topics)}")
+        return names
+
+    def _call_back(self, rebalance: Rebalance) -> object:
+        callback = self._callbacks[rebalance.kind]
+        return None if callback is None else callback(self, rebalance.partitions)
+
+    def _last_rebalances(self, is_processed: bool) -> Iterator[Rebalance]:
+        """What the callbacks must learn before the member leaves."""
+        while any(self._callbacks.values()):
+            with self._member.locked() as core:
+                rebalance = core.give_up(is_processed)
+            if rebalance is None:
+                return
+            yield rebalance
+
+    def _next(self) -> Record | Rebalance | bool | None:
         """An attempt to get a record. False: the consumer is closed."""
         while (record := next(self._core.records, None)) is None:
             with self._member.locked() as core:
                 news = core.advance()
             if isinstance(news, Gap):
                 self._on_gap(news)
+            elif isinstance(news, Rebalance):
+                return news
             elif not news:
                 return False if core.is_closing else None
         return record
@@ -119,6 +180,9 @@ class Consumer(BaseConsumer):
     isolation: "read_committed" waits for open transactions and skips aborted ones. "read_uncommitted" does neither.
     instance_id: a name that this member keeps across restarts. Its partitions then stay assigned to it.
     on_gap: called when records can't be read any more. Default: a warning of the logger `catamaran`.
+    on_assigned, on_revoked, on_lost: called by `poll` and the loop, with the consumer and the partitions by topic.
+        `on_assigned` runs before their first record, and can `seek`. `on_revoked` runs after their last record and
+        in `close`, and can `commit`. `on_lost` runs instead if offsets can't be committed. Default: `on_revoked`.
     prefetch_records, prefetch_bytes: how much the broker sends before records are processed. Use few records if each
         takes long: a revoked partition waits until those that were sent are processed.
     session_timeout: after how many seconds without a connection the group excludes this member.
@@ -145,7 +209,9 @@ class Consumer(BaseConsumer):
         record = next(self._core.records, None)
         if record is not None:
             return record
-        found = self._member.changed.wait(self._next, timeout)
+        deadline = time.monotonic() + (math.inf if timeout is None else timeout)
+        while isinstance(found := self._member.changed.wait(self._next, deadline - time.monotonic()), Rebalance):
+            self._report(found)
         return found if isinstance(found, Record) else None
 
     def commit(self, wait: bool = True, timeout: float = 30.0) -> None:
@@ -160,7 +226,7 @@ class Consumer(BaseConsumer):
 
     def close(self) -> None:
         """Commits the offsets of all returned records, and leaves the group. Other members then take over at once."""
-        self._close(is_processed=True)
+        self._end(is_processed=True)
 
     def __enter__(self) -> Consumer:
         return self
@@ -169,4 +235,16 @@ class Consumer(BaseConsumer):
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
         """After an exception, the last record counts as not processed: the group reads it again."""
-        self._close(is_processed=kind is None)
+        self._end(is_processed=kind is None)
+
+    def _report(self, rebalance: Rebalance) -> None:
+        if inspect.iscoroutine(result := self._call_back(rebalance)):
+            result.close()
+            raise TypeError(f"on_{rebalance.kind} is an `async def`: use a plain function, or catamaran.aio.Consumer")
+
+    def _end(self, is_processed: bool) -> None:
+        try:
+            for rebalance in self._last_rebalances(is_processed):
+                self._report(rebalance)
+        finally:
+            self._close(is_processed)

@@ -27,6 +27,9 @@ _RESTART_REASONS = {"VERSION_MISMATCH", "FENCED_MEMBER_EPOCH", "UNKNOWN_MEMBER",
 class _Reader(BaseConsumer):
     """A consumer whose records count as processed only after `confirm`."""
 
+    # Transactions fence a former member, so a killed process needn't keep its partitions for the session timeout.
+    _RESUME_TIMEOUT_MS = 1_000
+
     def take(self, timeout: float) -> Bunch | None:
         return self._member.changed.wait(self._next_bunch, timeout)
 
@@ -155,6 +158,7 @@ class Processor(BaseProcessor):
     writer: the name of its `Writer`, which no other process must use. Default: the group, a dot and random letters.
     prefetch_records, prefetch_bytes: about the most that the handler gets at once. Its output must fit into a request.
     compression, timeout: as in `Writer`.
+    session_timeout: as in `Consumer`. If its broker sees the connection close, a member without `instance_id` has 1 s.
     The other arguments are those of `Consumer`.
     """
 
