@@ -29,12 +29,24 @@ type ConsumerOptions struct {
 	SessionTimeout time.Duration // If the connection is broken for this long, other members get the partitions. 0: 45 s.
 	OnGap          func(Gap)     // Called by Next when records can't be read any more. Default: logs a warning.
 
+	// Next calls these when partitions move. OnAssigned runs before their first record, and can call Seek. OnRevoked runs
+	// after their last record and in Close, and can call Commit. OnLost runs instead if offsets can't be committed any more.
+	// Without OnLost, OnRevoked runs then, too.
+	OnAssigned, OnRevoked, OnLost RebalanceFunc
+
 	// Also read the records of open and aborted transactions. Default: only committed records, so an open transaction
 	// holds back the later records of its partitions.
 	ReadUncommitted bool
 
 	ClientID string    // The name of this client for the brokers' quotas. Empty: "catamaran-go".
 	Security *Security // TLS and the login. Nil: neither.
+}
+
+// RebalanceFunc gets the context of Next or Close, and partitions by topic. It must call neither of these two.
+type RebalanceFunc func(ctx context.Context, consumer *Consumer, partitions map[string][]int32)
+
+func (o *ConsumerOptions) hasRebalanceFuncs() bool {
+	return o.OnAssigned != nil || o.OnRevoked != nil || o.OnLost != nil
 }
 
 // Gap reports records that the group can't read any more. docs/consuming.md explains the causes.
@@ -55,7 +67,7 @@ var gapCauses = map[v1.ConsumeResponse_Gap_Cause]string{
 
 // Consumer reads records as a member of a consumer group. A record counts as processed when the next one is requested, so
 // a crash repeats records and loses none. If its broker stops or fails, it resumes at another one and keeps its partitions.
-// Next, Commit and Close must not be called at the same time.
+// Next, Seek, Commit and Close must not be called at the same time. Any goroutine can call the other methods.
 type Consumer struct {
 	connections   *connections
 	member        *member
@@ -126,12 +138,45 @@ func (c *Consumer) Next(ctx context.Context) (*StoredRecord, error) {
 			c.member.options.OnGap(*gap)
 			continue
 		}
+		if c.report(ctx, c.member.takeRebalance()) {
+			continue
+		}
 		select {
 		case <-c.member.changed:
 		case <-ctx.Done():
 		}
 	}
 }
+
+// report returns false if there is no rebalance.
+func (c *Consumer) report(ctx context.Context, r *rebalance) bool {
+	if r != nil && r.report != nil {
+		r.report(ctx, c, r.partitions)
+	}
+	return r != nil
+}
+
+// Assignment returns the partitions that are assigned to this member, by topic. While it reconnects: those that it had.
+func (c *Consumer) Assignment() map[string][]int32 { return c.member.assignedPartitions() }
+
+// Seek continues an assigned partition at another offset, which is committed soon after. It doesn't wait.
+func (c *Consumer) Seek(topic string, partition int32, offset int64) error {
+	return c.member.seek(topicPartition{topic, partition}, offset)
+}
+
+// Pause makes Next return no more records of these partitions, not even those that have arrived. A partition stays paused
+// until Resume, also if it's assigned only later, or leaves and comes back.
+func (c *Consumer) Pause(partitions map[string][]int32) error {
+	return c.member.setPaused(partitions, true)
+}
+
+// Resume continues paused partitions with the first record that Next hasn't returned.
+func (c *Consumer) Resume(partitions map[string][]int32) error {
+	return c.member.setPaused(partitions, false)
+}
+
+// Paused returns the partitions that are paused, by topic.
+func (c *Consumer) Paused() map[string][]int32 { return c.member.pausedPartitions() }
 
 // Commit counts the last record as processed, and waits until the offsets of all processed records are committed, also
 // while the consumer moves to another broker. After an error, the group might read some records again.
@@ -160,10 +205,12 @@ func (c *Consumer) Commit(ctx context.Context) error {
 
 // Close commits the offsets of all processed records and leaves the group, so that other members get the partitions at
 // once. The last record that Next returned isn't counted as processed: call Commit first if it is. Close returns an error
-// if that commit fails. It waits for at most 15 seconds, or until ctx is done. If the group hasn't answered by then, the
-// partitions stay assigned until the session timeout.
+// if that commit fails. After OnRevoked, it waits for at most 15 seconds, or until ctx is done. If the group hasn't answered
+// by then, the partitions stay assigned until the session timeout.
 func (c *Consumer) Close(ctx context.Context) error {
 	defer c.connections.close()
+	for c.report(ctx, c.member.giveUp()) {
+	}
 	return c.leave(ctx)
 }
 

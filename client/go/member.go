@@ -29,7 +29,9 @@ type member struct {
 	mu      sync.Mutex
 	token   []byte // Resumes the membership. Nil before the first stream, and with an older broker.
 	stream  memberStream
-	claims  map[topicPartition]*claim
+	claims  claims
+	told    claims // With callbacks for rebalances: those that the caller knows as assigned.
+	paused  map[topicPartition]bool
 	inHand  []step // What the caller got last, until it counts as processed.
 	failure error  // Why the member has ended, for all later calls.
 	leaving bool
@@ -46,18 +48,29 @@ type topicPartition struct {
 	partition int32
 }
 
+type claims map[topicPartition]*claim
+
 // claim is the member's right to a partition. If the partition leaves and comes back, that is another claim, so that old
 // records can't move its offset. A revoked claim lasts until its records are acknowledged: the broker waits for that.
 type claim struct {
 	topicPartition
 	topicID  string
 	revoked  bool
-	messages int // With records, that arrived on this stream and aren't acknowledged.
+	lost     bool // It has ended between two streams, so it's too late for a commit.
+	messages int  // With records, that arrived on this stream and aren't acknowledged.
 
 	version      int64 // Of the last progress. 0: none, and the fields below aren't set.
 	offset       int64 // Of the next record to process.
 	leaderEpoch  int32 // Of the last processed record. -1: not known.
-	acknowledged bool  // An Acknowledge on this stream covers the progress.
+	acknowledged bool  // An Acknowledge or a Seek on this stream covers the progress.
+
+	mustSeek   bool   // The caller's seek waits for a stream.
+	generation int64  // Of the last Seek on this stream.
+	sought     *int64 // Its offset, until a message from there is taken.
+}
+
+func (c *claim) hasProcessed(record *v1.StoredRecord) bool {
+	return c.version > 0 && record.GetOffset() < c.offset && record.GetLeaderEpoch() <= c.leaderEpoch
 }
 
 // step is the progress that one record or gap makes.
@@ -66,24 +79,29 @@ type step struct {
 	offset      int64
 	leaderEpoch int32
 	isGap       bool
-	isRepeated  bool  // The record was processed before, so the step only completes its message.
+	isRepeated  bool  // The record was processed before, or a seek has passed it, so the step only completes its message.
 	completes   int64 // The id of the message that it is the end of, if that is from this stream. Otherwise 0.
 }
 
 func newMember(options *ConsumerOptions) *member {
 	return &member{
-		options: options, now: time.Now, sendable: newSignal(), changed: newSignal(), claims: map[topicPartition]*claim{},
+		options: options, now: time.Now, sendable: newSignal(), changed: newSignal(), claims: claims{},
+		paused: map[topicPartition]bool{},
 	}
 }
 
-// take counts what it returned last as processed. It returns the next record or gap, or nothing if none has arrived.
+// take counts what it returned last as processed. It returns the next record or gap, or nothing if none has arrived, or
+// if takeRebalance has something first.
 func (m *member) take(ctx context.Context) (*StoredRecord, *Gap, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if m.failure != nil && len(m.told) > 0 {
+		return nil, nil, nil
+	}
 	if err := m.beginTake(ctx); err != nil {
 		return nil, nil, err
 	}
-	for len(m.stream.queue) > 0 {
+	for len(m.stream.queue) > 0 && m.stream.queue[0].message != nil {
 		if record, gap, err := m.takeFirst(); record != nil || gap != nil || err != nil {
 			return record, gap, err
 		}
@@ -132,6 +150,9 @@ func (m *member) beginTake(ctx context.Context) error {
 func (m *member) takeFirst() (*StoredRecord, *Gap, error) {
 	first := m.stream.queue[0]
 	if records := first.message.GetRecords(); records != nil {
+		if m.skipFirst(records, first.claim) {
+			return nil, nil, nil
+		}
 		return m.takeRecord(records, first.claim), nil, nil
 	}
 	m.stream.dropFirst()
@@ -152,7 +173,7 @@ func (m *member) takeRecord(message *v1.ConsumeResponse_Records, c *claim) *Stor
 		next.completes = message.GetMessageId()
 		m.stream.dropFirst()
 	}
-	next.isRepeated = c.version > 0 && next.offset <= c.offset && next.leaderEpoch <= c.leaderEpoch
+	next.isRepeated = c.hasProcessed(record)
 	if next.isRepeated && len(m.inHand) == 0 { // An acknowledgment also covers all earlier messages.
 		m.acknowledge(next)
 	} else {
@@ -168,6 +189,11 @@ func (m *member) takeGap(gap *v1.ConsumeResponse_Gap, c *claim) *Gap {
 	next := step{claim: c, offset: gap.GetResumesAt(), leaderEpoch: -1, isGap: true, completes: gap.GetMessageId()}
 	if c.version > 0 && c.offset == gap.GetResumesAt() {
 		next.leaderEpoch = c.leaderEpoch
+	}
+	if c.sought != nil && *c.sought != gap.GetPosition() { // A gap has no generation.
+		next.isRepeated, next.offset = true, c.offset
+	} else {
+		c.sought = nil
 	}
 	m.inHand = append(m.inHand, next)
 	return &Gap{

@@ -16,6 +16,7 @@ import (
 //   - A committed offset never moves back, and never past a record that no member has processed.
 //   - After a Commit without an error, all records that the caller has processed since the previous one are committed.
 //   - If streams only break, and the membership lasts, no record comes twice and no Commit fails.
+//   - The caller gets records only of partitions that aren't paused, and that the callbacks have reported as assigned.
 //
 // At the end, the member reads and commits all records, and leaves.
 func TestMemberAgainstAModel(t *testing.T) {
@@ -26,6 +27,7 @@ func TestMemberAgainstAModel(t *testing.T) {
 			w.step(true)
 		}
 		w.theirs = [modelPartitions]bool{}
+		w.member.setPaused(w.member.pausedPartitions(), false)
 		w.runUntil("all records are committed", func() bool { return w.committed == allRecords && !w.committing })
 		w.member.leave()
 		w.runUntil("the member has left", func() bool { return w.over })
@@ -49,8 +51,10 @@ type memberWorld struct {
 	seed   uint64
 	random *rand.Rand
 	harsh  bool // Partitions move, and the member is fenced.
+	steers bool // The caller pauses partitions, and has callbacks.
 	member *member
 
+	told       [modelPartitions]bool
 	inHand     *StoredRecord
 	processed  offsets // By any member, without a hole.
 	toCommit   offsets // By the caller, since the last Commit.
@@ -65,27 +69,41 @@ type memberWorld struct {
 }
 
 type modelConsume struct {
-	open      *v1.ConsumeRequest_Open
-	joined    bool
-	requests  []*v1.ConsumeRequest
-	responses []*v1.ConsumeResponse
-	halfClose bool
-	next      offsets
-	handled   offsets
-	finishing [modelPartitions]bool
-	sent      []*v1.ConsumeResponse_Records // Not acknowledged.
-	lastID    int64
+	open       *v1.ConsumeRequest_Open
+	joined     bool
+	requests   []*v1.ConsumeRequest
+	responses  []*v1.ConsumeResponse
+	halfClose  bool
+	next       offsets
+	handled    offsets
+	finishing  [modelPartitions]bool
+	paused     [modelPartitions]bool
+	generation offsets
+	sent       []*v1.ConsumeResponse_Records // Not acknowledged.
+	lastID     int64
 }
 
 func newMemberWorld(t *testing.T, seed uint64) *memberWorld {
 	w := &memberWorld{t: t, seed: seed, random: rand.New(rand.NewPCG(seed, 0)), harsh: seed%2 == 1, epoch: 1}
 	w.member = newMember(&ConsumerOptions{Group: "g"})
+	if w.steers = seed%4 < 2; w.steers {
+		w.member.options.Topics, w.member.options.OnAssigned, w.member.options.OnRevoked = []string{"t"}, w.tell(true), w.tell(false)
+	}
 	var now time.Time
 	w.member.now = func() time.Time {
 		now = now.Add(time.Duration(w.random.IntN(400)) * time.Millisecond)
 		return now
 	}
 	return w
+}
+
+func (w *memberWorld) tell(assigned bool) RebalanceFunc {
+	return func(_ context.Context, _ *Consumer, partitions map[string][]int32) {
+		for _, p := range partitions["t"] {
+			w.check(w.told[p] != assigned, "partition %d is reported twice with assigned=%v", p, assigned)
+			w.told[p] = assigned
+		}
+	}
 }
 
 func (w *memberWorld) check(ok bool, format string, values ...any) {
@@ -133,6 +151,8 @@ func (w *memberWorld) step(withFaults bool) {
 	case n == 97 && w.harsh && w.random.IntN(3) == 0:
 		w.epoch, w.owned = w.epoch+1, [modelPartitions]bool{}
 		w.end(newError(ReasonFencedMemberEpoch, "", nil))
+	case n > 97 && w.steers:
+		w.member.setPaused(map[string][]int32{"t": {partition}}, !w.member.paused[topicPartition{"t", partition}])
 	}
 }
 
@@ -169,6 +189,12 @@ func (w *memberWorld) call(commit bool) {
 		var err error
 		w.inHand, _, err = w.member.take(context.Background())
 		w.check(err == nil, "Next has failed: %v", err)
+		if r := w.inHand; r != nil {
+			w.check(!w.member.paused[topicPartition{"t", r.Partition}], "partition %d is paused", r.Partition)
+			w.check(w.told[r.Partition] || !w.steers, "partition %d isn't reported as assigned", r.Partition)
+		} else {
+			(*Consumer)(nil).report(context.Background(), w.member.takeRebalance())
+		}
 	}
 }
 
@@ -200,8 +226,19 @@ func (w *memberWorld) serve() {
 	case request.GetAcknowledge() != nil:
 		id := request.GetAcknowledge().MessageId
 		w.check(len(s.sent) > 0 && s.sent[0].MessageId == id, "message %d isn't the next one to acknowledge", id)
-		s.handled[s.sent[0].Partition] = s.sent[0].Records[len(s.sent[0].Records)-1].Offset + 1
+		if sent := s.sent[0]; sent.Generation == s.generation[sent.Partition] {
+			s.handled[sent.Partition] = sent.Records[len(sent.Records)-1].Offset + 1
+		}
 		s.sent = s.sent[1:]
+	case request.GetSeek() != nil:
+		to := request.GetSeek().Offsets[0]
+		w.check(w.owned[to.Partition], "a seek comes after the release of partition %d", to.Partition)
+		s.next[to.Partition], s.generation[to.Partition] = to.Offset, request.GetSeek().Generation
+		w.commit(to.Partition, to.Offset)
+	case request.GetPause() != nil:
+		for _, p := range request.GetPause().Partitions[0].Partitions {
+			s.paused[p] = !request.GetPause().Resume
+		}
 	default:
 		w.check(s.joined, "a commit comes before the first assignment")
 		answer := &v1.ConsumeResponse_Committed{CommitId: request.GetCommit().CommitId}
@@ -271,6 +308,7 @@ func (w *memberWorld) work(p int32) {
 	case !w.owned[p]:
 		w.epoch++
 		w.owned[p], s.next[p], s.handled[p] = true, w.committed[p], w.committed[p]
+		s.paused[p], s.generation[p] = false, 0
 		w.assign(false)
 	case s.finishing[p]:
 		if !unacknowledged {
@@ -282,9 +320,9 @@ func (w *memberWorld) work(p int32) {
 		w.assign(false, p)
 	case w.random.IntN(4) == 0:
 		w.commit(p, s.handled[p])
-	case s.next[p] < modelRecords && len(s.sent) < 4:
+	case s.next[p] < modelRecords && len(s.sent) < 4 && !s.paused[p]:
 		s.lastID++
-		records := &v1.ConsumeResponse_Records{MessageId: s.lastID, Topic: "t", Partition: p}
+		records := &v1.ConsumeResponse_Records{MessageId: s.lastID, Topic: "t", Partition: p, Generation: s.generation[p]}
 		for end := min(s.next[p]+1+w.random.Int64N(4), modelRecords); s.next[p] < end; s.next[p]++ {
 			records.Records = append(records.Records, &v1.StoredRecord{Offset: s.next[p]})
 		}

@@ -21,6 +21,7 @@ type memberStream struct {
 	joined    bool          // The first assignment has arrived.
 	asked     int64         // The version of the commit without an answer. 0: none. There is at most one.
 	released  int64         // The last version of the claims that have ended with acknowledged progress.
+	seeks     int64         // Their number, which is the generation of the last one.
 	outbox    []*v1.ConsumeRequest
 	halfClose bool // After the outbox.
 
@@ -31,11 +32,13 @@ type memberStream struct {
 	uncommittedSince time.Time // When the first of them was returned, or the last commit for them was started.
 }
 
-// arrival is a message with records, a gap or a stopped partition.
+// arrival is a message with records, a gap or a stopped partition. One without a message has the claims after an
+// assignment, for the callbacks. Two of these never follow each other.
 type arrival struct {
 	message    *v1.ConsumeResponse
 	claim      *claim
 	assignment *v1.ConsumeResponse_Assignment // The last one before the message.
+	assigned   claims
 }
 
 func (s *memberStream) dropFirst() {
@@ -50,6 +53,9 @@ func (m *member) open(func(error)) *v1.ConsumeRequest {
 		Group: m.options.Group, Topics: m.options.Topics, InstanceId: m.options.InstanceID,
 		OffsetReset: v1.OffsetReset_OFFSET_RESET_EARLIEST, SessionTimeoutMs: toInt32(m.options.SessionTimeout.Milliseconds()),
 		ReportGaps: true, Resumable: true, ResumeToken: m.token,
+	}
+	if m.transacts && m.options.InstanceID == "" {
+		open.ResumeTimeoutMs = loopResumeTimeoutMs
 	}
 	if m.options.StartAtEnd {
 		open.OffsetReset = v1.OffsetReset_OFFSET_RESET_LATEST
@@ -166,7 +172,7 @@ func (m *member) enqueue(message *v1.ConsumeResponse, partition topicPartition) 
 	if c == nil {
 		c = &claim{topicPartition: partition}
 	}
-	m.stream.queue = append(m.stream.queue, arrival{message, c, m.stream.assignment})
+	m.stream.queue = append(m.stream.queue, arrival{message: message, claim: c, assignment: m.stream.assignment})
 	return c
 }
 
@@ -201,6 +207,7 @@ func (m *member) assign(assignment *v1.ConsumeResponse_Assignment) {
 			m.claims[partition] = &claim{topicPartition: partition, topicID: topicID}
 		}
 	}
+	m.afterAssignment(isFirst)
 }
 
 func topicIDs(topics []*v1.TopicPartitions) map[topicPartition]string {
@@ -274,7 +281,7 @@ func (m *member) ended(e *Error) streamEnd {
 		m.inHand[i].completes = 0
 	}
 	for _, c := range m.claims {
-		c.messages, c.acknowledged = 0, false
+		c.messages, c.acknowledged, c.generation, c.sought = 0, false, 0, nil
 	}
 	if stream.released > m.committed {
 		m.lose()

@@ -9,11 +9,13 @@ import (
 const (
 	bunchRecordsDefault = 1000
 	writerNameBytesMax  = 249
+	// Transactions fence a former member, so a killed process needn't keep its partitions for the session timeout.
+	loopResumeTimeoutMs = 1000
 )
 
 // ProcessOptions are the settings of Process.
 type ProcessOptions struct {
-	Consumer   ConsumerOptions // What to read, and how to reach the brokers. ReadUncommitted must be false.
+	Consumer   ConsumerOptions // What to read, and how to reach the brokers. Without ReadUncommitted and RebalanceFuncs.
 	Writer     string          // The name of the writer, which no other loop can have. Empty: "<group>.<random>".
 	RecordsMax int             // The most records for one call of the handler. 0: 1,000. About 1 MiB is the limit, too.
 }
@@ -30,6 +32,9 @@ type Handler func(ctx context.Context, records []*StoredRecord) ([]Record, error
 func Process(ctx context.Context, options ProcessOptions, handler Handler) error {
 	if options.Consumer.ReadUncommitted {
 		return invalid("isolation_level", "Process reads only committed records. Don't set ReadUncommitted.")
+	}
+	if options.Consumer.hasRebalanceFuncs() {
+		return invalid("on_assigned", "Process has no callbacks for rebalances. Don't set OnAssigned, OnRevoked or OnLost.")
 	}
 	if options.RecordsMax <= 0 {
 		options.RecordsMax = bunchRecordsDefault

@@ -101,6 +101,20 @@ func TestTheLoopStartsAgainAndNeverAcknowledgesWhatFailed(t *testing.T) {
 	}
 }
 
+func TestOnlyALoopWithoutAnInstanceIDHasAResumeTimeout(t *testing.T) {
+	for _, c := range []struct {
+		transacts  bool
+		instanceID string
+		want       int32
+	}{{true, "", 1000}, {true, "i", 0}, {false, "", 0}} {
+		m := newMember(&ConsumerOptions{InstanceID: c.instanceID})
+		m.transacts = c.transacts
+		if got := m.open(nil).GetOpen().GetResumeTimeoutMs(); got != c.want {
+			t.Errorf("%+v has the resume timeout %d", c, got)
+		}
+	}
+}
+
 func TestAnErrorOfTheHandlerEndsTheLoop(t *testing.T) {
 	l := startLoop(t)
 	member := l.group.join()
