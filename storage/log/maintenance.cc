@@ -150,7 +150,7 @@ void PartitionLog::OnClockStep(TimestampMs now, int64_t step_ms) {
     segment.came_old = moved(segment.came_old);
   }
   state.cleaned.OnClockStep(moved);
-  impl_->checkpoint_wanted = !state.segments.empty();
+  impl_->checkpoint_wanted |= !state.segments.empty();
   for (auto& [id, producer] : state.producers) producer.last_seen = moved(producer.last_seen);
   impl_->producers_checked = std::min(impl_->producers_checked, now);
   impl_->clock_set = now;
@@ -174,7 +174,18 @@ std::optional<MaintenanceJob> PartitionLog::TakeMaintenance(TimestampMs now, Off
     impl.producers_checked = now;
     ExpireProducers(now, impl.config.producer_expiry_ms, &state.producers);
   }
-  if (state.segments.empty()) return std::nullopt;
+  const auto checkpoint = [&impl](bool seals_last) {
+    impl.had_checkpoint = true;
+    MaintenanceJob job;
+    job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kCheckpoint);
+    impl.FillCheckpoint(job.state_.get(), seals_last);
+    job.state_->unmark_clean = impl.state.clean_on_disk;
+    return job;
+  };
+  if (state.segments.empty()) {
+    if (!impl.checkpoint_wanted || impl.write_in_flight) return std::nullopt;
+    return checkpoint(/*seals_last=*/false);
+  }
   const Segment& last = state.segments.back();
   const bool emptied = !impl.write_in_flight && state.log_start == state.end;
   const bool aged = !impl.write_in_flight && now - last.created >= impl.config.segment_ms;
@@ -194,17 +205,12 @@ std::optional<MaintenanceJob> PartitionLog::TakeMaintenance(TimestampMs now, Off
   ExpiredPart expired =
       FindExpired({retention, impl.may_age, now, stable}, &state.segments, state.log_start);
   if (removes_all) expired = {count, true};
-  MaintenanceJob job;
   // They take turns: a busy log always has a checkpoint due, and a full disk refuses it.
-  if (checkpoint_due && (expired.segments == 0 || !impl.had_checkpoint)) {
-    impl.had_checkpoint = true;
-    job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kCheckpoint);
-    impl.FillCheckpoint(job.state_.get(), seals_last);
-    job.state_->unmark_clean = state.clean_on_disk;
-    return job;
-  }
+  if (checkpoint_due && (expired.segments == 0 || !impl.had_checkpoint))
+    return checkpoint(seals_last);
   if (expired.segments == 0 && !expired.all) return std::nullopt;
   const Offset start = expired.all ? state.end : state.segments[expired.segments - 1].end;
+  MaintenanceJob job;
   job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kMoveLogStart);
   impl.MoveLogStart(start, expired.segments, job.state_.get());
   if (expired.all) impl.roll_pending = true;
@@ -304,7 +310,8 @@ MaintenanceJob PartitionLog::Close(bool may_learn_producers) {
   job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kClose);
   // If the log's state is unknown, recovery handles it. A log without new writes is already closed
   // cleanly.
-  const bool is_closed = impl.state.clean_on_disk && impl.state.recovered_bytes == 0;
+  const bool is_closed =
+      impl.state.clean_on_disk && impl.state.recovered_bytes == 0 && !impl.checkpoint_wanted;
   if (impl.health.ok() && impl.state.directory_ready && !is_closed) {
     impl.FillCheckpoint(job.state_.get());
     job.state_->leaves_checkpoint =
@@ -376,7 +383,7 @@ absl::Status PartitionLog::FinishMaintenance(MaintenanceJob job) {
       segments.erase(segments.begin(),
                      segments.begin() + static_cast<ptrdiff_t>(done.to_remove.size()));
       // If `log-start` were lost, the old checkpoint would count these segments as missing.
-      impl.checkpoint_wanted |= !done.to_remove.empty() && !segments.empty();
+      impl.checkpoint_wanted |= !done.to_remove.empty();
       break;
     }
     case MaintenanceJob::State::Kind::kTruncate:

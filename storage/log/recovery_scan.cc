@@ -49,7 +49,8 @@ std::string BindEntriesWithin(const std::vector<BindEntry>& all, Offset from, Of
       is_past_first = true;
     } else if (!is_past_first) {
       bytes.clear();
-      const bool is_followed = i + 1 < all.size() && all[i + 1].base_offset > from;
+      const bool is_followed =
+          i + 1 < all.size() && all[i + 1].base_offset > from && all[i + 1].base_offset < to;
       if (entry.base_offset < from && !is_followed) entry.binding = 0;
       entry.base_offset = from;
     } else {

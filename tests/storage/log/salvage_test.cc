@@ -200,17 +200,28 @@ TEST(SalvageTest, TheCheckpointStandsInForALostLogStart) {
 }
 
 TEST(SalvageTest, DeletedSegmentsAreNoHoleIfAnIdleLogCrashesAndLosesItsLogStart) {
-  TwoLogs logs(Stop::kKilled);
+  for (const Offset start : {Offset(50), Offset(90)}) {  // some segments, and all
+    TwoLogs logs(Stop::kClean);
+    ASSERT_TRUE(logs.bad.Open().ok());
+    ASSERT_TRUE(logs.bad.DeleteRecords(start).ok());
+    ASSERT_TRUE(logs.bad.Maintain().ok());
+    ASSERT_FALSE(logs.disk.Stat(logs.PathOf(0)).ok());
+    logs.bad.Drop();
+    logs.Shorten("topic-3/log-start", 3);
+    ASSERT_TRUE(logs.bad.Open().ok());
+    EXPECT_EQ(logs.bad.log().log_start(), start);
+    EXPECT_TRUE(logs.bad.log().holes().empty());
+  }
+}
+
+TEST(SalvageTest, AStopJustAfterADeletionLeavesACheckpointThatKnowsOfIt) {
+  TwoLogs logs(Stop::kClean);
   ASSERT_TRUE(logs.bad.Open().ok());
-  ASSERT_TRUE(logs.bad.Maintain().ok());
-  ASSERT_TRUE(logs.bad.DeleteRecords(Offset(50)).ok());
-  ASSERT_FALSE(logs.disk.Stat(logs.PathOf(0)).ok());
-  ASSERT_TRUE(logs.bad.Maintain().ok());
-  logs.bad.Drop();
-  logs.Shorten("topic-3/log-start", 3);
+  ASSERT_TRUE(logs.Run(*logs.bad.log().DeleteRecordsBefore(Offset(50), Offset(90))).ok());
+  ASSERT_TRUE(logs.bad.Close().ok());
+  ASSERT_TRUE(logs.disk.Remove("topic-3/log-start").ok());
   ASSERT_TRUE(logs.bad.Open().ok());
   EXPECT_EQ(logs.bad.log().log_start(), Offset(50));
-  EXPECT_TRUE(logs.bad.log().holes().empty());
 }
 
 TEST(SalvageTest, TheSignOfACutOutlastsRestartsUntilItIsForgotten) {
