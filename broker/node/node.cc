@@ -141,6 +141,7 @@ void BrokerNode::Start(absl::AnyInvocable<void(absl::Status)> ready) {
   groups_->Start();
   transaction_manager_->Start();
   transaction_watch_->Start();
+  queue_manager_->Start();
   queue_watch_->Start();
   group_metrics_->Start();
 }
@@ -151,10 +152,11 @@ void BrokerNode::Stop(absl::AnyInvocable<void(bool clean)> done) {
   clocks_->Stop();
   group_metrics_->Stop();
   queue_watch_->Stop();
-  queue_manager_->Stop();
   transaction_watch_->Stop();
   transaction_manager_->Stop([] {});  // on the same executor as the groups, so it ends before them
-  groups_->Stop([this, done = std::move(done)]() mutable { replicas_.Stop(std::move(done)); });
+  queue_manager_->Stop([this, done = std::move(done)]() mutable {  // its locks need a coordinator
+    groups_->Stop([this, then = std::move(done)]() mutable { replicas_.Stop(std::move(then)); });
+  });
 }
 
 }  // namespace catamaran::broker

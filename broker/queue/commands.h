@@ -12,11 +12,6 @@
 
 namespace catamaran::broker {
 
-// The owner of a lock: one Kafka share session, or one gRPC request. The id is random, so an old
-// holder can't settle a later delivery, not even at another leader.
-struct HolderTag : IdTag<false> {};
-using Holder = StrongId<HolderTag, uint64_t>;
-
 // Waiting acquire requests for one queue on one broker. Further requests get kOverloaded.
 inline constexpr size_t kQueueWaitersMax = 10'000;
 // A settlement that isn't stored within this time gets kOutcomeUnknown.
@@ -94,6 +89,7 @@ enum class Verdict : uint8_t {
   kReject = 3,
   kRenew = 4,   // never shortens the lock, and is answered without a write
   kReturn = 5,  // the attempt doesn't count, and there is no delay
+  kLinger = 6,  // sets the lock's end until a kRenew; from kFeatureLevelOfLastingLocks on
 };
 
 // The records from `first` to before `end`.
@@ -103,8 +99,8 @@ struct SettledRange {
   Offset end{0};
   Holder holder{0};
   Verdict verdict = Verdict::kAccept;
-  // The delay of kRelease or the lock of kRenew, up to kQueueDurationMax. Absent: the queue's
-  // setting.
+  // The delay of kRelease or the lock of kRenew and kLinger, up to kQueueDurationMax. Absent: the
+  // queue's setting.
   std::optional<Duration> duration = {};
   std::string reason = {};  // for a dead letter: UTF-8, at most kDeathReasonBytesMax
 };
@@ -144,6 +140,10 @@ struct QueueCounts {
   int64_t dead = 0;
   int64_t deleted = 0;
   int64_t oldest_age_ms = 0;
+  int64_t behind_transactions = 0;
+  int64_t accepted_last_minute = 0;
+  int64_t failed_last_minute = 0;
+  int64_t died_last_minute = 0;
   bool operator==(const QueueCounts&) const = default;
 };
 
@@ -154,7 +154,33 @@ struct QueueReport {
   QueueCounts counts = {};
   int64_t redriven = 0;
   absl::Status dead_letter_error = {};  // the result of the last attempt to write dead letters
+  // With QueueCounts::behind_transactions: the transaction that begins at `end`, and its age.
+  ProducerId unstable_producer = kNoProducerId;
+  int64_t unstable_age_ms = 0;
+  absl::Status limit = {};  // a limit that keeps records from being delivered
 };
 using QueueReports = std::vector<absl::StatusOr<QueueReport>>;
+
+// catamaran.v1.QueueWorker.
+struct QueueWorker {
+  std::string client_id;
+  std::string client_host;
+  BrokerId broker = kNoBroker;
+  bool pulls = false;
+  int32_t unsettled = 0;
+};
+
+// Of one queue, at one broker or at all.
+struct QueueWorkers {
+  int32_t streams = 0;
+  std::vector<uint64_t> pullers = {};  // a hash of each one's host and client id
+  std::vector<QueueWorker> listed = {};
+};
+
+// The answer has QueueWorkers for each queue.
+struct WorkersQuestion {
+  std::vector<std::string> queues;
+  bool lists = false;
+};
 
 }  // namespace catamaran::broker

@@ -13,6 +13,7 @@ void EncodeRuns(const QueuePage& page, QueueRunList* out) {
     added->set_due_ms(run.due.value());
     added->set_delay_ms(static_cast<uint32_t>(run.delay_ms));
     if (!run.reason.empty()) added->set_reason(run.reason);
+    added->set_holder(run.holder.value());
     at = run.end;
   }
 }
@@ -31,7 +32,7 @@ std::optional<QueuePage> ParseRuns(int64_t index, const QueueRunList& runs) {
     }
     page.runs.push_back({start + first, start + used, static_cast<Fate>(run.fate()),
                          static_cast<int32_t>(run.attempts()), TimestampMs(run.due_ms()),
-                         run.delay_ms(), run.reason()});
+                         run.delay_ms(), run.reason(), Holder(run.holder())});
   }
   return page;
 }

@@ -29,6 +29,16 @@ inline constexpr Duration kQueueLease = std::chrono::seconds(2);
 // The coordinator counts a lease as this long, since clocks run at different rates.
 inline constexpr Duration kQueueLeaseAtMost = kQueueLease * 11 / 10;
 
+// A replaced leader tries for this long to store its locks, and its successor waits for that.
+inline constexpr Duration kLockHandoverTime = std::chrono::seconds(3);
+// The number of the write that hands a partition over. It ends its session's lease. Persisted.
+inline constexpr int64_t kLastWrite = INT64_MAX;
+
+// The owner of a lock: one Kafka share session, or one gRPC request. The id is random, so an old
+// holder can't settle a later delivery, not even at another leader.
+struct HolderTag : IdTag<false> {};
+using Holder = StrongId<HolderTag, uint64_t>;
+
 // Persisted: never renumber.
 enum class Fate : uint8_t {
   kWaiting = 0,  // also while it's delayed or locked
@@ -42,9 +52,10 @@ struct StoredRun {
   Offset end{0};
   Fate fate = Fate::kWaiting;
   int32_t attempts = 0;  // failed delivery attempts
-  TimestampMs due{0};    // only with a delay
+  TimestampMs due{0};    // only with a delay or a holder
   int64_t delay_ms = 0;
   std::string reason = {};  // only with Fate::kDying
+  Holder holder{0};         // of a lock in a last write, which had `delay_ms` left until `due`
   bool operator==(const StoredRun&) const = default;
 };
 
@@ -57,7 +68,7 @@ struct QueuePage {
 // Loads a partition's state, or creates it, and begins a session that ends the previous one. The
 // coordinator stores the session before it answers. Errors: kFencedEpoch (a later leader has loaded
 // the state), kLimitExceeded, kOverloaded (the answer is full: load the partition with the next
-// command).
+// command), kLeaderUnknown (see `awaits_handover`).
 struct QueueLoad {
   TopicPartitionId partition;
   LeaderEpoch leader_epoch{0};
@@ -67,6 +78,7 @@ struct QueueLoad {
   int32_t partition_count = 0;
   Offset log_start{0};
   Offset start{0};
+  bool awaits_handover = false;  // it's refused until an earlier leader's last write is stored
 };
 
 struct LoadedQueue {

@@ -137,7 +137,7 @@ struct ReplicaCount {
 // The feature levels of the metadata that this version supports. Each level adds record types.
 // Records of a level above the cluster's are never written (FeatureLevelRecord).
 inline constexpr int32_t kFeatureLevelMin = 1;
-inline constexpr int32_t kFeatureLevelMax = 13;
+inline constexpr int32_t kFeatureLevelMax = 14;
 // From this level on, settings can be changed at run time.
 inline constexpr int32_t kFeatureLevelOfConfigs = 2;
 // From this level on, partitions can be reassigned, brokers can be removed, and the metadata lists
@@ -173,6 +173,9 @@ inline constexpr int32_t kFeatureLevelOfBudgets = 12;
 // From this level on, the registry takes what schema::Grammar::kOriginal refuses, reserves ids, and
 // knows when a version was registered. A topic can have schema.validation.*=strict.
 inline constexpr int32_t kFeatureLevelOfForeignSchemas = 13;
+// From this level on, a queue's locks outlast a handover and a broken stream, brokers list their
+// workers, and a transaction's record says when it began.
+inline constexpr int32_t kFeatureLevelOfLastingLocks = 14;
 
 struct BrokerInfo {
   BrokerId id = kNoBroker;

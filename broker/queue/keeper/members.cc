@@ -99,7 +99,7 @@ absl::StatusOr<QueueHeartbeatAnswer> QueueKeeper::Decide(const QueueHeartbeatCom
     if (epoch != before->epoch && epoch != before->previous_epoch) {
       return FencedInQueue(command, before->epoch);
     }
-  } else if (!command.topics.has_value() || command.topics->empty()) {
+  } else if (!command.topics.has_value()) {
     return MakeError(Reason::kInvalidArgument,
                      "A member that joins (epoch 0) must subscribe to topics.",
                      {{"field", "topics"}});

@@ -83,6 +83,7 @@ absl::Status QueueKeeper::ApplyWrite(Queue& queue, BrokerId broker, const QueueW
   }
   state.leases.Grant(broker, now.mono);
   if (write.number == 0) return absl::OkStatus();
+  if (write.number == kLastWrite) state.leases.latest_until = now.mono;
   if (write.end < head.end) {
     // Before any page changes: below the old `end`, a missing entry would be a finished record.
     head.end = write.end;
@@ -104,6 +105,10 @@ absl::Status QueueKeeper::CheckLoad(const Queue& queue, const QueueLoad& load) c
     const QueueHead& head = found->second.head;
     if (load.leader_epoch == head.leader_epoch && IsEarlierSession(load.session, head.session)) {
       return StateIsFenced(queue.name, load.partition, "its leader has loaded it again");
+    }
+    if (load.awaits_handover && load.leader_epoch > head.leader_epoch && head.session != 0 &&
+        head.number != kLastWrite) {
+      return MakeError(Reason::kLeaderUnknown, "Its previous leader is handing over its locks.");
     }
     if (load.leader_epoch >= head.leader_epoch) return absl::OkStatus();
     return StateIsFenced(queue.name, load.partition, "a later leader has loaded it");

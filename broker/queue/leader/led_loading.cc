@@ -40,6 +40,10 @@ void LedPartition::OnStart(const absl::StatusOr<OffsetAnswer>& answer) {
                    .start = config_->starts_at_earliest ? answer->view.log_start
                             : answer->found.has_value() ? answer->found->offset
                                                         : readable_end()};
+  const metadata::ImageRef image = home_->seams->image();
+  session_.load->awaits_handover =
+      image->feature_level() >= metadata::kFeatureLevelOfLastingLocks &&
+      home_->recent_leaders.MightHandOver(now_.mono, *image, id_);
   queue_->OnDue(id_);
 }
 

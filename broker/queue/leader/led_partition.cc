@@ -19,15 +19,16 @@ constexpr int32_t kManyRecords = 50;
 // Far above the interval of the coordinator's inspections, so only forgotten partitions go.
 constexpr Duration kUnusedTimeMax = std::chrono::minutes(2);
 
+// A settlement or inspection that takes this long is a stall.
+constexpr Duration kStallTime = std::chrono::seconds(2);
+// A transaction's timestamps can be older than it is. They count once it has stayed for this long.
+constexpr int64_t kUnstableSeenMs = 5'000;
+
 absl::Status LockLost() {
   return MakeError(Reason::kLockLost,
                    "The record isn't locked for this delivery any more: it was settled, its lock "
-                   "has expired, or its partition has a new leader. If it isn't finished, it's "
+                   "has expired, or its partition's leader has failed. If it isn't finished, it's "
                    "delivered again.");
-}
-
-bool IsFinal(const SettledRange& range) {
-  return range.verdict == Verdict::kAccept || range.verdict == Verdict::kReject;
 }
 
 // For a settlement whose write isn't confirmed. `refusal` is for one that wasn't applied.
@@ -66,7 +67,7 @@ bool LedPartition::FollowMetadata() {
     absl::Status why = home_->seams->FindLed(id_).status();
     why.Update(MakeError(Reason::kLeaderUnknown,
                          "The partition's leader is changing. Retry after a short pause."));
-    Close(why);
+    state == nullptr ? Close(why) : HandOver(why);
     return false;
   }
   const QueueConfigRef before = std::exchange(config_, queue_->ConfigIn(*image));
@@ -89,6 +90,17 @@ void LedPartition::Close(const absl::Status& reason) {
   for (PendingSettle& pending : std::exchange(settles_, {})) FailSettle(std::move(pending), reason);
   for (PendingInspection& pending : std::exchange(inspections_, {})) pending.reply(reason);
   queue_->OnClosed(id_);
+}
+
+void LedPartition::HandOver(const absl::Status& reason) {
+  if (stage_ == Stage::kServing &&
+      home_->seams->image()->feature_level() >= metadata::kFeatureLevelOfLastingLocks) {
+    QueueWrite write = session_.core->TakeLastWrite(home_->Now());
+    write.partition = id_;
+    write.session = session_.id;
+    queue_->OnHandOver(std::move(write));
+  }
+  Close(reason);
 }
 
 void LedPartition::FailWaiters(const absl::Status& status) {
@@ -133,9 +145,8 @@ void LedPartition::Settle(PendingSettle pending) {
       if (waiter->request.holder == range.holder) waiter->Answer(*home_->executor);
     }
   }
-  // Only a repetition can succeed before anything was locked.
-  if (stage_ != Stage::kServing &&
-      !(pending.is_repeatable && absl::c_any_of(pending.ranges, IsFinal))) {
+  // Kafka's clients have no locks from an earlier leader, and can't repeat a settlement.
+  if (stage_ != Stage::kServing && !pending.is_repeatable) {
     FailSettle(std::move(pending), LockLost());
   } else {
     used_at_ = now_.mono;
@@ -194,7 +205,8 @@ void LedPartition::AnswerPendingSettles() {
       for (const SettledRange& range : pending.ranges) {
         const bool is_held = core->Settle(range, pending.is_repeatable, now_);
         pending.outcomes.push_back(is_held ? absl::OkStatus() : LockLost());
-        if (range.verdict != Verdict::kRenew) pending.number = core->needed_number();
+        if (range.verdict == Verdict::kRenew || range.verdict == Verdict::kLinger) continue;
+        pending.number = core->needed_number();
       }
     }
     if (core != nullptr && core->stored_number() >= pending.number) {
@@ -239,18 +251,40 @@ bool LedPartition::TryAnswerInspection(PendingInspection& pending) {
     if (asked.redrive_first < asked.redrive_end) pending.number = core.needed_number();
   }
   if (core.stored_number() < pending.number) return false;
+  if (!pending.has_probed_unstable && !knows_unstable()) return false;
+  QueueReport report = Report();
+  report.redriven = *pending.redriven;
+  pending.reply(std::move(report));
+  return true;
+}
+
+QueueReport LedPartition::Report() {
+  const QueuePartitionCore& core = *session_.core;
+  const auto age_of = [this](TimestampMs at) {
+    return at >= TimestampMs(0) ? std::max<int64_t>(now_.wall - at, 0) : 0;
+  };
   QueueReport report = {.start = core.start(),
                         .end = std::max(readable_end(), core.next()),
                         .leader_epoch = epoch_,
                         .counts = core.Count(readable_end()),
-                        .redriven = *pending.redriven,
-                        .dead_letter_error = session_.dead_letter_error};
-  const TimestampMs oldest = session_.probed_timestamp.value_or(kNoTimestamp);
-  if (report.start < report.end && oldest >= TimestampMs(0)) {
-    report.counts.oldest_age_ms = std::max<int64_t>(now_.wall - oldest, 0);
+                        .dead_letter_error = session_.dead_letter_error,
+                        .limit = Limit()};
+  QueueCounts& counts = report.counts;
+  if (report.start < report.end) {
+    counts.oldest_age_ms = age_of(session_.probed_timestamp.value_or(kNoTimestamp));
   }
-  pending.reply(std::move(report));
-  return true;
+  UpdateCounters();
+  outcomes_.AddTo(now_.mono, &counts);
+  counts.behind_transactions = behind_transactions();
+  if (counts.behind_transactions == 0) return report;
+  counts.waiting += counts.behind_transactions;
+  report.unstable_producer = session_.view.unstable_producer;
+  if (!knows_unstable()) return report;
+  const int64_t age_ms = age_of(session_.unstable_timestamp);
+  const int64_t seen_ms = (now_.mono - session_.unstable_seen_at) / std::chrono::milliseconds(1);
+  if (report.start == report.end) counts.oldest_age_ms = age_ms;
+  report.unstable_age_ms = seen_ms < kUnstableSeenMs ? seen_ms : std::max(seen_ms, age_ms);
+  return report;
 }
 
 bool LedPartition::is_busy() const {
@@ -264,14 +298,24 @@ absl::Status LedPartition::DelayCause() const {
     return MakeError(Reason::kLeaderUnknown,
                      Cat("The queue can't serve ", name, " at present. ", last_error_.message()));
   }
-  if (is_busy() || !settles_.empty() || !inspections_.empty()) {
+  const auto stalls = [this](const auto& pending, Duration time) {
+    return absl::c_any_of(pending, [&](const auto& each) {
+      return each.deadline - time + kStallTime <= home_->clock->Now();
+    });
+  };
+  if (is_busy() || stalls(settles_, kSettleTimeMax) || stalls(inspections_, kInspectTimeMax)) {
     return MakeError(Reason::kLeaderUnknown,
                      Cat("The queue waits for its coordinator, or for the disk of ", name,
                          ". Retry after a short pause."));
   }
+  return Limit();
+}
+
+absl::Status LedPartition::Limit() const {
   const RunTable& runs = session_.core->runs();
   const auto limit = [&](int64_t count, const char* what) {
-    return MakeError(Reason::kOverloaded, Cat("The queue has ", count, " records of ", name, what));
+    return MakeError(Reason::kOverloaded, Cat("The queue has ", count, " records of ", topic_, "-",
+                                              id_.partition.value(), what));
   };
   if (runs.count(RecordPhase::kDying) >= kDyingRecordsMax) {
     return limit(kDyingRecordsMax,
@@ -305,6 +349,7 @@ void LedPartition::CheckInvariants() const {
 void LedPartition::UpdateCounters() {
   const QueueTally tally = session_.core->TakeTally();
   session_.unreported_deleted += tally.deleted;
+  outcomes_.Add(now_.mono, tally);
   for (const auto& [counter, count] : {std::pair(Counter::kQueueDeliveries, tally.delivered),
                                        {Counter::kQueueAccepted, tally.accepted},
                                        {Counter::kQueueReleased, tally.released},

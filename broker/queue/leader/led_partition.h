@@ -23,6 +23,8 @@ class QueueOfPartition {
   virtual size_t partition_count() const = 0;
   // Called when the partition has a load or a write to send to the coordinator.
   virtual void OnDue(const TopicPartitionId& partition) = 0;
+  // The partition's last write, which the queue must try to store.
+  virtual void OnHandOver(QueueWrite write) = 0;
   virtual void OnClosed(const TopicPartitionId& partition) = 0;
 
  protected:
@@ -36,11 +38,13 @@ class LedPartition : public std::enable_shared_from_this<LedPartition> {
   LedPartition(std::shared_ptr<QueueHome> home, QueueOfPartition* queue,
                const metadata::TopicState& topic, PartitionIndex index);
 
-  // Applies the current metadata. Closes the partition if its leader epoch has changed or it was
-  // deleted. Returns false if the partition is closed.
+  // Applies the current metadata. Hands the partition over if its leader epoch has changed, and
+  // closes it if it was deleted. Returns false if the partition is closed.
   bool FollowMetadata();
   // Fails all pending requests.
   void Close(const absl::Status& reason);
+  // Like Close, but leaves the locks to the next leader.
+  void HandOver(const absl::Status& reason);
 
   // Adds the records that can be delivered now to the request's answer, and starts to read more.
   void Offer(PendingAcquire& pending);
@@ -51,7 +55,8 @@ class LedPartition : public std::enable_shared_from_this<LedPartition> {
   void Inspect(PendingInspection pending);
   // Whether the partition might have records once a load, a read or a lease renewal completes.
   bool is_busy() const;
-  // Why the partition can't deliver records. OK if no error, wait or limit prevents it.
+  // Why the partition can't deliver records. OK if no error, wait or limit prevents it. A
+  // settlement or inspection that has only just begun is no such wait.
   absl::Status DelayCause() const;
   void CheckInvariants() const;
 
@@ -63,7 +68,7 @@ class LedPartition : public std::enable_shared_from_this<LedPartition> {
 
  private:
   enum class Stage : uint8_t { kUnloaded, kLoading, kServing, kClosed };
-  enum class Purpose : uint8_t { kDelivery, kProbe, kDeadLetters, kBounds };
+  enum class Purpose : uint8_t { kDelivery, kProbe, kDeadLetters, kBounds, kUnstable };
   struct KeptWindow {
     std::unique_ptr<LogWindow> window;
     MonotonicTime used_at;
@@ -92,6 +97,8 @@ class LedPartition : public std::enable_shared_from_this<LedPartition> {
   void AnswerPendingSettles();
   void AnswerPendingInspections();
   bool TryAnswerInspection(PendingInspection& pending);
+  QueueReport Report();
+  absl::Status Limit() const;
   void FailWaiters(const absl::Status& status);
   bool HasWaiters();
   void UpdateCounters();
@@ -132,6 +139,10 @@ class LedPartition : public std::enable_shared_from_this<LedPartition> {
   Offset readable_end() const;
   // Whether the bounds and the oldest record's timestamp are known without a read.
   bool knows_oldest() const;
+  // The offsets that an open transaction keeps from the queue.
+  int64_t behind_transactions() const;
+  bool knows_unstable() const;
+  void OnUnstableRead(Offset offset, const ReadOutcome& outcome);
 
   const std::shared_ptr<QueueHome> home_;
   QueueOfPartition* const queue_;
@@ -158,6 +169,7 @@ class LedPartition : public std::enable_shared_from_this<LedPartition> {
   MonotonicTime demand_until_;
   bool demands_records_ = false;
   bool demands_many_ = false;
+  RecentOutcomes outcomes_;
 
   // The state that StartOver discards.
   struct Session {
@@ -181,6 +193,9 @@ class LedPartition : public std::enable_shared_from_this<LedPartition> {
     std::vector<KeptWindow> windows;
     Offset probed{-1};  // the offset that `probed_timestamp` was read for
     std::optional<TimestampMs> probed_timestamp;
+    Offset unstable{-1};  // the first record of an open transaction
+    TimestampMs unstable_timestamp = kNoTimestamp;
+    MonotonicTime unstable_seen_at;
 
     bool is_writing_letters = false;
     Offset unreadable{-1};  // a dying record that is damaged

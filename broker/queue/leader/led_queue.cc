@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "base/error.h"
 #include "base/join.h"
 #include "base/text.h"
@@ -15,6 +16,20 @@ constexpr size_t kWaitingPlacesMax = 1'000'000;
 // A command takes no further partition once it has so many loads and writes, or runs.
 constexpr size_t kPartitionsPerStoreMax = 1'000;
 constexpr size_t kRunsPerStoreMax = 10'000;
+// The coordinator often moves at the same time as the partitions.
+constexpr Duration kLastWritePause = std::chrono::milliseconds(50);
+
+size_t RunsOf(const QueueWrite& write) {
+  size_t runs = 0;
+  for (const QueuePage& page : write.pages) runs += 1 + page.runs.size();
+  return runs;
+}
+
+bool HasLocks(const QueueWrite& write) {
+  return absl::c_any_of(write.pages, [](const QueuePage& page) {
+    return absl::c_any_of(page.runs, [](const StoredRun& run) { return run.holder != Holder(0); });
+  });
+}
 
 }  // namespace
 
@@ -45,11 +60,22 @@ void LedQueue::Close(const absl::Status& reason) {
   for (const auto& [id, partition] : std::exchange(partitions_, {})) partition->Close(reason);
 }
 
+void LedQueue::HandOver(const absl::Status& reason) {
+  for (const auto& [id, partition] : std::exchange(partitions_, {})) partition->HandOver(reason);
+}
+
+void LedQueue::FollowMetadata() {
+  for (auto it = partitions_.begin(); it != partitions_.end();) {
+    PartitionRef((it++)->second)->FollowMetadata();  // it can remove itself
+  }
+}
+
 // ---- requests ----
 
 void LedQueue::Acquire(std::shared_ptr<PendingAcquire> pending) {
   const AcquireRequest& request = pending->request;
-  pending->allowance = {request.records_max, request.form == AcquireRequest::Form::kWholeBatches};
+  pending->allowance = {request.records_max, request.form == AcquireRequest::Form::kWholeBatches,
+                        request.form == AcquireRequest::Form::kRecords};
   pending->answer.lock_duration = ConfigIn(*home_->seams->image())->lock_duration;
   const size_t count = request.partitions.size();
   if (waiting_->requests >= kQueueWaitersMax || waiting_->places + count > kWaitingPlacesMax) {
@@ -183,7 +209,7 @@ void LedQueue::Store() {
     if (command.loads.size() > loading.size()) loading.push_back(it->second);
     if (command.writes.size() == writing.size()) continue;
     writing.push_back(it->second);
-    for (const QueuePage& page : command.writes.back().pages) runs += 1 + page.runs.size();
+    runs += RunsOf(command.writes.back());
   }
   is_storing_ = !loading.empty() || !writing.empty();
   if (!is_storing_) return;
@@ -223,6 +249,56 @@ void LedQueue::OnStored(const std::vector<PartitionRef>& loading,
   if (has_refusal) pause_.OnFailure(now);
   is_storing_ = false;
   StoreSoon();
+}
+
+// ---- handing over ----
+
+void LedQueue::OnHandOver(QueueWrite write) {
+  home_->handovers += HasLocks(write);
+  last_writes_.push_back(std::move(write));
+  if (last_writes_.size() > 1) return;
+  home_->executor->Post([self = shared_from_this()] { self->StoreLastWrites(); });
+}
+
+// A last write replaces any write in flight, so it needn't wait for one.
+void LedQueue::StoreLastWrites() {
+  const MonotonicTime until = home_->clock->Now() + kLockHandoverTime;
+  std::vector<QueueWrite> writes;
+  size_t runs = 0;
+  for (QueueWrite& write : std::exchange(last_writes_, {})) {
+    if (runs >= kRunsPerStoreMax || writes.size() >= kPartitionsPerStoreMax) {
+      StoreLast(std::exchange(writes, {}), until);
+      runs = 0;
+    }
+    runs += RunsOf(write);
+    writes.push_back(std::move(write));
+  }
+  StoreLast(std::move(writes), until);
+}
+
+void LedQueue::StoreLast(std::vector<QueueWrite> writes, MonotonicTime until) {
+  if (home_->has_ended) return;
+  StoreQueueCommand command = {.group = name_, .broker = home_->self, .writes = writes};
+  command.reply = [self = shared_from_this(), sent = std::move(writes),
+                   until](const absl::StatusOr<StoreQueueAnswer>& answer) mutable {
+    const MonotonicTime now = self->home_->clock->Now();
+    const bool is_over =
+        answer.ok() || ReasonOf(answer.status()) == Reason::kUnknownQueue || now >= until;
+    Executor* const executor = self->home_->executor;
+    executor->Post(
+        [queue = std::move(self), again = std::move(sent), until, now, is_over]() mutable {
+          QueueHome& home = *queue->home_;
+          if (is_over || home.has_ended) {
+            home.handovers -= static_cast<int>(absl::c_count_if(again, HasLocks));
+            return;
+          }
+          home.executor->PostAt(now + kLastWritePause,
+                                [queue, rest = std::move(again), until]() mutable {
+                                  queue->StoreLast(std::move(rest), until);
+                                });
+        });
+  };
+  home_->seams->AskCoordinator(std::move(command));
 }
 
 }  // namespace catamaran::broker

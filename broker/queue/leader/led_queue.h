@@ -25,8 +25,11 @@ class LedQueue final : public QueueOfPartition, public std::enable_shared_from_t
   void Settle(SettleRequest request, QueueReply<std::vector<absl::Status>> reply);
   void Leave(Holder holder, Verdict verdict);
   void Inspect(QueueInspection inspection, QueueReply<QueueReport> reply);
-  // Closes all partitions. No method must be called afterwards.
+  // Hands over the partitions that have a new leader.
+  void FollowMetadata();
+  // These two end all partitions. No method must be called afterwards.
   void Close(const absl::Status& reason);
+  void HandOver(const absl::Status& reason);
 
   void CheckInvariants() const {
     for (const auto& [id, partition] : partitions_) partition->CheckInvariants();
@@ -39,6 +42,7 @@ class LedQueue final : public QueueOfPartition, public std::enable_shared_from_t
 
   const QueueConfigRef& ConfigIn(const metadata::MetadataImage& image) override;
   void OnDue(const TopicPartitionId& partition) override;
+  void OnHandOver(QueueWrite write) override;
   void OnClosed(const TopicPartitionId& partition) override;
 
   absl::StatusOr<PartitionRef> FindOrStart(const TopicPartitionId& id);
@@ -48,6 +52,8 @@ class LedQueue final : public QueueOfPartition, public std::enable_shared_from_t
   void Store();
   void OnStored(const std::vector<PartitionRef>& loading, const std::vector<PartitionRef>& writing,
                 MonotonicTime sent_at, absl::StatusOr<StoreQueueAnswer> answer);
+  void StoreLastWrites();
+  void StoreLast(std::vector<QueueWrite> writes, MonotonicTime until);
 
   const std::shared_ptr<QueueHome> home_;
   const std::string name_;
@@ -65,6 +71,7 @@ class LedQueue final : public QueueOfPartition, public std::enable_shared_from_t
   TopicPartitionId stored_last_ = {};
   bool is_storing_ = false;  // a call is in flight, or about to be
   RetryPause pause_;
+  std::vector<QueueWrite> last_writes_;  // of partitions that were handed over in this task
 };
 
 }  // namespace catamaran::broker

@@ -30,6 +30,26 @@ bool LedPartition::knows_oldest() const {
   return knows_bounds() && (session_.probed == start || start >= readable_end());
 }
 
+int64_t LedPartition::behind_transactions() const {
+  const PartitionView& view = session_.view;
+  if (!config_->read_committed || view.unstable_producer == kNoProducerId) return 0;
+  return std::max<int64_t>(view.high_watermark - std::max(view.last_stable, session_.core->next()),
+                           0);
+}
+
+bool LedPartition::knows_unstable() const {
+  return behind_transactions() == 0 || session_.unstable == session_.view.last_stable;
+}
+
+// Only the time is taken: the core must not learn of this record.
+void LedPartition::OnUnstableRead(Offset offset, const ReadOutcome& outcome) {
+  const LogWindow window(offset, outcome.data);
+  const LogWindow::Batch* const batch = window.BatchFrom(offset);
+  session_.unstable = offset;
+  session_.unstable_timestamp = batch == nullptr ? kNoTimestamp : batch->header.max_timestamp;
+  session_.unstable_seen_at = now_.mono;
+}
+
 const LogWindow* LedPartition::WindowAt(Offset offset, bool decoded) {
   for (KeptWindow& kept : session_.windows) {
     if (!kept.window->Covers(offset) || (decoded && !kept.window->is_decoded())) continue;
@@ -60,6 +80,11 @@ void LedPartition::MaybeRead() {
                      [](const PendingInspection& each) { return !each.has_probed; }) &&
       !knows_oldest()) {
     return Read(core.start(), Purpose::kProbe);
+  }
+  if (absl::c_any_of(inspections_,
+                     [](const PendingInspection& each) { return !each.has_probed_unstable; }) &&
+      !knows_unstable()) {
+    return Read(session_.view.last_stable, Purpose::kUnstable);
   }
   if (!session_.is_writing_letters && now_.mono >= session_.dead_letter_pause.until()) {
     const std::optional<RecordRun> dying = core.FindDying();
@@ -97,12 +122,12 @@ void LedPartition::Read(Offset offset, Purpose purpose) {
   session_.is_reading = session_.is_watched = true;
   const size_t large =
       std::clamp(kQueueReadBytes / queue_->partition_count(), kSmallReadBytes, kLargeReadBytes);
-  const bool is_look = purpose == Purpose::kProbe || purpose == Purpose::kBounds;
+  const bool is_look = purpose != Purpose::kDelivery && purpose != Purpose::kDeadLetters;
   const size_t bytes = is_look ? 1 : demands_many_ ? large : kSmallReadBytes;
   home_->seams->Read(
       id_, {.offset = offset,
             .bytes_max = bytes,
-            .read_committed = config_->read_committed,
+            .read_committed = config_->read_committed && purpose != Purpose::kUnstable,
             .expected_epoch = epoch_,
             .watch = session_.watch,
             .reply = Then([this, offset, purpose](const absl::Status& status, ReadOutcome outcome) {
@@ -112,12 +137,16 @@ void LedPartition::Read(Offset offset, Purpose purpose) {
 
 void LedPartition::OnRead(Offset offset, Purpose purpose, const absl::Status& status,
                           ReadOutcome outcome) {
+  if (purpose == Purpose::kUnstable) {
+    for (PendingInspection& pending : inspections_) pending.has_probed_unstable = true;
+  }
   const bool is_deleted =
       ReasonOf(status) == Reason::kOffsetOutOfRange && offset < outcome.view.log_start;
   if (!status.ok() && !is_deleted) return OnReadFailed(offset, purpose, status);
   session_.view = outcome.view;
   session_.core->DeleteBefore(outcome.view.log_start);
-  if (purpose == Purpose::kBounds) {
+  if (purpose == Purpose::kUnstable) OnUnstableRead(offset, outcome);
+  if (purpose == Purpose::kBounds || purpose == Purpose::kUnstable) {
     session_.is_reading = false;
     return;
   }

@@ -52,6 +52,7 @@ void QueuePartitionCore::Acquire(Holder holder, Offset from, Offset to, Monotoni
     tally_.delivered += count;
     run->state.phase = RecordPhase::kLocked;
     run->state.holder = holder;
+    run->state.is_portable = allowance->is_portable;
     run->state.until = now + config_->lock_duration;
     runs_.Change(*std::move(run));
   }
@@ -87,8 +88,12 @@ void QueuePartitionCore::SettleHeld(RecordRun run, const SettledRange& range, co
       return DeadLetterOrDrop(std::move(run),
                               range.reason.empty() ? "It was rejected." : range.reason);
     case Verdict::kRenew:
-      run.state.until =
-          std::max(run.state.until, now.mono + range.duration.value_or(config_->lock_duration));
+      run.state.until = std::max({run.state.until, run.state.promised,
+                                  now.mono + range.duration.value_or(config_->lock_duration)});
+      return runs_.Change(std::move(run));
+    case Verdict::kLinger:
+      run.state.promised = std::max(run.state.promised, run.state.until);
+      run.state.until = now.mono + range.duration.value_or(config_->lock_duration);
       return runs_.Change(std::move(run));
     case Verdict::kReturn:
       run.state = {.attempts = run.state.attempts, .key = run.state.key};
@@ -121,6 +126,7 @@ void QueuePartitionCore::Fail(RecordRun run, std::optional<Duration> delay, std:
 }
 
 void QueuePartitionCore::DeadLetterOrDrop(RecordRun run, std::string reason) {
+  tally_.died += run.size();
   if (config_->dead_letter_topic.empty()) {
     tally_.dropped += run.size();
     return Store(std::move(run), {.phase = RecordPhase::kDone, .write = taken_ + 1});

@@ -49,6 +49,7 @@ struct LogExtents {
 struct Allowance {
   int32_t asked = 0;
   bool fills_batch = false;  // one call of Acquire can go past `asked`
+  bool is_portable = false;  // the holder can settle at another leader, which Kafka's clients can't
   int32_t taken = 0;
   int32_t cap = INT32_MAX;  // falls when the request meets a record that has often failed
   bool is_used() const { return taken >= std::min(asked, cap); }
@@ -60,6 +61,7 @@ struct QueueTally {
   int64_t accepted = 0;
   int64_t released = 0;
   int64_t expired = 0;
+  int64_t died = 0;
   int64_t dropped = 0;
   int64_t deleted = 0;
 };
@@ -113,6 +115,8 @@ class QueuePartitionCore {
   // Returns a write with all unconfirmed changes, so it replaces any write that failed. The caller
   // sets the partition and the session.
   QueueWrite TakeWrite();
+  // Like TakeWrite, with the portable locks for the next leader. No call must follow.
+  QueueWrite TakeLastWrite(const Times& now);
   void OnStored(int64_t number);
 
   const RunTable& runs() const { return runs_; }

@@ -7,7 +7,21 @@
 namespace catamaran::broker {
 namespace {
 
+// Nobody can renew a lock while its partition changes hands, so this much of that time is free.
+constexpr int64_t kHandoverGraceMs = 10'000;
+
+RunState HandedOver(const StoredRun& run, const Times& now) {
+  const int64_t left_ms = std::min(run.delay_ms, run.due + kHandoverGraceMs - now.wall);
+  if (left_ms <= 0) return {.attempts = run.attempts};
+  return {.phase = RecordPhase::kLocked,
+          .attempts = run.attempts,
+          .holder = run.holder,
+          .is_portable = true,
+          .until = now.mono + std::chrono::milliseconds(left_ms)};
+}
+
 RunState StateOf(const StoredRun& run, const Times& now) {
+  if (run.holder != Holder(0)) return HandedOver(run, now);
   if (run.fate == Fate::kDead) return {.phase = RecordPhase::kDead, .attempts = run.attempts};
   if (run.fate == Fate::kDying) {
     return {.phase = RecordPhase::kDying, .attempts = run.attempts, .reason = run.reason};
@@ -32,12 +46,14 @@ StoredRun StoredFormOf(RecordRun run) {
           .attempts = run.state.attempts,
           .due = run.state.due,
           .delay_ms = run.state.delay_ms,
-          .reason = std::move(run.state.reason)};
+          .reason = std::move(run.state.reason),
+          .holder = run.state.delay_ms > 0 ? run.state.holder : Holder(0)};
 }
 
 bool Continues(const StoredRun& before, const StoredRun& run) {
   return before.end == run.first && before.fate == run.fate && before.attempts == run.attempts &&
-         before.due == run.due && before.delay_ms == run.delay_ms && before.reason == run.reason;
+         before.due == run.due && before.delay_ms == run.delay_ms && before.reason == run.reason &&
+         before.holder == run.holder;
 }
 
 }  // namespace
@@ -50,7 +66,11 @@ QueuePartitionCore::QueuePartitionCore(QueueConfigRef config, const LoadedQueue&
       next_(loaded.end),
       deleted_(loaded.deleted) {
   for (const QueuePage& page : loaded.pages) {
-    for (const StoredRun& run : page.runs) runs_.Add({run.first, run.end, StateOf(run, now)});
+    for (const StoredRun& run : page.runs) {
+      runs_.Add({run.first, run.end, StateOf(run, now)});
+      // Or a later leader could bring back a lock that has ended here.
+      if (run.holder != Holder(0)) MarkPages(run.first, run.end);
+    }
   }
 }
 
@@ -107,6 +127,21 @@ QueueWrite QueuePartitionCore::TakeWrite() {
   end_ = unchanged.has_value() ? unchanged->first : next_;
   QueueWrite write = {.number = ++taken_, .end = end_, .deleted = deleted_};
   for (const auto& [index, number] : changed_pages_) write.pages.push_back(PageAt(index));
+  return write;
+}
+
+QueueWrite QueuePartitionCore::TakeLastWrite(const Times& now) {
+  Tick(now);
+  runs_.ForEach(RecordPhase::kLocked, Offset(0), kEndOfOffsets, [&](RecordRun run) {
+    if (!run.state.is_portable) return;
+    RunState state = run.state;
+    const Duration left = std::max(state.until, state.promised) - now.mono;
+    state.delay_ms = std::chrono::ceil<std::chrono::milliseconds>(left).count();
+    state.due = now.wall + state.delay_ms;
+    Store(std::move(run), std::move(state));
+  });
+  QueueWrite write = TakeWrite();
+  write.number = kLastWrite;
   return write;
 }
 

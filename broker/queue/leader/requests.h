@@ -51,6 +51,7 @@ struct PendingInspection {
   std::optional<int64_t> redriven = {};
   int64_t number = 0;  // the write that must be stored before the reply
   bool has_probed = false;
+  bool has_probed_unstable = false;
 };
 
 }  // namespace catamaran::broker

@@ -35,7 +35,9 @@ struct RunState {
   int32_t attempts = 0;             // failed delivery attempts
   KeyHash key = KeyHash::kUnknown;  // Invariant: a run with a real key has one record
   Holder holder{0};                 // kLocked
+  bool is_portable = false;         // kLocked: as in Allowance
   MonotonicTime until = {};         // kLocked, kDelayed
+  MonotonicTime promised = {};      // kLocked: `until` before Verdict::kLinger
   TimestampMs due{0};               // kDelayed
   int64_t delay_ms = 0;             // kDelayed
   int64_t write = 0;                // kDone, kDying: the number of the write that stores this

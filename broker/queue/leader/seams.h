@@ -9,6 +9,7 @@
 #include "base/random.h"
 #include "broker/metrics/metrics.h"
 #include "broker/queue/leader/dead_letters.h"
+#include "broker/queue/leader/recent.h"
 #include "broker/replica/core/commands.h"
 #include "broker/replica/core/read_watch.h"
 #include "metadata/image/image.h"
@@ -44,7 +45,8 @@ class QueueSeams {
                                 absl::AnyInvocable<void(absl::Status)> reply) = 0;
 };
 
-// What all queues of one executor share. The pointers must be valid until the queues are closed.
+// What all queues of one executor share. The pointers must be valid until the queues are closed,
+// and it has ended.
 struct QueueHome {
   BrokerId self = kNoBroker;
   Executor* executor = nullptr;
@@ -57,6 +59,9 @@ struct QueueHome {
   // While `window_bytes` is above this limit, a window is dropped as soon as it was used.
   int64_t window_bytes_max = 64 << 20;
   int64_t window_bytes = 0;
+  RecentLeaders recent_leaders = {};
+  int handovers = 0;       // last writes with locks that have no answer yet
+  bool has_ended = false;  // no last write is sent any more
 
   Times Now() const { return {clock->Now(), clock->WallNow()}; }
 };

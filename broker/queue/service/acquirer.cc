@@ -194,12 +194,22 @@ void Acquirer::Deliver(MonotonicTime now, Holder holder, bool is_wanted, Acquire
 }
 
 void Acquirer::SettleForWorker(Settlements settlements) {
+  SettleForWorker(std::move(settlements), Outcomes::kIgnored, [](const auto&) {});
+}
+
+void Acquirer::SettleForWorker(Settlements settlements, Outcomes outcomes,
+                               absl::AnyInvocable<void(const std::vector<absl::Status>&)> then) {
   if (settlements.empty()) return;
   ++settling_;
-  SettleAtLeaders(context_, BrokerItself(), queue_, std::move(settlements), Outcomes::kIgnored,
-                  [self = shared_from_this()](const std::vector<absl::Status>&) {
-                    self->Post([acquirer = self.get()] { --acquirer->settling_; });
-                  });
+  auto done = [self = shared_from_this(),
+               then = std::move(then)](std::vector<absl::Status> answer) mutable {
+    self->Post([acquirer = self.get(), tell = std::move(then), all = std::move(answer)]() mutable {
+      --acquirer->settling_;
+      tell(all);
+    });
+  };
+  SettleAtLeaders(context_, BrokerItself(), queue_, std::move(settlements), outcomes,
+                  std::move(done));
 }
 
 }  // namespace catamaran::broker

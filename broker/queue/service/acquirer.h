@@ -48,6 +48,9 @@ class Acquirer : public std::enable_shared_from_this<Acquirer> {
   void Close();
   // Settles with the broker's own rights, and ignores the outcomes.
   void SettleForWorker(Settlements settlements);
+  // Likewise, but calls `then` on the shard with the outcome of each.
+  void SettleForWorker(Settlements settlements, Outcomes outcomes,
+                       absl::AnyInvocable<void(const std::vector<absl::Status>&)> then);
   absl::Status CheckRights() const;
 
   const std::string& queue() const { return queue_; }

@@ -26,6 +26,8 @@ struct InspectedQueue {
   // Sorted by topic name and index. Covers the topics that the queue has begun to read, and those
   // in share.topics.
   std::vector<InspectedPartition> partitions;
+  // Absent: not known. They are listed only if a single queue was inspected.
+  std::optional<QueueWorkers> workers = {};
 };
 
 // The totals over all partitions of a queue.
@@ -33,6 +35,8 @@ struct QueueTotals {
   QueueCounts counts;              // summed over the partitions that have answered
   absl::Status error;              // from the first partition that hasn't answered
   absl::Status dead_letter_error;  // from the first partition that has such an error
+  std::optional<int32_t> workers;  // without Kafka's members
+  std::string held_up;             // catamaran.v1.QueueSummary.held_up
 };
 QueueTotals TotalsOf(const InspectedQueue& queue);
 

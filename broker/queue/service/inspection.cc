@@ -4,11 +4,54 @@
 #include <map>
 #include <utility>
 
+#include "base/error.h"
+#include "base/join.h"
+#include "base/text.h"
 #include "broker/queue/service/queues.h"
 #include "metadata/image/group_config.h"
 
 namespace catamaran::broker {
 namespace {
+
+constexpr int64_t kHeldUpAfterMs = 60'000;
+constexpr int64_t kFallenBehindAfterMs = 15 * 60'000;
+
+std::string WhyHeldUp(const InspectedQueue& queue, const QueueTotals& totals) {
+  for (const InspectedPartition& partition : queue.partitions) {
+    if (!partition.report.ok()) continue;
+    const QueueReport& report = *partition.report;
+    if (report.unstable_age_ms >= kHeldUpAfterMs) {
+      return Cat("Records of ", partition.topic, "-", partition.id.partition.value(),
+                 " wait behind a transaction of producer ", report.unstable_producer.value(),
+                 ", which has been open for ", report.unstable_age_ms / 60'000,
+                 " min. 'catamaran transaction list' shows it, and 'catamaran transaction abort' "
+                 "ends it.");
+    }
+    if (!report.limit.ok() && report.counts.oldest_age_ms >= kHeldUpAfterMs) {
+      return std::string(FromAbsl(report.limit.message()));
+    }
+  }
+  const QueueCounts& counts = totals.counts;
+  if (counts.waiting == 0 || counts.oldest_age_ms < kHeldUpAfterMs) return "";
+  if (totals.workers == 0 && queue.description.outline.member_count == 0 && counts.locked == 0 &&
+      counts.accepted_last_minute == 0) {
+    return "Records wait, and the queue has no worker. Start one, or delete the queue if it isn't "
+           "used any more.";
+  }
+  for (const InspectedPartition& partition : queue.partitions) {
+    if (!partition.report.ok()) continue;
+    const QueueCounts& part = partition.report->counts;
+    // An old record in a long job or backoff is no backlog. More than a minute's work is.
+    const int64_t begun = part.locked + part.delayed + part.accepted_last_minute;
+    if (part.oldest_age_ms < kFallenBehindAfterMs ||
+        part.waiting - part.behind_transactions <= begun)
+      continue;
+    return Cat("Records wait for the workers, and the oldest unfinished one is ",
+               counts.oldest_age_ms / 60'000,
+               " min old. Check the workers, or start more of them.");
+  }
+  return "";
+}
 
 int64_t StateEpochIn(const QueueOutline& queue, const TopicPartitionId& partition) {
   const auto it = queue.state_epochs.find(partition);
@@ -32,7 +75,15 @@ QueueTotals TotalsOf(const InspectedQueue& queue) {
     sum.dead += counts.dead;
     sum.deleted += counts.deleted;
     sum.oldest_age_ms = std::max(sum.oldest_age_ms, counts.oldest_age_ms);
+    sum.behind_transactions += counts.behind_transactions;
+    sum.accepted_last_minute += counts.accepted_last_minute;
+    sum.failed_last_minute += counts.failed_last_minute;
+    sum.died_last_minute += counts.died_last_minute;
   }
+  if (queue.workers.has_value()) {
+    totals.workers = queue.workers->streams + static_cast<int32_t>(queue.workers->pullers.size());
+  }
+  totals.held_up = WhyHeldUp(queue, totals);
   return totals;
 }
 
@@ -62,8 +113,10 @@ std::vector<InspectedPartition> PartitionsToInspect(const ServiceContext& contex
 void AskLeaders(const ServiceContext& context, std::vector<InspectedQueue> queues,
                 QueueInspection model, absl::AnyInvocable<void(std::vector<InspectedQueue>)> done) {
   std::vector<QueueInspection> inspections;
+  WorkersQuestion question = {.lists = queues.size() == 1};
   for (const InspectedQueue& queue : queues) {
     model.queue = queue.description.outline.name;
+    question.queues.push_back(model.queue);
     for (const InspectedPartition& partition : queue.partitions) {
       model.partition = partition.id;
       model.state_epoch = StateEpochIn(queue.description.outline, partition.id);
@@ -71,15 +124,21 @@ void AskLeaders(const ServiceContext& context, std::vector<InspectedQueue> queue
     }
   }
   if (inspections.empty()) return done(std::move(queues));
-  context.queues->Inspect(
-      std::move(inspections),
-      [queues = std::move(queues), done = std::move(done)](QueueReports reports) mutable {
-        auto report = reports.begin();
-        for (InspectedQueue& queue : queues) {
-          for (InspectedPartition& one : queue.partitions) one.report = std::move(*report++);
-        }
-        done(std::move(queues));
-      });
+  using Inspected = std::vector<InspectedQueue>;
+  const auto join = Join<Inspected>::Of(2, std::move(queues), std::move(done));
+  context.queues->Inspect(std::move(inspections), [join](QueueReports reports) {
+    join->Add([&](Inspected& all) {
+      auto report = reports.begin();
+      for (InspectedQueue& queue : all) {
+        for (InspectedPartition& one : queue.partitions) one.report = std::move(*report++);
+      }
+    });
+  });
+  context.queues->ListWorkers(question, [join](std::vector<QueueWorkers> workers) {
+    join->Add([&](Inspected& all) {
+      for (size_t i = 0; i < workers.size(); ++i) all[i].workers = std::move(workers[i]);
+    });
+  });
 }
 
 void TellLeaders(const ServiceContext& context, QueueOutline queue, const PartitionSet& reset,

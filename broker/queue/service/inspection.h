@@ -12,7 +12,8 @@ std::vector<InspectedPartition> PartitionsToInspect(const ServiceContext& contex
                                                     const Caller& caller,
                                                     const QueueOutline& queue);
 
-// Fills in the reports, with one call of Queues::Inspect. `model` says what to redrive.
+// Fills in the workers, and the reports with one call of Queues::Inspect. `model` says what to
+// redrive.
 void AskLeaders(const ServiceContext& context, std::vector<InspectedQueue> queues,
                 QueueInspection model, absl::AnyInvocable<void(std::vector<InspectedQueue>)> done);
 

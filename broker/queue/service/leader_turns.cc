@@ -7,6 +7,12 @@
 #include "base/text.h"
 
 namespace catamaran::broker {
+namespace {
+
+// A worker with credit asks a delayed leader again within this time. One without doesn't.
+constexpr Duration kDelayKnownFor = kAcquireProbeWait + kAcquirePatience + kAcquireLateAfter;
+
+}  // namespace
 
 void LeaderTurns::SetPartitions(const PartitionsByLeader& partitions) {
   for (auto it = leaders_.begin(); it != leaders_.end();) {
@@ -125,7 +131,9 @@ void LeaderTurns::OnAnswer(MonotonicTime now, BrokerId from,
   const bool is_drained = wait_ == Duration(0) && std::cmp_less(records, request.records);
   leader.has_records = answer->has_ready || (records > 0 && !is_drained);
   leader.has_answered = true;
+  if (leader.delay.ok() || now > leader.answered_at + kDelayKnownFor) leader.delay_since = now;
   leader.delay = answer->delay;
+  leader.answered_at = now;
   // A wait that ends early without a result must not become a busy loop.
   if (request.wait > Duration(0) && !answer->has_ready && answer->partitions.empty()) {
     leader.rests_until = request.sent_at + std::min(request.wait, kAcquirePauseMin);
@@ -181,6 +189,15 @@ absl::Status LeaderTurns::Trouble(MonotonicTime since) const {
 absl::Status LeaderTurns::Delay() const {
   absl::Status delay;
   for (const auto& [id, leader] : leaders_) delay.Update(leader.delay);
+  return delay;
+}
+
+absl::Status LeaderTurns::LastingDelay(MonotonicTime now, Duration time) const {
+  absl::Status delay;
+  for (const auto& [id, leader] : leaders_) {
+    const bool is_current = now <= leader.answered_at + kDelayKnownFor;
+    if (is_current && leader.delay_since + time <= leader.answered_at) delay.Update(leader.delay);
+  }
   return delay;
 }
 

@@ -59,6 +59,8 @@ class LeaderTurns {
   absl::Status Trouble(MonotonicTime since) const;
   // The AcquireAnswer::delay of some leader's last answer.
   absl::Status Delay() const;
+  // Likewise, if that answer is recent, and the leader's answers have had one for `time`.
+  absl::Status LastingDelay(MonotonicTime now, Duration time) const;
 
  private:
   struct Failure {
@@ -81,6 +83,8 @@ class LeaderTurns {
     bool has_answered = false;
     MonotonicTime rests_until;
     absl::Status delay;
+    MonotonicTime delay_since;
+    MonotonicTime answered_at;
   };
 
   bool CanAsk(MonotonicTime now, const Leader& leader) const;

@@ -10,6 +10,7 @@
 #include "broker/queue/leader/led_queue.h"
 #include "broker/queue/service/author.h"
 #include "broker/queue/service/peer_calls.h"
+#include "broker/queue/service/settlements.h"
 #include "broker/replica/driver/read_window.h"
 #include "broker/service/append.h"
 #include "broker/service/produce/leader_append.h"
@@ -19,6 +20,9 @@ namespace {
 
 // How long a coordinator tries to append, and a dead letter waits for its replicas.
 constexpr Duration kQueueWriteTimeMax = std::chrono::seconds(10);
+constexpr Duration kHandoverLookInterval = std::chrono::milliseconds(5);
+// A list of queues doesn't wait long for a broker that hangs.
+constexpr Duration kListWorkersTime = std::chrono::seconds(1);
 // Of all shards together.
 constexpr int64_t kQueueWindowBytesMax = 256 << 20;
 
@@ -69,15 +73,47 @@ QueueManager::QueueManager(const ServiceContext* context, const std::vector<Exec
   }
 }
 
-void QueueManager::Stop() {
+void QueueManager::Start() {
   for (Shard& shard : shards_) {
-    shard.home->executor->Post([self = shared_from_this(), &shard] {
+    context_->metadata->Subscribe(
+        shard.home->executor, [weak = weak_from_this(), &shard](
+                                  const metadata::ImageRef& current,
+                                  const std::shared_ptr<const metadata::MetadataDelta>& delta) {
+          const auto self = weak.lock();
+          if (self == nullptr || shard.is_stopped || delta->topics_updated.empty()) return;
+          shard.home->recent_leaders.Add(shard.home->clock->Now(), current);
+          for (const auto& [name, queue] : shard.queues) queue->FollowMetadata();
+        });
+  }
+}
+
+void QueueManager::Stop(Task done) {
+  const auto join =
+      Join<bool>::Of(shards_.size(), true, [done = std::move(done)](bool) mutable { done(); });
+  for (Shard& shard : shards_) {
+    shard.home->executor->Post([self = shared_from_this(), &shard, join] {
       shard.is_stopped = true;
       for (const auto& [name, queue] : std::exchange(shard.queues, {})) {
-        queue->Close(CoordinatorStops());
+        queue->HandOver(CoordinatorStops());
       }
+      // After the tasks that send the last writes.
+      shard.home->executor->Post([self, &shard, join] {
+        self->AwaitHandovers(shard, shard.home->clock->Now() + kLockHandoverTime,
+                             [join] { join->Add([](bool&) {}); });
+      });
     });
   }
+}
+
+void QueueManager::AwaitHandovers(Shard& shard, MonotonicTime until, Task done) {
+  QueueHome& home = *shard.home;
+  const MonotonicTime now = home.clock->Now();
+  home.has_ended = home.handovers == 0 || now >= until;
+  if (home.has_ended) return done();
+  home.executor->PostAt(now + kHandoverLookInterval, [self = shared_from_this(), &shard, until,
+                                                      then = std::move(done)]() mutable {
+    self->AwaitHandovers(shard, until, std::move(then));
+  });
 }
 
 Holder QueueManager::NewHolder() {
@@ -143,15 +179,16 @@ void QueueManager::Store(BrokerId broker, StoreQueueCommand command,
 void QueueManager::AcquireRemotely(BrokerId leader, AcquireRequest request,
                                    const std::shared_ptr<CallCancellation>& cancellation,
                                    Reply<AcquireAnswer> reply) {
-  auto returning = [this, leader, request,
+  auto returning = [this, request,
                     reply = std::move(reply)](absl::StatusOr<AcquireAnswer> answer) mutable {
     if (!answer.ok() && request.records_max > 0 &&
         OutcomeOf(answer.status()) == Outcome::kUnknown && !context_->activity->stopping) {
-      SettleRequest all = {.queue = request.queue};
+      Settlements all;
       for (const TopicPartitionId& id : request.partitions) {
-        all.ranges.push_back({id, Offset(0), Offset(INT64_MAX), request.holder, Verdict::kReturn});
+        all.push_back(SettledRange{id, Offset(0), kEndOfOffsets, request.holder, Verdict::kReturn});
       }
-      Settle(leader, std::move(all), [](const auto&) {});
+      SettleAtLeaders(context_, BrokerItself(), request.queue, std::move(all), Outcomes::kIgnored,
+                      [](const auto&) {});
     }
     reply(std::move(answer));
   };
@@ -224,6 +261,14 @@ void QueueManager::Inspect(BrokerId broker, std::vector<QueueInspection> inspect
       queue == nullptr ? add(CoordinatorStops()) : queue->Inspect(asked, add);
     });
   }
+}
+
+void QueueManager::ListWorkers(BrokerId broker, WorkersQuestion question,
+                               Reply<std::vector<QueueWorkers>> reply) {
+  if (!router().IsRemote(broker)) return reply(workers_.Answer(question, context_->clock->Now()));
+  const auto fits = HasEntries(question.queues.size());
+  kListQueueWorkersCall.Send(router(), broker, std::move(question), kListWorkersTime, fits,
+                             std::move(reply));
 }
 
 // ---- QueueSeams ----

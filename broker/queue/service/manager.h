@@ -10,6 +10,7 @@
 #include "base/mutex.h"
 #include "broker/queue/commands.h"
 #include "broker/queue/leader/seams.h"
+#include "broker/queue/service/worker_list.h"
 #include "broker/service/service_context.h"
 
 namespace catamaran::broker {
@@ -24,8 +25,10 @@ class QueueManager final : private QueueSeams, public std::enable_shared_from_th
   QueueManager(const ServiceContext* context, const std::vector<Executor*>& shards,
                std::shared_ptr<GroupCoordinators> coordinators, Random random);
 
-  // Fails all pending and later requests with kShuttingDown.
-  void Stop();
+  void Start();
+  // Fails all pending and later requests with kShuttingDown. Calls `done` on any thread, once the
+  // locks are stored for the next leaders, or after kLockHandoverTime.
+  void Stop(Task done);
 
   Holder NewHolder();
   void CheckInvariants() const;  // only while no shard runs
@@ -39,8 +42,11 @@ class QueueManager final : private QueueSeams, public std::enable_shared_from_th
   void Settle(BrokerId broker, SettleRequest request, Reply<std::vector<absl::Status>> reply);
   void Inspect(BrokerId broker, std::vector<QueueInspection> inspections,
                Reply<QueueReports> reply);
+  void ListWorkers(BrokerId broker, WorkersQuestion question,
+                   Reply<std::vector<QueueWorkers>> reply);
 
   void Leave(std::string queue, Holder holder, Verdict verdict);
+  WorkerList& workers() { return workers_; }
 
  private:
   // Only the executor in `home` uses the other members.
@@ -54,6 +60,7 @@ class QueueManager final : private QueueSeams, public std::enable_shared_from_th
   void AcquireRemotely(BrokerId leader, AcquireRequest request,
                        const std::shared_ptr<CallCancellation>& cancellation,
                        Reply<AcquireAnswer> reply);
+  void AwaitHandovers(Shard& shard, MonotonicTime until, Task done);
   Shard& ShardOf(const std::string& queue);
   // Calls `work` on the queue's shard, with null if the broker is stopping.
   void WithQueue(std::string name, absl::AnyInvocable<void(LedQueue*)> work);
@@ -70,6 +77,7 @@ class QueueManager final : private QueueSeams, public std::enable_shared_from_th
   const ServiceContext* const context_;
   const std::shared_ptr<GroupCoordinators> coordinators_;
   std::vector<Shard> shards_;  // its size is fixed
+  WorkerList workers_{context_->self};
   Mutex mu_;
   Random random_ ABSL_GUARDED_BY(mu_);
 };

@@ -44,6 +44,7 @@ void MapLoad(FieldMap<internal::v1::StoreQueueRequest::Load> map, QueueLoad& loa
   map(load.partition_count, CATAMARAN_FIELD(partition_count));
   map(load.log_start, CATAMARAN_FIELD(log_start));
   map(load.start, CATAMARAN_FIELD(start));
+  map(load.awaits_handover, CATAMARAN_FIELD(awaits_handover));
   map.Require(load.session != 0 && load.leader_epoch.value() >= 0 &&
               load.partition_count > load.partition.partition.value() &&
               load.log_start >= Offset(0) && load.start >= Offset(0));
@@ -96,7 +97,7 @@ void MapSettled(FieldMap<internal::v1::SettleRecordsRequest::Range> map, Settled
   map(range.duration, CATAMARAN_FIELD(duration_ms));
   map(range.reason, CATAMARAN_FIELD(reason));
   map.Require(range.first >= Offset(0) && range.first < range.end &&
-              range.verdict >= Verdict::kAccept && range.verdict <= Verdict::kReturn &&
+              range.verdict >= Verdict::kAccept && range.verdict <= Verdict::kLinger &&
               range.duration <= kQueueDurationMax && range.reason.size() <= kDeathReasonBytesMax);
 }
 
@@ -122,6 +123,18 @@ void MapReport(FieldMap<internal::v1::InspectQueuesResponse::Report> map,
   MapQueueCounts(map, report->counts);
   map(report->redriven, CATAMARAN_FIELD(redriven));
   map(report->dead_letter_error, CATAMARAN_FIELD(dead_letter_error), MapError);
+  if (report->counts.behind_transactions > 0) {
+    map(report->unstable_producer, CATAMARAN_FIELD(unstable_producer));
+    map(report->unstable_age_ms, CATAMARAN_FIELD(unstable_age_ms));
+  }
+  if (map.reads() || !report->limit.ok()) map(report->limit, CATAMARAN_FIELD(limit), MapError);
+}
+
+void MapWorkers(FieldMap<internal::v1::ListQueueWorkersResponse::Queue> map,
+                QueueWorkers& workers) {
+  map(workers.streams, CATAMARAN_FIELD(streams));
+  map(workers.pullers, CATAMARAN_FIELD(pullers));
+  map(workers.listed, CATAMARAN_FIELD(listed), MapQueueWorker);
 }
 
 }  // namespace
@@ -136,6 +149,14 @@ void MapQueueRecord(FieldMap<v1::StoredRecord> map, QueueRecord& record) {
     entry(header.first, CATAMARAN_FIELD(key));
     entry(header.second, CATAMARAN_FIELD(value));
   });
+}
+
+void MapQueueWorker(FieldMap<v1::QueueWorker> map, QueueWorker& worker) {
+  map(worker.client_id, CATAMARAN_FIELD(client_id));
+  map(worker.client_host, CATAMARAN_FIELD(client_host));
+  map(worker.broker, CATAMARAN_FIELD(broker_id));
+  map(worker.pulls, CATAMARAN_FIELD(pulls));
+  map(worker.unsettled, CATAMARAN_FIELD(unsettled));
 }
 
 constinit const decltype(kStoreQueueCall) kStoreQueueCall = {
@@ -188,5 +209,13 @@ constinit const decltype(kInspectQueuesCall) kInspectQueuesCall = {
     Method::kInspectQueues,
     [](auto map, auto& all) { map(all, CATAMARAN_FIELD(inspections), MapInspection); },
     [](auto map, QueueReports& reports) { map(reports, CATAMARAN_FIELD(reports), MapReport); }};
+
+constinit const decltype(kListQueueWorkersCall) kListQueueWorkersCall = {
+    Method::kListQueueWorkers,
+    [](auto map, WorkersQuestion& question) {
+      map(question.queues, CATAMARAN_FIELD(queues));
+      map(question.lists, CATAMARAN_FIELD(lists));
+    },
+    [](auto map, auto& all) { map(all, CATAMARAN_FIELD(queues), MapWorkers); }};
 
 }  // namespace catamaran::broker

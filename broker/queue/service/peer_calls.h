@@ -21,9 +21,13 @@ extern const PeerCall<SettleRequest, internal::v1::SettleRecordsRequest, std::ve
 extern const PeerCall<std::vector<QueueInspection>, internal::v1::InspectQueuesRequest,
                       QueueReports, internal::v1::InspectQueuesResponse>
     kInspectQueuesCall;
+extern const PeerCall<WorkersQuestion, internal::v1::ListQueueWorkersRequest,
+                      std::vector<QueueWorkers>, internal::v1::ListQueueWorkersResponse>
+    kListQueueWorkersCall;
 
 // Maps all fields but the delivery count. Workers get the same message.
 void MapQueueRecord(FieldMap<v1::StoredRecord> map, QueueRecord& record);
+void MapQueueWorker(FieldMap<v1::QueueWorker> map, QueueWorker& worker);
 
 // Maps the counts, for any message type that has these fields.
 template <class Message>
@@ -35,6 +39,10 @@ void MapQueueCounts(FieldMap<Message> map, QueueCounts& counts) {
   map(counts.dead, CATAMARAN_FIELD(dead));
   map(counts.deleted, CATAMARAN_FIELD(deleted));
   map(counts.oldest_age_ms, CATAMARAN_FIELD(oldest_age_ms));
+  map(counts.behind_transactions, CATAMARAN_FIELD(behind_transactions));
+  map(counts.accepted_last_minute, CATAMARAN_FIELD(accepted_last_minute));
+  map(counts.failed_last_minute, CATAMARAN_FIELD(failed_last_minute));
+  map(counts.died_last_minute, CATAMARAN_FIELD(died_last_minute));
 }
 
 }  // namespace catamaran::broker

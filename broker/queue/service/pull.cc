@@ -6,6 +6,8 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/queue/service/acquirer.h"
+#include "broker/queue/service/queues.h"
+#include "broker/queue/service/worker_list.h"
 #include "broker/service/invalid_field.h"
 
 namespace catamaran::broker {
@@ -50,6 +52,7 @@ class PullCall final : public Acquirer {
     const MonotonicTime now = context_->clock->Now();
     waits_until_ = now + std::chrono::milliseconds(request.wait_ms);
     retries_until_ = now + kPullRetryTime;
+    context_->queues->workers().AddPull(queue(), caller_, now, waits_until_ - now);
     return absl::OkStatus();
   }
 

@@ -7,6 +7,7 @@
 #include "base/join.h"
 #include "base/text.h"
 #include "broker/queue/service/manager.h"
+#include "broker/queue/service/settlements.h"
 #include "broker/service/access.h"
 
 namespace catamaran::broker {
@@ -71,26 +72,28 @@ void Queues::Acquire(const CallContext& call, BrokerId leader, AcquireRequest re
   request.bytes_max = std::min(request.bytes_max,
                                static_cast<int64_t>(context_->limits.request_bytes_max * 15 / 16));
   Reply<AcquireAnswer> checked =
-      [this, leader, caller = call.caller, queue = request.queue, holder = request.holder,
+      [this, caller = call.caller, queue = request.queue, holder = request.holder,
        errors = std::move(refused),
        done = std::move(reply)](absl::StatusOr<AcquireAnswer> answer) mutable {
         if (!answer.ok()) return done(answer.status());
         // The caller can have lost a right while it waited.
         ReadRights still(*context_, caller);
-        SettleRequest withheld = {.queue = queue};
+        Settlements withheld;
         for (AcquiredPartition& part : answer->partitions) {
           if (!part.status.ok()) continue;
           absl::Status allowed = Authorize(caller, queue);
           allowed.Update(still.Of(part.partition.topic));
           if (allowed.ok()) continue;
           for (const AcquiredRange& range : part.ranges) {
-            withheld.ranges.push_back(
-                {part.partition, range.first, range.end, holder, Verdict::kReturn});
+            withheld.push_back(
+                SettledRange{part.partition, range.first, range.end, holder, Verdict::kReturn});
           }
           part = {.partition = part.partition, .status = allowed};
         }
-        if (!withheld.ranges.empty())
-          manager_->Settle(leader, std::move(withheld), [](const auto&) {});
+        if (!withheld.empty()) {
+          SettleAtLeaders(context_, BrokerItself(), queue, std::move(withheld), Outcomes::kIgnored,
+                          [](const auto&) {});
+        }
         for (AcquiredPartition& error : errors) answer->partitions.push_back(std::move(error));
         done(std::move(answer));
       };
@@ -128,6 +131,27 @@ void Queues::Settle(const CallContext& call, BrokerId leader, SettleRequest requ
 
 void Queues::Leave(std::string queue, Holder holder, Verdict verdict) {
   manager_->Leave(std::move(queue), holder, verdict);
+}
+
+WorkerList& Queues::workers() { return manager_->workers(); }
+
+void Queues::ListWorkers(const WorkersQuestion& question,
+                         absl::AnyInvocable<void(std::vector<QueueWorkers>)> reply) {
+  using Answer = std::vector<QueueWorkers>;
+  const metadata::ImageRef image = context_->metadata->image();
+  if (image->feature_level() < metadata::kFeatureLevelOfLastingLocks) return reply({});
+  std::vector<BrokerId> brokers = context_->router.OtherBrokers(*image);
+  brokers.push_back(context_->self);
+  const auto join =
+      Join<Answer>::Of(brokers.size(), Answer(question.queues.size()), std::move(reply));
+  for (const BrokerId broker : brokers) {
+    manager_->ListWorkers(broker, question, [join](absl::StatusOr<Answer> answer) {
+      join->Add([&](Answer& all) {
+        if (!answer.ok()) all.clear();
+        for (size_t i = 0; i < all.size(); ++i) AddWorkers(std::move((*answer)[i]), &all[i]);
+      });
+    });
+  }
 }
 
 void Queues::Inspect(std::vector<QueueInspection> inspections,

@@ -11,6 +11,7 @@
 namespace catamaran::broker {
 
 class QueueManager;
+class WorkerList;
 
 // Returns kUnsupportedVersion if the cluster's feature level is too low for queues.
 absl::Status CheckQueuesAvailable(const ServiceContext& context);
@@ -41,6 +42,11 @@ class Queues {
   // Asks each partition's leader, with one call for up to 1,000 partitions. Checks no rights.
   void Inspect(std::vector<QueueInspection> inspections,
                absl::AnyInvocable<void(QueueReports)> reply);
+
+  WorkerList& workers();  // of this broker
+  // Asks all brokers. Checks no rights. The answer is empty if one of them can't tell.
+  void ListWorkers(const WorkersQuestion& question,
+                   absl::AnyInvocable<void(std::vector<QueueWorkers>)> reply);
 
   void CheckInvariants() const;  // only while no shard runs
 

@@ -6,8 +6,11 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/queue/service/queues.h"
 #include "broker/routing/router.h"
 #include "broker/service/invalid_field.h"
+#include "broker/service/streams/held_rights.h"
+#include "metadata/image/group_config.h"
 
 namespace catamaran::broker {
 namespace {
@@ -110,7 +113,34 @@ absl::Status ReceiveSession::Begin(const worker::Open& open) {
   }
   processing_timeout_ =
       timeout_ms == 0 ? kProcessingTimeoutDefault : std::chrono::milliseconds(timeout_ms);
+  resumes_ = open.resumes;
+  CATAMARAN_RETURN_IF_ERROR(open.held.status());
+  CATAMARAN_RETURN_IF_ERROR(Resume(*open.held));
+  presence_ = context_->queues->workers().AddStream(queue(), caller_, context_->clock->Now());
   phase_ = Phase::kServing;
+  return absl::OkStatus();
+}
+
+absl::Status ReceiveSession::Resume(const std::vector<worker::Held>& deliveries) {
+  if (deliveries.empty()) return absl::OkStatus();
+  const MonotonicTime now = context_->clock->Now();
+  const metadata::ImageRef image = context_->metadata->image();
+  const Duration lock =
+      metadata::EffectiveQueueConfig(image->configs().OfGroup(queue()).values).lock_duration;
+  HeldDeliveries resumed;
+  for (const worker::Held& held : deliveries) {
+    CATAMARAN_ASSIGN_OR_RETURN(const Receipt receipt, Receipt::Parse(queue(), held.receipt));
+    if (held.held_ms < 0) return InvalidField("held_ms", "must not be negative.");
+    // The broker renews in its own name. Only a topic that was deleted, or is new, isn't checked.
+    if (const metadata::TopicRef topic = image->FindTopic(receipt.partition.topic)) {
+      CATAMARAN_RETURN_IF_ERROR(
+          CheckStillAllowed(*context_, caller_, Operation::kRead, TopicNamed(topic->name)));
+    }
+    const std::chrono::milliseconds used(
+        std::min<int64_t>(held.held_ms, processing_timeout_ / std::chrono::milliseconds(1)));
+    resumed.Resume(now, receipt, lock, now + (processing_timeout_ - used));
+  }
+  held_ = std::move(resumed);
   return absl::OkStatus();
 }
 
@@ -168,10 +198,12 @@ MonotonicTime ReceiveSession::Advance(MonotonicTime now) {
 }
 
 void ReceiveSession::Serve(MonotonicTime now) {
+  presence_->store(held_.size(), std::memory_order_relaxed);
+  if (now >= held_.renew_at()) Renew(now);
   if (now >= alive_at_) is_cut_off_ = context_->is_cut_off();
   const bool has_room = unsent_bytes_ < buffer_.bytes() && now >= held_.alone_until();
   // Short waits show whether the leaders still answer a broker that is cut off.
-  Ask(now, {.records = has_room ? std::max(credit_ - held_.size(), 0) : 0,
+  Ask(now, {.records = has_room ? std::max(credit_ - held_.used_credit(), 0) : 0,
             .wait = is_cut_off_ ? kAcquireProbeWait : kReceiveWait});
   if (!failure().ok()) return End(failure(), kReceiveEndTime);
   if (routes() == nullptr) return;
@@ -182,17 +214,43 @@ void ReceiveSession::Serve(MonotonicTime now) {
         kReceiveHandOverTime);
   }
   if (now >= alive_at_ || alive_at_ == kNever) SendAlive(now);
-  if (now >= held_.renew_at()) SettleForWorker(held_.TakeRenewals(now));
   if (open_messages_ < kStreamRequestsMax && open_settlements_ < kSettlementsPerRequestMax &&
       std::exchange(wants_message_, false)) {
     writer_->ReadMore();
   }
 }
 
+void ReceiveSession::Renew(MonotonicTime now) {
+  const Settlements renewals = held_.TakeRenewals(now, /*probes=*/resumes_);
+  SettleForWorker(renewals, Outcomes::kExact,
+                  [this, renewals](const auto& outcomes) { OnRenewed(renewals, outcomes); });
+}
+
+void ReceiveSession::OnRenewed(const Settlements& renewals,
+                               const std::vector<absl::Status>& outcomes) {
+  worker::Lost lost;
+  size_t bytes = kEventOverheadBytes;
+  bool has_failures = false;
+  for (size_t i = 0; i < outcomes.size(); ++i) {
+    if (outcomes[i].ok()) continue;
+    const Reason reason = ReasonOf(outcomes[i]);
+    const Receipt receipt = Receipt::OfFirst(*renewals[i]);
+    // A broker that is cut off can miss a new topic.
+    const bool is_gone = reason == Reason::kUnknownTopic && !context_->is_cut_off();
+    if (reason != Reason::kLockLost && !is_gone) {
+      has_failures = true;
+    } else if (held_.OnLost(receipt)) {
+      bytes += lost.receipts.emplace_back(receipt.Serialize(queue())).size();
+    }
+  }
+  held_.OnRenewed(context_->clock->Now(), has_failures);
+  if (resumes_ && !lost.receipts.empty()) Send(std::move(lost), bytes);
+}
+
 void ReceiveSession::SendAlive(MonotonicTime now) {
   alive_at_ = now + kReceiveAliveInterval;
   absl::Status delay = turns().Trouble(now - kLastingTrouble);
-  delay.Update(turns().Delay());
+  delay.Update(turns().LastingDelay(now, kLastingTrouble));
   if (routes() != nullptr) {
     delay.Update(routes()->leaderless);
     delay.Update(routes()->missing);
@@ -233,11 +291,17 @@ void ReceiveSession::End(const absl::Status& why, Duration patience) {
   if (phase_ >= Phase::kEnding) return;
   phase_ = Phase::kEnding;
   end_status_ = why;
+  presence_.reset();
   Close();
+  const bool lingers = resumes_ && context_->metadata->image()->feature_level() >=
+                                       metadata::kFeatureLevelOfLastingLocks;
   if (why.ok()) {
     SettleForWorker(held_.TakeAll(Verdict::kReturn));
   } else if (IsRetriable(ReasonOf(why))) {
-    SettleForWorker(held_.TakeRenewals(now));
+    const Duration to_move = resumes_ ? kReceiveHandOverTime + kResumeTime : Duration(0);
+    SettleForWorker(held_.TakeRenewals(now, /*probes=*/false, to_move));
+  } else if (absl::IsCancelled(why) && lingers) {
+    SettleForWorker(held_.TakeAll(Verdict::kLinger));
   } else {
     SettleForWorker(held_.TakeAll(Verdict::kRelease));
   }

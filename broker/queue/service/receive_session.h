@@ -7,6 +7,7 @@
 
 #include "broker/queue/service/acquirer.h"
 #include "broker/queue/service/held_deliveries.h"
+#include "broker/queue/service/worker_list.h"
 #include "broker/service/streams/stream.h"
 #include "broker/service/streams/stream_buffer.h"
 
@@ -39,13 +40,16 @@ class ReceiveSession final : public StreamSession<worker::Request>, public Acqui
 
   absl::Status Apply(const worker::Request& message);
   absl::Status Begin(const worker::Open& open);
+  absl::Status Resume(const std::vector<worker::Held>& deliveries);
   absl::Status SetCredit(const worker::Credit& credit);
   absl::Status Settle(const worker::Settle& settle);
 
   MonotonicTime Advance(MonotonicTime now) override;
   void Serve(MonotonicTime now);
+  void Renew(MonotonicTime now);
+  void OnRenewed(const Settlements& renewals, const std::vector<absl::Status>& outcomes);
   void SendAlive(MonotonicTime now);
-  bool HasRoomFor(size_t) const override { return held_.size() < credit_; }
+  bool HasRoomFor(size_t) const override { return held_.used_credit() < credit_; }
   void OnDelivery(MonotonicTime now, const Receipt& receipt, worker::Delivery delivery,
                   size_t bytes) override;
   void OnDeleted(worker::DeletedRecords deleted) override;
@@ -59,6 +63,8 @@ class ReceiveSession final : public StreamSession<worker::Request>, public Acqui
   std::shared_ptr<Writer> writer_;  // null in kEnded
   Phase phase_ = Phase::kNew;
   Duration processing_timeout_{0};
+  bool resumes_ = false;
+  WorkerList::Presence presence_;  // only in kServing
   int32_t credit_ = 1;
   HeldDeliveries held_;
   std::vector<worker::Delivery> deliveries_;  // collected during the current event

@@ -91,10 +91,10 @@ class SettleCall : public std::enable_shared_from_this<SettleCall> {
     bool was_sent = false;   // in this round
     bool is_merged = false;  // likewise
     bool goes_alone = false;
-    bool was_misrouted = false;
+    int64_t misroutes = 0;
   };
-  // For each range of a request, its first item.
-  using FirstItems = std::vector<size_t>;
+  // For each range of a request, its first item and the one after its last.
+  using ItemRanges = std::vector<std::pair<size_t, size_t>>;
 
   absl::StatusOr<BrokerId> FindLeader(TopicPartitionId id) const {
     CATAMARAN_ASSIGN_OR_RETURN(const CatalogTopicRef topic,
@@ -105,7 +105,7 @@ class SettleCall : public std::enable_shared_from_this<SettleCall> {
   bool Continues(const Item& before, const Item& item) const {
     const SettledRange& a = before.range;
     const SettledRange& b = item.range;
-    const bool is_repeatable = b.verdict == Verdict::kAccept || b.verdict == Verdict::kReject;
+    const bool is_repeatable = b.verdict != Verdict::kRelease && b.verdict != Verdict::kReturn;
     return (is_repeatable || outcomes_ == Outcomes::kIgnored) && !before.goes_alone &&
            !item.goes_alone && a.partition == b.partition && a.holder == b.holder &&
            a.end == b.first && a.verdict == b.verdict && a.duration == b.duration &&
@@ -113,7 +113,7 @@ class SettleCall : public std::enable_shared_from_this<SettleCall> {
   }
 
   void BeginRound() {
-    std::map<BrokerId, std::pair<std::vector<SettledRange>, FirstItems>> requests;
+    std::map<BrokerId, std::pair<std::vector<SettledRange>, ItemRanges>> requests;
     absl::StatusOr<BrokerId> leader;
     for (size_t i = 0; i < items_.size(); ++i) {
       Item& item = items_[i];
@@ -123,14 +123,15 @@ class SettleCall : public std::enable_shared_from_this<SettleCall> {
       statuses_[item.index] = leader.status();
       item.was_sent = leader.ok();
       if (!item.was_sent) continue;
-      auto& [ranges, first_items] = requests[*leader];
+      auto& [ranges, items] = requests[*leader];
       item.is_merged = i > 0 && Continues(items_[i - 1], item);
       if (item.is_merged) {
         items_[i - 1].is_merged = true;
         ranges.back().end = item.range.end;
+        items.back().second = i + 1;
       } else {
         ranges.push_back(item.range);
-        first_items.push_back(i);
+        items.emplace_back(i, i + 1);
       }
     }
     unanswered_ = requests.size() + 1;
@@ -140,17 +141,13 @@ class SettleCall : public std::enable_shared_from_this<SettleCall> {
     if (--unanswered_ == 0) EndRound();
   }
 
-  void Send(BrokerId leader, std::vector<SettledRange> ranges, FirstItems first_items) {
-    std::vector<size_t> sizes;
-    for (const SettledRange& range : ranges) {
-      sizes.push_back(static_cast<size_t>(range.end - range.first));
-    }
+  void Send(BrokerId leader, std::vector<SettledRange> ranges, ItemRanges items) {
     context_->queues->Settle(
         call_, leader, {.queue = queue_, .ranges = std::move(ranges), .is_repeatable = true},
-        [self = shared_from_this(), firsts = std::move(first_items),
-         sizes = std::move(sizes)](absl::StatusOr<std::vector<absl::Status>> answer) {
-          for (size_t range = 0; range < firsts.size(); ++range) {
-            for (size_t i = firsts[range]; i < firsts[range] + sizes[range]; ++i) {
+        [self = shared_from_this(),
+         sent = std::move(items)](absl::StatusOr<std::vector<absl::Status>> answer) {
+          for (size_t range = 0; range < sent.size(); ++range) {
+            for (size_t i = sent[range].first; i < sent[range].second; ++i) {
               self->statuses_[self->items_[i].index] =
                   answer.ok() ? answer->at(range) : answer.status();
             }
@@ -170,7 +167,9 @@ class SettleCall : public std::enable_shared_from_this<SettleCall> {
         item.goes_alone = item.is_merged && outcomes_ == Outcomes::kExact;
         if (item.goes_alone) again.push_back(std::move(item));
       } else if (IsMisrouted(status)) {
-        if (!std::exchange(item.was_misrouted, true) && !context_->activity->stopping) {
+        const bool is_patient = outcomes_ == Outcomes::kIgnored && !absl::IsNotFound(status);
+        const int64_t retries = is_patient ? kLockHandoverTime / kRouteAgainAfter : 1;
+        if (item.misroutes++ < retries && !context_->activity->stopping) {
           pauses = true;
           lacks_metadata |= !item.was_sent && absl::IsNotFound(status);
           again.push_back(std::move(item));

@@ -26,7 +26,8 @@ enum class Outcomes : uint8_t {
 };
 
 // Calls `done` once, on any thread, with a status for each settlement. A settlement that went to
-// the wrong broker is retried once. `context` must outlive the call.
+// the wrong broker is retried once; with kIgnored, for about kLockHandoverTime, since nobody else
+// would. `context` must outlive the call.
 void SettleAtLeaders(const ServiceContext* context, Caller caller, std::string queue,
                      Settlements settlements, Outcomes outcomes,
                      absl::AnyInvocable<void(std::vector<absl::Status>)> done);

@@ -40,9 +40,10 @@ void QueueWatch::Inspect(std::vector<Sample> found) {
       {.caller = BrokerItself()}, std::move(after), kWatchedAtOnceMax, /*inspects=*/true,
       [self = shared_from_this(), found = std::move(found)](const QueueListing& listing) mutable {
         for (const InspectedQueue& queue : listing.queues) {
-          const QueueTotals totals = TotalsOf(queue);
+          QueueTotals totals = TotalsOf(queue);
+          if (totals.workers) *totals.workers += queue.description.outline.member_count;
           found.push_back({queue.description.outline.name, totals.counts, totals.error.ok(),
-                           totals.dead_letter_error});
+                           totals.dead_letter_error, totals.workers, std::move(totals.held_up)});
         }
         if (listing.has_more) return self->Inspect(std::move(found));
         {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,8 +21,10 @@ class QueueWatch : public std::enable_shared_from_this<QueueWatch> {
   struct Sample {
     std::string queue;
     QueueCounts counts;
-    bool is_whole = true;            // every partition has answered
-    absl::Status dead_letter_error;  // from any one partition
+    bool is_whole = true;                 // every partition has answered
+    absl::Status dead_letter_error;       // from any one partition
+    std::optional<int32_t> workers = {};  // with Kafka's members. Absent: not known
+    std::string held_up = {};             // catamaran.v1.QueueSummary.held_up
   };
 
   // `context` and `executor` must outlive the watch. Its timer runs on `executor`.

@@ -59,11 +59,17 @@ struct PullAnswer {
 struct Credit {
   int32_t records = 0;
 };
+struct Held {
+  std::string receipt;
+  int64_t held_ms = 0;
+};
 struct Open {
   std::string queue;
   std::vector<std::string> topics;
   std::optional<Credit> credit;
   int64_t processing_timeout_ms = 0;
+  bool resumes = false;
+  absl::StatusOr<std::vector<Held>> held = std::vector<Held>();  // an error if there are too many
 };
 struct Settle {
   int64_t settle_id = 0;
@@ -80,6 +86,9 @@ struct Settled {
   int64_t settle_id = 0;
   std::vector<absl::Status> outcomes;  // one for each settlement
 };
-using Event = std::variant<Alive, std::vector<Delivery>, Settled, DeletedRecords>;
+struct Lost {
+  std::vector<std::string> receipts;
+};
+using Event = std::variant<Alive, std::vector<Delivery>, Settled, DeletedRecords, Lost>;
 
 }  // namespace catamaran::broker::worker

@@ -60,6 +60,16 @@ class LedQueueTest : public ImageTest, public QueueSeams {
     queue_ = NewLeader(2);
   }
 
+  // Broker 2 leads from now on, and broker 1 runs on. Returns the old leader, which isn't told.
+  std::shared_ptr<LedQueue> MoveLeader() {
+    const metadata::ImageRef before = image_;
+    Drain(1, true);
+    const std::shared_ptr<LedQueue> old = std::exchange(queue_, NewLeader(2));
+    home_->recent_leaders.Add(Now().mono, before);
+    home_->recent_leaders.Add(Now().mono, image_);
+    return old;
+  }
+
   // One batch with a record for each key.
   void Write(const std::vector<std::string>& keys, BatchBuilderOptions options = {}) {
     BatchBuilder builder(options);
@@ -138,7 +148,11 @@ class LedQueueTest : public ImageTest, public QueueSeams {
     if (metadata::TopicRef topic = image_->FindTopic(id.topic)) return topic;
     return MakeError(Reason::kUnknownTopic, "It's gone.");
   }
-  PartitionView View() const { return {start_, end_, end_, end_}; }
+  PartitionView View() const {
+    PartitionView view = {start_, open_at_.value_or(end_), end_, end_};
+    if (open_at_.has_value()) view.unstable_producer = ProducerId(7);
+    return view;
+  }
   void FireWatch() {
     if (const auto watch = std::exchange(watch_, nullptr)) watch->OnFired();
     world_.RunFor(std::chrono::milliseconds(1));
@@ -156,6 +170,7 @@ class LedQueueTest : public ImageTest, public QueueSeams {
     }
     for (auto it = batches_.upper_bound(command.offset);
          it != batches_.end() && outcome.data.bytes < command.bytes_max; ++it) {
+      if (command.read_committed && it->first > View().last_stable) break;
       outcome.data.batches_runs.push_back(it->second);
       outcome.data.bytes += it->second.size();
       outcome.data.next_offset = it->first;
@@ -167,6 +182,7 @@ class LedQueueTest : public ImageTest, public QueueSeams {
     command.reply(OffsetAnswer{View(), std::nullopt, {command.end_of, cut_at_.value_or(end_)}});
   }
   void AskCoordinator(StoreQueueCommand command) override {
+    if (is_coordinator_silent_) return;
     if (!has_coordinator_) return command.reply(MakeError(Reason::kLeaderUnknown, "It's away."));
     absl::StatusOr<StoreQueueAnswer> answer = keeper_.Decide(command, Now());
     if (answer.ok()) answer->is_over_memory_limit = is_over_memory_limit_;
@@ -188,13 +204,15 @@ class LedQueueTest : public ImageTest, public QueueSeams {
   std::vector<GroupLogRecord> records_;
   QueueKeeper keeper_{128 << 20, &records_, *std::make_shared<BudgetBook>()};
   bool has_coordinator_ = true;
+  bool is_coordinator_silent_ = false;
   bool is_over_memory_limit_ = false;
   TopicPartitionId id_;
   std::map<Offset, Buffer> batches_;  // by their ends
   std::vector<storage::AbortedTransaction> aborted_;
   Offset start_{0};
   Offset end_{0};
-  std::optional<Offset> cut_at_;  // where the records of a later epoch begin
+  std::optional<Offset> cut_at_;   // where the records of a later epoch begin
+  std::optional<Offset> open_at_;  // the first record of an open transaction
   std::shared_ptr<BoundsWatch> watch_;
   std::map<Offset, absl::Status> read_errors_;
   int reads_ = 0;

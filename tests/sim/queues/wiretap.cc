@@ -164,6 +164,11 @@ ServerTap::OnAnswer Wiretap::OnStore(std::string_view bytes) {
       int32_t& epoch = loaded_epochs_[IdOf(request.loads(i).place())];
       epoch = std::max(epoch, request.loads(i).leader_epoch());
       if (response.loaded(i).quiet_ms() > 0) chronicle_.Count("leader waited out a lease");
+      for (const auto& page : response.loaded(i).pages()) {
+        for (const auto& run : page.runs()) {
+          if (run.holder() != 0) chronicle_.Count("locks handed over");
+        }
+      }
     }
   };
 }

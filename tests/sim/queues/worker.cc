@@ -1,6 +1,7 @@
 #include "tests/sim/queues/worker.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -42,7 +43,7 @@ class NativeWorker : public Worker, public SimClient {
   void Take(const v1::Delivery& delivery) {
     const Job* const job = chronicle_.JobOf(delivery.record().value());
     if (job == nullptr) return;
-    ++unsettled_;
+    unsettled_.emplace(delivery.receipt(), Now());
     Work(*job, delivery.receipt());
   }
 
@@ -62,7 +63,7 @@ class NativeWorker : public Worker, public SimClient {
   void Crash() {
     chronicle_.Count("worker crashed");
     ++life_;
-    unsettled_ = 0;
+    unsettled_.clear();
   }
 
   // Unless it crashes before.
@@ -89,7 +90,7 @@ class NativeWorker : public Worker, public SimClient {
 
   Chronicle& chronicle_;
   std::string broker_ = AnyBroker();
-  int64_t unsettled_ = 0;
+  std::map<std::string, MonotonicTime> unsettled_;  // by receipt: when it came
 
  private:
   void Work(const Job& job, const std::string& receipt) {
@@ -97,7 +98,7 @@ class NativeWorker : public Worker, public SimClient {
     After(decision.after, [this, &job, receipt, decision] {
       Settle(job, receipt, decision);
       if (decision.verdict == kExtend) return Work(job, receipt);
-      --unsettled_;
+      unsettled_.erase(receipt);
       if (!Troubles(20)) return;
       After(AnyPause(4'000), [this, &job, receipt] {
         chronicle_.Count("old receipt");
@@ -145,7 +146,7 @@ class PullWorker final : public NativeWorker {
   void Pull() {
     if (Troubles(60)) Crash();
     const int32_t credit = AnyCredit();
-    if (!chronicle_.has_queue || unsettled_ >= credit) return PullLater();
+    if (!chronicle_.has_queue || std::ssize(unsettled_) >= credit) return PullLater();
     if (random_.OneIn(5)) broker_ = AnyBroker();
     v1::PullRequest request;
     NameQueue(&request);
@@ -208,6 +209,14 @@ class StreamWorker final : public NativeWorker {
     request.mutable_open()->mutable_credit()->set_records(AnyCredit());
     const int64_t lock_ms = chronicle_.plan.lock / milliseconds(1);
     request.mutable_open()->set_processing_timeout_ms(random_.Between(lock_ms, 3 * lock_ms));
+    request.mutable_open()->set_resumes(!random_.OneIn(3));
+    for (const auto& [receipt, since] : unsettled_) {
+      if (!request.open().resumes()) break;
+      chronicle_.Count("delivery resumed");
+      v1::ReceiveRequest::Held* const held = request.mutable_open()->add_held();
+      held->set_receipt(receipt);
+      held->set_held_ms((Now() - since) / milliseconds(1));
+    }
     Write(FrameKind::kMessage, request.SerializeAsString());
   }
 
@@ -246,6 +255,7 @@ class StreamWorker final : public NativeWorker {
     }
     const auto response = ParseOrDie<v1::ReceiveResponse>(frame.payload);
     for (const v1::Delivery& delivery : response.deliveries().deliveries()) Take(delivery);
+    if (response.has_lost()) chronicle_.Count("worker told of a lost lock");
     if (const auto answered = unanswered_.extract(response.settled().settle_id())) {
       OnSettled(answered.mapped(), response.settled().failures());
     }

@@ -60,6 +60,7 @@ struct StreamWorker {
       all.insert(all.end(), deliveries.begin(), deliveries.end());
       if (response.has_settled()) settled.push_back(TextOf(response.settled().failures()));
       deleted += response.deleted().records();
+      lost.insert(lost.end(), response.lost().receipts().begin(), response.lost().receipts().end());
     }
     return all;
   }
@@ -74,6 +75,7 @@ struct StreamWorker {
   std::shared_ptr<broker::StreamSession<v1::ReceiveRequest>> session = {};
   std::vector<std::string> settled = {};  // the failures of each answer
   int64_t deleted = 0;
+  std::vector<std::string> lost = {};
 };
 
 // The queue "q" has locks of 3 s and no backoff.
@@ -159,6 +161,13 @@ class WorkersFixture : public testing::Test {
     worker.session->OnMessage(request);
     Run(2);
     return worker;
+  }
+  // Of a worker that resumes, and has these deliveries.
+  static v1::ReceiveRequest::Open Holding(const Deliveries& held = {}) {
+    v1::ReceiveRequest::Open open;
+    open.set_resumes(true);
+    for (const v1::Delivery& delivery : held) open.add_held()->set_receipt(delivery.receipt());
+    return open;
   }
   static v1::PullRequest PullOf(int32_t records, int32_t wait_ms = 0) {
     v1::PullRequest request;

@@ -131,6 +131,102 @@ TEST_F(ReceiveTest, ReceiptsOfAStoppingBrokerAreValidOnAnotherStream) {
   EXPECT_THAT(second.settled, ElementsAre(""));
 }
 
+TEST_F(ReceiveTest, JobsKeepTheirLocksThroughARollingRestart) {
+  CreateQueue({1, 2, 3});
+  for (const int32_t partition : {0, 1, 2}) Produce(partition, 1);
+  StreamWorker worker = Open(2, 3, Holding());
+  const Deliveries held = worker.Read();
+  ASSERT_THAT(held, SizeIs(3));
+  for (const int id : {1, 2, 3}) {
+    const int next = id % 3 + 1;
+    worker.session->OnStopping();
+    worker = Open(next, 9, Holding(held));
+    At(id).StopCleanly([] {});
+    world_.RunUntil([&] { return At(id).state() == SimBroker::State::kDown; }, seconds(60));
+    Run(5);
+    At(id).Start([](const absl::Status& status) { EXPECT_TRUE(status.ok()) << status; });
+    Run(20);
+    Change(metadata::ElectLeadersCommand{});
+    Run(5);
+    EXPECT_EQ(Shape(worker.Read()), "") << "broker " << id;
+    EXPECT_THAT(worker.lost, IsEmpty());
+    EXPECT_EQ(worker.End(), "open");
+  }
+  EXPECT_EQ(Settle(2, Each(held, kExtend)), "");
+}
+
+TEST_F(ReceiveTest, AWorkerThatResumesKeepsItsLocksThroughABreak) {
+  CreateQueue({2});
+  Produce(0, 2);
+  StreamWorker first = Open(1, 2, Holding());
+  const Deliveries held = first.Read();
+  first.session->OnClosed();
+  Run(4);
+  StreamWorker second = Open(3, 1, Holding({held.at(0)}));
+  Run(30);
+  EXPECT_EQ(Shape(second.Read()), "1x2") << "what it resumes uses no credit";
+  second.session->OnReadsDone();
+  EXPECT_EQ(Shape(Pull(3, 9, 1'000)), "0x1 1x2");
+}
+
+TEST_F(ReceiveTest, ABreakThatIsNoticedLateCostsNoResumedLock) {
+  CreateQueue({2});
+  Change(metadata::UpdateConfigCommand{.set = {{"share.record.lock.duration.ms", "60000"}},
+                                       .group = "q"});
+  Produce(0, 1);
+  StreamWorker first = Open(1, 1, Holding());
+  StreamWorker second = Open(3, 1, Holding(first.Read()));
+  first.session->OnClosed();
+  Run(30);
+  EXPECT_EQ(Shape(second.Read()), "");
+  EXPECT_THAT(second.lost, IsEmpty());
+}
+
+TEST_F(ReceiveTest, OnlyAWorkerThatResumesIsToldOfLostLocksAndOnlyOnce) {
+  CreateQueue({2});
+  Produce(0, 3);
+  StreamWorker plain = Open(1, 1);
+  v1::ReceiveRequest::Open open = Holding();
+  open.set_processing_timeout_ms(5'000);
+  StreamWorker worker = Open(1, 2, open);
+  const Deliveries held = worker.Read();
+  SettlementList extension = Each({held.at(1)}, kExtend);
+  extension[0].set_duration_ms(60'000);
+  worker.Settle(extension);
+  EXPECT_EQ(Settle(1, Each(plain.Read(), kRelease)), "");
+  Run(20);
+  worker.Read();
+  plain.Read();
+  EXPECT_THAT(worker.lost, ElementsAre(held.at(0).receipt()));
+  EXPECT_THAT(plain.lost, IsEmpty());
+}
+
+TEST_F(ReceiveTest, AQueueListsTheWorkersOfAllBrokersAndSaysWhenItHasNone) {
+  CreateQueue({2});
+  const auto describe = [this] {
+    v1::DescribeQueueRequest request;
+    request.set_queue("q");
+    return Call(Api(2).queues, &broker::QueueApi::DescribeQueue, request).value();
+  };
+  Produce(0, 3);
+  StreamWorker busy = Open(1, 2);
+  StreamWorker idle = Open(3, 0);
+  for (const int broker : {1, 2}) Pull(broker, 1);
+  const v1::DescribeQueueResponse described = describe();
+  EXPECT_EQ(described.queue().worker_count(), 3);
+  EXPECT_EQ(described.queue().held_up(), "");
+  std::string listed;
+  for (const v1::QueueWorker& each : described.workers()) {
+    listed +=
+        Cat(each.broker_id(), each.pulls() ? " pulls; " : Cat(" has ", each.unsettled(), "; "));
+  }
+  EXPECT_EQ(listed, "1 has 2; 3 has 0; 1 pulls; ");
+  busy.session->OnReadsDone();
+  idle.session->OnClosed();
+  Run(70);
+  EXPECT_THAT(describe().queue().held_up(), HasSubstr("has no worker"));
+}
+
 TEST_F(ReceiveTest, AHalfCloseEndsWithAnErrorIfASettlementHasNoAnswer) {
   CreateQueue({2});
   Produce(0, 1);

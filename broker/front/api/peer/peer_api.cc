@@ -67,4 +67,11 @@ void PeerApi::InspectQueues(const CallContext& call, internal::v1::InspectQueues
                              std::bind_front(&QueueManager::Inspect, queues_, self_));
 }
 
+void PeerApi::ListQueueWorkers(const CallContext& call,
+                               internal::v1::ListQueueWorkersRequest request,
+                               Reply<internal::v1::ListQueueWorkersResponse> reply) {
+  kListQueueWorkersCall.Receive(call, std::move(request), std::move(reply),
+                                std::bind_front(&QueueManager::ListWorkers, queues_, self_));
+}
+
 }  // namespace catamaran::broker

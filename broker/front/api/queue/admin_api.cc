@@ -36,8 +36,9 @@ constexpr Duration kQueueListWait = std::chrono::seconds(10);
 template <class Request>
 absl::Status CheckQueueField(const Request& request) {
   if (IsPrintableName(request.queue())) return absl::OkStatus();
-  return InvalidField("queue", Cat("isn't a valid queue name. Use 1 to ", kGroupNameBytesMax,
-                                   " bytes without control characters."));
+  return InvalidField("queue", Cat("is \"", Shown(request.queue().substr(0, 100)),
+                                   "\", which isn't a valid queue name. Use 1 to ",
+                                   kGroupNameBytesMax, " bytes without control characters."));
 }
 
 template <class Request>
@@ -47,8 +48,9 @@ absl::Status CheckAdminRequest(const Request& request) {
 
 absl::Status CheckAdminRequest(const v1::CreateQueueRequest& request) {
   if (request.queue().size() > kNewQueueNameBytesMax || !CheckGroupName(request.queue()).ok()) {
-    return InvalidField("queue", Cat("isn't a valid queue name. Use 1 to ", kNewQueueNameBytesMax,
-                                     " letters, digits, '.', '_' and '-'."));
+    return InvalidField("queue", Cat("is \"", Shown(request.queue().substr(0, 100)),
+                                     "\", which isn't a valid queue name. Use 1 to ",
+                                     kNewQueueNameBytesMax, " letters, digits, '.', '_' and '-'."));
   }
   if (request.topics_size() < 1 || request.topics_size() > kNewQueueTopicsMax) {
     return InvalidField("topics", Cat("must have 1 to ", kNewQueueTopicsMax, " topics."));
@@ -121,6 +123,10 @@ void SetQueuePartition(const InspectedPartition& partition, v1::QueuePartition* 
   out->set_start_offset(report.start.value());
   out->set_end_offset(report.end.value());
   SetQueueCounts(report.counts, out->mutable_counts());
+  if (report.counts.behind_transactions > 0) {
+    out->mutable_open_transaction()->set_producer_id(report.unstable_producer.value());
+    out->mutable_open_transaction()->set_first_offset(report.end.value());
+  }
   if (!report.dead_letter_error.ok()) {
     ToProto(report.dead_letter_error, out->mutable_dead_letter_error());
   }
@@ -134,6 +140,8 @@ void SetQueueSummary(const ServiceContext& context, const Caller& caller,
   out->set_owner(Shown(outline.owner));
   const QueueTotals totals = TotalsOf(queue);
   SetQueueCounts(totals.counts, out->mutable_counts());
+  if (totals.workers.has_value()) out->set_worker_count(*totals.workers);
+  out->set_held_up(totals.held_up);
   if (!totals.error.ok()) ToProto(totals.error, out->mutable_error());
   const metadata::QueueConfig config = metadata::EffectiveQueueConfig(
       context.metadata->image()->configs().OfGroup(outline.name).values);
@@ -221,27 +229,35 @@ void ListQueuesHere(const ServiceContext& context, const CallContext& call,
       });
 }
 
+v1::DescribeQueueResponse QueueDescriptionOf(const ServiceContext& context, const Caller& caller,
+                                             InspectedQueue queue) {
+  v1::DescribeQueueResponse response;
+  SetQueueSummary(context, caller, queue, response.mutable_queue());
+  for (const InspectedPartition& partition : queue.partitions) {
+    SetQueuePartition(partition, response.add_partitions());
+  }
+  for (const QueueMember& member : queue.description.members) {
+    v1::QueueMember* const out = response.add_members();
+    out->set_member_id(member.id);
+    out->set_client_id(member.client_id);
+    out->set_client_host(member.client_host);
+    for (const std::string& topic : member.topics) out->add_topics(topic);
+  }
+  if (queue.workers.has_value()) {
+    const FieldMap map(&response);
+    map(queue.workers->listed, CATAMARAN_FIELD(workers), MapQueueWorker);
+  }
+  return response;
+}
+
 void DescribeQueueHere(const ServiceContext& context, const CallContext& call,
                        const v1::DescribeQueueRequest& request,
                        Reply<v1::DescribeQueueResponse> reply) {
   context.queue_admin->Inspect(call, request.queue(),
                                [&context, caller = call.caller, reply = std::move(reply)](
-                                   const absl::StatusOr<InspectedQueue>& queue) mutable {
+                                   absl::StatusOr<InspectedQueue> queue) mutable {
                                  if (!queue.ok()) return reply(queue.status());
-                                 v1::DescribeQueueResponse response;
-                                 SetQueueSummary(context, caller, *queue, response.mutable_queue());
-                                 for (const InspectedPartition& partition : queue->partitions) {
-                                   SetQueuePartition(partition, response.add_partitions());
-                                 }
-                                 for (const QueueMember& member : queue->description.members) {
-                                   v1::QueueMember* out = response.add_members();
-                                   out->set_member_id(member.id);
-                                   out->set_client_id(member.client_id);
-                                   out->set_client_host(member.client_host);
-                                   for (const std::string& topic : member.topics)
-                                     out->add_topics(topic);
-                                 }
-                                 reply(std::move(response));
+                                 reply(QueueDescriptionOf(context, caller, *std::move(queue)));
                                });
 }
 

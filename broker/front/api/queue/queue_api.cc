@@ -52,6 +52,13 @@ worker::Request ToWorkerRequest(v1::ReceiveRequest message) {
   worker::Open plain = {open.queue(), {open.topics().begin(), open.topics().end()}};
   if (open.has_credit()) plain.credit = {open.credit().records()};
   plain.processing_timeout_ms = open.processing_timeout_ms();
+  plain.resumes = open.resumes();
+  if (open.held_size() > kDeliveriesMax) {
+    plain.held =
+        InvalidField("held", Cat("has ", open.held_size(), " entries. Send at most 10,000."));
+    return plain;
+  }
+  for (const auto& held : open.held()) plain.held->push_back({held.receipt(), held.held_ms()});
   return plain;
 }
 
@@ -103,6 +110,9 @@ v1::ReceiveResponse ToReceiveResponse(worker::Event event) {
   } else if (const auto* alive = std::get_if<worker::Alive>(&event)) {
     response.mutable_alive()->set_interval_ms(static_cast<int32_t>(ToMillis(alive->interval)));
     if (!alive->delay.ok()) ToProto(alive->delay, response.mutable_alive()->mutable_delay());
+  } else if (auto* lost = std::get_if<worker::Lost>(&event)) {
+    const FieldMap map(response.mutable_lost());
+    map(lost->receipts, CATAMARAN_FIELD(receipts));
   } else {
     MapDeleted(FieldMap(response.mutable_deleted()), std::get<worker::DeletedRecords>(event));
   }
