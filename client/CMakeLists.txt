@@ -8,7 +8,8 @@ catamaran_library(
   NAME catamaran_client_core
   SOURCES core/batch_split.cc core/consumer_core.cc core/consumer_fetch.cc core/group_consumer_core.cc
           core/leader_hint.cc core/metadata_core.cc core/metadata_watch.cc core/options.cc core/partition_queue.cc
-          core/partition_reader.cc core/producer_core.cc core/queue_core.cc core/record_accumulator.cc
+          core/partition_reader.cc core/producer_core.cc core/queue_core.cc core/queue_handler.cc
+          core/record_accumulator.cc
   DEPS catamaran_member_core catamaran_base catamaran_batch absl::flat_hash_set)
 catamaran_library(
   NAME catamaran_client

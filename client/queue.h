@@ -33,8 +33,8 @@ struct QueueConsumerOptions {
   // The consumer stops after so many records, and locks no further ones. Absent: no limit.
   std::optional<int64_t> records_max = std::nullopt;
   // Gets a sentence when records were deleted before any worker got them, when deliveries are held
-  // up, and when a settlement of Work fails. It's called on the consumer's threads, and must not
-  // block or call the consumer. Empty: the sentence is printed on standard error.
+  // up, and when a handler throws or its settlement fails. It's called on the consumer's threads,
+  // and must not block or call the consumer. Empty: the sentence is printed on standard error.
   std::function<void(const std::string&)> on_warning = nullptr;
 };
 
@@ -47,8 +47,8 @@ struct QueueRecord : ConsumedRecord {
 
 class QueueWorker;
 
-// Thread-safe, and can outlive its consumer. The methods don't wait. Their future is ready when the
-// settlement is stored, and after ClientOptions::request_timeout at the latest. Its errors:
+// Thread-safe, and can outlive its consumer. A settlement doesn't wait. Its future is ready when it
+// is stored, and after ClientOptions::request_timeout at the latest. The future's errors:
 // - kLockLost: the lock had ended, so the record is or was delivered again.
 // - kOutcomeUnknown: the settlement might have been stored.
 // - kDeadlineExceeded (no broker was reached), kInvalidArgument (also: the consumer is closed), or
@@ -68,21 +68,31 @@ class QueueDelivery : public QueueRecord {
   // Work hasn't begun. The record waits again at once, and the attempt doesn't count.
   std::future<absl::Status> Return() const;
 
+  // Whether the lock has ended, or the consumer has, before the delivery was settled. Another
+  // worker can get the record, so work on it should stop. Settle it anyway: it counts towards
+  // max_unsettled until then.
+  bool IsLockLost() const { return WaitForLostLock(Duration(0)); }
+  // Waits at most `timeout` for IsLockLost, and returns its result.
+  bool WaitForLostLock(Duration timeout) const;
+
  private:
   friend class QueueWorker;
-  QueueDelivery(QueueRecord record, std::shared_ptr<QueueWorker> worker)
-      : QueueRecord(std::move(record)), worker_(std::move(worker)) {}
+  QueueDelivery(QueueRecord record, std::shared_ptr<QueueWorker> worker,
+                std::shared_ptr<const bool> is_lost)
+      : QueueRecord(std::move(record)), worker_(std::move(worker)), is_lost_(std::move(is_lost)) {}
 
   std::shared_ptr<QueueWorker> worker_;
+  std::shared_ptr<const bool> is_lost_;  // guarded by the worker's mutex
 };
 
-// OK accepts the record, Rejection(...) rejects it, and any other error releases it with the
-// error's message. The result is ignored if the handler has settled the delivery itself.
+// OK accepts the record, Rejection(...) rejects it, and any other error or an exception
+// releases it with its message. The result is ignored if the handler has settled the delivery
+// itself.
 using QueueHandler = std::function<absl::Status(const QueueDelivery&)>;
 absl::Status Rejection(std::string_view reason);
 
 // Thread-safe. Owns one thread. It moves to another broker when its own fails or hangs, and sends
-// unconfirmed settlements there. Locks of records that it had before are no longer renewed then.
+// unconfirmed settlements there. That broker renews the locks of the deliveries that were taken.
 class QueueConsumer {
  public:
   // Connects in the background. Errors: kInvalidArgument.
@@ -100,8 +110,9 @@ class QueueConsumer {
 
   // Calls `handler` for each record, on max_unsettled threads (at most 1,000). Ends when the
   // consumer stops or fails, or when `should_stop` returns true, which these threads ask around
-  // each record and the caller's thread ten times a second. Then it waits for the running handlers,
-  // and closes the consumer. A lost lock is only a warning.
+  // each record and the caller's thread ten times a second. Then it returns the records that no
+  // handler has begun, waits for the running handlers, settles their records and closes the
+  // consumer. A lost lock or an exception of a handler is only a warning.
   absl::Status Work(const QueueHandler& handler,
                     const std::function<bool()>& should_stop = nullptr);
 

@@ -47,9 +47,10 @@ QueueCore::QueueCore(const ClientOptions& client, const QueueConsumerOptions& op
 
 std::optional<QueueRecord> QueueCore::Take(MonotonicTime now) {
   if (untaken_.empty()) return std::nullopt;
-  QueueRecord record = std::move(untaken_.front());
+  QueueRecord record = std::move(untaken_.front().record);
+  const Held held{stream_number_, untaken_.front().delivered_at, std::make_shared<bool>(false)};
   untaken_.pop_front();
-  if (held_.emplace(record.receipt, stream_number_).second) ++held_of_stream_;
+  if (held_.emplace(record.receipt, held).second) ++held_of_stream_;
   if (++taken_ == options_.records_max) Stop(now);
   return record;
 }
@@ -64,7 +65,7 @@ QueueCore::Ticket QueueCore::Settle(Settlement settlement, MonotonicTime now) {
   }
   const auto held = held_.find(settlement.receipt);
   if (held != held_.end() && settlement.kind != Settlement::Kind::kExtend) {
-    if (held->second == stream_number_) --held_of_stream_;
+    if (held->second.stream_number == stream_number_) --held_of_stream_;
     held_.erase(held);
   }
   settlement.reason = FitReason(settlement.reason);
@@ -82,6 +83,7 @@ void QueueCore::Close(MonotonicTime now, MonotonicTime deadline) {
   close_by_ = std::min(close_by_, deadline);
   Stop(now);
   while (!held_.empty()) {
+    Lose(held_.begin()->first);
     Settle({held_.begin()->first, Settlement::Kind::kRelease, std::nullopt,
             "The worker was closed before it settled the record."},
            now);
@@ -96,9 +98,16 @@ absl::Status QueueCore::Refusal() const {
 }
 
 void QueueCore::ReturnUntaken(MonotonicTime now) {
-  for (const QueueRecord& record : std::exchange(untaken_, {})) {
-    Settle({std::string(record.receipt), Settlement::Kind::kReturn}, now);
+  for (const Untaken& each : std::exchange(untaken_, {})) {
+    Settle({std::string(each.record.receipt), Settlement::Kind::kReturn}, now);
   }
+}
+
+void QueueCore::Lose(std::string_view receipt) {
+  const auto held = held_.find(receipt);
+  if (held == held_.end() || *held->second.is_lost) return;
+  *held->second.is_lost = true;
+  output_.has_losses = true;
 }
 
 // ---- the stream ----
@@ -123,7 +132,7 @@ void QueueCore::On(QueueAlive& alive, MonotonicTime) {
 
 void QueueCore::On(QueueDelivered& delivered, MonotonicTime now) {
   silences_ = 0;
-  for (QueueRecord& record : delivered.records) untaken_.push_back(std::move(record));
+  for (QueueRecord& record : delivered.records) untaken_.push_back({std::move(record), now});
   // After a half-close, the broker returns them itself.
   if (is_done_) untaken_.clear();
   if (stopped_ || stream_ == Stream::kCanceled) ReturnUntaken(now);
@@ -138,6 +147,8 @@ void QueueCore::On(QueueSettled& settled, MonotonicTime now) {
     if (!pending_.contains(ticket)) continue;
     const absl::Status result = settled.failures.contains(i) ? settled.failures[i] : absl::Status();
     if (result.ok() || !CanTryAgain(result)) {
+      if (!result.ok() && ReasonOf(result) == Reason::kLockLost)
+        Lose(pending_.at(ticket).settlement.receipt);
       Finish(ticket, result);
       continue;
     }
@@ -153,6 +164,19 @@ void QueueCore::On(QueueDeleted& deleted, MonotonicTime) {
                                  "-", deleted.partition.partition.value(), " below offset ",
                                  deleted.before.value(), " were deleted before the queue ",
                                  options_.queue, " had finished them."));
+}
+
+void QueueCore::On(QueueLost& lost, MonotonicTime now) {
+  const std::set<std::string_view> receipts(lost.receipts.begin(), lost.receipts.end());
+  for (std::string_view receipt : receipts) Lose(receipt);
+  // The application doesn't get a record whose lock is lost. Its settlement frees the credit.
+  for (Untaken& each : std::exchange(untaken_, {})) {
+    if (receipts.contains(each.record.receipt)) {
+      Settle({std::string(each.record.receipt), Settlement::Kind::kReturn}, now);
+    } else {
+      untaken_.push_back(std::move(each));
+    }
+  }
 }
 
 void QueueCore::On(QueueBrokers& brokers, MonotonicTime) {
@@ -250,6 +274,7 @@ void QueueCore::End() {
   while (!pending_.empty()) GiveUp(pending_.begin()->first, Refusal());
   unsent_.clear();
   untaken_.clear();
+  for (const auto& [receipt, held] : held_) Lose(receipt);
 }
 
 void QueueCore::Cancel() {
@@ -278,7 +303,12 @@ void QueueCore::Open(MonotonicTime now) {
   held_of_stream_ = 0;
   credit_ = Credit();
   silent_at_ = now + SilenceLimit();
-  output_.requests.emplace_back(OpenQueue{address_, credit_});
+  // Unconfirmed settlements need no renewal, since the stream sends them first.
+  OpenQueue open{address_, credit_};
+  for (const auto& [receipt, held] : held_) {
+    if (!*held.is_lost) open.held.emplace_back(receipt, now - held.delivered_at);
+  }
+  output_.requests.emplace_back(std::move(open));
 }
 
 void QueueCore::Send(MonotonicTime now) {
@@ -303,9 +333,12 @@ void QueueCore::Send(MonotonicTime now) {
 
 int32_t QueueCore::Credit() const {
   if (stopped_) return 0;
-  if (!options_.records_max.has_value()) return options_.max_unsettled;
-  return static_cast<int32_t>(
-      std::min<int64_t>(options_.max_unsettled, *options_.records_max - taken_ + held_of_stream_));
+  // The broker doesn't count the deliveries of earlier streams.
+  const int64_t earlier = static_cast<int64_t>(held_.size()) - held_of_stream_;
+  int64_t credit = std::max<int64_t>(options_.max_unsettled - earlier, 0);
+  if (options_.records_max.has_value())
+    credit = std::min(credit, *options_.records_max - taken_ + held_of_stream_);
+  return static_cast<int32_t>(credit);
 }
 
 Duration QueueCore::SilenceLimit() const {

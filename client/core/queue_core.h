@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -31,6 +32,7 @@ struct Settlement {
 struct OpenQueue {
   std::string address;  // of a new stream; the previous one has ended
   int32_t credit = 0;
+  std::vector<std::pair<std::string, Duration>> held = {};  // receipts, and how long ago they came
 };
 struct QueueCredit {
   int32_t records = 0;
@@ -60,14 +62,17 @@ struct QueueDeleted {
   Offset before{0};
   int64_t records = 0;
 };
+struct QueueLost {
+  std::vector<std::string> receipts;
+};
 struct QueueBrokers {
   std::vector<std::string> addresses;
 };
 struct QueueEnded {
   absl::Status status;
 };
-using QueueEvent =
-    std::variant<QueueAlive, QueueDelivered, QueueSettled, QueueDeleted, QueueBrokers, QueueEnded>;
+using QueueEvent = std::variant<QueueAlive, QueueDelivered, QueueSettled, QueueDeleted, QueueLost,
+                                QueueBrokers, QueueEnded>;
 
 class QueueCore {
  public:
@@ -76,6 +81,7 @@ class QueueCore {
     std::vector<QueueRequest> requests;                    // send them in this order
     std::vector<std::pair<Ticket, absl::Status>> results;  // one for each ticket
     std::vector<std::string> warnings;
+    bool has_losses = false;  // a flag of LossOf was set
     MonotonicTime wake_at = kNever;
   };
 
@@ -98,6 +104,10 @@ class QueueCore {
   bool has_records() const { return !untaken_.empty(); }
   // Whether the application has taken the record and not settled it.
   bool Holds(std::string_view receipt) const { return held_.contains(receipt); }
+  // Becomes true when the record's lock is lost before it's settled. Requires Holds.
+  std::shared_ptr<const bool> LossOf(std::string_view receipt) const {
+    return held_.find(receipt)->second.is_lost;
+  }
   bool is_stopped() const { return stopped_; }
   // It's closed or has failed, and has no stream.
   bool is_over() const { return is_done_ && stream_ == Stream::kNone; }
@@ -108,6 +118,15 @@ class QueueCore {
 
  private:
   enum class Stream : uint8_t { kNone, kOpening, kOpen, kHalfClosed, kCanceled };
+  struct Untaken {
+    QueueRecord record;
+    MonotonicTime delivered_at;
+  };
+  struct Held {
+    int64_t stream_number = 0;
+    MonotonicTime delivered_at;
+    std::shared_ptr<bool> is_lost;
+  };
   struct Pending {
     Settlement settlement;
     MonotonicTime deadline;
@@ -120,11 +139,13 @@ class QueueCore {
   void On(QueueDelivered& delivered, MonotonicTime now);
   void On(QueueSettled& settled, MonotonicTime now);
   void On(QueueDeleted& deleted, MonotonicTime now);
+  void On(QueueLost& lost, MonotonicTime now);
   void On(QueueBrokers& brokers, MonotonicTime now);
   void On(QueueEnded& ended, MonotonicTime now);
 
   bool IsFinal(const absl::Status& error) const;
   void ReturnUntaken(MonotonicTime now);
+  void Lose(std::string_view receipt);
   void Finish(Ticket ticket, absl::Status result);
   // Ends a settlement without a confirmation. `refusal` counts if no attempt can have been stored.
   void GiveUp(Ticket ticket, const absl::Status& refusal);
@@ -162,8 +183,8 @@ class QueueCore {
   MonotonicTime silent_at_;
 
   // Records.
-  std::deque<QueueRecord> untaken_;
-  std::map<std::string, int64_t, std::less<>> held_;  // receipt, and the number of its stream
+  std::deque<Untaken> untaken_;
+  std::map<std::string, Held, std::less<>> held_;  // by receipt
   int64_t held_of_stream_ = 0;
   int64_t taken_ = 0;
 

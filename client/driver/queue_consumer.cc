@@ -9,6 +9,7 @@
 #include "base/thread_executor.h"
 #include "client/core/options.h"
 #include "client/core/queue_core.h"
+#include "client/core/queue_handler.h"
 #include "client/driver/wake_timer.h"
 #include "client/queue.h"
 #include "client/rpc/credentials.h"
@@ -40,6 +41,7 @@ class QueueWorker : public std::enable_shared_from_this<QueueWorker> {
   std::future<absl::Status> Settle(const QueueRecord& record, SettlementKind kind,
                                    std::optional<Duration> duration = std::nullopt,
                                    std::string_view reason = "");
+  bool WaitForLoss(const bool* is_lost, Duration timeout);
   absl::Status Work(const QueueHandler& handler, const std::function<bool()>& should_stop);
   void Stop();
   void Close(Duration timeout);
@@ -70,6 +72,7 @@ class QueueWorker : public std::enable_shared_from_this<QueueWorker> {
   mutable Mutex mu_;
   CondVar receivable_;  // there is a record, or the core has stopped
   CondVar ending_;      // the core has stopped, or is over
+  CondVar losing_;      // a lock is lost
   core::QueueCore core_ ABSL_GUARDED_BY(mu_);
   std::map<core::QueueCore::Ticket, std::promise<absl::Status>> promises_ ABSL_GUARDED_BY(mu_);
   bool pump_posted_ ABSL_GUARDED_BY(mu_) = false;
@@ -93,7 +96,9 @@ absl::StatusOr<std::optional<QueueDelivery>> QueueWorker::Receive(Duration timeo
     if (std::optional<QueueRecord> record = core_.Take(now)) {
       if (core_.has_records()) receivable_.Signal();
       if (core_.is_stopped()) PumpSoon();
-      return std::optional(QueueDelivery(*std::move(record), shared_from_this()));
+      std::shared_ptr<const bool> is_lost = core_.LossOf(record->receipt);
+      return std::optional(
+          QueueDelivery(*std::move(record), shared_from_this(), std::move(is_lost)));
     }
     if (core_.is_stopped() || now - start >= timeout) return std::optional<QueueDelivery>();
     receivable_.WaitFor(&mu_, std::min<Duration>(timeout - (now - start), std::chrono::hours(1)));
@@ -114,6 +119,15 @@ std::future<absl::Status> QueueWorker::Settle(const QueueRecord& record, Settlem
     PumpSoon();
   }
   return future;
+}
+
+bool QueueWorker::WaitForLoss(const bool* is_lost, Duration timeout) {
+  const MonotonicTime start = clock_.Now();
+  MutexLock lock(&mu_);
+  for (Duration waited(0); !*is_lost && waited < timeout; waited = clock_.Now() - start) {
+    losing_.WaitFor(&mu_, std::min<Duration>(timeout - waited, std::chrono::hours(1)));
+  }
+  return *is_lost;
 }
 
 absl::Status QueueWorker::Work(const QueueHandler& handler,
@@ -150,7 +164,14 @@ absl::Status QueueWorker::Work(const QueueHandler& handler,
 void QueueWorker::Handle(const QueueDelivery& delivery, const QueueHandler& handler,
                          const std::function<bool()>& stops) {
   if (stops()) return void(delivery.Return());
-  const absl::Status result = handler(delivery);
+  const auto place = [&] {
+    return Cat("offset ", delivery.offset.value(), " of ", delivery.topic, "-",
+               delivery.partition.value());
+  };
+  std::string exception;
+  const std::optional<absl::Status> end = core::CallQueueHandler(handler, delivery, &exception);
+  if (!end.has_value()) Warn(Cat("The handler threw an exception for ", place(), ": ", exception));
+  const absl::Status result = end.has_value() ? *end : absl::UnknownError(exception);
   stops();  // before the settlement makes room for another record
   {
     MutexLock lock(&mu_);
@@ -163,8 +184,7 @@ void QueueWorker::Handle(const QueueDelivery& delivery, const QueueHandler& hand
   const absl::Status stored =
       Settle(delivery, kind, std::nullopt, FromAbsl(result.message())).get();
   if (stored.ok()) return;
-  Warn(Cat("The result for offset ", delivery.offset.value(), " of ", delivery.topic, "-",
-           delivery.partition.value(), " wasn't confirmed: ", stored.message()));
+  Warn(Cat("The result for ", place(), " wasn't confirmed: ", stored.message()));
 }
 
 void QueueWorker::Stop() {
@@ -201,6 +221,7 @@ void QueueWorker::Pump() {
       if (!promise.empty()) promise.mapped().set_value(std::move(result));
     }
     is_over_ = core_.is_over();
+    if (output.has_losses) losing_.SignalAll();
     if (core_.has_records()) receivable_.Signal();
     if (core_.is_stopped()) {
       receivable_.SignalAll();
@@ -249,6 +270,10 @@ std::future<absl::Status> QueueDelivery::Extend(std::optional<Duration> duration
 
 std::future<absl::Status> QueueDelivery::Return() const {
   return worker_->Settle(*this, SettlementKind::kReturn);
+}
+
+bool QueueDelivery::WaitForLostLock(Duration timeout) const {
+  return worker_->WaitForLoss(is_lost_.get(), timeout);
 }
 
 absl::Status Rejection(std::string_view reason) {

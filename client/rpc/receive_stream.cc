@@ -64,6 +64,10 @@ std::optional<core::QueueEvent> TakeQueueEvent(v1::ReceiveResponse* response) {
     }
     return settled;
   }
+  if (response->has_lost()) {
+    const auto& receipts = response->lost().receipts();
+    return core::QueueLost{std::vector<std::string>(receipts.begin(), receipts.end())};
+  }
   if (!response->has_deleted()) return std::nullopt;
   const v1::DeletedRecords& deleted = response->deleted();
   return core::QueueDeleted{{deleted.topic(), PartitionIndex(deleted.partition())},
@@ -95,6 +99,12 @@ void ReceiveStream::Send(const core::OpenQueue& open) {
   for (const std::string& topic : options_.topics) request->add_topics(topic);
   request->mutable_credit()->set_records(open.credit);
   request->set_processing_timeout_ms(WholeMilliseconds(options_.processing_timeout));
+  request->set_resumes(true);
+  for (const auto& [receipt, age] : open.held) {
+    v1::ReceiveRequest::Held* held = request->add_held();
+    held->set_receipt(receipt);
+    held->set_held_ms(WholeMilliseconds(age));
+  }
   channel_ = MakeChannel(client_, address_);
   call_ = v1::QueueService::Stub(channel_).PrepareAsyncReceive(&context_, executor_->queue());
   call_->StartCall(writing_.Begin());

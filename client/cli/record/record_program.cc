@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
@@ -43,7 +44,7 @@ absl::StatusOr<Descriptor> FileInMemory(std::string_view content) {
 }
 
 // Doesn't reap the child, so its pid stays that of its group. False: it was killed.
-bool EndsInTime(const ProcessId& child, Duration timeout) {
+bool EndsInTime(const ProcessId& child, Duration timeout, const std::function<void()>& on_tick) {
   const KillGroupAtExit kill_at_exit(child.pid);
   const MonotonicTime deadline = SystemClock().Now() + timeout;
   const std::optional<Process> process = Process::Open(child);
@@ -52,8 +53,9 @@ bool EndsInTime(const ProcessId& child, Duration timeout) {
     const int result =
         waitid(P_PID, static_cast<id_t>(child.pid), &end, WEXITED | WNOHANG | WNOWAIT);
     if (result != 0 || end.si_pid != 0) return true;
+    on_tick();
     if (process.has_value()) {
-      process->WaitForEnd(left);
+      process->WaitForEnd(std::min(left, kTick));
     } else {  // no descriptor was left for it
       poll(nullptr, 0, static_cast<int>(kTick / std::chrono::milliseconds(1)));
     }
@@ -111,7 +113,8 @@ std::vector<std::string> RecordProgram::EnvironmentFor(const client::QueueRecord
 }
 
 absl::StatusOr<RecordProgram::End> RecordProgram::Run(const client::QueueRecord& record,
-                                                      Duration timeout) const {
+                                                      Duration timeout,
+                                                      const std::function<void()>& on_tick) const {
   CATAMARAN_ASSIGN_OR_RETURN(Descriptor input, FileInMemory(record.value.value_or("")));
   CATAMARAN_ASSIGN_OR_RETURN(const ProcessId child, Spawn({.program = path_,
                                                            .arguments = arguments_,
@@ -119,7 +122,7 @@ absl::StatusOr<RecordProgram::End> RecordProgram::Run(const client::QueueRecord&
                                                            .input_fd = input.get(),
                                                            .environment = EnvironmentFor(record)}));
   input = Descriptor();
-  const bool in_time = EndsInTime(child, timeout);
+  const bool in_time = EndsInTime(child, timeout, on_tick);
   int status = 0;
   while (waitpid(child.pid, &status, 0) < 0) {
     if (errno != EINTR) return End{std::nullopt, "The command's exit code was lost."};

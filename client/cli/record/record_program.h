@@ -1,6 +1,7 @@
 // Runs a program for a record of a queue, without a shell: `queue receive --exec`.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -25,9 +26,10 @@ class RecordProgram {
   // Looks for the first word in PATH, unless it has a slash. NotFound (PROGRAM_NOT_FOUND).
   static absl::StatusOr<RecordProgram> Find(std::string queue, std::vector<std::string> words);
 
-  // Waits for the program's end, and kills its process group after `timeout`. An error means that
-  // the program wasn't started.
-  absl::StatusOr<End> Run(const client::QueueRecord& record, Duration timeout) const;
+  // Waits for the program's end, and kills its process group after `timeout`. Calls `on_tick`
+  // every kTick meanwhile. An error means that the program wasn't started.
+  absl::StatusOr<End> Run(const client::QueueRecord& record, Duration timeout,
+                          const std::function<void()>& on_tick) const;
 
  private:
   std::vector<std::string> EnvironmentFor(const client::QueueRecord& record) const;

@@ -74,7 +74,12 @@ class QueueCoreTest : public testing::Test {
     return std::string(result.ok() ? "OK" : ReasonName(ReasonOf(result)));
   }
 
-  std::string Text(const OpenQueue& open) { return Cat("open ", open.address, " ", open.credit); }
+  std::string Text(const OpenQueue& open) {
+    std::string text = Cat("open ", open.address, " ", open.credit);
+    for (const auto& [receipt, age] : open.held)
+      text += Cat(" holds ", receipt, " for ", age / std::chrono::seconds(1), " s");
+    return text;
+  }
   std::string Text(const QueueCredit& credit) { return Cat("credit ", credit.records); }
   std::string Text(const HalfCloseQueue&) { return "half-close"; }
   std::string Text(const CancelQueue&) { return "cancel"; }
@@ -127,6 +132,49 @@ TEST_F(QueueCoreTest, ANewStreamRepeatsSettlementsAndReturnsWhatWasNotTaken) {
   On(QueueSettled{2});
   EXPECT_EQ(ResultOf(x), "OK");
   EXPECT_EQ(warnings_, "");
+}
+
+TEST_F(QueueCoreTest, ANewStreamNamesWhatIsHeldAndLeavesItsShareOfTheCredit) {
+  Start();
+  Deliver("xy");
+  Pass(2 * kInterval);
+  Take();
+  Take();
+  On(QueueLost{{"y"}});
+  Break();
+  Pass(std::chrono::milliseconds(50));
+  EXPECT_EQ(Sent(), "open b:1 1 holds x for 2 s");
+  On(QueueAlive{kInterval});
+  Settle("y");
+  EXPECT_EQ(Sent(), "credit 2; #1 accept y");
+  On(QueueSettled{1});
+  core_->Stop(now_);
+  Break();
+  Wake();
+  EXPECT_THAT(Sent(), testing::EndsWith("open a:1 0 holds x for 2 s"));
+}
+
+TEST_F(QueueCoreTest, TellsOfEachWayToLoseALock) {
+  Start({.queue = "q", .max_unsettled = 5});
+  Deliver("vwxyz");
+  const auto v = core_->LossOf(Take());
+  const auto w = core_->LossOf(Take());
+  const auto x = core_->LossOf(Take());
+  const auto y = core_->LossOf(Take());
+  Settle("v");
+  Settle("x", Kind::kExtend);
+  Advance();
+  On(QueueLost{{"v", "w", "z"}});
+  EXPECT_TRUE(*w);
+  EXPECT_EQ(Take(), "");
+  EXPECT_EQ(Sent(), "#1 accept v extend x; #2 return z");
+  EXPECT_FALSE(*x);
+  On(QueueSettled{1, {{1, MakeError(Reason::kLockLost, "")}}});
+  EXPECT_TRUE(*x);
+  EXPECT_FALSE(*y);
+  Break(Reason::kUnknownQueue);
+  EXPECT_TRUE(*y);
+  EXPECT_FALSE(*v);
 }
 
 TEST_F(QueueCoreTest, LeavesASilentBroker) {
@@ -197,7 +245,7 @@ TEST_F(QueueCoreTest, TheCreditNeverLetsMoreThanTheLimitBeLocked) {
   Wake();
   On(QueueAlive{kInterval});
   Settle("y");
-  EXPECT_EQ(Sent(), "open b:1 1; #3 accept y");
+  EXPECT_EQ(Sent(), "open b:1 1 holds y for 0 s; #3 accept y");
   Deliver("z");
   Settle(Take());
   EXPECT_EQ(Sent(), "credit 0; #4 accept z");

@@ -159,7 +159,14 @@ class QueueReceive : public Command {
   }
 
   absl::Status RunOne(const RecordProgram& program, const client::QueueDelivery& delivery) {
-    const absl::StatusOr<RecordProgram::End> end = program.Run(delivery, timeout_);
+    bool has_warned = false;
+    const absl::StatusOr<RecordProgram::End> end = program.Run(delivery, timeout_, [&] {
+      if (!delivery.IsLockLost() || std::exchange(has_warned, true)) return;
+      Warn(Cat("The lock of offset ", delivery.offset.value(), " of ", delivery.topic, "-",
+               delivery.partition.value(),
+               " is lost, so another worker can get the record. Its command keeps running until it "
+               "ends or --timeout passes."));
+    });
     if (!end.ok()) {
       Fail(WithHint(end.status(),
                     "The command can't be started, and its record keeps its attempts. A script "
